@@ -139,7 +139,7 @@ func TestToBlockPeopleKeepsNoPleaFromAModerator(t *testing.T) {
 	if err := g.plead(g.people[2], 1); err != nil {
 		t.Fatal(err)
 	}
-	if all := do[*pb.ActivityResponse](g.server, g.people[0], "Comments.Activity", &pb.ActivityRequest{}).Notices; len(all) != 1 || all[0].Why != pb.PostNotice_PLEADED {
+	if all := do[*pb.ActivityResponse](g.server, g.people[0], "Notices.List", &pb.ActivityRequest{}).Notices; len(all) != 1 || all[0].Why != pb.PostNotice_PLEADED {
 		t.Errorf("the moderator's notices are %v, want the plea", all)
 	}
 }

@@ -30,6 +30,7 @@ import (
 	"kith/actors/feature/messages"
 	"kith/actors/feature/modes"
 	"kith/actors/feature/nearby"
+	"kith/actors/feature/notices"
 	"kith/actors/feature/pages"
 	"kith/actors/feature/people"
 	"kith/actors/feature/pins"
@@ -79,6 +80,7 @@ var All = []entity.Feature{
 	receipts.Feature,
 	posts.Feature,
 	comments.Feature,
+	notices.Feature,
 	gatherings.Feature,
 	albums.Feature,
 	browsing.Feature,

@@ -32,7 +32,7 @@ func (o *outing) address(who entity.Caller) string {
 }
 
 func (s *server) notices(who entity.Caller) []*pb.PostNotice {
-	return do[*pb.ActivityResponse](s, who, "Comments.Activity", &pb.ActivityRequest{}).Notices
+	return do[*pb.ActivityResponse](s, who, "Notices.List", &pb.ActivityRequest{}).Notices
 }
 
 func (s *server) calendars(who entity.Caller) int {

@@ -47,7 +47,7 @@ func (o *outing) get(who entity.Caller) *pb.GatheringItem {
 // told counts the people whose latest notice has a reason.
 func (o *outing) told(why pb.PostNotice_Why) (n int) {
 	for _, p := range o.people {
-		if all := do[*pb.ActivityResponse](o.server, p, "Comments.Activity", &pb.ActivityRequest{}).Notices; len(all) > 0 && all[0].Why == why {
+		if all := do[*pb.ActivityResponse](o.server, p, "Notices.List", &pb.ActivityRequest{}).Notices; len(all) > 0 && all[0].Why == why {
 			n++
 		}
 	}
@@ -162,4 +162,15 @@ func TestPagesOfDatesHaveEachOnceInOrder(t *testing.T) {
 	if want := []string{"P1", "M1", "P2", "P3", "M2", "P4", "P5"}; !slices.Equal(got, want) {
 		t.Errorf("the pages have %v, want %v", got, want)
 	}
+}
+
+func TestWhoWasTurnedAwayCanBeLetBack(t *testing.T) {
+	p := newPocket(t)
+	tribe, seq := p.outing()
+	p.run("ann", "Gatherings.TurnAway", `conversation_id: %d seq: %d user_id: "bob"`, tribe, seq)
+	if away := p.run("ann", "Gatherings.People", "conversation_id: %d seq: %d state: TURNED_AWAY", tribe, seq).(*pb.GatheringPeopleResponse).People; len(away) != 1 {
+		t.Errorf("turned away are %v, want bob", away)
+	}
+	p.run("ann", "Gatherings.TurnAway", `conversation_id: %d seq: %d user_id: "bob" undo: true`, tribe, seq)
+	p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
 }

@@ -1,6 +1,7 @@
 package feature_test
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -220,5 +221,23 @@ func TestTheGroupsAndCasesOfATribeHaveLimits(t *testing.T) {
 		if want := uint32(min(50*(i+1), 500)); open() != want {
 			t.Fatalf("after reports about %d people there are %d cases, want %d", i+1, open(), want)
 		}
+	}
+}
+
+func TestAForwardedAnswerKeepsItsLabelsAsAPostACommentAndAHit(t *testing.T) {
+	p := newPocket(t)
+	p.hire("dev")
+	tribe, post, thread := p.discussion()
+	talk := p.run("ann", "Directs.Open", "user_id: %q", assistant).(*pb.OpenDirectResponse).ConversationId
+	p.answer(talk, p.say("ann", talk, "well?"), "certainly", pb.Generated_COMPLETE)
+	history := p.run("ann", "Messages.History", "conversation_id: %d", talk).(*pb.HistoryResponse).Events
+	for _, to := range []uint64{tribe, thread} {
+		p.forwardTo(caller(1, "ann"), talk, to, slices.MaxFunc(history, func(a, b *pb.Event) int { return cmp.Compare(a.Seq, b.Seq) }).Seq)
+	}
+	shown := p.run("bob", "Posts.List", "conversation_id: %d", tribe).(*pb.ListPostsResponse).Posts[0]
+	comment := p.run("bob", "Comments.List", "conversation_id: %d seq: %d", tribe, post).(*pb.ListCommentsResponse).Comments[0]
+	hit := fmt.Sprint(p.run("bob", "Search.Within", `conversation_id: %d sought {words: "certainly"}`, tribe))
+	if shown.Generated == nil || shown.Forwarded == nil || comment.Generated == nil || comment.Forwarded == nil || !strings.Contains(hit, "generated:") {
+		t.Errorf("the post is %v, the comment %v and the hit %s; want all labelled", shown, comment, hit)
 	}
 }

@@ -54,7 +54,7 @@ func TestAStrangerCannotChooseAMinorAsTheirReader(t *testing.T) {
 	d.turnsOutAMinor(kid)
 	d.befriendIfHeard(kid, bob)
 	post := d.postFor(eve, wholly("hello", "mention", kid.User), pb.Readers_CHOSEN, kid.User, d.people[0].User)
-	if notices := do[*pb.ActivityResponse](d.server, kid, "Comments.Activity", &pb.ActivityRequest{}).Notices; len(notices) > 0 || d.reads(kid, post) {
+	if notices := do[*pb.ActivityResponse](d.server, kid, "Notices.List", &pb.ActivityRequest{}).Notices; len(notices) > 0 || d.reads(kid, post) {
 		t.Errorf("the minor reads the post of a stranger, or has the notices %v", notices)
 	}
 	if !d.reads(d.people[0], post) || !d.reads(kid, d.postFor(bob, say("hello"), pb.Readers_CHOSEN, kid.User)) {

@@ -24,15 +24,19 @@ type pocket struct {
 	due     []uint64                // users
 	outcome pb.SettlePushRequest_Outcome
 	slowed  uint32
+	rules   entity.Policy
+	rung    int             // notifications with a sound
+	tags    map[string]bool // of all notifications
 }
 
 func newPocket(t *testing.T, policy ...any) *pocket {
-	p := &pocket{server: newServer(t), news: map[uint64]*pb.PushNews{}}
+	p := &pocket{server: newServer(t), news: map[uint64]*pb.PushNews{}, tags: map[string]bool{}}
 	rules, _ := entity.Profile("dev")
 	rules.Push.FCM = true
 	for i := 0; i < len(policy); i += 2 {
 		entity.PolicyKeyOf(policy[i].(string)).Set(&rules, policy[i+1])
 	}
+	p.rules = rules
 	p.Policy(rules)
 	for _, user := range []string{"ann", "bob", "cat", "eve"} {
 		p.run(user, "Devices.Connect", "")
@@ -160,6 +164,12 @@ func (p *pocket) send(devices []string) (all []string) {
 				if report.Outcome = pb.SettlePushRequest_SHOWN; n.Type != "show" {
 					text, report.Outcome = strings.TrimSpace("back "+c.Phrase), pb.SettlePushRequest_TAKEN_BACK
 				}
+				if n.Silent {
+					text += " (silent)"
+				} else if n.Type == "show" {
+					p.rung++
+				}
+				p.tags[n.Tag] = true
 				all = append(all, strings.TrimPrefix(who+" "+text, "bob/phone "))
 				report.Outcome = cmp.Or(p.outcome, report.Outcome)
 			}
@@ -169,6 +179,9 @@ func (p *pocket) send(devices []string) (all []string) {
 	slices.Sort(all)
 	return all
 }
+
+// rings sends all that is due.
+func (p *pocket) rings() { p.send(p.owe()) }
 
 func (p *pocket) wantSent(when string, devices []string, want ...string) {
 	p.t.Helper()
@@ -509,7 +522,7 @@ func TestNoDeviceKeepsATextThatWasEditedOrHidden(t *testing.T) {
 	seq := p.say("ann", p.direct, "my password is hunter2")
 	p.want("before", "Ann Lee|my password is hunter2")
 	edit(p.direct, seq, "oops")
-	p.want("edited", "Ann Lee|oops")
+	p.want("edited", "Ann Lee|oops (silent)")
 	edit(p.direct, older, "hi")
 	p.want("another one was edited")
 	p.run("bob/laptop", "Dialogs.SetHidden", "conversation_id: %d hidden: true", p.direct)

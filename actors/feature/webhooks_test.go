@@ -1,6 +1,7 @@
 package feature_test
 
 import (
+	"fmt"
 	"os"
 	"regexp"
 	"slices"
@@ -60,4 +61,28 @@ func TestAWebhookHearsOfIdleAccounts(t *testing.T) {
 			t.Errorf("with a webhook: %v; %d rows have the id", followed, rows)
 		}
 	}
+}
+
+func TestAWebhookLearnsWhereAPostIsAndForWhom(t *testing.T) {
+	p := newPocket(t)
+	tribe := p.tribe()
+	want := func(when string, in, seq uint64, setting string) {
+		t.Helper()
+		got := serverCalls[*pb.ShowWebhookResponse](p.server, entity.Caller{Tenant: 1}, &pb.ShowWebhookRequest{ConversationId: in, Seq: seq}).GetSetting()
+		if said := fmt.Sprint(got.GetType(), got.GetUnder() == tribe, got.GetPost(), got.GetReaders()); said != setting {
+			t.Errorf("%s: the webhook learns %s, want %s", when, said, setting)
+		}
+	}
+	post := func(readers string) uint64 {
+		return p.run("ann", "Messages.Send", `conversation_id: %d content {text {text: "hi"}} readers {kind: %s}`, tribe, readers).(*pb.SendResponse).Seq
+	}
+	public, private := post("PUBLIC"), post("ONLY_ME")
+	want("a public post", tribe, public, "TRIBE false 0 PUBLIC")
+	want("a private one", tribe, private, "TRIBE false 0 ONLY_ME")
+	thread := p.run("bob", "Comments.Open", "conversation_id: %d seq: %d", tribe, public).(*pb.OpenThreadResponse).ConversationId
+	comment := p.say("bob", thread, "nice")
+	want("a comment", thread, comment, fmt.Sprint("THREAD true ", public, " PUBLIC"))
+	p.run("ann", "Tribes.Change", "conversation_id: %d visibility: HIDDEN", tribe)
+	want("in a tribe that is hidden now", tribe, public, "TRIBE false 0 MEMBERS")
+	want("its comment", thread, comment, fmt.Sprint("THREAD true ", public, " MEMBERS"))
 }

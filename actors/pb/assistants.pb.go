@@ -1749,6 +1749,7 @@ func (x *OpenAnswer) GetLastPart() uint32 {
 type AnswerPart struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
+	Asker         uint32                 `protobuf:"varint,2,opt,name=asker,proto3" json:"asker,omitempty"` // Their member number; 0: the answer has not ended.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1788,6 +1789,13 @@ func (x *AnswerPart) GetText() string {
 		return x.Text
 	}
 	return ""
+}
+
+func (x *AnswerPart) GetAsker() uint32 {
+	if x != nil {
+		return x.Asker
+	}
+	return 0
 }
 
 // An OpenQuestion is a question of the user that is being answered.
@@ -3830,10 +3838,11 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\aattempt\x18\x05 \x01(\rR\aattempt\x12\x16\n" +
 	"\x06length\x18\x06 \x01(\rR\x06length\x12\x14\n" +
 	"\x05bytes\x18\a \x01(\rR\x05bytes\x12\x1b\n" +
-	"\tlast_part\x18\b \x01(\rR\blastPart:1\x9a\xb5\x18-\b\xea\x03\x1a\x1fto end each answer exactly once0\x03@\x01J\x01\x01X\x02\"\x8c\x01\n" +
+	"\tlast_part\x18\b \x01(\rR\blastPart:1\x9a\xb5\x18-\b\xea\x03\x1a\x1fto end each answer exactly once0\x03@\x01J\x01\x01X\x02\"\xcd\x01\n" +
 	"\n" +
 	"AnswerPart\x12\x12\n" +
-	"\x04text\x18\x01 \x01(\tR\x04text:j\x9a\xb5\x18f\b\xeb\x03\x1aJto keep the text of an answer that is growing, or is longer than a message0\x03@\x01J\x02\x01\aR\x03seqR\x06offsetX\x02\"\x88\x02\n" +
+	"\x04text\x18\x01 \x01(\tR\x04text\x12\x1a\n" +
+	"\x05asker\x18\x02 \x01(\rB\x04\xb0\xb5\x18\x01R\x05asker:\x8e\x01\x9a\xb5\x18\x89\x01\b\xeb\x03\x1aJto keep the text of an answer that is growing, or is longer than a message*\x1aconversations/<id>/answers0\x03@\x01J\x02\x01\aR\x03seqR\x06offsetX\x02j\x05asker\"\x88\x02\n" +
 	"\fOpenQuestion\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1a\n" +
 	"\bquestion\x18\x02 \x01(\x04R\bquestion\x12&\n" +

@@ -565,6 +565,7 @@ func (m *AnswerPart) CloneVT() *AnswerPart {
 	}
 	r := new(AnswerPart)
 	r.Text = m.Text
+	r.Asker = m.Asker
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -2698,6 +2699,11 @@ func (m *AnswerPart) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Asker != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Asker))
+		i--
+		dAtA[i] = 0x10
 	}
 	if len(m.Text) > 0 {
 		i -= len(m.Text)
@@ -5078,6 +5084,9 @@ func (m *AnswerPart) SizeVT() (n int) {
 	l = len(m.Text)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Asker != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Asker))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -9194,6 +9203,25 @@ func (m *AnswerPart) UnmarshalVT(dAtA []byte) error {
 			}
 			m.Text = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 2:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Asker", wireType)
+			}
+			m.Asker = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Asker |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

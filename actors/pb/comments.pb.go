@@ -73,83 +73,6 @@ func (ListCommentsRequest_Order) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{3, 0}
 }
 
-type PostNotice_Why int32
-
-const (
-	PostNotice_WHY_UNSPECIFIED PostNotice_Why = 0
-	PostNotice_COMMENTED       PostNotice_Why = 1 // On the user's post.
-	PostNotice_REPLIED         PostNotice_Why = 2 // To the user's comment.
-	PostNotice_MENTIONED       PostNotice_Why = 3 // In the post or in a comment.
-	// The post is a gathering for which the user has answered.
-	PostNotice_SEATED        PostNotice_Why = 4 // They have moved up from the waiting list.
-	PostNotice_TURNED_AWAY   PostNotice_Why = 5 // By the organiser.
-	PostNotice_RESCHEDULED   PostNotice_Why = 6 // Its time or its place has changed.
-	PostNotice_CALLED_OFF    PostNotice_Why = 7 // The post may be gone, too.
-	PostNotice_TOMORROW      PostNotice_Why = 8
-	PostNotice_IN_AN_HOUR    PostNotice_Why = 9
-	PostNotice_PLEA_ANSWERED PostNotice_Why = 16 // The post is an album, and a plea of the user has ended: see Albums.Plead.
-	PostNotice_PLEADED       PostNotice_Why = 17 // The post is an album, and the user can answer a plea.
-)
-
-// Enum value maps for PostNotice_Why.
-var (
-	PostNotice_Why_name = map[int32]string{
-		0:  "WHY_UNSPECIFIED",
-		1:  "COMMENTED",
-		2:  "REPLIED",
-		3:  "MENTIONED",
-		4:  "SEATED",
-		5:  "TURNED_AWAY",
-		6:  "RESCHEDULED",
-		7:  "CALLED_OFF",
-		8:  "TOMORROW",
-		9:  "IN_AN_HOUR",
-		16: "PLEA_ANSWERED",
-		17: "PLEADED",
-	}
-	PostNotice_Why_value = map[string]int32{
-		"WHY_UNSPECIFIED": 0,
-		"COMMENTED":       1,
-		"REPLIED":         2,
-		"MENTIONED":       3,
-		"SEATED":          4,
-		"TURNED_AWAY":     5,
-		"RESCHEDULED":     6,
-		"CALLED_OFF":      7,
-		"TOMORROW":        8,
-		"IN_AN_HOUR":      9,
-		"PLEA_ANSWERED":   16,
-		"PLEADED":         17,
-	}
-)
-
-func (x PostNotice_Why) Enum() *PostNotice_Why {
-	p := new(PostNotice_Why)
-	*p = x
-	return p
-}
-
-func (x PostNotice_Why) String() string {
-	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
-}
-
-func (PostNotice_Why) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_comments_comments_proto_enumTypes[1].Descriptor()
-}
-
-func (PostNotice_Why) Type() protoreflect.EnumType {
-	return &file_actors_feature_comments_comments_proto_enumTypes[1]
-}
-
-func (x PostNotice_Why) Number() protoreflect.EnumNumber {
-	return protoreflect.EnumNumber(x)
-}
-
-// Deprecated: Use PostNotice_Why.Descriptor instead.
-func (PostNotice_Why) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{36, 0}
-}
-
 // A CommentItem is a comment as one reader sees it.
 type CommentItem struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -157,13 +80,15 @@ type CommentItem struct {
 	At    int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`   // Unix milliseconds.
 	By    string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`    // User id of the author.
 	// Absent, like `at` and `by`, if the comment was deleted or the caller may not read it, but it has replies.
-	Content       *Content `protobuf:"bytes,4,opt,name=content,proto3" json:"content,omitempty"`
-	EditedAt      int64    `protobuf:"varint,5,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"` // Unix milliseconds; 0: never.
-	Parent        uint64   `protobuf:"varint,6,opt,name=parent,proto3" json:"parent,omitempty"`                     // Seq of the comment under which it stands; 0: it stands under the post.
-	Answers       string   `protobuf:"bytes,7,opt,name=answers,proto3" json:"answers,omitempty"`                    // User id of the person to whose comment it replies, if the caller may read that.
-	Replies       uint32   `protobuf:"varint,8,opt,name=replies,proto3" json:"replies,omitempty"`                   // Their number, with those that the caller may not read.
-	Likes         uint32   `protobuf:"varint,9,opt,name=likes,proto3" json:"likes,omitempty"`
-	Liked         bool     `protobuf:"varint,10,opt,name=liked,proto3" json:"liked,omitempty"` // By the caller.
+	Content       *Content   `protobuf:"bytes,4,opt,name=content,proto3" json:"content,omitempty"`
+	EditedAt      int64      `protobuf:"varint,5,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"` // Unix milliseconds; 0: never.
+	Parent        uint64     `protobuf:"varint,6,opt,name=parent,proto3" json:"parent,omitempty"`                     // Seq of the comment under which it stands; 0: it stands under the post.
+	Answers       string     `protobuf:"bytes,7,opt,name=answers,proto3" json:"answers,omitempty"`                    // User id of the person to whose comment it replies, if the caller may read that.
+	Replies       uint32     `protobuf:"varint,8,opt,name=replies,proto3" json:"replies,omitempty"`                   // Their number, with those that the caller may not read.
+	Likes         uint32     `protobuf:"varint,9,opt,name=likes,proto3" json:"likes,omitempty"`
+	Liked         bool       `protobuf:"varint,10,opt,name=liked,proto3" json:"liked,omitempty"`        // By the caller.
+	Forwarded     *Forwarded `protobuf:"bytes,11,opt,name=forwarded,proto3" json:"forwarded,omitempty"` // As in MessageSent, like the next. Clients must show both.
+	Generated     *Generated `protobuf:"bytes,12,opt,name=generated,proto3" json:"generated,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -266,6 +191,20 @@ func (x *CommentItem) GetLiked() bool {
 		return x.Liked
 	}
 	return false
+}
+
+func (x *CommentItem) GetForwarded() *Forwarded {
+	if x != nil {
+		return x.Forwarded
+	}
+	return nil
+}
+
+func (x *CommentItem) GetGenerated() *Generated {
+	if x != nil {
+		return x.Generated
+	}
+	return nil
 }
 
 type OpenThreadRequest struct {
@@ -535,183 +474,6 @@ func (x *ListCommentsResponse) GetDeletes() bool {
 	return false
 }
 
-type ActivityRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ActivityRequest) Reset() {
-	*x = ActivityRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[5]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ActivityRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ActivityRequest) ProtoMessage() {}
-
-func (x *ActivityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[5]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ActivityRequest.ProtoReflect.Descriptor instead.
-func (*ActivityRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{5}
-}
-
-type ActivityResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Notices       []*PostNotice          `protobuf:"bytes,1,rep,name=notices,proto3" json:"notices,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ActivityResponse) Reset() {
-	*x = ActivityResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[6]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ActivityResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ActivityResponse) ProtoMessage() {}
-
-func (x *ActivityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[6]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ActivityResponse.ProtoReflect.Descriptor instead.
-func (*ActivityResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{6}
-}
-
-func (x *ActivityResponse) GetNotices() []*PostNotice {
-	if x != nil {
-		return x.Notices
-	}
-	return nil
-}
-
-// MarkActivitySeenRequest names a post. Without one, all activity is marked.
-type MarkActivitySeenRequest struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	RequestId      string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
-}
-
-func (x *MarkActivitySeenRequest) Reset() {
-	*x = MarkActivitySeenRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[7]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *MarkActivitySeenRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*MarkActivitySeenRequest) ProtoMessage() {}
-
-func (x *MarkActivitySeenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[7]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use MarkActivitySeenRequest.ProtoReflect.Descriptor instead.
-func (*MarkActivitySeenRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{7}
-}
-
-func (x *MarkActivitySeenRequest) GetRequestId() string {
-	if x != nil {
-		return x.RequestId
-	}
-	return ""
-}
-
-func (x *MarkActivitySeenRequest) GetConversationId() uint64 {
-	if x != nil {
-		return x.ConversationId
-	}
-	return 0
-}
-
-func (x *MarkActivitySeenRequest) GetSeq() uint64 {
-	if x != nil {
-		return x.Seq
-	}
-	return 0
-}
-
-type MarkActivitySeenResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *MarkActivitySeenResponse) Reset() {
-	*x = MarkActivitySeenResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[8]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *MarkActivitySeenResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*MarkActivitySeenResponse) ProtoMessage() {}
-
-func (x *MarkActivitySeenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[8]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use MarkActivitySeenResponse.ProtoReflect.Descriptor instead.
-func (*MarkActivitySeenResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{8}
-}
-
 type GlanceAtThreadRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -722,7 +484,7 @@ type GlanceAtThreadRequest struct {
 
 func (x *GlanceAtThreadRequest) Reset() {
 	*x = GlanceAtThreadRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[9]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -734,7 +496,7 @@ func (x *GlanceAtThreadRequest) String() string {
 func (*GlanceAtThreadRequest) ProtoMessage() {}
 
 func (x *GlanceAtThreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[9]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -747,7 +509,7 @@ func (x *GlanceAtThreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GlanceAtThreadRequest.ProtoReflect.Descriptor instead.
 func (*GlanceAtThreadRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *GlanceAtThreadRequest) GetConversationId() uint64 {
@@ -774,7 +536,7 @@ type GlanceAtThreadResponse struct {
 
 func (x *GlanceAtThreadResponse) Reset() {
 	*x = GlanceAtThreadResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[10]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -786,7 +548,7 @@ func (x *GlanceAtThreadResponse) String() string {
 func (*GlanceAtThreadResponse) ProtoMessage() {}
 
 func (x *GlanceAtThreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[10]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -799,7 +561,7 @@ func (x *GlanceAtThreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GlanceAtThreadResponse.ProtoReflect.Descriptor instead.
 func (*GlanceAtThreadResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GlanceAtThreadResponse) GetTotal() uint32 {
@@ -825,7 +587,7 @@ type ThreadBegunRequest struct {
 
 func (x *ThreadBegunRequest) Reset() {
 	*x = ThreadBegunRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[11]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -837,7 +599,7 @@ func (x *ThreadBegunRequest) String() string {
 func (*ThreadBegunRequest) ProtoMessage() {}
 
 func (x *ThreadBegunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[11]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -850,7 +612,7 @@ func (x *ThreadBegunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThreadBegunRequest.ProtoReflect.Descriptor instead.
 func (*ThreadBegunRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ThreadBegunRequest) GetSeq() uint64 {
@@ -868,7 +630,7 @@ type ThreadBegunResponse struct {
 
 func (x *ThreadBegunResponse) Reset() {
 	*x = ThreadBegunResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[12]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -880,7 +642,7 @@ func (x *ThreadBegunResponse) String() string {
 func (*ThreadBegunResponse) ProtoMessage() {}
 
 func (x *ThreadBegunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[12]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -893,7 +655,7 @@ func (x *ThreadBegunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThreadBegunResponse.ProtoReflect.Descriptor instead.
 func (*ThreadBegunResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{8}
 }
 
 type ReviewThreadRequest struct {
@@ -905,7 +667,7 @@ type ReviewThreadRequest struct {
 
 func (x *ReviewThreadRequest) Reset() {
 	*x = ReviewThreadRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[13]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -917,7 +679,7 @@ func (x *ReviewThreadRequest) String() string {
 func (*ReviewThreadRequest) ProtoMessage() {}
 
 func (x *ReviewThreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[13]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -930,7 +692,7 @@ func (x *ReviewThreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewThreadRequest.ProtoReflect.Descriptor instead.
 func (*ReviewThreadRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ReviewThreadRequest) GetGone() bool {
@@ -948,7 +710,7 @@ type ReviewThreadResponse struct {
 
 func (x *ReviewThreadResponse) Reset() {
 	*x = ReviewThreadResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[14]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -960,7 +722,7 @@ func (x *ReviewThreadResponse) String() string {
 func (*ReviewThreadResponse) ProtoMessage() {}
 
 func (x *ReviewThreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[14]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -973,7 +735,7 @@ func (x *ReviewThreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewThreadResponse.ProtoReflect.Descriptor instead.
 func (*ReviewThreadResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{10}
 }
 
 type EndThreadsRequest struct {
@@ -986,7 +748,7 @@ type EndThreadsRequest struct {
 
 func (x *EndThreadsRequest) Reset() {
 	*x = EndThreadsRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[15]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -998,7 +760,7 @@ func (x *EndThreadsRequest) String() string {
 func (*EndThreadsRequest) ProtoMessage() {}
 
 func (x *EndThreadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[15]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1011,7 +773,7 @@ func (x *EndThreadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndThreadsRequest.ProtoReflect.Descriptor instead.
 func (*EndThreadsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *EndThreadsRequest) GetFrom() uint64 {
@@ -1036,7 +798,7 @@ type EndThreadsResponse struct {
 
 func (x *EndThreadsResponse) Reset() {
 	*x = EndThreadsResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[16]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1048,7 +810,7 @@ func (x *EndThreadsResponse) String() string {
 func (*EndThreadsResponse) ProtoMessage() {}
 
 func (x *EndThreadsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[16]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1061,7 +823,7 @@ func (x *EndThreadsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndThreadsResponse.ProtoReflect.Descriptor instead.
 func (*EndThreadsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{12}
 }
 
 type ClearThreadsRequest struct {
@@ -1074,7 +836,7 @@ type ClearThreadsRequest struct {
 
 func (x *ClearThreadsRequest) Reset() {
 	*x = ClearThreadsRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[17]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1086,7 +848,7 @@ func (x *ClearThreadsRequest) String() string {
 func (*ClearThreadsRequest) ProtoMessage() {}
 
 func (x *ClearThreadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[17]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1099,7 +861,7 @@ func (x *ClearThreadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearThreadsRequest.ProtoReflect.Descriptor instead.
 func (*ClearThreadsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ClearThreadsRequest) GetUser() uint64 {
@@ -1124,7 +886,7 @@ type ClearThreadsResponse struct {
 
 func (x *ClearThreadsResponse) Reset() {
 	*x = ClearThreadsResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[18]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1136,7 +898,7 @@ func (x *ClearThreadsResponse) String() string {
 func (*ClearThreadsResponse) ProtoMessage() {}
 
 func (x *ClearThreadsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[18]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1149,7 +911,7 @@ func (x *ClearThreadsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearThreadsResponse.ProtoReflect.Descriptor instead.
 func (*ClearThreadsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{14}
 }
 
 type ClearCommentsRequest struct {
@@ -1161,7 +923,7 @@ type ClearCommentsRequest struct {
 
 func (x *ClearCommentsRequest) Reset() {
 	*x = ClearCommentsRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[19]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1173,7 +935,7 @@ func (x *ClearCommentsRequest) String() string {
 func (*ClearCommentsRequest) ProtoMessage() {}
 
 func (x *ClearCommentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[19]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1186,7 +948,7 @@ func (x *ClearCommentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearCommentsRequest.ProtoReflect.Descriptor instead.
 func (*ClearCommentsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ClearCommentsRequest) GetUser() uint64 {
@@ -1204,7 +966,7 @@ type ClearCommentsResponse struct {
 
 func (x *ClearCommentsResponse) Reset() {
 	*x = ClearCommentsResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[20]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1216,7 +978,7 @@ func (x *ClearCommentsResponse) String() string {
 func (*ClearCommentsResponse) ProtoMessage() {}
 
 func (x *ClearCommentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[20]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1229,7 +991,7 @@ func (x *ClearCommentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearCommentsResponse.ProtoReflect.Descriptor instead.
 func (*ClearCommentsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{16}
 }
 
 type CommentDeletedRequest struct {
@@ -1242,7 +1004,7 @@ type CommentDeletedRequest struct {
 
 func (x *CommentDeletedRequest) Reset() {
 	*x = CommentDeletedRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[21]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1254,7 +1016,7 @@ func (x *CommentDeletedRequest) String() string {
 func (*CommentDeletedRequest) ProtoMessage() {}
 
 func (x *CommentDeletedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[21]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1267,7 +1029,7 @@ func (x *CommentDeletedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommentDeletedRequest.ProtoReflect.Descriptor instead.
 func (*CommentDeletedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CommentDeletedRequest) GetSeq() uint64 {
@@ -1292,7 +1054,7 @@ type CommentDeletedResponse struct {
 
 func (x *CommentDeletedResponse) Reset() {
 	*x = CommentDeletedResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[22]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1304,7 +1066,7 @@ func (x *CommentDeletedResponse) String() string {
 func (*CommentDeletedResponse) ProtoMessage() {}
 
 func (x *CommentDeletedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[22]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1317,7 +1079,7 @@ func (x *CommentDeletedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommentDeletedResponse.ProtoReflect.Descriptor instead.
 func (*CommentDeletedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{18}
 }
 
 type UnlistCommentsRequest struct {
@@ -1330,7 +1092,7 @@ type UnlistCommentsRequest struct {
 
 func (x *UnlistCommentsRequest) Reset() {
 	*x = UnlistCommentsRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[23]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1342,7 +1104,7 @@ func (x *UnlistCommentsRequest) String() string {
 func (*UnlistCommentsRequest) ProtoMessage() {}
 
 func (x *UnlistCommentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[23]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1355,7 +1117,7 @@ func (x *UnlistCommentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlistCommentsRequest.ProtoReflect.Descriptor instead.
 func (*UnlistCommentsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *UnlistCommentsRequest) GetFrom() uint64 {
@@ -1380,7 +1142,7 @@ type UnlistCommentsResponse struct {
 
 func (x *UnlistCommentsResponse) Reset() {
 	*x = UnlistCommentsResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[24]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1392,7 +1154,7 @@ func (x *UnlistCommentsResponse) String() string {
 func (*UnlistCommentsResponse) ProtoMessage() {}
 
 func (x *UnlistCommentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[24]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1405,7 +1167,7 @@ func (x *UnlistCommentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlistCommentsResponse.ProtoReflect.Descriptor instead.
 func (*UnlistCommentsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{20}
 }
 
 type AnnounceCommentsRequest struct {
@@ -1416,7 +1178,7 @@ type AnnounceCommentsRequest struct {
 
 func (x *AnnounceCommentsRequest) Reset() {
 	*x = AnnounceCommentsRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[25]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1428,7 +1190,7 @@ func (x *AnnounceCommentsRequest) String() string {
 func (*AnnounceCommentsRequest) ProtoMessage() {}
 
 func (x *AnnounceCommentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[25]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1441,7 +1203,7 @@ func (x *AnnounceCommentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceCommentsRequest.ProtoReflect.Descriptor instead.
 func (*AnnounceCommentsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{21}
 }
 
 type AnnounceCommentsResponse struct {
@@ -1452,7 +1214,7 @@ type AnnounceCommentsResponse struct {
 
 func (x *AnnounceCommentsResponse) Reset() {
 	*x = AnnounceCommentsResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[26]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1464,7 +1226,7 @@ func (x *AnnounceCommentsResponse) String() string {
 func (*AnnounceCommentsResponse) ProtoMessage() {}
 
 func (x *AnnounceCommentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[26]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1477,35 +1239,33 @@ func (x *AnnounceCommentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceCommentsResponse.ProtoReflect.Descriptor instead.
 func (*AnnounceCommentsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{22}
 }
 
-type NotifyOfPostRequest struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	UserId         string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	Why            PostNotice_Why         `protobuf:"varint,4,opt,name=why,proto3,enum=kith.v1.PostNotice_Why" json:"why,omitempty"`
-	Date           uint32                 `protobuf:"varint,5,opt,name=date,proto3" json:"date,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+type RecallNoticesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Of the post.
+	Comment       uint64                 `protobuf:"varint,2,opt,name=comment,proto3" json:"comment,omitempty"`
+	Members       []uint32               `protobuf:"varint,3,rep,packed,name=members,proto3" json:"members,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
-func (x *NotifyOfPostRequest) Reset() {
-	*x = NotifyOfPostRequest{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[27]
+func (x *RecallNoticesRequest) Reset() {
+	*x = RecallNoticesRequest{}
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *NotifyOfPostRequest) String() string {
+func (x *RecallNoticesRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*NotifyOfPostRequest) ProtoMessage() {}
+func (*RecallNoticesRequest) ProtoMessage() {}
 
-func (x *NotifyOfPostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[27]
+func (x *RecallNoticesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1516,67 +1276,53 @@ func (x *NotifyOfPostRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use NotifyOfPostRequest.ProtoReflect.Descriptor instead.
-func (*NotifyOfPostRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{27}
+// Deprecated: Use RecallNoticesRequest.ProtoReflect.Descriptor instead.
+func (*RecallNoticesRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{23}
 }
 
-func (x *NotifyOfPostRequest) GetUserId() string {
-	if x != nil {
-		return x.UserId
-	}
-	return ""
-}
-
-func (x *NotifyOfPostRequest) GetConversationId() uint64 {
-	if x != nil {
-		return x.ConversationId
-	}
-	return 0
-}
-
-func (x *NotifyOfPostRequest) GetSeq() uint64 {
+func (x *RecallNoticesRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *NotifyOfPostRequest) GetWhy() PostNotice_Why {
+func (x *RecallNoticesRequest) GetComment() uint64 {
 	if x != nil {
-		return x.Why
-	}
-	return PostNotice_WHY_UNSPECIFIED
-}
-
-func (x *NotifyOfPostRequest) GetDate() uint32 {
-	if x != nil {
-		return x.Date
+		return x.Comment
 	}
 	return 0
 }
 
-type NotifyOfPostResponse struct {
+func (x *RecallNoticesRequest) GetMembers() []uint32 {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
+type RecallNoticesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *NotifyOfPostResponse) Reset() {
-	*x = NotifyOfPostResponse{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[28]
+func (x *RecallNoticesResponse) Reset() {
+	*x = RecallNoticesResponse{}
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *NotifyOfPostResponse) String() string {
+func (x *RecallNoticesResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*NotifyOfPostResponse) ProtoMessage() {}
+func (*RecallNoticesResponse) ProtoMessage() {}
 
-func (x *NotifyOfPostResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[28]
+func (x *RecallNoticesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1587,9 +1333,97 @@ func (x *NotifyOfPostResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use NotifyOfPostResponse.ProtoReflect.Descriptor instead.
-func (*NotifyOfPostResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{28}
+// Deprecated: Use RecallNoticesResponse.ProtoReflect.Descriptor instead.
+func (*RecallNoticesResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{24}
+}
+
+type RecallExpiredRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	From          uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
+	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecallExpiredRequest) Reset() {
+	*x = RecallExpiredRequest{}
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecallExpiredRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecallExpiredRequest) ProtoMessage() {}
+
+func (x *RecallExpiredRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecallExpiredRequest.ProtoReflect.Descriptor instead.
+func (*RecallExpiredRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *RecallExpiredRequest) GetFrom() uint64 {
+	if x != nil {
+		return x.From
+	}
+	return 0
+}
+
+func (x *RecallExpiredRequest) GetThrough() uint64 {
+	if x != nil {
+		return x.Through
+	}
+	return 0
+}
+
+type RecallExpiredResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecallExpiredResponse) Reset() {
+	*x = RecallExpiredResponse{}
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecallExpiredResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecallExpiredResponse) ProtoMessage() {}
+
+func (x *RecallExpiredResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecallExpiredResponse.ProtoReflect.Descriptor instead.
+func (*RecallExpiredResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{26}
 }
 
 // ThreadOpened is the first event of a thread. Nobody receives it.
@@ -1601,7 +1435,7 @@ type ThreadOpened struct {
 
 func (x *ThreadOpened) Reset() {
 	*x = ThreadOpened{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[29]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1613,7 +1447,7 @@ func (x *ThreadOpened) String() string {
 func (*ThreadOpened) ProtoMessage() {}
 
 func (x *ThreadOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[29]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1626,7 +1460,7 @@ func (x *ThreadOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThreadOpened.ProtoReflect.Descriptor instead.
 func (*ThreadOpened) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{27}
 }
 
 // Commented says that comments were written, edited or deleted. A thread sends it at most once a second.
@@ -1642,7 +1476,7 @@ type Commented struct {
 
 func (x *Commented) Reset() {
 	*x = Commented{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[30]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1654,7 +1488,7 @@ func (x *Commented) String() string {
 func (*Commented) ProtoMessage() {}
 
 func (x *Commented) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[30]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1667,7 +1501,7 @@ func (x *Commented) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commented.ProtoReflect.Descriptor instead.
 func (*Commented) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Commented) GetTotal() uint32 {
@@ -1682,51 +1516,6 @@ func (x *Commented) GetBusy() bool {
 		return x.Busy
 	}
 	return false
-}
-
-// ActivityChanged is sent when the user's activity has something new, or was marked as read.
-type ActivityChanged struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Unread        uint32                 `protobuf:"varint,1,opt,name=unread,proto3" json:"unread,omitempty"` // Number of unread notices.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ActivityChanged) Reset() {
-	*x = ActivityChanged{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[31]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ActivityChanged) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ActivityChanged) ProtoMessage() {}
-
-func (x *ActivityChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[31]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ActivityChanged.ProtoReflect.Descriptor instead.
-func (*ActivityChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{31}
-}
-
-func (x *ActivityChanged) GetUnread() uint32 {
-	if x != nil {
-		return x.Unread
-	}
-	return 0
 }
 
 // A Thread counts its comments, and knows when its subscribers have last heard of them.
@@ -1746,7 +1535,7 @@ type Thread struct {
 
 func (x *Thread) Reset() {
 	*x = Thread{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[32]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1758,7 +1547,7 @@ func (x *Thread) String() string {
 func (*Thread) ProtoMessage() {}
 
 func (x *Thread) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[32]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1771,7 +1560,7 @@ func (x *Thread) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Thread.ProtoReflect.Descriptor instead.
 func (*Thread) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Thread) GetTotal() uint32 {
@@ -1843,7 +1632,7 @@ type Comment struct {
 
 func (x *Comment) Reset() {
 	*x = Comment{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[33]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1855,7 +1644,7 @@ func (x *Comment) String() string {
 func (*Comment) ProtoMessage() {}
 
 func (x *Comment) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[33]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1868,7 +1657,7 @@ func (x *Comment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Comment.ProtoReflect.Descriptor instead.
 func (*Comment) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Comment) GetParent() uint64 {
@@ -1909,7 +1698,7 @@ type ListedComment struct {
 
 func (x *ListedComment) Reset() {
 	*x = ListedComment{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[34]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1921,7 +1710,7 @@ func (x *ListedComment) String() string {
 func (*ListedComment) ProtoMessage() {}
 
 func (x *ListedComment) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[34]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1934,7 +1723,7 @@ func (x *ListedComment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedComment.ProtoReflect.Descriptor instead.
 func (*ListedComment) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{31}
 }
 
 // A DiscussedPost has a thread.
@@ -1946,7 +1735,7 @@ type DiscussedPost struct {
 
 func (x *DiscussedPost) Reset() {
 	*x = DiscussedPost{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[35]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1958,7 +1747,7 @@ func (x *DiscussedPost) String() string {
 func (*DiscussedPost) ProtoMessage() {}
 
 func (x *DiscussedPost) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[35]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1971,37 +1760,32 @@ func (x *DiscussedPost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscussedPost.ProtoReflect.Descriptor instead.
 func (*DiscussedPost) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{32}
 }
 
-// A PostNotice says that something at a post concerns the user. It names nobody: read the post and its comments.
-type PostNotice struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of the tribe or the page.
-	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`                                             // Of the post.
-	Why            PostNotice_Why         `protobuf:"varint,3,opt,name=why,proto3,enum=kith.v1.PostNotice_Why" json:"why,omitempty"`
-	At             int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
-	Unread         bool                   `protobuf:"varint,5,opt,name=unread,proto3" json:"unread,omitempty"`
-	Date           uint32                 `protobuf:"varint,6,opt,name=date,proto3" json:"date,omitempty"` // Of the gathering; 0: it is about none.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+// Noticed has those who were told of a post or a comment.
+type Noticed struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Members       []uint32               `protobuf:"varint,1,rep,packed,name=members,proto3" json:"members,omitempty"` // Their numbers in the tribe or the page, also if the row is in a thread.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PostNotice) Reset() {
-	*x = PostNotice{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[36]
+func (x *Noticed) Reset() {
+	*x = Noticed{}
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PostNotice) String() string {
+func (x *Noticed) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PostNotice) ProtoMessage() {}
+func (*Noticed) ProtoMessage() {}
 
-func (x *PostNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[36]
+func (x *Noticed) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2012,58 +1796,23 @@ func (x *PostNotice) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PostNotice.ProtoReflect.Descriptor instead.
-func (*PostNotice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{36}
+// Deprecated: Use Noticed.ProtoReflect.Descriptor instead.
+func (*Noticed) Descriptor() ([]byte, []int) {
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{33}
 }
 
-func (x *PostNotice) GetConversationId() uint64 {
+func (x *Noticed) GetMembers() []uint32 {
 	if x != nil {
-		return x.ConversationId
+		return x.Members
 	}
-	return 0
-}
-
-func (x *PostNotice) GetSeq() uint64 {
-	if x != nil {
-		return x.Seq
-	}
-	return 0
-}
-
-func (x *PostNotice) GetWhy() PostNotice_Why {
-	if x != nil {
-		return x.Why
-	}
-	return PostNotice_WHY_UNSPECIFIED
-}
-
-func (x *PostNotice) GetAt() int64 {
-	if x != nil {
-		return x.At
-	}
-	return 0
-}
-
-func (x *PostNotice) GetUnread() bool {
-	if x != nil {
-		return x.Unread
-	}
-	return false
-}
-
-func (x *PostNotice) GetDate() uint32 {
-	if x != nil {
-		return x.Date
-	}
-	return 0
+	return nil
 }
 
 var File_actors_feature_comments_comments_proto protoreflect.FileDescriptor
 
 const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/comments/comments.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\x80\x02\n" +
+	"&actors/feature/comments/comments.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xe4\x02\n" +
 	"\vCommentItem\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x0e\n" +
@@ -2075,7 +1824,9 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\areplies\x18\b \x01(\rR\areplies\x12\x14\n" +
 	"\x05likes\x18\t \x01(\rR\x05likes\x12\x14\n" +
 	"\x05liked\x18\n" +
-	" \x01(\bR\x05liked\"N\n" +
+	" \x01(\bR\x05liked\x120\n" +
+	"\tforwarded\x18\v \x01(\v2\x12.kith.v1.ForwardedR\tforwarded\x120\n" +
+	"\tgenerated\x18\f \x01(\v2\x12.kith.v1.GeneratedR\tgenerated\"N\n" +
 	"\x11OpenThreadRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"=\n" +
@@ -2101,16 +1852,7 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\tthread_id\x18\x03 \x01(\x04R\bthreadId\x12\x14\n" +
 	"\x05total\x18\x04 \x01(\rR\x05total\x12\x18\n" +
 	"\arefusal\x18\x05 \x01(\tR\arefusal\x12\x18\n" +
-	"\adeletes\x18\x06 \x01(\bR\adeletes\"\x11\n" +
-	"\x0fActivityRequest\"A\n" +
-	"\x10ActivityResponse\x12-\n" +
-	"\anotices\x18\x01 \x03(\v2\x13.kith.v1.PostNoticeR\anotices\"s\n" +
-	"\x17MarkActivitySeenRequest\x12\x1d\n" +
-	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
-	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\x1a\n" +
-	"\x18MarkActivitySeenResponse\"R\n" +
+	"\adeletes\x18\x06 \x01(\bR\adeletes\"R\n" +
 	"\x15GlanceAtThreadRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\\\n" +
@@ -2143,20 +1885,20 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x18\n" +
 	"\x16UnlistCommentsResponse\"\x19\n" +
 	"\x17AnnounceCommentsRequest\"\x1a\n" +
-	"\x18AnnounceCommentsResponse\"\xa8\x01\n" +
-	"\x13NotifyOfPostRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\x12'\n" +
-	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12)\n" +
-	"\x03why\x18\x04 \x01(\x0e2\x17.kith.v1.PostNotice.WhyR\x03why\x12\x12\n" +
-	"\x04date\x18\x05 \x01(\rR\x04date\"\x16\n" +
-	"\x14NotifyOfPostResponse\"\x1b\n" +
+	"\x18AnnounceCommentsResponse\"\\\n" +
+	"\x14RecallNoticesRequest\x12\x10\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x18\n" +
+	"\acomment\x18\x02 \x01(\x04R\acomment\x12\x18\n" +
+	"\amembers\x18\x03 \x03(\rR\amembers\"\x17\n" +
+	"\x15RecallNoticesResponse\"D\n" +
+	"\x14RecallExpiredRequest\x12\x12\n" +
+	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough\"\x17\n" +
+	"\x15RecallExpiredResponse\"\x1b\n" +
 	"\fThreadOpened:\v\x92\xb5\x18\a\b\xf8\x04\x10\x02\x18\x01\"B\n" +
 	"\tCommented\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\rR\x05total\x12\x12\n" +
-	"\x04busy\x18\x02 \x01(\bR\x04busy:\v\x92\xb5\x18\a\b\xf9\x04\x10\x03\x18\x01\"6\n" +
-	"\x0fActivityChanged\x12\x16\n" +
-	"\x06unread\x18\x01 \x01(\rR\x06unread:\v\x92\xb5\x18\a\b\xfa\x04\x10\x02\x18\x01\"\xb8\x02\n" +
+	"\x04busy\x18\x02 \x01(\bR\x04busy:\v\x92\xb5\x18\a\b\xf9\x04\x10\x03\x18\x01\"\xb8\x02\n" +
 	"\x06Thread\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\rR\x05total\x12!\n" +
 	"\fannounced_at\x18\x02 \x01(\x03R\vannouncedAt\x12\x10\n" +
@@ -2173,36 +1915,12 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\x05likes\x18\x03 \x01(\rR\x05likes\x12\x12\n" +
 	"\x04gone\x18\x04 \x01(\bR\x04gone:E\x9a\xb5\x18A\b\x81\x03\x1a3to show comments in two levels, by time or by likes0\x03@\x01J\x01\x01X\x01\"i\n" +
 	"\rListedComment:X\x9a\xb5\x18T\b\x82\x03\x1a3to show comments in two levels, by time or by likes0\x03@\x01J\x03\x06\a\x01R\x04listR\x04rankR\x03seqX\x01\"R\n" +
-	"\rDiscussedPost:A\x9a\xb5\x18=\b\x83\x03\x1a/to delete the comments together with their post0\x03@\x01J\x01\x01X\x02\"\xf1\x03\n" +
-	"\n" +
-	"PostNotice\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12)\n" +
-	"\x03why\x18\x03 \x01(\x0e2\x17.kith.v1.PostNotice.WhyR\x03why\x12\x0e\n" +
-	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x16\n" +
-	"\x06unread\x18\x05 \x01(\bR\x06unread\x12\x12\n" +
-	"\x04date\x18\x06 \x01(\rR\x04date\"\xc1\x01\n" +
-	"\x03Why\x12\x13\n" +
-	"\x0fWHY_UNSPECIFIED\x10\x00\x12\r\n" +
-	"\tCOMMENTED\x10\x01\x12\v\n" +
-	"\aREPLIED\x10\x02\x12\r\n" +
-	"\tMENTIONED\x10\x03\x12\n" +
-	"\n" +
-	"\x06SEATED\x10\x04\x12\x0f\n" +
-	"\vTURNED_AWAY\x10\x05\x12\x0f\n" +
-	"\vRESCHEDULED\x10\x06\x12\x0e\n" +
-	"\n" +
-	"CALLED_OFF\x10\a\x12\f\n" +
-	"\bTOMORROW\x10\b\x12\x0e\n" +
-	"\n" +
-	"IN_AN_HOUR\x10\t\x12\x11\n" +
-	"\rPLEA_ANSWERED\x10\x10\x12\v\n" +
-	"\aPLEADED\x10\x11:}\x9a\xb5\x18y\b\x84\x03\x1a3to tell the user who has answered or mentioned them*\x0eposts/activity0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x01b\ractivity_lifer\x02at2\xf7\t\n" +
+	"\rDiscussedPost:A\x9a\xb5\x18=\b\x83\x03\x1a/to delete the comments together with their post0\x03@\x01J\x01\x01X\x02\"o\n" +
+	"\aNoticed\x12\x18\n" +
+	"\amembers\x18\x01 \x03(\rR\amembers:J\x9a\xb5\x18F\b\xa8\x04\x1a8to withdraw a notice when its post or comment is deleted0\x03@\x01J\x01\x01X\x022\xad\t\n" +
 	"\bComments\x12`\n" +
 	"\x04Open\x12\x1a.kith.v1.OpenThreadRequest\x1a\x1b.kith.v1.OpenThreadResponse\"\x1f\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id@\x01\x88\x01\x01\x90\x01\x01\x12d\n" +
-	"\x04List\x12\x1c.kith.v1.ListCommentsRequest\x1a\x1d.kith.v1.ListCommentsResponse\"\x1f\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x90\x01\x01\x90\x02\x01\x12L\n" +
-	"\bActivity\x12\x18.kith.v1.ActivityRequest\x1a\x19.kith.v1.ActivityResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12Y\n" +
-	"\bMarkSeen\x12 .kith.v1.MarkActivitySeenRequest\x1a!.kith.v1.MarkActivitySeenResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12l\n" +
+	"\x04List\x12\x1c.kith.v1.ListCommentsRequest\x1a\x1d.kith.v1.ListCommentsResponse\"\x1f\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x90\x01\x01\x90\x02\x01\x12l\n" +
 	"\x06Glance\x12\x1e.kith.v1.GlanceAtThreadRequest\x1a\x1f.kith.v1.GlanceAtThreadResponse\"!\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x01\x01\x90\x02\x01\x12N\n" +
 	"\x05Begun\x12\x1b.kith.v1.ThreadBegunRequest\x1a\x1c.kith.v1.ThreadBegunResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12S\n" +
@@ -2213,9 +1931,10 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\aDeleted\x12\x1e.kith.v1.CommentDeletedRequest\x1a\x1f.kith.v1.CommentDeletedResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12[\n" +
 	"\n" +
 	"UnlistPage\x12\x1e.kith.v1.UnlistCommentsRequest\x1a\x1f.kith.v1.UnlistCommentsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12]\n" +
-	"\bAnnounce\x12 .kith.v1.AnnounceCommentsRequest\x1a!.kith.v1.AnnounceCommentsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Q\n" +
-	"\x06Notify\x12\x1c.kith.v1.NotifyOfPostRequest\x1a\x1d.kith.v1.NotifyOfPostResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\bAnnounce\x12 .kith.v1.AnnounceCommentsRequest\x1a!.kith.v1.AnnounceCommentsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12U\n" +
+	"\x06Recall\x12\x1d.kith.v1.RecallNoticesRequest\x1a\x1e.kith.v1.RecallNoticesResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
+	"\n" +
+	"RecallPage\x12\x1d.kith.v1.RecallExpiredRequest\x1a\x1e.kith.v1.RecallExpiredResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_comments_comments_proto_rawDescOnce sync.Once
@@ -2229,91 +1948,86 @@ func file_actors_feature_comments_comments_proto_rawDescGZIP() []byte {
 	return file_actors_feature_comments_comments_proto_rawDescData
 }
 
-var file_actors_feature_comments_comments_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_comments_comments_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_actors_feature_comments_comments_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_comments_comments_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_actors_feature_comments_comments_proto_goTypes = []any{
 	(ListCommentsRequest_Order)(0),   // 0: kith.v1.ListCommentsRequest.Order
-	(PostNotice_Why)(0),              // 1: kith.v1.PostNotice.Why
-	(*CommentItem)(nil),              // 2: kith.v1.CommentItem
-	(*OpenThreadRequest)(nil),        // 3: kith.v1.OpenThreadRequest
-	(*OpenThreadResponse)(nil),       // 4: kith.v1.OpenThreadResponse
-	(*ListCommentsRequest)(nil),      // 5: kith.v1.ListCommentsRequest
-	(*ListCommentsResponse)(nil),     // 6: kith.v1.ListCommentsResponse
-	(*ActivityRequest)(nil),          // 7: kith.v1.ActivityRequest
-	(*ActivityResponse)(nil),         // 8: kith.v1.ActivityResponse
-	(*MarkActivitySeenRequest)(nil),  // 9: kith.v1.MarkActivitySeenRequest
-	(*MarkActivitySeenResponse)(nil), // 10: kith.v1.MarkActivitySeenResponse
-	(*GlanceAtThreadRequest)(nil),    // 11: kith.v1.GlanceAtThreadRequest
-	(*GlanceAtThreadResponse)(nil),   // 12: kith.v1.GlanceAtThreadResponse
-	(*ThreadBegunRequest)(nil),       // 13: kith.v1.ThreadBegunRequest
-	(*ThreadBegunResponse)(nil),      // 14: kith.v1.ThreadBegunResponse
-	(*ReviewThreadRequest)(nil),      // 15: kith.v1.ReviewThreadRequest
-	(*ReviewThreadResponse)(nil),     // 16: kith.v1.ReviewThreadResponse
-	(*EndThreadsRequest)(nil),        // 17: kith.v1.EndThreadsRequest
-	(*EndThreadsResponse)(nil),       // 18: kith.v1.EndThreadsResponse
-	(*ClearThreadsRequest)(nil),      // 19: kith.v1.ClearThreadsRequest
-	(*ClearThreadsResponse)(nil),     // 20: kith.v1.ClearThreadsResponse
-	(*ClearCommentsRequest)(nil),     // 21: kith.v1.ClearCommentsRequest
-	(*ClearCommentsResponse)(nil),    // 22: kith.v1.ClearCommentsResponse
-	(*CommentDeletedRequest)(nil),    // 23: kith.v1.CommentDeletedRequest
-	(*CommentDeletedResponse)(nil),   // 24: kith.v1.CommentDeletedResponse
-	(*UnlistCommentsRequest)(nil),    // 25: kith.v1.UnlistCommentsRequest
-	(*UnlistCommentsResponse)(nil),   // 26: kith.v1.UnlistCommentsResponse
-	(*AnnounceCommentsRequest)(nil),  // 27: kith.v1.AnnounceCommentsRequest
-	(*AnnounceCommentsResponse)(nil), // 28: kith.v1.AnnounceCommentsResponse
-	(*NotifyOfPostRequest)(nil),      // 29: kith.v1.NotifyOfPostRequest
-	(*NotifyOfPostResponse)(nil),     // 30: kith.v1.NotifyOfPostResponse
-	(*ThreadOpened)(nil),             // 31: kith.v1.ThreadOpened
-	(*Commented)(nil),                // 32: kith.v1.Commented
-	(*ActivityChanged)(nil),          // 33: kith.v1.ActivityChanged
-	(*Thread)(nil),                   // 34: kith.v1.Thread
-	(*Comment)(nil),                  // 35: kith.v1.Comment
-	(*ListedComment)(nil),            // 36: kith.v1.ListedComment
-	(*DiscussedPost)(nil),            // 37: kith.v1.DiscussedPost
-	(*PostNotice)(nil),               // 38: kith.v1.PostNotice
-	(*Content)(nil),                  // 39: kith.v1.Content
+	(*CommentItem)(nil),              // 1: kith.v1.CommentItem
+	(*OpenThreadRequest)(nil),        // 2: kith.v1.OpenThreadRequest
+	(*OpenThreadResponse)(nil),       // 3: kith.v1.OpenThreadResponse
+	(*ListCommentsRequest)(nil),      // 4: kith.v1.ListCommentsRequest
+	(*ListCommentsResponse)(nil),     // 5: kith.v1.ListCommentsResponse
+	(*GlanceAtThreadRequest)(nil),    // 6: kith.v1.GlanceAtThreadRequest
+	(*GlanceAtThreadResponse)(nil),   // 7: kith.v1.GlanceAtThreadResponse
+	(*ThreadBegunRequest)(nil),       // 8: kith.v1.ThreadBegunRequest
+	(*ThreadBegunResponse)(nil),      // 9: kith.v1.ThreadBegunResponse
+	(*ReviewThreadRequest)(nil),      // 10: kith.v1.ReviewThreadRequest
+	(*ReviewThreadResponse)(nil),     // 11: kith.v1.ReviewThreadResponse
+	(*EndThreadsRequest)(nil),        // 12: kith.v1.EndThreadsRequest
+	(*EndThreadsResponse)(nil),       // 13: kith.v1.EndThreadsResponse
+	(*ClearThreadsRequest)(nil),      // 14: kith.v1.ClearThreadsRequest
+	(*ClearThreadsResponse)(nil),     // 15: kith.v1.ClearThreadsResponse
+	(*ClearCommentsRequest)(nil),     // 16: kith.v1.ClearCommentsRequest
+	(*ClearCommentsResponse)(nil),    // 17: kith.v1.ClearCommentsResponse
+	(*CommentDeletedRequest)(nil),    // 18: kith.v1.CommentDeletedRequest
+	(*CommentDeletedResponse)(nil),   // 19: kith.v1.CommentDeletedResponse
+	(*UnlistCommentsRequest)(nil),    // 20: kith.v1.UnlistCommentsRequest
+	(*UnlistCommentsResponse)(nil),   // 21: kith.v1.UnlistCommentsResponse
+	(*AnnounceCommentsRequest)(nil),  // 22: kith.v1.AnnounceCommentsRequest
+	(*AnnounceCommentsResponse)(nil), // 23: kith.v1.AnnounceCommentsResponse
+	(*RecallNoticesRequest)(nil),     // 24: kith.v1.RecallNoticesRequest
+	(*RecallNoticesResponse)(nil),    // 25: kith.v1.RecallNoticesResponse
+	(*RecallExpiredRequest)(nil),     // 26: kith.v1.RecallExpiredRequest
+	(*RecallExpiredResponse)(nil),    // 27: kith.v1.RecallExpiredResponse
+	(*ThreadOpened)(nil),             // 28: kith.v1.ThreadOpened
+	(*Commented)(nil),                // 29: kith.v1.Commented
+	(*Thread)(nil),                   // 30: kith.v1.Thread
+	(*Comment)(nil),                  // 31: kith.v1.Comment
+	(*ListedComment)(nil),            // 32: kith.v1.ListedComment
+	(*DiscussedPost)(nil),            // 33: kith.v1.DiscussedPost
+	(*Noticed)(nil),                  // 34: kith.v1.Noticed
+	(*Content)(nil),                  // 35: kith.v1.Content
+	(*Forwarded)(nil),                // 36: kith.v1.Forwarded
+	(*Generated)(nil),                // 37: kith.v1.Generated
 }
 var file_actors_feature_comments_comments_proto_depIdxs = []int32{
-	39, // 0: kith.v1.CommentItem.content:type_name -> kith.v1.Content
-	0,  // 1: kith.v1.ListCommentsRequest.order:type_name -> kith.v1.ListCommentsRequest.Order
-	2,  // 2: kith.v1.ListCommentsResponse.comments:type_name -> kith.v1.CommentItem
-	38, // 3: kith.v1.ActivityResponse.notices:type_name -> kith.v1.PostNotice
-	2,  // 4: kith.v1.GlanceAtThreadResponse.latest:type_name -> kith.v1.CommentItem
-	1,  // 5: kith.v1.NotifyOfPostRequest.why:type_name -> kith.v1.PostNotice.Why
-	1,  // 6: kith.v1.PostNotice.why:type_name -> kith.v1.PostNotice.Why
-	3,  // 7: kith.v1.Comments.Open:input_type -> kith.v1.OpenThreadRequest
-	5,  // 8: kith.v1.Comments.List:input_type -> kith.v1.ListCommentsRequest
-	7,  // 9: kith.v1.Comments.Activity:input_type -> kith.v1.ActivityRequest
-	9,  // 10: kith.v1.Comments.MarkSeen:input_type -> kith.v1.MarkActivitySeenRequest
-	11, // 11: kith.v1.Comments.Glance:input_type -> kith.v1.GlanceAtThreadRequest
-	13, // 12: kith.v1.Comments.Begun:input_type -> kith.v1.ThreadBegunRequest
-	15, // 13: kith.v1.Comments.Review:input_type -> kith.v1.ReviewThreadRequest
-	17, // 14: kith.v1.Comments.EndPage:input_type -> kith.v1.EndThreadsRequest
-	19, // 15: kith.v1.Comments.ClearPage:input_type -> kith.v1.ClearThreadsRequest
-	21, // 16: kith.v1.Comments.Clear:input_type -> kith.v1.ClearCommentsRequest
-	23, // 17: kith.v1.Comments.Deleted:input_type -> kith.v1.CommentDeletedRequest
-	25, // 18: kith.v1.Comments.UnlistPage:input_type -> kith.v1.UnlistCommentsRequest
-	27, // 19: kith.v1.Comments.Announce:input_type -> kith.v1.AnnounceCommentsRequest
-	29, // 20: kith.v1.Comments.Notify:input_type -> kith.v1.NotifyOfPostRequest
-	4,  // 21: kith.v1.Comments.Open:output_type -> kith.v1.OpenThreadResponse
-	6,  // 22: kith.v1.Comments.List:output_type -> kith.v1.ListCommentsResponse
-	8,  // 23: kith.v1.Comments.Activity:output_type -> kith.v1.ActivityResponse
-	10, // 24: kith.v1.Comments.MarkSeen:output_type -> kith.v1.MarkActivitySeenResponse
-	12, // 25: kith.v1.Comments.Glance:output_type -> kith.v1.GlanceAtThreadResponse
-	14, // 26: kith.v1.Comments.Begun:output_type -> kith.v1.ThreadBegunResponse
-	16, // 27: kith.v1.Comments.Review:output_type -> kith.v1.ReviewThreadResponse
-	18, // 28: kith.v1.Comments.EndPage:output_type -> kith.v1.EndThreadsResponse
-	20, // 29: kith.v1.Comments.ClearPage:output_type -> kith.v1.ClearThreadsResponse
-	22, // 30: kith.v1.Comments.Clear:output_type -> kith.v1.ClearCommentsResponse
-	24, // 31: kith.v1.Comments.Deleted:output_type -> kith.v1.CommentDeletedResponse
-	26, // 32: kith.v1.Comments.UnlistPage:output_type -> kith.v1.UnlistCommentsResponse
-	28, // 33: kith.v1.Comments.Announce:output_type -> kith.v1.AnnounceCommentsResponse
-	30, // 34: kith.v1.Comments.Notify:output_type -> kith.v1.NotifyOfPostResponse
-	21, // [21:35] is the sub-list for method output_type
-	7,  // [7:21] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	35, // 0: kith.v1.CommentItem.content:type_name -> kith.v1.Content
+	36, // 1: kith.v1.CommentItem.forwarded:type_name -> kith.v1.Forwarded
+	37, // 2: kith.v1.CommentItem.generated:type_name -> kith.v1.Generated
+	0,  // 3: kith.v1.ListCommentsRequest.order:type_name -> kith.v1.ListCommentsRequest.Order
+	1,  // 4: kith.v1.ListCommentsResponse.comments:type_name -> kith.v1.CommentItem
+	1,  // 5: kith.v1.GlanceAtThreadResponse.latest:type_name -> kith.v1.CommentItem
+	2,  // 6: kith.v1.Comments.Open:input_type -> kith.v1.OpenThreadRequest
+	4,  // 7: kith.v1.Comments.List:input_type -> kith.v1.ListCommentsRequest
+	6,  // 8: kith.v1.Comments.Glance:input_type -> kith.v1.GlanceAtThreadRequest
+	8,  // 9: kith.v1.Comments.Begun:input_type -> kith.v1.ThreadBegunRequest
+	10, // 10: kith.v1.Comments.Review:input_type -> kith.v1.ReviewThreadRequest
+	12, // 11: kith.v1.Comments.EndPage:input_type -> kith.v1.EndThreadsRequest
+	14, // 12: kith.v1.Comments.ClearPage:input_type -> kith.v1.ClearThreadsRequest
+	16, // 13: kith.v1.Comments.Clear:input_type -> kith.v1.ClearCommentsRequest
+	18, // 14: kith.v1.Comments.Deleted:input_type -> kith.v1.CommentDeletedRequest
+	20, // 15: kith.v1.Comments.UnlistPage:input_type -> kith.v1.UnlistCommentsRequest
+	22, // 16: kith.v1.Comments.Announce:input_type -> kith.v1.AnnounceCommentsRequest
+	24, // 17: kith.v1.Comments.Recall:input_type -> kith.v1.RecallNoticesRequest
+	26, // 18: kith.v1.Comments.RecallPage:input_type -> kith.v1.RecallExpiredRequest
+	3,  // 19: kith.v1.Comments.Open:output_type -> kith.v1.OpenThreadResponse
+	5,  // 20: kith.v1.Comments.List:output_type -> kith.v1.ListCommentsResponse
+	7,  // 21: kith.v1.Comments.Glance:output_type -> kith.v1.GlanceAtThreadResponse
+	9,  // 22: kith.v1.Comments.Begun:output_type -> kith.v1.ThreadBegunResponse
+	11, // 23: kith.v1.Comments.Review:output_type -> kith.v1.ReviewThreadResponse
+	13, // 24: kith.v1.Comments.EndPage:output_type -> kith.v1.EndThreadsResponse
+	15, // 25: kith.v1.Comments.ClearPage:output_type -> kith.v1.ClearThreadsResponse
+	17, // 26: kith.v1.Comments.Clear:output_type -> kith.v1.ClearCommentsResponse
+	19, // 27: kith.v1.Comments.Deleted:output_type -> kith.v1.CommentDeletedResponse
+	21, // 28: kith.v1.Comments.UnlistPage:output_type -> kith.v1.UnlistCommentsResponse
+	23, // 29: kith.v1.Comments.Announce:output_type -> kith.v1.AnnounceCommentsResponse
+	25, // 30: kith.v1.Comments.Recall:output_type -> kith.v1.RecallNoticesResponse
+	27, // 31: kith.v1.Comments.RecallPage:output_type -> kith.v1.RecallExpiredResponse
+	19, // [19:32] is the sub-list for method output_type
+	6,  // [6:19] is the sub-list for method input_type
+	6,  // [6:6] is the sub-list for extension type_name
+	6,  // [6:6] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_comments_comments_proto_init() }
@@ -2328,8 +2042,8 @@ func file_actors_feature_comments_comments_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_comments_comments_proto_rawDesc), len(file_actors_feature_comments_comments_proto_rawDesc)),
-			NumEnums:      2,
-			NumMessages:   37,
+			NumEnums:      1,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

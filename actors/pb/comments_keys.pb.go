@@ -74,28 +74,21 @@ func (DiscussedPostKey) TakeFrom(b Key) (k DiscussedPostKey, rest Key) {
 	return k, b
 }
 
-// PostNoticeKey is the key of a row of PostNotice.
-type PostNoticeKey struct {
-	Conversation uint64
-	Post         uint64
+// NoticedKey is the key of a row of Noticed.
+type NoticedKey struct {
+	Seq uint64
 }
 
 // Row says which rows have such keys.
-func (PostNoticeKey) Row() *PostNotice { return nil }
+func (NoticedKey) Row() *Noticed { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k PostNoticeKey) AppendTo(b Key) Key {
-	return b.U64(k.Conversation).U64(k.Post)
+func (k NoticedKey) AppendTo(b Key) Key {
+	return b.U64(k.Seq)
 }
 
 // TakeFrom splits off a leading key.
-func (PostNoticeKey) TakeFrom(b Key) (k PostNoticeKey, rest Key) {
-	k.Conversation, b = b.TakeU64()
-	k.Post, b = b.TakeU64()
+func (NoticedKey) TakeFrom(b Key) (k NoticedKey, rest Key) {
+	k.Seq, b = b.TakeU64()
 	return k, b
-}
-
-// PostNoticeByConversation names the rows whose keys begin so.
-func PostNoticeByConversation(conversation uint64) Prefix[PostNoticeKey] {
-	return Prefix[PostNoticeKey](Key(nil).U64(conversation))
 }

@@ -2658,14 +2658,16 @@ const file_actors_feature_dialogs_dialogs_proto_rawDesc = "" +
 	"\vDialogEntry\x12\x14\n" +
 	"\x05stamp\x18\x01 \x01(\x06R\x05stamp:=\x9a\xb5\x189\b!\x1a*to know what a device of theirs has missed0\x018\x01@\x01J\x01\x04X\x01\"j\n" +
 	"\rPinnedDialogs\x12)\n" +
-	"\x10conversation_ids\x18\x01 \x03(\x04R\x0fconversationIds:.\x9a\xb5\x18*\b\"\x1a\x17to keep dialogs in view*\adialogs0\x01@\x01X\x012\xe0\b\n" +
+	"\x10conversation_ids\x18\x01 \x03(\x04R\x0fconversationIds:.\x9a\xb5\x18*\b\"\x1a\x17to keep dialogs in view*\adialogs0\x01@\x01X\x012\xe4\b\n" +
 	"\aDialogs\x12N\n" +
 	"\x04List\x12\x1b.kith.v1.ListDialogsRequest\x1a\x1c.kith.v1.ListDialogsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12@\n" +
 	"\x04Sync\x12\x14.kith.v1.SyncRequest\x1a\x15.kith.v1.SyncResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12L\n" +
-	"\tSetPinned\x12\x19.kith.v1.SetPinnedRequest\x1a\x1a.kith.v1.SetPinnedResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12I\n" +
-	"\bSetMuted\x12\x18.kith.v1.SetMutedRequest\x1a\x19.kith.v1.SetMutedResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12R\n" +
-	"\vSetArchived\x12\x1b.kith.v1.SetArchivedRequest\x1a\x1c.kith.v1.SetArchivedResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12L\n" +
-	"\tSetHidden\x12\x19.kith.v1.SetHiddenRequest\x1a\x1a.kith.v1.SetHiddenResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12I\n" +
+	"\tSetPinned\x12\x19.kith.v1.SetPinnedRequest\x1a\x1a.kith.v1.SetPinnedResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12K\n" +
+	"\bSetMuted\x12\x18.kith.v1.SetMutedRequest\x1a\x19.kith.v1.SetMutedResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12R\n" +
+	"\vSetArchived\x12\x1b.kith.v1.SetArchivedRequest\x1a\x1c.kith.v1.SetArchivedResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12N\n" +
+	"\tSetHidden\x12\x19.kith.v1.SetHiddenRequest\x1a\x1a.kith.v1.SetHiddenResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12I\n" +
 	"\bSetDraft\x12\x18.kith.v1.SetDraftRequest\x1a\x19.kith.v1.SetDraftResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12O\n" +
 	"\n" +
 	"MarkUnread\x12\x1a.kith.v1.MarkUnreadRequest\x1a\x1b.kith.v1.MarkUnreadResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12Q\n" +

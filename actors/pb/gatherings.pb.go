@@ -1823,6 +1823,7 @@ type TurnAwayRequest struct {
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	Date           uint32                 `protobuf:"varint,4,opt,name=date,proto3" json:"date,omitempty"` // The default is 1.
 	UserId         string                 `protobuf:"bytes,5,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Undo           bool                   `protobuf:"varint,6,opt,name=undo,proto3" json:"undo,omitempty"` // Let them answer again. People with the state TURNED_AWAY lists them.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1890,6 +1891,13 @@ func (x *TurnAwayRequest) GetUserId() string {
 		return x.UserId
 	}
 	return ""
+}
+
+func (x *TurnAwayRequest) GetUndo() bool {
+	if x != nil {
+		return x.Undo
+	}
+	return false
 }
 
 type TurnAwayResponse struct {
@@ -3887,7 +3895,7 @@ var File_actors_feature_gatherings_gatherings_proto protoreflect.FileDescriptor
 
 const file_actors_feature_gatherings_gatherings_proto_rawDesc = "" +
 	"\n" +
-	"*actors/feature/gatherings/gatherings.proto\x12\akith.v1\x1a&actors/feature/comments/comments.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xc3\x01\n" +
+	"*actors/feature/gatherings/gatherings.proto\x12\akith.v1\x1a$actors/feature/notices/notices.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xc3\x01\n" +
 	"\n" +
 	"Repetition\x12/\n" +
 	"\x05every\x18\x01 \x01(\x0e2\x19.kith.v1.Repetition.EveryR\x05every\x12\x1a\n" +
@@ -4052,14 +4060,15 @@ const file_actors_feature_gatherings_gatherings_proto_rawDesc = "" +
 	"\bAttendee\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x16\n" +
 	"\x06guests\x18\x02 \x01(\rR\x06guests\x12\x18\n" +
-	"\aarrived\x18\x03 \x01(\bR\aarrived\"\x98\x01\n" +
+	"\aarrived\x18\x03 \x01(\bR\aarrived\"\xac\x01\n" +
 	"\x0fTurnAwayRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04date\x18\x04 \x01(\rR\x04date\x12\x17\n" +
-	"\auser_id\x18\x05 \x01(\tR\x06userId\"\x12\n" +
+	"\auser_id\x18\x05 \x01(\tR\x06userId\x12\x12\n" +
+	"\x04undo\x18\x06 \x01(\bR\x04undo\"\x12\n" +
 	"\x10TurnAwayResponse\"\xab\x01\n" +
 	"\x0eCheckInRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
@@ -4376,7 +4385,7 @@ func file_actors_feature_gatherings_gatherings_proto_init() {
 	if File_actors_feature_gatherings_gatherings_proto != nil {
 		return
 	}
-	file_actors_feature_comments_comments_proto_init()
+	file_actors_feature_notices_notices_proto_init()
 	file_actors_feature_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
 	file_actors_feature_gatherings_gatherings_proto_msgTypes[11].OneofWrappers = []any{}

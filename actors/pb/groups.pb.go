@@ -4587,7 +4587,7 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\fGroupRations\x12#\n" +
 	"\rinvited_until\x18\x01 \x01(\x03R\finvitedUntil\x12\x1f\n" +
 	"\vadded_until\x18\x02 \x01(\x03R\n" +
-	"addedUntil:`\x9a\xb5\x18\\\b6\x1aRto limit how many people the user invites, and how often others add them to groups0\x01@\x01X\x012\xe2&\n" +
+	"addedUntil:`\x9a\xb5\x18\\\b6\x1aRto limit how many people the user invites, and how often others add them to groups0\x01@\x01X\x012\xea&\n" +
 	"\x06Groups\x12O\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateGroupRequest\x1a\x1c.kith.v1.CreateGroupResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02\x18\x01@\x01\x12Z\n" +
@@ -4603,19 +4603,19 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x05Leave\x12\x15.kith.v1.LeaveRequest\x1a\x16.kith.v1.LeaveResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12X\n" +
 	"\x06Remove\x12\x16.kith.v1.RemoveRequest\x1a\x17.kith.v1.RemoveResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12S\n" +
 	"\x04Bans\x12\x14.kith.v1.BansRequest\x1a\x15.kith.v1.BansResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12U\n" +
-	"\x05Unban\x12\x15.kith.v1.UnbanRequest\x1a\x16.kith.v1.UnbanResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12W\n" +
-	"\aSetRole\x12\x17.kith.v1.SetRoleRequest\x1a\x18.kith.v1.SetRoleResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12`\n" +
-	"\x06Change\x12\x1b.kith.v1.ChangeGroupRequest\x1a\x1c.kith.v1.ChangeGroupResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x12^\n" +
+	"\x05Unban\x12\x15.kith.v1.UnbanRequest\x1a\x16.kith.v1.UnbanResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12Y\n" +
+	"\aSetRole\x12\x17.kith.v1.SetRoleRequest\x1a\x18.kith.v1.SetRoleResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12b\n" +
+	"\x06Change\x12\x1b.kith.v1.ChangeGroupRequest\x1a\x1c.kith.v1.ChangeGroupResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12^\n" +
 	"\bDissolve\x12\x18.kith.v1.DissolveRequest\x1a\x19.kith.v1.DissolveResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12o\n" +
 	"\n" +
 	"GetMembers\x12\x1f.kith.v1.GetGroupMembersRequest\x1a .kith.v1.GetGroupMembersResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12n\n" +
 	"\n" +
-	"CreateRole\x12 .kith.v1.CreateCustomRoleRequest\x1a!.kith.v1.CreateCustomRoleResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x12n\n" +
+	"CreateRole\x12 .kith.v1.CreateCustomRoleRequest\x1a!.kith.v1.CreateCustomRoleResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x12p\n" +
 	"\n" +
-	"ChangeRole\x12 .kith.v1.ChangeCustomRoleRequest\x1a!.kith.v1.ChangeCustomRoleResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x12p\n" +
+	"ChangeRole\x12 .kith.v1.ChangeCustomRoleRequest\x1a!.kith.v1.ChangeCustomRoleResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12p\n" +
 	"\n" +
-	"DeleteRole\x12 .kith.v1.DeleteCustomRoleRequest\x1a!.kith.v1.DeleteCustomRoleResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12e\n" +
-	"\vAssignRoles\x12\x1b.kith.v1.AssignRolesRequest\x1a\x1c.kith.v1.AssignRolesResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x12h\n" +
+	"DeleteRole\x12 .kith.v1.DeleteCustomRoleRequest\x1a!.kith.v1.DeleteCustomRoleResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12g\n" +
+	"\vAssignRoles\x12\x1b.kith.v1.AssignRolesRequest\x1a\x1c.kith.v1.AssignRolesResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12h\n" +
 	"\bSetTitle\x12\x1e.kith.v1.SetMemberTitleRequest\x1a\x1f.kith.v1.SetMemberTitleResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x12w\n" +
 	"\rSetAttributes\x12#.kith.v1.SetMemberAttributesRequest\x1a$.kith.v1.SetMemberAttributesResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x12j\n" +
 	"\bRestrict\x12\x1e.kith.v1.RestrictMemberRequest\x1a\x1f.kith.v1.RestrictMemberResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12Y\n" +

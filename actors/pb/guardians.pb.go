@@ -1426,7 +1426,7 @@ const file_actors_feature_guardians_guardians_proto_rawDesc = "" +
 	"\tdevice_id\x18\x02 \x01(\tR\bdeviceId\x12\x1d\n" +
 	"\n" +
 	"expires_at\x18\x03 \x01(\x03R\texpiresAt:P\x9a\xb5\x18L\b\xea\x01\x1a,to find the minor who has invited a guardian0\x01@\x01X\x01j\auser_idr\n" +
-	"expires_at2\xeb\x06\n" +
+	"expires_at2\xed\x06\n" +
 	"\tGuardians\x12U\n" +
 	"\x06Invite\x12\x1e.kith.v1.InviteGuardianRequest\x1a\x1f.kith.v1.InviteGuardianResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01@\x01P\x01\x12^\n" +
@@ -1435,9 +1435,8 @@ const file_actors_feature_guardians_guardians_proto_rawDesc = "" +
 	"\x06Accept\x12\x1e.kith.v1.AcceptGuardianRequest\x1a\x1f.kith.v1.AcceptGuardianResponse\"\x0e\x8a\xb5\x18\n" +
 	"\b\x04\x12\x04code@\x01\x12T\n" +
 	"\x04List\x12\x1d.kith.v1.ListGuardiansRequest\x1a\x1e.kith.v1.ListGuardiansResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12H\n" +
-	"\x05Allow\x12\x19.kith.v1.AllowWardRequest\x1a\x1a.kith.v1.AllowWardResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12[\n" +
-	"\bWithdraw\x12 .kith.v1.WithdrawGuardianRequest\x1a!.kith.v1.WithdrawGuardianResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01@\x01P\x01\x12X\n" +
+	"\x05Allow\x12\x19.kith.v1.AllowWardRequest\x1a\x1a.kith.v1.AllowWardResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12]\n" +
+	"\bWithdraw\x12 .kith.v1.WithdrawGuardianRequest\x1a!.kith.v1.WithdrawGuardianResponse\"\f\x8a\xb5\x18\b\b\x010\x01@\x01P\x01\x12X\n" +
 	"\x05Offer\x12\x1d.kith.v1.OfferGuardianRequest\x1a\x1e.kith.v1.OfferGuardianResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04code(\x01@\x01\x12^\n" +
 	"\x05Check\x12\x1d.kith.v1.CheckGuardianRequest\x1a\x1e.kith.v1.CheckGuardianResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12K\n" +
 	"\x05Guard\x12\x15.kith.v1.GuardRequest\x1a\x16.kith.v1.GuardResponse\"\x13\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x12H\n" +

@@ -378,10 +378,10 @@ const file_actors_feature_modes_modes_proto_rawDesc = "" +
 	"\x16DiscreetChosenResponse\"N\n" +
 	"\x11ProtectionChanged\x12\x0e\n" +
 	"\x02on\x18\x01 \x01(\bR\x02on\x12\x1c\n" +
-	"\tprotected\x18\x02 \x01(\bR\tprotected:\v\x92\xb5\x18\a\b\x90\x03\x10\x02\x18\x012\xab\x02\n" +
-	"\x05Modes\x12c\n" +
-	"\vSetDiscreet\x12\x1b.kith.v1.SetDiscreetRequest\x1a\x1c.kith.v1.SetDiscreetResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12f\n" +
-	"\fSetProtected\x12\x1c.kith.v1.SetProtectedRequest\x1a\x1d.kith.v1.SetProtectedResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12U\n" +
+	"\tprotected\x18\x02 \x01(\bR\tprotected:\v\x92\xb5\x18\a\b\x90\x03\x10\x02\x18\x012\xaf\x02\n" +
+	"\x05Modes\x12e\n" +
+	"\vSetDiscreet\x12\x1b.kith.v1.SetDiscreetRequest\x1a\x1c.kith.v1.SetDiscreetResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12h\n" +
+	"\fSetProtected\x12\x1c.kith.v1.SetProtectedRequest\x1a\x1d.kith.v1.SetProtectedResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12U\n" +
 	"\x06Chosen\x12\x1e.kith.v1.DiscreetChosenRequest\x1a\x1f.kith.v1.DiscreetChosenResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 

@@ -403,8 +403,8 @@ type Op struct {
 	// Clients cannot call it: it is refused over WebSocket and HTTP. Only the server itself
 	// calls it.
 	Internal bool `protobuf:"varint,5,opt,name=internal,proto3" json:"internal,omitempty"`
-	// The method frees disk space or writes almost nothing. It is still allowed when the disk is
-	// nearly full.
+	// The method frees disk space, writes almost nothing, or protects somebody. It is still allowed when the disk is
+	// nearly full, because reading goes on, too.
 	Frees bool `protobuf:"varint,6,opt,name=frees,proto3" json:"frees,omitempty"`
 	// Minimum time in milliseconds between two calls by the same caller to the same entity.
 	// Earlier calls are answered but have no effect. Calls that end a state (see `ends`) always

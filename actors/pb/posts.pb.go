@@ -40,8 +40,10 @@ type PostItem struct {
 	PageOf         string                 `protobuf:"bytes,14,opt,name=page_of,json=pageOf,proto3" json:"page_of,omitempty"` // User id of the owner, if it is on the page of a person.
 	Tribe          string                 `protobuf:"bytes,15,opt,name=tribe,proto3" json:"tribe,omitempty"`                 // Name of the tribe, if it is in one.
 	// How many people have had it on their screen (see View); 0: fewer than five. Above 500 it is an estimate, within about 5 %.
-	Views         uint32 `protobuf:"varint,16,opt,name=views,proto3" json:"views,omitempty"`
-	OnWeb         bool   `protobuf:"varint,20,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"` // Anybody can read it without an account, at /t/<conversation_id>/<seq>.
+	Views         uint32     `protobuf:"varint,16,opt,name=views,proto3" json:"views,omitempty"`
+	Forwarded     *Forwarded `protobuf:"bytes,17,opt,name=forwarded,proto3" json:"forwarded,omitempty"` // As in MessageSent, like the next. Clients must show both.
+	Generated     *Generated `protobuf:"bytes,18,opt,name=generated,proto3" json:"generated,omitempty"`
+	OnWeb         bool       `protobuf:"varint,20,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"` // Anybody can read it without an account, at /t/<conversation_id>/<seq>.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -186,6 +188,20 @@ func (x *PostItem) GetViews() uint32 {
 		return x.Views
 	}
 	return 0
+}
+
+func (x *PostItem) GetForwarded() *Forwarded {
+	if x != nil {
+		return x.Forwarded
+	}
+	return nil
+}
+
+func (x *PostItem) GetGenerated() *Generated {
+	if x != nil {
+		return x.Generated
+	}
+	return nil
 }
 
 func (x *PostItem) GetOnWeb() bool {
@@ -984,6 +1000,7 @@ type PostStandingResponse struct {
 	Members       uint32                 `protobuf:"varint,7,opt,name=members,proto3" json:"members,omitempty"` // Of the tribe or the page.
 	Closed        bool                   `protobuf:"varint,8,opt,name=closed,proto3" json:"closed,omitempty"`   // The comments are closed.
 	Page          bool                   `protobuf:"varint,9,opt,name=page,proto3" json:"page,omitempty"`
+	Number        uint32                 `protobuf:"varint,10,opt,name=number,proto3" json:"number,omitempty"` // Of the member.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1079,6 +1096,13 @@ func (x *PostStandingResponse) GetPage() bool {
 		return x.Page
 	}
 	return false
+}
+
+func (x *PostStandingResponse) GetNumber() uint32 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
 }
 
 type PostShownRequest struct {
@@ -1719,7 +1743,7 @@ var File_actors_feature_posts_posts_proto protoreflect.FileDescriptor
 
 const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/posts/posts.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/comments/comments.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xf8\x03\n" +
+	" actors/feature/posts/posts.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/comments/comments.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xdc\x04\n" +
 	"\bPostItem\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x0e\n" +
@@ -1737,7 +1761,9 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\x0fcomments_closed\x18\r \x01(\bR\x0ecommentsClosed\x12\x17\n" +
 	"\apage_of\x18\x0e \x01(\tR\x06pageOf\x12\x14\n" +
 	"\x05tribe\x18\x0f \x01(\tR\x05tribe\x12\x14\n" +
-	"\x05views\x18\x10 \x01(\rR\x05views\x12\x15\n" +
+	"\x05views\x18\x10 \x01(\rR\x05views\x120\n" +
+	"\tforwarded\x18\x11 \x01(\v2\x12.kith.v1.ForwardedR\tforwarded\x120\n" +
+	"\tgenerated\x18\x12 \x01(\v2\x12.kith.v1.GeneratedR\tgenerated\x12\x15\n" +
 	"\x06on_web\x18\x14 \x01(\bR\x05onWeb\"\x83\x01\n" +
 	"\x10ListPostsRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
@@ -1784,7 +1810,7 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\x13PostStandingRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x17\n" +
-	"\auser_id\x18\x03 \x01(\tR\x06userId\"\x87\x02\n" +
+	"\auser_id\x18\x03 \x01(\tR\x06userId\"\x9f\x02\n" +
 	"\x14PostStandingResponse\x12\x14\n" +
 	"\x05reads\x18\x01 \x01(\bR\x05reads\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\bR\x06member\x12\x1c\n" +
@@ -1794,7 +1820,9 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\x06author\x18\x06 \x01(\tR\x06author\x12\x18\n" +
 	"\amembers\x18\a \x01(\rR\amembers\x12\x16\n" +
 	"\x06closed\x18\b \x01(\bR\x06closed\x12\x12\n" +
-	"\x04page\x18\t \x01(\bR\x04page\"m\n" +
+	"\x04page\x18\t \x01(\bR\x04page\x12\x16\n" +
+	"\x06number\x18\n" +
+	" \x01(\rR\x06number\"m\n" +
 	"\x10PostShownRequest\x12\x16\n" +
 	"\x06author\x18\x01 \x01(\tR\x06author\x12\x16\n" +
 	"\x06reader\x18\x02 \x01(\tR\x06reader\x12)\n" +
@@ -1891,51 +1919,55 @@ var file_actors_feature_posts_posts_proto_goTypes = []any{
 	(*Content)(nil),              // 31: kith.v1.Content
 	(*Readers)(nil),              // 32: kith.v1.Readers
 	(*CommentItem)(nil),          // 33: kith.v1.CommentItem
-	(Readers_Kind)(0),            // 34: kith.v1.Readers.Kind
-	(Right_Kind)(0),              // 35: kith.v1.Right.Kind
+	(*Forwarded)(nil),            // 34: kith.v1.Forwarded
+	(*Generated)(nil),            // 35: kith.v1.Generated
+	(Readers_Kind)(0),            // 36: kith.v1.Readers.Kind
+	(Right_Kind)(0),              // 37: kith.v1.Right.Kind
 }
 var file_actors_feature_posts_posts_proto_depIdxs = []int32{
 	30, // 0: kith.v1.PostItem.role:type_name -> kith.v1.Role
 	31, // 1: kith.v1.PostItem.content:type_name -> kith.v1.Content
 	32, // 2: kith.v1.PostItem.readers:type_name -> kith.v1.Readers
 	33, // 3: kith.v1.PostItem.latest:type_name -> kith.v1.CommentItem
-	0,  // 4: kith.v1.ListPostsResponse.posts:type_name -> kith.v1.PostItem
-	0,  // 5: kith.v1.GetPostResponse.post:type_name -> kith.v1.PostItem
-	8,  // 6: kith.v1.PostAudienceResponse.audiences:type_name -> kith.v1.AudienceItem
-	34, // 7: kith.v1.AudienceItem.kind:type_name -> kith.v1.Readers.Kind
-	32, // 8: kith.v1.ChangePostRequest.readers:type_name -> kith.v1.Readers
-	35, // 9: kith.v1.PostStandingResponse.rights:type_name -> kith.v1.Right.Kind
-	34, // 10: kith.v1.PostShownRequest.kind:type_name -> kith.v1.Readers.Kind
-	34, // 11: kith.v1.PostSettings.kind:type_name -> kith.v1.Readers.Kind
-	1,  // 12: kith.v1.Posts.List:input_type -> kith.v1.ListPostsRequest
-	2,  // 13: kith.v1.Posts.OfPerson:input_type -> kith.v1.PostsOfPersonRequest
-	4,  // 14: kith.v1.Posts.Get:input_type -> kith.v1.GetPostRequest
-	6,  // 15: kith.v1.Posts.Audience:input_type -> kith.v1.PostAudienceRequest
-	9,  // 16: kith.v1.Posts.Change:input_type -> kith.v1.ChangePostRequest
-	11, // 17: kith.v1.Posts.View:input_type -> kith.v1.ViewPostsRequest
-	13, // 18: kith.v1.Posts.Viewer:input_type -> kith.v1.PostViewerRequest
-	15, // 19: kith.v1.Posts.Standing:input_type -> kith.v1.PostStandingRequest
-	17, // 20: kith.v1.Posts.Shown:input_type -> kith.v1.PostShownRequest
-	19, // 21: kith.v1.Posts.Circle:input_type -> kith.v1.CircleRequest
-	21, // 22: kith.v1.Posts.Following:input_type -> kith.v1.FollowingRequest
-	23, // 23: kith.v1.Posts.UntagPage:input_type -> kith.v1.UntagPageRequest
-	3,  // 24: kith.v1.Posts.List:output_type -> kith.v1.ListPostsResponse
-	3,  // 25: kith.v1.Posts.OfPerson:output_type -> kith.v1.ListPostsResponse
-	5,  // 26: kith.v1.Posts.Get:output_type -> kith.v1.GetPostResponse
-	7,  // 27: kith.v1.Posts.Audience:output_type -> kith.v1.PostAudienceResponse
-	10, // 28: kith.v1.Posts.Change:output_type -> kith.v1.ChangePostResponse
-	12, // 29: kith.v1.Posts.View:output_type -> kith.v1.ViewPostsResponse
-	14, // 30: kith.v1.Posts.Viewer:output_type -> kith.v1.PostViewerResponse
-	16, // 31: kith.v1.Posts.Standing:output_type -> kith.v1.PostStandingResponse
-	18, // 32: kith.v1.Posts.Shown:output_type -> kith.v1.PostShownResponse
-	20, // 33: kith.v1.Posts.Circle:output_type -> kith.v1.CircleResponse
-	22, // 34: kith.v1.Posts.Following:output_type -> kith.v1.FollowingResponse
-	24, // 35: kith.v1.Posts.UntagPage:output_type -> kith.v1.UntagPageResponse
-	24, // [24:36] is the sub-list for method output_type
-	12, // [12:24] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	34, // 4: kith.v1.PostItem.forwarded:type_name -> kith.v1.Forwarded
+	35, // 5: kith.v1.PostItem.generated:type_name -> kith.v1.Generated
+	0,  // 6: kith.v1.ListPostsResponse.posts:type_name -> kith.v1.PostItem
+	0,  // 7: kith.v1.GetPostResponse.post:type_name -> kith.v1.PostItem
+	8,  // 8: kith.v1.PostAudienceResponse.audiences:type_name -> kith.v1.AudienceItem
+	36, // 9: kith.v1.AudienceItem.kind:type_name -> kith.v1.Readers.Kind
+	32, // 10: kith.v1.ChangePostRequest.readers:type_name -> kith.v1.Readers
+	37, // 11: kith.v1.PostStandingResponse.rights:type_name -> kith.v1.Right.Kind
+	36, // 12: kith.v1.PostShownRequest.kind:type_name -> kith.v1.Readers.Kind
+	36, // 13: kith.v1.PostSettings.kind:type_name -> kith.v1.Readers.Kind
+	1,  // 14: kith.v1.Posts.List:input_type -> kith.v1.ListPostsRequest
+	2,  // 15: kith.v1.Posts.OfPerson:input_type -> kith.v1.PostsOfPersonRequest
+	4,  // 16: kith.v1.Posts.Get:input_type -> kith.v1.GetPostRequest
+	6,  // 17: kith.v1.Posts.Audience:input_type -> kith.v1.PostAudienceRequest
+	9,  // 18: kith.v1.Posts.Change:input_type -> kith.v1.ChangePostRequest
+	11, // 19: kith.v1.Posts.View:input_type -> kith.v1.ViewPostsRequest
+	13, // 20: kith.v1.Posts.Viewer:input_type -> kith.v1.PostViewerRequest
+	15, // 21: kith.v1.Posts.Standing:input_type -> kith.v1.PostStandingRequest
+	17, // 22: kith.v1.Posts.Shown:input_type -> kith.v1.PostShownRequest
+	19, // 23: kith.v1.Posts.Circle:input_type -> kith.v1.CircleRequest
+	21, // 24: kith.v1.Posts.Following:input_type -> kith.v1.FollowingRequest
+	23, // 25: kith.v1.Posts.UntagPage:input_type -> kith.v1.UntagPageRequest
+	3,  // 26: kith.v1.Posts.List:output_type -> kith.v1.ListPostsResponse
+	3,  // 27: kith.v1.Posts.OfPerson:output_type -> kith.v1.ListPostsResponse
+	5,  // 28: kith.v1.Posts.Get:output_type -> kith.v1.GetPostResponse
+	7,  // 29: kith.v1.Posts.Audience:output_type -> kith.v1.PostAudienceResponse
+	10, // 30: kith.v1.Posts.Change:output_type -> kith.v1.ChangePostResponse
+	12, // 31: kith.v1.Posts.View:output_type -> kith.v1.ViewPostsResponse
+	14, // 32: kith.v1.Posts.Viewer:output_type -> kith.v1.PostViewerResponse
+	16, // 33: kith.v1.Posts.Standing:output_type -> kith.v1.PostStandingResponse
+	18, // 34: kith.v1.Posts.Shown:output_type -> kith.v1.PostShownResponse
+	20, // 35: kith.v1.Posts.Circle:output_type -> kith.v1.CircleResponse
+	22, // 36: kith.v1.Posts.Following:output_type -> kith.v1.FollowingResponse
+	24, // 37: kith.v1.Posts.UntagPage:output_type -> kith.v1.UntagPageResponse
+	26, // [26:38] is the sub-list for method output_type
+	14, // [14:26] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_posts_posts_proto_init() }

@@ -40,6 +40,8 @@ func (m *PostItem) CloneVT() *PostItem {
 	r.PageOf = m.PageOf
 	r.Tribe = m.Tribe
 	r.Views = m.Views
+	r.Forwarded = m.Forwarded.CloneVT()
+	r.Generated = m.Generated.CloneVT()
 	r.OnWeb = m.OnWeb
 	if rhs := m.Latest; rhs != nil {
 		tmpContainer := make([]*CommentItem, len(rhs))
@@ -364,6 +366,7 @@ func (m *PostStandingResponse) CloneVT() *PostStandingResponse {
 	r.Members = m.Members
 	r.Closed = m.Closed
 	r.Page = m.Page
+	r.Number = m.Number
 	if rhs := m.Rights; rhs != nil {
 		tmpContainer := make([]Right_Kind, len(rhs))
 		copy(tmpContainer, rhs)
@@ -661,6 +664,30 @@ func (m *PostItem) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		dAtA[i] = 0x1
 		i--
 		dAtA[i] = 0xa0
+	}
+	if m.Generated != nil {
+		size, err := m.Generated.MarshalToSizedBufferVT(dAtA[:i])
+		if err != nil {
+			return 0, err
+		}
+		i -= size
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0x92
+	}
+	if m.Forwarded != nil {
+		size, err := m.Forwarded.MarshalToSizedBufferVT(dAtA[:i])
+		if err != nil {
+			return 0, err
+		}
+		i -= size
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0x8a
 	}
 	if m.Views != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Views))
@@ -1517,6 +1544,11 @@ func (m *PostStandingResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) 
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Number != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Number))
+		i--
+		dAtA[i] = 0x50
+	}
 	if m.Page {
 		i--
 		if m.Page {
@@ -2262,6 +2294,14 @@ func (m *PostItem) SizeVT() (n int) {
 	if m.Views != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.Views))
 	}
+	if m.Forwarded != nil {
+		l = m.Forwarded.SizeVT()
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Generated != nil {
+		l = m.Generated.SizeVT()
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
 	if m.OnWeb {
 		n += 3
 	}
@@ -2565,6 +2605,9 @@ func (m *PostStandingResponse) SizeVT() (n int) {
 	}
 	if m.Page {
 		n += 2
+	}
+	if m.Number != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Number))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -3191,6 +3234,78 @@ func (m *PostItem) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 17:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Forwarded", wireType)
+			}
+			var msglen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				msglen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if msglen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + msglen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			if m.Forwarded == nil {
+				m.Forwarded = &Forwarded{}
+			}
+			if err := m.Forwarded.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				return err
+			}
+			iNdEx = postIndex
+		case 18:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Generated", wireType)
+			}
+			var msglen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				msglen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if msglen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + msglen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			if m.Generated == nil {
+				m.Generated = &Generated{}
+			}
+			if err := m.Generated.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				return err
+			}
+			iNdEx = postIndex
 		case 20:
 			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field OnWeb", wireType)
@@ -5073,6 +5188,25 @@ func (m *PostStandingResponse) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Page = bool(v != 0)
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Number", wireType)
+			}
+			m.Number = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Number |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -180,7 +180,7 @@ func (x PushSettings_Preview) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PushSettings_Preview.Descriptor instead.
 func (PushSettings_Preview) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{41, 0}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{45, 0}
 }
 
 // A PushNotification is what a device receives, as JSON with these field names and with numbers as numbers. Fields
@@ -195,17 +195,19 @@ type PushNotification struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// "show": show it, in place of the notification with the same tag.
 	// "take_back": remove the notification with this tag, unless its seq is higher than this one.
-	Type           string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
-	Tag            string `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"` // "c:<conversation_id>", or "c:<conversation_id>:<post>" for the comments on a post, or "r:<conversation_id>:<seq>" for a reminder.
+	Type string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
+	// "c:<conversation_id>" for messages, the same with further numbers for each notice in Notices.List, and "r:<conversation_id>:<seq>" for a reminder.
+	Tag            string `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"`
 	ConversationId uint64 `protobuf:"varint,3,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Seq            uint64 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`   // Of the message; 0 if `post` is set.
-	Post           uint64 `protobuf:"varint,5,opt,name=post,proto3" json:"post,omitempty"` // Seq of the post at which somebody has answered or mentioned the person; 0: it is about a message.
+	Seq            uint64 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`   // Of the message; 0 for a notice.
+	Post           uint64 `protobuf:"varint,5,opt,name=post,proto3" json:"post,omitempty"` // Seq of the post of a notice; 0: it is about a message or, without a seq, about a tribe.
 	// The name of the sender as the person has given it, or of the group. Empty: use the name of the app.
 	Title string `protobuf:"bytes,6,opt,name=title,proto3" json:"title,omitempty"`
 	// In the person's language. With take_back: for platforms that can replace a notification but not
 	// remove it; empty if the person has read the message.
 	Body          string `protobuf:"bytes,7,opt,name=body,proto3" json:"body,omitempty"`
-	Badge         uint64 `protobuf:"varint,8,opt,name=badge,proto3" json:"badge,omitempty"` // Unread messages in dialogs that are not muted, as in UnreadTotals.
+	Badge         uint64 `protobuf:"varint,8,opt,name=badge,proto3" json:"badge,omitempty"`   // Unread messages in dialogs that are not muted, as in UnreadTotals.
+	Silent        bool   `protobuf:"varint,9,opt,name=silent,proto3" json:"silent,omitempty"` // Show it without a sound: it replaces an edited text, or a tribe has rung within the hour.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -294,6 +296,13 @@ func (x *PushNotification) GetBadge() uint64 {
 		return x.Badge
 	}
 	return 0
+}
+
+func (x *PushNotification) GetSilent() bool {
+	if x != nil {
+		return x.Silent
+	}
+	return false
 }
 
 // A PushAddress says where the notifications for a device are sent.
@@ -1888,6 +1897,166 @@ func (x *SettlePushResponse) GetMore() bool {
 	return false
 }
 
+type ReviewPushRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ReviewPushRequest) Reset() {
+	*x = ReviewPushRequest{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewPushRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewPushRequest) ProtoMessage() {}
+
+func (x *ReviewPushRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewPushRequest.ProtoReflect.Descriptor instead.
+func (*ReviewPushRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *ReviewPushRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+type ReviewPushResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewPushResponse) Reset() {
+	*x = ReviewPushResponse{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewPushResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewPushResponse) ProtoMessage() {}
+
+func (x *ReviewPushResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewPushResponse.ProtoReflect.Descriptor instead.
+func (*ReviewPushResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{33}
+}
+
+type ReviewPushesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewPushesRequest) Reset() {
+	*x = ReviewPushesRequest{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewPushesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewPushesRequest) ProtoMessage() {}
+
+func (x *ReviewPushesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewPushesRequest.ProtoReflect.Descriptor instead.
+func (*ReviewPushesRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *ReviewPushesRequest) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+type ReviewPushesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewPushesResponse) Reset() {
+	*x = ReviewPushesResponse{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewPushesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewPushesResponse) ProtoMessage() {}
+
+func (x *ReviewPushesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewPushesResponse.ProtoReflect.Descriptor instead.
+func (*ReviewPushesResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{35}
+}
+
 type RemindPushRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	DeviceId      string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
@@ -1897,7 +2066,7 @@ type RemindPushRequest struct {
 
 func (x *RemindPushRequest) Reset() {
 	*x = RemindPushRequest{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[32]
+	mi := &file_actors_feature_push_push_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1909,7 +2078,7 @@ func (x *RemindPushRequest) String() string {
 func (*RemindPushRequest) ProtoMessage() {}
 
 func (x *RemindPushRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[32]
+	mi := &file_actors_feature_push_push_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1922,7 +2091,7 @@ func (x *RemindPushRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindPushRequest.ProtoReflect.Descriptor instead.
 func (*RemindPushRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RemindPushRequest) GetDeviceId() string {
@@ -1940,7 +2109,7 @@ type RemindPushResponse struct {
 
 func (x *RemindPushResponse) Reset() {
 	*x = RemindPushResponse{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[33]
+	mi := &file_actors_feature_push_push_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1952,7 +2121,7 @@ func (x *RemindPushResponse) String() string {
 func (*RemindPushResponse) ProtoMessage() {}
 
 func (x *RemindPushResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[33]
+	mi := &file_actors_feature_push_push_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1965,7 +2134,7 @@ func (x *RemindPushResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindPushResponse.ProtoReflect.Descriptor instead.
 func (*RemindPushResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{37}
 }
 
 type PushReachableRequest struct {
@@ -1977,7 +2146,7 @@ type PushReachableRequest struct {
 
 func (x *PushReachableRequest) Reset() {
 	*x = PushReachableRequest{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[34]
+	mi := &file_actors_feature_push_push_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1989,7 +2158,7 @@ func (x *PushReachableRequest) String() string {
 func (*PushReachableRequest) ProtoMessage() {}
 
 func (x *PushReachableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[34]
+	mi := &file_actors_feature_push_push_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2002,7 +2171,7 @@ func (x *PushReachableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushReachableRequest.ProtoReflect.Descriptor instead.
 func (*PushReachableRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PushReachableRequest) GetUser() uint64 {
@@ -2021,7 +2190,7 @@ type PushReachableResponse struct {
 
 func (x *PushReachableResponse) Reset() {
 	*x = PushReachableResponse{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[35]
+	mi := &file_actors_feature_push_push_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2033,7 +2202,7 @@ func (x *PushReachableResponse) String() string {
 func (*PushReachableResponse) ProtoMessage() {}
 
 func (x *PushReachableResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[35]
+	mi := &file_actors_feature_push_push_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2046,7 +2215,7 @@ func (x *PushReachableResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushReachableResponse.ProtoReflect.Descriptor instead.
 func (*PushReachableResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *PushReachableResponse) GetUserId() string {
@@ -2068,7 +2237,7 @@ type PushPeekRequest struct {
 
 func (x *PushPeekRequest) Reset() {
 	*x = PushPeekRequest{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[36]
+	mi := &file_actors_feature_push_push_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2080,7 +2249,7 @@ func (x *PushPeekRequest) String() string {
 func (*PushPeekRequest) ProtoMessage() {}
 
 func (x *PushPeekRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[36]
+	mi := &file_actors_feature_push_push_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2093,7 +2262,7 @@ func (x *PushPeekRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushPeekRequest.ProtoReflect.Descriptor instead.
 func (*PushPeekRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *PushPeekRequest) GetConversationId() uint64 {
@@ -2132,16 +2301,18 @@ type PushPeekResponse struct {
 	Discreet bool                   `protobuf:"varint,4,opt,name=discreet,proto3" json:"discreet,omitempty"`
 	Read     uint64                 `protobuf:"varint,5,opt,name=read,proto3" json:"read,omitempty"` // Seq of the last message that the caller has read.
 	// Unread messages, the latest first: for each author the latest one, and the latest that mentions the caller.
-	Messages      []*PushPeekResponse_Message `protobuf:"bytes,6,rep,name=messages,proto3" json:"messages,omitempty"`
-	Gone          []uint64                    `protobuf:"varint,7,rep,packed,name=gone,proto3" json:"gone,omitempty"` // Those of `shown` that the caller can no longer read.
-	Edited        []*PushPeekResponse_Message `protobuf:"bytes,8,rep,name=edited,proto3" json:"edited,omitempty"`     // Those of `shown` that were edited, with only `seq` and `edited`.
+	Messages []*PushPeekResponse_Message `protobuf:"bytes,6,rep,name=messages,proto3" json:"messages,omitempty"`
+	Gone     []uint64                    `protobuf:"varint,7,rep,packed,name=gone,proto3" json:"gone,omitempty"` // Those of `shown` that the caller can no longer read.
+	// Those of `shown` of whose deletion the caller would not hear, because the conversation is large.
+	Unheard       []uint64                    `protobuf:"varint,9,rep,packed,name=unheard,proto3" json:"unheard,omitempty"`
+	Edited        []*PushPeekResponse_Message `protobuf:"bytes,8,rep,name=edited,proto3" json:"edited,omitempty"` // Those of `shown` that were edited, with only `seq` and `edited`.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PushPeekResponse) Reset() {
 	*x = PushPeekResponse{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[37]
+	mi := &file_actors_feature_push_push_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2153,7 +2324,7 @@ func (x *PushPeekResponse) String() string {
 func (*PushPeekResponse) ProtoMessage() {}
 
 func (x *PushPeekResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[37]
+	mi := &file_actors_feature_push_push_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2166,7 +2337,7 @@ func (x *PushPeekResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushPeekResponse.ProtoReflect.Descriptor instead.
 func (*PushPeekResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *PushPeekResponse) GetType() Conversation_Type {
@@ -2218,6 +2389,13 @@ func (x *PushPeekResponse) GetGone() []uint64 {
 	return nil
 }
 
+func (x *PushPeekResponse) GetUnheard() []uint64 {
+	if x != nil {
+		return x.Unheard
+	}
+	return nil
+}
+
 func (x *PushPeekResponse) GetEdited() []*PushPeekResponse_Message {
 	if x != nil {
 		return x.Edited
@@ -2235,7 +2413,7 @@ type PushChanged struct {
 
 func (x *PushChanged) Reset() {
 	*x = PushChanged{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[38]
+	mi := &file_actors_feature_push_push_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2247,7 +2425,7 @@ func (x *PushChanged) String() string {
 func (*PushChanged) ProtoMessage() {}
 
 func (x *PushChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[38]
+	mi := &file_actors_feature_push_push_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2260,7 +2438,7 @@ func (x *PushChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushChanged.ProtoReflect.Descriptor instead.
 func (*PushChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{42}
 }
 
 // PushRegistered is sent when a device of the user has got a new token.
@@ -2273,7 +2451,7 @@ type PushRegistered struct {
 
 func (x *PushRegistered) Reset() {
 	*x = PushRegistered{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[39]
+	mi := &file_actors_feature_push_push_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2285,7 +2463,7 @@ func (x *PushRegistered) String() string {
 func (*PushRegistered) ProtoMessage() {}
 
 func (x *PushRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[39]
+	mi := &file_actors_feature_push_push_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2298,7 +2476,7 @@ func (x *PushRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushRegistered.ProtoReflect.Descriptor instead.
 func (*PushRegistered) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PushRegistered) GetDeviceId() string {
@@ -2317,7 +2495,7 @@ type PushDue struct {
 
 func (x *PushDue) Reset() {
 	*x = PushDue{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[40]
+	mi := &file_actors_feature_push_push_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2329,7 +2507,7 @@ func (x *PushDue) String() string {
 func (*PushDue) ProtoMessage() {}
 
 func (x *PushDue) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[40]
+	mi := &file_actors_feature_push_push_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2342,7 +2520,7 @@ func (x *PushDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushDue.ProtoReflect.Descriptor instead.
 func (*PushDue) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{44}
 }
 
 // PushSettings say of what a person is notified. The zero values are the defaults. Requests of strangers and hidden
@@ -2366,7 +2544,7 @@ type PushSettings struct {
 
 func (x *PushSettings) Reset() {
 	*x = PushSettings{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[41]
+	mi := &file_actors_feature_push_push_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2378,7 +2556,7 @@ func (x *PushSettings) String() string {
 func (*PushSettings) ProtoMessage() {}
 
 func (x *PushSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[41]
+	mi := &file_actors_feature_push_push_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2391,7 +2569,7 @@ func (x *PushSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushSettings.ProtoReflect.Descriptor instead.
 func (*PushSettings) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PushSettings) GetOff() bool {
@@ -2464,7 +2642,7 @@ type PushToken struct {
 
 func (x *PushToken) Reset() {
 	*x = PushToken{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[42]
+	mi := &file_actors_feature_push_push_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2476,7 +2654,7 @@ func (x *PushToken) String() string {
 func (*PushToken) ProtoMessage() {}
 
 func (x *PushToken) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[42]
+	mi := &file_actors_feature_push_push_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2489,7 +2667,7 @@ func (x *PushToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushToken.ProtoReflect.Descriptor instead.
 func (*PushToken) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *PushToken) GetProvider() PushAddress_Provider {
@@ -2538,7 +2716,7 @@ type PushAttention struct {
 
 func (x *PushAttention) Reset() {
 	*x = PushAttention{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[43]
+	mi := &file_actors_feature_push_push_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2550,7 +2728,7 @@ func (x *PushAttention) String() string {
 func (*PushAttention) ProtoMessage() {}
 
 func (x *PushAttention) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[43]
+	mi := &file_actors_feature_push_push_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2563,7 +2741,7 @@ func (x *PushAttention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushAttention.ProtoReflect.Descriptor instead.
 func (*PushAttention) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *PushAttention) GetDevice() string {
@@ -2592,7 +2770,7 @@ type PushHolder struct {
 
 func (x *PushHolder) Reset() {
 	*x = PushHolder{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[44]
+	mi := &file_actors_feature_push_push_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2604,7 +2782,7 @@ func (x *PushHolder) String() string {
 func (*PushHolder) ProtoMessage() {}
 
 func (x *PushHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[44]
+	mi := &file_actors_feature_push_push_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2617,7 +2795,7 @@ func (x *PushHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushHolder.ProtoReflect.Descriptor instead.
 func (*PushHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PushHolder) GetUserId() string {
@@ -2650,7 +2828,7 @@ type PushEverything struct {
 
 func (x *PushEverything) Reset() {
 	*x = PushEverything{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[45]
+	mi := &file_actors_feature_push_push_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2662,7 +2840,7 @@ func (x *PushEverything) String() string {
 func (*PushEverything) ProtoMessage() {}
 
 func (x *PushEverything) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[45]
+	mi := &file_actors_feature_push_push_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2675,7 +2853,7 @@ func (x *PushEverything) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushEverything.ProtoReflect.Descriptor instead.
 func (*PushEverything) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{49}
 }
 
 // A PushQueue has what a device shows, and what it is still owed. It has no texts: they are read when they are sent.
@@ -2694,7 +2872,7 @@ type PushQueue struct {
 
 func (x *PushQueue) Reset() {
 	*x = PushQueue{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[46]
+	mi := &file_actors_feature_push_push_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2706,7 +2884,7 @@ func (x *PushQueue) String() string {
 func (*PushQueue) ProtoMessage() {}
 
 func (x *PushQueue) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[46]
+	mi := &file_actors_feature_push_push_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2719,7 +2897,7 @@ func (x *PushQueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushQueue.ProtoReflect.Descriptor instead.
 func (*PushQueue) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *PushQueue) GetNotices() []*PushNotice {
@@ -2771,29 +2949,30 @@ func (x *PushQueue) GetRefusals() uint32 {
 	return 0
 }
 
-// A PushNotice is the state of one tag on one device. For a post, times of its PostNotice stand for the seqs.
+// A PushNotice is the state of one tag on one device. For a PostNotice, `post` is that of its key, and times stand for the seqs.
 type PushNotice struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Post           uint64                 `protobuf:"varint,2,opt,name=post,proto3" json:"post,omitempty"`
-	After          uint64                 `protobuf:"varint,3,opt,name=after,proto3" json:"after,omitempty"`                           // Messages up to this seq are settled.
-	Through        uint64                 `protobuf:"varint,4,opt,name=through,proto3" json:"through,omitempty"`                       // Later ones were not looked at yet.
-	Shown          uint64                 `protobuf:"varint,5,opt,name=shown,proto3" json:"shown,omitempty"`                           // Seq of the message that the device was sent last; 0: none.
-	Turn           uint64                 `protobuf:"varint,6,opt,name=turn,proto3" json:"turn,omitempty"`                             // Of its last change.
-	OwedAt         int64                  `protobuf:"varint,7,opt,name=owed_at,json=owedAt,proto3" json:"owed_at,omitempty"`           // Since when something may have to be sent, in Unix milliseconds; 0: nothing has.
-	Held           bool                   `protobuf:"varint,8,opt,name=held,proto3" json:"held,omitempty"`                             // It waits, because the person seems to be there.
-	Tried          bool                   `protobuf:"varint,9,opt,name=tried,proto3" json:"tried,omitempty"`                           // An attempt has no known end, so the device may show `chosen` instead.
-	Chosen         uint64                 `protobuf:"varint,10,opt,name=chosen,proto3" json:"chosen,omitempty"`                        // Seq of the message that was to be sent when the notice last changed.
-	Edited         uint64                 `protobuf:"varint,11,opt,name=edited,proto3" json:"edited,omitempty"`                        // Of the message that is shown, as it was then.
-	NotBefore      int64                  `protobuf:"varint,12,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"` // No other message replaces it until then, in Unix milliseconds.
-	Reminder       bool                   `protobuf:"varint,13,opt,name=reminder,proto3" json:"reminder,omitempty"`                    // It is about a reminder instead, and `post` is the seq of its message.
+	After          uint64                 `protobuf:"varint,3,opt,name=after,proto3" json:"after,omitempty"`                                 // Messages up to this seq are settled.
+	Through        uint64                 `protobuf:"varint,4,opt,name=through,proto3" json:"through,omitempty"`                             // Later ones were not looked at yet.
+	Shown          uint64                 `protobuf:"varint,5,opt,name=shown,proto3" json:"shown,omitempty"`                                 // Seq of the message that the device was sent last; 0: none.
+	Turn           uint64                 `protobuf:"varint,6,opt,name=turn,proto3" json:"turn,omitempty"`                                   // Of its last change.
+	OwedAt         int64                  `protobuf:"varint,7,opt,name=owed_at,json=owedAt,proto3" json:"owed_at,omitempty"`                 // Since when something may have to be sent, in Unix milliseconds; 0: nothing has.
+	Held           bool                   `protobuf:"varint,8,opt,name=held,proto3" json:"held,omitempty"`                                   // It waits, because the person seems to be there.
+	Tried          bool                   `protobuf:"varint,9,opt,name=tried,proto3" json:"tried,omitempty"`                                 // An attempt has no known end, so the device may show `chosen` instead.
+	Chosen         uint64                 `protobuf:"varint,10,opt,name=chosen,proto3" json:"chosen,omitempty"`                              // Seq of the message that was to be sent when the notice last changed.
+	Edited         uint64                 `protobuf:"varint,11,opt,name=edited,proto3" json:"edited,omitempty"`                              // Of the message that is shown, as it was then.
+	NotBefore      int64                  `protobuf:"varint,12,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`       // No other message replaces it until then, in Unix milliseconds.
+	SilentUntil    int64                  `protobuf:"varint,14,opt,name=silent_until,json=silentUntil,proto3" json:"silent_until,omitempty"` // Until then, what is shown all the same makes no sound. Unix milliseconds.
+	Reminder       bool                   `protobuf:"varint,13,opt,name=reminder,proto3" json:"reminder,omitempty"`                          // It is about a reminder instead, and `post` is the seq of its message.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *PushNotice) Reset() {
 	*x = PushNotice{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[47]
+	mi := &file_actors_feature_push_push_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2805,7 +2984,7 @@ func (x *PushNotice) String() string {
 func (*PushNotice) ProtoMessage() {}
 
 func (x *PushNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[47]
+	mi := &file_actors_feature_push_push_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2818,7 +2997,7 @@ func (x *PushNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushNotice.ProtoReflect.Descriptor instead.
 func (*PushNotice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *PushNotice) GetConversationId() uint64 {
@@ -2905,6 +3084,13 @@ func (x *PushNotice) GetNotBefore() int64 {
 	return 0
 }
 
+func (x *PushNotice) GetSilentUntil() int64 {
+	if x != nil {
+		return x.SilentUntil
+	}
+	return 0
+}
+
 func (x *PushNotice) GetReminder() bool {
 	if x != nil {
 		return x.Reminder
@@ -2923,7 +3109,7 @@ type PushRecalled struct {
 
 func (x *PushRecalled) Reset() {
 	*x = PushRecalled{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[48]
+	mi := &file_actors_feature_push_push_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2935,7 +3121,7 @@ func (x *PushRecalled) String() string {
 func (*PushRecalled) ProtoMessage() {}
 
 func (x *PushRecalled) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[48]
+	mi := &file_actors_feature_push_push_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2948,7 +3134,7 @@ func (x *PushRecalled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushRecalled.ProtoReflect.Descriptor instead.
 func (*PushRecalled) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *PushRecalled) GetMembers() []uint32 {
@@ -2973,13 +3159,14 @@ type PushPeekResponse_Message struct {
 	Text          string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`          // Its beginning.
 	Phrase        string                 `protobuf:"bytes,5,opt,name=phrase,proto3" json:"phrase,omitempty"`      // For a message without a text: "Picture".
 	Edited        uint64                 `protobuf:"varint,6,opt,name=edited,proto3" json:"edited,omitempty"`     // As in MessageSent.
+	Asker         string                 `protobuf:"bytes,7,opt,name=asker,proto3" json:"asker,omitempty"`        // If it is the answer of an assistant.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PushPeekResponse_Message) Reset() {
 	*x = PushPeekResponse_Message{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[49]
+	mi := &file_actors_feature_push_push_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2991,7 +3178,7 @@ func (x *PushPeekResponse_Message) String() string {
 func (*PushPeekResponse_Message) ProtoMessage() {}
 
 func (x *PushPeekResponse_Message) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[49]
+	mi := &file_actors_feature_push_push_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3004,7 +3191,7 @@ func (x *PushPeekResponse_Message) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushPeekResponse_Message.ProtoReflect.Descriptor instead.
 func (*PushPeekResponse_Message) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{37, 0}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{41, 0}
 }
 
 func (x *PushPeekResponse_Message) GetSeq() uint64 {
@@ -3049,11 +3236,18 @@ func (x *PushPeekResponse_Message) GetEdited() uint64 {
 	return 0
 }
 
+func (x *PushPeekResponse_Message) GetAsker() string {
+	if x != nil {
+		return x.Asker
+	}
+	return ""
+}
+
 var File_actors_feature_push_push_proto protoreflect.FileDescriptor
 
 const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\n" +
-	"\x1eactors/feature/push/push.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a\x17actors/pb/options.proto\"\xc7\x01\n" +
+	"\x1eactors/feature/push/push.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a\x17actors/pb/options.proto\"\xdf\x01\n" +
 	"\x10PushNotification\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x10\n" +
 	"\x03tag\x18\x02 \x01(\tR\x03tag\x12'\n" +
@@ -3062,7 +3256,8 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x04post\x18\x05 \x01(\x04R\x04post\x12\x14\n" +
 	"\x05title\x18\x06 \x01(\tR\x05title\x12\x12\n" +
 	"\x04body\x18\a \x01(\tR\x04body\x12\x14\n" +
-	"\x05badge\x18\b \x01(\x04R\x05badge\"\xde\x01\n" +
+	"\x05badge\x18\b \x01(\x04R\x05badge\x12\x16\n" +
+	"\x06silent\x18\t \x01(\bR\x06silent\"\xde\x01\n" +
 	"\vPushAddress\x129\n" +
 	"\bprovider\x18\x01 \x01(\x0e2\x1d.kith.v1.PushAddress.ProviderR\bprovider\x12\x14\n" +
 	"\x05token\x18\x02 \x01(\tR\x05token\x12\x16\n" +
@@ -3178,7 +3373,13 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x04DEAD\x10\x04\x12\v\n" +
 	"\aREFUSED\x10\x05\"(\n" +
 	"\x12SettlePushResponse\x12\x12\n" +
-	"\x04more\x18\x01 \x01(\bR\x04more\"0\n" +
+	"\x04more\x18\x01 \x01(\bR\x04more\"<\n" +
+	"\x11ReviewPushRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x14\n" +
+	"\x12ReviewPushResponse\"+\n" +
+	"\x13ReviewPushesRequest\x12\x14\n" +
+	"\x05after\x18\x01 \x01(\x04R\x05after\"\x16\n" +
+	"\x14ReviewPushesResponse\"0\n" +
 	"\x11RemindPushRequest\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\"\x14\n" +
 	"\x12RemindPushResponse\"*\n" +
@@ -3190,7 +3391,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x04R\x05after\x12\x18\n" +
 	"\athrough\x18\x03 \x01(\x04R\athrough\x12\x14\n" +
-	"\x05shown\x18\x04 \x03(\x04R\x05shown\"\xbb\x03\n" +
+	"\x05shown\x18\x04 \x03(\x04R\x05shown\"\xeb\x03\n" +
 	"\x10PushPeekResponse\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x17\n" +
@@ -3198,15 +3399,17 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\bdiscreet\x18\x04 \x01(\bR\bdiscreet\x12\x12\n" +
 	"\x04read\x18\x05 \x01(\x04R\x04read\x12=\n" +
 	"\bmessages\x18\x06 \x03(\v2!.kith.v1.PushPeekResponse.MessageR\bmessages\x12\x12\n" +
-	"\x04gone\x18\a \x03(\x04R\x04gone\x129\n" +
-	"\x06edited\x18\b \x03(\v2!.kith.v1.PushPeekResponse.MessageR\x06edited\x1a\x8b\x01\n" +
+	"\x04gone\x18\a \x03(\x04R\x04gone\x12\x18\n" +
+	"\aunheard\x18\t \x03(\x04R\aunheard\x129\n" +
+	"\x06edited\x18\b \x03(\v2!.kith.v1.PushPeekResponse.MessageR\x06edited\x1a\xa1\x01\n" +
 	"\aMessage\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12\x1a\n" +
 	"\bmentions\x18\x03 \x01(\bR\bmentions\x12\x12\n" +
 	"\x04text\x18\x04 \x01(\tR\x04text\x12\x16\n" +
 	"\x06phrase\x18\x05 \x01(\tR\x06phrase\x12\x16\n" +
-	"\x06edited\x18\x06 \x01(\x04R\x06edited\"\x1a\n" +
+	"\x06edited\x18\x06 \x01(\x04R\x06edited\x12\x14\n" +
+	"\x05asker\x18\a \x01(\tR\x05asker\"\x1a\n" +
 	"\vPushChanged:\v\x92\xb5\x18\a\b\xa0\x05\x10\x02\x18\x01\":\n" +
 	"\x0ePushRegistered\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId:\v\x92\xb5\x18\a\b\xa1\x05\x10\x02\x18\x01\"\x16\n" +
@@ -3253,7 +3456,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\n" +
 	"not_before\x18\x05 \x01(\x03R\tnotBefore\x12\x17\n" +
 	"\aends_at\x18\x06 \x01(\x03R\x06endsAt\x12\x1a\n" +
-	"\brefusals\x18\a \x01(\rR\brefusals:V\x9a\xb5\x18R\b\x9d\x03\x1a3to send each notification once, and to take it back0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\xd1\x02\n" +
+	"\brefusals\x18\a \x01(\rR\brefusals:V\x9a\xb5\x18R\b\x9d\x03\x1a3to send each notification once, and to take it back0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\xf4\x02\n" +
 	"\n" +
 	"PushNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
@@ -3269,18 +3472,20 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	" \x01(\x04R\x06chosen\x12\x16\n" +
 	"\x06edited\x18\v \x01(\x04R\x06edited\x12\x1d\n" +
 	"\n" +
-	"not_before\x18\f \x01(\x03R\tnotBefore\x12\x1a\n" +
+	"not_before\x18\f \x01(\x03R\tnotBefore\x12!\n" +
+	"\fsilent_until\x18\x0e \x01(\x03R\vsilentUntil\x12\x1a\n" +
 	"\breminder\x18\r \x01(\bR\breminder\"\x97\x01\n" +
 	"\fPushRecalled\x12\x18\n" +
 	"\amembers\x18\x01 \x03(\rR\amembers\x12\x17\n" +
-	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:T\x9a\xb5\x18P\b\x9e\x03\x1a3to send each notification once, and to take it back0\x03@\x01X\x01j\amembersr\aends_at2\x83\f\n" +
+	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:T\x9a\xb5\x18P\b\x9e\x03\x1a3to send each notification once, and to take it back0\x03@\x01X\x01j\amembersr\aends_at2\xaf\r\n" +
 	"\x04Push\x12E\n" +
 	"\x03Get\x12\x17.kith.v1.GetPushRequest\x1a\x18.kith.v1.GetPushResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12S\n" +
 	"\bRegister\x12\x1c.kith.v1.RegisterPushRequest\x1a\x1d.kith.v1.RegisterPushResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01@\x01x\x03\x12[\n" +
 	"\n" +
-	"Unregister\x12\x1e.kith.v1.UnregisterPushRequest\x1a\x1f.kith.v1.UnregisterPushResponse\"\f\x8a\xb5\x18\b\b\x010\x01@\x01P\x01\x12Z\n" +
-	"\vSetSettings\x12\x1f.kith.v1.SetPushSettingsRequest\x1a .kith.v1.SetPushSettingsResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12[\n" +
+	"Unregister\x12\x1e.kith.v1.UnregisterPushRequest\x1a\x1f.kith.v1.UnregisterPushResponse\"\f\x8a\xb5\x18\b\b\x010\x01@\x01P\x01\x12\\\n" +
+	"\vSetSettings\x12\x1f.kith.v1.SetPushSettingsRequest\x1a .kith.v1.SetPushSettingsResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12[\n" +
 	"\rSetForeground\x12\x1d.kith.v1.SetForegroundRequest\x1a\x1e.kith.v1.SetForegroundResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12q\n" +
 	"\rSetEverything\x12!.kith.v1.SetPushEverythingRequest\x1a\".kith.v1.SetPushEverythingResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12t\n" +
 	"\rGetEverything\x12!.kith.v1.GetPushEverythingRequest\x1a\".kith.v1.GetPushEverythingResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12S\n" +
@@ -3291,7 +3496,10 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x03Due\x12\x17.kith.v1.DuePushRequest\x1a\x18.kith.v1.DuePushResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12S\n" +
 	"\aCompose\x12\x1b.kith.v1.ComposePushRequest\x1a\x1c.kith.v1.ComposePushResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12O\n" +
 	"\x06Settle\x12\x1a.kith.v1.SettlePushRequest\x1a\x1b.kith.v1.SettlePushResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
-	"\x06Remind\x12\x1a.kith.v1.RemindPushRequest\x1a\x1b.kith.v1.RemindPushResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12_\n" +
+	"\x06Remind\x12\x1a.kith.v1.RemindPushRequest\x1a\x1b.kith.v1.RemindPushResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
+	"\x06Review\x12\x1a.kith.v1.ReviewPushRequest\x1a\x1b.kith.v1.ReviewPushResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12W\n" +
+	"\n" +
+	"ReviewPage\x12\x1c.kith.v1.ReviewPushesRequest\x1a\x1d.kith.v1.ReviewPushesResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12_\n" +
 	"\tReachable\x12\x1d.kith.v1.PushReachableRequest\x1a\x1e.kith.v1.PushReachableResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12[\n" +
 	"\x04Peek\x12\x18.kith.v1.PushPeekRequest\x1a\x19.kith.v1.PushPeekResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
@@ -3308,7 +3516,7 @@ func file_actors_feature_push_push_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_push_push_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_actors_feature_push_push_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
+var file_actors_feature_push_push_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
 var file_actors_feature_push_push_proto_goTypes = []any{
 	(PushAddress_Provider)(0),         // 0: kith.v1.PushAddress.Provider
 	(SettlePushRequest_Outcome)(0),    // 1: kith.v1.SettlePushRequest.Outcome
@@ -3345,51 +3553,55 @@ var file_actors_feature_push_push_proto_goTypes = []any{
 	(*ComposePushResponse)(nil),       // 32: kith.v1.ComposePushResponse
 	(*SettlePushRequest)(nil),         // 33: kith.v1.SettlePushRequest
 	(*SettlePushResponse)(nil),        // 34: kith.v1.SettlePushResponse
-	(*RemindPushRequest)(nil),         // 35: kith.v1.RemindPushRequest
-	(*RemindPushResponse)(nil),        // 36: kith.v1.RemindPushResponse
-	(*PushReachableRequest)(nil),      // 37: kith.v1.PushReachableRequest
-	(*PushReachableResponse)(nil),     // 38: kith.v1.PushReachableResponse
-	(*PushPeekRequest)(nil),           // 39: kith.v1.PushPeekRequest
-	(*PushPeekResponse)(nil),          // 40: kith.v1.PushPeekResponse
-	(*PushChanged)(nil),               // 41: kith.v1.PushChanged
-	(*PushRegistered)(nil),            // 42: kith.v1.PushRegistered
-	(*PushDue)(nil),                   // 43: kith.v1.PushDue
-	(*PushSettings)(nil),              // 44: kith.v1.PushSettings
-	(*PushToken)(nil),                 // 45: kith.v1.PushToken
-	(*PushAttention)(nil),             // 46: kith.v1.PushAttention
-	(*PushHolder)(nil),                // 47: kith.v1.PushHolder
-	(*PushEverything)(nil),            // 48: kith.v1.PushEverything
-	(*PushQueue)(nil),                 // 49: kith.v1.PushQueue
-	(*PushNotice)(nil),                // 50: kith.v1.PushNotice
-	(*PushRecalled)(nil),              // 51: kith.v1.PushRecalled
-	(*PushPeekResponse_Message)(nil),  // 52: kith.v1.PushPeekResponse.Message
-	(Conversation_Type)(0),            // 53: kith.v1.Conversation.Type
+	(*ReviewPushRequest)(nil),         // 35: kith.v1.ReviewPushRequest
+	(*ReviewPushResponse)(nil),        // 36: kith.v1.ReviewPushResponse
+	(*ReviewPushesRequest)(nil),       // 37: kith.v1.ReviewPushesRequest
+	(*ReviewPushesResponse)(nil),      // 38: kith.v1.ReviewPushesResponse
+	(*RemindPushRequest)(nil),         // 39: kith.v1.RemindPushRequest
+	(*RemindPushResponse)(nil),        // 40: kith.v1.RemindPushResponse
+	(*PushReachableRequest)(nil),      // 41: kith.v1.PushReachableRequest
+	(*PushReachableResponse)(nil),     // 42: kith.v1.PushReachableResponse
+	(*PushPeekRequest)(nil),           // 43: kith.v1.PushPeekRequest
+	(*PushPeekResponse)(nil),          // 44: kith.v1.PushPeekResponse
+	(*PushChanged)(nil),               // 45: kith.v1.PushChanged
+	(*PushRegistered)(nil),            // 46: kith.v1.PushRegistered
+	(*PushDue)(nil),                   // 47: kith.v1.PushDue
+	(*PushSettings)(nil),              // 48: kith.v1.PushSettings
+	(*PushToken)(nil),                 // 49: kith.v1.PushToken
+	(*PushAttention)(nil),             // 50: kith.v1.PushAttention
+	(*PushHolder)(nil),                // 51: kith.v1.PushHolder
+	(*PushEverything)(nil),            // 52: kith.v1.PushEverything
+	(*PushQueue)(nil),                 // 53: kith.v1.PushQueue
+	(*PushNotice)(nil),                // 54: kith.v1.PushNotice
+	(*PushRecalled)(nil),              // 55: kith.v1.PushRecalled
+	(*PushPeekResponse_Message)(nil),  // 56: kith.v1.PushPeekResponse.Message
+	(Conversation_Type)(0),            // 57: kith.v1.Conversation.Type
 }
 var file_actors_feature_push_push_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.PushAddress.provider:type_name -> kith.v1.PushAddress.Provider
 	0,  // 1: kith.v1.GetPushResponse.providers:type_name -> kith.v1.PushAddress.Provider
-	44, // 2: kith.v1.GetPushResponse.settings:type_name -> kith.v1.PushSettings
+	48, // 2: kith.v1.GetPushResponse.settings:type_name -> kith.v1.PushSettings
 	0,  // 3: kith.v1.GetPushResponse.registered:type_name -> kith.v1.PushAddress.Provider
 	4,  // 4: kith.v1.RegisterPushRequest.address:type_name -> kith.v1.PushAddress
-	44, // 5: kith.v1.SetPushSettingsRequest.settings:type_name -> kith.v1.PushSettings
+	48, // 5: kith.v1.SetPushSettingsRequest.settings:type_name -> kith.v1.PushSettings
 	23, // 6: kith.v1.PushReceiversRequest.news:type_name -> kith.v1.PushNews
 	23, // 7: kith.v1.OwePushRequest.news:type_name -> kith.v1.PushNews
 	28, // 8: kith.v1.OwePushResponse.due:type_name -> kith.v1.PushTarget
 	0,  // 9: kith.v1.PushTarget.provider:type_name -> kith.v1.PushAddress.Provider
 	28, // 10: kith.v1.DuePushResponse.due:type_name -> kith.v1.PushTarget
-	50, // 11: kith.v1.ComposePushResponse.notice:type_name -> kith.v1.PushNotice
+	54, // 11: kith.v1.ComposePushResponse.notice:type_name -> kith.v1.PushNotice
 	3,  // 12: kith.v1.ComposePushResponse.notification:type_name -> kith.v1.PushNotification
 	4,  // 13: kith.v1.ComposePushResponse.address:type_name -> kith.v1.PushAddress
 	28, // 14: kith.v1.ComposePushResponse.target:type_name -> kith.v1.PushTarget
-	50, // 15: kith.v1.SettlePushRequest.notice:type_name -> kith.v1.PushNotice
+	54, // 15: kith.v1.SettlePushRequest.notice:type_name -> kith.v1.PushNotice
 	1,  // 16: kith.v1.SettlePushRequest.outcome:type_name -> kith.v1.SettlePushRequest.Outcome
-	53, // 17: kith.v1.PushPeekResponse.type:type_name -> kith.v1.Conversation.Type
-	52, // 18: kith.v1.PushPeekResponse.messages:type_name -> kith.v1.PushPeekResponse.Message
-	52, // 19: kith.v1.PushPeekResponse.edited:type_name -> kith.v1.PushPeekResponse.Message
-	53, // 20: kith.v1.PushSettings.muted_types:type_name -> kith.v1.Conversation.Type
+	57, // 17: kith.v1.PushPeekResponse.type:type_name -> kith.v1.Conversation.Type
+	56, // 18: kith.v1.PushPeekResponse.messages:type_name -> kith.v1.PushPeekResponse.Message
+	56, // 19: kith.v1.PushPeekResponse.edited:type_name -> kith.v1.PushPeekResponse.Message
+	57, // 20: kith.v1.PushSettings.muted_types:type_name -> kith.v1.Conversation.Type
 	2,  // 21: kith.v1.PushSettings.preview:type_name -> kith.v1.PushSettings.Preview
 	0,  // 22: kith.v1.PushToken.provider:type_name -> kith.v1.PushAddress.Provider
-	50, // 23: kith.v1.PushQueue.notices:type_name -> kith.v1.PushNotice
+	54, // 23: kith.v1.PushQueue.notices:type_name -> kith.v1.PushNotice
 	5,  // 24: kith.v1.Push.Get:input_type -> kith.v1.GetPushRequest
 	7,  // 25: kith.v1.Push.Register:input_type -> kith.v1.RegisterPushRequest
 	9,  // 26: kith.v1.Push.Unregister:input_type -> kith.v1.UnregisterPushRequest
@@ -3404,28 +3616,32 @@ var file_actors_feature_push_push_proto_depIdxs = []int32{
 	29, // 35: kith.v1.Push.Due:input_type -> kith.v1.DuePushRequest
 	31, // 36: kith.v1.Push.Compose:input_type -> kith.v1.ComposePushRequest
 	33, // 37: kith.v1.Push.Settle:input_type -> kith.v1.SettlePushRequest
-	35, // 38: kith.v1.Push.Remind:input_type -> kith.v1.RemindPushRequest
-	37, // 39: kith.v1.Push.Reachable:input_type -> kith.v1.PushReachableRequest
-	39, // 40: kith.v1.Push.Peek:input_type -> kith.v1.PushPeekRequest
-	6,  // 41: kith.v1.Push.Get:output_type -> kith.v1.GetPushResponse
-	8,  // 42: kith.v1.Push.Register:output_type -> kith.v1.RegisterPushResponse
-	10, // 43: kith.v1.Push.Unregister:output_type -> kith.v1.UnregisterPushResponse
-	12, // 44: kith.v1.Push.SetSettings:output_type -> kith.v1.SetPushSettingsResponse
-	14, // 45: kith.v1.Push.SetForeground:output_type -> kith.v1.SetForegroundResponse
-	16, // 46: kith.v1.Push.SetEverything:output_type -> kith.v1.SetPushEverythingResponse
-	18, // 47: kith.v1.Push.GetEverything:output_type -> kith.v1.GetPushEverythingResponse
-	20, // 48: kith.v1.Push.Hold:output_type -> kith.v1.HoldPushTokenResponse
-	22, // 49: kith.v1.Push.Lose:output_type -> kith.v1.LosePushTokenResponse
-	25, // 50: kith.v1.Push.Receivers:output_type -> kith.v1.PushReceiversResponse
-	27, // 51: kith.v1.Push.Owe:output_type -> kith.v1.OwePushResponse
-	30, // 52: kith.v1.Push.Due:output_type -> kith.v1.DuePushResponse
-	32, // 53: kith.v1.Push.Compose:output_type -> kith.v1.ComposePushResponse
-	34, // 54: kith.v1.Push.Settle:output_type -> kith.v1.SettlePushResponse
-	36, // 55: kith.v1.Push.Remind:output_type -> kith.v1.RemindPushResponse
-	38, // 56: kith.v1.Push.Reachable:output_type -> kith.v1.PushReachableResponse
-	40, // 57: kith.v1.Push.Peek:output_type -> kith.v1.PushPeekResponse
-	41, // [41:58] is the sub-list for method output_type
-	24, // [24:41] is the sub-list for method input_type
+	39, // 38: kith.v1.Push.Remind:input_type -> kith.v1.RemindPushRequest
+	35, // 39: kith.v1.Push.Review:input_type -> kith.v1.ReviewPushRequest
+	37, // 40: kith.v1.Push.ReviewPage:input_type -> kith.v1.ReviewPushesRequest
+	41, // 41: kith.v1.Push.Reachable:input_type -> kith.v1.PushReachableRequest
+	43, // 42: kith.v1.Push.Peek:input_type -> kith.v1.PushPeekRequest
+	6,  // 43: kith.v1.Push.Get:output_type -> kith.v1.GetPushResponse
+	8,  // 44: kith.v1.Push.Register:output_type -> kith.v1.RegisterPushResponse
+	10, // 45: kith.v1.Push.Unregister:output_type -> kith.v1.UnregisterPushResponse
+	12, // 46: kith.v1.Push.SetSettings:output_type -> kith.v1.SetPushSettingsResponse
+	14, // 47: kith.v1.Push.SetForeground:output_type -> kith.v1.SetForegroundResponse
+	16, // 48: kith.v1.Push.SetEverything:output_type -> kith.v1.SetPushEverythingResponse
+	18, // 49: kith.v1.Push.GetEverything:output_type -> kith.v1.GetPushEverythingResponse
+	20, // 50: kith.v1.Push.Hold:output_type -> kith.v1.HoldPushTokenResponse
+	22, // 51: kith.v1.Push.Lose:output_type -> kith.v1.LosePushTokenResponse
+	25, // 52: kith.v1.Push.Receivers:output_type -> kith.v1.PushReceiversResponse
+	27, // 53: kith.v1.Push.Owe:output_type -> kith.v1.OwePushResponse
+	30, // 54: kith.v1.Push.Due:output_type -> kith.v1.DuePushResponse
+	32, // 55: kith.v1.Push.Compose:output_type -> kith.v1.ComposePushResponse
+	34, // 56: kith.v1.Push.Settle:output_type -> kith.v1.SettlePushResponse
+	40, // 57: kith.v1.Push.Remind:output_type -> kith.v1.RemindPushResponse
+	36, // 58: kith.v1.Push.Review:output_type -> kith.v1.ReviewPushResponse
+	38, // 59: kith.v1.Push.ReviewPage:output_type -> kith.v1.ReviewPushesResponse
+	42, // 60: kith.v1.Push.Reachable:output_type -> kith.v1.PushReachableResponse
+	44, // 61: kith.v1.Push.Peek:output_type -> kith.v1.PushPeekResponse
+	43, // [43:62] is the sub-list for method output_type
+	24, // [24:43] is the sub-list for method input_type
 	24, // [24:24] is the sub-list for extension type_name
 	24, // [24:24] is the sub-list for extension extendee
 	0,  // [0:24] is the sub-list for field type_name
@@ -3444,7 +3660,7 @@ func file_actors_feature_push_push_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_push_push_proto_rawDesc), len(file_actors_feature_push_push_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   50,
+			NumMessages:   54,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

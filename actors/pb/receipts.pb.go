@@ -1740,13 +1740,14 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\n" +
 	"SharingSet\x12\x10\n" +
 	"\x03off\x18\x01 \x01(\bR\x03off\x12\x18\n" +
-	"\achanges\x18\x02 \x01(\rR\achanges:L\x9a\xb5\x18H\bB\x1a4to share how far they have read only if they want to*\bsettings0\x01@\x01X\x012\x94\x06\n" +
+	"\achanges\x18\x02 \x01(\rR\achanges:L\x9a\xb5\x18H\bB\x1a4to share how far they have read only if they want to*\bsettings0\x01@\x01X\x012\x96\x06\n" +
 	"\bReceipts\x12\\\n" +
 	"\bMarkRead\x12\x18.kith.v1.MarkReadRequest\x1a\x19.kith.v1.MarkReadResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12k\n" +
 	"\rMarkDelivered\x12\x1d.kith.v1.MarkDeliveredRequest\x1a\x1e.kith.v1.MarkDeliveredResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12Z\n" +
-	"\aReaders\x12\x17.kith.v1.ReadersRequest\x1a\x18.kith.v1.ReadersResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12O\n" +
+	"\aReaders\x12\x17.kith.v1.ReadersRequest\x1a\x18.kith.v1.ReadersResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12Q\n" +
 	"\n" +
-	"SetSharing\x12\x1a.kith.v1.SetSharingRequest\x1a\x1b.kith.v1.SetSharingResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12I\n" +
+	"SetSharing\x12\x1a.kith.v1.SetSharingRequest\x1a\x1b.kith.v1.SetSharingResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12I\n" +
 	"\aSharing\x12\x17.kith.v1.SharingRequest\x1a\x18.kith.v1.SharingResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12N\n" +
 	"\tSharePage\x12\x19.kith.v1.SharePageRequest\x1a\x1a.kith.v1.SharePageResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12B\n" +

@@ -373,6 +373,8 @@ type FoundMessage struct {
 	Kind           Sought_Kind            `protobuf:"varint,5,opt,name=kind,proto3,enum=kith.v1.Sought_Kind" json:"kind,omitempty"`
 	Excerpt        string                 `protobuf:"bytes,6,opt,name=excerpt,proto3" json:"excerpt,omitempty"` // Up to 160 characters around the first word that was found, with "…" where it is cut.
 	Words          []*FoundWord           `protobuf:"bytes,7,rep,name=words,proto3" json:"words,omitempty"`
+	Forwarded      bool                   `protobuf:"varint,8,opt,name=forwarded,proto3" json:"forwarded,omitempty"` // The words are not those of `by`.
+	Generated      bool                   `protobuf:"varint,9,opt,name=generated,proto3" json:"generated,omitempty"` // A model has written them. Clients must show that.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -454,6 +456,20 @@ func (x *FoundMessage) GetWords() []*FoundWord {
 		return x.Words
 	}
 	return nil
+}
+
+func (x *FoundMessage) GetForwarded() bool {
+	if x != nil {
+		return x.Forwarded
+	}
+	return false
+}
+
+func (x *FoundMessage) GetGenerated() bool {
+	if x != nil {
+		return x.Generated
+	}
+	return false
 }
 
 // A FoundWord is a part of an excerpt that was looked for. It counts UTF-16 units, as TextEntity does.
@@ -1623,7 +1639,7 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\x05found\x18\x01 \x03(\v2\x15.kith.v1.FoundMessageR\x05found\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x1a\n" +
 	"\bforgiven\x18\x03 \x01(\bR\bforgiven\x12\x1c\n" +
-	"\tunindexed\x18\x04 \x01(\x04R\tunindexed\"\xd7\x01\n" +
+	"\tunindexed\x18\x04 \x01(\x04R\tunindexed\"\x93\x02\n" +
 	"\fFoundMessage\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x0e\n" +
@@ -1631,7 +1647,9 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\x02by\x18\x04 \x01(\tR\x02by\x12(\n" +
 	"\x04kind\x18\x05 \x01(\x0e2\x14.kith.v1.Sought.KindR\x04kind\x12\x18\n" +
 	"\aexcerpt\x18\x06 \x01(\tR\aexcerpt\x12(\n" +
-	"\x05words\x18\a \x03(\v2\x12.kith.v1.FoundWordR\x05words\";\n" +
+	"\x05words\x18\a \x03(\v2\x12.kith.v1.FoundWordR\x05words\x12\x1c\n" +
+	"\tforwarded\x18\b \x01(\bR\tforwarded\x12\x1c\n" +
+	"\tgenerated\x18\t \x01(\bR\tgenerated\";\n" +
 	"\tFoundWord\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\rR\x06offset\x12\x16\n" +
 	"\x06length\x18\x02 \x01(\rR\x06length\"B\n" +
@@ -1703,7 +1721,7 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\x05since\x18\x02 \x01(\x03R\x05since:y\x9a\xb5\x18u\b\xb0\x03\x1aYto suggest nobody to whom the user often writes, or to count only later messages for that*\x0fsearch/frequent0\x01@\x01X\x01\"\xd4\x01\n" +
 	"\x11FrequentForgotten\x12\x14\n" +
 	"\x05since\x18\x01 \x01(\x03R\x05since\x12\x14\n" +
-	"\x05until\x18\x02 \x01(\x03R\x05until:\x92\x01\x9a\xb5\x18\x8d\x01\b\xb1\x03\x1aYto suggest nobody to whom the user often writes, or to count only later messages for that*\x0fsearch/frequent0\x01@\x01J\x01\x06R\fconversationX\x01r\x05until2\x96\a\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until:\x92\x01\x9a\xb5\x18\x8d\x01\b\xb1\x03\x1aYto suggest nobody to whom the user often writes, or to count only later messages for that*\x0fsearch/frequent0\x01@\x01J\x01\x06R\fconversationX\x01r\x05until2\x98\a\n" +
 	"\x06Search\x12X\n" +
 	"\bMessages\x12\x1e.kith.v1.SearchMessagesRequest\x1a\x1f.kith.v1.SearchMessagesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12e\n" +
 	"\x06Within\x12\x1c.kith.v1.SearchWithinRequest\x1a\x1f.kith.v1.SearchMessagesResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12O\n" +
@@ -1711,8 +1729,9 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\aMembers\x12\x1d.kith.v1.SearchMembersRequest\x1a\x1e.kith.v1.SearchMembersResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12L\n" +
 	"\bFrequent\x12\x18.kith.v1.FrequentRequest\x1a\x19.kith.v1.FrequentResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12T\n" +
 	"\vSetFrequent\x12\x1b.kith.v1.SetFrequentRequest\x1a\x1c.kith.v1.SetFrequentResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12[\n" +
-	"\x0eForgetFrequent\x12\x1e.kith.v1.ForgetFrequentRequest\x1a\x1f.kith.v1.ForgetFrequentResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12_\n" +
+	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12]\n" +
+	"\x0eForgetFrequent\x12\x1e.kith.v1.ForgetFrequentRequest\x1a\x1f.kith.v1.ForgetFrequentResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12_\n" +
 	"\x04Part\x12\x1a.kith.v1.SearchPartRequest\x1a\x1b.kith.v1.SearchPartResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12`\n" +
 	"\x05Title\x12\x1b.kith.v1.SearchTitleRequest\x1a\x1a.kith.v1.FoundConversation\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12_\n" +
 	"\x04Rate\x12\x1a.kith.v1.RateDialogRequest\x1a\x1b.kith.v1.RateDialogResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"

@@ -85,7 +85,7 @@ func (x TribeRecord_What) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use TribeRecord_What.Descriptor instead.
 func (TribeRecord_What) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{84, 0}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{86, 0}
 }
 
 type ReportCase_Kind int32
@@ -143,7 +143,7 @@ func (x ReportCase_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ReportCase_Kind.Descriptor instead.
 func (ReportCase_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{88, 0}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{90, 0}
 }
 
 type CaseReport_Reason int32
@@ -216,7 +216,7 @@ func (x CaseReport_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use CaseReport_Reason.Descriptor instead.
 func (CaseReport_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{90, 0}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{92, 0}
 }
 
 // CreateTribeRequest must have a request_id: the id of the tribe is computed from it.
@@ -2776,6 +2776,86 @@ func (*TribeNameLostResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{44}
 }
 
+type TellOfTribeEndRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TellOfTribeEndRequest) Reset() {
+	*x = TellOfTribeEndRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TellOfTribeEndRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TellOfTribeEndRequest) ProtoMessage() {}
+
+func (x *TellOfTribeEndRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TellOfTribeEndRequest.ProtoReflect.Descriptor instead.
+func (*TellOfTribeEndRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{45}
+}
+
+func (x *TellOfTribeEndRequest) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+type TellOfTribeEndResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TellOfTribeEndResponse) Reset() {
+	*x = TellOfTribeEndResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[46]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TellOfTribeEndResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TellOfTribeEndResponse) ProtoMessage() {}
+
+func (x *TellOfTribeEndResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[46]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TellOfTribeEndResponse.ProtoReflect.Descriptor instead.
+func (*TellOfTribeEndResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{46}
+}
+
 type TribeGraceEndsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2784,7 +2864,7 @@ type TribeGraceEndsRequest struct {
 
 func (x *TribeGraceEndsRequest) Reset() {
 	*x = TribeGraceEndsRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[45]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2796,7 +2876,7 @@ func (x *TribeGraceEndsRequest) String() string {
 func (*TribeGraceEndsRequest) ProtoMessage() {}
 
 func (x *TribeGraceEndsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[45]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2809,7 +2889,7 @@ func (x *TribeGraceEndsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeGraceEndsRequest.ProtoReflect.Descriptor instead.
 func (*TribeGraceEndsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{47}
 }
 
 type TribeGraceEndsResponse struct {
@@ -2820,7 +2900,7 @@ type TribeGraceEndsResponse struct {
 
 func (x *TribeGraceEndsResponse) Reset() {
 	*x = TribeGraceEndsResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[46]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2832,7 +2912,7 @@ func (x *TribeGraceEndsResponse) String() string {
 func (*TribeGraceEndsResponse) ProtoMessage() {}
 
 func (x *TribeGraceEndsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[46]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2845,7 +2925,7 @@ func (x *TribeGraceEndsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeGraceEndsResponse.ProtoReflect.Descriptor instead.
 func (*TribeGraceEndsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{48}
 }
 
 type TribeRecordsEndRequest struct {
@@ -2857,7 +2937,7 @@ type TribeRecordsEndRequest struct {
 
 func (x *TribeRecordsEndRequest) Reset() {
 	*x = TribeRecordsEndRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[47]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2869,7 +2949,7 @@ func (x *TribeRecordsEndRequest) String() string {
 func (*TribeRecordsEndRequest) ProtoMessage() {}
 
 func (x *TribeRecordsEndRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[47]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2882,7 +2962,7 @@ func (x *TribeRecordsEndRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeRecordsEndRequest.ProtoReflect.Descriptor instead.
 func (*TribeRecordsEndRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *TribeRecordsEndRequest) GetMember() uint32 {
@@ -2900,7 +2980,7 @@ type TribeRecordsEndResponse struct {
 
 func (x *TribeRecordsEndResponse) Reset() {
 	*x = TribeRecordsEndResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[48]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2912,7 +2992,7 @@ func (x *TribeRecordsEndResponse) String() string {
 func (*TribeRecordsEndResponse) ProtoMessage() {}
 
 func (x *TribeRecordsEndResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[48]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2925,7 +3005,7 @@ func (x *TribeRecordsEndResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeRecordsEndResponse.ProtoReflect.Descriptor instead.
 func (*TribeRecordsEndResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{50}
 }
 
 type TribeShowsFileRequest struct {
@@ -2938,7 +3018,7 @@ type TribeShowsFileRequest struct {
 
 func (x *TribeShowsFileRequest) Reset() {
 	*x = TribeShowsFileRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[49]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2950,7 +3030,7 @@ func (x *TribeShowsFileRequest) String() string {
 func (*TribeShowsFileRequest) ProtoMessage() {}
 
 func (x *TribeShowsFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[49]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2963,7 +3043,7 @@ func (x *TribeShowsFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeShowsFileRequest.ProtoReflect.Descriptor instead.
 func (*TribeShowsFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *TribeShowsFileRequest) GetConversationId() uint64 {
@@ -2989,7 +3069,7 @@ type TribeShowsFileResponse struct {
 
 func (x *TribeShowsFileResponse) Reset() {
 	*x = TribeShowsFileResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[50]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3001,7 +3081,7 @@ func (x *TribeShowsFileResponse) String() string {
 func (*TribeShowsFileResponse) ProtoMessage() {}
 
 func (x *TribeShowsFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[50]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3014,7 +3094,7 @@ func (x *TribeShowsFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeShowsFileResponse.ProtoReflect.Descriptor instead.
 func (*TribeShowsFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *TribeShowsFileResponse) GetYes() bool {
@@ -3041,7 +3121,7 @@ type SendReportRequest struct {
 
 func (x *SendReportRequest) Reset() {
 	*x = SendReportRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[51]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3053,7 +3133,7 @@ func (x *SendReportRequest) String() string {
 func (*SendReportRequest) ProtoMessage() {}
 
 func (x *SendReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[51]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3066,7 +3146,7 @@ func (x *SendReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendReportRequest.ProtoReflect.Descriptor instead.
 func (*SendReportRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SendReportRequest) GetConversationId() uint64 {
@@ -3133,7 +3213,7 @@ type SendReportResponse struct {
 
 func (x *SendReportResponse) Reset() {
 	*x = SendReportResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[52]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3145,7 +3225,7 @@ func (x *SendReportResponse) String() string {
 func (*SendReportResponse) ProtoMessage() {}
 
 func (x *SendReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[52]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3158,7 +3238,7 @@ func (x *SendReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendReportResponse.ProtoReflect.Descriptor instead.
 func (*SendReportResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{54}
 }
 
 type ListReportsRequest struct {
@@ -3172,7 +3252,7 @@ type ListReportsRequest struct {
 
 func (x *ListReportsRequest) Reset() {
 	*x = ListReportsRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[53]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3184,7 +3264,7 @@ func (x *ListReportsRequest) String() string {
 func (*ListReportsRequest) ProtoMessage() {}
 
 func (x *ListReportsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[53]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3197,7 +3277,7 @@ func (x *ListReportsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReportsRequest.ProtoReflect.Descriptor instead.
 func (*ListReportsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ListReportsRequest) GetConversationId() uint64 {
@@ -3232,7 +3312,7 @@ type ListReportsResponse struct {
 
 func (x *ListReportsResponse) Reset() {
 	*x = ListReportsResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[54]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3244,7 +3324,7 @@ func (x *ListReportsResponse) String() string {
 func (*ListReportsResponse) ProtoMessage() {}
 
 func (x *ListReportsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[54]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3257,7 +3337,7 @@ func (x *ListReportsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReportsResponse.ProtoReflect.Descriptor instead.
 func (*ListReportsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ListReportsResponse) GetCases() []*ReportCaseItem {
@@ -3294,7 +3374,7 @@ type ReportCaseItem struct {
 
 func (x *ReportCaseItem) Reset() {
 	*x = ReportCaseItem{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[55]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3306,7 +3386,7 @@ func (x *ReportCaseItem) String() string {
 func (*ReportCaseItem) ProtoMessage() {}
 
 func (x *ReportCaseItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[55]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3319,7 +3399,7 @@ func (x *ReportCaseItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportCaseItem.ProtoReflect.Descriptor instead.
 func (*ReportCaseItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ReportCaseItem) GetId() uint64 {
@@ -3363,7 +3443,7 @@ type DecideReportRequest struct {
 
 func (x *DecideReportRequest) Reset() {
 	*x = DecideReportRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[56]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3375,7 +3455,7 @@ func (x *DecideReportRequest) String() string {
 func (*DecideReportRequest) ProtoMessage() {}
 
 func (x *DecideReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[56]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3388,7 +3468,7 @@ func (x *DecideReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideReportRequest.ProtoReflect.Descriptor instead.
 func (*DecideReportRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *DecideReportRequest) GetConversationId() uint64 {
@@ -3434,7 +3514,7 @@ type DecideReportResponse struct {
 
 func (x *DecideReportResponse) Reset() {
 	*x = DecideReportResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[57]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3446,7 +3526,7 @@ func (x *DecideReportResponse) String() string {
 func (*DecideReportResponse) ProtoMessage() {}
 
 func (x *DecideReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[57]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3459,7 +3539,7 @@ func (x *DecideReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideReportResponse.ProtoReflect.Descriptor instead.
 func (*DecideReportResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{59}
 }
 
 type RemovalNoticesRequest struct {
@@ -3470,7 +3550,7 @@ type RemovalNoticesRequest struct {
 
 func (x *RemovalNoticesRequest) Reset() {
 	*x = RemovalNoticesRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[58]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3482,7 +3562,7 @@ func (x *RemovalNoticesRequest) String() string {
 func (*RemovalNoticesRequest) ProtoMessage() {}
 
 func (x *RemovalNoticesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[58]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3495,7 +3575,7 @@ func (x *RemovalNoticesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovalNoticesRequest.ProtoReflect.Descriptor instead.
 func (*RemovalNoticesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{60}
 }
 
 type RemovalNoticesResponse struct {
@@ -3507,7 +3587,7 @@ type RemovalNoticesResponse struct {
 
 func (x *RemovalNoticesResponse) Reset() {
 	*x = RemovalNoticesResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[59]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3519,7 +3599,7 @@ func (x *RemovalNoticesResponse) String() string {
 func (*RemovalNoticesResponse) ProtoMessage() {}
 
 func (x *RemovalNoticesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[59]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3532,7 +3612,7 @@ func (x *RemovalNoticesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovalNoticesResponse.ProtoReflect.Descriptor instead.
 func (*RemovalNoticesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RemovalNoticesResponse) GetNotices() []*RemovalNotice {
@@ -3553,7 +3633,7 @@ type QuoteReportedRequest struct {
 
 func (x *QuoteReportedRequest) Reset() {
 	*x = QuoteReportedRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[60]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3565,7 +3645,7 @@ func (x *QuoteReportedRequest) String() string {
 func (*QuoteReportedRequest) ProtoMessage() {}
 
 func (x *QuoteReportedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[60]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3578,7 +3658,7 @@ func (x *QuoteReportedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteReportedRequest.ProtoReflect.Descriptor instead.
 func (*QuoteReportedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *QuoteReportedRequest) GetConversationId() uint64 {
@@ -3612,7 +3692,7 @@ type QuoteReportedResponse struct {
 
 func (x *QuoteReportedResponse) Reset() {
 	*x = QuoteReportedResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[61]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3624,7 +3704,7 @@ func (x *QuoteReportedResponse) String() string {
 func (*QuoteReportedResponse) ProtoMessage() {}
 
 func (x *QuoteReportedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[61]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3637,7 +3717,7 @@ func (x *QuoteReportedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteReportedResponse.ProtoReflect.Descriptor instead.
 func (*QuoteReportedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *QuoteReportedResponse) GetAbout() *ReportCase {
@@ -3663,7 +3743,7 @@ type MaySendReportRequest struct {
 
 func (x *MaySendReportRequest) Reset() {
 	*x = MaySendReportRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[62]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3675,7 +3755,7 @@ func (x *MaySendReportRequest) String() string {
 func (*MaySendReportRequest) ProtoMessage() {}
 
 func (x *MaySendReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[62]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3688,7 +3768,7 @@ func (x *MaySendReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MaySendReportRequest.ProtoReflect.Descriptor instead.
 func (*MaySendReportRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *MaySendReportRequest) GetObject() uint64 {
@@ -3708,7 +3788,7 @@ type MaySendReportResponse struct {
 
 func (x *MaySendReportResponse) Reset() {
 	*x = MaySendReportResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[63]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3720,7 +3800,7 @@ func (x *MaySendReportResponse) String() string {
 func (*MaySendReportResponse) ProtoMessage() {}
 
 func (x *MaySendReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[63]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3733,7 +3813,7 @@ func (x *MaySendReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MaySendReportResponse.ProtoReflect.Descriptor instead.
 func (*MaySendReportResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *MaySendReportResponse) GetRepeated() bool {
@@ -3760,7 +3840,7 @@ type ReportSentRequest struct {
 
 func (x *ReportSentRequest) Reset() {
 	*x = ReportSentRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[64]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3772,7 +3852,7 @@ func (x *ReportSentRequest) String() string {
 func (*ReportSentRequest) ProtoMessage() {}
 
 func (x *ReportSentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[64]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3785,7 +3865,7 @@ func (x *ReportSentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportSentRequest.ProtoReflect.Descriptor instead.
 func (*ReportSentRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ReportSentRequest) GetObject() uint64 {
@@ -3810,7 +3890,7 @@ type ReportSentResponse struct {
 
 func (x *ReportSentResponse) Reset() {
 	*x = ReportSentResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[65]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3822,7 +3902,7 @@ func (x *ReportSentResponse) String() string {
 func (*ReportSentResponse) ProtoMessage() {}
 
 func (x *ReportSentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[65]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3835,7 +3915,7 @@ func (x *ReportSentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportSentResponse.ProtoReflect.Descriptor instead.
 func (*ReportSentResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{67}
 }
 
 type RemoveReportedRequest struct {
@@ -3848,7 +3928,7 @@ type RemoveReportedRequest struct {
 
 func (x *RemoveReportedRequest) Reset() {
 	*x = RemoveReportedRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[66]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3860,7 +3940,7 @@ func (x *RemoveReportedRequest) String() string {
 func (*RemoveReportedRequest) ProtoMessage() {}
 
 func (x *RemoveReportedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[66]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3873,7 +3953,7 @@ func (x *RemoveReportedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveReportedRequest.ProtoReflect.Descriptor instead.
 func (*RemoveReportedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RemoveReportedRequest) GetSeq() uint64 {
@@ -3898,7 +3978,7 @@ type RemoveReportedResponse struct {
 
 func (x *RemoveReportedResponse) Reset() {
 	*x = RemoveReportedResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[67]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3910,7 +3990,7 @@ func (x *RemoveReportedResponse) String() string {
 func (*RemoveReportedResponse) ProtoMessage() {}
 
 func (x *RemoveReportedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[67]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3923,7 +4003,7 @@ func (x *RemoveReportedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveReportedResponse.ProtoReflect.Descriptor instead.
 func (*RemoveReportedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{69}
 }
 
 type NotifyRemovalRequest struct {
@@ -3935,7 +4015,7 @@ type NotifyRemovalRequest struct {
 
 func (x *NotifyRemovalRequest) Reset() {
 	*x = NotifyRemovalRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[68]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3947,7 +4027,7 @@ func (x *NotifyRemovalRequest) String() string {
 func (*NotifyRemovalRequest) ProtoMessage() {}
 
 func (x *NotifyRemovalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[68]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3960,7 +4040,7 @@ func (x *NotifyRemovalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyRemovalRequest.ProtoReflect.Descriptor instead.
 func (*NotifyRemovalRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *NotifyRemovalRequest) GetNotice() *RemovalNotice {
@@ -3978,7 +4058,7 @@ type NotifyRemovalResponse struct {
 
 func (x *NotifyRemovalResponse) Reset() {
 	*x = NotifyRemovalResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[69]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3990,7 +4070,7 @@ func (x *NotifyRemovalResponse) String() string {
 func (*NotifyRemovalResponse) ProtoMessage() {}
 
 func (x *NotifyRemovalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[69]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4003,7 +4083,7 @@ func (x *NotifyRemovalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyRemovalResponse.ProtoReflect.Descriptor instead.
 func (*NotifyRemovalResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{71}
 }
 
 type ReportLapsesRequest struct {
@@ -4015,7 +4095,7 @@ type ReportLapsesRequest struct {
 
 func (x *ReportLapsesRequest) Reset() {
 	*x = ReportLapsesRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[70]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4027,7 +4107,7 @@ func (x *ReportLapsesRequest) String() string {
 func (*ReportLapsesRequest) ProtoMessage() {}
 
 func (x *ReportLapsesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[70]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4040,7 +4120,7 @@ func (x *ReportLapsesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportLapsesRequest.ProtoReflect.Descriptor instead.
 func (*ReportLapsesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{70}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ReportLapsesRequest) GetCaseId() uint64 {
@@ -4058,7 +4138,7 @@ type ReportLapsesResponse struct {
 
 func (x *ReportLapsesResponse) Reset() {
 	*x = ReportLapsesResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[71]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4070,7 +4150,7 @@ func (x *ReportLapsesResponse) String() string {
 func (*ReportLapsesResponse) ProtoMessage() {}
 
 func (x *ReportLapsesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[71]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4083,7 +4163,7 @@ func (x *ReportLapsesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportLapsesResponse.ProtoReflect.Descriptor instead.
 func (*ReportLapsesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{71}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{73}
 }
 
 // TribeFounded is the first event of a tribe.
@@ -4096,7 +4176,7 @@ type TribeFounded struct {
 
 func (x *TribeFounded) Reset() {
 	*x = TribeFounded{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[72]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4108,7 +4188,7 @@ func (x *TribeFounded) String() string {
 func (*TribeFounded) ProtoMessage() {}
 
 func (x *TribeFounded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[72]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4121,7 +4201,7 @@ func (x *TribeFounded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeFounded.ProtoReflect.Descriptor instead.
 func (*TribeFounded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{72}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *TribeFounded) GetName() string {
@@ -4140,7 +4220,7 @@ type TribeChanged struct {
 
 func (x *TribeChanged) Reset() {
 	*x = TribeChanged{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[73]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4152,7 +4232,7 @@ func (x *TribeChanged) String() string {
 func (*TribeChanged) ProtoMessage() {}
 
 func (x *TribeChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[73]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4165,7 +4245,7 @@ func (x *TribeChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeChanged.ProtoReflect.Descriptor instead.
 func (*TribeChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{73}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{75}
 }
 
 // TribeDissolving says that the days of grace have begun. GroupDissolved follows at their end.
@@ -4178,7 +4258,7 @@ type TribeDissolving struct {
 
 func (x *TribeDissolving) Reset() {
 	*x = TribeDissolving{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[74]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4190,7 +4270,7 @@ func (x *TribeDissolving) String() string {
 func (*TribeDissolving) ProtoMessage() {}
 
 func (x *TribeDissolving) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[74]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4203,7 +4283,7 @@ func (x *TribeDissolving) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeDissolving.ProtoReflect.Descriptor instead.
 func (*TribeDissolving) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{74}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *TribeDissolving) GetEndsAt() int64 {
@@ -4222,7 +4302,7 @@ type TribeRestored struct {
 
 func (x *TribeRestored) Reset() {
 	*x = TribeRestored{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[75]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4234,7 +4314,7 @@ func (x *TribeRestored) String() string {
 func (*TribeRestored) ProtoMessage() {}
 
 func (x *TribeRestored) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[75]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4247,7 +4327,7 @@ func (x *TribeRestored) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeRestored.ProtoReflect.Descriptor instead.
 func (*TribeRestored) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{75}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{77}
 }
 
 // TribeGroupsChanged says that the tribe has a group more or less.
@@ -4259,7 +4339,7 @@ type TribeGroupsChanged struct {
 
 func (x *TribeGroupsChanged) Reset() {
 	*x = TribeGroupsChanged{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[76]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4271,7 +4351,7 @@ func (x *TribeGroupsChanged) String() string {
 func (*TribeGroupsChanged) ProtoMessage() {}
 
 func (x *TribeGroupsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[76]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4284,7 +4364,7 @@ func (x *TribeGroupsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeGroupsChanged.ProtoReflect.Descriptor instead.
 func (*TribeGroupsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{76}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{78}
 }
 
 // GroupDetached says that a group does not belong to its tribe any more. Only invited people can join it now.
@@ -4296,7 +4376,7 @@ type GroupDetached struct {
 
 func (x *GroupDetached) Reset() {
 	*x = GroupDetached{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[77]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4308,7 +4388,7 @@ func (x *GroupDetached) String() string {
 func (*GroupDetached) ProtoMessage() {}
 
 func (x *GroupDetached) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[77]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4321,7 +4401,7 @@ func (x *GroupDetached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupDetached.ProtoReflect.Descriptor instead.
 func (*GroupDetached) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{77}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{79}
 }
 
 // ReportsChanged tells the moderators of a tribe that Reports.List returns something else now.
@@ -4333,7 +4413,7 @@ type ReportsChanged struct {
 
 func (x *ReportsChanged) Reset() {
 	*x = ReportsChanged{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[78]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4345,7 +4425,7 @@ func (x *ReportsChanged) String() string {
 func (*ReportsChanged) ProtoMessage() {}
 
 func (x *ReportsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[78]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4358,7 +4438,7 @@ func (x *ReportsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportsChanged.ProtoReflect.Descriptor instead.
 func (*ReportsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{78}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{80}
 }
 
 // ContentRemoved is in the log of a user: moderators have removed something of theirs.
@@ -4371,7 +4451,7 @@ type ContentRemoved struct {
 
 func (x *ContentRemoved) Reset() {
 	*x = ContentRemoved{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[79]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4383,7 +4463,7 @@ func (x *ContentRemoved) String() string {
 func (*ContentRemoved) ProtoMessage() {}
 
 func (x *ContentRemoved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[79]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4396,7 +4476,7 @@ func (x *ContentRemoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContentRemoved.ProtoReflect.Descriptor instead.
 func (*ContentRemoved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{79}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ContentRemoved) GetNotice() *RemovalNotice {
@@ -4425,7 +4505,7 @@ type Tribe struct {
 
 func (x *Tribe) Reset() {
 	*x = Tribe{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[80]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4437,7 +4517,7 @@ func (x *Tribe) String() string {
 func (*Tribe) ProtoMessage() {}
 
 func (x *Tribe) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[80]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4450,7 +4530,7 @@ func (x *Tribe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tribe.ProtoReflect.Descriptor instead.
 func (*Tribe) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{80}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Tribe) GetDescription() string {
@@ -4534,7 +4614,7 @@ type TribeCounts struct {
 
 func (x *TribeCounts) Reset() {
 	*x = TribeCounts{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[81]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4546,7 +4626,7 @@ func (x *TribeCounts) String() string {
 func (*TribeCounts) ProtoMessage() {}
 
 func (x *TribeCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[81]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4559,7 +4639,7 @@ func (x *TribeCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeCounts.ProtoReflect.Descriptor instead.
 func (*TribeCounts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{81}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *TribeCounts) GetRecord() uint64 {
@@ -4586,7 +4666,7 @@ type TribeName struct {
 
 func (x *TribeName) Reset() {
 	*x = TribeName{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[82]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4598,7 +4678,7 @@ func (x *TribeName) String() string {
 func (*TribeName) ProtoMessage() {}
 
 func (x *TribeName) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[82]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4611,7 +4691,7 @@ func (x *TribeName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeName.ProtoReflect.Descriptor instead.
 func (*TribeName) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{82}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *TribeName) GetConversationId() uint64 {
@@ -4631,7 +4711,7 @@ type OwnTribe struct {
 
 func (x *OwnTribe) Reset() {
 	*x = OwnTribe{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[83]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4643,7 +4723,7 @@ func (x *OwnTribe) String() string {
 func (*OwnTribe) ProtoMessage() {}
 
 func (x *OwnTribe) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[83]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4656,7 +4736,7 @@ func (x *OwnTribe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnTribe.ProtoReflect.Descriptor instead.
 func (*OwnTribe) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{83}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *OwnTribe) GetOwner() bool {
@@ -4678,7 +4758,7 @@ type TribeRecord struct {
 
 func (x *TribeRecord) Reset() {
 	*x = TribeRecord{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[84]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4690,7 +4770,7 @@ func (x *TribeRecord) String() string {
 func (*TribeRecord) ProtoMessage() {}
 
 func (x *TribeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[84]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4703,7 +4783,7 @@ func (x *TribeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeRecord.ProtoReflect.Descriptor instead.
 func (*TribeRecord) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{84}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *TribeRecord) GetWhat() TribeRecord_What {
@@ -4737,7 +4817,7 @@ type TribeRecordPlace struct {
 
 func (x *TribeRecordPlace) Reset() {
 	*x = TribeRecordPlace{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[85]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4749,7 +4829,7 @@ func (x *TribeRecordPlace) String() string {
 func (*TribeRecordPlace) ProtoMessage() {}
 
 func (x *TribeRecordPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[85]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4762,7 +4842,7 @@ func (x *TribeRecordPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeRecordPlace.ProtoReflect.Descriptor instead.
 func (*TribeRecordPlace) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{85}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *TribeRecordPlace) GetMember() uint32 {
@@ -4782,7 +4862,7 @@ type TribeGroup struct {
 
 func (x *TribeGroup) Reset() {
 	*x = TribeGroup{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[86]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4794,7 +4874,7 @@ func (x *TribeGroup) String() string {
 func (*TribeGroup) ProtoMessage() {}
 
 func (x *TribeGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[86]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4807,7 +4887,7 @@ func (x *TribeGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeGroup.ProtoReflect.Descriptor instead.
 func (*TribeGroup) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{86}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *TribeGroup) GetBy() uint32 {
@@ -4828,7 +4908,7 @@ type TribeShuts struct {
 
 func (x *TribeShuts) Reset() {
 	*x = TribeShuts{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[87]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4840,7 +4920,7 @@ func (x *TribeShuts) String() string {
 func (*TribeShuts) ProtoMessage() {}
 
 func (x *TribeShuts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[87]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4853,7 +4933,7 @@ func (x *TribeShuts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeShuts.ProtoReflect.Descriptor instead.
 func (*TribeShuts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{87}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *TribeShuts) GetCount() uint64 {
@@ -4882,7 +4962,7 @@ type ReportCase struct {
 
 func (x *ReportCase) Reset() {
 	*x = ReportCase{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[88]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4894,7 +4974,7 @@ func (x *ReportCase) String() string {
 func (*ReportCase) ProtoMessage() {}
 
 func (x *ReportCase) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[88]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4907,7 +4987,7 @@ func (x *ReportCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportCase.ProtoReflect.Descriptor instead.
 func (*ReportCase) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{88}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *ReportCase) GetKind() ReportCase_Kind {
@@ -4990,7 +5070,7 @@ type CaseCopy struct {
 
 func (x *CaseCopy) Reset() {
 	*x = CaseCopy{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[89]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5002,7 +5082,7 @@ func (x *CaseCopy) String() string {
 func (*CaseCopy) ProtoMessage() {}
 
 func (x *CaseCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[89]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5015,7 +5095,7 @@ func (x *CaseCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaseCopy.ProtoReflect.Descriptor instead.
 func (*CaseCopy) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{89}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *CaseCopy) GetContent() *Content {
@@ -5036,7 +5116,7 @@ type CaseReport struct {
 
 func (x *CaseReport) Reset() {
 	*x = CaseReport{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[90]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5048,7 +5128,7 @@ func (x *CaseReport) String() string {
 func (*CaseReport) ProtoMessage() {}
 
 func (x *CaseReport) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[90]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5061,7 +5141,7 @@ func (x *CaseReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaseReport.ProtoReflect.Descriptor instead.
 func (*CaseReport) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{90}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *CaseReport) GetReason() CaseReport_Reason {
@@ -5091,7 +5171,7 @@ type SentReport struct {
 
 func (x *SentReport) Reset() {
 	*x = SentReport{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[91]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5103,7 +5183,7 @@ func (x *SentReport) String() string {
 func (*SentReport) ProtoMessage() {}
 
 func (x *SentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[91]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5116,7 +5196,7 @@ func (x *SentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SentReport.ProtoReflect.Descriptor instead.
 func (*SentReport) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{91}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *SentReport) GetConversationId() uint64 {
@@ -5157,7 +5237,7 @@ type ReportRation struct {
 
 func (x *ReportRation) Reset() {
 	*x = ReportRation{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[92]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5169,7 +5249,7 @@ func (x *ReportRation) String() string {
 func (*ReportRation) ProtoMessage() {}
 
 func (x *ReportRation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[92]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5182,7 +5262,7 @@ func (x *ReportRation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRation.ProtoReflect.Descriptor instead.
 func (*ReportRation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{92}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *ReportRation) GetCountsUntil() int64 {
@@ -5207,7 +5287,7 @@ type RemovalNotice struct {
 
 func (x *RemovalNotice) Reset() {
 	*x = RemovalNotice{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[93]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5219,7 +5299,7 @@ func (x *RemovalNotice) String() string {
 func (*RemovalNotice) ProtoMessage() {}
 
 func (x *RemovalNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[93]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5232,7 +5312,7 @@ func (x *RemovalNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovalNotice.ProtoReflect.Descriptor instead.
 func (*RemovalNotice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{93}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *RemovalNotice) GetConversationId() uint64 {
@@ -5466,7 +5546,10 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x16ClaimTribeNameResponse\"*\n" +
 	"\x14TribeNameLostRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\x17\n" +
-	"\x15TribeNameLostResponse\"\x17\n" +
+	"\x15TribeNameLostResponse\"-\n" +
+	"\x15TellOfTribeEndRequest\x12\x14\n" +
+	"\x05after\x18\x01 \x01(\x04R\x05after\"\x18\n" +
+	"\x16TellOfTribeEndResponse\"\x17\n" +
 	"\x15TribeGraceEndsRequest\"\x18\n" +
 	"\x16TribeGraceEndsResponse\"0\n" +
 	"\x16TribeRecordsEndRequest\x12\x16\n" +
@@ -5649,13 +5732,13 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\bplace_id\x18\x03 \x01(\x04R\aplaceId\x12\x10\n" +
 	"\x03seq\x18\x04 \x01(\x04R\x03seq\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x0e\n" +
-	"\x02at\x18\x06 \x01(\x03R\x02at:d\x9a\xb5\x18`\b\xf5\x02\x1a0to tell them why something of theirs was removed*\areports0\x01@\x01J\x01\x06R\x06noticeX\x01b\vreport_lifer\x02at2\x85\x12\n" +
+	"\x02at\x18\x06 \x01(\x03R\x02at:d\x9a\xb5\x18`\b\xf5\x02\x1a0to tell them why something of theirs was removed*\areports0\x01@\x01J\x01\x06R\x06noticeX\x01b\vreport_lifer\x02at2\xe3\x12\n" +
 	"\x06Tribes\x12O\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateTribeRequest\x1a\x1c.kith.v1.CreateTribeResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02\x18\x01@\x01\x12Z\n" +
 	"\x03Get\x12\x18.kith.v1.GetTribeRequest\x1a\x19.kith.v1.GetTribeResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12L\n" +
-	"\x04List\x12\x1a.kith.v1.ListTribesRequest\x1a\x1b.kith.v1.ListTribesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12`\n" +
-	"\x06Change\x12\x1b.kith.v1.ChangeTribeRequest\x1a\x1c.kith.v1.ChangeTribeResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x12f\n" +
+	"\x04List\x12\x1a.kith.v1.ListTribesRequest\x1a\x1b.kith.v1.ListTribesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12b\n" +
+	"\x06Change\x12\x1b.kith.v1.ChangeTribeRequest\x1a\x1c.kith.v1.ChangeTribeResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12f\n" +
 	"\bDissolve\x12\x1d.kith.v1.DissolveTribeRequest\x1a\x1e.kith.v1.DissolveTribeResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12c\n" +
 	"\aRestore\x12\x1c.kith.v1.RestoreTribeRequest\x1a\x1d.kith.v1.RestoreTribeResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12f\n" +
 	"\aRecords\x12\x1c.kith.v1.TribeRecordsRequest\x1a\x1d.kith.v1.TribeRecordsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12^\n" +
@@ -5675,12 +5758,13 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x06Holder\x12\x1f.kith.v1.TribeNameHolderRequest\x1a .kith.v1.TribeNameHolderResponse\"\x13\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x90\x02\x01\x12V\n" +
 	"\x05Claim\x12\x1e.kith.v1.ClaimTribeNameRequest\x1a\x1f.kith.v1.ClaimTribeNameResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12S\n" +
 	"\x04Lost\x12\x1d.kith.v1.TribeNameLostRequest\x1a\x1e.kith.v1.TribeNameLostResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Z\n" +
-	"\tGraceEnds\x12\x1e.kith.v1.TribeGraceEndsRequest\x1a\x1f.kith.v1.TribeGraceEndsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12]\n" +
+	"\tGraceEnds\x12\x1e.kith.v1.TribeGraceEndsRequest\x1a\x1f.kith.v1.TribeGraceEndsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Z\n" +
+	"\tTellOfEnd\x12\x1e.kith.v1.TellOfTribeEndRequest\x1a\x1f.kith.v1.TellOfTribeEndResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12]\n" +
 	"\n" +
 	"RecordsEnd\x12\x1f.kith.v1.TribeRecordsEndRequest\x1a .kith.v1.TribeRecordsEndResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12h\n" +
-	"\x05Shows\x12\x1e.kith.v1.TribeShowsFileRequest\x1a\x1f.kith.v1.TribeShowsFileResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x012\x97\a\n" +
-	"\aReports\x12Z\n" +
-	"\x04Send\x12\x1a.kith.v1.SendReportRequest\x1a\x1b.kith.v1.SendReportResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12a\n" +
+	"\x05Shows\x12\x1e.kith.v1.TribeShowsFileRequest\x1a\x1f.kith.v1.TribeShowsFileResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x012\x99\a\n" +
+	"\aReports\x12\\\n" +
+	"\x04Send\x12\x1a.kith.v1.SendReportRequest\x1a\x1b.kith.v1.SendReportResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12a\n" +
 	"\x04List\x12\x1b.kith.v1.ListReportsRequest\x1a\x1c.kith.v1.ListReportsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12d\n" +
 	"\x06Decide\x12\x1c.kith.v1.DecideReportRequest\x1a\x1d.kith.v1.DecideReportResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12W\n" +
 	"\aNotices\x12\x1e.kith.v1.RemovalNoticesRequest\x1a\x1f.kith.v1.RemovalNoticesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12f\n" +
@@ -5706,7 +5790,7 @@ func file_actors_feature_tribes_tribes_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_tribes_tribes_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_actors_feature_tribes_tribes_proto_msgTypes = make([]protoimpl.MessageInfo, 94)
+var file_actors_feature_tribes_tribes_proto_msgTypes = make([]protoimpl.MessageInfo, 96)
 var file_actors_feature_tribes_tribes_proto_goTypes = []any{
 	(TribeRecord_What)(0),            // 0: kith.v1.TribeRecord.What
 	(ReportCase_Kind)(0),             // 1: kith.v1.ReportCase.Kind
@@ -5756,104 +5840,106 @@ var file_actors_feature_tribes_tribes_proto_goTypes = []any{
 	(*ClaimTribeNameResponse)(nil),   // 45: kith.v1.ClaimTribeNameResponse
 	(*TribeNameLostRequest)(nil),     // 46: kith.v1.TribeNameLostRequest
 	(*TribeNameLostResponse)(nil),    // 47: kith.v1.TribeNameLostResponse
-	(*TribeGraceEndsRequest)(nil),    // 48: kith.v1.TribeGraceEndsRequest
-	(*TribeGraceEndsResponse)(nil),   // 49: kith.v1.TribeGraceEndsResponse
-	(*TribeRecordsEndRequest)(nil),   // 50: kith.v1.TribeRecordsEndRequest
-	(*TribeRecordsEndResponse)(nil),  // 51: kith.v1.TribeRecordsEndResponse
-	(*TribeShowsFileRequest)(nil),    // 52: kith.v1.TribeShowsFileRequest
-	(*TribeShowsFileResponse)(nil),   // 53: kith.v1.TribeShowsFileResponse
-	(*SendReportRequest)(nil),        // 54: kith.v1.SendReportRequest
-	(*SendReportResponse)(nil),       // 55: kith.v1.SendReportResponse
-	(*ListReportsRequest)(nil),       // 56: kith.v1.ListReportsRequest
-	(*ListReportsResponse)(nil),      // 57: kith.v1.ListReportsResponse
-	(*ReportCaseItem)(nil),           // 58: kith.v1.ReportCaseItem
-	(*DecideReportRequest)(nil),      // 59: kith.v1.DecideReportRequest
-	(*DecideReportResponse)(nil),     // 60: kith.v1.DecideReportResponse
-	(*RemovalNoticesRequest)(nil),    // 61: kith.v1.RemovalNoticesRequest
-	(*RemovalNoticesResponse)(nil),   // 62: kith.v1.RemovalNoticesResponse
-	(*QuoteReportedRequest)(nil),     // 63: kith.v1.QuoteReportedRequest
-	(*QuoteReportedResponse)(nil),    // 64: kith.v1.QuoteReportedResponse
-	(*MaySendReportRequest)(nil),     // 65: kith.v1.MaySendReportRequest
-	(*MaySendReportResponse)(nil),    // 66: kith.v1.MaySendReportResponse
-	(*ReportSentRequest)(nil),        // 67: kith.v1.ReportSentRequest
-	(*ReportSentResponse)(nil),       // 68: kith.v1.ReportSentResponse
-	(*RemoveReportedRequest)(nil),    // 69: kith.v1.RemoveReportedRequest
-	(*RemoveReportedResponse)(nil),   // 70: kith.v1.RemoveReportedResponse
-	(*NotifyRemovalRequest)(nil),     // 71: kith.v1.NotifyRemovalRequest
-	(*NotifyRemovalResponse)(nil),    // 72: kith.v1.NotifyRemovalResponse
-	(*ReportLapsesRequest)(nil),      // 73: kith.v1.ReportLapsesRequest
-	(*ReportLapsesResponse)(nil),     // 74: kith.v1.ReportLapsesResponse
-	(*TribeFounded)(nil),             // 75: kith.v1.TribeFounded
-	(*TribeChanged)(nil),             // 76: kith.v1.TribeChanged
-	(*TribeDissolving)(nil),          // 77: kith.v1.TribeDissolving
-	(*TribeRestored)(nil),            // 78: kith.v1.TribeRestored
-	(*TribeGroupsChanged)(nil),       // 79: kith.v1.TribeGroupsChanged
-	(*GroupDetached)(nil),            // 80: kith.v1.GroupDetached
-	(*ReportsChanged)(nil),           // 81: kith.v1.ReportsChanged
-	(*ContentRemoved)(nil),           // 82: kith.v1.ContentRemoved
-	(*Tribe)(nil),                    // 83: kith.v1.Tribe
-	(*TribeCounts)(nil),              // 84: kith.v1.TribeCounts
-	(*TribeName)(nil),                // 85: kith.v1.TribeName
-	(*OwnTribe)(nil),                 // 86: kith.v1.OwnTribe
-	(*TribeRecord)(nil),              // 87: kith.v1.TribeRecord
-	(*TribeRecordPlace)(nil),         // 88: kith.v1.TribeRecordPlace
-	(*TribeGroup)(nil),               // 89: kith.v1.TribeGroup
-	(*TribeShuts)(nil),               // 90: kith.v1.TribeShuts
-	(*ReportCase)(nil),               // 91: kith.v1.ReportCase
-	(*CaseCopy)(nil),                 // 92: kith.v1.CaseCopy
-	(*CaseReport)(nil),               // 93: kith.v1.CaseReport
-	(*SentReport)(nil),               // 94: kith.v1.SentReport
-	(*ReportRation)(nil),             // 95: kith.v1.ReportRation
-	(*RemovalNotice)(nil),            // 96: kith.v1.RemovalNotice
-	(Conversation_Visibility)(0),     // 97: kith.v1.Conversation.Visibility
-	(JoinRule)(0),                    // 98: kith.v1.JoinRule
-	(*Permissions)(nil),              // 99: kith.v1.Permissions
-	(*Image)(nil),                    // 100: kith.v1.Image
-	(Role)(0),                        // 101: kith.v1.Role
-	(Right_Kind)(0),                  // 102: kith.v1.Right.Kind
-	(*Content)(nil),                  // 103: kith.v1.Content
+	(*TellOfTribeEndRequest)(nil),    // 48: kith.v1.TellOfTribeEndRequest
+	(*TellOfTribeEndResponse)(nil),   // 49: kith.v1.TellOfTribeEndResponse
+	(*TribeGraceEndsRequest)(nil),    // 50: kith.v1.TribeGraceEndsRequest
+	(*TribeGraceEndsResponse)(nil),   // 51: kith.v1.TribeGraceEndsResponse
+	(*TribeRecordsEndRequest)(nil),   // 52: kith.v1.TribeRecordsEndRequest
+	(*TribeRecordsEndResponse)(nil),  // 53: kith.v1.TribeRecordsEndResponse
+	(*TribeShowsFileRequest)(nil),    // 54: kith.v1.TribeShowsFileRequest
+	(*TribeShowsFileResponse)(nil),   // 55: kith.v1.TribeShowsFileResponse
+	(*SendReportRequest)(nil),        // 56: kith.v1.SendReportRequest
+	(*SendReportResponse)(nil),       // 57: kith.v1.SendReportResponse
+	(*ListReportsRequest)(nil),       // 58: kith.v1.ListReportsRequest
+	(*ListReportsResponse)(nil),      // 59: kith.v1.ListReportsResponse
+	(*ReportCaseItem)(nil),           // 60: kith.v1.ReportCaseItem
+	(*DecideReportRequest)(nil),      // 61: kith.v1.DecideReportRequest
+	(*DecideReportResponse)(nil),     // 62: kith.v1.DecideReportResponse
+	(*RemovalNoticesRequest)(nil),    // 63: kith.v1.RemovalNoticesRequest
+	(*RemovalNoticesResponse)(nil),   // 64: kith.v1.RemovalNoticesResponse
+	(*QuoteReportedRequest)(nil),     // 65: kith.v1.QuoteReportedRequest
+	(*QuoteReportedResponse)(nil),    // 66: kith.v1.QuoteReportedResponse
+	(*MaySendReportRequest)(nil),     // 67: kith.v1.MaySendReportRequest
+	(*MaySendReportResponse)(nil),    // 68: kith.v1.MaySendReportResponse
+	(*ReportSentRequest)(nil),        // 69: kith.v1.ReportSentRequest
+	(*ReportSentResponse)(nil),       // 70: kith.v1.ReportSentResponse
+	(*RemoveReportedRequest)(nil),    // 71: kith.v1.RemoveReportedRequest
+	(*RemoveReportedResponse)(nil),   // 72: kith.v1.RemoveReportedResponse
+	(*NotifyRemovalRequest)(nil),     // 73: kith.v1.NotifyRemovalRequest
+	(*NotifyRemovalResponse)(nil),    // 74: kith.v1.NotifyRemovalResponse
+	(*ReportLapsesRequest)(nil),      // 75: kith.v1.ReportLapsesRequest
+	(*ReportLapsesResponse)(nil),     // 76: kith.v1.ReportLapsesResponse
+	(*TribeFounded)(nil),             // 77: kith.v1.TribeFounded
+	(*TribeChanged)(nil),             // 78: kith.v1.TribeChanged
+	(*TribeDissolving)(nil),          // 79: kith.v1.TribeDissolving
+	(*TribeRestored)(nil),            // 80: kith.v1.TribeRestored
+	(*TribeGroupsChanged)(nil),       // 81: kith.v1.TribeGroupsChanged
+	(*GroupDetached)(nil),            // 82: kith.v1.GroupDetached
+	(*ReportsChanged)(nil),           // 83: kith.v1.ReportsChanged
+	(*ContentRemoved)(nil),           // 84: kith.v1.ContentRemoved
+	(*Tribe)(nil),                    // 85: kith.v1.Tribe
+	(*TribeCounts)(nil),              // 86: kith.v1.TribeCounts
+	(*TribeName)(nil),                // 87: kith.v1.TribeName
+	(*OwnTribe)(nil),                 // 88: kith.v1.OwnTribe
+	(*TribeRecord)(nil),              // 89: kith.v1.TribeRecord
+	(*TribeRecordPlace)(nil),         // 90: kith.v1.TribeRecordPlace
+	(*TribeGroup)(nil),               // 91: kith.v1.TribeGroup
+	(*TribeShuts)(nil),               // 92: kith.v1.TribeShuts
+	(*ReportCase)(nil),               // 93: kith.v1.ReportCase
+	(*CaseCopy)(nil),                 // 94: kith.v1.CaseCopy
+	(*CaseReport)(nil),               // 95: kith.v1.CaseReport
+	(*SentReport)(nil),               // 96: kith.v1.SentReport
+	(*ReportRation)(nil),             // 97: kith.v1.ReportRation
+	(*RemovalNotice)(nil),            // 98: kith.v1.RemovalNotice
+	(Conversation_Visibility)(0),     // 99: kith.v1.Conversation.Visibility
+	(JoinRule)(0),                    // 100: kith.v1.JoinRule
+	(*Permissions)(nil),              // 101: kith.v1.Permissions
+	(*Image)(nil),                    // 102: kith.v1.Image
+	(Role)(0),                        // 103: kith.v1.Role
+	(Right_Kind)(0),                  // 104: kith.v1.Right.Kind
+	(*Content)(nil),                  // 105: kith.v1.Content
 }
 var file_actors_feature_tribes_tribes_proto_depIdxs = []int32{
-	97,  // 0: kith.v1.CreateTribeRequest.visibility:type_name -> kith.v1.Conversation.Visibility
-	98,  // 1: kith.v1.CreateTribeRequest.join_rule:type_name -> kith.v1.JoinRule
-	99,  // 2: kith.v1.CreateTribeRequest.permissions:type_name -> kith.v1.Permissions
-	100, // 3: kith.v1.GetTribeResponse.cover:type_name -> kith.v1.Image
-	97,  // 4: kith.v1.GetTribeResponse.visibility:type_name -> kith.v1.Conversation.Visibility
-	98,  // 5: kith.v1.GetTribeResponse.join_rule:type_name -> kith.v1.JoinRule
-	101, // 6: kith.v1.GetTribeResponse.role:type_name -> kith.v1.Role
-	102, // 7: kith.v1.GetTribeResponse.rights:type_name -> kith.v1.Right.Kind
-	99,  // 8: kith.v1.GetTribeResponse.permissions:type_name -> kith.v1.Permissions
+	99,  // 0: kith.v1.CreateTribeRequest.visibility:type_name -> kith.v1.Conversation.Visibility
+	100, // 1: kith.v1.CreateTribeRequest.join_rule:type_name -> kith.v1.JoinRule
+	101, // 2: kith.v1.CreateTribeRequest.permissions:type_name -> kith.v1.Permissions
+	102, // 3: kith.v1.GetTribeResponse.cover:type_name -> kith.v1.Image
+	99,  // 4: kith.v1.GetTribeResponse.visibility:type_name -> kith.v1.Conversation.Visibility
+	100, // 5: kith.v1.GetTribeResponse.join_rule:type_name -> kith.v1.JoinRule
+	103, // 6: kith.v1.GetTribeResponse.role:type_name -> kith.v1.Role
+	104, // 7: kith.v1.GetTribeResponse.rights:type_name -> kith.v1.Right.Kind
+	101, // 8: kith.v1.GetTribeResponse.permissions:type_name -> kith.v1.Permissions
 	9,   // 9: kith.v1.ListTribesResponse.tribes:type_name -> kith.v1.TribeCard
-	100, // 10: kith.v1.TribeCard.cover:type_name -> kith.v1.Image
-	97,  // 11: kith.v1.TribeCard.visibility:type_name -> kith.v1.Conversation.Visibility
-	101, // 12: kith.v1.TribeCard.role:type_name -> kith.v1.Role
+	102, // 10: kith.v1.TribeCard.cover:type_name -> kith.v1.Image
+	99,  // 11: kith.v1.TribeCard.visibility:type_name -> kith.v1.Conversation.Visibility
+	103, // 12: kith.v1.TribeCard.role:type_name -> kith.v1.Role
 	11,  // 13: kith.v1.ChangeTribeRequest.tags:type_name -> kith.v1.TribeTags
-	97,  // 14: kith.v1.ChangeTribeRequest.visibility:type_name -> kith.v1.Conversation.Visibility
-	98,  // 15: kith.v1.ChangeTribeRequest.join_rule:type_name -> kith.v1.JoinRule
-	99,  // 16: kith.v1.ChangeTribeRequest.permissions:type_name -> kith.v1.Permissions
+	99,  // 14: kith.v1.ChangeTribeRequest.visibility:type_name -> kith.v1.Conversation.Visibility
+	100, // 15: kith.v1.ChangeTribeRequest.join_rule:type_name -> kith.v1.JoinRule
+	101, // 16: kith.v1.ChangeTribeRequest.permissions:type_name -> kith.v1.Permissions
 	19,  // 17: kith.v1.TribeRecordsResponse.records:type_name -> kith.v1.TribeRecordItem
 	0,   // 18: kith.v1.TribeRecordItem.what:type_name -> kith.v1.TribeRecord.What
-	98,  // 19: kith.v1.CreateTribeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	100, // 19: kith.v1.CreateTribeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
 	24,  // 20: kith.v1.TribeGroupsResponse.groups:type_name -> kith.v1.TribeGroupCard
-	98,  // 21: kith.v1.TribeGroupCard.join_rule:type_name -> kith.v1.JoinRule
-	101, // 22: kith.v1.TribeGroupCard.role:type_name -> kith.v1.Role
-	101, // 23: kith.v1.TribeStandingResponse.role:type_name -> kith.v1.Role
-	102, // 24: kith.v1.TribeStandingResponse.denied:type_name -> kith.v1.Right.Kind
+	100, // 21: kith.v1.TribeGroupCard.join_rule:type_name -> kith.v1.JoinRule
+	103, // 22: kith.v1.TribeGroupCard.role:type_name -> kith.v1.Role
+	103, // 23: kith.v1.TribeStandingResponse.role:type_name -> kith.v1.Role
+	104, // 24: kith.v1.TribeStandingResponse.denied:type_name -> kith.v1.Right.Kind
 	2,   // 25: kith.v1.SendReportRequest.reason:type_name -> kith.v1.CaseReport.Reason
-	58,  // 26: kith.v1.ListReportsResponse.cases:type_name -> kith.v1.ReportCaseItem
-	91,  // 27: kith.v1.ReportCaseItem.about:type_name -> kith.v1.ReportCase
-	103, // 28: kith.v1.ReportCaseItem.content:type_name -> kith.v1.Content
-	93,  // 29: kith.v1.ReportCaseItem.reports:type_name -> kith.v1.CaseReport
-	96,  // 30: kith.v1.RemovalNoticesResponse.notices:type_name -> kith.v1.RemovalNotice
-	91,  // 31: kith.v1.QuoteReportedResponse.about:type_name -> kith.v1.ReportCase
-	103, // 32: kith.v1.QuoteReportedResponse.content:type_name -> kith.v1.Content
-	94,  // 33: kith.v1.ReportSentRequest.report:type_name -> kith.v1.SentReport
-	96,  // 34: kith.v1.NotifyRemovalRequest.notice:type_name -> kith.v1.RemovalNotice
-	96,  // 35: kith.v1.ContentRemoved.notice:type_name -> kith.v1.RemovalNotice
-	100, // 36: kith.v1.Tribe.cover:type_name -> kith.v1.Image
+	60,  // 26: kith.v1.ListReportsResponse.cases:type_name -> kith.v1.ReportCaseItem
+	93,  // 27: kith.v1.ReportCaseItem.about:type_name -> kith.v1.ReportCase
+	105, // 28: kith.v1.ReportCaseItem.content:type_name -> kith.v1.Content
+	95,  // 29: kith.v1.ReportCaseItem.reports:type_name -> kith.v1.CaseReport
+	98,  // 30: kith.v1.RemovalNoticesResponse.notices:type_name -> kith.v1.RemovalNotice
+	93,  // 31: kith.v1.QuoteReportedResponse.about:type_name -> kith.v1.ReportCase
+	105, // 32: kith.v1.QuoteReportedResponse.content:type_name -> kith.v1.Content
+	96,  // 33: kith.v1.ReportSentRequest.report:type_name -> kith.v1.SentReport
+	98,  // 34: kith.v1.NotifyRemovalRequest.notice:type_name -> kith.v1.RemovalNotice
+	98,  // 35: kith.v1.ContentRemoved.notice:type_name -> kith.v1.RemovalNotice
+	102, // 36: kith.v1.Tribe.cover:type_name -> kith.v1.Image
 	0,   // 37: kith.v1.TribeRecord.what:type_name -> kith.v1.TribeRecord.What
 	1,   // 38: kith.v1.ReportCase.kind:type_name -> kith.v1.ReportCase.Kind
-	103, // 39: kith.v1.CaseCopy.content:type_name -> kith.v1.Content
+	105, // 39: kith.v1.CaseCopy.content:type_name -> kith.v1.Content
 	2,   // 40: kith.v1.CaseReport.reason:type_name -> kith.v1.CaseReport.Reason
 	2,   // 41: kith.v1.SentReport.reason:type_name -> kith.v1.CaseReport.Reason
 	1,   // 42: kith.v1.RemovalNotice.kind:type_name -> kith.v1.ReportCase.Kind
@@ -5878,55 +5964,57 @@ var file_actors_feature_tribes_tribes_proto_depIdxs = []int32{
 	42,  // 61: kith.v1.Tribes.Holder:input_type -> kith.v1.TribeNameHolderRequest
 	44,  // 62: kith.v1.Tribes.Claim:input_type -> kith.v1.ClaimTribeNameRequest
 	46,  // 63: kith.v1.Tribes.Lost:input_type -> kith.v1.TribeNameLostRequest
-	48,  // 64: kith.v1.Tribes.GraceEnds:input_type -> kith.v1.TribeGraceEndsRequest
-	50,  // 65: kith.v1.Tribes.RecordsEnd:input_type -> kith.v1.TribeRecordsEndRequest
-	52,  // 66: kith.v1.Tribes.Shows:input_type -> kith.v1.TribeShowsFileRequest
-	54,  // 67: kith.v1.Reports.Send:input_type -> kith.v1.SendReportRequest
-	56,  // 68: kith.v1.Reports.List:input_type -> kith.v1.ListReportsRequest
-	59,  // 69: kith.v1.Reports.Decide:input_type -> kith.v1.DecideReportRequest
-	61,  // 70: kith.v1.Reports.Notices:input_type -> kith.v1.RemovalNoticesRequest
-	63,  // 71: kith.v1.Reports.Quote:input_type -> kith.v1.QuoteReportedRequest
-	65,  // 72: kith.v1.Reports.MaySend:input_type -> kith.v1.MaySendReportRequest
-	67,  // 73: kith.v1.Reports.Sent:input_type -> kith.v1.ReportSentRequest
-	69,  // 74: kith.v1.Reports.Remove:input_type -> kith.v1.RemoveReportedRequest
-	71,  // 75: kith.v1.Reports.Notify:input_type -> kith.v1.NotifyRemovalRequest
-	73,  // 76: kith.v1.Reports.Lapse:input_type -> kith.v1.ReportLapsesRequest
-	4,   // 77: kith.v1.Tribes.Create:output_type -> kith.v1.CreateTribeResponse
-	6,   // 78: kith.v1.Tribes.Get:output_type -> kith.v1.GetTribeResponse
-	8,   // 79: kith.v1.Tribes.List:output_type -> kith.v1.ListTribesResponse
-	12,  // 80: kith.v1.Tribes.Change:output_type -> kith.v1.ChangeTribeResponse
-	14,  // 81: kith.v1.Tribes.Dissolve:output_type -> kith.v1.DissolveTribeResponse
-	16,  // 82: kith.v1.Tribes.Restore:output_type -> kith.v1.RestoreTribeResponse
-	18,  // 83: kith.v1.Tribes.Records:output_type -> kith.v1.TribeRecordsResponse
-	21,  // 84: kith.v1.Tribes.CreateGroup:output_type -> kith.v1.CreateTribeGroupResponse
-	23,  // 85: kith.v1.Tribes.Groups:output_type -> kith.v1.TribeGroupsResponse
-	26,  // 86: kith.v1.Tribes.RemoveGroup:output_type -> kith.v1.RemoveTribeGroupResponse
-	28,  // 87: kith.v1.Tribes.Standing:output_type -> kith.v1.TribeStandingResponse
-	30,  // 88: kith.v1.Tribes.Admits:output_type -> kith.v1.TribeAdmitsResponse
-	24,  // 89: kith.v1.Tribes.GroupCard:output_type -> kith.v1.TribeGroupCard
-	33,  // 90: kith.v1.Tribes.Adopt:output_type -> kith.v1.AdoptTribeGroupResponse
-	35,  // 91: kith.v1.Tribes.Review:output_type -> kith.v1.ReviewTribeGroupResponse
-	37,  // 92: kith.v1.Tribes.Detach:output_type -> kith.v1.DetachTribeGroupResponse
-	39,  // 93: kith.v1.Tribes.Belongs:output_type -> kith.v1.BelongsToTribeResponse
-	41,  // 94: kith.v1.Tribes.Room:output_type -> kith.v1.RoomForTribeResponse
-	43,  // 95: kith.v1.Tribes.Holder:output_type -> kith.v1.TribeNameHolderResponse
-	45,  // 96: kith.v1.Tribes.Claim:output_type -> kith.v1.ClaimTribeNameResponse
-	47,  // 97: kith.v1.Tribes.Lost:output_type -> kith.v1.TribeNameLostResponse
-	49,  // 98: kith.v1.Tribes.GraceEnds:output_type -> kith.v1.TribeGraceEndsResponse
-	51,  // 99: kith.v1.Tribes.RecordsEnd:output_type -> kith.v1.TribeRecordsEndResponse
-	53,  // 100: kith.v1.Tribes.Shows:output_type -> kith.v1.TribeShowsFileResponse
-	55,  // 101: kith.v1.Reports.Send:output_type -> kith.v1.SendReportResponse
-	57,  // 102: kith.v1.Reports.List:output_type -> kith.v1.ListReportsResponse
-	60,  // 103: kith.v1.Reports.Decide:output_type -> kith.v1.DecideReportResponse
-	62,  // 104: kith.v1.Reports.Notices:output_type -> kith.v1.RemovalNoticesResponse
-	64,  // 105: kith.v1.Reports.Quote:output_type -> kith.v1.QuoteReportedResponse
-	66,  // 106: kith.v1.Reports.MaySend:output_type -> kith.v1.MaySendReportResponse
-	68,  // 107: kith.v1.Reports.Sent:output_type -> kith.v1.ReportSentResponse
-	70,  // 108: kith.v1.Reports.Remove:output_type -> kith.v1.RemoveReportedResponse
-	72,  // 109: kith.v1.Reports.Notify:output_type -> kith.v1.NotifyRemovalResponse
-	74,  // 110: kith.v1.Reports.Lapse:output_type -> kith.v1.ReportLapsesResponse
-	77,  // [77:111] is the sub-list for method output_type
-	43,  // [43:77] is the sub-list for method input_type
+	50,  // 64: kith.v1.Tribes.GraceEnds:input_type -> kith.v1.TribeGraceEndsRequest
+	48,  // 65: kith.v1.Tribes.TellOfEnd:input_type -> kith.v1.TellOfTribeEndRequest
+	52,  // 66: kith.v1.Tribes.RecordsEnd:input_type -> kith.v1.TribeRecordsEndRequest
+	54,  // 67: kith.v1.Tribes.Shows:input_type -> kith.v1.TribeShowsFileRequest
+	56,  // 68: kith.v1.Reports.Send:input_type -> kith.v1.SendReportRequest
+	58,  // 69: kith.v1.Reports.List:input_type -> kith.v1.ListReportsRequest
+	61,  // 70: kith.v1.Reports.Decide:input_type -> kith.v1.DecideReportRequest
+	63,  // 71: kith.v1.Reports.Notices:input_type -> kith.v1.RemovalNoticesRequest
+	65,  // 72: kith.v1.Reports.Quote:input_type -> kith.v1.QuoteReportedRequest
+	67,  // 73: kith.v1.Reports.MaySend:input_type -> kith.v1.MaySendReportRequest
+	69,  // 74: kith.v1.Reports.Sent:input_type -> kith.v1.ReportSentRequest
+	71,  // 75: kith.v1.Reports.Remove:input_type -> kith.v1.RemoveReportedRequest
+	73,  // 76: kith.v1.Reports.Notify:input_type -> kith.v1.NotifyRemovalRequest
+	75,  // 77: kith.v1.Reports.Lapse:input_type -> kith.v1.ReportLapsesRequest
+	4,   // 78: kith.v1.Tribes.Create:output_type -> kith.v1.CreateTribeResponse
+	6,   // 79: kith.v1.Tribes.Get:output_type -> kith.v1.GetTribeResponse
+	8,   // 80: kith.v1.Tribes.List:output_type -> kith.v1.ListTribesResponse
+	12,  // 81: kith.v1.Tribes.Change:output_type -> kith.v1.ChangeTribeResponse
+	14,  // 82: kith.v1.Tribes.Dissolve:output_type -> kith.v1.DissolveTribeResponse
+	16,  // 83: kith.v1.Tribes.Restore:output_type -> kith.v1.RestoreTribeResponse
+	18,  // 84: kith.v1.Tribes.Records:output_type -> kith.v1.TribeRecordsResponse
+	21,  // 85: kith.v1.Tribes.CreateGroup:output_type -> kith.v1.CreateTribeGroupResponse
+	23,  // 86: kith.v1.Tribes.Groups:output_type -> kith.v1.TribeGroupsResponse
+	26,  // 87: kith.v1.Tribes.RemoveGroup:output_type -> kith.v1.RemoveTribeGroupResponse
+	28,  // 88: kith.v1.Tribes.Standing:output_type -> kith.v1.TribeStandingResponse
+	30,  // 89: kith.v1.Tribes.Admits:output_type -> kith.v1.TribeAdmitsResponse
+	24,  // 90: kith.v1.Tribes.GroupCard:output_type -> kith.v1.TribeGroupCard
+	33,  // 91: kith.v1.Tribes.Adopt:output_type -> kith.v1.AdoptTribeGroupResponse
+	35,  // 92: kith.v1.Tribes.Review:output_type -> kith.v1.ReviewTribeGroupResponse
+	37,  // 93: kith.v1.Tribes.Detach:output_type -> kith.v1.DetachTribeGroupResponse
+	39,  // 94: kith.v1.Tribes.Belongs:output_type -> kith.v1.BelongsToTribeResponse
+	41,  // 95: kith.v1.Tribes.Room:output_type -> kith.v1.RoomForTribeResponse
+	43,  // 96: kith.v1.Tribes.Holder:output_type -> kith.v1.TribeNameHolderResponse
+	45,  // 97: kith.v1.Tribes.Claim:output_type -> kith.v1.ClaimTribeNameResponse
+	47,  // 98: kith.v1.Tribes.Lost:output_type -> kith.v1.TribeNameLostResponse
+	51,  // 99: kith.v1.Tribes.GraceEnds:output_type -> kith.v1.TribeGraceEndsResponse
+	49,  // 100: kith.v1.Tribes.TellOfEnd:output_type -> kith.v1.TellOfTribeEndResponse
+	53,  // 101: kith.v1.Tribes.RecordsEnd:output_type -> kith.v1.TribeRecordsEndResponse
+	55,  // 102: kith.v1.Tribes.Shows:output_type -> kith.v1.TribeShowsFileResponse
+	57,  // 103: kith.v1.Reports.Send:output_type -> kith.v1.SendReportResponse
+	59,  // 104: kith.v1.Reports.List:output_type -> kith.v1.ListReportsResponse
+	62,  // 105: kith.v1.Reports.Decide:output_type -> kith.v1.DecideReportResponse
+	64,  // 106: kith.v1.Reports.Notices:output_type -> kith.v1.RemovalNoticesResponse
+	66,  // 107: kith.v1.Reports.Quote:output_type -> kith.v1.QuoteReportedResponse
+	68,  // 108: kith.v1.Reports.MaySend:output_type -> kith.v1.MaySendReportResponse
+	70,  // 109: kith.v1.Reports.Sent:output_type -> kith.v1.ReportSentResponse
+	72,  // 110: kith.v1.Reports.Remove:output_type -> kith.v1.RemoveReportedResponse
+	74,  // 111: kith.v1.Reports.Notify:output_type -> kith.v1.NotifyRemovalResponse
+	76,  // 112: kith.v1.Reports.Lapse:output_type -> kith.v1.ReportLapsesResponse
+	78,  // [78:113] is the sub-list for method output_type
+	43,  // [43:78] is the sub-list for method input_type
 	43,  // [43:43] is the sub-list for extension type_name
 	43,  // [43:43] is the sub-list for extension extendee
 	0,   // [0:43] is the sub-list for field type_name
@@ -5947,7 +6035,7 @@ func file_actors_feature_tribes_tribes_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_tribes_tribes_proto_rawDesc), len(file_actors_feature_tribes_tribes_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   94,
+			NumMessages:   96,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

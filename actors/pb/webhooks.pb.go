@@ -124,6 +124,7 @@ type ShowWebhookResponse struct {
 	Event         *Event                 `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`                             // Absent: the event is no longer in the log.
 	UserId        string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`             // Whose account it is.
 	HiddenFrom    []string               `protobuf:"bytes,4,rep,name=hidden_from,json=hiddenFrom,proto3" json:"hidden_from,omitempty"` // People of a direct conversation who do not get the event.
+	Setting       *WebhookSetting        `protobuf:"bytes,5,opt,name=setting,proto3" json:"setting,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -186,18 +187,95 @@ func (x *ShowWebhookResponse) GetHiddenFrom() []string {
 	return nil
 }
 
+func (x *ShowWebhookResponse) GetSetting() *WebhookSetting {
+	if x != nil {
+		return x.Setting
+	}
+	return nil
+}
+
+// A WebhookSetting says where something is written, and for whom.
+type WebhookSetting struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Type          Conversation_Type      `protobuf:"varint,1,opt,name=type,proto3,enum=kith.v1.Conversation_Type" json:"type,omitempty"`
+	Under         uint64                 `protobuf:"varint,2,opt,name=under,proto3" json:"under,omitempty"`                               // The tribe or the page of a thread, or the tribe of a group.
+	Post          uint64                 `protobuf:"varint,3,opt,name=post,proto3" json:"post,omitempty"`                                 // Of a thread.
+	Readers       Readers_Kind           `protobuf:"varint,4,opt,name=readers,proto3,enum=kith.v1.Readers_Kind" json:"readers,omitempty"` // Of a post, or of that of a thread.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WebhookSetting) Reset() {
+	*x = WebhookSetting{}
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WebhookSetting) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WebhookSetting) ProtoMessage() {}
+
+func (x *WebhookSetting) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WebhookSetting.ProtoReflect.Descriptor instead.
+func (*WebhookSetting) Descriptor() ([]byte, []int) {
+	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *WebhookSetting) GetType() Conversation_Type {
+	if x != nil {
+		return x.Type
+	}
+	return Conversation_TYPE_UNSPECIFIED
+}
+
+func (x *WebhookSetting) GetUnder() uint64 {
+	if x != nil {
+		return x.Under
+	}
+	return 0
+}
+
+func (x *WebhookSetting) GetPost() uint64 {
+	if x != nil {
+		return x.Post
+	}
+	return 0
+}
+
+func (x *WebhookSetting) GetReaders() Readers_Kind {
+	if x != nil {
+		return x.Readers
+	}
+	return Readers_KIND_UNSPECIFIED
+}
+
 type CheckMessageRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Content        *Content               `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the message that is being edited; 0: a new message.
+	Setting        *WebhookSetting        `protobuf:"bytes,4,opt,name=setting,proto3" json:"setting,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *CheckMessageRequest) Reset() {
 	*x = CheckMessageRequest{}
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[3]
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -209,7 +287,7 @@ func (x *CheckMessageRequest) String() string {
 func (*CheckMessageRequest) ProtoMessage() {}
 
 func (x *CheckMessageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[3]
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -222,7 +300,7 @@ func (x *CheckMessageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckMessageRequest.ProtoReflect.Descriptor instead.
 func (*CheckMessageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *CheckMessageRequest) GetConversationId() uint64 {
@@ -246,6 +324,13 @@ func (x *CheckMessageRequest) GetSeq() uint64 {
 	return 0
 }
 
+func (x *CheckMessageRequest) GetSetting() *WebhookSetting {
+	if x != nil {
+		return x.Setting
+	}
+	return nil
+}
+
 type CheckMessageResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Refused bool                   `protobuf:"varint,1,opt,name=refused,proto3" json:"refused,omitempty"`
@@ -258,7 +343,7 @@ type CheckMessageResponse struct {
 
 func (x *CheckMessageResponse) Reset() {
 	*x = CheckMessageResponse{}
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[4]
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -270,7 +355,7 @@ func (x *CheckMessageResponse) String() string {
 func (*CheckMessageResponse) ProtoMessage() {}
 
 func (x *CheckMessageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[4]
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -283,7 +368,7 @@ func (x *CheckMessageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckMessageResponse.ProtoReflect.Descriptor instead.
 func (*CheckMessageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *CheckMessageResponse) GetRefused() bool {
@@ -311,22 +396,29 @@ var File_actors_feature_webhooks_webhooks_proto protoreflect.FileDescriptor
 
 const file_actors_feature_webhooks_webhooks_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/webhooks/webhooks.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"O\n" +
+	"&actors/feature/webhooks/webhooks.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/messages/messages.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"O\n" +
 	"\x12ShowWebhookRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"-\n" +
 	"\x19ShowAccountWebhookRequest\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x89\x01\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\xbc\x01\n" +
 	"\x13ShowWebhookResponse\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12$\n" +
 	"\x05event\x18\x02 \x01(\v2\x0e.kith.v1.EventR\x05event\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12\x1f\n" +
 	"\vhidden_from\x18\x04 \x03(\tR\n" +
-	"hiddenFrom\"|\n" +
+	"hiddenFrom\x121\n" +
+	"\asetting\x18\x05 \x01(\v2\x17.kith.v1.WebhookSettingR\asetting\"\x9b\x01\n" +
+	"\x0eWebhookSetting\x12.\n" +
+	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x14\n" +
+	"\x05under\x18\x02 \x01(\x04R\x05under\x12\x12\n" +
+	"\x04post\x18\x03 \x01(\x04R\x04post\x12/\n" +
+	"\areaders\x18\x04 \x01(\x0e2\x15.kith.v1.Readers.KindR\areaders\"\xaf\x01\n" +
 	"\x13CheckMessageRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12*\n" +
 	"\acontent\x18\x02 \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\\\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\x121\n" +
+	"\asetting\x18\x04 \x01(\v2\x17.kith.v1.WebhookSettingR\asetting\"\\\n" +
 	"\x14CheckMessageResponse\x12\x18\n" +
 	"\arefused\x18\x01 \x01(\bR\arefused\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x12\n" +
@@ -348,30 +440,37 @@ func file_actors_feature_webhooks_webhooks_proto_rawDescGZIP() []byte {
 	return file_actors_feature_webhooks_webhooks_proto_rawDescData
 }
 
-var file_actors_feature_webhooks_webhooks_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_actors_feature_webhooks_webhooks_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_actors_feature_webhooks_webhooks_proto_goTypes = []any{
 	(*ShowWebhookRequest)(nil),        // 0: kith.v1.ShowWebhookRequest
 	(*ShowAccountWebhookRequest)(nil), // 1: kith.v1.ShowAccountWebhookRequest
 	(*ShowWebhookResponse)(nil),       // 2: kith.v1.ShowWebhookResponse
-	(*CheckMessageRequest)(nil),       // 3: kith.v1.CheckMessageRequest
-	(*CheckMessageResponse)(nil),      // 4: kith.v1.CheckMessageResponse
-	(*Event)(nil),                     // 5: kith.v1.Event
-	(*Content)(nil),                   // 6: kith.v1.Content
+	(*WebhookSetting)(nil),            // 3: kith.v1.WebhookSetting
+	(*CheckMessageRequest)(nil),       // 4: kith.v1.CheckMessageRequest
+	(*CheckMessageResponse)(nil),      // 5: kith.v1.CheckMessageResponse
+	(*Event)(nil),                     // 6: kith.v1.Event
+	(Conversation_Type)(0),            // 7: kith.v1.Conversation.Type
+	(Readers_Kind)(0),                 // 8: kith.v1.Readers.Kind
+	(*Content)(nil),                   // 9: kith.v1.Content
 }
 var file_actors_feature_webhooks_webhooks_proto_depIdxs = []int32{
-	5, // 0: kith.v1.ShowWebhookResponse.event:type_name -> kith.v1.Event
-	6, // 1: kith.v1.CheckMessageRequest.content:type_name -> kith.v1.Content
-	3, // 2: kith.v1.Webhooks.Check:input_type -> kith.v1.CheckMessageRequest
-	0, // 3: kith.v1.Webhooks.Show:input_type -> kith.v1.ShowWebhookRequest
-	1, // 4: kith.v1.Webhooks.ShowAccount:input_type -> kith.v1.ShowAccountWebhookRequest
-	4, // 5: kith.v1.Webhooks.Check:output_type -> kith.v1.CheckMessageResponse
-	2, // 6: kith.v1.Webhooks.Show:output_type -> kith.v1.ShowWebhookResponse
-	2, // 7: kith.v1.Webhooks.ShowAccount:output_type -> kith.v1.ShowWebhookResponse
-	5, // [5:8] is the sub-list for method output_type
-	2, // [2:5] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	6, // 0: kith.v1.ShowWebhookResponse.event:type_name -> kith.v1.Event
+	3, // 1: kith.v1.ShowWebhookResponse.setting:type_name -> kith.v1.WebhookSetting
+	7, // 2: kith.v1.WebhookSetting.type:type_name -> kith.v1.Conversation.Type
+	8, // 3: kith.v1.WebhookSetting.readers:type_name -> kith.v1.Readers.Kind
+	9, // 4: kith.v1.CheckMessageRequest.content:type_name -> kith.v1.Content
+	3, // 5: kith.v1.CheckMessageRequest.setting:type_name -> kith.v1.WebhookSetting
+	4, // 6: kith.v1.Webhooks.Check:input_type -> kith.v1.CheckMessageRequest
+	0, // 7: kith.v1.Webhooks.Show:input_type -> kith.v1.ShowWebhookRequest
+	1, // 8: kith.v1.Webhooks.ShowAccount:input_type -> kith.v1.ShowAccountWebhookRequest
+	5, // 9: kith.v1.Webhooks.Check:output_type -> kith.v1.CheckMessageResponse
+	2, // 10: kith.v1.Webhooks.Show:output_type -> kith.v1.ShowWebhookResponse
+	2, // 11: kith.v1.Webhooks.ShowAccount:output_type -> kith.v1.ShowWebhookResponse
+	9, // [9:12] is the sub-list for method output_type
+	6, // [6:9] is the sub-list for method input_type
+	6, // [6:6] is the sub-list for extension type_name
+	6, // [6:6] is the sub-list for extension extendee
+	0, // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_webhooks_webhooks_proto_init() }
@@ -379,6 +478,7 @@ func file_actors_feature_webhooks_webhooks_proto_init() {
 	if File_actors_feature_webhooks_webhooks_proto != nil {
 		return
 	}
+	file_actors_conversation_conversation_proto_init()
 	file_actors_feature_messages_messages_proto_init()
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
@@ -388,7 +488,7 @@ func file_actors_feature_webhooks_webhooks_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_webhooks_webhooks_proto_rawDesc), len(file_actors_feature_webhooks_webhooks_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

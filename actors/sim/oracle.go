@@ -87,7 +87,8 @@ type saying struct {
 	by      string      // user id; empty: the event has no author
 	edited  uint64      // the seq of the last edit
 	heeding []string    // the users whom it can mention
-	replies bool        // it answers another message
+	replyTo uint64      // the seq of the message that it answers
+	answers string      // the author of that, if the answer counts as a mention of them
 	letGo   bool        // everybody has deleted it for themselves
 }
 
@@ -194,7 +195,7 @@ func (o *oracle) learn(t *talk, e *entity.Event, body proto.Message) {
 	case *pb.GroupDissolved:
 		t.dissolve(e.Seq)
 	case *pb.MessageSent:
-		t.said[e.Seq] = &saying{content: b.Content, by: e.By, replies: b.ReplyTo != 0}
+		t.said[e.Seq] = &saying{content: b.Content, by: e.By, replyTo: b.ReplyTo}
 		t.hasRead(e.By, e.Seq)
 		t.answers(e.By)
 	case *pb.MessageEdited:

@@ -306,7 +306,7 @@ func wrongComments(above *talk, user string, req *pb.ListCommentsRequest, res en
 	}
 	for _, seq := range slices.Sorted(maps.Keys(t.said)) {
 		listed := slices.ContainsFunc(reply.Comments, func(c *pb.CommentItem) bool { return c.Seq == seq && c.Content != nil })
-		if !listed && !t.said[seq].replies && t.stands(seq) && t.may(user, seq) {
+		if !listed && t.said[seq].replyTo == 0 && t.stands(seq) && t.may(user, seq) {
 			return fmt.Sprintf("it lacks comment %d, which they may read", seq)
 		}
 	}

@@ -35,7 +35,7 @@ func (s *saying) mentions(user string) bool {
 			return true
 		}
 	}
-	return false
+	return s.content != nil && s.answers == user && user != s.by && slices.Contains(s.heeding, user)
 }
 
 // heeded returns a function that learns who had not blocked the author of a new or edited message, of
@@ -61,7 +61,14 @@ func (o *oracle) heeded(e *entity.Event, turn entity.Turn) func() {
 			}
 		}
 	}
-	return func() { o.talk(e.Ref).said[seq].heeding = heeding }
+	return func() {
+		t := o.talk(e.Ref)
+		s := t.said[seq]
+		s.heeding, s.answers = heeding, ""
+		if to := t.said[s.replyTo]; to != nil && to.content != nil && t.group && !t.channel && !t.forum.tribe && !entity.IsAssistant(s.by) {
+			s.answers = to.by
+		}
+	}
 }
 
 // hasRead advances a user's read position. It never moves it back.

@@ -1,8 +1,6 @@
 package user
 
 import (
-	"slices"
-
 	"kith/actors/entity"
 	"kith/actors/pb"
 )
@@ -16,21 +14,20 @@ var (
 	Followed = entity.TableBy[pb.FollowedKey]()
 )
 
-// PostNotices has the posts at which somebody has answered or mentioned the user. Only the feature comments writes them.
+// PostNotices has what concerns the user in tribes and on pages. Only the feature notices writes them.
 var PostNotices = entity.TableBy[pb.PostNoticeKey]()
 
 // Reminders has the messages of which the user wants to be reminded. Only the feature reminders writes them.
 var Reminders = entity.TableBy[pb.ReminderKey]()
 
-// NoticeKey returns the key of a notice. Each date of a gathering has its own, beside that of the comments: it is in the bits that no seq uses.
+// NoticeKey returns the key of a notice. Each date of a gathering has its own, and so has each thing that can happen to a tribe: they
+// are in the bits that no seq uses.
 func NoticeKey(n *pb.PostNotice) pb.PostNoticeKey {
-	return pb.PostNoticeKey{Conversation: n.ConversationId, Post: n.Seq | uint64(n.Date)<<entity.NumberBits}
-}
-
-// UnreadNotices returns the unread notices about a post, the latest first.
-func UnreadNotices(v entity.Viewer, conversation, seq uint64) []*pb.PostNotice {
-	all := LatestFirst(PostNotices.Scan(v, pb.PostNoticeByConversation(conversation)))
-	return slices.DeleteFunc(all, func(n *pb.PostNotice) bool { return !n.Unread || n.Seq != seq })
+	which := uint64(n.Date)
+	if n.Seq == 0 {
+		which = uint64(n.Why)
+	}
+	return pb.PostNoticeKey{Conversation: n.ConversationId, Post: n.Seq | which<<entity.NumberBits}
 }
 
 // follows yields the conversations that the user is in.

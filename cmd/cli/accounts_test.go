@@ -64,6 +64,11 @@ func TestPeopleDefendThemselvesOnAFullDisk(t *testing.T) {
 	s.end(t)
 	s = serve(t, s.dir, "tenants.demo.accounts=kith", "storage.min_free_bytes=900GiB")
 	s.request(t, "Credentials.SetReset", `{}`, bearer(token)...).want(t, 200, "")
+	for method, request := range map[string]string{
+		"Privacy.Block": `{"user_id":"ex"}`, "Privacy.Set": `{"act":"SEE_PRESENCE","audience":"NOBODY"}`, "Push.SetSettings": `{"settings":{"off":true}}`,
+	} {
+		s.request(t, method, request, bearer(token)...).want(t, 200, "")
+	}
 	s.request(t, "Credentials.Recognize", `{"device_id":"other","stranger":true}`, bearer(token)...).want(t, 200, "")
 }
 

@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -11,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"kith/cmd/node"
 	"kith/gateway/models/standin"
 )
 
@@ -233,6 +236,13 @@ func TestAnEndlessAnswerIsCutOffAndAllOfItCanBeRead(t *testing.T) {
 	}
 	if answer.Label.Ending != "TOO_LARGE" || !answer.Label.More || len(answer.Text) != 4096 || !strings.HasPrefix(whole, answer.Text) || len(whole) < 128_000 || len(whole) > 128<<10 {
 		t.Errorf("label = %+v with %d of %d bytes, want TOO_LARGE with the first 4,096 of 128 KB", answer.Label, len(answer.Text), len(whole))
+	}
+	var file bytes.Buffer
+	operator := node.Operator{Node: a.Node}
+	ann, err := operator.Person("demo", "ann")
+	must(t, errors.Join(err, operator.Export(&file, ann, "en")))
+	if copied := unzip(t, file.Bytes()); len(copied) < 2*len(whole) { // As a page, and as JSON.
+		t.Errorf("her copy has %d bytes, so it lacks most of the answer", len(copied))
 	}
 }
 

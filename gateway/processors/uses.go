@@ -49,9 +49,9 @@ var (
 		key{"text", reviewed}, key{"strict", strict}, key{"direction", impersonal})
 
 	Webhook = declare("The operator's app", "Is told what happens in all conversations.",
-		key{"event", events}, key{"user_id", account}, key{"conversation_id", where}, key{"hidden_from", hidden}, key{"tenant", impersonal})
+		key{"event", events}, key{"user_id", account}, key{"conversation_id", where}, key{"in", where}, key{"hidden_from", hidden}, key{"tenant", impersonal})
 	Checker = declare("Check of messages", "Sees each message first, and can refuse it.",
-		key{"content", draft}, key{"user_id", account}, key{"conversation_id", where}, key{"seq", where}, key{"tenant", impersonal})
+		key{"content", draft}, key{"user_id", account}, key{"conversation_id", where}, key{"seq", where}, key{"in", where}, key{"tenant", impersonal})
 
 	Scanner = declare("Check of files", "Looks at each file before others can fetch it.",
 		key{"url", file}, key{"ref", file}, key{"name", fileFacts}, key{"mime", fileFacts}, key{"bytes", fileFacts}, key{"user_id", account}, key{"tenant", impersonal})
@@ -63,7 +63,7 @@ var (
 	// Push is the service of a phone's maker. All its keys but the first are those of a pb.PushNotification.
 	Push = declare("Notifications in apps", "Brings notifications to your phone, if you turn them on.",
 		key{"token", token}, key{"title", notification}, key{"body", notification}, key{"badge", unread},
-		key{"conversation_id", where}, key{"seq", where}, key{"post", where}, key{"tag", where}, key{"type", impersonal})
+		key{"conversation_id", where}, key{"seq", where}, key{"post", where}, key{"tag", where}, key{"type", impersonal}, key{"silent", impersonal})
 	PushWebhook = declare(Push.title, Push.purpose,
 		append([]key{{"user_id", account}, {"device_id", device}, {"notification", notification}, {"tenant", impersonal}}, Push.keys...)...)
 

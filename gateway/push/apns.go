@@ -103,7 +103,9 @@ func aps(p *parcel) map[string]any {
 		}
 		aps["alert"], aps["thread-id"] = alert, n.Tag
 	}
-	if p.shows() {
+	if n.Silent {
+		aps["interruption-level"] = "passive"
+	} else if p.shows() {
 		aps["sound"] = "default"
 	} else {
 		aps["content-available"], aps["interruption-level"] = 1, "passive"

@@ -112,7 +112,27 @@ type data struct {
 	ConversationID uint64          `json:"conversation_id,omitempty"`
 	UserID         string          `json:"user_id,omitempty"` // instead, for an event of an account
 	HiddenFrom     []string        `json:"hidden_from,omitempty"`
+	In             *setting        `json:"in,omitempty"`
 	Event          json.RawMessage `json:"event"` // as clients receive it
+}
+
+// A setting says where something is written, and for whom.
+type setting struct {
+	Type    string `json:"type"`
+	Under   uint64 `json:"under,omitempty"`
+	Post    uint64 `json:"post,omitempty"`
+	Readers string `json:"readers,omitempty"`
+}
+
+func settingOf(s *pb.WebhookSetting) *setting {
+	if s == nil {
+		return nil
+	}
+	out := &setting{Type: s.Type.String(), Under: s.Under, Post: s.Post}
+	if s.Readers != 0 {
+		out.Readers = s.Readers.String()
+	}
+	return out
 }
 
 func envelope(tenant string, conversation uint64, shown *pb.ShowWebhookResponse) ([]byte, error) {
@@ -120,7 +140,7 @@ func envelope(tenant string, conversation uint64, shown *pb.ShowWebhookResponse)
 	if err != nil {
 		return nil, fmt.Errorf("encode the event: %w", err)
 	}
-	leaves := data{tenant, conversation, shown.UserId, shown.HiddenFrom, event}
+	leaves := data{tenant, conversation, shown.UserId, shown.HiddenFrom, settingOf(shown.Setting), event}
 	if err := processors.Webhook.Admit(leaves); err != nil {
 		return nil, err
 	}

@@ -101,7 +101,7 @@ func (e *endpoint) check(ctx context.Context, q *entity.Question, now time.Time)
 	if err != nil {
 		return nil, unread, fmt.Errorf("encode the message: %w", err)
 	}
-	leaves := draftData{e.tenant, req.ConversationId, q.Caller.User, req.Seq, content}
+	leaves := draftData{e.tenant, req.ConversationId, q.Caller.User, req.Seq, settingOf(req.Setting), content}
 	if err := processors.Checker.Admit(leaves); err != nil {
 		return nil, unread, err
 	}
@@ -138,6 +138,7 @@ type draftData struct {
 	ConversationID uint64          `json:"conversation_id"`
 	UserID         string          `json:"user_id"`
 	Seq            uint64          `json:"seq,omitempty"` // of the message that is edited
+	In             *setting        `json:"in,omitempty"`
 	Content        json.RawMessage `json:"content"`
 }
 

@@ -210,7 +210,7 @@ var trials = []trial{
 	{"Albums.Keep", about("edit", nil), "not_found not_found not_found not_found not_found"},
 	{"Comments.Open", about("edit", nil), "not_found not_found not_found not_found not_found"},
 	{"Comments.List", about("edit", nil), "not_found not_found not_found not_found not_found"},
-	{"Comments.MarkSeen", of(nil), "ok ok ok ok ok"},
+	{"Notices.MarkSeen", of(nil), "ok ok ok ok ok"},
 	{"Favourites.Set", of(object{"seq": 3, "on": true}), "ok ok ok ok ok"},
 	{"Browsing.Note", of(nil), "ok ok ok ok ok"},
 	{"Browsing.Delete", of(nil), "ok ok ok ok ok"},

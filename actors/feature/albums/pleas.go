@@ -125,7 +125,7 @@ func (a album) answerers(tx *entity.Tx, entry *pb.AlbumEntry) []string {
 }
 
 func notify(tx *entity.Tx, userID string, seq uint64, why pb.PostNotice_Why) {
-	tx.Tell(entity.User(tx.Self().Tenant, userID), &pb.NotifyOfPostRequest{UserId: userID, ConversationId: tx.Self().ID, Seq: seq, Why: why})
+	conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: userID, Seq: seq, Why: why})
 }
 
 // pleaded runs on whoever has pleaded, who need not be a member.

@@ -102,16 +102,16 @@ func write(tx *entity.Tx, req *pb.WriteAnswerRequest) (*pb.WriteAnswerResponse, 
 func grow(tx *entity.Tx, question uint64, a *pb.OpenAnswer, piece string) {
 	key := pb.AnswerPartKey{Seq: question, Offset: a.LastPart}
 	last, _ := parts.Get(tx, key)
-	a.LastPart = store(tx, key, last.GetText()+piece)
+	a.LastPart = store(tx, key, last.GetText()+piece, 0)
 	a.Length, a.Bytes, a.GrownAt = a.Length+uint32(conversation.UTF16Units(piece)), a.Bytes+uint32(len(piece)), tx.Now().UnixMilli()
 	open.Put(tx, pb.OpenAnswerKey{Seq: question}, a)
 }
 
 // store writes a text as parts from a key on, and returns the offset of the last one.
-func store(tx *entity.Tx, key pb.AnswerPartKey, text string) (last uint32) {
+func store(tx *entity.Tx, key pb.AnswerPartKey, text string, asker uint32) (last uint32) {
 	for last = key.Offset; text != ""; {
 		part := entity.Clip(text, partBytes)
-		parts.Put(tx, key, &pb.AnswerPart{Text: part})
+		parts.Put(tx, key, &pb.AnswerPart{Text: part, Asker: asker})
 		last, text = key.Offset, text[len(part):]
 		key.Offset += uint32(conversation.UTF16Units(part))
 	}
@@ -190,7 +190,7 @@ func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64
 		seq = conversation.Send(tx, message)
 	})
 	if label.More {
-		store(tx, pb.AnswerPartKey{Seq: seq}, whole.String())
+		store(tx, pb.AnswerPartKey{Seq: seq}, whole.String(), a.Asker)
 	}
 	if r, ok := receipts.Get(tx, pb.AnswerReceiptKey{Seq: question}); ok {
 		receipts.Put(tx, pb.AnswerReceiptKey{Seq: seq}, r)

@@ -131,7 +131,7 @@ func (s *stretch) open(e *entity.Event) *message {
 	}
 	s.reach.Trim(e)
 	sent, ok := e.Body.(*pb.MessageSent)
-	if !ok || sent.Content.GetType() == nil || s.avoids(e.By) {
+	if !ok || sent.Content.GetType() == nil || s.avoids(e.By) || s.avoids(conversation.Instigator(s.v, e)) {
 		return nil
 	}
 	return &message{Event: e, sent: sent}

@@ -2,7 +2,7 @@
 // messages and reactions write; package conversation decides who may (threads.go there).
 //
 // comments.go opens and ends threads, lists.go keeps the comments in two levels and in their orders, announce.go tells
-// those who have a thread open, and activity.go those whom a comment concerns.
+// those who have a thread open, and notices.go those whom a comment concerns.
 package comments
 
 import (
@@ -39,9 +39,8 @@ var Feature = entity.Feature{Name: "comments", Parts: []entity.Part{
 
 	entity.Command(announce),
 
-	entity.Command(notify),
-	entity.Query(activity),
-	entity.Command(markSeen),
+	entity.Command(recall),
+	entity.Command(recallPage),
 }}
 
 var maxCommentUTF16 = entity.NewCount("max_comment_utf16", 1000, entity.Setting[int]{Unit: "UTF-16 units", Least: 1, Most: 4096,
@@ -233,7 +232,9 @@ func reacted(tx *entity.Tx, change *pb.Reacted) error {
 func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	if conversation.HasPosts(tx) {
 		endThread(tx, gone.Seq)
+		withdraw(tx, gone.Seq)
 	} else if conversation.IsThread(tx) {
+		withdraw(tx, gone.Seq)
 		unlist(tx, gone.Seq)
 		if info, author := conversation.Of(tx), tx.Event(gone.Seq).By; !tx.Told() && author != "" && author != tx.Caller().User {
 			tx.Tell(entity.Conversation(tx.Self().Tenant, info.Under), &pb.CommentDeletedRequest{Seq: info.Post, User: tx.Person(author).Number})
@@ -255,6 +256,9 @@ func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 		tx.Continue(&pb.EndThreadsRequest{From: gone.From, Through: gone.Through})
 	} else if conversation.IsThread(tx) {
 		tx.Continue(&pb.UnlistCommentsRequest{From: gone.From, Through: gone.Through})
+	} else {
+		return nil
 	}
+	withdrawExpired(tx, gone.From, gone.Through)
 	return nil
 }

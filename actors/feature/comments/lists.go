@@ -191,6 +191,7 @@ func show(v *entity.View, reach entity.Reach, seq uint64) *pb.CommentItem {
 		return item
 	}
 	item.At, item.By, item.Content, item.EditedAt = event.At, event.By, sent.Content, sent.EditedAt
+	item.Forwarded, item.Generated = sent.Forwarded, sent.Generated
 	if sent.ReplyTo != 0 {
 		if answered, words, err := conversation.MessageWithin(v, sent.ReplyTo, reach); err == nil && !words.Revoked {
 			item.Answers = answered.By

@@ -213,5 +213,5 @@ func isReminder(why pb.PostNotice_Why) bool {
 }
 
 func (d date) notify(tx *entity.Tx, id string, why pb.PostNotice_Why) {
-	tx.Tell(entity.User(tx.Self().Tenant, id), &pb.NotifyOfPostRequest{UserId: id, ConversationId: tx.Self().ID, Seq: d.of.seq, Date: d.number, Why: why})
+	conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: id, Seq: d.of.seq, Date: d.number, Why: why})
 }

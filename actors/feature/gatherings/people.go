@@ -82,7 +82,11 @@ func turnAway(tx *entity.Tx, req *pb.TurnAwayRequest) (*pb.TurnAwayResponse, err
 	}
 	m, _ := conversation.Member(tx, req.UserId)
 	switch state := d.answerOf(tx, m.GetNumber()).GetState(); {
-	case state == pb.Attendance_TURNED_AWAY:
+	case req.Undo && state == pb.Attendance_TURNED_AWAY:
+		d.withdraw(tx, m.Number)
+		d.signal(tx, m.Number, g.Organiser)
+		return &pb.TurnAwayResponse{}, nil
+	case req.Undo || state == pb.Attendance_TURNED_AWAY:
 		return &pb.TurnAwayResponse{}, nil
 	case !mayCome(state):
 		return nil, entity.Errorf(entity.NotFound, "this person has not said that they may come")

@@ -93,7 +93,18 @@ func askToJoin(tx *entity.Tx, req *pb.AskToJoinRequest) (*pb.AskToJoinResponse, 
 	applicants.Put(tx, applicantKey(tx, me), row)
 	tx.Tell(tx.Caller().Ref(), &pb.NoteJoinRequestRequest{ConversationId: tx.Self().ID, UserId: me, Until: row.Until})
 	conversation.SignalModerators(tx, pb.Right_APPROVE, &pb.JoinRequestsChanged{})
+	notifyOfRequest(tx)
 	return &pb.AskToJoinResponse{}, nil
+}
+
+// notifyOfRequest is for tribes, whose moderators may not look in for days.
+func notifyOfRequest(tx *entity.Tx) {
+	if conversation.Of(tx).Type != pb.Conversation_TRIBE {
+		return
+	}
+	for _, m := range conversation.OnDuty(tx, pb.Right_APPROVE, "") {
+		conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Why: pb.PostNotice_ASKED_TO_JOIN})
+	}
 }
 
 func requireRoomForRequest(tx *entity.Tx) error {

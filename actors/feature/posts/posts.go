@@ -115,6 +115,7 @@ func show(v *entity.View, reader *conversation.Reader, post *entity.Event) *pb.P
 	item := &pb.PostItem{
 		ConversationId: v.Self().ID, Seq: post.Seq, At: post.At, By: post.By, Content: sent.Content, EditedAt: sent.EditedAt,
 		Readers: &pb.Readers{Kind: cmp.Or(row.GetKind(), pb.Readers_MEMBERS)}, CommentsClosed: row.GetCommentsClosed(), PageOf: info.PageOf,
+		Forwarded: sent.Forwarded, Generated: sent.Generated,
 	}
 	if post.By == v.Caller().User {
 		for _, number := range row.GetChosen() {

@@ -177,7 +177,7 @@ func standing(v *entity.View, req *pb.PostStandingRequest) (*pb.PostStandingResp
 	}
 	all := conversation.RightsOf(v, me)
 	resp := &pb.PostStandingResponse{
-		Reads: true, Member: me != nil, Moderates: all.Has(pb.Right_DELETE_MESSAGES),
+		Reads: true, Member: me != nil, Number: me.GetNumber(), Moderates: all.Has(pb.Right_DELETE_MESSAGES),
 		Author: post.By, Members: conversation.Of(v).Members, Closed: row.GetCommentsClosed(), Page: conversation.Of(v).Type == pb.Conversation_PAGE,
 	}
 	if me != nil && !all.Has(pb.Right_COMMENT) {

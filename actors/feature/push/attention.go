@@ -61,7 +61,7 @@ func shownLately(all []device) (notices []*pb.PushNotice) {
 // catchUp drops a notification that was held while the person was there, and takes back one that they have read.
 func (d device) catchUp(tx *entity.Tx, n *pb.PushNotice, seen sights) {
 	if n.Held {
-		d.finish(n)
+		d.finish(tx, n)
 	}
 	sight, asked := seen[n.ConversationId]
 	switch {

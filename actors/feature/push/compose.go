@@ -71,7 +71,7 @@ func decide(v entity.Viewer, d device, n *pb.PushNotice, seen *pb.PushPeekRespon
 	}
 	switch {
 	case n.Shown == 0 && !n.Tried:
-	case isGone(n, seen):
+	case isGone(n, seen) || noticeOf(v, n).GetWithdrawn():
 		return task{takeBack: true, phrase: deletedMessage}
 	case seen != nil && n.Shown != 0 && hasRead(v, n, seen):
 		// Browsers end a subscription whose pushes often show nothing.
@@ -87,11 +87,11 @@ func isGone(n *pb.PushNotice, seen *pb.PushPeekResponse) bool {
 	return slices.ContainsFunc(mayShow(n), func(seq uint64) bool { return slices.Contains(seen.GetGone(), seq) })
 }
 
-// isOutdated reports whether a device must not go on showing a message that still stands: it was edited, or the user has left or
-// hidden its conversation.
+// isOutdated reports whether a device must not go on showing a message that still stands: it was edited, the user has left or
+// hidden its conversation, or they would not hear if it is deleted.
 func isOutdated(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) bool {
 	dialog, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: n.ConversationId})
-	return seen == nil || dialog.GetSettings().GetHidden() || wasEdited(n, seen)
+	return seen == nil || dialog.GetSettings().GetHidden() || wasEdited(n, seen) || n.Post == 0 && slices.Contains(seen.Unheard, n.Shown)
 }
 
 func wasEdited(n *pb.PushNotice, seen *pb.PushPeekResponse) bool {
@@ -100,8 +100,10 @@ func wasEdited(n *pb.PushNotice, seen *pb.PushPeekResponse) bool {
 
 // mayShow returns the seqs of the messages that a device may show for a notice.
 func mayShow(n *pb.PushNotice) (seqs []uint64) {
-	if seq := cmp.Or(n.Post, n.Shown); seq != 0 {
+	if seq := postOf(n); seq != 0 {
 		seqs = append(seqs, seq)
+	} else if n.Post == 0 && n.Shown != 0 {
+		seqs = append(seqs, n.Shown)
 	}
 	if n.Tried && n.Chosen != 0 {
 		seqs = append(seqs, n.Chosen)
@@ -111,7 +113,8 @@ func mayShow(n *pb.PushNotice) (seqs []uint64) {
 
 // choose returns the latest message of a notice of which the user wants to be notified now, or nil.
 func choose(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) *pb.PushPeekResponse_Message {
-	if seen == nil || n.After >= n.Through || len(user.Requirements(v)) > 0 {
+	row := noticeOf(v, n)
+	if seen == nil && !outlasts(row) || n.After >= n.Through || len(user.Requirements(v)) > 0 {
 		return nil
 	}
 	if n.Reminder { // The user has asked for it, so a mute does not hold it back.
@@ -121,57 +124,19 @@ func choose(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) *pb.Pu
 		return &pb.PushPeekResponse_Message{Phrase: reminder}
 	}
 	if n.Post != 0 {
-		for _, row := range user.UnreadNotices(v, n.ConversationId, n.Post) {
-			if phrase := activityPhrase(v, row); phrase != "" && (!slices.Contains(seen.Gone, n.Post) || row.Why == pb.PostNotice_CALLED_OFF) {
-				return &pb.PushPeekResponse_Message{Phrase: phrase}
-			}
+		if phrase := activityPhrase(v, row); phrase != "" && (!isGone(n, seen) || outlasts(row)) {
+			return &pb.PushPeekResponse_Message{Phrase: phrase}
 		}
 		return nil
 	}
 	mentions, others := allows(v, n.ConversationId, seen.Type)
+	blocked := func(id string) bool { return id != "" && user.HasBlocked(v, v.Person(id)) }
 	for _, m := range seen.Messages {
-		if m.Seq > n.After && m.Seq <= n.Through && (others || mentions && m.Mentions) && (m.By == "" || !user.HasBlocked(v, v.Person(m.By))) {
+		if m.Seq > n.After && m.Seq <= n.Through && (others || mentions && m.Mentions) && !blocked(m.By) && !blocked(m.Asker) {
 			return m
 		}
 	}
 	return nil
-}
-
-// activityPhrase says what has happened at a post, or nothing if the user is not to be notified of it.
-func activityPhrase(v entity.Viewer, row *pb.PostNotice) string {
-	switch mentions, others := allows(v, row.GetConversationId(), pb.Conversation_THREAD); {
-	case !row.GetUnread():
-	case row.Date != 0 && mentions:
-		return gatheringPhrase(row.Why)
-	case row.Date != 0:
-	case mentions && row.Why == pb.PostNotice_MENTIONED:
-		return "You were mentioned"
-	case mentions && row.Why == pb.PostNotice_PLEADED:
-		return "Somebody asks for a picture to be removed"
-	case mentions && row.Why == pb.PostNotice_PLEA_ANSWERED:
-		return "Your request about a picture has ended"
-	case others && row.Why == pb.PostNotice_REPLIED:
-		return "New reply to your comment"
-	case others:
-		return "New comment on your post"
-	}
-	return ""
-}
-
-func gatheringPhrase(why pb.PostNotice_Why) string {
-	switch why {
-	case pb.PostNotice_SEATED:
-		return "You have a seat now"
-	case pb.PostNotice_TURNED_AWAY:
-		return "You were taken off an event"
-	case pb.PostNotice_RESCHEDULED:
-		return "An event has a new time or place"
-	case pb.PostNotice_CALLED_OFF:
-		return "An event was called off"
-	case pb.PostNotice_TOMORROW:
-		return "An event is tomorrow"
-	}
-	return "An event begins in an hour"
 }
 
 // hasRead reports whether the user has read a notice's message, has looked at its post, or has ended its reminder.
@@ -182,7 +147,7 @@ func hasRead(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) bool 
 	if n.Post == 0 {
 		return seen.GetRead() >= n.Shown
 	}
-	return len(user.UnreadNotices(v, n.ConversationId, n.Post)) == 0
+	return !noticeOf(v, n).GetUnread()
 }
 
 func isDue(v entity.Viewer, n *pb.PushNotice) bool {
@@ -202,12 +167,13 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 	s, _ := settings.Get(v)
 	resp := &pb.ComposePushResponse{Notice: n, TokenTurn: d.token.Turn, Target: d.target()}
 	seen, address := look(v, []*pb.PushNotice{n})[n.ConversationId], open(v, d.id, d.token.Sealed)
-	out := &pb.PushNotification{Tag: tag(n), ConversationId: n.ConversationId, Post: n.Post}
+	out := &pb.PushNotification{Tag: tag(n), ConversationId: n.ConversationId, Post: postOf(n)}
 	switch todo := decide(v, d, n, seen); {
 	case address == nil || todo.show == nil && !todo.takeBack:
 		return resp, nil
 	case todo.show != nil:
 		out.Type, out.Seq, n.Edited = "show", todo.show.Seq, todo.show.Edited // n is a copy.
+		out.Silent = n.Post == 0 && (out.Seq == n.Shown || until(v, n.SilentUntil) > 0)
 		out.Title, out.Body, resp.Phrase = wording(v, n.ConversationId, seen, todo.show, s.GetPreview())
 	default:
 		if out.Type = "take_back"; n.Post == 0 {
@@ -227,6 +193,9 @@ func tag(n *pb.PushNotice) string {
 	if n.Reminder {
 		return fmt.Sprintf("r:%d:%d", n.ConversationId, n.Post)
 	}
+	if which := n.Post >> entity.NumberBits; which != 0 {
+		return fmt.Sprintf("c:%d:%d:%d", n.ConversationId, postOf(n), which)
+	}
 	if n.Post != 0 {
 		return fmt.Sprintf("c:%d:%d", n.ConversationId, n.Post)
 	}
@@ -235,8 +204,11 @@ func tag(n *pb.PushNotice) string {
 
 // wording says as much of a message as the user allows. The phrase ends the body.
 func wording(v *entity.View, id uint64, seen *pb.PushPeekResponse, m *pb.PushPeekResponse_Message, preview pb.PushSettings_Preview) (title, body, phrase string) {
-	if preview == pb.PushSettings_NOTHING || seen.Discreet {
+	if preview == pb.PushSettings_NOTHING || seen.GetDiscreet() {
 		return "", "", newMessage
+	}
+	if seen == nil { // The tribe has ended.
+		return "", "", m.Phrase
 	}
 	body, phrase = m.Text, m.Phrase
 	if preview == pb.PushSettings_SENDER && m.Seq != 0 {

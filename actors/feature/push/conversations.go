@@ -139,6 +139,30 @@ func recall(tx *entity.Tx, from, through uint64) error {
 	return nil
 }
 
+// becameLarge has the messages taken back that devices show: from now on, members hear only of deleted mentions.
+func becameLarge(tx *entity.Tx, _ *pb.BecameLarge) error {
+	if tx.Head().Message != 0 {
+		tx.Continue(&pb.ReviewPushesRequest{})
+	}
+	return nil
+}
+
+func reviewPage(tx *entity.Tx, req *pb.ReviewPushesRequest) (*pb.ReviewPushesResponse, error) {
+	var asks []*pb.PushReachableRequest
+	for key := range conversation.Present.ScanAfter(tx, nil, pb.PresentKey{User: req.After}) {
+		if asks = append(asks, &pb.PushReachableRequest{User: key.User}); len(asks) == receiversPage {
+			tx.Continue(&pb.ReviewPushesRequest{After: key.User})
+			break
+		}
+	}
+	for _, a := range entity.AskAll[*pb.PushReachableResponse](tx, asks) {
+		if id := a.Reply.GetUserId(); id != "" {
+			tx.Tell(entity.User(tx.Self().Tenant, id), &pb.ReviewPushRequest{ConversationId: tx.Self().ID})
+		}
+	}
+	return &pb.ReviewPushesResponse{}, nil
+}
+
 func reachable(v *entity.View, _ *pb.PushReachableRequest) (*pb.PushReachableResponse, error) {
 	if !hasTokens(v) {
 		return &pb.PushReachableResponse{}, nil
@@ -163,6 +187,9 @@ func peek(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error)
 		} else if sent.Edited != 0 {
 			resp.Edited = append(resp.Edited, &pb.PushPeekResponse_Message{Seq: seq, Edited: sent.Edited})
 		}
+		if !hearsOf(v, me, seq) {
+			resp.Unheard = append(resp.Unheard, seq)
+		}
 	}
 	if after := max(req.After, resp.Read); after < req.Through && !conversation.Unanswered(v, me) {
 		resp.Messages = candidates(v, me, reach, after, req.Through)
@@ -170,17 +197,30 @@ func peek(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error)
 	return resp, nil
 }
 
+// hearsOf reports whether a member is among those whom the deletion of a message concerns.
+func hearsOf(v *entity.View, me *pb.Member, seq uint64) bool {
+	return !conversation.Of(v).Large || everything.Has(v, pb.PushEverythingKey{User: v.Caller().Number}) ||
+		slices.Contains(mentionedIn(v, max(seq, 1)-1, seq), me.Number)
+}
+
 // candidates returns the messages in a range of which a member may be notified.
 func candidates(v *entity.View, me *pb.Member, reach entity.Reach, after, through uint64) (all []*pb.PushPeekResponse_Message) {
 	large, posts := conversation.Of(v).Large, conversation.HasPosts(v)
 	add := func(seq uint64, mentions bool) {
 		e, sent, err := conversation.MessageWithin(v, seq, reach)
-		if err != nil || sent.Content == nil || e.By == me.UserId ||
-			slices.ContainsFunc(all, func(m *pb.PushPeekResponse_Message) bool { return m.By == e.By && m.Mentions == mentions }) {
+		if err != nil || sent.Content == nil || e.By == me.UserId {
 			return
 		}
-		all = append(all, &pb.PushPeekResponse_Message{Seq: seq, By: e.By, Mentions: mentions, Edited: sent.Edited})
-		all[len(all)-1].Text, all[len(all)-1].Phrase = preview(sent.Content)
+		next := &pb.PushPeekResponse_Message{Seq: seq, By: e.By, Mentions: mentions, Edited: sent.Edited}
+		if who := conversation.Instigator(v, e); who != e.By {
+			next.Asker = who
+		}
+		if !slices.ContainsFunc(all, func(m *pb.PushPeekResponse_Message) bool {
+			return m.By == next.By && m.Asker == next.Asker && m.Mentions == mentions
+		}) {
+			next.Text, next.Phrase = preview(sent.Content)
+			all = append(all, next)
+		}
 	}
 	var mentioning []uint64
 	eachMention(v, after, through, func(seq uint64, notified, members []uint32) {

@@ -42,6 +42,8 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 	entity.Before(editing),
 	entity.After(revoked),
 	entity.After(expired),
+	entity.After(becameLarge),
+	entity.Command(reviewPage),
 
 	entity.Command(owe),
 	entity.Query(due),
@@ -50,6 +52,7 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 	entity.Command(remind),
 	entity.After(activityChanged),
 	entity.After(reminderDue),
+	entity.Command(review),
 	entity.After(left),
 	entity.Before(turning),
 	entity.Before(hiding),

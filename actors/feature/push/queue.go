@@ -144,9 +144,9 @@ func (d device) mark(tx *entity.Tx, n *pb.PushNotice, hold bool) {
 }
 
 // finish says that nothing has to be sent for a notice any more.
-func (d device) finish(n *pb.PushNotice) {
+func (d device) finish(v entity.Viewer, n *pb.PushNotice) {
 	n.After, n.OwedAt, n.Held, n.Tried = n.Through, 0, false, false
-	if n.Shown == 0 {
+	if n.Shown == 0 && until(v, n.SilentUntil) == 0 {
 		d.remove(n)
 	}
 }
@@ -273,7 +273,7 @@ func settle(tx *entity.Tx, req *pb.SettlePushRequest) (*pb.SettlePushResponse, e
 		req.Outcome == pb.SettlePushRequest_REFUSED && d.Refusals+1 >= maxRefusals && d.token.Provider == pb.PushAddress_WEB_PUSH:
 		return &pb.SettlePushResponse{}, endTokenOf(tx, d.id)
 	case req.Outcome == pb.SettlePushRequest_REFUSED:
-		d.refused(req.Notice)
+		d.refused(tx, req.Notice)
 	case req.Outcome == pb.SettlePushRequest_FAILED:
 		asked := min(time.Duration(req.RetryAfterSeconds)*time.Second, longestPause)
 		d.NotBefore = tx.Now().Add(max(asked, d.doubled(retryAfter))).UnixMilli()
@@ -288,11 +288,11 @@ func settle(tx *entity.Tx, req *pb.SettlePushRequest) (*pb.SettlePushResponse, e
 }
 
 // refused gives up a notification. If it was to replace another one, the notice stays owed: that one may have to be taken back.
-func (d device) refused(was *pb.PushNotice) {
+func (d device) refused(tx *entity.Tx, was *pb.PushNotice) {
 	d.Refusals++
 	if n := d.find(was); n != nil {
 		if n.After = max(n.After, was.Through); n.Turn == was.Turn && (n.Shown == 0 || was.After >= was.Through) {
-			d.finish(n)
+			d.finish(tx, n)
 		}
 	}
 }
@@ -319,8 +319,11 @@ func (d device) sent(tx *entity.Tx, req *pb.SettlePushRequest) {
 	if (digest || d.slowed(tx)) && n.Shown != 0 && n.Turn == req.Notice.Turn {
 		n.NotBefore = tx.Now().Add(longestPause).UnixMilli()
 	}
+	if digest && req.Outcome == pb.SettlePushRequest_SHOWN && until(tx, n.SilentUntil) == 0 { // An edit or a deletion ends the wait, but not the silence.
+		n.SilentUntil = tx.Now().Add(longestPause).UnixMilli()
+	}
 	if n.Turn == req.Notice.Turn {
-		d.finish(n)
+		d.finish(tx, n)
 	}
 }
 
@@ -340,7 +343,7 @@ func remind(tx *entity.Tx, req *pb.RemindPushRequest) (*pb.RemindPushResponse, e
 			switch {
 			case n.OwedAt == 0:
 			case tx.Now().Sub(time.UnixMilli(n.OwedAt)).Abs() > giveUpAfter:
-				d.finish(n)
+				d.finish(tx, n)
 			case n.Held:
 				n.Held = attends(tx)
 			case n.NotBefore == 0:
@@ -352,21 +355,6 @@ func remind(tx *entity.Tx, req *pb.RemindPushRequest) (*pb.RemindPushResponse, e
 	return &pb.RemindPushResponse{}, nil
 }
 
-// activityChanged owes a notification for each post at which somebody has just answered or mentioned the user.
-func activityChanged(tx *entity.Tx, _ *pb.ActivityChanged) error {
-	now := tx.Now().UnixMilli()
-	change(tx, devices(tx), func(d device) (changed bool) {
-		for _, row := range user.PostNotices.Scan(tx, nil) {
-			if row.Unread && row.At == now && activityPhrase(tx, row) != "" {
-				d.mark(tx, d.with(&pb.PushNotice{ConversationId: row.ConversationId, Post: row.Seq}, uint64(now-1), uint64(now)), attends(tx))
-				changed = true
-			}
-		}
-		return changed
-	})
-	return nil
-}
-
 func reminderDue(tx *entity.Tx, due *pb.ReminderDue) error {
 	now := uint64(tx.Now().UnixMilli())
 	change(tx, devices(tx), func(d device) bool {
@@ -376,27 +364,38 @@ func reminderDue(tx *entity.Tx, due *pb.ReminderDue) error {
 	return nil
 }
 
-func left(tx *entity.Tx, gone *pb.DialogLeft) error { return shut(tx, gone.ConversationId) }
+func review(tx *entity.Tx, req *pb.ReviewPushRequest) (*pb.ReviewPushResponse, error) {
+	reconsider(tx, func(n *pb.PushNotice) bool { return n.ConversationId == req.ConversationId && n.Post == 0 })
+	return &pb.ReviewPushResponse{}, nil
+}
+
+// left takes back what devices show of a conversation, since the user would not hear if it is revoked.
+func left(tx *entity.Tx, gone *pb.DialogLeft) error {
+	reconsider(tx, func(n *pb.PushNotice) bool {
+		return n.ConversationId == gone.ConversationId && !outlasts(noticeOf(tx, n))
+	})
+	return nil
+}
 
 func turning(tx *entity.Tx, req *pb.DialogTurnedRequest) error {
-	if req.Side != pb.Side_CLOSED {
-		return nil
+	if req.Side == pb.Side_CLOSED {
+		reconsider(tx, func(n *pb.PushNotice) bool { return n.ConversationId == req.ConversationId })
 	}
-	return shut(tx, req.ConversationId)
+	return nil
 }
 
 func hiding(tx *entity.Tx, req *pb.SetHiddenRequest) error {
-	if !req.Hidden {
-		return nil
+	if req.Hidden {
+		reconsider(tx, func(n *pb.PushNotice) bool { return n.ConversationId == req.ConversationId })
 	}
-	return shut(tx, req.ConversationId)
+	return nil
 }
 
-// shut takes back what devices show of a conversation that the user has hidden, or has left or closed and so would not hear if it is revoked.
-func shut(tx *entity.Tx, id uint64) error {
+// reconsider has some notifications composed again at once. Those that must not stay are taken back then.
+func reconsider(tx *entity.Tx, which func(*pb.PushNotice) bool) {
 	change(tx, devices(tx), func(d device) (changed bool) {
 		for _, n := range slices.Clone(d.Notices) {
-			if n.ConversationId == id {
+			if which(n) {
 				n.NotBefore = 0
 				d.mark(tx, n, false)
 				changed = true
@@ -404,5 +403,4 @@ func shut(tx *entity.Tx, id uint64) error {
 		}
 		return changed
 	})
-	return nil
 }

@@ -104,6 +104,7 @@ func setEverything(tx *entity.Tx, req *pb.SetPushEverythingRequest) (*pb.SetPush
 		everything.Put(tx, key, &pb.PushEverything{})
 	default:
 		everything.Delete(tx, key)
+		tx.Tell(tx.Caller().Ref(), &pb.ReviewPushRequest{ConversationId: tx.Self().ID})
 	}
 	return &pb.SetPushEverythingResponse{}, nil
 }

@@ -64,12 +64,24 @@ func mentionsExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 // mentioned returns the current members whom a message mentions, without its author, those who
 // have blocked them, and those who may not read it.
 func mentioned(tx *entity.Tx, seq uint64, sent *pb.MessageSent) (all []*pb.Member) {
-	for _, id := range conversation.Mentioned(sent) {
+	for _, id := range addressed(tx, sent) {
 		if m, ok := conversation.Member(tx, id); ok && id != tx.Caller().User {
 			all = append(all, m)
 		}
 	}
 	return conversation.WhoReads(tx, seq, user.WithoutBlockers(tx, all))
+}
+
+// addressed returns whom a message mentions. In a group, to reply to somebody is to mention them.
+func addressed(tx *entity.Tx, sent *pb.MessageSent) []string {
+	ids := conversation.Mentioned(sent)
+	if sent.ReplyTo == 0 || sent.Generated != nil || conversation.Of(tx).GetType() != pb.Conversation_GROUP || !conversation.Stands(tx, sent.ReplyTo) {
+		return ids
+	}
+	if author := tx.Event(sent.ReplyTo).By; author != "" && !entity.IsAssistant(author) && !slices.Contains(ids, author) {
+		ids = append(ids, author)
+	}
+	return ids
 }
 
 // setMentions replaces the list of members whom a message mentions.

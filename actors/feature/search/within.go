@@ -92,6 +92,9 @@ func show(v *entity.View, e *entity.Event, c *pb.Content, phrases *wording.Phras
 		return nil
 	}
 	found := &pb.FoundMessage{ConversationId: v.Self().ID, Seq: e.Seq, At: v.Happened(e).UnixMilli(), By: e.By, Kind: sought.Kind}
+	if sent, ok := e.Body.(*pb.MessageSent); ok {
+		found.Forwarded, found.Generated = sent.Forwarded != nil, sent.Generated != nil
+	}
 	if kinds := kindsOf(c); found.Kind == pb.Sought_KIND_UNSPECIFIED && len(kinds) > 0 {
 		found.Kind = kinds[0]
 	}

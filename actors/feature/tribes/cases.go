@@ -49,6 +49,9 @@ func file(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseReport) e
 		return entity.Errorf(entity.TooLarge, "the moderators of this tribe have too many open reports; try again later")
 	default:
 		id = open(tx, about, found.Content)
+		for _, m := range conversation.OnDuty(tx, pb.Right_DELETE_MESSAGES, about.Accused) {
+			conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Why: pb.PostNotice_REPORTED})
+		}
 	}
 	key := pb.CaseReportKey{Id: id, User: tx.Caller().Number}
 	if statements.Has(tx, key) { // They have sent it twice at once.

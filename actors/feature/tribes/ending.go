@@ -24,6 +24,7 @@ func dissolve(tx *entity.Tx, _ *pb.DissolveTribeRequest) (*pb.DissolveTribeRespo
 		end, _ := tx.WaitUntil(tx.Latest().Add(grace.Of(tx)), grace.Of(tx), &pb.TribeGraceEndsRequest{})
 		freeze(tx, end.UnixMilli())
 		tx.Emit(&pb.TribeDissolving{EndsAt: end.UnixMilli()})
+		tellOfEndAfter(tx, 0)
 	}
 	t, _ := conversation.Tribes.Get(tx)
 	return &pb.DissolveTribeResponse{EndsAt: t.EndsAt}, nil
@@ -38,8 +39,35 @@ func restore(tx *entity.Tx, _ *pb.RestoreTribeRequest) (*pb.RestoreTribeResponse
 		tx.CancelTold(nil, &pb.TribeGraceEndsRequest{})
 		freeze(tx, 0)
 		tx.Emit(&pb.TribeRestored{})
+		tellOfEndAfter(tx, 0)
 	}
 	return &pb.RestoreTribeResponse{}, nil
+}
+
+// toldOfEndAtOnce is the number of members whom one Step tells.
+const toldOfEndAtOnce = 50
+
+// tellOfEndAfter uses a timer, because it replaces the last one: however often the owner changes their mind, there is one walk.
+func tellOfEndAfter(tx *entity.Tx, user uint64) {
+	tx.TellAtUnsigned(nil, tx.Now().Add(time.Millisecond), &pb.TellOfTribeEndRequest{After: user})
+}
+
+// tellOfEnd gives members a notice that the tribe is in its last days, or withdraws it. Who does not look in would lose their posts without a word.
+func tellOfEnd(tx *entity.Tx, req *pb.TellOfTribeEndRequest) (*pb.TellOfTribeEndResponse, error) {
+	info, left := conversation.Of(tx), toldOfEndAtOnce
+	if !isTribe(tx) || info.DissolvedAt != 0 {
+		return &pb.TellOfTribeEndResponse{}, nil
+	}
+	for key := range conversation.Present.ScanAfter(tx, nil, pb.PresentKey{User: req.After}) {
+		if m, _ := conversation.Members.Get(tx, pb.MemberKey(key)); m.Role != pb.Role_OWNER {
+			conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Why: pb.PostNotice_DISSOLVED, Withdrawn: !info.Frozen})
+		}
+		if left--; left == 0 {
+			tellOfEndAfter(tx, key.User)
+			break
+		}
+	}
+	return &pb.TellOfTribeEndResponse{}, nil
 }
 
 func requireOwner(tx *entity.Tx, act string) (*pb.Conversation, error) {

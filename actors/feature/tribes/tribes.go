@@ -62,6 +62,7 @@ var Feature = entity.Feature{Name: "tribes", Parts: []entity.Part{
 
 	entity.Command(dissolve),
 	entity.Command(restore),
+	entity.Command(tellOfEnd),
 	entity.Command(graceEnds),
 	entity.Before(dissolvingAtOnce),
 	entity.After(dissolved),

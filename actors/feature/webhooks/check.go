@@ -23,7 +23,7 @@ func checkSent(tx *entity.Tx, sent *pb.MessageSent) error {
 	if !Checked.Of(tx) || sent.Forwarded != nil || sent.Generated != nil {
 		return nil
 	}
-	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: sent.Content})
+	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: sent.Content, Setting: settingOf(tx, tx.Head().Message)})
 }
 
 // checkSaid checks what is said in a room. The question is not stored, and not repeated.
@@ -103,13 +103,16 @@ func checkEdited(tx *entity.Tx, edited *pb.MessageEdited) error {
 		return nil
 	}
 	sent, _ := tx.Event(edited.Seq).Body.(*pb.MessageSent)
-	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: sent.GetContent(), Seq: edited.Seq})
+	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: sent.GetContent(), Seq: edited.Seq, Setting: settingOf(tx, edited.Seq)})
 }
 
 // check returns an error if the tenant's server refuses the message. If the server does not
 // answer, the policy decides. But a scheduled message then passes, as it did when it was scheduled:
 // all other work of its conversation would wait behind it, also an erasure.
 func check(tx *entity.Tx, req *pb.CheckMessageRequest) error {
+	if req.Setting == nil {
+		req.Setting = settingOf(tx, 0)
+	}
 	resp, err := entity.Ask[*pb.CheckMessageResponse](tx, req)
 	switch {
 	case tx.Told() && (err != nil || resp.Busy):

@@ -7,6 +7,7 @@
 package webhooks
 
 import (
+	"cmp"
 	"strings"
 	"unicode"
 
@@ -38,6 +39,8 @@ var Feature = entity.Feature{Name: "webhooks", Parts: []entity.Part{
 		&pb.DirectOpened{},
 		&pb.GroupCreated{}, &pb.GroupChanged{}, &pb.GroupDissolved{},
 		&pb.ChannelCreated{}, &pb.ChannelChanged{},
+		&pb.TribeFounded{}, &pb.TribeChanged{}, &pb.TribeDissolving{}, &pb.TribeRestored{},
+		&pb.PostChanged{}, &pb.GatheringChanged{}, &pb.AlbumChanged{},
 		&pb.MemberJoined{}, &pb.MembersJoined{}, &pb.MemberLeft{}, &pb.MemberRemoved{}, &pb.RoleChanged{},
 		&pb.AccountIdle{}, &pb.AccountErased{},
 	}}),
@@ -45,9 +48,48 @@ var Feature = entity.Feature{Name: "webhooks", Parts: []entity.Part{
 
 // show returns an event for the tenant, which may read everything.
 func show(v *entity.View, req *pb.ShowWebhookRequest) (*pb.ShowWebhookResponse, error) {
+	event, post := v.Event(req.Seq), req.Seq
+	if event == nil || conversation.IsThread(v) && event.Type.Name == "GroupDissolved" { // It ends with its post.
+		return &pb.ShowWebhookResponse{}, nil
+	}
+	if change, ok := event.Body.(interface{ GetSeq() uint64 }); ok {
+		post = change.GetSeq()
+	}
 	resp := logged(v, req.Seq)
-	resp.HiddenFrom = conversation.ClosedAt(v, req.Seq)
+	resp.HiddenFrom, resp.Setting = conversation.ClosedAt(v, req.Seq), settingOf(v, post)
 	return resp, nil
+}
+
+// settingOf says what this conversation is, and for whom its message at seq is now.
+func settingOf(v entity.Viewer, seq uint64) *pb.WebhookSetting {
+	info := conversation.Of(v)
+	s := &pb.WebhookSetting{Type: info.GetType(), Under: info.GetUnder(), Post: info.GetPost()}
+	switch {
+	case conversation.IsThread(v):
+		above, _ := entity.Ask[*pb.ShowWebhookResponse](v, &pb.ShowWebhookRequest{ConversationId: s.Under, Seq: s.Post})
+		s.Readers = cmp.Or(above.GetSetting().GetReaders(), pb.Readers_ONLY_ME) // The post is gone.
+	case conversation.HasPosts(v) && conversation.Stands(v, seq):
+		row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: seq})
+		s.Readers = cmp.Or(row.GetKind(), pb.Readers_MEMBERS)
+	}
+	if s.Readers == pb.Readers_PUBLIC && !forStrangers(v, seq) {
+		s.Readers = pb.Readers_MEMBERS
+	}
+	return s
+}
+
+// forStrangers reports whether they really read something public. They do not if the tribe has been closed, or the author is a minor.
+func forStrangers(v entity.Viewer, seq uint64) bool {
+	e := v.Event(seq)
+	if e == nil || !conversation.IsThread(v) && !conversation.OpenToStrangers(conversation.Of(v)) {
+		return false
+	}
+	if e.By == "" {
+		sent, _ := e.Body.(*pb.MessageSent)
+		return sent.GetSystem()
+	}
+	said, _ := entity.Ask[*pb.PostShownResponse](v, &pb.PostShownRequest{Author: e.By, Kind: pb.Readers_PUBLIC})
+	return said.GetYes()
 }
 
 // showAccount is show for an event of a user. Of an erased one it shows only that: their log is gone.

@@ -193,10 +193,6 @@ export interface Methods {
   'Comments.Open': [OpenThreadRequest, OpenThreadResponse];
   /** List returns a page of the comments on a post, or of the replies to one of them. */
   'Comments.List': [ListCommentsRequest, ListCommentsResponse];
-  /** Activity lists the posts at which somebody has lately answered or mentioned the caller, the latest first. */
-  'Comments.Activity': [ActivityRequest, ActivityResponse];
-  /** MarkSeen marks the caller's activity as read. */
-  'Comments.MarkSeen': [MarkActivitySeenRequest, MarkActivitySeenResponse];
   /** Give records that the caller agrees to a purpose. */
   'Consents.Give': [GiveConsentRequest, GiveConsentResponse];
   /** Withdraw takes a consent back. The data that was stored for its purpose is deleted. */
@@ -323,6 +319,10 @@ export interface Methods {
    * any time: see `clear_direct` in Messages.Limits. A talk with an assistant can always be cleared.
    */
   'Directs.Clear': [ClearDirectRequest, ClearDirectResponse];
+  /** List returns the caller's notices, the latest first. */
+  'Notices.List': [ActivityRequest, ActivityResponse];
+  /** MarkSeen marks the caller's notices as read. */
+  'Notices.MarkSeen': [MarkActivitySeenRequest, MarkActivitySeenResponse];
   /**
    * Create announces a gathering, whose organiser is the caller. They need the rights SEND and ORGANISE. Minors can organise only in hidden tribes.
    * If the organiser leaves the tribe, their gatherings are called off.
@@ -358,7 +358,7 @@ export interface Methods {
    * MAYBE, and who show them their profile; no minors who do not know them, and nobody who is `unlisted`.
    */
   'Gatherings.People': [GatheringPeopleRequest, GatheringPeopleResponse];
-  /** TurnAway takes somebody's seat or their place on the waiting list, and they cannot answer for this date again. Only the organiser may do this. */
+  /** TurnAway takes somebody's seat or their place on the waiting list, and they cannot answer for this date again until it is undone. Only the organiser may do this. */
   'Gatherings.TurnAway': [TurnAwayRequest, TurnAwayResponse];
   /** CheckIn notes that somebody with a seat has arrived. Only the organiser may do this, from 12 hours before the date until its end. */
   'Gatherings.CheckIn': [CheckInRequest, CheckInResponse];
@@ -1070,7 +1070,6 @@ export type Query =
   | 'Catchup.Overview'
   | 'Channels.Views'
   | 'Comments.List'
-  | 'Comments.Activity'
   | 'Consents.List'
   | 'Consents.History'
   | 'Contacts.List'
@@ -1082,6 +1081,7 @@ export type Query =
   | 'Receipts.Sharing'
   | 'Dialogs.List'
   | 'Dialogs.Sync'
+  | 'Notices.List'
   | 'Gatherings.Get'
   | 'Gatherings.List'
   | 'Gatherings.Mine'
@@ -1194,7 +1194,6 @@ export interface Events {
   ChannelChanged: ChannelChanged;
   ThreadOpened: ThreadOpened;
   Commented: Commented;
-  ActivityChanged: ActivityChanged;
   ConsentGiven: ConsentGiven;
   ConsentWithdrawn: ConsentWithdrawn;
   ContactChanged: ContactChanged;
@@ -1213,6 +1212,7 @@ export interface Events {
   DialogChanged: DialogChanged;
   Mentioned: Mentioned;
   DirectOpened: DirectOpened;
+  ActivityChanged: ActivityChanged;
   GatheringChanged: GatheringChanged;
   AttendanceChanged: AttendanceChanged;
   CalendarsChanged: CalendarsChanged;
@@ -3115,6 +3115,9 @@ export interface CommentItem {
   likes?: number;
   /** By the caller. */
   liked?: boolean;
+  /** As in MessageSent, like the next. Clients must show both. */
+  forwarded?: Forwarded;
+  generated?: Generated;
 }
 
 export interface OpenThreadRequest {
@@ -3168,21 +3171,6 @@ export interface ListCommentsResponse {
   deletes?: boolean;
 }
 
-export type ActivityRequest = Record<string, never>;
-
-export interface ActivityResponse {
-  notices?: PostNotice[];
-}
-
-/** MarkActivitySeenRequest names a post. Without one, all activity is marked. */
-export interface MarkActivitySeenRequest {
-  request_id?: string;
-  conversation_id?: number;
-  seq?: number;
-}
-
-export type MarkActivitySeenResponse = Record<string, never>;
-
 /** ThreadOpened is the first event of a thread. Nobody receives it. */
 export type ThreadOpened = Record<string, never>;
 
@@ -3195,52 +3183,6 @@ export interface Commented {
    * are new, and load them when the person asks.
    */
   busy?: boolean;
-}
-
-/** ActivityChanged is sent when the user's activity has something new, or was marked as read. */
-export interface ActivityChanged {
-  /** Number of unread notices. */
-  unread?: number;
-}
-
-export type PostNoticeWhy =
-  | 'WHY_UNSPECIFIED'
-  /** On the user's post. */
-  | 'COMMENTED'
-  /** To the user's comment. */
-  | 'REPLIED'
-  /** In the post or in a comment. */
-  | 'MENTIONED'
-  /**
-   * The post is a gathering for which the user has answered.
-   * They have moved up from the waiting list.
-   */
-  | 'SEATED'
-  /** By the organiser. */
-  | 'TURNED_AWAY'
-  /** Its time or its place has changed. */
-  | 'RESCHEDULED'
-  /** The post may be gone, too. */
-  | 'CALLED_OFF'
-  | 'TOMORROW'
-  | 'IN_AN_HOUR'
-  /** The post is an album, and a plea of the user has ended: see Albums.Plead. */
-  | 'PLEA_ANSWERED'
-  /** The post is an album, and the user can answer a plea. */
-  | 'PLEADED';
-
-/** A PostNotice says that something at a post concerns the user. It names nobody: read the post and its comments. */
-export interface PostNotice {
-  /** Of the tribe or the page. */
-  conversation_id?: number;
-  /** Of the post. */
-  seq?: number;
-  why?: PostNoticeWhy;
-  /** Unix milliseconds. */
-  at?: number;
-  unread?: boolean;
-  /** Of the gathering; 0: it is about none. */
-  date?: number;
 }
 
 export interface GiveConsentRequest {
@@ -4171,6 +4113,95 @@ export interface DirectOpened {
   user_ids?: string[];
 }
 
+export type ActivityRequest = Record<string, never>;
+
+export interface ActivityResponse {
+  notices?: PostNotice[];
+}
+
+/** MarkActivitySeenRequest names a post or, without a seq, what concerns a tribe as a whole. Without both, all notices are marked. */
+export interface MarkActivitySeenRequest {
+  request_id?: string;
+  conversation_id?: number;
+  seq?: number;
+}
+
+export type MarkActivitySeenResponse = Record<string, never>;
+
+/** ActivityChanged is sent when one of the user's notices is new, has changed or is withdrawn, and when some were marked as read. */
+export interface ActivityChanged {
+  /** Number of unread notices. */
+  unread?: number;
+  /** Absent: some were marked as read. */
+  notice?: PostNotice;
+}
+
+export type PostNoticeWhy =
+  | 'WHY_UNSPECIFIED'
+  /** On the user's post. */
+  | 'COMMENTED'
+  /** To the user's comment. */
+  | 'REPLIED'
+  /** In the post or in a comment. */
+  | 'MENTIONED'
+  /**
+   * The post is a gathering for which the user has answered.
+   * They have moved up from the waiting list.
+   */
+  | 'SEATED'
+  /** By the organiser. */
+  | 'TURNED_AWAY'
+  /** Its time or its place has changed. */
+  | 'RESCHEDULED'
+  /** The post may be gone, too. */
+  | 'CALLED_OFF'
+  | 'TOMORROW'
+  | 'IN_AN_HOUR'
+  /** The post is an album, and a plea of the user has ended: see Albums.Plead. */
+  | 'PLEA_ANSWERED'
+  /** The post is an album, and the user can answer a plea. */
+  | 'PLEADED'
+  /**
+   * These have no post.
+   * Somebody waits for the user to let them into the tribe.
+   */
+  | 'ASKED_TO_JOIN'
+  /** A report waits for the user, who is a moderator. */
+  | 'REPORTED'
+  /** The tribe is in its last days, or has ended. */
+  | 'DISSOLVED';
+
+/** A Cause is one of the things for which a notice stands. */
+export interface PostNoticeCause {
+  why?: PostNoticeWhy;
+  comment?: number;
+}
+
+/**
+ * A PostNotice says that something at a post, or in a tribe, concerns the user. It names nobody: read the post and its comments.
+ * There is one for each post, each date of a gathering, and each thing that can happen to a tribe.
+ */
+export interface PostNotice {
+  /** Of the tribe or the page. */
+  conversation_id?: number;
+  /** Of the post; 0: it is about the tribe. */
+  seq?: number;
+  why?: PostNoticeWhy;
+  /** Unix milliseconds. */
+  at?: number;
+  unread?: boolean;
+  /** Of the gathering; 0: it is about none. */
+  date?: number;
+  /** Seq of the comment in its thread; 0: it is about none. */
+  comment?: number;
+  /** Its causes are gone, and List leaves it out. */
+  withdrawn?: boolean;
+  /** Only the server has these. */
+  causes?: PostNoticeCause[];
+  /** When devices were last alerted, or will be, in Unix milliseconds. */
+  rings_at?: number;
+}
+
 export type RepetitionEvery =
   | 'EVERY_UNSPECIFIED'
   | 'DAY'
@@ -4425,6 +4456,8 @@ export interface TurnAwayRequest {
   /** The default is 1. */
   date?: number;
   user_id?: string;
+  /** Let them answer again. People with the state TURNED_AWAY lists them. */
+  undo?: boolean;
 }
 
 export type TurnAwayResponse = Record<string, never>;
@@ -4532,6 +4565,9 @@ export interface PostItem {
   tribe?: string;
   /** How many people have had it on their screen (see View); 0: fewer than five. Above 500 it is an estimate, within about 5 %. */
   views?: number;
+  /** As in MessageSent, like the next. Clients must show both. */
+  forwarded?: Forwarded;
+  generated?: Generated;
   /** Anybody can read it without an account, at /t/<conversation_id>/<seq>. */
   on_web?: boolean;
 }
@@ -7218,6 +7254,10 @@ export interface FoundMessage {
   /** Up to 160 characters around the first word that was found, with "…" where it is cut. */
   excerpt?: string;
   words?: FoundWord[];
+  /** The words are not those of `by`. */
+  forwarded?: boolean;
+  /** A model has written them. Clients must show that. */
+  generated?: boolean;
 }
 
 /** A FoundWord is a part of an excerpt that was looked for. It counts UTF-16 units, as TextEntity does. */

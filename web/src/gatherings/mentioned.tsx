@@ -20,7 +20,7 @@ const useGathering = (conversation_id: number, seq: number, date?: number) =>
 export function GatheringNotice({ notice, title }: { notice: PostNotice; title: string }) {
   const { conversation_id = 0, seq = 0, date, at = 0, unread } = notice;
   const g = useGathering(conversation_id, seq, date);
-  const seen = () => { if (g === null && unread) void activity.does('Comments.MarkSeen', { conversation_id, seq }).catch(() => {}); }; // An open post does this itself.
+  const seen = () => { if (g === null && unread) void activity.does('Notices.MarkSeen', { conversation_id, seq }).catch(() => {}); }; // An open post does this itself.
   return (
     <a href={g === null ? toTribe(conversation_id, 'events') : toDate(g ?? notice)} onClick={seen}>
       {g ? <Leaf of={g} lit /> : <i class="face add gone"><Icon name="event" /></i>}

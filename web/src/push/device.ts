@@ -88,6 +88,7 @@ const active = computed(() => wanted.value && permission.value === 'granted');
 function isRead({ tag, conversation_id, seq = 0, post }: Pushed): boolean {
   const at = route.peek();
   if (tag.startsWith('r:')) return at.at === 'chat' && at.conversation === conversation_id && at.seq === seq; // A reminder is of a message that was read long ago.
+  if (!post && !seq) return at.at === 'tribes' && at.path[0] === 'activity';
   if (!post) return seq <= (dialog(conversation_id)?.state?.read ?? -1);
   return at.at === 'tribes' ? at.path.join() === `${conversation_id},${post}` : at.at === 'chat' && at.conversation === conversation_id && at.seq === post;
 }

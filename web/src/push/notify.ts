@@ -21,15 +21,15 @@ async function pushed({ registration }: ServiceWorkerGlobalScope, push: Pushed) 
   const before: Pushed | undefined = there?.data;
   if ((before?.seq ?? 0) > seq) return; // It was overtaken.
   void navigator.setAppBadge?.(badge).catch(() => {}); // Only an installed page has a badge.
-  const silent = type !== 'show';
-  if (silent && !(mustShow && body)) return there?.close();
+  if (type !== 'show' && !(mustShow && body)) return there?.close();
+  const silent = type !== 'show' || Boolean(push.silent);
   const renotify = !silent && (before?.seq !== push.seq || before?.body !== body); // One that comes twice makes one sound.
   await registration.showNotification(title || 'Kith', { tag, body, data: push, icon: '/art/kith.svg', renotify, silent } as NotificationOptions);
 }
 
-/** lead shows the message or the post, in the tab that was used last or in a new one. */
+/** lead shows the message, the post or the notices, in the tab that was used last or in a new one. */
 async function lead(worker: ServiceWorkerGlobalScope, { conversation_id, seq, post }: Pushed) {
-  const to = post ? `#/t/${conversation_id}/${post}` : `#/c/${conversation_id}/${seq}`;
+  const to = post ? `#/t/${conversation_id}/${post}` : seq ? `#/c/${conversation_id}/${seq}` : '#/t/activity';
   const [page] = await pages(worker);
   if (!page) return worker.clients.openWindow(`/${to}`);
   page.postMessage({ to });

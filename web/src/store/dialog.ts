@@ -17,15 +17,15 @@ export const mentions = (message: MessageSent, user: string) =>
 export function after(dialog: Dialog, event: Event, me: string): Dialog {
   const state = dialog.state ?? {};
   if ((event.seq ?? 0) <= (state.head ?? 0)) return dialog;
-  return { ...dialog, state: { ...counted(state, event, me), head: event.seq } };
+  return { ...dialog, state: { ...counted(state, event, me, dialog.info?.type === 'GROUP'), head: event.seq } };
 }
 
-function counted(state: DialogState, event: Event, me: string): DialogState {
+function counted(state: DialogState, event: Event, me: string, group: boolean): DialogState {
   const last = state.last as Message | undefined;
   switch (event.type) {
     case 'MessageSent':
       if (event.by === me) return { ...state, last: event, read: event.seq, unread: 0, mentions: 0 }; // Who writes has read what was before.
-      return { ...state, last: event, ...(state.peer_read && { peer_read: event.seq }), unread: (state.unread ?? 0) + 1, mentions: (state.mentions ?? 0) + (mentions(event.body, me) ? 1 : 0) };
+      return { ...state, last: event, ...(state.peer_read && { peer_read: event.seq }), unread: (state.unread ?? 0) + 1, mentions: (state.mentions ?? 0) + (mentions(event.body, me) || (group && event.body.replied_by === me && !event.body.generated) ? 1 : 0) };
     case 'MessageEdited':
       return last?.seq === event.body.seq && event.body.message ? { ...state, last: { ...last, body: event.body.message } as Event } : state;
     case 'MessageRevoked':

@@ -1,4 +1,4 @@
-// The posts at which somebody has answered or mentioned the person. This is part of the first load, for the mark in the rail.
+// What concerns the person in their tribes. This is part of the first load, for the mark in the rail.
 
 import type { PostNotice } from '../api/types.gen.ts';
 import { mine } from '../store/mine.ts';
@@ -8,6 +8,6 @@ export const same = (a: Somewhere, b: Somewhere) => a.conversation_id === b.conv
 
 export const activity = mine<readonly PostNotice[]>({
   key: 'activity', first: [], events: ['ActivityChanged'],
-  ask: async (from) => (await from('Comments.Activity', {})).notices ?? [],
-  after: (there, { method, request }) => (method === 'Comments.MarkSeen' ? there.map((n) => (!request.seq || same(n, request) ? { ...n, unread: false } : n)) : there),
+  ask: async (from) => (await from('Notices.List', {})).notices ?? [],
+  after: (there, { method, request }) => (method === 'Notices.MarkSeen' ? there.map((n) => (!request.conversation_id || same(n, request) ? { ...n, unread: false } : n)) : there),
 });

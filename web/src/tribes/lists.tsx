@@ -51,8 +51,8 @@ function Activity() {
   return (
     <>
       <Stranded all={stranded} />
-      {activity.value.some((n) => n.unread) && <p class="acts at-end"><button class="button little" onClick={() => void activity.does('Comments.MarkSeen', {}).catch(() => {})}><Icon name="read" small />{say.markAllRead}</button></p>}
-      {some.length > 0 && <ul class="card rows lines">{some.map((n) => <Notice key={`${keyOf(n)} ${n.date}`} notice={n} />)}</ul>}
+      {activity.value.some((n) => n.unread) && <p class="acts at-end"><button class="button little" onClick={() => void activity.does('Notices.MarkSeen', {}).catch(() => {})}><Icon name="read" small />{say.markAllRead}</button></p>}
+      {some.length > 0 && <ul class="card rows lines">{some.map((n) => <Notice key={`${keyOf(n)} ${n.seq ? n.date : n.why}`} notice={n} />)}</ul>}
       {more}
       {Boolean(removed?.length) && <><h2>{say.removedTitle}</h2><ul class="card rows lines">{removed!.map((n, i) => (
         <li key={i}><span class="grow"><b class="cut" dir="auto">{[say.kinds[n.kind ?? 'POST'], dialog(n.conversation_id!)?.info?.name].filter(Boolean).join(' · ')}</b><span class="small soft prosaic">{n.reason}</span></span><time class="small faint">{brief(n.at!)}</time></li>
@@ -64,8 +64,23 @@ function Activity() {
 function Notice({ notice }: { notice: PostNotice }) {
   const title = say.why[notice.why ?? 'COMMENTED'];
   const dot = notice.unread && <span class="badge dot"><span class="sr">{t.unreadWord}</span></span>;
+  if (!notice.seq) return <OfTribe notice={notice} title={title}>{dot}</OfTribe>;
   if (!notice.date) return <Line of={notice} at={notice.at!} title={title}>{dot}</Line>;
   return <li><Lazy load={() => import('../gatherings/mentioned.tsx')} what="GatheringNotice" props={{ notice, title }} quiet />{dot}</li>;
+}
+
+/** OfTribe leads to the part of a tribe in which something waits. */
+function OfTribe({ notice: { conversation_id = 0, why, at, unread }, title, children }: { notice: PostNotice; title: string; children?: ComponentChildren }) {
+  const [icon, part] = why === 'REPORTED' ? ['flag', ['reports']] as const : why === 'ASKED_TO_JOIN' ? ['people', ['members']] as const : ['warn', []] as const;
+  const seen = () => { if (unread) void activity.does('Notices.MarkSeen', { conversation_id }).catch(() => {}); };
+  return (
+    <li>
+      <a href={toTribe(conversation_id, ...part)} onClick={seen}><i class="face add gone"><Icon name={icon} /></i>
+        <span class="grow"><b class="cut">{title}</b><span class="small soft cut" dir="auto">{dialog(conversation_id)?.info?.name}</span></span>
+        <time class="small faint">{brief(at!)}</time></a>
+      {children}
+    </li>
+  );
 }
 
 /** Line is a post in one row. */

@@ -72,7 +72,7 @@ export function OpenPost({ conversation: conversation_id, seq, rights }: { conve
   useEffect(() => {
     // A push names only the post. What is told while it is open changes no date under a finger.
     if (unread?.date && unread.at! < opened && location.hash === toTribe(conversation_id, seq)) location.replace(toTribe(conversation_id, seq, unread.date));
-    if (unread) void activity.does('Comments.MarkSeen', { conversation_id, seq }).catch(() => {});
+    if (unread) void activity.does('Notices.MarkSeen', { conversation_id, seq }).catch(() => {});
   }, [Boolean(unread)]);
   useHeard((event) => { if (event.type === 'AccessChanged' && event.conversation === thread) void renew(); });
   const where = item ?? { conversation_id, page_of: dialog(conversation_id)?.info?.page_of };

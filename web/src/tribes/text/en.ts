@@ -210,6 +210,7 @@ export const en = {
     SEATED: 'You have a seat now', TURNED_AWAY: 'The organiser has turned you away', RESCHEDULED: 'An event has a new time or place', CALLED_OFF: 'An event was called off',
     TOMORROW: 'Reminder, a day before', IN_AN_HOUR: 'Reminder, an hour before',
     PLEADED: 'Somebody asks for a picture to be removed', PLEA_ANSWERED: 'Your request about a picture has ended',
+    ASKED_TO_JOIN: 'Somebody asks to join', REPORTED: 'A report waits for you', DISSOLVED: 'The tribe was dissolved',
   },
   markAllRead: 'Mark all as read',
   removedTitle: 'Removed by moderators',

@@ -211,6 +211,7 @@ export const zh: Words = {
     SEATED: '你已获得名额', TURNED_AWAY: '组织者谢绝了你的报名', RESCHEDULED: '活动的时间或地点有变', CALLED_OFF: '活动已取消',
     TOMORROW: '提前一天的提醒', IN_AN_HOUR: '提前一小时的提醒',
     PLEADED: '有人请求移除一张照片', PLEA_ANSWERED: '你关于照片的请求已有结果',
+    ASKED_TO_JOIN: '有人申请加入', REPORTED: '有一条举报等你处理', DISSOLVED: '部落已解散',
   },
   markAllRead: '全部标为已读',
   removedTitle: '被管理员删除的内容',

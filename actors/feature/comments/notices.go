@@ -1,0 +1,126 @@
+package comments
+
+import (
+	"slices"
+	"time"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// Comments count as unread for nobody. Those whom one concerns get a notice instead, which is withdrawn when it is deleted.
+
+var noticed = entity.TableBy[pb.NoticedKey]()
+
+const (
+	// maxMentioned bounds the people who hear that one text mentions them. 5, as in a large group.
+	maxMentioned = 5
+	// authorPace is the shortest time between two notices to the author of a post, who needs only one for a flood of comments.
+	authorPace = 5 * time.Second
+)
+
+// mentionedIn returns the first people whom a message mentions, without the caller.
+func mentionedIn(tx *entity.Tx, sent *pb.MessageSent) []string {
+	all := slices.DeleteFunc(conversation.Mentioned(sent), func(id string) bool { return id == tx.Caller().User })
+	return all[:min(len(all), maxMentioned)]
+}
+
+// notifyMentioned runs on the tribe or the page, for a new post.
+func notifyMentioned(tx *entity.Tx, sent *pb.MessageSent) {
+	var members []*pb.Member
+	for _, id := range mentionedIn(tx, sent) {
+		if m, here := conversation.Member(tx, id); here {
+			members = append(members, m)
+		}
+	}
+	row := &pb.Noticed{}
+	for _, m := range conversation.WhoReads(tx, tx.Head().Message, members) {
+		conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Seq: tx.Head().Message, Why: pb.PostNotice_MENTIONED})
+		row.Members = append(row.Members, m.Number)
+	}
+	note(tx, row)
+}
+
+// notifyConcerned runs on the thread, for a new comment. Only members who can read it hear of it.
+func notifyConcerned(tx *entity.Tx, thread *pb.Thread, sent *pb.MessageSent, author string) {
+	info, me := conversation.Of(tx), tx.Caller().User
+	var all []*pb.NotifyOfPostRequest
+	var above []*pb.PostStandingRequest
+	var shown []*pb.PostShownRequest
+	add := func(id string, why pb.PostNotice_Why) {
+		if id != "" && id != me && !slices.ContainsFunc(all, func(n *pb.NotifyOfPostRequest) bool { return n.UserId == id }) {
+			all = append(all, &pb.NotifyOfPostRequest{UserId: id, ConversationId: info.Under, Seq: info.Post, Why: why, Comment: tx.Head().Message})
+			above = append(above, &pb.PostStandingRequest{ConversationId: info.Under, Seq: info.Post, UserId: id})
+			shown = append(shown, &pb.PostShownRequest{Author: me, Reader: id, Kind: pb.Readers_MEMBERS})
+		}
+	}
+	for _, id := range mentionedIn(tx, sent) {
+		add(id, pb.PostNotice_MENTIONED)
+	}
+	if sent.ReplyTo != 0 {
+		add(tx.Event(sent.ReplyTo).By, pb.PostNotice_REPLIED)
+	}
+	if since := tx.Now().Sub(time.UnixMilli(thread.NotifiedAt)); me != author && (since < 0 || since >= authorPace) {
+		thread.NotifiedAt = tx.Now().UnixMilli()
+		add(author, pb.PostNotice_COMMENTED)
+	}
+	standings, row := entity.AskAll[*pb.PostStandingResponse](tx, above), &pb.Noticed{}
+	for i, said := range entity.AskAll[*pb.PostShownResponse](tx, shown) {
+		if said.Reply.GetYes() && standings[i].Reply.GetMember() {
+			conversation.Notify(tx, all[i])
+			row.Members = append(row.Members, standings[i].Reply.Number)
+		}
+	}
+	note(tx, row)
+}
+
+func note(tx *entity.Tx, row *pb.Noticed) {
+	if len(row.Members) > 0 {
+		noticed.Put(tx, pb.NoticedKey{Seq: tx.Head().Message}, row)
+	}
+}
+
+// withdraw takes back the notices of a post or a comment that is gone. Only the tribe or the page knows whose the numbers are.
+func withdraw(tx *entity.Tx, seq uint64) {
+	row, ok := noticed.Get(tx, pb.NoticedKey{Seq: seq})
+	if !ok {
+		return
+	}
+	noticed.Delete(tx, pb.NoticedKey{Seq: seq})
+	if info := conversation.Of(tx); conversation.IsThread(tx) {
+		tx.Tell(entity.Conversation(tx.Self().Tenant, info.Under), &pb.RecallNoticesRequest{Seq: info.Post, Comment: seq, Members: row.Members})
+	} else {
+		tellWithdrawn(tx, &pb.RecallNoticesRequest{Seq: seq, Members: row.Members})
+	}
+}
+
+func recall(tx *entity.Tx, req *pb.RecallNoticesRequest) (*pb.RecallNoticesResponse, error) {
+	tellWithdrawn(tx, req)
+	return &pb.RecallNoticesResponse{}, nil
+}
+
+func tellWithdrawn(tx *entity.Tx, gone *pb.RecallNoticesRequest) {
+	for _, number := range gone.Members {
+		if id := conversation.Name(tx, number); id != "" {
+			conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: id, Seq: gone.Seq, Comment: gone.Comment, Withdrawn: true})
+		}
+	}
+}
+
+// withdrawExpired does a page of the work at once, because most ranges have no notices.
+func withdrawExpired(tx *entity.Tx, from, through uint64) {
+	left := goneAtOnce
+	for key := range noticed.ScanRange(tx, pb.NoticedKey{Seq: from}, pb.NoticedKey{Seq: through + 1}) {
+		if left--; left < 0 {
+			tx.Continue(&pb.RecallExpiredRequest{From: key.Seq, Through: through})
+			break
+		}
+		withdraw(tx, key.Seq)
+	}
+}
+
+func recallPage(tx *entity.Tx, req *pb.RecallExpiredRequest) (*pb.RecallExpiredResponse, error) {
+	withdrawExpired(tx, req.From, req.Through)
+	return &pb.RecallExpiredResponse{}, nil
+}

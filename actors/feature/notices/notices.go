@@ -1,0 +1,207 @@
+// Package notices keeps the notices of a person, and decides when one of them rings. Other features send them with
+// conversation.Notify, and push brings them to devices.
+//
+// What is new rings at once. What only repeats an unread notice waits for its pace, and so does what was withdrawn and comes
+// again. So nobody can ring a phone at will, and yet the last word always arrives.
+package notices
+
+import (
+	"slices"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Feature is the notices feature.
+var Feature = entity.Feature{Name: "notices", Parts: []entity.Part{
+	entity.Command(notify),
+	entity.Query(list),
+	entity.Command(markSeen),
+}}
+
+var _ = entity.NewSpan("activity_life", 30*24*time.Hour, entity.Setting[time.Duration]{Least: time.Hour, Most: 365 * 24 * time.Hour,
+	About: "is how long people find a notice that somebody has answered or mentioned them at a post. 30 d."})
+
+const (
+	// maxNotices bounds those of one person, and maxOfOnePlace those about comments and mentions in one tribe or page, so that a
+	// flood there leaves the others. The oldest one makes room.
+	maxNotices, maxOfOnePlace = 100, 30
+	// maxCauses bounds the causes that a notice remembers: it is withdrawn when these are gone.
+	maxCauses = 8
+	// pace is the time after which an unread notice rings again, and datePace that of a gathering, which may begin soon.
+	pace, datePace = time.Hour, 15 * time.Minute
+	// maxRings is how many posts of one place ring within the pace, if the person looks at none of them.
+	maxRings = 3
+)
+
+func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostResponse, error) {
+	row := &pb.PostNotice{ConversationId: req.ConversationId, Seq: req.Seq, Date: req.Date, Why: req.Why}
+	key := user.NoticeKey(row)
+	old, _ := user.PostNotices.Get(tx, key)
+	switch account, _ := user.Accounts.Get(tx); {
+	case account.GetUserId() != req.UserId:
+		row = nil
+	case req.Withdrawn:
+		row = without(old, req.Comment)
+	case isPersonal(row) && user.HasBlocked(tx, tx.Caller()):
+		row = nil
+	default:
+		renew(tx, row, old, req.Comment)
+	}
+	if row == nil {
+		return &pb.NotifyOfPostResponse{}, nil
+	}
+	if user.PostNotices.Put(tx, key, row); old == nil {
+		makeRoom(tx, row.ConversationId)
+	}
+	emit(tx, shown(row))
+	return &pb.NotifyOfPostResponse{}, nil
+}
+
+// isPersonal reports whether a notice is a word from somebody. What happens to a gathering or a tribe is none, and a plea names nobody.
+func isPersonal(n *pb.PostNotice) bool { return n.Why <= pb.PostNotice_MENTIONED }
+
+// renew completes a new notice, which takes the place of an old one. That may be nil.
+func renew(tx *entity.Tx, row, old *pb.PostNotice, comment uint64) {
+	why, pending := row.Why, old.GetUnread() || old.GetWithdrawn()
+	row.At, row.Unread, row.RingsAt = tx.Now().UnixMilli(), true, old.GetRingsAt()
+	if old.GetUnread() && row.Date == 0 { // Of a date only the latest is true.
+		row.Causes = slices.Clone(old.Causes[max(0, len(old.Causes)+1-maxCauses):])
+	}
+	if !slices.ContainsFunc(row.Causes, func(c *pb.PostNotice_Cause) bool { return c.Why == why && c.Comment == comment }) {
+		row.Causes = append(row.Causes, &pb.PostNotice_Cause{Why: why, Comment: comment})
+	}
+	sumUp(row)
+	switch {
+	case isPersonal(row) && ringing(tx, row) >= maxRings:
+	case !pending || why != old.Why && outranks(why, old):
+		row.RingsAt = row.At
+	case row.Date != 0:
+		row.RingsAt = nextRing(tx.Now(), old.RingsAt, datePace)
+	default:
+		row.RingsAt = nextRing(tx.Now(), old.RingsAt, pace)
+	}
+}
+
+// outranks reports whether a reason says more than an unread notice with another one. Each can do so only once.
+func outranks(why pb.PostNotice_Why, old *pb.PostNotice) bool {
+	if old.Date != 0 {
+		return why == pb.PostNotice_CALLED_OFF || why == pb.PostNotice_SEATED || why == pb.PostNotice_TURNED_AWAY
+	}
+	return why > old.Why && !old.Withdrawn
+}
+
+// nextRing returns the first time at which something may ring that has rung, or will ring, at another.
+func nextRing(now time.Time, ringsAt int64, pace time.Duration) int64 {
+	switch left := time.UnixMilli(ringsAt).Sub(now); {
+	case left.Abs() > pace: // If it is that far ahead, the clock was wrong.
+		return now.UnixMilli()
+	case left > 0:
+		return ringsAt
+	}
+	return ringsAt + pace.Milliseconds()
+}
+
+// ringing counts the other posts of a place that have rung lately, and at which the person has not looked.
+func ringing(tx *entity.Tx, beside *pb.PostNotice) (n int) {
+	for _, row := range user.PostNotices.Scan(tx, pb.PostNoticeByConversation(beside.ConversationId)) {
+		if isPersonal(row) && row.Seq != beside.Seq && (row.Unread || row.Withdrawn) && tx.Now().Sub(time.UnixMilli(row.RingsAt)).Abs() < pace {
+			n++
+		}
+	}
+	return n
+}
+
+// without returns a notice without the cause that a comment has given it, or the post or tribe itself. It returns nil if there is none.
+func without(old *pb.PostNotice, comment uint64) *pb.PostNotice {
+	row := old.CloneVT()
+	i := slices.IndexFunc(row.GetCauses(), func(c *pb.PostNotice_Cause) bool {
+		return c.Comment == comment && (row.Seq == 0 || c.Why <= pb.PostNotice_MENTIONED)
+	})
+	if i < 0 {
+		return nil
+	}
+	if row.Causes = slices.Delete(row.Causes, i, i+1); len(row.Causes) > 0 {
+		sumUp(row)
+	} else {
+		row.Withdrawn, row.Unread, row.Comment = true, false, 0
+	}
+	return row
+}
+
+// sumUp lets a notice say its weightiest cause: a mention says more than a comment.
+func sumUp(row *pb.PostNotice) {
+	row.Why = pb.PostNotice_WHY_UNSPECIFIED
+	for _, c := range row.Causes {
+		if c.Why > row.Why {
+			row.Why, row.Comment = c.Why, c.Comment
+		}
+	}
+}
+
+// makeRoom keeps the notices that have rung lately, or a flood would make ringing forget them.
+func makeRoom(tx *entity.Tx, place uint64) {
+	personal := func(yield func(pb.PostNoticeKey, *pb.PostNotice) bool) {
+		for key, row := range user.PostNotices.Scan(tx, pb.PostNoticeByConversation(place)) {
+			if isPersonal(row) && tx.Now().Sub(time.UnixMilli(row.RingsAt)).Abs() >= pace && !yield(key, row) {
+				return
+			}
+		}
+	}
+	for _, oldest := range user.Beyond(personal, maxOfOnePlace) {
+		user.PostNotices.Delete(tx, oldest)
+	}
+	for _, oldest := range user.Beyond(user.PostNotices.Scan(tx, nil), maxNotices) {
+		user.PostNotices.Delete(tx, oldest)
+	}
+}
+
+func emit(tx *entity.Tx, changed *pb.PostNotice) {
+	event := &pb.ActivityChanged{Notice: changed}
+	for _, row := range user.PostNotices.Scan(tx, nil) {
+		if row.Unread {
+			event.Unread++
+		}
+	}
+	tx.EmitUnsigned(event)
+}
+
+// shown returns a notice as clients get it.
+func shown(row *pb.PostNotice) *pb.PostNotice {
+	row = row.CloneVT()
+	row.Causes, row.RingsAt = nil, 0
+	return row
+}
+
+func list(v *entity.View, _ *pb.ActivityRequest) (*pb.ActivityResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	resp := &pb.ActivityResponse{}
+	for _, row := range user.LatestFirst(user.PostNotices.Scan(v, nil)) {
+		if !row.Withdrawn {
+			resp.Notices = append(resp.Notices, shown(row))
+		}
+	}
+	return resp, nil
+}
+
+func markSeen(tx *entity.Tx, req *pb.MarkActivitySeenRequest) (*pb.MarkActivitySeenResponse, error) {
+	if err := user.RequireSelf(tx); err != nil {
+		return nil, err
+	}
+	marked := false
+	for key, row := range user.PostNotices.Scan(tx, nil) {
+		if row.Unread && (req.ConversationId == 0 || row.ConversationId == req.ConversationId && row.Seq == req.Seq) {
+			row = row.CloneVT()
+			row.Unread, marked = false, true
+			user.PostNotices.Put(tx, key, row)
+		}
+	}
+	if marked {
+		emit(tx, nil)
+	}
+	return &pb.MarkActivitySeenResponse{}, nil
+}

@@ -1,0 +1,228 @@
+package feature_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"kith/actors/pb"
+	"kith/actors/sim"
+)
+
+// These tests follow notices from what causes them to the phone of bob.
+
+const mentioned = "Paddlers|You were mentioned"
+
+func (p *pocket) mute(id uint64) {
+	p.run("bob", "Dialogs.SetMuted", "conversation_id: %d until: %d", id, p.Now().AddDate(1, 0, 0).UnixMilli())
+}
+
+// discussion returns a muted tribe with a post of bob, and its thread.
+func (p *pocket) discussion() (tribe, post, thread uint64) {
+	tribe = p.tribe()
+	p.mute(tribe)
+	post = p.say("bob", tribe, "mine")
+	return tribe, post, p.run("ann", "Comments.Open", "conversation_id: %d seq: %d", tribe, post).(*pb.OpenThreadResponse).ConversationId
+}
+
+// outing returns a muted tribe, and a gathering in a month for which bob has a seat.
+func (p *pocket) outing() (tribe, seq uint64) {
+	tribe = p.tribe()
+	p.mute(tribe)
+	seq = p.run("ann", "Gatherings.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-02-02T10:00" ends: "2026-02-02T11:00"`, tribe).(*pb.CreateGatheringResponse).Seq
+	p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
+	return tribe, seq
+}
+
+func (p *pocket) wantNotices(when, who, want string) {
+	p.t.Helper()
+	var got []pb.PostNotice_Why
+	for _, n := range p.run(who, "Notices.List", "").(*pb.ActivityResponse).Notices {
+		got = append(got, n.Why)
+	}
+	if fmt.Sprint(got) != want {
+		p.t.Errorf("%s: %s has the notices %v, want %s", when, who, got, want)
+	}
+}
+
+func TestAMentionRingsAlsoBehindAnUnreadComment(t *testing.T) {
+	p := newPocket(t)
+	_, _, thread := p.discussion()
+	p.say("ann", thread, "nice")
+	p.want("a comment in a muted tribe")
+	p.say("ann", thread, "@bob urgent")
+	p.want("a mention", mentioned)
+	p.say("ann", thread, "@bob again")
+	p.want("another one, before he has looked")
+	p.after(time.Hour)
+	p.want("after the pace", mentioned)
+}
+
+func TestANoticeGoesWithItsLastCause(t *testing.T) {
+	p := newPocket(t)
+	tribe, _, thread := p.discussion()
+	first, second := p.say("ann", thread, "@bob one"), p.say("ann", thread, "@bob two")
+	p.want("two mentions", mentioned)
+	p.revoke(thread, first)
+	p.want("one is left")
+	p.wantNotices("one is left", "bob", "[MENTIONED]")
+	p.revoke(thread, second)
+	p.want("none is left", takenBack)
+	p.wantNotices("none is left", "bob", "[]")
+
+	post := p.say("ann", tribe, "@bob look")
+	p.want("a post", mentioned)
+	p.revoke(tribe, post)
+	p.want("the post is deleted", takenBack)
+	p.wantNotices("the post is deleted", "bob", "[]")
+}
+
+func TestTheNoticesOfCommentsGoWithTheirPost(t *testing.T) {
+	p := newPocket(t)
+	tribe, post, thread := p.discussion()
+	p.say("ann", thread, "@bob one")
+	p.want("a mention", mentioned)
+	p.run("bob", "Messages.Revoke", "conversation_id: %d seq: %d", tribe, post)
+	p.want("the post is deleted", takenBack)
+	p.wantNotices("the post is deleted", "bob", "[]")
+}
+
+func TestNoMemberRingsAPhoneAtWill(t *testing.T) {
+	for name, pester := range map[string]func(p *pocket, tribe, first uint64, i int){
+		"posts with a mention": func(p *pocket, tribe, _ uint64, _ int) { p.say("ann", tribe, "@bob!") },
+		"the same, deleted again": func(p *pocket, tribe, _ uint64, _ int) {
+			defer p.revoke(tribe, p.say("ann", tribe, "@bob!"))
+			p.rings()
+		},
+		"posts that are deleted": func(p *pocket, tribe, _ uint64, _ int) { defer p.revoke(tribe, p.say("ann", tribe, "hey")); p.rings() },
+		"edits of a post he shows": func(p *pocket, tribe, first uint64, i int) {
+			p.run("ann", "Messages.Edit", `conversation_id: %d seq: %d content {text {text: "%d"}}`, tribe, first, i)
+		},
+	} {
+		p := newPocket(t)
+		tribe := p.tribe()
+		first := p.say("ann", tribe, "first")
+		for i := range 50 {
+			p.rings()
+			p.after(time.Second)
+			pester(p, tribe, first, i)
+		}
+		if p.rings(); p.rung > 4 {
+			t.Errorf("%s: it has rung %d times in a minute, want at most 4", name, p.rung)
+		}
+	}
+}
+
+func TestAGatheringThatMovesAgainRingsAtItsPace(t *testing.T) {
+	const moved = "Paddlers|An event has a new time or place"
+	p := newPocket(t)
+	tribe, seq := p.outing()
+	move := func(day int) {
+		p.run("ann", "Gatherings.Move", `conversation_id: %d seq: %d date: 1 starts: "2026-02-%dT10:00" ends: "2026-02-%[3]dT11:00"`, tribe, seq, day)
+		p.after(time.Second)
+	}
+	move(10)
+	p.want("moved", moved)
+	move(11)
+	move(12)
+	p.want("moved again at once")
+	p.after(15 * time.Minute)
+	p.want("after the pace", moved)
+	p.after(3 * 24 * time.Hour)
+	move(13)
+	p.want("days later, and he has never looked", moved)
+	p.run("ann", "Gatherings.Cancel", "conversation_id: %d seq: %d", tribe, seq)
+	p.after(time.Second)
+	p.want("called off", "Paddlers|An event was called off")
+	thread := p.run("ann", "Comments.Open", "conversation_id: %d seq: %d", tribe, seq).(*pb.OpenThreadResponse).ConversationId
+	p.say("ann", thread, "@bob what a pity")
+	p.want("a mention there", mentioned)
+	if len(p.tags) != 2 {
+		t.Errorf("the tags are %v; want two, so that a comment does not replace the bad news", p.tags)
+	}
+}
+
+func TestMembersHearThatTheirTribeEnds(t *testing.T) {
+	p := newPocket(t)
+	tribe, seq := p.outing()
+	isOff := func() bool {
+		return p.run("bob", "Gatherings.Get", "conversation_id: %d seq: %d", tribe, seq).(*pb.GetGatheringResponse).Gathering.Cancelled
+	}
+	p.run("ann", "Tribes.Dissolve", "conversation_id: %d", tribe)
+	p.after(time.Second)
+	if p.want("dissolved", "Paddlers|A tribe of yours was dissolved"); !isOff() {
+		t.Error("a gathering after the end of its tribe is still on")
+	}
+	p.run("ann", "Tribes.Restore", "conversation_id: %d", tribe)
+	p.after(time.Second)
+	if p.want("restored", takenBack); isOff() {
+		t.Error("the gathering stays off")
+	}
+	p.run("ann", "Tribes.Dissolve", "conversation_id: %d", tribe)
+	p.after(2 * time.Hour)
+	p.want("dissolved again", "Paddlers|A tribe of yours was dissolved")
+	p.after(7*24*time.Hour - time.Hour)
+	p.want("at its end", "|An event was called off")
+}
+
+func TestModeratorsHearOfWhatWaitsForThem(t *testing.T) {
+	p := newPocket(t)
+	tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: LISTED`).(*pb.CreateTribeResponse).ConversationId
+	for _, who := range []string{"ann", "cat"} {
+		p.run(who, "Groups.AskToJoin", "conversation_id: %d", tribe)
+	}
+	p.want("two ask", "Paddlers|Somebody asks to join")
+	for _, who := range []string{"ann", "cat"} {
+		p.run("bob", "Groups.Decide", "conversation_id: %d user_id: %q approve: true", tribe, who)
+	}
+	p.run("cat", "Reports.Send", `conversation_id: %d user_id: "bob" reason: SPAM`, tribe)
+	p.want("a report about himself")
+	p.run("cat", "Reports.Send", `conversation_id: %d user_id: "ann" reason: SPAM`, tribe)
+	p.want("a report", "Paddlers|A report waits for you")
+}
+
+func TestNoTextStaysOnAPhoneThatWouldNotHearOfItsDeletion(t *testing.T) {
+	p := newPocket(t, "large_above", 3, "small_below", 2)
+	p.say("ann", p.group, "secret")
+	p.want("while it is small", "Garden|Ann Lee: secret")
+	p.run("eve", "Groups.Join", "conversation_id: %d", p.group)
+	p.want("it has become large", blanked)
+	p.run("bob", "Push.SetEverything", "conversation_id: %d on: true", p.group)
+	p.say("ann", p.group, "another")
+	p.want("he wants everything", "Garden|Ann Lee: another")
+	p.run("bob", "Push.SetEverything", "conversation_id: %d", p.group)
+	p.want("not any more", blanked)
+}
+
+func TestAReplyInAGroupPassesAMute(t *testing.T) {
+	for _, largeAbove := range []int{100, 2} {
+		p := newPocket(t, "large_above", largeAbove, "small_below", 2)
+		p.mute(p.group)
+		asked := p.say("bob", p.group, "who has a spade?")
+		reply := p.run("ann", "Messages.Send", `conversation_id: %d content {text {text: "me"}} reply {seq: %d}`, p.group, asked).(*pb.SendResponse).Seq
+		p.want("a reply", "Garden|Ann Lee: me")
+		p.revoke(p.group, reply)
+		p.want("it is revoked", takenBack)
+	}
+}
+
+func TestNobodyGetsPastABlockThroughAnAssistant(t *testing.T) {
+	p := newPocket(t)
+	rules := p.rules
+	rules.Assistants = []*pb.AssistantItem{sim.Assistant("ask")}
+	p.Policy(rules)
+	p.run("ann", "Groups.Invite", "conversation_id: %d user_ids: %q", p.group, assistant)
+	p.run("bob", "Privacy.Block", `user_id: "cat"`)
+	for who, pushed := range map[string]int{"cat": 0, "ann": 1} {
+		question := p.run(who, "Messages.Send", `conversation_id: %d content {text {text: "@" entities {type: "mention" length: 1 value: %q}}}`, p.group, assistant)
+		p.send(p.owe())
+		p.answer(p.group, question.(*pb.SendResponse).Seq, "Is it you, "+who+"?", pb.Generated_COMPLETE)
+		if got := p.send(p.owe()); len(got) != pushed {
+			t.Errorf("the answer to %s has pushed %q, want %d", who, got, pushed)
+		}
+	}
+	if missed := fmt.Sprint(p.run("bob", "Catchup.Missed", "conversation_id: %d", p.group)); strings.Contains(missed, "cat?") {
+		t.Errorf("he has missed %s", missed)
+	}
+}

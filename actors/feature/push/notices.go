@@ -1,0 +1,81 @@
+package push
+
+import (
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Each notice of somebody's activity has a tag of its own. The feature notices decides when it rings.
+
+// activityChanged owes a notification for a notice that is to ring, and takes back one that is withdrawn.
+func activityChanged(tx *entity.Tx, changed *pb.ActivityChanged) error {
+	if changed.Notice == nil {
+		return nil
+	}
+	key, now := user.NoticeKey(changed.Notice), tx.Now().UnixMilli()
+	row, _ := user.PostNotices.Get(tx, key)
+	change(tx, devices(tx), func(d device) bool {
+		tag := &pb.PushNotice{ConversationId: key.Conversation, Post: key.Post}
+		switch old := d.find(tag); {
+		case row.GetWithdrawn() && old != nil:
+			old.NotBefore = 0
+			d.mark(tx, old, false)
+		case row.GetRingsAt() >= now && activityPhrase(tx, row) != "":
+			turn := max(uint64(now), old.GetThrough()+1)
+			n := d.with(tag, turn-1, turn)
+			if row.RingsAt == now {
+				n.NotBefore = 0
+			} else if n.OwedAt == 0 { // What is on its way already is not held back.
+				n.NotBefore = row.RingsAt
+			}
+			d.mark(tx, n, attends(tx))
+		default:
+			return false
+		}
+		return true
+	})
+	return nil
+}
+
+// noticeOf returns the notice in the user's activity that a tag is for, or nil.
+func noticeOf(v entity.Viewer, n *pb.PushNotice) *pb.PostNotice {
+	if n.Post == 0 || n.Reminder {
+		return nil
+	}
+	row, _ := user.PostNotices.Get(v, pb.PostNoticeKey{Conversation: n.ConversationId, Post: n.Post})
+	return row
+}
+
+// postOf returns the seq of the post or of the message of a reminder that a tag is about, or 0.
+func postOf(n *pb.PushNotice) uint64 { return n.Post & (1<<entity.NumberBits - 1) }
+
+// outlasts reports whether a notice is pushed although its post or its tribe is gone, because that is what it says.
+func outlasts(row *pb.PostNotice) bool {
+	return row.GetUnread() && (row.Why == pb.PostNotice_CALLED_OFF || row.Why == pb.PostNotice_DISSOLVED)
+}
+
+// activityPhrase says what has happened, or nothing if the user is not to be notified of it. All but comments and replies pass a mute,
+// like mentions.
+func activityPhrase(v entity.Viewer, row *pb.PostNotice) string {
+	mentions, others := allows(v, row.GetConversationId(), pb.Conversation_THREAD)
+	if !row.GetUnread() || !mentions || !others && row.Why < pb.PostNotice_MENTIONED {
+		return ""
+	}
+	return map[pb.PostNotice_Why]string{
+		pb.PostNotice_COMMENTED:     "New comment on your post",
+		pb.PostNotice_REPLIED:       "New reply to your comment",
+		pb.PostNotice_MENTIONED:     "You were mentioned",
+		pb.PostNotice_SEATED:        "You have a seat now",
+		pb.PostNotice_TURNED_AWAY:   "You were taken off an event",
+		pb.PostNotice_RESCHEDULED:   "An event has a new time or place",
+		pb.PostNotice_CALLED_OFF:    "An event was called off",
+		pb.PostNotice_TOMORROW:      "An event is tomorrow",
+		pb.PostNotice_IN_AN_HOUR:    "An event begins in an hour",
+		pb.PostNotice_PLEADED:       "Somebody asks for a picture to be removed",
+		pb.PostNotice_PLEA_ANSWERED: "Your request about a picture has ended",
+		pb.PostNotice_ASKED_TO_JOIN: "Somebody asks to join",
+		pb.PostNotice_REPORTED:      "A report waits for you",
+		pb.PostNotice_DISSOLVED:     "A tribe of yours was dissolved",
+	}[row.Why]
+}
