@@ -340,7 +340,7 @@ func TestOnlyEncountersReadTheirTables(t *testing.T) {
 	key := regexp.MustCompile(`\b(ReportedWords|WaitingWord|Meeting|MeetingLead|Encounter)Key\b`)
 	root, readers := os.DirFS("../.."), map[string]bool{}
 	err := fs.WalkDir(root, ".", func(path string, d fs.DirEntry, err error) error {
-		if err == nil && (d.Name() == "node_modules" || d.Name() == ".git" || path == "actors/pb") {
+		if err == nil && d.IsDir() && (d.Name() == "node_modules" || d.Name() == ".git" || path == "actors/pb") {
 			return fs.SkipDir
 		}
 		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {

@@ -222,7 +222,7 @@ func TestRepeatedBansGoThroughTheThreadsOnce(t *testing.T) {
 		do[*pb.RemoveResponse](d.server, d.people[0], "Groups.Remove", &pb.RemoveRequest{ConversationId: d.tribe, UserId: d.people[1].User, DeleteMessages: true})
 	}
 	d.after(time.Second)
-	if n := tells() - before; n > 2*threads || d.rowsWith("canary") > 0 {
+	if n := tells() - before; n > 3*threads || d.rowsWith("canary") > 0 { // Each comment also takes a notice back.
 		t.Errorf("the tribe has sent %d tells for %d threads, and %d comments are left", n, threads, d.rowsWith("canary"))
 	}
 }
