@@ -159,7 +159,7 @@ func TestTheConsoleShowsNoContentAndRecordsEachLook(t *testing.T) {
 	if !slices.Equal(got, want) || list.Inspections[0].Operator == "" {
 		t.Errorf("recorded: %v, want %q", list, want)
 	}
-	_, err := (node.Operator{s.Node}).Erase("demo", "bob")
+	_, err := (node.Operator{Node: s.Node}).Erase("demo", "bob")
 	must(t, err)
 	if left := p.ask("/admin/inspections", "") + p.ask("/admin/users", "{}"); strings.Contains(left, `bob"`) || strings.Contains(left, "/USER/") {
 		t.Errorf("an erased person is named: %s", left)

@@ -26,7 +26,6 @@ import (
 	"kith/actors/sim"
 	"kith/gateway/auth"
 	"kith/gateway/httpapi"
-	"kith/gateway/outbound"
 	"kith/gateway/webhooks"
 )
 
