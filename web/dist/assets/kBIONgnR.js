@@ -1,0 +1,1 @@
+export{t as Person}from"./kCamAw9p.js";

@@ -1,1 +1,0 @@
-import{dr as e,sr as t,un as n}from"./first-BKk-h88E.js";import{t as r}from"./kCu7Qdfl.js";var i=t=>n(r.switchAsk,r.switchSays(t.user),r.switchAccount,()=>{e(t).then(e=>e?location.reload():a())});function a(){t.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

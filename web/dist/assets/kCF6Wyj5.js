@@ -1,1 +1,0 @@
-export{t as say}from"./kB0bRtX8.js";

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kC48PP4o.js";

@@ -1,1 +1,0 @@
-export{o as position}from"./kdDqx7r9.js";

@@ -1,0 +1,1 @@
+export{t as NewPoll}from"./kDHRXr4r.js";

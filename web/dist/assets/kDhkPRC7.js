@@ -1,1 +1,0 @@
-import{t as e}from"./kCQsipKT.js";import{t}from"./kBd7KKfL.js";import{mn as n}from"./first-BKk-h88E.js";var r=({dialog:r})=>n(e,{dialog:r,group:t(r.conversation_id)});export{r as TribeMembers};

@@ -1,1 +1,0 @@
-export{a as renew,o as renews}from"./kDJ7m80F.js";

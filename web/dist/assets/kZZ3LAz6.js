@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDbYB_cx.js","assets/first-BKk-h88E.js","assets/first-DHJByErh.css","assets/kDFgZoJ_.js","assets/kC2uTXQM.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCqhygec.js";import{ri as n}from"./first-BKk-h88E.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kDbYB_cx.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kDFgZoJ_.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kC2uTXQM.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

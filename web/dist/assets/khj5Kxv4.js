@@ -1,1 +1,0 @@
-import{At as e,ui as t}from"./first-BKk-h88E.js";var n=t(()=>!e.value.length||e.value.includes(`listed_page`));export{n as t};
