@@ -17,6 +17,10 @@ const (
 	leastBegun = 3
 	// leastForgiven is the shortest word in which a typo is forgiven. Shorter words are mostly one typo apart.
 	leastForgiven = 4
+	// rareBytes is what a character costs that has to be looked up in Unicode's tables.
+	rareBytes = 64
+	// maxSpans bounds the places of one phrase in a text. More than an excerpt marks.
+	maxSpans = 32
 )
 
 // A Manner says how loosely words are compared.
@@ -101,13 +105,19 @@ func (p *Phrases) Words() (words []Word) {
 	return words
 }
 
-// Weight returns about how many times as long as one word the phrases take for a text.
-func (p *Phrases) Weight() uint64 {
+// Cost returns about how long In takes for a text, in bytes of plain text that could be compared with one word meanwhile.
+func (p *Phrases) Cost(text string) uint64 {
 	words := 0
 	for _, phrase := range p.all {
 		words += len(phrase)
 	}
-	return uint64(1 + words/4)
+	cost := len(text) * (1 + words/4)
+	for _, r := range text {
+		if r >= utf8.RuneSelf && !isCommonHan(r) && (r < 'А' || r > 'я') {
+			cost += rareBytes
+		}
+	}
+	return uint64(cost)
 }
 
 // Forgives reports whether a typo is forgiven in any word.
@@ -115,7 +125,7 @@ func (p *Phrases) Forgives() bool {
 	return slices.ContainsFunc(p.all, func(words phrase) bool { return words[len(words)-1].forgive })
 }
 
-// In returns where a text has the phrases, in the order of the text, and whether it has all of them.
+// In returns the first places where a text has the phrases, in the order of the text, and whether it has all of them.
 func (p *Phrases) In(text string) (found []Span, all bool) {
 	if len(p.all) == 0 {
 		return nil, true
@@ -124,7 +134,7 @@ func (p *Phrases) In(text string) (found []Span, all bool) {
 	clear(p.stems.known)
 	for _, words := range p.all {
 		before := len(found)
-		for i := 0; i+len(words) <= len(p.text.all); i++ {
+		for i := 0; i+len(words) <= len(p.text.all) && len(found)-before < maxSpans; i++ {
 			if p.at(words, i) {
 				found = append(found, Span{p.text.all[i].From, p.text.all[i+len(words)-1].To})
 			}

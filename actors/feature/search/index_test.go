@@ -362,7 +362,7 @@ func TestDamageThatASearchMeetsEndsTheIndex(t *testing.T) {
 func TestLongTextsAreLeftOutWhenAPageHasReadEnough(t *testing.T) {
 	n := newNode(t)
 	for range 16 {
-		n.say("eve", n.group("eve", "ann"), 28, strings.Repeat("…", 4000))
+		n.say("eve", n.group("eve", "ann"), 28, strings.Repeat("一", 4000))
 	}
 	many := strings.Repeat("a-", 100) + "a" // Each text counts for each word.
 	if _, last, _ := n.findAll("ann", 0, &pb.Sought{Words: many}, 0); last.Unindexed == 0 {
@@ -400,5 +400,51 @@ func TestNoPageEndsBecauseOfAHiddenPost(t *testing.T) {
 	}
 	if hidden, absent := page("pregnant"), page("divorced"); !proto.Equal(hidden, absent) {
 		t.Errorf("a hidden word gets %v, and one that nobody has written %v", hidden, absent)
+	}
+}
+
+// A block may have megabytes of text that is made to be slow: by a phrase that nearly fits everywhere, or by rare letters.
+func TestASearchGivesUpInsideABlock(t *testing.T) {
+	for words, slow := range map[string]string{
+		strings.Repeat("一", 60) + "二": strings.Repeat("一", 4000),
+		`"é é ñ"`:                     "ñ " + strings.Repeat("éééééééé é ", 360),
+	} {
+		n := newNode(t)
+		in := n.group("eve")
+		n.say("eve", in, 1, words)
+		n.say("eve", in, 120, slow)
+		n.catchUp()
+		if found, _, pages := n.findAll("eve", in, &pb.Sought{Words: words}, 0); len(found) != 1 || pages < 2 {
+			t.Errorf("%s is found %d times in %d pages, want once in several", words, len(found), pages)
+		}
+	}
+}
+
+// Each conversation gets some effort, whatever the others have taken. That must not add up without end.
+func TestManySlowConversationsEndAPageAndLoseNothing(t *testing.T) {
+	n := newNode(t)
+	words := strings.Repeat("é-", 60) + "ñ"
+	for range 250 {
+		n.say("eve", n.group("eve"), 1, strings.Repeat("ḝḝḝ ", 1000))
+	}
+	if _, last, _ := n.findAll("eve", 0, &pb.Sought{Words: words}, 0); last.Unindexed == 0 {
+		t.Error("all texts were read")
+	}
+	n.wantFound("eve", "eee", 250)
+}
+
+func TestTheLengthOfHiddenPostsChangesNoPage(t *testing.T) {
+	page := func(hidden string) proto.Message {
+		n := newNode(t)
+		in := n.tribe("ann", "eve")
+		for range 200 { // The index does not get them.
+			do[*pb.SendResponse](n, "ann", &pb.SendRequest{ConversationId: in, Content: text(hidden), Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}})
+		}
+		n.settle()
+		_, last, _ := n.findAll("eve", in, &pb.Sought{Words: strings.Repeat("a-", 60) + "a", From: "ann"}, 0)
+		return last
+	}
+	if long, short := page(strings.Repeat("…", 4000)), page("hello"); !proto.Equal(long, short) {
+		t.Errorf("eve gets %v with long hidden posts, and %v with short ones", long, short)
 	}
 }

@@ -50,6 +50,8 @@ const (
 	pageFresh  = 8000
 	// pageBytes is for long texts. It takes about 0.3 s.
 	pageBytes = 32 << 20
+	// mostBytes is when the remaining conversations read nothing, so that the least efforts of a thousand do not add up.
+	mostBytes = 2 * pageBytes
 	// Each conversation may read so much, whatever the others have read.
 	leastRows   = 16
 	leastMisses = 16
@@ -63,6 +65,9 @@ func messages(v *entity.View, req *pb.SearchMessagesRequest) (*pb.SearchMessages
 	}
 	return findPage(req.Sought, req.Cursor, req.Limit, func(p *page) (uint64, error) {
 		ids, next := searched(v, p.from.part)
+		if i := slices.Index(ids, p.from.id); i > 0 { // It comes first, so that each page gets further.
+			ids[0], ids[i] = ids[i], ids[0]
+		}
 		for _, id := range ids {
 			// After an error the user is no longer a member, or the conversation is damaged. The others can be searched.
 			if said, err := entity.Ask[*pb.SearchPartResponse](v, p.partIn(id, len(ids))); err == nil {
@@ -149,6 +154,9 @@ func (p *page) partIn(id uint64, among int) *pb.SearchPartRequest {
 		Misses: max(leastMisses, (pageMisses-min(p.misses, pageMisses))/uint32(min(among, 8))),
 		Bytes:  max(leastBytes, (pageBytes-min(p.bytes, pageBytes))/2),
 		Fresh:  max(leastFresh, pageFresh/uint32(among)),
+	}
+	if p.bytes >= mostBytes {
+		req.Most.Bytes = 0
 	}
 	switch before := cmp.Or(p.sought.Before, math.MaxInt64); {
 	case p.from.id == 0:

@@ -16,6 +16,8 @@ const (
 	mostBlocks  = 512
 	// veiledRows is what a block of posts or comments counts as, in rows. Each of its messages may have to be read, and its author asked.
 	veiledRows = blockSeqs
+	// freeBytes is the cost up to which a post in the log is compared before it is known who may read it: a few sentences.
+	freeBytes = 2 << 10
 )
 
 // A walk goes backwards through a conversation, and yields the messages that may be wanted. It knows only the intervals
@@ -68,22 +70,42 @@ func (w *walk) inLog(from, last uint64) (goOn bool) {
 		if w.effort.Fresh++; w.author != 0 && author != w.author {
 			return true
 		}
-		w.read(len(body))
-		if c := contentIn(body); c != nil && hasKind(c, w.kind) {
-			if _, has := w.phrases.In(textOf(c)); has {
-				goOn = w.yield(seq)
-			}
+		if w.mayHave(contentIn(body), len(body)) {
+			goOn = w.yield(seq)
 		}
 		return goOn
 	})
 	return goOn
 }
 
-// read counts a text that is compared with the phrases.
-func (w *walk) read(bytes int) { w.effort.Bytes += uint64(bytes) * w.phrases.Weight() }
+// mayHave reports whether a message of the log is worth yielding. One that may be hidden must not be counted. So a short
+// one is compared for nothing, and a long one is left to yield.
+func (w *walk) mayHave(c *pb.Content, bytes int) bool {
+	text := textOf(c)
+	if !w.veiled {
+		w.read(text, bytes)
+	}
+	if c == nil || !hasKind(c, w.kind) {
+		return false
+	}
+	if w.veiled && w.phrases.Cost(text) > freeBytes {
+		return true
+	}
+	_, has := w.phrases.In(text)
+	return has
+}
 
-// inIndex looks up the messages in [from, last], and reports whether the walk goes on. It always does one block.
+// read counts a message of so many bytes, whose text is compared with the phrases.
+func (w *walk) read(text string, bytes int) {
+	w.effort.Bytes += uint64(max(0, bytes-len(text))) + w.phrases.Cost(text)
+}
+
+// inIndex looks up the messages in [from, last], and reports whether the walk goes on. Unless it may read nothing at all, it
+// gets past one message at least.
 func (w *walk) inIndex(from, last uint64) bool {
+	if from <= last && w.most.GetBytes() == 0 {
+		return w.stop(from, last)
+	}
 	words := w.lookups()
 	rows := uint32(len(words)) // for each block; also if fewer are read, which depends on hidden messages
 	if w.veiled {
@@ -102,8 +124,12 @@ func (w *walk) inIndex(from, last uint64) bool {
 			}
 			base := (first + uint64(i)) * blockSeqs
 			for offset := range set.downwards() {
-				if seq := base + uint64(offset); from <= seq && seq <= last && !w.yield(seq) {
+				seq, before := base+uint64(offset), w.effort.Bytes
+				if from <= seq && seq <= last && !w.yield(seq) {
 					return false
+				}
+				if w.effort.Bytes > before && w.effort.Bytes >= w.most.GetBytes() { // Only after a message that the reader sees.
+					return w.stop(from, seq-1)
 				}
 			}
 			last = max(base, 1) - 1

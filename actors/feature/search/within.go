@@ -50,7 +50,7 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 		if v.Happened(e).UnixMilli() < sought.Since {
 			return false
 		}
-		w.read(sent.SizeVT())
+		w.read(textOf(sent.Content), sent.SizeVT())
 		if found := show(v, e, sent.Content, phrases, sought); found != nil {
 			resp.Found = append(resp.Found, found)
 		} else {
