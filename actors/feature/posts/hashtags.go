@@ -20,6 +20,8 @@ const (
 	hashtag = "hashtag"
 	// maxHashtags bounds those of one post. Each is a row.
 	maxHashtags = 10
+	// maxTagBytes is how much of a hashtag counts. Each mark of a post may cover its whole text, and to normalise that is slow.
+	maxTagBytes = 128
 	// untaggedAtOnce is the number of posts that one Step takes out of their lists.
 	untaggedAtOnce = 20
 )
@@ -31,6 +33,7 @@ var (
 
 // tagOf returns the number of a hashtag. It is a keyed hash, so that no key has words of a post.
 func tagOf(v entity.Viewer, word string) uint64 {
+	word = entity.Clip(strings.TrimPrefix(word, "#"), maxTagBytes)
 	word = cases.Fold().String(strings.TrimPrefix(norm.NFKC.String(word), "#"))
 	return binary.BigEndian.Uint64(v.Seal("hashtag", fmt.Sprint(v.Self().ID), word))
 }

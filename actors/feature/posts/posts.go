@@ -45,6 +45,8 @@ const (
 	maxPage   = 50
 	// lookedAtOnce bounds the posts that one query looks at to find those for its reader.
 	lookedAtOnce = 200
+	// A page of the posts with a hashtag goes back through taggedSeqs events of the log at least, and twice as many at most.
+	taggedSeqs = 4096
 )
 
 func ofPerson(v *entity.View, req *pb.PostsOfPersonRequest) (*pb.ListPostsResponse, error) {
@@ -60,44 +62,67 @@ func list(v *entity.View, req *pb.ListPostsRequest) (*pb.ListPostsResponse, erro
 	if !conversation.HasPosts(v) || reader.Member() == nil && !reader.Visits() {
 		return resp, nil
 	}
-	looked, bytes := 0, 0
-	for post := range candidates(v, req.Hashtag, reader.Member() != nil, cmp.Or(before, math.MaxUint64)) {
-		if looked++; looked <= lookedAtOnce && !reader.Reads(post) {
-			continue // Also when the page is full: its cursor would say that a hidden post has the hashtag.
-		}
-		if looked > lookedAtOnce || len(resp.Posts) == limit || bytes > entity.MaxPageBytes/2 {
-			resp.Cursor = entity.Cursor(post.Seq + 1)
-			break
-		}
-		item := show(v, reader, post)
-		resp.Posts, bytes = append(resp.Posts, item), bytes+entity.Weight(item)
+	before = min(cmp.Or(before, math.MaxUint64), v.Head().Seq+1)
+	if req.Hashtag == "" {
+		fill(v, reader, resp, candidates(v, reader.Member() != nil, before), limit, lookedAtOnce)
+		return resp, nil
+	}
+	// Where such a page ends must not depend on how many hidden posts have the hashtag: a second account could write all but one of them.
+	from := (max(1, (before-1)/taggedSeqs) - 1) * taggedSeqs
+	v.Unlimited(func() { fill(v, reader, resp, withHashtag(v, req.Hashtag, from, before), limit, math.MaxInt) })
+	if resp.Cursor == "" && from > conversation.Of(v).Begins {
+		resp.Cursor = entity.Cursor(from)
 	}
 	return resp, nil
 }
 
+// fill adds the posts that are for the reader to a page. It looks at so many at most.
+func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsResponse, posts iter.Seq[*entity.Event], limit, most int) {
+	looked, bytes := 0, 0
+	for post := range posts {
+		if looked++; looked <= most && !reader.Reads(post) {
+			continue // Also when the page is full: its cursor would say that a hidden post has the hashtag.
+		}
+		if looked > most || len(resp.Posts) == limit || bytes > entity.MaxPageBytes/2 {
+			resp.Cursor = entity.Cursor(post.Seq + 1)
+			return
+		}
+		item := show(v, reader, post)
+		resp.Posts, bytes = append(resp.Posts, item), bytes+entity.Weight(item)
+	}
+}
+
 // candidates yields the posts before a seq that may be for a reader, the latest first. For strangers these are
 // only the posts with settings, because the public ones are among them.
-func candidates(v *entity.View, hashtag string, member bool, before uint64) iter.Seq[*entity.Event] {
+func candidates(v *entity.View, member bool, before uint64) iter.Seq[*entity.Event] {
 	return func(yield func(*entity.Event) bool) {
-		at := func(seq uint64) bool { return yield(cmp.Or(v.Event(seq), &entity.Event{Seq: seq})) } // It may just have expired.
-		switch {
-		case hashtag != "":
-			tag := tagOf(v, hashtag)
-			for key := range tagged.ScanBefore(v, pb.TaggedPostKey{Tag: tag, Seq: before}) {
-				if key.Tag != tag || !at(key.Seq) {
-					return
-				}
-			}
-		case member:
-			v.MessagesBefore(min(before, v.Head().Seq+1), yield)
-		default:
-			for key := range conversation.PostSettings.ScanBefore(v, pb.PostSettingsKey{Seq: before}) {
-				if !at(key.Seq) {
-					return
-				}
+		if member {
+			v.MessagesBefore(before, yield)
+			return
+		}
+		for key := range conversation.PostSettings.ScanBefore(v, pb.PostSettingsKey{Seq: before}) {
+			if !yield(postAt(v, key.Seq)) {
+				return
 			}
 		}
 	}
+}
+
+// withHashtag yields the posts in [from, before) that have a hashtag, the latest first.
+func withHashtag(v *entity.View, hashtag string, from, before uint64) iter.Seq[*entity.Event] {
+	return func(yield func(*entity.Event) bool) {
+		tag := tagOf(v, hashtag)
+		for key := range tagged.ScanBefore(v, pb.TaggedPostKey{Tag: tag, Seq: before}) {
+			if key.Tag != tag || key.Seq < from || !yield(postAt(v, key.Seq)) {
+				return
+			}
+		}
+	}
+}
+
+// postAt returns an event without a body for a post that has just expired.
+func postAt(v *entity.View, seq uint64) *entity.Event {
+	return cmp.Or(v.Event(seq), &entity.Event{Seq: seq})
 }
 
 func get(v *entity.View, req *pb.GetPostRequest) (*pb.GetPostResponse, error) {

@@ -1,0 +1,69 @@
+package feature_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// tags posts a text that is one hashtag.
+func (d *discussion) tags(who entity.Caller, hashtag string, readers pb.Readers_Kind) uint64 {
+	content := say(hashtag)
+	content.GetText().Entities = []*pb.TextEntity{{Type: "hashtag", Length: uint32(conversation.UTF16Units(hashtag))}}
+	return do[*pb.SendResponse](d.server, who, "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: content, Readers: &pb.Readers{Kind: readers}}).Seq
+}
+
+// pagesOf returns the seqs and the cursor of each page with a hashtag.
+func (d *discussion) pagesOf(who entity.Caller, hashtag string) (pages []string) {
+	for req := (&pb.ListPostsRequest{ConversationId: d.tribe, Hashtag: hashtag}); len(pages) == 0 || req.Cursor != ""; {
+		page, seqs := do[*pb.ListPostsResponse](d.server, who, "Posts.List", req), []uint64{}
+		for _, post := range page.Posts {
+			seqs = append(seqs, post.Seq)
+		}
+		pages, req.Cursor = append(pages, fmt.Sprint(seqs, page.Cursor)), page.Cursor
+	}
+	return pages
+}
+
+// Eve fills the list of a hashtag with posts of a second account, which she may not read either.
+func TestNoCursorTellsWhichHashtagAHiddenPostHas(t *testing.T) {
+	pages := func(secret string) string {
+		d := newDiscussion(t, 3)
+		ann, eve, second := d.people[0], d.people[1], d.people[2]
+		d.tags(ann, secret, pb.Readers_ONLY_ME)
+		for range 200 {
+			d.tags(second, "#pregnant", pb.Readers_ONLY_ME)
+		}
+		return fmt.Sprint(d.pagesOf(eve, "pregnant"))
+	}
+	if right, wrong := pages("#pregnant"), pages("#divorced"); right != wrong {
+		t.Errorf("a right guess gets %s, and a wrong one %s", right, wrong)
+	}
+}
+
+func TestThePagesOfAHashtagLeadThroughALongLog(t *testing.T) {
+	d := newDiscussion(t, 2)
+	d.limit("step_reads", 2000)
+	first := d.tags(d.people[0], "#caves", pb.Readers_MEMBERS)
+	for range 8200 {
+		d.tags(d.people[0], "#caves", pb.Readers_ONLY_ME)
+	}
+	last := d.tags(d.people[0], "#caves", pb.Readers_MEMBERS)
+	if got, want := fmt.Sprint(d.pagesOf(d.people[1], "caves")), fmt.Sprintf("[[%d]%s [%d]]", last, entity.Cursor(4096), first); got != want {
+		t.Errorf("the pages are %s, want %s", got, want)
+	}
+}
+
+// Each of a hundred marks may cover the whole text, and one letter can become eighteen when it is normalised.
+func TestOnlyTheBeginningOfALongHashtagCounts(t *testing.T) {
+	d := newDiscussion(t, 1)
+	long := "#" + strings.Repeat("\ufdfa", 100)
+	seq := d.tags(d.people[0], long+"a", pb.Readers_MEMBERS)
+	if got, want := d.pagesOf(d.people[0], long[1:]+"b")[0], fmt.Sprint([]uint64{seq}); got != want {
+		t.Errorf("the list has %s, want %s", got, want)
+	}
+}
