@@ -42,9 +42,10 @@ func RequireCommenter(above *pb.PostStandingResponse) error {
 }
 
 // participant is person, except that whoever may read the post of a thread counts as its member. Their number may be 0.
+// That takes an account: comments are not on the open web.
 func participant(v entity.Viewer, c entity.Caller) *pb.Member {
 	m := person(v, c)
-	if present(m) || !IsThread(v) || !Above(v, c.User).GetReads() {
+	if present(m) || !IsThread(v) || c.IsNobody() || !Above(v, c.User).GetReads() {
 		return m
 	}
 	return &pb.Member{Number: m.GetNumber(), UserId: c.User, Role: pb.Role_MEMBER, Readable: entity.Everything.Intervals}

@@ -1,9 +1,12 @@
 package cli
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"html"
+	"image"
+	"image/png"
 	"net/http"
 	"regexp"
 	"strings"
@@ -200,5 +203,26 @@ func TestEachTenantHasItsOwnPagesAndCanDoWithout(t *testing.T) {
 	web.asks("GET", shy.path, nil).want(t, 404, "")
 	if own, other := at("club.example", club.path), at("club.example", demo.path); own != 200 || other != 404 {
 		t.Errorf("at its host name a tenant's tribe is %d, and that of another %d; want 200 and 404", own, other)
+	}
+}
+
+func TestThePicturesOfCommentsAreNotOnTheWeb(t *testing.T) {
+	s := serve(t, t.TempDir())
+	w := s.sharer(t, "ann").founds("Paddlers", "")
+	thread, photo := w.calls("Comments.Open", `{"conversation_id":%s,"seq":%s}`, w.id, w.says("PUBLIC", "hello")).field("conversation_id"), w.uploads(snapshot(t, ""), "")
+	seq := w.calls("Messages.Send", `{"conversation_id":%s,"content":{"image":{"media":{"ref":%q}}}}`, thread, photo).field("seq")
+	s.nobody(t).asks("GET", "/t/"+thread+"/"+seq+"/"+photo, nil).want(t, 404, "")
+}
+
+func TestALargePictureWithoutAThumbnailIsNotOnTheWeb(t *testing.T) {
+	s := serve(t, t.TempDir())
+	pixels, file := image.NewNRGBA(image.Rect(0, 0, 1400, 1400)), &bytes.Buffer{}
+	copy(pixels.Pix, noise(len(pixels.Pix)))
+	must(t, (&png.Encoder{CompressionLevel: png.NoCompression}).Encode(file, pixels))
+	w := s.sharer(t, "ann").founds("Paddlers", "")
+	photo := w.uploads(file.Bytes(), "")
+	path := w.path + "/" + w.posts("PUBLIC", fmt.Sprintf(`{"image":{"media":{"ref":%q}}}`, photo)) + "/" + photo
+	if whole, small := s.nobody(t).asks("HEAD", path, nil), s.nobody(t).asks("HEAD", path+"?size=small", nil); whole.StatusCode != 404 || small.StatusCode != 200 {
+		t.Errorf("the picture is %d and its small thumbnail %d, want 404 and 200", whole.StatusCode, small.StatusCode)
 	}
 }

@@ -36,6 +36,8 @@ const (
 	robots = "User-agent: *\nAllow: " + showcase.Prefix + "\nAllow: /docs\nAllow: /art/\nDisallow: /\nCrawl-delay: 2\n"
 	// maxSites bounds the tenants that are asked for one page. Further ones need host names of their own.
 	maxSites = 16
+	// maxShownBytes bounds a picture on the web. A thumbnail has at most 6.6 MB, if it is transparent noise.
+	maxShownBytes = 7 << 20
 )
 
 // The rates of one address. An album has 60 pictures on a page.
@@ -150,7 +152,8 @@ func (d *Door) showPage(x *exchange, visit *showcase.Visit) *problem {
 	return nil
 }
 
-// showPicture responds with a thumbnail. Films, documents and pictures in their full size are for people with an account.
+// showPicture responds with a thumbnail. A picture that has none stands in for it, unless it is larger than any thumbnail.
+// Films and documents are for people with an account.
 func (d *Door) showPicture(x *exchange) *problem {
 	size, ok := map[string]files.Size{"": files.Medium, "small": files.Small}[string(x.ctx.QueryArgs().Peek("size"))]
 	if !ok || d.depot == nil {
@@ -160,7 +163,7 @@ func (d *Door) showPicture(x *exchange) *problem {
 	switch {
 	case err != nil:
 		return fileRefusal(err)
-	case f.Kind != pb.FileFacts_PICTURE:
+	case f.Kind != pb.FileFacts_PICTURE || f.Bytes > maxShownBytes:
 		return refuse(entity.NotFound, "there is no such picture")
 	case x.unchanged(x.tagOf(size)):
 		return nil
