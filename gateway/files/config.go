@@ -16,9 +16,11 @@ type Config struct {
 	S3 objects.S3Config `koanf:"s3"`
 	// MaxTransfers bounds the uploads and downloads at one time. Default 512: each takes a buffer of 64 KiB
 	// and one of http.max_conns, of which they never take more than half. With S3 there are at most 256.
+	// Visitors of public pages get a quarter of them at most.
 	MaxTransfers int `koanf:"max_transfers"`
 	// MemoryBytes bounds what making thumbnails and cleaning films take together. A picture that needs more is
-	// refused: a photo takes about 6 bytes a pixel. Default 512 MiB, or a quarter of the memory if that is less.
+	// refused: a photo takes about 6 bytes a pixel. Until Go has collected what they leave behind, the process
+	// can have two or three times as much. Default 512 MiB, or a quarter of the memory if that is less.
 	MemoryBytes int64 `koanf:"memory_bytes"`
 }
 

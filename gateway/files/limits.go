@@ -29,6 +29,8 @@ const (
 	transfersEach = 32
 	// transfersEachBusy applies while half of all places are taken, so that a few people cannot take the rest.
 	transfersEachBusy = 2
+	// visitorsPart says that all who have no account share a quarter of the places. So they never make it busy for the others.
+	visitorsPart = 4
 	// turnWait is how long a file waits until other files of its owner are clean.
 	turnWait = 30 * time.Second
 	// lockWait is how long a request waits for another one of the same upload to end.
@@ -45,9 +47,10 @@ type transfers struct {
 	most    int
 	metrics *metrics
 
-	mu  sync.Mutex // guards the fields below
-	all int
-	of  map[limit.User]*sharer
+	mu       sync.Mutex // guards the fields below
+	all      int
+	visitors int // of all
+	of       map[limit.User]*sharer
 }
 
 // A sharer is somebody who has transfers.
@@ -77,20 +80,24 @@ func (t *transfers) begin(who entity.Caller) (s *sharer, end func(), err error) 
 	if s = t.of[user]; s == nil {
 		s = &sharer{cleaning: make(chan struct{}, 1)}
 	}
+	taken, most, visitor := t.all, t.most, 0
+	if who.IsNobody() {
+		taken, most, visitor = t.visitors, max(1, t.most/visitorsPart), 1
+	}
 	switch {
-	case t.all >= t.most:
+	case t.all >= t.most || taken >= most:
 		return nil, nil, t.metrics.problem(crowded, entity.Errorf(entity.Overloaded, "too many files are being sent and fetched; try again"))
-	case s.transfers >= transfersEach || s.transfers >= transfersEachBusy && t.all >= t.most/2:
+	case s.transfers >= transfersEach || s.transfers >= transfersEachBusy && taken >= most/2:
 		return nil, nil, t.metrics.problem(crowded, entity.Errorf(entity.Exhausted, "you are sending and fetching too many files at once"))
 	}
-	t.all++
+	t.all, t.visitors = t.all+1, t.visitors+visitor
 	s.transfers++
 	t.of[user] = s
 	t.metrics.transfers.Inc()
 	return s, sync.OnceFunc(func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		t.all--
+		t.all, t.visitors = t.all-1, t.visitors-visitor
 		if s.transfers--; s.transfers == 0 {
 			delete(t.of, user)
 		}

@@ -23,7 +23,7 @@ func newDepot(t *testing.T, transfers int) *Depot {
 func TestPeopleTakeTurnsAtTheCleaner(t *testing.T) {
 	d := newDepot(t, 100)
 	turn := func(ctx context.Context, user uint64) (func(), error) {
-		s, _, err := d.transfers.begin(entity.Caller{Number: user})
+		s, _, err := d.transfers.begin(entity.Caller{User: "somebody", Number: user})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -50,10 +50,32 @@ func TestAFewPeopleCannotTakeAllTransfers(t *testing.T) {
 	d := newDepot(t, 64)
 	for user := range uint64(8) {
 		for range 100 {
-			_, _, _ = d.transfers.begin(entity.Caller{Number: user}) // Most are refused.
+			_, _, _ = d.transfers.begin(entity.Caller{User: "somebody", Number: user}) // Most are refused.
 		}
 	}
-	if _, _, err := d.transfers.begin(entity.Caller{Number: 9}); err != nil {
+	if _, _, err := d.transfers.begin(entity.Caller{User: "somebody", Number: 9}); err != nil {
 		t.Errorf("somebody else gets %v", err)
+	}
+}
+
+// Addresses cost nothing, so the share of each does not protect anybody.
+func TestVisitorsWithoutAnAccountCannotCrowdOutPeople(t *testing.T) {
+	d := newDepot(t, 512)
+	var ends []func()
+	for address := range uint64(300) {
+		for range 40 {
+			if _, end, err := d.transfers.begin(entity.Caller{Number: 100 + address}); err == nil {
+				ends = append(ends, end)
+			}
+		}
+	}
+	for i := range transfersEach {
+		if _, _, err := d.transfers.begin(entity.Caller{User: "ann", Number: 1}); err != nil {
+			t.Fatalf("transfer %d of a person gets %v", i+1, err)
+		}
+	}
+	ends[0]()
+	if _, _, err := d.transfers.begin(entity.Caller{Number: 99}); err != nil {
+		t.Errorf("a visitor gets %v after another one has ended", err)
 	}
 }

@@ -39,6 +39,9 @@ const (
 	// than a progressive JPEG of 12.
 	costlyBytes  = 100 << 20
 	costlyPasses = 130_000_000
+	// So is one with more than densePixels, if each of its bytes stands for more than pixelsOfByte: that costs its sender nothing.
+	// A screenshot has about 20.
+	densePixels, pixelsOfByte = 1 << 20, 100
 	// maxWaiting bounds the pictures that wait for their turn, and maxWait how long each does.
 	maxWaiting = 256
 	maxWait    = 30 * time.Second
@@ -92,7 +95,7 @@ func (c *Cleaner) Picture(ctx context.Context, dst io.Writer, src io.ReaderAt, s
 	if need > c.budget() {
 		return PictureInfo{}, fmt.Errorf("%w: it needs %d MiB of memory", ErrTooManyPixels, need>>20)
 	}
-	end, err := c.take(ctx, need, need > costlyBytes || p.pixels()*int64(p.passes) > costlyPasses)
+	end, err := c.take(ctx, need, p.isCostly(need, size))
 	if err != nil {
 		return PictureInfo{}, err
 	}
@@ -215,6 +218,10 @@ func (p *plan) setSize(width, height int64) error {
 }
 
 func (p *plan) pixels() int64 { return int64(p.size.X) * int64(p.size.Y) }
+
+func (p *plan) isCostly(memory, fileBytes int64) bool {
+	return memory > costlyBytes || p.pixels()*int64(p.passes) > costlyPasses || p.pixels() > max(densePixels, pixelsOfByte*fileBytes)
+}
 
 func (p *plan) countFrame(x, y, width, height int64) error {
 	if x+width > int64(p.size.X) || y+height > int64(p.size.Y) {
