@@ -82,11 +82,11 @@ type network struct {
 
 func newNetwork(deps Deps) *network {
 	n := &network{outbound.NewTransport(false), outbound.NewTransport(true), "kith/" + deps.Version, deps.Now}
-	for _, t := range []*http.Transport{n.public, n.any} {
-		t.ForceAttemptHTTP2, t.MaxIdleConnsPerHost = true, maxPerLane
-		// Without pings, requests would go on waiting at a connection that has died unnoticed.
-		t.HTTP2 = &http.HTTP2Config{SendPingTimeout: attemptTimeout, PingTimeout: attemptTimeout}
-	}
+	n.public.MaxIdleConnsPerHost, n.any.MaxIdleConnsPerHost = maxPerLane, maxPerLane
+	// Only the operator's providers get HTTP/2. A transport does not bound its idle connections, and users can name any number of hosts.
+	n.any.ForceAttemptHTTP2 = true
+	// Without pings, requests would go on waiting at a connection that has died unnoticed.
+	n.any.HTTP2 = &http.HTTP2Config{SendPingTimeout: attemptTimeout, PingTimeout: attemptTimeout}
 	return n
 }
 

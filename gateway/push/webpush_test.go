@@ -153,3 +153,17 @@ func TestAnEndpointThatLeadsInwardIsNeverDialled(t *testing.T) {
 		}
 	}
 }
+
+// A transport closes its surplus idle connections only if they speak HTTP/1.1, and users can name any number of hosts.
+func TestEndpointsThatUsersChooseGetNoConnectionsOfHTTP2(t *testing.T) {
+	s := newService(t, true)
+	w := newWorld(t, Config{}, func(w *Worker) {
+		s.trusted(w)
+		w.net.public.DialContext, w.net.public.TLSClientConfig.RootCAs = w.net.any.DialContext, w.net.any.TLSClientConfig.RootCAs
+	})
+	w.register("bob", subscription(s.URL+"/bob"))
+	w.say(w.direct("bob"), "hello")
+	if r := s.next().reply(201, ""); r.ProtoMajor != 1 {
+		t.Errorf("the request is %s, want HTTP/1.1", r.Proto)
+	}
+}
