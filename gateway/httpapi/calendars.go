@@ -34,7 +34,7 @@ func (d *Door) addCalendars(clients func() []Site) {
 		if p != nil {
 			return p
 		}
-		reply, p := d.ask(owner, &pb.ReadCalendarRequest{TribeId: address.Tribe, Client: clientOf(clients, owner.Tenant)})
+		reply, p := d.readCalendar(owner, &pb.ReadCalendarRequest{TribeId: address.Tribe, Client: clientOf(clients, owner.Tenant)})
 		if p != nil {
 			return p
 		}
@@ -65,6 +65,20 @@ func (d *Door) calendarOf(x *exchange, buckets limit.Buckets[subscriber]) (addre
 	}
 	owner.User, owner.Number = reply.(*pb.CalendarOwnerResponse).UserId, address.Owner.ID
 	return address, owner, nil
+}
+
+// readCalendar applies the request limit to all calendars of a person together, whichever address asks. It is not the person's
+// own, or whoever has the address could lock them out.
+func (d *Door) readCalendar(owner entity.Caller, req *pb.ReadCalendarRequest) (proto.Message, *problem) {
+	programs := limit.CalendarsOf(owner)
+	if wait := d.requests.Take(programs, d.policy(owner.Tenant), d.now()); wait > 0 {
+		return nil, later(wait, "the calendars of this person are asked for too often; once an hour is enough")
+	}
+	c, refused := d.registry.OwnCall(owner, req)
+	if refused != nil {
+		return nil, refusal(refused)
+	}
+	return d.awaitFor(programs, c, 0)
 }
 
 func clientOf(clients func() []Site, t entity.Tenant) string {

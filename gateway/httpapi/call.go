@@ -63,7 +63,11 @@ func (d *Door) run(x *exchange, req proto.Message, size int) (proto.Message, *pr
 // connection uses only its goroutine. size is the memory that the request needs, in
 // bytes.
 func (d *Door) await(c *entity.Call, size int) (proto.Message, *problem) {
-	user := limit.UserOf(c.Caller)
+	return d.awaitFor(limit.UserOf(c.Caller), c, size)
+}
+
+// awaitFor is await for a call that counts against the limits of somebody else than its caller.
+func (d *Door) awaitFor(user limit.User, c *entity.Call, size int) (proto.Message, *problem) {
 	size += c.Method.Borrows
 	if refused := d.requests.Hold(user, size); refused != nil {
 		return nil, refusal(refused)

@@ -41,6 +41,12 @@ func RefusedOf(c entity.Caller) User {
 	return DeviceOf(c)
 }
 
+// CalendarsOf identifies all programs that fetch a calendar of the caller's user, as if they were one more device.
+func CalendarsOf(c entity.Caller) User {
+	c.Device = "calendar programs"
+	return DeviceOf(c)
+}
+
 // A request costs one token, plus one for every rowsOfToken rows or bytesOfToken bytes
 // that it reads or writes, whichever is more. Sending a message or reading a page of
 // history costs one token. Requests that look at hundreds of conversations cost more:

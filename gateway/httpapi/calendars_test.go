@@ -1,0 +1,44 @@
+package httpapi
+
+import (
+	"net/http"
+	"testing"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/gateway/limit"
+)
+
+// Whoever has the address of a calendar must not use up the requests of its owner, who could then not even close it.
+func TestTheCalendarsOfAPersonShareARequestLimitOfTheirOwn(t *testing.T) {
+	w := start(t, nil)
+	w.mu.Lock()
+	limit.RequestsPerMinute.Set(&w.policy, 60)
+	limit.RequestBurst.Set(&w.policy, 5)
+	w.mu.Unlock()
+	do(t, w.request(t, "Messages.Send", hello))
+	owner := w.node.asked("Messages.Send")[0].Caller
+	w.node.answers(func(c *entity.Call, done func(entity.Result)) {
+		switch c.Req.(type) {
+		case *pb.CalendarOwnerRequest:
+			done(entity.Result{Reply: &pb.CalendarOwnerResponse{UserId: owner.User}})
+		case *pb.ReadCalendarRequest:
+			done(entity.Result{Reply: &pb.ReadCalendarResponse{}, Rows: 100_000})
+		default:
+			ordinary(c, done)
+		}
+	})
+	for tribe, want := range []int{http.StatusOK, http.StatusTooManyRequests} {
+		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+w.addr+conversation.CalendarAddress{Owner: owner.Ref(), Tribe: uint64(tribe)}.Path(), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if resp, body := do(t, req); resp.StatusCode != want {
+			t.Errorf("calendar %d: status = %d, want %d: %s", tribe, resp.StatusCode, want, body)
+		}
+	}
+	if resp, body := do(t, w.request(t, "Messages.Send", hello)); resp.StatusCode != http.StatusOK {
+		t.Errorf("the owner gets %d, want 200: %s", resp.StatusCode, body)
+	}
+}
