@@ -178,6 +178,7 @@ func TestStartingAnAppUsesLittleOfTheRequestLimit(t *testing.T) {
 		if wait := requests.Take(user, &policy, now); wait > 0 {
 			t.Fatalf("the app has to wait for %v", wait)
 		}
+		r.Took = 0 // It depends on the machine, and on the race detector.
 		requests.Charge(user, &policy, r, at)
 	}
 	m.sync("")
