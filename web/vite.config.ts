@@ -1,4 +1,5 @@
 import process from 'node:process';
+import { minifySync } from 'vite';
 import { defineConfig } from 'vitest/config';
 
 /** For development: the server that `npm run dev` talks to. */
@@ -7,11 +8,14 @@ const server = process.env.KITH ?? 'http://127.0.0.1:8000';
 /** Without the script there is nothing to see but a background, and only it knows whether that is to be light or dark. */
 const waitForColours = (html: string) => html.replace('<script type="module"', '<script type="module" blocking="render"');
 
+/** The client of Centrifuge is a fifth of the first load. Its private members begin with _, and it names none of them in a string. */
+const shortenPrivate = (code: string, id: string) => (id.includes('/node_modules/centrifuge/') ? minifySync(id, code, { module: true, compress: false, mangle: false, mangleProps: { include: /^_[a-z]/ } }).code : null);
+
 // The built files are committed and embedded in the server; `make web` builds them. The
 // worker keeps its name, for browsers look for its next version there. It reads files.json
 // to know what to keep for when there is no network.
 export default defineConfig({
-  plugins: [{ name: 'first-paint', transformIndexHtml: { order: 'post', handler: waitForColours } }],
+  plugins: [{ name: 'first-paint', transformIndexHtml: { order: 'post', handler: waitForColours } }, { name: 'short-names', apply: 'build', transform: shortenPrivate }],
   oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
   build: {
     target: ['chrome123', 'firefox121', 'safari17.5'],
