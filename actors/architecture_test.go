@@ -64,7 +64,7 @@ var imports = map[string]string{
 	"gateway/models/standin":      "actors/entity gateway/models",
 	"gateway/aiapi":               "actors/entity actors/pb gateway/assist gateway/httpapi gateway/models gateway/processors gateway/review",
 	"gateway/assist":              "actors/entity actors/pb actors/conversation gateway/inward gateway/models gateway/processors gateway/review",
-	"gateway/push":                "actors/entity actors/pb gateway/inward gateway/keyfile gateway/outbound gateway/processors policies",
+	"gateway/push":                "actors/entity actors/pb actors/user gateway/inward gateway/keyfile gateway/outbound gateway/processors policies",
 	"gateway/review":              "gateway/models gateway/outbound gateway/processors",
 	"gateway/signin":              "actors/entity actors/pb actors/user gateway/inward gateway/auth gateway/limit gateway/httpapi gateway/outbound gateway/processors",
 	"gateway/processors":          "actors/pb gateway/limit policies",

@@ -28,8 +28,8 @@ type ExportedRow struct {
 // exportReads is the number of rows that one call of Export reads. 2,000 take some milliseconds.
 const exportReads = 2000
 
-// Look calls look with a View of somebody's own entity. It is for exports, which need many
-// queries. rows is the durable view. The outcome has no reply.
+// Look calls look with a View of somebody's own entity. It is for exports and badges, which keep something
+// between queries. rows is the durable view. The outcome has no reply.
 func (r *Registry) Look(rows Reader, who Caller, turn Turn, look func(v *View)) (out Outcome) {
 	defer contain(&out)
 	v := r.query(rows, who.Ref(), who, turn.Policy)

@@ -52,7 +52,9 @@ func (c *Core) Look(who entity.Caller, look func(v *entity.View)) *entity.Error 
 		}
 		view := c.Storage.Snapshot()
 		defer c.giveBack(view)
-		out := c.Registry.Look(view, who, entity.Turn{Now: c.Now(), Machine: c.Clock.Now(), Policy: policy, Incarnation: c.Storage.Incarnation()}, look)
+		out := c.Registry.Look(view, who, entity.Turn{
+			Now: c.Now(), Machine: c.Clock.Now(), Policy: policy, Written: c.written.last, Incarnation: c.Storage.Incarnation(),
+		}, look)
 		c.note("a look at a user", &out)
 		done <- out.Err
 	})

@@ -5,74 +5,101 @@ import (
 	"time"
 
 	"kith/actors/entity"
-	"kith/actors/pb"
+	"kith/actors/user"
 )
 
-// To count a badge, each dialog is looked at, and whoever sends a message is not charged for that.
+// Whoever sends a message is not charged for the badges of its receivers, so a count must be cheap (BenchmarkPush).
 const (
-	// badgeLasts is how long the devices of a person share a count, unless they are owed something new.
-	badgeLasts = time.Second
-	// dearRows is from how many rows on a count is used for longer, whatever happens: some hundred dialogs.
+	// maxTallied bounds the dialogs in a generation of badges. 512 Ki: 8 MiB, for 8,000 people with 50 dialogs each.
+	maxTallied = 512 << 10
+	// badgeWeight is the memory of a badge without dialogs, in dialogs.
+	badgeWeight = 10
+	// generationLasts is how long a generation is filled at most. A badge is forgotten when two have ended without a push.
+	generationLasts = time.Hour
+
+	// askRows is what it costs to ask a conversation, in rows of the person's own.
+	askRows = 10
+	// dearRows is from how many rows on a count is used again, whatever happens: 2,000 dialogs, or 200 that have changed.
 	dearRows = 2000
-	// perDearRow is how long that is. 500 µs: about a hundred times as long as the count took.
+	// perDearRow is how long that is. 500 µs: some hundred times as long as the count took.
 	perDearRow = 500 * time.Microsecond
 )
 
-type person struct {
-	tenant entity.Tenant
-	user   string
-}
-
 // A badge is the number of unread messages in the dialogs of a person that are not muted.
 type badge struct {
-	once    sync.Once // guards unread and counted
-	unread  uint64
-	counted bool
+	mu    sync.Mutex // guards the fields below; it is held during a count, so that the devices of a person share the work
+	tally user.Tally
+	until time.Time // it is not counted again before this
+}
 
-	dear bool // Worker.mu guards it
+// badges has those of the people who were notified lately, in two generations.
+type badges struct {
+	mu            sync.Mutex // guards the fields below
+	recent, older map[entity.Ref]*badge
+	weight        int // of recent, in dialogs
 }
 
 // badgeOf returns the badge for a notification, and whether it is known.
-func (w *Worker) badgeOf(c *courier) (unread uint64, counted bool) {
-	who := person{c.errand.tenant, c.user}
-	w.mu.Lock()
-	b := w.badges[who]
-	if b == nil {
+func (w *Worker) badgeOf(e errand) (unread uint64, counted bool) {
+	who := entity.UserCaller(e.tenant, e.user, "")
+	b, isRecent := w.badges.of(who.Ref())
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	weighed := 0
+	if isRecent {
+		weighed = badgeWeight + b.tally.Len()
+	}
+	defer func() { w.badges.grow(badgeWeight + b.tally.Len() - weighed) }()
+	if time.Now().Before(b.until) {
+		return b.tally.Unread(), true
+	}
+	var read, asked int
+	if err := w.node.Look(who, func(v *entity.View) { b.tally, read, asked = b.tally.Renewed(v) }); err != nil {
+		return 0, false
+	}
+	w.metrics.glances.Add(float64(asked))
+	if rows := read + askRows*asked; rows >= dearRows {
+		b.until = time.Now().Add(time.Duration(rows) * perDearRow)
+	}
+	return b.tally.Unread(), true
+}
+
+// of returns the badge of a person, and whether it was in the recent generation. Now it is.
+func (all *badges) of(who entity.Ref) (b *badge, isRecent bool) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if b = all.recent[who]; b != nil {
+		return b, true
+	}
+	if b = all.older[who]; b == nil {
 		b = &badge{}
-		w.badges[who] = b
 	}
-	w.mu.Unlock()
-	b.once.Do(func() { w.keep(who, b, w.count(who, b)) })
-	return b.unread, b.counted
+	if all.recent == nil {
+		all.recent = map[entity.Ref]*badge{}
+	}
+	all.recent[who] = b
+	return b, false
 }
 
-// count adds up the list of dialogs and the archive, and returns how many rows that took.
-func (w *Worker) count(who person, b *badge) (rows int) {
-	for _, archived := range []bool{false, true} {
+// grow adds to the weight of the recent generation, and ends it if it is full.
+func (all *badges) grow(dialogs int) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if all.weight += dialogs; all.weight > maxTallied {
+		all.recent, all.older, all.weight = nil, all.recent, 0
+	}
+}
+
+// ageBadges ends each generation that has lasted long enough.
+func (w *Worker) ageBadges() {
+	tick := time.NewTicker(generationLasts)
+	defer tick.Stop()
+	for {
 		select {
-		case <-w.attempting.Done():
-			return rows
-		case r := <-w.start(who.tenant, who.user, &pb.ListDialogsRequest{Limit: 1, Totals: true, Archived: archived}):
-			if rows += r.Rows; r.Err != nil {
-				return rows
-			}
-			b.unread += r.Reply.(*pb.ListDialogsResponse).Totals.GetUnread()
+		case <-w.waiting.Done():
+			return
+		case <-tick.C:
+			w.badges.grow(2 * maxTallied)
 		}
 	}
-	b.counted = true
-	return rows
-}
-
-// keep decides when a count is forgotten.
-func (w *Worker) keep(who person, b *badge, rows int) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	b.dear = rows >= dearRows
-	time.AfterFunc(max(badgeLasts, time.Duration(rows)*perDearRow), func() {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		if w.badges[who] == b {
-			delete(w.badges, who)
-		}
-	})
 }

@@ -34,9 +34,6 @@ type courier struct {
 func (w *Worker) dispatch(t entity.Tenant, user string, due []*pb.PushTarget) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if b := w.badges[person{t, user}]; b != nil && !b.dear {
-		delete(w.badges, person{t, user})
-	}
 	for _, target := range due {
 		w.hire(errand{t, user, target.DeviceId}, target)
 	}
@@ -145,7 +142,7 @@ func (w *Worker) pack(c *courier, composed *pb.ComposePushResponse) *parcel {
 	}
 	n.Body += phrase
 	var counted bool
-	n.Badge, counted = w.badgeOf(c)
+	n.Badge, counted = w.badgeOf(c.errand)
 	text, _ := compact(n) // It has only strings and numbers.
 	return &parcel{ComposePushResponse: composed, tenant: c.tenant.name, errand: c.errand, text: text, counted: counted}
 }

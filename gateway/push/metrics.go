@@ -27,6 +27,7 @@ type metrics struct {
 	took           prometheus.Histogram
 	waiting        prometheus.Gauge
 	slowed, unread prometheus.Counter
+	glances        prometheus.Counter
 }
 
 func newMetrics(r prometheus.Registerer) (*metrics, error) {
@@ -46,8 +47,11 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		unread: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "kith_push_unread_total", Help: "Times that a conversation or a receiver could not be asked what to push.",
 		}),
+		glances: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "kith_push_glances_total", Help: "Conversations whose unread messages were counted for a badge.",
+		}),
 	}
-	return m, errors.Join(r.Register(m.attempts), r.Register(m.took), r.Register(m.waiting), r.Register(m.slowed), r.Register(m.unread))
+	return m, errors.Join(r.Register(m.attempts), r.Register(m.took), r.Register(m.waiting), r.Register(m.slowed), r.Register(m.unread), r.Register(m.glances))
 }
 
 func (m *metrics) count(t *tenant, p pb.PushAddress_Provider, outcome string) {

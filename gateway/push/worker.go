@@ -41,6 +41,13 @@ type Deps struct {
 	Metrics  prometheus.Registerer
 }
 
+// A Node runs the calls of a Worker. host.Host is one.
+type Node interface {
+	inward.Node
+	// Look calls look with a View of somebody's own entity, and waits until it returns.
+	Look(who entity.Caller, look func(v *entity.View)) *entity.Error
+}
+
 // A Worker sends the notifications of all tenants. It implements host.Follower. Events wait until Serve is called.
 type Worker struct {
 	deps       Deps
@@ -49,7 +56,8 @@ type Worker struct {
 	byName     map[string]*tenant
 	words      map[string]func(string) string // by language
 	sentType   uint32                         // the number of MessageSent
-	node       inward.Node                    // set by Serve
+	badges     badges
+	node       Node // set by Serve
 	inFlight   slots
 	ready      chan *line // lines whose round can begin; each has an event, so there is always room
 	attemptFor time.Duration
@@ -64,7 +72,6 @@ type Worker struct {
 	events   int // in all lines
 	couriers map[errand]*courier
 	lanes    map[laneKey]*lane
-	badges   map[person]*badge
 }
 
 // A tenant has what the Worker knows of one.
@@ -85,7 +92,7 @@ func New(deps Deps) (*Worker, error) {
 		words:    map[string]func(string) string{"ru": policies.Words("ru"), "zh": policies.Words("zh")},
 		sentType: proto.GetExtension((&pb.MessageSent{}).ProtoReflect().Descriptor().Options(), pb.E_Event).(*pb.EventType).Number,
 		inFlight: make(slots, maxInFlight), ready: make(chan *line, entity.MaxTogether),
-		lines: map[entity.Ref]*line{}, couriers: map[errand]*courier{}, lanes: map[laneKey]*lane{}, badges: map[person]*badge{},
+		lines: map[entity.Ref]*line{}, couriers: map[errand]*courier{}, lanes: map[laneKey]*lane{},
 	}
 	for name, c := range deps.Tenants {
 		providers, err := c.providers(w.net)
@@ -110,7 +117,7 @@ func New(deps Deps) (*Worker, error) {
 }
 
 // Serve begins to send. Call it once.
-func (w *Worker) Serve(node inward.Node) {
+func (w *Worker) Serve(node Node) {
 	tenants := map[entity.Tenant]*tenant{}
 	for name, t := range w.byName {
 		if number, ok := node.Tenant(name); ok {
@@ -123,6 +130,7 @@ func (w *Worker) Serve(node inward.Node) {
 	for range maxRounds {
 		w.running.Go(w.runRounds) // It ends with Stop.
 	}
+	w.running.Go(w.ageBadges) // So does this.
 }
 
 // Stop ends all work. Events that wait are not reported as done, so they come again after the next start.

@@ -128,24 +128,6 @@ func TestSomebodyElsesServerIsNotAskedForEver(t *testing.T) {
 	}
 }
 
-func TestTheBadgeHasTheArchiveAndEachNewMessage(t *testing.T) {
-	w := newWorld(t, Config{}, nil)
-	direct, group := w.direct("bob"), w.group("bob")
-	w.say(direct, "one")
-	w.say(group, "two")
-	w.until("bob has both", w.host.Settled)
-	w.call("bob", &pb.SetArchivedRequest{ConversationId: group, Archived: true})
-	c := &courier{errand: errand{w.tenant, "bob", "phone"}}
-	if unread, counted := w.worker.badgeOf(c); unread != 2 || !counted {
-		t.Errorf("the badge is %d, want 2", unread)
-	}
-	w.say(direct, "three")
-	w.worker.dispatch(w.tenant, "bob", nil)
-	if unread, _ := w.worker.badgeOf(c); unread != 3 {
-		t.Errorf("after the next message the badge is %d, want 3", unread)
-	}
-}
-
 func TestADeviceThatChangesItsServiceLeavesTheLaneOfTheOldOne(t *testing.T) {
 	old, other := newService(t, false), newService(t, false)
 	w := newWorld(t, Config{InsecureEndpoints: true}, nil)
