@@ -452,15 +452,15 @@ func BenchmarkPicture(b *testing.B) {
 	}
 }
 
-// BenchmarkShrink compares shrink with the scaler on its own.
+// BenchmarkShrink compares shrink with the scaler of x/image.
 func BenchmarkShrink(b *testing.B) {
 	m := image.NewYCbCr(image.Rect(0, 0, 4032, 3024), image.YCbCrSubsampleRatio420)
+	to, part := image.NewRGBA(image.Rect(0, 0, 1280, 960)), image.Rect(0, 0, 2048, 1536)
 	for name, f := range map[string]func(){
-		"shrink": func() { shrink(m, m.Rect, MediumSide) },
-		"scaler": func() {
-			to := image.NewRGBA(image.Rect(0, 0, 1280, 960))
-			draw.CatmullRom.Scale(to, to.Rect, m, m.Rect, draw.Src, nil)
-		},
+		"shrink/4032": func() { shrink(m, m.Rect, MediumSide) },
+		"scaler/4032": func() { draw.CatmullRom.Scale(to, to.Rect, m, m.Rect, draw.Src, nil) },
+		"shrink/2048": func() { shrink(m, part, MediumSide) },
+		"scaler/2048": func() { draw.CatmullRom.Scale(to, to.Rect, m, part, draw.Src, nil) },
 	} {
 		b.Run(name, func(b *testing.B) {
 			start := processorTime(b)

@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"golang.org/x/image/draw"
-	"golang.org/x/image/math/f64"
 )
 
 const (
@@ -25,9 +24,6 @@ const (
 	// maxThumbnailProfileBytes is enough for the profiles of phones and screens. Thumbnails of their
 	// pictures would be pale without them.
 	maxThumbnailProfileBytes = 8 << 10
-	// maxScalerBytes bounds the memory of the fast way to scale. It is enough for the photos of phones and for
-	// full HD. Other sizes are scaled in both directions at once, which needs none, and more time.
-	maxScalerBytes = 44 << 20
 )
 
 // thumbnails returns the medium and the small thumbnail, one after the other.
@@ -74,7 +70,7 @@ func (p *plan) medium(first image.Image) *image.RGBA {
 // thumbnailMemory returns the most that the thumbnails of a picture allocate.
 func thumbnailMemory(size image.Point) int64 {
 	const (
-		fixed = 4 << 20 // buffers of decoders and encoders, and the smallest pictures
+		fixed = 4 << 20 // buffers of decoders, encoders and the scaler, and the smallest pictures
 		// The medium thumbnail exists unturned and turned, and as a file in growing buffers.
 		perMediumPixel = 4 + 4 + 24
 	)
@@ -86,15 +82,9 @@ func thumbnailMemory(size image.Point) int64 {
 	}{{size, MediumSide}, {medium, SmallSide}} {
 		factor, averaged := boxes(step.from, step.side)
 		total += 4 * int64(averaged.X*averaged.Y+factor*step.from.X)
-		if to := fit(step.from, step.side); to != averaged && scalerMemory(averaged, to) <= maxScalerBytes {
-			total += scalerMemory(averaged, to)
-		}
 	}
 	return total + perMediumPixel*int64(medium.X*medium.Y)
 }
-
-// scalerMemory returns what the scaler allocates: four float64 for each pixel of a picture that is scaled in one direction.
-func scalerMemory(from, to image.Point) int64 { return 32 * int64(max(to.X*from.Y, to.Y*from.X)) }
 
 // fit returns the size at which a picture fits in a square. It never enlarges.
 func fit(size image.Point, side int) image.Point {
@@ -112,22 +102,14 @@ func boxes(size image.Point, side int) (factor int, count image.Point) {
 }
 
 // shrink returns an area of m at the size that fits in a square. It averages whole squares first,
-// because the scaler on its own needs far more memory and time for a photo (BenchmarkShrink).
+// because that is faster for a photo, and needs no copy of all its pixels (BenchmarkShrink).
 func shrink(m image.Image, area image.Rectangle, side int) *image.RGBA {
 	averaged := average(m, area, side)
 	size := fit(area.Size(), side)
 	if size == averaged.Rect.Size() {
 		return averaged
 	}
-	scaled := image.NewRGBA(image.Rectangle{Max: size})
-	from := averaged.Rect.Size()
-	if scalerMemory(from, size) <= maxScalerBytes {
-		draw.CatmullRom.Scale(scaled, scaled.Rect, averaged, averaged.Rect, draw.Src, nil)
-		return scaled
-	}
-	ratios := f64.Aff3{0: float64(size.X) / float64(from.X), 4: float64(size.Y) / float64(from.Y)}
-	draw.CatmullRom.Transform(scaled, ratios, averaged, averaged.Rect, draw.Src, nil)
-	return scaled
+	return scale(averaged, size)
 }
 
 // average makes one pixel of each square. What m does not cover is transparent.
