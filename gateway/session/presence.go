@@ -119,18 +119,20 @@ func (p *presence) wait(t *turn, at time.Time) {
 }
 
 // Tick does the periodic work that belongs to no session. It is cheap if nothing is due.
-// The owner of the connections calls it, even if there are no connections.
-func (h *Hub) Tick(now time.Time) {
+// The owner of the connections calls it, even if there are no connections. It reports whether it has left work for the next call.
+func (h *Hub) Tick(now time.Time) (more bool) {
 	h.tickRooms(now)
 	if h.people.round(now) {
 		h.tickPeople()
 	}
 	if due := h.presence.due.Load(); due == 0 || now.UnixMilli() < due {
-		return
+		return false
 	}
-	for _, k := range h.presence.begin(now) {
+	due := h.presence.begin(now)
+	for _, k := range due {
 		h.tellPresence(k)
 	}
+	return len(due) == maxPresenceCalls
 }
 
 // begin returns the users whose reports are due, at most maxPresenceCalls.

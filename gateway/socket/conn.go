@@ -383,8 +383,7 @@ func (c *conn) flush() {
 	case over:
 		c.finish()
 	case full && !c.stalled:
-		c.stalled = true
-		c.loop.stalled = append(c.loop.stalled, c)
+		c.loop.stall(c)
 	}
 }
 

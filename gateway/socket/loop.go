@@ -22,6 +22,7 @@ type loop struct {
 	hasDirty atomic.Bool
 	woken    atomic.Bool // Run is scheduled
 	ticked   atomic.Bool // there was a tick since the last Run
+	retries  atomic.Bool // it is time to retry the stalled connections
 
 	mu    sync.Mutex // guards dirty
 	dirty []*conn    // they have something to write
@@ -73,8 +74,10 @@ func (l *loop) remove(c *conn) {
 func (l *loop) Run(context.Context) error {
 	defer l.server.caught()
 	l.woken.Store(false) // New work from here on schedules another Run.
-	if l.ticked.Swap(false) {
+	if l.retries.Swap(false) {
 		l.retry()
+	}
+	if l.ticked.Swap(false) {
 		now := l.server.cfg.Now()
 		l.checkDeadlines(now)
 		if l.server.draining.Load() {
@@ -99,6 +102,17 @@ func (l *loop) flushDirty() {
 	l.spare = list
 }
 
+// stall notes that the socket of a connection is full. The first one sets the timer for all.
+func (l *loop) stall(c *conn) {
+	c.stalled = true
+	if l.stalled = append(l.stalled, c); len(l.stalled) == 1 {
+		time.AfterFunc(hurriedTick, func() {
+			l.retries.Store(true)
+			l.wake()
+		})
+	}
+}
+
 // retry flushes the connections whose sockets were full.
 func (l *loop) retry() {
 	list := l.stalled
@@ -112,7 +126,8 @@ func (l *loop) retry() {
 // checkDeadlines checks the deadlines of some connections, so that each is checked once a
 // second.
 func (l *loop) checkDeadlines(now time.Time) {
-	for range (len(l.conns) + ticksPerSecond - 1) / ticksPerSecond {
+	ticks := l.server.ticksPerSecond()
+	for range (len(l.conns) + ticks - 1) / ticks {
 		if l.next >= len(l.conns) {
 			l.next = 0
 		}
@@ -128,7 +143,7 @@ func (l *loop) checkDeadlines(now time.Time) {
 // drain disconnects a random share of the remaining connections. The share is chosen so
 // that the last ones are disconnected shortly before drainBy.
 func (l *loop) drain(now time.Time) {
-	ticks := max(1, time.UnixMilli(l.server.drainBy.Load()).Sub(now)/tickEvery)
+	ticks := max(1, time.UnixMilli(l.server.drainBy.Load()).Sub(now)/hurriedTick)
 	staying := l.staying()
 	share := float64(len(staying)) / float64(ticks) * 2 * rand.Float64()
 	n := min(len(staying), int(share)+1)

@@ -99,7 +99,8 @@ func (w *world) live(ref entity.Ref) {
 		w.hub.Released()
 	}
 	w.shift.Add(int64(11 * time.Second)) // Eve is reported as offline.
-	time.Sleep(2 * tickEvery)
+	w.server.OnTick()
+	time.Sleep(2 * hurriedTick)
 }
 
 func (w *world) audience(ref entity.Ref) *entity.Audience {

@@ -150,11 +150,12 @@ func (s *Server) Drain(ctx context.Context) error {
 	s.drainBy.Store(by.UnixMilli())
 	s.draining.Store(true)
 	defer s.Stop()
-	tick := time.NewTicker(tickEvery)
+	tick := time.NewTicker(hurriedTick)
 	defer tick.Stop()
 	for s.open.Load() > 0 {
 		select {
 		case <-tick.C:
+			s.tickLoops()
 		case <-ctx.Done():
 			return fmt.Errorf("%d connections were still open: %w", s.open.Load(), ctx.Err())
 		}
@@ -162,11 +163,17 @@ func (s *Server) Drain(ctx context.Context) error {
 	return nil
 }
 
-// tickEvery is how often full sockets are retried. Within ticksPerSecond ticks, which is
-// one second, the deadlines of each connection are checked once.
+// A second has so many ticks that each checks the deadlines of connsPerTick connections, within two bounds. A tick wakes
+// threads: with 40 a second, an idle server took 7 % of a core of a virtual machine.
 const (
-	tickEvery      = 25 * time.Millisecond
-	ticksPerSecond = 40
+	// connsPerTick keeps a tick short, and the pings that it sends few.
+	connsPerTick = 250
+	// fewestTicks lets the hub's rounds be a quarter of a second late at most.
+	fewestTicks = 4
+	mostTicks   = 40
+
+	// hurriedTick is how often full sockets are retried, and how often a drain disconnects some clients.
+	hurriedTick = time.Second / mostTicks
 )
 
 // OnTick runs on its own goroutine. So it only wakes the loops that have connections, and does
@@ -175,21 +182,33 @@ const (
 func (s *Server) OnTick() (time.Duration, gnet.Action) {
 	s.starting.Do(s.start)
 	if s.stopping.Load() {
-		return tickEvery, gnet.Shutdown
+		return hurriedTick, gnet.Shutdown
 	}
+	if !s.draining.Load() { // Otherwise Drain does it.
+		s.tickLoops()
+	}
+	if s.tickHub() {
+		return hurriedTick, gnet.None
+	}
+	return time.Second / time.Duration(s.ticksPerSecond()), gnet.None
+}
+
+func (s *Server) ticksPerSecond() int {
+	return min(max(s.Connections()/connsPerTick, fewestTicks), mostTicks)
+}
+
+func (s *Server) tickLoops() {
 	for _, l := range *s.loops.Load() {
 		if l.count.Load() > 0 {
 			l.ticked.Store(true)
 			l.wake()
 		}
 	}
-	s.tickHub()
-	return tickEvery, gnet.None
 }
 
-func (s *Server) tickHub() {
+func (s *Server) tickHub() (more bool) {
 	defer s.caught()
-	s.cfg.Hub.Tick(s.cfg.Now())
+	return s.cfg.Hub.Tick(s.cfg.Now())
 }
 
 // caught is deferred. It recovers from a panic that belongs to no connection.
