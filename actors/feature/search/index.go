@@ -16,8 +16,8 @@ import (
 //	value  for each term: length(1) term count-1(1) offsets in the block(count)
 //
 // So a word is looked up by reading one shelf from block to block, which is a thirtieth of the index of the reader's own
-// conversations. There is only one way to write: a block is computed again from the log. That needs no list of the words that a
-// revoked message had, and it does no harm to do it twice.
+// conversations. New messages are added to the rows of the last block. After any other change a block is computed again from the log. That
+// needs no list of the words that a revoked message had, and it does no harm to do it twice.
 
 const (
 	// indexVersion must be raised when rows or terms change.
@@ -28,8 +28,8 @@ const (
 	// markShelf has the terms that are no words, but say who has written a message and of which kind it is.
 	markShelf = shelves - 1
 
-	// maxFresh is how many events a log may have that are not in the index; searches read them in the log. The last block is
-	// computed anew each time, so 32 cost a message 4.5 times its reading, and a search 30 µs for each conversation.
+	// maxFresh is how many events a log may have that are not in the index; searches read them in the log. The rows of the last block
+	// are written anew each time. 32 cost a search 30 µs for each conversation.
 	maxFresh = 32
 	// updateBytes is after how many bytes of messages an update ends. 1 MiB: about 30 ms.
 	updateBytes = 1 << 20
@@ -37,6 +37,10 @@ const (
 	// these get the term anyTerm, which every word finds.
 	maxBlockTerms = 128 << 10
 	anyTerm       = ""
+	// termsPerMessage is about how many different terms a message adds to a block.
+	termsPerMessage = 4
+	// maxExtendedBytes bounds a row to which new messages are added, because maxBlockTerms then counts only their terms. Ordinary ones have 1 KiB.
+	maxExtendedBytes = 8 << 10
 )
 
 // throughKey is the key of the row with the last seq that the index has.
@@ -81,9 +85,12 @@ func update(v *entity.View, news *entity.News) (writes []entity.Write, more bool
 		return u.writes, len(news.Changes) > 0
 	}
 	for first := true; u.through < v.Head().Seq && (first || u.bytes < updateBytes); first = false {
-		b := (u.through + 1) / blockSeqs
+		from := u.through + 1
+		b := from / blockSeqs
 		u.through = min(v.Head().Seq, (b+1)*blockSeqs-1)
-		u.write(b, first)
+		if !first || u.done[b] || !u.extend(b, from) {
+			u.write(b, first)
+		}
 	}
 	return append(u.writes, entity.Write{Key: throughKey(), Val: binary.AppendUvarint(nil, u.through)}), u.through < v.Head().Seq
 }
@@ -99,13 +106,41 @@ type updating struct {
 
 // write computes a block. old says that it may have rows already.
 func (u *updating) write(block uint64, old bool) {
-	rows, bytes := computeBlock(u.v, block, u.through)
-	u.done[block], u.bytes = true, u.bytes+bytes+blockSeqs // Also an empty one takes time.
-	for shelf, val := range rows {
+	u.done[block] = true
+	for shelf, val := range u.read(block*blockSeqs, min(u.through, (block+1)*blockSeqs-1)).rows() {
 		if val != nil || old {
 			u.writes = append(u.writes, entity.Write{Key: blockKey(byte(shelf), block), Val: val})
 		}
 	}
+}
+
+// extend adds the messages from a seq on to the stored rows of their block, unless these are too long.
+func (u *updating) extend(block, from uint64) (ok bool) {
+	lists := u.read(from, u.through)
+	var others [shelves][]byte
+	var touched [shelves]bool
+	for _, l := range lists.all {
+		touched[shelfOf([]byte(l.term))] = true
+	}
+	for shelf := range byte(shelves) {
+		if !touched[shelf] {
+			continue
+		}
+		stored := u.v.Indexed(blockKey(shelf, block))
+		if len(stored) > maxExtendedBytes {
+			return false
+		}
+		others[shelf] = lists.absorb(stored)
+	}
+	if lists.unlisted.count() > 0 {
+		return false
+	}
+	for shelf, val := range lists.rows() {
+		if val != nil {
+			u.writes = append(u.writes, entity.Write{Key: blockKey(byte(shelf), block), Val: append(val, others[shelf]...)})
+		}
+	}
+	return true
 }
 
 // changedBy returns the range of messages that an event has changed.
@@ -124,15 +159,15 @@ func changedBy(e *entity.Event) (from, to uint64, known bool) {
 	return 0, 0, false
 }
 
-// computeBlock returns the rows of a block with the messages up to a seq, and how many bytes it has read. A shelf without terms has no row.
-func computeBlock(v *entity.View, block, through uint64) (rows [shelves][]byte, bytes int) {
-	lists := postings{places: make(map[string]int, 1024)}
+// read returns the terms of the messages in [from, through], which are in one block.
+func (u *updating) read(from, through uint64) *postings {
+	lists := &postings{places: make(map[string]int, termsPerMessage*(through+1-from))}
 	var text wording.Terms
-	var unlisted offsets
 	left := maxBlockTerms
-	skim(v, block*blockSeqs, min(through, (block+1)*blockSeqs-1), func(seq uint64, author uint32, body []byte) bool {
+	u.bytes += blockSeqs // Also an empty block takes time.
+	skim(u.v, from, through, func(seq uint64, author uint32, body []byte) bool {
 		content := contentIn(body)
-		if bytes += len(body); content == nil {
+		if u.bytes += len(body); content == nil {
 			return true
 		}
 		if author != 0 {
@@ -142,7 +177,7 @@ func computeBlock(v *entity.View, block, through uint64) (rows [shelves][]byte, 
 			lists.add(kindMark(kind), seq)
 		}
 		if left <= 0 {
-			unlisted.add(byte(seq))
+			lists.unlisted.add(byte(seq))
 			return true
 		}
 		text.Split(textOf(content))
@@ -152,14 +187,19 @@ func computeBlock(v *entity.View, block, through uint64) (rows [shelves][]byte, 
 		}
 		return true
 	})
-	for _, l := range lists.all {
+	return lists
+}
+
+// rows returns a row for each shelf that has terms.
+func (p *postings) rows() (rows [shelves][]byte) {
+	for _, l := range p.all {
 		shelf := shelfOf([]byte(l.term))
 		rows[shelf] = l.appendTo(rows[shelf])
 	}
-	for shelf := 0; unlisted.count() > 0 && shelf < markShelf; shelf++ {
-		rows[shelf] = posting{anyTerm, unlisted}.appendTo(rows[shelf])
+	for shelf := 0; p.unlisted.count() > 0 && shelf < markShelf; shelf++ {
+		rows[shelf] = posting{anyTerm, p.unlisted}.appendTo(rows[shelf])
 	}
-	return rows, bytes
+	return rows
 }
 
 // skim yields the messages in [from, through], newest first.
@@ -178,8 +218,9 @@ func contentIn(body []byte) *pb.Content {
 
 // A postings has the messages of a block for each term.
 type postings struct {
-	places map[string]int // in all
-	all    []posting
+	places   map[string]int // in all
+	all      []posting
+	unlisted offsets // messages whose terms were too many
 }
 
 type posting struct {
@@ -204,6 +245,30 @@ func (p *postings) add(term []byte, seq uint64) {
 	p.all[i].set.add(byte(seq))
 }
 
+// absorb adds what a stored row has for the terms of p, and returns the rest of the row.
+func (p *postings) absorb(row []byte) (others []byte) {
+	others = make([]byte, 0, len(row))
+	for len(row) > 0 {
+		term, messages, rest := cutPosting(row)
+		if i, ok := p.places[string(term)]; ok {
+			for _, offset := range messages {
+				p.all[i].set.add(offset)
+			}
+		} else {
+			others = append(others, row[:len(row)-len(rest)]...)
+		}
+		row = rest
+	}
+	return others
+}
+
+// cutPosting returns the first term of a row, the offsets of its messages, and what comes after them.
+func cutPosting(row []byte) (term, messages, rest []byte) {
+	term, rest = row[1:1+row[0]], row[1+row[0]:]
+	count := int(rest[0]) + 1
+	return term, rest[1 : 1+count], rest[1+count:]
+}
+
 // blockRows yields the rows of the blocks in [first, end) that have the terms which a word can find.
 func blockRows(v *entity.View, w *wording.Word, first, end uint64, yield func(block uint64, row []byte)) {
 	shelf := shelfOf(w.Term)
@@ -213,14 +278,13 @@ func blockRows(v *entity.View, w *wording.Word, first, end uint64, yield func(bl
 // findIn returns the messages that a word finds in a row.
 func findIn(row []byte, w *wording.Word, known *wording.Stems) (set offsets) {
 	for len(row) > 0 {
-		term, rest := row[1:1+row[0]], row[1+row[0]:]
-		count := int(rest[0]) + 1
+		term, messages, rest := cutPosting(row)
 		if string(term) == anyTerm || w.Finds(term, known) {
-			for _, offset := range rest[1 : 1+count] {
+			for _, offset := range messages {
 				set.add(offset)
 			}
 		}
-		row = rest[1+count:]
+		row = rest
 	}
 	return set
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +16,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"google.golang.org/protobuf/proto"
 
+	"kith/actors/entity"
 	"kith/actors/pb"
 )
 
@@ -251,6 +253,32 @@ func TestARestartContinuesTheIndex(t *testing.T) {
 	n.cutPower()
 	if status, _ := n.host.IndexStatus(); status.Built != 1 {
 		t.Errorf("the index is built anew: %+v", status)
+	}
+}
+
+func TestMessagesThatTrickleInGiveTheIndexOfARebuild(t *testing.T) {
+	g := &game{node: newNode(t), rng: rand.New(rand.NewPCG(1, 0))}
+	in := g.group("ann", "bob")
+	for i := range 700 {
+		content, _ := g.text()
+		seq := do[*pb.SendResponse](g.node, players[i%2], &pb.SendRequest{ConversationId: in, Content: content}).Seq
+		if i%150 == 100 {
+			do[*pb.RevokeResponse](g.node, "ann", &pb.RevokeRequest{ConversationId: in, Seq: seq - 40})
+		}
+		if i%50 == 49 { // More than may be left out.
+			g.catchUp()
+		}
+	}
+	postings := func() []entity.Write {
+		view := g.index.Snapshot()
+		defer func() { g.must(view.Close()) }()
+		return slices.DeleteFunc(rowsOf(g.node, view), func(row entity.Write) bool { return row.Key[0] == 0xFF }) // That says how far it has come.
+	}
+	trickled := postings()
+	g.must(g.host.RebuildIndex())
+	g.catchUp()
+	if rebuilt := postings(); len(rebuilt) < 3 || !reflect.DeepEqual(trickled, rebuilt) {
+		t.Errorf("the %d rows differ from the %d of a rebuild", len(trickled), len(rebuilt))
 	}
 }
 
