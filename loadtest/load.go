@@ -40,6 +40,8 @@ type Plan struct {
 	Searches    int           // of each kind
 	Pieces      int           // of a long answer of an assistant
 	Pace        time.Duration // between two of them
+	Dialogs     int           // of each person who is notified
+	Rate        int           // receivers a second
 	Dir         string        // below which its store is; empty for the folder for temporary files
 	InMemory    bool          // its store's files are in memory
 	CacheBytes  int64         // of its store

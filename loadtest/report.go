@@ -46,6 +46,7 @@ type Report struct {
 	Tribe  *TribeReport  `json:"tribe,omitempty"`  // the same for a load of a tribe
 
 	Assistant *AssistantReport `json:"assistant,omitempty"` // only of a load of answers, which has none of the above
+	Push      *PushReport      `json:"push,omitempty"`      // the same for a load of notifications
 
 	Parameters Parameters `json:"parameters"`
 	Versions   Versions   `json:"versions"`
@@ -79,6 +80,8 @@ type Parameters struct {
 	Chats       int     `json:"chats,omitempty"`
 	Searches    int     `json:"searches,omitempty"`
 	Pieces      int     `json:"pieces,omitempty"`
+	Dialogs     int     `json:"dialogs,omitempty"`
+	Rate        int     `json:"rate,omitempty"`
 	PaceS       float64 `json:"pace_s,omitempty"`
 	InMemory    bool    `json:"in_memory,omitempty"`
 	DurationS   float64 `json:"duration_s,omitempty"`
@@ -98,7 +101,7 @@ type Versions struct {
 func (p Plan) parameters() Parameters {
 	out := Parameters{
 		Load: p.Kind, Users: p.Users, Members: p.Members, Senders: p.Senders, Connections: p.Connections, Online: p.Online, Posts: p.Posts, Comments: p.Comments,
-		Messages: p.Messages, Chats: p.Chats, Searches: p.Searches, Pieces: p.Pieces, PaceS: p.Pace.Seconds(),
+		Messages: p.Messages, Chats: p.Chats, Searches: p.Searches, Pieces: p.Pieces, PaceS: p.Pace.Seconds(), Dialogs: p.Dialogs, Rate: p.Rate,
 		Stored: p.Stored, Cities: p.Cities, Stadium: p.Stadium, Finds: p.Finds, Moves: p.Moves, InMemory: p.InMemory, WarmupS: p.Warmup.Seconds(),
 	}
 	if p.Connections == 0 {
@@ -135,6 +138,8 @@ func (p Plan) String() string {
 	add("finds", q.Finds)
 	add("moves", q.Moves)
 	add("pieces", q.Pieces)
+	add("dialogs", q.Dialogs)
+	add("rate", q.Rate)
 	if q.InMemory {
 		parts = append(parts, "in-memory")
 	}
@@ -266,6 +271,9 @@ func (r *Report) WriteTable(out io.Writer, colour bool) error {
 	}
 	if r.Assistant != nil {
 		r.Assistant.rows(row)
+	}
+	if r.Push != nil {
+		r.Push.rows(row)
 	}
 	if r.Rate != nil {
 		row("messages", "%d sent, %d acknowledged, %d unknown", r.Sent, r.Acked, r.unknown)

@@ -30,6 +30,7 @@ type LoadCmd struct {
 	Tribe     LoadTribeCmd     `cmd:"" help:"A large tribe with many members online, who post, and all read one busy thread."`
 	Search    LoadSearchCmd    `cmd:"" help:"One person who searches a million messages, while and after they are indexed."`
 	Assistant LoadAssistantCmd `cmd:"" help:"People who ask an assistant, and whose answers all stream at once."`
+	Push      LoadPushCmd      `cmd:"" help:"People who are offline and get a notification of each message, at an ordinary rate."`
 	Echo      LoadEchoCmd      `cmd:"" help:"Like direct, but with a bare echo server, to measure the machine's sockets."`
 
 	EchoServer EchoServerCmd `cmd:"" name:"echo-server" hidden:"" help:"Run the echo server until standard input ends."`
