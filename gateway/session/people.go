@@ -342,11 +342,16 @@ func (p *people) dequeue() (q question, ok bool) {
 }
 
 // sum returns a hash of a card. It does not depend on how long ago somebody was last there if the
-// card says that only roughly: otherwise a publication would show when they come back.
+// card says that only roughly: otherwise a publication would show when they come back. Nor does it
+// while they are online: that time is stored a moment after they have come, and is no news.
 func (p *people) sum(card *pb.PersonItem) uint64 {
-	if card.GetPresence().GetRoughly() != pb.Roughly_ROUGHLY_UNSPECIFIED {
+	switch {
+	case card.GetPresence().GetRoughly() != pb.Roughly_ROUGHLY_UNSPECIFIED:
 		card = card.CloneVT()
 		card.Presence.Roughly = pb.Roughly_LONG_AGO
+	case card.GetPresence().GetOnline():
+		card = card.CloneVT()
+		card.Presence.LastSeen = 0
 	}
 	b, err := card.MarshalVT()
 	if err != nil {

@@ -117,6 +117,19 @@ func TestFollowingAPerson(t *testing.T) {
 	})
 }
 
+// A card can be asked for between somebody's connect and the commit that says when they were last seen.
+func TestWhoComesIsAnnouncedOnce(t *testing.T) {
+	n := newNeighbourhood(t)
+	ann := n.signedIn("ann")
+	expect(t, ann.watch("p:bob"), "following p:bob bob false")
+	for lastSeen, want := range [][]string{{"card p:bob bob true"}, nil} {
+		n.cards["bob"].Presence = &pb.PersonPresence{Online: true, LastSeen: int64(lastSeen)}
+		n.own("bob", &pb.ProfileChanged{})
+		n.round()
+		expect(t, ann.got(), want...)
+	}
+}
+
 func TestCardsAreAskedForAgain(t *testing.T) {
 	t.Run("a change in the log of the follower is asked for, too", func(t *testing.T) {
 		n := newNeighbourhood(t)
