@@ -19,6 +19,7 @@ const maxTermBytes = 64
 type Terms struct {
 	bytes []byte // of all terms
 	all   []term
+	rare  map[rune]string // how characters are folded that need Unicode's tables
 }
 
 type term struct {
@@ -56,7 +57,7 @@ func (ts *Terms) Split(text string) {
 			last = between
 		default:
 			if class == unspaced && last == unspaced {
-				ts.bytes = fold(ts.bytes, r, class)
+				ts.fold(r, class)
 				ts.all[len(ts.all)-1].end = len(ts.bytes)
 			}
 			ts.all = append(ts.all, term{begin: len(ts.bytes), Span: at, unspaced: class == unspaced})
@@ -85,7 +86,7 @@ func compose(text string) (r rune, size int) {
 func (ts *Terms) extend(r rune, class class, at Span) {
 	t := &ts.all[len(ts.all)-1]
 	if class != silent && len(ts.bytes)-t.begin < maxTermBytes {
-		ts.bytes = fold(ts.bytes, r, class)
+		ts.fold(r, class)
 	}
 	t.end, t.To = len(ts.bytes), at.To
 }
@@ -132,23 +133,38 @@ func isCommonHan(r rune) bool { return 0x4E00 <= r && r <= 0x9FFF }
 func isAccent(r rune) bool { return 0x0300 <= r && r <= 0x065F && unicode.Is(unicode.Mn, r) }
 
 // fold appends a character as it is compared.
-func fold(b []byte, r rune, class class) []byte {
-	switch r = unicode.ToLower(r); {
-	case r < utf8.RuneSelf:
-		return append(b, byte(r))
-	case 'а' <= r && r <= 'я', class == emoji, isCommonHan(r): // "й" is a letter of its own.
-		return utf8.AppendRune(b, r)
-	case class == unspaced:
-		return norm.NFKC.AppendString(b, string(r))
+func (ts *Terms) fold(r rune, class class) {
+	r = unicode.ToLower(r)
+	if r < utf8.RuneSelf || 'а' <= r && r <= 'я' || class == emoji || isCommonHan(r) { // "й" is a letter of its own.
+		ts.bytes = utf8.AppendRune(ts.bytes, r)
+		return
+	}
+	folded, ok := ts.rare[r]
+	if !ok {
+		if ts.rare == nil || len(ts.rare) == maxRare {
+			ts.rare = map[rune]string{}
+		}
+		folded = foldRare(r, class)
+		ts.rare[r] = folded
+	}
+	ts.bytes = append(ts.bytes, folded...)
+}
+
+// maxRare bounds Terms.rare. 4,096: the syllables of Korean that are in use. One character can stand for eighteen, which takes microseconds to find out.
+const maxRare = 4096
+
+func foldRare(r rune, class class) string {
+	if class == unspaced {
+		return norm.NFKC.String(string(r))
 	}
 	if i := slices.Index([]rune("ßæœłøđðħþ"), r); i >= 0 { // Unicode does not take these apart.
-		return append(b, [...]string{"ss", "ae", "oe", "l", "o", "d", "d", "h", "th"}[i]...)
+		return [...]string{"ss", "ae", "oe", "l", "o", "d", "d", "h", "th"}[i]
 	}
-	before := len(b)
+	var b []byte
 	for _, part := range norm.NFKD.String(string(r)) {
-		if !isAccent(part) || len(b) == before {
+		if !isAccent(part) || b == nil {
 			b = utf8.AppendRune(b, unicode.ToLower(unicode.ToUpper(part))) // Greek has two small sigmas.
 		}
 	}
-	return b
+	return string(b)
 }

@@ -1,7 +1,10 @@
 package search
 
 import (
+	"bytes"
 	"encoding/binary"
+	"maps"
+	"slices"
 	"unicode/utf8"
 
 	"kith/actors/entity"
@@ -16,8 +19,8 @@ import (
 //	value  for each term: length(1) term count-1(1) offsets in the block(count)
 //
 // So a word is looked up by reading one shelf from block to block, which is a thirtieth of the index of the reader's own
-// conversations. New messages are added to the rows of the last block. After any other change a block is computed again from the log. That
-// needs no list of the words that a revoked message had, and it does no harm to do it twice.
+// conversations. There is only one way to write: some messages are taken out of every list of their block, and entered as the log has
+// them now. That needs no list of the words that a revoked message had, it reads no other message, and it does no harm to do it twice.
 
 const (
 	// indexVersion must be raised when rows or terms change.
@@ -31,16 +34,14 @@ const (
 	// maxFresh is how many events a log may have that are not in the index; searches read them in the log. The rows of the last block
 	// are written anew each time. 32 cost a search 30 µs for each conversation.
 	maxFresh = 32
-	// updateBytes is after how many bytes of messages an update ends. 1 MiB: about 30 ms.
+	// updateBytes is after how many bytes of messages and rows an update ends. 1 MiB: about 30 ms.
 	updateBytes = 1 << 20
-	// maxBlockTerms bounds the terms of a block, with repetitions. 131,072: 256 posts of 500 words. The messages that come after
-	// these get the term anyTerm, which every word finds.
-	maxBlockTerms = 128 << 10
-	anyTerm       = ""
-	// termsPerMessage is about how many different terms a message adds to a block.
-	termsPerMessage = 4
-	// maxExtendedBytes bounds a row to which new messages are added, because maxBlockTerms then counts only their terms. Ordinary ones have 1 KiB.
-	maxExtendedBytes = 8 << 10
+	// readAtOnce is the number of new events that are read between two looks at updateBytes.
+	readAtOnce = 64
+	// maxRowBytes bounds a row, and so the cost of an edit. Ordinary ones have 1 KiB, and those of 256 long articles 30. Messages
+	// with a term for which there is no room get the term anyTerm, which every word of the shelf finds.
+	maxRowBytes = 32 << 10
+	anyTerm     = ""
 )
 
 // throughKey is the key of the row with the last seq that the index has.
@@ -68,79 +69,151 @@ func kindMark(kind pb.Sought_Kind) []byte { return []byte{2, byte(kind)} }
 
 // update implements entity.Index.
 func update(v *entity.View, news *entity.News) (writes []entity.Write, more bool) {
-	u := &updating{v: v, through: indexedThrough(v), done: map[uint64]bool{}}
+	stored := indexedThrough(v)
+	u := &updating{v: v, stored: stored, blocks: map[uint64]*block{}}
 	for ; len(news.Changes) > 0 && u.bytes < updateBytes; news.Changes = news.Changes[1:] {
 		from, to, known := changedBy(v.Event(news.Changes[0]))
 		if !known { // The index is further behind than the log keeps changes.
 			news.Changes = nil
 			return []entity.Write{{Key: []byte{0}, End: []byte{shelves + 1}}}, true
 		}
-		for b := from / blockSeqs; from <= u.through && b <= min(to, u.through)/blockSeqs; b++ {
-			if !u.done[b] {
-				u.write(b, true)
+		u.renew(from, min(to, stored))
+	}
+	if len(news.Changes) > 0 || min(news.Last, v.Head().Seq) < stored+maxFresh {
+		return u.writes(), len(news.Changes) > 0
+	}
+	through := stored
+	for through < v.Head().Seq && (through == stored || u.bytes < updateBytes) {
+		from := through + 1
+		through = min(v.Head().Seq, (from/readAtOnce+1)*readAtOnce-1)
+		u.renew(from, through)
+	}
+	return append(u.writes(), entity.Write{Key: throughKey(), Val: binary.AppendUvarint(nil, through)}), through < v.Head().Seq
+}
+
+// An updating collects what an update changes.
+type updating struct {
+	v      *entity.View
+	stored uint64 // the last seq that the stored rows have
+	blocks map[uint64]*block
+	bytes  int // that were read
+	text   wording.Terms
+}
+
+// A block has the messages that an update enters into one.
+type block struct {
+	postings
+	changed offsets          // those that the stored rows may have
+	rows    *[shelves][]byte // as they are stored; nil: there are no such messages
+}
+
+// renew enters the messages in [from, through] as the log has them.
+func (u *updating) renew(from, through uint64) {
+	for from <= through {
+		number := from / blockSeqs
+		last := min(through, (number+1)*blockSeqs-1)
+		b := u.blocks[number]
+		if b == nil {
+			b = &block{postings: postings{places: map[string]int{}}}
+			u.blocks[number] = b
+		}
+		if from <= u.stored {
+			u.takeOut(b, from, last)
+		}
+		u.read(b, from, last)
+		from = last + 1
+	}
+}
+
+// takeOut notes that the stored lists of a block are wrong about the messages in [from, through].
+func (u *updating) takeOut(b *block, from, through uint64) {
+	if b.rows == nil {
+		b.rows = new([shelves][]byte)
+		for shelf := range byte(shelves) {
+			b.rows[shelf] = u.v.Indexed(blockKey(shelf, from/blockSeqs))
+			u.bytes += len(b.rows[shelf])
+		}
+	}
+	for seq := from; seq <= through; seq++ {
+		b.changed.add(byte(seq))
+	}
+}
+
+// read adds the terms of the messages in [from, through] to their block.
+func (u *updating) read(b *block, from, through uint64) {
+	u.bytes += blockSeqs // Also a look at nothing takes time.
+	skim(u.v, from, through, func(seq uint64, author uint32, body []byte) bool {
+		content := contentIn(body)
+		if u.bytes += len(body); content == nil {
+			return true
+		}
+		if author != 0 {
+			b.add(authorMark(author), seq)
+		}
+		for _, kind := range kindsOf(content) {
+			b.add(kindMark(kind), seq)
+		}
+		u.text.Split(textOf(content))
+		for i := range u.text.Len() {
+			b.add(u.text.At(i), seq)
+		}
+		return true
+	})
+}
+
+// writes returns the rows that have changed.
+func (u *updating) writes() (all []entity.Write) {
+	for _, number := range slices.Sorted(maps.Keys(u.blocks)) {
+		b := u.blocks[number]
+		for shelf, fresh := range b.byShelf() {
+			key := blockKey(byte(shelf), number)
+			var old []byte
+			switch {
+			case b.rows != nil:
+				old = b.rows[shelf]
+			case fresh != nil && number*blockSeqs <= u.stored:
+				old = u.v.Indexed(key)
+			}
+			if row := b.merge(old, fresh); !bytes.Equal(row, old) {
+				all = append(all, entity.Write{Key: key, Val: row})
 			}
 		}
 	}
-	if len(news.Changes) > 0 || news.Last < u.through+maxFresh || v.Head().Seq < u.through+maxFresh {
-		return u.writes, len(news.Changes) > 0
-	}
-	for first := true; u.through < v.Head().Seq && (first || u.bytes < updateBytes); first = false {
-		from := u.through + 1
-		b := from / blockSeqs
-		u.through = min(v.Head().Seq, (b+1)*blockSeqs-1)
-		if !first || u.done[b] || !u.extend(b, from) {
-			u.write(b, first)
-		}
-	}
-	return append(u.writes, entity.Write{Key: throughKey(), Val: binary.AppendUvarint(nil, u.through)}), u.through < v.Head().Seq
+	return all
 }
 
-// An updating collects the writes of an update.
-type updating struct {
-	v       *entity.View
-	through uint64
-	done    map[uint64]bool // blocks
-	bytes   int             // that were read
-	writes  []entity.Write
-}
-
-// write computes a block. old says that it may have rows already.
-func (u *updating) write(block uint64, old bool) {
-	u.done[block] = true
-	for shelf, val := range u.read(block*blockSeqs, min(u.through, (block+1)*blockSeqs-1)).rows() {
-		if val != nil || old {
-			u.writes = append(u.writes, entity.Write{Key: blockKey(byte(shelf), block), Val: val})
+// merge returns a stored row without the changed messages, and with the fresh lists of its shelf. It uses those up.
+func (b *block) merge(old []byte, fresh []*posting) (row []byte) {
+	var unlisted offsets
+	put := func(term []byte, set offsets) {
+		switch n := set.count(); {
+		case len(term) == 0 || len(row)+len(term)+n > maxRowBytes:
+			unlisted.join(set)
+		case n > 0:
+			row = appendPosting(row, term, set)
 		}
 	}
-}
-
-// extend adds the messages from a seq on to the stored rows of their block, unless these are too long.
-func (u *updating) extend(block, from uint64) (ok bool) {
-	lists := u.read(from, u.through)
-	var others [shelves][]byte
-	var touched [shelves]bool
-	for _, l := range lists.all {
-		touched[shelfOf([]byte(l.term))] = true
-	}
-	for shelf := range byte(shelves) {
-		if !touched[shelf] {
-			continue
+	for len(old) > 0 {
+		term, messages, rest := cutPosting(old)
+		var set offsets
+		for _, offset := range messages {
+			set.add(offset)
 		}
-		stored := u.v.Indexed(blockKey(shelf, block))
-		if len(stored) > maxExtendedBytes {
-			return false
+		set.drop(b.changed)
+		if i, ok := b.places[string(term)]; ok {
+			set.join(b.all[i].set)
+			b.all[i].set = offsets{}
 		}
-		others[shelf] = lists.absorb(stored)
+		put(term, set)
+		old = rest
 	}
-	if lists.unlisted.count() > 0 {
-		return false
+	for _, l := range fresh {
+		put([]byte(l.term), l.set)
 	}
-	for shelf, val := range lists.rows() {
-		if val != nil {
-			u.writes = append(u.writes, entity.Write{Key: blockKey(byte(shelf), block), Val: append(val, others[shelf]...)})
-		}
+	if unlisted.count() > 0 {
+		row = appendPosting(row, []byte(anyTerm), unlisted)
 	}
-	return true
+	return row
 }
 
 // changedBy returns the range of messages that an event has changed.
@@ -159,49 +232,6 @@ func changedBy(e *entity.Event) (from, to uint64, known bool) {
 	return 0, 0, false
 }
 
-// read returns the terms of the messages in [from, through], which are in one block.
-func (u *updating) read(from, through uint64) *postings {
-	lists := &postings{places: make(map[string]int, termsPerMessage*(through+1-from))}
-	var text wording.Terms
-	left := maxBlockTerms
-	u.bytes += blockSeqs // Also an empty block takes time.
-	skim(u.v, from, through, func(seq uint64, author uint32, body []byte) bool {
-		content := contentIn(body)
-		if u.bytes += len(body); content == nil {
-			return true
-		}
-		if author != 0 {
-			lists.add(authorMark(author), seq)
-		}
-		for _, kind := range kindsOf(content) {
-			lists.add(kindMark(kind), seq)
-		}
-		if left <= 0 {
-			lists.unlisted.add(byte(seq))
-			return true
-		}
-		text.Split(textOf(content))
-		left -= text.Len()
-		for i := range text.Len() {
-			lists.add(text.At(i), seq)
-		}
-		return true
-	})
-	return lists
-}
-
-// rows returns a row for each shelf that has terms.
-func (p *postings) rows() (rows [shelves][]byte) {
-	for _, l := range p.all {
-		shelf := shelfOf([]byte(l.term))
-		rows[shelf] = l.appendTo(rows[shelf])
-	}
-	for shelf := 0; p.unlisted.count() > 0 && shelf < markShelf; shelf++ {
-		rows[shelf] = posting{anyTerm, p.unlisted}.appendTo(rows[shelf])
-	}
-	return rows
-}
-
 // skim yields the messages in [from, through], newest first.
 func skim(v *entity.View, from, through uint64, yield func(seq uint64, author uint32, body []byte) bool) {
 	v.Skim(through+1, func(seq uint64, author uint32, body []byte) bool { return seq >= from && yield(seq, author, body) })
@@ -218,9 +248,8 @@ func contentIn(body []byte) *pb.Content {
 
 // A postings has the messages of a block for each term.
 type postings struct {
-	places   map[string]int // in all
-	all      []posting
-	unlisted offsets // messages whose terms were too many
+	places map[string]int // in all
+	all    []posting
 }
 
 type posting struct {
@@ -228,9 +257,9 @@ type posting struct {
 	set  offsets
 }
 
-func (l posting) appendTo(row []byte) []byte {
-	row = append(append(append(row, byte(len(l.term))), l.term...), byte(l.set.count()-1))
-	for offset := range l.set.downwards() {
+func appendPosting(row, term []byte, set offsets) []byte {
+	row = append(append(append(row, byte(len(term))), term...), byte(set.count()-1))
+	for offset := range set.downwards() {
 		row = append(row, offset)
 	}
 	return row
@@ -245,21 +274,12 @@ func (p *postings) add(term []byte, seq uint64) {
 	p.all[i].set.add(byte(seq))
 }
 
-// absorb adds what a stored row has for the terms of p, and returns the rest of the row.
-func (p *postings) absorb(row []byte) (others []byte) {
-	others = make([]byte, 0, len(row))
-	for len(row) > 0 {
-		term, messages, rest := cutPosting(row)
-		if i, ok := p.places[string(term)]; ok {
-			for _, offset := range messages {
-				p.all[i].set.add(offset)
-			}
-		} else {
-			others = append(others, row[:len(row)-len(rest)]...)
-		}
-		row = rest
+func (p *postings) byShelf() (lists [shelves][]*posting) {
+	for i := range p.all {
+		shelf := shelfOf([]byte(p.all[i].term))
+		lists[shelf] = append(lists[shelf], &p.all[i])
 	}
-	return others
+	return lists
 }
 
 // cutPosting returns the first term of a row, the offsets of its messages, and what comes after them.

@@ -269,10 +269,16 @@ func TestMessagesThatTrickleInGiveTheIndexOfARebuild(t *testing.T) {
 			g.catchUp()
 		}
 	}
-	postings := func() []entity.Write {
+	postings := func() (all []entity.Write) {
 		view := g.index.Snapshot()
 		defer func() { g.must(view.Close()) }()
-		return slices.DeleteFunc(rowsOf(g.node, view), func(row entity.Write) bool { return row.Key[0] == 0xFF }) // That says how far it has come.
+		for _, row := range rowsOf(g.node, view) {
+			if row.Key[0] != 0xFF { // That says how far it has come.
+				slices.Sort(row.Val) // The order of the terms does not matter.
+				all = append(all, row)
+			}
+		}
+		return all
 	}
 	trickled := postings()
 	g.must(g.host.RebuildIndex())
@@ -402,12 +408,23 @@ func TestLongTextsAreLeftOutWhenAPageHasReadEnough(t *testing.T) {
 func TestABlockWithTooManyTermsIsStillSearched(t *testing.T) {
 	n := newNode(t)
 	in := n.group("ann")
-	n.say("ann", in, 1, "kingfisher")
-	n.say("ann", in, 70, strings.Repeat("a ", 2000))
-	if n.catchUp(); n.indexHas("kingfisher") {
-		t.Error("the block has all terms")
+	for i := range 63 {
+		var words strings.Builder
+		for j := range 200 {
+			fmt.Fprintf(&words, "k%dx%d ", i, j)
+		}
+		n.say("ann", in, 1, words.String())
+	}
+	seq := n.say("ann", in, 1, "kingfisher")
+	n.say("ann", in, 40, "heron")
+	if n.catchUp(); n.indexHas("kingfisher") || !n.indexHas("heron") {
+		t.Error("the full row has all terms, or another row has not")
 	}
 	n.wantFound("ann", "kingfisher", 1)
+	do[*pb.EditResponse](n, "ann", &pb.EditRequest{ConversationId: in, Seq: seq, Content: text("kestrel")})
+	n.catchUp()
+	n.wantFound("ann", "kingfisher", 0)
+	n.wantFound("ann", "kestrel", 1)
 }
 
 // Eve fills the limits of a page with posts of a second account, which she may not read either. If these counted, one more post with
@@ -474,5 +491,19 @@ func TestTheLengthOfHiddenPostsChangesNoPage(t *testing.T) {
 	}
 	if long, short := page(strings.Repeat("…", 4000)), page("hello"); !proto.Equal(long, short) {
 		t.Errorf("eve gets %v with long hidden posts, and %v with short ones", long, short)
+	}
+}
+
+// Otherwise one person could keep the index of all others behind, and with it the words that they have revoked.
+func TestAnEditCostsTheIndexItsOwnMessage(t *testing.T) {
+	n := newNode(t)
+	in := n.group("eve")
+	last := n.say("eve", in, 500, strings.Repeat("ебб ", 1000))
+	n.catchUp()
+	for i := range uint64(40) {
+		do[*pb.EditResponse](n, "eve", &pb.EditRequest{ConversationId: in, Seq: last - 50 - i%2*300, Content: text(fmt.Sprint("edit", i))})
+	}
+	if more := n.host.IndexSome(); more || !n.indexHas("edit39") || n.indexHas("edit37") {
+		t.Error("40 edits of two short messages among long ones took more than one commit of the index")
 	}
 }

@@ -17,6 +17,20 @@ func (s *offsets) keep(other offsets) {
 	}
 }
 
+// join adds the messages of another set.
+func (s *offsets) join(other offsets) {
+	for i := range s {
+		s[i] |= other[i]
+	}
+}
+
+// drop removes the messages of another set.
+func (s *offsets) drop(other offsets) {
+	for i := range s {
+		s[i] &^= other[i]
+	}
+}
+
 func (s *offsets) count() (n int) {
 	for _, word := range s {
 		n += bits.OnesCount64(word)
