@@ -6,6 +6,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/user"
+	"kith/gateway/crew"
 )
 
 // Whoever sends a message is not charged for the badges of its receivers, so a count must be cheap (BenchmarkPush).
@@ -92,14 +93,7 @@ func (all *badges) grow(dialogs int) {
 
 // ageBadges ends each generation that has lasted long enough.
 func (w *Worker) ageBadges() {
-	tick := time.NewTicker(generationLasts)
-	defer tick.Stop()
-	for {
-		select {
-		case <-w.waiting.Done():
-			return
-		case <-tick.C:
-			w.badges.grow(2 * maxTallied)
-		}
+	for crew.Sleep(w.crew.Working(), generationLasts) {
+		w.badges.grow(2 * maxTallied)
 	}
 }

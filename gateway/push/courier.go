@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"fmt"
-	"runtime/debug"
 	"time"
 
 	"kith/actors/entity"
@@ -47,25 +45,29 @@ func (w *Worker) hire(e errand, target *pb.PushTarget) {
 	}
 	c := &courier{errand: e, tenant: w.tenants[e.tenant]}
 	switch {
-	case c.tenant == nil || w.waiting.Err() != nil:
+	case c.tenant == nil || w.crew.Working().Err() != nil:
 	case !w.enter(c, laneKey{e.tenant, target.Provider, target.Service}):
 		w.metrics.count(c.tenant, target.Provider, crowded)
 	default:
 		w.couriers[e] = c
 		w.metrics.waiting.Inc()
-		w.running.Go(func() { w.run(c) }) // It ends when nothing is due, or with Stop.
+		w.crew.Go(func() { w.run(c) }) // It ends when nothing is due, or with Stop.
 	}
 }
 
 func (w *Worker) run(c *courier) {
 	defer w.dismiss(c)
-	for w.waiting.Err() == nil {
+	for w.crew.Working().Err() == nil {
 		release, ok := w.room(c)
 		if !ok {
 			w.metrics.count(c.tenant, c.lane.key.provider, crowded)
 			return
 		}
-		report := w.attempt(c, release)
+		var report *pb.SettlePushRequest
+		if w.crew.Try(func() error { report = w.attempt(c); return nil }) != nil {
+			w.metrics.unread.Inc()
+		}
+		release()
 		if report == nil {
 			return
 		}
@@ -87,14 +89,7 @@ func (w *Worker) dismiss(c *courier) {
 }
 
 // attempt has the next notification composed, and sends it. It returns what the receiver has to record, or nil.
-func (w *Worker) attempt(c *courier, release func()) *pb.SettlePushRequest {
-	defer release()
-	defer func() {
-		if p := recover(); p != nil { // It would repeat at each reminder. Its value may contain a text.
-			w.metrics.unread.Inc()
-			w.deps.Log.Error("a notification has panicked", "panic", fmt.Sprintf("%T", p), "stack", string(debug.Stack()))
-		}
-	}()
+func (w *Worker) attempt(c *courier) *pb.SettlePushRequest {
 	composed, err := await[*pb.ComposePushResponse](w, w.start(c.errand.tenant, c.user, &pb.ComposePushRequest{DeviceId: c.device}))
 	if err != nil {
 		w.metrics.unread.Inc()
@@ -157,11 +152,11 @@ func compact(v any) ([]byte, error) {
 }
 
 func (w *Worker) send(c *courier, to provider, p *parcel) answer {
-	ctx, cancel := context.WithTimeout(w.attempting, w.attemptFor)
+	ctx, cancel := context.WithTimeout(w.crew.Finishing(), w.attemptFor)
 	defer cancel()
 	begun := time.Now()
 	a := to.send(ctx, p)
-	if a.status == 0 && w.attempting.Err() != nil {
+	if a.status == 0 && w.crew.Finishing().Err() != nil {
 		return answer{outcome: interrupted}
 	}
 	w.metrics.took.Observe(time.Since(begun).Seconds())

@@ -93,9 +93,15 @@ func (w *Worker) leave(c *courier) {
 	}
 }
 
-// room waits until a courier may make an attempt. If it may, it must call release afterwards.
+// room waits until a courier may make an attempt. If it may, it must call release afterwards. It takes a place in each of these:
+//
+//	                   ┌─ prompt ───────────────▶ the tenant's browsers ─┐
+//	the lane's slots ──┤                                                 ├──▶ inFlight
+//	                   └─ doubted ─▶ its probes ─▶ the tenant's doubtful ┘
+//
+// A known provider needs no place of the tenant.
 func (w *Worker) room(c *courier) (release func(), ok bool) {
-	ctx, cancel := context.WithTimeout(w.waiting, roomTimeout)
+	ctx, cancel := context.WithTimeout(w.crew.Working(), roomTimeout)
 	defer cancel()
 	var taken []slots
 	take := func(s slots) bool {
@@ -112,18 +118,27 @@ func (w *Worker) room(c *courier) (release func(), ok bool) {
 			<-s
 		}
 	}
-	ok = take(c.lane.slots)
-	switch {
-	case !ok:
-	case !w.isPrompt(c.lane):
-		ok = take(c.lane.probes) && (c.lane.key.isKnown() || take(c.tenant.doubtful))
-	case !c.lane.key.isKnown():
-		ok = take(c.tenant.browsers)
+	if !take(c.lane.slots) {
+		return nil, false
 	}
-	if ok = ok && take(w.inFlight); !ok {
-		release()
+	shared := c.tenant.browsers
+	if !w.isPrompt(c.lane) {
+		if !take(c.lane.probes) {
+			release()
+			return nil, false
+		}
+		if w.isPrompt(c.lane) { // An earlier probe has shown it, so all who wait behind this one go on together.
+			<-c.lane.probes
+			taken = taken[:1]
+		} else {
+			shared = c.tenant.doubtful
+		}
 	}
-	return release, ok
+	if (c.lane.key.isKnown() || take(shared)) && take(w.inFlight) {
+		return release, true
+	}
+	release()
+	return nil, false
 }
 
 func (w *Worker) isPrompt(l *lane) bool {

@@ -28,6 +28,10 @@ type line struct {
 	ref    entity.Ref
 	wait   time.Duration
 	events []event
+
+	// A round that the server had no room for goes on with the same events, at the same page of members. Only that round uses these.
+	again  int
+	cursor uint64
 }
 
 type event struct {
@@ -67,7 +71,7 @@ func (w *Worker) schedule(l *line, after time.Duration) {
 	time.AfterFunc(after, func() {
 		select {
 		case w.ready <- l:
-		case <-w.waiting.Done():
+		case <-w.crew.Working().Done():
 		}
 	})
 }
@@ -75,7 +79,7 @@ func (w *Worker) schedule(l *line, after time.Duration) {
 func (w *Worker) runRounds() {
 	for {
 		select {
-		case <-w.waiting.Done():
+		case <-w.crew.Working().Done():
 			return
 		case l := <-w.ready:
 			w.round(l)
@@ -86,16 +90,18 @@ func (w *Worker) runRounds() {
 // round handles the events of a line that have waited long enough.
 func (w *Worker) round(l *line) {
 	events := w.ripe(l)
-	var err error
-	if l.ref.Kind == pb.Kind_USER {
-		err = w.sendDue(l.ref)
-	} else {
-		err = w.tellMembers(l.ref, newsOf(events))
-	}
+	err := w.crew.Try(func() error {
+		if l.ref.Kind == pb.Kind_USER {
+			return w.sendDue(l.ref)
+		}
+		return w.tellMembers(l, newsOf(events))
+	})
 	if transient(err) {
+		l.again = len(events)
 		time.AfterFunc(overloadPause, func() { w.ended(l, 0) })
 		return
 	}
+	l.again, l.cursor = 0, 0
 	if err != nil {
 		w.metrics.unread.Inc()
 	}
@@ -109,8 +115,8 @@ func (w *Worker) round(l *line) {
 func (w *Worker) ripe(l *line) []event {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	n, now := 1, time.Now()
-	for n < len(l.events) && (now.Sub(l.events[n].came) >= l.wait/youngPart || w.events > hurryAbove) {
+	n, now := max(1, l.again), time.Now()
+	for l.again == 0 && n < len(l.events) && (now.Sub(l.events[n].came) >= l.wait/youngPart || w.events > hurryAbove) {
 		n++
 	}
 	return l.events[:n:n]
@@ -149,16 +155,16 @@ func newsOf(events []event) *pb.PushNews {
 }
 
 // tellMembers lets each member whom news may concern note what their devices are owed.
-func (w *Worker) tellMembers(of entity.Ref, news *pb.PushNews) error {
-	for cursor := uint64(0); ; {
-		page, err := await[*pb.PushReceiversResponse](w, w.start(of.Tenant, "", &pb.PushReceiversRequest{ConversationId: of.ID, News: news, Cursor: cursor}))
+func (w *Worker) tellMembers(l *line, news *pb.PushNews) error {
+	for of := l.ref; ; {
+		page, err := await[*pb.PushReceiversResponse](w, w.start(of.Tenant, "", &pb.PushReceiversRequest{ConversationId: of.ID, News: news, Cursor: l.cursor}))
 		if err != nil {
 			return err
 		}
 		if err := w.tellPage(of, news, page.UserIds); err != nil {
 			return err
 		}
-		if cursor = page.Cursor; cursor == 0 {
+		if l.cursor = page.Cursor; l.cursor == 0 {
 			return nil
 		}
 	}

@@ -13,6 +13,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/gateway/crew"
 	"kith/gateway/inward"
 	"kith/gateway/outbound"
 	"kith/policies"
@@ -62,9 +63,7 @@ type Worker struct {
 	ready      chan *line // lines whose round can begin; each has an event, so there is always room
 	attemptFor time.Duration
 
-	waiting, attempting context.Context // end with Stop, the second one after stopGrace
-	stop, cut           context.CancelFunc
-	running             sync.WaitGroup
+	crew *crew.Crew
 
 	mu       sync.Mutex // guards the fields below
 	tenants  map[entity.Tenant]*tenant
@@ -111,8 +110,7 @@ func New(deps Deps) (*Worker, error) {
 			w.metrics.attempts.WithLabelValues(t.name, label(kind), accepted)
 		}
 	}
-	w.waiting, w.stop = context.WithCancel(context.Background())
-	w.attempting, w.cut = context.WithCancel(context.Background())
+	w.crew = crew.New(deps.Log)
 	return w, err
 }
 
@@ -128,19 +126,14 @@ func (w *Worker) Serve(node Node) {
 	w.node, w.tenants = node, tenants
 	w.mu.Unlock()
 	for range maxRounds {
-		w.running.Go(w.runRounds) // It ends with Stop.
+		w.crew.Go(w.runRounds)
 	}
-	w.running.Go(w.ageBadges) // So does this.
+	w.crew.Go(w.ageBadges)
 }
 
 // Stop ends all work. Events that wait are not reported as done, so they come again after the next start.
 func (w *Worker) Stop(ctx context.Context) {
-	w.stop()
-	grace, cancel := context.WithTimeout(ctx, stopGrace)
-	defer cancel()
-	defer context.AfterFunc(grace, w.cut)()
-	w.running.Wait()
-	w.cut()
+	w.crew.Stop(ctx, stopGrace)
 	w.net.close()
 }
 
@@ -155,5 +148,5 @@ func (w *Worker) start(t entity.Tenant, user string, req proto.Message) inward.P
 
 // await returns the reply of a call.
 func await[Resp proto.Message](w *Worker, call inward.Pending) (Resp, error) {
-	return inward.Await[Resp](w.attempting, call)
+	return inward.Await[Resp](w.crew.Finishing(), call)
 }

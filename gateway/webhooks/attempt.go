@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"runtime/debug"
 	"strconv"
 	"time"
 
@@ -43,19 +42,14 @@ type endpoint struct {
 
 // attempt tries once to deliver an event.
 func (w *Worker) attempt(e *endpoint, event entity.Entry) (how outcome, err error) {
-	defer func() {
-		if p := recover(); p != nil { // A panic would repeat at every start, because the event is stored.
-			how, err = unread, fmt.Errorf("the delivery panicked: %v\n%s", p, debug.Stack())
-		}
-	}()
 	if e == nil {
 		return unconfigured, nil
 	}
-	ctx, cancel := context.WithTimeout(w.ctx, w.attemptTimeout)
+	ctx, cancel := context.WithTimeout(w.crew.Finishing(), w.attemptTimeout)
 	defer cancel()
 	shown, err := w.read(ctx, event)
 	switch {
-	case err != nil && w.ctx.Err() != nil:
+	case err != nil && w.crew.Finishing().Err() != nil:
 		return interrupted, errStopping
 	case err != nil:
 		return unread, err
@@ -72,7 +66,7 @@ func (w *Worker) attempt(e *endpoint, event entity.Entry) (how outcome, err erro
 	}
 	how, a.Status, err = e.post(ctx, messageID(event.Ref.ID, shown.Event), body, io.Discard)
 	w.remember(event.Ref.Tenant, a, err)
-	if err != nil && w.ctx.Err() != nil {
+	if err != nil && w.crew.Finishing().Err() != nil {
 		return interrupted, errStopping
 	}
 	return how, err

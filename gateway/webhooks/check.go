@@ -55,8 +55,12 @@ func (w *Worker) Answer(q *entity.Question, done func()) {
 	w.checks++
 	w.checksOf[from]++
 	l := w.line(q.To.Tenant)
-	w.running.Go(func() { // It ends within checkTimeout.
-		resp, err := w.check(l, q)
+	w.crew.Go(func() { // It ends within checkTimeout.
+		var resp *pb.CheckMessageResponse
+		err := w.crew.Try(func() (err error) {
+			resp, err = w.check(l, q)
+			return err
+		})
 		w.mu.Lock()
 		w.checks--
 		if w.checksOf[from]--; w.checksOf[from] == 0 {
@@ -81,7 +85,7 @@ func (w *Worker) check(l *line, q *entity.Question) (*pb.CheckMessageResponse, e
 	case endpoint == nil:
 		return nil, errors.New("the tenant has no webhook")
 	}
-	ctx, cancel := context.WithTimeout(w.ctx, checkTimeout)
+	ctx, cancel := context.WithTimeout(w.crew.Finishing(), checkTimeout)
 	defer cancel()
 	resp, how, err := endpoint.check(ctx, q, w.now())
 	if w.learn(l, &l.checks, how, err)(); resp == nil {

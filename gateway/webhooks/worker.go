@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"kith/actors/entity"
+	"kith/gateway/crew"
 	"kith/gateway/inward"
 	"kith/gateway/outbound"
 )
@@ -76,9 +77,7 @@ type Worker struct {
 	now                                func() time.Time
 	maxInFlight, perTenant, maxWaiting int
 
-	ctx     context.Context // for all attempts
-	cut     context.CancelFunc
-	running sync.WaitGroup // attempts
+	crew *crew.Crew // attempts and checks
 
 	wanted atomic.Pointer[map[entity.Tenant]bool] // the tenants that have a webhook; nil before Serve
 
@@ -153,7 +152,7 @@ func New(cfg Config) (*Worker, error) {
 	}
 	var err error
 	w.metrics, err = newMetrics(cfg.Metrics)
-	w.ctx, w.cut = context.WithCancel(context.Background())
+	w.crew = crew.New(cfg.Log)
 	return w, err
 }
 
@@ -277,11 +276,7 @@ func (w *Worker) Stop(ctx context.Context) {
 	for _, t := range left {
 		t.done(errStopping)
 	}
-	grace, cancel := context.WithTimeout(ctx, stopGrace)
-	defer cancel()
-	defer context.AfterFunc(grace, w.cut)()
-	w.running.Wait()
-	w.cut()
+	w.crew.Stop(ctx, stopGrace)
 	w.guarded.CloseIdleConnections()
 	w.open.CloseIdleConnections()
 }
@@ -325,7 +320,7 @@ func (w *Worker) dispatch() {
 		w.metrics.waiting.Dec()
 		w.metrics.inFlight.Inc()
 		w.list(l)
-		w.running.Go(func() { w.perform(l, t) }) // It ends within attemptTimeout.
+		w.crew.Go(func() { w.perform(l, t) }) // It ends within attemptTimeout.
 	}
 }
 
@@ -335,7 +330,11 @@ func (w *Worker) perform(l *line, t task) {
 	how := held
 	if err == nil {
 		begun := time.Now()
-		how, err = w.attempt(endpoint, t.event)
+		how = unread // It stays so after a panic.
+		err = w.crew.Try(func() (err error) {
+			how, err = w.attempt(endpoint, t.event)
+			return err
+		})
 		w.metrics.took.Observe(time.Since(begun).Seconds())
 	}
 	w.ended(l, t.event.Ref, how, err)
