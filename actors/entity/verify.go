@@ -451,3 +451,31 @@ func (w *walk) heard(key Key, row *pb.Heard) {
 		w.problem("it has received tell %d from %s, which has only sent %d", row.Number, from, sent)
 	}
 }
+
+// Outlived returns the rows that live WITH_MESSAGE, although their message was revoked or has expired. It is for tests, when no tell
+// and no timer is due: the features delete them in pages.
+func (r *Registry) Outlived(rows Reader, except ...string) (found []Problem, err error) {
+	policy, _ := Profile("dev")
+	w := walk{reg: r, rows: rows, policy: &policy}
+	err = rows.Scan(nil, nil, false, func(key, _ []byte) bool {
+		number, rest, _ := splitTable(key, tableAt(key))
+		row, known := r.tables[number]
+		if !known {
+			return true // Verify reports it.
+		}
+		d := row.Descriptor()
+		if tableOf(d).Life != pb.Table_WITH_MESSAGE || slices.Contains(except, string(d.Name())) {
+			return true
+		}
+		ref := RefOfKey(key)
+		e := w.view(ref).Event(seqIn(tableOf(d), rest))
+		if e != nil {
+			if m, ok := e.Body.(interface{ GetRevoked() bool }); !ok || !m.GetRevoked() {
+				return true
+			}
+		}
+		found = append(found, Problem{ref, rowName(d, rest) + " has outlived its message; delete it in hooks After MessageRevoked and MessagesExpired"})
+		return true
+	})
+	return found, err
+}

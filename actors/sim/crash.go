@@ -215,9 +215,20 @@ func (d *driver) verify() {
 		d.w.countRow(key)
 		return true
 	})
-	if err = errors.Join(err, scan, view.Close()); err != nil {
+	if err = errors.Join(err, scan, outlived(d.w.reg, view), view.Close()); err != nil {
 		d.w.fail("verify the store: %w", err)
 	}
+}
+
+// outlived returns an error if a row that lives with its message is there without it.
+func outlived(reg *entity.Registry, rows entity.Reader) error {
+	// These have only numbers then. The log says that a message was revoked, and who has hidden it does not see that either.
+	// A message that all have hidden is erased, but its copies stay until its author is.
+	found, err := reg.Outlived(rows, "Log", "Hidden", "HiddenCount", "ForwardedCopies")
+	for _, p := range found {
+		err = errors.Join(err, errors.New(p.String()))
+	}
+	return err
 }
 
 // readEverything reads every log completely as every user, and compares the dialogs of each

@@ -87,6 +87,9 @@ func RunScripts(t *testing.T, glob string, features ...entity.Feature) {
 				}
 				return answer
 			})
+			if err := outlived(reg, s.rows); err != nil {
+				t.Error(err)
+			}
 		})
 	}
 }
