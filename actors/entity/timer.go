@@ -40,6 +40,10 @@ func (d *Due) indexKey() []byte {
 // check tx.Now() and set the timer again.
 func (tx *Tx) TellAt(key Key, when time.Time, req Message) { tx.tellAt(key, when, req, tx.caller) }
 
+// Soon is the time for a timer that goes on with long work, about a second after this Step. It is for work that people can begin
+// again and again: each Continue is carried out, but a timer replaces the one with its key, so there is one walk at a time.
+func (tx *Tx) Soon() time.Time { return tx.now.Add(time.Millisecond) } // Later than the timer that may be running now.
+
 // TellAtUnsigned is TellAt for a command that needs no caller. The timer names nobody, so any Step can set it, also
 // a late tell of somebody who was erased.
 func (tx *Tx) TellAtUnsigned(key Key, when time.Time, req Message) {

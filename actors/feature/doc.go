@@ -104,6 +104,7 @@
 //	tx.CancelTold(key, &pb.PollTimeOutRequest{})              cancels that command
 //	tx.Tell(entity.User(tenant, id), req)                     sends a command to another entity; it takes effect exactly once
 //	tx.Continue(req)                                          continues long work in another Step; the request contains the position
+//	tx.TellAt(key, tx.Soon(), req)                            the same for work that people can begin again and again: the latest replaces the others
 //	tx.Signal(event), tx.SignalTo(users, event)               sends an event that may be lost; tx.SignalUnsigned leaves out its author
 //	tx.EmitLast(event, user), tx.EmitUnsigned(event)          emits the last event that a user receives; emits an event without its author
 //	tx.DropMessages(from, through)                            deletes messages from the log; also emit an event about it

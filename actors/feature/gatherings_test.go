@@ -75,6 +75,24 @@ func TestHundredsMoveUpAreToldAndAreForgottenInPages(t *testing.T) {
 	}
 }
 
+// The tells of a tribe wait in one line, with those of its bans and erasures.
+func TestManyMovesTellManyGuestsOnce(t *testing.T) {
+	o := newOuting(t, 200, &pb.CreateGatheringRequest{})
+	for _, p := range o.people[1:] {
+		o.answer(p, pb.Attendance_GOING)
+	}
+	for minute := range 10 {
+		starts := fmt.Sprintf("2026-01-10T11:0%d", minute)
+		do[*pb.MoveGatheringResponse](o.server, o.people[0], "Gatherings.Move", &pb.MoveGatheringRequest{ConversationId: o.tribe, Seq: o.seq, Starts: starts, Ends: "2026-01-10T12:00"})
+	}
+	if n := o.told(pb.PostNotice_RESCHEDULED); n != 30 {
+		t.Errorf("the moves themselves have told %d people, want one page", n)
+	}
+	if o.after(time.Second); o.told(pb.PostNotice_RESCHEDULED) != 199 {
+		t.Errorf("%d were told, want all 199", o.told(pb.PostNotice_RESCHEDULED))
+	}
+}
+
 func TestAllWhoWouldHaveComeHearThatThePostWasDeleted(t *testing.T) {
 	o := newOuting(t, 251, &pb.CreateGatheringRequest{Seats: 120})
 	for _, p := range o.people[1:250] {

@@ -239,7 +239,8 @@ func sweepPage(tx *entity.Tx, req *pb.SweepAlbumsRequest) (*pb.SweepAlbumsRespon
 	last, looked, removed := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}, 0, 0
 	for key, entry := range conversation.AlbumEntries.ScanAfter(tx, nil, last) {
 		if looked++; looked > maxItems || removed == clearedAtOnce || removed > 0 && key.Seq != last.Seq {
-			tx.Continue(&pb.SweepAlbumsRequest{Member: req.Member, Seq: last.Seq, ItemId: last.Id})
+			next := &pb.SweepAlbumsRequest{Member: req.Member, Seq: last.Seq, ItemId: last.Id}
+			tx.TellAtUnsigned(entity.Key(nil).U32(req.Member), tx.Soon(), next) // A ban can be repeated.
 			break
 		}
 		if last = key; entry.By == req.Member {

@@ -6,7 +6,6 @@
 package comments
 
 import (
-	"time"
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
@@ -144,9 +143,9 @@ func removed(tx *entity.Tx, req *pb.RemoveRequest) error {
 	return nil
 }
 
-// clearBefore uses a timer, because it replaces the last one: however often a ban is repeated, there is one walk through the threads.
+// clearBefore goes on with the one walk through the threads that there is for a person, however often their ban is repeated.
 func clearBefore(tx *entity.Tx, user, post uint64) {
-	tx.TellAtUnsigned(pb.MemberKey{User: user}.AppendTo(nil), tx.Now().Add(time.Millisecond), &pb.ClearThreadsRequest{User: user, Before: post})
+	tx.TellAtUnsigned(pb.MemberKey{User: user}.AppendTo(nil), tx.Soon(), &pb.ClearThreadsRequest{User: user, Before: post})
 }
 
 // forgotten ends the walk for an erased person, whose id somebody else may get.

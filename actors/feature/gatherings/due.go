@@ -72,7 +72,7 @@ func (g gathering) settle(tx *entity.Tx) (ended bool) {
 		return ended
 	}
 	if conversation.OpenGatherings.Put(tx, pb.OpenGatheringKey{Seq: g.seq}, row); left == 0 {
-		next = tx.Now().Add(time.Millisecond) // Later than the timer that may be running now.
+		next = tx.Soon()
 	}
 	tx.TellAtUnsigned(g.timer(), next, &pb.TickGatheringRequest{Seq: g.seq})
 	return ended
@@ -159,10 +159,25 @@ func tellPage(tx *entity.Tx, req *pb.TellGatheredRequest) (*pb.TellGatheredRespo
 			d.notify(tx, m.UserId, req.Why)
 		}
 	}
-	if len(next.Dates) > 0 {
+	switch {
+	case len(next.Dates) == 0:
+	case req.Why == pb.PostNotice_RESCHEDULED:
+		tx.TellAt(walkOf(next), tx.Soon(), next)
+	case req.Why == 0:
+		tx.TellAtUnsigned(walkOf(next), tx.Soon(), next)
+	default: // Each of the others happens once to a date.
 		tx.Continue(next)
 	}
 	return &pb.TellGatheredResponse{}, nil
+}
+
+// walkOf returns the key of a walk that an organiser can begin at will. A later one with the same reason and dates replaces it.
+func walkOf(req *pb.TellGatheredRequest) entity.Key {
+	dates := uint64(0)
+	for _, number := range req.Dates {
+		dates |= 1 << number // There are at most 53.
+	}
+	return entity.Key(nil).U64(req.Seq).U32(uint32(req.Why)).U64(dates)
 }
 
 // page returns the next members whom a request concerns, and the request for those after them.
