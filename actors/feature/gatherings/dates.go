@@ -67,6 +67,14 @@ func newDate(now, starts, ends time.Time) *pb.Gathering_Date {
 	return d
 }
 
+// requireInTime refuses a date that its post would call off by deleting itself, so many seconds after it was posted; 0: never.
+func requireInTime(d *pb.Gathering_Date, posted time.Time, seconds uint32) error {
+	if life := time.Duration(seconds) * time.Second; life != 0 && d.EndsAt > posted.Add(life).UnixMilli() {
+		return entity.Errorf(entity.Conflict, "this post deletes itself after %s, and the gathering must be over by then", conversation.Period(life))
+	}
+	return nil
+}
+
 // span reads the beginning and the end of a date.
 func span(now time.Time, zoneName, from, to string) (starts, ends time.Time, err error) {
 	zone := entity.Zone(zoneName)

@@ -119,7 +119,7 @@ func create(tx *entity.Tx, req *pb.CreateGatheringRequest) (*pb.CreateGatheringR
 		return nil, err
 	}
 	content, err := text(tx, req.Title, req.Description)
-	if err := cmp.Or(err, g.validate()); err != nil {
+	if err := cmp.Or(err, g.validate(), requireInTime(g.Dates[len(g.Dates)-1], tx.Now(), conversation.Of(tx).AutoDeleteSeconds)); err != nil {
 		return nil, err
 	}
 	if g.seq, err = conversation.Publish(tx, &pb.MessageSent{Content: content}, req.Readers); err != nil {
@@ -286,7 +286,7 @@ func (g gathering) requireSeats(tx *entity.Tx, dates []uint32) error {
 }
 
 func move(tx *entity.Tx, req *pb.MoveGatheringRequest) (*pb.MoveGatheringResponse, error) {
-	_, g, err := requireChanger(tx, req.Seq)
+	post, g, err := requireChanger(tx, req.Seq)
 	if err != nil {
 		return nil, err
 	}
@@ -304,6 +304,9 @@ func move(tx *entity.Tx, req *pb.MoveGatheringRequest) (*pb.MoveGatheringRespons
 		return &pb.MoveGatheringResponse{}, nil // Nothing changes, so there is no event.
 	case i > 0 && to.StartsAt <= g.Dates[i-1].StartsAt, i+1 < len(g.Dates) && to.StartsAt >= g.Dates[i+1].StartsAt:
 		return nil, entity.Errorf(entity.Invalid, "a date must stay between the dates before and after it")
+	}
+	if err := requireInTime(to, tx.Happened(post), post.Body.(*pb.MessageSent).AutoDeleteSeconds); err != nil {
+		return nil, err
 	}
 	g.Dates[i] = to
 	g.tell(tx, pb.PostNotice_RESCHEDULED, d.number)
