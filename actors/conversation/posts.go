@@ -12,8 +12,8 @@ import (
 // erasure work for it, too. But a membership does not say who may read it. A Reader decides that at each reading: it
 // is a part of the conversation's Reach, which every door uses.
 
-// Like is the reaction that counts as a like.
-const Like = "❤"
+// Like is the reaction that counts as a like: the red heart as keyboards send it.
+const Like = "\u2764\ufe0f"
 
 // MaxChosen bounds the people who can be chosen as the readers of a post. Their numbers are in one row.
 const MaxChosen = 100

@@ -233,7 +233,7 @@ var acts = []act{
 		t.call(user, "Receipts.MarkDelivered", &pb.MarkDeliveredRequest{ConversationId: p.id, Seq: seq})
 	}, false},
 	{10, func(t *town, p *place, user string, seq uint64) {
-		emoji := [][]string{nil, {"👍"}, {"❤"}, {"👍", "🎉"}}[t.world.rng.IntN(4)]
+		emoji := [][]string{nil, {"👍"}, {"❤️"}, {"👍", "🎉"}}[t.world.rng.IntN(4)]
 		t.call(user, "Reactions.React", &pb.ReactRequest{ConversationId: p.id, Seq: seq, Emoji: emoji})
 	}, false},
 	{6, func(t *town, p *place, user string, seq uint64) {

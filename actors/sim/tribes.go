@@ -103,8 +103,8 @@ func (d *driver) quarrel() {
 	}
 	d.pause()
 	d.planOneOf(all[0],
-		&pb.ReactRequest{ConversationId: id, Seq: post, Emoji: []string{"❤"}},
-		&pb.ReactRequest{ConversationId: thread, Seq: firstComment, Emoji: []string{"❤"}},
+		&pb.ReactRequest{ConversationId: id, Seq: post, Emoji: []string{"❤️"}},
+		&pb.ReactRequest{ConversationId: thread, Seq: firstComment, Emoji: []string{"❤️"}},
 		&pb.SetFavouriteRequest{ConversationId: id, Seq: post, On: true},
 		&pb.NoteBrowsedRequest{ConversationId: id, Seq: post},
 		&pb.EditRequest{ConversationId: thread, Seq: firstComment, Content: d.content()},

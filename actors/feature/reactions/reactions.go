@@ -21,7 +21,7 @@ var Feature = entity.Feature{Name: "reactions", Parts: []entity.Part{
 	entity.After(expired),
 	entity.Verify(pb.Kind_CONVERSATION, check),
 }, Trial: entity.Trial{
-	Values: map[string][]string{"emoji": {"👍", "❤", "🎉"}},
+	Values: map[string][]string{"emoji": {"👍", conversation.Like, "🎉"}},
 }}
 
 var (
@@ -57,12 +57,16 @@ func react(tx *entity.Tx, req *pb.ReactRequest) (*pb.ReactResponse, error) {
 	case sent.Revoked:
 		return nil, conversation.Revoked(req.Seq)
 	}
-	if err := validate(tx.Policy(), req.Emoji); err != nil {
+	emoji := make([]string, len(req.Emoji))
+	for i, e := range req.Emoji {
+		emoji[i] = usual(e)
+	}
+	if err := validate(tx.Policy(), emoji); err != nil {
 		return nil, err
 	}
 	key := pb.ReactionKey{Seq: req.Seq, Member: me.Number}
 	old, _ := conversation.Reactions.Get(tx, key)
-	if slices.Equal(old.GetEmoji(), req.Emoji) {
+	if slices.Equal(old.GetEmoji(), emoji) {
 		return &pb.ReactResponse{}, nil // Nothing changes, so there is no event.
 	}
 	changed := tx.Head().Seq
@@ -70,14 +74,14 @@ func react(tx *entity.Tx, req *pb.ReactRequest) (*pb.ReactResponse, error) {
 	if !quiet {
 		changed++ // The seq of the event that is emitted below.
 	}
-	all, err := count(tx, req.Seq, changed, me.Number, old.GetEmoji(), req.Emoji)
+	all, err := count(tx, req.Seq, changed, me.Number, old.GetEmoji(), emoji)
 	if err != nil {
 		return nil, err
 	}
-	if len(req.Emoji) == 0 {
+	if len(emoji) == 0 {
 		conversation.Reactions.Delete(tx, key)
 	} else {
-		conversation.Reactions.Put(tx, key, &pb.Reaction{Emoji: req.Emoji, At: tx.Now().UnixMilli(), Seq: changed})
+		conversation.Reactions.Put(tx, key, &pb.Reaction{Emoji: emoji, At: tx.Now().UnixMilli(), Seq: changed})
 	}
 	if !quiet {
 		tx.Emit(&pb.Reacted{Seq: req.Seq})
@@ -86,6 +90,14 @@ func react(tx *entity.Tx, req *pb.ReactRequest) (*pb.ReactResponse, error) {
 		tx.Signal(&pb.ReactionsNow{Seq: req.Seq, Counts: show(tx, all, false)})
 	}
 	return &pb.ReactResponse{Seq: changed}, nil
+}
+
+// usual gives the heart one spelling, so that each counts as a like. Without U+FE0F it is the same character.
+func usual(emoji string) string {
+	if emoji == "\u2764" {
+		return conversation.Like
+	}
+	return emoji
 }
 
 func validate(p *entity.Policy, emoji []string) error {
@@ -282,7 +294,7 @@ func actors(v *entity.View, req *pb.ReactionActorsRequest) (*pb.ReactionActorsRe
 			break
 		}
 		last = key.Member
-		if reach.Covers(r.Seq) && (req.Emoji == "" || slices.Contains(r.Emoji, req.Emoji)) {
+		if reach.Covers(r.Seq) && (req.Emoji == "" || slices.Contains(r.Emoji, usual(req.Emoji))) {
 			resp.Actors = append(resp.Actors, &pb.ReactionActor{UserId: conversation.Name(v, last), Emoji: r.Emoji, At: r.At})
 		}
 	}

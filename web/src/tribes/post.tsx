@@ -172,7 +172,7 @@ export function Folded({ whole, children }: { whole?: boolean; children: Compone
 }
 
 /** heart is the reaction that the server counts as a like. */
-const heart = '❤';
+const heart = '❤️';
 
 /** Like shows the person's own at once, also while it is on its way. */
 export function Like({ conversation: conversation_id, item, renew, may, small }: { conversation: number; item: PostItem | CommentItem; renew: () => Promise<void>; may: boolean; small?: boolean }) {
