@@ -31,6 +31,8 @@ func give(tx *entity.Tx, req *pb.GiveConsentRequest) (*pb.GiveConsentResponse, e
 	switch {
 	case !p.Offered(tx):
 		return nil, entity.Errorf(entity.Unsupported, "this server does not offer what %q is for", p.Name)
+	case req.Version == 0:
+		return nil, entity.Errorf(entity.Invalid, "version is missing: send that of the text which was shown, from Consents.List")
 	case req.Version != p.Version:
 		return nil, entity.Errorf(entity.Conflict, "this text has changed; read the new one before you agree")
 	case user.Consented(tx, p):

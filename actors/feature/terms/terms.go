@@ -67,6 +67,8 @@ func accept(tx *entity.Tx, req *pb.AcceptTermsRequest) (*pb.AcceptTermsResponse,
 	switch {
 	case current == nil:
 		return nil, entity.Errorf(entity.NotFound, "this server has no terms")
+	case req.Version == 0:
+		return nil, entity.Errorf(entity.Invalid, "version is missing: send that of the text which was shown, from Terms.Get")
 	case req.Version != current.Number:
 		return nil, entity.Errorf(entity.Conflict, "the terms have changed; read version %d before you accept it", current.Number)
 	case user.LastConsent(tx, user.Terms).GetVersion() == req.Version:
