@@ -86,9 +86,7 @@ func (d *Door) addAI(ai AI) {
 		r := d.addRoute(methodPath+path, path, d.authenticated(d.received(d.limited(d.registered(func(x *exchange) *problem {
 			return d.inquire(x, answer)
 		})))), verb)
-		rules := *d.registry.ByName(rulesOf)
-		rules.Name = methodPath + path // For errors, and for the security log of somebody as whom a key acts.
-		r.method, r.ai = &rules, true
+		r.method, r.ai = d.rulesAt(methodPath+path, rulesOf), true
 		r.options = [][2]string{{fasthttp.HeaderAccessControlAllowHeaders, "Authorization, *"}} // The SDKs send many fields of their own.
 		return r
 	}

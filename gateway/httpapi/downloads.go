@@ -28,7 +28,7 @@ const (
 // addDownloads adds the route of all files.
 func (d *Door) addDownloads() {
 	r := d.addRoute(filesPath, "file", d.linked(d.authenticated(d.limited(d.registered(d.fetch)))), fasthttp.MethodGet, fasthttp.MethodHead)
-	r.method, r.below = d.registry.ByName(fileRules), true
+	r.method, r.below = d.rulesAt(filesPath, fileRules), true
 }
 
 // placed returns the file that the address of a request names.

@@ -151,7 +151,7 @@ func (d *Door) addExport(exporter Exporter) {
 	r := d.addRoute(exportPath, "export", d.authenticated(d.received(d.limited(d.registered(func(x *exchange) *problem {
 		return d.export(x, exporter)
 	})))), fasthttp.MethodGet)
-	r.method = d.registry.ByName(exportRules)
+	r.method = d.rulesAt(exportPath, exportRules)
 }
 
 // export answers with a stream. The file is written by another goroutine, which ends with the

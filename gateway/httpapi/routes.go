@@ -57,6 +57,13 @@ func (d *Door) addRoute(path, name string, serve step, verbs ...string) *route {
 	return r
 }
 
+// rulesAt returns a method whose rules apply at a path. Errors name the path, and so does the security log of somebody as whom a key acts.
+func (d *Door) rulesAt(path, method string) *entity.Method {
+	rules := *d.registry.ByName(method)
+	rules.Name = path
+	return &rules
+}
+
 // addPage adds a page with constant content.
 func (d *Door) addPage(path, name, contentType string, body []byte) {
 	d.addRoute(path, name, func(x *exchange) *problem {

@@ -46,7 +46,7 @@ func (d *Door) addUploads() {
 	all := d.addRoute(uploadsPath, "upload", guarded(d.create), fasthttp.MethodPost)
 	one := d.addRoute(uploadsPath+"/", "upload", guarded(d.upload), fasthttp.MethodHead, fasthttp.MethodPatch, fasthttp.MethodDelete, fasthttp.MethodPost)
 	for _, r := range []*route{all, one} {
-		r.method = d.registry.ByName(uploadRules)
+		r.method = d.rulesAt(uploadsPath, uploadRules)
 		r.options = [][2]string{{"Tus-Resumable", tusVersion}, {"Tus-Version", tusVersion}, {"Tus-Extension", tusExtensions}, {"Tus-Checksum-Algorithm", "sha1,sha256"}}
 	}
 	one.below = true
