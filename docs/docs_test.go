@@ -61,7 +61,7 @@ func TestNoQuotaIsRefusedAsIfItWouldPass(t *testing.T) {
 	}
 }
 
-// The scripts have the real outcomes of calls. If this fails after `make generate`, then
+// The scripts have the real outcomes of calls. If this still fails after `make generate`, then
 // tools/generate/effects.go cannot follow the way in which a handler is written.
 func TestTheReferenceHasAllThatTheScriptsShow(t *testing.T) {
 	methods, checked := map[string]*method{}, map[string]int{}
@@ -83,7 +83,7 @@ func TestTheReferenceHasAllThatTheScriptsShow(t *testing.T) {
 			for line := range strings.SplitSeq(outcome, "\n") {
 				kind, listed := lists(methods[words[1]], file, line)
 				if checked[kind]++; !listed && !(held && kind == "later") {
-					t.Errorf("%s: the reference of %s lacks %q", file, words[1], line)
+					t.Errorf("%s: the reference of %s lacks %q; run make generate", file, words[1], line)
 				}
 			}
 			held = slices.Contains(words, "hold")
@@ -124,6 +124,15 @@ func TestAMethodHasOnlyItsOwnEffects(t *testing.T) {
 	s := example("baba")
 	says(t, s, "/docs/Messages.Edit.md", "`MessageEdited`", "`edit_window`", "only the author of a message can edit it", "!`PollVoted`", "!revoke_window")
 	says(t, s, "/docs/SignIn.Refresh.md", "there is no valid refresh token", "!AccountErased", "!passkey")
+}
+
+func TestAMethodListsNothingOfSharedCodeThatItNeverMeets(t *testing.T) {
+	s := example("baba")
+	says(t, s, "/docs/Tribes.Create.md", "looks like this one", "`max_tribes_owned`", "`TribeFounded`", "!waveform", "!live location", "!max_caption_utf16", "!LiveEnded")
+	says(t, s, "/docs/Posts.List.md", "!are closed", "!cannot …")
+	says(t, s, "/docs/Gatherings.Create.md", "this time has passed", "`MessageSent`", "!AnswerAwaited", "!a poster")
+	says(t, s, "/docs/Rooms.Say.md", "!AnswerEnded")
+	says(t, s, "/docs/Messages.Send.md", "`max_text_utf16`", "`AnswerAwaited`")
 }
 
 func TestAFeatureOfOnesOwnIsInTheReferenceOfItsServerOnly(t *testing.T) {

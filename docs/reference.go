@@ -87,15 +87,15 @@ func (s *site) methodPage(m *method) string {
 	}
 	if len(m.Later) > 0 {
 		b.line("\nIn some cases, later or in other logs: %s.", codes(m.Later))
-	} else if len(m.Events) == 0 {
+	} else if m.ReadOnly() {
 		b.line("None.")
+	} else if len(m.Events) == 0 {
+		b.line("None of its own.")
 	}
 	b.line("\n## Limits\n\n%s\nThe [size of a request](calls.md#message-size) and the [rate of requests](limits.md) are limited for all methods.", s.limitsTable(m.Limits))
-	b.line("\n## Refusals\n\nThe [common errors](calls.md#errors) apply to every method.")
+	b.line("\n## Refusals\n\nThe [common errors](calls.md#errors) apply to every method. " +
+		"Checks that many methods share, as of membership, rights and contents, can refuse with other sentences, so decide by the code.")
 	refusals := s.refusals(m)
-	if len(refusals) > 0 {
-		b.line("These are in the code that this one uses; some occur only when other methods use it.")
-	}
 	for _, name := range names(refusals) {
 		code, _ := entity.CodeOfName(name)
 		b.line("\n### `%s` %d\n\n- %s", name, code.HTTP(), prose(strings.Join(refusals[name], "\n- ")))

@@ -34,7 +34,6 @@ type code struct {
 	bodies map[types.Object]piece  // of functions, and the values of package variables
 	keys   map[types.Object]string // the names of policy keys, by their variables
 	parts  map[string][]piece      // handlers and hooks, by the Go type of their request or event
-	homes  map[string]*types.Info  // the package of the handler, by the Go type of its request
 }
 
 // A piece is a piece of code.
@@ -42,6 +41,8 @@ type piece struct {
 	node ast.Node
 	pkg  *packages.Package
 }
+
+func (p piece) inDesk() bool { return p.pkg.PkgPath == module+"/"+deskDir }
 
 // loadCode reads the features as they are with the fresh files. It returns nil if there are none.
 // It accepts code that does not compile, because handlers are written after their types are generated.
@@ -64,7 +65,7 @@ func loadCode(root string, c contract, fresh map[string][]byte) (*code, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the handlers: %w", err)
 	}
-	all := &code{c, map[types.Object]piece{}, map[types.Object]string{}, map[string][]piece{}, map[string]*types.Info{}}
+	all := &code{c, map[types.Object]piece{}, map[types.Object]string{}, map[string][]piece{}}
 	for pkg := range packages.Postorder(loaded) {
 		for _, file := range pkg.Syntax {
 			if strings.HasPrefix(pkg.PkgPath, module+"/") && !ast.IsGenerated(file) {
@@ -171,7 +172,7 @@ func branch(body piece, request string) (run []piece) {
 		}
 		run = append(run, piece{s, body.pkg})
 	}
-	return run
+	return nil // Another desk answers it.
 }
 
 func (c *code) variable(v types.Object, value piece) {
@@ -192,14 +193,11 @@ func (c *code) part(pkg *packages.Package, call *ast.CallExpr) {
 	if goType(pkg.TypesInfo.TypeOf(call)) != kernel+".Part" || len(call.Args) == 0 {
 		return
 	}
-	switch kind := kernelCall(pkg.TypesInfo, call); kind {
+	switch kernelCall(pkg.TypesInfo, call) {
 	case "Command", "Query", "Before", "After":
 		if f, ok := pkg.TypesInfo.TypeOf(call.Args[0]).(*types.Signature); ok && f.Params().Len() == 2 {
 			on := goType(f.Params().At(1).Type())
 			c.parts[on] = append(c.parts[on], piece{call.Args[0], pkg})
-			if kind == "Command" {
-				c.homes[on] = pkg.TypesInfo
-			}
 		}
 	case "Define", "": // Shared code wraps Define: conversation.Content.
 		c.parts[definitions] = append(c.parts[definitions], piece{call, pkg})

@@ -14,11 +14,11 @@ import (
 	"golang.org/x/tools/go/types/typeutil"
 )
 
-// effects are what the code of a method can reach, whatever its conditions are. So they may have
-// more than ever happens. A test of package docs checks that they have all that the scripts show.
+// effects are what a method is known to do: what the code says that only it uses, and what the scripts show of
+// the code that it shares. All that it can reach would be several times as much, most of which never happens.
 type effects struct {
 	Events []string `json:"events,omitempty"` // of the call itself
-	Later  []string `json:"later,omitempty"`  // of its tells, and of its own feature's timers
+	Later  []string `json:"later,omitempty"`  // of its tells
 	// "code: sentence". In a sentence, {key} is the value of a policy key and … is any other value.
 	Refusals []string `json:"refusals,omitempty"`
 	Limits   []string `json:"limits,omitempty"` // policy keys
@@ -48,15 +48,24 @@ type set map[string]bool
 
 func (s set) sorted() []string { return slices.Sorted(maps.Keys(s)) }
 
+// add adds all texts but "".
+func (s set) add(texts ...string) set {
+	for _, text := range texts {
+		s[text] = true
+	}
+	delete(s, "")
+	return s
+}
+
 // A walk follows the code from a handler to everything that it names.
 type walk struct {
 	*code
-	server string      // whose hooks count, besides Kith's
-	home   *types.Info // the package of the method's handler
-	tells  bool        // it follows commands to other entities
+	server string // whose hooks count, besides Kith's
+	own    bool   // it stays in the packages of the handler and of the hooks before it
 	seen   map[visit]bool
 
-	emitted, refusals, limits set
+	emitted, refusals map[site]bool
+	limits            set
 }
 
 // A visit is a piece of code with the known values of its parameters.
@@ -68,19 +77,68 @@ type visit struct {
 // values has what variables stand for in a sentence.
 type values map[types.Object]string
 
-func (c *code) effectsOf(request, server string) effects {
-	from := func(tells bool) *walk {
-		w := &walk{c, server, c.homes[request], tells, map[visit]bool{}, set{}, set{}, set{}}
-		w.run(request)
-		return w
+// A site is where code refuses or emits something.
+type site struct {
+	text string // the refusal, or the name of the event
+	at   token.Pos
+	desk bool // it is in the gateway, whose methods have no scripts
+}
+
+func (c *code) walkFrom(request, server string, own bool) *walk {
+	w := &walk{c, server, own, map[visit]bool{}, map[site]bool{}, map[site]bool{}, set{}}
+	w.run(request)
+	return w
+}
+
+// effectsOf returns the effects of all methods in a server.
+func (c *code) effectsOf(server string, shown map[string]effects) map[string]effects {
+	walks, users := map[string]*walk{}, map[site]int{}
+	for request, m := range c.requests {
+		if m.offered {
+			walks[request] = c.walkFrom(request, server, true)
+			for _, sites := range []map[site]bool{walks[request].emitted, walks[request].refusals} {
+				for s := range sites {
+					users[s]++
+				}
+			}
+		}
 	}
-	now := from(false)
-	e := effects{Refusals: now.refusals.sorted(), Limits: now.limits.sorted()}
-	if !c.requests[request].query {
-		e.Events = now.emitted.sorted()
-		e.Later = minus(from(true).emitted.sorted(), e.Events)
+	all := map[string]effects{}
+	for request, w := range walks {
+		m := c.requests[request]
+		refusals := texts(w.refusals, func(s site) bool { return users[s] == 1 || s.desk })
+		reached := texts(c.walkFrom(request, server, false).refusals, func(site) bool { return true }).sorted()
+		for _, refusal := range shown[m.name].Refusals {
+			refusals.add(sentenceOf(refusal, reached))
+		}
+		for _, refusal := range reached {
+			if !m.gateway && strings.HasPrefix(refusal, "exhausted") { // A test of package docs forbids it.
+				refusals.add(refusal)
+			}
+		}
+		for refusal := range refusals {
+			for _, value := range placeholder.FindAllStringSubmatch(refusal, -1) {
+				w.limits.add(value[1])
+			}
+		}
+		e := effects{Refusals: refusals.sorted(), Limits: w.limits.sorted()}
+		if !m.query {
+			e.Events = texts(w.emitted, func(s site) bool { return users[s] == 1 || m.gateway }).add(shown[m.name].Events...).sorted()
+			e.Later = minus(set{}.add(shown[m.name].Later...).sorted(), e.Events)
+		}
+		all[m.name] = e
 	}
-	return e
+	return all
+}
+
+func texts(sites map[site]bool, counts func(site) bool) set {
+	all := set{}
+	for s := range sites {
+		if counts(s) {
+			all.add(s.text)
+		}
+	}
+	return all
 }
 
 // run follows the handler and the hooks of a request or an event.
@@ -108,19 +166,32 @@ func (w *walk) follow(p piece, arguments string, known values) {
 				delete(known, info.ObjectOf(name))
 			}
 		case *ast.CompositeLit:
-			w.literal(p, goType(info.TypeOf(n)))
+			w.literal(p, goType(info.TypeOf(n)), n.Pos())
 		case *ast.CallExpr:
 			called[origin(typeutil.Callee(info, n))] = true
-			return w.call(info, n, known)
+			return w.call(p, n, known)
 		case *ast.Ident:
 			if o := origin(info.Uses[n]); w.keys[o] != "" {
 				w.limits[w.keys[o]] = true
 			} else if !called[o] {
-				w.follow(w.bodies[o], "", values{})
+				w.enter(p, w.bodies[o], "", values{})
 			}
 		}
 		return true
 	})
+}
+
+// enter follows a name from one piece to another. Of shared code, an own walk takes only the limits that the first piece names.
+func (w *walk) enter(from, to piece, arguments string, known values) {
+	if !w.own || to.node == nil || to.pkg == from.pkg {
+		w.follow(to, arguments, known)
+		return
+	}
+	for n := range ast.Preorder(to.node) {
+		if name, ok := n.(*ast.Ident); ok && w.keys[to.pkg.TypesInfo.Uses[name]] != "" {
+			w.limits[w.keys[to.pkg.TypesInfo.Uses[name]]] = true
+		}
+	}
 }
 
 // origin returns the declared function for an instance of a generic one.
@@ -144,36 +215,36 @@ func (w *walk) assign(info *types.Info, s *ast.AssignStmt, known values) {
 
 // literal assumes that code makes an event to emit it, and a request to send it. Messages are also
 // made to rewrite or to show them, so they count only where they are emitted.
-func (w *walk) literal(in piece, name string) {
+func (w *walk) literal(in piece, name string, at token.Pos) {
 	if e, ok := w.events[name]; ok && !e.history {
-		w.emit(name)
+		w.emit(name, at)
 	}
-	waits := in.pkg.PkgPath == module+"/"+deskDir // The gateway passes on what its commands refuse.
-	if m, ok := w.requests[name]; ok && (m.query || w.tells || waits) {
+	waits := in.inDesk() // The gateway passes on what its commands refuse.
+	if m, ok := w.requests[name]; ok && (m.query && !w.own || waits) {
 		w.run(name)
 	}
 }
 
-func (w *walk) emit(name string) {
+func (w *walk) emit(name string, at token.Pos) {
 	if e, ok := w.events[name]; ok {
-		w.emitted[e.name] = true
-		w.run(name)
+		if w.emitted[site{text: e.name, at: at}] = true; !w.own {
+			w.run(name)
+		}
 	}
 }
 
 // call follows a call, and reports whether its arguments count.
-func (w *walk) call(info *types.Info, call *ast.CallExpr, known values) bool {
+func (w *walk) call(in piece, call *ast.CallExpr, known values) bool {
+	info := in.pkg.TypesInfo
 	switch name := kernelCall(info, call); {
 	case name == "CancelTold":
 		return false
-	case (name == "TellAt" || name == "WaitUntil") && w.tells && info != w.home:
-		return false // Otherwise each sign-in would lead to the deletion of an idle account.
 	case name == "Defined":
 		w.run(definitions)
 	case name == "Errorf" && len(call.Args) >= 2:
-		w.refusal(info, call.Args, known)
+		w.refusal(in, call.Args, known)
 	case strings.HasPrefix(name, "Emit") && len(call.Args) > 0:
-		w.emit(goType(info.TypeOf(call.Args[0])))
+		w.emit(goType(info.TypeOf(call.Args[0])), call.Pos())
 	}
 	callee := origin(typeutil.Callee(info, call))
 	passed, arguments := values{}, ""
@@ -184,23 +255,25 @@ func (w *walk) call(info *types.Info, call *ast.CallExpr, known values) bool {
 			arguments += value + "\n"
 		}
 	}
-	w.follow(w.bodies[callee], arguments, passed)
+	w.enter(in, w.bodies[callee], arguments, passed)
 	return true
 }
 
-func (w *walk) refusal(info *types.Info, args []ast.Expr, known values) {
+func (w *walk) refusal(in piece, args []ast.Expr, known values) {
+	info := in.pkg.TypesInfo
 	if info.Types[args[0]].Value == nil {
 		return // It passes on the code of another refusal.
 	}
 	name := types.ExprString(args[0])
 	name = strings.ToLower(wordStart.ReplaceAllString(name[strings.LastIndexByte(name, '.')+1:], "_$0"))
 	next := 1
-	w.refusals[name+": "+verb.ReplaceAllStringFunc(w.value(info, args[1], known), func(verb string) string {
+	text := name + ": " + verb.ReplaceAllStringFunc(w.value(info, args[1], known), func(verb string) string {
 		if next++; next >= len(args) || verb != "%s" && verb != "%d" {
 			return anyValue
 		}
 		return w.value(info, args[next], known)
-	})] = true
+	})
+	w.refusals[site{text, args[0].Pos(), in.inDesk()}] = true
 }
 
 // value returns what a sentence says in the place of an expression.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"maps"
 	"reflect"
 	"strings"
 
@@ -61,7 +62,11 @@ func addFacts(root string, request *pluginpb.CodeGeneratorRequest, fresh map[str
 			continue
 		}
 		if all[f.Desc.Package()] == nil {
-			all[f.Desc.Package()] = &facts{map[protoreflect.FullName]string{}, code.methods(server)}
+			shown, err := readScripts(root, server)
+			if err != nil {
+				return err
+			}
+			all[f.Desc.Package()] = &facts{map[protoreflect.FullName]string{}, code.methods(server, shown)}
 		}
 		all[f.Desc.Package()].file(f)
 	}
@@ -129,21 +134,15 @@ func serverOf(pkg string) string {
 }
 
 // methods returns the effects of Kith's methods. For another server it returns those of its own
-// methods, and what its hooks add to Kith's.
-func (c *code) methods(server string) map[string]effects {
-	all := map[string]effects{}
-	for request, m := range c.requests {
-		if !m.offered {
-			continue
-		}
-		e := c.effectsOf(request, server)
-		if server != "" {
-			e = e.without(c.effectsOf(request, ""))
-		}
-		if !reflect.ValueOf(e).IsZero() {
-			all[m.name] = e
+// methods, and what its hooks and its scripts add to Kith's.
+func (c *code) methods(server string, shown map[string]effects) map[string]effects {
+	all := c.effectsOf(server, shown)
+	if server != "" {
+		for name, kiths := range c.effectsOf("", nil) {
+			all[name] = all[name].without(kiths)
 		}
 	}
+	maps.DeleteFunc(all, func(_ string, e effects) bool { return reflect.ValueOf(e).IsZero() })
 	return all
 }
 

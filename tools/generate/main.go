@@ -1,6 +1,6 @@
 // Generate generates Go code from every .proto file of the repository, in actors/pb or, if
 // go_package says so, next to the source. It also generates the types of the web client, and
-// what the API reference says about each method, for which it reads the handlers.
+// what the API reference says about each method, for which it reads the handlers and the scripts.
 //
 // It needs only Go. The compiler (protocompile) and the plugins (protoc-gen-go and
 // protoc-gen-go-vtproto) are libraries, so go.sum fixes everything that affects the
