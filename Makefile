@@ -1,5 +1,5 @@
 # One line per target; CI calls the same targets a person does. `make help` lists them.
-.PHONY: help run build test check lint unit race sim soak attack clients browsers docs pictures fuzz bench generate fresh web tools nightly clean
+.PHONY: help run build test check lint feature unit race sim soak attack clients browsers docs pictures fuzz bench generate fresh web tools nightly clean
 SHELL := /bin/bash
 GO ?= go
 STATICCHECK := $(GO) run -modfile tools/go.mod honnef.co/go/tools/cmd/staticcheck
@@ -21,6 +21,11 @@ check: lint fresh ## what needs no running server: format, vet, staticcheck, gen
 
 lint:     ## gofmt, vet, staticcheck
 	@scripts/lint
+
+feature: generate ## the tests that every feature has to pass; ONLY=polls makes it quick
+	$(GO) test ./actors/feature -run 'Test(EveryFeatureAgrees|Scripts|WhoSeesWhat|EachRowElsewhere|StrangersLearnNothing|TwoTenants|NoCallGives|EveryCallSurvives|OtherMethodsTake)|TestWhatOthersNotice/^$(ONLY)'
+	$(GO) test ./actors ./actors/pb ./policies ./archive ./docs ./cmd/settings -run 'Test(TheRepository|Numbers|Each|EveryMethod|TheReference|NoQuota|TheTableOfKeys|TheListNames)'
+	cd test/clients && $(GO) test -run 'TestEveryMethodOfAConversationIsInTheTable' .
 
 unit:     ## all Go tests of this module
 	$(GO) test ./...

@@ -7,9 +7,13 @@
 //	actors/feature/polls/polls.txt     a script that shows and tests it
 //	actors/feature/polls/polls.seen    who sees and notices what
 //
-// All other files that change are generated. Ask before you change any other file. Follow the
-// order of this page. The server does not start until every rpc has a handler and feature.go
-// lists the feature; the error message names what is missing.
+// Follow the order of this page, and then run `make feature ONLY=polls`: each failure says what is missing. Besides these, you write
+//
+//	policies/words/{ru,zh}.txt    the words of new tables, which people read in the copy of their data
+//	test/clients/doors_test.go    a row in `trials` for each method with a conversation_id
+//	web/src/text/refusals.json    the refusals that a screen shows
+//	docs/, CHANGELOG.md           what it promises, in its guide; and one line
+//	DECISIONS.md                  why, if you had to change what features share
 //
 // # The API
 //
@@ -57,7 +61,7 @@
 //   - Numbers are permanent. Use the next free block of 16 for events and of 8 for tables.
 //     actors/pb/testdata/numbers.golden lists the numbers in use.
 //   - Each method for clients and each event has a comment, which /docs shows. Their events, refusals
-//     and limits are read from your Go code: run `make generate` again when it changes.
+//     and limits are read from your Go code and your script: run `make generate` again when these change.
 //   - since is the value of entity.Contract: 1 until the first release.
 //
 // Then run `make generate`, and accept the new numbers with `go test ./actors/pb -rewrite`.
@@ -84,6 +88,8 @@
 //		return &pb.PollVoteResponse{Seq: tx.EmitUnsigned(&pb.PollVoted{Seq: req.Seq})}, nil
 //	}
 //
+// Each beginning of a key has a prefix: votes.Scan(tx, pb.PollVoteBySeq(seq)) reads the votes of one poll, in order.
+//
 // Create a limit that tenants may change with entity.NewCount, NewSpan or NewSwitch (see
 // pins.go). This adds it to the configuration; `go test ./cmd/settings -run TestTheTable -rewrite`
 // adds it to POLICY.md. Every other limit is a constant with a unit and a reason.
@@ -92,6 +98,9 @@
 // gets the events that you name in entity.FollowedBy after they are durable, at least once and in
 // order, and must not delay anybody. package host runs it; gateway/webhooks is an example. One follower
 // keeps an entity.Index, which queries can read (see search/index.go).
+//
+// Messages are pushed by themselves, and search finds their conversation.Words. To tell one person of something else in a tribe
+// or on a page, call conversation.Notify with a new PostNotice.Why, and give that a phrase in push/notices.go.
 //
 // Data of a person that the feature does not need for messages requires their consent. Declare
 // what it is for with entity.NewPurpose, ask user.Consented in each command that stores or uses
@@ -107,6 +116,7 @@
 //	tx.TellAt(key, tx.Soon(), req)                            the same for work that people can begin again and again: the latest replaces the others
 //	tx.Signal(event), tx.SignalTo(users, event)               sends an event that may be lost; tx.SignalUnsigned leaves out its author
 //	tx.EmitLast(event, user), tx.EmitUnsigned(event)          emits the last event that a user receives; emits an event without its author
+//	tx.Spend(quota)                                           limits the rate of a command that only signals (see rooms)
 //	tx.DropMessages(from, through)                            deletes messages from the log; also emit an event about it
 //	table.DeleteAll(tx, prefix), table.DeleteRange(…)         deletes many rows with one write
 //	entity.Ask, entity.AskAll                                 queries other entities; hooks and queries can do this, too
@@ -135,7 +145,7 @@
 //   - People who were away must not see what others did to a message meanwhile. Store the
 //     event's seq in the row, and check that the viewer's Reach Covers it (see reactions).
 //   - Delete rows about a message together with it: in After(MessageRevoked) and, with
-//     DeleteRange, in After(MessagesExpired).
+//     DeleteRange from conversation.FirstDeleted on, in After(MessagesExpired).
 //   - Your own type of content is a part, conversation.Content. Its rules say what clients may
 //     send (see servers/example). If your feature sends it, call RequireSender,
 //     ValidateContent and Send, and prefer a text that all clients can show (see polls).
@@ -164,14 +174,16 @@
 // Write the calls, one rule per paragraph, with every refusal. `go test ./actors/feature -run
 // TestScripts -rewrite` adds the replies: check that a user would expect them.
 //
-// The .seen file contains who sees the reply to each query of a conversation (seeing_test.go), and
-// who notices each command with which people change something of their own (noticing_test.go). For each exported
-// table of a conversation, it says why people may know their rows (copies_test.go).
+// The .seen file has three kinds of lines, whose words the named tests explain:
 //
-// The crash simulation calls every method with random values. If yours rarely succeed, set
+//	group    Polls.Voters  zoe zoe - - zoe - -            what a query of a conversation shows to each kind of viewer (seeing_test.go)
+//	noticed  Profiles.Change  direct member  bio: "hi"    who notices a command of a user (noticing_test.go)
+//	copied   PollVote  options                            what people get of an exported table of a conversation, and above it why (copies_test.go)
+//
+// The crash simulation calls every method with random values, and must write into each table. If yours rarely succeed, set
 // useful values in the Trial of the Feature (see polls.go).
 //
-//	go test ./actors/...                                                  API, scripts, architecture
+//	make feature ONLY=polls                                               generates, and runs the tests that every feature has to pass
 //	go test ./actors/feature -run 'TestCrash$' -for 20s -v                how often each method succeeded
 //	go test ./actors/feature -run 'TestCrash$' -seed 1 -v | grep Polls.   calls and replies of one simulation
 //	make check                                                            format, lint, generated code

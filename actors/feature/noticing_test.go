@@ -46,6 +46,7 @@ const ann = "ann"
 func TestWhatOthersNotice(t *testing.T) {
 	covered := map[string][]string{} // the fields that are in a line, by method
 	quiet := map[string][]string{}   // what somebody finds if ann does nothing
+	leftOut := map[string]bool{}     // the features whose lines -run does not select
 	for _, who := range onlookers {
 		s := newStreet(t)
 		s.rest()
@@ -59,7 +60,9 @@ func TestWhatOthersNotice(t *testing.T) {
 			continue
 		}
 		method, want, text := parseNoticed(line.words)
-		t.Run(method+" "+text, func(t *testing.T) {
+		leftOut[line.feature] = true
+		t.Run(line.feature+" "+method+" "+text, func(t *testing.T) {
+			delete(leftOut, line.feature)
 			var got []string
 			for _, who := range onlookers {
 				s := newStreet(t)
@@ -82,7 +85,7 @@ func TestWhatOthersNotice(t *testing.T) {
 	}
 	for _, m := range newServer(t).reg.Methods() {
 		for _, field := range personal(m) {
-			if !slices.Contains(covered[m.Name], field) {
+			if !slices.Contains(covered[m.Name], field) && !leftOut[m.Feature] {
 				t.Errorf("add to %s/%s.seen who notices %s with the field %s", m.Feature, m.Feature, m.Name, field)
 			}
 		}
