@@ -81,10 +81,11 @@ func (s *site) chapters() []chapter {
 	return []chapter{
 		{"Building an app", []page{
 			guide("guide", "From an empty folder to a chat on a phone."),
+			guide("community", "A tribe with posts, comments, likes and a gathering, in a small program."),
 			guide("calls", "WebSocket and HTTP, retries, codes, and types for TypeScript."),
 			guide("sync", "How a client misses nothing, however long it was away."),
 			guide("client", "What goes over the socket, for those without an SDK."),
-			guide("backend", "Server keys, with which your own server calls the same methods."),
+			guide("backend", "How your own server signs tokens, and calls methods with a server key."),
 			guide("webhooks", "What your own server hears of messages and accounts, and how it checks messages."),
 		}},
 		{"What Kith does", []page{

@@ -5,12 +5,17 @@ import { randomBytes } from 'node:crypto';
 import { on, once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import WebSocket from 'ws';
+import { Model } from '../../web/test/model.mjs';
+import { Server } from '../../web/test/server.mjs';
 import { shared, until, World } from '../../web/test/world.mjs';
 import { address, barriers, blocks, here, phone, test, usual } from './reader.mjs';
 
+/** small are the variables of a server that a reader starts beside others. */
+const small = { KITH_LISTEN__WS: '127.0.0.1:0', KITH_LISTEN__INTERNAL: '127.0.0.1:0', KITH_STORAGE__MIN_FREE_BYTES: '0', KITH_STORAGE__MEM_TABLE_BYTES: '8MiB' };
+
 test('the guide leads from an empty folder to a chat that loses and doubles nothing', async (reader) => {
   const [network, site] = [await reader.link(), await reader.link()];
-  Object.assign(reader.env, { KITH_LISTEN__WS: '127.0.0.1:0', KITH_LISTEN__INTERNAL: '127.0.0.1:0', KITH_STORAGE__MIN_FREE_BYTES: '0', KITH_STORAGE__MEM_TABLE_BYTES: '8MiB' });
+  Object.assign(reader.env, small);
   reader.env.KITH_TENANTS__DEMO__POLICY__AUTH_TIMEOUT = '1m'; // For a busy machine.
   for (const { name, code: written } of await blocks('guide')) {
     const code = written.replace(':8000', `:${network.port}`).replace(':3000', `:${site.port}`).replace('listen(3000', 'listen(0');
@@ -49,6 +54,99 @@ test('the guide leads from an empty folder to a chat that loses and doubles noth
   assert.deepEqual(await barriers(eve), []);
   await eve.getByRole('button', { name: 'Back' }).click();
   await until(['dan', 'offline'], () => row.locator('*').allTextContents());
+});
+
+/** community saves the files of that guide for a server, and returns what they export and print. */
+async function community(reader, port) {
+  await reader.hasSDK();
+  for (const { name, code } of await blocks('community')) await reader.adds(name, code.replace(':8000', `:${port}`));
+  const guide = await import(`${reader.dir}/community.mjs`);
+  const connect = (token) => {
+    const client = guide.connect(token);
+    reader.ends.push(() => client.disconnect());
+    return client;
+  };
+  return { ...guide, connect, printed: (await readFile(`${reader.dir}/printed`, 'utf8')).trim().split('\n') };
+}
+
+test('the community app prints what its guide says, and shows nothing that was taken back', async (reader) => {
+  const network = await reader.link(shared.server.port);
+  const { connect, watchPosts, watchComments, printed } = await community(reader, network.port);
+  const world = new World();
+  const [ann, bob] = [await world.reader('Ann'), await world.reader('Bob')];
+  Object.assign(reader.env, { ANN: ann.token, BOB: bob.token });
+  await reader.starts('node club.mjs', new RegExp(`^${printed.map((line) => `(?=[^]*${line}\n)`).join('')}`));
+
+  const conversation_id = await world.tribe({ name: `Scullers ${world.number}`, visibility: 'PUBLIC' }, ann, bob);
+  const screen = {};
+  const draws = (part) => (items) => { screen[part] = items.map((item) => item.content.text.text); };
+  const shows = (posts, comments) => until([posts, comments], () => [screen.posts, screen.comments]);
+  const client = connect(bob.token);
+  watchPosts(client, conversation_id, draws('posts'));
+  const post = { conversation_id, seq: await ann.says(conversation_id, 'one') };
+  await watchComments(client, post, draws('comments'));
+  await shows(['one'], []);
+  network.cut();
+  await ann.says((await ann.call('Comments.Open', post)).conversation_id, 'missed');
+  network.mend();
+  await shows(['one'], ['missed']);
+  await ann.call('Messages.Edit', { ...post, content: { text: { text: 'two' } } });
+  await shows(['two'], ['missed']);
+  await ann.call('Posts.Change', { ...post, readers: { kind: 'ONLY_ME' } });
+  await shows([], []);
+});
+
+test('the function for answers fills a gap, begins again with the model, and ends', async (reader) => {
+  const model = await Model.start();
+  reader.ends.push(() => model.stop());
+  const server = await Server.start(`assistants.sage.url=${model.url}`, 'assistants.sage.model=tern');
+  reader.ends.push(() => server.stop());
+  await reader.adds('answer.mjs', (await blocks('assistants')).find((b) => b.name === 'answer.mjs').code);
+  const { watchAnswer } = await import(`${reader.dir}/answer.mjs`);
+  const ann = (await community(reader, server.port)).connect(server.token('ann', 'phone'));
+  const { purpose, version } = (await ann.call('Consents.List', {})).consents.find((c) => c.purpose === 'assistants');
+  await ann.call('Consents.Give', { purpose, version });
+  const { conversation_id } = await ann.call('Directs.Open', { user_id: 'assistant~sage' });
+  const { seq } = await ann.call('Messages.Send', { conversation_id, content: { text: { text: 'When?' } } });
+  let [answer, shown] = [await model.asked(), ''];
+  const goesOn = (want, get) => until(want, () => { answer?.says('· '); return get(); }); // The server writes a piece when more comes.
+  const shows = (words) => goesOn(words, () => shown?.match(/[a-z]+/g));
+  answer.shows('early');
+  await goesOn(true, async () => Boolean((await ann.call('Assistants.Text', { conversation_id, seq })).text?.includes('early')));
+  watchAnswer(ann, conversation_id, seq, (text) => { shown = text; });
+  await shows(['early']);
+  answer.shows('late');
+  await shows(['early', 'late']);
+  model.server.closeAllConnections();
+  answer = await model.asked();
+  answer.shows('again');
+  await shows(['again']);
+  answer = void answer.ends();
+  await shows(undefined);
+  shown = 'stale';
+  watchAnswer(ann, conversation_id, seq, (text) => { shown = text; });
+  await shows(undefined);
+});
+
+test('a back end signs tokens, manages a group with a key, and fetches a file as its author', async (reader) => {
+  Object.assign(reader.env, small, { KITH_CONFIG: 'kith.toml' });
+  const code = Object.fromEntries((await blocks('backend')).map((b) => [b.name, b.code]));
+  await reader.runs(code.secret);
+  for (const name of ['kith.toml', 'token.mjs']) await reader.adds(name, code[name]);
+  const ready = JSON.parse(await reader.starts('kith serve --json', /^({.*"internal".*})\n/m));
+  const at = new URL(ready.http).host;
+  reader.env.KITH_LISTEN__INTERNAL = new URL(ready.internal).host;
+  const runs = (commands) => reader.runs(commands.replaceAll(usual, at));
+  reader.env.TOKEN = await runs(`node --input-type=module -e "import { token } from './token.mjs'; process.stdout.write(token('ann', 'phone'))"`);
+  const ann = async (path, body) => JSON.parse(await runs(`curl -s "http://${usual}/v1/${path}" -H "Authorization: Bearer $TOKEN" --json '${JSON.stringify(body)}'`));
+  const { conversation_id } = await ann('Groups.Create', { request_id: 'own', name: 'Notes' });
+  assert.doesNotMatch(await runs(code.key), /"status"/);
+
+  const { ref } = JSON.parse(await runs(`curl -s "http://${usual}/v1/uploads?filename=a.txt" -H "Authorization: Bearer $TOKEN" --data-binary hello`));
+  const { seq } = await ann('Messages.Send', { conversation_id, content: { file: { media: { ref } } } });
+  Object.assign(reader.env, { REF: ref, CHAT: conversation_id, SEQ: seq, KEY: (await runs('kith key create mirror --scope read')).trim() });
+  assert.equal(await runs(`${code.file}cat file`), 'hello');
+  assert.match(await runs(`curl -s "http://${usual}/v1/files/$REF" -H "Authorization: Bearer $KEY"`), /"\/v1\/files\/ is called as a user/);
 });
 
 /** fits checks that got has everything in want. A word with $ takes the value that it first meets. */

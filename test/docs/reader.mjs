@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFile, mkdtemp, rm, symlink } from 'node:fs/promises';
+import { appendFile, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -49,6 +49,12 @@ class Reader {
 
   adds(file, text) { return appendFile(join(this.dir, file), text); }
   hasPackages() { return symlink(here('node_modules'), join(this.dir, 'node_modules')); }
+
+  /** hasSDK gives them the SDK and a WebSocket. */
+  async hasSDK() {
+    await mkdir(join(this.dir, 'node_modules'));
+    for (const [name, from] of [['centrifuge', '../../web/'], ['ws', '']]) await symlink(here(`${from}node_modules/${name}`), join(this.dir, 'node_modules', name));
+  }
 
   /** runs runs commands to their end, and returns what they print. */
   async runs(commands) { return (await promisify(execFile)('bash', ['-ec', commands], { cwd: this.dir, env: this.env })).stdout; }
