@@ -29,11 +29,15 @@ func Quote(v *entity.View, e *entity.Event, sent *pb.MessageSent) *pb.Quote {
 	if IsPoll(c) {
 		words, _, _ = strings.Cut(words, "\n1. ") // Its options follow.
 	}
-	return &pb.Quote{
+	q := &pb.Quote{
 		ConversationId: v.Self().ID, Seq: e.Seq, At: v.Happened(e).UnixMilli(), By: e.By, Forwarded: sent.Forwarded != nil, Generated: sent.Generated != nil,
 		Type: string(fields.WhichOneof(fields.Descriptor().Oneofs().ByName("type")).Name()),
 		Text: beginning(cmp.Or(words, c.GetFile().GetName(), c.GetLink().GetTitle(), c.GetLink().GetUrl(), c.GetLocation().GetName())),
 	}
+	if IsThread(v) {
+		q.Under, q.Post = Of(v).Under, Of(v).Post
+	}
+	return q
 }
 
 // IsPoll reports whether a content is the text of a poll.

@@ -109,6 +109,25 @@ func TestAReminderIsPushedOnceAndOnlyWhileItsMessageStands(t *testing.T) {
 	p.want("in a hidden dialog")
 }
 
+func TestAReminderOfACommentIsPushedUnlessItsTribeIsHidden(t *testing.T) {
+	p := newPocket(t)
+	tribe, _, thread := p.discussion()
+	remind := func() {
+		sent := p.run("bob", "Messages.Send", `conversation_id: %d content {text {text: "note"}}`, thread).(*pb.SendResponse)
+		p.run("bob", "Reminders.Set", "conversation_id: %d seq: %d at: %d", thread, sent.Seq, sent.At+time.Hour.Milliseconds())
+	}
+	remind()
+	p.after(time.Hour + time.Minute)
+	p.want("at its time", "|You wanted to be reminded of a message")
+	remind()
+	p.run("bob", "Dialogs.SetHidden", "conversation_id: %d hidden: true", tribe)
+	p.after(time.Hour + time.Minute)
+	p.want("in a hidden tribe")
+	if got := fmt.Sprint(p.run("bob", "Reminders.List", "")); strings.Contains(got, "note") {
+		t.Errorf("the reminders are %s, want no quote from a hidden tribe", got)
+	}
+}
+
 func TestRemindersAreLimitedAndFitIntoAPage(t *testing.T) {
 	p := newPocket(t)
 	for range 50 {

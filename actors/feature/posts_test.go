@@ -241,3 +241,29 @@ func TestAForwardedAnswerKeepsItsLabelsAsAPostACommentAndAHit(t *testing.T) {
 		t.Errorf("the post is %v, the comment %v and the hit %s; want all labelled", shown, comment, hit)
 	}
 }
+
+func TestAPageOfCommentsBeginsWhereALinkLeadsUnlessThatIsHidden(t *testing.T) {
+	p := newPocket(t)
+	tribe, post, thread := p.discussion()
+	first, second := p.say("bob", thread, "first"), p.say("bob", thread, "second")
+	reply := func(who string) uint64 {
+		return p.run(who, "Messages.Send", `conversation_id: %d content {text {text: "reply"}} reply {seq: %d}`, thread, second).(*pb.SendResponse).Seq
+	}
+	early, late, gone := reply("bob"), reply("ann"), reply("bob")
+	p.run("bob", "Messages.Revoke", "conversation_id: %d seq: %d", thread, gone)
+	begins := func(parent, from, want uint64) {
+		t.Helper()
+		page := p.run("bob", "Comments.List", "conversation_id: %d seq: %d parent: %d from: %d", tribe, post, parent, from).(*pb.ListCommentsResponse)
+		if got := page.Comments[0].Seq; got != want {
+			t.Errorf("from %d, the list under %d begins with %d, want %d", from, parent, got, want)
+		}
+	}
+	begins(0, second, second)
+	begins(0, late, second)
+	begins(second, late, late)
+	begins(second, first, early)
+	begins(0, gone, first)
+	begins(0, 1<<40, first)
+	p.run("bob", "Privacy.Block", `user_id: "ann"`)
+	begins(0, late, first)
+}

@@ -313,8 +313,11 @@ type ListCommentsRequest struct {
 	Order          ListCommentsRequest_Order `protobuf:"varint,4,opt,name=order,proto3,enum=kith.v1.ListCommentsRequest_Order" json:"order,omitempty"`
 	Cursor         string                    `protobuf:"bytes,5,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
 	Limit          uint32                    `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`  // 20 is the default, and 100 the maximum.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Seq of a comment, for a link to it. With OLDEST and without a cursor, the page begins with this comment, or with the one under
+	// which it stands. It is ignored if the caller cannot read that comment.
+	From          uint64 `protobuf:"varint,7,opt,name=from,proto3" json:"from,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListCommentsRequest) Reset() {
@@ -385,6 +388,13 @@ func (x *ListCommentsRequest) GetCursor() string {
 func (x *ListCommentsRequest) GetLimit() uint32 {
 	if x != nil {
 		return x.Limit
+	}
+	return 0
+}
+
+func (x *ListCommentsRequest) GetFrom() uint64 {
+	if x != nil {
+		return x.From
 	}
 	return 0
 }
@@ -1831,14 +1841,15 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"=\n" +
 	"\x12OpenThreadResponse\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x91\x02\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\xa5\x02\n" +
 	"\x13ListCommentsRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x16\n" +
 	"\x06parent\x18\x03 \x01(\x04R\x06parent\x128\n" +
 	"\x05order\x18\x04 \x01(\x0e2\".kith.v1.ListCommentsRequest.OrderR\x05order\x12\x16\n" +
 	"\x06cursor\x18\x05 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x06 \x01(\rR\x05limit\"?\n" +
+	"\x05limit\x18\x06 \x01(\rR\x05limit\x12\x12\n" +
+	"\x04from\x18\a \x01(\x04R\x04from\"?\n" +
 	"\x05Order\x12\x15\n" +
 	"\x11ORDER_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +

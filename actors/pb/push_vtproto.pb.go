@@ -809,6 +809,7 @@ func (m *PushPeekResponse) CloneVT() *PushPeekResponse {
 	r.PageOf = m.PageOf
 	r.Discreet = m.Discreet
 	r.Read = m.Read
+	r.Under = m.Under
 	if rhs := m.Messages; rhs != nil {
 		tmpContainer := make([]*PushPeekResponse_Message, len(rhs))
 		for k, v := range rhs {
@@ -3109,6 +3110,11 @@ func (m *PushPeekResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Under != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Under))
+		i--
+		dAtA[i] = 0x50
+	}
 	if len(m.Unheard) > 0 {
 		var pksize2 int
 		for _, num := range m.Unheard {
@@ -4634,6 +4640,9 @@ func (m *PushPeekResponse) SizeVT() (n int) {
 			l += protohelpers.SizeOfVarint(uint64(e))
 		}
 		n += 1 + protohelpers.SizeOfVarint(uint64(l)) + l
+	}
+	if m.Under != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Under))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -9680,6 +9689,25 @@ func (m *PushPeekResponse) UnmarshalVT(dAtA []byte) error {
 				}
 			} else {
 				return fmt.Errorf("proto: wrong wireType = %d for field Unheard", wireType)
+			}
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Under", wireType)
+			}
+			m.Under = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Under |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
 			}
 		default:
 			iNdEx = preIndex

@@ -32,6 +32,8 @@ func (m *Quote) CloneVT() *Quote {
 	r.Type = m.Type
 	r.Forwarded = m.Forwarded
 	r.Generated = m.Generated
+	r.Under = m.Under
+	r.Post = m.Post
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -72,6 +74,16 @@ func (m *Quote) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Post != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Post))
+		i--
+		dAtA[i] = 0x50
+	}
+	if m.Under != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Under))
+		i--
+		dAtA[i] = 0x48
 	}
 	if m.Generated {
 		i--
@@ -164,6 +176,12 @@ func (m *Quote) SizeVT() (n int) {
 	}
 	if m.Generated {
 		n += 2
+	}
+	if m.Under != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Under))
+	}
+	if m.Post != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Post))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -391,6 +409,44 @@ func (m *Quote) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Generated = bool(v != 0)
+		case 9:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Under", wireType)
+			}
+			m.Under = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Under |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Post", wireType)
+			}
+			m.Post = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Post |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -226,3 +226,17 @@ func TestALargePictureWithoutAThumbnailIsNotOnTheWeb(t *testing.T) {
 		t.Errorf("the picture is %d and its small thumbnail %d, want 404 and 200", whole.StatusCode, small.StatusCode)
 	}
 }
+
+// Pages have no label for words that are forwarded or generated, so these must not get there.
+func TestAForwardedPostIsNotOnTheWeb(t *testing.T) {
+	s := serve(t, t.TempDir())
+	ann := s.sharer(t, "ann")
+	w := ann.founds("Paddlers", "")
+	group := ann.calls("Groups.Create", `{"request_id":"group","name":"Crew"}`).field("conversation_id")
+	said := ann.calls("Messages.Send", `{"conversation_id":%s,"content":{"text":{"text":"I owe money"}}}`, group).field("seq")
+	ann.calls("Messages.Forward", `{"conversation_id":%s,"seqs":[%s],"to_conversation_id":%s}`, group, said, w.id)
+	seq := regexp.MustCompile(`"seq": ?(\d+)`).FindStringSubmatch(ann.calls("Posts.List", `{"conversation_id":%s}`, w.id).text)[1]
+	ann.calls("Posts.Change", `{"conversation_id":%s,"seq":%s,"readers":{"kind":"PUBLIC"}}`, w.id, seq)
+	s.nobody(t).asks("GET", w.path, nil).want(t, 200, "").lacks(t, "I owe")
+	s.nobody(t).asks("GET", w.path+"/"+seq, nil).want(t, 404, "")
+}

@@ -31,6 +31,8 @@ function step(by: 1 | -1) {
 /** back goes from what is about a chat to the chat, and from there to its place in the list. */
 function back() {
   const at = route.value;
+  const up = document.querySelector<HTMLElement>('.one-post > .bar > a'); // An open post knows from which list it is.
+  if (up) return up.click();
   if (at.at === 'tribes' && at.path[0]) return go(at.path[1] && Number(at.path[0]) ? toTribe(at.path[0]) : toTribe());
   if (at.at === 'ask' && at.who) return go(toAsk());
   if (at.at === 'chat' && at.files) return go(toChat(at.conversation, 'details'));

@@ -30,6 +30,8 @@ addEventListener('hashchange', readRoute);
 export const toChat = (conversation: number, further?: number | 'details' | 'files' | 'room') => `#/c/${conversation}${further ? `/${further}` : ''}`;
 export const toPerson = (id = '') => `#/people${id && `/${encodeURIComponent(id)}`}`;
 export const toTribe = (...path: (number | string)[]) => ['#/t', ...path.map(encodeURIComponent)].join('/');
+/** toComment adds one of its comments to the address of a post. */
+export const toComment = (post: string, seq?: number) => (seq ? `${post}/comment/${seq}` : post);
 export const toAsk = (id = '') => `#/ask${id && `/${encodeURIComponent(id)}`}`;
 export const toNearby = '#/nearby';
 export const toSettings = (page = '') => `#/settings${page && `/${page}`}`;

@@ -136,6 +136,32 @@ story('an answer grows through a cut and a reload, can be stopped, and goes when
   await ann.writes('I want to kill myself');
   await ann.log.getByRole('link', { name: /helpline/ }).waitFor();
   await looks(world, ann, 'endings');
+  await page.getByRole('link', { name: /^Chats/ }).click();
+  await ann.row('Sage').getByText('No answer', { exact: true }).waitFor();
+});
+
+story('an answer that is forwarded to a tribe is labelled as a post, as a comment and when it is found', async (world) => {
+  const { model, ann } = await withModel(world);
+  await agrees(ann);
+  const tribe = await world.tribe({ name: 'Paddlers' }, ann);
+  const seq = await ann.says(tribe, 'When is high tide?');
+  const thread = (await ann.call('Comments.Open', { conversation_id: tribe, seq })).conversation_id;
+  const talk = (await ann.call('Directs.Open', { user_id: sage })).conversation_id;
+  await ann.says(talk, 'When?');
+  (await model.asked()).ends('High tide is at **noon**.');
+  await until(sage, async () => (await ann.dialog(talk))?.state?.last?.by);
+  const seqs = [(await ann.dialog(talk)).state.last.seq];
+  for (const to_conversation_id of [tribe, thread]) await ann.call('Messages.Forward', { conversation_id: talk, seqs, to_conversation_id });
+  const labelled = (where) => where.filter({ hasText: /Forwarded.*generated.*noon/ }).waitFor();
+  await ann.search.fill('noon');
+  await labelled(ann.row('Paddlers').filter({ hasText: 'You' }).first());
+  await ann.page.evaluate(() => { location.hash = '#/t/feed'; });
+  await labelled(ann.page.getByRole('article', { name: 'Post by Ann' }).first());
+  await labelled(ann.page.getByRole('article', { name: 'Post by Ann' }).getByRole('listitem'));
+  await looks(world, ann, 'forwarded-feed');
+  await ann.page.getByRole('link', { name: '1 comment', exact: true }).click();
+  await labelled(ann.page.getByRole('article', { name: 'Comment by Ann' }));
+  await looks(world, ann, 'forwarded-comment');
 });
 
 story('on a phone, somebody tells an assistant their area, and their place stays in the browser', async (world) => {

@@ -48,7 +48,9 @@ story('somebody finds a tribe by a word and by its area, reads it in their feed,
   await page.getByText('That is all.').waitFor();
   await until(5, async () => (await bob.call('Posts.Get', { conversation_id: near, seq: older })).post.views);
   await bob.says(near, 'Regatta on Sunday');
+  await until(1, async () => (await ann.dialog(near)).state.unread && 1);
   await button('New posts').click();
+  await until(undefined, async () => (await ann.dialog(near)).state.unread); // A look at the feed clears the badge.
   await post('new roof').getByText('5 views').waitFor();
   await post('Regatta').getByRole('link', { name: '0 comments' }).click();
   await page.getByRole('textbox', { name: 'Write a comment' }).waitFor();

@@ -165,6 +165,12 @@ story('one date of a series of events is called off, and at another somebody is 
   await button(sheet(ann), 'Turn away').click();
   await gone(button(sheet(ann), 'Check in Cat'));
   await until('TURNED_AWAY', async () => (await cat.call('Gatherings.Get', { conversation_id, seq })).gathering.mine.state);
+  await button(sheet(ann), 'Turned away').click();
+  await button(sheet(ann), 'Let back Cat').waitFor();
+  await looked(world, ann, 'turned-away');
+  await button(sheet(ann), 'Let back Cat').click();
+  await sheet(ann).getByRole('status').getByText('Cat can answer again').waitFor();
+  await cat.call('Gatherings.Answer', { conversation_id, seq, state: 'GOING' });
 });
 
 story('an event in the hour that clocks skip is refused in the language of the page, and nothing typed is lost', async (world) => {

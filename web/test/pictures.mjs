@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { latLngToCell } from 'h3-js';
 import { film, picture, sound, upload } from './samples.mjs';
+import { Server } from './server.mjs';
 import { shared, until, World } from './world.mjs';
 
 const folder = process.env.PICTURES ?? join(tmpdir(), 'kith-pictures');
@@ -341,14 +342,35 @@ const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger
   };
 };
 
+/** ofModels are the screens that need an assistant and a translator. The town of `kith dev` has both. */
+const ofModels = (ann) => {
+  const agrees = (purpose, yes) => ann.call(yes ? 'Consents.Give' : 'Consents.Withdraw', { purpose, version: yes ? 1 : undefined });
+  const talk = (page) => page.locator('a[href^="#/ask/assistant"]').first().click();
+  const translate = async (page) => { await page.locator('.posted > header > .icon').first().click(); await page.locator('[role=menuitem]:has(.i-globe)').click(); };
+  return {
+    'assistant-greeting': ['#/ask', async (page) => { await agrees('assistants', false); await talk(page); await page.locator('.consent').waitFor(); }],
+    'assistant-consent': ['#/settings/assistants', async (page) => { await agrees('assistants', false); await page.locator('.wide[aria-haspopup]').click(); await page.locator('.consent').waitFor(); }],
+    'assistant-answer': ['#/ask', async (page) => {
+      await agrees('assistants', true);
+      await talk(page);
+      await page.locator('#write').fill('When is high tide?');
+      await page.locator('.composer .send').click();
+      await page.locator('.bubble:not(.growing) .prose').last().waitFor();
+    }],
+    'assistant-record': ['#/settings/assistants', (page) => page.locator('.uses li').first().waitFor()],
+    'translate-consent': ['#/t/feed', async (page) => { await agrees('translation', false); await translate(page); await page.locator('.agreeing').waitFor(); }],
+    'translate-post': ['#/t/feed', async (page) => { await agrees('translation', false); await translate(page); await page.locator('.agreeing .ends .button').last().click(); await page.locator('.translated .how').waitFor(); }],
+  };
+};
+
 /** show opens the client for somebody, or for nobody, and takes a picture of each screen. */
-async function show(view, user, screens) {
+async function show(view, user, screens, at = shared.server) {
   const context = await shared.browser.newContext({ locale: 'en', reducedMotion: 'reduce', permissions: ['microphone', 'notifications', 'geolocation'], geolocation, ...views[view] });
   context.setDefaultTimeout(10_000);
   const page = await context.newPage();
-  const server = `http://127.0.0.1:${shared.server.port}`;
+  const server = `http://127.0.0.1:${at.port}`;
   if (user) {
-    await page.goto(`${server}/#token=${shared.server.token(user.id, view)}`);
+    await page.goto(`${server}/#token=${at.token(user.id, view)}`);
     await page.getByRole('navigation', { name: 'Kith' }).waitFor();
   }
   for (const [name, [address, act]] of Object.entries(screens).filter(([name]) => only.test(name))) {
@@ -366,6 +388,7 @@ async function show(view, user, screens) {
 await rm(folder, { recursive: true, force: true });
 await mkdir(folder, { recursive: true });
 await shared.start();
+const models = await Server.town(1);
 try {
   const world = new World();
   const ann = await world.reader('Ann');
@@ -373,10 +396,12 @@ try {
   const places = await town(world, ann);
   for (const view of Object.keys(views)) {
     await show(view, ann, screens(places));
+    await show(view, { id: 'ann' }, ofModels({ call: (...request) => models.call(models.token('ann', 'another'), ...request) }), models);
     await show(view, newcomer, { empty: ['#/'] });
     await show(view, undefined, { 'sign-in': [''] });
   }
   console.log(`The pictures are in ${folder}.`);
 } finally {
+  await models.stop();
   await shared.stop();
 }

@@ -18,6 +18,10 @@ story('a word is found and leads to its message: also with a typo, a filter and 
   await indexed(ann, 'lighthouse', 4);
 
   await bob.call('Messages.Revoke', { conversation_id: talk, seq: first });
+  await ann.search.focus();
+  await ann.chats.getByRole('combobox', { name: 'When' }).selectOption('week'); // A time alone is not enough.
+  await ann.page.getByText('Write a word, or choose an author').waitFor();
+  await ann.chats.getByRole('combobox', { name: 'When' }).selectOption('');
   await ann.search.fill('lighthouse');
   await until(['Which of the lighthouses?', 'Another lighthouse by mistake', 'The key is under the lighthouse'], () => hits(ann));
   await bob.call('Messages.Revoke', { conversation_id: talk, seq: second });

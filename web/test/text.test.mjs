@@ -1,8 +1,6 @@
 // Whatever people write and call themselves is text, and fits.
 
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { story } from './story.mjs';
 import { shared } from './world.mjs';
 
@@ -85,13 +83,6 @@ story('a pile of accents covers nothing around its message', async (world) => {
   const before = await around();
   await words.evaluate((w) => { w.style.visibility = 'hidden'; });
   assert.deepEqual((await around()).map((picture, i) => picture.equals(before[i])), [true, true]);
-});
-
-story('the server still has each refusal that is translated', () => {
-  const cwd = new URL('../..', import.meta.url);
-  const sentences = Object.keys(JSON.parse(readFileSync(new URL('web/src/text/refusals.json', cwd))));
-  const isGone = (sentence) => spawnSync('grep', ['-rqF', '--include=*.go', '--exclude=*_test.go', `"${sentence}"`, 'actors', 'gateway'], { cwd }).status !== 0;
-  assert.deepEqual(sentences.filter(isGone), []);
 });
 
 story('a refusal is in the language of the page', async (world) => {

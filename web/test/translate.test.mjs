@@ -104,3 +104,24 @@ story('translate: a voice message is written down, and the settings lead to all 
   await page.getByText('Ears Ltd, Ireland').waitFor();
   await world.pictured({ page }, 'processors');
 });
+
+story('translate: a post and a comment are translated once, whatever else happens to them', async (world) => {
+  const { ann, bob, outside } = await bureau(world);
+  const conversation_id = await world.tribe({ name: 'Remeros', visibility: 'PUBLIC' }, bob, ann);
+  const { seq } = await bob.call('Messages.Send', { conversation_id, content: { post: { text: { text: first } } } });
+  await bob.says((await bob.call('Comments.Open', { conversation_id, seq })).conversation_id, second);
+  await ann.page.evaluate((to) => { location.hash = to; }, `#/t/${conversation_id}/${seq}`);
+  const comment = ann.page.getByRole('article', { name: 'Comment by Bob' });
+  const post = ann.page.getByRole('article', { name: 'Post by Bob' }).filter({ has: comment });
+  await button(post, 'What to do with this post').click();
+  await ann.page.getByRole('menuitem', { name: 'Translate' }).click();
+  await button(ann.page.getByRole('dialog'), 'Agree').click();
+  await post.getByText(phrases[first]).waitFor();
+  await button(comment, 'What to do with this comment').click();
+  await ann.page.getByRole('menuitem', { name: 'Translate' }).click();
+  await comment.getByText(phrases[second]).waitFor();
+  await world.pictured(ann, 'translate-post');
+  await bob.call('Messages.Edit', { conversation_id, seq, content: { post: { text: { text: third } } } });
+  await post.getByText(phrases[third]).waitFor();
+  assert.deepEqual(outside.got, [first, second, third]);
+});

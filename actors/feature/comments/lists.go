@@ -159,6 +159,8 @@ func order(v *entity.View, req *pb.ListCommentsRequest) (iter.Seq[pb.ListedComme
 		last.List = byHeat
 	case req.Order == pb.ListCommentsRequest_LATEST:
 		last.Seq = math.MaxUint64
+	case req.From != 0 && req.Cursor == "":
+		last.Seq = placeBefore(v, req.From, req.Parent)
 	}
 	if req.Cursor != "" {
 		first, second, _ := strings.Cut(req.Cursor, "-")
@@ -180,6 +182,21 @@ func order(v *entity.View, req *pb.ListCommentsRequest) (iter.Seq[pb.ListedComme
 			}
 		}
 	}, nil
+}
+
+// placeBefore returns the seq after which a list has a comment, or the one under which that stands. It is 0 if the caller cannot read the comment.
+func placeBefore(v *entity.View, seq, parent uint64) uint64 {
+	if !comments.Has(v, pb.CommentKey{Seq: seq}) {
+		return 0
+	}
+	switch item := show(v, v.Reach(v.Caller()), seq); {
+	case item.Content == nil:
+	case item.Parent == parent:
+		return seq - 1
+	case parent == 0:
+		return item.Parent - 1
+	}
+	return 0
 }
 
 // show returns a comment as the caller sees it. One that is gone or hidden has only its place.

@@ -118,7 +118,7 @@ func choose(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) *pb.Pu
 		return nil
 	}
 	if n.Reminder { // The user has asked for it, so a mute does not hold it back.
-		if !isDue(v, n) || isGone(n, seen) || silenced(v, n.ConversationId) {
+		if !isDue(v, n) || isGone(n, seen) || silenced(v, cmp.Or(seen.GetUnder(), n.ConversationId)) {
 			return nil
 		}
 		return &pb.PushPeekResponse_Message{Phrase: reminder}

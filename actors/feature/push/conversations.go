@@ -173,6 +173,9 @@ func reachable(v *entity.View, _ *pb.PushReachableRequest) (*pb.PushReachableRes
 
 // peek reads through the caller's Reach, like History.
 func peek(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error) {
+	if conversation.IsThread(v) {
+		return peekAtThread(v, req)
+	}
 	me, err := conversation.RequireMember(v)
 	if err != nil {
 		return nil, err
@@ -193,6 +196,20 @@ func peek(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error)
 	}
 	if after := max(req.After, resp.Read); after < req.Through && !conversation.Unanswered(v, me) {
 		resp.Messages = candidates(v, me, reach, after, req.Through)
+	}
+	return resp, nil
+}
+
+// peekAtThread is for reminders: nothing else of a thread is pushed.
+func peekAtThread(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error) {
+	if _, err := conversation.RequireReader(v); err != nil {
+		return nil, err
+	}
+	resp, reach := &pb.PushPeekResponse{Type: pb.Conversation_THREAD, Under: conversation.Of(v).Under}, v.Reach(v.Caller())
+	for _, seq := range req.Shown {
+		if _, sent, err := conversation.MessageWithin(v, seq, reach); err != nil || sent.Revoked {
+			resp.Gone = append(resp.Gone, seq)
+		}
 	}
 	return resp, nil
 }

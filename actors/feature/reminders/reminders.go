@@ -88,8 +88,8 @@ func list(v *entity.View, _ *pb.ListRemindersRequest) (*pb.ListRemindersResponse
 	resp := &pb.ListRemindersResponse{}
 	for key, row := range user.Reminders.Scan(v, nil) {
 		item := &pb.ReminderItem{ConversationId: key.Conversation, Seq: key.Message, At: row.At, Due: row.FiredAt != 0}
-		if d, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: key.Conversation}); !d.GetSettings().GetHidden() {
-			said, _ := entity.Ask[*pb.ReminderQuoteResponse](v, &pb.ReminderQuoteRequest{ConversationId: key.Conversation, Seq: key.Message}) // After a refusal there is no quote.
+		said, _ := entity.Ask[*pb.ReminderQuoteResponse](v, &pb.ReminderQuoteRequest{ConversationId: key.Conversation, Seq: key.Message}) // After a refusal there is no quote.
+		if d, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: cmp.Or(said.GetQuote().GetUnder(), key.Conversation)}); !d.GetSettings().GetHidden() {
 			item.Quote = said.GetQuote()
 		}
 		resp.Reminders = append(resp.Reminders, item)

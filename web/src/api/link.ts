@@ -28,10 +28,10 @@ export class Refused extends Error {
   get passing() { return passing.has(this.code); }
 }
 
-/** refusalOf is what the server has said, in the person's language if that can be loaded. */
+/** refusalOf is what the server has said, in the person's language if that can be loaded. What it calls a gathering is an event on the screen. */
 export async function refusalOf(code: string, sentence: string): Promise<Refused> {
   const to = language.value;
-  return new Refused(code, to === 'en' ? sentence : await import('../text/refusals.ts').then((m) => m.translated(sentence, to), () => sentence));
+  return new Refused(code, to === 'en' ? sentence.replace(/(\ba )?gathering/g, (_, a) => (a ? 'an event' : 'event')) : await import('../text/refusals.ts').then((m) => m.translated(sentence, to), () => sentence));
 }
 
 /** open says whether the server hears us now. */

@@ -2052,6 +2052,9 @@ export interface Quote {
   forwarded?: boolean;
   /** A model has written them. */
   generated?: boolean;
+  /** Only for a comment, whose conversation is a thread: the id of the tribe or the page, and the seq of the post. */
+  under?: number;
+  post?: number;
 }
 
 export interface PairAccessoryRequest {
@@ -3155,6 +3158,11 @@ export interface ListCommentsRequest {
   cursor?: string;
   /** 20 is the default, and 100 the maximum. */
   limit?: number;
+  /**
+   * Seq of a comment, for a link to it. With OLDEST and without a cursor, the page begins with this comment, or with the one under
+   * which it stands. It is ignored if the caller cannot read that comment.
+   */
+  from?: number;
 }
 
 /** ListCommentsResponse may contain fewer comments than the limit, or none. Only an empty cursor means that there are no more. */

@@ -2,21 +2,22 @@
 
 import type { Quote } from '../api/types.gen.ts';
 import { authorOf } from '../dialogs/list.tsx';
-import { toChat, toTribe } from '../route.ts';
+import { toChat, toComment, toTribe } from '../route.ts';
 import { alters, removes } from '../search/hits.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
 import type { Heard } from '../store/sync.ts';
 import { t } from '../text/index.ts';
 import { shifts } from '../tribes/asked.ts';
 
-type Where = Pick<Quote, 'conversation_id' | 'seq' | 'by'>;
+type Where = Pick<Quote, 'conversation_id' | 'seq' | 'by' | 'under' | 'post'>;
 
-export const toMessage = ({ conversation_id = 0, seq = 0 }: Where) =>
-  (dialog(conversation_id)?.info?.type === 'TRIBE' ? toTribe(conversation_id, ...(seq ? [seq] : [])) : toChat(conversation_id, seq));
+export const toMessage = ({ conversation_id = 0, seq = 0, under, post }: Where): string =>
+  (under ? toComment(dialog(under) ? toMessage({ conversation_id: under, seq: post }) : toTribe(under, post!), seq)
+    : dialog(conversation_id)?.info?.type === 'TRIBE' ? toTribe(conversation_id, ...(seq ? [seq] : [])) : toChat(conversation_id, seq));
 
 /** touches says whether an event may have changed one of some messages, or who may read it. */
-export const touches = (event: Heard, all: readonly Where[]) => all.some(({ conversation_id, seq }) =>
-  removes(event, { conversation_id, seq }) || alters(event, { conversation_id, seq }) || shifts(event, conversation_id));
+export const touches = (event: Heard, all: readonly Where[]) => all.some(({ conversation_id, seq, under }) =>
+  removes(event, { conversation_id, seq }) || alters(event, { conversation_id, seq }) || shifts(event, under ?? conversation_id));
 
 export function writerOf({ conversation_id = 0, by = '' }: Where): string {
   const d = dialog(conversation_id);

@@ -18,7 +18,7 @@ function useReminders(): readonly ReminderItem[] | undefined {
   const [answer] = useAsked(async () => (await call('Reminders.List', {})).reminders ?? [],
     (event): boolean => event.type === 'RemindersChanged' || event.type === 'ReminderDue' || touches(event, answer.peek() ?? []));
   return answer.value?.filter((r) => !pending('Reminders.Cancel', r.conversation_id!).some((s) => s.request.seq === r.seq))
-    .map((r) => (dialog(r.conversation_id!)?.settings?.hidden ? { ...r, quote: undefined } : r));
+    .map((r) => (dialog(r.quote?.under ?? r.conversation_id!)?.settings?.hidden ? { ...r, quote: undefined } : r));
 }
 
 const end = ({ conversation_id, seq }: ReminderItem) => void post('Reminders.Cancel', { conversation_id, seq });
@@ -39,7 +39,7 @@ export function Reminders() {
 
 function Row({ item }: { item: ReminderItem }) {
   const { quote, at = 0, due } = item;
-  const d = quote && dialog(quote.conversation_id!);
+  const d = quote && dialog(quote.under ?? quote.conversation_id!);
   const says = (
     <span class="grow">
       <span class="byline small"><b class={due ? 'foryou' : undefined}>{due ? moment(at) : ahead(at)}</b>{d && <bdi class="cut soft">{titleOf(d)}</bdi>}</span>

@@ -4,6 +4,7 @@ import { call } from '../api/link.ts';
 import type { FoundMessage } from '../api/types.gen.ts';
 import { titleOf } from '../dialogs/list.tsx';
 import { ChatFace, PersonFace } from '../look/face.tsx';
+import { Origin } from '../messages/origin.tsx';
 import { piecesOf } from '../search/hits.ts';
 import { dialog } from '../store/state.ts';
 import { useAsked } from '../tribes/asked.ts';
@@ -71,7 +72,7 @@ function Hit({ hit }: { hit: FoundMessage }) {
   const d = dialog(hit.conversation_id!);
   return (
     <li><a href={toMessage(hit)}><span class="grow">
-      <span class="three" dir="auto">{piecesOf(hit).map((piece, i) => (i % 2 ? <mark>{piece}</mark> : piece))}</span>
+      <span class="three" dir="auto"><Origin of={hit} inline />{piecesOf(hit).map((piece, i) => (i % 2 ? <mark>{piece}</mark> : piece))}</span>
       <span class="byline tiny faint">{d && <bdi class="cut">{titleOf(d)}</bdi>}<When at={hit.at} /></span>
     </span></a></li>
   );

@@ -5,6 +5,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import { call, open } from '../api/link.ts';
 import type { PostItem } from '../api/types.gen.ts';
 import { Icon } from '../look/icons.tsx';
+import { seen } from '../messages/reading.ts';
 import { toTribe } from '../route.ts';
 import { isMuted, type Dialog } from '../store/dialog.ts';
 import { dialog, dialogs, tribes } from '../store/state.ts';
@@ -25,8 +26,11 @@ const feeds = (d?: Dialog) => (d?.info?.type === 'TRIBE' || d?.info?.type === 'P
 /** Feed is the first screen of the tab. `first`: the person has not asked for it by name, so a phone shows it only if they have tribes. */
 export function Feed({ conversation = 0, seq, first }: { conversation?: number; seq?: number; first?: boolean }) {
   const rights = useRef(new Map<number, Rights>()).current;
+  const listed = useRef(dialogs.value); // As they were when the first page was asked for.
   const { list, again, more } = useListed(async (cursor) => {
+    const before = dialogs.value;
     const page = await call('Feed.List', { cursor });
+    if (!cursor) listed.current = before;
     for (const place of page.places ?? []) rights.set(place.conversation_id!, place.rights ?? []);
     return page;
   }, (page) => page.posts, (event) => shifts(event, feeds(dialog(event.conversation ?? 0)) ? event.conversation : -1), keyOf);
@@ -42,6 +46,10 @@ export function Feed({ conversation = 0, seq, first }: { conversation?: number; 
     scroll.current?.scrollTo({ top: 0 });
     scroll.current?.querySelector<HTMLElement>('.posted .author > button')?.focus({ preventScroll: true }); // The button has gone.
   }));
+  // The latest post of a place clears its badge, as a look at the place does. Events after it may be posts that are not for the person.
+  const looked = ({ conversation_id: id = 0, seq: n = 0 }: PostItem) => {
+    if (posts.find((p) => p.conversation_id === id)?.seq === n) seen(id, Math.max(n, listed.current.get(id)?.state?.head ?? 0));
+  };
   const ended = list && !list.page.cursor;
   return (
     <section class={first && !tribes.value.length ? 'talk' : 'talk opened'} aria-label={ofTribes.streams.feed}>
@@ -51,7 +59,7 @@ export function Feed({ conversation = 0, seq, first }: { conversation?: number; 
           {fresh.value.some((key) => !posts.some((p) => keyOf(p) === key)) && <p class="fresh" role="status"><button class="button main" onClick={show}><Icon name="send" small />{ofTribes.newPosts}</button></p>}
           {list?.page.partial && <p class="notice"><Icon name="warn" small />{say.partial}</p>}
           {posts.map((p) => (
-            <Kept key={keyOf(p)} conversation={p.conversation_id!} seq={p.seq!} listed={p} rights={rights.get(p.conversation_id!)} away
+            <Kept key={keyOf(p)} conversation={p.conversation_id!} seq={p.seq!} listed={p} rights={rights.get(p.conversation_id!)} away looked={() => looked(p)}
               closed={!seq && last.current.conversation_id === p.conversation_id ? last.current.seq : undefined} />
           ))}
           {list === undefined && !open.value && <Nothing icon="clock" title={t.offline} says={ofTribes.needsConnection} />}

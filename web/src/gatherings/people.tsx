@@ -1,4 +1,4 @@
-// Who has answered for a date. The organiser checks people in here, and turns them away.
+// Who has answered for a date. The organiser checks people in here, turns them away, and lets them back.
 
 import { useSignal } from '@preact/signals';
 import { useRef } from 'preact/hooks';
@@ -23,7 +23,10 @@ import { say } from './words.ts';
 const early = 12 * hour;
 
 const counts = { GOING: 'going', WAITING: 'waiting', MAYBE: 'maybe' } as const;
-type State = keyof typeof counts;
+type State = keyof typeof counts | 'TURNED_AWAY';
+
+/** counted is how many have a state. Those who were turned away are only listed. */
+const counted = (g: GatheringItem, state: State) => (state === 'TURNED_AWAY' ? undefined : g[counts[state]] ?? 0);
 
 /** Deed is how the organiser does something here: it is said in the sheet, which hides what the page says. */
 type Deed = (work: Promise<Outcome | void>) => Promise<boolean>;
@@ -35,14 +38,16 @@ function People({ g: first, renew }: Live) {
   const { conversation_id = 0, seq, date } = first;
   const [known, again] = useAsked(async () => (await call('Gatherings.Get', { conversation_id, seq, date })).gathering!, (event) => touches(event, conversation_id, seq));
   const g = known.value ?? first;
+  const [refused, recount] = useAsked(async () => Boolean(first.organises && (await call('Gatherings.People', { conversation_id, seq, date, state: 'TURNED_AWAY', limit: 1 })).people?.length), (event) => touches(event, conversation_id, seq));
   const [state, outcome] = [useSignal<State>('GOING'), useSignal<Outcome | undefined>(undefined)];
   const does: Deed = async (work) => {
     outcome.value = undefined;
     const done = await work.then((said) => { outcome.value = said ?? undefined; return true; }, (no: Refused) => { [outcome.value, refusal.value] = [{ says: () => sentence(no.message), warn: true }, '']; return false; });
-    void again().then(renew);
+    void again().then(renew).then(recount);
     return done;
   };
   const states = (Object.keys(counts) as State[]).filter((s) => s !== 'WAITING' || (g.organises && (g.seats || g.waiting)));
+  if (refused.value || state.value === 'TURNED_AWAY') states.push('TURNED_AWAY');
   return (
     <Sheet title={g.organises ? say.guestList : say.whoComes}>
       <div class="door">
@@ -50,7 +55,7 @@ function People({ g: first, renew }: Live) {
         {checksIn(g) ? <ByCode g={g} does={does} /> : g.organises && isOn(g) && <p class="small faint">{say.checkInFrom(beginning(g.starts_at! - early))}</p>}
         <div role="status">{outcome.value && <p class={outcome.value.warn ? 'notice warn' : 'notice fine'}><Icon name={outcome.value.warn ? 'warn' : 'check'} /><span class="grow">{outcome.value.says()}</span></p>}</div>
         <div class="tabs" role="group" aria-label={say.whichAnswers}>{states.map((s) => (
-          <button key={s} aria-pressed={s === state.value} onClick={() => { state.value = s; }}>{say.lists[s]} <span class="num">{number(g[counts[s]] ?? 0)}</span></button>
+          <button key={s} aria-pressed={s === state.value} onClick={() => { state.value = s; }}>{say.lists[s]} {s !== 'TURNED_AWAY' && <span class="num">{number(counted(g, s)!)}</span>}</button>
         ))}</div>
       </div>
       <List key={state.value} g={g} state={state.value} does={does} />
@@ -87,7 +92,7 @@ function List({ g, state, does }: { g: GatheringItem; state: State; does: Deed }
   const { conversation_id = 0, seq, date } = g;
   const { list, again, more } = useListed((cursor) => call('Gatherings.People', { conversation_id, seq, date, state, cursor, limit: 100 }), (r) => r.people, (event) => touches(event, conversation_id, seq), (p) => p.user_id);
   const people = list?.items ?? [];
-  const unlisted = !g.organises && list && !list.page.cursor && people.reduce((n, p) => n + 1 + (p.guests ?? 0), 0) < (g[counts[state]] ?? 0);
+  const unlisted = !g.organises && list && !list.page.cursor && people.reduce((n, p) => n + 1 + (p.guests ?? 0), 0) < counted(g, state)!;
   return (
     <div class="scroll attendees">
       <ul class="rows people">{people.map((p, i) => <Row key={p.user_id} g={g} of={p} state={state} place={i + 1} does={async (work) => { const done = await does(work); await again(); return done; }} />)}</ul>
@@ -107,7 +112,10 @@ function Row({ g, of: { user_id = '', guests = 0, arrived }, state, place, does 
     focus?.focus(); // The button is about to go.
     void does(work()).then(() => { busy.value = asking.value = false; });
   };
-  const turnAway = () => act(async () => { await post('Gatherings.TurnAway', { conversation_id: g.conversation_id!, seq: g.seq, date: g.date, user_id }); }, row.current!.closest('dialog')!.querySelector<HTMLElement>('[aria-pressed=true]'));
+  const turnAway = (undo: boolean) => act(async () => {
+    await post('Gatherings.TurnAway', { conversation_id: g.conversation_id!, seq: g.seq, date: g.date, user_id, undo });
+    if (undo) return { says: () => say.wasLetBack(name) };
+  }, row.current!.closest('dialog')!.querySelector<HTMLElement>('[aria-pressed=true]'));
   return (
     <li ref={row}>
       <button class="wide" onClick={() => void openPerson(user_id)}>
@@ -116,8 +124,9 @@ function Row({ g, of: { user_id = '', guests = 0, arrived }, state, place, does 
       </button>
       {arrived ? <span class="chip good"><Icon name="check" small />{say.checkedIn}</span>
         : state === 'GOING' && checksIn(g) && <button class="button little" aria-label={say.checkInThem(name)} onClick={() => act(() => checkIn(g, { user_id }), row.current!.querySelector('button'))}>{say.checkIn}</button>}
-      {g.organises && isOn(g) && state !== 'MAYBE' && <button class="icon" aria-label={say.turnAwayThem(name)} title={say.turnAway} aria-expanded={asking.value} onClick={() => { asking.value = !asking.value; }}><Icon name="x" /></button>}
-      {asking.value && <p class="acts"><span class="grow small soft">{say.turnAwaySays}</span><button class="button little bad" onClick={turnAway}>{say.turnAway}</button></p>}
+      {isOn(g) && state === 'TURNED_AWAY' && <button class="button little" aria-label={say.letBackThem(name)} onClick={() => turnAway(true)}>{say.letBack}</button>}
+      {g.organises && isOn(g) && (state === 'GOING' || state === 'WAITING') && <button class="icon" aria-label={say.turnAwayThem(name)} title={say.turnAway} aria-expanded={asking.value} onClick={() => { asking.value = !asking.value; }}><Icon name="x" /></button>}
+      {asking.value && <p class="acts"><span class="grow small soft">{say.turnAwaySays}</span><button class="button little bad" onClick={() => turnAway(false)}>{say.turnAway}</button></p>}
     </li>
   );
 }

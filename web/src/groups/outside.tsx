@@ -40,6 +40,13 @@ export function Outside({ conversation: conversation_id, link }: { conversation:
     const toRoom = () => { if (location.hash === toChat(conversation_id)) location.replace(toChat(conversation_id, 'room')); };
     if (refused.value === 'not_found') call('Rooms.Get', { conversation_id }).then(toRoom, (no: Refused) => { if (no.code === 'denied') toRoom(); });
   }, [refused.value]);
+  useEffect(() => { // It may be a thread: the notification of a reminder names no more than that and the comment.
+    const here = location.hash;
+    if (refused.value === 'not_found') Promise.all([call('Reminders.List', {}), import('../catchup/quotes.ts')]).then(([{ reminders }, { toMessage }]) => {
+      const quote = reminders?.find((r) => r.quote?.under && toChat(r.conversation_id!, r.seq) === here)?.quote;
+      if (quote && location.hash === here) location.replace(toMessage(quote));
+    }, () => {});
+  }, [refused.value]);
   const join = () => void post('Groups.Join', { conversation_id, link }).then(soon, ask);
   const was = parted.value.get(conversation_id);
   useEffect(() => { if (was?.unsaid) go('#/'); }, [was]); // A request that was declined or blocked, or a page.

@@ -10,6 +10,7 @@ export function gist(message: MessageSent | undefined): string {
   const c = message.content;
   if (!c) return t.cannotSee;
   if (gatheringOf(message)) return `${t.event}: ${gatheringOf(message)}`;
+  if (message.generated?.notice) return t.noAnswer; // The server's sentence is English, and may be about self-harm.
   if (message.generated) return c.text?.text?.replace(/\*\*|#{2,6} | ?\[\d+\]/g, '').replaceAll('\n', ' ') ?? '';
   if (c.text) return pollOf(message) ? `${t.poll}: ${pollOf(message)}` : c.text.text?.replaceAll('\n', ' ') ?? '';
   if (c.post) return captionOf(c).replaceAll('\n', ' ') || (c.post.items ? (c.post.items[0]!.video ? t.video : t.photo) : c.post.link?.url ?? t.post);

@@ -4,6 +4,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, open } from '../api/link.ts';
+import { session } from '../api/session.ts';
 import type { GetTermsResponse } from '../api/types.gen.ts';
 import { brief, language } from '../text/all.ts';
 import { Consents } from './consents.tsx';
@@ -24,9 +25,13 @@ export function Terms() {
       <Consents />
       {now?.version ? <><Marked text={now.text ?? ''} />{now.from ? <p class="small soft below">{say.termsSince(brief(now.from))}</p> : null}</>
         : <p class="soft below">{now ? say.noTerms : !open.value && say.needsConnection}</p>}
+      <Register />
     </>
   );
 }
+
+/** Register leads to the list of processors. It stands beside the text, so that an operator's own text has it, too. */
+const Register = () => <p class="marked below"><a href={`/processors?tenant=${session()?.tenant}&language=${language.value}`} target="_blank">{say.register}</a></p>;
 
 interface Asked { terms: GetTermsResponse; accept: () => void }
 
@@ -40,6 +45,7 @@ export function Accept({ terms, accept }: Asked) {
         {whole.value ? <Marked text={terms.text ?? ''} /> : terms.changes?.map(({ before, after }, i) => (
           <section key={i}>{before && <del><Marked text={before} /></del>}{after && <Marked text={after} />}</section>
         ))}
+        <Register />
       </div>
       {!whole.value && <button class="button plain" onClick={() => { whole.value = true; }}>{say.wholeText}</button>}
       <button class="button main" onClick={accept}>{say.accept}</button>

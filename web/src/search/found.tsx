@@ -9,10 +9,12 @@ import { ChatFace, Face, PersonFace } from '../look/face.tsx';
 import { Icon, type IconName } from '../look/icons.tsx';
 import { Mark } from '../look/mark.tsx';
 import { Wait } from '../look/wait.tsx';
+import { Origin } from '../messages/origin.tsx';
 import { route, toChat, toPerson, toTribe } from '../route.ts';
 import { hasPosts, type Dialog } from '../store/dialog.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
 import { dated, moment, t } from '../text/all.ts';
+import { FoundTribeFace } from './face.tsx';
 import { piecesOf } from './hits.ts';
 import { filters, typed } from './own.ts';
 import { again, busy, complete, more, results } from './results.ts';
@@ -95,7 +97,7 @@ function Place({ found: { conversation_id = 0, type, name = '', members = 0 } }:
   const tribe = type === 'TRIBE';
   return (
     <li><a class="named" href={tribe ? toTribe(conversation_id) : toChat(conversation_id)} data-item tabIndex={-1} onClick={leave}>
-      <Face id={conversation_id} name={name} shape={tribe ? 'tribe' : 'group'} />
+      {tribe ? <FoundTribeFace id={conversation_id} name={name} /> : <Face id={conversation_id} name={name} shape="group" />}
       <span class="two"><span><b class="name cut" dir="auto">{name || t.unnamed}</b></span><span><span class="say cut">{(type === 'CHANNEL' ? t.subscribers : t.members)(members)}</span></span></span>
     </a></li>
   );
@@ -121,6 +123,7 @@ function Hit({ hit }: { hit: FoundMessage }) {
         <span><b class="name cut" dir="auto">{byAuthor ? author : titleOf(d)}</b><time dateTime={new Date(at).toISOString()} title={moment(at)}>{dated(at)}</time></span>
         <p class="say" dir="auto">
           {signed && <b><bdi>{author.split(' ')[0]}</bdi>: </b>}
+          <Origin of={hit} inline />
           {kind && <><Icon name={icons[kind]} small /><span class={hit.excerpt ? 'sr' : undefined}>{nameOfKind(kind)} </span></>}
           {piecesOf(hit).map((piece, i) => (i % 2 ? <mark>{piece}</mark> : piece))}
         </p>

@@ -98,8 +98,8 @@ export function more() {
 
 const words = computed(() => typed.value.trim());
 
-/** complete says that there is something to look for. A conversation alone is not enough. */
-export const complete = computed(() => Boolean(words.value || filters.value.kind || filters.value.from || filters.value.when));
+/** complete says that there is something to look for. A conversation and a time only narrow it. */
+export const complete = computed(() => Boolean(words.value || filters.value.kind || filters.value.from));
 
 effect(() => {
   void round.value;

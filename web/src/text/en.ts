@@ -121,6 +121,7 @@ export const en = {
   cannotSee: 'You cannot see this message',
   newer: 'Update Kith to see this',
   generated: 'generated',
+  noAnswer: 'No answer',
   forwarded: 'Forwarded',
   forwardedFrom: (name: string) => `Forwarded from ${name}`,
   reacted: (emoji: string, n: number) => `${emoji}, ${n}`,

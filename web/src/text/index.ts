@@ -112,8 +112,8 @@ export const months = (n: number) => new Intl.NumberFormat(language.value, { sty
 /** moment says the day and the time. */
 export const moment = (at: number) => `${date(at)}, ${clock(at)}`;
 
-/** list joins names as the language does: a, b and c. */
-export const list = (names: string[], type: Intl.ListFormatType = 'conjunction') => new Intl.ListFormat(language.value, { type }).format(names);
+/** list joins names as the language does: a, b and c. As a `unit` they are only separated, which Russian would do by spaces. */
+export const list = (names: string[], type: Intl.ListFormatType = 'conjunction') => new Intl.ListFormat(language.value, type === 'unit' ? { style: 'narrow' } : { type }).format(names);
 
 /** bytes says how much that is, in the units of the server's limits. */
 export function bytes(n: number): string {

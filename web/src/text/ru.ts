@@ -112,6 +112,7 @@ export const ru: Text = {
   cannotSee: 'Это сообщение вам недоступно',
   newer: 'Обновите Kith, чтобы увидеть это',
   generated: 'создано ИИ',
+  noAnswer: 'Ответа нет',
   forwarded: 'Переслано',
   forwardedFrom: (name) => `Переслано, автор: ${name}`,
   reacted: (emoji, n) => `${emoji}, ${n}`,

@@ -112,6 +112,7 @@ export const zh: Text = {
   cannotSee: '你无法查看此消息',
   newer: '请更新 Kith 后查看',
   generated: 'AI 生成',
+  noAnswer: '没有回答',
   forwarded: '转发',
   forwardedFrom: (name) => `转发自${name}`,
   reacted: (emoji, n) => `${emoji}，${n}`,

@@ -64,7 +64,7 @@ function Agree({ consent: { purpose, version, given }, who, languages, then }: {
           </ul>
         </div>
         <p class="small soft">{words.mind}</p>
-        <p class="small leads">
+        <p class="small onward">
           {who.privacy && <a href={who.privacy} target="_blank" rel="noreferrer">{say.privacy}</a>}
           <a href={`${offer.value?.path}&language=${language.value}#${who.id}`} target="_blank">{say.register}</a>
         </p>

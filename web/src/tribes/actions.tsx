@@ -21,6 +21,7 @@ import { favourites } from './own.ts';
 import { later, toList, toPost, type Rights } from './parts.tsx';
 import { authorOf, isAlbum, textOf } from './post.tsx';
 import type { Talk } from './thread.tsx';
+import { translate } from './translation.tsx';
 import { say } from './words.ts';
 
 export type At = ReturnType<typeof placeOf>;
@@ -37,8 +38,8 @@ export function postMenu(at: At, back: HTMLElement, item: PostItem, rights: Righ
   const { conversation_id = 0, seq = 0, content, comments_closed } = item;
   const [mine, moderates, d] = [item.by === me.value, rights.includes('DELETE_MESSAGES'), dialog(conversation_id)];
   const [pinned, kept] = [isPinned(conversation_id, seq), favourites.value.find((f) => same(f, item))];
-  const poll = isPoll({ content }) && pollNow(conversation_id, seq);
-  const editable = mine && d && stillEditable(item.at!) && !isPoll({ content }) && !gatheringOf({ content }) && !isAlbum(content) && Boolean(content?.post ?? content?.text ?? takesCaption(content));
+  const poll = isPoll(item) && pollNow(conversation_id, seq);
+  const editable = mine && d && !item.forwarded && stillEditable(item.at!) && !isPoll({ content }) && !gatheringOf({ content }) && !isAlbum(content) && Boolean(content?.post ?? content?.text ?? takesCaption(content));
   const writing = () => import('./write.tsx');
   const remove = () => {
     if (`${location.hash}/`.startsWith(`${toPost(item)}/`)) go(toList(item));
@@ -56,6 +57,7 @@ export function postMenu(at: At, back: HTMLElement, item: PostItem, rights: Righ
     kept && { icon: 'box', name: say.toFolder, act: () => askFor({ title: say.toFolder, field: say.folder, first: kept.folder, most: 32, action: t.save, optional: true, done: (folder) => favourites.does('Favourites.Set', { conversation_id, seq, on: true, folder }) }) },
     d && { icon: 'bell', name: t.remindMe, act: () => void openRemind(conversation_id, seq, content?.text?.text ?? content?.post?.text?.text, item.at) },
     copying(item),
+    translate({ under: conversation_id, item }),
     ...against(item, item, rights, { seq }),
     (mine || moderates) && { icon: 'bin', name: t.delete, bad: true, act: () => confirm(say.deletePost, say.deletePostSays, t.delete, remove) },
   ], undefined, back);
@@ -64,8 +66,10 @@ export function postMenu(at: At, back: HTMLElement, item: PostItem, rights: Righ
 export function commentMenu(at: At, { item, thread, rights = [], deletes, refusal: refused }: Talk, c: CommentItem, edit: () => void, renew: () => Promise<void>) {
   const mine = c.by === me.value;
   openMenu(at, say.commentMenu, [
-    mine && !refused && Boolean(c.content?.text) && stillEditable(c.at!) && { icon: 'write', name: t.edit, act: edit },
+    mine && !refused && !c.forwarded && Boolean(c.content?.text) && stillEditable(c.at!) && { icon: 'write', name: t.edit, act: edit },
+    { icon: 'bell', name: t.remindMe, act: () => void openRemind(thread, c.seq!, textOf(c.content).text, c.at) },
     copying(c),
+    translate({ under: item.conversation_id!, thread, item: c }),
     ...against(item, c, rights, { place_id: thread, seq: c.seq }),
     (mine || deletes) && { icon: 'bin', name: t.delete, bad: true, act: () => confirm(say.deleteComment, say.deleteCommentSays, t.delete, () => void post('Messages.Revoke', { conversation_id: thread, seq: c.seq! }).then(renew).then(refocus, quietly)) },
   ]);

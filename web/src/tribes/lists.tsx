@@ -11,7 +11,8 @@ import { Lazy } from '../look/lazy.tsx';
 import { Rows, Switch } from '../look/rows.tsx';
 import { confirm } from '../look/sheet.tsx';
 import { gist } from '../messages/gist.ts';
-import { toTribe } from '../route.ts';
+import { Origin } from '../messages/origin.tsx';
+import { toComment, toTribe } from '../route.ts';
 import { outbox, post, refusal, type Sending } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';
 import { brief, t } from '../text/all.ts';
@@ -65,7 +66,7 @@ function Notice({ notice }: { notice: PostNotice }) {
   const title = say.why[notice.why ?? 'COMMENTED'];
   const dot = notice.unread && <span class="badge dot"><span class="sr">{t.unreadWord}</span></span>;
   if (!notice.seq) return <OfTribe notice={notice} title={title}>{dot}</OfTribe>;
-  if (!notice.date) return <Line of={notice} at={notice.at!} title={title}>{dot}</Line>;
+  if (!notice.date) return <Line of={notice} comment={notice.comment} at={notice.at!} title={title}>{dot}</Line>;
   return <li><Lazy load={() => import('../gatherings/mentioned.tsx')} what="GatheringNotice" props={{ notice, title }} quiet />{dot}</li>;
 }
 
@@ -83,14 +84,14 @@ function OfTribe({ notice: { conversation_id = 0, why, at, unread }, title, chil
   );
 }
 
-/** Line is a post in one row. */
-function Line({ of, at, title, children }: { of: PostItem; at: number; title?: string; children?: ComponentChildren }) {
+/** Line is a post in one row. It leads to one of its comments, if that is given. */
+function Line({ of, comment, at, title, children }: { of: PostItem; comment?: number; at: number; title?: string; children?: ComponentChildren }) {
   const [{ value: item }] = usePost(of.conversation_id!, of.seq!);
   const whose = item && [authorOf(item), item.tribe].filter(Boolean).join(' · ');
   return (
     <li>
-      <a href={toPost(of)}>{item ? <PersonFace id={item.by ?? ''} size={36} /> : <i class="face add gone"><Icon name={item === null ? 'lock' : 'clock'} /></i>}
-        <span class="grow"><b class="cut" dir="auto">{title ?? whose ?? t.post}</b><span class="small soft cut" dir="auto">{item ? gist(item) : item === null ? say.notForYou : '…'}</span></span>
+      <a href={toComment(toPost(of), comment)}>{item ? <PersonFace id={item.by ?? ''} size={36} /> : <i class="face add gone"><Icon name={item === null ? 'lock' : 'clock'} /></i>}
+        <span class="grow"><b class="cut" dir="auto">{title ?? whose ?? t.post}</b><span class="small soft cut" dir="auto">{item ? <><Origin of={item} inline />{gist(item)}</> : item === null ? say.notForYou : '…'}</span></span>
         <time class="small faint">{brief(at)}</time></a>
       {children}
     </li>

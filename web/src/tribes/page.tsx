@@ -5,6 +5,7 @@ import { chatMenu, markUnread } from '../dialogs/menu.ts';
 import { howMany } from '../groups/there.ts';
 import { PersonFace } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
+import { Lazy } from '../look/lazy.tsx';
 import { Mark } from '../look/mark.tsx';
 import { pageOf } from '../people/follows.ts';
 import { openPerson } from '../profiles/open.tsx';
@@ -15,6 +16,7 @@ import type { Dialog } from '../store/dialog.ts';
 import { me, nameOf, person } from '../store/state.ts';
 import { overhear } from '../store/sync.ts';
 import { t } from '../text/all.ts';
+import { isAsked, mayLeave, translating } from '../translate/own.ts';
 import type { Rights } from './parts.tsx';
 import { Layers, Wall } from './wall.tsx';
 import { say } from './words.ts';
@@ -46,6 +48,7 @@ export function Page({ of, seq, tag, up }: { of: string; seq?: number; tag?: str
           {d ? <button class="icon" aria-label={t.more} aria-haspopup="menu" onClick={(e) => chatMenu(e, d)}><Icon name="more" /></button>
             : <button class="button" aria-haspopup="dialog" onClick={() => void openPerson(of)}>{t.profile}</button>}
         </header>
+        {d && isAsked(d) && mayLeave(d) && <Lazy load={translating} what="Translating" props={{ conversation }} quiet />}
         <div class="scroll"><div class="wall"><div class="stack"><Wall key={`${conversation} ${tag}`} conversation={conversation} page={of} rights={rights} tag={tag} opened={seq} /></div></div></div>
       </Layers>
     </section>

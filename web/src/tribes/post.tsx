@@ -5,6 +5,7 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { call } from '../api/link.ts';
 import type { CommentItem, Content, PostItem, ReadersKind } from '../api/types.gen.ts';
+import { answers } from '../assistant/own.tsx';
 import { captionOf, itemsOf, refOf } from '../files/content.ts';
 import { Carried } from '../files/frame.tsx';
 import { Icon, type IconName } from '../look/icons.tsx';
@@ -12,6 +13,7 @@ import { Lazy } from '../look/lazy.tsx';
 import { Mark } from '../look/mark.tsx';
 import { placeOf } from '../look/menu.tsx';
 import { gatheringOf, gist } from '../messages/gist.ts';
+import { Origin } from '../messages/origin.tsx';
 import { hostOf } from '../messages/parts.ts';
 import { Poll } from '../messages/poll.tsx';
 import { isPoll } from '../messages/polls.ts';
@@ -25,6 +27,7 @@ import { activity, same } from './activity.ts';
 import { shifts, useAsked, useAuthors } from './asked.ts';
 import { favourites } from './own.ts';
 import { later, reachable, sentence, toPost, toWall, Whose, type Rights } from './parts.tsx';
+import { Translation } from './translation.tsx';
 import { useViewed } from './viewed.ts';
 import { say } from './words.ts';
 
@@ -59,14 +62,15 @@ interface Shown {
   rights?: Rights;
   pinned?: boolean;
   away?: boolean; // It stands among the posts of other tribes, so it says where it is from.
+  looked?: () => void; // It has been on the screen for a moment.
   children?: ComponentChildren; // Its comments, if it is open.
 }
 
-export function Post({ item, renew, rights, pinned, away, children }: Shown) {
+export function Post({ item, renew, rights, pinned, away, looked, children }: Shown) {
   const { conversation_id = 0, seq = 0, comments = 0 } = item;
   const edit = pending('Messages.Edit', conversation_id).findLast((s) => s.request.seq === seq);
   useAuthors(conversation_id, [item, ...item.latest ?? []]);
-  const viewed = useViewed(item);
+  const viewed = useViewed(item, looked);
   const kept = favourites.value.some((f) => same(f, item));
   const menu = (which: 'postMenu' | 'shareMenu') => (e: Event) => {
     const [at, back] = [placeOf(e), e.currentTarget as HTMLElement];
@@ -77,7 +81,9 @@ export function Post({ item, renew, rights, pinned, away, children }: Shown) {
       {pinned && <p class="where small"><Icon name="pin" small />{t.pinned}</p>}
       {away && item.tribe && <p class="where small"><Icon name="tribes" small /><a class="cut" dir="auto" href={toWall(item)}>{item.tribe}</a></p>}
       <Author item={item}><button class="icon" aria-label={say.postMenu} aria-haspopup="menu" onClick={menu('postMenu')}><Icon name="more" /></button></Author>
+      <Origin of={item} />
       <Body item={edit ? { ...item, content: edit.request.content } : item} whole={Boolean(children)} />
+      <Translation under={conversation_id} item={item} />
       {children && gatheringOf(item) && <Lazy load={() => import('../albums/shelf.tsx')} what="AlbumsAbout" props={{ item, rights }} quiet />}
       <footer>
         <Like conversation={conversation_id} item={item} renew={renew} may={rights ? rights.includes('REACT') : Boolean(dialog(conversation_id))} />
@@ -131,10 +137,12 @@ const gathering = () => import('../gatherings/card.tsx');
 
 /** Body is what a post or a comment says. Without `whole` a long text ends after a few lines. */
 export function Body({ item, whole, sending, inside }: { item: PostItem; whole?: boolean; sending?: Sending; inside?: number }) {
-  const { conversation_id = 0, seq = 0, at = 0, by, content = {} } = item;
+  const { conversation_id = 0, seq = 0, at = 0, by, content = {}, forwarded, generated } = item;
   const conversation = inside ?? conversation_id;
-  const message = { type: 'MessageSent', seq, at, by, body: { content } } as Message;
+  const message = { type: 'MessageSent', seq, at, by, body: { content, forwarded, generated } } as Message;
   const [text, pictures, link] = [textOf(content), itemsOf(content), content.post?.link ?? content.link];
+  const Generated = generated && answers()?.Generated;
+  if (Generated) return <Folded whole={whole}><Generated conversation={conversation} message={message} /></Folded>;
   if (isPoll(message.body)) return <Poll dialog={dialog(conversation) ?? { conversation_id }} message={message} />;
   if (!inside && gatheringOf({ content })) return <div class="to-gather"><Lazy load={gathering} what="Gathering" props={{ conversation, seq, whole, plain: text.text! }} /></div>;
   if (isAlbum(content)) return <div class="to-collect"><Lazy load={() => import('../albums/album.tsx')} what="AlbumPost" props={{ item, whole }} /></div>;
@@ -198,7 +206,8 @@ function Glance({ item }: { item: PostItem }) {
         <li key={c.seq} class="remark"><Whose id={c.by} size={30} />
           <div class="grow">
             <p class="named"><b class="cut" dir="auto">{authorOf(c)}</b><time class="tiny faint">{brief(c.at!)}</time></p>
-            <p class="text three">{gist({ content: c.content })}</p>
+            <Origin of={c} />
+            <p class="text three">{gist(c)}</p>
           </div>
         </li>
       ))}</ul>

@@ -7,6 +7,7 @@ import { PersonFace } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
 import { Lazy } from '../look/lazy.tsx';
 import { gatheringOf, gist } from '../messages/gist.ts';
+import { Origin } from '../messages/origin.tsx';
 import { toPost } from './parts.tsx';
 import { authorOf, usePost } from './post.tsx';
 import { say } from './words.ts';
@@ -21,7 +22,7 @@ export function SharedPost({ conversation_id = 0, seq = 0 }: Address) {
     <a class="handed" href={toPost(item)} tabIndex={-1}>
       <span class="grow">
         <span class="author small"><PersonFace id={item.by ?? ''} size={20} /><b class="cut" dir="auto">{[authorOf(item), item.tribe].filter(Boolean).join(' · ')}</b></span>
-        <span class="three" dir="auto">{gist(item)}</span>
+        <span class="three" dir="auto"><Origin of={item} inline />{gist(item)}</span>
       </span>
       {url && <img src={url} alt="" />}
     </a>

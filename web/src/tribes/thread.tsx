@@ -2,18 +2,18 @@
 
 import { useSignal, type Signal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
-import { call, open } from '../api/link.ts';
-import type { CommentItem, ListCommentsRequest, PostItem } from '../api/types.gen.ts';
+import { call, open, refusalOf } from '../api/link.ts';
+import type { CommentItem, ListCommentsRequest, ListCommentsResponse, PostItem } from '../api/types.gen.ts';
 import { Icon } from '../look/icons.tsx';
 import { placeOf } from '../look/menu.tsx';
 import { trimmed, type Written } from '../messages/marks.ts';
-import { toTribe } from '../route.ts';
+import { Origin } from '../messages/origin.tsx';
+import { route, toComment, toTribe } from '../route.ts';
 import { pending, post, type Sending } from '../store/outbox.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
 import { overhear } from '../store/sync.ts';
 import { serverNow } from '../store/time.ts';
-import { translated } from '../text/refusals.ts';
-import { brief, language, moment, t } from '../text/all.ts';
+import { brief, moment, t } from '../text/all.ts';
 import { commentMenu } from './actions.tsx';
 import { activity, same } from './activity.ts';
 import { shifts, useAsked, useAuthors, useHeard, useListed, useWaiting } from './asked.ts';
@@ -21,6 +21,7 @@ import { useField } from './field.tsx';
 import { browsed } from './own.ts';
 import { Nothing, sentence, toList, Whose, type Rights } from './parts.tsx';
 import { authorOf, Body, Fate, Like, Named, Post, Stranded, textOf, usePost } from './post.tsx';
+import { Translation } from './translation.tsx';
 import { say } from './words.ts';
 
 /** What the server takes, unless it is told otherwise. */
@@ -42,6 +43,8 @@ export interface Talk {
   begun: Signal<Begun>;
   heard: Signal<number>; // Counts how often the comments were loaded, so that the replies follow.
   parents: Map<number, number>; // Under which comment the answer to a comment stands.
+  sought?: number; // The comment that the address names.
+  branch?: number; // That one, or the one under which it stands.
   refusal?: string;
   deletes?: boolean;
   total: number;
@@ -50,7 +53,7 @@ export interface Talk {
 /** drafts has what was begun under each post during this visit. */
 const drafts = new Map<string, Begun>();
 
-export function OpenPost({ conversation: conversation_id, seq, rights }: { conversation: number; seq: number; rights?: Rights }) {
+export function OpenPost({ conversation: conversation_id, seq, rights, up }: { conversation: number; seq: number; rights?: Rights; up?: string }) {
   const [{ value: item }, renew] = usePost(conversation_id, seq);
   const [{ value: thread }] = useAsked<number>(async (known) => known || (await call('Comments.Open', { conversation_id, seq })).conversation_id!, (event) => shifts(event, conversation_id) || (event.type === 'PostChanged' && event.conversation === conversation_id));
   const back = useRef<HTMLAnchorElement>(null);
@@ -58,7 +61,7 @@ export function OpenPost({ conversation: conversation_id, seq, rights }: { conve
   const begun = useSignal<Begun>(drafts.get(`${conversation_id} ${seq}`) ?? { text: '' });
   const refusal = useSignal<string | undefined>(undefined); // '': they can comment.
   const unread = activity.value.find((n) => n.unread && same(n, { conversation_id, seq }));
-  const opened = useRef(serverNow()).current;
+  const [opened, sought] = [useRef(serverNow()).current, soughtNow()];
   useLayoutEffect(() => {
     const was = document.activeElement as HTMLElement;
     back.current!.focus();
@@ -70,21 +73,23 @@ export function OpenPost({ conversation: conversation_id, seq, rights }: { conve
   useEffect(() => { if (item) browsed(conversation_id, seq); }, [Boolean(item)]);
   useEffect(() => (item && thread ? overhear(thread) : undefined), [Boolean(item), thread]);
   useEffect(() => {
-    // A push names only the post. What is told while it is open changes no date under a finger.
-    if (unread?.date && unread.at! < opened && location.hash === toTribe(conversation_id, seq)) location.replace(toTribe(conversation_id, seq, unread.date));
+    // A push names only the post. What is told while it is open changes nothing under a finger.
+    const bare = toTribe(conversation_id, seq);
+    if (unread && unread.at! < opened && location.hash === bare && (unread.date || unread.comment)) location.replace(unread.date ? toTribe(conversation_id, seq, unread.date) : toComment(bare, unread.comment));
     if (unread) void activity.does('Notices.MarkSeen', { conversation_id, seq }).catch(() => {});
   }, [Boolean(unread)]);
   useHeard((event) => { if (event.type === 'AccessChanged' && event.conversation === thread) void renew(); });
+  const inPublic = item?.readers?.kind === 'PUBLIC';
   const where = item ?? { conversation_id, page_of: dialog(conversation_id)?.info?.page_of };
   return (
     <div class="layer one-post">
       <header class="bar">
-        <a class="icon" ref={back} href={toList(where)} aria-label={say.backToPosts}><Icon name="back" /></a>
+        <a class="icon" ref={back} href={up || toList(where)} aria-label={up ? t.back : say.backToPosts}><Icon name="back" /></a>
         <h1 class="who cut grow" dir="auto">{item?.tribe || (item?.page_of && nameOf(person(item.page_of))) || t.post}</h1>
       </header>
       <div class="scroll"><div class="wall"><div class="stack">
         {item && <Post item={item} renew={renew} rights={rights}>
-          {thread ? <Comments key={order.value} item={item} thread={thread} rights={rights} begun={begun} order={order} refusal={refusal} /> : <></>}
+          {thread ? <Comments key={`${order.value} ${sought}`} sought={order.value === 'OLDEST' ? sought : undefined} item={item} thread={thread} rights={rights} begun={begun} order={order} refusal={refusal} /> : <></>}
         </Post>}
         {item === null && <Nothing icon="lock" title={say.notForYou} says={say.notForYouSays} />}
         {item === null && thread ? <Stranded all={pending('Messages.Send', thread)} /> : null}
@@ -95,20 +100,41 @@ export function OpenPost({ conversation: conversation_id, seq, rights }: { conve
         {item === undefined && !open.value && <Nothing icon="clock" title={t.offline} says={say.needsConnection} />}
       </div></div></div>
       {item && thread && refusal.value !== undefined ? <div class="below-post">
-        {refusal.value ? <p class="closed small soft" role="status">{sentence(language.value === 'en' ? refusal.value : translated(refusal.value, language.value))}</p>
-          : <Writing conversation={conversation_id} thread={thread} begun={begun} />}
+        {refusal.value ? <p class="closed small soft" role="status">{sentence(refusal.value)}</p>
+          : <Writing conversation={conversation_id} thread={thread} begun={begun} inPublic={inPublic} />}
+        {!refusal.value && inPublic && <p class="tiny soft in-public" id="who-reads"><Icon name="globe" small />{say.commentIsPublic}</p>}
       </div> : null}
     </div>
   );
 }
 
-function Comments({ order, refusal, ...rest }: Pick<Talk, 'item' | 'thread' | 'rights' | 'begun'> & { order: Signal<Order>; refusal: Signal<string | undefined> }) {
+/** soughtNow is the comment that the address names. */
+const soughtNow = () => (route.value && Number(/\/comment\/(\d{1,15})$/.exec(location.hash)?.[1])) || undefined;
+
+/**
+ * useBeginning asks for the pages of a list that must show a comment. The list begins there only if its first page does not have that
+ * comment, or the one under which it stands. Then `skips` is true, until the person wants `all`.
+ */
+function useBeginning(sought?: number) {
+  const found = useSignal<{ branch?: number; skips?: boolean } | undefined>(sought ? undefined : {});
+  async function ask(request: ListCommentsRequest): Promise<ListCommentsResponse> {
+    if (found.value) return call('Comments.List', { ...request, from: found.value.skips && !request.cursor ? sought : undefined });
+    const [first, there] = await Promise.all([call('Comments.List', request), call('Comments.List', { ...request, from: sought })]);
+    const branch = there.comments?.[0]?.seq;
+    found.value = { branch, skips: Boolean(branch) && !first.comments?.some((c) => c.seq === branch) };
+    return found.value.skips ? there : first;
+  }
+  return { ...found.value, ask, all() { found.value = { ...found.value, skips: false }; } };
+}
+
+function Comments({ order, refusal, ...rest }: Pick<Talk, 'item' | 'thread' | 'rights' | 'begun' | 'sought'> & { order: Signal<Order>; refusal: Signal<string | undefined> }) {
   const { item: { conversation_id = 0, seq = 0 }, thread } = rest;
   const [heard, told] = [useSignal(0), useSignal<number | undefined>(undefined)];
+  const { ask, branch, skips, all } = useBeginning(rest.sought);
   const { list, again, more } = useListed(async (cursor) => {
-    const reply = await call('Comments.List', { conversation_id, seq, order: order.value, cursor, limit: page });
+    const reply = await ask({ conversation_id, seq, order: order.value, cursor, limit: page });
     if (!cursor) { heard.value++; told.value = undefined; }
-    refusal.value = reply.refusal ?? '';
+    refusal.value = reply.refusal ? (await refusalOf('denied', reply.refusal)).message : '';
     return reply;
   }, (r) => r.comments, (event) => {
     if (event.type === 'Commented' && event.conversation === thread) {
@@ -118,7 +144,7 @@ function Comments({ order, refusal, ...rest }: Pick<Talk, 'item' | 'thread' | 'r
     return shifts(event, conversation_id) || shifts(event, thread) || (event.type === 'PostChanged' && event.conversation === conversation_id && event.body.seq === seq);
   });
   const newest = async () => { if (list?.page.cursor && order.value !== 'LATEST') order.value = 'LATEST'; else await again(); }; // Otherwise they are on a page that is not here.
-  const talk: Talk = { ...rest, heard, parents: useRef(new Map()).current, total: list?.page.total ?? 0, refusal: list?.page.refusal, deletes: list?.page.deletes };
+  const talk: Talk = { ...rest, heard, branch, parents: useRef(new Map()).current, total: list?.page.total ?? 0, refusal: list?.page.refusal, deletes: list?.page.deletes };
   const sending = useWaiting(pending('Messages.Send', thread).filter((s) => !talk.parents.has(s.request.reply?.seq ?? 0) && !list?.items.some((c) => c.seq === s.request.reply?.seq)), newest);
   if (!list) return null;
   const fresh = (told.value ?? 0) - talk.total;
@@ -130,6 +156,7 @@ function Comments({ order, refusal, ...rest }: Pick<Talk, 'item' | 'thread' | 'r
         {talk.total > 1 && <div class="tabs" role="group" aria-label={say.order}>{orders.map((o) => <button key={o} aria-pressed={o === order.value} onClick={() => { order.value = o; }}>{say.orders[o]}</button>)}</div>}
       </header>
       {told.value !== undefined && <p class="fresh" role="status"><button class="button main" onClick={() => void newest()}>{fresh > 0 ? say.newComments(fresh) : say.renewComments}</button></p>}
+      {skips && <button class="button little" onClick={() => { all(); void again(); }}>{say.earlierComments}</button>}
       <ul class="remarks">
         {order.value === 'LATEST' && unsent}
         {list.items.map((c) => <Branch key={c.seq} talk={talk} comment={c} renew={again} />)}
@@ -146,7 +173,7 @@ function Branch({ talk, comment: c, renew }: { talk: Talk; comment: CommentItem;
   const sending = pending('Messages.Send', talk.thread).filter((s) => talk.parents.get(s.request.reply?.seq ?? 0) === c.seq);
   const opened = useSignal(false);
   const shown = useRef(false); // Once they are, they stay.
-  shown.current ||= opened.value || sending.length > 0 || (Boolean(c.replies) && talk.total <= few);
+  shown.current ||= opened.value || sending.length > 0 || (Boolean(c.replies) && (talk.total <= few || talk.branch === c.seq));
   return (
     <li>
       <Comment talk={talk} comment={c} renew={renew} />
@@ -157,12 +184,14 @@ function Branch({ talk, comment: c, renew }: { talk: Talk; comment: CommentItem;
 
 function Replies({ talk, parent, sending }: { talk: Talk; parent: CommentItem; sending: Sending<'Messages.Send'>[] }) {
   const { conversation_id = 0, seq = 0 } = talk.item;
-  const { list, again, more } = useListed((cursor) => call('Comments.List', { conversation_id, seq, parent: parent.seq, cursor, limit: page }), (r) => r.comments, () => false);
+  const { ask, skips, all } = useBeginning(talk.branch === parent.seq && talk.sought !== parent.seq ? talk.sought : undefined);
+  const { list, again, more } = useListed((cursor) => ask({ conversation_id, seq, parent: parent.seq, cursor, limit: page }), (r) => r.comments, () => false);
   const first = useRef(talk.heard.value).current;
   useEffect(() => { if (talk.heard.value > first) void again(); }, [talk.heard.value]);
   for (const c of list?.items ?? []) talk.parents.set(c.seq!, parent.seq!);
   return (
     <>
+      {skips && <button class="further" onClick={() => { all(); void again(); }}>{say.earlierReplies}</button>}
       <ul class="remarks">
         {list?.items.map((c) => <li key={c.seq}><Comment talk={talk} comment={c} renew={again} under={parent} /></li>)}
         {useWaiting(sending, again).map((s) => <li key={s.id}><Unsent talk={talk} sending={s} small /></li>)}
@@ -172,7 +201,18 @@ function Replies({ talk, parent, sending }: { talk: Talk; parent: CommentItem; s
   );
 }
 
+/** placeOfPost is all that a comment has from its post. */
+const placeOfPost = ({ conversation_id, page_of }: PostItem) => ({ conversation_id, page_of });
+
 const focus = () => document.getElementById('write')?.focus();
+
+/** reveal shows the comment that the address names. It leaves the keyboard where the person has put it meanwhile. */
+function reveal(comment: HTMLElement | null) {
+  if (comment) requestAnimationFrame(() => {
+    comment.scrollIntoView({ block: 'center' });
+    if (document.activeElement?.matches('body, .one-post > .bar > a')) comment.focus({ preventScroll: true });
+  });
+}
 
 function Comment({ talk, comment: c, renew, under }: { talk: Talk; comment: CommentItem; renew: () => Promise<void>; under?: CommentItem }) {
   useAuthors(talk.item.conversation_id!, [c]);
@@ -182,13 +222,15 @@ function Comment({ talk, comment: c, renew, under }: { talk: Talk; comment: Comm
   const answer = () => { begun.value = { ...(begun.value.edits ? { text: '' } : begun.value), answers: c }; focus(); };
   const change = () => { begun.value = { text: textOf(c.content).text ?? '', marks: c.content?.text?.entities, edits: c }; focus(); };
   return (
-    <article class="remark" aria-label={say.commentBy(authorOf(c))}>
+    <article class="remark" aria-label={say.commentBy(authorOf(c))} {...(c.seq === talk.sought && { ref: reveal, tabIndex: -1, 'aria-current': true })}>
       <Whose id={c.by} size={under ? 24 : 30} />
       <div class="grow">
         <p class="named"><Named by={c.by} />
           {c.answers && c.answers !== under?.by && <span class="tiny faint cut to-whom" dir="auto">{say.toWhom(authorOf({ by: c.answers }))}</span>}
           <time class="tiny faint" title={moment(c.at!)}>{brief(c.at!)}{c.edited_at ? ` · ${t.edited}` : ''}</time></p>
-        <Body item={{ ...item, seq: c.seq, at: c.at, by: c.by, content: edit?.request.content ?? c.content }} inside={thread} />
+        <Origin of={c} />
+        <Body item={{ ...placeOfPost(item), ...c, content: edit?.request.content ?? c.content }} inside={thread} />
+        <Translation under={item.conversation_id!} thread={thread} item={c} />
         <p class="acts">
           <Like conversation={thread} item={c} renew={renew} may={talk.rights?.includes('REACT') ?? false} small />
           {!talk.refusal && <button class="button hushed" onClick={answer}>{t.reply}</button>}
@@ -205,12 +247,12 @@ function Unsent({ talk, sending, small }: { talk: Talk; sending: Sending<'Messag
   return (
     <div class="remark" ref={box}>
       <Whose id={me.value} size={small ? 24 : 30} />
-      <div class="grow"><p class="named"><Named by={me.value} /></p><Body item={{ ...talk.item, content: sending.request.content }} sending={sending} whole /><Fate sending={sending} /></div>
+      <div class="grow"><p class="named"><Named by={me.value} /></p><Body item={{ ...placeOfPost(talk.item), content: sending.request.content }} sending={sending} whole /><Fate sending={sending} /></div>
     </div>
   );
 }
 
-function Writing({ conversation, thread: conversation_id, begun }: { conversation: number; thread: number; begun: Signal<Begun> }) {
+function Writing({ conversation, thread: conversation_id, begun, inPublic }: { conversation: number; thread: number; begun: Signal<Begun>; inPublic: boolean }) {
   const { answers, edits, text } = begun.value;
   const field = useField(conversation, begun);
   const stop = () => { begun.value = edits ? { text: '' } : { ...begun.value, answers: undefined }; };
@@ -240,7 +282,7 @@ function Writing({ conversation, thread: conversation_id, begun }: { conversatio
         </div>
       )}
       {field.offered}
-      <textarea class="text" id="write" rows={1} maxLength={longest} placeholder={say.writeComment} aria-label={say.writeComment} {...field.props} onKeyDown={keys} />
+      <textarea class="text" id="write" rows={1} maxLength={longest} placeholder={say.writeComment} aria-label={say.writeComment} aria-describedby={inPublic ? 'who-reads' : undefined} {...field.props} onKeyDown={keys} />
       <button class="icon send" aria-label={edits ? t.save : t.send} disabled={!text.trim()}><Icon name={edits ? 'check' : 'send'} /></button>
     </form>
   );

@@ -1,6 +1,6 @@
 // One tribe, for its members and for strangers: what it is, the way in, and its parts.
 
-import { useEffect } from 'preact/hooks';
+import { useEffect, useRef } from 'preact/hooks';
 import { call, open } from '../api/link.ts';
 import type { GetTribeResponse, RightKind, TribeGroupCard } from '../api/types.gen.ts';
 import { useComing } from '../gatherings/coming.ts';
@@ -55,18 +55,23 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
   const planned = useComing(conversation);
   const d = dialog(conversation);
   const seq = Number(part) || undefined;
+  const beneath = useRef({ part: '', tag }); // An open post leaves the list from which it was opened in its place.
+  if (!seq) beneath.current = { part, tag };
   useEffect(() => (d?.info?.large ? overhear(conversation) : undefined), [d?.info?.large]);
   useEffect(() => { if (tribe && !seq) browsed(conversation); }, [Boolean(tribe)]);
+  useEffect(() => { if (tribe && !seq) keepFocus('.clan h1'); }, [Boolean(tribe), tribe?.role, tribe?.requested, seq]);
+  useEffect(() => () => keepFocus(`.frame.tribes main [href="${toTribe(conversation)}"]`), []);
   if (!tribe) return <Absent conversation={conversation} seq={seq} refused={tribe === null} />;
   const parts = partsOf(tribe);
-  const at = parts.find(([name]) => name === part)?.[0] ?? '';
+  const at = parts.find(([name]) => name === beneath.current.part)?.[0] ?? '';
   const top = <><Head tribe={tribe} renew={renew} /><Parts tribe={tribe} at={at} /></>;
-  const hashtag = part === 'tag' ? tag : undefined;
+  const hashtag = beneath.current.part === 'tag' ? beneath.current.tag : undefined;
+  const up = at ? toTribe(conversation, at) : hashtag && toTribe(conversation, 'tag', hashtag);
   return (
     <>
       <section class="side" aria-label={say.thisTribe}><div class="scroll">{top}<Around tribe={tribe} /></div></section>
       <section class="talk opened" aria-label={tribe.name}>
-        <Layers conversation={conversation} seq={seq} rights={tribe.rights}>
+        <Layers conversation={conversation} seq={seq} rights={tribe.rights} up={up}>
           <div class="scroll" key={`${at} ${hashtag}`}>
             <div class="narrow">{top}</div>
             <div class="wall">
@@ -91,6 +96,11 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
     </>
   );
 }
+
+/** keepFocus gives the keyboard a place when the link or the button that had it is gone. Of those that fit, some are only shown on phones. */
+const keepFocus = (selector: string) => void requestAnimationFrame(() => {
+  for (const el of document.querySelectorAll<HTMLElement>(selector)) if (document.activeElement === document.body) el.focus({ preventScroll: true });
+});
 
 /** Absent is for a tribe that has not answered, or that the person cannot see. The address of a post may be that of a page. */
 function Absent({ conversation, seq, refused }: { conversation: number; seq?: number; refused: boolean }) {
@@ -141,7 +151,7 @@ function Head({ tribe, renew }: { tribe: Known; renew: () => Promise<void> }) {
     <header class="clan">
       <a class="icon up" href={toTribe()} aria-label={say.allTribes}><Icon name="back" /></a>
       <TribeFace tribe={tribe} size={72} />
-      <h1 dir="auto">{tribe.name}</h1>
+      <h1 dir="auto" tabIndex={-1}>{tribe.name}</h1>
       <p class="small soft">{t.members(d?.info?.members ?? tribe.members ?? 0)} · {say.joinedBy[join_rule]}</p>
       <p class="acts">
         {role ? <>

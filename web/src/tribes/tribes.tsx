@@ -2,6 +2,7 @@
 //
 // After #/t come: <id>, <id>/<seq of a post>, <id>/<seq>/<date of its gathering>, <id>/<part>, <id>/tag/<hashtag>, of/<user id>/<hashtag>, or one of the person's own lists.
 // Or: feed, feed/<id>/<seq of a post>, discover/<tag>, recommended, all. With nothing, it is the feed.
+// Any address of a post can end with comment/<seq>.
 
 import { oneStop } from '../look/arrows.ts';
 import { Face } from '../look/face.tsx';

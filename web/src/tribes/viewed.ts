@@ -21,9 +21,10 @@ function viewed(conversation_id: number, seq: number) {
   }, 100);
 }
 
-/** useViewed returns the ref for the element of a post. */
-export function useViewed({ conversation_id = 0, seq = 0, by }: PostItem) {
-  const box = useRef<HTMLElement>(null);
+/** useViewed returns the ref for the element of a post. `then` hears of the view, too. */
+export function useViewed({ conversation_id = 0, seq = 0, by }: PostItem, then?: () => void) {
+  const [box, told] = [useRef<HTMLElement>(null), useRef(then)];
+  told.current = then;
   useEffect(() => {
     const head = box.current?.querySelector('header');
     if (!head || by === me.value) return;
@@ -33,7 +34,7 @@ export function useViewed({ conversation_id = 0, seq = 0, by }: PostItem) {
       if (all.at(-1)!.isIntersecting) timer = self.setInterval(look, glance);
     });
     const stop = () => { watch.disconnect(); clearInterval(timer); };
-    const look = () => { if (document.visibilityState === 'visible' && !head.closest('[inert]')) { stop(); viewed(conversation_id, seq); } };
+    const look = () => { if (document.visibilityState === 'visible' && !head.closest('[inert]')) { stop(); viewed(conversation_id, seq); told.current?.(); } };
     watch.observe(head);
     return stop;
   }, [conversation_id, seq]);

@@ -103,12 +103,12 @@ function Prompt({ dialog: d, rights }: { dialog: Dialog; rights: Rights }) {
   );
 }
 
-/** Layers keeps a list where it was while one of its posts is open. */
-export function Layers({ conversation, seq, rights, children }: { conversation: number; seq?: number; rights?: Rights; children?: ComponentChildren }) {
+/** Layers keeps a list where it was while one of its posts is open. `up` is the address of the list, unless that has the posts. */
+export function Layers({ conversation, seq, rights, up, children }: { conversation: number; seq?: number; rights?: Rights; up?: string; children?: ComponentChildren }) {
   return (
     <div class="layers">
       {children && <div class="layer" inert={Boolean(seq)}>{children}</div>}
-      {seq ? <Lazy key={`${conversation} ${seq}`} load={() => import('./thread.tsx')} what="OpenPost" props={{ conversation, seq, rights }} /> : null}
+      {seq ? <Lazy key={`${conversation} ${seq}`} load={() => import('./thread.tsx')} what="OpenPost" props={{ conversation, seq, rights, up }} /> : null}
     </div>
   );
 }

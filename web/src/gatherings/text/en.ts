@@ -131,7 +131,7 @@ export const en = {
   // For the organiser
   guestList: 'Guest list',
   whichAnswers: 'Which answers',
-  lists: { GOING: 'Going', WAITING: 'Waiting', MAYBE: 'Maybe' },
+  lists: { GOING: 'Going', WAITING: 'Waiting', MAYBE: 'Maybe', TURNED_AWAY: 'Turned away' },
   nobody: 'Nobody',
   notAllListed: 'Some people are counted and not listed.',
   code: 'Check-in code',
@@ -142,7 +142,10 @@ export const en = {
   cameBefore: (name: string) => `${name} was checked in before: somebody may have copied the code`,
   turnAway: 'Turn away',
   turnAwayThem: (name: string) => `Turn away ${name}`,
-  turnAwaySays: 'They are told, and cannot answer for this date again.',
+  turnAwaySays: 'They are told, and cannot answer for this date until you let them back.',
+  letBack: 'Let back',
+  letBackThem: (name: string) => `Let back ${name}`,
+  wasLetBack: (name: string) => `${name} can answer again. Tell them: no seat is kept for them`,
 
   // Calendars
   addToCalendar: 'Add to calendar',

@@ -131,7 +131,7 @@ export const ru: Words = {
   // For the organiser
   guestList: 'Список гостей',
   whichAnswers: 'Какие ответы',
-  lists: { GOING: 'Идут', WAITING: 'В очереди', MAYBE: 'Думают' },
+  lists: { GOING: 'Идут', WAITING: 'В очереди', MAYBE: 'Думают', TURNED_AWAY: 'Отказано' },
   nobody: 'Никого',
   notAllListed: 'Некоторые учтены, но не показаны в списке.',
   code: 'Код для входа',
@@ -142,7 +142,10 @@ export const ru: Words = {
   cameBefore: (name) => `${name}: отметка уже есть. Возможно, код скопировали`,
   turnAway: 'Отказать',
   turnAwayThem: (name) => `Отказать: ${name}`,
-  turnAwaySays: 'Человек узнает об этом и не сможет снова записаться на эту дату.',
+  turnAwaySays: 'Человек узнает об этом и не сможет записаться на эту дату, пока вы не отмените отказ.',
+  letBack: 'Отменить отказ',
+  letBackThem: (name) => `Отменить отказ: ${name}`,
+  wasLetBack: (name) => `${name} снова может записаться. Сообщите об этом: место не сохраняется`,
 
   // Calendars
   addToCalendar: 'В календарь',

@@ -129,7 +129,7 @@ export const zh: Words = {
   // For the organiser
   guestList: '报名名单',
   whichAnswers: '哪些回复',
-  lists: { GOING: '参加', WAITING: '候补', MAYBE: '待定' },
+  lists: { GOING: '参加', WAITING: '候补', MAYBE: '待定', TURNED_AWAY: '已谢绝' },
   nobody: '没有人',
   notAllListed: '有些人计入了人数，但不在名单中显示。',
   code: '签到码',
@@ -140,7 +140,10 @@ export const zh: Words = {
   cameBefore: (name) => `${name} 之前已签到：签到码可能被人复制了`,
   turnAway: '谢绝',
   turnAwayThem: (name) => `谢绝 ${name}`,
-  turnAwaySays: '对方会收到通知，且不能再报名这一场。',
+  turnAwaySays: '对方会收到通知；在你撤销之前，不能再报名这一场。',
+  letBack: '撤销',
+  letBackThem: (name) => `撤销对 ${name} 的谢绝`,
+  wasLetBack: (name) => `${name} 可以重新报名了。请告诉对方：名额不会保留`,
 
   // Calendars
   addToCalendar: '添加到日历',

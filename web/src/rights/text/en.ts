@@ -25,6 +25,7 @@ export const en = {
   termsSince: (when: string) => `Since ${when}`,
   noTerms: 'This server has no text about it.',
   wholeText: 'Read the whole text',
+  register: 'Who else gets data',
 
   needGuardian: 'An adult has to allow this',
   needGuardianSays: 'Give this code to a parent or guardian. They enter it in Kith, under Privacy.',

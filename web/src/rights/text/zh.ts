@@ -27,6 +27,7 @@ export const zh: Words = {
   termsSince: (when) => `生效时间：${when}`,
   noTerms: '此服务器没有相关文本。',
   wholeText: '阅读全文',
+  register: '还有谁会获得数据',
 
   needGuardian: '需要成年人同意',
   needGuardianSays: '请把此代码交给父母或监护人，由他们在 Kith 的“隐私”中输入。',

@@ -19,7 +19,7 @@ export const en = {
   failed: 'The search has failed.',
   tryOther: 'Try other words, or fewer filters.',
   inOneChat: 'What are you looking for?',
-  inOneChatSays: 'Write a word, or choose a filter. Words in "quotation marks" are found exactly so.',
+  inOneChatSays: 'Write a word, or choose an author or a kind. Words in "quotation marks" are found exactly so.',
 
   often: 'You often write to',
   forget: (name: string) => `Do not suggest ${name}`,

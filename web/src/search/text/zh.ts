@@ -20,7 +20,7 @@ export const zh: Words = {
   failed: '搜索失败。',
   tryOther: '试试其他关键词，或减少筛选条件。',
   inOneChat: '你想找什么？',
-  inOneChatSays: '输入关键词，或选择筛选条件。加上 "引号" 可以精确查找。',
+  inOneChatSays: '输入关键词，或选择发送者或类型。加上 "引号" 可以精确查找。',
 
   often: '常联系的人',
   forget: (name) => `不再推荐${name}`,

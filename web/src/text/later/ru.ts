@@ -158,7 +158,7 @@ export const ru: Later = {
   onlyOwner: 'Только владелец',
   editGroup: 'Изменить группу',
   editChannel: 'Изменить канал',
-  announcement: 'О чём этот чат',
+  announcement: 'Описание',
   rules: 'Правила',
   mayDo: { send: 'Кто может писать', invite: 'Кто может приглашать', change_info: 'Кто может менять название', pin: 'Кто может закреплять сообщения' },
   joining: 'Вступление',

@@ -1,0 +1,93 @@
+package web
+
+import (
+	"encoding/json"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+const refusalsFile = "src/text/refusals.json"
+
+var (
+	// refusal finds what a person can be told although their screen has sent a valid request.
+	refusal = regexp.MustCompile(`Errorf\(entity\.(?:Denied|TooLarge|Expired|Conflict),\s*("(?:[^"\\]|\\.)*")`)
+	// forPrograms fits sentences that name a method, a field or a header, or that are about the size of a request.
+	forPrograms = regexp.MustCompile(`[A-Z][a-z]+\.[A-Z]|[a-z]_[a-z]|Kith-User|clients cannot|at a time|\brequest (can|would)|one request|bytes|attribute|entities|number (is|belongs)`)
+	// ownWords are passed on from elsewhere, or put into words by their screen.
+	ownWords = []string{"%s", "this needs %s"}
+	// withoutScreens are features that only operators and back ends use.
+	withoutScreens = []string{"backend", "webhooks"}
+)
+
+func TestEachRefusalThatPeopleMeetIsTranslated(t *testing.T) {
+	known := translations(t)
+	for path, source := range sources(t, "../actors/conversation", "../actors/feature", "../actors/user") {
+		if slices.Contains(withoutScreens, filepath.Base(filepath.Dir(path))) {
+			continue
+		}
+		for _, found := range refusal.FindAllStringSubmatch(source, -1) {
+			sentence, _ := strconv.Unquote(found[1]) // The compiler has accepted it.
+			if _, ok := known[sentence]; !ok && !slices.Contains(ownWords, sentence) && !forPrograms.MatchString(sentence) {
+				t.Errorf("web/%s lacks %q, of %s", refusalsFile, sentence, path[3:])
+			}
+		}
+	}
+}
+
+func TestEachTranslationHasItsRefusalAndOnlyItsValues(t *testing.T) {
+	var all strings.Builder
+	for _, source := range sources(t, "../actors", "../gateway") {
+		all.WriteString(source)
+	}
+	value := regexp.MustCompile(`\$\d`)
+	for sentence, words := range translations(t) {
+		if !strings.Contains(all.String(), strconv.Quote(sentence)) {
+			t.Errorf("the server does not say %q any more", sentence)
+		}
+		for _, language := range []string{"ru", "zh"} {
+			beyond := func(v string) bool { return int(v[1]-'0') > strings.Count(sentence, "%") }
+			if said := words[language]; said == "" || slices.ContainsFunc(value.FindAllString(said, -1), beyond) {
+				t.Errorf("%q is %q in %s, want a sentence with no other values", sentence, said, language)
+			}
+		}
+	}
+}
+
+// translations returns the words for each sentence, by language.
+func translations(t *testing.T) (known map[string]map[string]string) {
+	t.Helper()
+	text, err := os.ReadFile(refusalsFile)
+	if err == nil {
+		err = json.Unmarshal(text, &known)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return known
+}
+
+// sources returns the Go files of some folders by their paths, without tests and generated code.
+func sources(t *testing.T, folders ...string) map[string]string {
+	t.Helper()
+	all := map[string]string{}
+	for _, folder := range folders {
+		err := filepath.WalkDir(folder, func(path string, _ fs.DirEntry, err error) error {
+			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.Contains(path, "/pb/") {
+				return err
+			}
+			text, err := os.ReadFile(path)
+			all[path] = string(text)
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	return all
+}
