@@ -39,6 +39,7 @@ story('two people fill an album, a third has a picture of them removed, and the 
   await sheet(bob).page.getByRole('textbox').fill('Cat falls in');
   await button(bob, 'Save').click();
 
+  for (const p of [ann, bob]) p.refusals.push(404); // A slow page asks for the picture when it is hidden already.
   await goes(cat, album);
   await prints(cat).nth(1).click();
   await button(cat, 'Next').click();

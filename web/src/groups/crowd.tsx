@@ -12,9 +12,9 @@ import type { Right } from './rights.ts';
 import { Rules } from './rules.tsx';
 import { say } from './words.ts';
 
-/** Crowd gets its group from useGroup. */
-export function Crowd({ dialog: d, group }: { dialog: Dialog; group: Signal<GetGroupResponse | undefined> }) {
-  const chosen = useSignal('members');
+/** Crowd gets its group from useGroup. It begins with the part `first`, if the person has that. */
+export function Crowd({ dialog: d, group, first = 'members' }: { dialog: Dialog; group: Signal<GetGroupResponse | undefined>; first?: string }) {
+  const chosen = useSignal(first);
   const now = group.value;
   const can = (right: Right) => now?.rights?.includes(right);
   const channel = d.info?.type === 'CHANNEL';

@@ -72,12 +72,12 @@ function Notice({ notice }: { notice: PostNotice }) {
 
 /** OfTribe leads to the part of a tribe in which something waits. */
 function OfTribe({ notice: { conversation_id = 0, why, at, unread }, title, children }: { notice: PostNotice; title: string; children?: ComponentChildren }) {
-  const [icon, part] = why === 'REPORTED' ? ['flag', ['reports']] as const : why === 'ASKED_TO_JOIN' ? ['people', ['members']] as const : ['warn', []] as const;
+  const [icon, part] = why === 'REPORTED' ? ['flag', ['reports']] as const : why === 'ASKED_TO_JOIN' ? ['people', ['members', 'requests']] as const : ['warn', []] as const;
   const seen = () => { if (unread) void activity.does('Notices.MarkSeen', { conversation_id }).catch(() => {}); };
   return (
     <li>
-      <a href={toTribe(conversation_id, ...part)} onClick={seen}><i class="face add gone"><Icon name={icon} /></i>
-        <span class="grow"><b class="cut">{title}</b><span class="small soft cut" dir="auto">{dialog(conversation_id)?.info?.name}</span></span>
+      <a href={toTribe(conversation_id, ...part)} onClick={seen}><i class={why === 'DISSOLVED' ? 'face add warn' : 'face add'}><Icon name={icon} /></i>
+        <span class="grow"><b class="cut">{title}</b><span class="small soft cut" dir="auto">{dialog(conversation_id)?.info?.name ?? say.formerTribe}</span></span>
         <time class="small faint">{brief(at!)}</time></a>
       {children}
     </li>

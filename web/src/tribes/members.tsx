@@ -2,6 +2,7 @@
 
 import { Crowd } from '../groups/crowd.tsx';
 import { useGroup } from '../groups/group.ts';
+import { route } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
 
-export const TribeMembers = ({ dialog: d }: { dialog: Dialog }) => <Crowd dialog={d} group={useGroup(d.conversation_id!)} />;
+export const TribeMembers = ({ dialog: d }: { dialog: Dialog }) => <Crowd dialog={d} group={useGroup(d.conversation_id!)} first={route.value.at === 'tribes' ? route.value.path[2] : undefined} />;

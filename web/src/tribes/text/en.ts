@@ -216,6 +216,7 @@ export const en = {
     ASKED_TO_JOIN: 'Somebody asks to join', REPORTED: 'A report waits for you', DISSOLVED: 'The tribe was dissolved',
   },
   markAllRead: 'Mark all as read',
+  formerTribe: 'A tribe that you were in',
   removedTitle: 'Removed by moderators',
   noFavourites: 'No favourites yet',
   noFavouritesSays: 'The star under a post keeps it here. Only you see this list.',

@@ -217,6 +217,7 @@ export const ru: Words = {
     ASKED_TO_JOIN: 'Кто-то хочет вступить', REPORTED: 'Вас ждёт жалоба', DISSOLVED: 'Племя распущено',
   },
   markAllRead: 'Отметить всё прочитанным',
+  formerTribe: 'Племя, в котором вы состояли',
   removedTitle: 'Удалено модераторами',
   noFavourites: 'В избранном пусто',
   noFavouritesSays: 'Звёздочка под записью сохраняет её здесь. Этот список видите только вы.',

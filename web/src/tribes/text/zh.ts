@@ -217,6 +217,7 @@ export const zh: Words = {
     ASKED_TO_JOIN: '有人申请加入', REPORTED: '有一条举报等你处理', DISSOLVED: '部落已解散',
   },
   markAllRead: '全部标为已读',
+  formerTribe: '你曾加入的部落',
   removedTitle: '被管理员删除的内容',
   noFavourites: '还没有收藏',
   noFavouritesSays: '点帖子下方的星标即可收藏。只有你能看到此列表。',
