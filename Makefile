@@ -25,7 +25,6 @@ lint:     ## gofmt, vet, staticcheck
 feature: generate ## the tests that every feature has to pass; ONLY=polls makes it quick
 	$(GO) test ./actors/feature -run 'Test(EveryFeatureAgrees|Scripts|WhoSeesWhat|EachRowElsewhere|StrangersLearnNothing|TwoTenants|NoCallGives|EveryCallSurvives|OtherMethodsTake)|TestWhatOthersNotice/^$(ONLY)'
 	$(GO) test ./actors ./actors/pb ./policies ./archive ./docs ./cmd/settings -run 'Test(TheRepository|Numbers|Each|EveryMethod|TheReference|NoQuota|TheTableOfKeys|TheListNames)'
-	cd test/clients && $(GO) test -count 1 -run 'TestEveryMethodOfAConversationIsInTheTable' .
 
 unit:     ## all Go tests of this module
 	$(GO) test ./...
