@@ -77,6 +77,7 @@ type Config struct {
 	// nothing.
 	Fatal func(error)
 
+	scratch bool                  // its rows can be computed again, so the log asks nothing of the operator
 	without []string              // names of tables that are read as if they were empty
 	secret  [secretBytes]byte     // of a new store; if zero, it is read from Random
 	tune    func(*pebble.Options) // nil except in benchmarks, which try other options

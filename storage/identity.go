@@ -187,8 +187,9 @@ func (dir *directory) inspect(cfg *Config, disk vfs.FS) error {
 			return err
 		}
 		if dir.found.copied && dir.found.incarnation != 0 && !cfg.ReadOnly {
-			// The copy may be older than what clients have already received.
-			cfg.Logger.Warn("the store was copied or restored from a copy: clients have to synchronize again", "dir", cfg.Dir)
+			if !cfg.scratch { // The copy may be older than what clients have already received.
+				cfg.Logger.Warn("the store was copied or restored from a copy: clients have to synchronize again", "dir", cfg.Dir)
+			}
 			dir.found.incarnation = 0
 		}
 		if err := checkFiles(disk, cfg.Dir, dir.found, cfg.Salvage); err != nil || cfg.ReadOnly {

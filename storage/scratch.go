@@ -4,7 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"regexp"
+	"slices"
 	"sync"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"kith/actors/entity"
 )
@@ -28,6 +33,7 @@ const scratchShare = 8
 func OpenScratch(cfg Config, from *DB) (*Scratch, error) {
 	const leastMemTable = 1 << 20
 	cfg.CacheBytes, cfg.MemTableBytes = from.cfg.CacheBytes/scratchShare, max(leastMemTable, from.cfg.MemTableBytes/scratchShare)
+	cfg.scratch = true
 	cfg.setDefaults()
 	s := &Scratch{cfg: cfg, endPurge: func() {}}
 	var err error
@@ -38,9 +44,37 @@ func OpenScratch(cfg Config, from *DB) (*Scratch, error) {
 	return s, s.create()
 }
 
-func (s *Scratch) create() (err error) {
-	if err = s.cfg.disk().RemoveAll(s.cfg.Dir); err != nil {
-		return fmt.Errorf("storage: delete %s: %w", s.cfg.Dir, err)
+// RemoveScratch deletes the files of a Scratch that is not open.
+func RemoveScratch(dir string) error { return emptyDir(vfs.Default, dir) }
+
+// storeFile matches the names that only a store has, or what is left of one.
+var storeFile = regexp.MustCompile(`^(KITH|KITH\.birth|[0-9]{6}\.sst|(MANIFEST|OPTIONS)-[0-9]{6,}|marker\.(manifest|format-version)\..*|0[0-9]{5}\.log)$`)
+
+// emptyDir leaves the directory itself, which may be a link to another disk, or the root of one. It does not touch one
+// that has never been a store: a wrong link must not cost the operator their files.
+func emptyDir(disk vfs.FS, dir string) error {
+	names, err := disk.List(dir)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && !slices.ContainsFunc(names, storeFile.MatchString) {
+		return nil
+	}
+	slices.Sort(names) // The simulation repeats it.
+	for _, name := range names {
+		if name != "lost+found" {
+			err = errors.Join(err, disk.RemoveAll(disk.PathJoin(dir, name)))
+		}
+	}
+	if err == nil {
+		err = syncDir(disk, dir)
+	}
+	if err != nil {
+		return fmt.Errorf("storage: empty %s: %w", dir, err)
+	}
+	return nil
+}
+
+func (s *Scratch) create() error {
+	if err := emptyDir(s.cfg.disk(), s.cfg.Dir); err != nil {
+		return err
 	}
 	db, err := Open(s.cfg)
 	if err == nil {

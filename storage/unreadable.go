@@ -81,7 +81,11 @@ func (d *DB) reportDamage(path string, err error) {
 		d.damaged.files[name] = true
 	}
 	d.damaged.mu.Unlock()
-	if !known {
+	switch {
+	case known:
+	case d.cfg.scratch:
+		d.log.Warn("a file is damaged whose rows are computed again; the disk may be failing", "file", path, "err", err.Error())
+	default:
 		d.log.Error("a file of the store is damaged: a part of it cannot be read, everything else can; stop the server and run kith verify to see what is lost and what to do",
 			"file", path, "err", err.Error()) // As an error value it would be logged with its stack.
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -36,12 +35,12 @@ const indexFiles = 100
 func (n *Node) openIndex() error {
 	dir := filepath.Join(n.Config.DataDir, datadir.Index)
 	if !n.Config.Search {
-		return os.RemoveAll(dir)
+		return storage.RemoveScratch(dir)
 	}
 	index, err := storage.OpenScratch(storage.Config{Dir: dir, MaxOpenFiles: indexFiles, Logger: n.Log}, n.DB)
 	if errors.Is(err, storage.ErrFull) {
 		n.Log.Error("the disk has no room for the search index; until the next start, searches find only the latest messages")
-		return os.RemoveAll(dir)
+		return storage.RemoveScratch(dir)
 	}
 	if err == nil {
 		n.Index = index

@@ -69,9 +69,11 @@ func messages(v *entity.View, req *pb.SearchMessagesRequest) (*pb.SearchMessages
 			ids[0], ids[i] = ids[i], ids[0]
 		}
 		for _, id := range ids {
-			// After an error the user is no longer a member, or the conversation is damaged. The others can be searched.
+			// After a refusal the user is no longer a member. The others can be searched, also after damage.
 			if said, err := entity.Ask[*pb.SearchPartResponse](v, p.partIn(id, len(ids))); err == nil {
 				p.add(said)
+			} else if code := entity.Public(err).Code; code == entity.Damaged || code == entity.Internal {
+				p.unindexed++
 			}
 		}
 		return next, nil
