@@ -133,10 +133,10 @@ func checkIn(tx *entity.Tx, req *pb.CheckInRequest) (*pb.CheckInResponse, error)
 	return &pb.CheckInResponse{UserId: conversation.Name(tx, member), Guests: old.Guests, Again: old.Arrived}, nil
 }
 
-// code returns what the holder of a ticket shows at the door. It is stored nowhere.
-func (d date) code(v entity.Viewer, ticket uint64) string {
+// code returns what the holder of a ticket shows at the door. It is stored nowhere. After a restore somebody else can get the same ticket.
+func (d date) code(v entity.Viewer, ticket uint64, holder uint32) string {
 	number := strconv.FormatUint(ticket, 10)
-	proof := v.Seal("check-in", entity.JoinCursor(v.Self().ID, d.of.seq, uint64(d.number), ticket))
+	proof := v.Seal("check-in", entity.JoinCursor(v.Self().ID, d.of.seq, uint64(d.number), ticket), conversation.Name(v, holder))
 	return number + "-" + base32.NewEncoding(codeAlphabet).EncodeToString(proof)[:codeLetters]
 }
 
@@ -145,9 +145,9 @@ func (d date) holderOf(v entity.Viewer, code string) uint32 {
 	tidy := strings.NewReplacer("-", "", " ", "", "O", "0", "I", "1", "L", "1").Replace
 	code = tidy(strings.ToUpper(code))
 	ticket, err := strconv.ParseUint(code[:max(0, len(code)-codeLetters)], 10, 64)
-	if err != nil || tidy(d.code(v, ticket)) != code {
+	row, held := tickets.Get(v, d.ticketKey(pb.Attendance_GOING, ticket))
+	if err != nil || !held || tidy(d.code(v, ticket, row.Member)) != code {
 		return 0
 	}
-	row, _ := tickets.Get(v, d.ticketKey(pb.Attendance_GOING, ticket))
-	return row.GetMember()
+	return row.Member
 }

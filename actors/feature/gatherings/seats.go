@@ -216,7 +216,7 @@ func (d date) attendance(v entity.Viewer, member uint32, places uint32) *pb.Atte
 	own := &pb.Attendance{State: row.State, Guests: row.Guests, Unlisted: row.Unlisted, Arrived: row.Arrived}
 	switch t := d.tally(v); {
 	case row.State == pb.Attendance_GOING && d.comes(v):
-		own.Code = d.code(v, row.Ticket)
+		own.Code = d.code(v, row.Ticket, member)
 	case row.State != pb.Attendance_WAITING:
 	case row.Ticket == t.LastTicket: // As for everybody in a rush.
 		own.Place = t.Waiting
