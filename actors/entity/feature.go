@@ -47,8 +47,9 @@ type Part struct {
 
 	follower *Follower // FollowedBy only
 	change   *change   // OnChange only
+	setBack  func(*Tx) // OnClockBack only
 
-	kind  pb.Kind // Kind and Verify only
+	kind  pb.Kind // Kind, Verify and OnClockBack only
 	rules *KindRules
 	check Check
 
@@ -105,6 +106,11 @@ type change struct {
 	kind pb.Kind
 	run  func(*Tx)
 }
+
+// OnClockBack makes h run on an entity of a kind that has had an event while the clock was ahead, in its first Step
+// after the correction. Use it to undo what that clock has done to rows without a timer. A sweep is such a Step, and
+// the correction starts one.
+func OnClockBack(kind pb.Kind, h func(*Tx)) Part { return Part{kind: kind, setBack: h} }
 
 // Kind has the rules for one kind of entity. Each kind needs them exactly once.
 func Kind(kind pb.Kind, rules KindRules) Part { return Part{kind: kind, rules: &rules} }

@@ -19,7 +19,7 @@ type Lag = pb.Lag
 
 var pasts = OneRow[pb.Past]() // only if there was such a clock
 
-// notePast stores it if the last event has a time in the future.
+// notePast stores it if the last event has a time in the future, and runs the hooks of OnClockBack.
 func (tx *Tx) notePast() {
 	now := tx.now.UnixMilli()
 	if tx.head.At <= now {
@@ -27,6 +27,9 @@ func (tx *Tx) notePast() {
 	}
 	if past, ok := pasts.Get(tx); !ok || past.Through < tx.head.Seq || past.At > now {
 		pasts.Put(tx, &pb.Past{Through: tx.head.Seq, At: now})
+		for _, undo := range tx.reg.setBack[tx.ref.Kind] {
+			undo(tx)
+		}
 	}
 }
 

@@ -27,6 +27,7 @@ type Registry struct {
 	tables    map[uint32]protoreflect.MessageType // of the rows, by number
 	limited   []limited
 	changes   []*change
+	setBack   map[pb.Kind][]func(*Tx)
 	exported  []exportedTable
 	kinds     map[pb.Kind]*KindRules
 	checks    map[pb.Kind][]featureCheck
@@ -80,6 +81,7 @@ func newIn(packages []protoreflect.FullName, features []Feature) (*Registry, err
 		after:     map[protoreflect.FullName][]func(*Tx, proto.Message) error{},
 		kinds:     map[pb.Kind]*KindRules{},
 		checks:    map[pb.Kind][]featureCheck{},
+		setBack:   map[pb.Kind][]func(*Tx){},
 		defined:   map[any]definition{},
 		followers: map[string]*Follower{},
 		tables:    tablesOf(protoregistry.GlobalTypes),
@@ -89,6 +91,9 @@ func newIn(packages []protoreflect.FullName, features []Feature) (*Registry, err
 		for _, p := range f.Parts {
 			if p.change != nil {
 				r.changes = append(r.changes, p.change)
+			}
+			if p.setBack != nil {
+				r.setBack[p.kind] = append(r.setBack[p.kind], p.setBack)
 			}
 			if p.check != nil {
 				r.checks[p.kind] = append(r.checks[p.kind], featureCheck{f.Name, p.check})

@@ -132,7 +132,8 @@
 //     hook runs before the caller has been checked.
 //   - Never change a row that Get returned: Edit returns a copy for Put. A refused command
 //     changes nothing.
-//   - Use tx.Now() as the only clock. Do not use goroutines, random numbers or map order.
+//   - Use tx.Now() as the only clock. Do not use goroutines, random numbers or map order. The clock may have been ahead:
+//     then every timer runs once, and so does entity.OnClockBack.
 //   - RequireMember accepts current members. RequireReader also accepts people who have left:
 //     they may read the messages of their time. Others get conversation.NotHere.
 //   - To allow something, ask conversation.Require or Can for a right, and do not compare ranks. In the comments under a post,

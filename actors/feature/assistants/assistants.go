@@ -45,6 +45,7 @@ var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
 	entity.Command(revoke),
 	entity.Query(listGrants),
 	entity.After(withdrawn),
+	entity.OnClockBack(pb.Kind_USER, clockWasAhead),
 
 	entity.Command(admit),
 	entity.Command(settle),

@@ -109,6 +109,15 @@ func validGrants(v entity.Viewer) (all []*pb.Grant) {
 	return all
 }
 
+// clockWasAhead ends all grants, because those that this clock has made would last too long, and nothing tells them apart.
+func clockWasAhead(tx *entity.Tx) {
+	for range grants.Scan(tx, nil) {
+		grants.DeleteAll(tx, nil)
+		tx.EmitUnsigned(&pb.GrantsChanged{})
+		return
+	}
+}
+
 func revoke(tx *entity.Tx, req *pb.RevokeGrantRequest) (*pb.RevokeGrantResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err

@@ -45,8 +45,8 @@ func tick(tx *entity.Tx, req *pb.TickGatheringRequest) (*pb.TickGatheringRespons
 	return &pb.TickGatheringResponse{}, nil
 }
 
-// settle does what is due, stores the gathering and sets its timer. It reports whether a date has ended.
-func (g gathering) settle(tx *entity.Tx) (ended bool) {
+// settle does what is due, stores the gathering and sets its timer. It reports whether a date has ended, or is to come again.
+func (g gathering) settle(tx *entity.Tx) (turned bool) {
 	zone, left := entity.Zone(g.Zone), atOnce
 	row, next := &pb.OpenGathering{Organiser: g.Organiser}, time.Time{}
 	for i := range uint32(len(g.Dates)) {
@@ -54,7 +54,7 @@ func (g gathering) settle(tx *entity.Tx) (ended bool) {
 		if d.Stage == pb.Gathering_Date_FORGOTTEN {
 			continue
 		}
-		ended = d.advance(tx, zone) || ended
+		turned = d.advance(tx, zone) || turned
 		due := d.dueAt(tx, zone)
 		if tx.Now().Before(due) {
 			left = d.fill(tx, left)
@@ -69,13 +69,13 @@ func (g gathering) settle(tx *entity.Tx) (ended bool) {
 	if next.IsZero() {
 		conversation.OpenGatherings.Delete(tx, pb.OpenGatheringKey{Seq: g.seq})
 		addresses.Delete(tx, g.addressKey())
-		return ended
+		return turned
 	}
 	if conversation.OpenGatherings.Put(tx, pb.OpenGatheringKey{Seq: g.seq}, row); left == 0 {
 		next = tx.Soon()
 	}
 	tx.TellAtUnsigned(g.timer(), next, &pb.TickGatheringRequest{Seq: g.seq})
-	return ended
+	return turned
 }
 
 // dueAt returns when a date reaches its next stage. One that was called off is only forgotten, which does not wait for its end.
@@ -89,12 +89,14 @@ func (d date) dueAt(v entity.Viewer, zone *time.Location) time.Time {
 	return stageTimes(d.Gathering_Date, zone)[d.Stage]
 }
 
-// advance brings a date to its stage, and reports whether it has ended by that. After a pause of the server only the latest
+// advance brings a date to its stage, and reports whether it has ended by that, or is to come again. After a pause of the server only the latest
 // reminder is sent, and none when the date has begun.
-func (d date) advance(tx *entity.Tx, zone *time.Location) (ended bool) {
+func (d date) advance(tx *entity.Tx, zone *time.Location) (turned bool) {
 	was := d.Stage
 	switch d.Stage = stageAt(tx.Now(), d.Gathering_Date, zone); {
-	case d.Stage <= was || d.Cancelled:
+	case d.Cancelled:
+	case d.Stage <= was:
+		return d.Stage < was && was == pb.Gathering_Date_OVER // The clock was ahead.
 	case d.Stage == pb.Gathering_Date_OVER:
 		return true
 	case d.StartsAt <= tx.Now().UnixMilli():

@@ -20,6 +20,7 @@ var Feature = entity.Feature{Name: "reminders", Parts: []entity.Part{
 	entity.Query(list),
 	entity.Command(fire),
 	entity.Query(quote),
+	entity.OnClockBack(pb.Kind_USER, clockWasAhead),
 }}
 
 const (
@@ -109,6 +110,21 @@ func fire(tx *entity.Tx, req *pb.FireReminderRequest) (*pb.FireReminderResponse,
 		tx.EmitUnsigned(&pb.ReminderDue{ConversationId: req.ConversationId, Seq: req.Seq})
 	}
 	return &pb.FireReminderResponse{}, nil
+}
+
+// clockWasAhead lets the reminders wait again that have come before their time.
+func clockWasAhead(tx *entity.Tx) {
+	changed := false
+	for key, row := range user.Reminders.Scan(tx, nil) {
+		if row.FiredAt != 0 && row.At > tx.Now().UnixMilli() {
+			user.Reminders.Put(tx, key, &pb.Reminder{At: row.At})
+			wake(tx, key, row.At)
+			changed = true
+		}
+	}
+	if changed {
+		tx.EmitUnsigned(&pb.RemindersChanged{})
+	}
 }
 
 func quote(v *entity.View, req *pb.ReminderQuoteRequest) (*pb.ReminderQuoteResponse, error) {
