@@ -1275,6 +1275,7 @@ func (*UnlearnEncounterResponse) Descriptor() ([]byte, []int) {
 
 type NoticeWaveRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	WithdrawnBy   uint64                 `protobuf:"varint,1,opt,name=withdrawn_by,json=withdrawnBy,proto3" json:"withdrawn_by,omitempty"` // In place of a wave: the user with this number has lost the encounter in which they waved.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1307,6 +1308,13 @@ func (x *NoticeWaveRequest) ProtoReflect() protoreflect.Message {
 // Deprecated: Use NoticeWaveRequest.ProtoReflect.Descriptor instead.
 func (*NoticeWaveRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *NoticeWaveRequest) GetWithdrawnBy() uint64 {
+	if x != nil {
+		return x.WithdrawnBy
+	}
+	return 0
 }
 
 type NoticeWaveResponse struct {
@@ -1804,8 +1812,9 @@ const file_actors_feature_encounters_encounters_proto_rawDesc = "" +
 	"\x16LearnEncounterResponse\"-\n" +
 	"\x17UnlearnEncounterRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\"\x1a\n" +
-	"\x18UnlearnEncounterResponse\"\x13\n" +
-	"\x11NoticeWaveRequest\"\x14\n" +
+	"\x18UnlearnEncounterResponse\"6\n" +
+	"\x11NoticeWaveRequest\x12!\n" +
+	"\fwithdrawn_by\x18\x01 \x01(\x04R\vwithdrawnBy\"\x14\n" +
 	"\x12NoticeWaveResponse\"\x17\n" +
 	"\x15UnwindMeetingsRequest\"\x18\n" +
 	"\x16UnwindMeetingsResponse\" \n" +

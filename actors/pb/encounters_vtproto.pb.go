@@ -529,6 +529,7 @@ func (m *NoticeWaveRequest) CloneVT() *NoticeWaveRequest {
 		return (*NoticeWaveRequest)(nil)
 	}
 	r := new(NoticeWaveRequest)
+	r.WithdrawnBy = m.WithdrawnBy
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1880,6 +1881,11 @@ func (m *NoticeWaveRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.WithdrawnBy != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.WithdrawnBy))
+		i--
+		dAtA[i] = 0x8
+	}
 	return len(dAtA) - i, nil
 }
 
@@ -2669,6 +2675,9 @@ func (m *NoticeWaveRequest) SizeVT() (n int) {
 	}
 	var l int
 	_ = l
+	if m.WithdrawnBy != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.WithdrawnBy))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -5109,6 +5118,25 @@ func (m *NoticeWaveRequest) UnmarshalVT(dAtA []byte) error {
 			return fmt.Errorf("proto: NoticeWaveRequest: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
+		case 1:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field WithdrawnBy", wireType)
+			}
+			m.WithdrawnBy = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.WithdrawnBy |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -85,8 +85,8 @@ func (o *oracle) wrongMet(c *entity.Call, reply *pb.ListEncountersResponse) stri
 	return ""
 }
 
-// compareMeetings checks at the end that both people have each encounter. Their waves can differ: one that is on its way
-// while they forget each other and are told anew counts only for its receiver, until its sender waves again.
+// compareMeetings checks at the end that both people have each encounter. Their waves can differ: one that
+// arrives while its receiver has no encounter is lost.
 func (d *driver) compareMeetings() {
 	for _, user := range people {
 		who := d.signer(user)

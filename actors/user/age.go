@@ -27,7 +27,7 @@ var (
 			return nil
 		},
 		About: "requires people to say when they were born before they can use the server, unless their token has the claim birthdate. " +
-			"Only their age band is stored. If it is false, nothing is, and the other settings about ages have no effect."})
+			"Only their age band is stored. If it is false, that is stored only for those whose token says that they are minors, and the other settings about ages have no effect."})
 	LeastAge = entity.NewCount("least_age", 0, entity.Setting[int]{Unit: "years", Least: 0, Most: 18,
 		In:       map[string]int{"kaliu": 14, "baba": 13},
 		Promised: map[string][2]int{"kaliu": {14, 18}, "baba": {13, 18}},

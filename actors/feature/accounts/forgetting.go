@@ -14,6 +14,8 @@ const (
 	// revokedAtOnce is the number of messages that one Step deletes. Each takes up to ten rows, and one
 	// for each mention.
 	revokedAtOnce = 20
+	// unnamedAtOnce is the number of events that one Step decodes to find names in them.
+	unnamedAtOnce = 250
 )
 
 // forget runs on each conversation that may know an erased person. The hooks of other features have
@@ -41,6 +43,7 @@ func forget(tx *entity.Tx, req *pb.ForgetPersonRequest) (*pb.ForgetPersonRespons
 func forgetMessages(tx *entity.Tx, req *pb.ForgetMessagesRequest) (*pb.ForgetMessagesResponse, error) {
 	through := min(req.Through, req.From+messagesAtOnce-1)
 	if req.Member == 0 {
+		through = unname(tx, req.From, through)
 		conversation.Expire(tx, req.From, through)
 	} else {
 		through = revoke(tx, req.Member, req.From, through)
@@ -49,6 +52,42 @@ func forgetMessages(tx *entity.Tx, req *pb.ForgetMessagesRequest) (*pb.ForgetMes
 		tx.Continue(&pb.ForgetMessagesRequest{Member: req.Member, From: through + 1, Through: req.Through})
 	}
 	return &pb.ForgetMessagesResponse{}, nil
+}
+
+// unname takes the names and announcements out of a range of the log, if the conversation has lost its name. It returns how far it has come.
+func unname(tx *entity.Tx, from, through uint64) uint64 {
+	if info := conversation.Of(tx); info.GetName() != "" || info.GetType() == pb.Conversation_DIRECT {
+		return through
+	}
+	through = min(through, from+unnamedAtOnce-1)
+	var seqs []uint64
+	var bodies []entity.Message
+	tx.Events(from, through, false, func(e *entity.Event) bool {
+		if body := withoutName(e); body != nil {
+			seqs, bodies = append(seqs, e.Seq), append(bodies, body)
+		}
+		if len(seqs) == revokedAtOnce {
+			through = e.Seq
+		}
+		return len(seqs) < revokedAtOnce
+	})
+	for i, seq := range seqs {
+		tx.Rewrite(seq, bodies[i])
+	}
+	return through
+}
+
+// withoutName returns nil for an event that has none.
+func withoutName(e *entity.Event) entity.Message {
+	switch body := e.Body.(type) {
+	case *pb.GroupCreated, *pb.ChannelCreated, *pb.TribeFounded:
+		return body.ProtoReflect().New().Interface().(entity.Message)
+	case *pb.GroupChanged:
+		body = body.CloneVT()
+		body.Name, body.Announcement = "", ""
+		return body
+	}
+	return nil
 }
 
 // revoke revokes the messages of a member in a range, and returns how far it has come.

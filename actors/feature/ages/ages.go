@@ -120,10 +120,19 @@ func enter(tx *entity.Tx, age *pb.Age, born time.Time) (*pb.DeclareAgeResponse, 
 
 // claimed takes the birth date from the token of a device that connects. The app vouches for it,
 // so it replaces what the person has said, though not what was corrected. Such an app applies
-// the laws of countries itself.
+// the laws of countries itself. Where nobody is asked, nobody is refused, and only minors are noted.
 func claimed(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
-	if req.BirthDate == 0 || !user.AskAge.Of(tx) {
+	if req.BirthDate == 0 {
 		return nil
+	}
+	year, month, day := int(req.BirthDate/10000), time.Month(req.BirthDate/100%100), int(req.BirthDate%100)
+	born := time.Date(year, month, day, 0, 0, 0, 0, time.UTC)
+	age := bandOf(tx, born, user.LeastAge.Of(tx))
+	known, _ := user.Ages.Get(tx)
+	if !user.AskAge.Of(tx) {
+		if age = bandOf(tx, born, 0); age.RefusedUntil != 0 || age.Band == pb.AgeBand_ADULT && known == nil {
+			return nil
+		}
 	}
 	if err := user.RequireSelf(tx); err != nil {
 		return err
@@ -131,10 +140,6 @@ func claimed(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return err
 	}
-	year, month, day := int(req.BirthDate/10000), time.Month(req.BirthDate/100%100), int(req.BirthDate%100)
-	born := time.Date(year, month, day, 0, 0, 0, 0, time.UTC)
-	age := bandOf(tx, born, user.LeastAge.Of(tx))
-	known, _ := user.Ages.Get(tx)
 	if !known.GetCorrected() && (age.RefusedUntil == 0 || user.AgeRefused(tx, known.GetRefusedUntil()) == 0) {
 		set(tx, age, born)
 	}

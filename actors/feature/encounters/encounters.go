@@ -120,7 +120,11 @@ func keep(tx *entity.Tx, other uint64, row *pb.Encounter) {
 	}
 }
 
+// unlearn withdraws a wave, which may have crossed this tell and counted for the next encounter of the two.
 func unlearn(tx *entity.Tx, req *pb.UnlearnEncounterRequest) (*pb.UnlearnEncounterResponse, error) {
+	if row, _ := known.Get(tx, pb.EncounterKey{User: req.User}); row.GetWaved() {
+		tx.Tell(tx.Person(row.UserId).Ref(), &pb.NoticeWaveRequest{WithdrawnBy: tx.Self().ID})
+	}
 	drop(tx, req.User)
 	return &pb.UnlearnEncounterResponse{}, nil
 }
@@ -188,10 +192,17 @@ func wave(tx *entity.Tx, req *pb.WaveRequest) (*pb.WaveResponse, error) {
 }
 
 // notice says nothing unless the user has waved, too.
-func notice(tx *entity.Tx, _ *pb.NoticeWaveRequest) (*pb.NoticeWaveResponse, error) {
-	if row := encounter(tx, tx.Caller()).CloneVT(); row != nil && !row.WavedAtMe {
-		row.WavedAtMe = true
-		if keep(tx, tx.Caller().Number, row); row.Waved {
+func notice(tx *entity.Tx, req *pb.NoticeWaveRequest) (*pb.NoticeWaveResponse, error) {
+	other := tx.Caller()
+	if req.WithdrawnBy != 0 {
+		row, _ := known.Get(tx, pb.EncounterKey{User: req.WithdrawnBy})
+		other = entity.Caller{User: row.GetUserId(), Number: req.WithdrawnBy}
+	}
+	if row, waves := encounter(tx, other).CloneVT(), req.WithdrawnBy == 0; row != nil && row.WavedAtMe != waves {
+		if row.WavedAtMe = waves; !waves {
+			user.Waves.Delete(tx, pb.MutualWaveKey{User: other.Number})
+		}
+		if keep(tx, other.Number, row); row.Waved {
 			changed(tx)
 		}
 	}
