@@ -27,7 +27,7 @@ type Fetched struct {
 	Name string // empty: the person may not know it
 }
 
-// ErrLost is what a Fetch returns if the store works, and does not have a file that it should. The copy says
+// ErrLost is what a Fetch or its file returns if the store works, and does not have all of a file. The copy says
 // so and goes on, because otherwise one lost file would keep somebody from their data for ever.
 var ErrLost = errors.New("the file is lost")
 
@@ -134,8 +134,11 @@ func (w *writer) attach(folder string, place *pb.FilePlace) (a attachment, err e
 	defer func() { err = errors.Join(err, f.Close()) }()
 	a = attachment{Ref: place.Ref, Name: f.Name, picture: f.Kind == pb.FileFacts_PICTURE}
 	a.Path = folder + fileName(len(w.attached)+1, f.Name, f.Mime)
+	if err = w.files.stream(a.Path, a.Ref, f); errors.Is(err, ErrLost) { // What was read cannot be taken out of the ZIP.
+		a, err = w.absent(a.Ref, err)
+	}
 	w.attached[a.Ref] = a
-	return a, w.files.stream(a.Path, a.Ref, f)
+	return a, err
 }
 
 // absent says why a file is not in the copy. It returns an error if it should be there.

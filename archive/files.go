@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -33,6 +34,8 @@ type file struct {
 	Bytes  int64  `json:"bytes"`
 	SHA256 string `json:"sha256"`
 	Ref    string `json:"ref,omitempty"` // of a file that somebody has uploaded
+
+	Damaged bool `json:"damaged,omitempty"` // It is only a part of that file, and may have wrong bytes.
 }
 
 func newFiles(to io.Writer, a Archive) *files {
@@ -60,12 +63,12 @@ func (f *files) write(entry file, method uint16, content io.Reader) error {
 	if err == nil {
 		entry.Bytes, err = io.Copy(io.MultiWriter(w, sum), content)
 	}
-	if err != nil {
+	if entry.Damaged = errors.Is(err, ErrLost); err != nil && !entry.Damaged {
 		return fmt.Errorf("write a file of the copy: %w", err) // Its name must not get into a log.
 	}
 	entry.SHA256 = hex.EncodeToString(sum.Sum(nil))
 	f.manifest.Files = append(f.manifest.Files, entry)
-	return nil
+	return err
 }
 
 // both writes a page and the file with the same data for programs.

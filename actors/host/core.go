@@ -128,6 +128,10 @@ type Config struct {
 	// far from the time of the last commit.
 	ClockRight bool
 
+	// TimersWait keeps all timers from running until BeginTimers: a restored store may have some of
+	// people who are still to be erased again.
+	TimersWait bool
+
 	// Restored is when the store was created or last restored, in Unix seconds.
 	Restored int64
 
@@ -207,6 +211,7 @@ func NewCore(cfg Config) (*Core, error) {
 	}
 	c := &Core{Config: cfg, metrics: newMetrics()}
 	c.outbox.core, c.timers.core, c.sweeps.core = c, c, c
+	c.timers.waiting.Store(cfg.TimersWait)
 	for i := range c.shards {
 		c.shards[i].boxes = map[entity.Ref]*Box{}
 	}

@@ -23,6 +23,7 @@ type timers struct {
 	// The time of the oldest timer that was due when the shard was last read, in Unix milliseconds; 0: none was.
 	oldest [entity.Shards]atomic.Int64
 
+	waiting   atomic.Bool // for BeginTimers
 	recalling atomic.Bool // all timers are being run early; see recall
 	anew      atomic.Bool // recalling starts again from the first timer
 
@@ -65,6 +66,9 @@ const (
 // noTimer is the time of the next timer where there is none.
 const noTimer = math.MaxInt64
 
+// BeginTimers ends what Config.TimersWait has asked for.
+func (c *Core) BeginTimers() { c.timers.waiting.Store(false) }
+
 // FireOverdue runs the timers that are due, without waiting for the next Tick, and reports whether
 // any that was due at a time has yet to take effect. Timers that have failed or cannot be read do not
 // count: waiting would not help.
@@ -93,6 +97,9 @@ func (t *timers) failed(d *entity.Due) bool {
 
 // tick runs the timers that are due.
 func (t *timers) tick() {
+	if t.waiting.Load() {
+		return
+	}
 	t.ticking.Lock()
 	defer t.ticking.Unlock()
 	c := t.core

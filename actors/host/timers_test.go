@@ -93,6 +93,16 @@ func TestATimerOfATimePastFiresAtTheNextLook(t *testing.T) {
 	n.want("a second later", "Said 1 of 1", "flush")
 }
 
+func TestTimersCanWaitUntilTheErasedAreErasedAgain(t *testing.T) {
+	n := newNode(t, func(c *Config) { c.TimersWait = true })
+	n.timed(1, Later("a", n.in(-time.Hour), Say("late")))
+	n.tick()
+	n.want("while they wait")
+	n.BeginTimers()
+	n.tick()
+	n.want("afterwards", "Said 1 of 1", "flush")
+}
+
 func TestANodeDoesNotLookAtTheStoreWhileNoTimerIsDue(t *testing.T) {
 	n := newNode(t)
 	n.timed(1, Later("a", n.in(time.Hour), Say("x")))

@@ -70,7 +70,7 @@ func (x FileFacts_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FileFacts_Kind.Descriptor instead.
 func (FileFacts_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{61, 0}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{63, 0}
 }
 
 type OwnFile_State int32
@@ -122,7 +122,7 @@ func (x OwnFile_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OwnFile_State.Descriptor instead.
 func (OwnFile_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{62, 0}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{64, 0}
 }
 
 type BeginFileRequest struct {
@@ -2990,6 +2990,86 @@ func (x *DiscardedResponse) GetObject() string {
 	return ""
 }
 
+type ObjectDeletedRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ObjectDeletedRequest) Reset() {
+	*x = ObjectDeletedRequest{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[59]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ObjectDeletedRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ObjectDeletedRequest) ProtoMessage() {}
+
+func (x *ObjectDeletedRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[59]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ObjectDeletedRequest.ProtoReflect.Descriptor instead.
+func (*ObjectDeletedRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{59}
+}
+
+func (x *ObjectDeletedRequest) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+type ObjectDeletedResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ObjectDeletedResponse) Reset() {
+	*x = ObjectDeletedResponse{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[60]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ObjectDeletedResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ObjectDeletedResponse) ProtoMessage() {}
+
+func (x *ObjectDeletedResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[60]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ObjectDeletedResponse.ProtoReflect.Descriptor instead.
+func (*ObjectDeletedResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{60}
+}
+
 // FileHeld tells the user's devices that nobody else can fetch a file of theirs until the tenant's scanner
 // has accepted it. It comes again whenever the scanner is asked again.
 type FileHeld struct {
@@ -3001,7 +3081,7 @@ type FileHeld struct {
 
 func (x *FileHeld) Reset() {
 	*x = FileHeld{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[59]
+	mi := &file_actors_feature_files_files_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3013,7 +3093,7 @@ func (x *FileHeld) String() string {
 func (*FileHeld) ProtoMessage() {}
 
 func (x *FileHeld) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[59]
+	mi := &file_actors_feature_files_files_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3026,7 +3106,7 @@ func (x *FileHeld) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileHeld.ProtoReflect.Descriptor instead.
 func (*FileHeld) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *FileHeld) GetRef() string {
@@ -3046,7 +3126,7 @@ type ObjectDiscarded struct {
 
 func (x *ObjectDiscarded) Reset() {
 	*x = ObjectDiscarded{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[60]
+	mi := &file_actors_feature_files_files_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3058,7 +3138,7 @@ func (x *ObjectDiscarded) String() string {
 func (*ObjectDiscarded) ProtoMessage() {}
 
 func (x *ObjectDiscarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[60]
+	mi := &file_actors_feature_files_files_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3071,7 +3151,7 @@ func (x *ObjectDiscarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDiscarded.ProtoReflect.Descriptor instead.
 func (*ObjectDiscarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ObjectDiscarded) GetObject() string {
@@ -3101,7 +3181,7 @@ type FileFacts struct {
 
 func (x *FileFacts) Reset() {
 	*x = FileFacts{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[61]
+	mi := &file_actors_feature_files_files_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3113,7 +3193,7 @@ func (x *FileFacts) String() string {
 func (*FileFacts) ProtoMessage() {}
 
 func (x *FileFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[61]
+	mi := &file_actors_feature_files_files_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3126,7 +3206,7 @@ func (x *FileFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileFacts.ProtoReflect.Descriptor instead.
 func (*FileFacts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *FileFacts) GetKind() FileFacts_Kind {
@@ -3222,7 +3302,7 @@ type OwnFile struct {
 
 func (x *OwnFile) Reset() {
 	*x = OwnFile{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[62]
+	mi := &file_actors_feature_files_files_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3234,7 +3314,7 @@ func (x *OwnFile) String() string {
 func (*OwnFile) ProtoMessage() {}
 
 func (x *OwnFile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[62]
+	mi := &file_actors_feature_files_files_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3247,7 +3327,7 @@ func (x *OwnFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnFile.ProtoReflect.Descriptor instead.
 func (*OwnFile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *OwnFile) GetState() OwnFile_State {
@@ -3346,7 +3426,7 @@ type FileSpace struct {
 
 func (x *FileSpace) Reset() {
 	*x = FileSpace{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[63]
+	mi := &file_actors_feature_files_files_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3358,7 +3438,7 @@ func (x *FileSpace) String() string {
 func (*FileSpace) ProtoMessage() {}
 
 func (x *FileSpace) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[63]
+	mi := &file_actors_feature_files_files_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3371,7 +3451,7 @@ func (x *FileSpace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSpace.ProtoReflect.Descriptor instead.
 func (*FileSpace) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *FileSpace) GetBytes() uint64 {
@@ -3409,7 +3489,7 @@ type Attached struct {
 
 func (x *Attached) Reset() {
 	*x = Attached{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[64]
+	mi := &file_actors_feature_files_files_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3421,7 +3501,7 @@ func (x *Attached) String() string {
 func (*Attached) ProtoMessage() {}
 
 func (x *Attached) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[64]
+	mi := &file_actors_feature_files_files_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3434,7 +3514,7 @@ func (x *Attached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attached.ProtoReflect.Descriptor instead.
 func (*Attached) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Attached) GetRefs() []string {
@@ -3476,7 +3556,7 @@ type OpenedOnce struct {
 
 func (x *OpenedOnce) Reset() {
 	*x = OpenedOnce{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[65]
+	mi := &file_actors_feature_files_files_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3488,7 +3568,7 @@ func (x *OpenedOnce) String() string {
 func (*OpenedOnce) ProtoMessage() {}
 
 func (x *OpenedOnce) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[65]
+	mi := &file_actors_feature_files_files_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3501,7 +3581,7 @@ func (x *OpenedOnce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenedOnce.ProtoReflect.Descriptor instead.
 func (*OpenedOnce) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *OpenedOnce) GetAt() int64 {
@@ -3527,7 +3607,7 @@ type FileSender struct {
 
 func (x *FileSender) Reset() {
 	*x = FileSender{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[66]
+	mi := &file_actors_feature_files_files_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3539,7 +3619,7 @@ func (x *FileSender) String() string {
 func (*FileSender) ProtoMessage() {}
 
 func (x *FileSender) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[66]
+	mi := &file_actors_feature_files_files_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3552,7 +3632,7 @@ func (x *FileSender) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSender.ProtoReflect.Descriptor instead.
 func (*FileSender) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{68}
 }
 
 // A ShelvedContent names the object that all files with one content share. It says nothing about people.
@@ -3567,7 +3647,7 @@ type ShelvedContent struct {
 
 func (x *ShelvedContent) Reset() {
 	*x = ShelvedContent{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[67]
+	mi := &file_actors_feature_files_files_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3579,7 +3659,7 @@ func (x *ShelvedContent) String() string {
 func (*ShelvedContent) ProtoMessage() {}
 
 func (x *ShelvedContent) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[67]
+	mi := &file_actors_feature_files_files_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3592,7 +3672,7 @@ func (x *ShelvedContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShelvedContent.ProtoReflect.Descriptor instead.
 func (*ShelvedContent) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ShelvedContent) GetObject() string {
@@ -3616,6 +3696,51 @@ func (x *ShelvedContent) GetFiles() uint32 {
 	return 0
 }
 
+// A DiscardedObject is still to be deleted. That can take longer than its event and a dead letter are kept.
+type DiscardedObject struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Object        string                 `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiscardedObject) Reset() {
+	*x = DiscardedObject{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[70]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiscardedObject) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiscardedObject) ProtoMessage() {}
+
+func (x *DiscardedObject) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[70]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiscardedObject.ProtoReflect.Descriptor instead.
+func (*DiscardedObject) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{70}
+}
+
+func (x *DiscardedObject) GetObject() string {
+	if x != nil {
+		return x.Object
+	}
+	return ""
+}
+
 // ShelfSize is the size of a shelf.
 type ShelfSize struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3627,7 +3752,7 @@ type ShelfSize struct {
 
 func (x *ShelfSize) Reset() {
 	*x = ShelfSize{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[68]
+	mi := &file_actors_feature_files_files_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3639,7 +3764,7 @@ func (x *ShelfSize) String() string {
 func (*ShelfSize) ProtoMessage() {}
 
 func (x *ShelfSize) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[68]
+	mi := &file_actors_feature_files_files_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3652,7 +3777,7 @@ func (x *ShelfSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShelfSize.ProtoReflect.Descriptor instead.
 func (*ShelfSize) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ShelfSize) GetBytes() uint64 {
@@ -3829,7 +3954,10 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x10DiscardedRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"+\n" +
 	"\x11DiscardedResponse\x12\x16\n" +
-	"\x06object\x18\x01 \x01(\tR\x06object\")\n" +
+	"\x06object\x18\x01 \x01(\tR\x06object\"(\n" +
+	"\x14ObjectDeletedRequest\x12\x10\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x17\n" +
+	"\x15ObjectDeletedResponse\")\n" +
 	"\bFileHeld\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref:\v\x92\xb5\x18\a\b\xe0\x03\x10\x02\x18\x01\"6\n" +
 	"\x0fObjectDiscarded\x12\x16\n" +
@@ -3889,11 +4017,13 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x0eShelvedContent\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\x12\x14\n" +
-	"\x05files\x18\x03 \x01(\rR\x05files:4\x9a\xb5\x180\b\xa5\x02\x1a\x19to store equal files once0\x03@\x01J\x01\bR\acontentX\x01\"}\n" +
+	"\x05files\x18\x03 \x01(\rR\x05files:4\x9a\xb5\x180\b\xa5\x02\x1a\x19to store equal files once0\x03@\x01J\x01\bR\acontentX\x01\"\x8a\x01\n" +
+	"\x0fDiscardedObject\x12\x16\n" +
+	"\x06object\x18\x01 \x01(\tR\x06object:_\x9a\xb5\x18[\b\x94\x04\x1aHto delete the bytes of a file, however long the disk or the bucket fails0\x03@\x01J\x01\x06R\x03seqX\x01\"}\n" +
 	"\tShelfSize\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\x12\x1d\n" +
 	"\n" +
-	"file_bytes\x18\x02 \x01(\x04R\tfileBytes:;\x9a\xb5\x187\b\xa6\x02\x1a,to limit the space for the files of a tenant0\x03@\x01X\x012\xe5\x12\n" +
+	"file_bytes\x18\x02 \x01(\x04R\tfileBytes:;\x9a\xb5\x187\b\xa6\x02\x1a,to limit the space for the files of a tenant0\x03@\x01X\x012\xbd\x13\n" +
 	"\x05Files\x12H\n" +
 	"\x05Begin\x12\x19.kith.v1.BeginFileRequest\x1a\x1a.kith.v1.BeginFileResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12J\n" +
 	"\x04List\x12\x19.kith.v1.ListFilesRequest\x1a\x1a.kith.v1.ListFilesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12M\n" +
@@ -3929,7 +4059,8 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x06Shelve\x12\x16.kith.v1.ShelveRequest\x1a\x17.kith.v1.ShelveResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12M\n" +
 	"\bUnshelve\x12\x18.kith.v1.UnshelveRequest\x1a\x19.kith.v1.UnshelveResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12R\n" +
 	"\aShelved\x12\x17.kith.v1.ShelvedRequest\x1a\x18.kith.v1.ShelvedResponse\"\x14\x8a\xb5\x18\r\b\x04\x12\x05shelf(\x01@\x01\x90\x02\x01\x12Q\n" +
-	"\tDiscarded\x12\x19.kith.v1.DiscardedRequest\x1a\x1a.kith.v1.DiscardedResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\tDiscarded\x12\x19.kith.v1.DiscardedRequest\x1a\x1a.kith.v1.DiscardedResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12V\n" +
+	"\aDeleted\x12\x1d.kith.v1.ObjectDeletedRequest\x1a\x1e.kith.v1.ObjectDeletedResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_files_files_proto_rawDescOnce sync.Once
@@ -3944,7 +4075,7 @@ func file_actors_feature_files_files_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_files_files_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
+var file_actors_feature_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 72)
 var file_actors_feature_files_files_proto_goTypes = []any{
 	(FileFacts_Kind)(0),             // 0: kith.v1.FileFacts.Kind
 	(OwnFile_State)(0),              // 1: kith.v1.OwnFile.State
@@ -4007,33 +4138,36 @@ var file_actors_feature_files_files_proto_goTypes = []any{
 	(*ShelvedResponse)(nil),         // 58: kith.v1.ShelvedResponse
 	(*DiscardedRequest)(nil),        // 59: kith.v1.DiscardedRequest
 	(*DiscardedResponse)(nil),       // 60: kith.v1.DiscardedResponse
-	(*FileHeld)(nil),                // 61: kith.v1.FileHeld
-	(*ObjectDiscarded)(nil),         // 62: kith.v1.ObjectDiscarded
-	(*FileFacts)(nil),               // 63: kith.v1.FileFacts
-	(*OwnFile)(nil),                 // 64: kith.v1.OwnFile
-	(*FileSpace)(nil),               // 65: kith.v1.FileSpace
-	(*Attached)(nil),                // 66: kith.v1.Attached
-	(*OpenedOnce)(nil),              // 67: kith.v1.OpenedOnce
-	(*FileSender)(nil),              // 68: kith.v1.FileSender
-	(*ShelvedContent)(nil),          // 69: kith.v1.ShelvedContent
-	(*ShelfSize)(nil),               // 70: kith.v1.ShelfSize
-	(*Event)(nil),                   // 71: kith.v1.Event
+	(*ObjectDeletedRequest)(nil),    // 61: kith.v1.ObjectDeletedRequest
+	(*ObjectDeletedResponse)(nil),   // 62: kith.v1.ObjectDeletedResponse
+	(*FileHeld)(nil),                // 63: kith.v1.FileHeld
+	(*ObjectDiscarded)(nil),         // 64: kith.v1.ObjectDiscarded
+	(*FileFacts)(nil),               // 65: kith.v1.FileFacts
+	(*OwnFile)(nil),                 // 66: kith.v1.OwnFile
+	(*FileSpace)(nil),               // 67: kith.v1.FileSpace
+	(*Attached)(nil),                // 68: kith.v1.Attached
+	(*OpenedOnce)(nil),              // 69: kith.v1.OpenedOnce
+	(*FileSender)(nil),              // 70: kith.v1.FileSender
+	(*ShelvedContent)(nil),          // 71: kith.v1.ShelvedContent
+	(*DiscardedObject)(nil),         // 72: kith.v1.DiscardedObject
+	(*ShelfSize)(nil),               // 73: kith.v1.ShelfSize
+	(*Event)(nil),                   // 74: kith.v1.Event
 }
 var file_actors_feature_files_files_proto_depIdxs = []int32{
 	6,  // 0: kith.v1.ListFilesResponse.files:type_name -> kith.v1.FileItem
 	1,  // 1: kith.v1.FileItem.state:type_name -> kith.v1.OwnFile.State
 	0,  // 2: kith.v1.FileItem.kind:type_name -> kith.v1.FileFacts.Kind
 	9,  // 3: kith.v1.LinkFileRequest.file:type_name -> kith.v1.FilePlace
-	71, // 4: kith.v1.SharedFilesResponse.events:type_name -> kith.v1.Event
-	64, // 5: kith.v1.UploadResponse.file:type_name -> kith.v1.OwnFile
-	63, // 6: kith.v1.FinishFileRequest.facts:type_name -> kith.v1.FileFacts
+	74, // 4: kith.v1.SharedFilesResponse.events:type_name -> kith.v1.Event
+	66, // 5: kith.v1.UploadResponse.file:type_name -> kith.v1.OwnFile
+	65, // 6: kith.v1.FinishFileRequest.facts:type_name -> kith.v1.FileFacts
 	6,  // 7: kith.v1.UnscannedResponse.file:type_name -> kith.v1.FileItem
-	64, // 8: kith.v1.DescribeFilesResponse.files:type_name -> kith.v1.OwnFile
+	66, // 8: kith.v1.DescribeFilesResponse.files:type_name -> kith.v1.OwnFile
 	9,  // 9: kith.v1.LocateFileRequest.file:type_name -> kith.v1.FilePlace
-	63, // 10: kith.v1.LocateFileResponse.facts:type_name -> kith.v1.FileFacts
+	65, // 10: kith.v1.LocateFileResponse.facts:type_name -> kith.v1.FileFacts
 	0,  // 11: kith.v1.FileFacts.kind:type_name -> kith.v1.FileFacts.Kind
 	1,  // 12: kith.v1.OwnFile.state:type_name -> kith.v1.OwnFile.State
-	63, // 13: kith.v1.OwnFile.facts:type_name -> kith.v1.FileFacts
+	65, // 13: kith.v1.OwnFile.facts:type_name -> kith.v1.FileFacts
 	2,  // 14: kith.v1.Files.Begin:input_type -> kith.v1.BeginFileRequest
 	4,  // 15: kith.v1.Files.List:input_type -> kith.v1.ListFilesRequest
 	7,  // 16: kith.v1.Files.Delete:input_type -> kith.v1.DeleteFileRequest
@@ -4063,37 +4197,39 @@ var file_actors_feature_files_files_proto_depIdxs = []int32{
 	55, // 40: kith.v1.Files.Unshelve:input_type -> kith.v1.UnshelveRequest
 	57, // 41: kith.v1.Files.Shelved:input_type -> kith.v1.ShelvedRequest
 	59, // 42: kith.v1.Files.Discarded:input_type -> kith.v1.DiscardedRequest
-	3,  // 43: kith.v1.Files.Begin:output_type -> kith.v1.BeginFileResponse
-	5,  // 44: kith.v1.Files.List:output_type -> kith.v1.ListFilesResponse
-	8,  // 45: kith.v1.Files.Delete:output_type -> kith.v1.DeleteFileResponse
-	11, // 46: kith.v1.Files.Link:output_type -> kith.v1.LinkFileResponse
-	13, // 47: kith.v1.Files.Shared:output_type -> kith.v1.SharedFilesResponse
-	15, // 48: kith.v1.Files.Open:output_type -> kith.v1.OpenOnceResponse
-	17, // 49: kith.v1.Files.Openable:output_type -> kith.v1.OpenableResponse
-	19, // 50: kith.v1.Files.Upload:output_type -> kith.v1.UploadResponse
-	21, // 51: kith.v1.Files.Progress:output_type -> kith.v1.FileProgressResponse
-	23, // 52: kith.v1.Files.Finish:output_type -> kith.v1.FinishFileResponse
-	25, // 53: kith.v1.Files.Unscanned:output_type -> kith.v1.UnscannedResponse
-	27, // 54: kith.v1.Files.Judge:output_type -> kith.v1.JudgeFileResponse
-	29, // 55: kith.v1.Files.Rescan:output_type -> kith.v1.RescanFileResponse
-	31, // 56: kith.v1.Files.Describe:output_type -> kith.v1.DescribeFilesResponse
-	33, // 57: kith.v1.Files.Use:output_type -> kith.v1.UseFileResponse
-	35, // 58: kith.v1.Files.Copied:output_type -> kith.v1.FileCopiedResponse
-	37, // 59: kith.v1.Files.Due:output_type -> kith.v1.FileDueResponse
-	39, // 60: kith.v1.Files.Review:output_type -> kith.v1.ReviewFilesResponse
-	41, // 61: kith.v1.Files.Locate:output_type -> kith.v1.LocateFileResponse
-	41, // 62: kith.v1.Files.Find:output_type -> kith.v1.LocateFileResponse
-	44, // 63: kith.v1.Files.Carries:output_type -> kith.v1.CarriesFileResponse
-	46, // 64: kith.v1.Files.Reserve:output_type -> kith.v1.ReserveFilesResponse
-	48, // 65: kith.v1.Files.DetachPage:output_type -> kith.v1.DetachPageResponse
-	50, // 66: kith.v1.Files.ForgetPage:output_type -> kith.v1.ForgetFilesPageResponse
-	52, // 67: kith.v1.Files.CloseOnce:output_type -> kith.v1.CloseOnceResponse
-	54, // 68: kith.v1.Files.Shelve:output_type -> kith.v1.ShelveResponse
-	56, // 69: kith.v1.Files.Unshelve:output_type -> kith.v1.UnshelveResponse
-	58, // 70: kith.v1.Files.Shelved:output_type -> kith.v1.ShelvedResponse
-	60, // 71: kith.v1.Files.Discarded:output_type -> kith.v1.DiscardedResponse
-	43, // [43:72] is the sub-list for method output_type
-	14, // [14:43] is the sub-list for method input_type
+	61, // 43: kith.v1.Files.Deleted:input_type -> kith.v1.ObjectDeletedRequest
+	3,  // 44: kith.v1.Files.Begin:output_type -> kith.v1.BeginFileResponse
+	5,  // 45: kith.v1.Files.List:output_type -> kith.v1.ListFilesResponse
+	8,  // 46: kith.v1.Files.Delete:output_type -> kith.v1.DeleteFileResponse
+	11, // 47: kith.v1.Files.Link:output_type -> kith.v1.LinkFileResponse
+	13, // 48: kith.v1.Files.Shared:output_type -> kith.v1.SharedFilesResponse
+	15, // 49: kith.v1.Files.Open:output_type -> kith.v1.OpenOnceResponse
+	17, // 50: kith.v1.Files.Openable:output_type -> kith.v1.OpenableResponse
+	19, // 51: kith.v1.Files.Upload:output_type -> kith.v1.UploadResponse
+	21, // 52: kith.v1.Files.Progress:output_type -> kith.v1.FileProgressResponse
+	23, // 53: kith.v1.Files.Finish:output_type -> kith.v1.FinishFileResponse
+	25, // 54: kith.v1.Files.Unscanned:output_type -> kith.v1.UnscannedResponse
+	27, // 55: kith.v1.Files.Judge:output_type -> kith.v1.JudgeFileResponse
+	29, // 56: kith.v1.Files.Rescan:output_type -> kith.v1.RescanFileResponse
+	31, // 57: kith.v1.Files.Describe:output_type -> kith.v1.DescribeFilesResponse
+	33, // 58: kith.v1.Files.Use:output_type -> kith.v1.UseFileResponse
+	35, // 59: kith.v1.Files.Copied:output_type -> kith.v1.FileCopiedResponse
+	37, // 60: kith.v1.Files.Due:output_type -> kith.v1.FileDueResponse
+	39, // 61: kith.v1.Files.Review:output_type -> kith.v1.ReviewFilesResponse
+	41, // 62: kith.v1.Files.Locate:output_type -> kith.v1.LocateFileResponse
+	41, // 63: kith.v1.Files.Find:output_type -> kith.v1.LocateFileResponse
+	44, // 64: kith.v1.Files.Carries:output_type -> kith.v1.CarriesFileResponse
+	46, // 65: kith.v1.Files.Reserve:output_type -> kith.v1.ReserveFilesResponse
+	48, // 66: kith.v1.Files.DetachPage:output_type -> kith.v1.DetachPageResponse
+	50, // 67: kith.v1.Files.ForgetPage:output_type -> kith.v1.ForgetFilesPageResponse
+	52, // 68: kith.v1.Files.CloseOnce:output_type -> kith.v1.CloseOnceResponse
+	54, // 69: kith.v1.Files.Shelve:output_type -> kith.v1.ShelveResponse
+	56, // 70: kith.v1.Files.Unshelve:output_type -> kith.v1.UnshelveResponse
+	58, // 71: kith.v1.Files.Shelved:output_type -> kith.v1.ShelvedResponse
+	60, // 72: kith.v1.Files.Discarded:output_type -> kith.v1.DiscardedResponse
+	62, // 73: kith.v1.Files.Deleted:output_type -> kith.v1.ObjectDeletedResponse
+	44, // [44:74] is the sub-list for method output_type
+	14, // [14:44] is the sub-list for method input_type
 	14, // [14:14] is the sub-list for extension type_name
 	14, // [14:14] is the sub-list for extension extendee
 	0,  // [0:14] is the sub-list for field type_name
@@ -4112,7 +4248,7 @@ func file_actors_feature_files_files_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_files_files_proto_rawDesc), len(file_actors_feature_files_files_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   69,
+			NumMessages:   72,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

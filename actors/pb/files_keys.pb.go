@@ -104,3 +104,22 @@ func (ShelvedContentKey) TakeFrom(b Key) (k ShelvedContentKey, rest Key) {
 	k.Content, b = b.TakeStr()
 	return k, b
 }
+
+// DiscardedObjectKey is the key of a row of DiscardedObject.
+type DiscardedObjectKey struct {
+	Seq uint64
+}
+
+// Row says which rows have such keys.
+func (DiscardedObjectKey) Row() *DiscardedObject { return nil }
+
+// AppendTo appends the key to the bytes of a longer one.
+func (k DiscardedObjectKey) AppendTo(b Key) Key {
+	return b.U64(k.Seq)
+}
+
+// TakeFrom splits off a leading key.
+func (DiscardedObjectKey) TakeFrom(b Key) (k DiscardedObjectKey, rest Key) {
+	k.Seq, b = b.TakeU64()
+	return k, b
+}

@@ -27,8 +27,9 @@ func (BackupCmd) Help() string {
 
 Only root and the user who runs the server can do this. The server keeps running. The backup contains
 everything that was acknowledged before the command, with the files that people have uploaded, unless these are in
-S3. On the same disk it links and does not copy, so it is quick and takes no space: copy it to another disk. While
-it is made, the bytes of deleted files stay. It does not contain keys (<data_dir>/keys) and the configuration.`
+S3. On the same disk it links and does not copy, so it is quick and takes no space: copy it to another disk, and
+verify it there. On another disk it checks each file that it copies. While it is made, the bytes of deleted files stay.
+It does not contain keys (<data_dir>/keys) and the configuration.`
 }
 
 // Run backs up.
@@ -53,7 +54,7 @@ func backupFilesText(f httpapi.BackupFiles) string {
 	}
 	text := fmt.Sprintf("It has %d objects of files, %d bytes.\n", f.Objects, f.Bytes)
 	if f.Lost > 0 {
-		text += fmt.Sprintf("The server has lost %d more: keep your older backups, and run kith files check.\n", f.Lost)
+		text += fmt.Sprintf("The server has lost %d more: keep your older backups, and run kith files check --read.\n", f.Lost)
 	}
 	return text
 }

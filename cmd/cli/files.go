@@ -23,6 +23,7 @@ type FilesCheckCmd struct {
 	AdminFlags
 
 	Delete bool `help:"Delete the objects that no row names."`
+	Read   bool `help:"Read all objects, to find those that the disk has changed."`
 	JSON   bool `name:"json" help:"Print the result as one line of JSON."`
 }
 
@@ -31,16 +32,17 @@ func (FilesCheckCmd) Help() string {
 	return `Examples:
 
   kith files check
+  kith files check --read
   kith files check --delete
   kith files check --json | jq .missing.names
 
 Only root and the user who runs the server can do this. The server keeps running. An object has the bytes of a file.
-The command lists all objects and compares their sizes; it does not read them. Missing and truncated ones can be
-copied back from a backup. Objects that no row names are left by a restore, or by a deletion that became a dead letter;
-no erasure finds them. Those that were stored in the last hour and since the server started are ignored.
+The command lists all objects and compares their sizes; it reads them only with --read. Missing, truncated and changed
+ones can be copied back from a backup on another disk. Objects that no row names are left by a restore, and no erasure
+finds them; or their deletion fails. Those that were stored in the last hour and since the server started are ignored.
 
-Do not use --delete if another server uses the same folder, or the same bucket and prefix, such as the one whose
-backup you are trying out: its newer files would be deleted. The exit code is 1 if problems remain.`
+Do not use --delete if another server uses the same folder, or the same bucket and prefix: its files would be
+deleted. The exit code is 1 if problems remain.`
 }
 
 // Run checks.
@@ -48,7 +50,7 @@ func (c *FilesCheckCmd) Run() error { return c.run(os.Stdout) }
 
 func (c *FilesCheckCmd) run(out io.Writer) error {
 	var done files.Checked
-	err := c.ask(context.Background(), http.MethodPost, "/admin/files/check", httpapi.FilesCheckRequest{Delete: c.Delete}, &done)
+	err := c.ask(context.Background(), http.MethodPost, "/admin/files/check", httpapi.FilesCheckRequest{Delete: c.Delete, Read: c.Read}, &done)
 	switch {
 	case err != nil:
 	case c.JSON:
@@ -59,7 +61,7 @@ func (c *FilesCheckCmd) run(out io.Writer) error {
 	switch {
 	case err != nil:
 		return err
-	case done.Missing.Objects+done.Truncated.Objects > 0:
+	case done.Missing.Objects+done.Truncated.Objects+done.Changed.Objects > 0:
 		return errors.New("some files cannot be fetched; copy their objects back from a backup, or from a copy of the bucket")
 	case done.Unnamed.Objects > done.Deleted:
 		return errors.New("some objects belong to no file; kith files check --delete deletes them")
@@ -79,6 +81,7 @@ func checkedText(done files.Checked) string {
 	}
 	list("is missing", done.Missing)
 	list("has the wrong size", done.Truncated)
+	list("has other bytes than it should", done.Changed)
 	list("is named by no row", done.Unnamed)
 	fmt.Fprintf(&text, "%d objects, %d bytes; missing: %d, truncated: %d, named by no row: %d (%d bytes), deleted: %d, too young to tell: %d\n",
 		done.Objects, done.Bytes, done.Missing.Objects, done.Truncated.Objects, done.Unnamed.Objects, done.Unnamed.Bytes, done.Deleted, done.Young)

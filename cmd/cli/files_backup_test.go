@@ -236,6 +236,15 @@ func TestWithS3ABackupHasNoObjectsAndACheckFindsWhatHasChangedSince(t *testing.T
 	if got, err := again.stored(t, "ann", ref); got != "before" {
 		t.Errorf("the file is %q: %v", got, err)
 	}
+	other := s.withKeys(t)
+	must(t, restore(backup, other))
+	soon(t, "a start with another prefix is refused", func() bool {
+		wrong, err := tryToServe(t, other, append(settings, "files.s3.prefix=another/")...)
+		if err == nil { // The bucket may have answered too late.
+			wrong.end(t)
+		}
+		return err != nil && strings.Contains(err.Error(), "no objects below its prefix")
+	})
 	bucket.Stop()
 	if err := (&FilesCheckCmd{AdminFlags: again.admin()}).run(io.Discard); err == nil || strings.Contains(err.Error(), "cannot be fetched") {
 		t.Errorf("a check without S3: %v, want its error", err)

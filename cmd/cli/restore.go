@@ -17,6 +17,7 @@ import (
 	"kith/cmd/datadir"
 	"kith/gateway/auth"
 	"kith/gateway/httpapi"
+	"kith/gateway/keyfile"
 	"kith/storage"
 	"kith/storage/objects"
 )
@@ -33,6 +34,8 @@ type RestoreCmd struct {
 	Salvage  bool `help:"Copy what is readable of a damaged store, and list what is lost."`
 	Older    bool `help:"With --salvage: in place of what is lost, take what the other files have. Deleted data can come back."`
 	JSON     bool `name:"json" help:"Print the result as one line of JSON."`
+
+	Rehearsal bool `help:"Make a copy to try out. Its server notifies nobody, and changes nothing that the real one has."`
 }
 
 // Help is what `kith restore --help` says below its first line.
@@ -42,6 +45,7 @@ func (RestoreCmd) Help() string {
   kith restore /backups/2026-03-01 /var/lib/kith
   kith serve --data-dir /var/lib/kith
   kith restore --files-dir /srv/files /backups/2026-03-01 /var/lib/kith
+  kith restore --rehearsal /backups/2026-03-01 /tmp/try
   kith restore --salvage ./data ./saved
 
 Clients notice that the store was restored, and synchronize again from the beginning. People who were erased
@@ -50,6 +54,9 @@ is readable of a damaged store. It leaves out all rows that a damaged block may 
 be most of the store if the block is new. --older then takes these rows as the other files have them. What only the
 damaged file said is undone: revoked messages can come back, also those of somebody who was erased after the last
 purge, and rows can contradict each other. A backup is better, if you have one.
+
+While the real server is in use, restore only with --rehearsal. Otherwise the copy notifies real people, and deletes
+files that the real server needs.
 
 A backup does not contain keys. To keep those of the old server, move the folder "store" out of its data folder
 and restore there, or copy them to DEST/keys. The server does not start without them. If they are lost, delete
@@ -74,6 +81,9 @@ func (c *RestoreCmd) run(out, terminal io.Writer) error {
 	if c.Older && !c.Salvage {
 		return usage("--older needs --salvage")
 	}
+	if c.Rehearsal && c.FilesDir != "" {
+		return usage("--rehearsal puts the files into DEST, so it cannot be used with --files-dir")
+	}
 	from, err := storeDir(c.Src)
 	if err != nil {
 		return err
@@ -86,12 +96,15 @@ func (c *RestoreCmd) run(out, terminal io.Writer) error {
 			return err
 		}
 	}
+	if err := c.markRehearsal(); err != nil {
+		return err
+	}
 	// The list comes first: a store without it would serve erased people.
 	if err := c.restoreErased(terminal); err != nil {
 		return err
 	}
 	// It has the words of the last store, and the server would only notice that at its start.
-	if err := os.RemoveAll(filepath.Join(c.Dest, datadir.Index)); err != nil {
+	if err := storage.RemoveScratch(filepath.Join(c.Dest, datadir.Index)); err != nil {
 		return fmt.Errorf("delete the old search index: %w", err)
 	}
 	if err := c.restoreFingerprints(from, terminal); err != nil {
@@ -117,6 +130,17 @@ func (c *RestoreCmd) run(out, terminal io.Writer) error {
 	}
 	_, err = fmt.Fprintf(out, "restored %d files, %d bytes%s\n\n%s\n", done.Files, done.Bytes, c.howToStart(objects), undone)
 	return err
+}
+
+// markRehearsal marks the new data folder, if it is for a rehearsal.
+func (c *RestoreCmd) markRehearsal() error {
+	switch {
+	case c.Rehearsal:
+		return keyfile.Make(filepath.Join(c.Dest, datadir.RehearsalFile), []byte(datadir.RehearsalNote+"\n"))
+	case datadir.IsRehearsal(c.Dest): // Its list has people who were erased only for a test.
+		return fmt.Errorf("%s was used for a rehearsal; use another folder", c.Dest)
+	}
+	return nil
 }
 
 // howToStart ends the line that says what was restored.

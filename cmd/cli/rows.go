@@ -20,6 +20,8 @@ import (
 
 // RowsCmd prints the rows about a user or a conversation.
 type RowsCmd struct {
+	StoreFlags
+
 	Entity string `arg:"" help:"u:<user id>, c:<conversation id>, or an address from the output of kith verify."`
 	Dir    string `arg:"" optional:"" help:"Store, backup or data folder. Default: the data folder of the configuration."`
 	Tenant string `placeholder:"NAME" help:"Tenant of the user or the conversation. Default: the only one in the store."`
@@ -56,7 +58,7 @@ func (c *RowsCmd) run(out, notes io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
-	dir, err := storeDir(c.Dir)
+	dir, err := c.store(c.Dir)
 	if err != nil {
 		return err
 	}

@@ -22,6 +22,8 @@ import (
 
 // VerifyCmd finds damage and contradictions in a store.
 type VerifyCmd struct {
+	StoreFlags
+
 	Dir  string `arg:"" optional:"" help:"Store, backup or data folder. Default: the data folder of the configuration."`
 	Most int    `default:"100" placeholder:"N" help:"Print at most N problems, and count the others."`
 	JSON bool   `name:"json" help:"Print the problems and counts as one line of JSON."`
@@ -37,8 +39,8 @@ func (VerifyCmd) Help() string {
 
 It reads every row and changes nothing. It reports missing events, rows that cannot be read, wrong counts, and
 internal commands that can never be delivered. If the disk has damaged a file, it names the file and the
-conversations, and continues after the damage. It also reports the files of people that are missing or truncated, if
-they belong in the backup or the data folder. For those in S3 or in files.dir, run kith files check on a running server.
+conversations, and continues after the damage. It also reports the files of people that are missing, truncated or changed,
+if they belong in the backup or the data folder. For those in S3 or in files.dir, run kith files check --read on a running server.
 The exit code is 1 if there are problems.`
 }
 
@@ -62,7 +64,7 @@ type verifyProblem struct {
 }
 
 func (c *VerifyCmd) run(out, terminal io.Writer) error {
-	dir, err := storeDir(c.Dir)
+	dir, err := c.store(c.Dir)
 	if err != nil {
 		return err
 	}
@@ -100,15 +102,25 @@ func (c *VerifyCmd) run(out, terminal io.Writer) error {
 	return nil
 }
 
-// storeDir returns the folder of a store: dir itself, or the one in a data folder.
-func storeDir(dir string) (string, error) {
+// StoreFlags find the store of a stopped server.
+type StoreFlags struct {
+	File string `name:"config" short:"c" placeholder:"FILE" help:"Configuration file of the server, for its data folder. Default: $$KITH_CONFIG, or none."`
+}
+
+// store is storeDir, but without a folder it takes the data folder of the configuration.
+func (f StoreFlags) store(dir string) (string, error) {
 	if dir == "" {
-		config, err := settings.Load(settings.Flags{}, os.Environ())
+		config, err := settings.Load(settings.Flags{File: f.File}, os.Environ())
 		if err != nil {
 			return "", err
 		}
 		dir = config.DataDir
 	}
+	return storeDir(dir)
+}
+
+// storeDir returns the folder of a store: dir itself, or the one in a data folder.
+func storeDir(dir string) (string, error) {
 	is, err := storage.IsStore(dir)
 	if err != nil || is {
 		return dir, err
@@ -193,7 +205,7 @@ func problemOf(p entity.Problem) verifyProblem {
 	return verifyProblem{Entity: p.Ref.String(), Text: p.Text}
 }
 
-// verifyObjects reports each object that the rows of a store need, and that is missing beside it or too short.
+// verifyObjects reports each object that the rows of a store need, and that is missing beside it, too short or changed.
 // It returns false if they need some that are kept in another place: in S3, or in the files.dir of a server.
 func verifyObjects(registry *entity.Registry, rows entity.Reader, store, filesDir string, problem func(entity.Problem)) (checked bool, err error) {
 	dir, err := objectsBeside(store, filesDir)
@@ -215,7 +227,7 @@ func verifyObjects(registry *entity.Registry, rows entity.Reader, store, filesDi
 		case !here:
 			checked = false
 		default:
-			if err := requireObject(source, name, int64(o.Bytes)); err != nil {
+			if err := requireObject(source, o); err != nil {
 				reported[name] = true
 				problem(entity.Problem{Text: fmt.Sprintf("the object %s of a file is lost: %v", name, err)})
 			}
@@ -225,14 +237,10 @@ func verifyObjects(registry *entity.Registry, rows entity.Reader, store, filesDi
 	return checked && err == nil, err
 }
 
-// requireObject returns an error unless a store, which may be nil, has so many bytes of an object.
-func requireObject(source objects.Store, name string, bytes int64) error {
+// requireObject returns an error unless a store, which may be nil, has the bytes of an object.
+func requireObject(source objects.Store, o feature.Object) error {
 	if source == nil {
 		return errors.New("there is no folder with objects")
 	}
-	r, err := source.Open(context.Background(), name, 0, bytes)
-	if err != nil {
-		return err
-	}
-	return r.Close()
+	return files.Verify(context.Background(), source, files.Name(o.Tenant, o.Name), int64(o.Bytes), o.Has)
 }

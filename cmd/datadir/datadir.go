@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -16,24 +17,25 @@ import (
 
 // These are in a data folder.
 const (
-	Store        = "store"
-	Files        = "files" // has the next two
-	Objects      = "objects"
-	Uploads      = "uploads"
-	Index        = "index" // of search
-	Backups      = "backups"
-	Certificates = "certificates"
-	Fingerprints = "fingerprints" // of the keys; not among them, so that it stays if they are lost
-	SocketFile   = "operator.sock"
-	RestoredFile = "restored.txt" // the incarnation of the store, and when it was first served
-	FiguresFile  = "figures.json" // the charts of the console
-	PurgedFile   = "purged.txt"   // the times of the purger
+	Store         = "store"
+	Files         = "files" // has the next two
+	Objects       = "objects"
+	Uploads       = "uploads"
+	Index         = "index" // of search
+	Backups       = "backups"
+	Certificates  = "certificates"
+	Fingerprints  = "fingerprints" // of the keys; not among them, so that it stays if they are lost
+	SocketFile    = "operator.sock"
+	RestoredFile  = "restored.txt"  // the incarnation of the store, and when it was first served
+	FiguresFile   = "figures.json"  // the charts of the console
+	PurgedFile    = "purged.txt"    // the times of the purger
+	RehearsalFile = "rehearsal.txt" // only in a copy to try out
 )
 
 // besideStore is all that a data folder may have without its store.
 var besideStore = []string{
 	"keys", Fingerprints, Certificates, Backups, Files, Index, ErasedFile, FiguresFile, SocketFile, RestoredFile, PurgedFile,
-	Store + storage.DraftSuffix, "lost+found",
+	RehearsalFile, Store + storage.DraftSuffix, "lost+found",
 }
 
 // MayRestore returns an error if a folder has other files than a data folder without a store,
@@ -52,6 +54,16 @@ func MayRestore(dir string) error {
 		}
 	}
 	return nil
+}
+
+// RehearsalNote is the text of RehearsalFile.
+const RehearsalNote = "This is a rehearsal: it sends no notifications and webhooks, asks no models and scanners by itself, " +
+	"does not use operator.backup_dir and operator.socket, and only reads the files in files.dir or S3."
+
+// IsRehearsal reports whether a data folder is marked as a copy to try out. In one that cannot be read, no server starts.
+func IsRehearsal(dir string) bool {
+	_, err := os.Lstat(filepath.Join(dir, RehearsalFile))
+	return err == nil
 }
 
 // SameFolder reports whether two paths lead to one folder.

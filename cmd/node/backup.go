@@ -8,12 +8,15 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
 	"unicode"
 
 	"kith/actors/entity"
+	feature "kith/actors/feature/files"
 	"kith/cmd/datadir"
 	"kith/gateway/console"
+	"kith/gateway/files"
 	"kith/gateway/httpapi"
 	"kith/gateway/keyfile"
 	"kith/gateway/monitor"
@@ -53,7 +56,7 @@ func (o Operator) Backup(name string) (dir string, copied httpapi.BackupFiles, e
 	o.Console.Monitor.Mark(monitor.Backup, filepath.Base(dir), time.Since(began))
 	o.Log.Info("backed up", "dir", dir, "took", time.Since(began), "objects", copied.Objects)
 	if copied.Lost > 0 {
-		o.Log.Error("objects of files are missing or truncated, also in the backup; run kith files check", "objects", copied.Lost)
+		o.Log.Error("objects of files are missing or damaged, also in the backup; run kith files check --read", "objects", copied.Lost)
 	}
 	return dir, copied, nil
 }
@@ -61,21 +64,20 @@ func (o Operator) Backup(name string) (dir string, copied httpapi.BackupFiles, e
 // unfinished ends the name of a backup while it is written.
 const unfinished = ".unfinished"
 
-// checkpoint writes a backup, which gets its name when it is complete. It first deletes what crashes have
-// left of others, because that has people's data.
+// checkpoint writes a backup, which gets its name when it is complete.
 func (o Operator) checkpoint(dir string) (copied httpapi.BackupFiles, err error) {
 	if err := keyfile.MakeFolder(o.BackupDir); err != nil {
 		return copied, fmt.Errorf("create the folder for backups: %w", err)
 	}
-	files, err := os.ReadDir(o.BackupDir)
-	for _, f := range files {
-		if strings.HasSuffix(f.Name(), unfinished) {
-			err = errors.Join(err, os.RemoveAll(filepath.Join(o.BackupDir, f.Name())))
-		}
+	if err := o.dropUnfinished(); err != nil {
+		return copied, err
 	}
+	folder, err := os.Open(o.BackupDir)
 	if err != nil {
-		return copied, fmt.Errorf("delete unfinished backups: %w", err)
+		return copied, err
 	}
+	defer folder.Close()                                 //nolint:errcheck // It was only locked.
+	_ = syscall.Flock(int(folder.Fd()), syscall.LOCK_SH) // Not every file system has locks.
 	if copied, err = o.copyAll(dir + unfinished); err == nil {
 		_, err = datadir.CopyFingerprints(o.Config.DataDir, dir+unfinished)
 	}
@@ -83,6 +85,36 @@ func (o Operator) checkpoint(dir string) (copied httpapi.BackupFiles, err error)
 		return copied, errors.Join(err, os.RemoveAll(dir+unfinished))
 	}
 	return copied, errors.Join(os.Rename(dir+unfinished, dir), keyfile.SyncFolder(o.BackupDir))
+}
+
+// dropUnfinished deletes what crashes have left of backups, because that has people's data. It waits for another time
+// while a server that shares the folder writes one.
+func (n *Node) dropUnfinished() error {
+	folder, err := os.Open(n.BackupDir)
+	if err != nil {
+		return err
+	}
+	defer folder.Close() //nolint:errcheck // It was only read.
+	if errors.Is(syscall.Flock(int(folder.Fd()), syscall.LOCK_EX|syscall.LOCK_NB), syscall.EWOULDBLOCK) {
+		return nil
+	}
+	all, err := folder.ReadDir(0)
+	for _, f := range all {
+		if strings.HasSuffix(f.Name(), unfinished) {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(n.BackupDir, f.Name())))
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("delete unfinished backups: %w", err)
+	}
+	return nil
+}
+
+// dropUnfinishedAtStart only warns: during a recovery backups are often read-only.
+func (n *Node) dropUnfinishedAtStart() {
+	if err := n.dropUnfinished(); err != nil && !errors.Is(err, os.ErrNotExist) {
+		n.Log.Warn("the folder for backups may have parts of one that was not finished", "error", err)
+	}
 }
 
 // A backup has its objects where a data folder has them: in files/objects.
@@ -125,13 +157,17 @@ func (o Operator) copyObjects(ctx context.Context, dir string) (done httpapi.Bac
 		return done, err
 	}
 	rows := db.View()
-	err = o.namedObjects(rows, func(name string, want int64) error {
+	err = feature.Objects(o.Host.Registry, rows, func(object feature.Object) error {
+		name, want := files.Name(object.Tenant, object.Name), int64(object.Bytes)
 		if want == 0 {
 			return nil // An unfinished upload begins again after a restore.
 		}
 		bytes, err := mirror.Add(ctx, name)
+		if err == nil && bytes == want && !mirror.Linked(name) { // Older links have the same damage, but older copies may be whole.
+			err = files.Verify(ctx, mirror.Copies(), name, want, object.Has)
+		}
 		switch {
-		case errors.Is(err, objects.ErrNotFound) || err == nil && bytes != want:
+		case errors.Is(err, objects.ErrNotFound) || errors.Is(err, files.ErrChanged) || err == nil && (bytes != want || o.Depot.Changed(name)):
 			done.Lost++
 		case err != nil:
 			return err

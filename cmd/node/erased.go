@@ -14,10 +14,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
+	"kith/actors/host"
 	"kith/actors/pb"
 	"kith/cmd/datadir"
 	"kith/gateway/httpapi"
-	"kith/gateway/webhooks"
 	"kith/storage"
 )
 
@@ -27,7 +27,7 @@ import (
 // All lines that wait are written together. With a write for each, hundreds of erasures on a slow disk
 // asked again faster than they were answered.
 type erasureList struct {
-	webhooks      *webhooks.Worker
+	webhooks      adviser
 	data, backups string      // the folders with the copies
 	db            *storage.DB // knows the names of tenants
 	purger        *purger
@@ -41,6 +41,12 @@ type erasureList struct {
 	waiting []chan listing    // for the next write
 	writing bool
 	failure error // of the last write
+}
+
+// An adviser stands for the servers of tenants.
+type adviser interface {
+	host.Adviser
+	Wants(entity.Tenant) bool // to hear of events
 }
 
 // Answer implements host.Adviser. The erasure goes on only when its line is durable.
@@ -212,6 +218,9 @@ func (n *Node) eraseAgain() error {
 		}
 	}
 	if begun == 0 {
+		for since := time.Now(); len(list.people) > 0 && !n.Host.Settled() && time.Since(since) < finishFor; {
+			time.Sleep(settleEvery)
+		}
 		return nil
 	}
 	n.Log.Info("the store has people who were erased since; the server starts when they are erased again", "people", begun)
@@ -225,6 +234,10 @@ const (
 	settleEvery = 10 * time.Millisecond
 	settleFor   = 5 * time.Minute
 )
+
+// finishFor is how long a start waits for erasures that the last stop or a backup may have interrupted. It cannot tell them
+// from other work, which may be stuck.
+const finishFor = 3 * time.Second
 
 // settle waits until no work is left. To serve earlier could show what erased people wrote.
 func settle(settled func() bool, patience time.Duration, log *slog.Logger) {

@@ -81,7 +81,7 @@ func (n *Node) fetchForCopy(who entity.Caller, place *pb.FilePlace, allowed func
 		}
 		body, err := f.Open(0, f.Bytes, allowed)
 		if err == nil {
-			fetched = &archive.Fetched{ReadCloser: body, Kind: f.Kind, Mime: f.Mime, Name: f.Name}
+			fetched = &archive.Fetched{ReadCloser: losable{body}, Kind: f.Kind, Mime: f.Mime, Name: f.Name}
 		}
 		return err
 	}, func(err error) bool { return isBusy(err) && n.Depot.Warning() == nil })
@@ -89,6 +89,18 @@ func (n *Node) fetchForCopy(who entity.Caller, place *pb.FilePlace, allowed func
 		err = archive.ErrLost
 	}
 	return fetched, err
+}
+
+// A losable is a file for a copy, which may turn out to be damaged at its end.
+type losable struct{ io.ReadCloser }
+
+// Read implements io.Reader.
+func (l losable) Read(b []byte) (int, error) {
+	n, err := l.ReadCloser.Read(b)
+	if errors.Is(err, files.ErrLost) {
+		err = archive.ErrLost
+	}
+	return n, err
 }
 
 // patiently calls try again while its error is one that passes.

@@ -16,7 +16,7 @@ const FilesCheck = "files"
 
 // checks returns the checks of /readyz.
 func (n *Node) checks() []httpapi.Check {
-	return []httpapi.Check{
+	return append([]httpapi.Check{
 		{Name: "serving", Ready: n.running},
 		{Name: "disk", Ready: func() error {
 			if n.DB.Low() {
@@ -34,9 +34,10 @@ func (n *Node) checks() []httpapi.Check {
 		{Name: "certificate", Warns: true, Ready: n.certs.Warning},
 		{Name: "erasures", Warns: true, Ready: n.Erasures.Warning},
 		{Name: FilesCheck, Warns: true, Ready: n.Depot.Warning},
+		{Name: "objects", Warns: true, Ready: n.Depot.LossWarning},
 		{Name: "uploads", Warns: true, Ready: n.Depot.RoomWarning},
 		{Name: "codes", Warns: true, Ready: n.Desk.Warning},
-	}
+	}, n.rehearsalChecks()...)
 }
 
 // damage returns an error if the store is known to be damaged.

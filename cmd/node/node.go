@@ -172,12 +172,12 @@ func New(config settings.Config, log *slog.Logger, clockRight bool) (n *Node, er
 		return nil, err
 	}
 	n.purger = newPurger(config, n.DB, n.purgeIndex, log)
-	n.Erasures = &erasureList{webhooks: n.Webhooks, data: config.DataDir, backups: n.BackupDir, db: n.DB, purger: n.purger, log: log}
+	n.Erasures = &erasureList{webhooks: n.tenantsServer(), data: config.DataDir, backups: n.BackupDir, db: n.DB, purger: n.purger, log: log}
 	n.Host, err = host.Start(host.Config{
 		Registry: registry, Storage: n.DB, Listener: hub, Adviser: n.Erasures, Online: hub.Online, Guests: hub, Log: log, Tenants: tenants,
 		Followers: n.followers(), Index: n.indexStore(),
 		ClockRight: clockRight, ClockSpeed: config.ClockSpeed, MaxUnreleasedBytes: settings.UnreleasedBytes(settings.MemoryOf(os.DirFS("/"))),
-		Brief: registry.Brief, Restored: n.restoredAt(),
+		Brief: registry.Brief, Restored: n.restoredAt(), TimersWait: true,
 		Fatal: n.fatal,
 	})
 	if err != nil {
@@ -199,6 +199,9 @@ func New(config settings.Config, log *slog.Logger, clockRight bool) (n *Node, er
 
 // resume lets out what has waited for the start, once it is certain that nothing of it is erased or has expired.
 func (n *Node) resume(deliver func()) {
+	n.dropUnfinishedAtStart()
+	n.Depot.Serve(n.Host, n.scannerLink)
+	n.Host.BeginTimers()
 	n.catchUp()
 	deliver()
 	n.push.Serve(n.Host)
@@ -283,7 +286,6 @@ func (n *Node) wire(registry *entity.Registry, hub *session.Hub) error {
 	if err := n.Webhooks.Serve(n.Host); err != nil {
 		return fmt.Errorf("webhooks: %w", err)
 	}
-	n.Depot.Serve(n.Host, n.scannerLink)
 	n.Host.Register(n.Metrics)
 	n.Metrics.MustRegister(n.DB.Collector(), n.purger.collector(), n.storedFiles())
 	socket, err := n.Config.OperatorSocket()
@@ -320,6 +322,9 @@ func (n *Node) followers() map[string]host.Follower {
 	for name, f := range n.Depot.Followers() {
 		all[name] = f
 	}
+	if n.Config.Rehearsal {
+		n.keepToItself(all)
+	}
 	return all
 }
 
@@ -346,6 +351,7 @@ func (n *Node) Start() error {
 		n.Console.Monitor.Mark(monitor.Start, Version, 0)
 		n.background.Go(func() { n.Console.Monitor.Run(n.Draining) })
 		n.background.Go(func() { n.purger.run(n.Draining) })
+		n.background.Go(n.tidyFiles)
 		return nil
 	case err := <-n.Failed:
 		if errors.Is(err, syscall.EACCES) {

@@ -79,6 +79,7 @@ func compose(layers ...layer) (Config, error) {
 	if problems := decode(&c, merged.values); len(problems) > 0 {
 		return Config{}, errors.Join(merged.errors(problems)...)
 	}
+	c.rehearseIfMarked()
 	return c, c.Validate()
 }
 

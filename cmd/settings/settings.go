@@ -81,6 +81,8 @@ type Config struct {
 	// Mailbox and ClockSpeed are set by kith dev alone.
 	Mailbox    *signin.Mailbox `koanf:"-"`
 	ClockSpeed uint16          `koanf:"-"`
+	// Rehearsal says that the data folder is marked as a copy to try out.
+	Rehearsal bool `koanf:"-"`
 }
 
 // Listen has addresses in the form "host:port". An empty host means all addresses of the

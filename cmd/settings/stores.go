@@ -34,6 +34,18 @@ func (c Config) OpenStore(log *slog.Logger) (*storage.DB, error) {
 	return db, err
 }
 
+// rehearseIfMarked keeps a rehearsal, and the commands for it, away from the backups and the socket of the real server. It also
+// keeps it away from its files, if it has its own.
+func (c *Config) rehearseIfMarked() {
+	if c.Rehearsal = datadir.IsRehearsal(c.DataDir); !c.Rehearsal {
+		return
+	}
+	c.Operator.BackupDir, c.Operator.Socket = "", ""
+	if _, err := os.Stat(filepath.Join(c.DataDir, datadir.Files, datadir.Objects)); err == nil {
+		c.Files.Dir, c.Files.S3 = "", objects.S3Config{}
+	}
+}
+
 // OperatorSocket returns the absolute path of the operator's socket.
 func (c Config) OperatorSocket() (string, error) {
 	return filepath.Abs(cmp.Or(c.Operator.Socket, filepath.Join(c.DataDir, datadir.SocketFile)))

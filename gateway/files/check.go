@@ -35,6 +35,7 @@ type Checked struct {
 
 	Missing   Finding `json:"missing"`
 	Truncated Finding `json:"truncated"` // or longer than they should be
+	Changed   Finding `json:"changed"`   // only if they were read
 	Unnamed   Finding `json:"unnamed"`   // no row names them
 	Young     int64   `json:"young"`     // unnamed, but too young to say so
 	Deleted   int64   `json:"deleted"`   // of the unnamed ones

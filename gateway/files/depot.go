@@ -4,7 +4,7 @@
 //	upload     Begin ▶ Write, Write, … ▶ clean ▶ store ▶ Files.Finish     (upload.go, finish.go)
 //	download   Files.Locate ▶ read, and ask again twice a second          (download.go)
 //	followers  delete discarded objects; ask a tenant's scanner           (followers.go, scan.go)
-//	check      compare the store with the rows                            (check.go)
+//	check      compare the store with the rows                            (check.go, losses.go)
 //
 // An unfinished upload is a file in a folder of this machine, of which its row says how much is durable.
 // Package httpapi speaks tus and HTTP ranges for it.
@@ -17,6 +17,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -60,6 +61,7 @@ type Depot struct {
 	metrics   *metrics
 	transfers transfers
 	locks     locks
+	losses    losses
 	keeping   sync.RWMutex // held by Keeping, and for reading by each deletion
 
 	ctx      context.Context // ends with Stop
@@ -84,7 +86,7 @@ func New(deps Deps) (*Depot, error) {
 		return nil, err
 	}
 	d := &Depot{Deps: deps, opened: time.Now(), metrics: m, serving: make(chan struct{})}
-	d.cleaner.MemoryBytes = deps.MemoryBytes
+	d.cleaner.MemoryBytes, d.losses.objects = deps.MemoryBytes, map[string]loss{}
 	d.transfers = transfers{most: deps.MaxTransfers, metrics: m, of: map[limit.User]*sharer{}}
 	d.ctx, d.stop = context.WithCancel(context.Background())
 	return d, nil
@@ -98,7 +100,6 @@ func (d *Depot) Serve(node Node, link func(owner entity.Caller, ref string) stri
 		d.scanners[t] = &scanner{Scanner: s, tenant: name, places: make(chan struct{}, MaxScans)}
 	}
 	close(d.serving)
-	d.chores.Go(d.tidy)  // Until Stop.
 	d.chores.Go(d.probe) // Until the store answers, or Stop.
 }
 
@@ -186,33 +187,28 @@ func (d *Depot) probe() {
 	}
 }
 
-const (
-	// tidyEvery is how often the folder of uploads is searched for leftovers.
-	tidyEvery = time.Hour
-	// leftAfter is the age of such a leftover. A day more than the longest upload_life.
-	leftAfter = 8 * 24 * time.Hour
-)
-
-// tidy deletes uploads that no row names any more, because the store was restored, or the server stopped
-// just after their end.
-func (d *Depot) tidy() {
-	for {
-		all, err := os.ReadDir(d.Dir)
-		for _, e := range all {
-			if info, gone := e.Info(); gone == nil && time.Since(info.ModTime()) > leftAfter {
-				err = errors.Join(err, remove(filepath.Join(d.Dir, e.Name())))
-			}
-		}
-		if err != nil {
-			d.Log.Warn("old uploads cannot be deleted", "error", err)
-		}
-		select {
-		case <-d.ctx.Done():
-			return
-		case <-time.After(tidyEvery):
+// DeleteLeftovers deletes the uploads that are not needed any more, because the store was restored, or the server stopped
+// just after their end. unfinished calls keep with the object of each unfinished upload. Its row is older than its
+// file, so one that the rows do not name after the folder was read is never needed again.
+func (d *Depot) DeleteLeftovers(unfinished func(keep func(name string)) error) error {
+	all, err := os.ReadDir(d.Dir)
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	kept := map[string]bool{}
+	if err := unfinished(func(name string) { kept[d.partial(name)] = true }); err != nil {
+		return err
+	}
+	for _, e := range all {
+		if path := filepath.Join(d.Dir, e.Name()); uploadFile.MatchString(e.Name()) && !kept[strings.TrimSuffix(path, cleaned)] {
+			err = errors.Join(err, remove(path))
 		}
 	}
+	return err
 }
+
+// uploadFile matches how the names from partial begin.
+var uploadFile = regexp.MustCompile(`^[0-9]+-[0-9a-f]{32}`)
 
 // remove deletes a file, if there is one.
 func remove(path string) error {

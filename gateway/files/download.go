@@ -68,6 +68,8 @@ func (d *Depot) Find(who entity.Caller, place *pb.FilePlace, size Size) (*File, 
 	return f, nil
 }
 
+func (f *File) name() string { return Name(f.who.Tenant, f.object) }
+
 func (f *File) locate() (*pb.LocateFileResponse, error) {
 	if f.depot.ctx.Err() != nil {
 		return nil, errStopping
@@ -92,7 +94,13 @@ func (f *File) Open(from, bytes int64, allowed func() error) (*Download, error) 
 func (f *File) open(from, bytes int64) (io.ReadCloser, error) {
 	d := f.depot
 	for {
-		body, err := d.Store.Open(d.ctx, Name(f.who.Tenant, f.object), f.offset+from, bytes)
+		if bytes < f.Bytes && d.Changed(f.name()) { // A range has no checksum, and would complete a download that was broken off.
+			return nil, d.metrics.problem(objectLost, ErrLost)
+		}
+		body, err := d.Store.Open(d.ctx, f.name(), f.offset+from, bytes)
+		if err == nil && bytes == f.Bytes {
+			d.mended(f.name(), loss{})
+		}
 		if !errors.Is(err, objects.ErrNotFound) && !errors.Is(err, objects.ErrDamaged) {
 			return body, d.stored(err)
 		}
@@ -101,7 +109,7 @@ func (f *File) open(from, bytes int64) (io.ReadCloser, error) {
 		case refused != nil:
 			return nil, refused
 		case found.Object == f.object:
-			return nil, d.metrics.problem(objectLost, ErrLost)
+			return nil, d.lose(f.name(), loss{})
 		}
 		f.object = found.Object // An equal one has just taken its place.
 	}
@@ -132,8 +140,12 @@ func (r *Download) Read(b []byte) (int, error) {
 	}
 	n, err := r.body.Read(b)
 	r.read, r.checksum = r.read+int64(n), crc32.Update(r.checksum, castagnoli, b[:n])
-	if f := r.file; n > 0 && r.read == f.Bytes && len(f.checksum) > 0 && r.checksum != f.checksum[0] {
-		return 0, f.depot.metrics.problem(objectLost, ErrLost)
+	if f := r.file; n > 0 && r.read == f.Bytes && len(f.checksum) > 0 {
+		changed := loss{changed: true, offset: f.offset}
+		if r.checksum != f.checksum[0] {
+			return 0, f.depot.lose(f.name(), changed)
+		}
+		f.depot.mended(f.name(), changed)
 	}
 	r.file.depot.metrics.sent.Add(float64(n))
 	return n, err

@@ -40,7 +40,7 @@ func (u *upload) finish() error {
 	}
 	u.durable = u.row.Length
 	u.metrics.uploads.Inc()
-	_ = remove(path) // It goes with the object at the latest.
+	_ = remove(path) // It goes at the next start at the latest.
 	return nil
 }
 

@@ -9,6 +9,12 @@ import (
 	"kith/gateway/keyfile"
 )
 
+// The names of the followers that delete.
+const (
+	DeletionsFollower = "files"
+	UploadsFollower   = "uploads" // Apart, so that it does not wait for S3.
+)
+
 // maxChores bounds the deletions of each kind at one time. 16: one for each shelf.
 const maxChores = 16
 
@@ -21,9 +27,9 @@ type Follower struct {
 // Followers returns the followers of the feature files, by name.
 func (d *Depot) Followers() map[string]*Follower {
 	return map[string]*Follower{
-		"files":   {d, d.discarding(d.delete)},
-		"uploads": {d, d.discarding(d.deletePartial)}, // Apart, so that it does not wait for S3.
-		"scans":   {d, d.scan},
+		DeletionsFollower: {d, fewAtOnce(d.DeleteDiscarded)},
+		UploadsFollower:   {d, fewAtOnce(d.deletePartial)},
+		"scans":           {d, d.scan},
 	}
 }
 
@@ -56,18 +62,36 @@ func (d *Depot) about(e entity.Entry, method string, req entity.Message) *entity
 	return &entity.Call{Method: d.Registry.ByName(method), To: e.Ref, Caller: entity.Caller{Tenant: e.Ref.Tenant}, Req: req}
 }
 
-// discarding returns a function that passes the object of an ObjectDiscarded to another one.
-func (d *Depot) discarding(discard func(name string) error) func(entity.Entry) error {
+// fewAtOnce returns a function that runs another one at most maxChores times at once.
+func fewAtOnce(handle func(entity.Entry) error) func(entity.Entry) error {
 	places := make(chan struct{}, maxChores)
 	return func(e entity.Entry) error {
 		places <- struct{}{}
 		defer func() { <-places }()
-		found, err := await[*pb.DiscardedResponse](d, d.about(e, "Files.Discarded", &pb.DiscardedRequest{Seq: e.Seq}))
-		if err != nil || found.Object == "" {
-			return err
-		}
-		return discard(Name(e.Ref.Tenant, found.Object))
+		return handle(e)
 	}
+}
+
+// discarded returns the object of an ObjectDiscarded, or "" if it was deleted long ago.
+func (d *Depot) discarded(e entity.Entry) (name string, err error) {
+	found, err := await[*pb.DiscardedResponse](d, d.about(e, "Files.Discarded", &pb.DiscardedRequest{Seq: e.Seq}))
+	if err != nil || found.Object == "" {
+		return "", err
+	}
+	return Name(e.Ref.Tenant, found.Object), nil
+}
+
+// DeleteDiscarded deletes the object of an ObjectDiscarded, and then lets its shelf forget it.
+func (d *Depot) DeleteDiscarded(e entity.Entry) error {
+	name, err := d.discarded(e)
+	if name == "" {
+		return err
+	}
+	if err := d.delete(name); err != nil {
+		return err
+	}
+	_, err = await[*pb.ObjectDeletedResponse](d, d.about(e, "Files.Deleted", &pb.ObjectDeletedRequest{Seq: e.Seq}))
+	return err
 }
 
 // Keeping calls do, and deletes no object until it returns. Its context ends with Stop.
@@ -88,12 +112,17 @@ func (d *Depot) delete(name string) error {
 	release() // An upload that was storing it has ended, and none will begin.
 	if err = d.stored(d.Store.Delete(d.ctx, name)); err == nil {
 		d.metrics.deleted.Inc()
+		d.forget(name)
 	}
 	return err
 }
 
-// deletePartial deletes what is left of the upload of an object.
-func (d *Depot) deletePartial(name string) error {
+// deletePartial deletes what is left of the upload of a discarded object.
+func (d *Depot) deletePartial(e entity.Entry) error {
+	name, err := d.discarded(e)
+	if name == "" {
+		return err
+	}
 	_, release, err := d.locks.take(d.ctx, name)
 	if err != nil {
 		return err

@@ -22,7 +22,7 @@ type Admin interface {
 	// backups, and returns its path and what it has of the files.
 	Backup(name string) (dir string, files BackupFiles, err error)
 	// CheckFiles compares the objects of files with the rows.
-	CheckFiles(deleteUnnamed bool) (files.Checked, error)
+	CheckFiles(FilesCheckRequest) (files.Checked, error)
 	// DeadLetters returns at most limit tells that are parked or wait for another server, and
 	// the total number of such tells.
 	DeadLetters(limit int) ([]entity.Parked, int, error)
@@ -82,6 +82,7 @@ type BackupFiles struct {
 // A FilesCheckRequest is the body of POST /admin/files/check. The response is a files.Checked.
 type FilesCheckRequest struct {
 	Delete bool `json:"delete"` // the objects that no row names
+	Read   bool `json:"read"`   // all objects, to find those that the disk has changed
 }
 
 // An ExportRequest is the body of POST /admin/export. The response is a ZIP file.
@@ -357,9 +358,9 @@ func backup(a Admin, body []byte) (any, error) {
 func checkFiles(a Admin, body []byte) (any, error) {
 	var req FilesCheckRequest
 	if err := decodeStrictly(body, &req); err != nil {
-		return nil, entity.Errorf(entity.Invalid, `the body must be {} or {"delete": true}`)
+		return nil, entity.Errorf(entity.Invalid, `the body must be {}, or have "delete": true or "read": true`)
 	}
-	return a.CheckFiles(req.Delete)
+	return a.CheckFiles(req)
 }
 
 // decodeStrictly decodes a body that has no unknown fields.

@@ -27,7 +27,7 @@ func (d *desk) Backup(name string) (string, BackupFiles, error) {
 	return "/backups/" + name, BackupFiles{}, nil
 }
 
-func (*desk) CheckFiles(bool) (files.Checked, error) { return files.Checked{}, nil }
+func (*desk) CheckFiles(FilesCheckRequest) (files.Checked, error) { return files.Checked{}, nil }
 
 func (d *desk) DeadLetters(limit int) ([]entity.Parked, int, error) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)

@@ -48,6 +48,16 @@ func (m *Mirror) Add(ctx context.Context, name string) (bytes int64, err error) 
 	return bytes, nil
 }
 
+// Linked reports whether an object that was added is the same file in both folders.
+func (m *Mirror) Linked(name string) bool {
+	from, errFrom := os.Stat(m.from.file(name))
+	to, errTo := os.Stat(m.to.file(name))
+	return errFrom == nil && errTo == nil && os.SameFile(from, to)
+}
+
+// Copies returns the store to which objects are added.
+func (m *Mirror) Copies() Store { return m.to }
+
 // replace leaves no half of a file under its name.
 func replace(ctx context.Context, to, from string, bytes int64) error {
 	draft := to + draftSuffix

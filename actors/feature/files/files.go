@@ -67,6 +67,7 @@ var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Command(unshelve),
 	entity.Query(shelved),
 	entity.Query(discarded),
+	entity.Command(deleted),
 	entity.Verify(pb.Kind_NAME, checkShelf),
 	entity.FollowedBy(entity.Follower{Name: "files", Events: []proto.Message{&pb.ObjectDiscarded{}}}),
 	entity.FollowedBy(entity.Follower{Name: "uploads", Events: []proto.Message{&pb.ObjectDiscarded{}}}),

@@ -1,7 +1,9 @@
 package files
 
 import (
+	"cmp"
 	"errors"
+	"math"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -15,6 +17,9 @@ type Object struct {
 	Tenant entity.Tenant
 	Name   string
 	Bytes  uint64 // 0: it belongs to an unfinished upload, so it need not exist
+
+	// Has reports whether the SHA-256 of its bytes is right. nil: that is not known.
+	Has func(hash []byte) (bool, error)
 }
 
 // browsedAtOnce is the number of rows or entities that one View reads: far less than step_reads.
@@ -44,7 +49,7 @@ func Objects(registry *entity.Registry, rows entity.Reader, yield func(Object) e
 				return err
 			}
 		}
-		if err := in.owners(t); err != nil {
+		if err := in.users(t, in.owner); err != nil {
 			return err
 		}
 	}
@@ -63,11 +68,88 @@ func StoredBytes(registry *entity.Registry, rows entity.Reader, t entity.Tenant,
 	return bytes, err
 }
 
+// EverStored reports whether a tenant has objects, or has had some, whose deletion may still wait.
+func EverStored(registry *entity.Registry, rows entity.Reader, t entity.Tenant, policy *entity.Policy) (ever bool, err error) {
+	in := &inventory{registry: registry, rows: rows, policy: *policy}
+	for i := range shelfDigits {
+		err = errors.Join(err, in.browse(entity.Name(t, shelfName(shelfDigits[i:])), func(v *entity.View) {
+			ever = ever || shelfSizes.Has(v) || v.Head().Seq > 0
+		}))
+	}
+	return ever, err
+}
+
+// Undeleted returns the events of discarded objects that are still to be deleted: at most browsedAtOnce of each shelf.
+func Undeleted(registry *entity.Registry, rows entity.Reader, t entity.Tenant, policy *entity.Policy) (all []entity.Entry, err error) {
+	in := &inventory{registry: registry, rows: rows, policy: *policy}
+	for i := range shelfDigits {
+		shelf, full := entity.Name(t, shelfName(shelfDigits[i:])), len(all)+browsedAtOnce
+		err = errors.Join(err, in.browse(shelf, func(v *entity.View) {
+			for key := range discards.Scan(v, nil) {
+				if all = append(all, entity.Entry{Ref: shelf, Seq: key.Seq}); len(all) == full {
+					return
+				}
+			}
+		}))
+	}
+	return all, err
+}
+
+// Unfinished calls yield for each user with the objects of their unfinished uploads, until that fails.
+func Unfinished(registry *entity.Registry, rows entity.Reader, yield func(entity.Tenant, []string) error) error {
+	in := &inventory{registry: registry, rows: rows}
+	in.policy, _ = entity.Profile("dev")
+	tenants, err := entity.ReadTenants(rows)
+	for _, t := range tenants {
+		if err == nil {
+			err = in.users(t, func(ref entity.Ref) error {
+				names, err := in.unfinished(ref)
+				return cmp.Or(err, yield(t, names))
+			})
+		}
+	}
+	return err
+}
+
+// unfinished begins with the latest files, so most users cost a row or a few.
+func (in *inventory) unfinished(ref entity.Ref) (names []string, err error) {
+	last := pb.OwnFileKey{Id: math.MaxUint64}
+	err = in.pages(ref, func(v *entity.View) (_ []Object, more bool) {
+		space, _ := spaces.Get(v)
+		if space.GetUploads() == 0 {
+			return nil, false
+		}
+		looked := 0
+		for key, f := range user.Files.ScanBefore(v, last) {
+			if f.State == pb.OwnFile_UPLOADING {
+				names = append(names, objectOf(v, refOf(v, ref.ID, key.Id)))
+			}
+			if last, looked = key, looked+1; len(names) == int(space.Uploads) || looked == browsedAtOnce {
+				return nil, len(names) < int(space.Uploads)
+			}
+		}
+		return nil, false
+	})
+	return names, err
+}
+
+// object returns an object of an entity's tenant. content is empty if it is not known.
+func (in *inventory) object(of entity.Ref, name string, bytes uint64, content string) Object {
+	o := Object{Tenant: of.Tenant, Name: name, Bytes: bytes}
+	if content != "" {
+		o.Has = func(hash []byte) (right bool, err error) {
+			err = in.browse(of, func(v *entity.View) { right = contentOf(v, hash) == content })
+			return right, err
+		}
+	}
+	return o
+}
+
 func (in *inventory) shelf(ref entity.Ref) error {
 	var last pb.ShelvedContentKey
 	return in.pages(ref, func(v *entity.View) (found []Object, more bool) {
 		for key, row := range contents.ScanAfter(v, nil, last) {
-			if last, found = key, append(found, Object{ref.Tenant, row.Object, row.Bytes}); len(found) == browsedAtOnce {
+			if last, found = key, append(found, in.object(ref, row.Object, row.Bytes, key.Content)); len(found) == browsedAtOnce {
 				return found, true
 			}
 		}
@@ -75,14 +157,14 @@ func (in *inventory) shelf(ref entity.Ref) error {
 	})
 }
 
-func (in *inventory) owners(t entity.Tenant) error {
+func (in *inventory) users(t entity.Tenant, visit func(entity.Ref) error) error {
 	for last := (entity.Ref{Tenant: t, Kind: pb.Kind_USER}); ; {
 		next, err := entity.EntitiesAfter(in.rows, last, browsedAtOnce)
 		if err != nil || len(next) == 0 {
 			return err
 		}
 		for _, last = range next {
-			if err := in.owner(last); err != nil {
+			if err := visit(last); err != nil {
 				return err
 			}
 		}
@@ -105,7 +187,7 @@ func (in *inventory) owner(ref entity.Ref) error {
 				return nil, false
 			}
 			if !shelved && f.State != pb.OwnFile_REFUSED {
-				found = append(found, Object{ref.Tenant, objectOf(v, refOf(v, ref.ID, key.Id)), objectBytes(f.Facts)})
+				found = append(found, in.object(ref, objectOf(v, refOf(v, ref.ID, key.Id)), objectBytes(f.Facts), f.Content))
 			}
 			if last, looked = key, looked+1; looked == browsedAtOnce {
 				return found, true
@@ -120,7 +202,7 @@ func (in *inventory) owner(ref entity.Ref) error {
 func (in *inventory) told() (failed error) {
 	each := func(t *entity.Tell) bool {
 		if req, ok := t.Call.Req.(*pb.ShelveRequest); ok && failed == nil {
-			failed = in.yield(Object{t.From.Tenant, req.Object, req.Bytes})
+			failed = in.yield(in.object(t.From, req.Object, req.Bytes, req.Content))
 		}
 		return failed == nil
 	}

@@ -18,6 +18,7 @@ const shelfDigits = "0123456789abcdef"
 var (
 	contents   = entity.TableBy[pb.ShelvedContentKey]()
 	shelfSizes = entity.OneRow[pb.ShelfSize]()
+	discards   = entity.TableBy[pb.DiscardedObjectKey]()
 )
 
 // shelfName returns the name of the shelf for a text of hexadecimal digits. The space keeps it apart from usernames.
@@ -31,7 +32,7 @@ func shelve(tx *entity.Tx, req *pb.ShelveRequest) (*pb.ShelveResponse, error) {
 	key := pb.ShelvedContentKey{Content: req.Content}
 	row := contents.Edit(tx, key)
 	if row.Files > 0 {
-		tx.EmitUnsigned(&pb.ObjectDiscarded{Object: row.Object})
+		giveUp(tx, row.Object)
 	}
 	resize(tx, int64(req.Bytes-row.Bytes), int64(req.Bytes))
 	contents.Put(tx, key, &pb.ShelvedContent{Object: req.Object, Bytes: req.Bytes, Files: row.Files + 1})
@@ -42,7 +43,7 @@ func unshelve(tx *entity.Tx, req *pb.UnshelveRequest) (*pb.UnshelveResponse, err
 	key := pb.ShelvedContentKey{Content: req.Content}
 	switch row := contents.Edit(tx, key); {
 	case req.Content == "":
-		tx.EmitUnsigned(&pb.ObjectDiscarded{Object: req.Object})
+		giveUp(tx, req.Object)
 	case row.Files > 1:
 		row.Files--
 		resize(tx, 0, -int64(row.Bytes))
@@ -50,9 +51,15 @@ func unshelve(tx *entity.Tx, req *pb.UnshelveRequest) (*pb.UnshelveResponse, err
 	case row.Files == 1:
 		contents.Delete(tx, key)
 		resize(tx, -int64(row.Bytes), -int64(row.Bytes))
-		tx.EmitUnsigned(&pb.ObjectDiscarded{Object: row.Object})
+		giveUp(tx, row.Object)
 	}
 	return &pb.UnshelveResponse{}, nil
+}
+
+// giveUp has an object deleted.
+func giveUp(tx *entity.Tx, object string) {
+	seq := tx.EmitUnsigned(&pb.ObjectDiscarded{Object: object})
+	discards.Put(tx, pb.DiscardedObjectKey{Seq: seq}, &pb.DiscardedObject{Object: object})
 }
 
 func resize(tx *entity.Tx, objects, files int64) {
@@ -72,12 +79,20 @@ func shelved(v *entity.View, req *pb.ShelvedRequest) (*pb.ShelvedResponse, error
 }
 
 func discarded(v *entity.View, req *pb.DiscardedRequest) (*pb.DiscardedResponse, error) {
-	resp := &pb.DiscardedResponse{}
-	if e := v.Event(req.Seq); e != nil {
+	row, _ := discards.Get(v, pb.DiscardedObjectKey{Seq: req.Seq})
+	resp := &pb.DiscardedResponse{Object: row.GetObject()}
+	if e := v.Event(req.Seq); e != nil { // The follower for uploads may come after the row has gone.
 		event, _ := e.Body.(*pb.ObjectDiscarded)
 		resp.Object = event.GetObject()
 	}
 	return resp, nil
+}
+
+func deleted(tx *entity.Tx, req *pb.ObjectDeletedRequest) (*pb.ObjectDeletedResponse, error) {
+	if key := (pb.DiscardedObjectKey{Seq: req.Seq}); discards.Has(tx, key) {
+		discards.Delete(tx, key)
+	}
+	return &pb.ObjectDeletedResponse{}, nil
 }
 
 // requireShelfRoom returns an error if the tenant has no room for more bytes. Unfinished uploads are not counted.

@@ -87,7 +87,7 @@ func finish(tx *entity.Tx, req *pb.FinishFileRequest) (*pb.FinishFileResponse, e
 		return nil, err
 	}
 	f.State, f.Received, f.ClaimedMime, f.Facts = pb.OwnFile_READY, f.Length, "", req.Facts
-	f.Content = hex.EncodeToString(tx.Seal("file contents", string(req.Hash))[:contentBytes])
+	f.Content = contentOf(tx, req.Hash)
 	if Scanned.Of(tx) {
 		f.State = pb.OwnFile_HELD
 		tx.Emit(&pb.FileHeld{Ref: req.Ref})
@@ -95,6 +95,11 @@ func finish(tx *entity.Tx, req *pb.FinishFileRequest) (*pb.FinishFileResponse, e
 	put(tx, id, f)
 	tx.Tell(shelfOf(tx, f.Content), &pb.ShelveRequest{Content: f.Content, Object: objectOf(tx, req.Ref), Bytes: objectBytes(f.Facts)})
 	return &pb.FinishFileResponse{}, nil
+}
+
+// contentOf returns the name under which files with a SHA-256 are on their shelf.
+func contentOf(v entity.Viewer, hash []byte) string {
+	return hex.EncodeToString(v.Seal("file contents", string(hash))[:contentBytes])
 }
 
 // unfinished returns an upload for changes.

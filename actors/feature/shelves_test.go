@@ -1,0 +1,31 @@
+package feature_test
+
+import (
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+func TestAShelfKnowsWhatIsToBeDeletedForLongerThanItsLog(t *testing.T) {
+	s, shelf := newServer(t), entity.Name(1, "shelf 0")
+	call := func(method string, req entity.Message) proto.Message {
+		out, err := s.Call(&entity.Call{Method: s.reg.ByName(method), To: shelf, Caller: entity.Caller{Tenant: 1}, Req: req})
+		if err != nil || out.Err != nil {
+			t.Fatal(err, out.Err)
+		}
+		return out.Reply
+	}
+	call("Files.Unshelve", &pb.UnshelveRequest{Object: "the first object"})
+	call("Files.Unshelve", &pb.UnshelveRequest{Object: "the second object"})
+	s.moveTime(400 * 24 * time.Hour)
+	if got := call("Files.Discarded", &pb.DiscardedRequest{Seq: 1}).(*pb.DiscardedResponse).Object; got != "the first object" {
+		t.Errorf("after a year the object is %q", got)
+	}
+	if call("Files.Deleted", &pb.ObjectDeletedRequest{Seq: 1}); s.rowsWith("the first object") > 0 {
+		t.Error("a row names it after its deletion")
+	}
+}
