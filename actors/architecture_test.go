@@ -71,7 +71,7 @@ var imports = map[string]string{
 	"gateway/processors":          "actors/pb gateway/limit policies",
 	"gateway/translate":           "actors/entity actors/pb actors/conversation gateway/inward gateway/files gateway/httpapi gateway/media gateway/models gateway/processors",
 	"gateway/monitor":             "actors/entity gateway/keyfile",
-	"gateway/console":             "actors/entity actors/pb actors/user actors/conversation actors/host storage policies gateway/httpapi gateway/monitor gateway/webhooks gateway/signin",
+	"gateway/console":             "actors/entity actors/pb actors/user actors/conversation actors/host storage policies gateway/httpapi gateway/monitor gateway/webhooks gateway/signin gateway/files gateway/wire",
 	"gateway/client":              "actors/entity actors/pb gateway/wire",
 	"gateway/client/phone":        "geo",
 	"gateway/certs":               "gateway/keyfile",

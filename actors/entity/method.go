@@ -41,6 +41,7 @@ type Method struct {
 	pair    protoreflect.FieldDescriptor // names the other user of a direct
 	state   protoreflect.FieldDescriptor // says what begins or ends; nil: nothing does
 	post    protoreflect.FieldDescriptor // the entity is the thread of this post; nil: it is none
+	guesses protoreflect.FieldDescriptor // may have a username; nil: none has
 	kind    *KindRules                   // of the entity
 	creates bool
 	page    bool // the entity is the page of a user, whom `to` names
@@ -91,6 +92,7 @@ func describe(rpc protoreflect.MethodDescriptor) (*Method, *pb.Op) {
 		Pace: time.Duration(op.GetPaceMs()) * time.Millisecond, Urgent: op.GetUrgent(), Always: op.GetAlways(), Since: op.GetSince(),
 		Borrows: int(op.GetBorrowsKib()) << 10,
 		Gateway: op.GetGateway(), Open: op.GetOpen(), AsUser: cmp.Or(op.GetAsUser(), usual), AsTenant: op.GetAsTenant(),
+		guesses: rpc.Input().Fields().ByName(protoreflect.Name(op.GetGuesses())),
 		creates: op.GetCreates(), page: op.GetPage(), state: stateOf(rpc.Input()), numeric: numeric(rpc.Output()),
 	}, op
 }
@@ -161,6 +163,18 @@ func (m *Method) takesText() bool {
 // methodName is what clients call an rpc: "Reactions.React".
 func methodName(rpc protoreflect.MethodDescriptor) string {
 	return string(rpc.Parent().Name()) + "." + string(rpc.Name())
+}
+
+// Guesses reports whether the reply to a call shows if somebody has a username. None has spaces, or letters beyond ASCII.
+func (c *Call) Guesses() bool {
+	if c.Method.guesses == nil {
+		return false
+	}
+	if paged, ok := c.Req.(interface{ GetCursor() string }); ok && paged.GetCursor() != "" {
+		return false
+	}
+	name := strings.ToLower(strings.TrimSpace(c.Req.ProtoReflect().Get(c.Method.guesses).String())) // As in Name.
+	return !strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r > '~' })
 }
 
 // Offered reports whether anybody outside of the server can call the method.

@@ -114,9 +114,11 @@ func TestAnAlbumForFewerLeadsNoStrangerToAMinor(t *testing.T) {
 }
 
 func TestTrollsCannotEmptyAnAlbumThatTheyHavePadded(t *testing.T) {
-	g := newGallery(t, 3)
+	g := newGallery(t, 6)
 	g.add(g.people[1], 40)
-	g.add(g.people[2], 460)
+	for _, troll := range g.people[2:] {
+		g.add(troll, 100)
+	}
 	for i := range 8 {
 		troll := g.signUp(fmt.Sprint("troll", i))
 		for id := 5*i + 1; id <= 5*i+5; id++ {
@@ -127,14 +129,15 @@ func TestTrollsCannotEmptyAnAlbumThatTheyHavePadded(t *testing.T) {
 		g.after(4 * 24 * time.Hour) // Some are gone, and some are hidden.
 	}
 	g.after(8 * 24 * time.Hour)
-	if n := g.seen(g.people[1]) - 460; n != 30 {
+	if n := g.seen(g.people[1]) - 400; n != 30 {
 		t.Errorf("%d of the maker's 40 items are left, want 30", n)
 	}
 }
 
 func TestAllPleasOfAnAlbumEndWithinTheSmallestLimits(t *testing.T) {
 	g := newGallery(t, 3)
-	g.add(g.people[2], 500)
+	g.add(g.people[2], 100)
+	g.add(g.people[1], 400)
 	for i := range 10 {
 		troll := g.signUp(fmt.Sprint("troll", i))
 		for id := 5*i + 1; id <= 5*i+5; id++ {
@@ -146,8 +149,8 @@ func TestAllPleasOfAnAlbumEndWithinTheSmallestLimits(t *testing.T) {
 	}
 	g.limits(map[string]any{"query_asks": 200, "step_reads": 2000, "step_writes": 1000})
 	do[*pb.RemoveResponse](g.server, g.people[0], "Groups.Remove", &pb.RemoveRequest{ConversationId: g.tribe, UserId: g.people[2].User, DeleteMessages: true})
-	if g.after(time.Minute); g.seen(g.people[0]) != 0 {
-		t.Errorf("the ban has left %d items", g.seen(g.people[0]))
+	if g.after(time.Minute); g.seen(g.people[0]) != 400 {
+		t.Errorf("the ban has left %d items, want the 400 of the maker", g.seen(g.people[0]))
 	}
 }
 

@@ -183,8 +183,8 @@ func TestWhoIsBannedWithAllTheirMessagesLeavesNoItems(t *testing.T) {
 		seqs = append(seqs, do[*pb.CreateAlbumResponse](g.server, g.people[1], "Albums.Create", &pb.CreateAlbumRequest{ConversationId: g.tribe, Title: "More", Shared: true}).Seq)
 	}
 	for _, g.seq = range seqs {
-		g.add(spammer, 250)
-		g.add(g.people[3], 200)
+		g.add(spammer, 100)
+		g.add(g.people[1], 350)
 	}
 	ban := &pb.RemoveRequest{ConversationId: g.tribe, UserId: spammer.User, DeleteMessages: true}
 	if _, err := g.try(g.people[3], "Groups.Remove", ban); err == nil || g.seen(g.people[0]) != 450 {
@@ -193,8 +193,8 @@ func TestWhoIsBannedWithAllTheirMessagesLeavesNoItems(t *testing.T) {
 	do[*pb.RemoveResponse](g.server, g.people[0], "Groups.Remove", ban)
 	g.after(time.Minute)
 	for _, g.seq = range seqs {
-		if n := g.seen(g.people[0]); n != 200 {
-			t.Errorf("album %d has %d items, want the 200 of somebody else", g.seq, n)
+		if n := g.seen(g.people[0]); n != 350 {
+			t.Errorf("album %d has %d items, want the 350 of somebody else", g.seq, n)
 		}
 	}
 	if files := do[*pb.ListFilesResponse](g.server, spammer, "Files.List", &pb.ListFilesRequest{}).Files; len(files) > 0 {

@@ -1932,6 +1932,7 @@ type AlbumSettings struct {
 	CoverId       uint64                 `protobuf:"varint,3,opt,name=cover_id,json=coverId,proto3" json:"cover_id,omitempty"` // The item may be gone.
 	LastId        uint64                 `protobuf:"varint,4,opt,name=last_id,json=lastId,proto3" json:"last_id,omitempty"`    // Of an item.
 	Lapsed        []uint32               `protobuf:"varint,5,rep,packed,name=lapsed,proto3" json:"lapsed,omitempty"`           // For each item that was removed because nobody has answered a plea: the member who had added it.
+	Barred        []uint64               `protobuf:"fixed64,6,rep,packed,name=barred,proto3" json:"barred,omitempty"`          // The fingerprints of the latest 500 files that cannot be added again.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2001,6 +2002,13 @@ func (x *AlbumSettings) GetLapsed() []uint32 {
 	return nil
 }
 
+func (x *AlbumSettings) GetBarred() []uint64 {
+	if x != nil {
+		return x.Barred
+	}
+	return nil
+}
+
 // An AlbumEntry is an item of an album. Its ids rise.
 type AlbumEntry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2011,6 +2019,7 @@ type AlbumEntry struct {
 	PleadedAt     int64                  `protobuf:"varint,5,opt,name=pleaded_at,json=pleadedAt,proto3" json:"pleaded_at,omitempty"` // Since when a plea waits; 0: none does.
 	Hidden        bool                   `protobuf:"varint,6,opt,name=hidden,proto3" json:"hidden,omitempty"`                        // By a plea.
 	EditedAt      int64                  `protobuf:"varint,7,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"`    // Of the caption, in Unix milliseconds; 0: never.
+	Fingerprint   uint64                 `protobuf:"fixed64,8,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`             // A keyed hash of the bytes of its file, which is different in each album.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2090,6 +2099,13 @@ func (x *AlbumEntry) GetHidden() bool {
 func (x *AlbumEntry) GetEditedAt() int64 {
 	if x != nil {
 		return x.EditedAt
+	}
+	return 0
+}
+
+func (x *AlbumEntry) GetFingerprint() uint64 {
+	if x != nil {
+		return x.Fingerprint
 	}
 	return 0
 }
@@ -2297,13 +2313,14 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x15\n" +
 	"\x13ClearAlbumsResponse\"-\n" +
 	"\fAlbumChanged\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xd0\x05\x10\x02\x18\x01\"\xad\x01\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xd0\x05\x10\x02\x18\x01\"\xc5\x01\n" +
 	"\rAlbumSettings\x12\x16\n" +
 	"\x06shared\x18\x01 \x01(\bR\x06shared\x12\x14\n" +
 	"\x05about\x18\x02 \x01(\x04R\x05about\x12\x19\n" +
 	"\bcover_id\x18\x03 \x01(\x04R\acoverId\x12\x17\n" +
 	"\alast_id\x18\x04 \x01(\x04R\x06lastId\x12\x16\n" +
-	"\x06lapsed\x18\x05 \x03(\rR\x06lapsed:\"\x9a\xb5\x18\x1e\b\xd8\x03\x1a\x10to show an album0\x03@\x01J\x01\x01X\x02\"\xcf\x02\n" +
+	"\x06lapsed\x18\x05 \x03(\rR\x06lapsed\x12\x16\n" +
+	"\x06barred\x18\x06 \x03(\x06R\x06barred:\"\x9a\xb5\x18\x1e\b\xd8\x03\x1a\x10to show an album0\x03@\x01J\x01\x01X\x02\"\xf7\x02\n" +
 	"\n" +
 	"AlbumEntry\x12\x14\n" +
 	"\x02by\x18\x01 \x01(\rB\x04\xb0\xb5\x18\x01R\x02by\x12'\n" +
@@ -2313,7 +2330,8 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\n" +
 	"pleaded_at\x18\x05 \x01(\x03B\x04\xb0\xb5\x18\x01R\tpleadedAt\x12\x1c\n" +
 	"\x06hidden\x18\x06 \x01(\bB\x04\xb0\xb5\x18\x01R\x06hidden\x12\x1b\n" +
-	"\tedited_at\x18\a \x01(\x03R\beditedAt:x\x9a\xb5\x18t\b\xd9\x03\x1a=to show the pictures and films that they have added to albums*\x19conversations/<id>/albums0\x01@\x01J\x02\x01\x06R\x03seqR\x02idX\x02j\x02by\"\xd2\x02\n" +
+	"\tedited_at\x18\a \x01(\x03R\beditedAt\x12&\n" +
+	"\vfingerprint\x18\b \x01(\x06B\x04\xb0\xb5\x18\x01R\vfingerprint:x\x9a\xb5\x18t\b\xd9\x03\x1a=to show the pictures and films that they have added to albums*\x19conversations/<id>/albums0\x01@\x01J\x02\x01\x06R\x03seqR\x02idX\x02j\x02by\"\xd2\x02\n" +
 	"\vRemovalPlea\x126\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x1a.kith.v1.RemovalPlea.StateB\x04\xb0\xb5\x18\x01R\x05state\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +

@@ -5,6 +5,7 @@
 package pb
 
 import (
+	binary "encoding/binary"
 	fmt "fmt"
 	protohelpers "github.com/planetscale/vtprotobuf/protohelpers"
 	proto "google.golang.org/protobuf/proto"
@@ -674,6 +675,11 @@ func (m *AlbumSettings) CloneVT() *AlbumSettings {
 		copy(tmpContainer, rhs)
 		r.Lapsed = tmpContainer
 	}
+	if rhs := m.Barred; rhs != nil {
+		tmpContainer := make([]uint64, len(rhs))
+		copy(tmpContainer, rhs)
+		r.Barred = tmpContainer
+	}
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -697,6 +703,7 @@ func (m *AlbumEntry) CloneVT() *AlbumEntry {
 	r.PleadedAt = m.PleadedAt
 	r.Hidden = m.Hidden
 	r.EditedAt = m.EditedAt
+	r.Fingerprint = m.Fingerprint
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -2395,6 +2402,15 @@ func (m *AlbumSettings) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Barred) > 0 {
+		for iNdEx := len(m.Barred) - 1; iNdEx >= 0; iNdEx-- {
+			i -= 8
+			binary.LittleEndian.PutUint64(dAtA[i:], uint64(m.Barred[iNdEx]))
+		}
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Barred)*8))
+		i--
+		dAtA[i] = 0x32
+	}
 	if len(m.Lapsed) > 0 {
 		var pksize2 int
 		for _, num := range m.Lapsed {
@@ -2472,6 +2488,12 @@ func (m *AlbumEntry) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Fingerprint != 0 {
+		i -= 8
+		binary.LittleEndian.PutUint64(dAtA[i:], uint64(m.Fingerprint))
+		i--
+		dAtA[i] = 0x41
 	}
 	if m.EditedAt != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.EditedAt))
@@ -3227,6 +3249,9 @@ func (m *AlbumSettings) SizeVT() (n int) {
 		}
 		n += 1 + protohelpers.SizeOfVarint(uint64(l)) + l
 	}
+	if len(m.Barred) > 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(len(m.Barred)*8)) + len(m.Barred)*8
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -3259,6 +3284,9 @@ func (m *AlbumEntry) SizeVT() (n int) {
 	}
 	if m.EditedAt != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.EditedAt))
+	}
+	if m.Fingerprint != 0 {
+		n += 9
 	}
 	n += len(m.unknownFields)
 	return n
@@ -7181,6 +7209,58 @@ func (m *AlbumSettings) UnmarshalVT(dAtA []byte) error {
 			} else {
 				return fmt.Errorf("proto: wrong wireType = %d for field Lapsed", wireType)
 			}
+		case 6:
+			if wireType == 1 {
+				var v uint64
+				if (iNdEx + 8) > l {
+					return io.ErrUnexpectedEOF
+				}
+				v = uint64(binary.LittleEndian.Uint64(dAtA[iNdEx:]))
+				iNdEx += 8
+				m.Barred = append(m.Barred, v)
+			} else if wireType == 2 {
+				var packedLen int
+				for shift := uint(0); ; shift += 7 {
+					if shift >= 64 {
+						return protohelpers.ErrIntOverflow
+					}
+					if iNdEx >= l {
+						return io.ErrUnexpectedEOF
+					}
+					b := dAtA[iNdEx]
+					iNdEx++
+					packedLen |= int(b&0x7F) << shift
+					if b < 0x80 {
+						break
+					}
+				}
+				if packedLen < 0 {
+					return protohelpers.ErrInvalidLength
+				}
+				postIndex := iNdEx + packedLen
+				if postIndex < 0 {
+					return protohelpers.ErrInvalidLength
+				}
+				if postIndex > l {
+					return io.ErrUnexpectedEOF
+				}
+				var elementCount int
+				elementCount = packedLen / 8
+				if elementCount != 0 && len(m.Barred) == 0 {
+					m.Barred = make([]uint64, 0, elementCount)
+				}
+				for iNdEx < postIndex {
+					var v uint64
+					if (iNdEx + 8) > l {
+						return io.ErrUnexpectedEOF
+					}
+					v = uint64(binary.LittleEndian.Uint64(dAtA[iNdEx:]))
+					iNdEx += 8
+					m.Barred = append(m.Barred, v)
+				}
+			} else {
+				return fmt.Errorf("proto: wrong wireType = %d for field Barred", wireType)
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -7396,6 +7476,16 @@ func (m *AlbumEntry) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 8:
+			if wireType != 1 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Fingerprint", wireType)
+			}
+			m.Fingerprint = 0
+			if (iNdEx + 8) > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.Fingerprint = uint64(binary.LittleEndian.Uint64(dAtA[iNdEx:]))
+			iNdEx += 8
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -2360,6 +2360,7 @@ type TellGatheredRequest struct {
 	Why           PostNotice_Why         `protobuf:"varint,3,opt,name=why,proto3,enum=kith.v1.PostNotice_Why" json:"why,omitempty"`
 	State         uint32                 `protobuf:"varint,4,opt,name=state,proto3" json:"state,omitempty"` // With ticket: the last one who was told.
 	Ticket        uint64                 `protobuf:"varint,5,opt,name=ticket,proto3" json:"ticket,omitempty"`
+	Unseat        bool                   `protobuf:"varint,6,opt,name=unseat,proto3" json:"unseat,omitempty"` // Instead of why: whoever may not read the gathering any more loses their answer.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2427,6 +2428,13 @@ func (x *TellGatheredRequest) GetTicket() uint64 {
 		return x.Ticket
 	}
 	return 0
+}
+
+func (x *TellGatheredRequest) GetUnseat() bool {
+	if x != nil {
+		return x.Unseat
+	}
+	return false
 }
 
 type TellGatheredResponse struct {
@@ -4094,13 +4102,14 @@ const file_actors_feature_gatherings_gatherings_proto_rawDesc = "" +
 	"\x03yes\x18\x01 \x01(\bR\x03yes\"(\n" +
 	"\x14TickGatheringRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x17\n" +
-	"\x15TickGatheringResponse\"\x96\x01\n" +
+	"\x15TickGatheringResponse\"\xae\x01\n" +
 	"\x13TellGatheredRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05dates\x18\x02 \x03(\rR\x05dates\x12)\n" +
 	"\x03why\x18\x03 \x01(\x0e2\x17.kith.v1.PostNotice.WhyR\x03why\x12\x14\n" +
 	"\x05state\x18\x04 \x01(\rR\x05state\x12\x16\n" +
-	"\x06ticket\x18\x05 \x01(\x04R\x06ticket\"\x16\n" +
+	"\x06ticket\x18\x05 \x01(\x04R\x06ticket\x12\x16\n" +
+	"\x06unseat\x18\x06 \x01(\bR\x06unseat\"\x16\n" +
 	"\x14TellGatheredResponse\"+\n" +
 	"\x17AbandonGatheringRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x1a\n" +

@@ -438,7 +438,10 @@ type Op struct {
 	Unnoted bool `protobuf:"varint,17,opt,name=unnoted,proto3" json:"unnoted,omitempty"`
 	// The entity is the thread of a post, a CONVERSATION. `to` names the tribe or the page, and the field `seq` the
 	// post. The method must check whether the thread exists yet.
-	Thread        bool `protobuf:"varint,18,opt,name=thread,proto3" json:"thread,omitempty"`
+	Thread bool `protobuf:"varint,18,opt,name=thread,proto3" json:"thread,omitempty"`
+	// The field of the request with a text that may be a username, where the reply shows whether somebody has it. Such
+	// requests have a limit of their own. Those with a cursor do not count, so they must not show it.
+	Guesses       string `protobuf:"bytes,19,opt,name=guesses,proto3" json:"guesses,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -597,6 +600,13 @@ func (x *Op) GetThread() bool {
 		return x.Thread
 	}
 	return false
+}
+
+func (x *Op) GetGuesses() string {
+	if x != nil {
+		return x.Guesses
+	}
+	return ""
 }
 
 type EventType struct {
@@ -907,7 +917,7 @@ var File_actors_pb_options_proto protoreflect.FileDescriptor
 
 const file_actors_pb_options_proto_rawDesc = "" +
 	"\n" +
-	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xca\x04\n" +
+	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xe4\x04\n" +
 	"\x02Op\x12\x1d\n" +
 	"\x02on\x18\x01 \x01(\x0e2\r.kith.v1.KindR\x02on\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x18\n" +
@@ -928,7 +938,8 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\vborrows_kib\x18\x10 \x01(\rR\n" +
 	"borrowsKib\x12\x18\n" +
 	"\aunnoted\x18\x11 \x01(\bR\aunnoted\x12\x16\n" +
-	"\x06thread\x18\x12 \x01(\bR\x06thread\"e\n" +
+	"\x06thread\x18\x12 \x01(\bR\x06thread\x12\x18\n" +
+	"\aguesses\x18\x13 \x01(\tR\aguesses\"e\n" +
 	"\x05Scope\x12\x15\n" +
 	"\x11SCOPE_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04READ\x10\x01\x12\t\n" +

@@ -42,6 +42,7 @@ func (m *Op) CloneVT() *Op {
 	r.BorrowsKib = m.BorrowsKib
 	r.Unnoted = m.Unnoted
 	r.Thread = m.Thread
+	r.Guesses = m.Guesses
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -137,6 +138,15 @@ func (m *Op) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if len(m.Guesses) > 0 {
+		i -= len(m.Guesses)
+		copy(dAtA[i:], m.Guesses)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Guesses)))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0x9a
 	}
 	if m.Thread {
 		i--
@@ -528,6 +538,10 @@ func (m *Op) SizeVT() (n int) {
 	}
 	if m.Thread {
 		n += 3
+	}
+	l = len(m.Guesses)
+	if l > 0 {
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -1017,6 +1031,38 @@ func (m *Op) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Thread = bool(v != 0)
+		case 19:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Guesses", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.Guesses = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

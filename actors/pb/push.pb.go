@@ -180,7 +180,7 @@ func (x PushSettings_Preview) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PushSettings_Preview.Descriptor instead.
 func (PushSettings_Preview) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{45, 0}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{46, 0}
 }
 
 // A PushNotification is what a device receives, as JSON with these field names and with numbers as numbers. Fields
@@ -196,7 +196,8 @@ type PushNotification struct {
 	// "show": show it, in place of the notification with the same tag.
 	// "take_back": remove the notification with this tag, unless its seq is higher than this one.
 	Type string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
-	// "c:<conversation_id>" for messages, the same with further numbers for each notice in Notices.List, and "r:<conversation_id>:<seq>" for a reminder.
+	// "c:<conversation_id>" for messages, the same with further numbers for each notice in Notices.List, "r:<conversation_id>:<seq>" for a reminder,
+	// and "i" for all invitations, without a conversation_id.
 	Tag            string `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"`
 	ConversationId uint64 `protobuf:"varint,3,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`   // Of the message; 0 for a notice.
@@ -2531,6 +2532,43 @@ func (*PushDue) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{44}
 }
 
+// PushGivenUp says that a notification for one of the user's devices is not tried any more. Clients can ignore it.
+type PushGivenUp struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushGivenUp) Reset() {
+	*x = PushGivenUp{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushGivenUp) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushGivenUp) ProtoMessage() {}
+
+func (x *PushGivenUp) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushGivenUp.ProtoReflect.Descriptor instead.
+func (*PushGivenUp) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{45}
+}
+
 // PushSettings say of what a person is notified. The zero values are the defaults. Requests of strangers and hidden
 // dialogs are never pushed, and where the person is discreet, a notification says only that there is a message.
 type PushSettings struct {
@@ -2552,7 +2590,7 @@ type PushSettings struct {
 
 func (x *PushSettings) Reset() {
 	*x = PushSettings{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[45]
+	mi := &file_actors_feature_push_push_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2564,7 +2602,7 @@ func (x *PushSettings) String() string {
 func (*PushSettings) ProtoMessage() {}
 
 func (x *PushSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[45]
+	mi := &file_actors_feature_push_push_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2577,7 +2615,7 @@ func (x *PushSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushSettings.ProtoReflect.Descriptor instead.
 func (*PushSettings) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *PushSettings) GetOff() bool {
@@ -2650,7 +2688,7 @@ type PushToken struct {
 
 func (x *PushToken) Reset() {
 	*x = PushToken{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[46]
+	mi := &file_actors_feature_push_push_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2662,7 +2700,7 @@ func (x *PushToken) String() string {
 func (*PushToken) ProtoMessage() {}
 
 func (x *PushToken) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[46]
+	mi := &file_actors_feature_push_push_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2675,7 +2713,7 @@ func (x *PushToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushToken.ProtoReflect.Descriptor instead.
 func (*PushToken) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *PushToken) GetProvider() PushAddress_Provider {
@@ -2724,7 +2762,7 @@ type PushAttention struct {
 
 func (x *PushAttention) Reset() {
 	*x = PushAttention{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[47]
+	mi := &file_actors_feature_push_push_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2736,7 +2774,7 @@ func (x *PushAttention) String() string {
 func (*PushAttention) ProtoMessage() {}
 
 func (x *PushAttention) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[47]
+	mi := &file_actors_feature_push_push_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2749,7 +2787,7 @@ func (x *PushAttention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushAttention.ProtoReflect.Descriptor instead.
 func (*PushAttention) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PushAttention) GetDevice() string {
@@ -2778,7 +2816,7 @@ type PushHolder struct {
 
 func (x *PushHolder) Reset() {
 	*x = PushHolder{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[48]
+	mi := &file_actors_feature_push_push_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2790,7 +2828,7 @@ func (x *PushHolder) String() string {
 func (*PushHolder) ProtoMessage() {}
 
 func (x *PushHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[48]
+	mi := &file_actors_feature_push_push_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2803,7 +2841,7 @@ func (x *PushHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushHolder.ProtoReflect.Descriptor instead.
 func (*PushHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *PushHolder) GetUserId() string {
@@ -2836,7 +2874,7 @@ type PushEverything struct {
 
 func (x *PushEverything) Reset() {
 	*x = PushEverything{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[49]
+	mi := &file_actors_feature_push_push_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2848,7 +2886,7 @@ func (x *PushEverything) String() string {
 func (*PushEverything) ProtoMessage() {}
 
 func (x *PushEverything) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[49]
+	mi := &file_actors_feature_push_push_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2861,7 +2899,7 @@ func (x *PushEverything) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushEverything.ProtoReflect.Descriptor instead.
 func (*PushEverything) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{50}
 }
 
 // A PushQueue has what a device shows, and what it is still owed. It has no texts: they are read when they are sent.
@@ -2880,7 +2918,7 @@ type PushQueue struct {
 
 func (x *PushQueue) Reset() {
 	*x = PushQueue{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[50]
+	mi := &file_actors_feature_push_push_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2892,7 +2930,7 @@ func (x *PushQueue) String() string {
 func (*PushQueue) ProtoMessage() {}
 
 func (x *PushQueue) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[50]
+	mi := &file_actors_feature_push_push_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2905,7 +2943,7 @@ func (x *PushQueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushQueue.ProtoReflect.Descriptor instead.
 func (*PushQueue) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *PushQueue) GetNotices() []*PushNotice {
@@ -2980,7 +3018,7 @@ type PushNotice struct {
 
 func (x *PushNotice) Reset() {
 	*x = PushNotice{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[51]
+	mi := &file_actors_feature_push_push_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2992,7 +3030,7 @@ func (x *PushNotice) String() string {
 func (*PushNotice) ProtoMessage() {}
 
 func (x *PushNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[51]
+	mi := &file_actors_feature_push_push_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3005,7 +3043,7 @@ func (x *PushNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushNotice.ProtoReflect.Descriptor instead.
 func (*PushNotice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *PushNotice) GetConversationId() uint64 {
@@ -3117,7 +3155,7 @@ type PushRecalled struct {
 
 func (x *PushRecalled) Reset() {
 	*x = PushRecalled{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[52]
+	mi := &file_actors_feature_push_push_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3129,7 +3167,7 @@ func (x *PushRecalled) String() string {
 func (*PushRecalled) ProtoMessage() {}
 
 func (x *PushRecalled) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[52]
+	mi := &file_actors_feature_push_push_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3142,7 +3180,7 @@ func (x *PushRecalled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushRecalled.ProtoReflect.Descriptor instead.
 func (*PushRecalled) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *PushRecalled) GetMembers() []uint32 {
@@ -3174,7 +3212,7 @@ type PushPeekResponse_Message struct {
 
 func (x *PushPeekResponse_Message) Reset() {
 	*x = PushPeekResponse_Message{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[53]
+	mi := &file_actors_feature_push_push_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3186,7 +3224,7 @@ func (x *PushPeekResponse_Message) String() string {
 func (*PushPeekResponse_Message) ProtoMessage() {}
 
 func (x *PushPeekResponse_Message) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[53]
+	mi := &file_actors_feature_push_push_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3423,7 +3461,8 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\vPushChanged:\v\x92\xb5\x18\a\b\xa0\x05\x10\x02\x18\x01\":\n" +
 	"\x0ePushRegistered\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId:\v\x92\xb5\x18\a\b\xa1\x05\x10\x02\x18\x01\"\x16\n" +
-	"\aPushDue:\v\x92\xb5\x18\a\b\xa2\x05\x10\x02\x18\x01\"\xb1\x03\n" +
+	"\aPushDue:\v\x92\xb5\x18\a\b\xa2\x05\x10\x02\x18\x01\"\x1a\n" +
+	"\vPushGivenUp:\v\x92\xb5\x18\a\b\xa5\x06\x10\x02\x18\x01\"\xb1\x03\n" +
 	"\fPushSettings\x12\x10\n" +
 	"\x03off\x18\x01 \x01(\bR\x03off\x12;\n" +
 	"\vmuted_types\x18\x02 \x03(\x0e2\x1a.kith.v1.Conversation.TypeR\n" +
@@ -3526,7 +3565,7 @@ func file_actors_feature_push_push_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_push_push_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_actors_feature_push_push_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
+var file_actors_feature_push_push_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
 var file_actors_feature_push_push_proto_goTypes = []any{
 	(PushAddress_Provider)(0),         // 0: kith.v1.PushAddress.Provider
 	(SettlePushRequest_Outcome)(0),    // 1: kith.v1.SettlePushRequest.Outcome
@@ -3576,42 +3615,43 @@ var file_actors_feature_push_push_proto_goTypes = []any{
 	(*PushChanged)(nil),               // 45: kith.v1.PushChanged
 	(*PushRegistered)(nil),            // 46: kith.v1.PushRegistered
 	(*PushDue)(nil),                   // 47: kith.v1.PushDue
-	(*PushSettings)(nil),              // 48: kith.v1.PushSettings
-	(*PushToken)(nil),                 // 49: kith.v1.PushToken
-	(*PushAttention)(nil),             // 50: kith.v1.PushAttention
-	(*PushHolder)(nil),                // 51: kith.v1.PushHolder
-	(*PushEverything)(nil),            // 52: kith.v1.PushEverything
-	(*PushQueue)(nil),                 // 53: kith.v1.PushQueue
-	(*PushNotice)(nil),                // 54: kith.v1.PushNotice
-	(*PushRecalled)(nil),              // 55: kith.v1.PushRecalled
-	(*PushPeekResponse_Message)(nil),  // 56: kith.v1.PushPeekResponse.Message
-	(Conversation_Type)(0),            // 57: kith.v1.Conversation.Type
+	(*PushGivenUp)(nil),               // 48: kith.v1.PushGivenUp
+	(*PushSettings)(nil),              // 49: kith.v1.PushSettings
+	(*PushToken)(nil),                 // 50: kith.v1.PushToken
+	(*PushAttention)(nil),             // 51: kith.v1.PushAttention
+	(*PushHolder)(nil),                // 52: kith.v1.PushHolder
+	(*PushEverything)(nil),            // 53: kith.v1.PushEverything
+	(*PushQueue)(nil),                 // 54: kith.v1.PushQueue
+	(*PushNotice)(nil),                // 55: kith.v1.PushNotice
+	(*PushRecalled)(nil),              // 56: kith.v1.PushRecalled
+	(*PushPeekResponse_Message)(nil),  // 57: kith.v1.PushPeekResponse.Message
+	(Conversation_Type)(0),            // 58: kith.v1.Conversation.Type
 }
 var file_actors_feature_push_push_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.PushAddress.provider:type_name -> kith.v1.PushAddress.Provider
 	0,  // 1: kith.v1.GetPushResponse.providers:type_name -> kith.v1.PushAddress.Provider
-	48, // 2: kith.v1.GetPushResponse.settings:type_name -> kith.v1.PushSettings
+	49, // 2: kith.v1.GetPushResponse.settings:type_name -> kith.v1.PushSettings
 	0,  // 3: kith.v1.GetPushResponse.registered:type_name -> kith.v1.PushAddress.Provider
 	4,  // 4: kith.v1.RegisterPushRequest.address:type_name -> kith.v1.PushAddress
-	48, // 5: kith.v1.SetPushSettingsRequest.settings:type_name -> kith.v1.PushSettings
+	49, // 5: kith.v1.SetPushSettingsRequest.settings:type_name -> kith.v1.PushSettings
 	23, // 6: kith.v1.PushReceiversRequest.news:type_name -> kith.v1.PushNews
 	23, // 7: kith.v1.OwePushRequest.news:type_name -> kith.v1.PushNews
 	28, // 8: kith.v1.OwePushResponse.due:type_name -> kith.v1.PushTarget
 	0,  // 9: kith.v1.PushTarget.provider:type_name -> kith.v1.PushAddress.Provider
 	28, // 10: kith.v1.DuePushResponse.due:type_name -> kith.v1.PushTarget
-	54, // 11: kith.v1.ComposePushResponse.notice:type_name -> kith.v1.PushNotice
+	55, // 11: kith.v1.ComposePushResponse.notice:type_name -> kith.v1.PushNotice
 	3,  // 12: kith.v1.ComposePushResponse.notification:type_name -> kith.v1.PushNotification
 	4,  // 13: kith.v1.ComposePushResponse.address:type_name -> kith.v1.PushAddress
 	28, // 14: kith.v1.ComposePushResponse.target:type_name -> kith.v1.PushTarget
-	54, // 15: kith.v1.SettlePushRequest.notice:type_name -> kith.v1.PushNotice
+	55, // 15: kith.v1.SettlePushRequest.notice:type_name -> kith.v1.PushNotice
 	1,  // 16: kith.v1.SettlePushRequest.outcome:type_name -> kith.v1.SettlePushRequest.Outcome
-	57, // 17: kith.v1.PushPeekResponse.type:type_name -> kith.v1.Conversation.Type
-	56, // 18: kith.v1.PushPeekResponse.messages:type_name -> kith.v1.PushPeekResponse.Message
-	56, // 19: kith.v1.PushPeekResponse.edited:type_name -> kith.v1.PushPeekResponse.Message
-	57, // 20: kith.v1.PushSettings.muted_types:type_name -> kith.v1.Conversation.Type
+	58, // 17: kith.v1.PushPeekResponse.type:type_name -> kith.v1.Conversation.Type
+	57, // 18: kith.v1.PushPeekResponse.messages:type_name -> kith.v1.PushPeekResponse.Message
+	57, // 19: kith.v1.PushPeekResponse.edited:type_name -> kith.v1.PushPeekResponse.Message
+	58, // 20: kith.v1.PushSettings.muted_types:type_name -> kith.v1.Conversation.Type
 	2,  // 21: kith.v1.PushSettings.preview:type_name -> kith.v1.PushSettings.Preview
 	0,  // 22: kith.v1.PushToken.provider:type_name -> kith.v1.PushAddress.Provider
-	54, // 23: kith.v1.PushQueue.notices:type_name -> kith.v1.PushNotice
+	55, // 23: kith.v1.PushQueue.notices:type_name -> kith.v1.PushNotice
 	5,  // 24: kith.v1.Push.Get:input_type -> kith.v1.GetPushRequest
 	7,  // 25: kith.v1.Push.Register:input_type -> kith.v1.RegisterPushRequest
 	9,  // 26: kith.v1.Push.Unregister:input_type -> kith.v1.UnregisterPushRequest
@@ -3670,7 +3710,7 @@ func file_actors_feature_push_push_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_push_push_proto_rawDesc), len(file_actors_feature_push_push_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   54,
+			NumMessages:   55,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

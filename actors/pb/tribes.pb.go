@@ -85,7 +85,7 @@ func (x TribeRecord_What) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use TribeRecord_What.Descriptor instead.
 func (TribeRecord_What) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{86, 0}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{91, 0}
 }
 
 type ReportCase_Kind int32
@@ -97,6 +97,8 @@ const (
 	ReportCase_MESSAGE          ReportCase_Kind = 3 // In a group of the tribe.
 	ReportCase_PERSON           ReportCase_Kind = 4
 	ReportCase_ALBUM_ITEM       ReportCase_Kind = 5
+	ReportCase_TRIBE            ReportCase_Kind = 6 // Its owner is accused.
+	ReportCase_PAGE             ReportCase_Kind = 7
 )
 
 // Enum value maps for ReportCase_Kind.
@@ -108,6 +110,8 @@ var (
 		3: "MESSAGE",
 		4: "PERSON",
 		5: "ALBUM_ITEM",
+		6: "TRIBE",
+		7: "PAGE",
 	}
 	ReportCase_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED": 0,
@@ -116,6 +120,8 @@ var (
 		"MESSAGE":          3,
 		"PERSON":           4,
 		"ALBUM_ITEM":       5,
+		"TRIBE":            6,
+		"PAGE":             7,
 	}
 )
 
@@ -143,7 +149,7 @@ func (x ReportCase_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ReportCase_Kind.Descriptor instead.
 func (ReportCase_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{90, 0}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{95, 0}
 }
 
 type CaseReport_Reason int32
@@ -216,7 +222,7 @@ func (x CaseReport_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use CaseReport_Reason.Descriptor instead.
 func (CaseReport_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{92, 0}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{99, 0}
 }
 
 // CreateTribeRequest must have a request_id: the id of the tribe is computed from it.
@@ -3104,16 +3110,16 @@ func (x *TribeShowsFileResponse) GetYes() bool {
 	return false
 }
 
-// SendReportRequest has either a seq or a user_id.
+// SendReportRequest has a seq or a user_id. Without both, it is about the tribe or the page itself.
 type SendReportRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of the tribe.
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of the tribe or the page.
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	PlaceId        uint64                 `protobuf:"varint,3,opt,name=place_id,json=placeId,proto3" json:"place_id,omitempty"` // Id of the thread or the group that has the message; 0: it is a post.
 	Seq            uint64                 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`
 	UserId         string                 `protobuf:"bytes,5,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Reason         CaseReport_Reason      `protobuf:"varint,6,opt,name=reason,proto3,enum=kith.v1.CaseReport_Reason" json:"reason,omitempty"`
-	Text           string                 `protobuf:"bytes,7,opt,name=text,proto3" json:"text,omitempty"`                    // Up to 1,024 characters. Adult moderators read it, unless the caller is banned.
+	Text           string                 `protobuf:"bytes,7,opt,name=text,proto3" json:"text,omitempty"`                    // Up to 1,024 characters. Adult moderators read it, unless the caller is banned, and so may the operator.
 	ItemId         uint64                 `protobuf:"varint,8,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"` // The post is an album, and the report is about this item of it, and about whoever has added that.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -3244,8 +3250,9 @@ func (*SendReportResponse) Descriptor() ([]byte, []int) {
 type ListReportsRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
-	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // 20 is the default and the maximum.
+	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`                // From the previous page; empty: the first.
+	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`                 // 20 is the default and the maximum.
+	CaseId         uint64                 `protobuf:"varint,4,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"` // Only this case.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3297,6 +3304,13 @@ func (x *ListReportsRequest) GetCursor() string {
 func (x *ListReportsRequest) GetLimit() uint32 {
 	if x != nil {
 		return x.Limit
+	}
+	return 0
+}
+
+func (x *ListReportsRequest) GetCaseId() uint64 {
+	if x != nil {
+		return x.CaseId
 	}
 	return 0
 }
@@ -3365,7 +3379,8 @@ type ReportCaseItem struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	About *ReportCase            `protobuf:"bytes,2,opt,name=about,proto3" json:"about,omitempty"`
-	// As it was when it was first reported. Fetch its files with the conversation_id of the tribe, and without a seq.
+	// As it was when it was first reported. Fetch its files with the conversation_id of the tribe or the page, and without a seq.
+	// For a tribe it has the name, the description, the rules, the tags, the question and the cover; for a page the profile.
 	Content       *Content      `protobuf:"bytes,3,opt,name=content,proto3" json:"content,omitempty"`
 	Reports       []*CaseReport `protobuf:"bytes,4,rep,name=reports,proto3" json:"reports,omitempty"` // Up to 10.
 	unknownFields protoimpl.UnknownFields
@@ -3435,8 +3450,9 @@ type DecideReportRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	CaseId         uint64                 `protobuf:"varint,3,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
-	Remove         bool                   `protobuf:"varint,4,opt,name=remove,proto3" json:"remove,omitempty"` // Delete the content for everybody. false: dismiss the case.
-	Reason         string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`  // Needed for `remove`. The author reads it. Up to 500 characters.
+	Remove         bool                   `protobuf:"varint,4,opt,name=remove,proto3" json:"remove,omitempty"`     // Delete the content for everybody. false: dismiss the case.
+	Reason         string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`      // Needed for `remove`. The author reads it. Up to 500 characters.
+	Escalate       bool                   `protobuf:"varint,6,opt,name=escalate,proto3" json:"escalate,omitempty"` // A moderator hands the case over to the operator, with or without `remove`.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3506,6 +3522,13 @@ func (x *DecideReportRequest) GetReason() string {
 	return ""
 }
 
+func (x *DecideReportRequest) GetEscalate() bool {
+	if x != nil {
+		return x.Escalate
+	}
+	return false
+}
+
 type DecideReportResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -3542,6 +3565,206 @@ func (*DecideReportResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{59}
 }
 
+type WaitingReportsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
+	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`  // The profile's page size is the default and the maximum.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WaitingReportsRequest) Reset() {
+	*x = WaitingReportsRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[60]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WaitingReportsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WaitingReportsRequest) ProtoMessage() {}
+
+func (x *WaitingReportsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[60]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WaitingReportsRequest.ProtoReflect.Descriptor instead.
+func (*WaitingReportsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{60}
+}
+
+func (x *WaitingReportsRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+func (x *WaitingReportsRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+type WaitingReportsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cases         []*OperatorCase        `protobuf:"bytes,1,rep,name=cases,proto3" json:"cases,omitempty"`   // Reports.List has the rest of each.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
+	All           *OperatorCases         `protobuf:"bytes,3,opt,name=all,proto3" json:"all,omitempty"`       // On all pages.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WaitingReportsResponse) Reset() {
+	*x = WaitingReportsResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WaitingReportsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WaitingReportsResponse) ProtoMessage() {}
+
+func (x *WaitingReportsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WaitingReportsResponse.ProtoReflect.Descriptor instead.
+func (*WaitingReportsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *WaitingReportsResponse) GetCases() []*OperatorCase {
+	if x != nil {
+		return x.Cases
+	}
+	return nil
+}
+
+func (x *WaitingReportsResponse) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+func (x *WaitingReportsResponse) GetAll() *OperatorCases {
+	if x != nil {
+		return x.All
+	}
+	return nil
+}
+
+type FileReportRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Row           *OperatorCase          `protobuf:"bytes,1,opt,name=row,proto3" json:"row,omitempty"`
+	Closed        bool                   `protobuf:"varint,2,opt,name=closed,proto3" json:"closed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FileReportRequest) Reset() {
+	*x = FileReportRequest{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FileReportRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FileReportRequest) ProtoMessage() {}
+
+func (x *FileReportRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FileReportRequest.ProtoReflect.Descriptor instead.
+func (*FileReportRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *FileReportRequest) GetRow() *OperatorCase {
+	if x != nil {
+		return x.Row
+	}
+	return nil
+}
+
+func (x *FileReportRequest) GetClosed() bool {
+	if x != nil {
+		return x.Closed
+	}
+	return false
+}
+
+type FileReportResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FileReportResponse) Reset() {
+	*x = FileReportResponse{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[63]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FileReportResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FileReportResponse) ProtoMessage() {}
+
+func (x *FileReportResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[63]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FileReportResponse.ProtoReflect.Descriptor instead.
+func (*FileReportResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{63}
+}
+
 type RemovalNoticesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -3550,7 +3773,7 @@ type RemovalNoticesRequest struct {
 
 func (x *RemovalNoticesRequest) Reset() {
 	*x = RemovalNoticesRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[60]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3562,7 +3785,7 @@ func (x *RemovalNoticesRequest) String() string {
 func (*RemovalNoticesRequest) ProtoMessage() {}
 
 func (x *RemovalNoticesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[60]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3575,7 +3798,7 @@ func (x *RemovalNoticesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovalNoticesRequest.ProtoReflect.Descriptor instead.
 func (*RemovalNoticesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{64}
 }
 
 type RemovalNoticesResponse struct {
@@ -3587,7 +3810,7 @@ type RemovalNoticesResponse struct {
 
 func (x *RemovalNoticesResponse) Reset() {
 	*x = RemovalNoticesResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[61]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3599,7 +3822,7 @@ func (x *RemovalNoticesResponse) String() string {
 func (*RemovalNoticesResponse) ProtoMessage() {}
 
 func (x *RemovalNoticesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[61]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3612,7 +3835,7 @@ func (x *RemovalNoticesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovalNoticesResponse.ProtoReflect.Descriptor instead.
 func (*RemovalNoticesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RemovalNoticesResponse) GetNotices() []*RemovalNotice {
@@ -3627,13 +3850,14 @@ type QuoteReportedRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
 	TribeId        uint64                 `protobuf:"varint,3,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"`
+	OfCase         bool                   `protobuf:"varint,4,opt,name=of_case,json=ofCase,proto3" json:"of_case,omitempty"` // The tribe has a case about it, which the caller may see. The reply has only the content.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *QuoteReportedRequest) Reset() {
 	*x = QuoteReportedRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[62]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3645,7 +3869,7 @@ func (x *QuoteReportedRequest) String() string {
 func (*QuoteReportedRequest) ProtoMessage() {}
 
 func (x *QuoteReportedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[62]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3658,7 +3882,7 @@ func (x *QuoteReportedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteReportedRequest.ProtoReflect.Descriptor instead.
 func (*QuoteReportedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *QuoteReportedRequest) GetConversationId() uint64 {
@@ -3682,6 +3906,13 @@ func (x *QuoteReportedRequest) GetTribeId() uint64 {
 	return 0
 }
 
+func (x *QuoteReportedRequest) GetOfCase() bool {
+	if x != nil {
+		return x.OfCase
+	}
+	return false
+}
+
 type QuoteReportedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	About         *ReportCase            `protobuf:"bytes,1,opt,name=about,proto3" json:"about,omitempty"`
@@ -3692,7 +3923,7 @@ type QuoteReportedResponse struct {
 
 func (x *QuoteReportedResponse) Reset() {
 	*x = QuoteReportedResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[63]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3704,7 +3935,7 @@ func (x *QuoteReportedResponse) String() string {
 func (*QuoteReportedResponse) ProtoMessage() {}
 
 func (x *QuoteReportedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[63]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3717,7 +3948,7 @@ func (x *QuoteReportedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteReportedResponse.ProtoReflect.Descriptor instead.
 func (*QuoteReportedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *QuoteReportedResponse) GetAbout() *ReportCase {
@@ -3743,7 +3974,7 @@ type MaySendReportRequest struct {
 
 func (x *MaySendReportRequest) Reset() {
 	*x = MaySendReportRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[64]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3755,7 +3986,7 @@ func (x *MaySendReportRequest) String() string {
 func (*MaySendReportRequest) ProtoMessage() {}
 
 func (x *MaySendReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[64]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3768,7 +3999,7 @@ func (x *MaySendReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MaySendReportRequest.ProtoReflect.Descriptor instead.
 func (*MaySendReportRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *MaySendReportRequest) GetObject() uint64 {
@@ -3788,7 +4019,7 @@ type MaySendReportResponse struct {
 
 func (x *MaySendReportResponse) Reset() {
 	*x = MaySendReportResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[65]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3800,7 +4031,7 @@ func (x *MaySendReportResponse) String() string {
 func (*MaySendReportResponse) ProtoMessage() {}
 
 func (x *MaySendReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[65]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3813,7 +4044,7 @@ func (x *MaySendReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MaySendReportResponse.ProtoReflect.Descriptor instead.
 func (*MaySendReportResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *MaySendReportResponse) GetRepeated() bool {
@@ -3840,7 +4071,7 @@ type ReportSentRequest struct {
 
 func (x *ReportSentRequest) Reset() {
 	*x = ReportSentRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[66]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3852,7 +4083,7 @@ func (x *ReportSentRequest) String() string {
 func (*ReportSentRequest) ProtoMessage() {}
 
 func (x *ReportSentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[66]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3865,7 +4096,7 @@ func (x *ReportSentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportSentRequest.ProtoReflect.Descriptor instead.
 func (*ReportSentRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ReportSentRequest) GetObject() uint64 {
@@ -3890,7 +4121,7 @@ type ReportSentResponse struct {
 
 func (x *ReportSentResponse) Reset() {
 	*x = ReportSentResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[67]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3902,7 +4133,7 @@ func (x *ReportSentResponse) String() string {
 func (*ReportSentResponse) ProtoMessage() {}
 
 func (x *ReportSentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[67]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3915,7 +4146,7 @@ func (x *ReportSentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportSentResponse.ProtoReflect.Descriptor instead.
 func (*ReportSentResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{71}
 }
 
 type RemoveReportedRequest struct {
@@ -3928,7 +4159,7 @@ type RemoveReportedRequest struct {
 
 func (x *RemoveReportedRequest) Reset() {
 	*x = RemoveReportedRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[68]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3940,7 +4171,7 @@ func (x *RemoveReportedRequest) String() string {
 func (*RemoveReportedRequest) ProtoMessage() {}
 
 func (x *RemoveReportedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[68]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3953,7 +4184,7 @@ func (x *RemoveReportedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveReportedRequest.ProtoReflect.Descriptor instead.
 func (*RemoveReportedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *RemoveReportedRequest) GetSeq() uint64 {
@@ -3978,7 +4209,7 @@ type RemoveReportedResponse struct {
 
 func (x *RemoveReportedResponse) Reset() {
 	*x = RemoveReportedResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[69]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3990,7 +4221,7 @@ func (x *RemoveReportedResponse) String() string {
 func (*RemoveReportedResponse) ProtoMessage() {}
 
 func (x *RemoveReportedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[69]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4003,7 +4234,7 @@ func (x *RemoveReportedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveReportedResponse.ProtoReflect.Descriptor instead.
 func (*RemoveReportedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{73}
 }
 
 type NotifyRemovalRequest struct {
@@ -4015,7 +4246,7 @@ type NotifyRemovalRequest struct {
 
 func (x *NotifyRemovalRequest) Reset() {
 	*x = NotifyRemovalRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[70]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4027,7 +4258,7 @@ func (x *NotifyRemovalRequest) String() string {
 func (*NotifyRemovalRequest) ProtoMessage() {}
 
 func (x *NotifyRemovalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[70]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4040,7 +4271,7 @@ func (x *NotifyRemovalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyRemovalRequest.ProtoReflect.Descriptor instead.
 func (*NotifyRemovalRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{70}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *NotifyRemovalRequest) GetNotice() *RemovalNotice {
@@ -4058,7 +4289,7 @@ type NotifyRemovalResponse struct {
 
 func (x *NotifyRemovalResponse) Reset() {
 	*x = NotifyRemovalResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[71]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4070,7 +4301,7 @@ func (x *NotifyRemovalResponse) String() string {
 func (*NotifyRemovalResponse) ProtoMessage() {}
 
 func (x *NotifyRemovalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[71]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4083,7 +4314,7 @@ func (x *NotifyRemovalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyRemovalResponse.ProtoReflect.Descriptor instead.
 func (*NotifyRemovalResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{71}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{75}
 }
 
 type ReportLapsesRequest struct {
@@ -4095,7 +4326,7 @@ type ReportLapsesRequest struct {
 
 func (x *ReportLapsesRequest) Reset() {
 	*x = ReportLapsesRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[72]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4107,7 +4338,7 @@ func (x *ReportLapsesRequest) String() string {
 func (*ReportLapsesRequest) ProtoMessage() {}
 
 func (x *ReportLapsesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[72]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4120,7 +4351,7 @@ func (x *ReportLapsesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportLapsesRequest.ProtoReflect.Descriptor instead.
 func (*ReportLapsesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{72}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ReportLapsesRequest) GetCaseId() uint64 {
@@ -4138,7 +4369,7 @@ type ReportLapsesResponse struct {
 
 func (x *ReportLapsesResponse) Reset() {
 	*x = ReportLapsesResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[73]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4150,7 +4381,7 @@ func (x *ReportLapsesResponse) String() string {
 func (*ReportLapsesResponse) ProtoMessage() {}
 
 func (x *ReportLapsesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[73]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4163,7 +4394,7 @@ func (x *ReportLapsesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportLapsesResponse.ProtoReflect.Descriptor instead.
 func (*ReportLapsesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{73}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{77}
 }
 
 // TribeFounded is the first event of a tribe.
@@ -4176,7 +4407,7 @@ type TribeFounded struct {
 
 func (x *TribeFounded) Reset() {
 	*x = TribeFounded{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[74]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4188,7 +4419,7 @@ func (x *TribeFounded) String() string {
 func (*TribeFounded) ProtoMessage() {}
 
 func (x *TribeFounded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[74]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4201,7 +4432,7 @@ func (x *TribeFounded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeFounded.ProtoReflect.Descriptor instead.
 func (*TribeFounded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{74}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *TribeFounded) GetName() string {
@@ -4220,7 +4451,7 @@ type TribeChanged struct {
 
 func (x *TribeChanged) Reset() {
 	*x = TribeChanged{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[75]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4232,7 +4463,7 @@ func (x *TribeChanged) String() string {
 func (*TribeChanged) ProtoMessage() {}
 
 func (x *TribeChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[75]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4245,7 +4476,7 @@ func (x *TribeChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeChanged.ProtoReflect.Descriptor instead.
 func (*TribeChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{75}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{79}
 }
 
 // TribeDissolving says that the days of grace have begun. GroupDissolved follows at their end.
@@ -4258,7 +4489,7 @@ type TribeDissolving struct {
 
 func (x *TribeDissolving) Reset() {
 	*x = TribeDissolving{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[76]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4270,7 +4501,7 @@ func (x *TribeDissolving) String() string {
 func (*TribeDissolving) ProtoMessage() {}
 
 func (x *TribeDissolving) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[76]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4283,7 +4514,7 @@ func (x *TribeDissolving) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeDissolving.ProtoReflect.Descriptor instead.
 func (*TribeDissolving) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{76}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *TribeDissolving) GetEndsAt() int64 {
@@ -4302,7 +4533,7 @@ type TribeRestored struct {
 
 func (x *TribeRestored) Reset() {
 	*x = TribeRestored{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[77]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4314,7 +4545,7 @@ func (x *TribeRestored) String() string {
 func (*TribeRestored) ProtoMessage() {}
 
 func (x *TribeRestored) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[77]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4327,7 +4558,7 @@ func (x *TribeRestored) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeRestored.ProtoReflect.Descriptor instead.
 func (*TribeRestored) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{77}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{81}
 }
 
 // TribeGroupsChanged says that the tribe has a group more or less.
@@ -4339,7 +4570,7 @@ type TribeGroupsChanged struct {
 
 func (x *TribeGroupsChanged) Reset() {
 	*x = TribeGroupsChanged{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[78]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4351,7 +4582,7 @@ func (x *TribeGroupsChanged) String() string {
 func (*TribeGroupsChanged) ProtoMessage() {}
 
 func (x *TribeGroupsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[78]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4364,7 +4595,7 @@ func (x *TribeGroupsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeGroupsChanged.ProtoReflect.Descriptor instead.
 func (*TribeGroupsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{78}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{82}
 }
 
 // GroupDetached says that a group does not belong to its tribe any more. Only invited people can join it now.
@@ -4376,7 +4607,7 @@ type GroupDetached struct {
 
 func (x *GroupDetached) Reset() {
 	*x = GroupDetached{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[79]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4388,7 +4619,7 @@ func (x *GroupDetached) String() string {
 func (*GroupDetached) ProtoMessage() {}
 
 func (x *GroupDetached) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[79]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4401,7 +4632,7 @@ func (x *GroupDetached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupDetached.ProtoReflect.Descriptor instead.
 func (*GroupDetached) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{79}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{83}
 }
 
 // ReportsChanged tells the moderators of a tribe that Reports.List returns something else now.
@@ -4413,7 +4644,7 @@ type ReportsChanged struct {
 
 func (x *ReportsChanged) Reset() {
 	*x = ReportsChanged{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[80]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4425,7 +4656,7 @@ func (x *ReportsChanged) String() string {
 func (*ReportsChanged) ProtoMessage() {}
 
 func (x *ReportsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[80]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4438,7 +4669,7 @@ func (x *ReportsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportsChanged.ProtoReflect.Descriptor instead.
 func (*ReportsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{80}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{84}
 }
 
 // ContentRemoved is in the log of a user: moderators have removed something of theirs.
@@ -4451,7 +4682,7 @@ type ContentRemoved struct {
 
 func (x *ContentRemoved) Reset() {
 	*x = ContentRemoved{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[81]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4463,7 +4694,7 @@ func (x *ContentRemoved) String() string {
 func (*ContentRemoved) ProtoMessage() {}
 
 func (x *ContentRemoved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[81]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4476,12 +4707,57 @@ func (x *ContentRemoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContentRemoved.ProtoReflect.Descriptor instead.
 func (*ContentRemoved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{81}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ContentRemoved) GetNotice() *RemovalNotice {
 	if x != nil {
 		return x.Notice
+	}
+	return nil
+}
+
+// ReportEscalated is only for webhooks: a case waits for the operator, or has become grave.
+type ReportEscalated struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Report        *OperatorCase          `protobuf:"bytes,1,opt,name=report,proto3" json:"report,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportEscalated) Reset() {
+	*x = ReportEscalated{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[86]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportEscalated) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportEscalated) ProtoMessage() {}
+
+func (x *ReportEscalated) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[86]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportEscalated.ProtoReflect.Descriptor instead.
+func (*ReportEscalated) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{86}
+}
+
+func (x *ReportEscalated) GetReport() *OperatorCase {
+	if x != nil {
+		return x.Report
 	}
 	return nil
 }
@@ -4505,7 +4781,7 @@ type Tribe struct {
 
 func (x *Tribe) Reset() {
 	*x = Tribe{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[82]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4517,7 +4793,7 @@ func (x *Tribe) String() string {
 func (*Tribe) ProtoMessage() {}
 
 func (x *Tribe) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[82]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4530,7 +4806,7 @@ func (x *Tribe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tribe.ProtoReflect.Descriptor instead.
 func (*Tribe) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{82}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Tribe) GetDescription() string {
@@ -4614,7 +4890,7 @@ type TribeCounts struct {
 
 func (x *TribeCounts) Reset() {
 	*x = TribeCounts{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[83]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4626,7 +4902,7 @@ func (x *TribeCounts) String() string {
 func (*TribeCounts) ProtoMessage() {}
 
 func (x *TribeCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[83]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4639,7 +4915,7 @@ func (x *TribeCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeCounts.ProtoReflect.Descriptor instead.
 func (*TribeCounts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{83}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *TribeCounts) GetRecord() uint64 {
@@ -4666,7 +4942,7 @@ type TribeName struct {
 
 func (x *TribeName) Reset() {
 	*x = TribeName{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[84]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4678,7 +4954,7 @@ func (x *TribeName) String() string {
 func (*TribeName) ProtoMessage() {}
 
 func (x *TribeName) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[84]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4691,7 +4967,7 @@ func (x *TribeName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeName.ProtoReflect.Descriptor instead.
 func (*TribeName) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{84}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *TribeName) GetConversationId() uint64 {
@@ -4711,7 +4987,7 @@ type OwnTribe struct {
 
 func (x *OwnTribe) Reset() {
 	*x = OwnTribe{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[85]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4723,7 +4999,7 @@ func (x *OwnTribe) String() string {
 func (*OwnTribe) ProtoMessage() {}
 
 func (x *OwnTribe) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[85]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4736,7 +5012,7 @@ func (x *OwnTribe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnTribe.ProtoReflect.Descriptor instead.
 func (*OwnTribe) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{85}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *OwnTribe) GetOwner() bool {
@@ -4758,7 +5034,7 @@ type TribeRecord struct {
 
 func (x *TribeRecord) Reset() {
 	*x = TribeRecord{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[86]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4770,7 +5046,7 @@ func (x *TribeRecord) String() string {
 func (*TribeRecord) ProtoMessage() {}
 
 func (x *TribeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[86]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4783,7 +5059,7 @@ func (x *TribeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeRecord.ProtoReflect.Descriptor instead.
 func (*TribeRecord) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{86}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *TribeRecord) GetWhat() TribeRecord_What {
@@ -4817,7 +5093,7 @@ type TribeRecordPlace struct {
 
 func (x *TribeRecordPlace) Reset() {
 	*x = TribeRecordPlace{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[87]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4829,7 +5105,7 @@ func (x *TribeRecordPlace) String() string {
 func (*TribeRecordPlace) ProtoMessage() {}
 
 func (x *TribeRecordPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[87]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4842,7 +5118,7 @@ func (x *TribeRecordPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeRecordPlace.ProtoReflect.Descriptor instead.
 func (*TribeRecordPlace) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{87}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *TribeRecordPlace) GetMember() uint32 {
@@ -4862,7 +5138,7 @@ type TribeGroup struct {
 
 func (x *TribeGroup) Reset() {
 	*x = TribeGroup{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[88]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4874,7 +5150,7 @@ func (x *TribeGroup) String() string {
 func (*TribeGroup) ProtoMessage() {}
 
 func (x *TribeGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[88]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4887,7 +5163,7 @@ func (x *TribeGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeGroup.ProtoReflect.Descriptor instead.
 func (*TribeGroup) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{88}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *TribeGroup) GetBy() uint32 {
@@ -4908,7 +5184,7 @@ type TribeShuts struct {
 
 func (x *TribeShuts) Reset() {
 	*x = TribeShuts{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[89]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4920,7 +5196,7 @@ func (x *TribeShuts) String() string {
 func (*TribeShuts) ProtoMessage() {}
 
 func (x *TribeShuts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[89]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4933,7 +5209,7 @@ func (x *TribeShuts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeShuts.ProtoReflect.Descriptor instead.
 func (*TribeShuts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{89}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *TribeShuts) GetCount() uint64 {
@@ -4945,24 +5221,32 @@ func (x *TribeShuts) GetCount() uint64 {
 
 // A ReportCase is something that was reported. It is not in the copy of the accused person, who could guess the reporter.
 type ReportCase struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          ReportCase_Kind        `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.ReportCase_Kind" json:"kind,omitempty"`
-	PlaceId       uint64                 `protobuf:"varint,2,opt,name=place_id,json=placeId,proto3" json:"place_id,omitempty"` // Id of the thread or the group.
-	Seq           uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	Post          uint64                 `protobuf:"varint,4,opt,name=post,proto3" json:"post,omitempty"`      // Only of a comment: seq of its post.
-	Accused       string                 `protobuf:"bytes,5,opt,name=accused,proto3" json:"accused,omitempty"` // User id; empty: the author was erased before.
-	At            int64                  `protobuf:"varint,6,opt,name=at,proto3" json:"at,omitempty"`          // Of the first report, in Unix milliseconds.
-	Reporters     uint32                 `protobuf:"varint,7,opt,name=reporters,proto3" json:"reporters,omitempty"`
-	Refs          []string               `protobuf:"bytes,8,rep,name=refs,proto3" json:"refs,omitempty"`                          // The files that are kept for the case.
-	EditedAt      int64                  `protobuf:"varint,9,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"` // Of the message, in Unix milliseconds. After an edit, a report opens another case.
-	ItemId        uint64                 `protobuf:"varint,10,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`      // Only of an item of the album at seq.
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Kind         ReportCase_Kind        `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.ReportCase_Kind" json:"kind,omitempty"`
+	PlaceId      uint64                 `protobuf:"varint,2,opt,name=place_id,json=placeId,proto3" json:"place_id,omitempty"` // Id of the thread or the group.
+	Seq          uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	Post         uint64                 `protobuf:"varint,4,opt,name=post,proto3" json:"post,omitempty"`      // Only of a comment: seq of its post.
+	Accused      string                 `protobuf:"bytes,5,opt,name=accused,proto3" json:"accused,omitempty"` // User id; empty: the author was erased before.
+	At           int64                  `protobuf:"varint,6,opt,name=at,proto3" json:"at,omitempty"`          // Of the first report, in Unix milliseconds.
+	Reporters    uint32                 `protobuf:"varint,7,opt,name=reporters,proto3" json:"reporters,omitempty"`
+	Refs         []string               `protobuf:"bytes,8,rep,name=refs,proto3" json:"refs,omitempty"`                          // The files that are kept for the case.
+	EditedAt     int64                  `protobuf:"varint,9,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"` // Of the message, in Unix milliseconds. After an edit, a report opens another case.
+	ItemId       uint64                 `protobuf:"varint,10,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`      // Only of an item of the album at seq.
+	ForOperator  bool                   `protobuf:"varint,11,opt,name=for_operator,json=forOperator,proto3" json:"for_operator,omitempty"`
+	OnlyOperator bool                   `protobuf:"varint,12,opt,name=only_operator,json=onlyOperator,proto3" json:"only_operator,omitempty"` // Moderators do not see it, or not any more.
+	Grave        bool                   `protobuf:"varint,13,opt,name=grave,proto3" json:"grave,omitempty"`                                   // A report has the reason CHILD_SAFETY or ILLEGAL.
+	Removed      bool                   `protobuf:"varint,14,opt,name=removed,proto3" json:"removed,omitempty"`                               // Moderators have removed the content.
+	Forwarded    bool                   `protobuf:"varint,15,opt,name=forwarded,proto3" json:"forwarded,omitempty"`                           // The case has no copy, and shows the message for as long as it stands.
+	// Only the server has these.
+	Lent          []uint64 `protobuf:"fixed64,16,rep,packed,name=lent,proto3" json:"lent,omitempty"`              // Keyed hashes of the refs in a forwarded message.
+	CoverBy       uint32   `protobuf:"varint,17,opt,name=cover_by,json=coverBy,proto3" json:"cover_by,omitempty"` // Member number of the owner of the cover in the copy of a tribe.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReportCase) Reset() {
 	*x = ReportCase{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[90]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4974,7 +5258,7 @@ func (x *ReportCase) String() string {
 func (*ReportCase) ProtoMessage() {}
 
 func (x *ReportCase) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[90]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4987,7 +5271,7 @@ func (x *ReportCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportCase.ProtoReflect.Descriptor instead.
 func (*ReportCase) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{90}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *ReportCase) GetKind() ReportCase_Kind {
@@ -5060,6 +5344,185 @@ func (x *ReportCase) GetItemId() uint64 {
 	return 0
 }
 
+func (x *ReportCase) GetForOperator() bool {
+	if x != nil {
+		return x.ForOperator
+	}
+	return false
+}
+
+func (x *ReportCase) GetOnlyOperator() bool {
+	if x != nil {
+		return x.OnlyOperator
+	}
+	return false
+}
+
+func (x *ReportCase) GetGrave() bool {
+	if x != nil {
+		return x.Grave
+	}
+	return false
+}
+
+func (x *ReportCase) GetRemoved() bool {
+	if x != nil {
+		return x.Removed
+	}
+	return false
+}
+
+func (x *ReportCase) GetForwarded() bool {
+	if x != nil {
+		return x.Forwarded
+	}
+	return false
+}
+
+func (x *ReportCase) GetLent() []uint64 {
+	if x != nil {
+		return x.Lent
+	}
+	return nil
+}
+
+func (x *ReportCase) GetCoverBy() uint32 {
+	if x != nil {
+		return x.CoverBy
+	}
+	return 0
+}
+
+// An OperatorCase is a case that waits for the operator. It names nobody.
+type OperatorCase struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of the tribe or the page.
+	CaseId         uint64                 `protobuf:"varint,2,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	Kind           ReportCase_Kind        `protobuf:"varint,3,opt,name=kind,proto3,enum=kith.v1.ReportCase_Kind" json:"kind,omitempty"`
+	At             int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`       // Of the first report, in Unix milliseconds.
+	Grave          bool                   `protobuf:"varint,5,opt,name=grave,proto3" json:"grave,omitempty"` // As in ReportCase.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *OperatorCase) Reset() {
+	*x = OperatorCase{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[96]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OperatorCase) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OperatorCase) ProtoMessage() {}
+
+func (x *OperatorCase) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[96]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OperatorCase.ProtoReflect.Descriptor instead.
+func (*OperatorCase) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{96}
+}
+
+func (x *OperatorCase) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *OperatorCase) GetCaseId() uint64 {
+	if x != nil {
+		return x.CaseId
+	}
+	return 0
+}
+
+func (x *OperatorCase) GetKind() ReportCase_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return ReportCase_KIND_UNSPECIFIED
+}
+
+func (x *OperatorCase) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+func (x *OperatorCase) GetGrave() bool {
+	if x != nil {
+		return x.Grave
+	}
+	return false
+}
+
+// OperatorCases counts the cases that wait for the operator.
+type OperatorCases struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Grave         uint32                 `protobuf:"varint,1,opt,name=grave,proto3" json:"grave,omitempty"`
+	Others        uint32                 `protobuf:"varint,2,opt,name=others,proto3" json:"others,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OperatorCases) Reset() {
+	*x = OperatorCases{}
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[97]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OperatorCases) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OperatorCases) ProtoMessage() {}
+
+func (x *OperatorCases) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[97]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OperatorCases.ProtoReflect.Descriptor instead.
+func (*OperatorCases) Descriptor() ([]byte, []int) {
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{97}
+}
+
+func (x *OperatorCases) GetGrave() uint32 {
+	if x != nil {
+		return x.Grave
+	}
+	return 0
+}
+
+func (x *OperatorCases) GetOthers() uint32 {
+	if x != nil {
+		return x.Others
+	}
+	return 0
+}
+
 // A CaseCopy is the content of a case, as it was first reported.
 type CaseCopy struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5070,7 +5533,7 @@ type CaseCopy struct {
 
 func (x *CaseCopy) Reset() {
 	*x = CaseCopy{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[91]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5082,7 +5545,7 @@ func (x *CaseCopy) String() string {
 func (*CaseCopy) ProtoMessage() {}
 
 func (x *CaseCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[91]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5095,7 +5558,7 @@ func (x *CaseCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaseCopy.ProtoReflect.Descriptor instead.
 func (*CaseCopy) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{91}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *CaseCopy) GetContent() *Content {
@@ -5116,7 +5579,7 @@ type CaseReport struct {
 
 func (x *CaseReport) Reset() {
 	*x = CaseReport{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[92]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5128,7 +5591,7 @@ func (x *CaseReport) String() string {
 func (*CaseReport) ProtoMessage() {}
 
 func (x *CaseReport) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[92]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5141,7 +5604,7 @@ func (x *CaseReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaseReport.ProtoReflect.Descriptor instead.
 func (*CaseReport) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{92}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *CaseReport) GetReason() CaseReport_Reason {
@@ -5161,7 +5624,7 @@ func (x *CaseReport) GetText() string {
 // A SentReport is a report of the user. Its key is a keyed hash of what they have reported.
 type SentReport struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of the tribe.
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of the tribe or the page.
 	At             int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`                                               // Unix milliseconds.
 	Reason         CaseReport_Reason      `protobuf:"varint,3,opt,name=reason,proto3,enum=kith.v1.CaseReport_Reason" json:"reason,omitempty"`
 	Text           string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
@@ -5171,7 +5634,7 @@ type SentReport struct {
 
 func (x *SentReport) Reset() {
 	*x = SentReport{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[93]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5183,7 +5646,7 @@ func (x *SentReport) String() string {
 func (*SentReport) ProtoMessage() {}
 
 func (x *SentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[93]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5196,7 +5659,7 @@ func (x *SentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SentReport.ProtoReflect.Descriptor instead.
 func (*SentReport) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{93}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *SentReport) GetConversationId() uint64 {
@@ -5237,7 +5700,7 @@ type ReportRation struct {
 
 func (x *ReportRation) Reset() {
 	*x = ReportRation{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[94]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5249,7 +5712,7 @@ func (x *ReportRation) String() string {
 func (*ReportRation) ProtoMessage() {}
 
 func (x *ReportRation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[94]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5262,7 +5725,7 @@ func (x *ReportRation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRation.ProtoReflect.Descriptor instead.
 func (*ReportRation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{94}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *ReportRation) GetCountsUntil() int64 {
@@ -5275,19 +5738,19 @@ func (x *ReportRation) GetCountsUntil() int64 {
 // A RemovalNotice says that moderators have removed something of the user's.
 type RemovalNotice struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of the tribe.
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of the tribe or the page.
 	Kind           ReportCase_Kind        `protobuf:"varint,2,opt,name=kind,proto3,enum=kith.v1.ReportCase_Kind" json:"kind,omitempty"`
 	PlaceId        uint64                 `protobuf:"varint,3,opt,name=place_id,json=placeId,proto3" json:"place_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`
-	Reason         string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
-	At             int64                  `protobuf:"varint,6,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+	Reason         string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"` // Empty: they have given none.
+	At             int64                  `protobuf:"varint,6,opt,name=at,proto3" json:"at,omitempty"`        // Unix milliseconds.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *RemovalNotice) Reset() {
 	*x = RemovalNotice{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[95]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5299,7 +5762,7 @@ func (x *RemovalNotice) String() string {
 func (*RemovalNotice) ProtoMessage() {}
 
 func (x *RemovalNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[95]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5312,7 +5775,7 @@ func (x *RemovalNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovalNotice.ProtoReflect.Descriptor instead.
 func (*RemovalNotice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{95}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *RemovalNotice) GetConversationId() uint64 {
@@ -5570,11 +6033,12 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x06reason\x18\x06 \x01(\x0e2\x1a.kith.v1.CaseReport.ReasonR\x06reason\x12\x12\n" +
 	"\x04text\x18\a \x01(\tR\x04text\x12\x17\n" +
 	"\aitem_id\x18\b \x01(\x04R\x06itemId\"\x14\n" +
-	"\x12SendReportResponse\"k\n" +
+	"\x12SendReportResponse\"\x84\x01\n" +
 	"\x12ListReportsRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x03 \x01(\rR\x05limit\"p\n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\x12\x17\n" +
+	"\acase_id\x18\x04 \x01(\x04R\x06caseId\"p\n" +
 	"\x13ListReportsResponse\x12-\n" +
 	"\x05cases\x18\x01 \x03(\v2\x17.kith.v1.ReportCaseItemR\x05cases\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x12\n" +
@@ -5583,22 +6047,35 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12)\n" +
 	"\x05about\x18\x02 \x01(\v2\x13.kith.v1.ReportCaseR\x05about\x12*\n" +
 	"\acontent\x18\x03 \x01(\v2\x10.kith.v1.ContentR\acontent\x12-\n" +
-	"\areports\x18\x04 \x03(\v2\x13.kith.v1.CaseReportR\areports\"\xa6\x01\n" +
+	"\areports\x18\x04 \x03(\v2\x13.kith.v1.CaseReportR\areports\"\xc2\x01\n" +
 	"\x13DecideReportRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x17\n" +
 	"\acase_id\x18\x03 \x01(\x04R\x06caseId\x12\x16\n" +
 	"\x06remove\x18\x04 \x01(\bR\x06remove\x12\x16\n" +
-	"\x06reason\x18\x05 \x01(\tR\x06reason\"\x16\n" +
-	"\x14DecideReportResponse\"\x17\n" +
+	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x1a\n" +
+	"\bescalate\x18\x06 \x01(\bR\bescalate\"\x16\n" +
+	"\x14DecideReportResponse\"E\n" +
+	"\x15WaitingReportsRequest\x12\x16\n" +
+	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
+	"\x05limit\x18\x02 \x01(\rR\x05limit\"\x87\x01\n" +
+	"\x16WaitingReportsResponse\x12+\n" +
+	"\x05cases\x18\x01 \x03(\v2\x15.kith.v1.OperatorCaseR\x05cases\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12(\n" +
+	"\x03all\x18\x03 \x01(\v2\x16.kith.v1.OperatorCasesR\x03all\"T\n" +
+	"\x11FileReportRequest\x12'\n" +
+	"\x03row\x18\x01 \x01(\v2\x15.kith.v1.OperatorCaseR\x03row\x12\x16\n" +
+	"\x06closed\x18\x02 \x01(\bR\x06closed\"\x14\n" +
+	"\x12FileReportResponse\"\x17\n" +
 	"\x15RemovalNoticesRequest\"J\n" +
 	"\x16RemovalNoticesResponse\x120\n" +
-	"\anotices\x18\x01 \x03(\v2\x16.kith.v1.RemovalNoticeR\anotices\"l\n" +
+	"\anotices\x18\x01 \x03(\v2\x16.kith.v1.RemovalNoticeR\anotices\"\x85\x01\n" +
 	"\x14QuoteReportedRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x19\n" +
-	"\btribe_id\x18\x03 \x01(\x04R\atribeId\"n\n" +
+	"\btribe_id\x18\x03 \x01(\x04R\atribeId\x12\x17\n" +
+	"\aof_case\x18\x04 \x01(\bR\x06ofCase\"n\n" +
 	"\x15QuoteReportedResponse\x12)\n" +
 	"\x05about\x18\x01 \x01(\v2\x13.kith.v1.ReportCaseR\x05about\x12*\n" +
 	"\acontent\x18\x02 \x01(\v2\x10.kith.v1.ContentR\acontent\".\n" +
@@ -5631,7 +6108,9 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\rGroupDetached:\v\x92\xb5\x18\a\b\xe5\x04\x10\x02\x18\x01\"\x1d\n" +
 	"\x0eReportsChanged:\v\x92\xb5\x18\a\b\xe6\x04\x10\x03\x18\x01\"M\n" +
 	"\x0eContentRemoved\x12.\n" +
-	"\x06notice\x18\x01 \x01(\v2\x16.kith.v1.RemovalNoticeR\x06notice:\v\x92\xb5\x18\a\b\xe7\x04\x10\x02\x18\x01\"\xc1\x02\n" +
+	"\x06notice\x18\x01 \x01(\v2\x16.kith.v1.RemovalNoticeR\x06notice:\v\x92\xb5\x18\a\b\xe7\x04\x10\x02\x18\x01\"M\n" +
+	"\x0fReportEscalated\x12-\n" +
+	"\x06report\x18\x01 \x01(\v2\x15.kith.v1.OperatorCaseR\x06report:\v\x92\xb5\x18\a\b\xa4\x06\x10\x02\x18\x01\"\xc1\x02\n" +
 	"\x05Tribe\x12 \n" +
 	"\vdescription\x18\x01 \x01(\tR\vdescription\x12\x14\n" +
 	"\x05rules\x18\x02 \x01(\tR\x05rules\x12\x12\n" +
@@ -5674,7 +6153,7 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x02by\x18\x01 \x01(\rR\x02by:Q\x9a\xb5\x18M\b\xee\x02\x1a?to list the groups of a tribe, and to tell them who has left it0\x03@\x01J\x01\x04X\x01\"i\n" +
 	"\n" +
 	"TribeShuts\x12\x14\n" +
-	"\x05count\x18\x01 \x01(\x04R\x05count:E\x9a\xb5\x18A\b\xef\x02\x1a6to keep out of a group whoever has just left its tribe0\x03@\x01X\x01\"\xcb\x03\n" +
+	"\x05count\x18\x01 \x01(\x04R\x05count:E\x9a\xb5\x18A\b\xef\x02\x1a6to keep out of a group whoever has just left its tribe0\x03@\x01X\x01\"\xa5\x05\n" +
 	"\n" +
 	"ReportCase\x12,\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x18.kith.v1.ReportCase.KindR\x04kind\x12\x19\n" +
@@ -5687,7 +6166,14 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x04refs\x18\b \x03(\tR\x04refs\x12\x1b\n" +
 	"\tedited_at\x18\t \x01(\x03R\beditedAt\x12\x17\n" +
 	"\aitem_id\x18\n" +
-	" \x01(\x04R\x06itemId\"\\\n" +
+	" \x01(\x04R\x06itemId\x12!\n" +
+	"\ffor_operator\x18\v \x01(\bR\vforOperator\x12#\n" +
+	"\ronly_operator\x18\f \x01(\bR\fonlyOperator\x12\x14\n" +
+	"\x05grave\x18\r \x01(\bR\x05grave\x12\x18\n" +
+	"\aremoved\x18\x0e \x01(\bR\aremoved\x12\x1c\n" +
+	"\tforwarded\x18\x0f \x01(\bR\tforwarded\x12\x12\n" +
+	"\x04lent\x18\x10 \x03(\x06R\x04lent\x12\x19\n" +
+	"\bcover_by\x18\x11 \x01(\rR\acoverBy\"q\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04POST\x10\x01\x12\v\n" +
@@ -5696,7 +6182,18 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\n" +
 	"\x06PERSON\x10\x04\x12\x0e\n" +
 	"\n" +
-	"ALBUM_ITEM\x10\x05:^\x9a\xb5\x18Z\b\xf0\x02\x1a?to let the moderators of a tribe decide about what was reported0\x01@\x01J\x01\x06R\x02idX\x01j\aaccused\"\xba\x01\n" +
+	"ALBUM_ITEM\x10\x05\x12\t\n" +
+	"\x05TRIBE\x10\x06\x12\b\n" +
+	"\x04PAGE\x10\a:^\x9a\xb5\x18Z\b\xf0\x02\x1a?to let the moderators of a tribe decide about what was reported0\x01@\x01J\x01\x06R\x02idX\x01j\aaccused\"\x82\x02\n" +
+	"\fOperatorCase\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x17\n" +
+	"\acase_id\x18\x02 \x01(\x04R\x06caseId\x12,\n" +
+	"\x04kind\x18\x03 \x01(\x0e2\x18.kith.v1.ReportCase.KindR\x04kind\x12\x0e\n" +
+	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x14\n" +
+	"\x05grave\x18\x05 \x01(\bR\x05grave:\\\x9a\xb5\x18X\b\x9c\x04\x1a0to show the operator which reports wait for them0\x03@\x01J\x03\a\x06\x06R\x04rankR\x02idR\fconversationX\x01\"~\n" +
+	"\rOperatorCases\x12\x14\n" +
+	"\x05grave\x18\x01 \x01(\rR\x05grave\x12\x16\n" +
+	"\x06others\x18\x02 \x01(\rR\x06others:?\x9a\xb5\x18;\b\x9d\x04\x1a0to show the operator which reports wait for them0\x03@\x01X\x01\"\xba\x01\n" +
 	"\bCaseCopy\x12*\n" +
 	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent:\x81\x01\x9a\xb5\x18}\b\xf1\x02\x1akto show moderators what was reported, also if its author changes or deletes it; it is deleted with its case0\x03@\x01J\x01\x06R\x02idX\x01\"\xc3\x02\n" +
 	"\n" +
@@ -5762,11 +6259,12 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\tTellOfEnd\x12\x1e.kith.v1.TellOfTribeEndRequest\x1a\x1f.kith.v1.TellOfTribeEndResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12]\n" +
 	"\n" +
 	"RecordsEnd\x12\x1f.kith.v1.TribeRecordsEndRequest\x1a .kith.v1.TribeRecordsEndResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12h\n" +
-	"\x05Shows\x12\x1e.kith.v1.TribeShowsFileRequest\x1a\x1f.kith.v1.TribeShowsFileResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x012\x99\a\n" +
+	"\x05Shows\x12\x1e.kith.v1.TribeShowsFileRequest\x1a\x1f.kith.v1.TribeShowsFileResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x012\xc5\b\n" +
 	"\aReports\x12\\\n" +
 	"\x04Send\x12\x1a.kith.v1.SendReportRequest\x1a\x1b.kith.v1.SendReportResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12a\n" +
 	"\x04List\x12\x1b.kith.v1.ListReportsRequest\x1a\x1c.kith.v1.ListReportsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12d\n" +
-	"\x06Decide\x12\x1c.kith.v1.DecideReportRequest\x1a\x1d.kith.v1.DecideReportResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12W\n" +
+	"\x06Decide\x12\x1c.kith.v1.DecideReportRequest\x1a\x1d.kith.v1.DecideReportResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12[\n" +
+	"\aWaiting\x12\x1e.kith.v1.WaitingReportsRequest\x1a\x1f.kith.v1.WaitingReportsResponse\"\x0f\x8a\xb5\x18\b\b\x04(\x01@\x01p\x05\x90\x02\x01\x12W\n" +
 	"\aNotices\x12\x1e.kith.v1.RemovalNoticesRequest\x1a\x1f.kith.v1.RemovalNoticesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12f\n" +
 	"\x05Quote\x12\x1d.kith.v1.QuoteReportedRequest\x1a\x1e.kith.v1.QuoteReportedResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12W\n" +
 	"\aMaySend\x12\x1d.kith.v1.MaySendReportRequest\x1a\x1e.kith.v1.MaySendReportResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12K\n" +
@@ -5774,7 +6272,8 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12W\n" +
 	"\x06Remove\x12\x1e.kith.v1.RemoveReportedRequest\x1a\x1f.kith.v1.RemoveReportedResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12S\n" +
 	"\x06Notify\x12\x1d.kith.v1.NotifyRemovalRequest\x1a\x1e.kith.v1.NotifyRemovalResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12R\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12M\n" +
+	"\x04File\x12\x1a.kith.v1.FileReportRequest\x1a\x1b.kith.v1.FileReportResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12R\n" +
 	"\x05Lapse\x12\x1c.kith.v1.ReportLapsesRequest\x1a\x1d.kith.v1.ReportLapsesResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -5790,7 +6289,7 @@ func file_actors_feature_tribes_tribes_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_tribes_tribes_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_actors_feature_tribes_tribes_proto_msgTypes = make([]protoimpl.MessageInfo, 96)
+var file_actors_feature_tribes_tribes_proto_msgTypes = make([]protoimpl.MessageInfo, 103)
 var file_actors_feature_tribes_tribes_proto_goTypes = []any{
 	(TribeRecord_What)(0),            // 0: kith.v1.TribeRecord.What
 	(ReportCase_Kind)(0),             // 1: kith.v1.ReportCase.Kind
@@ -5855,169 +6354,185 @@ var file_actors_feature_tribes_tribes_proto_goTypes = []any{
 	(*ReportCaseItem)(nil),           // 60: kith.v1.ReportCaseItem
 	(*DecideReportRequest)(nil),      // 61: kith.v1.DecideReportRequest
 	(*DecideReportResponse)(nil),     // 62: kith.v1.DecideReportResponse
-	(*RemovalNoticesRequest)(nil),    // 63: kith.v1.RemovalNoticesRequest
-	(*RemovalNoticesResponse)(nil),   // 64: kith.v1.RemovalNoticesResponse
-	(*QuoteReportedRequest)(nil),     // 65: kith.v1.QuoteReportedRequest
-	(*QuoteReportedResponse)(nil),    // 66: kith.v1.QuoteReportedResponse
-	(*MaySendReportRequest)(nil),     // 67: kith.v1.MaySendReportRequest
-	(*MaySendReportResponse)(nil),    // 68: kith.v1.MaySendReportResponse
-	(*ReportSentRequest)(nil),        // 69: kith.v1.ReportSentRequest
-	(*ReportSentResponse)(nil),       // 70: kith.v1.ReportSentResponse
-	(*RemoveReportedRequest)(nil),    // 71: kith.v1.RemoveReportedRequest
-	(*RemoveReportedResponse)(nil),   // 72: kith.v1.RemoveReportedResponse
-	(*NotifyRemovalRequest)(nil),     // 73: kith.v1.NotifyRemovalRequest
-	(*NotifyRemovalResponse)(nil),    // 74: kith.v1.NotifyRemovalResponse
-	(*ReportLapsesRequest)(nil),      // 75: kith.v1.ReportLapsesRequest
-	(*ReportLapsesResponse)(nil),     // 76: kith.v1.ReportLapsesResponse
-	(*TribeFounded)(nil),             // 77: kith.v1.TribeFounded
-	(*TribeChanged)(nil),             // 78: kith.v1.TribeChanged
-	(*TribeDissolving)(nil),          // 79: kith.v1.TribeDissolving
-	(*TribeRestored)(nil),            // 80: kith.v1.TribeRestored
-	(*TribeGroupsChanged)(nil),       // 81: kith.v1.TribeGroupsChanged
-	(*GroupDetached)(nil),            // 82: kith.v1.GroupDetached
-	(*ReportsChanged)(nil),           // 83: kith.v1.ReportsChanged
-	(*ContentRemoved)(nil),           // 84: kith.v1.ContentRemoved
-	(*Tribe)(nil),                    // 85: kith.v1.Tribe
-	(*TribeCounts)(nil),              // 86: kith.v1.TribeCounts
-	(*TribeName)(nil),                // 87: kith.v1.TribeName
-	(*OwnTribe)(nil),                 // 88: kith.v1.OwnTribe
-	(*TribeRecord)(nil),              // 89: kith.v1.TribeRecord
-	(*TribeRecordPlace)(nil),         // 90: kith.v1.TribeRecordPlace
-	(*TribeGroup)(nil),               // 91: kith.v1.TribeGroup
-	(*TribeShuts)(nil),               // 92: kith.v1.TribeShuts
-	(*ReportCase)(nil),               // 93: kith.v1.ReportCase
-	(*CaseCopy)(nil),                 // 94: kith.v1.CaseCopy
-	(*CaseReport)(nil),               // 95: kith.v1.CaseReport
-	(*SentReport)(nil),               // 96: kith.v1.SentReport
-	(*ReportRation)(nil),             // 97: kith.v1.ReportRation
-	(*RemovalNotice)(nil),            // 98: kith.v1.RemovalNotice
-	(Conversation_Visibility)(0),     // 99: kith.v1.Conversation.Visibility
-	(JoinRule)(0),                    // 100: kith.v1.JoinRule
-	(*Permissions)(nil),              // 101: kith.v1.Permissions
-	(*Image)(nil),                    // 102: kith.v1.Image
-	(Role)(0),                        // 103: kith.v1.Role
-	(Right_Kind)(0),                  // 104: kith.v1.Right.Kind
-	(*Content)(nil),                  // 105: kith.v1.Content
+	(*WaitingReportsRequest)(nil),    // 63: kith.v1.WaitingReportsRequest
+	(*WaitingReportsResponse)(nil),   // 64: kith.v1.WaitingReportsResponse
+	(*FileReportRequest)(nil),        // 65: kith.v1.FileReportRequest
+	(*FileReportResponse)(nil),       // 66: kith.v1.FileReportResponse
+	(*RemovalNoticesRequest)(nil),    // 67: kith.v1.RemovalNoticesRequest
+	(*RemovalNoticesResponse)(nil),   // 68: kith.v1.RemovalNoticesResponse
+	(*QuoteReportedRequest)(nil),     // 69: kith.v1.QuoteReportedRequest
+	(*QuoteReportedResponse)(nil),    // 70: kith.v1.QuoteReportedResponse
+	(*MaySendReportRequest)(nil),     // 71: kith.v1.MaySendReportRequest
+	(*MaySendReportResponse)(nil),    // 72: kith.v1.MaySendReportResponse
+	(*ReportSentRequest)(nil),        // 73: kith.v1.ReportSentRequest
+	(*ReportSentResponse)(nil),       // 74: kith.v1.ReportSentResponse
+	(*RemoveReportedRequest)(nil),    // 75: kith.v1.RemoveReportedRequest
+	(*RemoveReportedResponse)(nil),   // 76: kith.v1.RemoveReportedResponse
+	(*NotifyRemovalRequest)(nil),     // 77: kith.v1.NotifyRemovalRequest
+	(*NotifyRemovalResponse)(nil),    // 78: kith.v1.NotifyRemovalResponse
+	(*ReportLapsesRequest)(nil),      // 79: kith.v1.ReportLapsesRequest
+	(*ReportLapsesResponse)(nil),     // 80: kith.v1.ReportLapsesResponse
+	(*TribeFounded)(nil),             // 81: kith.v1.TribeFounded
+	(*TribeChanged)(nil),             // 82: kith.v1.TribeChanged
+	(*TribeDissolving)(nil),          // 83: kith.v1.TribeDissolving
+	(*TribeRestored)(nil),            // 84: kith.v1.TribeRestored
+	(*TribeGroupsChanged)(nil),       // 85: kith.v1.TribeGroupsChanged
+	(*GroupDetached)(nil),            // 86: kith.v1.GroupDetached
+	(*ReportsChanged)(nil),           // 87: kith.v1.ReportsChanged
+	(*ContentRemoved)(nil),           // 88: kith.v1.ContentRemoved
+	(*ReportEscalated)(nil),          // 89: kith.v1.ReportEscalated
+	(*Tribe)(nil),                    // 90: kith.v1.Tribe
+	(*TribeCounts)(nil),              // 91: kith.v1.TribeCounts
+	(*TribeName)(nil),                // 92: kith.v1.TribeName
+	(*OwnTribe)(nil),                 // 93: kith.v1.OwnTribe
+	(*TribeRecord)(nil),              // 94: kith.v1.TribeRecord
+	(*TribeRecordPlace)(nil),         // 95: kith.v1.TribeRecordPlace
+	(*TribeGroup)(nil),               // 96: kith.v1.TribeGroup
+	(*TribeShuts)(nil),               // 97: kith.v1.TribeShuts
+	(*ReportCase)(nil),               // 98: kith.v1.ReportCase
+	(*OperatorCase)(nil),             // 99: kith.v1.OperatorCase
+	(*OperatorCases)(nil),            // 100: kith.v1.OperatorCases
+	(*CaseCopy)(nil),                 // 101: kith.v1.CaseCopy
+	(*CaseReport)(nil),               // 102: kith.v1.CaseReport
+	(*SentReport)(nil),               // 103: kith.v1.SentReport
+	(*ReportRation)(nil),             // 104: kith.v1.ReportRation
+	(*RemovalNotice)(nil),            // 105: kith.v1.RemovalNotice
+	(Conversation_Visibility)(0),     // 106: kith.v1.Conversation.Visibility
+	(JoinRule)(0),                    // 107: kith.v1.JoinRule
+	(*Permissions)(nil),              // 108: kith.v1.Permissions
+	(*Image)(nil),                    // 109: kith.v1.Image
+	(Role)(0),                        // 110: kith.v1.Role
+	(Right_Kind)(0),                  // 111: kith.v1.Right.Kind
+	(*Content)(nil),                  // 112: kith.v1.Content
 }
 var file_actors_feature_tribes_tribes_proto_depIdxs = []int32{
-	99,  // 0: kith.v1.CreateTribeRequest.visibility:type_name -> kith.v1.Conversation.Visibility
-	100, // 1: kith.v1.CreateTribeRequest.join_rule:type_name -> kith.v1.JoinRule
-	101, // 2: kith.v1.CreateTribeRequest.permissions:type_name -> kith.v1.Permissions
-	102, // 3: kith.v1.GetTribeResponse.cover:type_name -> kith.v1.Image
-	99,  // 4: kith.v1.GetTribeResponse.visibility:type_name -> kith.v1.Conversation.Visibility
-	100, // 5: kith.v1.GetTribeResponse.join_rule:type_name -> kith.v1.JoinRule
-	103, // 6: kith.v1.GetTribeResponse.role:type_name -> kith.v1.Role
-	104, // 7: kith.v1.GetTribeResponse.rights:type_name -> kith.v1.Right.Kind
-	101, // 8: kith.v1.GetTribeResponse.permissions:type_name -> kith.v1.Permissions
+	106, // 0: kith.v1.CreateTribeRequest.visibility:type_name -> kith.v1.Conversation.Visibility
+	107, // 1: kith.v1.CreateTribeRequest.join_rule:type_name -> kith.v1.JoinRule
+	108, // 2: kith.v1.CreateTribeRequest.permissions:type_name -> kith.v1.Permissions
+	109, // 3: kith.v1.GetTribeResponse.cover:type_name -> kith.v1.Image
+	106, // 4: kith.v1.GetTribeResponse.visibility:type_name -> kith.v1.Conversation.Visibility
+	107, // 5: kith.v1.GetTribeResponse.join_rule:type_name -> kith.v1.JoinRule
+	110, // 6: kith.v1.GetTribeResponse.role:type_name -> kith.v1.Role
+	111, // 7: kith.v1.GetTribeResponse.rights:type_name -> kith.v1.Right.Kind
+	108, // 8: kith.v1.GetTribeResponse.permissions:type_name -> kith.v1.Permissions
 	9,   // 9: kith.v1.ListTribesResponse.tribes:type_name -> kith.v1.TribeCard
-	102, // 10: kith.v1.TribeCard.cover:type_name -> kith.v1.Image
-	99,  // 11: kith.v1.TribeCard.visibility:type_name -> kith.v1.Conversation.Visibility
-	103, // 12: kith.v1.TribeCard.role:type_name -> kith.v1.Role
+	109, // 10: kith.v1.TribeCard.cover:type_name -> kith.v1.Image
+	106, // 11: kith.v1.TribeCard.visibility:type_name -> kith.v1.Conversation.Visibility
+	110, // 12: kith.v1.TribeCard.role:type_name -> kith.v1.Role
 	11,  // 13: kith.v1.ChangeTribeRequest.tags:type_name -> kith.v1.TribeTags
-	99,  // 14: kith.v1.ChangeTribeRequest.visibility:type_name -> kith.v1.Conversation.Visibility
-	100, // 15: kith.v1.ChangeTribeRequest.join_rule:type_name -> kith.v1.JoinRule
-	101, // 16: kith.v1.ChangeTribeRequest.permissions:type_name -> kith.v1.Permissions
+	106, // 14: kith.v1.ChangeTribeRequest.visibility:type_name -> kith.v1.Conversation.Visibility
+	107, // 15: kith.v1.ChangeTribeRequest.join_rule:type_name -> kith.v1.JoinRule
+	108, // 16: kith.v1.ChangeTribeRequest.permissions:type_name -> kith.v1.Permissions
 	19,  // 17: kith.v1.TribeRecordsResponse.records:type_name -> kith.v1.TribeRecordItem
 	0,   // 18: kith.v1.TribeRecordItem.what:type_name -> kith.v1.TribeRecord.What
-	100, // 19: kith.v1.CreateTribeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	107, // 19: kith.v1.CreateTribeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
 	24,  // 20: kith.v1.TribeGroupsResponse.groups:type_name -> kith.v1.TribeGroupCard
-	100, // 21: kith.v1.TribeGroupCard.join_rule:type_name -> kith.v1.JoinRule
-	103, // 22: kith.v1.TribeGroupCard.role:type_name -> kith.v1.Role
-	103, // 23: kith.v1.TribeStandingResponse.role:type_name -> kith.v1.Role
-	104, // 24: kith.v1.TribeStandingResponse.denied:type_name -> kith.v1.Right.Kind
+	107, // 21: kith.v1.TribeGroupCard.join_rule:type_name -> kith.v1.JoinRule
+	110, // 22: kith.v1.TribeGroupCard.role:type_name -> kith.v1.Role
+	110, // 23: kith.v1.TribeStandingResponse.role:type_name -> kith.v1.Role
+	111, // 24: kith.v1.TribeStandingResponse.denied:type_name -> kith.v1.Right.Kind
 	2,   // 25: kith.v1.SendReportRequest.reason:type_name -> kith.v1.CaseReport.Reason
 	60,  // 26: kith.v1.ListReportsResponse.cases:type_name -> kith.v1.ReportCaseItem
-	93,  // 27: kith.v1.ReportCaseItem.about:type_name -> kith.v1.ReportCase
-	105, // 28: kith.v1.ReportCaseItem.content:type_name -> kith.v1.Content
-	95,  // 29: kith.v1.ReportCaseItem.reports:type_name -> kith.v1.CaseReport
-	98,  // 30: kith.v1.RemovalNoticesResponse.notices:type_name -> kith.v1.RemovalNotice
-	93,  // 31: kith.v1.QuoteReportedResponse.about:type_name -> kith.v1.ReportCase
-	105, // 32: kith.v1.QuoteReportedResponse.content:type_name -> kith.v1.Content
-	96,  // 33: kith.v1.ReportSentRequest.report:type_name -> kith.v1.SentReport
-	98,  // 34: kith.v1.NotifyRemovalRequest.notice:type_name -> kith.v1.RemovalNotice
-	98,  // 35: kith.v1.ContentRemoved.notice:type_name -> kith.v1.RemovalNotice
-	102, // 36: kith.v1.Tribe.cover:type_name -> kith.v1.Image
-	0,   // 37: kith.v1.TribeRecord.what:type_name -> kith.v1.TribeRecord.What
-	1,   // 38: kith.v1.ReportCase.kind:type_name -> kith.v1.ReportCase.Kind
-	105, // 39: kith.v1.CaseCopy.content:type_name -> kith.v1.Content
-	2,   // 40: kith.v1.CaseReport.reason:type_name -> kith.v1.CaseReport.Reason
-	2,   // 41: kith.v1.SentReport.reason:type_name -> kith.v1.CaseReport.Reason
-	1,   // 42: kith.v1.RemovalNotice.kind:type_name -> kith.v1.ReportCase.Kind
-	3,   // 43: kith.v1.Tribes.Create:input_type -> kith.v1.CreateTribeRequest
-	5,   // 44: kith.v1.Tribes.Get:input_type -> kith.v1.GetTribeRequest
-	7,   // 45: kith.v1.Tribes.List:input_type -> kith.v1.ListTribesRequest
-	10,  // 46: kith.v1.Tribes.Change:input_type -> kith.v1.ChangeTribeRequest
-	13,  // 47: kith.v1.Tribes.Dissolve:input_type -> kith.v1.DissolveTribeRequest
-	15,  // 48: kith.v1.Tribes.Restore:input_type -> kith.v1.RestoreTribeRequest
-	17,  // 49: kith.v1.Tribes.Records:input_type -> kith.v1.TribeRecordsRequest
-	20,  // 50: kith.v1.Tribes.CreateGroup:input_type -> kith.v1.CreateTribeGroupRequest
-	22,  // 51: kith.v1.Tribes.Groups:input_type -> kith.v1.TribeGroupsRequest
-	25,  // 52: kith.v1.Tribes.RemoveGroup:input_type -> kith.v1.RemoveTribeGroupRequest
-	27,  // 53: kith.v1.Tribes.Standing:input_type -> kith.v1.TribeStandingRequest
-	29,  // 54: kith.v1.Tribes.Admits:input_type -> kith.v1.TribeAdmitsRequest
-	31,  // 55: kith.v1.Tribes.GroupCard:input_type -> kith.v1.TribeGroupCardRequest
-	32,  // 56: kith.v1.Tribes.Adopt:input_type -> kith.v1.AdoptTribeGroupRequest
-	34,  // 57: kith.v1.Tribes.Review:input_type -> kith.v1.ReviewTribeGroupRequest
-	36,  // 58: kith.v1.Tribes.Detach:input_type -> kith.v1.DetachTribeGroupRequest
-	38,  // 59: kith.v1.Tribes.Belongs:input_type -> kith.v1.BelongsToTribeRequest
-	40,  // 60: kith.v1.Tribes.Room:input_type -> kith.v1.RoomForTribeRequest
-	42,  // 61: kith.v1.Tribes.Holder:input_type -> kith.v1.TribeNameHolderRequest
-	44,  // 62: kith.v1.Tribes.Claim:input_type -> kith.v1.ClaimTribeNameRequest
-	46,  // 63: kith.v1.Tribes.Lost:input_type -> kith.v1.TribeNameLostRequest
-	50,  // 64: kith.v1.Tribes.GraceEnds:input_type -> kith.v1.TribeGraceEndsRequest
-	48,  // 65: kith.v1.Tribes.TellOfEnd:input_type -> kith.v1.TellOfTribeEndRequest
-	52,  // 66: kith.v1.Tribes.RecordsEnd:input_type -> kith.v1.TribeRecordsEndRequest
-	54,  // 67: kith.v1.Tribes.Shows:input_type -> kith.v1.TribeShowsFileRequest
-	56,  // 68: kith.v1.Reports.Send:input_type -> kith.v1.SendReportRequest
-	58,  // 69: kith.v1.Reports.List:input_type -> kith.v1.ListReportsRequest
-	61,  // 70: kith.v1.Reports.Decide:input_type -> kith.v1.DecideReportRequest
-	63,  // 71: kith.v1.Reports.Notices:input_type -> kith.v1.RemovalNoticesRequest
-	65,  // 72: kith.v1.Reports.Quote:input_type -> kith.v1.QuoteReportedRequest
-	67,  // 73: kith.v1.Reports.MaySend:input_type -> kith.v1.MaySendReportRequest
-	69,  // 74: kith.v1.Reports.Sent:input_type -> kith.v1.ReportSentRequest
-	71,  // 75: kith.v1.Reports.Remove:input_type -> kith.v1.RemoveReportedRequest
-	73,  // 76: kith.v1.Reports.Notify:input_type -> kith.v1.NotifyRemovalRequest
-	75,  // 77: kith.v1.Reports.Lapse:input_type -> kith.v1.ReportLapsesRequest
-	4,   // 78: kith.v1.Tribes.Create:output_type -> kith.v1.CreateTribeResponse
-	6,   // 79: kith.v1.Tribes.Get:output_type -> kith.v1.GetTribeResponse
-	8,   // 80: kith.v1.Tribes.List:output_type -> kith.v1.ListTribesResponse
-	12,  // 81: kith.v1.Tribes.Change:output_type -> kith.v1.ChangeTribeResponse
-	14,  // 82: kith.v1.Tribes.Dissolve:output_type -> kith.v1.DissolveTribeResponse
-	16,  // 83: kith.v1.Tribes.Restore:output_type -> kith.v1.RestoreTribeResponse
-	18,  // 84: kith.v1.Tribes.Records:output_type -> kith.v1.TribeRecordsResponse
-	21,  // 85: kith.v1.Tribes.CreateGroup:output_type -> kith.v1.CreateTribeGroupResponse
-	23,  // 86: kith.v1.Tribes.Groups:output_type -> kith.v1.TribeGroupsResponse
-	26,  // 87: kith.v1.Tribes.RemoveGroup:output_type -> kith.v1.RemoveTribeGroupResponse
-	28,  // 88: kith.v1.Tribes.Standing:output_type -> kith.v1.TribeStandingResponse
-	30,  // 89: kith.v1.Tribes.Admits:output_type -> kith.v1.TribeAdmitsResponse
-	24,  // 90: kith.v1.Tribes.GroupCard:output_type -> kith.v1.TribeGroupCard
-	33,  // 91: kith.v1.Tribes.Adopt:output_type -> kith.v1.AdoptTribeGroupResponse
-	35,  // 92: kith.v1.Tribes.Review:output_type -> kith.v1.ReviewTribeGroupResponse
-	37,  // 93: kith.v1.Tribes.Detach:output_type -> kith.v1.DetachTribeGroupResponse
-	39,  // 94: kith.v1.Tribes.Belongs:output_type -> kith.v1.BelongsToTribeResponse
-	41,  // 95: kith.v1.Tribes.Room:output_type -> kith.v1.RoomForTribeResponse
-	43,  // 96: kith.v1.Tribes.Holder:output_type -> kith.v1.TribeNameHolderResponse
-	45,  // 97: kith.v1.Tribes.Claim:output_type -> kith.v1.ClaimTribeNameResponse
-	47,  // 98: kith.v1.Tribes.Lost:output_type -> kith.v1.TribeNameLostResponse
-	51,  // 99: kith.v1.Tribes.GraceEnds:output_type -> kith.v1.TribeGraceEndsResponse
-	49,  // 100: kith.v1.Tribes.TellOfEnd:output_type -> kith.v1.TellOfTribeEndResponse
-	53,  // 101: kith.v1.Tribes.RecordsEnd:output_type -> kith.v1.TribeRecordsEndResponse
-	55,  // 102: kith.v1.Tribes.Shows:output_type -> kith.v1.TribeShowsFileResponse
-	57,  // 103: kith.v1.Reports.Send:output_type -> kith.v1.SendReportResponse
-	59,  // 104: kith.v1.Reports.List:output_type -> kith.v1.ListReportsResponse
-	62,  // 105: kith.v1.Reports.Decide:output_type -> kith.v1.DecideReportResponse
-	64,  // 106: kith.v1.Reports.Notices:output_type -> kith.v1.RemovalNoticesResponse
-	66,  // 107: kith.v1.Reports.Quote:output_type -> kith.v1.QuoteReportedResponse
-	68,  // 108: kith.v1.Reports.MaySend:output_type -> kith.v1.MaySendReportResponse
-	70,  // 109: kith.v1.Reports.Sent:output_type -> kith.v1.ReportSentResponse
-	72,  // 110: kith.v1.Reports.Remove:output_type -> kith.v1.RemoveReportedResponse
-	74,  // 111: kith.v1.Reports.Notify:output_type -> kith.v1.NotifyRemovalResponse
-	76,  // 112: kith.v1.Reports.Lapse:output_type -> kith.v1.ReportLapsesResponse
-	78,  // [78:113] is the sub-list for method output_type
-	43,  // [43:78] is the sub-list for method input_type
-	43,  // [43:43] is the sub-list for extension type_name
-	43,  // [43:43] is the sub-list for extension extendee
-	0,   // [0:43] is the sub-list for field type_name
+	98,  // 27: kith.v1.ReportCaseItem.about:type_name -> kith.v1.ReportCase
+	112, // 28: kith.v1.ReportCaseItem.content:type_name -> kith.v1.Content
+	102, // 29: kith.v1.ReportCaseItem.reports:type_name -> kith.v1.CaseReport
+	99,  // 30: kith.v1.WaitingReportsResponse.cases:type_name -> kith.v1.OperatorCase
+	100, // 31: kith.v1.WaitingReportsResponse.all:type_name -> kith.v1.OperatorCases
+	99,  // 32: kith.v1.FileReportRequest.row:type_name -> kith.v1.OperatorCase
+	105, // 33: kith.v1.RemovalNoticesResponse.notices:type_name -> kith.v1.RemovalNotice
+	98,  // 34: kith.v1.QuoteReportedResponse.about:type_name -> kith.v1.ReportCase
+	112, // 35: kith.v1.QuoteReportedResponse.content:type_name -> kith.v1.Content
+	103, // 36: kith.v1.ReportSentRequest.report:type_name -> kith.v1.SentReport
+	105, // 37: kith.v1.NotifyRemovalRequest.notice:type_name -> kith.v1.RemovalNotice
+	105, // 38: kith.v1.ContentRemoved.notice:type_name -> kith.v1.RemovalNotice
+	99,  // 39: kith.v1.ReportEscalated.report:type_name -> kith.v1.OperatorCase
+	109, // 40: kith.v1.Tribe.cover:type_name -> kith.v1.Image
+	0,   // 41: kith.v1.TribeRecord.what:type_name -> kith.v1.TribeRecord.What
+	1,   // 42: kith.v1.ReportCase.kind:type_name -> kith.v1.ReportCase.Kind
+	1,   // 43: kith.v1.OperatorCase.kind:type_name -> kith.v1.ReportCase.Kind
+	112, // 44: kith.v1.CaseCopy.content:type_name -> kith.v1.Content
+	2,   // 45: kith.v1.CaseReport.reason:type_name -> kith.v1.CaseReport.Reason
+	2,   // 46: kith.v1.SentReport.reason:type_name -> kith.v1.CaseReport.Reason
+	1,   // 47: kith.v1.RemovalNotice.kind:type_name -> kith.v1.ReportCase.Kind
+	3,   // 48: kith.v1.Tribes.Create:input_type -> kith.v1.CreateTribeRequest
+	5,   // 49: kith.v1.Tribes.Get:input_type -> kith.v1.GetTribeRequest
+	7,   // 50: kith.v1.Tribes.List:input_type -> kith.v1.ListTribesRequest
+	10,  // 51: kith.v1.Tribes.Change:input_type -> kith.v1.ChangeTribeRequest
+	13,  // 52: kith.v1.Tribes.Dissolve:input_type -> kith.v1.DissolveTribeRequest
+	15,  // 53: kith.v1.Tribes.Restore:input_type -> kith.v1.RestoreTribeRequest
+	17,  // 54: kith.v1.Tribes.Records:input_type -> kith.v1.TribeRecordsRequest
+	20,  // 55: kith.v1.Tribes.CreateGroup:input_type -> kith.v1.CreateTribeGroupRequest
+	22,  // 56: kith.v1.Tribes.Groups:input_type -> kith.v1.TribeGroupsRequest
+	25,  // 57: kith.v1.Tribes.RemoveGroup:input_type -> kith.v1.RemoveTribeGroupRequest
+	27,  // 58: kith.v1.Tribes.Standing:input_type -> kith.v1.TribeStandingRequest
+	29,  // 59: kith.v1.Tribes.Admits:input_type -> kith.v1.TribeAdmitsRequest
+	31,  // 60: kith.v1.Tribes.GroupCard:input_type -> kith.v1.TribeGroupCardRequest
+	32,  // 61: kith.v1.Tribes.Adopt:input_type -> kith.v1.AdoptTribeGroupRequest
+	34,  // 62: kith.v1.Tribes.Review:input_type -> kith.v1.ReviewTribeGroupRequest
+	36,  // 63: kith.v1.Tribes.Detach:input_type -> kith.v1.DetachTribeGroupRequest
+	38,  // 64: kith.v1.Tribes.Belongs:input_type -> kith.v1.BelongsToTribeRequest
+	40,  // 65: kith.v1.Tribes.Room:input_type -> kith.v1.RoomForTribeRequest
+	42,  // 66: kith.v1.Tribes.Holder:input_type -> kith.v1.TribeNameHolderRequest
+	44,  // 67: kith.v1.Tribes.Claim:input_type -> kith.v1.ClaimTribeNameRequest
+	46,  // 68: kith.v1.Tribes.Lost:input_type -> kith.v1.TribeNameLostRequest
+	50,  // 69: kith.v1.Tribes.GraceEnds:input_type -> kith.v1.TribeGraceEndsRequest
+	48,  // 70: kith.v1.Tribes.TellOfEnd:input_type -> kith.v1.TellOfTribeEndRequest
+	52,  // 71: kith.v1.Tribes.RecordsEnd:input_type -> kith.v1.TribeRecordsEndRequest
+	54,  // 72: kith.v1.Tribes.Shows:input_type -> kith.v1.TribeShowsFileRequest
+	56,  // 73: kith.v1.Reports.Send:input_type -> kith.v1.SendReportRequest
+	58,  // 74: kith.v1.Reports.List:input_type -> kith.v1.ListReportsRequest
+	61,  // 75: kith.v1.Reports.Decide:input_type -> kith.v1.DecideReportRequest
+	63,  // 76: kith.v1.Reports.Waiting:input_type -> kith.v1.WaitingReportsRequest
+	67,  // 77: kith.v1.Reports.Notices:input_type -> kith.v1.RemovalNoticesRequest
+	69,  // 78: kith.v1.Reports.Quote:input_type -> kith.v1.QuoteReportedRequest
+	71,  // 79: kith.v1.Reports.MaySend:input_type -> kith.v1.MaySendReportRequest
+	73,  // 80: kith.v1.Reports.Sent:input_type -> kith.v1.ReportSentRequest
+	75,  // 81: kith.v1.Reports.Remove:input_type -> kith.v1.RemoveReportedRequest
+	77,  // 82: kith.v1.Reports.Notify:input_type -> kith.v1.NotifyRemovalRequest
+	65,  // 83: kith.v1.Reports.File:input_type -> kith.v1.FileReportRequest
+	79,  // 84: kith.v1.Reports.Lapse:input_type -> kith.v1.ReportLapsesRequest
+	4,   // 85: kith.v1.Tribes.Create:output_type -> kith.v1.CreateTribeResponse
+	6,   // 86: kith.v1.Tribes.Get:output_type -> kith.v1.GetTribeResponse
+	8,   // 87: kith.v1.Tribes.List:output_type -> kith.v1.ListTribesResponse
+	12,  // 88: kith.v1.Tribes.Change:output_type -> kith.v1.ChangeTribeResponse
+	14,  // 89: kith.v1.Tribes.Dissolve:output_type -> kith.v1.DissolveTribeResponse
+	16,  // 90: kith.v1.Tribes.Restore:output_type -> kith.v1.RestoreTribeResponse
+	18,  // 91: kith.v1.Tribes.Records:output_type -> kith.v1.TribeRecordsResponse
+	21,  // 92: kith.v1.Tribes.CreateGroup:output_type -> kith.v1.CreateTribeGroupResponse
+	23,  // 93: kith.v1.Tribes.Groups:output_type -> kith.v1.TribeGroupsResponse
+	26,  // 94: kith.v1.Tribes.RemoveGroup:output_type -> kith.v1.RemoveTribeGroupResponse
+	28,  // 95: kith.v1.Tribes.Standing:output_type -> kith.v1.TribeStandingResponse
+	30,  // 96: kith.v1.Tribes.Admits:output_type -> kith.v1.TribeAdmitsResponse
+	24,  // 97: kith.v1.Tribes.GroupCard:output_type -> kith.v1.TribeGroupCard
+	33,  // 98: kith.v1.Tribes.Adopt:output_type -> kith.v1.AdoptTribeGroupResponse
+	35,  // 99: kith.v1.Tribes.Review:output_type -> kith.v1.ReviewTribeGroupResponse
+	37,  // 100: kith.v1.Tribes.Detach:output_type -> kith.v1.DetachTribeGroupResponse
+	39,  // 101: kith.v1.Tribes.Belongs:output_type -> kith.v1.BelongsToTribeResponse
+	41,  // 102: kith.v1.Tribes.Room:output_type -> kith.v1.RoomForTribeResponse
+	43,  // 103: kith.v1.Tribes.Holder:output_type -> kith.v1.TribeNameHolderResponse
+	45,  // 104: kith.v1.Tribes.Claim:output_type -> kith.v1.ClaimTribeNameResponse
+	47,  // 105: kith.v1.Tribes.Lost:output_type -> kith.v1.TribeNameLostResponse
+	51,  // 106: kith.v1.Tribes.GraceEnds:output_type -> kith.v1.TribeGraceEndsResponse
+	49,  // 107: kith.v1.Tribes.TellOfEnd:output_type -> kith.v1.TellOfTribeEndResponse
+	53,  // 108: kith.v1.Tribes.RecordsEnd:output_type -> kith.v1.TribeRecordsEndResponse
+	55,  // 109: kith.v1.Tribes.Shows:output_type -> kith.v1.TribeShowsFileResponse
+	57,  // 110: kith.v1.Reports.Send:output_type -> kith.v1.SendReportResponse
+	59,  // 111: kith.v1.Reports.List:output_type -> kith.v1.ListReportsResponse
+	62,  // 112: kith.v1.Reports.Decide:output_type -> kith.v1.DecideReportResponse
+	64,  // 113: kith.v1.Reports.Waiting:output_type -> kith.v1.WaitingReportsResponse
+	68,  // 114: kith.v1.Reports.Notices:output_type -> kith.v1.RemovalNoticesResponse
+	70,  // 115: kith.v1.Reports.Quote:output_type -> kith.v1.QuoteReportedResponse
+	72,  // 116: kith.v1.Reports.MaySend:output_type -> kith.v1.MaySendReportResponse
+	74,  // 117: kith.v1.Reports.Sent:output_type -> kith.v1.ReportSentResponse
+	76,  // 118: kith.v1.Reports.Remove:output_type -> kith.v1.RemoveReportedResponse
+	78,  // 119: kith.v1.Reports.Notify:output_type -> kith.v1.NotifyRemovalResponse
+	66,  // 120: kith.v1.Reports.File:output_type -> kith.v1.FileReportResponse
+	80,  // 121: kith.v1.Reports.Lapse:output_type -> kith.v1.ReportLapsesResponse
+	85,  // [85:122] is the sub-list for method output_type
+	48,  // [48:85] is the sub-list for method input_type
+	48,  // [48:48] is the sub-list for extension type_name
+	48,  // [48:48] is the sub-list for extension extendee
+	0,   // [0:48] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_tribes_tribes_proto_init() }
@@ -6035,7 +6550,7 @@ func file_actors_feature_tribes_tribes_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_tribes_tribes_proto_rawDesc), len(file_actors_feature_tribes_tribes_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   96,
+			NumMessages:   103,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -105,6 +105,39 @@ func (ReportCaseKey) TakeFrom(b Key) (k ReportCaseKey, rest Key) {
 	return k, b
 }
 
+// OperatorCaseKey is the key of a row of OperatorCase.
+type OperatorCaseKey struct {
+	Rank         uint32
+	Id           uint64
+	Conversation uint64
+}
+
+// Row says which rows have such keys.
+func (OperatorCaseKey) Row() *OperatorCase { return nil }
+
+// AppendTo appends the key to the bytes of a longer one.
+func (k OperatorCaseKey) AppendTo(b Key) Key {
+	return b.U32(k.Rank).U64(k.Id).U64(k.Conversation)
+}
+
+// TakeFrom splits off a leading key.
+func (OperatorCaseKey) TakeFrom(b Key) (k OperatorCaseKey, rest Key) {
+	k.Rank, b = b.TakeU32()
+	k.Id, b = b.TakeU64()
+	k.Conversation, b = b.TakeU64()
+	return k, b
+}
+
+// OperatorCaseByRank names the rows whose keys begin so.
+func OperatorCaseByRank(rank uint32) Prefix[OperatorCaseKey] {
+	return Prefix[OperatorCaseKey](Key(nil).U32(rank))
+}
+
+// OperatorCaseByRankId names the rows whose keys begin so.
+func OperatorCaseByRankId(rank uint32, id uint64) Prefix[OperatorCaseKey] {
+	return Prefix[OperatorCaseKey](Key(nil).U32(rank).U64(id))
+}
+
 // CaseCopyKey is the key of a row of CaseCopy.
 type CaseCopyKey struct {
 	Id uint64

@@ -118,6 +118,50 @@ func (x *ShowAccountWebhookRequest) GetSeq() uint64 {
 	return 0
 }
 
+type ShowReportWebhookRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShowReportWebhookRequest) Reset() {
+	*x = ShowReportWebhookRequest{}
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShowReportWebhookRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShowReportWebhookRequest) ProtoMessage() {}
+
+func (x *ShowReportWebhookRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShowReportWebhookRequest.ProtoReflect.Descriptor instead.
+func (*ShowReportWebhookRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ShowReportWebhookRequest) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
 type ShowWebhookResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`                               // "message.sent"
@@ -131,7 +175,7 @@ type ShowWebhookResponse struct {
 
 func (x *ShowWebhookResponse) Reset() {
 	*x = ShowWebhookResponse{}
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[2]
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -143,7 +187,7 @@ func (x *ShowWebhookResponse) String() string {
 func (*ShowWebhookResponse) ProtoMessage() {}
 
 func (x *ShowWebhookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[2]
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -156,7 +200,7 @@ func (x *ShowWebhookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowWebhookResponse.ProtoReflect.Descriptor instead.
 func (*ShowWebhookResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ShowWebhookResponse) GetType() string {
@@ -207,7 +251,7 @@ type WebhookSetting struct {
 
 func (x *WebhookSetting) Reset() {
 	*x = WebhookSetting{}
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[3]
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -219,7 +263,7 @@ func (x *WebhookSetting) String() string {
 func (*WebhookSetting) ProtoMessage() {}
 
 func (x *WebhookSetting) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[3]
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -232,7 +276,7 @@ func (x *WebhookSetting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WebhookSetting.ProtoReflect.Descriptor instead.
 func (*WebhookSetting) Descriptor() ([]byte, []int) {
-	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *WebhookSetting) GetType() Conversation_Type {
@@ -275,7 +319,7 @@ type CheckMessageRequest struct {
 
 func (x *CheckMessageRequest) Reset() {
 	*x = CheckMessageRequest{}
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[4]
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -287,7 +331,7 @@ func (x *CheckMessageRequest) String() string {
 func (*CheckMessageRequest) ProtoMessage() {}
 
 func (x *CheckMessageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[4]
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -300,7 +344,7 @@ func (x *CheckMessageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckMessageRequest.ProtoReflect.Descriptor instead.
 func (*CheckMessageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *CheckMessageRequest) GetConversationId() uint64 {
@@ -343,7 +387,7 @@ type CheckMessageResponse struct {
 
 func (x *CheckMessageResponse) Reset() {
 	*x = CheckMessageResponse{}
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[5]
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -355,7 +399,7 @@ func (x *CheckMessageResponse) String() string {
 func (*CheckMessageResponse) ProtoMessage() {}
 
 func (x *CheckMessageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[5]
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -368,7 +412,7 @@ func (x *CheckMessageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckMessageResponse.ProtoReflect.Descriptor instead.
 func (*CheckMessageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *CheckMessageResponse) GetRefused() bool {
@@ -401,6 +445,8 @@ const file_actors_feature_webhooks_webhooks_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"-\n" +
 	"\x19ShowAccountWebhookRequest\x12\x10\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\",\n" +
+	"\x18ShowReportWebhookRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\xbc\x01\n" +
 	"\x13ShowWebhookResponse\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12$\n" +
@@ -422,11 +468,13 @@ const file_actors_feature_webhooks_webhooks_proto_rawDesc = "" +
 	"\x14CheckMessageResponse\x12\x18\n" +
 	"\arefused\x18\x01 \x01(\bR\arefused\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x12\n" +
-	"\x04busy\x18\x03 \x01(\bR\x04busy2\xa2\x02\n" +
+	"\x04busy\x18\x03 \x01(\bR\x04busy2\x80\x03\n" +
 	"\bWebhooks\x12S\n" +
 	"\x05Check\x12\x1c.kith.v1.CheckMessageRequest\x1a\x1d.kith.v1.CheckMessageResponse\"\r\x8a\xb5\x18\x06\b\x03(\x01@\x01\x90\x02\x01\x12a\n" +
 	"\x04Show\x12\x1b.kith.v1.ShowWebhookRequest\x1a\x1c.kith.v1.ShowWebhookResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12^\n" +
-	"\vShowAccount\x12\".kith.v1.ShowAccountWebhookRequest\x1a\x1c.kith.v1.ShowWebhookResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\vShowAccount\x12\".kith.v1.ShowAccountWebhookRequest\x1a\x1c.kith.v1.ShowWebhookResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12\\\n" +
+	"\n" +
+	"ShowReport\x12!.kith.v1.ShowReportWebhookRequest\x1a\x1c.kith.v1.ShowWebhookResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_webhooks_webhooks_proto_rawDescOnce sync.Once
@@ -440,37 +488,40 @@ func file_actors_feature_webhooks_webhooks_proto_rawDescGZIP() []byte {
 	return file_actors_feature_webhooks_webhooks_proto_rawDescData
 }
 
-var file_actors_feature_webhooks_webhooks_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_actors_feature_webhooks_webhooks_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_actors_feature_webhooks_webhooks_proto_goTypes = []any{
 	(*ShowWebhookRequest)(nil),        // 0: kith.v1.ShowWebhookRequest
 	(*ShowAccountWebhookRequest)(nil), // 1: kith.v1.ShowAccountWebhookRequest
-	(*ShowWebhookResponse)(nil),       // 2: kith.v1.ShowWebhookResponse
-	(*WebhookSetting)(nil),            // 3: kith.v1.WebhookSetting
-	(*CheckMessageRequest)(nil),       // 4: kith.v1.CheckMessageRequest
-	(*CheckMessageResponse)(nil),      // 5: kith.v1.CheckMessageResponse
-	(*Event)(nil),                     // 6: kith.v1.Event
-	(Conversation_Type)(0),            // 7: kith.v1.Conversation.Type
-	(Readers_Kind)(0),                 // 8: kith.v1.Readers.Kind
-	(*Content)(nil),                   // 9: kith.v1.Content
+	(*ShowReportWebhookRequest)(nil),  // 2: kith.v1.ShowReportWebhookRequest
+	(*ShowWebhookResponse)(nil),       // 3: kith.v1.ShowWebhookResponse
+	(*WebhookSetting)(nil),            // 4: kith.v1.WebhookSetting
+	(*CheckMessageRequest)(nil),       // 5: kith.v1.CheckMessageRequest
+	(*CheckMessageResponse)(nil),      // 6: kith.v1.CheckMessageResponse
+	(*Event)(nil),                     // 7: kith.v1.Event
+	(Conversation_Type)(0),            // 8: kith.v1.Conversation.Type
+	(Readers_Kind)(0),                 // 9: kith.v1.Readers.Kind
+	(*Content)(nil),                   // 10: kith.v1.Content
 }
 var file_actors_feature_webhooks_webhooks_proto_depIdxs = []int32{
-	6, // 0: kith.v1.ShowWebhookResponse.event:type_name -> kith.v1.Event
-	3, // 1: kith.v1.ShowWebhookResponse.setting:type_name -> kith.v1.WebhookSetting
-	7, // 2: kith.v1.WebhookSetting.type:type_name -> kith.v1.Conversation.Type
-	8, // 3: kith.v1.WebhookSetting.readers:type_name -> kith.v1.Readers.Kind
-	9, // 4: kith.v1.CheckMessageRequest.content:type_name -> kith.v1.Content
-	3, // 5: kith.v1.CheckMessageRequest.setting:type_name -> kith.v1.WebhookSetting
-	4, // 6: kith.v1.Webhooks.Check:input_type -> kith.v1.CheckMessageRequest
-	0, // 7: kith.v1.Webhooks.Show:input_type -> kith.v1.ShowWebhookRequest
-	1, // 8: kith.v1.Webhooks.ShowAccount:input_type -> kith.v1.ShowAccountWebhookRequest
-	5, // 9: kith.v1.Webhooks.Check:output_type -> kith.v1.CheckMessageResponse
-	2, // 10: kith.v1.Webhooks.Show:output_type -> kith.v1.ShowWebhookResponse
-	2, // 11: kith.v1.Webhooks.ShowAccount:output_type -> kith.v1.ShowWebhookResponse
-	9, // [9:12] is the sub-list for method output_type
-	6, // [6:9] is the sub-list for method input_type
-	6, // [6:6] is the sub-list for extension type_name
-	6, // [6:6] is the sub-list for extension extendee
-	0, // [0:6] is the sub-list for field type_name
+	7,  // 0: kith.v1.ShowWebhookResponse.event:type_name -> kith.v1.Event
+	4,  // 1: kith.v1.ShowWebhookResponse.setting:type_name -> kith.v1.WebhookSetting
+	8,  // 2: kith.v1.WebhookSetting.type:type_name -> kith.v1.Conversation.Type
+	9,  // 3: kith.v1.WebhookSetting.readers:type_name -> kith.v1.Readers.Kind
+	10, // 4: kith.v1.CheckMessageRequest.content:type_name -> kith.v1.Content
+	4,  // 5: kith.v1.CheckMessageRequest.setting:type_name -> kith.v1.WebhookSetting
+	5,  // 6: kith.v1.Webhooks.Check:input_type -> kith.v1.CheckMessageRequest
+	0,  // 7: kith.v1.Webhooks.Show:input_type -> kith.v1.ShowWebhookRequest
+	1,  // 8: kith.v1.Webhooks.ShowAccount:input_type -> kith.v1.ShowAccountWebhookRequest
+	2,  // 9: kith.v1.Webhooks.ShowReport:input_type -> kith.v1.ShowReportWebhookRequest
+	6,  // 10: kith.v1.Webhooks.Check:output_type -> kith.v1.CheckMessageResponse
+	3,  // 11: kith.v1.Webhooks.Show:output_type -> kith.v1.ShowWebhookResponse
+	3,  // 12: kith.v1.Webhooks.ShowAccount:output_type -> kith.v1.ShowWebhookResponse
+	3,  // 13: kith.v1.Webhooks.ShowReport:output_type -> kith.v1.ShowWebhookResponse
+	10, // [10:14] is the sub-list for method output_type
+	6,  // [6:10] is the sub-list for method input_type
+	6,  // [6:6] is the sub-list for extension type_name
+	6,  // [6:6] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_webhooks_webhooks_proto_init() }
@@ -488,7 +539,7 @@ func file_actors_feature_webhooks_webhooks_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_webhooks_webhooks_proto_rawDesc), len(file_actors_feature_webhooks_webhooks_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -30,6 +30,9 @@ func NoticeKey(n *pb.PostNotice) pb.PostNoticeKey {
 	return pb.PostNoticeKey{Conversation: n.ConversationId, Post: n.Seq | which<<entity.NumberBits}
 }
 
+// Invitations has those that the user has not answered. The feature groups writes it.
+var Invitations = entity.TableBy[pb.InvitationKey]()
+
 // follows yields the conversations that the user is in.
 func follows(v *entity.View, yield func(entity.Follow) bool) {
 	for key, d := range Dialogs.Scan(v, nil) {

@@ -153,7 +153,7 @@ func TestTheConsoleShowsNoContentAndRecordsEachLook(t *testing.T) {
 		got = append(got, strings.TrimSpace(i.Reason+" "+i.About))
 	}
 	want := []string{
-		"listed users", "looked at a user u:bob", "listed conversations", "looked at the members of a conversation c:" + talk.String(),
+		"listed users", "looked at a user u:bob", "listed reports", "listed conversations", "looked at the members of a conversation c:" + talk.String(),
 		"listed people who may be too young", "watched who does what, without content",
 	}
 	if !slices.Equal(got, want) || list.Inspections[0].Operator == "" {

@@ -27,7 +27,7 @@ func (n *Node) openConsole(socket string) httpapi.Console {
 		Server: console.Server{
 			Name: machine, Version: Version, Started: time.Now().UTC(), Tenants: slices.Sorted(maps.Keys(n.Config.Tenants)), Socket: socket, Mailbox: n.Config.Mailbox != nil,
 		},
-		Host: n.Host, Admin: Operator{n}, Notices: n.Notices, Log: n.logged, Webhooks: n.Webhooks, BackupDir: n.BackupDir, Settings: n.settings, Mailbox: n.Config.Mailbox,
+		Host: n.Host, Admin: Operator{n}, Notices: n.Notices, Log: n.logged, Webhooks: n.Webhooks, Depot: n.Depot, BackupDir: n.BackupDir, Settings: n.settings, Mailbox: n.Config.Mailbox,
 		Monitor: monitor.Open(filepath.Join(n.Config.DataDir, datadir.FiguresFile), n.Metrics, n.Log, time.Now),
 	}
 	return httpapi.Console{Files: web.Console(), Questions: n.Console.Questions(), Now: steady}

@@ -288,6 +288,7 @@ func (n *Node) wire(registry *entity.Registry, hub *session.Hub) error {
 	}
 	n.Host.Register(n.Metrics)
 	n.Metrics.MustRegister(n.DB.Collector(), n.purger.collector(), n.storedFiles())
+	n.Metrics.MustRegister(n.waitingReports()...)
 	socket, err := n.Config.OperatorSocket()
 	if err != nil {
 		return err

@@ -1,5 +1,5 @@
 // Package console answers the questions of the page for operators (web/src/console). Package httpapi
-// decides who may ask. No answer has the content of a message, each look at data about people is recorded
+// decides who may ask. No answer has the content of a message, unless it was reported to the operator. Each look at data about people is recorded
 // before it is answered, and no question costs more in a larger store.
 package console
 
@@ -9,6 +9,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/host"
+	"kith/gateway/files"
 	"kith/gateway/httpapi"
 	"kith/gateway/monitor"
 	"kith/gateway/signin"
@@ -43,6 +44,7 @@ type Console struct {
 	Monitor   *monitor.Monitor
 	Log       *monitor.Log
 	Webhooks  *webhooks.Worker
+	Depot     *files.Depot
 	BackupDir string
 	Settings  func() []Setting
 	Mailbox   *signin.Mailbox // may be nil
@@ -66,6 +68,10 @@ func (c *Console) Questions() map[string]httpapi.Question {
 		"user/age":             httpapi.Asks(c.correctAge),
 		"user/dismiss-reports": httpapi.Asks(c.dismissReports),
 		"ages":                 httpapi.Asks(c.doubted),
+		"reports":              httpapi.Asks(c.reports),
+		"reports/case":         httpapi.Asks(c.report),
+		"reports/file":         httpapi.Asks(c.reportedFile),
+		"reports/decide":       httpapi.Asks(c.decide),
 		"conversations":        httpapi.Asks(c.conversations),
 		"conversation":         httpapi.Asks(c.conversation),
 		"live":                 httpapi.Asks(c.live),
@@ -109,7 +115,8 @@ func (c *Console) overview(_ string, req OverviewRequest) (o Overview, err error
 		if s, _ := c.Webhooks.Status(number); s.Failures > 0 {
 			o.Notices = append(o.Notices, monitor.Notice{What: "The webhook of " + name + " fails", Why: s.Host + ": " + s.Error + ".", Page: "webhooks", Tenant: name})
 		}
-		o.Notices = append(o.Notices, tenant{Console: c, name: name, number: number}.ageNotices()...)
+		t := tenant{Console: c, name: name, number: number}
+		o.Notices = append(append(o.Notices, t.reportNotices()...), t.ageNotices()...)
 	}
 	switch o.DeadLetters, err = c.Host.CountDeadLetters(maxCounted); {
 	case err != nil: // The rest is needed most when the store is damaged.

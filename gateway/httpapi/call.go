@@ -68,6 +68,9 @@ func (d *Door) await(c *entity.Call, size int) (proto.Message, *problem) {
 
 // awaitFor is await for a call that counts against the limits of somebody else than its caller.
 func (d *Door) awaitFor(user limit.User, c *entity.Call, size int) (proto.Message, *problem) {
+	if refused := d.requests.Guess(c, d.policy(c.Caller.Tenant), d.now); refused != nil {
+		return nil, refusal(refused)
+	}
 	size += c.Method.Borrows
 	if refused := d.requests.Hold(user, size); refused != nil {
 		return nil, refusal(refused)

@@ -34,6 +34,30 @@ func TestTheRequestLimit(t *testing.T) {
 	}
 }
 
+func TestUsernamesCannotBeTriedQuickly(t *testing.T) {
+	w := start(t, nil)
+	tries := func(method, body string, times int) (heard int) {
+		for range times {
+			if resp, _ := do(t, w.request(t, method, body)); resp.StatusCode != http.StatusTooManyRequests {
+				heard++
+			}
+		}
+		return heard
+	}
+	if n := tries("Profiles.Find", `{"username":"someone"}`, 50) + tries("Search.Names", `{"words":" @\u212aim "}`, 50) + tries("Profiles.ClaimName", `{"username":"someone"}`, 1); n != 90 {
+		t.Errorf("%d tries were heard, want 90", n)
+	}
+	if n := tries("Search.Names", `{"words":"ann lee"}`, 1) + tries("Search.Names", `{"words":"аня"}`, 1) + tries("Search.Names", `{"words":"ann","cursor":"1.1"}`, 1); n != 3 {
+		t.Errorf("%d of 3 searches that try no username were heard", n)
+	}
+	w.mu.Lock()
+	w.clock = w.clock.Add(10 * time.Second)
+	w.mu.Unlock()
+	if n := tries("Profiles.Find", `{"username":"someone"}`, 10); n != 5 {
+		t.Errorf("%d tries were heard after ten seconds, want 5", n)
+	}
+}
+
 // get requests the index page on a connection and keeps the connection open.
 func get(tb testing.TB, c net.Conn, field string) {
 	tb.Helper()

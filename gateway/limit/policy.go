@@ -19,6 +19,10 @@ var (
 		In:    map[string]int{"dev": 0, "bench": 0},
 		About: "is how many requests a user may make at once. 120: when a client starts, it requests everything that it shows.",
 		Check: someBurst})
+	guessesPerMinute = entity.NewCount("name_lookups_per_minute", 30, entity.Setting[int]{Unit: "requests", Least: 0, Most: 100_000,
+		In: map[string]int{"bench": 0},
+		About: "bounds how often a user finds out whether somebody has a username, after three times as many at once; 0: no limit. " +
+			"30: enough to type into a search, and slow for whoever wants a list of everybody."})
 )
 
 func someBurst(p *entity.Policy, burst int) error {

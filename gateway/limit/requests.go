@@ -73,17 +73,36 @@ const (
 // Requests limits each user to their tenant's request rate with a token bucket, over all of
 // their connections and all protocols. It is safe for concurrent use.
 type Requests struct {
-	buckets Buckets[User]
-	held    held
+	buckets, guesses Buckets[User]
+	held             held
 }
 
 // NewRequests returns Requests without any users.
-func NewRequests() *Requests { return &Requests{buckets: NewBuckets[User]()} }
+func NewRequests() *Requests {
+	return &Requests{buckets: NewBuckets[User](), guesses: NewBuckets[User]()}
+}
 
 // Take takes one token from a user's bucket. If the bucket is empty, it returns how
 // long it takes until there is a token; otherwise it returns zero.
 func (r *Requests) Take(u User, p *entity.Policy, now time.Time) (wait time.Duration) {
 	return r.buckets.Take(u, rateOf(u, p), now)
+}
+
+// guessesAtOnce is the number of minutes whose lookups can be made together: a search asks at each pause of typing.
+const guessesAtOnce = 3
+
+var errGuesses = entity.Errorf(entity.Exhausted, "you have looked for many names; wait a few seconds")
+
+// Guess counts a call that tries a username, or refuses it. A server key acts for many people, and has only its own limit.
+func (r *Requests) Guess(c *entity.Call, p *entity.Policy, now func() time.Time) *entity.Error {
+	if !c.Guesses() || c.Caller.Key() != "" {
+		return nil
+	}
+	rate := Per(guessesPerMinute.Of(p), time.Minute)
+	if rate.Burst *= guessesAtOnce; r.guesses.Take(UserOf(c.Caller), rate, now()) > 0 {
+		return errGuesses
+	}
+	return nil
 }
 
 // Charge takes the tokens that a request costs in addition to its first one. Call it after

@@ -82,6 +82,17 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "Most notifications of {{ $labels.tenant }} do not reach {{ $labels.provider }}. The label outcome says why."}
 
+      - alert: KithGraveReportWaits
+        expr: kith_reports_waiting{grave="true"} > 0
+        labels: {severity: warning}
+        annotations: {summary: "A report in {{ $labels.tenant }} is about danger to a child, or something illegal. The console has it."}
+
+      - alert: KithReportsWait
+        expr: kith_reports_waiting{grave="false"} > 0
+        for: 1d
+        labels: {severity: warning}
+        annotations: {summary: "Reports in {{ $labels.tenant }} wait for you. The console has them."}
+
       - alert: KithFileStoreDown
         expr: increase(kith_files_problems_total{problem="store_down"}[5m]) > 0
         for: 6m

@@ -46,7 +46,7 @@ func (w *Worker) hire(e errand, target *pb.PushTarget) {
 	c := &courier{errand: e, tenant: w.tenants[e.tenant]}
 	switch {
 	case c.tenant == nil || w.crew.Working().Err() != nil:
-	case !w.enter(c, laneKey{e.tenant, target.Provider, target.Service}):
+	case !w.enter(c, laneOf(e.tenant, target)):
 		w.metrics.count(c.tenant, target.Provider, crowded)
 	default:
 		w.couriers[e] = c
@@ -97,7 +97,7 @@ func (w *Worker) attempt(c *courier) *pb.SettlePushRequest {
 	if composed.GetNotice() == nil {
 		return nil
 	}
-	if to := composed.Target; c.lane.key != (laneKey{c.errand.tenant, to.Provider, to.Service}) {
+	if to := composed.Target; c.lane.key != laneOf(c.errand.tenant, to) {
 		// The device has another token now. Its provider must not use the room of this one, or spoil its name.
 		w.dispatch(c.errand.tenant, c.user, []*pb.PushTarget{to})
 		return nil

@@ -3,6 +3,7 @@ package push
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"kith/actors/entity"
@@ -56,9 +57,19 @@ type laneKey struct {
 	service  string
 }
 
+// edge is the domain of the service of Microsoft Edge. Its many hosts are one lane, or users could make up lanes that are known.
+const edge = ".notify.windows.com"
+
+func laneOf(t entity.Tenant, to *pb.PushTarget) laneKey {
+	if strings.HasSuffix(to.Service, edge) {
+		return laneKey{t, to.Provider, edge}
+	}
+	return laneKey{t, to.Provider, to.Service}
+}
+
 // isKnown reports whether the operator or a maker of browsers runs the provider, so that no user can make it slow.
 func (k laneKey) isKnown() bool {
-	return k.provider != pb.PushAddress_WEB_PUSH || slices.Contains([]string{"fcm.googleapis.com", "updates.push.services.mozilla.com", "web.push.apple.com"}, k.service)
+	return k.provider != pb.PushAddress_WEB_PUSH || slices.Contains([]string{"fcm.googleapis.com", "updates.push.services.mozilla.com", "web.push.apple.com", edge}, k.service)
 }
 
 // slots has an element for each place that is taken.

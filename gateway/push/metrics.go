@@ -24,6 +24,7 @@ const (
 
 type metrics struct {
 	attempts       *prometheus.CounterVec
+	givenUp        prometheus.Counter
 	took           prometheus.Histogram
 	waiting        prometheus.Gauge
 	slowed, unread prometheus.Counter
@@ -44,6 +45,9 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		slowed: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "kith_push_slowed_total", Help: "Notifications that wait because their device has had max_unanswered_pushes without connecting.",
 		}),
+		givenUp: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "kith_push_given_up_total", Help: "Notifications that were dropped unsent: after a day, or because their device was owed 50 later ones.",
+		}),
 		unread: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "kith_push_unread_total", Help: "Times that a conversation or a receiver could not be asked what to push.",
 		}),
@@ -51,7 +55,7 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 			Name: "kith_push_glances_total", Help: "Conversations whose unread messages were counted for a badge.",
 		}),
 	}
-	return m, errors.Join(r.Register(m.attempts), r.Register(m.took), r.Register(m.waiting), r.Register(m.slowed), r.Register(m.unread), r.Register(m.glances))
+	return m, errors.Join(r.Register(m.attempts), r.Register(m.took), r.Register(m.waiting), r.Register(m.slowed), r.Register(m.unread), r.Register(m.glances), r.Register(m.givenUp))
 }
 
 func (m *metrics) count(t *tenant, p pb.PushAddress_Provider, outcome string) {

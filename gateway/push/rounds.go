@@ -46,6 +46,11 @@ func (*Worker) Wants(entity.Tenant) bool { return true }
 
 // Handle implements host.Follower.
 func (w *Worker) Handle(e entity.Entry, done func(error)) {
+	if e.Type == w.givenUpType {
+		w.metrics.givenUp.Inc()
+		go done(nil) // It ends when done returns.
+		return
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	l, waits := w.lines[e.Ref]

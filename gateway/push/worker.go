@@ -51,17 +51,18 @@ type Node interface {
 
 // A Worker sends the notifications of all tenants. It implements host.Follower. Events wait until Serve is called.
 type Worker struct {
-	deps       Deps
-	net        *network
-	metrics    *metrics
-	byName     map[string]*tenant
-	words      map[string]func(string) string // by language
-	sentType   uint32                         // the number of MessageSent
-	badges     badges
-	node       Node // set by Serve
-	inFlight   slots
-	ready      chan *line // lines whose round can begin; each has an event, so there is always room
-	attemptFor time.Duration
+	deps        Deps
+	net         *network
+	metrics     *metrics
+	byName      map[string]*tenant
+	words       map[string]func(string) string // by language
+	sentType    uint32                         // the number of MessageSent
+	givenUpType uint32                         // and that of PushGivenUp
+	badges      badges
+	node        Node // set by Serve
+	inFlight    slots
+	ready       chan *line // lines whose round can begin; each has an event, so there is always room
+	attemptFor  time.Duration
 
 	crew *crew.Crew
 
@@ -89,7 +90,7 @@ func New(deps Deps) (*Worker, error) {
 	w := &Worker{
 		deps: deps, net: newNetwork(deps), byName: map[string]*tenant{}, attemptFor: attemptTimeout,
 		words:    map[string]func(string) string{"ru": policies.Words("ru"), "zh": policies.Words("zh")},
-		sentType: proto.GetExtension((&pb.MessageSent{}).ProtoReflect().Descriptor().Options(), pb.E_Event).(*pb.EventType).Number,
+		sentType: numberOf(&pb.MessageSent{}), givenUpType: numberOf(&pb.PushGivenUp{}),
 		inFlight: make(slots, maxInFlight), ready: make(chan *line, entity.MaxTogether),
 		lines: map[entity.Ref]*line{}, couriers: map[errand]*courier{}, lanes: map[laneKey]*lane{},
 	}
@@ -112,6 +113,10 @@ func New(deps Deps) (*Worker, error) {
 	}
 	w.crew = crew.New(deps.Log)
 	return w, err
+}
+
+func numberOf(event proto.Message) uint32 {
+	return proto.GetExtension(event.ProtoReflect().Descriptor().Options(), pb.E_Event).(*pb.EventType).Number
 }
 
 // Serve begins to send. Call it once.

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"kith/actors/entity"
 	"kith/actors/pb"
 )
 
@@ -110,6 +111,29 @@ func TestEndpointsThatHangTakeNoRoomFromKnownProviders(t *testing.T) {
 		if !w.isPrompt(c.lane) {
 			t.Errorf("%v is doubted because of requests that were never made", key)
 		}
+	}
+}
+
+func TestTheHostsOfEdgeAreOneKnownLane(t *testing.T) {
+	lane := func(host string) laneKey {
+		return laneOf(1, &pb.PushTarget{Provider: pb.PushAddress_WEB_PUSH, Service: host})
+	}
+	if edge := lane("wns2-par02p.notify.windows.com"); !edge.isKnown() || edge != lane("made-up.notify.windows.com") {
+		t.Errorf("the lane of Edge is %v, want one that is known, for all its hosts", edge)
+	}
+	for _, host := range []string{"a.notify.windows.com:81", "evilnotify.windows.com", "a.notify.windows.com.evil.example"} {
+		if lane(host).isKnown() {
+			t.Errorf("%s is known", host)
+		}
+	}
+}
+
+func TestWhatIsGivenUpIsCounted(t *testing.T) {
+	w := newWorld(t, Config{}, nil)
+	done := make(chan error, 1)
+	w.worker.Handle(entity.Entry{Ref: entity.User(1, "bob"), Seq: 1, Type: numberOf(&pb.PushGivenUp{})}, func(err error) { done <- err })
+	if must(t, wait(t, done)); valueOf(w.worker.metrics.givenUp) != 1 {
+		t.Errorf("%v were counted, want 1", valueOf(w.worker.metrics.givenUp))
 	}
 }
 

@@ -225,6 +225,9 @@ func (s *Session) rpc(id uint32, req *protocol.RPCRequest) {
 	if refusal == nil && s.overfull() {
 		refusal = errUnread
 	}
+	if refusal == nil {
+		refusal = s.hub.Requests.Guess(call, s.policy, s.hub.Now)
+	}
 	if refusal != nil {
 		s.answer(id, m, entity.Result{Err: refusal})
 		return

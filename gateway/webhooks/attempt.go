@@ -20,9 +20,10 @@ import (
 )
 
 const (
-	// showMethod and showAccountMethod return an event as it is to be sent.
+	// These methods return an event as it is to be sent.
 	showMethod        = "Webhooks.Show"
 	showAccountMethod = "Webhooks.ShowAccount"
+	showReportMethod  = "Webhooks.ShowReport"
 
 	// attemptTimeout bounds an attempt, from reading the event to the end of the
 	// response. 10 s: an endpoint that needs longer should respond first and process
@@ -78,8 +79,11 @@ func (w *Worker) read(ctx context.Context, event entity.Entry) (*pb.ShowWebhookR
 		Method: w.show, To: event.Ref, Caller: entity.Caller{Tenant: event.Ref.Tenant},
 		Req: &pb.ShowWebhookRequest{ConversationId: event.Ref.ID, Seq: event.Seq},
 	}
-	if event.Ref.Kind == pb.Kind_USER {
+	switch event.Ref.Kind {
+	case pb.Kind_USER:
 		call.Method, call.Req = w.showAccount, &pb.ShowAccountWebhookRequest{Seq: event.Seq}
+	case pb.Kind_NAME:
+		call.Method, call.Req = w.showReport, &pb.ShowReportWebhookRequest{Seq: event.Seq}
 	}
 	shown, err := inward.Await[*pb.ShowWebhookResponse](ctx, inward.Submit(w.node, call))
 	if err != nil {

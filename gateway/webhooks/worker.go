@@ -68,6 +68,7 @@ type Worker struct {
 	config      Config
 	show        *entity.Method // reads an event
 	showAccount *entity.Method // reads one of a user
+	showReport  *entity.Method // reads one of a tenant
 	guarded     *http.Transport
 	open        *http.Transport // may also connect to addresses that are not public
 	metrics     *metrics
@@ -139,7 +140,7 @@ func New(cfg Config) (*Worker, error) {
 	if w.show = cfg.Registry.ByName(showMethod); w.show == nil {
 		return nil, fmt.Errorf("no feature has the method %s", showMethod)
 	}
-	w.showAccount = cfg.Registry.ByName(showAccountMethod) // The same feature has it.
+	w.showAccount, w.showReport = cfg.Registry.ByName(showAccountMethod), cfg.Registry.ByName(showReportMethod) // The same feature has them.
 	for name, hook := range cfg.Webhooks {
 		if !hook.Set() {
 			continue

@@ -5,6 +5,7 @@ import { stories } from './story.mjs';
 import { shared } from './world.mjs';
 import './town.test.mjs'; // First, because it waits longest.
 import './tribes.test.mjs';
+import './reports.test.mjs';
 import './albums.test.mjs';
 import './gatherings.test.mjs';
 import './feed.test.mjs';

@@ -2,6 +2,9 @@ package albums
 
 import (
 	"cmp"
+	"encoding/binary"
+	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -14,6 +17,8 @@ import (
 const (
 	// maxItems bounds an album, so that one Step or query can read all its rows.
 	maxItems = 500
+	// maxItemsOfGuest bounds what somebody adds to the album of another, so that there is room for the others.
+	maxItemsOfGuest = maxItems / 5
 	// maxCaptionChars bounds a caption: a few sentences.
 	maxCaptionChars = 300
 )
@@ -26,19 +31,25 @@ func add(tx *entity.Tx, req *pb.AddToAlbumRequest) (*pb.AddToAlbumResponse, erro
 	if err := a.mayAdd(tx); err != nil {
 		return nil, err
 	}
+	all := a.rows(tx)
 	switch n := len(req.Items); {
 	case n == 0 || n > conversation.MaxAdded:
 		return nil, entity.Errorf(entity.Invalid, "add 1 to %d pictures or films at a time", conversation.MaxAdded)
-	case len(a.rows(tx))+n > maxItems:
+	case len(all)+n > maxItems:
 		return nil, entity.Errorf(entity.TooLarge, "an album has at most %d pictures and films; begin another one", maxItems)
+	case !a.made() && len(slices.DeleteFunc(all, func(one item) bool { return !a.Added(one.AlbumEntry) }))+n > maxItemsOfGuest:
+		return nil, entity.Errorf(entity.TooLarge, "you can add at most %d pictures and films to the album of somebody else; begin one of your own", maxItemsOfGuest)
 	}
-	added, err := accept(tx, req.Items)
+	added, err := accept(tx, req.Seq, req.Items)
 	if err != nil {
 		return nil, err
 	}
 	row, resp := a.CloneVT(), &pb.AddToAlbumResponse{}
 	var refs []string
 	for _, entry := range added {
+		if slices.Contains(row.Barred, entry.Fingerprint) {
+			return nil, entity.Errorf(entity.Denied, "this picture or film was removed from the album, and cannot be added again")
+		}
 		row.LastId++
 		entry.By, entry.At = a.reader.Member().Number, tx.Now().UnixMilli()
 		conversation.AlbumEntries.Put(tx, pb.AlbumEntryKey{Seq: req.Seq, Id: row.LastId}, entry)
@@ -63,7 +74,7 @@ func (a album) mayAdd(v entity.Viewer) error {
 }
 
 // accept returns the rows for items, with what the server knows about their files. It asks the uploader once.
-func accept(tx *entity.Tx, given []*pb.Album_Item) ([]*pb.AlbumEntry, error) {
+func accept(tx *entity.Tx, album uint64, given []*pb.Album_Item) ([]*pb.AlbumEntry, error) {
 	added, bare := make([]*pb.AlbumEntry, len(given)), make([]*pb.Album_Item, len(given))
 	for i, item := range given {
 		content := conversation.ContentOf(item)
@@ -84,8 +95,15 @@ func accept(tx *entity.Tx, given []*pb.Album_Item) ([]*pb.AlbumEntry, error) {
 	if err != nil {
 		return nil, err
 	}
+	refs := conversation.Files(all)
+	own, err := entity.Ask[*pb.DescribeFilesResponse](tx, &pb.DescribeFilesRequest{Refs: refs}) // Accept has got the answer.
+	if err != nil {
+		return nil, err
+	}
 	for i, entry := range added {
 		entry.Item = all.GetAlbum().Items[i]
+		file := own.Files[slices.Index(refs, cmp.Or(entry.Item.GetImage().GetMedia(), entry.Item.GetVideo().GetMedia()).Ref)]
+		entry.Fingerprint = binary.BigEndian.Uint64(tx.Seal("album items", fmt.Sprint(tx.Self().ID, album), file.Content))
 	}
 	return added, nil
 }
@@ -198,6 +216,9 @@ func remove(tx *entity.Tx, req *pb.RemoveAlbumItemRequest) (*pb.RemoveAlbumItemR
 			conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_ALBUM_ITEM_REMOVED, UserId: conversation.Name(tx, entry.By), Seq: req.Seq})
 		}
 	}
+	if !theirs || entry.PleadedAt != 0 {
+		bar(tx, key, entry)
+	}
 	takeOut(tx, key, entry, pb.RemovalPlea_REMOVED)
 	return &pb.RemoveAlbumItemResponse{}, nil
 }
@@ -206,9 +227,19 @@ func remove(tx *entity.Tx, req *pb.RemoveAlbumItemRequest) (*pb.RemoveAlbumItemR
 func reported(tx *entity.Tx, req *pb.RemoveReportedRequest) error {
 	key := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}
 	if entry, ok := conversation.AlbumEntries.Get(tx, key); ok {
+		bar(tx, key, entry)
 		takeOut(tx, key, entry, pb.RemovalPlea_REMOVED)
 	}
 	return nil
+}
+
+// bar keeps the file of an item out of its album from now on, also if it is uploaded again.
+func bar(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry) {
+	if album := (pb.AlbumSettingsKey{Seq: key.Seq}); albums.Has(tx, album) {
+		row := albums.Edit(tx, album)
+		row.Barred = append(row.Barred[max(0, len(row.Barred)+1-maxItems):], entry.Fingerprint)
+		albums.Put(tx, album, row)
+	}
 }
 
 // takeOut deletes an item, and ends the pleas about it.

@@ -23,7 +23,7 @@ const (
 	// hiddenPart says that all pleas together hide or remove a quarter of an album, and at least one item. Of what
 	// one person has added they take a quarter, or hiddenByOne: otherwise a troll could pad an album to make its quarter larger.
 	hiddenPart = 4
-	// maxPleasOfOne bounds the pleas of one person in an album, and maxPleas those of all, which each reading scans.
+	// maxPleasOfOne bounds the pleas of one person in an album, and maxPleas those of all, which each reading scans: see makeRoom.
 	maxPleasOfOne = 30
 	maxPleas      = 300
 	// maxModerators bounds the moderators who get a notice of a plea.
@@ -75,7 +75,7 @@ func (a album) believes(tx *entity.Tx, entry *pb.AlbumEntry) (bool, error) {
 			}
 		}
 	}
-	if theirs >= maxPleasOfOne || all >= maxPleas {
+	if theirs >= maxPleasOfOne || all >= maxPleas && !a.makeRoom(tx, theirs) {
 		return false, entity.Errorf(entity.TooLarge, "there are too many requests about this album; report it to the moderators instead")
 	}
 	var whole, uploader loss
@@ -91,6 +91,27 @@ func (a album) believes(tx *entity.Tx, entry *pb.AlbumEntry) (bool, error) {
 		count(by, true)
 	}
 	return hid < hiddenByOne && whole.mayGrow(1) && uploader.mayGrow(hiddenByOne), nil
+}
+
+// makeRoom deletes a plea of whoever has most, if that leaves them more than the caller has, and reports whether it has. So
+// a few accounts cannot use up an album. A plea that has hidden something stays, because it counts against hiddenByOne.
+func (a album) makeRoom(tx *entity.Tx, ofCaller int) bool {
+	var spare []pb.RemovalPleaKey
+	of := map[uint64]int{}
+	for key, plea := range pleas.Scan(tx, pb.RemovalPleaBySeq(a.post.Seq)) {
+		if of[key.User]++; !plea.Hid || plea.State == pb.RemovalPlea_REMOVED {
+			spare = append(spare, key)
+		}
+	}
+	if len(spare) == 0 {
+		return false
+	}
+	goes := slices.MaxFunc(spare, func(x, y pb.RemovalPleaKey) int { return of[x.User] - of[y.User] })
+	if of[goes.User] <= ofCaller+1 {
+		return false
+	}
+	pleas.Delete(tx, goes)
+	return true
 }
 
 // A loss says how many of some items pleas have hidden or removed.
@@ -193,6 +214,7 @@ func lapse(tx *entity.Tx, req *pb.PleasLapseRequest) (*pb.PleasLapseResponse, er
 		row := albums.Edit(tx, album)
 		row.Lapsed = append(row.Lapsed, entry.By)
 		albums.Put(tx, album, row)
+		bar(tx, key, entry)
 		takeOut(tx, key, entry, pb.RemovalPlea_LAPSED)
 	default:
 		showAgain(tx, key)

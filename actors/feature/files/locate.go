@@ -30,6 +30,8 @@ func locate(v *entity.View, req *pb.LocateFileRequest) (*pb.LocateFileResponse, 
 // seenAt returns an error unless the caller may see a file at a place. name is what it is called there.
 func seenAt(v *entity.View, at *pb.FilePlace, owner uint64) (name string, err error) {
 	switch {
+	case v.Caller().IsTenant() && (at.UserId != "" || at.Seq != 0): // A key that moderates gets what was reported, and reads nothing else.
+		return "", noFile()
 	case at.UserId != "":
 		card := user.Cards(v, []user.Wanted{{UserID: at.UserId, Via: at.ConversationId}})[0]
 		if card.Err != nil {

@@ -169,7 +169,7 @@ func describe(v *entity.View, req *pb.DescribeFilesRequest) (*pb.DescribeFilesRe
 		if held(v, f) {
 			facts.Blur = nil // It would stay in the message if the scanner refuses the picture.
 		}
-		resp.Files = append(resp.Files, &pb.OwnFile{Name: f.Name, Facts: facts})
+		resp.Files = append(resp.Files, &pb.OwnFile{Name: f.Name, Facts: facts, Content: f.Content})
 	}
 	return resp, nil
 }

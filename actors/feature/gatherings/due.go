@@ -127,18 +127,27 @@ func (d date) forget(tx *entity.Tx, most int) (left int) {
 	return most - len(members)
 }
 
-// tell begins to tell all who may come on some dates, each only of their earliest. Without a reason nobody is told anything,
-// but whoever may not read the gathering any more loses their answer.
+// tell begins to tell all who may come on some dates, each only of their earliest.
 func (g gathering) tell(tx *entity.Tx, why pb.PostNotice_Why, dates ...uint32) {
+	g.walk(tx, &pb.TellGatheredRequest{Why: why}, dates)
+}
+
+// unseatOthers begins to withdraw the answers of those who may not read the gathering any more. Nobody is told.
+func (g gathering) unseatOthers(tx *entity.Tx) {
+	g.walk(tx, &pb.TellGatheredRequest{Unseat: true}, g.coming(tx))
+}
+
+func (g gathering) walk(tx *entity.Tx, req *pb.TellGatheredRequest, dates []uint32) {
 	dates = slices.DeleteFunc(slices.Clone(dates), func(number uint32) bool { return !tallies.Has(tx, g.on(number).tallyKey()) })
 	if slices.Reverse(dates); len(dates) > 0 { // So the earlier dates are always among those that are left.
-		tx.Continue(&pb.TellGatheredRequest{Seq: g.seq, Dates: dates, Why: why})
+		req.Seq, req.Dates = g.seq, dates
+		tx.Continue(req)
 	}
 }
 
 func tellPage(tx *entity.Tx, req *pb.TellGatheredRequest) (*pb.TellGatheredResponse, error) {
 	g, ok := load(tx, req.Seq)
-	if !ok || len(req.Dates) == 0 {
+	if !ok || len(req.Dates) == 0 || req.Unseat == (req.Why != 0) {
 		return &pb.TellGatheredResponse{}, nil
 	}
 	d, err := g.date(req.Dates[0])
@@ -150,7 +159,7 @@ func tellPage(tx *entity.Tx, req *pb.TellGatheredRequest) (*pb.TellGatheredRespo
 	case req.Why == pb.PostNotice_CALLED_OFF: // Also who may not read it any more must not come in vain.
 	case !d.comes(tx) || !conversation.Stands(tx, g.seq):
 		members = nil
-	case req.Why == 0:
+	case req.Unseat:
 		d.keepReaders(tx, members)
 		members = nil
 	default:
@@ -165,7 +174,7 @@ func tellPage(tx *entity.Tx, req *pb.TellGatheredRequest) (*pb.TellGatheredRespo
 	case len(next.Dates) == 0:
 	case req.Why == pb.PostNotice_RESCHEDULED:
 		tx.TellAt(walkOf(next), tx.Soon(), next)
-	case req.Why == 0:
+	case req.Unseat:
 		tx.TellAtUnsigned(walkOf(next), tx.Soon(), next)
 	default: // Each of the others happens once to a date.
 		tx.Continue(next)
@@ -184,7 +193,7 @@ func walkOf(req *pb.TellGatheredRequest) entity.Key {
 
 // page returns the next members whom a request concerns, and the request for those after them.
 func (d date) page(tx *entity.Tx, req *pb.TellGatheredRequest) (members []*pb.Member, next *pb.TellGatheredRequest) {
-	next = &pb.TellGatheredRequest{Seq: req.Seq, Dates: req.Dates[1:], Why: req.Why}
+	next = &pb.TellGatheredRequest{Seq: req.Seq, Dates: req.Dates[1:], Why: req.Why, Unseat: req.Unseat}
 	last, looked := d.ticketKey(pb.Attendance_State(req.State), req.Ticket), 0
 	for key, ticket := range tickets.ScanAfter(tx, pb.GatheringTicketBySeqDate(d.of.seq, d.number), last) {
 		if looked++; looked > toldAtOnce {

@@ -58,7 +58,7 @@ func (d date) giveBack(tx *entity.Tx, member uint32) {
 // readersChanged takes the seats of those for whom a gathering is not any more.
 func readersChanged(tx *entity.Tx, e *pb.PostChanged) error {
 	if g, ok := load(tx, e.Seq); ok && conversation.ForFewer(tx, e.Seq) {
-		g.tell(tx, 0, g.coming(tx)...)
+		g.unseatOthers(tx)
 	}
 	return nil
 }

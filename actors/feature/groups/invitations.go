@@ -23,10 +23,7 @@ var (
 		About: "bounds the invitations that one person can have. More of them do not arrive. 100: nobody reads longer lists."})
 )
 
-var (
-	invitedPeople = entity.TableBy[pb.InvitedPersonKey]()
-	received      = entity.TableBy[pb.InvitationKey]()
-)
+var invitedPeople = entity.TableBy[pb.InvitedPersonKey]()
 
 func invitedKey(v entity.Viewer, user string) pb.InvitedPersonKey {
 	return pb.InvitedPersonKey{User: entity.UserNumber(v.Self().Tenant, user)}
@@ -204,12 +201,12 @@ func invited(tx *entity.Tx, req *pb.InvitedRequest) (*pb.InvitedResponse, error)
 		return &pb.InvitedResponse{}, nil
 	}
 	key := pb.InvitationKey{Conversation: req.ConversationId}
-	if user.Approached(tx, user.Other{Caller: tx.Caller()}, pb.Act_INVITE) == user.Ignored || !received.Has(tx, key) && full(tx) {
+	if user.Approached(tx, user.Other{Caller: tx.Caller()}, pb.Act_INVITE) == user.Ignored || !user.Invitations.Has(tx, key) && full(tx) {
 		user.Leads(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
 		return &pb.InvitedResponse{}, nil
 	}
 	row := &pb.Invitation{ConversationId: req.ConversationId, By: tx.Caller().User, At: tx.Now().UnixMilli()}
-	received.Put(tx, key, row)
+	user.Invitations.Put(tx, key, row)
 	tx.Emit(&pb.InvitationReceived{Invitation: row})
 	return &pb.InvitedResponse{}, nil
 }
@@ -217,7 +214,7 @@ func invited(tx *entity.Tx, req *pb.InvitedRequest) (*pb.InvitedResponse, error)
 // full reports whether the user has no room for another invitation from the caller.
 func full(tx *entity.Tx) bool {
 	all, theirs := 0, 0
-	for _, row := range received.Scan(tx, nil) {
+	for _, row := range user.Invitations.Scan(tx, nil) {
 		if all++; row.By == tx.Caller().User {
 			theirs++
 		}
@@ -226,11 +223,11 @@ func full(tx *entity.Tx) bool {
 }
 
 func uninvited(tx *entity.Tx, req *pb.UninvitedRequest) (*pb.UninvitedResponse, error) {
-	if key := (pb.InvitationKey{Conversation: req.ConversationId}); received.Has(tx, key) {
+	if key := (pb.InvitationKey{Conversation: req.ConversationId}); user.Invitations.Has(tx, key) {
 		if req.Declined {
 			user.Leads(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
 		}
-		received.Delete(tx, key)
+		user.Invitations.Delete(tx, key)
 		tx.Emit(&pb.InvitationEnded{ConversationId: req.ConversationId})
 	}
 	return &pb.UninvitedResponse{}, nil
@@ -241,7 +238,7 @@ func invitations(v *entity.View, _ *pb.InvitationsRequest) (*pb.InvitationsRespo
 		return nil, err
 	}
 	resp := &pb.InvitationsResponse{}
-	for _, row := range received.Scan(v, nil) {
+	for _, row := range user.Invitations.Scan(v, nil) {
 		resp.Invitations = append(resp.Invitations, row)
 	}
 	return resp, nil
@@ -255,9 +252,9 @@ func inviterBlocked(tx *entity.Tx, said *pb.PersonBlocked) error {
 
 // drop deletes the user's invitations from some people.
 func drop(tx *entity.Tx, from func(userID string) bool) {
-	for key, row := range received.Scan(tx, nil) {
+	for key, row := range user.Invitations.Scan(tx, nil) {
 		if from(row.By) {
-			received.Delete(tx, key)
+			user.Invitations.Delete(tx, key)
 			user.Leads(tx, entity.Conversation(tx.Self().Tenant, row.ConversationId))
 			tx.Emit(&pb.InvitationEnded{ConversationId: row.ConversationId})
 		}

@@ -16,7 +16,7 @@ func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 		return nil
 	}
 	var people []string
-	for _, row := range received.Scan(tx, nil) {
+	for _, row := range user.Invitations.Scan(tx, nil) {
 		people = append(people, row.By)
 	}
 	user.Rejudge(tx, tx.Self(), slices.DeleteFunc(people, func(id string) bool { return id == "" }))

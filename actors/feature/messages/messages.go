@@ -37,7 +37,7 @@ var Feature = entity.Feature{Name: "messages", Parts: []entity.Part{
 	entity.After(revoked),
 	entity.After(expired),
 	entity.After(narrowed),
-}}
+}, Trial: entity.Trial{Values: map[string][]string{"reason": {""}}}}
 
 func send(tx *entity.Tx, req *pb.SendRequest) (*pb.SendResponse, error) {
 	if _, err := conversation.RequireSender(tx); err != nil {

@@ -33,6 +33,9 @@ type sights map[uint64]*pb.PushPeekResponse
 func look(v entity.Viewer, notices []*pb.PushNotice) sights {
 	var asks []*pb.PushPeekRequest
 	for _, n := range notices {
+		if isInvitation(n) {
+			continue
+		}
 		at := slices.IndexFunc(asks, func(a *pb.PushPeekRequest) bool { return a.ConversationId == n.ConversationId })
 		if at < 0 {
 			at, asks = len(asks), append(asks, &pb.PushPeekRequest{ConversationId: n.ConversationId})
@@ -66,6 +69,9 @@ type task struct {
 
 // decide compares what a device was sent with what the user can read now.
 func decide(v entity.Viewer, d device, n *pb.PushNotice, seen *pb.PushPeekResponse) task {
+	if isInvitation(n) {
+		return decideInvitation(v, d, n)
+	}
 	if m := choose(v, n, seen); m != nil {
 		return task{show: m}
 	}
@@ -173,7 +179,7 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 		return resp, nil
 	case todo.show != nil:
 		out.Type, out.Seq, n.Edited = "show", todo.show.Seq, todo.show.Edited // n is a copy.
-		out.Silent = n.Post == 0 && (out.Seq == n.Shown || until(v, n.SilentUntil) > 0)
+		out.Silent = n.Post == 0 && out.Seq == n.Shown || until(v, n.SilentUntil) > 0
 		out.Title, out.Body, resp.Phrase = wording(v, n.ConversationId, seen, todo.show, s.GetPreview())
 	default:
 		if out.Type = "take_back"; n.Post == 0 {
@@ -190,6 +196,9 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 }
 
 func tag(n *pb.PushNotice) string {
+	if isInvitation(n) {
+		return "i"
+	}
 	if n.Reminder {
 		return fmt.Sprintf("r:%d:%d", n.ConversationId, n.Post)
 	}
@@ -207,7 +216,7 @@ func wording(v *entity.View, id uint64, seen *pb.PushPeekResponse, m *pb.PushPee
 	if preview == pb.PushSettings_NOTHING || seen.GetDiscreet() {
 		return "", "", newMessage
 	}
-	if seen == nil { // The tribe has ended.
+	if seen == nil { // The tribe has ended, or it is an invitation.
 		return "", "", m.Phrase
 	}
 	body, phrase = m.Text, m.Phrase

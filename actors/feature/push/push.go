@@ -52,6 +52,8 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 	entity.Command(remind),
 	entity.After(activityChanged),
 	entity.After(reminderDue),
+	entity.After(invited),
+	entity.After(uninvited),
 	entity.Command(review),
 	entity.After(left),
 	entity.Before(turning),
@@ -61,7 +63,7 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 
 	entity.FollowedBy(entity.Follower{
 		Name: "push", From: &pb.PushRegistered{}, Together: true,
-		Events: []proto.Message{&pb.MessageSent{}, &pb.MessageEdited{}, &pb.MessageRevoked{}, &pb.MessagesExpired{}, &pb.PostChanged{}, &pb.PushDue{}},
+		Events: []proto.Message{&pb.MessageSent{}, &pb.MessageEdited{}, &pb.MessageRevoked{}, &pb.MessagesExpired{}, &pb.PostChanged{}, &pb.PushDue{}, &pb.PushGivenUp{}},
 	}),
 }}
 

@@ -140,6 +140,9 @@ func (d device) mark(tx *entity.Tx, n *pb.PushNotice, hold bool) {
 		n.OwedAt = tx.Now().UnixMilli()
 	}
 	d.remove(d.find(n))
+	if len(d.Notices) >= maxNotices && d.Notices[0].OwedAt != 0 {
+		tx.EmitUnsigned(&pb.PushGivenUp{})
+	}
 	d.Notices = append(d.Notices[max(0, len(d.Notices)+1-maxNotices):], n)
 }
 
@@ -315,7 +318,7 @@ func (d device) sent(tx *entity.Tx, req *pb.SettlePushRequest) {
 		n.Shown, n.Edited, n.Tried = req.Seq, req.Notice.Edited, false
 	}
 	// Only this conversation waits, or a lively group would silence all others. What has changed meanwhile may be a revocation.
-	digest := n.Post == 0 && user.Tribes.Has(tx, pb.OwnTribeKey{Conversation: n.ConversationId}) // Posts can wait; mentions come as notices.
+	digest := isInvitation(n) || n.Post == 0 && user.Tribes.Has(tx, pb.OwnTribeKey{Conversation: n.ConversationId}) // Posts can wait; mentions come as notices.
 	if (digest || d.slowed(tx)) && n.Shown != 0 && n.Turn == req.Notice.Turn {
 		n.NotBefore = tx.Now().Add(longestPause).UnixMilli()
 	}
@@ -343,6 +346,7 @@ func remind(tx *entity.Tx, req *pb.RemindPushRequest) (*pb.RemindPushResponse, e
 			switch {
 			case n.OwedAt == 0:
 			case tx.Now().Sub(time.UnixMilli(n.OwedAt)).Abs() > giveUpAfter:
+				tx.EmitUnsigned(&pb.PushGivenUp{})
 				d.finish(tx, n)
 			case n.Held:
 				n.Held = attends(tx)

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -14,11 +16,13 @@ import (
 // a moderator that there is a case about them.
 
 const (
-	// maxCases bounds the open cases of a tribe. Most calls read all of them.
+	// maxCases bounds the open cases that the moderators of a tribe have. Most calls read all of them.
 	maxCases = 500
 	// maxCasesOfOne bounds those about one person, so that one Step can close them. Further reports add nothing.
 	maxCasesOfOne = 50
-	// maxStatements bounds the reports that a case keeps. Further ones are only counted.
+	// maxForOperator and maxForOperatorOfOne are the same for the operator, so that a flood of other reports keeps nothing from them.
+	maxForOperator, maxForOperatorOfOne = 100, 20
+	// maxStatements bounds the reports that a case keeps. Further ones are only counted, except the first that is grave.
 	maxStatements = 10
 	// casesAtOnce is a page of cases.
 	casesAtOnce = 20
@@ -30,37 +34,88 @@ var (
 	statements = entity.TableBy[pb.CaseReportKey]()
 )
 
+// A load counts the open cases that the moderators have, or the operator: all, and those about one person.
+type load struct{ all, theirs int }
+
+func loadsOf(v entity.Viewer, accused string) (moderators, operator load) {
+	for _, c := range cases.Scan(v, nil) {
+		moderators.count(!c.OnlyOperator, c.Accused == accused)
+		operator.count(c.ForOperator, c.Accused == accused)
+	}
+	return moderators, operator
+}
+
+func (l *load) count(has, theirs bool) {
+	if !has {
+		return
+	}
+	if l.all++; theirs {
+		l.theirs++
+	}
+}
+
+func (l load) within(all, theirs int) bool { return l.all < all && l.theirs < theirs }
+
+func errOperatorFull() error {
+	return entity.Errorf(entity.TooLarge, "whoever runs this server has many reports about this already; try again later")
+}
+
+// caseAbout returns the open case about what was reported, or nil. A tribe or a page that has changed gets another one.
+func caseAbout(v entity.Viewer, found *pb.QuoteReportedResponse) (uint64, *pb.ReportCase) {
+	about := found.About
+	for key, c := range cases.Scan(v, nil) {
+		if c.Kind != about.Kind || c.PlaceId != about.PlaceId || c.Seq != about.Seq || c.ItemId != about.ItemId || c.EditedAt != about.EditedAt {
+			continue
+		}
+		if kept, _ := copies.Get(v, pb.CaseCopyKey(key)); c.Seq != 0 || c.Accused == about.Accused && proto.Equal(kept.GetContent(), found.Content) {
+			return key.Id, c
+		}
+	}
+	return 0, nil
+}
+
 // file adds the caller's report to the case about its object, which it opens if there is none.
 func file(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseReport) error {
-	about, id, all, theirs := found.About.CloneVT(), uint64(0), 0, 0
-	for key, c := range cases.Scan(tx, nil) {
-		if all++; c.Accused == about.Accused {
-			theirs++
-		}
-		if c.PlaceId == about.PlaceId && c.Seq == about.Seq && c.ItemId == about.ItemId && c.EditedAt == about.EditedAt && (c.Seq != 0 || c.Accused == about.Accused) {
-			about, id = c.CloneVT(), key.Id
-		}
+	id, was := caseAbout(tx, found)
+	about := cmp.Or(was, found.About).CloneVT()
+	about.Grave = about.Grave || isGrave(said.Reason)
+	var onDuty []*pb.Member
+	if !beyondModerators(tx, about) {
+		onDuty = conversation.OnDuty(tx, pb.Right_DELETE_MESSAGES, about.Accused)
 	}
+	moderators, operator := loadsOf(tx, about.Accused)
+	needsOperator := len(onDuty) == 0 || about.Grave || about.Accused == ownerOf(tx) // An owner chooses the moderators.
+	about.ForOperator = about.ForOperator || needsOperator && operator.within(maxForOperator, maxForOperatorOfOne)
 	switch {
-	case id != 0:
-	case theirs >= maxCasesOfOne:
-		return nil
-	case all >= maxCases:
-		return entity.Errorf(entity.TooLarge, "the moderators of this tribe have too many open reports; try again later")
-	default:
+	case was != nil:
+	case len(onDuty) > 0 && moderators.within(maxCases, maxCasesOfOne):
 		id = open(tx, about, found.Content)
-		for _, m := range conversation.OnDuty(tx, pb.Right_DELETE_MESSAGES, about.Accused) {
+		for _, m := range onDuty {
 			conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Why: pb.PostNotice_REPORTED})
 		}
-	}
-	key := pb.CaseReportKey{Id: id, User: tx.Caller().Number}
-	if statements.Has(tx, key) { // They have sent it twice at once.
+	case about.ForOperator:
+		id, about.OnlyOperator = open(tx, about, found.Content), true
+	case needsOperator:
+		return errOperatorFull()
+	case moderators.theirs >= maxCasesOfOne:
 		return nil
+	default:
+		return entity.Errorf(entity.TooLarge, "the moderators of this tribe have too many open reports; try again later")
 	}
-	if about.Reporters++; about.Reporters <= maxStatements {
+	key, graver := pb.CaseReportKey{Id: id, User: tx.Caller().Number}, about.Grave != was.GetGrave()
+	switch again := statements.Has(tx, key); {
+	case again && !graver: // They have sent it twice at once.
+		return nil
+	case !again:
+		about.Reporters++
+	}
+	if about.Reporters <= maxStatements || graver {
 		statements.Put(tx, key, said)
 	}
 	cases.Put(tx, pb.ReportCaseKey{Id: id}, about)
+	if about.ForOperator && (graver || !was.GetForOperator()) {
+		refer(tx, id, about, false)
+	}
 	tellModerators(tx, about)
 	return nil
 }
@@ -80,6 +135,9 @@ func open(tx *entity.Tx, about *pb.ReportCase, content *pb.Content) (id uint64) 
 }
 
 func tellModerators(tx *entity.Tx, about *pb.ReportCase) {
+	if about.OnlyOperator {
+		return
+	}
 	var they []uint64
 	for m := range conversation.Moderators(tx) {
 		if m.UserId != about.Accused && conversation.Can(tx, m, pb.Right_DELETE_MESSAGES) {
@@ -91,9 +149,9 @@ func tellModerators(tx *entity.Tx, about *pb.ReportCase) {
 	}
 }
 
-// mayJudge reports whether a case is not about the caller.
+// mayJudge reports whether a case is for the caller, who is a moderator.
 func mayJudge(v entity.Viewer, c *pb.ReportCase) bool {
-	return v.Caller().IsTenant() || c.Accused != v.Caller().User
+	return v.Caller().IsTenant() || !c.OnlyOperator && c.Accused != v.Caller().User
 }
 
 func listCases(v *entity.View, req *pb.ListReportsRequest) (*pb.ListReportsResponse, error) {
@@ -110,14 +168,14 @@ func listCases(v *entity.View, req *pb.ListReportsRequest) (*pb.ListReportsRespo
 		if !mayJudge(v, c) {
 			continue
 		}
-		if resp.Open++; key.Id > after {
+		if resp.Open++; key.Id > after && key.Id == cmp.Or(req.CaseId, key.Id) {
 			later = append(later, &pb.ReportCaseItem{Id: key.Id, About: c})
 		}
 	}
 	resp.Cases, resp.Cursor = entity.TakePage(func(yield func(uint64, *pb.ReportCaseItem) bool) {
 		for _, item := range later {
-			kept, _ := copies.Get(v, pb.CaseCopyKey{Id: item.Id})
-			item.Content = kept.GetContent()
+			item.Content, item.About = evidence(v, item.Id, item.About), item.About.CloneVT()
+			item.About.Lent, item.About.CoverBy = nil, 0
 			for _, said := range statements.Scan(v, pb.CaseReportById(item.Id)) {
 				if !texts {
 					said = &pb.CaseReport{Reason: said.Reason}
@@ -136,6 +194,16 @@ func listCases(v *entity.View, req *pb.ListReportsRequest) (*pb.ListReportsRespo
 	return resp, nil
 }
 
+// evidence returns what a case is about, or nil.
+func evidence(v *entity.View, id uint64, c *pb.ReportCase) *pb.Content {
+	if c.Forwarded {
+		said, _ := entity.Ask[*pb.QuoteReportedResponse](v, &pb.QuoteReportedRequest{ConversationId: cmp.Or(c.PlaceId, v.Self().ID), Seq: c.Seq, OfCase: true})
+		return said.GetContent()
+	}
+	kept, _ := copies.Get(v, pb.CaseCopyKey{Id: id})
+	return kept.GetContent()
+}
+
 // readsTexts reports whether the caller may read what reporters have written. That can be any stranger, so a minor may not.
 // To show them only the texts of people whom they know would tell them who has reported.
 func readsTexts(v entity.Viewer) bool {
@@ -151,8 +219,9 @@ func inCase(v *entity.View, ref string) bool {
 	if requireModerator(v) != nil {
 		return false
 	}
-	for _, c := range cases.Scan(v, nil) {
-		if mayJudge(v, c) && slices.Contains(c.Refs, ref) {
+	lent := lentAs(v, ref)
+	for key, c := range cases.Scan(v, nil) {
+		if mayJudge(v, c) && (slices.Contains(c.Refs, ref) || slices.Contains(c.Lent, lent) && evidence(v, key.Id, c) != nil) {
 			return true
 		}
 	}
@@ -167,19 +236,37 @@ func decide(tx *entity.Tx, req *pb.DecideReportRequest) (*pb.DecideReportRespons
 	if !ok || !mayJudge(tx, c) {
 		return nil, entity.Errorf(entity.NotFound, "there is no such case; another moderator may have decided it")
 	}
-	if req.Remove {
+	if req.Remove && !c.Removed {
 		if err := remove(tx, c, req.Reason); err != nil {
 			return nil, err
 		}
 	}
-	closeCase(tx, req.CaseId, c)
 	tellModerators(tx, c)
+	if req.Escalate || c.ForOperator && !tx.Caller().IsTenant() {
+		return &pb.DecideReportResponse{}, leaveToOperator(tx, req, c.CloneVT())
+	}
+	closeCase(tx, req.CaseId, c)
 	return &pb.DecideReportResponse{}, nil
 }
 
+func leaveToOperator(tx *entity.Tx, req *pb.DecideReportRequest, c *pb.ReportCase) error {
+	if !c.ForOperator {
+		if _, operator := loadsOf(tx, c.Accused); !operator.within(maxForOperator, maxForOperatorOfOne) {
+			return errOperatorFull()
+		}
+		refer(tx, req.CaseId, c, false)
+	}
+	c.ForOperator, c.OnlyOperator, c.Removed = true, true, c.Removed || req.Remove
+	cases.Put(tx, pb.ReportCaseKey{Id: req.CaseId}, c)
+	return nil
+}
+
 func remove(tx *entity.Tx, c *pb.ReportCase, reason string) error {
-	if c.Kind == pb.ReportCase_PERSON {
+	switch c.Kind {
+	case pb.ReportCase_PERSON:
 		return entity.Errorf(entity.Invalid, "this case is about a person: restrict or ban them, and dismiss it")
+	case pb.ReportCase_TRIBE, pb.ReportCase_PAGE:
+		return entity.Errorf(entity.Invalid, "this case is about a whole tribe or page: hide or dissolve the tribe, or suspend the owner, and dismiss it")
 	}
 	if err := user.ValidateReason(reason); err != nil {
 		return err
@@ -194,10 +281,40 @@ func remove(tx *entity.Tx, c *pb.ReportCase, reason string) error {
 	default:
 		tell(tx, c.PlaceId, &pb.RemoveReportedRequest{Seq: c.Seq})
 	}
-	if c.Accused != "" {
-		tx.Tell(entity.User(tx.Self().Tenant, c.Accused), &pb.NotifyRemovalRequest{Notice: &pb.RemovalNotice{
-			ConversationId: tx.Self().ID, Kind: c.Kind, PlaceId: c.PlaceId, Seq: c.Seq, Reason: reason,
-		}})
+	tellAuthor(tx, c.Accused, &pb.RemovalNotice{ConversationId: tx.Self().ID, Kind: c.Kind, PlaceId: c.PlaceId, Seq: c.Seq, Reason: reason})
+	return nil
+}
+
+func tellAuthor(tx *entity.Tx, author string, notice *pb.RemovalNotice) {
+	if author != "" {
+		tx.Tell(entity.User(tx.Self().Tenant, author), &pb.NotifyRemovalRequest{Notice: notice})
+	}
+}
+
+// revoking tells the author of a post or a comment that a moderator deletes it without a case. If that is refused, nothing happens.
+// Others who may delete it give no reason: any member could write to anybody that way, past a block.
+func revoking(tx *entity.Tx, req *pb.RevokeRequest) error {
+	notice, moderates := &pb.RemovalNotice{ConversationId: tx.Self().ID, Kind: pb.ReportCase_POST, Seq: req.Seq, Reason: req.Reason}, false
+	switch {
+	case conversation.HasPosts(tx):
+		moderates = requireModerator(tx) == nil
+	case conversation.IsThread(tx):
+		notice.ConversationId, notice.Kind, notice.PlaceId = conversation.Of(tx).Under, pb.ReportCase_COMMENT, tx.Self().ID
+		if moderates = tx.Caller().IsTenant(); !moderates {
+			above := conversation.Above(tx, tx.Caller().User)
+			moderates = above.GetModerates() && !above.Page
+		}
+	}
+	if req.Reason != "" {
+		if !moderates {
+			return entity.Errorf(entity.Invalid, "only the moderators of a tribe give a reason, and only for a post or a comment")
+		}
+		if err := user.ValidateReason(req.Reason); err != nil {
+			return err
+		}
+	}
+	if moderates && conversation.Stands(tx, req.Seq) && tx.Event(req.Seq).By != tx.Caller().User {
+		tellAuthor(tx, tx.Event(req.Seq).By, notice)
 	}
 	return nil
 }
@@ -217,21 +334,35 @@ func closeCase(tx *entity.Tx, id uint64, c *pb.ReportCase) {
 	statements.DeleteAll(tx, pb.CaseReportById(id))
 	conversation.Reserve(tx, c.Refs, true)
 	tx.CancelTold(key.AppendTo(nil), &pb.ReportLapsesRequest{})
+	if c.ForOperator {
+		refer(tx, id, c, true)
+	}
 }
 
-func closeCasesOf(tx *entity.Tx, accused string) {
+// forgetInCases closes the cases about an erased person, and takes their picture out of the copies of the tribe.
+func forgetInCases(tx *entity.Tx, erased *pb.Member) {
 	for key, c := range cases.Scan(tx, nil) {
-		if c.Accused == accused {
+		switch {
+		case c.Accused == erased.UserId:
 			closeCase(tx, key.Id, c)
+		case c.CoverBy == erased.Number:
+			c, kept := c.CloneVT(), copies.Edit(tx, pb.CaseCopyKey(key))
+			c.Refs, c.CoverBy, kept.Content.GetPost().Items = nil, 0, nil
+			cases.Put(tx, key, c)
+			copies.Put(tx, pb.CaseCopyKey(key), kept)
 		}
 	}
 }
 
-// lapse closes a case whose time is over. Without an id it closes the next cases of a tribe that has ended.
+// lapse closes a case whose time is over. Without an id it closes the next cases of a tribe that has ended, except
+// those of the operator: otherwise an owner could destroy the evidence.
 func lapse(tx *entity.Tx, req *pb.ReportLapsesRequest) (*pb.ReportLapsesResponse, error) {
 	if req.CaseId == 0 {
 		closed := 0
 		for key, c := range cases.Scan(tx, nil) {
+			if c.ForOperator {
+				continue
+			}
 			closeCase(tx, key.Id, c)
 			if closed++; closed == casesAtOnce {
 				tx.Continue(req)

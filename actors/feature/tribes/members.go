@@ -219,7 +219,10 @@ func recordsBefore(v *entity.View, id string, before uint64) iter.Seq[pb.TribeRe
 // forgotten runs after groups has let an erased person leave.
 func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	m, known := conversation.Members.Get(tx, pb.MemberKey{User: req.User})
-	if !known || !isTribe(tx) {
+	if !known || !conversation.HasPosts(tx) {
+		return nil
+	}
+	if forgetInCases(tx, m); !isTribe(tx) {
 		return nil
 	}
 	dropRecords(tx, m.Number, 0)
@@ -229,7 +232,6 @@ func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 		conversation.Tribes.Put(tx, t)
 		tx.EmitUnsigned(&pb.TribeChanged{})
 	}
-	closeCasesOf(tx, m.UserId)
 	return nil
 }
 

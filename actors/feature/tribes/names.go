@@ -51,21 +51,49 @@ func freeName(tx *entity.Tx, t *pb.Tribe) {
 	}
 }
 
+// checkMarks are in no name that strangers see.
+const checkMarks = "✓✔✅☑🗸🗹"
+
 // skeleton returns the same for names that people could take for each other: by Unicode's table of confusable characters
-// (UTS 39), and without case, spaces, punctuation, accents and what cannot be seen.
+// (UTS 39), without case, and with Chinese in one script. Only what spells the name counts, because a list of all that can hardly
+// be seen is never complete. A name without letters and digits is told by its symbols.
 //
 // Letters are compared as capitals, because the table depends on the case: Cyrillic "В" looks like "B", but "в" not like "b".
 func skeleton(name string) string {
-	name = strings.ToUpper(confusables.Skeleton(strings.ToUpper(latinize(norm.NFKC.String(name)))))
+	name = norm.NFKC.String(strings.Map(withoutTiny, name))
+	name = strings.ToUpper(confusables.Skeleton(strings.ToUpper(latinize(strings.Map(simplify, name)))))
+	spelled, last := strings.ContainsFunc(name, isLetterOrDigit), rune(0)
 	name = strings.Map(func(r rune) rune {
-		const blankBraille, lastAccent = '\u2800', '\u036f' // Later marks are the vowels of other scripts.
-		if r == blankBraille || unicode.IsMark(r) && r <= lastAccent ||
-			unicode.In(r, unicode.Z, unicode.P, unicode.Cf, unicode.Variation_Selector, unicode.Other_Default_Ignorable_Code_Point) {
+		if !isLetterOrDigit(r) && !isVowelOf(last, r) && r != '+' && (spelled || !isPicture(r)) { // C++ is not C.
 			return -1
 		}
+		last = r
 		return r
 	}, name)
 	return strings.NewReplacer("I", "L", "M", "RN").Replace(name) // The table has these for one case only.
+}
+
+// withoutTiny drops the raised and lowered characters, which normalising would make letters and digits.
+func withoutTiny(r rune) rune {
+	if unicode.Is(unicode.Lm, r) && r < '\u3000' || r >= '⁰' && r <= '₎' || strings.ContainsRune("ªº¹²³™℠🅪🅫🅬", r) {
+		return -1
+	}
+	return r
+}
+
+func isLetterOrDigit(r rune) bool {
+	return unicode.In(r, unicode.L, unicode.N) && !unicode.Is(unicode.Other_Default_Ignorable_Code_Point, r)
+}
+
+// isVowelOf reports whether r is a mark that belongs to the script of the character before it, and spells something there.
+// In the scripts before those of India, marks are accents.
+func isVowelOf(before, r rune) bool {
+	return unicode.IsMark(r) && r >= '\u0900' && r>>8 == before>>8 && r != before
+}
+
+func isPicture(r rune) bool {
+	const blank = "\u2800\ufffc\U0001d159"
+	return unicode.In(r, unicode.So, unicode.Sm, unicode.Sc) && !strings.ContainsRune(blank, r)
 }
 
 // latinize finds the small letters of other scripts that hide in a mostly Latin name, such as Greek "ν" for "v".

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"slices"
+	"strings"
 	"time"
 
 	"kith/actors/conversation"
@@ -21,9 +23,9 @@ const (
 
 var (
 	maxReports = entity.NewCount("max_reports_per_day", 50, entity.Setting[int]{Unit: "reports", Least: 1, Most: 200,
-		About: "bounds what one person can report to the moderators of tribes in a day. 50: enough for a wave of spam."})
+		About: "bounds what one person can report in tribes and on pages in a day. 50: enough for a wave of spam."})
 	reportLife = entity.NewSpan("report_life", 30*day, entity.Setting[time.Duration]{Least: day, Most: 180 * day,
-		About: "is how long a report waits for the moderators of a tribe, how long its sender cannot repeat it, and how long " +
+		About: "is how long a report waits for the moderators of a tribe or for you, how long its sender cannot repeat it, and how long " +
 			"an author can read why something of theirs was removed. 30 d: a copy of what its author has deleted must not stay for long."})
 )
 
@@ -33,7 +35,7 @@ var (
 	notices     = entity.TableBy[pb.RemovalNoticeKey]()
 )
 
-// report runs on the tribe. Strangers can report, too, what it shows to them.
+// report runs on the tribe or the page. Strangers can report, too, what it shows to them.
 func report(tx *entity.Tx, req *pb.SendReportRequest) (*pb.SendReportResponse, error) {
 	found, err := look(tx, req)
 	if err != nil {
@@ -49,7 +51,7 @@ func report(tx *entity.Tx, req *pb.SendReportRequest) (*pb.SendReportResponse, e
 	if err := conversation.ValidateProse("the text of a report", req.Text, maxReportChars); err != nil {
 		return nil, err
 	}
-	object := objectOf(tx, about)
+	object := objectOf(tx, found, req.Reason)
 	switch may, err := entity.Ask[*pb.MaySendReportResponse](tx, &pb.MaySendReportRequest{Object: object}); {
 	case err != nil:
 		return nil, err
@@ -60,7 +62,7 @@ func report(tx *entity.Tx, req *pb.SendReportRequest) (*pb.SendReportResponse, e
 	}
 	tx.Tell(tx.Caller().Ref(), &pb.ReportSentRequest{Object: object, Report: &pb.SentReport{ConversationId: tx.Self().ID, Reason: req.Reason, Text: req.Text}})
 	said := &pb.CaseReport{Reason: req.Reason}
-	if !conversation.Bans.Has(tx, pb.BanKey{User: tx.Caller().Number}) { // Otherwise they could go on writing to the moderators, without a name.
+	if !conversation.Bans.Has(tx, pb.BanKey{User: tx.Caller().Number}) || beyondModerators(tx, about) { // Otherwise they could go on writing to the moderators, without a name.
 		said.Text = req.Text
 	}
 	return &pb.SendReportResponse{}, file(tx, found, said)
@@ -69,14 +71,18 @@ func report(tx *entity.Tx, req *pb.SendReportRequest) (*pb.SendReportResponse, e
 // look returns what a report is about, if the caller can see it.
 func look(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedResponse, error) {
 	switch info := conversation.Of(tx); {
-	case (req.Seq == 0) == (req.UserId == "") || req.Seq == 0 && req.PlaceId != 0:
+	case req.Seq != 0 && req.UserId != "" || req.Seq == 0 && req.PlaceId != 0:
 		return nil, entity.Errorf(entity.Invalid, "report either a message, by its seq, or a member, by their user_id")
 	case req.PlaceId >= 1<<entity.NumberBits || req.PlaceId == tx.Self().ID:
 		return nil, entity.Errorf(entity.Invalid, "place_id must be the id of a thread or a group, or 0 for a post")
 	case req.ItemId != 0 && (req.Seq == 0 || req.PlaceId != 0):
 		return nil, entity.Errorf(entity.Invalid, "item_id needs the seq of an album, and no place_id")
-	case !isTribe(tx) || info.DissolvedAt != 0:
+	case !conversation.HasPosts(tx) || info.DissolvedAt != 0:
 		return nil, conversation.NotHere()
+	case req.Seq == 0 && req.UserId == "" && isTribe(tx):
+		return copyOfTribe(tx)
+	case req.Seq == 0 && req.UserId == "":
+		return copyOfPage(tx)
 	case req.Seq == 0:
 		if _, _, err := require(tx); err != nil {
 			return nil, err
@@ -109,8 +115,59 @@ func lookAtMessage(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedR
 	return entity.Ask[*pb.QuoteReportedResponse](tx, &pb.QuoteReportedRequest{ConversationId: req.PlaceId, Seq: req.Seq, TribeId: tx.Self().ID})
 }
 
-// quote runs on a thread or a group.
+// copyOfTribe returns a case about the tribe, for somebody who knows of it. Who was banned may have most to say.
+func copyOfTribe(tx *entity.Tx) (*pb.QuoteReportedResponse, error) {
+	info := conversation.Of(tx)
+	if m, _ := conversation.Member(tx, tx.Caller().User); m == nil && info.Visibility == pb.Conversation_HIDDEN {
+		theirs, _ := entity.Ask[*pb.InvitationsResponse](tx, &pb.InvitationsRequest{}) // Without an answer there is none.
+		if !slices.ContainsFunc(theirs.GetInvitations(), func(i *pb.Invitation) bool { return i.ConversationId == tx.Self().ID }) {
+			return nil, conversation.NotHere()
+		}
+	}
+	t, _ := conversation.Tribes.Get(tx)
+	about := &pb.ReportCase{Kind: pb.ReportCase_TRIBE, Accused: ownerOf(tx), CoverBy: t.CoverBy}
+	return front(about, t.Cover, info.Name, t.Description, t.Rules, strings.Join(t.Tags, ", "), t.Question, info.Announcement), nil
+}
+
+// copyOfPage returns a case about the page, with what the caller sees of its owner. Only those learn its id who are shown something of it.
+func copyOfPage(tx *entity.Tx) (*pb.QuoteReportedResponse, error) {
+	owner := conversation.Of(tx).PageOf
+	if owner == "" {
+		return nil, conversation.NotHere()
+	}
+	card, err := entity.Ask[*pb.CardResponse](tx, &pb.CardRequest{UserId: owner})
+	if err != nil {
+		return nil, err
+	}
+	p := card.GetPerson()
+	if p == nil { // They are being erased.
+		return nil, conversation.NotHere()
+	}
+	var avatar *pb.Image
+	if p.Avatar != "" {
+		avatar = &pb.Image{Media: &pb.Media{Ref: p.Avatar}}
+	}
+	return front(&pb.ReportCase{Kind: pb.ReportCase_PAGE, Accused: owner}, avatar, strings.TrimSpace(p.FirstName+" "+p.LastName), p.Username, p.Bio), nil
+}
+
+// front completes a case about a whole tribe or page. Its copy is a post with a picture, which may be nil, and a paragraph for each text.
+func front(about *pb.ReportCase, picture *pb.Image, texts ...string) *pb.QuoteReportedResponse {
+	post := &pb.Post{Text: &pb.Text{Text: strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), "\n\n")}}
+	if picture != nil {
+		post.Items = []*pb.Album_Item{{Type: &pb.Album_Item_Image{Image: picture}}}
+	}
+	content := &pb.Content{Type: &pb.Content_Post{Post: post}}
+	about.Refs = conversation.Files(content)
+	return &pb.QuoteReportedResponse{About: about, Content: content}
+}
+
+// quote runs on a thread or a group. For a case it also runs on the tribe or the page.
 func quote(v *entity.View, req *pb.QuoteReportedRequest) (*pb.QuoteReportedResponse, error) {
+	if req.OfCase && conversation.Stands(v, req.Seq) {
+		if sent := v.Event(req.Seq).Body.(*pb.MessageSent); sent.Forwarded != nil {
+			return &pb.QuoteReportedResponse{Content: sent.Content}, nil
+		}
+	}
 	if _, err := conversation.RequireReader(v); err != nil || req.TribeId == 0 || conversation.Of(v).GetUnder() != req.TribeId {
 		return nil, conversation.NotHere()
 	}
@@ -136,12 +193,21 @@ func copyOf(v entity.Viewer, about *pb.ReportCase) (*pb.QuoteReportedResponse, e
 	}
 	about.Accused, about.EditedAt = event.By, message.EditedAt
 	if message.Forwarded != nil { // A copy of it would outlive the erasure of its real author, who has never been here.
+		about.Forwarded = true
+		for _, ref := range conversation.Files(message.Content) {
+			about.Lent = append(about.Lent, lentAs(v, ref))
+		}
 		return &pb.QuoteReportedResponse{About: about}, nil
 	}
 	if !message.Content.GetImage().GetOnce() {
 		about.Refs = conversation.Files(message.Content)
 	}
 	return &pb.QuoteReportedResponse{About: about, Content: message.Content}, nil
+}
+
+// lentAs returns what a case has in place of the ref of a forwarded file, which would lead to its owner.
+func lentAs(v entity.Viewer, ref string) uint64 {
+	return binary.BigEndian.Uint64(v.Seal("reported files", ref))
 }
 
 // copyOfItem returns a case about an item of an album. Its copy is a picture or a film with its caption.
@@ -163,7 +229,9 @@ func copyOfItem(v entity.Viewer, key pb.AlbumEntryKey) (*pb.QuoteReportedRespons
 }
 
 // objectOf returns a number for what a case is about. The reporter's row has only that, so it names nobody.
-func objectOf(v entity.Viewer, about *pb.ReportCase) uint64 {
+// A grave reason makes another one, so that it reaches the operator also after a lighter report.
+func objectOf(v entity.Viewer, found *pb.QuoteReportedResponse, reason pb.CaseReport_Reason) uint64 {
+	about := found.About
 	what := fmt.Sprint(v.Self().ID, about.PlaceId, about.Seq, about.EditedAt)
 	if about.ItemId != 0 {
 		what += fmt.Sprint(" item ", about.ItemId)
@@ -171,6 +239,12 @@ func objectOf(v entity.Viewer, about *pb.ReportCase) uint64 {
 	if about.Seq == 0 {
 		m, _ := conversation.Member(v, about.Accused)
 		what = fmt.Sprint(v.Self().ID, m.GetNumber())
+	}
+	if about.Seq == 0 && found.Content != nil {
+		what += fmt.Sprint(about.Refs, found.Content.GetPost().GetText().GetText())
+	}
+	if isGrave(reason) {
+		what = "grave " + what
 	}
 	return binary.BigEndian.Uint64(v.Seal("reported objects", what)) >> (64 - entity.NumberBits)
 }

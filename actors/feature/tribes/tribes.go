@@ -2,8 +2,8 @@
 // and bans are in package groups.
 //
 // tribes.go founds and changes tribes, names.go keeps them from looking alike, members.go notes who comes and
-// goes, groups.go has the groups of a tribe, ending.go dissolves one, and reports.go and cases.go bring
-// complaints to its moderators.
+// goes, groups.go has the groups of a tribe, ending.go dissolves one, reports.go and cases.go bring
+// complaints to its moderators, and operator.go those that they cannot decide to whoever runs the server.
 package tribes
 
 import (
@@ -75,9 +75,13 @@ var Feature = entity.Feature{Name: "tribes", Parts: []entity.Part{
 	entity.Command(decide),
 	entity.Command(lapse),
 	entity.Command(removeReported),
+	entity.Before(revoking),
 	entity.Command(notify),
 	entity.Query(listNotices),
+	entity.Command(fileForOperator),
+	entity.Query(listWaiting),
 	entity.Verify(pb.Kind_CONVERSATION, check),
+	entity.Verify(pb.Kind_NAME, checkWaiting),
 }, Trial: entity.Trial{Values: map[string][]string{
 	"name": {"Paddlers", "Hikers"}, "visibility": {"PUBLIC", "LISTED"}, "join_rule": {"OPEN"}, "tags": {"kayak"},
 	"cover": {""}, "home": {"", "861fb4667ffffff"}, "link": {""}, "place_id": {"0"}, "item_id": {"0", "0", "0", "1"},
@@ -353,6 +357,8 @@ func settle(tx *entity.Tx) error {
 		return entity.Errorf(entity.Invalid, "the name of a tribe has %d to %d characters", minNameChars, maxNameChars)
 	case strings.ContainsFunc(info.Name, func(r rune) bool { return user.Steers(r) || unicode.Is(unicode.Bidi_Control, r) }):
 		return entity.Errorf(entity.Invalid, "the name of a tribe must not contain control characters")
+	case info.Visibility != pb.Conversation_HIDDEN && strings.ContainsAny(info.Name, checkMarks):
+		return entity.Errorf(entity.Invalid, "the name of a tribe must not contain a check mark, which would look as if it were verified")
 	case skeleton(info.Name) == "":
 		return entity.Errorf(entity.Invalid, "the name of a tribe needs a letter, a digit or a symbol")
 	case pb.Conversation_Visibility_name[int32(info.Visibility)] == "":
@@ -390,8 +396,11 @@ func require(v entity.Viewer) (*pb.Conversation, *pb.Member, error) {
 	return conversation.Of(v), me, nil
 }
 
-// requireModerator is require for whoever may delete what others have written.
+// requireModerator is require for whoever may delete what others have written. The tenant also judges pages, and tribes that have ended.
 func requireModerator(v entity.Viewer) error {
+	if v.Caller().IsTenant() && conversation.HasPosts(v) {
+		return nil
+	}
 	_, me, err := require(v)
 	if err != nil {
 		return err

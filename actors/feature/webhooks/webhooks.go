@@ -34,6 +34,7 @@ var Feature = entity.Feature{Name: "webhooks", Parts: []entity.Part{
 	entity.Before(checkCaption),
 	entity.Query(show),
 	entity.Query(showAccount),
+	entity.Query(showReport),
 	entity.FollowedBy(entity.Follower{Name: "webhooks", Events: []proto.Message{
 		&pb.MessageSent{}, &pb.MessageEdited{}, &pb.MessageRevoked{}, &pb.MessagesExpired{},
 		&pb.DirectOpened{},
@@ -43,6 +44,7 @@ var Feature = entity.Feature{Name: "webhooks", Parts: []entity.Part{
 		&pb.PostChanged{}, &pb.GatheringChanged{}, &pb.AlbumChanged{},
 		&pb.MemberJoined{}, &pb.MembersJoined{}, &pb.MemberLeft{}, &pb.MemberRemoved{}, &pb.RoleChanged{},
 		&pb.AccountIdle{}, &pb.AccountErased{},
+		&pb.ReportEscalated{},
 	}}),
 }}
 
@@ -111,6 +113,11 @@ func showAccount(v *entity.View, req *pb.ShowAccountWebhookRequest) (*pb.ShowWeb
 		}, nil
 	}
 	return &pb.ShowWebhookResponse{}, nil
+}
+
+// showReport is show for an event of the tenant itself.
+func showReport(v *entity.View, req *pb.ShowReportWebhookRequest) (*pb.ShowWebhookResponse, error) {
+	return logged(v, req.Seq), nil
 }
 
 func logged(v *entity.View, seq uint64) *pb.ShowWebhookResponse {

@@ -106,7 +106,7 @@ function Deeds({ album, of }: { album: Album; of: AlbumItemView }) {
       {album.by === me.value && deed('star', say.asCover, () => { closeSheet(); void post('Albums.Change', { conversation_id, seq, cover_id: of.id }); })}
       {of.may_remove ? deed('bin', say.remove, () => confirm(say.removeAsk, say.removeSays, say.remove, () => void post('Albums.Remove', which)))
         : !album.pleas?.some((p) => p.item_id === of.id) && deed('eye', say.plead, () => agree(say.pleadAsk, say.pleadSays, say.pleadDo, plead))}
-      {of.by !== me.value && !album.page_of && deed('flag', t.report, () => report(which))}
+      {of.by !== me.value && deed('flag', t.report, () => report(which, Boolean(album.page_of)))}
     </p>
   );
 }

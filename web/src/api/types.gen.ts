@@ -99,7 +99,8 @@ export interface Methods {
   'Albums.Items': [AlbumItemsRequest, AlbumItemsResponse];
   /**
    * Add adds pictures and films that the caller has uploaded. They need the right ADD_TO_ALBUMS, and the album must be
-   * theirs or shared. An album with items of others cannot get more readers.
+   * theirs or shared; to that of somebody else they can add 100. An album with items of others cannot get more readers. A file that
+   * others have removed from the album, or that was removed after a plea, cannot be added to it again.
    */
   'Albums.Add': [AddToAlbumRequest, AddToAlbumResponse];
   /** Caption changes the caption of an item that the caller has added. */
@@ -436,6 +437,7 @@ export interface Methods {
   /**
    * Link returns an address at which a file can be fetched without a token, for players and for
    * downloads. It works for an hour at most, while the caller's token is valid and they may fetch the file.
+   * The tenant can fetch only what was reported, and the covers of tribes.
    */
   'Files.Link': [LinkFileRequest, LinkFileResponse];
   /** Shared returns the messages of a conversation that carry files, the latest first. */
@@ -1026,14 +1028,19 @@ export interface Methods {
   /** RemoveGroup detaches a group from its tribe, or dissolves it. The caller needs the right DELETE_MESSAGES in the tribe. */
   'Tribes.RemoveGroup': [RemoveTribeGroupRequest, RemoveTribeGroupResponse];
   /**
-   * Send reports a post, an item of an album, a comment or a message in a group of the tribe that the caller can see, or a member.
-   * To report the same again changes nothing.
+   * Send reports a tribe or a page that the caller can see, or a post, an item of an album or a comment there. In a tribe it also
+   * reports a message in one of its groups, or a member. To report the same again changes nothing.
    */
   'Reports.Send': [SendReportRequest, SendReportResponse];
-  /** List lists the open cases of a tribe for its moderators, the oldest first. */
+  /** List lists the open cases of a tribe for its moderators, the oldest first. A server key also gets those of a page. */
   'Reports.List': [ListReportsRequest, ListReportsResponse];
-  /** Decide closes a case, and deletes its copy of the content. Use Groups to restrict or ban somebody. */
+  /**
+   * Decide closes a case, and deletes its copy of the content. If a moderator decides one that is for the operator, it stays
+   * for the operator alone. Use Groups to restrict or ban somebody.
+   */
   'Reports.Decide': [DecideReportRequest, DecideReportResponse];
+  /** Waiting lists the cases that are for the operator, in all tribes and pages: the grave ones first, then the oldest. */
+  'Reports.Waiting': [WaitingReportsRequest, WaitingReportsResponse];
   /** Notices lists what moderators have removed of the caller's, and why, the latest first. */
   'Reports.Notices': [RemovalNoticesRequest, RemovalNoticesResponse];
   /**
@@ -1161,6 +1168,7 @@ export type Query =
   | 'Tribes.Records'
   | 'Tribes.Groups'
   | 'Reports.List'
+  | 'Reports.Waiting'
   | 'Reports.Notices';
 export type Command = Exclude<keyof Methods, Query>;
 
@@ -1261,6 +1269,7 @@ export interface Events {
   PushChanged: PushChanged;
   PushRegistered: PushRegistered;
   PushDue: PushDue;
+  PushGivenUp: PushGivenUp;
   Reacted: Reacted;
   ReactionsNow: ReactionsNow;
   RemindersChanged: RemindersChanged;
@@ -1283,6 +1292,7 @@ export interface Events {
   GroupDetached: GroupDetached;
   ReportsChanged: ReportsChanged;
   ContentRemoved: ContentRemoved;
+  ReportEscalated: ReportEscalated;
   Typed: Typed;
 }
 
@@ -1609,6 +1619,8 @@ export interface RevokeRequest {
   conversation_id: number;
   request_id?: string;
   seq?: number;
+  /** Only for a moderator of a tribe who deletes a post or a comment. Its author reads it in Reports.Notices. Up to 500 characters. */
+  reason?: string;
 }
 
 /** Seq of the change; 0: the message was already revoked. */
@@ -6811,6 +6823,9 @@ export interface PushRegistered {
 /** PushDue wakes the part of the server that sends notifications. Clients ignore it. */
 export type PushDue = Record<string, never>;
 
+/** PushGivenUp says that a notification for one of the user's devices is not tried any more. Clients can ignore it. */
+export type PushGivenUp = Record<string, never>;
+
 export type PushSettingsPreview =
   /** The sender and the text. */
   | 'PREVIEW_UNSPECIFIED'
@@ -8168,9 +8183,9 @@ export interface RemoveTribeGroupRequest {
 
 export type RemoveTribeGroupResponse = Record<string, never>;
 
-/** SendReportRequest has either a seq or a user_id. */
+/** SendReportRequest has a seq or a user_id. Without both, it is about the tribe or the page itself. */
 export interface SendReportRequest {
-  /** Of the tribe. */
+  /** Of the tribe or the page. */
   conversation_id: number;
   request_id?: string;
   /** Id of the thread or the group that has the message; 0: it is a post. */
@@ -8178,7 +8193,7 @@ export interface SendReportRequest {
   seq?: number;
   user_id?: string;
   reason?: CaseReportReason;
-  /** Up to 1,024 characters. Adult moderators read it, unless the caller is banned. */
+  /** Up to 1,024 characters. Adult moderators read it, unless the caller is banned, and so may the operator. */
   text?: string;
   /** The post is an album, and the report is about this item of it, and about whoever has added that. */
   item_id?: number;
@@ -8192,6 +8207,8 @@ export interface ListReportsRequest {
   cursor?: string;
   /** 20 is the default and the maximum. */
   limit?: number;
+  /** Only this case. */
+  case_id?: number;
 }
 
 export interface ListReportsResponse {
@@ -8205,7 +8222,10 @@ export interface ListReportsResponse {
 export interface ReportCaseItem {
   id?: number;
   about?: ReportCase;
-  /** As it was when it was first reported. Fetch its files with the conversation_id of the tribe, and without a seq. */
+  /**
+   * As it was when it was first reported. Fetch its files with the conversation_id of the tribe or the page, and without a seq.
+   * For a tribe it has the name, the description, the rules, the tags, the question and the cover; for a page the profile.
+   */
   content?: Content;
   /** Up to 10. */
   reports?: CaseReport[];
@@ -8219,9 +8239,27 @@ export interface DecideReportRequest {
   remove?: boolean;
   /** Needed for `remove`. The author reads it. Up to 500 characters. */
   reason?: string;
+  /** A moderator hands the case over to the operator, with or without `remove`. */
+  escalate?: boolean;
 }
 
 export type DecideReportResponse = Record<string, never>;
+
+export interface WaitingReportsRequest {
+  /** From the previous page; empty: the first. */
+  cursor?: string;
+  /** The profile's page size is the default and the maximum. */
+  limit?: number;
+}
+
+export interface WaitingReportsResponse {
+  /** Reports.List has the rest of each. */
+  cases?: OperatorCase[];
+  /** Empty: this is the last page. */
+  cursor?: string;
+  /** On all pages. */
+  all?: OperatorCases;
+}
 
 export type RemovalNoticesRequest = Record<string, never>;
 
@@ -8261,6 +8299,11 @@ export interface ContentRemoved {
   notice?: RemovalNotice;
 }
 
+/** ReportEscalated is only for webhooks: a case waits for the operator, or has become grave. */
+export interface ReportEscalated {
+  report?: OperatorCase;
+}
+
 export type TribeRecordWhat =
   | 'WHAT_UNSPECIFIED'
   | 'FOUNDED'
@@ -8283,7 +8326,10 @@ export type ReportCaseKind =
   /** In a group of the tribe. */
   | 'MESSAGE'
   | 'PERSON'
-  | 'ALBUM_ITEM';
+  | 'ALBUM_ITEM'
+  /** Its owner is accused. */
+  | 'TRIBE'
+  | 'PAGE';
 
 /** A ReportCase is something that was reported. It is not in the copy of the accused person, who could guess the reporter. */
 export interface ReportCase {
@@ -8304,6 +8350,40 @@ export interface ReportCase {
   edited_at?: number;
   /** Only of an item of the album at seq. */
   item_id?: number;
+  for_operator?: boolean;
+  /** Moderators do not see it, or not any more. */
+  only_operator?: boolean;
+  /** A report has the reason CHILD_SAFETY or ILLEGAL. */
+  grave?: boolean;
+  /** Moderators have removed the content. */
+  removed?: boolean;
+  /** The case has no copy, and shows the message for as long as it stands. */
+  forwarded?: boolean;
+  /**
+   * Only the server has these.
+   * Keyed hashes of the refs in a forwarded message.
+   */
+  lent?: number[];
+  /** Member number of the owner of the cover in the copy of a tribe. */
+  cover_by?: number;
+}
+
+/** An OperatorCase is a case that waits for the operator. It names nobody. */
+export interface OperatorCase {
+  /** Of the tribe or the page. */
+  conversation_id?: number;
+  case_id?: number;
+  kind?: ReportCaseKind;
+  /** Of the first report, in Unix milliseconds. */
+  at?: number;
+  /** As in ReportCase. */
+  grave?: boolean;
+}
+
+/** OperatorCases counts the cases that wait for the operator. */
+export interface OperatorCases {
+  grave?: number;
+  others?: number;
 }
 
 export type CaseReportReason =
@@ -8328,11 +8408,12 @@ export interface CaseReport {
 
 /** A RemovalNotice says that moderators have removed something of the user's. */
 export interface RemovalNotice {
-  /** Of the tribe. */
+  /** Of the tribe or the page. */
   conversation_id?: number;
   kind?: ReportCaseKind;
   place_id?: number;
   seq?: number;
+  /** Empty: they have given none. */
   reason?: string;
   /** Unix milliseconds. */
   at?: number;

@@ -14,6 +14,7 @@ import { lasting, report, type Report } from './figures.ts';
 import { Overview, span } from './overview.tsx';
 import { Above, doubt } from './parts.tsx';
 import { Configuration, Log } from './process.tsx';
+import { Report as OneReport, Reports } from './reports.tsx';
 import { Backups, Storage } from './storage.tsx';
 import { Inspections, User, Users } from './users.tsx';
 
@@ -22,6 +23,7 @@ interface Place { path: string; name: string; icon: IconName; All?: ComponentTyp
 const places: Place[] = [
   { path: '', name: 'Overview', icon: 'pulse' },
   { path: 'users', name: 'Users', icon: 'people', All: Users, One: User },
+  { path: 'reports', name: 'Reports', icon: 'shield', All: Reports, One: OneReport },
   { path: 'ages', name: 'Age reports', icon: 'flag', All: Ages },
   { path: 'conversations', name: 'Conversations', icon: 'chats', All: Conversations, One: Conversation },
   { path: 'live', name: 'Live', icon: 'clock', All: Live },

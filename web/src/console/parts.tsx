@@ -87,10 +87,10 @@ export function useFilter(): [ComponentChildren, (row: object) => boolean] {
 export interface Paged<T> { items: T[]; next?: number }
 
 /** usePages returns where the current page of a list begins, and the buttons that lead to others. */
-export function usePages(): [number, (page: Paged<unknown>) => ComponentChildren] {
-  const before = useSignal<number[]>([]);
+export function usePages<At = number>(first = 0 as At): [At, (page: { next?: At }) => ComponentChildren] {
+  const before = useSignal<At[]>([]);
   const now = before.value;
-  return [now.at(-1) ?? 0, ({ next }) => Boolean(next || now.length) && (
+  return [now.at(-1) ?? first, ({ next }) => Boolean(next || now.length) && (
     <div class="asks">
       <button class="button little" disabled={!now.length} onClick={() => { before.value = now.slice(0, -1); }}>Previous</button>
       <button class="button little" disabled={!next} onClick={() => { before.value = [...now, next!]; }}>Next</button>

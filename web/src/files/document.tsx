@@ -31,7 +31,7 @@ export function Line({ icon, name, says, does, sending, stop, act }: Lined) {
 export function Document({ content: { file }, conversation, message, sending, stop }: Carrier & { stop?: boolean }) {
   const trouble = useSignal<Trouble | undefined>(undefined);
   const tries = useSignal(0);
-  const save = () => download({ ref: file!.media!.ref, conversation_id: conversation, seq: message!.seq }).then(() => undefined, troubleOf).then((why) => {
+  const save = () => download({ ref: file!.media!.ref, conversation_id: conversation, seq: message!.seq }, file!.name).then(() => undefined, troubleOf).then((why) => {
     trouble.value = why;
     tries.value++;
   });

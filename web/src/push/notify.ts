@@ -27,9 +27,9 @@ async function pushed({ registration }: ServiceWorkerGlobalScope, push: Pushed) 
   await registration.showNotification(title || 'Kith', { tag, body, data: push, icon: '/art/kith.svg', renotify, silent } as NotificationOptions);
 }
 
-/** lead shows the message, the post or the notices, in the tab that was used last or in a new one. */
-async function lead(worker: ServiceWorkerGlobalScope, { conversation_id, seq, post }: Pushed) {
-  const to = post ? `#/t/${conversation_id}/${post}` : seq ? `#/c/${conversation_id}/${seq}` : '#/t/activity';
+/** lead shows the message, the post, the notices or the chats with their invitations, in the tab that was used last or in a new one. */
+async function lead(worker: ServiceWorkerGlobalScope, { conversation_id, seq, post, tag }: Pushed) {
+  const to = tag === 'i' ? '#/' : post ? `#/t/${conversation_id}/${post}` : seq ? `#/c/${conversation_id}/${seq}` : '#/t/activity';
   const [page] = await pages(worker);
   if (!page) return worker.clients.openWindow(`/${to}`);
   page.postMessage({ to });

@@ -74,7 +74,10 @@ class Search {
 async function namesFor(words = ''): Promise<Pick<Results, 'people' | 'conversations'>> {
   const [people, conversations]: [string[], FoundConversation[]] = [[], []];
   for (let cursor = '', pages = 0; words && pages < enough.pages && people.length + conversations.length < enough.names; pages++) {
-    const page = await call('Search.Names', { words, cursor });
+    const page = await call('Search.Names', { words, cursor }).catch((no: Refused) => {
+      if (no.code !== 'exhausted') throw no;
+      return call('Search.Names', { words: `${words} ${words}`, cursor }); // Usernames are rationed. Two words are none, and find those whom the person knows.
+    });
     meet(page.people);
     people.push(...(page.people ?? []).map((p) => p.user_id!));
     conversations.push(...page.conversations ?? []);

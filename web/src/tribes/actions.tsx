@@ -41,9 +41,9 @@ export function postMenu(at: At, back: HTMLElement, item: PostItem, rights: Righ
   const poll = isPoll(item) && pollNow(conversation_id, seq);
   const editable = mine && d && !item.forwarded && stillEditable(item.at!) && !isPoll({ content }) && !gatheringOf({ content }) && !isAlbum(content) && Boolean(content?.post ?? content?.text ?? takesCaption(content));
   const writing = () => import('./write.tsx');
-  const remove = () => {
+  const remove = (reason?: string) => {
     if (`${location.hash}/`.startsWith(`${toPost(item)}/`)) go(toList(item));
-    post('Messages.Revoke', { conversation_id, seq }).then(renew).then(refocus, quietly);
+    return post('Messages.Revoke', { conversation_id, seq, reason }).then(renew).then(refocus);
   };
   openMenu(at, say.postMenu, [
     editable && { icon: 'write', name: t.edit, act: () => later(writing(), (m) => m.edit(item, renew)) },
@@ -59,20 +59,27 @@ export function postMenu(at: At, back: HTMLElement, item: PostItem, rights: Righ
     copying(item),
     translate({ under: conversation_id, item }),
     ...against(item, item, rights, { seq }),
-    (mine || moderates) && { icon: 'bin', name: t.delete, bad: true, act: () => confirm(say.deletePost, say.deletePostSays, t.delete, remove) },
+    (mine || moderates) && { icon: 'bin', name: t.delete, bad: true, act: () => askDelete(say.deletePost, say.deletePostSays, !mine && !item.page_of, remove) },
   ], undefined, back);
 }
 
 export function commentMenu(at: At, { item, thread, rights = [], deletes, refusal: refused }: Talk, c: CommentItem, edit: () => void, renew: () => Promise<void>) {
   const mine = c.by === me.value;
+  const remove = (reason?: string) => post('Messages.Revoke', { conversation_id: thread, seq: c.seq!, reason }).then(renew).then(refocus);
   openMenu(at, say.commentMenu, [
     mine && !refused && !c.forwarded && Boolean(c.content?.text) && stillEditable(c.at!) && { icon: 'write', name: t.edit, act: edit },
     { icon: 'bell', name: t.remindMe, act: () => void openRemind(thread, c.seq!, textOf(c.content).text, c.at) },
     copying(c),
     translate({ under: item.conversation_id!, thread, item: c }),
     ...against(item, c, rights, { place_id: thread, seq: c.seq }),
-    (mine || deletes) && { icon: 'bin', name: t.delete, bad: true, act: () => confirm(say.deleteComment, say.deleteCommentSays, t.delete, () => void post('Messages.Revoke', { conversation_id: thread, seq: c.seq! }).then(renew).then(refocus, quietly)) },
+    (mine || deletes) && { icon: 'bin', name: t.delete, bad: true, act: () => askDelete(say.deleteComment, say.deleteCommentSays, !mine && !item.page_of && rights.includes('DELETE_MESSAGES'), remove) },
   ]);
+}
+
+/** askDelete asks a moderator why, and others only whether they are sure. */
+function askDelete(title: string, says: string, moderates: boolean, remove: (reason?: string) => Promise<unknown>) {
+  if (moderates) askFor({ title, says: `${says} ${say.authorReadsReason}`, field: say.reason, most: 500, action: t.delete, done: remove });
+  else confirm(title, says, t.delete, () => void remove().catch(quietly));
 }
 
 function copying({ content }: PostItem | CommentItem): Item | false {
@@ -80,11 +87,12 @@ function copying({ content }: PostItem | CommentItem): Item | false {
   return Boolean(text) && { icon: 'copy', name: say.copyText, act: () => void navigator.clipboard.writeText(text!) };
 }
 
-/** against has what can be done about somebody else's post or comment, and about them. A page has no moderators to report to. */
+/** against has what can be done about somebody else's post or comment, and about them. A page has no moderators, so its reports go to the operator. */
 function against({ conversation_id = 0, page_of }: PostItem, { by }: { by?: string }, rights: Rights, what: Pick<SendReportRequest, 'place_id' | 'seq'>): (Item | false)[] {
   if (by === me.value) return [];
   return [
-    !page_of && { icon: 'flag', name: t.report, act: () => report({ conversation_id, ...what }) },
+    { icon: 'flag', name: t.report, act: () => report({ conversation_id, ...what }, Boolean(page_of)) },
+    Boolean(page_of) && !what.place_id && { icon: 'flag', name: say.reportPage, act: () => report({ conversation_id }, true) },
     Boolean(by) && { icon: 'block', name: say.blockThem(authorOf({ by })), act: () => later(import('../people/ways.tsx'), (m) => m.askBlock(by!)) },
     ...(page_of ? [] : sanctions(conversation_id, by, rights)),
   ];
@@ -117,9 +125,10 @@ export function shareMenu(at: At, back: HTMLElement, { conversation_id = 0, seq 
 
 type Reason = Exclude<CaseReportReason, 'REASON_UNSPECIFIED'>;
 
-export const report = (what: Omit<SendReportRequest, 'request_id'>) => openSheet(() => <Report what={what} />);
+/** report asks for a reason. `above`: only the operator gets it. */
+export const report = (what: Omit<SendReportRequest, 'request_id'>, above?: boolean) => openSheet(() => <Report what={what} above={above} />);
 
-function Report({ what }: { what: Omit<SendReportRequest, 'request_id'> }) {
+function Report({ what, above }: { what: Omit<SendReportRequest, 'request_id'>; above?: boolean }) {
   const [reason, text] = [useSignal<Reason | undefined>(undefined), useSignal('')];
   const submit = (e: Event) => {
     e.preventDefault();
@@ -127,10 +136,10 @@ function Report({ what }: { what: Omit<SendReportRequest, 'request_id'> }) {
     post('Reports.Send', { ...what, reason: reason.value, text: text.value.trim() }).then(() => { refusal.value = say.reported; }, quietly);
   };
   return (
-    <Sheet title={say.reportTitle}>
+    <Sheet title={above ? t.report : say.reportTitle}>
       <form class="form fixed reporting" onSubmit={submit}>
-        <p class="small soft prosaic">{what.user_id ? say.reportMemberSays(authorOf({ by: what.user_id })) : say.reportSays}</p>
-        <ul class="rows scroll">{(Object.keys(say.reasons) as Reason[]).map((r) => <Radio key={r} group="reason" name={say.reasons[r]} on={reason.value === r} choose={() => { reason.value = r; }} />)}</ul>
+        <p class="small soft prosaic">{above ? say.reportAboveSays : `${what.user_id ? say.reportMemberSays(authorOf({ by: what.user_id })) : say.reportSays} ${say.alsoOperator}`}</p>
+        <ul class="rows scroll">{(Object.keys(say.reasons) as Reason[]).filter((r) => !above || r !== 'RULES').map((r) => <Radio key={r} group="reason" name={say.reasons[r]} on={reason.value === r} choose={() => { reason.value = r; }} />)}</ul>
         <label class="field tall"><textarea rows={2} maxLength={1024} dir="auto" placeholder={say.reportMore} aria-label={say.reportMore} value={text.value} onInput={(e) => { text.value = e.currentTarget.value; }} /></label>
         <footer class="ends"><button class="button main" disabled={!reason.value}>{t.report}</button></footer>
       </form>

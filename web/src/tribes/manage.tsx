@@ -5,8 +5,6 @@ import type { ReportCaseItem, TribeGroupCard, TribeRecordItem } from '../api/typ
 import { openSoon } from '../dialogs/direct.ts';
 import { openMissed } from '../catchup/own.ts';
 import { forEver, mute } from '../dialogs/menu.ts';
-import { itemsOf } from '../files/content.ts';
-import { useFile } from '../files/fetch.ts';
 import { usePages } from '../groups/paged.ts';
 import { Face, PersonFace } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
@@ -14,7 +12,6 @@ import { Lazy } from '../look/lazy.tsx';
 import { openMenu } from '../look/menu.tsx';
 import { Name, Rows } from '../look/rows.tsx';
 import { confirm, openSheet } from '../look/sheet.tsx';
-import { gist } from '../messages/gist.ts';
 import { Quiet } from '../push/quiet.tsx';
 import { go, toChat, toTribe } from '../route.ts';
 import { isMuted } from '../store/dialog.ts';
@@ -22,10 +19,10 @@ import { post } from '../store/outbox.ts';
 import { dialog, me } from '../store/state.ts';
 import { brief, moment, t } from '../text/all.ts';
 import { Front, Laws } from './about.tsx';
-import { askFor, copyLink, quietly, sanctions, type At } from './actions.tsx';
+import { askFor, copyLink, quietly, report, sanctions, type At } from './actions.tsx';
 import { useAsked } from './asked.ts';
 import { later, Nothing } from './parts.tsx';
-import { authorOf, Named, textOf } from './post.tsx';
+import { authorOf, Named } from './post.tsx';
 import type { Known, Part } from './tribe.tsx';
 import { say } from './words.ts';
 
@@ -59,9 +56,12 @@ export function tribeMenu(at: At, back: HTMLElement, tribe: Known) {
     { icon: 'clock', name: t.whatMissed, act: () => void openMissed(tribe.conversation_id) },
     { icon: 'hook', name: say.copyLink, act: () => copyLink(toTribe(tribe.conversation_id), tribe.on_web) },
     d && (isMuted(d) ? { icon: 'bell', name: t.unmute, act: () => mute(d, 0) } : { icon: 'quiet', name: t.mute, act: () => mute(d, forEver) }),
+    tribe.role !== 'OWNER' && { icon: 'flag', name: say.reportTribe, act: () => reportTribe(tribe) },
     tribe.role !== 'OWNER' && { icon: 'out', name: say.leave, bad: true, act: () => leave(tribe) },
   ], undefined, back);
 }
+
+export const reportTribe = ({ conversation_id }: Known) => report({ conversation_id }, true);
 
 const leave = ({ conversation_id }: Known) => confirm(say.leaveAsk, say.leaveSays, say.leave, () => {
   go(toTribe());
@@ -114,30 +114,26 @@ function Case({ tribe: { conversation_id, rights }, one: { id: case_id, about = 
   const { kind = 'POST', accused, at = 0 } = about;
   const decide = (remove: boolean, reason?: string) => post('Reports.Decide', { conversation_id, case_id, remove, reason }).then(decided);
   const remove = () => askFor({ title: say.removeIt, says: say.removeSays, field: say.reason, most: 500, action: t.remove, done: (reason) => decide(true, reason) });
+  const escalate = () => confirm(say.escalateAsk, say.escalateSays, say.escalate, () => void post('Reports.Decide', { conversation_id, case_id, escalate: true }).then(decided, quietly));
   const where = kind === 'POST' || kind === 'ALBUM_ITEM' ? toTribe(conversation_id, about.seq!) : kind === 'COMMENT' ? toTribe(conversation_id, about.post!) : kind === 'MESSAGE' ? toChat(about.place_id!, about.seq) : undefined;
-  const pictures = itemsOf(content).flatMap((item) => (item.image ?? item.video?.poster)?.media?.ref ?? []);
   return (
     <article class="card case" aria-label={say.caseOf(authorOf({ by: accused }))}>
       <header><PersonFace id={accused ?? ''} size={36} />
         <div class="grow"><p class="author"><Named by={accused} /></p><p class="small faint">{say.kinds[kind]} · {say.reportedBy(about.reporters ?? 1)} · <time>{brief(at)}</time></p></div>
         {where && <a class="further" href={where}>{say.inContext}</a>}
       </header>
-      {content && <blockquote><p class="prosaic">{textOf(content).text || gist({ content })}</p>{content.post?.link && <p class="small soft prosaic">{content.post.link.url}</p>}
-        {pictures.length > 0 && <p class="evidence">{pictures.map((file) => <Evidence key={file} file={file} conversation={conversation_id} />)}</p>}</blockquote>}
+      {content ? <Lazy load={() => import('./evidence.tsx')} what="Evidence" props={{ content, conversation: conversation_id, by: accused, at }} /> : about.forwarded && <p class="small soft">{say.forwardGone}</p>}
       <ul class="grounds">{reports.map((r, i) => <li key={i}><span class="chip warn">{say.reasons[r.reason as keyof typeof say.reasons] ?? say.reasons.OTHER}</span>{r.text && <span class="small soft prosaic">{r.text}</span>}</li>)}</ul>
+      {about.for_operator && <p class="small soft">{say.operatorHasIt}</p>}
       <p class="acts">
         {kind !== 'PERSON' && <button class="button bad" aria-haspopup="dialog" onClick={remove}>{say.removeIt}</button>}
         <button class="button" onClick={() => void decide(false).catch(quietly)}>{kind === 'PERSON' ? say.closeCase : say.dismiss}</button>
+        {!about.for_operator && <button class="button" aria-haspopup="dialog" onClick={escalate}>{say.escalate}</button>}
         <span class="grow" />
-        {sanctions(conversation_id, accused, rights, kind === 'PERSON').map((s) => <button key={s.name} class="button hushed" aria-haspopup="dialog" onClick={s.act}>{s.name}</button>)}
+        <span class="acts">{sanctions(conversation_id, accused, rights, kind === 'PERSON').map((s) => <button key={s.name} class="button hushed" aria-haspopup="dialog" onClick={s.act}>{s.name}</button>)}</span>
       </p>
     </article>
   );
-}
-
-function Evidence({ file: ref, conversation: conversation_id }: { file: string; conversation: number }) {
-  const { url } = useFile({ ref, conversation_id }, 'medium');
-  return url ? <img src={url} alt={t.photo} /> : null;
 }
 
 function Records({ tribe: { conversation_id }, only: user_id }: Pick<Props, 'tribe'> & { only?: string }) {

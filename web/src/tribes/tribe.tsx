@@ -158,7 +158,10 @@ function Head({ tribe, renew }: { tribe: Known; renew: () => Promise<void> }) {
           {tribe.rights.includes('INVITE') && <button class="button little" aria-haspopup="dialog" onClick={() => later(manage(), (m) => m.invite(tribe))}><Icon name="people" small />{say.invite}</button>}
           <button class="button little" aria-haspopup="menu" onClick={menu}><Icon name="check" small />{say.joined}<Icon name="down" small /></button>
           <button class="button little" aria-label={say.searchPosts} title={say.searchPosts} onClick={() => searchIn(conversation_id)}><Icon name="search" small /></button>
-        </> : <WayIn tribe={tribe} renew={renew} />}
+        </> : <>
+          <WayIn tribe={tribe} renew={renew} />
+          <button class="icon" aria-label={say.reportTribe} title={say.reportTribe} aria-haspopup="dialog" onClick={() => later(manage(), (m) => m.reportTribe(tribe))}><Icon name="flag" /></button>
+        </>}
       </p>
     </header>
   );

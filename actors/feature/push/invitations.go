@@ -1,0 +1,52 @@
+package push
+
+import (
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Any stranger can invite somebody. So all invitations have one notification, which has none of their words and rings once an hour at most.
+
+// invitations is the Post of that notice. It has no conversation, and no seq.
+const invitations = 1 << entity.NumberBits
+
+// invitation is translated in policies/words.
+const invitation = "You have an invitation"
+
+func isInvitation(n *pb.PushNotice) bool { return n.ConversationId == 0 && n.Post == invitations }
+
+func invited(tx *entity.Tx, _ *pb.InvitationReceived) error {
+	change(tx, devices(tx), func(d device) bool {
+		tag := &pb.PushNotice{Post: invitations}
+		turn := max(uint64(tx.Now().UnixMilli()), d.find(tag).GetThrough()+1)
+		d.mark(tx, d.with(tag, turn-1, turn), attends(tx))
+		return true
+	})
+	return nil
+}
+
+func uninvited(tx *entity.Tx, _ *pb.InvitationEnded) error {
+	if !isInvited(tx) {
+		reconsider(tx, isInvitation)
+	}
+	return nil
+}
+
+func isInvited(v entity.Viewer) bool {
+	for range user.Invitations.Scan(v, nil) {
+		return true
+	}
+	return false
+}
+
+// decideInvitation is decide for that notice. In a browser it stays, as one that was read does.
+func decideInvitation(v entity.Viewer, d device, n *pb.PushNotice) task {
+	switch {
+	case !isInvited(v):
+		return task{takeBack: (n.Shown != 0 || n.Tried) && d.token.Provider != pb.PushAddress_WEB_PUSH}
+	case n.After < n.Through && !silenced(v, 0) && len(user.Requirements(v)) == 0:
+		return task{show: &pb.PushPeekResponse_Message{Phrase: invitation}}
+	}
+	return task{}
+}

@@ -1,0 +1,30 @@
+package node
+
+import (
+	"math"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"kith/actors/entity"
+	"kith/actors/feature/tribes"
+	"kith/actors/pb"
+)
+
+// waitingReports returns the metrics for the reports that wait for the operator. Each reads one row.
+func (n *Node) waitingReports() (all []prometheus.Collector) {
+	for name := range n.Config.Tenants {
+		for grave, count := range map[string]func(*pb.OperatorCases) uint32{"true": (*pb.OperatorCases).GetGrave, "false": (*pb.OperatorCases).GetOthers} {
+			all = append(all, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+				Name: "kith_reports_waiting", Help: "Cases that wait for the operator. Grave ones are about danger to a child, or something illegal.",
+				ConstLabels: prometheus.Labels{"tenant": name, "grave": grave},
+			}, func() float64 {
+				rows, waiting := n.DB.Snapshot(), math.NaN() // Damage has its own metric.
+				defer rows.Close()                           //nolint:errcheck // A view that was only read has no error.
+				t, _ := n.Host.Tenant(name)
+				n.Host.Registry.Browse(rows, entity.Office(t), n.Host.Policy(t), func(v *entity.View) { waiting = float64(count(tribes.Waiting(v))) })
+				return waiting
+			}))
+		}
+	}
+	return all
+}

@@ -1,0 +1,31 @@
+// All that a reported message says and carries, for moderators. Addresses are written out, and lead nowhere by a slip of the finger.
+
+import type { AlbumItem, Content } from '../api/types.gen.ts';
+import { itemsOf } from '../files/content.ts';
+import { Document } from '../files/document.tsx';
+import { Tile } from '../files/tile.tsx';
+import { Voice } from '../files/voice.tsx';
+import { Lazy } from '../look/lazy.tsx';
+import { gist } from '../messages/gist.ts';
+import type { Message } from '../store/log.ts';
+import { later } from './parts.tsx';
+import { spelled } from './spelled.ts';
+
+export function Evidence({ content, conversation, by, at }: { content: Content; conversation: number; by?: string; at: number }) {
+  const message = { type: 'MessageSent', seq: 0, at, by, body: { content } } as Message; // Without a seq, files come from the case.
+  const { texts, addresses } = spelled(content);
+  const small = [content.sticker, content.link, content.post?.link].flatMap((part): AlbumItem[] => (part?.media ? [{ image: { media: part.media, width: 512, height: 512 } }] : []));
+  const slides = [...itemsOf(content), ...small].map((item, index) => ({ message, index, item }));
+  const view = (index: number) => later(import('../files/viewer.tsx'), (m) => m.viewAmong(conversation, slides[index]!, { all: async () => slides, below: () => null }));
+  const Filed = content.voice ? Voice : content.file && Document;
+  return (
+    <blockquote>
+      {texts.map((text, i) => <p key={i} class="prosaic">{text}</p>)}
+      {addresses.map((address) => <p key={address} class="small soft address" dir="ltr">{address}</p>)}
+      {slides.length > 0 && <div class="evidence">{slides.map(({ item, index }) => <Tile key={index} item={item} index={index} conversation={conversation} message={message} stop open={() => view(index)} />)}</div>}
+      {Filed && <div class="carried"><Filed content={content} conversation={conversation} message={message} stop /></div>}
+      {content.shared_post && <Lazy load={() => import('./shared.tsx')} what="SharedPost" props={content.shared_post} quiet />}
+      {!Filed && !content.shared_post && !slides.length && !texts.length && !addresses.length && <p class="soft">{gist({ content })}</p>}
+    </blockquote>
+  );
+}

@@ -1,0 +1,20 @@
+// The words and addresses of a message, also those that its bubble does not show. The console uses this, too.
+
+import type { Content } from '../api/types.gen.ts';
+import { captionOf, itemsOf } from '../files/content.ts';
+
+const some = (all: (string | undefined)[]) => [...new Set(all.filter((text): text is string => Boolean(text)))];
+
+export function spelled(c: Content) {
+  const [text, link] = [c.text ?? c.post?.text, c.link ?? c.post?.link];
+  const hidden = text?.entities?.filter((e) => e.type === 'link').map((e) => e.value) ?? [];
+  const point = c.location && `${c.location.latitude ?? 0}, ${c.location.longitude ?? 0}`;
+  return {
+    texts: some([
+      text?.text, captionOf(c), ...itemsOf(c).map((item) => item.video?.caption), link?.title, link?.description,
+      c.sticker?.emoji, c.location?.name, c.contact?.name, c.custom?.data,
+    ]),
+    // A character that turns the writing around could make an address look like another.
+    addresses: some([...hidden, link?.url, point, c.contact?.phone, c.contact?.user_id]).map((address) => address.replace(/\p{Cf}/gu, encodeURIComponent)),
+  };
+}

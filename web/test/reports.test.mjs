@@ -1,0 +1,40 @@
+// What moderators see of a report.
+
+import assert from 'node:assert/strict';
+import { picture, sound, upload } from './samples.mjs';
+import { story } from './story.mjs';
+
+story('a moderator plays, opens and reads what was reported and then deleted, and hands a case over', async (world) => {
+  const [ann, bob] = await Promise.all([world.person('Ann'), world.person('Bob')]);
+  const { conversation_id } = await ann.call('Tribes.Create', { request_id: 'tribe', name: `Judges ${ann.id}`, visibility: 'PUBLIC' });
+  await bob.call('Groups.Join', { conversation_id });
+  const contents = [
+    { voice: { media: await upload(bob, sound(30)), duration_ms: 30_000 } },
+    { file: { media: await upload(bob, { name: 'a.txt', buffer: Buffer.from('threats') }), name: 'a.txt' } },
+    { text: { text: 'click here', entities: [{ type: 'link', length: 10, value: 'https://evil.example/hidden' }] } },
+    { image: { media: await upload(bob, await picture('cove', 600, 400)) } },
+  ];
+  for (const content of contents) {
+    const { seq } = await bob.call('Messages.Send', { conversation_id, content });
+    await ann.call('Reports.Send', { conversation_id, seq, reason: 'SPAM' });
+    await bob.call('Messages.Revoke', { conversation_id, seq });
+  }
+  const { page } = ann;
+  await page.evaluate((to) => { location.hash = to; }, `#/t/${conversation_id}/reports`);
+  const cases = page.getByRole('article', { name: 'Report about Bob' });
+  await cases.getByText('https://evil.example/hidden').waitFor();
+  const heard = page.waitForResponse((r) => r.url().includes(contents[0].voice.media.ref));
+  await cases.getByRole('button', { name: 'Play', exact: true }).click();
+  assert.equal((await heard).status(), 200);
+  const [saved] = await Promise.all([page.waitForEvent('download'), cases.getByRole('button', { name: /a\.txt/ }).click()]);
+  assert.equal(saved.suggestedFilename(), 'a.txt');
+  await world.pictured(ann, 'reports-evidence');
+  await cases.getByRole('button', { name: 'Photo' }).click();
+  await page.getByRole('dialog', { name: 'Photo' }).locator('img[src^="blob:"]').first().waitFor();
+  await page.getByRole('button', { name: 'Close', exact: true }).click();
+
+  const link = cases.filter({ hasText: 'click here' });
+  await link.getByRole('button', { name: 'Hand over' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Hand over' }).click();
+  await link.waitFor({ state: 'detached' });
+});
