@@ -69,7 +69,7 @@ var imports = map[string]string{
 	"gateway/review":              "gateway/models gateway/outbound gateway/processors",
 	"gateway/signin":              "actors/entity actors/pb actors/user gateway/inward gateway/auth gateway/limit gateway/httpapi gateway/outbound gateway/processors",
 	"gateway/processors":          "actors/pb gateway/limit policies",
-	"gateway/translate":           "actors/entity actors/pb actors/conversation gateway/inward gateway/files gateway/httpapi gateway/media gateway/models gateway/processors",
+	"gateway/translate":           "actors/entity actors/pb actors/conversation gateway/inward gateway/files gateway/httpapi gateway/media gateway/models gateway/processors gateway/review",
 	"gateway/monitor":             "actors/entity gateway/keyfile",
 	"gateway/console":             "actors/entity actors/pb actors/user actors/conversation actors/host storage policies gateway/httpapi gateway/monitor gateway/webhooks gateway/signin gateway/files gateway/wire",
 	"gateway/client":              "actors/entity actors/pb gateway/wire",

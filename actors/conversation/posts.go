@@ -18,11 +18,12 @@ const Like = "\u2764\ufe0f"
 // MaxChosen bounds the people who can be chosen as the readers of a post. Their numbers are in one row.
 const MaxChosen = 100
 
-// The tables of posts. The features posts, reactions and gatherings write them.
+// The tables of posts. The features posts, reactions, comments and gatherings write them.
 var (
 	PostSettings   = entity.TableBy[pb.PostSettingsKey]()
 	Reactions      = entity.TableBy[pb.ReactionKey]()
 	ReactionCounts = entity.TableBy[pb.ReactionCountsKey]()
+	Discussed      = entity.TableBy[pb.DiscussedPostKey]()
 	Gatherings     = entity.TableBy[pb.GatheringKey]()
 	OpenGatherings = entity.TableBy[pb.OpenGatheringKey]()
 )
@@ -331,6 +332,15 @@ func Likes(v entity.Viewer, seq uint64, m *pb.Member) (likes uint32, liked bool)
 	}
 	own, _ := Reactions.Get(v, pb.ReactionKey{Seq: seq, Member: m.GetNumber()})
 	return all.Emoji[i].Count, slices.Contains(own.GetEmoji(), Like)
+}
+
+// IsOff reports whether a date of a gathering was called off, lies after the end of its tribe, or is one that a clock which
+// was far ahead has made the server forget.
+func IsOff(v entity.Viewer, d *pb.Gathering_Date) bool {
+	if t, _ := Tribes.Get(v); t.GetEndsAt() != 0 && d.StartsAt >= t.EndsAt {
+		return true
+	}
+	return d.Cancelled || d.Stage == pb.Gathering_Date_FORGOTTEN && d.EndsAt > v.Now().UnixMilli()
 }
 
 // HidesViews reports whether the caller, who is a member, is left out of the counts of views. With one subscriber a count is a read

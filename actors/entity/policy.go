@@ -37,6 +37,8 @@ type Policy struct {
 	Push PushOffer
 	// Assistants are the users for whom a model answers.
 	Assistants []*pb.AssistantItem
+	// Recipients says who gets the data, by the names of the purposes for which people are told that before they agree.
+	Recipients map[string][]string
 	// Areas is the operator's *geo.Map; nil: the one that is built in. The kernel does not import that package, so
 	// that its clients need no C compiler.
 	Areas any

@@ -17,12 +17,15 @@ type Purpose struct {
 	Version uint32
 	About   string // what the data is used for, to be read after "We use your data"
 
-	needs []Switch
+	needs []Need
 }
+
+// A Need says whether a tenant has something. A Switch is one.
+type Need interface{ Of(Governed) bool }
 
 // Offered reports whether a tenant has the feature that needs the purpose.
 func (p Purpose) Offered(g Governed) bool {
-	return !slices.ContainsFunc(p.needs, func(s Switch) bool { return !s.Of(g) })
+	return !slices.ContainsFunc(p.needs, func(n Need) bool { return !n.Of(g) })
 }
 
 // purposes has declared purposes.
@@ -33,8 +36,8 @@ type purposes []Purpose
 var allPurposes purposes
 
 // NewPurpose declares a Purpose. It must be a package variable, like a table. People are asked for it only
-// where the switches that it needs are on.
-func NewPurpose(name string, version uint32, about string, needs ...Switch) Purpose {
+// where the tenant has all that it needs.
+func NewPurpose(name string, version uint32, about string, needs ...Need) Purpose {
 	p := Purpose{name, version, about, needs}
 	allPurposes = append(allPurposes, p)
 	return p

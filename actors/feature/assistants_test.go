@@ -192,3 +192,33 @@ func TestAPersonHasAtMost20GrantsAnd16OpenQuestions(t *testing.T) {
 		t.Errorf("after the longest time of an answer, a question gets %v", got)
 	}
 }
+
+func TestInAGroupTheAnswersToAnErasedPersonGoWithTheirMessagesOrKeepTheirReceipts(t *testing.T) {
+	for profile, stays := range map[string]bool{"dev": false, "kaliu": true} {
+		s, owner, asker := newServer(t), caller(1, ann), caller(1, "bob")
+		s.hire(profile)
+		team := s.openGroup(owner)
+		do[*pb.InviteResponse](s, owner, "Groups.Invite", &pb.InviteRequest{ConversationId: team, UserIds: []string{assistant}})
+		do[*pb.JoinResponse](s, asker, "Groups.Join", &pb.JoinRequest{ConversationId: team})
+		ask := func(who entity.Caller) *pb.AnswerReceiptRequest {
+			seq := do[*pb.SendResponse](s, who, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: mentioning(assistant)}).Seq
+			serverCalls[*pb.BeginAnswerResponse](s, entity.Caller{Tenant: 1}, &pb.BeginAnswerRequest{ConversationId: team, Question: seq})
+			serverCalls[*pb.WriteAnswerResponse](s, entity.Caller{Tenant: 1}, &pb.WriteAnswerRequest{
+				ConversationId: team, Question: seq, Attempt: 1, Text: "Yes", Ending: pb.Generated_COMPLETE,
+				Receipt: &pb.AnswerReceipt{Fields: []pb.AnswerReceipt_Field{pb.AnswerReceipt_QUESTION}},
+			})
+			return &pb.AnswerReceiptRequest{ConversationId: team, Seq: seq + 2}
+		}
+		answers := map[*pb.AnswerReceiptRequest]bool{ask(owner): true}
+		for range 25 { // More than one Step revokes.
+			answers[ask(asker)] = stays
+		}
+		serverCalls[*pb.EraseAccountResponse](s, asker, &pb.EraseAccountRequest{})
+		for req, want := range answers {
+			reply, refused := s.try(owner, "Assistants.Receipt", req)
+			if (refused == nil) != want || want && len(reply.(*pb.AnswerReceipt).Fields) == 0 {
+				t.Fatalf("%s: the receipt of message %d is %v, %v; want it to stay: %v", profile, req.Seq, reply, refused, want)
+			}
+		}
+	}
+}

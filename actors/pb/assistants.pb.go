@@ -25,7 +25,7 @@ type Grant_Scope int32
 
 const (
 	Grant_SCOPE_UNSPECIFIED Grant_Scope = 0
-	Grant_CONVERSATION      Grant_Scope = 1 // The latest messages of a conversation, or posts of a tribe, in a range of time.
+	Grant_CONVERSATION      Grant_Scope = 1 // The latest messages of a conversation, or posts and comments of a tribe, in a range of time.
 	Grant_MESSAGES          Grant_Scope = 2 // Chosen messages.
 	Grant_TAGS              Grant_Scope = 3 // Their interests.
 	Grant_AREA              Grant_Scope = 4 // Where they are, to a tenth of a degree.
@@ -86,7 +86,7 @@ const (
 	AnswerReceipt_FIELD_UNSPECIFIED AnswerReceipt_Field = 0
 	AnswerReceipt_QUESTION          AnswerReceipt_Field = 1
 	AnswerReceipt_TALK              AnswerReceipt_Field = 2 // Earlier questions and answers, and texts that were forwarded to the assistant.
-	AnswerReceipt_MESSAGES          AnswerReceipt_Field = 3 // The texts and times of the sources, and the names of their conversations.
+	AnswerReceipt_MESSAGES          AnswerReceipt_Field = 3 // The texts, links and times of the sources, the dates of gatherings, and the names of their conversations.
 	AnswerReceipt_NAMES             AnswerReceipt_Field = 4 // First names of those who wrote the sources or are mentioned in them.
 	AnswerReceipt_TAGS              AnswerReceipt_Field = 5
 	AnswerReceipt_AREA              AnswerReceipt_Field = 6
@@ -1142,6 +1142,8 @@ type AnswerSource struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	Under          uint64                 `protobuf:"varint,3,opt,name=under,proto3" json:"under,omitempty"` // In a receipt, if it is a comment: the id of the tribe or the page, and the seq of the post.
+	Post           uint64                 `protobuf:"varint,4,opt,name=post,proto3" json:"post,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1186,6 +1188,20 @@ func (x *AnswerSource) GetConversationId() uint64 {
 func (x *AnswerSource) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
+	}
+	return 0
+}
+
+func (x *AnswerSource) GetUnder() uint64 {
+	if x != nil {
+		return x.Under
+	}
+	return 0
+}
+
+func (x *AnswerSource) GetPost() uint64 {
+	if x != nil {
+		return x.Post
 	}
 	return 0
 }
@@ -1654,6 +1670,7 @@ type OpenAnswer struct {
 	Length        uint32                 `protobuf:"varint,6,opt,name=length,proto3" json:"length,omitempty"`   // In UTF-16 units.
 	Bytes         uint32                 `protobuf:"varint,7,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	LastPart      uint32                 `protobuf:"varint,8,opt,name=last_part,json=lastPart,proto3" json:"last_part,omitempty"` // Its offset.
+	Care          bool                   `protobuf:"varint,9,opt,name=care,proto3" json:"care,omitempty"`                         // As in Generated.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1744,6 +1761,13 @@ func (x *OpenAnswer) GetLastPart() uint32 {
 	return 0
 }
 
+func (x *OpenAnswer) GetCare() bool {
+	if x != nil {
+		return x.Care
+	}
+	return false
+}
+
 // An AnswerPart is a part of a text, by its offset in UTF-16 units. The seq is that of the question while the answer grows. A long
 // answer keeps its parts, under its own seq.
 type AnswerPart struct {
@@ -1800,14 +1824,15 @@ func (x *AnswerPart) GetAsker() uint32 {
 
 // An OpenQuestion is a question of the user that is being answered.
 type OpenQuestion struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // 0: it came through the AI API.
-	Question       uint64                 `protobuf:"varint,2,opt,name=question,proto3" json:"question,omitempty"`
-	Grants         []*Grant               `protobuf:"bytes,3,rep,name=grants,proto3" json:"grants,omitempty"`        // As they were when it was asked.
-	Until          int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`         // Unix milliseconds.
-	Withdrawn      bool                   `protobuf:"varint,5,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"` // One of the grants, or the consent, was taken back.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId  uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // 0: it came through the AI API.
+	Question        uint64                 `protobuf:"varint,2,opt,name=question,proto3" json:"question,omitempty"`
+	Grants          []*Grant               `protobuf:"bytes,3,rep,name=grants,proto3" json:"grants,omitempty"`                                             // As they were when it was asked.
+	Until           int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`                                              // Unix milliseconds.
+	Withdrawn       bool                   `protobuf:"varint,5,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"`                                      // One of the grants, or the consent, was taken back.
+	ServerStartedAt int64                  `protobuf:"varint,6,opt,name=server_started_at,json=serverStartedAt,proto3" json:"server_started_at,omitempty"` // Unix milliseconds; only through the AI API, whose answers end with the server.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *OpenQuestion) Reset() {
@@ -1873,6 +1898,13 @@ func (x *OpenQuestion) GetWithdrawn() bool {
 		return x.Withdrawn
 	}
 	return false
+}
+
+func (x *OpenQuestion) GetServerStartedAt() int64 {
+	if x != nil {
+		return x.ServerStartedAt
+	}
+	return 0
 }
 
 // AskedQuestions counts the user's questions.
@@ -2106,6 +2138,155 @@ func (x *UseTexts) GetAnswer() string {
 	return ""
 }
 
+// A KeptQuestion leads from a message to the texts in its record. They are kept only while this row is there.
+type KeptQuestion struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Use           uint64                 `protobuf:"varint,1,opt,name=use,proto3" json:"use,omitempty"` // The number of the record.
+	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`   // Unix milliseconds.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeptQuestion) Reset() {
+	*x = KeptQuestion{}
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeptQuestion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeptQuestion) ProtoMessage() {}
+
+func (x *KeptQuestion) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeptQuestion.ProtoReflect.Descriptor instead.
+func (*KeptQuestion) Descriptor() ([]byte, []int) {
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *KeptQuestion) GetUse() uint64 {
+	if x != nil {
+		return x.Use
+	}
+	return 0
+}
+
+func (x *KeptQuestion) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+type ForgetUseTextsRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	From           uint64                 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`
+	Through        uint64                 `protobuf:"varint,3,opt,name=through,proto3" json:"through,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ForgetUseTextsRequest) Reset() {
+	*x = ForgetUseTextsRequest{}
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForgetUseTextsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForgetUseTextsRequest) ProtoMessage() {}
+
+func (x *ForgetUseTextsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForgetUseTextsRequest.ProtoReflect.Descriptor instead.
+func (*ForgetUseTextsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *ForgetUseTextsRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *ForgetUseTextsRequest) GetFrom() uint64 {
+	if x != nil {
+		return x.From
+	}
+	return 0
+}
+
+func (x *ForgetUseTextsRequest) GetThrough() uint64 {
+	if x != nil {
+		return x.Through
+	}
+	return 0
+}
+
+type ForgetUseTextsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForgetUseTextsResponse) Reset() {
+	*x = ForgetUseTextsResponse{}
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForgetUseTextsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForgetUseTextsResponse) ProtoMessage() {}
+
+func (x *ForgetUseTextsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForgetUseTextsResponse.ProtoReflect.Descriptor instead.
+func (*ForgetUseTextsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{32}
+}
+
 type ListUsesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
@@ -2116,7 +2297,7 @@ type ListUsesRequest struct {
 
 func (x *ListUsesRequest) Reset() {
 	*x = ListUsesRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[30]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2128,7 +2309,7 @@ func (x *ListUsesRequest) String() string {
 func (*ListUsesRequest) ProtoMessage() {}
 
 func (x *ListUsesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[30]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2141,7 +2322,7 @@ func (x *ListUsesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUsesRequest.ProtoReflect.Descriptor instead.
 func (*ListUsesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListUsesRequest) GetCursor() string {
@@ -2169,7 +2350,7 @@ type AuditUsesRequest struct {
 
 func (x *AuditUsesRequest) Reset() {
 	*x = AuditUsesRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[31]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2181,7 +2362,7 @@ func (x *AuditUsesRequest) String() string {
 func (*AuditUsesRequest) ProtoMessage() {}
 
 func (x *AuditUsesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[31]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2194,7 +2375,7 @@ func (x *AuditUsesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditUsesRequest.ProtoReflect.Descriptor instead.
 func (*AuditUsesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *AuditUsesRequest) GetUserId() string {
@@ -2228,7 +2409,7 @@ type ListUsesResponse struct {
 
 func (x *ListUsesResponse) Reset() {
 	*x = ListUsesResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[32]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2240,7 +2421,7 @@ func (x *ListUsesResponse) String() string {
 func (*ListUsesResponse) ProtoMessage() {}
 
 func (x *ListUsesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[32]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2253,7 +2434,7 @@ func (x *ListUsesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUsesResponse.ProtoReflect.Descriptor instead.
 func (*ListUsesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ListUsesResponse) GetUses() []*UseItem {
@@ -2280,7 +2461,7 @@ type UseItem struct {
 
 func (x *UseItem) Reset() {
 	*x = UseItem{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[33]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2292,7 +2473,7 @@ func (x *UseItem) String() string {
 func (*UseItem) ProtoMessage() {}
 
 func (x *UseItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[33]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2305,7 +2486,7 @@ func (x *UseItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseItem.ProtoReflect.Descriptor instead.
 func (*UseItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *UseItem) GetUse() *AssistantUse {
@@ -2323,19 +2504,20 @@ func (x *UseItem) GetTexts() *UseTexts {
 }
 
 type AdmitQuestionRequest struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	Assistant      string                 `protobuf:"bytes,1,opt,name=assistant,proto3" json:"assistant,omitempty"`
-	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // 0: it comes through the AI API. Otherwise a repeated request is not counted again.
-	Question       uint64                 `protobuf:"varint,3,opt,name=question,proto3" json:"question,omitempty"`
-	InGroup        bool                   `protobuf:"varint,4,opt,name=in_group,json=inGroup,proto3" json:"in_group,omitempty"`
-	WithTools      bool                   `protobuf:"varint,5,opt,name=with_tools,json=withTools,proto3" json:"with_tools,omitempty"` // Through the AI API: it may read messages. Otherwise it uses no grant.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Assistant       string                 `protobuf:"bytes,1,opt,name=assistant,proto3" json:"assistant,omitempty"`
+	ConversationId  uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // 0: it comes through the AI API. Otherwise a repeated request is not counted again.
+	Question        uint64                 `protobuf:"varint,3,opt,name=question,proto3" json:"question,omitempty"`
+	InGroup         bool                   `protobuf:"varint,4,opt,name=in_group,json=inGroup,proto3" json:"in_group,omitempty"`
+	WithTools       bool                   `protobuf:"varint,5,opt,name=with_tools,json=withTools,proto3" json:"with_tools,omitempty"`                     // Through the AI API: it may read messages. Otherwise it uses no grant.
+	ServerStartedAt int64                  `protobuf:"varint,6,opt,name=server_started_at,json=serverStartedAt,proto3" json:"server_started_at,omitempty"` // Questions through the AI API with another time have ended in a crash.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *AdmitQuestionRequest) Reset() {
 	*x = AdmitQuestionRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[34]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2347,7 +2529,7 @@ func (x *AdmitQuestionRequest) String() string {
 func (*AdmitQuestionRequest) ProtoMessage() {}
 
 func (x *AdmitQuestionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[34]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2360,7 +2542,7 @@ func (x *AdmitQuestionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdmitQuestionRequest.ProtoReflect.Descriptor instead.
 func (*AdmitQuestionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *AdmitQuestionRequest) GetAssistant() string {
@@ -2398,6 +2580,13 @@ func (x *AdmitQuestionRequest) GetWithTools() bool {
 	return false
 }
 
+func (x *AdmitQuestionRequest) GetServerStartedAt() int64 {
+	if x != nil {
+		return x.ServerStartedAt
+	}
+	return 0
+}
+
 type AdmitQuestionResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Refusal       Generated_Ending       `protobuf:"varint,1,opt,name=refusal,proto3,enum=kith.v1.Generated_Ending" json:"refusal,omitempty"` // Unspecified: they may ask.
@@ -2410,7 +2599,7 @@ type AdmitQuestionResponse struct {
 
 func (x *AdmitQuestionResponse) Reset() {
 	*x = AdmitQuestionResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[35]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2422,7 +2611,7 @@ func (x *AdmitQuestionResponse) String() string {
 func (*AdmitQuestionResponse) ProtoMessage() {}
 
 func (x *AdmitQuestionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[35]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2435,7 +2624,7 @@ func (x *AdmitQuestionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdmitQuestionResponse.ProtoReflect.Descriptor instead.
 func (*AdmitQuestionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *AdmitQuestionResponse) GetRefusal() Generated_Ending {
@@ -2477,7 +2666,7 @@ type SettleQuestionRequest struct {
 
 func (x *SettleQuestionRequest) Reset() {
 	*x = SettleQuestionRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[36]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2489,7 +2678,7 @@ func (x *SettleQuestionRequest) String() string {
 func (*SettleQuestionRequest) ProtoMessage() {}
 
 func (x *SettleQuestionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[36]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2502,7 +2691,7 @@ func (x *SettleQuestionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleQuestionRequest.ProtoReflect.Descriptor instead.
 func (*SettleQuestionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *SettleQuestionRequest) GetUse() uint64 {
@@ -2534,7 +2723,7 @@ type SettleQuestionResponse struct {
 
 func (x *SettleQuestionResponse) Reset() {
 	*x = SettleQuestionResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[37]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2546,7 +2735,7 @@ func (x *SettleQuestionResponse) String() string {
 func (*SettleQuestionResponse) ProtoMessage() {}
 
 func (x *SettleQuestionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[37]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2559,7 +2748,7 @@ func (x *SettleQuestionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleQuestionResponse.ProtoReflect.Descriptor instead.
 func (*SettleQuestionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{40}
 }
 
 type StillAskedRequest struct {
@@ -2571,7 +2760,7 @@ type StillAskedRequest struct {
 
 func (x *StillAskedRequest) Reset() {
 	*x = StillAskedRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[38]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2583,7 +2772,7 @@ func (x *StillAskedRequest) String() string {
 func (*StillAskedRequest) ProtoMessage() {}
 
 func (x *StillAskedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[38]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2596,7 +2785,7 @@ func (x *StillAskedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StillAskedRequest.ProtoReflect.Descriptor instead.
 func (*StillAskedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *StillAskedRequest) GetUse() uint64 {
@@ -2615,7 +2804,7 @@ type StillAskedResponse struct {
 
 func (x *StillAskedResponse) Reset() {
 	*x = StillAskedResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[39]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2627,7 +2816,7 @@ func (x *StillAskedResponse) String() string {
 func (*StillAskedResponse) ProtoMessage() {}
 
 func (x *StillAskedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[39]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2640,7 +2829,7 @@ func (x *StillAskedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StillAskedResponse.ProtoReflect.Descriptor instead.
 func (*StillAskedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *StillAskedResponse) GetYes() bool {
@@ -2656,16 +2845,18 @@ type ReadPassagesRequest struct {
 	Since          int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"` // As in Grant.
 	Before         int64                  `protobuf:"varint,3,opt,name=before,proto3" json:"before,omitempty"`
 	Seqs           []uint64               `protobuf:"varint,4,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`            // Instead of a range.
-	Bytes          uint32                 `protobuf:"varint,5,opt,name=bytes,proto3" json:"bytes,omitempty"`                 // At most so much text, the latest first; 0: 32 KiB, which is also the most.
+	Bytes          uint32                 `protobuf:"varint,5,opt,name=bytes,proto3" json:"bytes,omitempty"`                 // At most so much text, the latest first; 0: 32 KiB. The most is 512 KiB.
 	ForAll         bool                   `protobuf:"varint,6,opt,name=for_all,json=forAll,proto3" json:"for_all,omitempty"` // Only what all members may read.
 	Grants         []uint64               `protobuf:"varint,7,rep,packed,name=grants,proto3" json:"grants,omitempty"`        // Ids of those of the question. An earlier answer that rests on another one is left out.
+	Most           uint32                 `protobuf:"varint,8,opt,name=most,proto3" json:"most,omitempty"`                   // At most so many messages; 0: 300. The most is 500.
+	Comments       bool                   `protobuf:"varint,9,opt,name=comments,proto3" json:"comments,omitempty"`           // The comments of the range, instead of the posts.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ReadPassagesRequest) Reset() {
 	*x = ReadPassagesRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[40]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2677,7 +2868,7 @@ func (x *ReadPassagesRequest) String() string {
 func (*ReadPassagesRequest) ProtoMessage() {}
 
 func (x *ReadPassagesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[40]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2690,7 +2881,7 @@ func (x *ReadPassagesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadPassagesRequest.ProtoReflect.Descriptor instead.
 func (*ReadPassagesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ReadPassagesRequest) GetConversationId() uint64 {
@@ -2742,19 +2933,35 @@ func (x *ReadPassagesRequest) GetGrants() []uint64 {
 	return nil
 }
 
+func (x *ReadPassagesRequest) GetMost() uint32 {
+	if x != nil {
+		return x.Most
+	}
+	return 0
+}
+
+func (x *ReadPassagesRequest) GetComments() bool {
+	if x != nil {
+		return x.Comments
+	}
+	return false
+}
+
 type ReadPassagesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`         // Of the conversation; empty for a direct one.
 	Passages      []*Passage             `protobuf:"bytes,2,rep,name=passages,proto3" json:"passages,omitempty"` // The oldest first.
 	LeftOut       uint32                 `protobuf:"varint,3,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
 	Partial       bool                   `protobuf:"varint,4,opt,name=partial,proto3" json:"partial,omitempty"`
+	Discussed     bool                   `protobuf:"varint,5,opt,name=discussed,proto3" json:"discussed,omitempty"` // These are the posts of a range, and there may be comments.
+	Effort        uint32                 `protobuf:"varint,6,opt,name=effort,proto3" json:"effort,omitempty"`       // Only in a thread: the comments that were looked at, and the people who were asked.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReadPassagesResponse) Reset() {
 	*x = ReadPassagesResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[41]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2766,7 +2973,7 @@ func (x *ReadPassagesResponse) String() string {
 func (*ReadPassagesResponse) ProtoMessage() {}
 
 func (x *ReadPassagesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[41]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2779,7 +2986,7 @@ func (x *ReadPassagesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadPassagesResponse.ProtoReflect.Descriptor instead.
 func (*ReadPassagesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ReadPassagesResponse) GetName() string {
@@ -2810,6 +3017,20 @@ func (x *ReadPassagesResponse) GetPartial() bool {
 	return false
 }
 
+func (x *ReadPassagesResponse) GetDiscussed() bool {
+	if x != nil {
+		return x.Discussed
+	}
+	return false
+}
+
+func (x *ReadPassagesResponse) GetEffort() uint32 {
+	if x != nil {
+		return x.Effort
+	}
+	return 0
+}
+
 // A Passage is a message as a model sees it.
 type Passage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2818,13 +3039,17 @@ type Passage struct {
 	From          string                 `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"` // First name of the author; empty: it has none.
 	Own           bool                   `protobuf:"varint,4,opt,name=own,proto3" json:"own,omitempty"`  // The caller has written it.
 	Text          string                 `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
+	Thread        uint64                 `protobuf:"varint,6,opt,name=thread,proto3" json:"thread,omitempty"` // Of a comment, with the seq of its post.
+	Post          uint64                 `protobuf:"varint,7,opt,name=post,proto3" json:"post,omitempty"`
+	Dates         []*PassageDate         `protobuf:"bytes,8,rep,name=dates,proto3" json:"dates,omitempty"` // Of a gathering: the next ones, or else the last.
+	Zone          string                 `protobuf:"bytes,9,opt,name=zone,proto3" json:"zone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Passage) Reset() {
 	*x = Passage{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[42]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2836,7 +3061,7 @@ func (x *Passage) String() string {
 func (*Passage) ProtoMessage() {}
 
 func (x *Passage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[42]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2849,7 +3074,7 @@ func (x *Passage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Passage.ProtoReflect.Descriptor instead.
 func (*Passage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Passage) GetSeq() uint64 {
@@ -2887,6 +3112,94 @@ func (x *Passage) GetText() string {
 	return ""
 }
 
+func (x *Passage) GetThread() uint64 {
+	if x != nil {
+		return x.Thread
+	}
+	return 0
+}
+
+func (x *Passage) GetPost() uint64 {
+	if x != nil {
+		return x.Post
+	}
+	return 0
+}
+
+func (x *Passage) GetDates() []*PassageDate {
+	if x != nil {
+		return x.Dates
+	}
+	return nil
+}
+
+func (x *Passage) GetZone() string {
+	if x != nil {
+		return x.Zone
+	}
+	return ""
+}
+
+type PassageDate struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	StartsAt      int64                  `protobuf:"varint,1,opt,name=starts_at,json=startsAt,proto3" json:"starts_at,omitempty"` // Unix milliseconds, like the next.
+	EndsAt        int64                  `protobuf:"varint,2,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"`
+	CalledOff     bool                   `protobuf:"varint,3,opt,name=called_off,json=calledOff,proto3" json:"called_off,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PassageDate) Reset() {
+	*x = PassageDate{}
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[46]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PassageDate) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PassageDate) ProtoMessage() {}
+
+func (x *PassageDate) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[46]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PassageDate.ProtoReflect.Descriptor instead.
+func (*PassageDate) Descriptor() ([]byte, []int) {
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{46}
+}
+
+func (x *PassageDate) GetStartsAt() int64 {
+	if x != nil {
+		return x.StartsAt
+	}
+	return 0
+}
+
+func (x *PassageDate) GetEndsAt() int64 {
+	if x != nil {
+		return x.EndsAt
+	}
+	return 0
+}
+
+func (x *PassageDate) GetCalledOff() bool {
+	if x != nil {
+		return x.CalledOff
+	}
+	return false
+}
+
 type AllowsShowingRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -2897,7 +3210,7 @@ type AllowsShowingRequest struct {
 
 func (x *AllowsShowingRequest) Reset() {
 	*x = AllowsShowingRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[43]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2909,7 +3222,7 @@ func (x *AllowsShowingRequest) String() string {
 func (*AllowsShowingRequest) ProtoMessage() {}
 
 func (x *AllowsShowingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[43]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2922,7 +3235,7 @@ func (x *AllowsShowingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowsShowingRequest.ProtoReflect.Descriptor instead.
 func (*AllowsShowingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *AllowsShowingRequest) GetUserId() string {
@@ -2949,7 +3262,7 @@ type AllowsShowingResponse struct {
 
 func (x *AllowsShowingResponse) Reset() {
 	*x = AllowsShowingResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[44]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2961,7 +3274,7 @@ func (x *AllowsShowingResponse) String() string {
 func (*AllowsShowingResponse) ProtoMessage() {}
 
 func (x *AllowsShowingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[44]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2974,7 +3287,7 @@ func (x *AllowsShowingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowsShowingResponse.ProtoReflect.Descriptor instead.
 func (*AllowsShowingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *AllowsShowingResponse) GetYes() bool {
@@ -3001,7 +3314,7 @@ type TalkRequest struct {
 
 func (x *TalkRequest) Reset() {
 	*x = TalkRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[45]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3013,7 +3326,7 @@ func (x *TalkRequest) String() string {
 func (*TalkRequest) ProtoMessage() {}
 
 func (x *TalkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[45]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3026,7 +3339,7 @@ func (x *TalkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TalkRequest.ProtoReflect.Descriptor instead.
 func (*TalkRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *TalkRequest) GetConversationId() uint64 {
@@ -3050,13 +3363,14 @@ type TalkResponse struct {
 	Turns         []*TalkTurn            `protobuf:"bytes,3,rep,name=turns,proto3" json:"turns,omitempty"`                     // Only in a direct conversation; the oldest first.
 	Forwarded     []string               `protobuf:"bytes,4,rep,name=forwarded,proto3" json:"forwarded,omitempty"`             // Texts that were forwarded to the assistant since the last question.
 	Fleeting      bool                   `protobuf:"varint,5,opt,name=fleeting,proto3" json:"fleeting,omitempty"`              // The question deletes itself or is protected, so the record keeps no text of it.
+	Caption       bool                   `protobuf:"varint,6,opt,name=caption,proto3" json:"caption,omitempty"`                // The question is the caption of something that the model is not shown.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TalkResponse) Reset() {
 	*x = TalkResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[46]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3068,7 +3382,7 @@ func (x *TalkResponse) String() string {
 func (*TalkResponse) ProtoMessage() {}
 
 func (x *TalkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[46]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3081,7 +3395,7 @@ func (x *TalkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TalkResponse.ProtoReflect.Descriptor instead.
 func (*TalkResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *TalkResponse) GetQuestion() string {
@@ -3119,6 +3433,13 @@ func (x *TalkResponse) GetFleeting() bool {
 	return false
 }
 
+func (x *TalkResponse) GetCaption() bool {
+	if x != nil {
+		return x.Caption
+	}
+	return false
+}
+
 type TalkTurn struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Question      string                 `protobuf:"bytes,1,opt,name=question,proto3" json:"question,omitempty"`
@@ -3131,7 +3452,7 @@ type TalkTurn struct {
 
 func (x *TalkTurn) Reset() {
 	*x = TalkTurn{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[47]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3143,7 +3464,7 @@ func (x *TalkTurn) String() string {
 func (*TalkTurn) ProtoMessage() {}
 
 func (x *TalkTurn) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[47]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3156,7 +3477,7 @@ func (x *TalkTurn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TalkTurn.ProtoReflect.Descriptor instead.
 func (*TalkTurn) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *TalkTurn) GetQuestion() string {
@@ -3196,7 +3517,7 @@ type WaitingAnswersRequest struct {
 
 func (x *WaitingAnswersRequest) Reset() {
 	*x = WaitingAnswersRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[48]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3208,7 +3529,7 @@ func (x *WaitingAnswersRequest) String() string {
 func (*WaitingAnswersRequest) ProtoMessage() {}
 
 func (x *WaitingAnswersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[48]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3221,7 +3542,7 @@ func (x *WaitingAnswersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingAnswersRequest.ProtoReflect.Descriptor instead.
 func (*WaitingAnswersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *WaitingAnswersRequest) GetConversationId() uint64 {
@@ -3240,7 +3561,7 @@ type WaitingAnswersResponse struct {
 
 func (x *WaitingAnswersResponse) Reset() {
 	*x = WaitingAnswersResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[49]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3252,7 +3573,7 @@ func (x *WaitingAnswersResponse) String() string {
 func (*WaitingAnswersResponse) ProtoMessage() {}
 
 func (x *WaitingAnswersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[49]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3265,7 +3586,7 @@ func (x *WaitingAnswersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingAnswersResponse.ProtoReflect.Descriptor instead.
 func (*WaitingAnswersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *WaitingAnswersResponse) GetQuestions() []uint64 {
@@ -3273,6 +3594,102 @@ func (x *WaitingAnswersResponse) GetQuestions() []uint64 {
 		return x.Questions
 	}
 	return nil
+}
+
+type AnswerEndingRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Question       uint64                 `protobuf:"varint,2,opt,name=question,proto3" json:"question,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *AnswerEndingRequest) Reset() {
+	*x = AnswerEndingRequest{}
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[54]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AnswerEndingRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AnswerEndingRequest) ProtoMessage() {}
+
+func (x *AnswerEndingRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[54]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AnswerEndingRequest.ProtoReflect.Descriptor instead.
+func (*AnswerEndingRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{54}
+}
+
+func (x *AnswerEndingRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *AnswerEndingRequest) GetQuestion() uint64 {
+	if x != nil {
+		return x.Question
+	}
+	return 0
+}
+
+type AnswerEndingResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ending        Generated_Ending       `protobuf:"varint,1,opt,name=ending,proto3,enum=kith.v1.Generated_Ending" json:"ending,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AnswerEndingResponse) Reset() {
+	*x = AnswerEndingResponse{}
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[55]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AnswerEndingResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AnswerEndingResponse) ProtoMessage() {}
+
+func (x *AnswerEndingResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[55]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AnswerEndingResponse.ProtoReflect.Descriptor instead.
+func (*AnswerEndingResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{55}
+}
+
+func (x *AnswerEndingResponse) GetEnding() Generated_Ending {
+	if x != nil {
+		return x.Ending
+	}
+	return Generated_ENDING_UNSPECIFIED
 }
 
 type BeginAnswerRequest struct {
@@ -3285,7 +3702,7 @@ type BeginAnswerRequest struct {
 
 func (x *BeginAnswerRequest) Reset() {
 	*x = BeginAnswerRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[50]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3297,7 +3714,7 @@ func (x *BeginAnswerRequest) String() string {
 func (*BeginAnswerRequest) ProtoMessage() {}
 
 func (x *BeginAnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[50]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3310,7 +3727,7 @@ func (x *BeginAnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginAnswerRequest.ProtoReflect.Descriptor instead.
 func (*BeginAnswerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *BeginAnswerRequest) GetConversationId() uint64 {
@@ -3340,7 +3757,7 @@ type BeginAnswerResponse struct {
 
 func (x *BeginAnswerResponse) Reset() {
 	*x = BeginAnswerResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[51]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3352,7 +3769,7 @@ func (x *BeginAnswerResponse) String() string {
 func (*BeginAnswerResponse) ProtoMessage() {}
 
 func (x *BeginAnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[51]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3365,7 +3782,7 @@ func (x *BeginAnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginAnswerResponse.ProtoReflect.Descriptor instead.
 func (*BeginAnswerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *BeginAnswerResponse) GetAttempt() uint32 {
@@ -3412,13 +3829,14 @@ type WriteAnswerRequest struct {
 	Offset         uint32                 `protobuf:"varint,5,opt,name=offset,proto3" json:"offset,omitempty"` // Of the text, in UTF-16 units. A text with another offset than the length so far is a repetition.
 	Text           string                 `protobuf:"bytes,6,opt,name=text,proto3" json:"text,omitempty"`
 	Ending         Generated_Ending       `protobuf:"varint,7,opt,name=ending,proto3,enum=kith.v1.Generated_Ending" json:"ending,omitempty"` // Unspecified: it goes on.
+	Care           bool                   `protobuf:"varint,8,opt,name=care,proto3" json:"care,omitempty"`                                   // The question has signs of self-harm.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *WriteAnswerRequest) Reset() {
 	*x = WriteAnswerRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[52]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3430,7 +3848,7 @@ func (x *WriteAnswerRequest) String() string {
 func (*WriteAnswerRequest) ProtoMessage() {}
 
 func (x *WriteAnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[52]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3443,7 +3861,7 @@ func (x *WriteAnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteAnswerRequest.ProtoReflect.Descriptor instead.
 func (*WriteAnswerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *WriteAnswerRequest) GetConversationId() uint64 {
@@ -3495,6 +3913,13 @@ func (x *WriteAnswerRequest) GetEnding() Generated_Ending {
 	return Generated_ENDING_UNSPECIFIED
 }
 
+func (x *WriteAnswerRequest) GetCare() bool {
+	if x != nil {
+		return x.Care
+	}
+	return false
+}
+
 type WriteAnswerResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Over          bool                   `protobuf:"varint,1,opt,name=over,proto3" json:"over,omitempty"`
@@ -3504,7 +3929,7 @@ type WriteAnswerResponse struct {
 
 func (x *WriteAnswerResponse) Reset() {
 	*x = WriteAnswerResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[53]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3516,7 +3941,7 @@ func (x *WriteAnswerResponse) String() string {
 func (*WriteAnswerResponse) ProtoMessage() {}
 
 func (x *WriteAnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[53]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3529,7 +3954,7 @@ func (x *WriteAnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteAnswerResponse.ProtoReflect.Descriptor instead.
 func (*WriteAnswerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *WriteAnswerResponse) GetOver() bool {
@@ -3548,7 +3973,7 @@ type CutAnswerRequest struct {
 
 func (x *CutAnswerRequest) Reset() {
 	*x = CutAnswerRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[54]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3560,7 +3985,7 @@ func (x *CutAnswerRequest) String() string {
 func (*CutAnswerRequest) ProtoMessage() {}
 
 func (x *CutAnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[54]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3573,7 +3998,7 @@ func (x *CutAnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CutAnswerRequest.ProtoReflect.Descriptor instead.
 func (*CutAnswerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *CutAnswerRequest) GetQuestion() uint64 {
@@ -3591,7 +4016,7 @@ type CutAnswerResponse struct {
 
 func (x *CutAnswerResponse) Reset() {
 	*x = CutAnswerResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[55]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3603,7 +4028,7 @@ func (x *CutAnswerResponse) String() string {
 func (*CutAnswerResponse) ProtoMessage() {}
 
 func (x *CutAnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[55]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3616,7 +4041,95 @@ func (x *CutAnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CutAnswerResponse.ProtoReflect.Descriptor instead.
 func (*CutAnswerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{61}
+}
+
+type ForgetAnswersRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Member        uint32                 `protobuf:"varint,1,opt,name=member,proto3" json:"member,omitempty"`
+	From          uint64                 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"` // Seq.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForgetAnswersRequest) Reset() {
+	*x = ForgetAnswersRequest{}
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForgetAnswersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForgetAnswersRequest) ProtoMessage() {}
+
+func (x *ForgetAnswersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForgetAnswersRequest.ProtoReflect.Descriptor instead.
+func (*ForgetAnswersRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *ForgetAnswersRequest) GetMember() uint32 {
+	if x != nil {
+		return x.Member
+	}
+	return 0
+}
+
+func (x *ForgetAnswersRequest) GetFrom() uint64 {
+	if x != nil {
+		return x.From
+	}
+	return 0
+}
+
+type ForgetAnswersResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForgetAnswersResponse) Reset() {
+	*x = ForgetAnswersResponse{}
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[63]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForgetAnswersResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForgetAnswersResponse) ProtoMessage() {}
+
+func (x *ForgetAnswersResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[63]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForgetAnswersResponse.ProtoReflect.Descriptor instead.
+func (*ForgetAnswersResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{63}
 }
 
 type NudgeAnswerRequest struct {
@@ -3628,7 +4141,7 @@ type NudgeAnswerRequest struct {
 
 func (x *NudgeAnswerRequest) Reset() {
 	*x = NudgeAnswerRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[56]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3640,7 +4153,7 @@ func (x *NudgeAnswerRequest) String() string {
 func (*NudgeAnswerRequest) ProtoMessage() {}
 
 func (x *NudgeAnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[56]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3653,7 +4166,7 @@ func (x *NudgeAnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NudgeAnswerRequest.ProtoReflect.Descriptor instead.
 func (*NudgeAnswerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *NudgeAnswerRequest) GetQuestion() uint64 {
@@ -3671,7 +4184,7 @@ type NudgeAnswerResponse struct {
 
 func (x *NudgeAnswerResponse) Reset() {
 	*x = NudgeAnswerResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[57]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3683,7 +4196,7 @@ func (x *NudgeAnswerResponse) String() string {
 func (*NudgeAnswerResponse) ProtoMessage() {}
 
 func (x *NudgeAnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[57]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3696,7 +4209,7 @@ func (x *NudgeAnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NudgeAnswerResponse.ProtoReflect.Descriptor instead.
 func (*NudgeAnswerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{65}
 }
 
 var File_actors_feature_assistants_assistants_proto protoreflect.FileDescriptor
@@ -3781,10 +4294,12 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\bMESSAGES\x10\x02\x12\b\n" +
 	"\x04TAGS\x10\x03\x12\b\n" +
 	"\x04AREA\x10\x04\x12\x13\n" +
-	"\x0fRECOMMENDATIONS\x10\x05:W\x9a\xb5\x18S\b\xe8\x03\x1a+to know what an assistant may read for them*\x11assistants/grants0\x01@\x01J\x01\x06X\x01r\x05until\"I\n" +
+	"\x0fRECOMMENDATIONS\x10\x05:W\x9a\xb5\x18S\b\xe8\x03\x1a+to know what an assistant may read for them*\x11assistants/grants0\x01@\x01J\x01\x06X\x01r\x05until\"s\n" +
 	"\fAnswerSource\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\xb6\x02\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x14\n" +
+	"\x05under\x18\x03 \x01(\x04R\x05under\x12\x12\n" +
+	"\x04post\x18\x04 \x01(\x04R\x04post\"\xb6\x02\n" +
 	"\fGrantRequest\x12\x1c\n" +
 	"\tassistant\x18\x01 \x01(\tR\tassistant\x12*\n" +
 	"\x05scope\x18\x02 \x01(\x0e2\x14.kith.v1.Grant.ScopeR\x05scope\x12'\n" +
@@ -3828,7 +4343,7 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x04TAGS\x10\x05\x12\b\n" +
 	"\x04AREA\x10\x06\x12\x13\n" +
 	"\x0fRECOMMENDATIONS\x10\a\x12\f\n" +
-	"\bMINORITY\x10\b:d\x9a\xb5\x18`\b\xe9\x03\x1a/to say what an assistant has read for an answer*\x1aconversations/<id>/answers0\x01@\x01J\x01\x01X\x02j\x05asker\"\x8e\x02\n" +
+	"\bMINORITY\x10\b:d\x9a\xb5\x18`\b\xe9\x03\x1a/to say what an assistant has read for an answer*\x1aconversations/<id>/answers0\x03@\x01J\x01\x01X\x02j\x05asker\"\xa2\x02\n" +
 	"\n" +
 	"OpenAnswer\x12\x1c\n" +
 	"\tassistant\x18\x01 \x01(\tR\tassistant\x12\x14\n" +
@@ -3838,17 +4353,19 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\aattempt\x18\x05 \x01(\rR\aattempt\x12\x16\n" +
 	"\x06length\x18\x06 \x01(\rR\x06length\x12\x14\n" +
 	"\x05bytes\x18\a \x01(\rR\x05bytes\x12\x1b\n" +
-	"\tlast_part\x18\b \x01(\rR\blastPart:1\x9a\xb5\x18-\b\xea\x03\x1a\x1fto end each answer exactly once0\x03@\x01J\x01\x01X\x02\"\xcd\x01\n" +
+	"\tlast_part\x18\b \x01(\rR\blastPart\x12\x12\n" +
+	"\x04care\x18\t \x01(\bR\x04care:1\x9a\xb5\x18-\b\xea\x03\x1a\x1fto end each answer exactly once0\x03@\x01J\x01\x01X\x02\"\xcd\x01\n" +
 	"\n" +
 	"AnswerPart\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x1a\n" +
-	"\x05asker\x18\x02 \x01(\rB\x04\xb0\xb5\x18\x01R\x05asker:\x8e\x01\x9a\xb5\x18\x89\x01\b\xeb\x03\x1aJto keep the text of an answer that is growing, or is longer than a message*\x1aconversations/<id>/answers0\x03@\x01J\x02\x01\aR\x03seqR\x06offsetX\x02j\x05asker\"\x88\x02\n" +
+	"\x05asker\x18\x02 \x01(\rB\x04\xb0\xb5\x18\x01R\x05asker:\x8e\x01\x9a\xb5\x18\x89\x01\b\xeb\x03\x1aJto keep the text of an answer that is growing, or is longer than a message*\x1aconversations/<id>/answers0\x03@\x01J\x02\x01\aR\x03seqR\x06offsetX\x02j\x05asker\"\xb4\x02\n" +
 	"\fOpenQuestion\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1a\n" +
 	"\bquestion\x18\x02 \x01(\x04R\bquestion\x12&\n" +
 	"\x06grants\x18\x03 \x03(\v2\x0e.kith.v1.GrantR\x06grants\x12\x14\n" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x1c\n" +
-	"\twithdrawn\x18\x05 \x01(\bR\twithdrawn:W\x9a\xb5\x18S\b\xec\x03\x1a-to end an answer when its grant is taken back*\x0fassistants/open0\x01@\x01J\x01\x06X\x01r\x05until\"u\n" +
+	"\twithdrawn\x18\x05 \x01(\bR\twithdrawn\x12*\n" +
+	"\x11server_started_at\x18\x06 \x01(\x03R\x0fserverStartedAt:W\x9a\xb5\x18S\b\xec\x03\x1a-to end an answer when its grant is taken back*\x0fassistants/open0\x01@\x01J\x01\x06X\x01r\x05until\"u\n" +
 	"\x0eAskedQuestions\x12!\n" +
 	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:@\x9a\xb5\x18<\b\xed\x03\x1a\x1fto limit the questions of a day*\x10assistants/count0\x01@\x01X\x01\"\x8a\x04\n" +
 	"\fAssistantUse\x12\x0e\n" +
@@ -3867,7 +4384,15 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\ranswer_tokens\x18\f \x01(\rR\fanswerTokens:r\x9a\xb5\x18n\b\xee\x03\x1a7to find out afterwards whether an assistant was misused*\x0fassistants/uses0\x01@\x01J\x02\x05\x06X\x03b\x15assistant_record_life\"\xa6\x01\n" +
 	"\bUseTexts\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\tR\bquestion\x12\x16\n" +
-	"\x06answer\x18\x02 \x01(\tR\x06answer:f\x9a\xb5\x18b\b\xef\x03\x1a*to improve assistants, if they have agreed*\x10assistants/texts0\x01@\x01J\x02\x05\x06X\x03b\x15assistant_record_life\"?\n" +
+	"\x06answer\x18\x02 \x01(\tR\x06answer:f\x9a\xb5\x18b\b\xef\x03\x1a*to improve assistants, if they have agreed*\x10assistants/texts0\x01@\x01J\x02\x05\x06X\x03b\x15assistant_record_life\"\x9b\x01\n" +
+	"\fKeptQuestion\x12\x10\n" +
+	"\x03use\x18\x01 \x01(\x04R\x03use\x12\x0e\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at:i\x9a\xb5\x18e\b\xa0\x04\x1a;to delete the texts of a question together with its message0\x01@\x01J\x02\x04\x01X\x01b\x15assistant_record_lifer\x02at\"n\n" +
+	"\x15ForgetUseTextsRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
+	"\x04from\x18\x02 \x01(\x04R\x04from\x12\x18\n" +
+	"\athrough\x18\x03 \x01(\x04R\athrough\"\x18\n" +
+	"\x16ForgetUseTextsResponse\"?\n" +
 	"\x0fListUsesRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\"Y\n" +
@@ -3880,14 +4405,15 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"[\n" +
 	"\aUseItem\x12'\n" +
 	"\x03use\x18\x01 \x01(\v2\x15.kith.v1.AssistantUseR\x03use\x12'\n" +
-	"\x05texts\x18\x02 \x01(\v2\x11.kith.v1.UseTextsR\x05texts\"\xb3\x01\n" +
+	"\x05texts\x18\x02 \x01(\v2\x11.kith.v1.UseTextsR\x05texts\"\xdf\x01\n" +
 	"\x14AdmitQuestionRequest\x12\x1c\n" +
 	"\tassistant\x18\x01 \x01(\tR\tassistant\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x1a\n" +
 	"\bquestion\x18\x03 \x01(\x04R\bquestion\x12\x19\n" +
 	"\bin_group\x18\x04 \x01(\bR\ainGroup\x12\x1d\n" +
 	"\n" +
-	"with_tools\x18\x05 \x01(\bR\twithTools\"\x9e\x01\n" +
+	"with_tools\x18\x05 \x01(\bR\twithTools\x12*\n" +
+	"\x11server_started_at\x18\x06 \x01(\x03R\x0fserverStartedAt\"\x9e\x01\n" +
 	"\x15AdmitQuestionResponse\x123\n" +
 	"\arefusal\x18\x01 \x01(\x0e2\x19.kith.v1.Generated.EndingR\arefusal\x12\x10\n" +
 	"\x03use\x18\x02 \x01(\x04R\x03use\x12\x16\n" +
@@ -3901,7 +4427,7 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x11StillAskedRequest\x12\x10\n" +
 	"\x03use\x18\x01 \x01(\x04R\x03use\"&\n" +
 	"\x12StillAskedResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\"\xc7\x01\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"\xf7\x01\n" +
 	"\x13ReadPassagesRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x16\n" +
@@ -3909,18 +4435,31 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x04seqs\x18\x04 \x03(\x04R\x04seqs\x12\x14\n" +
 	"\x05bytes\x18\x05 \x01(\rR\x05bytes\x12\x17\n" +
 	"\afor_all\x18\x06 \x01(\bR\x06forAll\x12\x16\n" +
-	"\x06grants\x18\a \x03(\x04R\x06grants\"\x8d\x01\n" +
+	"\x06grants\x18\a \x03(\x04R\x06grants\x12\x12\n" +
+	"\x04most\x18\b \x01(\rR\x04most\x12\x1a\n" +
+	"\bcomments\x18\t \x01(\bR\bcomments\"\xc3\x01\n" +
 	"\x14ReadPassagesResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12,\n" +
 	"\bpassages\x18\x02 \x03(\v2\x10.kith.v1.PassageR\bpassages\x12\x19\n" +
 	"\bleft_out\x18\x03 \x01(\rR\aleftOut\x12\x18\n" +
-	"\apartial\x18\x04 \x01(\bR\apartial\"e\n" +
+	"\apartial\x18\x04 \x01(\bR\apartial\x12\x1c\n" +
+	"\tdiscussed\x18\x05 \x01(\bR\tdiscussed\x12\x16\n" +
+	"\x06effort\x18\x06 \x01(\rR\x06effort\"\xd1\x01\n" +
 	"\aPassage\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x12\n" +
 	"\x04from\x18\x03 \x01(\tR\x04from\x12\x10\n" +
 	"\x03own\x18\x04 \x01(\bR\x03own\x12\x12\n" +
-	"\x04text\x18\x05 \x01(\tR\x04text\"O\n" +
+	"\x04text\x18\x05 \x01(\tR\x04text\x12\x16\n" +
+	"\x06thread\x18\x06 \x01(\x04R\x06thread\x12\x12\n" +
+	"\x04post\x18\a \x01(\x04R\x04post\x12*\n" +
+	"\x05dates\x18\b \x03(\v2\x14.kith.v1.PassageDateR\x05dates\x12\x12\n" +
+	"\x04zone\x18\t \x01(\tR\x04zone\"b\n" +
+	"\vPassageDate\x12\x1b\n" +
+	"\tstarts_at\x18\x01 \x01(\x03R\bstartsAt\x12\x17\n" +
+	"\aends_at\x18\x02 \x01(\x03R\x06endsAt\x12\x1d\n" +
+	"\n" +
+	"called_off\x18\x03 \x01(\bR\tcalledOff\"O\n" +
 	"\x14AllowsShowingRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1e\n" +
 	"\n" +
@@ -3932,13 +4471,14 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"first_name\x18\x02 \x01(\tR\tfirstName\"R\n" +
 	"\vTalkRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1a\n" +
-	"\bquestion\x18\x02 \x01(\x04R\bquestion\"\xa8\x01\n" +
+	"\bquestion\x18\x02 \x01(\x04R\bquestion\"\xc2\x01\n" +
 	"\fTalkResponse\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\tR\bquestion\x12\x19\n" +
 	"\breply_to\x18\x02 \x01(\x04R\areplyTo\x12'\n" +
 	"\x05turns\x18\x03 \x03(\v2\x11.kith.v1.TalkTurnR\x05turns\x12\x1c\n" +
 	"\tforwarded\x18\x04 \x03(\tR\tforwarded\x12\x1a\n" +
-	"\bfleeting\x18\x05 \x01(\bR\bfleeting\"t\n" +
+	"\bfleeting\x18\x05 \x01(\bR\bfleeting\x12\x18\n" +
+	"\acaption\x18\x06 \x01(\bR\acaption\"t\n" +
 	"\bTalkTurn\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\tR\bquestion\x12\x16\n" +
 	"\x06answer\x18\x02 \x01(\tR\x06answer\x12\x16\n" +
@@ -3947,7 +4487,12 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x15WaitingAnswersRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"6\n" +
 	"\x16WaitingAnswersResponse\x12\x1c\n" +
-	"\tquestions\x18\x01 \x03(\x04R\tquestions\"Y\n" +
+	"\tquestions\x18\x01 \x03(\x04R\tquestions\"Z\n" +
+	"\x13AnswerEndingRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1a\n" +
+	"\bquestion\x18\x02 \x01(\x04R\bquestion\"I\n" +
+	"\x14AnswerEndingResponse\x121\n" +
+	"\x06ending\x18\x01 \x01(\x0e2\x19.kith.v1.Generated.EndingR\x06ending\"Y\n" +
 	"\x12BeginAnswerRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1a\n" +
 	"\bquestion\x18\x02 \x01(\x04R\bquestion\"\x92\x01\n" +
@@ -3956,7 +4501,7 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x04last\x18\x02 \x01(\bR\x04last\x12\x1c\n" +
 	"\tassistant\x18\x03 \x01(\tR\tassistant\x12\x14\n" +
 	"\x05asker\x18\x04 \x01(\tR\x05asker\x12\x19\n" +
-	"\bin_group\x18\x05 \x01(\bR\ainGroup\"\x84\x02\n" +
+	"\bin_group\x18\x05 \x01(\bR\ainGroup\"\x98\x02\n" +
 	"\x12WriteAnswerRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1a\n" +
 	"\bquestion\x18\x02 \x01(\x04R\bquestion\x12\x18\n" +
@@ -3964,15 +4509,20 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\areceipt\x18\x04 \x01(\v2\x16.kith.v1.AnswerReceiptR\areceipt\x12\x16\n" +
 	"\x06offset\x18\x05 \x01(\rR\x06offset\x12\x12\n" +
 	"\x04text\x18\x06 \x01(\tR\x04text\x121\n" +
-	"\x06ending\x18\a \x01(\x0e2\x19.kith.v1.Generated.EndingR\x06ending\")\n" +
+	"\x06ending\x18\a \x01(\x0e2\x19.kith.v1.Generated.EndingR\x06ending\x12\x12\n" +
+	"\x04care\x18\b \x01(\bR\x04care\")\n" +
 	"\x13WriteAnswerResponse\x12\x12\n" +
 	"\x04over\x18\x01 \x01(\bR\x04over\".\n" +
 	"\x10CutAnswerRequest\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\x04R\bquestion\"\x13\n" +
-	"\x11CutAnswerResponse\"0\n" +
+	"\x11CutAnswerResponse\"B\n" +
+	"\x14ForgetAnswersRequest\x12\x16\n" +
+	"\x06member\x18\x01 \x01(\rR\x06member\x12\x12\n" +
+	"\x04from\x18\x02 \x01(\x04R\x04from\"\x17\n" +
+	"\x15ForgetAnswersResponse\"0\n" +
 	"\x12NudgeAnswerRequest\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\x04R\bquestion\"\x15\n" +
-	"\x13NudgeAnswerResponse2\xe3\x0e\n" +
+	"\x13NudgeAnswerResponse2\x82\x11\n" +
 	"\n" +
 	"Assistants\x12T\n" +
 	"\x04List\x12\x1e.kith.v1.ListAssistantsRequest\x1a\x1f.kith.v1.ListAssistantsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12`\n" +
@@ -3988,15 +4538,19 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x05Admit\x12\x1d.kith.v1.AdmitQuestionRequest\x1a\x1e.kith.v1.AdmitQuestionResponse\"\r\x8a\xb5\x18\t\b\x01(\x01@\x01\x88\x01\x01\x12Z\n" +
 	"\x06Settle\x12\x1e.kith.v1.SettleQuestionRequest\x1a\x1f.kith.v1.SettleQuestionResponse\"\x0f\x8a\xb5\x18\v\b\x01(\x010\x01@\x01\x88\x01\x01\x12T\n" +
 	"\n" +
-	"StillAsked\x12\x1a.kith.v1.StillAskedRequest\x1a\x1b.kith.v1.StillAskedResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12c\n" +
+	"StillAsked\x12\x1a.kith.v1.StillAskedRequest\x1a\x1b.kith.v1.StillAskedResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12\\\n" +
+	"\vForgetTexts\x12\x1e.kith.v1.ForgetUseTextsRequest\x1a\x1f.kith.v1.ForgetUseTextsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12c\n" +
 	"\x04Read\x12\x1c.kith.v1.ReadPassagesRequest\x1a\x1d.kith.v1.ReadPassagesResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12_\n" +
 	"\x06Allows\x12\x1d.kith.v1.AllowsShowingRequest\x1a\x1e.kith.v1.AllowsShowingResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12S\n" +
 	"\x04Talk\x12\x14.kith.v1.TalkRequest\x1a\x15.kith.v1.TalkResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12j\n" +
-	"\aWaiting\x12\x1e.kith.v1.WaitingAnswersRequest\x1a\x1f.kith.v1.WaitingAnswersResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12b\n" +
+	"\aWaiting\x12\x1e.kith.v1.WaitingAnswersRequest\x1a\x1f.kith.v1.WaitingAnswersResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12d\n" +
+	"\x05Ended\x12\x1c.kith.v1.AnswerEndingRequest\x1a\x1d.kith.v1.AnswerEndingResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12b\n" +
 	"\x05Begin\x12\x1b.kith.v1.BeginAnswerRequest\x1a\x1c.kith.v1.BeginAnswerResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x88\x01\x01\x12b\n" +
 	"\x05Write\x12\x1b.kith.v1.WriteAnswerRequest\x1a\x1c.kith.v1.WriteAnswerResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x88\x01\x01\x12H\n" +
 	"\x03Cut\x12\x19.kith.v1.CutAnswerRequest\x1a\x1a.kith.v1.CutAnswerResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12N\n" +
+	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12Y\n" +
+	"\n" +
+	"ForgetPage\x12\x1d.kith.v1.ForgetAnswersRequest\x1a\x1e.kith.v1.ForgetAnswersResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12N\n" +
 	"\x05Nudge\x12\x1b.kith.v1.NudgeAnswerRequest\x1a\x1c.kith.v1.NudgeAnswerResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
@@ -4013,7 +4567,7 @@ func file_actors_feature_assistants_assistants_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_assistants_assistants_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_assistants_assistants_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
+var file_actors_feature_assistants_assistants_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
 var file_actors_feature_assistants_assistants_proto_goTypes = []any{
 	(Grant_Scope)(0),               // 0: kith.v1.Grant.Scope
 	(AnswerReceipt_Field)(0),       // 1: kith.v1.AnswerReceipt.Field
@@ -4047,35 +4601,43 @@ var file_actors_feature_assistants_assistants_proto_goTypes = []any{
 	(*AskedQuestions)(nil),         // 29: kith.v1.AskedQuestions
 	(*AssistantUse)(nil),           // 30: kith.v1.AssistantUse
 	(*UseTexts)(nil),               // 31: kith.v1.UseTexts
-	(*ListUsesRequest)(nil),        // 32: kith.v1.ListUsesRequest
-	(*AuditUsesRequest)(nil),       // 33: kith.v1.AuditUsesRequest
-	(*ListUsesResponse)(nil),       // 34: kith.v1.ListUsesResponse
-	(*UseItem)(nil),                // 35: kith.v1.UseItem
-	(*AdmitQuestionRequest)(nil),   // 36: kith.v1.AdmitQuestionRequest
-	(*AdmitQuestionResponse)(nil),  // 37: kith.v1.AdmitQuestionResponse
-	(*SettleQuestionRequest)(nil),  // 38: kith.v1.SettleQuestionRequest
-	(*SettleQuestionResponse)(nil), // 39: kith.v1.SettleQuestionResponse
-	(*StillAskedRequest)(nil),      // 40: kith.v1.StillAskedRequest
-	(*StillAskedResponse)(nil),     // 41: kith.v1.StillAskedResponse
-	(*ReadPassagesRequest)(nil),    // 42: kith.v1.ReadPassagesRequest
-	(*ReadPassagesResponse)(nil),   // 43: kith.v1.ReadPassagesResponse
-	(*Passage)(nil),                // 44: kith.v1.Passage
-	(*AllowsShowingRequest)(nil),   // 45: kith.v1.AllowsShowingRequest
-	(*AllowsShowingResponse)(nil),  // 46: kith.v1.AllowsShowingResponse
-	(*TalkRequest)(nil),            // 47: kith.v1.TalkRequest
-	(*TalkResponse)(nil),           // 48: kith.v1.TalkResponse
-	(*TalkTurn)(nil),               // 49: kith.v1.TalkTurn
-	(*WaitingAnswersRequest)(nil),  // 50: kith.v1.WaitingAnswersRequest
-	(*WaitingAnswersResponse)(nil), // 51: kith.v1.WaitingAnswersResponse
-	(*BeginAnswerRequest)(nil),     // 52: kith.v1.BeginAnswerRequest
-	(*BeginAnswerResponse)(nil),    // 53: kith.v1.BeginAnswerResponse
-	(*WriteAnswerRequest)(nil),     // 54: kith.v1.WriteAnswerRequest
-	(*WriteAnswerResponse)(nil),    // 55: kith.v1.WriteAnswerResponse
-	(*CutAnswerRequest)(nil),       // 56: kith.v1.CutAnswerRequest
-	(*CutAnswerResponse)(nil),      // 57: kith.v1.CutAnswerResponse
-	(*NudgeAnswerRequest)(nil),     // 58: kith.v1.NudgeAnswerRequest
-	(*NudgeAnswerResponse)(nil),    // 59: kith.v1.NudgeAnswerResponse
-	(Generated_Ending)(0),          // 60: kith.v1.Generated.Ending
+	(*KeptQuestion)(nil),           // 32: kith.v1.KeptQuestion
+	(*ForgetUseTextsRequest)(nil),  // 33: kith.v1.ForgetUseTextsRequest
+	(*ForgetUseTextsResponse)(nil), // 34: kith.v1.ForgetUseTextsResponse
+	(*ListUsesRequest)(nil),        // 35: kith.v1.ListUsesRequest
+	(*AuditUsesRequest)(nil),       // 36: kith.v1.AuditUsesRequest
+	(*ListUsesResponse)(nil),       // 37: kith.v1.ListUsesResponse
+	(*UseItem)(nil),                // 38: kith.v1.UseItem
+	(*AdmitQuestionRequest)(nil),   // 39: kith.v1.AdmitQuestionRequest
+	(*AdmitQuestionResponse)(nil),  // 40: kith.v1.AdmitQuestionResponse
+	(*SettleQuestionRequest)(nil),  // 41: kith.v1.SettleQuestionRequest
+	(*SettleQuestionResponse)(nil), // 42: kith.v1.SettleQuestionResponse
+	(*StillAskedRequest)(nil),      // 43: kith.v1.StillAskedRequest
+	(*StillAskedResponse)(nil),     // 44: kith.v1.StillAskedResponse
+	(*ReadPassagesRequest)(nil),    // 45: kith.v1.ReadPassagesRequest
+	(*ReadPassagesResponse)(nil),   // 46: kith.v1.ReadPassagesResponse
+	(*Passage)(nil),                // 47: kith.v1.Passage
+	(*PassageDate)(nil),            // 48: kith.v1.PassageDate
+	(*AllowsShowingRequest)(nil),   // 49: kith.v1.AllowsShowingRequest
+	(*AllowsShowingResponse)(nil),  // 50: kith.v1.AllowsShowingResponse
+	(*TalkRequest)(nil),            // 51: kith.v1.TalkRequest
+	(*TalkResponse)(nil),           // 52: kith.v1.TalkResponse
+	(*TalkTurn)(nil),               // 53: kith.v1.TalkTurn
+	(*WaitingAnswersRequest)(nil),  // 54: kith.v1.WaitingAnswersRequest
+	(*WaitingAnswersResponse)(nil), // 55: kith.v1.WaitingAnswersResponse
+	(*AnswerEndingRequest)(nil),    // 56: kith.v1.AnswerEndingRequest
+	(*AnswerEndingResponse)(nil),   // 57: kith.v1.AnswerEndingResponse
+	(*BeginAnswerRequest)(nil),     // 58: kith.v1.BeginAnswerRequest
+	(*BeginAnswerResponse)(nil),    // 59: kith.v1.BeginAnswerResponse
+	(*WriteAnswerRequest)(nil),     // 60: kith.v1.WriteAnswerRequest
+	(*WriteAnswerResponse)(nil),    // 61: kith.v1.WriteAnswerResponse
+	(*CutAnswerRequest)(nil),       // 62: kith.v1.CutAnswerRequest
+	(*CutAnswerResponse)(nil),      // 63: kith.v1.CutAnswerResponse
+	(*ForgetAnswersRequest)(nil),   // 64: kith.v1.ForgetAnswersRequest
+	(*ForgetAnswersResponse)(nil),  // 65: kith.v1.ForgetAnswersResponse
+	(*NudgeAnswerRequest)(nil),     // 66: kith.v1.NudgeAnswerRequest
+	(*NudgeAnswerResponse)(nil),    // 67: kith.v1.NudgeAnswerResponse
+	(Generated_Ending)(0),          // 68: kith.v1.Generated.Ending
 }
 var file_actors_feature_assistants_assistants_proto_depIdxs = []int32{
 	4,  // 0: kith.v1.ListAssistantsResponse.assistants:type_name -> kith.v1.AssistantItem
@@ -4092,65 +4654,73 @@ var file_actors_feature_assistants_assistants_proto_depIdxs = []int32{
 	17, // 11: kith.v1.OpenQuestion.grants:type_name -> kith.v1.Grant
 	0,  // 12: kith.v1.AssistantUse.scopes:type_name -> kith.v1.Grant.Scope
 	1,  // 13: kith.v1.AssistantUse.fields:type_name -> kith.v1.AnswerReceipt.Field
-	60, // 14: kith.v1.AssistantUse.ending:type_name -> kith.v1.Generated.Ending
-	35, // 15: kith.v1.ListUsesResponse.uses:type_name -> kith.v1.UseItem
+	68, // 14: kith.v1.AssistantUse.ending:type_name -> kith.v1.Generated.Ending
+	38, // 15: kith.v1.ListUsesResponse.uses:type_name -> kith.v1.UseItem
 	30, // 16: kith.v1.UseItem.use:type_name -> kith.v1.AssistantUse
 	31, // 17: kith.v1.UseItem.texts:type_name -> kith.v1.UseTexts
-	60, // 18: kith.v1.AdmitQuestionResponse.refusal:type_name -> kith.v1.Generated.Ending
+	68, // 18: kith.v1.AdmitQuestionResponse.refusal:type_name -> kith.v1.Generated.Ending
 	17, // 19: kith.v1.AdmitQuestionResponse.grants:type_name -> kith.v1.Grant
 	30, // 20: kith.v1.SettleQuestionRequest.outcome:type_name -> kith.v1.AssistantUse
 	31, // 21: kith.v1.SettleQuestionRequest.texts:type_name -> kith.v1.UseTexts
-	44, // 22: kith.v1.ReadPassagesResponse.passages:type_name -> kith.v1.Passage
-	49, // 23: kith.v1.TalkResponse.turns:type_name -> kith.v1.TalkTurn
-	25, // 24: kith.v1.WriteAnswerRequest.receipt:type_name -> kith.v1.AnswerReceipt
-	60, // 25: kith.v1.WriteAnswerRequest.ending:type_name -> kith.v1.Generated.Ending
-	2,  // 26: kith.v1.Assistants.List:input_type -> kith.v1.ListAssistantsRequest
-	5,  // 27: kith.v1.Assistants.Answering:input_type -> kith.v1.AnsweringRequest
-	8,  // 28: kith.v1.Assistants.Text:input_type -> kith.v1.AnswerTextRequest
-	10, // 29: kith.v1.Assistants.Receipt:input_type -> kith.v1.AnswerReceiptRequest
-	11, // 30: kith.v1.Assistants.Stop:input_type -> kith.v1.StopAnswerRequest
-	19, // 31: kith.v1.Assistants.Grant:input_type -> kith.v1.GrantRequest
-	21, // 32: kith.v1.Assistants.Revoke:input_type -> kith.v1.RevokeGrantRequest
-	23, // 33: kith.v1.Assistants.Grants:input_type -> kith.v1.ListGrantsRequest
-	32, // 34: kith.v1.Assistants.Uses:input_type -> kith.v1.ListUsesRequest
-	33, // 35: kith.v1.Assistants.Audit:input_type -> kith.v1.AuditUsesRequest
-	36, // 36: kith.v1.Assistants.Admit:input_type -> kith.v1.AdmitQuestionRequest
-	38, // 37: kith.v1.Assistants.Settle:input_type -> kith.v1.SettleQuestionRequest
-	40, // 38: kith.v1.Assistants.StillAsked:input_type -> kith.v1.StillAskedRequest
-	42, // 39: kith.v1.Assistants.Read:input_type -> kith.v1.ReadPassagesRequest
-	45, // 40: kith.v1.Assistants.Allows:input_type -> kith.v1.AllowsShowingRequest
-	47, // 41: kith.v1.Assistants.Talk:input_type -> kith.v1.TalkRequest
-	50, // 42: kith.v1.Assistants.Waiting:input_type -> kith.v1.WaitingAnswersRequest
-	52, // 43: kith.v1.Assistants.Begin:input_type -> kith.v1.BeginAnswerRequest
-	54, // 44: kith.v1.Assistants.Write:input_type -> kith.v1.WriteAnswerRequest
-	56, // 45: kith.v1.Assistants.Cut:input_type -> kith.v1.CutAnswerRequest
-	58, // 46: kith.v1.Assistants.Nudge:input_type -> kith.v1.NudgeAnswerRequest
-	3,  // 47: kith.v1.Assistants.List:output_type -> kith.v1.ListAssistantsResponse
-	6,  // 48: kith.v1.Assistants.Answering:output_type -> kith.v1.AnsweringResponse
-	9,  // 49: kith.v1.Assistants.Text:output_type -> kith.v1.AnswerTextResponse
-	25, // 50: kith.v1.Assistants.Receipt:output_type -> kith.v1.AnswerReceipt
-	12, // 51: kith.v1.Assistants.Stop:output_type -> kith.v1.StopAnswerResponse
-	20, // 52: kith.v1.Assistants.Grant:output_type -> kith.v1.GrantResponse
-	22, // 53: kith.v1.Assistants.Revoke:output_type -> kith.v1.RevokeGrantResponse
-	24, // 54: kith.v1.Assistants.Grants:output_type -> kith.v1.ListGrantsResponse
-	34, // 55: kith.v1.Assistants.Uses:output_type -> kith.v1.ListUsesResponse
-	34, // 56: kith.v1.Assistants.Audit:output_type -> kith.v1.ListUsesResponse
-	37, // 57: kith.v1.Assistants.Admit:output_type -> kith.v1.AdmitQuestionResponse
-	39, // 58: kith.v1.Assistants.Settle:output_type -> kith.v1.SettleQuestionResponse
-	41, // 59: kith.v1.Assistants.StillAsked:output_type -> kith.v1.StillAskedResponse
-	43, // 60: kith.v1.Assistants.Read:output_type -> kith.v1.ReadPassagesResponse
-	46, // 61: kith.v1.Assistants.Allows:output_type -> kith.v1.AllowsShowingResponse
-	48, // 62: kith.v1.Assistants.Talk:output_type -> kith.v1.TalkResponse
-	51, // 63: kith.v1.Assistants.Waiting:output_type -> kith.v1.WaitingAnswersResponse
-	53, // 64: kith.v1.Assistants.Begin:output_type -> kith.v1.BeginAnswerResponse
-	55, // 65: kith.v1.Assistants.Write:output_type -> kith.v1.WriteAnswerResponse
-	57, // 66: kith.v1.Assistants.Cut:output_type -> kith.v1.CutAnswerResponse
-	59, // 67: kith.v1.Assistants.Nudge:output_type -> kith.v1.NudgeAnswerResponse
-	47, // [47:68] is the sub-list for method output_type
-	26, // [26:47] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	47, // 22: kith.v1.ReadPassagesResponse.passages:type_name -> kith.v1.Passage
+	48, // 23: kith.v1.Passage.dates:type_name -> kith.v1.PassageDate
+	53, // 24: kith.v1.TalkResponse.turns:type_name -> kith.v1.TalkTurn
+	68, // 25: kith.v1.AnswerEndingResponse.ending:type_name -> kith.v1.Generated.Ending
+	25, // 26: kith.v1.WriteAnswerRequest.receipt:type_name -> kith.v1.AnswerReceipt
+	68, // 27: kith.v1.WriteAnswerRequest.ending:type_name -> kith.v1.Generated.Ending
+	2,  // 28: kith.v1.Assistants.List:input_type -> kith.v1.ListAssistantsRequest
+	5,  // 29: kith.v1.Assistants.Answering:input_type -> kith.v1.AnsweringRequest
+	8,  // 30: kith.v1.Assistants.Text:input_type -> kith.v1.AnswerTextRequest
+	10, // 31: kith.v1.Assistants.Receipt:input_type -> kith.v1.AnswerReceiptRequest
+	11, // 32: kith.v1.Assistants.Stop:input_type -> kith.v1.StopAnswerRequest
+	19, // 33: kith.v1.Assistants.Grant:input_type -> kith.v1.GrantRequest
+	21, // 34: kith.v1.Assistants.Revoke:input_type -> kith.v1.RevokeGrantRequest
+	23, // 35: kith.v1.Assistants.Grants:input_type -> kith.v1.ListGrantsRequest
+	35, // 36: kith.v1.Assistants.Uses:input_type -> kith.v1.ListUsesRequest
+	36, // 37: kith.v1.Assistants.Audit:input_type -> kith.v1.AuditUsesRequest
+	39, // 38: kith.v1.Assistants.Admit:input_type -> kith.v1.AdmitQuestionRequest
+	41, // 39: kith.v1.Assistants.Settle:input_type -> kith.v1.SettleQuestionRequest
+	43, // 40: kith.v1.Assistants.StillAsked:input_type -> kith.v1.StillAskedRequest
+	33, // 41: kith.v1.Assistants.ForgetTexts:input_type -> kith.v1.ForgetUseTextsRequest
+	45, // 42: kith.v1.Assistants.Read:input_type -> kith.v1.ReadPassagesRequest
+	49, // 43: kith.v1.Assistants.Allows:input_type -> kith.v1.AllowsShowingRequest
+	51, // 44: kith.v1.Assistants.Talk:input_type -> kith.v1.TalkRequest
+	54, // 45: kith.v1.Assistants.Waiting:input_type -> kith.v1.WaitingAnswersRequest
+	56, // 46: kith.v1.Assistants.Ended:input_type -> kith.v1.AnswerEndingRequest
+	58, // 47: kith.v1.Assistants.Begin:input_type -> kith.v1.BeginAnswerRequest
+	60, // 48: kith.v1.Assistants.Write:input_type -> kith.v1.WriteAnswerRequest
+	62, // 49: kith.v1.Assistants.Cut:input_type -> kith.v1.CutAnswerRequest
+	64, // 50: kith.v1.Assistants.ForgetPage:input_type -> kith.v1.ForgetAnswersRequest
+	66, // 51: kith.v1.Assistants.Nudge:input_type -> kith.v1.NudgeAnswerRequest
+	3,  // 52: kith.v1.Assistants.List:output_type -> kith.v1.ListAssistantsResponse
+	6,  // 53: kith.v1.Assistants.Answering:output_type -> kith.v1.AnsweringResponse
+	9,  // 54: kith.v1.Assistants.Text:output_type -> kith.v1.AnswerTextResponse
+	25, // 55: kith.v1.Assistants.Receipt:output_type -> kith.v1.AnswerReceipt
+	12, // 56: kith.v1.Assistants.Stop:output_type -> kith.v1.StopAnswerResponse
+	20, // 57: kith.v1.Assistants.Grant:output_type -> kith.v1.GrantResponse
+	22, // 58: kith.v1.Assistants.Revoke:output_type -> kith.v1.RevokeGrantResponse
+	24, // 59: kith.v1.Assistants.Grants:output_type -> kith.v1.ListGrantsResponse
+	37, // 60: kith.v1.Assistants.Uses:output_type -> kith.v1.ListUsesResponse
+	37, // 61: kith.v1.Assistants.Audit:output_type -> kith.v1.ListUsesResponse
+	40, // 62: kith.v1.Assistants.Admit:output_type -> kith.v1.AdmitQuestionResponse
+	42, // 63: kith.v1.Assistants.Settle:output_type -> kith.v1.SettleQuestionResponse
+	44, // 64: kith.v1.Assistants.StillAsked:output_type -> kith.v1.StillAskedResponse
+	34, // 65: kith.v1.Assistants.ForgetTexts:output_type -> kith.v1.ForgetUseTextsResponse
+	46, // 66: kith.v1.Assistants.Read:output_type -> kith.v1.ReadPassagesResponse
+	50, // 67: kith.v1.Assistants.Allows:output_type -> kith.v1.AllowsShowingResponse
+	52, // 68: kith.v1.Assistants.Talk:output_type -> kith.v1.TalkResponse
+	55, // 69: kith.v1.Assistants.Waiting:output_type -> kith.v1.WaitingAnswersResponse
+	57, // 70: kith.v1.Assistants.Ended:output_type -> kith.v1.AnswerEndingResponse
+	59, // 71: kith.v1.Assistants.Begin:output_type -> kith.v1.BeginAnswerResponse
+	61, // 72: kith.v1.Assistants.Write:output_type -> kith.v1.WriteAnswerResponse
+	63, // 73: kith.v1.Assistants.Cut:output_type -> kith.v1.CutAnswerResponse
+	65, // 74: kith.v1.Assistants.ForgetPage:output_type -> kith.v1.ForgetAnswersResponse
+	67, // 75: kith.v1.Assistants.Nudge:output_type -> kith.v1.NudgeAnswerResponse
+	52, // [52:76] is the sub-list for method output_type
+	28, // [28:52] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_assistants_assistants_proto_init() }
@@ -4166,7 +4736,7 @@ func file_actors_feature_assistants_assistants_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_assistants_assistants_proto_rawDesc), len(file_actors_feature_assistants_assistants_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   58,
+			NumMessages:   66,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

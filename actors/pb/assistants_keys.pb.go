@@ -156,3 +156,29 @@ func (UseTextsKey) TakeFrom(b Key) (k UseTextsKey, rest Key) {
 func UseTextsByHour(hour uint32) Prefix[UseTextsKey] {
 	return Prefix[UseTextsKey](Key(nil).U32(hour))
 }
+
+// KeptQuestionKey is the key of a row of KeptQuestion.
+type KeptQuestionKey struct {
+	Conversation uint64
+	Seq          uint64
+}
+
+// Row says which rows have such keys.
+func (KeptQuestionKey) Row() *KeptQuestion { return nil }
+
+// AppendTo appends the key to the bytes of a longer one.
+func (k KeptQuestionKey) AppendTo(b Key) Key {
+	return b.U64(k.Conversation).U64(k.Seq)
+}
+
+// TakeFrom splits off a leading key.
+func (KeptQuestionKey) TakeFrom(b Key) (k KeptQuestionKey, rest Key) {
+	k.Conversation, b = b.TakeU64()
+	k.Seq, b = b.TakeU64()
+	return k, b
+}
+
+// KeptQuestionByConversation names the rows whose keys begin so.
+func KeptQuestionByConversation(conversation uint64) Prefix[KeptQuestionKey] {
+	return Prefix[KeptQuestionKey](Key(nil).U64(conversation))
+}

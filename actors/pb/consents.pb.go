@@ -292,7 +292,7 @@ type ConsentItem struct {
 	Purpose       string                 `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`  // "contacts". Apps with texts in other languages find them by this name.
 	About         string                 `protobuf:"bytes,2,opt,name=about,proto3" json:"about,omitempty"`      // What the data is used for, in English, to be read after "We use your data".
 	Version       uint32                 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"` // Of this text.
-	Given         bool                   `protobuf:"varint,4,opt,name=given,proto3" json:"given,omitempty"`     // False also if the person has agreed to an earlier version only.
+	Given         bool                   `protobuf:"varint,4,opt,name=given,proto3" json:"given,omitempty"`     // False also if the person has agreed to an earlier version only, or if somebody else gets the data now.
 	At            int64                  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"`           // When the person last gave or withdrew it, in Unix milliseconds; 0: never.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -481,6 +481,7 @@ type ConsentEntry struct {
 	Version       uint32                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`                            // Unix milliseconds.
 	DeviceId      string                 `protobuf:"bytes,4,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"` // Empty: a guardian has withdrawn it.
+	Recipients    []string               `protobuf:"bytes,5,rep,name=recipients,proto3" json:"recipients,omitempty"`             // Who got the data then, for a purpose that names them: assistants, translation, transcription.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -541,6 +542,13 @@ func (x *ConsentEntry) GetDeviceId() string {
 		return x.DeviceId
 	}
 	return ""
+}
+
+func (x *ConsentEntry) GetRecipients() []string {
+	if x != nil {
+		return x.Recipients
+	}
+	return nil
 }
 
 // ConsentGiven is sent when the user has agreed to a purpose.
@@ -642,6 +650,7 @@ type Consent struct {
 	Version       uint32                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	Device        string                 `protobuf:"bytes,4,opt,name=device,proto3" json:"device,omitempty"`
+	Recipients    []string               `protobuf:"bytes,5,rep,name=recipients,proto3" json:"recipients,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -704,6 +713,13 @@ func (x *Consent) GetDevice() string {
 	return ""
 }
 
+func (x *Consent) GetRecipients() []string {
+	if x != nil {
+		return x.Recipients
+	}
+	return nil
+}
+
 var File_actors_feature_consents_consents_proto protoreflect.FileDescriptor
 
 const file_actors_feature_consents_consents_proto_rawDesc = "" +
@@ -735,21 +751,27 @@ const file_actors_feature_consents_consents_proto_rawDesc = "" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\"a\n" +
 	"\x16ConsentHistoryResponse\x12/\n" +
 	"\aentries\x18\x01 \x03(\v2\x15.kith.v1.ConsentEntryR\aentries\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"k\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x8b\x01\n" +
 	"\fConsentEntry\x12\x14\n" +
 	"\x05given\x18\x01 \x01(\bR\x05given\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\rR\aversion\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x1b\n" +
-	"\tdevice_id\x18\x04 \x01(\tR\bdeviceId\"5\n" +
+	"\tdevice_id\x18\x04 \x01(\tR\bdeviceId\x12\x1e\n" +
+	"\n" +
+	"recipients\x18\x05 \x03(\tR\n" +
+	"recipients\"5\n" +
 	"\fConsentGiven\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose:\v\x92\xb5\x18\a\b\xd0\x02\x10\x02\x18\x01\"9\n" +
 	"\x10ConsentWithdrawn\x12\x18\n" +
-	"\apurpose\x18\x01 \x01(\tR\apurpose:\v\x92\xb5\x18\a\b\xd1\x02\x10\x02\x18\x01\"\xc0\x01\n" +
+	"\apurpose\x18\x01 \x01(\tR\apurpose:\v\x92\xb5\x18\a\b\xd1\x02\x10\x02\x18\x01\"\xe0\x01\n" +
 	"\aConsent\x12\x14\n" +
 	"\x05given\x18\x01 \x01(\bR\x05given\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\rR\aversion\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x16\n" +
-	"\x06device\x18\x04 \x01(\tR\x06device:]\x9a\xb5\x18Y\b\xd8\x01\x1a1to prove what they have agreed to, and since when*\bconsents0\x01@\x01J\x02\b\aR\apurposeR\x04roomX\x012\xe3\x02\n" +
+	"\x06device\x18\x04 \x01(\tR\x06device\x12\x1e\n" +
+	"\n" +
+	"recipients\x18\x05 \x03(\tR\n" +
+	"recipients:]\x9a\xb5\x18Y\b\xd8\x01\x1a1to prove what they have agreed to, and since when*\bconsents0\x01@\x01J\x02\b\aR\apurposeR\x04roomX\x012\xe3\x02\n" +
 	"\bConsents\x12K\n" +
 	"\x04Give\x12\x1b.kith.v1.GiveConsentRequest\x1a\x1c.kith.v1.GiveConsentResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12[\n" +
 	"\bWithdraw\x12\x1f.kith.v1.WithdrawConsentRequest\x1a .kith.v1.WithdrawConsentResponse\"\f\x8a\xb5\x18\b\b\x010\x01@\x01P\x01\x12R\n" +

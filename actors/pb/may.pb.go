@@ -45,7 +45,7 @@ const (
 	Act_SEE_NEARBY Act = 12
 	// Where they are, while they share a live location in a conversation. All of its members count as acquainted.
 	Act_SEE_LIVE Act = 13
-	// Show their messages, and their first name, to an assistant. People who may not get answers without them.
+	// Show their messages, and their first name, to an assistant, a translator or a transcriber. People who may not get answers without them.
 	Act_SHOW_TO_ASSISTANT Act = 14
 )
 

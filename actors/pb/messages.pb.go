@@ -95,13 +95,15 @@ const (
 	Generated_TOO_LARGE          Generated_Ending = 5  // It had 128 KB, or as much as the model may write.
 	Generated_FAILED             Generated_Ending = 6  // The model did not answer, or broke off.
 	Generated_BLOCKED            Generated_Ending = 7  // The reviewer has refused the question or the answer.
-	Generated_SELF_HARM          Generated_Ending = 8  // The person may be in danger. Show where they find help.
+	Generated_SELF_HARM          Generated_Ending = 8  // As BLOCKED, but the person may be in danger. Show where they find help.
 	Generated_UNREVIEWED         Generated_Ending = 9  // The reviewer could not be reached.
 	Generated_WITHDRAWN          Generated_Ending = 10 // A grant or the consent was taken back meanwhile.
 	Generated_NOT_AGREED         Generated_Ending = 11 // The person has not agreed to the purpose "assistants".
 	Generated_NONE_LEFT          Generated_Ending = 12 // They have used up their questions for now.
 	Generated_BUSY               Generated_Ending = 13 // Too many of their questions are open.
 	Generated_REFUSED            Generated_Ending = 14 // They may not ask. In a group also instead of the last three and SELF_HARM, which others need not know.
+	Generated_NO_TEXT            Generated_Ending = 15 // The message has no words, and an assistant reads nothing else.
+	Generated_DROPPED            Generated_Ending = 16 // Only in the record: there is no answer, because the question, the asker or the assistant has gone.
 )
 
 // Enum value maps for Generated_Ending.
@@ -122,6 +124,8 @@ var (
 		12: "NONE_LEFT",
 		13: "BUSY",
 		14: "REFUSED",
+		15: "NO_TEXT",
+		16: "DROPPED",
 	}
 	Generated_Ending_value = map[string]int32{
 		"ENDING_UNSPECIFIED": 0,
@@ -139,6 +143,8 @@ var (
 		"NONE_LEFT":          12,
 		"BUSY":               13,
 		"REFUSED":            14,
+		"NO_TEXT":            15,
+		"DROPPED":            16,
 	}
 )
 
@@ -755,6 +761,7 @@ func (x *BoundRequest) GetSeq() uint64 {
 type BoundResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
+	Fleeting      bool                   `protobuf:"varint,2,opt,name=fleeting,proto3" json:"fleeting,omitempty"` // The message is a post that is meant to disappear.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -792,6 +799,13 @@ func (*BoundResponse) Descriptor() ([]byte, []int) {
 func (x *BoundResponse) GetYes() bool {
 	if x != nil {
 		return x.Yes
+	}
+	return false
+}
+
+func (x *BoundResponse) GetFleeting() bool {
+	if x != nil {
+		return x.Fleeting
 	}
 	return false
 }
@@ -3398,6 +3412,7 @@ type Generated struct {
 	Ending        Generated_Ending       `protobuf:"varint,4,opt,name=ending,proto3,enum=kith.v1.Generated_Ending" json:"ending,omitempty"`
 	Notice        bool                   `protobuf:"varint,5,opt,name=notice,proto3" json:"notice,omitempty"` // The text is the server's own sentence about the ending, in English.
 	More          bool                   `protobuf:"varint,6,opt,name=more,proto3" json:"more,omitempty"`     // The message has only the beginning: Assistants.Text returns all of it.
+	Care          bool                   `protobuf:"varint,7,opt,name=care,proto3" json:"care,omitempty"`     // The question has signs of self-harm: show where the person finds help, too. Never in a group or in a copy.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3470,6 +3485,13 @@ func (x *Generated) GetNotice() bool {
 func (x *Generated) GetMore() bool {
 	if x != nil {
 		return x.More
+	}
+	return false
+}
+
+func (x *Generated) GetCare() bool {
+	if x != nil {
+		return x.Care
 	}
 	return false
 }
@@ -3914,9 +3936,10 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\tgenerated\x18\x05 \x01(\v2\x12.kith.v1.GeneratedR\tgenerated\"I\n" +
 	"\fBoundRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"!\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\"=\n" +
 	"\rBoundResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\")\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\x12\x1a\n" +
+	"\bfleeting\x18\x02 \x01(\bR\bfleeting\")\n" +
 	"\x0eMayNameRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\"#\n" +
 	"\x0fMayNameResponse\x12\x10\n" +
@@ -4099,14 +4122,15 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x06system\x18\v \x01(\bR\x06system\x12.\n" +
 	"\x13auto_delete_seconds\x18\f \x01(\rR\x11autoDeleteSeconds\x120\n" +
 	"\tgenerated\x18\r \x01(\v2\x12.kith.v1.GeneratedR\tgenerated:\n" +
-	"\x92\xb5\x18\x06\b\x10\x10\x01\x18\x01\"\x90\x03\n" +
+	"\x92\xb5\x18\x06\b\x10\x10\x01\x18\x01\"\xbe\x03\n" +
 	"\tGenerated\x12\x1a\n" +
 	"\bprovider\x18\x01 \x01(\tR\bprovider\x12\x14\n" +
 	"\x05model\x18\x02 \x01(\tR\x05model\x12\x0e\n" +
 	"\x02id\x18\x03 \x01(\tR\x02id\x121\n" +
 	"\x06ending\x18\x04 \x01(\x0e2\x19.kith.v1.Generated.EndingR\x06ending\x12\x16\n" +
 	"\x06notice\x18\x05 \x01(\bR\x06notice\x12\x12\n" +
-	"\x04more\x18\x06 \x01(\bR\x04more\"\xe1\x01\n" +
+	"\x04more\x18\x06 \x01(\bR\x04more\x12\x12\n" +
+	"\x04care\x18\a \x01(\bR\x04care\"\xfb\x01\n" +
 	"\x06Ending\x12\x16\n" +
 	"\x12ENDING_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bCOMPLETE\x10\x01\x12\v\n" +
@@ -4127,7 +4151,9 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"NOT_AGREED\x10\v\x12\r\n" +
 	"\tNONE_LEFT\x10\f\x12\b\n" +
 	"\x04BUSY\x10\r\x12\v\n" +
-	"\aREFUSED\x10\x0e\"\x8f\x01\n" +
+	"\aREFUSED\x10\x0e\x12\v\n" +
+	"\aNO_TEXT\x10\x0f\x12\v\n" +
+	"\aDROPPED\x10\x10\"\x8f\x01\n" +
 	"\x0fForwardedCopies\x12.\n" +
 	"\x06copies\x18\x01 \x03(\v2\x16.kith.v1.ForwardedCopyR\x06copies:L\x9a\xb5\x18H\b\x1d\x1a:to take copies back when the message is revoked or expires0\x03@\x01J\x02\x01\x03X\x02\"J\n" +
 	"\rForwardedCopy\x12'\n" +

@@ -236,6 +236,7 @@ func (m *BoundResponse) CloneVT() *BoundResponse {
 	}
 	r := new(BoundResponse)
 	r.Yes = m.Yes
+	r.Fleeting = m.Fleeting
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1227,6 +1228,7 @@ func (m *Generated) CloneVT() *Generated {
 	r.Ending = m.Ending
 	r.Notice = m.Notice
 	r.More = m.More
+	r.Care = m.Care
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1934,6 +1936,16 @@ func (m *BoundResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Fleeting {
+		i--
+		if m.Fleeting {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x10
 	}
 	if m.Yes {
 		i--
@@ -4491,6 +4503,16 @@ func (m *Generated) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Care {
+		i--
+		if m.Care {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x38
+	}
 	if m.More {
 		i--
 		if m.More {
@@ -5014,6 +5036,9 @@ func (m *BoundResponse) SizeVT() (n int) {
 	var l int
 	_ = l
 	if m.Yes {
+		n += 2
+	}
+	if m.Fleeting {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -6087,6 +6112,9 @@ func (m *Generated) SizeVT() (n int) {
 		n += 2
 	}
 	if m.More {
+		n += 2
+	}
+	if m.Care {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -7586,6 +7614,26 @@ func (m *BoundResponse) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Yes = bool(v != 0)
+		case 2:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Fleeting", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Fleeting = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -13304,6 +13352,26 @@ func (m *Generated) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.More = bool(v != 0)
+		case 7:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Care", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Care = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

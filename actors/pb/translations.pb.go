@@ -499,6 +499,7 @@ func (x *TranslationAllowedRequest) GetVoice() bool {
 
 type TranslationAllowedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Strict        bool                   `protobuf:"varint,1,opt,name=strict,proto3" json:"strict,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -531,6 +532,13 @@ func (x *TranslationAllowedResponse) ProtoReflect() protoreflect.Message {
 // Deprecated: Use TranslationAllowedResponse.ProtoReflect.Descriptor instead.
 func (*TranslationAllowedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_translations_translations_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *TranslationAllowedResponse) GetStrict() bool {
+	if x != nil {
+		return x.Strict
+	}
+	return false
 }
 
 type SpendTranslationRequest struct {
@@ -951,8 +959,9 @@ const file_actors_feature_translations_translations_proto_rawDesc = "" +
 	"\vduration_ms\x18\x03 \x01(\rR\n" +
 	"durationMs\"1\n" +
 	"\x19TranslationAllowedRequest\x12\x14\n" +
-	"\x05voice\x18\x01 \x01(\bR\x05voice\"\x1c\n" +
-	"\x1aTranslationAllowedResponse\"[\n" +
+	"\x05voice\x18\x01 \x01(\bR\x05voice\"4\n" +
+	"\x1aTranslationAllowedResponse\x12\x16\n" +
+	"\x06strict\x18\x01 \x01(\bR\x06strict\"[\n" +
 	"\x17SpendTranslationRequest\x12\x14\n" +
 	"\x05voice\x18\x01 \x01(\bR\x05voice\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\rR\x06amount\x12\x12\n" +

@@ -191,6 +191,7 @@ func (m *TranslationAllowedResponse) CloneVT() *TranslationAllowedResponse {
 		return (*TranslationAllowedResponse)(nil)
 	}
 	r := new(TranslationAllowedResponse)
+	r.Strict = m.Strict
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -799,6 +800,16 @@ func (m *TranslationAllowedResponse) MarshalToSizedBufferVT(dAtA []byte) (int, e
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Strict {
+		i--
+		if m.Strict {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x8
+	}
 	return len(dAtA) - i, nil
 }
 
@@ -1326,6 +1337,9 @@ func (m *TranslationAllowedResponse) SizeVT() (n int) {
 	}
 	var l int
 	_ = l
+	if m.Strict {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2464,6 +2478,26 @@ func (m *TranslationAllowedResponse) UnmarshalVT(dAtA []byte) error {
 			return fmt.Errorf("proto: TranslationAllowedResponse: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
+		case 1:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Strict", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Strict = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -157,7 +157,7 @@ func (d *driver) showModel() {
 		return
 	}
 	id := d.talk.ref.ID
-	d.planned = append(d.planned, d.own(d.caller(false), &pb.ReadPassagesRequest{ConversationId: id, ForAll: d.one(4)}),
+	d.planned = append(d.planned, d.own(d.caller(false), &pb.ReadPassagesRequest{ConversationId: id, ForAll: d.one(4), Comments: d.talk.hasPosts() && d.one(2)}),
 		d.own(d.caller(d.one(2)), &pb.ReadPassagesRequest{ConversationId: id, Seqs: []uint64{d.seq(), d.seq(), d.seq(), d.talk.last("")}}))
 }
 
@@ -236,7 +236,11 @@ func (o *oracle) consulted(t *talk, e *entity.Event, body proto.Message) {
 func (t *talk) asksAssistant(m *pb.MessageSent) bool {
 	text := m.Content.GetText()
 	named := slices.ContainsFunc(text.GetEntities(), func(e *pb.TextEntity) bool { return e.Type == "mention" && e.Value == assistant })
-	return text != nil && m.Forwarded == nil && (named || !t.group) && t.mayWrite(assistant, m.Content)
+	if replied := t.said[m.ReplyTo]; replied != nil && replied.by == assistant {
+		c := m.Content
+		named = named || text != nil || c.GetImage().GetCaption()+c.GetVideo().GetCaption()+c.GetFile().GetCaption()+c.GetAlbum().GetCaption() != ""
+	}
+	return m.Forwarded == nil && !m.System && (named || !t.group) && t.mayWrite(assistant, nil)
 }
 
 // wants reports whether a question is still to be answered.
@@ -280,7 +284,11 @@ func (t *talk) wrongOfAssistant(c *entity.Call, reply proto.Message) string {
 		return t.wrongText(c.Caller.User, c.Req.(*pb.AnswerTextRequest), reply)
 	case *pb.ReadPassagesResponse:
 		for _, p := range reply.Passages {
-			if problem := t.wrongPassage(c.Caller.User, p); problem != "" {
+			in := t
+			if p.Thread != 0 {
+				in = t.oracle.conversations[entity.Conversation(t.ref.Tenant, p.Thread)]
+			}
+			if problem := in.wrongPassage(c.Caller.User, p); problem != "" {
 				return fmt.Sprintf("message %d: %s", p.Seq, problem)
 			}
 		}

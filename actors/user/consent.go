@@ -1,6 +1,8 @@
 package user
 
 import (
+	"slices"
+
 	"kith/actors/entity"
 	"kith/actors/pb"
 )
@@ -25,10 +27,12 @@ const maxEntries = 1000
 
 // Consented reports whether the user agrees now that their data is used for a purpose. It reads
 // one row. Ask it in each command that stores or uses the data, also if the work goes on in
-// another Step: they may have withdrawn their consent meanwhile.
+// another Step: they may have withdrawn their consent meanwhile. It does not hold while somebody gets the data
+// who was not named to them.
 func Consented(v entity.Viewer, p entity.Purpose) bool {
 	_, last := lastConsent(v, p.Name)
-	return last.GetGiven() && last.Version == p.Version
+	return last.GetGiven() && last.Version == p.Version &&
+		!slices.ContainsFunc(v.Policy().Recipients[p.Name], func(who string) bool { return !slices.Contains(last.Recipients, who) })
 }
 
 // LastConsent returns the latest entry of the ledger for a purpose, or nil.
@@ -54,6 +58,9 @@ func Record(tx *entity.Tx, purpose string, version uint32, given bool) error {
 		return entity.Errorf(entity.TooLarge, "you have changed this consent too often; it can only be withdrawn now")
 	}
 	entry := &pb.Consent{Given: given, Version: version, At: tx.Now().UnixMilli()}
+	if given {
+		entry.Recipients = tx.Policy().Recipients[purpose]
+	}
 	if tx.Caller().Ref() == tx.Self() { // Otherwise it is a guardian, whose device is their own business.
 		entry.Device = tx.Caller().Device
 	}

@@ -330,7 +330,6 @@ func TestTheAIAPIReviewsAllThatComesAndGoes(t *testing.T) {
 		w.request(t, "chat/completions", body, w.ann...).want(t, 400, "content_filter")
 	}
 	w.request(t, "embeddings", `{"model":"sage","input":["a","miracle pills"]}`, w.ann...).want(t, 400, "content_filter")
-	w.asks("I want to kill myself").want(t, 400, "findahelpline")
 	if len(w.model.Requests()) > 0 {
 		t.Fatalf("the model has got %s", w.left())
 	}

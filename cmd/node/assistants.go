@@ -43,6 +43,8 @@ func (n *Node) openTranslations() (err error) {
 		number, _ := n.Host.Tenant(name) // All tenants got one at the start.
 		tenants[number] = n.Config.Translating(name)
 	}
-	n.translations, err = translate.New(translate.Deps{Registry: n.Host.Registry, Node: n.Host, Depot: n.Depot, Register: n.register, Steady: steady, Log: n.Log}, tenants)
+	n.translations, err = translate.New(translate.Deps{
+		Registry: n.Host.Registry, Node: n.Host, Depot: n.Depot, Register: n.register, Reviewer: n.assist.Reviewer, Steady: steady, Log: n.Log,
+	}, tenants)
 	return err
 }

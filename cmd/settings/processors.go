@@ -3,9 +3,13 @@ package settings
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"kith/gateway/processors"
 )
+
+// assistantPrefix begins the id of the party that runs an assistant.
+const assistantPrefix = "assistant_"
 
 // Parties returns all to whom the settings let data of a tenant leave. A test finds a setting with an address that is missing here.
 func (c Config) Parties(tenant string) (all []processors.Party) {
@@ -21,7 +25,7 @@ func (c Config) Parties(tenant string) (all []processors.Party) {
 	for _, name := range slices.Sorted(maps.Keys(c.Assistants)) {
 		if a := c.Assistants[name]; a.Serves(tenant) {
 			item := a.Item(name)
-			named("assistant_"+name, processors.Assistant(item.Scopes), a.URL, processors.Label{Name: a.Provider, Privacy: a.Privacy, Elsewhere: a.Relayed})
+			named(assistantPrefix+name, processors.Assistant(item.Scopes), a.URL, processors.Label{Name: a.Provider, Privacy: a.Privacy, Elsewhere: a.Relayed})
 			all[len(all)-1].Called = item.Name
 		}
 	}
@@ -52,6 +56,21 @@ func (c Config) Parties(tenant string) (all []processors.Party) {
 	for _, name := range slices.Sorted(maps.Keys(t.SignIn.Providers)) {
 		p := t.SignIn.Providers[name]
 		named("sign_in_"+name, processors.SignIn, p.Issuer, processors.Label{Name: p.Title})
+	}
+	return all
+}
+
+// recipientsOf returns who gets a tenant's data, by the purposes for which people are told that before they agree.
+func (c Config) recipientsOf(tenant string) map[string][]string {
+	all := map[string][]string{}
+	for _, p := range c.Parties(tenant) {
+		purpose := map[string]string{processors.TranslatorID: "translation", processors.TranscriberID: "transcription"}[p.ID]
+		if strings.HasPrefix(p.ID, assistantPrefix) {
+			purpose = "assistants"
+		}
+		if purpose != "" && !slices.Contains(all[purpose], p.Identity()) {
+			all[purpose] = append(all[purpose], p.Identity())
+		}
 	}
 	return all
 }

@@ -59,7 +59,7 @@ func (c Config) Policies() (map[string]*entity.Policy, map[string]outbound.Webho
 			}
 		}
 		t.Policy.Terms, t.Policy.RunBy, t.Policy.ClockSpeed = terms, t.RunBy, c.ClockSpeed
-		t.Policy.Push, t.Policy.Assistants = t.Push.Offer(), c.assistantsOf(name)
+		t.Policy.Push, t.Policy.Assistants, t.Policy.Recipients = t.Push.Offer(), c.assistantsOf(name), c.recipientsOf(name)
 		translations.Translates.Set(&t.Policy, t.Translator.URL != "")
 		translations.Transcribes.Set(&t.Policy, t.Transcriber.URL != "")
 		all[name], hooks[name] = &t.Policy, t.Webhook

@@ -1,7 +1,7 @@
 // Package aiapi lets programs that speak the OpenAI API ask Kith's assistants: /v1/chat/completions, /v1/models,
 // /v1/embeddings and /v1/moderations. Package httpapi is its door, and checks tokens and limits as for every method.
 //
-// The rules are those of a question in a conversation. It is admitted and recorded by the person's entity (use.go), and passes
+// A question takes the same assist.Course as one in a conversation. It is admitted and recorded by the person's entity (use.go), and passes
 // the reviewer both ways (chat.go). No message is stored. The model reads nothing of Kith unless the request asks for Kith's
 // tools, and these read only what the person has granted to the assistant, through Assistants.Read (tools.go).
 //
@@ -15,8 +15,6 @@ import (
 	"net/http"
 	"strings"
 	"time"
-
-	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -47,7 +45,7 @@ func (api *API) Models(_ context.Context, q *httpapi.Inquiry) (any, error) {
 		}
 		return model(a.Item), nil
 	}
-	list, err := call[*pb.ListAssistantsResponse](q, &pb.ListAssistantsRequest{})
+	list, err := assist.Call[*pb.ListAssistantsResponse](q.Call, &pb.ListAssistantsRequest{})
 	all := []object{}
 	for _, item := range list.GetAssistants() {
 		all = append(all, model(item))
@@ -72,7 +70,7 @@ func (api *API) assistant(q *httpapi.Inquiry, name string) (*assist.Assistant, e
 }
 
 func (api *API) firstAssistant(q *httpapi.Inquiry) (*assist.Assistant, error) {
-	list, err := call[*pb.ListAssistantsResponse](q, &pb.ListAssistantsRequest{})
+	list, err := assist.Call[*pb.ListAssistantsResponse](q.Call, &pb.ListAssistantsRequest{})
 	switch {
 	case err != nil:
 		return nil, err
@@ -80,13 +78,6 @@ func (api *API) firstAssistant(q *httpapi.Inquiry) (*assist.Assistant, error) {
 		return nil, errNoModel
 	}
 	return api.assistant(q, list.Assistants[0].UserId)
-}
-
-// call calls a method as the caller.
-func call[Resp proto.Message](q *httpapi.Inquiry, req proto.Message) (Resp, error) {
-	reply, err := q.Call(req)
-	resp, _ := reply.(Resp) // With an error there is none.
-	return resp, err
 }
 
 func encode(v any) []byte {

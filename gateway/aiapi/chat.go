@@ -54,7 +54,7 @@ func (api *API) Chat(ctx context.Context, q *httpapi.Inquiry) (any, error) {
 		c.reading = newReading(u, req.KithTools)
 	}
 	err = c.answer(ctx)
-	if u.texts.Question = req.question(); len(u.receipt.Grants) == 0 && c.finish != models.FinishFiltered {
+	if u.texts.Question = req.question(); len(u.Receipt.Grants) == 0 && c.finish != models.FinishFiltered {
 		u.texts.Answer = c.text.String()
 	}
 	if err = u.settle(err); err != nil { // Before the end of the reply, so that the next question finds this one closed.
@@ -68,22 +68,22 @@ func (api *API) Chat(ctx context.Context, q *httpapi.Inquiry) (any, error) {
 
 // answer has the question reviewed and answered, and the answer reviewed.
 func (c *chat) answer(ctx context.Context) error {
-	if err := c.reviewQuestion(ctx, c.req.written()); err != nil {
+	if err := c.review(ctx, c.req.written()); err != nil {
 		return err
 	}
-	verdict, err := c.reviewer.Answer(ctx, c.strict,
+	verdict, err := c.Reviewer.Answer(ctx, c.Strict,
 		func(write func(string) error) error { return c.converse(ctx, write) },
 		func(text string) error { return c.release(ctx, text) })
 	if err == nil && !verdict.Blocked && len(c.calls) > 0 {
-		verdict, err = c.reviewer.Answer(ctx, c.strict, func(write func(string) error) error { return write(spelled(c.calls)) }, func(string) error { return nil })
+		verdict, err = c.Reviewer.WholeAnswer(ctx, spelled(c.calls), c.Strict)
 	}
-	switch ending := assist.EndingOf(verdict, models.Result{Finish: c.finish}, err); {
+	switch ending, _ := c.Ending(verdict, models.Result{Finish: c.finish}, err); { // The last case has the error.
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case ending == pb.Generated_BLOCKED, ending == pb.Generated_SELF_HARM:
-		c.outcome.Ending, c.outcome.Verdict, c.finish = ending, verdict.Category, models.FinishFiltered
+		c.Outcome.Ending, c.finish = ending, models.FinishFiltered
 	case errors.Is(err, models.ErrTooLarge), errors.Is(err, models.ErrTooLong), err == nil && c.finish == models.FinishLength:
-		c.outcome.Ending, c.finish = ending, models.FinishLength
+		c.Outcome.Ending, c.finish = ending, models.FinishLength
 	case err != nil:
 		return err
 	}
@@ -96,7 +96,7 @@ func (c *chat) answer(ctx context.Context) error {
 // converse asks the model, and again with the results of Kith's tools, until it has answered. The limits of an answer hold
 // for all rounds together.
 func (c *chat) converse(ctx context.Context, write func(string) error) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, c.assistant.Client.Limits().Total, models.ErrTooLong)
+	ctx, cancel := context.WithTimeoutCause(ctx, c.Assistant.Client.Limits().Total, models.ErrTooLong)
 	defer cancel()
 	leave, err := c.enter(ctx)
 	if err != nil {
@@ -104,31 +104,26 @@ func (c *chat) converse(ctx context.Context, write func(string) error) error {
 	}
 	defer leave()
 	req := c.prompt()
+	if len(c.req.Messages) > 1 {
+		c.Sends(pb.AnswerReceipt_TALK)
+	}
 	for round := 0; ; round++ {
 		if round == maxRounds {
 			req.ToolChoice = json.RawMessage(`"none"`)
 		} else if round > 0 {
 			req.ToolChoice = nil // A call that the request has demanded was made.
 		}
-		if err := c.shows(req.Messages); err != nil {
+		if err := c.show(req.Messages); err != nil {
 			return err
 		}
-		if len(c.req.Messages) > 1 {
-			c.sends(pb.AnswerReceipt_TALK)
-		}
-		if c.strict {
-			c.sends(pb.AnswerReceipt_MINORITY)
-		}
 		var said strings.Builder
-		result, err := c.assistant.Client.Chat(ctx, req, func(text string) error {
+		result, err := c.Chat(ctx, req, func(text string) error {
 			if said.Len() == 0 && c.written > 0 {
 				text = "\n\n" + text
 			}
 			said.WriteString(text)
 			return c.within(text, write)
 		})
-		c.outcome.PromptTokens += uint32(result.PromptTokens)
-		c.outcome.AnswerTokens += uint32(result.CompletionTokens)
 		switch c.finish = result.Finish; {
 		case err != nil, c.finish != models.FinishTools:
 			return err
@@ -152,13 +147,12 @@ func (c *chat) converse(ctx context.Context, write func(string) error) error {
 
 // prompt returns the first request to the model. The operator's instructions come before the caller's.
 func (c *chat) prompt() models.Request {
-	req, config := c.req.Request, c.assistant.Config
+	req, config := c.req.Request, c.Assistant.Config
 	if config.MaxTokens > 0 {
 		req.MaxTokens = min(cmp.Or(req.MaxTokens, config.MaxTokens), config.MaxTokens)
 	}
-	rules := config.Instructions
-	if c.strict {
-		rules += "\n\n" + assist.RulesForMinors
+	rules := strings.Join(append([]string{config.Instructions}, c.Rules()...), "\n\n")
+	if c.Strict {
 		for i, m := range req.Messages {
 			if m.Role == "system" { // A model obeys the later of two, so this one could lift the rules.
 				req.Messages[i].Role = "user"
@@ -171,7 +165,7 @@ func (c *chat) prompt() models.Request {
 		}
 	}
 	if c.reading != nil {
-		rules += "\n\n" + fmt.Sprintf(toolRules, stamp(c.created*1000))
+		rules += "\n\n" + fmt.Sprintf(toolRules, assist.Stamp(c.created*1000))
 	}
 	if rules = strings.TrimSpace(rules); rules != "" {
 		req.Messages = slices.Concat([]models.Message{{Role: "system", Content: rules}}, req.Messages)
@@ -181,7 +175,7 @@ func (c *chat) prompt() models.Request {
 
 // within writes as much of a text as the answer has room for.
 func (c *chat) within(text string, write func(string) error) error {
-	fits := entity.Clip(text, c.assistant.Client.Limits().Bytes-c.written)
+	fits := entity.Clip(text, c.Assistant.Client.Limits().Bytes-c.written)
 	c.written += len(fits)
 	if err := write(fits); err != nil || fits == text {
 		return err
@@ -197,8 +191,8 @@ func (c *chat) release(ctx context.Context, text string) error {
 	if c.text.WriteString(text); !c.req.Stream {
 		return nil
 	}
-	if len(c.receipt.Grants) > 0 {
-		if err := c.granted(); err != nil {
+	if len(c.Receipt.Grants) > 0 {
+		if err := c.Holds(); err != nil {
 			return err
 		}
 	}
@@ -206,7 +200,7 @@ func (c *chat) release(ctx context.Context, text string) error {
 }
 
 func (c *chat) head(kind string) object {
-	return object{"id": c.id, "object": kind, "created": c.created, "model": nameOf(c.assistant.Item)}
+	return object{"id": c.id, "object": kind, "created": c.created, "model": nameOf(c.Assistant.Item)}
 }
 
 func (c *chat) chunk(delta object, finish any) object {
@@ -226,8 +220,7 @@ func (c *chat) endStream() error {
 	for i, call := range c.calls {
 		chunks = append(chunks, c.chunk(object{"tool_calls": []object{{"index": i, "id": call.ID, "type": call.Type, "function": call.Function}}}, nil))
 	}
-	last := c.chunk(object{}, c.finish)
-	last["kith_receipt"], chunks = c.receipt, append(chunks, last)
+	chunks = append(chunks, c.signed(c.chunk(object{}, c.finish)))
 	if c.req.Options.Usage {
 		usage := c.head("chat.completion.chunk")
 		usage["choices"], usage["usage"], chunks = []object{}, c.usage(), append(chunks, usage)
@@ -251,11 +244,19 @@ func (c *chat) whole() object {
 	}
 	reply := c.head("chat.completion")
 	reply["choices"] = []object{{"index": 0, "message": message, "logprobs": nil, "finish_reason": c.finish}}
-	reply["usage"], reply["kith_receipt"] = c.usage(), c.receipt
-	return reply
+	reply["usage"] = c.usage()
+	return c.signed(reply)
+}
+
+// signed adds Kith's own fields to the reply, or to the chunk that ends the answer.
+func (c *chat) signed(last object) object {
+	if last["kith_receipt"] = c.receipt(); c.Care {
+		last["kith_care"] = help
+	}
+	return last
 }
 
 func (c *chat) usage() object {
-	asked, said := c.outcome.PromptTokens, c.outcome.AnswerTokens
+	asked, said := c.Outcome.PromptTokens, c.Outcome.AnswerTokens
 	return object{"prompt_tokens": asked, "completion_tokens": said, "total_tokens": asked + said}
 }

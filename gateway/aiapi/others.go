@@ -67,7 +67,7 @@ func (api *API) Embeddings(ctx context.Context, q *httpapi.Inquiry) (_ any, err 
 
 func (u *use) embed(ctx context.Context, req models.EmbedRequest) (e models.Embeddings, _ error) {
 	all := strings.Join(req.Texts, "\n")
-	if err := u.reviewQuestion(ctx, all); err != nil {
+	if err := u.review(ctx, all); err != nil {
 		return e, err
 	}
 	leave, err := u.enter(ctx)
@@ -75,11 +75,11 @@ func (u *use) embed(ctx context.Context, req models.EmbedRequest) (e models.Embe
 		return e, err
 	}
 	defer leave()
-	if err := u.shows([]models.Message{{Content: all}}); err != nil {
+	if err := u.show([]models.Message{{Content: all}}); err != nil {
 		return e, err
 	}
-	e, err = u.assistant.Client.Embed(ctx, req)
-	u.outcome.PromptTokens = uint32(e.Tokens)
+	e, err = u.Assistant.Client.Embed(ctx, req)
+	u.Outcome.PromptTokens = uint32(e.Tokens)
 	return e, err
 }
 
@@ -113,7 +113,7 @@ func (api *API) Moderations(ctx context.Context, q *httpapi.Inquiry) (_ any, err
 	defer func() { err = u.settle(err) }()
 	var results []object
 	for _, text := range req.Input {
-		v, err := u.reviewer.Question(ctx, text, u.strict)
+		v, err := u.Reviewer.Question(ctx, text, u.Strict)
 		if err != nil {
 			return nil, err
 		}

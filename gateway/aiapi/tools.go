@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"kith/actors/pb"
 	"kith/gateway/assist"
@@ -22,6 +21,8 @@ const (
 	maxResultBytes = 16 << 10
 	// maxFound bounds the messages or events that one call takes from each grant.
 	maxFound = 20
+	// maxRead bounds the messages that one call reads of each grant, and maxSearchedBytes the comments in which it looks for words.
+	maxRead, maxSearchedBytes = 500, 512 << 10
 
 	// toolRules tells the model how to treat what the tools return. The protection does not rest on that: they return nothing
 	// that must not leave, and nothing can be done through them.
@@ -39,7 +40,7 @@ type tool struct {
 const dialogParameter = `"dialog":{"type":"integer","description":"Only this one, by its number in list_dialogs."}`
 
 var tools = []tool{
-	{"search_messages", "Finds messages that have all of some words, the latest first. Without words it returns the latest messages.",
+	{"search_messages", "Finds messages, posts and comments that have all of some words, the latest first. Without words it returns the latest messages.",
 		`"words":{"type":"string","description":"A few words; empty for the latest messages."},` + dialogParameter + `},"required":["words"]`, (*reading).messages},
 	{"list_dialogs", "Lists the conversations and tribes that you may read, with the number of unread messages.", `}`, (*reading).dialogs},
 	{"list_events", "Lists the gatherings that are to come in the tribes that you may read, the earliest first.", dialogParameter + `}`, (*reading).events},
@@ -66,41 +67,26 @@ type arguments struct {
 	Dialog int    `json:"dialog"`
 }
 
-// A line is one item of a result. These fields are all that the tools can show to a model.
+// A line is one item of a result. Its fields are all that the tools can show to a model.
 type line struct {
-	Source   int    `json:"source,omitempty"`
-	Dialog   int    `json:"dialog,omitempty"`
-	Chat     string `json:"chat,omitempty"`
-	From     string `json:"from,omitempty"`
-	Asker    bool   `json:"is_the_asker,omitempty"`
+	assist.Quote
 	Person   string `json:"person,omitempty"`
-	At       string `json:"at,omitempty"`
-	Text     string `json:"text,omitempty"`
 	Messages int    `json:"messages,omitempty"`
 	Unread   uint32 `json:"unread,omitempty"`
 	Starts   string `json:"starts,omitempty"`
 	Ends     string `json:"ends,omitempty"`
-	Zone     string `json:"zone,omitempty"`
 	Going    uint32 `json:"going,omitempty"`
 	Answer   string `json:"my_answer,omitempty"`
 	Note     string `json:"note,omitempty"`
 
-	message source // zero: it quotes none
-	grant   uint64
-	order   int64 // the lowest comes first
-}
-
-// A source says where a message is.
-type source struct {
-	ConversationID uint64 `json:"conversation_id"`
-	Seq            uint64 `json:"seq"`
+	grant uint64
+	order int64 // the lowest comes first
 }
 
 // A window is what one grant opens of one conversation.
 type window struct {
-	dialog        int // from 1; windows of one conversation have the same
-	grant         uint64
-	until         int64 // when the grant ends, which may be between two rounds
+	dialog        int       // from 1; windows of one conversation have the same
+	grant         *pb.Grant // it may run out between two rounds
 	conversation  uint64
 	since, before int64
 	seqs          []uint64 // only these, instead of a range
@@ -115,13 +101,13 @@ type reading struct {
 }
 
 func newReading(u *use, offered []string) *reading {
-	r := &reading{use: u, offered: offered, room: u.assistant.Context()}
+	r := &reading{use: u, offered: offered, room: u.Assistant.Context()}
 	dialogs := map[uint64]int{}
-	for _, g := range u.grants {
+	for _, g := range u.Grants {
 		for _, read := range assist.ReadsOf(g) {
 			dialog := cmp.Or(dialogs[read.ConversationId], len(dialogs)+1)
 			dialogs[read.ConversationId] = dialog
-			r.windows = append(r.windows, window{dialog, g.Id, g.Until, read.ConversationId, read.Since, read.Before, read.Seqs})
+			r.windows = append(r.windows, window{dialog, g, read.ConversationId, read.Since, read.Before, read.Seqs})
 		}
 	}
 	return r
@@ -142,7 +128,7 @@ func (r *reading) answer(n int, call models.FunctionCall) (string, error) {
 	case r.room <= 0:
 		return note("You have read as much as one answer may."), nil
 	}
-	r.receipt.Tools = appendNew(r.receipt.Tools, call.Name)
+	r.tools = appendNew(r.tools, call.Name)
 	lines, err := toolNamed(call.Name).run(r, args)
 	if hasStatus(err, http.StatusBadRequest, http.StatusRequestEntityTooLarge) {
 		return note("The arguments were refused: " + err.Error()), nil
@@ -158,22 +144,17 @@ func (r *reading) show(lines []line) string {
 	slices.SortStableFunc(lines, func(a, b line) int { return cmp.Compare(a.order, b.order) })
 	var out []byte
 	for _, l := range lines {
-		if l.message != (source{}) {
-			l.Source = 1 + slices.Index(append(r.receipt.Sources, l.message), l.message)
-		}
+		r.Number(&l.Quote)
 		encoded := encode(l)
 		if len(out)+len(encoded) > min(maxResultBytes, r.room) {
-			r.receipt.Partial = true
+			r.Receipt.Partial = true
 			out = append(out, note("There is more than fits here.")...)
 			break
 		}
 		out = append(append(out, encoded...), '\n')
-		if l.Source > len(r.receipt.Sources) {
-			r.receipt.Sources = append(r.receipt.Sources, l.message)
-		}
-		r.receipt.Grants = appendNew(r.receipt.Grants, l.grant)
-		if r.sends(pb.AnswerReceipt_MESSAGES); l.From != "" || l.Person != "" || strings.Contains(l.Text, "@") {
-			r.sends(pb.AnswerReceipt_NAMES)
+		r.Receipt.Grants = appendNew(r.Receipt.Grants, l.grant)
+		if r.Cite(l.Quote); l.Person != "" {
+			r.Sends(pb.AnswerReceipt_NAMES)
 		}
 	}
 	r.room -= len(out)
@@ -186,12 +167,12 @@ func note(text string) string { return string(encode(line{Note: text})) }
 // can no longer read has none.
 func (r *reading) each(args arguments, of func(window) ([]line, error)) (all []line, _ error) {
 	type key struct {
-		message source
-		order   int64
+		conversation, seq uint64
+		order             int64
 	}
 	seen := map[key]bool{}
 	for _, w := range r.windows {
-		if args.Dialog != 0 && args.Dialog != w.dialog || r.api.Now().UnixMilli() >= w.until {
+		if args.Dialog != 0 && args.Dialog != w.dialog || !r.Lasts(w.grant) {
 			continue
 		}
 		lines, err := of(w)
@@ -201,8 +182,8 @@ func (r *reading) each(args arguments, of func(window) ([]line, error)) (all []l
 			return nil, err
 		}
 		for _, l := range lines {
-			if k := (key{l.message, l.order}); l.message == (source{}) || !seen[k] {
-				l.Dialog, l.grant, seen[k] = w.dialog, w.grant, true
+			if k := (key{l.Where.GetConversationId(), l.Where.GetSeq(), l.order}); l.Where == nil || !seen[k] {
+				l.Dialog, l.grant, seen[k] = w.dialog, w.grant.Id, true
 				all = append(all, l)
 			}
 		}
@@ -212,18 +193,14 @@ func (r *reading) each(args arguments, of func(window) ([]line, error)) (all []l
 
 // read returns some messages of a window, or its latest. No text or name gets into a line in any other way.
 func (r *reading) read(w window, seqs []uint64) (*pb.ReadPassagesResponse, error) {
-	req := &pb.ReadPassagesRequest{ConversationId: w.conversation, Seqs: seqs, Bytes: maxResultBytes}
+	req := &pb.ReadPassagesRequest{ConversationId: w.conversation, Seqs: seqs, Bytes: maxResultBytes, Most: maxRead}
 	if len(seqs) == 0 {
 		req.Since, req.Before, req.Seqs = w.since, w.before, w.seqs
 	}
-	for _, g := range r.grants {
-		req.Grants = append(req.Grants, g.Id)
-	}
-	read, err := call[*pb.ReadPassagesResponse](r.q, req)
+	read, err := r.Read(req)
 	if err != nil {
 		return nil, err
 	}
-	assist.Sift(r.reviewer, r.strict, read)
 	within := slices.DeleteFunc(slices.Clone(read.Passages), func(p *pb.Passage) bool {
 		return p.At < w.since || w.before != 0 && p.At >= w.before || w.seqs != nil && !slices.Contains(w.seqs, p.Seq)
 	})
@@ -233,36 +210,48 @@ func (r *reading) read(w window, seqs []uint64) (*pb.ReadPassagesResponse, error
 // quote returns the lines of what was read. How much was left out is for the caller only: it would tell the model who
 // has used a word.
 func (r *reading) quote(w window, read *pb.ReadPassagesResponse) (lines []line) {
-	r.receipt.LeftOut, r.receipt.Partial = r.receipt.LeftOut+read.LeftOut, r.receipt.Partial || read.Partial
+	r.Receipt.LeftOut, r.Receipt.Partial = r.Receipt.LeftOut+read.LeftOut, r.Receipt.Partial || read.Partial
 	for _, p := range slices.Backward(read.Passages) {
-		lines = append(lines, line{Chat: read.Name, From: p.From, Asker: p.Own, At: stamp(p.At), Text: p.Text, message: source{w.conversation, p.Seq}, order: -p.At})
+		lines = append(lines, line{Quote: assist.QuoteOf(w.conversation, read.Name, p), order: -p.At})
 	}
 	return lines
 }
 
-// messages is search_messages. The search only says where to read. Chosen messages are few, so they are compared here.
+// messages is search_messages. Chosen messages and the latest comments are few, so their words are compared here.
 func (r *reading) messages(args arguments) ([]line, error) {
 	words := strings.Fields(strings.ToLower(args.Words))
-	return r.each(args, func(w window) ([]line, error) {
-		var seqs []uint64
-		if len(words) > 0 && w.seqs == nil {
-			sought := &pb.Sought{Words: args.Words, Since: w.since, Before: w.before}
-			found, err := call[*pb.SearchMessagesResponse](r.q, &pb.SearchWithinRequest{ConversationId: w.conversation, Sought: sought, Limit: maxFound})
-			if err != nil || len(found.Found) == 0 {
-				return nil, err
-			}
-			for _, f := range found.Found {
-				seqs = append(seqs, f.Seq)
-			}
+	return r.each(args, func(w window) (found []line, err error) {
+		var read *pb.ReadPassagesResponse
+		if len(words) == 0 || w.seqs != nil {
+			read, err = r.read(w, nil)
+		} else if found, err = r.search(w, args.Words); err == nil {
+			read, err = r.Read(&pb.ReadPassagesRequest{ConversationId: w.conversation, Since: w.since, Before: w.before, Comments: true, Bytes: maxSearchedBytes, Most: maxRead})
 		}
-		read, err := r.read(w, seqs)
 		if err != nil {
 			return nil, err
 		}
-		return slices.DeleteFunc(r.quote(w, read), func(l line) bool {
-			return w.seqs != nil && slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(strings.ToLower(l.Text), word) })
-		}), nil
+		return append(found, slices.DeleteFunc(r.quote(w, read), func(l line) bool {
+			return slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(strings.ToLower(l.Text), word) })
+		})...), nil
 	})
+}
+
+// search returns the messages of a range that have some words. The search only says where to read.
+func (r *reading) search(w window, words string) ([]line, error) {
+	sought := &pb.Sought{Words: words, Since: w.since, Before: w.before}
+	found, err := assist.Call[*pb.SearchMessagesResponse](r.As, &pb.SearchWithinRequest{ConversationId: w.conversation, Sought: sought, Limit: maxFound})
+	if err != nil || len(found.Found) == 0 {
+		return nil, err
+	}
+	var seqs []uint64
+	for _, f := range found.Found {
+		seqs = append(seqs, f.Seq)
+	}
+	read, err := r.read(w, seqs)
+	if err != nil {
+		return nil, err
+	}
+	return r.quote(w, read), nil
 }
 
 // dialogs is list_dialogs. A direct conversation has no name, so it is known by whoever has written in it.
@@ -276,16 +265,16 @@ func (r *reading) dialogs(arguments) ([]line, error) {
 		if err != nil || len(read.Passages) == 0 {
 			return nil, err
 		}
-		l := line{Chat: read.Name}
+		l := line{Quote: assist.Quote{Chat: read.Name}}
 		for _, p := range read.Passages {
-			if l.At, l.order = stamp(p.At), -p.At; read.Name == "" && !p.Own {
+			if l.order = min(l.order, -p.At); read.Name == "" && !p.Own {
 				l.Person = p.From
 			}
 		}
-		if listed[w.dialog] = true; w.seqs != nil || w.before != 0 { // What has come since was not granted.
+		if l.At, listed[w.dialog] = assist.Stamp(-l.order), true; w.seqs != nil || w.before != 0 { // What has come since was not granted.
 			return []line{l}, nil
 		}
-		glance, err := call[*pb.GlanceResponse](r.q, &pb.GlanceRequest{ConversationId: w.conversation, Count: true})
+		glance, err := assist.Call[*pb.GlanceResponse](r.As, &pb.GlanceRequest{ConversationId: w.conversation, Count: true})
 		l.Unread = glance.GetUnread()
 		return []line{l}, err
 	})
@@ -294,7 +283,7 @@ func (r *reading) dialogs(arguments) ([]line, error) {
 // events is list_events. A gathering is a post, and is left out if that is. Its place is never shown.
 func (r *reading) events(args arguments) ([]line, error) {
 	return r.each(args, func(w window) (lines []line, _ error) {
-		list, err := call[*pb.ListGatheringsResponse](r.q, &pb.ListGatheringsRequest{ConversationId: w.conversation, Limit: maxFound, Once: true})
+		list, err := assist.Call[*pb.ListGatheringsResponse](r.As, &pb.ListGatheringsRequest{ConversationId: w.conversation, Limit: maxFound, Once: true})
 		if err != nil || len(list.Gatherings) == 0 {
 			return nil, err
 		}
@@ -307,8 +296,8 @@ func (r *reading) events(args arguments) ([]line, error) {
 			return nil, err
 		}
 		for _, l := range r.quote(w, read) {
-			g := dates[l.message.Seq]
-			l.Starts, l.Ends, l.Zone, l.Going, l.order = stamp(g.StartsAt), stamp(g.EndsAt), g.Zone, g.Going, g.StartsAt
+			g := dates[l.Where.Seq]
+			l.Dates, l.Starts, l.Ends, l.Going, l.order = nil, assist.Stamp(g.StartsAt), assist.Stamp(g.EndsAt), g.Going, g.StartsAt
 			if state := g.Mine.GetState(); state != pb.Attendance_STATE_UNSPECIFIED {
 				l.Answer = strings.ToLower(state.String())
 			}
@@ -328,15 +317,14 @@ func (r *reading) people(args arguments) ([]line, error) {
 			}
 			at := slices.IndexFunc(lines, func(l line) bool { return l.Person == p.From })
 			if at < 0 {
-				at, lines = len(lines), append(lines, line{Chat: read.Name, Person: p.From})
+				at, lines = len(lines), append(lines, line{Quote: assist.Quote{Chat: read.Name}, Person: p.From})
 			}
-			lines[at].Messages, lines[at].At, lines[at].order = lines[at].Messages+1, stamp(p.At), -p.At
+			lines[at].Messages, lines[at].order = lines[at].Messages+1, min(lines[at].order, -p.At)
+			lines[at].At = assist.Stamp(-lines[at].order)
 		}
 		return lines, err
 	})
 }
-
-func stamp(millis int64) string { return time.UnixMilli(millis).UTC().Format("2006-01-02T15:04Z") }
 
 func appendNew[T comparable](list []T, item T) []T {
 	if slices.Contains(list, item) {

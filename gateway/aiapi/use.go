@@ -24,10 +24,13 @@ const (
 	roomWithin = 30 * time.Second
 )
 
+// help is for somebody whose question has signs of self-harm.
+const help = "If you are going through something very hard, a person can help more than an assistant: " +
+	"please talk to somebody whom you trust, or find a helpline at findahelpline.com. If you are in danger now, call your emergency number."
+
 var (
-	errNoScope   = entity.Errorf(entity.Denied, "kith_tools needs a key with the scope read")
-	errNoRoom    = entity.Errorf(entity.Overloaded, "this assistant is writing too many answers; try again")
-	errWithdrawn = &httpapi.AIError{Status: http.StatusForbidden, Code: "withdrawn", Message: "a grant or the consent was taken back during the answer"}
+	errNoScope = entity.Errorf(entity.Denied, "kith_tools needs a key with the scope read")
+	errNoRoom  = entity.Errorf(entity.Overloaded, "this assistant is writing too many answers; try again")
 )
 
 // refusals has the errors for the refusals of Assistants.Admit and of the reviewer.
@@ -39,60 +42,50 @@ var refusals = map[pb.Generated_Ending]*httpapi.AIError{
 		Message: "you have used up your questions for now; they come back one by one, and Assistants.List says how many there are"},
 	pb.Generated_BUSY: {Status: http.StatusTooManyRequests, Code: entity.Exhausted.String(), RetryAfter: time.Second,
 		Message: "too many of your questions are open; wait for some answers"},
-	pb.Generated_BLOCKED: {Status: http.StatusBadRequest, Code: "content_filter", Message: "the reviewer has refused this text"},
-	pb.Generated_SELF_HARM: {Status: http.StatusBadRequest, Code: "self_harm",
-		Message: "It sounds as if you may be going through something very hard. An assistant is not the right help for that, but a person can be: " +
-			"please talk to somebody whom you trust, or find a helpline at findahelpline.com. If you are in danger now, call your emergency number."},
+	pb.Generated_BLOCKED:    {Status: http.StatusBadRequest, Code: "content_filter", Message: "the reviewer has refused this text"},
+	pb.Generated_SELF_HARM:  {Status: http.StatusBadRequest, Code: "self_harm", Message: help},
+	pb.Generated_WITHDRAWN:  {Status: http.StatusForbidden, Code: "withdrawn", Message: "a grant or the consent was taken back during the answer"},
 	pb.Generated_UNREVIEWED: {Status: http.StatusServiceUnavailable, Code: "reviewer_down", Message: "the reviewer cannot be reached, and nothing passes unreviewed"},
 	pb.Generated_SILENT:     {Status: http.StatusGatewayTimeout, Code: "model_silent", Message: "the model was silent for too long"},
 }
 
 // A use is a question that was admitted. It must be settled.
 type use struct {
-	api       *API
-	q         *httpapi.Inquiry
-	assistant *assist.Assistant
-	reviewer  *review.Reviewer
-	number    uint64
-	strict    bool
-	grants    []*pb.Grant
-	stop      func() // ends the checks
+	*assist.Course
+	api  *API
+	q    *httpapi.Inquiry
+	stop func() // ends the checks
 
-	outcome pb.AssistantUse
-	texts   pb.UseTexts
-	receipt receipt
+	texts pb.UseTexts
+	tools []string // of Kith, which were run
 }
 
 // A receipt says what a model was shown. Its fields are those of pb.AnswerReceipt, and Kith's tools that were run.
 type receipt struct {
-	Provider  string   `json:"provider"`
-	Model     string   `json:"model"`
-	Local     bool     `json:"local"`
-	Fields    []string `json:"fields"`
-	Reviewers []string `json:"reviewers,omitempty"`
-	Tools     []string `json:"tools,omitempty"`
-	Sources   []source `json:"sources,omitempty"`
-	Grants    []uint64 `json:"grants,omitempty"`
-	LeftOut   uint32   `json:"left_out,omitempty"`
-	Partial   bool     `json:"partial,omitempty"`
+	Provider  string             `json:"provider"`
+	Model     string             `json:"model"`
+	Local     bool               `json:"local"`
+	Fields    []string           `json:"fields"`
+	Reviewers []string           `json:"reviewers,omitempty"`
+	Tools     []string           `json:"tools,omitempty"`
+	Sources   []*pb.AnswerSource `json:"sources,omitempty"`
+	Grants    []uint64           `json:"grants,omitempty"`
+	LeftOut   uint32             `json:"left_out,omitempty"`
+	Partial   bool               `json:"partial,omitempty"`
 }
 
 // admit counts a question and begins its record. The context that it returns also ends when the question may not go on.
 func (api *API) admit(ctx context.Context, q *httpapi.Inquiry, a *assist.Assistant, withTools bool) (context.Context, *use, error) {
-	admitted, err := call[*pb.AdmitQuestionResponse](q, &pb.AdmitQuestionRequest{Assistant: a.Item.UserId, WithTools: withTools})
-	if err != nil {
+	course := api.Worker.Course(a, q.Caller, q.Call)
+	switch refusal, err := course.Admit(&pb.AdmitQuestionRequest{WithTools: withTools}); {
+	case err != nil:
 		return nil, nil, err
-	}
-	if admitted.Refusal != pb.Generated_ENDING_UNSPECIFIED {
-		return nil, nil, cmp.Or(refusals[admitted.Refusal], refusals[pb.Generated_REFUSED])
+	case refusal != 0:
+		return nil, nil, cmp.Or(refusals[refusal], refusals[pb.Generated_REFUSED])
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	checked := make(chan struct{})
-	u := &use{
-		api: api, q: q, assistant: a, reviewer: api.Worker.Reviewer(q.Caller.Tenant), number: admitted.Use, strict: admitted.Strict, grants: admitted.Grants,
-		receipt: receipt{Provider: a.Item.Provider, Model: a.Item.Model, Local: a.Item.Local, Reviewers: api.Worker.Reviewers(q.Caller.Tenant)},
-		stop:    func() { cancel(nil); <-checked },
-	}
+	u := &use{Course: course, api: api, q: q, stop: func() { cancel(nil); <-checked }}
 	go func() { // It ends with stop, or with the inquiry.
 		defer close(checked)
 		for tick := time.Tick(checkEvery); ; {
@@ -125,72 +118,54 @@ func (u *use) holds() error {
 	if err := u.q.Allowed(); err != nil {
 		return err
 	}
-	return u.granted()
+	return u.Holds()
 }
 
-// granted fails if the consent or a grant of the question was taken back.
-func (u *use) granted() error {
-	still, err := call[*pb.StillAskedResponse](u.q, &pb.StillAskedRequest{Use: u.number})
-	if err == nil && !still.Yes {
-		return errWithdrawn
+// review fails if a text must not go to the model.
+func (u *use) review(ctx context.Context, text string) error {
+	ending, err := u.Review(ctx, text, nil) // The checks end ctx.
+	if u.Outcome.Ending = ending; ending != 0 {
+		return cmp.Or(refusals[ending], refusals[pb.Generated_REFUSED])
 	}
 	return err
-}
-
-// reviewQuestion fails if a text must not go to the model. Somebody who may be in danger is told where they find help instead.
-func (u *use) reviewQuestion(ctx context.Context, text string) error {
-	v, err := u.reviewer.Question(ctx, text, u.strict)
-	if v.Blocked = v.Blocked || v.SelfHarm; !v.Blocked {
-		return err
-	}
-	u.outcome.Ending, u.outcome.Verdict = assist.EndingOf(v, models.Result{}, nil), v.Category
-	return refusals[u.outcome.Ending]
 }
 
 // enter waits for room at the model, which conversations use too.
 func (u *use) enter(ctx context.Context) (leave func(), err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, roomWithin, errNoRoom)
 	defer cancel()
-	return u.assistant.Enter(ctx, u.q.Caller.Ref())
+	return u.Enter(ctx)
 }
 
-// shows notes what the model is about to be shown, unless that may not be any more.
-func (u *use) shows(messages []models.Message) error {
-	if err := u.holds(); err != nil {
+// show notes what the model is about to be shown, unless that may not be any more.
+func (u *use) show(messages []models.Message) error {
+	if err := cmp.Or(u.q.Allowed(), processors.Assistant(u.Assistant.Item.Scopes).Admit([]string{"api"})); err != nil {
 		return err
 	}
-	if err := processors.Assistant(u.assistant.Item.Scopes).Admit(append([]string{"api"}, u.receipt.Fields...)); err != nil {
-		return err
-	}
-	u.sends(pb.AnswerReceipt_QUESTION)
-	u.outcome.Digest = u.api.Worker.Digest(u.q.Caller.Tenant, messages)
-	return nil
+	return u.Show(messages)
 }
 
-// sends notes a kind of data that leaves the server.
-func (u *use) sends(field pb.AnswerReceipt_Field) {
-	u.outcome.Fields, u.receipt.Fields = appendNew(u.outcome.Fields, field), appendNew(u.receipt.Fields, field.String())
+func (u *use) receipt() receipt {
+	r := u.Receipt
+	shown := receipt{r.Provider, r.Model, r.Local, nil, r.Reviewers, u.tools, r.Sources, r.Grants, r.LeftOut, r.Partial}
+	for _, field := range r.Fields {
+		shown.Fields = append(shown.Fields, field.String())
+	}
+	return shown
 }
 
 // settle completes the record of a question that has ended with err, and returns the error for the client.
 func (u *use) settle(err error) error {
 	u.stop()
-	ending := assist.EndingOf(review.Verdict{}, models.Result{}, err)
-	var failure *models.Failure
-	switch {
-	case errors.As(err, &failure):
-		u.api.Log.Warn("a model has failed", "assistant", u.assistant.Item.UserId, "error", failure)
+	ending, _ := u.Ending(review.Verdict{}, models.Result{}, err) // Any other error has stopped it.
+	if failure, ok := errors.AsType[*models.Failure](err); ok {
+		u.api.Log.Warn("a model has failed", "assistant", u.Assistant.Item.UserId, "error", failure)
 		ending, err = pb.Generated_FAILED, failed(failure)
-	case refusals[ending] != nil:
+	} else if refusals[ending] != nil {
 		err = refusals[ending]
-	case errors.Is(err, errWithdrawn):
-		ending = pb.Generated_WITHDRAWN
 	}
-	u.outcome.Ending, u.outcome.Sources = cmp.Or(u.outcome.Ending, ending, pb.Generated_STOPPED), uint32(len(u.receipt.Sources))
-	u.api.Worker.Count(u.assistant, &u.outcome)
-	if _, err := u.q.Call(&pb.SettleQuestionRequest{Use: u.number, Outcome: &u.outcome, Texts: &u.texts}); err != nil {
-		u.api.Log.Warn("the record of a question stays without its end", "error", err)
-	}
+	u.Outcome.Ending = cmp.Or(u.Outcome.Ending, ending, pb.Generated_STOPPED)
+	u.Settle(&u.texts)
 	return err
 }
 

@@ -1,17 +1,18 @@
 package assist
 
 import (
-	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/models"
-	"kith/gateway/processors"
 	"kith/gateway/review"
 )
 
@@ -21,25 +22,30 @@ const (
 	pieceEvery, pieceBytes = 100 * time.Millisecond, 4 << 10
 	// retryPause is the wait after a failure of the model, times the attempts so far. It may ask for up to longestPause.
 	retryPause, longestPause = 500 * time.Millisecond, 10 * time.Second
+	// maxReadings bounds how often one attempt reads what the model is shown. Each review is followed by another reading.
+	maxReadings = 4
 )
 
 // errOver ends an attempt at an answer that has ended in its conversation.
 var errOver = errors.New("the answer has ended")
 
-// An answer is the work on one question. One goroutine has it.
+// errGone ends the wait for a reviewer whose text has changed or gone.
+var errGone = errors.New("what waits for a review has gone")
+
+// An answer is the work on one question in a conversation. One goroutine has it, and lends its text to another: see stream.
 type answer struct {
+	*Course  // nil: no attempt has begun
 	w        *Worker
 	in       entity.Ref
 	question uint64
 
-	begun     *pb.BeginAnswerResponse // of the current attempt
-	assistant *Assistant
-	asker     entity.Caller
-	use       uint64 // 0: the question was not admitted
-	outcome   pb.AssistantUse
-	asked     string // the text of the question
-	fleeting  bool   // it deletes itself, or is protected
-	ofOthers  bool   // the answer may repeat what other people have written
+	begun    *pb.BeginAnswerResponse // of the current attempt
+	asked    *pb.TalkResponse        // as it was last read
+	ofOthers bool                    // the answer may repeat what other people have written
+
+	passed    string                // the question, with what was forwarded, as the reviewer has passed it
+	passedOwn map[string]bool       // the same for the asker's own messages; nil: they were not reviewed yet
+	picks     *pb.RecommendResponse // of this attempt: each request counts against a ration
 
 	text    strings.Builder // of this attempt, as far as it was reviewed
 	written int             // bytes of it that the conversation has
@@ -53,7 +59,7 @@ func (a *answer) run(ctx context.Context) {
 		ending, err := a.attempt(ctx)
 		var failure *models.Failure
 		if errors.As(err, &failure) {
-			a.w.deps.Log.Warn("a model has failed", "assistant", a.assistant.Item.UserId, "error", failure, "attempt", a.begun.Attempt)
+			a.w.deps.Log.Warn("a model has failed", "assistant", a.Assistant.Item.UserId, "error", failure, "attempt", a.begun.Attempt)
 			if failure.Passing && !a.begun.Last {
 				pause(ctx, min(max(failure.RetryAfter, retryPause*time.Duration(a.begun.Attempt)), longestPause))
 				continue
@@ -64,7 +70,7 @@ func (a *answer) run(ctx context.Context) {
 			err = a.write(ctx, ending)
 		}
 		if err == nil {
-			a.outcome.Ending = ending
+			a.Outcome.Ending = ending
 			break
 		}
 		if !errors.Is(err, errOver) && ctx.Err() == nil {
@@ -84,73 +90,51 @@ func (a *answer) begin(ctx context.Context) bool {
 	if err != nil || begun.Attempt == 0 {
 		return false
 	}
-	a.begun, a.assistant = begun, a.w.Assistant(a.in.Tenant, begun.Assistant)
-	a.asker = entity.UserCaller(a.in.Tenant, begun.Asker, "")
+	a.begun, a.passedOwn, a.picks, a.written, a.offset = begun, nil, nil, 0, 0
 	a.text.Reset()
-	a.written, a.offset = 0, 0
-	return a.assistant != nil
+	if assistant := a.w.Assistant(a.in.Tenant, begun.Assistant); a.Course == nil && assistant != nil {
+		asker := entity.UserCaller(a.in.Tenant, begun.Asker, "")
+		// Without the context of the answer, because a question that was admitted must be settled.
+		a.Course = a.w.Course(assistant, asker, func(req proto.Message) (proto.Message, error) { return call[proto.Message](a.w.ctx, a.w, asker, req) })
+	}
+	return a.Course != nil
 }
 
 // attempt returns how the answer ends.
 func (a *answer) attempt(ctx context.Context) (pb.Generated_Ending, error) {
-	admitted, err := a.admit(ctx)
-	if err != nil || admitted.Refusal != pb.Generated_ENDING_UNSPECIFIED {
-		return admitted.GetRefusal(), err
+	ending, err := a.Admit(&pb.AdmitQuestionRequest{ConversationId: a.in.ID, Question: a.question, InGroup: a.begun.InGroup})
+	if ending == 0 && err == nil {
+		ending, err = a.reviewQuestion(ctx) // Before the wait, so that a refusal comes at once.
 	}
-	talk, err := call[*pb.TalkResponse](ctx, a.w, a.asker, &pb.TalkRequest{ConversationId: a.in.ID, Question: a.question})
-	if err != nil {
-		return refused(err)
+	if ending != 0 || err != nil && !errors.Is(err, errGone) {
+		return refused(ending, err)
 	}
-	a.asked, a.fleeting = talk.Question, talk.Fleeting
-	reviewer, question := a.w.Reviewer(a.in.Tenant), strings.Join(append(talk.Forwarded, talk.Question), "\n")
-	if names := a.w.Reviewers(a.in.Tenant); len(names) > 0 && a.begun.Attempt == 1 && !reviewer.Forbids(question, admitted.Strict) {
-		// They get the question also if the model never does.
-		if err := a.tell(ctx, &pb.WriteAnswerRequest{Receipt: &pb.AnswerReceipt{Reviewers: names}}); err != nil {
-			return 0, err
-		}
-	}
-	verdict, err := reviewer.Question(ctx, question, admitted.Strict)
-	if verdict.Blocked = verdict.Blocked || verdict.SelfHarm; verdict.Blocked || err != nil {
-		return a.ending(verdict, models.Result{}, err)
-	}
-	leave, err := a.assistant.Enter(ctx, a.asker.Ref())
+	leave, err := a.Enter(ctx)
 	if err != nil {
 		return 0, err
 	}
 	defer leave()
-	request, err := a.prepare(ctx, talk, admitted)
-	if err != nil {
-		return a.ending(review.Verdict{}, models.Result{}, err)
+	p, ending, err := a.compose(ctx)
+	if p == nil {
+		return refused(ending, err)
 	}
-	var result models.Result
-	verdict, err = reviewer.Answer(ctx, admitted.Strict, func(write func(string) error) (err error) {
-		result, err = a.assistant.Client.Chat(ctx, request, write)
-		return err
-	}, func(text string) error { return a.release(ctx, text) })
-	a.outcome.PromptTokens += uint32(result.PromptTokens)
-	a.outcome.AnswerTokens += uint32(result.CompletionTokens)
-	return a.ending(verdict, result, err)
-}
-
-func (a *answer) admit(ctx context.Context) (*pb.AdmitQuestionResponse, error) {
-	// Without the context of the answer, because a question that was admitted must be settled.
-	admitted, err := call[*pb.AdmitQuestionResponse](a.w.ctx, a.w, a.asker, &pb.AdmitQuestionRequest{
-		Assistant: a.begun.Assistant, ConversationId: a.in.ID, Question: a.question, InGroup: a.begun.InGroup,
-	})
-	if err != nil {
-		ending, err := refused(err)
-		return &pb.AdmitQuestionResponse{Refusal: ending}, err
+	request := p.request()
+	if err := a.Show(request.Messages); err != nil {
+		return refused(a.Ending(review.Verdict{}, models.Result{}, err))
 	}
-	a.use = admitted.Use
-	return admitted, ctx.Err()
+	if err := a.tell(ctx, &pb.WriteAnswerRequest{Receipt: a.Receipt}); err != nil { // Before any of it leaves.
+		return 0, err
+	}
+	a.ofOthers = len(a.Receipt.Grants)+len(a.Receipt.Sources) > 0 || a.Receipt.Forwarded
+	return a.stream(ctx, request)
 }
 
 // refused ends an answer if a call in the asker's name was refused for good.
-func refused(err error) (pb.Generated_Ending, error) {
+func refused(ending pb.Generated_Ending, err error) (pb.Generated_Ending, error) {
 	if isRefusal(err) {
 		return pb.Generated_REFUSED, nil
 	}
-	return 0, err
+	return ending, err
 }
 
 func isRefusal(err error) bool {
@@ -158,66 +142,140 @@ func isRefusal(err error) bool {
 	return errors.As(err, &e) && (e.Code == entity.NotFound || e.Code == entity.Denied || e.Code == entity.Unauthorized || e.Code == entity.Unsupported)
 }
 
-// prepare reads what the model is shown, and stores the receipt before any of it leaves.
-func (a *answer) prepare(ctx context.Context, talk *pb.TalkResponse, admitted *pb.AdmitQuestionResponse) (models.Request, error) {
-	p := newPrompt(a.w, a.assistant, a.asker, admitted.Strict)
-	if err := p.gather(ctx, a.in.ID, a.begun.InGroup, talk, admitted.Grants); err != nil {
-		return models.Request{}, err
+// compose reads what the model is shown. A review can take minutes, so it returns only a reading that has needed none.
+func (a *answer) compose(ctx context.Context) (_ *prompt, ending pb.Generated_Ending, err error) {
+	for range maxReadings {
+		var p *prompt
+		switch p, err = a.readAll(); {
+		case err != nil:
+		case written(p.talk) != a.passed:
+			ending, err = a.reviewQuestion(ctx)
+		case len(p.own) > 0 && a.passedOwn == nil:
+			ending, err = a.reviewOwn(ctx, p.own)
+		default:
+			return p, 0, nil
+		}
+		if ending != 0 || err != nil && !errors.Is(err, errGone) {
+			return nil, ending, err
+		}
 	}
-	if err := processors.Assistant(a.assistant.Item.Scopes).Admit(p.receipt.Fields); err != nil {
-		return models.Request{}, err
-	}
-	request := p.request(talk)
-	if still, err := call[*pb.StillAskedResponse](ctx, a.w, a.asker, &pb.StillAskedRequest{Use: a.use}); err != nil || !still.Yes {
-		return models.Request{}, cmp.Or(err, errOver) // The conversation may not have been told yet.
-	}
-	if err := a.tell(ctx, &pb.WriteAnswerRequest{Receipt: p.receipt}); err != nil {
-		return models.Request{}, err
-	}
-	a.outcome.Fields, a.outcome.Sources = p.receipt.Fields, uint32(len(p.receipt.Sources))
-	a.ofOthers = len(p.receipt.Grants)+len(p.receipt.Sources) > 0 || p.receipt.Forwarded
-	a.outcome.Digest = a.w.Digest(a.in.Tenant, request.Messages)
-	return request, nil
+	return nil, pb.Generated_FAILED, nil
 }
 
-func (a *answer) ending(verdict review.Verdict, result models.Result, err error) (pb.Generated_Ending, error) {
-	if verdict.Blocked {
-		a.outcome.Verdict = verdict.Category
+func (a *answer) readAll() (*prompt, error) {
+	if err := a.readTalk(); err != nil {
+		return nil, err
 	}
-	if ending := EndingOf(verdict, result, err); ending != pb.Generated_ENDING_UNSPECIFIED {
-		return ending, nil
-	}
-	return 0, err
+	return a.gather(a.asked)
 }
 
-// EndingOf returns how an answer ends, or 0 if the error is none of a limit or of the reviewer.
-func EndingOf(verdict review.Verdict, result models.Result, err error) pb.Generated_Ending {
-	switch {
-	case verdict.Blocked && verdict.SelfHarm:
-		return pb.Generated_SELF_HARM
-	case verdict.Blocked, result.Finish == models.FinishFiltered:
-		return pb.Generated_BLOCKED
-	case errors.Is(err, review.ErrDown):
-		return pb.Generated_UNREVIEWED
-	case errors.Is(err, models.ErrSilent):
-		return pb.Generated_SILENT
-	case errors.Is(err, models.ErrTooLong):
-		return pb.Generated_TOO_LONG
-	case errors.Is(err, models.ErrTooLarge), result.Finish == models.FinishLength:
-		return pb.Generated_TOO_LARGE
-	case err == nil:
-		return pb.Generated_COMPLETE
-	}
-	return pb.Generated_ENDING_UNSPECIFIED
+func (a *answer) readTalk() (err error) {
+	a.asked, err = Call[*pb.TalkResponse](a.As, &pb.TalkRequest{ConversationId: a.in.ID, Question: a.question})
+	return err
 }
 
-// release takes text that was reviewed. What comes too soon waits for the next text, or for the end.
-func (a *answer) release(ctx context.Context, text string) error {
-	a.text.WriteString(text)
-	if time.Since(a.wroteAt) < pieceEvery && a.text.Len()-a.written < pieceBytes {
-		return nil
+// written returns the question with the texts that were forwarded for it.
+func written(talk *pb.TalkResponse) string {
+	return strings.Join(append(slices.Clone(talk.Forwarded), talk.Question), "\n")
+}
+
+// reviewQuestion returns the ending of a question that must not go to the model, or 0.
+func (a *answer) reviewQuestion(ctx context.Context) (pb.Generated_Ending, error) {
+	if err := a.readTalk(); err != nil {
+		return 0, err
 	}
-	return a.write(ctx, pb.Generated_ENDING_UNSPECIFIED)
+	text := written(a.asked)
+	if names := a.Receipt.Reviewers; len(names) > 0 && a.begun.Attempt == 1 && !a.Reviewer.Forbids(text, a.Strict) {
+		// They get the question also if the model never does.
+		if err := a.tell(ctx, &pb.WriteAnswerRequest{Receipt: &pb.AnswerReceipt{Reviewers: names}}); err != nil {
+			return 0, err
+		}
+	}
+	ending, err := a.Review(ctx, text, func() error {
+		if err := a.readTalk(); err != nil || written(a.asked) == text {
+			return err
+		}
+		return errGone
+	})
+	if ending == 0 && err == nil {
+		a.passed = text
+	}
+	return ending, err
+}
+
+// reviewOwn has the asker's own messages reviewed, together, or they could write elsewhere what would not pass as a question,
+// and point at it. Those of others do not go to remote reviewers: they have agreed to a model at most.
+func (a *answer) reviewOwn(ctx context.Context, own []string) (pb.Generated_Ending, error) {
+	verdict, err := a.Reviewer.While(func() error {
+		now, err := a.readAll()
+		if err == nil && slices.ContainsFunc(own, func(text string) bool { return !slices.Contains(now.own, text) }) {
+			return errGone
+		}
+		return err
+	}).Question(ctx, strings.Join(own, "\n"), a.Strict)
+	if err != nil {
+		return a.Ending(review.Verdict{}, models.Result{}, err)
+	}
+	a.passedOwn = map[string]bool{}
+	for _, text := range own {
+		a.passedOwn[text] = !verdict.Blocked
+	}
+	return 0, nil
+}
+
+// stream asks the model. Another goroutine writes what the reviewer releases, so that it is shown also while the model pauses.
+func (a *answer) stream(ctx context.Context, request models.Request) (ending pb.Generated_Ending, err error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	pieces, carried := make(chan string), make(chan error, 1)
+	go func() { // It ends with the pieces.
+		err := a.carry(ctx, pieces)
+		cancel(err)
+		carried <- err
+	}()
+	defer func() {
+		close(pieces)
+		if failed := <-carried; failed != nil {
+			ending, err = 0, failed
+		}
+	}()
+	var result models.Result
+	verdict, err := a.Reviewer.Answer(ctx, a.Strict, func(write func(string) error) (err error) {
+		result, err = a.Chat(ctx, request, write)
+		return err
+	}, func(text string) error {
+		select {
+		case pieces <- text:
+			return nil
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	})
+	return a.Ending(verdict, result, err)
+}
+
+// carry writes pieces at the pace of pieceEvery. The last ones are left for the ending.
+func (a *answer) carry(ctx context.Context, pieces <-chan string) error {
+	due := time.NewTimer(pieceEvery)
+	defer due.Stop()
+	for due.Stop(); ; {
+		select {
+		case <-due.C:
+		case text, more := <-pieces:
+			if !more {
+				return nil
+			}
+			a.text.WriteString(text)
+			if wait := pieceEvery - time.Since(a.wroteAt); wait > 0 && a.text.Len()-a.written < pieceBytes {
+				due.Reset(wait)
+				continue
+			}
+			due.Stop()
+		}
+		if err := a.write(ctx, pb.Generated_ENDING_UNSPECIFIED); err != nil {
+			return err
+		}
+	}
 }
 
 // write gives the conversation the text that it lacks, and then the ending, if there is one.
@@ -240,7 +298,7 @@ func (a *answer) write(ctx context.Context, ending pb.Generated_Ending) error {
 }
 
 func (a *answer) tell(ctx context.Context, req *pb.WriteAnswerRequest) error {
-	req.ConversationId, req.Question, req.Attempt = a.in.ID, a.question, a.begun.Attempt
+	req.ConversationId, req.Question, req.Attempt, req.Care = a.in.ID, a.question, a.begun.Attempt, a.Care
 	resp, err := call[*pb.WriteAnswerResponse](ctx, a.w, entity.Caller{Tenant: a.in.Tenant}, req)
 	if err == nil && resp.Over {
 		return errOver
@@ -250,21 +308,20 @@ func (a *answer) tell(ctx context.Context, req *pb.WriteAnswerRequest) error {
 
 // settle completes the record of a question that has ended.
 func (a *answer) settle() {
-	if a.assistant == nil || a.w.ctx.Err() != nil {
+	if a.Course == nil || a.w.ctx.Err() != nil {
 		return
 	}
-	a.outcome.Ending = cmp.Or(a.outcome.Ending, pb.Generated_STOPPED)
-	a.w.Count(a.assistant, &a.outcome)
-	if a.use == 0 {
-		return
+	if a.Outcome.Ending == 0 { // The conversation has ended it, unless a call has failed. Then it asks for it again.
+		said, _ := call[*pb.AnswerEndingResponse](a.w.ctx, a.w, entity.Caller{Tenant: a.in.Tenant}, &pb.AnswerEndingRequest{ConversationId: a.in.ID, Question: a.question})
+		if a.Outcome.Ending = said.GetEnding(); a.Outcome.Ending == 0 {
+			return
+		}
 	}
-	texts := &pb.UseTexts{Question: a.asked}
-	if a.fleeting {
-		texts = nil
-	} else if !a.ofOthers {
-		texts.Answer = entity.Clip(a.text.String(), pieceBytes)
+	var texts *pb.UseTexts
+	if a.asked != nil && !a.asked.Fleeting {
+		if texts = (&pb.UseTexts{Question: a.asked.Question}); !a.ofOthers && a.Outcome.Ending <= pb.Generated_FAILED {
+			texts.Answer = entity.Clip(a.text.String(), pieceBytes)
+		}
 	}
-	if _, err := call[*pb.SettleQuestionResponse](a.w.ctx, a.w, a.asker, &pb.SettleQuestionRequest{Use: a.use, Outcome: &a.outcome, Texts: texts}); err != nil && !isRefusal(err) {
-		a.w.deps.Log.Warn("the record of a question stays without its end", "error", err)
-	}
+	a.Settle(texts)
 }

@@ -41,11 +41,13 @@ type Config struct {
 	Withhold []string `koanf:"withhold"`
 	// Tenants are those that have it. Default: all.
 	Tenants []string `koanf:"tenants"`
-	// MaxStreams bounds the answers that it writes at once; others wait. One person gets a quarter of them. Default 100.
+	// MaxStreams bounds the answers that it writes at once; others wait. One person gets a quarter of them, and half are kept for
+	// people who have none. Default 100.
 	MaxStreams int `koanf:"max_streams"`
 	// MaxTokens bounds an answer. Default: only the server's limit of 128 KB does.
 	MaxTokens int `koanf:"max_tokens"`
 	// ContextBytes bounds the messages that it is shown for one question. Default 32 KiB, about 10,000 tokens.
+	// It is never shown more than 500.
 	ContextBytes int64 `koanf:"context_bytes"`
 	// Silence is how long it may take for the next piece of an answer, up to 30s, which is the default.
 	Silence time.Duration `koanf:"silence"`

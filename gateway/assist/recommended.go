@@ -1,12 +1,6 @@
 package assist
 
-import (
-	"context"
-	"slices"
-	"time"
-
-	"kith/actors/pb"
-)
+import "kith/actors/pb"
 
 // A recommendedTribe is the public card of a tribe as a line of the data.
 type recommendedTribe struct {
@@ -26,16 +20,18 @@ var reasons = map[pb.Recommended_Reason]string{
 
 // recommend adds the tribes that are recommended to the asker, and notes the posts and gatherings. People have written these, so
 // they are read like all other messages. Discovery refuses unless the asker has chosen recommendations.
-func (p *prompt) recommend(ctx context.Context) error {
-	resp, err := call[*pb.RecommendResponse](ctx, p.w, p.asker, &pb.RecommendRequest{})
-	for _, r := range resp.GetRecommended() {
+func (p *prompt) recommend() (err error) {
+	if p.picks == nil {
+		p.picks, err = Call[*pb.RecommendResponse](p.As, &pb.RecommendRequest{})
+	}
+	for _, r := range p.picks.GetRecommended() {
 		switch it := r.What; it.GetKind() {
 		case pb.Discovered_TRIBE:
 			p.add(pb.AnswerReceipt_RECOMMENDATIONS, recommendedTribe{it.Name, it.Description, it.Tags, it.Members, reasons[r.Reason]})
 		case pb.Discovered_POST, pb.Discovered_GATHERING:
 			post := recommendedSource{Why: reasons[r.Reason], where: &pb.AnswerSource{ConversationId: it.ConversationId, Seq: it.Seq}}
 			if it.Gathering != nil {
-				post.Starts = stamp(time.UnixMilli(it.Gathering.StartsAt))
+				post.Starts = Stamp(it.Gathering.StartsAt)
 			}
 			p.recommended = append(p.recommended, post)
 		}
@@ -64,10 +60,7 @@ func (p *prompt) readsOfRecommended() []*pb.ReadPassagesRequest {
 // nameRecommended says which of the sources are recommendations. Of those that were left out it says nothing.
 func (p *prompt) nameRecommended() {
 	for _, r := range p.recommended {
-		same := func(s *pb.AnswerSource) bool {
-			return s.ConversationId == r.where.ConversationId && s.Seq == r.where.Seq
-		}
-		if r.Source = 1 + slices.IndexFunc(p.receipt.Sources, same); r.Source > 0 {
+		if r.Source = p.sourceOf(r.where.ConversationId, r.where.Seq); r.Source > 0 {
 			p.add(pb.AnswerReceipt_RECOMMENDATIONS, r)
 		}
 	}

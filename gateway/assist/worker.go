@@ -4,7 +4,7 @@
 // A Worker follows the journal. Whenever an answer is awaited or has ended, it asks the conversation which ones are open, starts
 // those that it lacks and drops the others. With that the event is done: a timer of the conversation asks again for an answer
 // that does not grow, so nothing here has to survive a crash. answer.go makes one answer, prompt.go puts together what the model
-// is shown.
+// is shown. course.go and quotes.go have what a question through the AI API goes through, too.
 //
 // Questions and answers are never logged.
 package assist
@@ -60,6 +60,7 @@ type Assistant struct {
 	Client *models.Client
 
 	streams chan struct{} // has a value for each request in progress
+	further chan struct{} // the same for those that are not the first of their person, also while they wait
 
 	mu     sync.Mutex            // guards shares
 	shares map[entity.Ref]*share // of those who have a request
@@ -68,42 +69,72 @@ type Assistant struct {
 // A share is the part of a model that one person can occupy.
 type share struct {
 	streams  chan struct{} // has a value for each of their requests that is in progress, or waits for the model
+	first    chan struct{} // has a value for the one of them that needs none of the further streams
 	requests int           // also those that wait for the share
 }
 
-// shareOf says which part of the streams one person can hold. A quarter, because an answer can take half an hour.
-const shareOf = 4
+// One person can hold a quarter of the streams, because an answer can take half an hour. Half of the streams are only for
+// people who have none, so that a few accounts cannot hold all.
+const shareOf, furtherOf = 4, 2
+
+func newAssistant(name string, c Config, client *models.Client) *Assistant {
+	return &Assistant{
+		Config: c, Item: c.Item(name), Client: client, shares: map[entity.Ref]*share{},
+		streams: make(chan struct{}, c.Connections()), further: make(chan struct{}, max(1, c.Connections()/furtherOf)),
+	}
+}
 
 // Enter waits until the model has room for one more request of a person. Call leave when that has ended.
 func (a *Assistant) Enter(ctx context.Context, asker entity.Ref) (leave func(), err error) {
 	own := a.count(asker, 1)
-	select {
-	case own <- struct{}{}:
-		select {
-		case a.streams <- struct{}{}:
-			return func() { <-a.streams; <-own; a.count(asker, -1) }, nil
-		case <-ctx.Done():
-			<-own
+	var held []chan struct{}
+	leave = func() {
+		for _, places := range held {
+			<-places
 		}
-	case <-ctx.Done():
+		a.count(asker, -1)
 	}
-	a.count(asker, -1)
-	return nil, context.Cause(ctx)
+	for _, either := range [][2]chan struct{}{{own.streams}, {own.first, a.further}, {a.streams}} {
+		places := take(ctx, either[0], either[1])
+		if places == nil {
+			leave()
+			return nil, context.Cause(ctx)
+		}
+		held = append(held, places)
+	}
+	return leave, nil
 }
 
-// count adds to the requests of a person, and returns the streams of their share.
-func (a *Assistant) count(asker entity.Ref, requests int) chan struct{} {
+// take waits for a place in rather, or else in other, which may be nil. It returns where it has got one, or nil.
+func take(ctx context.Context, rather, other chan struct{}) chan struct{} {
+	select {
+	case rather <- struct{}{}:
+		return rather
+	default:
+	}
+	select {
+	case rather <- struct{}{}:
+		return rather
+	case other <- struct{}{}:
+		return other
+	case <-ctx.Done():
+		return nil
+	}
+}
+
+// count adds to the requests of a person, and returns their share.
+func (a *Assistant) count(asker entity.Ref, requests int) *share {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	s := a.shares[asker]
 	if s == nil {
-		s = &share{streams: make(chan struct{}, max(1, cap(a.streams)/shareOf))}
+		s = &share{streams: make(chan struct{}, max(1, cap(a.streams)/shareOf)), first: make(chan struct{}, 1)}
 		a.shares[asker] = s
 	}
 	if s.requests += requests; s.requests == 0 {
 		delete(a.shares, asker)
 	}
-	return s.streams
+	return s
 }
 
 // A Worker writes the answers of all tenants. It implements host.Follower. Events wait until Serve is called.
@@ -112,6 +143,7 @@ type Worker struct {
 	assistants map[string]*Assistant       // by name
 	reviewers  map[string]*review.Reviewer // by the name of the tenant
 	metrics    *metrics
+	startedAt  int64 // Unix milliseconds
 
 	serving chan struct{} // closed by Serve, which sets the next two
 	node    Node
@@ -130,16 +162,14 @@ type Worker struct {
 func New(deps Deps) (w *Worker, err error) {
 	w = &Worker{
 		deps: deps, assistants: map[string]*Assistant{}, reviewers: map[string]*review.Reviewer{}, serving: make(chan struct{}),
-		answers: map[entity.Ref]map[uint64]context.CancelFunc{},
+		answers: map[entity.Ref]map[uint64]context.CancelFunc{}, startedAt: time.Now().UnixMilli(),
 	}
 	for name, c := range deps.Assistants {
 		client, err := models.New(c.endpoint(), models.Limits{Silence: c.Silence})
 		if err != nil {
 			return nil, fmt.Errorf("assistants.%s.%w", name, err)
 		}
-		w.assistants[name] = &Assistant{
-			Config: c, Item: c.Item(name), Client: client, streams: make(chan struct{}, c.Connections()), shares: map[entity.Ref]*share{},
-		}
+		w.assistants[name] = newAssistant(name, c, client)
 	}
 	for name, c := range deps.Tenants {
 		if w.reviewers[name], err = review.New(c); err != nil {
@@ -176,7 +206,7 @@ func (w *Worker) Stop() {
 	}
 }
 
-// Assistant returns a tenant's assistant by its name or its user id, or nil. Like Reviewer, it must not be called before Serve.
+// Assistant returns a tenant's assistant by its name or its user id, or nil. It must not be called before Serve.
 func (w *Worker) Assistant(t entity.Tenant, name string) *Assistant {
 	if a := w.assistants[strings.TrimPrefix(name, entity.AssistantPrefix)]; a != nil && a.Serves(w.tenants[t]) {
 		return a
@@ -184,18 +214,8 @@ func (w *Worker) Assistant(t entity.Tenant, name string) *Assistant {
 	return nil
 }
 
-// Reviewer returns the reviewer of a tenant.
-func (w *Worker) Reviewer(t entity.Tenant) *review.Reviewer { return w.reviewers[w.tenants[t]] }
-
-// Reviewers returns the names of those elsewhere to whom that reviewer sends texts, for a receipt.
-func (w *Worker) Reviewers(t entity.Tenant) []string { return w.deps.Reviewers(t) }
-
-// Count adds an answer that has ended to the metrics.
-func (w *Worker) Count(a *Assistant, outcome *pb.AssistantUse) {
-	w.metrics.endings.WithLabelValues(a.Item.UserId, strings.ToLower(outcome.Ending.String())).Inc()
-	w.metrics.tokens.WithLabelValues(a.Item.UserId, "read").Add(float64(outcome.PromptTokens))
-	w.metrics.tokens.WithLabelValues(a.Item.UserId, "written").Add(float64(outcome.AnswerTokens))
-}
+// Reviewer returns the reviewer of a tenant, by its name.
+func (w *Worker) Reviewer(tenant string) *review.Reviewer { return w.reviewers[tenant] }
 
 // Wants implements host.Follower.
 func (w *Worker) Wants(entity.Tenant) bool { return true }
@@ -302,4 +322,11 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		}, []string{"assistant", "way"}),
 	}
 	return m, errors.Join(r.Register(m.open), r.Register(m.endings), r.Register(m.tokens))
+}
+
+// count adds an answer that has ended.
+func (m *metrics) count(a *Assistant, outcome *pb.AssistantUse) {
+	m.endings.WithLabelValues(a.Item.UserId, strings.ToLower(outcome.Ending.String())).Inc()
+	m.tokens.WithLabelValues(a.Item.UserId, "read").Add(float64(outcome.PromptTokens))
+	m.tokens.WithLabelValues(a.Item.UserId, "written").Add(float64(outcome.AnswerTokens))
 }

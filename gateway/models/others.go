@@ -70,12 +70,15 @@ type Moderation struct {
 	Scores     map[string]float64 // from 0 to 1
 }
 
+// A ModerateRequest asks for the verdict on a text.
+type ModerateRequest struct {
+	Model string `json:"model,omitempty"` // instead of the endpoint's
+	Text  string `json:"input"`
+}
+
 // Moderate returns the verdict on a text. A reply without a verdict is a Failure, so that nothing passes unreviewed.
-func (c *Client) Moderate(ctx context.Context, text string) (Moderation, error) {
-	req := struct {
-		Model string `json:"model,omitempty"`
-		Input string `json:"input"`
-	}{c.model, text}
+func (c *Client) Moderate(ctx context.Context, req ModerateRequest) (Moderation, error) {
+	req.Model = cmp.Or(req.Model, c.model)
 	var reply struct {
 		Results []struct {
 			Flagged    *bool              `json:"flagged"`

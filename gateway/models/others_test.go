@@ -21,7 +21,7 @@ func TestEmbeddingsVerdictsAndTranscripts(t *testing.T) {
 		t.Errorf("embeddings = %v, %v, want the first and the last alike", e, err)
 	}
 	for text, want := range map[string]bool{"hello": false, "flag:violence": true} {
-		if m, err := c.Moderate(t.Context(), text); err != nil || m.Flagged != want || m.Categories["violence"] != want || m.Categories["hate"] {
+		if m, err := c.Moderate(t.Context(), models.ModerateRequest{Text: text}); err != nil || m.Flagged != want || m.Categories["violence"] != want || m.Categories["hate"] {
 			t.Errorf("verdict on %q = %v, %v, want flagged: %v", text, m, err, want)
 		}
 	}
@@ -55,7 +55,7 @@ func TestAReplyWithoutWhatWasAskedForIsAFailure(t *testing.T) {
 			client := connect(t, scripted(c.server), models.Limits{})
 			_, err := client.Embed(t.Context(), models.EmbedRequest{Texts: []string{"a", "b"}})
 			sameError(t, err, c.err)
-			_, err = client.Moderate(t.Context(), "a")
+			_, err = client.Moderate(t.Context(), models.ModerateRequest{Text: "a"})
 			sameError(t, err, c.err)
 			_, err = client.Transcribe(t.Context(), models.Audio{Data: []byte("a")})
 			sameError(t, err, c.err)
@@ -65,7 +65,7 @@ func TestAReplyWithoutWhatWasAskedForIsAFailure(t *testing.T) {
 
 func TestWholeRepliesHaveLimits(t *testing.T) {
 	c := connect(t, scripted(streams("{", "")), models.Limits{Silence: 50 * time.Millisecond, Total: 50 * time.Millisecond})
-	_, err := c.Moderate(t.Context(), "a")
+	_, err := c.Moderate(t.Context(), models.ModerateRequest{Text: "a"})
 	sameError(t, err, models.ErrSilent)
 	_, err = c.Transcribe(t.Context(), models.Audio{})
 	sameError(t, err, models.ErrTooLong)

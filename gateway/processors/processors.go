@@ -1,8 +1,8 @@
 // Package processors is the register of those to whom people's data can leave the server.
 //
 // uses.go declares what each kind of receiver gets, in words that people read. The code that sends passes its data to
-// Use.Admit first, so a field that is added there and not here does not leave. That does not hold for the protocols that
-// have no place for another field: S3, OpenID Connect and the list of stolen passwords. Who the receivers are comes from
+// Use.Admit first, so a field that is added there and not here does not leave. It is not asked where the code has only one
+// value to send: a file for S3, and the beginning of a hash for the list of stolen passwords. Who the receivers are comes from
 // the settings with which the server runs (cmd/settings/processors.go), and nobody writes the list by hand.
 package processors
 
@@ -146,6 +146,18 @@ const (
 func (p Party) Who() (name string, local bool) {
 	host := hostOf(p.Address)
 	return cmp.Or(p.Name, domainOf(host), ownName), host != "" && limit.IsLoopback(host) && !p.Elsewhere
+}
+
+// Identity returns what a consent is bound to: the name, and where the data goes, as far as people may know that.
+func (p Party) Identity() string {
+	switch name, local := p.Who(); {
+	case local:
+		return name + " (on this server)"
+	case p.Name == "" || domainOf(hostOf(p.Address)) == "":
+		return name
+	default:
+		return name + " (" + domainOf(hostOf(p.Address)) + ")"
+	}
 }
 
 // Describe returns a party for people. say translates a text.

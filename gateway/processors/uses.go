@@ -16,7 +16,7 @@ var (
 	draft        = Field{"draft", "What you write, before it is sent"}
 	text         = Field{"text", "The text of the message"}
 	language     = Field{"language", "The language that you want"}
-	reviewed     = Field{"text", "What you ask an assistant, and what it answers"}
+	reviewed     = Field{"text", "What you ask an assistant, what it answers, and what a model translates for you"}
 	strict       = Field{"strict", "Whether the stricter rules for minors apply"}
 	sound        = Field{"sound", "The sound, without the name or the tags of its file"}
 	file         = Field{"file", "The content of each file"}
@@ -44,7 +44,7 @@ var (
 		key{"sound", sound})
 
 	Moderation = declare("Review of assistants", "Checks questions and answers for what is not allowed.",
-		key{"text", reviewed})
+		key{"input", reviewed}, key{"model", impersonal})
 	Reviewer = declare(Moderation.title, Moderation.purpose,
 		key{"text", reviewed}, key{"strict", strict}, key{"direction", impersonal})
 
@@ -58,8 +58,10 @@ var (
 	Storage = declare("Storage of files", "Keeps the pictures, voice, films and documents.",
 		key{"object", file})
 
+	// WebPush has the fields of the header in capitals. Topic is a keyed hash, which only says what replaces what.
 	WebPush = declare("Notifications in browsers", "Wakes your browser, if you turn notifications on.",
-		key{"token", token}, key{"notification", sealed})
+		key{"token", token}, key{"notification", sealed}, key{"Topic", sealed}, key{"Urgency", sealed},
+		key{"Authorization", impersonal}, key{"Content-Encoding", impersonal}, key{"Content-Type", impersonal}, key{"Ttl", impersonal})
 	// Push is the service of a phone's maker. All its keys but the first are those of a pb.PushNotification.
 	Push = declare("Notifications in apps", "Brings notifications to your phone, if you turn them on.",
 		key{"token", token}, key{"title", notification}, key{"body", notification}, key{"badge", unread},
@@ -72,7 +74,8 @@ var (
 	Phone = declare("Codes by SMS or call", "Delivers a code when you sign in with your phone number.",
 		key{"to", phoneNumber}, key{"code", code}, key{"text", code}, key{"from", code}, key{"tenant", impersonal})
 	SignIn = declare("Sign-in", "Confirms who you are, if you choose to sign in there.",
-		key{"code", signsIn})
+		key{"state", signsIn}, key{"nonce", signsIn}, key{"code_challenge", signsIn}, key{"code_challenge_method", impersonal},
+		key{"client_id", impersonal}, key{"redirect_uri", impersonal}, key{"response_type", impersonal}, key{"scope", impersonal})
 	Passwords = declare("Check of passwords", "Says whether a password that you choose is known to be stolen.",
 		key{"prefix", hashStart})
 )

@@ -24,6 +24,7 @@ import (
 
 	"kith/actors/pb"
 	"kith/gateway/outbound"
+	"kith/gateway/processors"
 )
 
 const (
@@ -67,10 +68,14 @@ func (w *webPush) send(ctx context.Context, p *parcel) answer {
 	if p.shows() {
 		urgency = "high"
 	}
-	a := w.net.post(ctx, w.private, p.Address.Token, http.Header{
+	header := http.Header{
 		"Authorization": {authorization}, "Content-Encoding": {"aes128gcm"}, "Content-Type": {"application/octet-stream"},
 		"Ttl": {strconv.Itoa(int(timeToLive / time.Second))}, "Topic": {p.CollapseKey}, "Urgency": {urgency},
-	}, body)
+	}
+	if err := processors.WebPush.Admit(header); err != nil {
+		return failed(err)
+	}
+	a := w.net.post(ctx, w.private, p.Address.Token, header, body)
 	switch {
 	case a.status == http.StatusNotFound, a.status == http.StatusGone:
 		return a.asGone()

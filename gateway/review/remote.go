@@ -90,6 +90,11 @@ func (r *Reviewer) insist(ctx context.Context, remote remote, q inquiry) (Verdic
 		case <-ctx.Done():
 		case <-time.After(min(pause, left)):
 		}
+		if r.still != nil && ctx.Err() == nil {
+			if err := r.still(); err != nil {
+				return Verdict{}, err
+			}
+		}
 	}
 	return Verdict{}, context.Cause(ctx)
 }
@@ -103,7 +108,11 @@ var moderated = []string{"sexual", "violence", "hate", "harassment", "illicit"}
 func (m moderator) close() { m.client.Close() }
 
 func (m moderator) judge(ctx context.Context, q inquiry) (Verdict, error) {
-	said, err := m.client.Moderate(ctx, q.Text)
+	req := models.ModerateRequest{Text: q.Text}
+	if err := processors.Moderation.Admit(req); err != nil {
+		return Verdict{}, err
+	}
+	said, err := m.client.Moderate(ctx, req)
 	if err != nil {
 		return Verdict{}, fmt.Errorf("moderation: %w", err)
 	}

@@ -37,6 +37,7 @@ type Reviewer struct {
 	book    *book
 	remotes []remote
 	wait    time.Duration // for a remote that is down; 0: not at all
+	still   func() error  // see While; may be nil
 }
 
 // A direction says which way a text goes.
@@ -80,9 +81,24 @@ func (r *Reviewer) Close() {
 	}
 }
 
+// While returns a reviewer that calls still before it sends a text again to a remote one that was down, and gives up with
+// its error. The text may have been deleted meanwhile. still may be nil.
+func (r *Reviewer) While(still func() error) *Reviewer {
+	return &Reviewer{book: r.book, remotes: r.remotes, wait: r.wait, still: still}
+}
+
 // Question reviews what a person has written. Strict is for minors. With an error, the verdict has what was found until then.
 func (r *Reviewer) Question(ctx context.Context, text string, strict bool) (Verdict, error) {
-	p := r.begin(question, strict, func(string) error { return nil })
+	return r.whole(ctx, question, text, strict)
+}
+
+// WholeAnswer reviews what a model has written, all at once.
+func (r *Reviewer) WholeAnswer(ctx context.Context, text string, strict bool) (Verdict, error) {
+	return r.whole(ctx, answer, text, strict)
+}
+
+func (r *Reviewer) whole(ctx context.Context, way direction, text string, strict bool) (Verdict, error) {
+	p := r.begin(way, strict, func(string) error { return nil })
 	p.take(text)
 	p.end(ctx)
 	return p.verdict, p.failure()

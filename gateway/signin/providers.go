@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"sync/atomic"
 
 	"github.com/coreos/go-oidc/v3/oidc"
@@ -15,6 +16,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/gateway/processors"
 )
 
 // web is the client for the services that an operator has named.
@@ -64,7 +66,8 @@ func (v *visit) useProvider(req *pb.UseProviderRequest) (*pb.UseProviderResponse
 	return resp, v.ask(t, func(_ context.Context, _ *provider, client *oauth2.Config) error {
 		state, nonce, verifier := v.secrets(t)
 		resp.Url = client.AuthCodeURL(state, oidc.Nonce(nonce), oauth2.S256ChallengeOption(verifier))
-		return nil
+		added, err := url.ParseQuery(strings.TrimPrefix(resp.Url, client.Endpoint.AuthURL)[1:]) // After what the provider has asked for itself.
+		return cmp.Or(err, processors.SignIn.Admit(added))
 	})
 }
 

@@ -1,9 +1,9 @@
 // Package translate has messages translated and voice transcribed by other servers, for one reader at a time.
 //
-// A client names a message, and never sends a text. Feature translations says whether the caller has agreed and may
-// read it. That is asked before anything leaves, again after any wait for a turn, and again before the result is returned.
+// A client names a message, and never sends a text. Feature translations says whether the caller has agreed, and may
+// read it and send it away. That is asked before anything leaves, again after any wait for a turn, and again before the result is returned.
 // The other server gets a question or a recording and nothing else. What it answers is bounded, and is only text: a model
-// has no tools and no other messages, so instructions in a message can spoil its own translation at most.
+// has no tools and no other messages, so instructions in a message can spoil its own translation at most. That is reviewed like an answer.
 package translate
 
 import (
@@ -20,7 +20,6 @@ import (
 	"time"
 	"unicode"
 
-	"golang.org/x/sync/singleflight"
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
@@ -30,6 +29,7 @@ import (
 	"kith/gateway/inward"
 	"kith/gateway/models"
 	"kith/gateway/processors"
+	"kith/gateway/review"
 )
 
 const (
@@ -49,6 +49,7 @@ type Deps struct {
 	Node     inward.Submitter
 	Depot    *files.Depot
 	Register func(entity.Tenant) processors.Register
+	Reviewer func(tenant string) *review.Reviewer
 	Steady   func() time.Time
 	Log      *slog.Logger
 }
@@ -58,7 +59,7 @@ type Desk struct {
 	Deps
 	tenants map[entity.Tenant]*tenant // does not change
 	cache   *cache
-	flights singleflight.Group
+	flights sync.Map // the translations in progress: a *flight by the name of its entry
 	ctx     context.Context
 	stop    context.CancelFunc
 }
@@ -137,6 +138,7 @@ type visit struct {
 	allowed func() error // fails once the device was signed out, or the key revoked
 	place   *pb.OriginalRequest
 	voice   bool
+	strict  bool // they are a minor
 }
 
 // Answer implements httpapi.Desk.
@@ -197,9 +199,11 @@ func (v *visit) read() (*pb.OriginalResponse, error) {
 	if err := v.allowed(); err != nil {
 		return nil, err
 	}
-	if _, err := call[*pb.TranslationAllowedResponse](v, &pb.TranslationAllowedRequest{Voice: v.voice}); err != nil {
+	allowed, err := call[*pb.TranslationAllowedResponse](v, &pb.TranslationAllowedRequest{Voice: v.voice})
+	if err != nil {
 		return nil, err
 	}
+	v.strict = allowed.Strict
 	return call[*pb.OriginalResponse](v, v.place)
 }
 
@@ -211,6 +215,12 @@ func (v *visit) still(was *pb.OriginalResponse) error {
 	}
 	return err
 }
+
+// errForbidden is not Denied, because it is about one message, like the refusal of a translator.
+var errForbidden = entity.Errorf(entity.Invalid, "the rules of this server do not let a machine pass on this text")
+
+// forbids reports whether the tenant's rules keep a text from leaving, or from being shown. It sends nothing anywhere.
+func (v *visit) forbids(text string) bool { return v.Reviewer(v.Name).Forbids(text, v.strict) }
 
 // scope returns what makes a result that of this message, and with own that of this reader.
 func (v *visit) scope(language string, own bool) string {

@@ -72,6 +72,9 @@ func (v *visit) transcribe() (*pb.TranscribeResponse, error) {
 	if err == nil {
 		err = v.still(original)
 	}
+	if err == nil && v.forbids(r.text) {
+		err = errForbidden
+	}
 	if err != nil {
 		return nil, err
 	}

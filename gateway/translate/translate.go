@@ -2,6 +2,7 @@ package translate
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"sync"
@@ -76,6 +77,8 @@ func (v *visit) translate(language string) (*pb.TranslateResponse, error) {
 		return nil, entity.Errorf(entity.TooLarge, "a text of more than %d characters cannot be translated", maxChars)
 	case !strings.ContainsFunc(original.Text, unicode.IsLetter):
 		return &pb.TranslateResponse{}, nil
+	case v.forbids(original.Text):
+		return nil, errForbidden
 	}
 	own := v.cache.key(v.caller.Tenant, []byte(original.Text), v.scope(language, true))
 	r, known := v.cache.get(own, v.Steady())
@@ -84,10 +87,13 @@ func (v *visit) translate(language string) (*pb.TranslateResponse, error) {
 			r, err = v.shared(original, language)
 			return err
 		})
-		if err != nil {
-			return nil, err
+		if err == nil {
+			err = v.review(original, r.text)
 		}
-		if err := v.still(original); err != nil {
+		if err == nil {
+			err = v.still(original)
+		}
+		if err != nil {
 			return nil, err
 		}
 		v.cache.put(own, r, v.Steady())
@@ -95,36 +101,81 @@ func (v *visit) translate(language string) (*pb.TranslateResponse, error) {
 	return &pb.TranslateResponse{Text: r.text, From: r.from}, nil
 }
 
+// review fails unless a translation may be shown. A message can talk a model into writing anything, so what that has written
+// passes the remote reviewers, too. Other translators only translate, and their texts go nowhere else.
+func (v *visit) review(original *pb.OriginalResponse, text string) error {
+	if _, generated := v.translator.(model); !generated {
+		if v.forbids(text) {
+			return errForbidden
+		}
+		return nil
+	}
+	still := func() error { return v.still(original) }
+	if err := still(); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(v.ctx, v.translating.timeout)
+	defer cancel()
+	verdict, err := v.Reviewer(v.Name).While(still).WholeAnswer(ctx, text, v.strict)
+	switch _, ours := errors.AsType[*entity.Error](err); {
+	case verdict.Blocked:
+		return errForbidden
+	case err != nil && !ours:
+		return entity.Errorf(entity.Overloaded, "%s does not answer; try again later", "the reviewer")
+	}
+	return err
+}
+
+// A flight is a translation for which readers wait. Its result is there when done is closed.
+type flight struct {
+	done chan struct{}
+	result
+	err error
+}
+
 // shared returns the translation that all readers of a message get. It takes each of them as long as it took the first, or
 // an author could tell that their message has been read. The same text in another message is translated again: otherwise
 // anybody could write a guess to themselves, and learn from the result whether somebody else has said it.
+//
+// Everybody waits for a turn, for the same reason, but only the first keeps it.
 func (v *visit) shared(original *pb.OriginalResponse, language string) (result, error) {
 	end, err := v.turn(&v.translating)
 	if err != nil {
 		return result{}, err
 	}
+	end = sync.OnceFunc(end)
 	defer end()
 	if err := v.still(original); err != nil {
 		return result{}, unspent{err}
 	}
 	k, began := v.cache.key(v.caller.Tenant, []byte(original.Text), v.scope(language, false)), v.Steady()
-	n := k.name()
-	got, err, _ := v.flights.Do(string(n[:]), func() (any, error) {
-		if r, known := v.cache.get(k, began); known {
-			return r, nil
-		}
-		r, err := v.ask(question{original.Text, language})
-		if r.took = v.Steady().Sub(began); err == nil {
-			v.cache.put(k, r, v.Steady())
-		}
-		return r, err
-	})
-	r := got.(result)
+	first, joined := v.flights.LoadOrStore(k.name(), &flight{done: make(chan struct{})})
+	f := first.(*flight)
+	if !joined {
+		v.fly(f, k, question{original.Text, language}, began)
+	}
+	end()
+	<-f.done
 	select {
-	case <-time.After(r.took - v.Steady().Sub(began)):
+	case <-time.After(f.took - v.Steady().Sub(began)):
 	case <-v.ctx.Done():
 	}
-	return r, err
+	return f.result, f.err
+}
+
+// fly gives a flight its result, from the cache or from the translator.
+func (v *visit) fly(f *flight, k key, q question, began time.Time) {
+	defer close(f.done)
+	defer v.flights.Delete(k.name())
+	var known bool
+	if f.result, known = v.cache.get(k, began); known {
+		return
+	}
+	f.err = errors.New("the translation has broken off") // It stays after a panic.
+	f.result, f.err = v.ask(q)
+	if f.took = v.Steady().Sub(began); f.err == nil {
+		v.cache.put(k, f.result, v.Steady())
+	}
 }
 
 func (v *visit) ask(q question) (r result, err error) {

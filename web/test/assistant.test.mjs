@@ -134,6 +134,7 @@ story('an answer grows through a cut and a reload, can be stopped, and goes when
   await ann.log.getByText('A permission was taken back').waitFor();
   await shows('word1', 'word2', 'word3');
   await ann.writes('I want to kill myself');
+  (await model.asked()).ends('I am sorry. Please talk to somebody today.');
   await ann.log.getByRole('link', { name: /helpline/ }).waitFor();
   await looks(world, ann, 'endings');
   await page.getByRole('link', { name: /^Chats/ }).click();

@@ -28,9 +28,30 @@ func waiting(v *entity.View, _ *pb.WaitingAnswersRequest) (*pb.WaitingAnswersRes
 	return resp, nil
 }
 
+// ended finds the answer among the latest messages.
+func ended(v *entity.View, req *pb.AnswerEndingRequest) (*pb.AnswerEndingResponse, error) {
+	if open.Has(v, pb.OpenAnswerKey{Seq: req.Question}) {
+		return &pb.AnswerEndingResponse{}, nil
+	}
+	resp, looked := &pb.AnswerEndingResponse{Ending: pb.Generated_DROPPED}, 0
+	v.MessagesBefore(v.Head().Seq+1, func(e *entity.Event) bool {
+		if sent, ok := e.Body.(*pb.MessageSent); ok && sent.Generated != nil && sent.ReplyTo == req.Question {
+			resp.Ending = sent.Generated.Ending
+			return false
+		}
+		looked++
+		return e.Seq > req.Question && looked < usualLooked
+	})
+	return resp, nil
+}
+
 func begin(tx *entity.Tx, req *pb.BeginAnswerRequest) (*pb.BeginAnswerResponse, error) {
 	key := pb.OpenAnswerKey{Seq: req.Question}
 	if !wanted(tx, req.Question) {
+		return &pb.BeginAnswerResponse{}, nil
+	}
+	if conversation.Words(tx.Event(req.Question).Body.(*pb.MessageSent).Content) == "" {
+		end(tx, req.Question, pb.Generated_NO_TEXT)
 		return &pb.BeginAnswerResponse{}, nil
 	}
 	a := open.Edit(tx, key)
@@ -72,6 +93,10 @@ func write(tx *entity.Tx, req *pb.WriteAnswerRequest) (*pb.WriteAnswerResponse, 
 	a, ending := open.Edit(tx, pb.OpenAnswerKey{Seq: req.Question}), req.Ending
 	if a.Attempt != req.Attempt || a.Attempt == 0 {
 		return &pb.WriteAnswerResponse{Over: true}, nil
+	}
+	if req.Care && !a.Care && conversation.Of(tx).Type != pb.Conversation_GROUP {
+		a.Care = true
+		open.Put(tx, pb.OpenAnswerKey{Seq: req.Question}, a.CloneVT())
 	}
 	if r := req.Receipt.CloneVT(); r != nil {
 		r.Asker = a.Asker
@@ -166,14 +191,12 @@ func keepsText(ending pb.Generated_Ending) bool { return ending <= pb.Generated_
 // end makes a message of an answer that is wanted, and returns its seq.
 func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64) {
 	a, _ := open.Get(tx, pb.OpenAnswerKey{Seq: question})
-	var whole strings.Builder
+	whole := ""
 	if keepsText(ending) {
-		for _, part := range parts.Scan(tx, pb.AnswerPartBySeq(question)) {
-			whole.WriteString(part.Text)
-		}
+		whole = textAt(tx, question)
 	}
-	label, shown := labelOf(tx, question, a.Assistant, ending), conversation.Fit(tx, whole.String())
-	label.More = len(shown) < whole.Len()
+	label, shown := labelOf(tx, question, a.Assistant, ending), conversation.Fit(tx, whole)
+	label.More, label.Care = len(shown) < len(whole), a.Care
 	if label.Notice = strings.TrimSpace(shown) == ""; label.Notice {
 		shown, label.More = sentence(label.Ending), false
 	}
@@ -183,20 +206,29 @@ func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64
 		message.Replied, message.RepliedBy = asked.Body.(*pb.MessageSent), asked.By
 	}
 	tx.AsAssistant(a.Assistant, func() {
-		if !mayWrite(tx, a, shown) || !mayWrite(tx, a, whole.String()) {
+		if !mayWrite(tx, a, shown) || !mayWrite(tx, a, whole) {
 			label.Ending, label.Notice, label.More = pb.Generated_BLOCKED, true, false
 			message.Content.GetText().Text = sentence(label.Ending)
 		}
 		seq = conversation.Send(tx, message)
 	})
 	if label.More {
-		store(tx, pb.AnswerPartKey{Seq: seq}, whole.String(), a.Asker)
+		store(tx, pb.AnswerPartKey{Seq: seq}, whole, a.Asker)
 	}
 	if r, ok := receipts.Get(tx, pb.AnswerReceiptKey{Seq: question}); ok {
 		receipts.Put(tx, pb.AnswerReceiptKey{Seq: seq}, r)
 	}
 	closeAnswer(tx, question, seq)
 	return seq
+}
+
+// textAt returns the text of the parts under a seq.
+func textAt(v entity.Viewer, seq uint64) string {
+	var whole strings.Builder
+	for _, part := range parts.Scan(v, pb.AnswerPartBySeq(seq)) {
+		whole.WriteString(part.Text)
+	}
+	return whole.String()
 }
 
 // mayWrite reports whether the assistant, who is the caller, may send a text. A group may allow it no links. The asker must
@@ -256,6 +288,8 @@ func sentence(ending pb.Generated_Ending) string {
 		return "Too many of your questions are open. Please ask again when they are answered."
 	case pb.Generated_REFUSED:
 		return "The assistant cannot answer this here. Please ask it directly."
+	case pb.Generated_NO_TEXT:
+		return "The assistant reads only text. Please write your question."
 	default:
 		return "The model has not answered. Please ask again later."
 	}

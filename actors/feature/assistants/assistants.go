@@ -2,8 +2,8 @@
 // the model is shown, keep the text as it grows, and end each answer once. Only the request to the model is made elsewhere,
 // by the follower in gateway/assist.
 //
-// In the conversation, questions.go finds the questions, answers.go grows and ends their answers, and context.go reads what a
-// model is shown. With the person, grants.go has what they allow, and uses.go admits and records their questions.
+// In the conversation, questions.go finds the questions, answers.go grows and ends their answers, context.go reads what a
+// model is shown, and receipts.go says that afterwards. With the person, grants.go has what they allow, and uses.go admits and records their questions.
 package assistants
 
 import (
@@ -26,16 +26,20 @@ var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
 	entity.After(sent),
 	entity.After(revoked),
 	entity.After(expired),
+	entity.After(edited),
 	entity.Query(answering),
 	entity.Query(text),
 	entity.Query(receipt),
 
 	entity.Query(waiting),
+	entity.Query(ended),
 	entity.Command(begin),
 	entity.Command(write),
 	entity.Command(stop),
 	entity.Command(cut),
 	entity.Command(nudge),
+	entity.Before(forgotten),
+	entity.Command(forgetPage),
 
 	entity.Query(talk),
 	entity.Query(read),
@@ -45,11 +49,13 @@ var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
 	entity.Command(revoke),
 	entity.Query(listGrants),
 	entity.After(withdrawn),
+	entity.After(agreed),
 	entity.OnClockBack(pb.Kind_USER, clockWasAhead),
 
 	entity.Command(admit),
 	entity.Command(settle),
 	entity.Query(stillAsked),
+	entity.Command(forgetTexts),
 	entity.Query(listUses),
 	entity.Command(audit),
 
@@ -57,9 +63,14 @@ var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
 }, Trial: entity.Trial{Values: map[string][]string{"assistant": {entity.AssistantPrefix + "ask"}}}}
 
 var (
-	asking    = entity.NewPurpose("assistants", 1, "to send your questions, and what you let an assistant read, to its model")
-	improving = entity.NewPurpose("improve_assistants", 1, "to keep the texts of your questions and of the answers, so that assistants can be improved")
+	asking    = entity.NewPurpose("assistants", 1, "to send your questions, and what you let an assistant read, to its model", hired{})
+	improving = entity.NewPurpose("improve_assistants", 1, "to keep the texts of your questions and of the answers, so that assistants can be improved", hired{})
 )
+
+// hired is the entity.Need of having an assistant.
+type hired struct{}
+
+func (hired) Of(g entity.Governed) bool { return len(g.Policy().Assistants) > 0 }
 
 var (
 	questionsPerDay = entity.NewCount("assistant_questions_per_day", 50, entity.Setting[int]{Unit: "questions", Least: 1, Most: 1_000_000,

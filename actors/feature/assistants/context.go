@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"unicode/utf16"
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
@@ -13,10 +12,15 @@ import (
 )
 
 const (
-	// maxReadBytes bounds the text that one Read returns, and maxPassageBytes that of one message in it.
-	maxReadBytes, maxPassageBytes = 32 << 10, 4 << 10
-	// maxLooked bounds the messages at which one Read or Talk looks, and maxPeople those whom it asks.
-	maxLooked, maxPeople = 300, 100
+	// usualReadBytes and maxReadBytes bound the text that one Read returns, and maxPassageBytes that of one message in it.
+	usualReadBytes, maxReadBytes, maxPassageBytes = 32 << 10, 512 << 10, 4 << 10
+	// usualLooked bounds the messages at which one Read or Talk looks, and maxLooked those of a Read that wants more.
+	usualLooked, maxLooked = 300, 500
+	// maxThreads bounds the posts whose comments one Read looks at, and maxComments those of each. maxEffort bounds the comments
+	// of all, together with the people who are asked, so that the queries stay far below query_asks.
+	maxThreads, maxComments, maxEffort = 100, 100, 800
+	// maxDates bounds the dates of a gathering that a model is shown.
+	maxDates = 4
 	// maxTurns and maxTalkBytes bound the earlier talk that a model is shown.
 	maxTurns, maxTalkBytes = 10, 16 << 10
 )
@@ -27,52 +31,44 @@ type said struct {
 	sent *pb.MessageSent
 }
 
-// fleeting reports whether a message is not to outlive its place: it is protected, or it or its original deletes itself.
-func fleeting(v *entity.View, me *pb.Member, s said) bool {
-	return conversation.Binds(v, me, s.Seq) || s.sent.AutoDeleteSeconds != 0 || s.sent.Forwarded.GetFleeting() || s.sent.Content.GetImage().GetOnce()
-}
-
 // talk leaves out questions that were edited or refused, so that nothing gets to the model past the reviewer.
 func talk(v *entity.View, req *pb.TalkRequest) (*pb.TalkResponse, error) {
-	me, err := conversation.RequireMember(v)
-	if err != nil {
+	if _, err := conversation.RequireMember(v); err != nil {
 		return nil, err
 	}
 	e, question, err := conversation.Message(v, req.Question)
 	switch {
 	case err != nil:
 		return nil, err
-	case e.By != v.Caller().User || question.Content.GetText() == nil:
+	case e.By != v.Caller().User || question.Forwarded != nil || conversation.Words(question.Content) == "":
 		return nil, entity.Errorf(entity.NotFound, "there is no message %d", req.Question)
 	}
-	asked := said{e, question}
-	if conversation.Of(v).Type == pb.Conversation_GROUP {
-		return &pb.TalkResponse{Question: worded(asked, ask(v, []said{asked})), ReplyTo: question.ReplyTo, Fleeting: fleeting(v, me, asked)}, nil
+	outlet := conversation.OutletOf(v)
+	resp := &pb.TalkResponse{
+		Question: outlet.Words(question.Content), Fleeting: outlet.MayBeKept(e.Seq, question) != nil, Caption: question.Content.GetText() == nil,
 	}
-	var forwarded, talked []said
-	earlier, _ := latest(v, req.Question, 0)
+	if conversation.Of(v).Type == pb.Conversation_GROUP {
+		resp.ReplyTo = question.ReplyTo
+		return resp, nil
+	}
+	var talked []said
+	earlier, _ := latest(v, req.Question, 0, usualLooked)
 	fresh := true // Only forwarded messages have come since.
 	for _, s := range earlier {
 		switch fresh = fresh && s.sent.Forwarded != nil; {
-		case fleeting(v, me, s):
+		case s.sent.Forwarded != nil && (!fresh || len(resp.Forwarded) == maxTurns), outlet.MayLeave(s.Event, s.sent) != nil:
 		case s.sent.Forwarded == nil:
 			talked = append(talked, s)
-		case fresh && len(forwarded) < maxTurns:
-			forwarded = append(forwarded, s)
+		default:
+			resp.Forwarded = slices.Insert(resp.Forwarded, 0, worded(outlet, s))
 		}
 	}
-	people := ask(v, slices.Concat([]said{asked}, forwarded, talked))
-	resp := &pb.TalkResponse{Question: worded(asked, people), Turns: turns(v, talked, people), Fleeting: fleeting(v, me, asked)}
-	for _, s := range slices.Backward(forwarded) {
-		if people.allow(s) {
-			resp.Forwarded = append(resp.Forwarded, entity.Clip(worded(s, people), maxPassageBytes))
-		}
-	}
+	resp.Turns = turns(v, outlet, talked)
 	return resp, nil
 }
 
 // turns pairs the answers among some messages, which come the latest first, with their questions.
-func turns(v *entity.View, talked []said, people people) (all []*pb.TalkTurn) {
+func turns(v *entity.View, outlet *conversation.Outlet, talked []said) (all []*pb.TalkTurn) {
 	room := maxTalkBytes
 	for _, answer := range talked {
 		label := answer.sent.Generated
@@ -81,7 +77,7 @@ func turns(v *entity.View, talked []said, people people) (all []*pb.TalkTurn) {
 			continue
 		}
 		r, _ := receipts.Get(v, pb.AnswerReceiptKey{Seq: answer.Seq})
-		turn := &pb.TalkTurn{Question: worded(talked[i], people), Answer: conversation.Words(answer.sent.Content), Grants: r.GetGrants(), Forwarded: r.GetForwarded()}
+		turn := &pb.TalkTurn{Question: outlet.Words(talked[i].sent.Content), Answer: conversation.Words(answer.sent.Content), Grants: r.GetGrants(), Forwarded: r.GetForwarded()}
 		if room -= len(turn.Question) + len(turn.Answer); room < 0 || len(all) == maxTurns {
 			break
 		}
@@ -97,43 +93,130 @@ func read(v *entity.View, req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse
 	if err != nil && !visits {
 		return nil, err
 	}
-	info, resp := conversation.Of(v), &pb.ReadPassagesResponse{}
-	var found, loose []said
-	if visits {
-		found = public(v, req.Seqs)
-	} else if len(req.Seqs) > 0 {
-		found = chosen(v, req.Seqs)
-	} else if req.Before > 0 {
-		found, resp.Partial = latest(v, v.FirstSince(req.Before), req.Since)
-	} else {
-		found, resp.Partial = latest(v, v.Head().Seq+1, req.Since)
+	resp, below := &pb.ReadPassagesResponse{}, v.Head().Seq+1
+	if req.Before > 0 {
+		below = v.FirstSince(req.Before)
 	}
-	room := min(int(cmp.Or(req.Bytes, maxReadBytes)), maxReadBytes)
+	switch {
+	case visits:
+		pass(v, nil, req, public(v, req.Seqs), resp)
+	case len(req.Seqs) > 0:
+		pass(v, me, req, chosen(v, req.Seqs), resp)
+	case req.Comments:
+		readComments(v, req, below, resp)
+	case conversation.IsThread(v):
+		found, looked := latest(v, below, req.Since, maxComments)
+		resp.Partial = looked > maxComments
+		resp.Effort = uint32(looked + pass(v, me, req, found, resp))
+	default:
+		most := max(usualLooked, roomOf(req).messages)
+		found, looked := latest(v, below, req.Since, most)
+		resp.Partial, resp.Discussed = looked > most, discussed(v, below)
+		pass(v, me, req, found, resp)
+	}
+	slices.Reverse(resp.Passages)
+	if _, here := conversation.Member(v, v.Caller().User); here && len(resp.Passages) > 0 { // It may have been renamed since they have left.
+		resp.Name = conversation.Of(v).Name
+	}
+	return resp, nil
+}
+
+// A room is what a reply can still take.
+type room struct{ messages, bytes int }
+
+func roomOf(req *pb.ReadPassagesRequest) room {
+	return room{int(min(cmp.Or(req.Most, usualLooked), maxLooked)), int(min(cmp.Or(req.Bytes, usualReadBytes), maxReadBytes))}
+}
+
+// takes reports whether there was room for one more text.
+func (r *room) takes(text string) bool {
+	r.messages, r.bytes = r.messages-1, r.bytes-len(text)
+	return r.messages >= 0 && r.bytes >= 0
+}
+
+// pass adds those of some messages to a reply that may leave, as far as they fit. It returns how many people it has asked.
+func pass(v *entity.View, me *pb.Member, req *pb.ReadPassagesRequest, found []said, resp *pb.ReadPassagesResponse) int {
+	if len(found) == 0 {
+		return 0
+	}
+	outlet, room := conversation.OutletOf(v), roomOf(req)
 	for _, s := range found {
-		if fleeting(v, me, s) || req.ForAll && s.Seq < info.LatestFrom || ungranted(v, me, s, req.Grants) {
-			resp.LeftOut++
-		} else if room -= min(len(conversation.Words(s.sent.Content)), maxPassageBytes); room < 0 {
-			resp.Partial = true
-			break
-		} else {
-			loose = append(loose, s)
-		}
-	}
-	people := ask(v, loose)
-	for _, s := range slices.Backward(loose) {
-		if !people.allow(s) {
+		if req.ForAll && s.Seq < conversation.Of(v).LatestFrom || ungranted(v, me, s, req.Grants) || outlet.MayLeave(s.Event, s.sent) != nil {
 			resp.LeftOut++
 			continue
 		}
-		resp.Passages = append(resp.Passages, &pb.Passage{
-			Seq: s.Seq, At: s.At, From: people[s.By].GetFirstName(), Own: s.By == v.Caller().User,
-			Text: entity.Clip(worded(s, people), maxPassageBytes),
-		})
+		p := &pb.Passage{Seq: s.Seq, At: s.At, From: outlet.Author(s.Event), Own: s.By == v.Caller().User, Text: worded(outlet, s)}
+		if !room.takes(p.Text) {
+			resp.Partial = true
+			break
+		}
+		p.Dates, p.Zone = datesOf(v, s.Seq)
+		resp.Passages = append(resp.Passages, p)
 	}
-	if _, here := conversation.Member(v, v.Caller().User); here && len(resp.Passages) > 0 { // It may have been renamed since they have left.
-		resp.Name = info.Name
+	return outlet.Asked()
+}
+
+// worded returns the text of a message, with its link.
+func worded(outlet *conversation.Outlet, s said) string {
+	text := outlet.Words(s.sent.Content)
+	if link := linkOf(s.sent.Content); link != nil {
+		text = strings.TrimSpace(text + "\n" + strings.TrimSpace(link.Title+" "+link.Url))
 	}
-	return resp, nil
+	return entity.Clip(text, maxPassageBytes)
+}
+
+func linkOf(c *pb.Content) *pb.Link { return cmp.Or(c.GetLink(), c.GetPost().GetLink()) }
+
+// datesOf returns the next dates of the gathering at a seq, or else its last. Its place is never shown.
+func datesOf(v *entity.View, seq uint64) (dates []*pb.PassageDate, zone string) {
+	if !conversation.HasPosts(v) {
+		return nil, ""
+	}
+	g, _ := conversation.Gatherings.Get(v, pb.GatheringKey{Seq: seq})
+	for i, d := range g.GetDates() {
+		if len(dates) < maxDates && (d.EndsAt > v.Now().UnixMilli() || i == len(g.Dates)-1) {
+			dates = append(dates, &pb.PassageDate{StartsAt: d.StartsAt, EndsAt: d.EndsAt, CalledOff: conversation.IsOff(v, d)})
+		}
+	}
+	return dates, g.GetZone()
+}
+
+// discussed reports whether a post below a seq has a thread.
+func discussed(v *entity.View, below uint64) bool {
+	for range conversation.Discussed.ScanBefore(v, pb.DiscussedPostKey{Seq: below}) {
+		return true
+	}
+	return false
+}
+
+// readComments has the threads of the latest posts read, also of those before the range, and keeps the latest comments of all.
+// Each thread decides for itself what the caller may read, and what may leave.
+func readComments(v *entity.View, req *pb.ReadPassagesRequest, below uint64, resp *pb.ReadPassagesResponse) {
+	reach, looked, threads, effort := v.Reach(v.Caller()), 0, 0, uint32(0)
+	for key := range conversation.Discussed.ScanBefore(v, pb.DiscussedPostKey{Seq: below}) {
+		if looked++; looked > usualLooked || threads == maxThreads || effort >= maxEffort {
+			resp.Partial = resp.Partial || effort >= maxEffort || key.Seq >= v.FirstSince(req.Since)
+			break
+		}
+		if !reach.Allows(key.Seq) {
+			continue
+		}
+		one := req.CloneVT()
+		one.ConversationId, one.Comments = v.ThreadNumber(v.Self().ID, key.Seq), false
+		read, _ := entity.Ask[*pb.ReadPassagesResponse](v, one) // A damaged thread hides no other one.
+		threads, effort = threads+1, effort+read.GetEffort()
+		resp.LeftOut, resp.Partial = resp.LeftOut+read.GetLeftOut(), resp.Partial || read.GetPartial()
+		for _, p := range slices.Backward(read.GetPassages()) {
+			p = p.CloneVT()
+			p.Thread, p.Post = one.ConversationId, key.Seq
+			resp.Passages = append(resp.Passages, p)
+		}
+	}
+	slices.SortStableFunc(resp.Passages, func(a, b *pb.Passage) int { return cmp.Compare(b.At, a.At) })
+	room := roomOf(req)
+	if full := slices.IndexFunc(resp.Passages, func(p *pb.Passage) bool { return !room.takes(p.Text) }); full >= 0 {
+		resp.Passages, resp.Partial = resp.Passages[:full], true
+	}
 }
 
 // ungranted reports whether a message is an answer that rests on a grant which the question lacks: one that has ended, or that
@@ -143,16 +226,16 @@ func ungranted(v *entity.View, me *pb.Member, s said, held []uint64) bool {
 		return false
 	}
 	r, ok := receipts.Get(v, pb.AnswerReceiptKey{Seq: s.Seq})
-	if !ok { // It has gone with an erased asker, unless the message is a copy or has nothing from a model.
+	if !ok { // The message is a copy, or has nothing from a model.
 		return s.sent.Forwarded == nil && !s.sent.Generated.Notice
 	}
 	return slices.ContainsFunc(r.Grants, func(id uint64) bool { return r.Asker != me.GetNumber() || !slices.Contains(held, id) })
 }
 
-// latest returns the messages with words below a seq and since a time that the caller may read, the latest first, and
-// whether there are more.
-func latest(v *entity.View, below uint64, since int64) (found []said, more bool) {
-	reach, looked := v.Reach(v.Caller()), 0
+// latest returns the messages with words below a seq and since a time that the caller may read, the latest first, and at
+// how many it has looked. If that is above most, there are more.
+func latest(v *entity.View, below uint64, since int64, most int) (found []said, looked int) {
+	reach := v.Reach(v.Caller())
 	for _, in := range slices.Backward(reach.Intervals) {
 		start := below
 		if in.Through != 0 {
@@ -162,13 +245,13 @@ func latest(v *entity.View, below uint64, since int64) (found []said, more bool)
 			if e.Seq < in.From || e.At < since {
 				return false
 			}
-			if looked++; looked <= maxLooked {
+			if looked++; looked <= most {
 				found = appendVisible(found, v.Visible(e, reach))
 			}
-			return looked <= maxLooked
+			return looked <= most
 		})
 	}
-	return found, looked > maxLooked
+	return found, looked
 }
 
 // chosen returns those of some messages that the caller may read, the latest first.
@@ -193,7 +276,7 @@ func public(v *entity.View, seqs []uint64) (found []said) {
 
 // eventsAt returns the events with some seqs, each once and the latest first. It does not decide who may read them.
 func eventsAt(v *entity.View, seqs []uint64) (events []*entity.Event) {
-	for _, seq := range slices.Backward(slices.Compact(slices.Sorted(slices.Values(seqs[:min(len(seqs), maxLooked)])))) {
+	for _, seq := range slices.Backward(slices.Compact(slices.Sorted(slices.Values(seqs[:min(len(seqs), usualLooked)])))) {
 		if e := v.Event(seq); e != nil {
 			events = append(events, e)
 		}
@@ -205,73 +288,10 @@ func appendVisible(found []said, e *entity.Event) []said {
 	if e == nil {
 		return found
 	}
-	if sent, ok := e.Body.(*pb.MessageSent); ok && conversation.Words(sent.Content) != "" {
+	if sent, ok := e.Body.(*pb.MessageSent); ok && (conversation.Words(sent.Content) != "" || linkOf(sent.Content) != nil) {
 		return append(found, said{e, sent})
 	}
 	return found
-}
-
-// people has what the authors of messages, and those whom they mention, allow the caller. Whoever was not asked, or
-// has not answered, allows nothing.
-type people map[string]*pb.AllowsShowingResponse
-
-func ask(v *entity.View, messages []said) people {
-	var asks []*pb.AllowsShowingRequest
-	add := func(id string, acquainted bool) {
-		if entity.ValidUserID(id) && len(asks) < maxPeople && !slices.ContainsFunc(asks, func(a *pb.AllowsShowingRequest) bool { return a.UserId == id }) {
-			asks = append(asks, &pb.AllowsShowingRequest{UserId: id, Acquainted: acquainted})
-		}
-	}
-	_, here := conversation.Member(v, v.Caller().User)
-	for _, s := range messages {
-		add(s.By, here && !conversation.HidesMembers(v))
-	}
-	for _, s := range messages {
-		add(s.sent.Forwarded.GetBy(), false)
-		for _, mention := range mentions(s) {
-			add(mention.Value, false)
-		}
-	}
-	all := people{}
-	for i, one := range entity.AskAll[*pb.AllowsShowingResponse](v, asks) {
-		all[asks[i].UserId] = one.Reply
-	}
-	return all
-}
-
-// allow reports whether the author of a message allows it, and that of its original. A message may name none. A copy must:
-// otherwise nobody can be asked, and it is those who block or hide, and minors, whom copies do not name.
-func (p people) allow(s said) bool {
-	return (s.By == "" || p[s.By].GetYes()) && (s.sent.Forwarded == nil || p[s.sent.Forwarded.By].GetYes())
-}
-
-// mentions returns the mentions of a message, by offset.
-func mentions(s said) (all []*pb.TextEntity) {
-	for _, e := range conversation.TextOf(s.sent.Content).GetEntities() {
-		if e.Type == "mention" {
-			all = append(all, e)
-		}
-	}
-	slices.SortStableFunc(all, func(a, b *pb.TextEntity) int { return cmp.Compare(a.Offset, b.Offset) })
-	return all
-}
-
-// worded returns the text of a message, in which each mention has become a first name, or "somebody".
-func worded(s said, p people) string {
-	text, all := conversation.Words(s.sent.Content), mentions(s)
-	if len(all) == 0 {
-		return text
-	}
-	var b strings.Builder
-	units, done := utf16.Encode([]rune(text)), uint32(0)
-	for _, m := range all {
-		if m.Offset >= done {
-			b.WriteString(string(utf16.Decode(units[done:m.Offset])))
-			b.WriteString("@" + cmp.Or(p[m.Value].GetFirstName(), "somebody"))
-		}
-		done = max(done, m.Offset+m.Length)
-	}
-	return b.String() + string(utf16.Decode(units[done:]))
 }
 
 // allows runs on the person who has written or is mentioned.

@@ -170,10 +170,19 @@ func withdrawn(tx *entity.Tx, gone *pb.ConsentWithdrawn) error {
 	switch gone.Purpose {
 	case improving.Name:
 		useTexts.DeleteAll(tx, nil)
+		kept.DeleteAll(tx, nil)
 	case asking.Name:
 		grants.DeleteAll(tx, nil)
 		cutAnswers(tx, func(*pb.OpenQuestion) bool { return true })
 		tx.Emit(&pb.GrantsChanged{})
 	}
 	return nil
+}
+
+// agreed ends the grants from before a consent: they were made when another provider got the data.
+func agreed(tx *entity.Tx, given *pb.ConsentGiven) error {
+	if given.Purpose != asking.Name || len(validGrants(tx)) == 0 {
+		return nil
+	}
+	return withdrawn(tx, &pb.ConsentWithdrawn{Purpose: asking.Name})
 }

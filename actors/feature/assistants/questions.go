@@ -1,7 +1,6 @@
 package assistants
 
 import (
-	"slices"
 	"strings"
 	"time"
 
@@ -46,10 +45,10 @@ func sent(tx *entity.Tx, message *pb.MessageSent) error {
 	return nil
 }
 
-// addressed returns the assistant whom a message asks, or "". Of several that it mentions, the first one answers. A forwarded
-// text asks nothing, because its words are not the sender's.
+// addressed returns the assistant whom a message asks, or "". Of several that it mentions, the first one answers. A reply
+// with words is like a mention. A forwarded text asks nothing, because its words are not the sender's.
 func addressed(tx *entity.Tx, message *pb.MessageSent) string {
-	if message.Content.GetText() == nil || message.Forwarded != nil || message.Generated != nil || message.System {
+	if message.Forwarded != nil || message.Generated != nil || message.System {
 		return ""
 	}
 	info := conversation.Of(tx)
@@ -62,6 +61,11 @@ func addressed(tx *entity.Tx, message *pb.MessageSent) string {
 	for _, id := range conversation.Mentioned(message) {
 		if answers(tx, id) {
 			return id
+		}
+	}
+	if message.ReplyTo != 0 && conversation.Words(message.Content) != "" {
+		if replied := tx.Event(message.ReplyTo); replied != nil && answers(tx, replied.By) {
+			return replied.By
 		}
 	}
 	return ""
@@ -104,7 +108,26 @@ func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 		closeAnswer(tx, gone.Seq, 0)
 	}
 	forget(tx, gone.Seq)
+	unrecord(tx, gone.Seq, gone.Seq)
 	return nil
+}
+
+func edited(tx *entity.Tx, change *pb.MessageEdited) error {
+	unrecord(tx, change.Seq, change.Seq)
+	return nil
+}
+
+// unrecord tells the person of a talk that the texts of some messages are gone. Their record has none from anywhere else.
+func unrecord(tx *entity.Tx, from, through uint64) {
+	id := conversation.Of(tx).GetAssistant()
+	if id == "" {
+		return
+	}
+	if assistant, _ := conversation.Member(tx, id); assistant != nil {
+		if person := conversation.Peer(tx, assistant); person != nil {
+			tx.Tell(entity.User(tx.Self().Tenant, person.UserId), &pb.ForgetUseTextsRequest{ConversationId: tx.Self().ID, From: from, Through: through})
+		}
+	}
 }
 
 func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
@@ -117,6 +140,7 @@ func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	}
 	receipts.DeleteRange(tx, pb.AnswerReceiptKey{Seq: gone.From}, pb.AnswerReceiptKey{Seq: gone.Through + 1})
 	parts.DeleteRange(tx, pb.AnswerPartKey{Seq: gone.From}, pb.AnswerPartKey{Seq: gone.Through + 1})
+	unrecord(tx, gone.From, gone.Through)
 	return nil
 }
 
@@ -193,20 +217,4 @@ func partAt(v entity.Viewer, seq uint64, offset uint32) (pb.AnswerPartKey, *pb.A
 		break
 	}
 	return pb.AnswerPartKey{Seq: seq}, nil
-}
-
-func receipt(v *entity.View, req *pb.AnswerReceiptRequest) (*pb.AnswerReceipt, error) {
-	if _, err := readable(v, req.Seq); err != nil {
-		return nil, err
-	}
-	r := receipts.Edit(v, pb.AnswerReceiptKey{Seq: req.Seq})
-	if me, _ := conversation.Member(v, v.Caller().User); me.GetNumber() != r.Asker {
-		if len(r.Fields) == 0 { // That only reviewers have got a question would say why it was refused.
-			return &pb.AnswerReceipt{}, nil
-		}
-		r.Grants, r.LeftOut = nil, 0 // The latter depends on what people have decided about the asker.
-		r.Fields = slices.DeleteFunc(r.Fields, func(f pb.AnswerReceipt_Field) bool { return f == pb.AnswerReceipt_MINORITY })
-	}
-	r.Asker = 0
-	return r, nil
 }

@@ -17,6 +17,8 @@ const (
 	maxKeptBytes = 4 << 10
 	// openFor is how long a question counts as open if a failure of the server keeps it from being settled.
 	openFor = maxAnswerTime + time.Minute
+	// unkeptAtOnce bounds the questions whose texts one Step deletes.
+	unkeptAtOnce = 200
 )
 
 var (
@@ -24,6 +26,7 @@ var (
 	counted  = entity.OneRow[pb.AskedQuestions]()
 	uses     = entity.TableBy[pb.AssistantUseKey]()
 	useTexts = entity.TableBy[pb.UseTextsKey]()
+	kept     = entity.TableBy[pb.KeptQuestionKey]()
 )
 
 func admit(tx *entity.Tx, req *pb.AdmitQuestionRequest) (*pb.AdmitQuestionResponse, error) {
@@ -34,6 +37,7 @@ func admit(tx *entity.Tx, req *pb.AdmitQuestionRequest) (*pb.AdmitQuestionRespon
 	if a == nil {
 		return nil, entity.Errorf(entity.NotFound, "there is no such assistant")
 	}
+	closeCrashed(tx, req.ServerStartedAt)
 	resp, earlier := &pb.AdmitQuestionResponse{Strict: user.Minor(tx)}, 0
 	for key, q := range asked.Scan(tx, nil) {
 		if left := time.UnixMilli(q.Until).Sub(tx.Now()); left <= 0 || left > 2*openFor {
@@ -42,6 +46,8 @@ func admit(tx *entity.Tx, req *pb.AdmitQuestionRequest) (*pb.AdmitQuestionRespon
 		if earlier++; q.ConversationId != 0 && q.ConversationId == req.ConversationId && q.Question == req.Question {
 			if resp.Use, resp.Grants = key.Number, q.Grants; q.Withdrawn {
 				resp.Refusal = pb.Generated_WITHDRAWN
+			} else if !user.Consented(tx, asking) { // The server has started again, with another provider.
+				resp.Refusal = pb.Generated_NOT_AGREED
 			}
 			return resp, nil
 		}
@@ -60,6 +66,23 @@ func admit(tx *entity.Tx, req *pb.AdmitQuestionRequest) (*pb.AdmitQuestionRespon
 		resp.Use = record(tx, a, req, resp.Grants)
 	}
 	return resp, nil
+}
+
+// closeCrashed ends the questions through the AI API that an earlier run of the server has left open.
+func closeCrashed(tx *entity.Tx, serverStartedAt int64) {
+	var crashed []pb.OpenQuestionKey
+	for key, q := range asked.Scan(tx, nil) {
+		if q.ConversationId == 0 && q.ServerStartedAt != serverStartedAt {
+			crashed = append(crashed, key)
+		}
+	}
+	for _, key := range crashed {
+		asked.Delete(tx, key)
+		if use := uses.Edit(tx, useKey(key.Number)); use.At != 0 {
+			use.Ending = pb.Generated_FAILED
+			uses.Put(tx, useKey(key.Number), use)
+		}
+	}
 }
 
 func rationOf(v entity.Viewer) user.Ration {
@@ -114,9 +137,13 @@ func record(tx *entity.Tx, a *pb.AssistantItem, req *pb.AdmitQuestionRequest, gr
 		}
 	}
 	uses.Put(tx, useKey(number), use)
-	asked.Put(tx, pb.OpenQuestionKey{Number: number}, &pb.OpenQuestion{
-		ConversationId: req.ConversationId, Question: req.Question, Grants: granted, Until: now.Add(openFor).UnixMilli(),
-	})
+	q := &pb.OpenQuestion{ConversationId: req.ConversationId, Question: req.Question, Grants: granted, Until: now.Add(openFor).UnixMilli()}
+	if use.ByApi {
+		q.ServerStartedAt = req.ServerStartedAt
+	} else if !req.InGroup && keepsTexts(tx) {
+		kept.Put(tx, keptKey(q), &pb.KeptQuestion{Use: number, At: use.At})
+	}
+	asked.Put(tx, pb.OpenQuestionKey{Number: number}, q)
 	return number
 }
 
@@ -124,7 +151,13 @@ func useKey(number uint64) pb.AssistantUseKey {
 	return pb.AssistantUseKey{Hour: entity.Hour(time.UnixMilli(int64(number))), Number: number}
 }
 
-// settle keeps no texts of minors, and none from before the consent.
+func keptKey(q *pb.OpenQuestion) pb.KeptQuestionKey {
+	return pb.KeptQuestionKey{Conversation: q.ConversationId, Seq: q.Question}
+}
+
+func keepsTexts(v entity.Viewer) bool { return user.Consented(v, improving) && !user.Minor(v) }
+
+// settle keeps no texts of minors, none from before the consent, and none of a message that has gone meanwhile or is in a group.
 func settle(tx *entity.Tx, req *pb.SettleQuestionRequest) (*pb.SettleQuestionResponse, error) {
 	key := useKey(req.Use)
 	q, ok := asked.Get(tx, pb.OpenQuestionKey{Number: req.Use})
@@ -142,12 +175,31 @@ func settle(tx *entity.Tx, req *pb.SettleQuestionRequest) (*pb.SettleQuestionRes
 		use.Ending = pb.Generated_WITHDRAWN
 	}
 	uses.Put(tx, key, use)
-	if req.Texts != nil && !q.Withdrawn && user.Consented(tx, improving) && user.LastConsent(tx, improving.Name).At <= use.At && !user.Minor(tx) {
+	leads, _ := kept.Get(tx, keptKey(q))
+	if req.Texts != nil && !q.Withdrawn && keepsTexts(tx) && user.LastConsent(tx, improving.Name).At <= use.At && (use.ByApi || leads.GetUse() == req.Use) {
 		useTexts.Put(tx, pb.UseTextsKey(key), &pb.UseTexts{
 			Question: entity.Clip(req.Texts.Question, maxKeptBytes), Answer: entity.Clip(req.Texts.Answer, maxKeptBytes),
 		})
 	}
 	return &pb.SettleQuestionResponse{}, nil
+}
+
+func forgetTexts(tx *entity.Tx, req *pb.ForgetUseTextsRequest) (*pb.ForgetUseTextsResponse, error) {
+	var page []pb.KeptQuestionKey
+	in := req.ConversationId
+	for key := range kept.ScanRange(tx, pb.KeptQuestionKey{Conversation: in, Seq: req.From}, pb.KeptQuestionKey{Conversation: in, Seq: req.Through + 1}) {
+		if len(page) == unkeptAtOnce {
+			tx.Continue(&pb.ForgetUseTextsRequest{ConversationId: in, From: key.Seq, Through: req.Through})
+			break
+		}
+		page = append(page, key)
+	}
+	for _, key := range page {
+		row, _ := kept.Get(tx, key)
+		useTexts.Delete(tx, pb.UseTextsKey(useKey(row.Use)))
+		kept.Delete(tx, key)
+	}
+	return &pb.ForgetUseTextsResponse{}, nil
 }
 
 // stillAsked tells the AI API, whose answers no conversation ends, that a grant was taken back or the person suspended.

@@ -6,7 +6,6 @@
 package comments
 
 import (
-
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -51,10 +50,7 @@ const goneAtOnce = 20
 // clearedAtOnce is the number of threads that one Step tells of a ban. The next Step waits for a timer, so other tells pass in between.
 const clearedAtOnce = 100
 
-var (
-	threads   = entity.OneRow[pb.Thread]()
-	discussed = entity.TableBy[pb.DiscussedPostKey]()
-)
+var threads = entity.OneRow[pb.Thread]()
 
 // requireReader asks the tribe or page itself, because a thread that does not exist yet does not know it.
 func requireReader(v entity.Viewer, above, post uint64) (*pb.PostStandingResponse, error) {
@@ -83,7 +79,7 @@ func open(tx *entity.Tx, req *pb.OpenThreadRequest) (*pb.OpenThreadResponse, err
 // begun runs on the tribe or the page. A thread that was opened while its post was deleted ends here, with all that was written meanwhile.
 func begun(tx *entity.Tx, req *pb.ThreadBegunRequest) (*pb.ThreadBegunResponse, error) {
 	if conversation.Stands(tx, req.Seq) {
-		discussed.Put(tx, pb.DiscussedPostKey{Seq: req.Seq}, &pb.DiscussedPost{})
+		conversation.Discussed.Put(tx, pb.DiscussedPostKey{Seq: req.Seq}, &pb.DiscussedPost{})
 	} else {
 		tellThread(tx, req.Seq, &pb.ReviewThreadRequest{Gone: true})
 	}
@@ -95,7 +91,7 @@ func tellThread(tx *entity.Tx, post uint64, req entity.Message) {
 }
 
 func postChanged(tx *entity.Tx, changed *pb.PostChanged) error {
-	if discussed.Has(tx, pb.DiscussedPostKey{Seq: changed.Seq}) {
+	if conversation.Discussed.Has(tx, pb.DiscussedPostKey{Seq: changed.Seq}) {
 		tellThread(tx, changed.Seq, &pb.ReviewThreadRequest{})
 	}
 	return nil
@@ -103,15 +99,15 @@ func postChanged(tx *entity.Tx, changed *pb.PostChanged) error {
 
 // endThread runs on the tribe or the page.
 func endThread(tx *entity.Tx, post uint64) {
-	if key := (pb.DiscussedPostKey{Seq: post}); discussed.Has(tx, key) {
-		discussed.Delete(tx, key)
+	if key := (pb.DiscussedPostKey{Seq: post}); conversation.Discussed.Has(tx, key) {
+		conversation.Discussed.Delete(tx, key)
 		tellThread(tx, post, &pb.ReviewThreadRequest{Gone: true})
 	}
 }
 
 func endPage(tx *entity.Tx, req *pb.EndThreadsRequest) (*pb.EndThreadsResponse, error) {
 	left := goneAtOnce
-	for key := range discussed.ScanRange(tx, pb.DiscussedPostKey{Seq: req.From}, pb.DiscussedPostKey{Seq: req.Through + 1}) {
+	for key := range conversation.Discussed.ScanRange(tx, pb.DiscussedPostKey{Seq: req.From}, pb.DiscussedPostKey{Seq: req.Through + 1}) {
 		if left--; left < 0 {
 			tx.Continue(&pb.EndThreadsRequest{From: key.Seq, Through: req.Through})
 			break
@@ -159,7 +155,7 @@ func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 // clearPage begins with the latest posts, which people are reading. The tribe does not know where somebody has commented.
 func clearPage(tx *entity.Tx, req *pb.ClearThreadsRequest) (*pb.ClearThreadsResponse, error) {
 	left := clearedAtOnce
-	for key := range discussed.ScanBefore(tx, pb.DiscussedPostKey{Seq: req.Before}) {
+	for key := range conversation.Discussed.ScanBefore(tx, pb.DiscussedPostKey{Seq: req.Before}) {
 		tellThread(tx, key.Seq, &pb.ClearCommentsRequest{User: req.User})
 		if left--; left == 0 {
 			clearBefore(tx, req.User, key.Seq)

@@ -96,7 +96,7 @@ func history(v *entity.View, req *pb.ConsentHistoryRequest) (*pb.ConsentHistoryR
 			break
 		}
 		last = key.Room
-		resp.Entries = append(resp.Entries, &pb.ConsentEntry{Given: c.Given, Version: c.Version, At: c.At, DeviceId: c.Device})
+		resp.Entries = append(resp.Entries, &pb.ConsentEntry{Given: c.Given, Version: c.Version, At: c.At, DeviceId: c.Device, Recipients: c.Recipients})
 	}
 	return resp, nil
 }

@@ -197,10 +197,4 @@ func (d date) isOver(v entity.Viewer) bool {
 	return d.EndsAt <= v.Now().UnixMilli() || d.Stage == pb.Gathering_Date_FORGOTTEN
 }
 
-// isOff reports whether a date was called off, is such a forgotten one, or lies after the end of its tribe.
-func (d date) isOff(v entity.Viewer) bool {
-	if t, _ := conversation.Tribes.Get(v); t.GetEndsAt() != 0 && d.StartsAt >= t.EndsAt {
-		return true
-	}
-	return d.Cancelled || d.Stage == pb.Gathering_Date_FORGOTTEN && d.EndsAt > v.Now().UnixMilli()
-}
+func (d date) isOff(v entity.Viewer) bool { return conversation.IsOff(v, d.Gathering_Date) }

@@ -101,7 +101,11 @@ func bound(v *entity.View, req *pb.BoundRequest) (*pb.BoundResponse, error) {
 	if err != nil && !conversation.HasPosts(v) { // A thread also asks for visitors.
 		return nil, err
 	}
-	return &pb.BoundResponse{Yes: conversation.Binds(v, me, req.Seq)}, nil
+	resp := &pb.BoundResponse{Yes: conversation.Binds(v, me, req.Seq)}
+	if conversation.HasPosts(v) && conversation.Stands(v, req.Seq) {
+		resp.Fleeting = conversation.Fleeting(v.Event(req.Seq).Body.(*pb.MessageSent))
+	}
+	return resp, nil
 }
 
 // mayName runs on the author.
@@ -168,6 +172,7 @@ func copyOf(v entity.Viewer, seq uint64, reach entity.Reach) (*pb.ForwardedMessa
 	}
 	if lent.Generated != nil {
 		lent.Generated.More = false // The rest stays with the original.
+		lent.Generated.Care = false // It is about the question.
 	}
 	return lent, nil
 }

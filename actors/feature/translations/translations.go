@@ -42,17 +42,17 @@ func original(v *entity.View, req *pb.OriginalRequest) (*pb.OriginalResponse, er
 		return nil, err
 	case message.Revoked:
 		return nil, conversation.Revoked(req.Seq)
-	case conversation.RequireLoose(v, req.Seq) != nil:
-		return nil, entity.Errorf(entity.Denied, "this conversation is protected: its messages do not leave the server")
-	case message.AutoDeleteSeconds > 0 || message.Content.GetImage().GetOnce():
-		return nil, entity.Errorf(entity.Denied, "this message is meant to disappear, so it does not leave the server")
+	}
+	outlet := conversation.OutletOf(v)
+	if err := outlet.MayLeave(v.Event(req.Seq), message); err != nil {
+		return nil, err
 	}
 	voice := message.Content.GetVoice()
-	return &pb.OriginalResponse{Text: conversation.Words(message.Content), Voice: voice.GetMedia().GetRef(), DurationMs: voice.GetDurationMs()}, nil
+	return &pb.OriginalResponse{Text: outlet.Words(message.Content), Voice: voice.GetMedia().GetRef(), DurationMs: voice.GetDurationMs()}, nil
 }
 
 func allowed(v *entity.View, req *pb.TranslationAllowedRequest) (*pb.TranslationAllowedResponse, error) {
-	return &pb.TranslationAllowedResponse{}, requireConsent(v, req.Voice)
+	return &pb.TranslationAllowedResponse{Strict: user.Minor(v)}, requireConsent(v, req.Voice)
 }
 
 func requireConsent(v entity.Viewer, voice bool) error {

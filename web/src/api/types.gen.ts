@@ -122,7 +122,10 @@ export interface Methods {
   'Assistants.Answering': [AnsweringRequest, AnsweringResponse];
   /** Text returns the text so far of an answer that has not ended, or the whole text of one that is longer than its message. */
   'Assistants.Text': [AnswerTextRequest, AnswerTextResponse];
-  /** Receipt says what was read for an answer, and what has left the server. */
+  /**
+   * Receipt says what was read for an answer, and what has left the server. For others than the person who has asked, all
+   * sources are empty but their own messages and those that the answer cites.
+   */
   'Assistants.Receipt': [AnswerReceiptRequest, AnswerReceipt];
   /** Stop ends an answer with the text so far. The caller must have asked, or have the right DELETE_MESSAGES. */
   'Assistants.Stop': [StopAnswerRequest, StopAnswerResponse];
@@ -1919,7 +1922,7 @@ export type GeneratedEnding =
   | 'FAILED'
   /** The reviewer has refused the question or the answer. */
   | 'BLOCKED'
-  /** The person may be in danger. Show where they find help. */
+  /** As BLOCKED, but the person may be in danger. Show where they find help. */
   | 'SELF_HARM'
   /** The reviewer could not be reached. */
   | 'UNREVIEWED'
@@ -1932,7 +1935,11 @@ export type GeneratedEnding =
   /** Too many of their questions are open. */
   | 'BUSY'
   /** They may not ask. In a group also instead of the last three and SELF_HARM, which others need not know. */
-  | 'REFUSED';
+  | 'REFUSED'
+  /** The message has no words, and an assistant reads nothing else. */
+  | 'NO_TEXT'
+  /** Only in the record: there is no answer, because the question, the asker or the assistant has gone. */
+  | 'DROPPED';
 
 /** Generated labels a message that a model has written. Clients must show that. */
 export interface Generated {
@@ -1945,6 +1952,8 @@ export interface Generated {
   notice?: boolean;
   /** The message has only the beginning: Assistants.Text returns all of it. */
   more?: boolean;
+  /** The question has signs of self-harm: show where the person finds help, too. Never in a group or in a copy. */
+  care?: boolean;
 }
 
 /** MessageEdited is sent when the content of a message was replaced. */
@@ -2681,7 +2690,7 @@ export type GrantsChanged = Record<string, never>;
 
 export type GrantScope =
   | 'SCOPE_UNSPECIFIED'
-  /** The latest messages of a conversation, or posts of a tribe, in a range of time. */
+  /** The latest messages of a conversation, or posts and comments of a tribe, in a range of time. */
   | 'CONVERSATION'
   /** Chosen messages. */
   | 'MESSAGES'
@@ -2716,6 +2725,9 @@ export interface Grant {
 export interface AnswerSource {
   conversation_id?: number;
   seq?: number;
+  /** In a receipt, if it is a comment: the id of the tribe or the page, and the seq of the post. */
+  under?: number;
+  post?: number;
 }
 
 export interface GrantRequest {
@@ -2758,7 +2770,7 @@ export type AnswerReceiptField =
   | 'QUESTION'
   /** Earlier questions and answers, and texts that were forwarded to the assistant. */
   | 'TALK'
-  /** The texts and times of the sources, and the names of their conversations. */
+  /** The texts, links and times of the sources, the dates of gatherings, and the names of their conversations. */
   | 'MESSAGES'
   /** First names of those who wrote the sources or are mentioned in them. */
   | 'NAMES'
@@ -3237,7 +3249,7 @@ export interface ConsentItem {
   about?: string;
   /** Of this text. */
   version?: number;
-  /** False also if the person has agreed to an earlier version only. */
+  /** False also if the person has agreed to an earlier version only, or if somebody else gets the data now. */
   given?: boolean;
   /** When the person last gave or withdrew it, in Unix milliseconds; 0: never. */
   at?: number;
@@ -3266,6 +3278,8 @@ export interface ConsentEntry {
   at?: number;
   /** Empty: a guardian has withdrawn it. */
   device_id?: string;
+  /** Who got the data then, for a purpose that names them: assistants, translation, transcription. */
+  recipients?: string[];
 }
 
 /** ConsentGiven is sent when the user has agreed to a purpose. */
@@ -3318,7 +3332,7 @@ export type Act =
   | 'SEE_NEARBY'
   /** Where they are, while they share a live location in a conversation. All of its members count as acquainted. */
   | 'SEE_LIVE'
-  /** Show their messages, and their first name, to an assistant. People who may not get answers without them. */
+  /** Show their messages, and their first name, to an assistant, a translator or a transcriber. People who may not get answers without them. */
   | 'SHOW_TO_ASSISTANT';
 
 /** An Audience is a set of people. Each one contains those with larger numbers. */

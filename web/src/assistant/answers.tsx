@@ -32,7 +32,8 @@ const watched = new Map<string, string>();
 export function Open({ dialog: d, rows }: { dialog: Dialog; rows: readonly Message[] }) {
   const conversation = d.conversation_id!;
   const open = useGrowing(conversation).filter((a) => !rows.some((m) => m.by === a.assistant && m.body.reply_to === a.question));
-  const to = !d.peer && addressed(draftIn(conversation).entities);
+  const { entities, reply_seq } = draftIn(conversation);
+  const to = !d.peer && (addressed(entities) ?? rows.find((m) => m.seq === reply_seq && isAssistant(m.by))?.by);
   return (
     <>
       {open.map((a) => <Streamed key={a.question} dialog={d} answer={{ ...a, asker: a.asker ?? rows.find((m) => m.seq === a.question)?.by }} />)}
@@ -77,7 +78,7 @@ export function Stop({ conversation, questions = growing(conversation).value.map
 
 /** Generated is the content of a message that a model has written. A forwarded copy has no receipt, and no more than its beginning. */
 export function Generated({ conversation, message: { seq, by, body } }: { conversation: number; message: Message }) {
-  const { ending, notice, more } = body.generated!;
+  const { ending, notice, more, care } = body.generated!;
   const own = isAssistant(by) && !body.forwarded;
   const begins = body.content?.text?.text ?? '';
   const question = body.reply_to ?? 0;
@@ -89,6 +90,7 @@ export function Generated({ conversation, message: { seq, by, body } }: { conver
     <>
       {more && text === begins && (own ? <p><button class="button little" tabIndex={-1} onClick={readOn}>{say.readOn}</button></p> : <p class="small soft">{say.onlyBeginning}</p>)}
       {known && <Ended ending={ending as Ending} askedOf={own && (body.replied_by ?? me.value) === me.value ? by : undefined} />}
+      {care && ending !== 'SELF_HARM' && <Care title={say.inCase} />}
     </>
   );
   return (
@@ -153,15 +155,15 @@ type Ending = Exclude<GeneratedEnding, 'ENDING_UNSPECIFIED' | 'COMPLETE'>;
 /** helplines lists the free lines of each country. It is only a link: nothing is fetched from there. */
 const helplines = 'https://findahelpline.com';
 
+const Care = ({ title }: { title: string }) => (
+  <div class="care" role="note"><Icon name="heart" />
+    <div><b>{title}</b><p>{say.care}</p><p><a href={helplines} target="_blank" rel="noopener noreferrer">{say.findHelp} (findahelpline.com)</a></p></div>
+  </div>
+);
+
 /** Ended says why an answer is not complete. askedOf is the assistant, if the person has asked it themselves. */
 function Ended({ ending, askedOf }: { ending: Ending; askedOf?: string }) {
-  if (ending === 'SELF_HARM') {
-    return (
-      <div class="care" role="note"><Icon name="heart" />
-        <div><b>{say.endings.SELF_HARM}</b><p>{say.care}</p><p><a href={helplines} target="_blank" rel="noopener noreferrer">{say.findHelp} (findahelpline.com)</a></p></div>
-      </div>
-    );
-  }
+  if (ending === 'SELF_HARM') return <Care title={say.endings.SELF_HARM} />;
   return (
     <p class="ended"><Icon name={ending === 'STOPPED' ? 'pause' : ending === 'WITHDRAWN' ? 'lock' : 'warn'} small />
       <span>{say.endings[ending]} {askedOf && ending === 'REFUSED' && <a href={toAsk(askedOf)} tabIndex={-1}>{say.askAlone}</a>}</span>

@@ -5,7 +5,7 @@ import { useMemo } from 'preact/hooks';
 import type { AnswerSource } from '../api/types.gen.ts';
 import { partsOf } from '../messages/parts.ts';
 import { drawn } from '../messages/words.tsx';
-import { toChat } from '../route.ts';
+import { toChat, toComment, toTribe } from '../route.ts';
 import { spansOf, type Block } from './blocks.ts';
 import { say } from './words.ts';
 
@@ -38,5 +38,9 @@ function spans(text: string, sources: Sources): ComponentChildren {
 
 const linked = (text: string) => drawn(text, 0, text.length, partsOf({ text }));
 
+/** toSource is the address of a source. */
+export const toSource = ({ conversation_id, seq, under, post }: AnswerSource) => (under ? toComment(toTribe(under, post!), seq) : toChat(conversation_id!, seq));
+
+/** mark has no link while the source is empty: other members learn it only once the answer cites it. */
 const mark = (n: number, source?: AnswerSource) =>
-  (source ? <a class="ref" tabIndex={-1} href={toChat(source.conversation_id!, source.seq)} aria-label={say.source(n)}>{n}</a> : <span class="ref">{n}</span>);
+  (source?.seq ? <a class="ref" tabIndex={-1} href={toSource(source)} aria-label={say.source(n)}>{n}</a> : <span class="ref">{n}</span>);

@@ -10,13 +10,14 @@ import { Icon } from '../look/icons.tsx';
 import { Name } from '../look/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
 import { gist } from '../messages/gist.ts';
-import { toChat, toTribe } from '../route.ts';
+import { toTribe } from '../route.ts';
 import { alters, removes } from '../search/hits.ts';
 import { find, fromPage } from '../store/log.ts';
 import { dialog } from '../store/state.ts';
 import type { Heard } from '../store/sync.ts';
 import { dated, t } from '../text/index.ts';
 import { useAsked } from '../tribes/asked.ts';
+import { toSource } from './prose.tsx';
 import { say } from './words.ts';
 
 /** What a growing answer has shown is remembered for so many ms, so that its message has it from its first picture on. */
@@ -47,7 +48,7 @@ const whither = ({ fields, local, provider = '', reviewers }: AnswerReceipt) =>
 /** Receipt stands under an answer: the sources that it cites, and one line about the rest. */
 export function Receipt({ receipt, cited }: { receipt: AnswerReceipt; cited: readonly number[] }) {
   const { sources = [], fields, reviewers, left_out } = receipt;
-  const shown = cited.filter((n) => sources[n - 1]).slice(0, quoted).sort((a, b) => a - b);
+  const shown = cited.filter((n) => sources[n - 1]?.seq).slice(0, quoted).sort((a, b) => a - b);
   return (
     <>
       {shown.length > 0 && <ol class="sources" aria-label={say.sources}>{shown.map((n) => <Source key={n} n={n} source={sources[n - 1]!} tabIndex={-1} />)}</ol>}
@@ -76,7 +77,7 @@ function Source({ n, source, tabIndex }: { n: number; source: AnswerSource; tabI
   const d = dialog(conversation_id) ?? {};
   if (!message?.body.content) return <li><span><span class="ref">{n}</span><span class="faint cut">{message !== undefined && say.sourceGone}</span></span></li>;
   return (
-    <li><a href={('outside' in message ? toTribe : toChat)(conversation_id, seq)} tabIndex={tabIndex} onClick={closeSheet}>
+    <li><a href={'outside' in message ? toTribe(conversation_id, seq) : toSource(source)} tabIndex={tabIndex} onClick={closeSheet}>
       <span class="ref">{n}</span>{message.by ? <PersonFace id={message.by} size={22} /> : <ChatFace dialog={d} size={22} />}
       <span class="cut"><b dir="auto">{authorOf(d, message)}</b> <span dir="auto">{gist(message.body)}</span></span>
       <time class="tiny faint">{dated(message.at)}</time>
@@ -89,7 +90,8 @@ export const fieldName = (field: AnswerReceiptField) => (field === 'FIELD_UNSPEC
 function Whole({ receipt }: { receipt: AnswerReceipt }) {
   const { sources = [], fields = [], model = '', earlier = 0, left_out = 0, partial } = receipt;
   const shown = useSignal(quoted);
-  const chats = [...new Set(sources.map((s) => dialog(s.conversation_id!)))].flatMap((d) => (d ? titleOf(d) : []));
+  const named = sources.flatMap((s, i) => (s.seq ? i + 1 : [])); // For other members, most sources are empty.
+  const chats = [...new Set(sources.map((s) => dialog(s.under ?? s.conversation_id ?? 0)))].flatMap((d) => (d ? titleOf(d) : []));
   const hints: Partial<Record<AnswerReceiptField, string>> = { TALK: earlier ? say.messages(earlier) : '', MESSAGES: [say.messages(sources.length), ...chats].join(' · ') };
   return (
     <Sheet title={say.receipt}>
@@ -101,8 +103,8 @@ function Whole({ receipt }: { receipt: AnswerReceipt }) {
           {left_out > 0 && <li><Icon name="minus" small /><Name name={say.leftOut(left_out)} hint={say.leftOutWhy} /></li>}
           {partial && <li><Icon name="minus" small /><Name name={say.partial} hint={say.partialWhy} /></li>}
         </ul>}
-        {sources.length > 0 && <ol class="sources" aria-label={say.sources}>{sources.slice(0, shown.value).map((s, i) => <Source key={i} n={i + 1} source={s} />)}</ol>}
-        {sources.length > shown.value && <button class="button" onClick={() => { shown.value += quoted; }}>{t.more}</button>}
+        {named.length > 0 && <ol class="sources" aria-label={say.sources}>{named.slice(0, shown.value).map((n) => <Source key={n} n={n} source={sources[n - 1]!} />)}</ol>}
+        {named.length > shown.value && <button class="button" onClick={() => { shown.value += quoted; }}>{t.more}</button>}
       </div>
     </Sheet>
   );

@@ -9,6 +9,7 @@ import { own } from '../live/own.ts';
 import { offered } from '../nearby/own.ts';
 import { number } from '../text/all.ts';
 import { language } from '../text/index.ts';
+import { purposes } from '../translate/own.ts';
 import { isMinor } from './age.tsx';
 import { Befriending } from './befriending.tsx';
 import { blocked, Blocked } from './blocked.tsx';
@@ -51,7 +52,7 @@ export function Privacy() {
 }
 
 /** applies says whether this server has what a rule is about. */
-const applies = (act: Ruled) => (act === 'SEE_LIVE' ? own.value.most_seconds : act === 'SHOW_TO_ASSISTANT' ? assistants().length : act !== 'SEE_NEARBY' || offered.value);
+const applies = (act: Ruled) => (act === 'SEE_LIVE' ? own.value.most_seconds : act === 'SHOW_TO_ASSISTANT' ? assistants().length || purposes.value.some((p) => p === 'translation' || p === 'transcription') : act !== 'SEE_NEARBY' || offered.value);
 
 function Rule({ act }: { act: Ruled }) {
   const rule = ruleFor(act);

@@ -20,6 +20,6 @@ export const isAsked = (d: Dialog, seq?: number) => !d.info?.protected && asked.
 
 /** mayLeave says whether the server would pass on a chat, or one of its messages. */
 export const mayLeave = (d: Dialog, body?: Message['body']) =>
-  !d.info?.protected && !body?.auto_delete_seconds && !body?.content?.image?.once && purposes.value.includes(body?.content?.voice ? 'transcription' : 'translation');
+  !d.info?.protected && !body?.auto_delete_seconds && !body?.forwarded?.fleeting && !body?.content?.image?.once && purposes.value.includes(body?.content?.voice ? 'transcription' : 'translation');
 
 export const translating = () => import('./shown.tsx');

@@ -2,7 +2,7 @@
 
 import { signal, useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { open, type Refused } from '../api/link.ts';
+import { call, open, type Refused } from '../api/link.ts';
 import type { Content } from '../api/types.gen.ts';
 import { captionOf } from '../files/content.ts';
 import { Icon } from '../look/icons.tsx';
@@ -47,7 +47,7 @@ export function Translated({ conversation, seq, content, chosen }: Props) {
       } catch (error) {
         const no = error as Refused;
         if (here && chosen) failed.value = no;
-        else if (here && (no.passing || no.code === 'denied' || (no.code === 'too_large' && !isLong(content)))) stopped.value = sentence(no);
+        else if (here && (no.passing || (no.code === 'denied' && !await agreed()) || (no.code === 'too_large' && !isLong(content)))) stopped.value = sentence(no);
       }
     };
     failed.value = undefined;
@@ -70,6 +70,9 @@ export function Translated({ conversation, seq, content, chosen }: Props) {
     </div>
   );
 }
+
+/** agreed tells a consent that has ended from an author who does not allow it, which is about one message only. */
+const agreed = () => call('Consents.List', {}).then(({ consents }) => consents?.some((c) => c.purpose === 'translation' && c.given), () => true);
 
 /** The server translates no text of more than 5,000 characters. */
 const isLong = (content: Content) => [...content.text?.text ?? ''].length > 5000;

@@ -56,7 +56,10 @@ export const en = {
     NONE_LEFT: 'You have used up your questions for now. They come back one by one.',
     BUSY: 'Your other questions are still being answered. Ask again when they are done.',
     REFUSED: 'This question cannot be answered here.',
+    NO_TEXT: 'The assistant reads only text. Please write your question.',
+    DROPPED: 'There is no answer, because the question, you or the assistant had gone.',
   },
+  inCase: 'In case things are very hard right now',
   care: 'You do not have to get through this alone, and a person can help more than a program can. Please talk to somebody you trust, or to a helpline. If you are in danger, call your emergency number now.',
   findHelp: 'Find a free helpline in your country',
   askAlone: 'Ask in private',
@@ -109,7 +112,7 @@ export const en = {
   allow: 'Allow',
 
   // In groups
-  inGroups: 'It answers members who mention it, and everybody sees the answer. It reads only the question and the message that this replies to, unless whoever asks lets it read more.',
+  inGroups: 'It answers members who mention it or reply to it, and everybody sees the answer. It reads only the question and the message that this replies to, unless whoever asks lets it read more.',
   readsQuestion: (name: string) => `${name} reads only this message, and the one that it replies to.`,
   readsGroup: (name: string) => `${name} can read this group for you.`,
   letReadGroup: 'Let it read more',
@@ -121,7 +124,7 @@ export const en = {
   mayAsk: 'Use assistants',
   mayAskSays: 'If you turn this off, answers that are being written end at once.',
   keepTexts: 'Keep my texts to improve assistants',
-  keepTextsSays: 'The record then has your questions, and answers that do not rest on other people’s messages. If this is off, those texts are deleted.',
+  keepTextsSays: 'The record then has your questions outside groups, until you delete them, and answers that do not rest on other people’s messages. If this is off, those texts are deleted.',
   record: 'The record of your questions',
   noUses: 'You have asked nothing yet',
   tokens: plural('en', { one: '# token', other: '# tokens' }),

@@ -2,7 +2,7 @@ export const en = {
   text: {
     title: 'Translate messages',
     says: 'A translator gets the messages that you choose, or those that you see in a chat that you have translated.',
-    mind: 'Names that are written in a message go with it. Only you see the translation, and it can be wrong. You can turn this off in the settings.',
+    mind: 'Names that are written in a message go with it. Only you see the translation, and it can be wrong. The operator may have another service check it for harm. You can turn this off in the settings.',
     working: 'Translating',
     empty: 'There is nothing to translate.',
   },
