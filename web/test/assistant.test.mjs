@@ -137,6 +137,9 @@ story('an answer grows through a cut and a reload, can be stopped, and goes when
   (await model.asked()).ends('I am sorry. Please talk to somebody today.');
   await ann.log.getByRole('link', { name: /helpline/ }).waitFor();
   await looks(world, ann, 'endings');
+  const { conversation_id: own } = await ann.call('Directs.Open', { request_id: 'again', user_id: sage });
+  await ann.call('Messages.Send', { request_id: 'where', conversation_id: own, content: { location: { latitude: 48, longitude: 11 } } });
+  await ann.log.getByText('The assistant reads only text').waitFor();
   await page.getByRole('link', { name: /^Chats/ }).click();
   await ann.row('Sage').getByText('No answer', { exact: true }).waitFor();
 });
