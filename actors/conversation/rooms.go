@@ -48,27 +48,48 @@ func RequireWelcome(v entity.Viewer, user string) (*pb.Room, *pb.RoomStanding, e
 	}
 	standing := StandingOf(v, user)
 	if standing.GetKind() == pb.RoomStanding_BANNED {
-		return nil, nil, entity.Errorf(entity.Denied, "an admin has removed you from this room")
+		return nil, nil, errUnwelcome()
 	}
 	return room, standing, nil
 }
 
-// RequireVisitor returns how somebody may enter a room, or an error that says why they may not. It asks them.
+func errUnwelcome() error {
+	return entity.Errorf(entity.Denied, "an admin has removed you from this room")
+}
+
+// RequireVisitor returns how somebody may enter a room, or an error that says why they may not. It asks them, and the owner.
 func RequireVisitor(v entity.Viewer, user string) (*entity.Seating, error) {
 	room, standing, err := RequireWelcome(v, user)
 	if err != nil {
 		return nil, err
 	}
+	if err := RequireUnshunned(v, user); err != nil {
+		return nil, err
+	}
+	if standing.GetKind() >= pb.RoomStanding_ADMIN { // Neither a crowd nor a block keeps them from moderating.
+		return &entity.Seating{Seats: math.MaxInt}, nil
+	}
 	said, err := entity.Ask[*pb.RoomVisitorResponse](v, &pb.RoomVisitorRequest{UserId: user, OwnerId: room.OwnerId})
 	switch {
 	case err != nil:
 		return nil, err
-	case standing.GetKind() >= pb.RoomStanding_ADMIN: // Otherwise a crowd could keep out those who can remove it.
-		return &entity.Seating{Seats: math.MaxInt, Blocked: said.Blocked}, nil
 	case said.TooYoung:
 		return nil, entity.Errorf(entity.Denied, "until you are 18, you can enter only the rooms of your friends, contacts and guardian")
 	}
 	return &entity.Seating{Seats: Seats(v, room), Blocked: said.Blocked}, nil
+}
+
+// RequireUnshunned returns an error if the owner of a room has blocked somebody. To them it looks like a ban.
+func RequireUnshunned(v entity.Viewer, user string) error {
+	room, _ := Rooms.Get(v)
+	if user == room.OwnerId {
+		return nil
+	}
+	owner, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: room.OwnerId, Towards: user})
+	if owner.GetBlocks() {
+		return errUnwelcome()
+	}
+	return err
 }
 
 func reachInRoom(v *entity.View, viewer entity.Caller) entity.Reach {

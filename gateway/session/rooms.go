@@ -182,7 +182,7 @@ func (all *rooms) round(now time.Time) map[entity.Ref]*pb.RoomCrowd {
 // Otherwise any admin could send signals to anybody. The caller holds mu.
 func (s *Session) heedStanding(ref entity.Ref, changed *pb.RoomStandingChanged) bool {
 	c := s.find(ref)
-	if changed.Kind == pb.RoomStanding_BANNED || changed.Kind == pb.RoomStanding_KIND_UNSPECIFIED { // A minor may have been there as an admin.
+	if changed.Kind != pb.RoomStanding_MUTED && changed.Kind != pb.RoomStanding_ALLOWED { // An admin hears everybody, and may be a minor.
 		s.doubt(c)
 	}
 	return c != nil && c.stage == known

@@ -89,7 +89,7 @@ func get(v *entity.View, _ *pb.GetRoomRequest) (*pb.GetRoomResponse, error) {
 // requireVisitor returns an error if the caller may not enter, however many are there.
 func requireVisitor(v entity.Viewer) error {
 	me, err := requireGuest(v)
-	if err == nil && me.Role < pb.Role_ADMIN {
+	if err == nil && me.Role < pb.Role_OWNER {
 		_, err = conversation.RequireVisitor(v, me.UserId)
 	}
 	return err

@@ -44,6 +44,9 @@ func requireGuest(v entity.Viewer) (*pb.Member, error) {
 // require is requireGuest for somebody who needs a right.
 func require(v entity.Viewer, right pb.Right_Kind) (*pb.Member, error) {
 	me, err := requireGuest(v)
+	if err == nil && me.Role == pb.Role_ADMIN {
+		err = conversation.RequireUnshunned(v, me.UserId)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -109,6 +112,9 @@ func setStanding(tx *entity.Tx, req *pb.SetRoomStandingRequest) (*pb.SetRoomStan
 	if err := requireSpace(tx, req, old.GetKind()); err != nil {
 		return nil, err
 	}
+	if old.GetKind() == pb.RoomStanding_ADMIN && (req.Kind == pb.RoomStanding_MUTED || req.Kind == pb.RoomStanding_ALLOWED) {
+		tx.SignalUnsigned([]uint64{keyOf(tx, req.UserId).User}, &pb.AccessChanged{}) // Sessions do not check again for these standings.
+	}
 	switch {
 	case req.Kind == pb.RoomStanding_OWNER:
 		put(tx, crown(tx, req.UserId), pb.RoomStanding_ADMIN, 0)
@@ -169,7 +175,7 @@ func census(v entity.Viewer) (staff []*pb.RoomStanding, others int) {
 	return staff, others
 }
 
-// crown makes somebody the owner, and returns the former one. All sessions check again, because minors are here by who the owner is.
+// crown makes somebody the owner, and returns the former one. All sessions check again, because who may be here depends on the owner.
 func crown(tx *entity.Tx, user string) (former string) {
 	tx.SignalWatchers(&pb.AccessChanged{})
 	room := conversation.Rooms.Edit(tx)
