@@ -89,12 +89,12 @@ func inviters(v entity.Viewer) []uint32 {
 	return append([]uint32{row.By}, row.Earlier...)
 }
 
-// isInvited reports whether the caller has an invitation from somebody who is still a member, and has
+// isInvited reports whether the caller has an invitation from somebody who may still invite, and has
 // not blocked them since. A minor must also have received it.
 func isInvited(v entity.Viewer) bool {
 	var each []*pb.PersonStandingRequest
 	for _, number := range inviters(v) {
-		if m, there := conversation.Member(v, conversation.Name(v, number)); there {
+		if m, _ := conversation.Member(v, conversation.Name(v, number)); conversation.Can(v, m, pb.Right_INVITE) {
 			each = append(each, &pb.PersonStandingRequest{UserId: m.UserId})
 		}
 	}
@@ -114,11 +114,22 @@ func hasReceived(v entity.Viewer) bool {
 	return slices.ContainsFunc(theirs.GetInvitations(), func(i *pb.Invitation) bool { return i.ConversationId == v.Self().ID })
 }
 
-func anyIsMember(v entity.Viewer, numbers []uint32) bool {
+func anyMayInvite(v entity.Viewer, numbers []uint32) bool {
 	return slices.ContainsFunc(numbers, func(number uint32) bool {
-		_, there := conversation.Member(v, conversation.Name(v, number))
-		return there
+		m, _ := conversation.Member(v, conversation.Name(v, number))
+		return conversation.RightsHere(v, m).Has(pb.Right_INVITE)
 	})
+}
+
+// reviewInviters is for a Step in which members may lose the right to invite. Their links and invitations end with it.
+func reviewInviters(tx *entity.Tx) {
+	reviewLinks(tx)
+	for _, row := range invitedPeople.Scan(tx, nil) {
+		if row.By != 0 {
+			tx.Continue(&pb.VoidInvitationsRequest{})
+			return
+		}
+	}
 }
 
 // reviewInvitations is for a Step in which somebody ceases to be a member. It also ends their links. With an owner, all may do.
@@ -141,7 +152,7 @@ func reviewInvitations(tx *entity.Tx, leaving *pb.Member) {
 func void(tx *entity.Tx, req *pb.VoidInvitationsRequest) (*pb.VoidInvitationsResponse, error) {
 	rows := 0
 	for key, row := range invitedPeople.ScanAfter(tx, nil, pb.InvitedPersonKey{User: req.After}) {
-		if row.By != 0 && !anyIsMember(tx, append([]uint32{row.By}, row.Earlier...)) {
+		if row.By != 0 && !anyMayInvite(tx, append([]uint32{row.By}, row.Earlier...)) {
 			invitedPeople.Put(tx, key, &pb.InvitedPerson{UserId: row.UserId, Declined: row.Declined})
 			tx.Tell(entity.User(tx.Self().Tenant, row.UserId), &pb.UninvitedRequest{ConversationId: tx.Self().ID, Declined: true})
 		}

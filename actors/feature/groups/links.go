@@ -172,6 +172,6 @@ func reviewLinks(tx *entity.Tx) {
 
 // permitted runs when the permissions may have changed, also by Tribes.Change.
 func permitted(tx *entity.Tx, _ *pb.GroupChanged) error {
-	reviewLinks(tx)
+	reviewInviters(tx)
 	return nil
 }

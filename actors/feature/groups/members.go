@@ -103,7 +103,7 @@ func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error)
 	if conversation.HidesMembers(tx) { // The event names nobody: a former admin is a subscriber again.
 		tx.Emit(&pb.AdminsChanged{})
 	}
-	reviewLinks(tx)
+	reviewInviters(tx)
 	return &pb.SetRoleResponse{}, nil
 }
 

@@ -49,7 +49,7 @@ func restrict(tx *entity.Tx, req *pb.RestrictMemberRequest) (*pb.RestrictMemberR
 	conversation.EditMember(tx, them.UserId, func(m *pb.Member) { m.Restriction = now })
 	conversation.TellRights(tx, them)
 	timeSanctions(tx, banKey(tx, them.UserId))
-	reviewLinks(tx)
+	reviewInviters(tx)
 	return &pb.RestrictMemberResponse{}, nil
 }
 

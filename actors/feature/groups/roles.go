@@ -149,7 +149,7 @@ func putRoles(tx *entity.Tx, info *pb.Conversation, what pb.AdminAct_What, role 
 	conversation.Audit(tx, &pb.AdminAct{What: what, Name: role.Name, Allows: role.Allows, Denies: role.Denies})
 	conversation.Info.Put(tx, info)
 	tx.EmitUnsigned(&pb.CustomRolesChanged{})
-	reviewLinks(tx)
+	reviewInviters(tx)
 }
 
 func assignRoles(tx *entity.Tx, req *pb.AssignRolesRequest) (*pb.AssignRolesResponse, error) {
@@ -186,7 +186,7 @@ func assignRoles(tx *entity.Tx, req *pb.AssignRolesRequest) (*pb.AssignRolesResp
 		m.Roles, m.LapsedRoles = existing(info, now.Roles), existing(info, now.LapsedRoles)
 	})
 	conversation.TellRights(tx, them)
-	reviewLinks(tx)
+	reviewInviters(tx)
 	return &pb.AssignRolesResponse{}, nil
 }
 
