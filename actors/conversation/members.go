@@ -87,6 +87,28 @@ func TakingPart(v entity.Viewer, users []string) (they []string) {
 	return they
 }
 
+// Introduced returns those of some members whom the caller knows by the way in which both have come. Anybody can find an open
+// tribe and walk in, so that introduces nobody, also after it was closed. For whoever has walked into one of its groups, the tribe decides.
+func Introduced(v entity.Viewer, me *pb.Member, users []string) (they []string) {
+	info := Of(v)
+	if info.Type != pb.Conversation_TRIBE && info.Under == 0 {
+		return users
+	}
+	var unsure []string
+	for _, user := range users {
+		if m, _ := Member(v, user); info.JoinRule == pb.JoinRule_OPEN || me.How == pb.Admission_OPEN || m.GetHow() == pb.Admission_OPEN {
+			unsure = append(unsure, user)
+		} else {
+			they = append(they, user)
+		}
+	}
+	if info.Under == 0 || len(unsure) == 0 {
+		return they
+	}
+	above, _ := entity.Ask[*pb.AcquaintedResponse](v, &pb.AcquaintedRequest{ConversationId: info.Under, UserIds: unsure, ForGroup: true}) // Without an answer, nobody is.
+	return append(they, above.GetUserIds()...)
+}
+
 // maxIntervals is how often somebody can rejoin a conversation that hides its history from
 // new members. Their row has an interval for each time.
 const maxIntervals = 256

@@ -120,7 +120,7 @@ type Audience int32
 const (
 	Audience_AUDIENCE_UNSPECIFIED Audience = 0 // The default of the act.
 	Audience_EVERYBODY            Audience = 1
-	Audience_ACQUAINTED           Audience = 2 // Also people with whom the person shares a conversation that both can see, and in which the person takes part.
+	Audience_ACQUAINTED           Audience = 2 // Also people with whom the person shares a conversation that both can see, and in which the person takes part, but not an open tribe.
 	Audience_CONTACTS             Audience = 3 // Also people whom the person has saved as contacts.
 	Audience_FRIENDS              Audience = 4
 	Audience_NOBODY               Audience = 5

@@ -705,6 +705,7 @@ type AcquaintedRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	UserIds        []string               `protobuf:"bytes,2,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
 	OfCaller       bool                   `protobuf:"varint,3,opt,name=of_caller,json=ofCaller,proto3" json:"of_caller,omitempty"` // It is about what they may see of the caller, and not the other way round.
+	ForGroup       bool                   `protobuf:"varint,4,opt,name=for_group,json=forGroup,proto3" json:"for_group,omitempty"` // A group asks its tribe, where only the way in counts then.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -756,6 +757,13 @@ func (x *AcquaintedRequest) GetUserIds() []string {
 func (x *AcquaintedRequest) GetOfCaller() bool {
 	if x != nil {
 		return x.OfCaller
+	}
+	return false
+}
+
+func (x *AcquaintedRequest) GetForGroup() bool {
+	if x != nil {
+		return x.ForGroup
 	}
 	return false
 }
@@ -996,11 +1004,12 @@ const file_actors_feature_people_people_proto_rawDesc = "" +
 	"acquainted\x12\x16\n" +
 	"\x06direct\x18\x03 \x01(\bR\x06direct\";\n" +
 	"\fCardResponse\x12+\n" +
-	"\x06person\x18\x01 \x01(\v2\x13.kith.v1.PersonItemR\x06person\"t\n" +
+	"\x06person\x18\x01 \x01(\v2\x13.kith.v1.PersonItemR\x06person\"\x91\x01\n" +
 	"\x11AcquaintedRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x19\n" +
 	"\buser_ids\x18\x02 \x03(\tR\auserIds\x12\x1b\n" +
-	"\tof_caller\x18\x03 \x01(\bR\bofCaller\"/\n" +
+	"\tof_caller\x18\x03 \x01(\bR\bofCaller\x12\x1b\n" +
+	"\tfor_group\x18\x04 \x01(\bR\bforGroup\"/\n" +
 	"\x12AcquaintedResponse\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\"J\n" +
 	"\x15PersonStandingRequest\x12\x17\n" +

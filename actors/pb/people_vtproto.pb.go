@@ -216,6 +216,7 @@ func (m *AcquaintedRequest) CloneVT() *AcquaintedRequest {
 	r := new(AcquaintedRequest)
 	r.ConversationId = m.ConversationId
 	r.OfCaller = m.OfCaller
+	r.ForGroup = m.ForGroup
 	if rhs := m.UserIds; rhs != nil {
 		tmpContainer := make([]string, len(rhs))
 		copy(tmpContainer, rhs)
@@ -914,6 +915,16 @@ func (m *AcquaintedRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.ForGroup {
+		i--
+		if m.ForGroup {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x20
+	}
 	if m.OfCaller {
 		i--
 		if m.OfCaller {
@@ -1352,6 +1363,9 @@ func (m *AcquaintedRequest) SizeVT() (n int) {
 		}
 	}
 	if m.OfCaller {
+		n += 2
+	}
+	if m.ForGroup {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -2938,6 +2952,26 @@ func (m *AcquaintedRequest) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.OfCaller = bool(v != 0)
+		case 4:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ForGroup", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.ForGroup = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

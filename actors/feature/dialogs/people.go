@@ -14,8 +14,8 @@ const (
 	maxPeopleBytes = 32 << 10
 
 	// personAsks is the number of queries for one person: whether both are acquainted in the
-	// group, and their card.
-	personAsks = 2
+	// group, and in its tribe, and their card.
+	personAsks = 3
 	// stateAsks is the number for one dialog: its state, and in a group of a tribe what the tribe denies.
 	stateAsks = 2
 )

@@ -125,7 +125,7 @@ func acquainted(v *entity.View, req *pb.AcquaintedRequest) (*pb.AcquaintedRespon
 		return nil, entity.Errorf(entity.Denied, "the subscribers of a channel do not know each other")
 	case conversation.Of(v).GetAsked() != 0, conversation.Of(v).GetSilent() != 0:
 		return &pb.AcquaintedResponse{}, nil // One of the two has not answered the other.
-	case int(conversation.Of(v).Members) > most:
+	case int(conversation.Of(v).Members) > most && !req.ForGroup:
 		return nil, entity.Errorf(entity.TooLarge, "people know each other only in groups with at most %d members", most)
 	}
 	others := slices.DeleteFunc(slices.Clone(req.UserIds), func(id string) bool {
@@ -133,10 +133,11 @@ func acquainted(v *entity.View, req *pb.AcquaintedRequest) (*pb.AcquaintedRespon
 		return !there || id == me.UserId
 	})
 	switch {
+	case req.ForGroup:
 	case !req.OfCaller:
 		others = conversation.TakingPart(v, others)
 	case conversation.TakingPart(v, []string{me.UserId}) == nil:
 		others = nil
 	}
-	return &pb.AcquaintedResponse{UserIds: others}, nil
+	return &pb.AcquaintedResponse{UserIds: conversation.Introduced(v, me, others)}, nil
 }

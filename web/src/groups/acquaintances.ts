@@ -49,8 +49,9 @@ export const acquaintances = computed(() => {
   return [...known].filter((id) => !isAssistant(id)).slice(0, offered);
 });
 
-/** inCommon are the groups in which somebody else is, too. */
-export const inCommon = (user: string): Dialog[] => (groups.value.get(user) ?? []).flatMap((id) => dialogs.value.get(id) ?? []);
+/** inCommon are the groups in which somebody else is, too. Those of tribes come last: in an open tribe they make nobody an acquaintance. */
+export const inCommon = (user: string): Dialog[] => (groups.value.get(user) ?? []).flatMap((id) => dialogs.value.get(id) ?? [])
+  .sort((a, b) => Math.sign(a.info?.under ?? 0) - Math.sign(b.info?.under ?? 0));
 
 /** Absent are those who are not in a group or channel yet: they decide themselves, or may not come. */
 export interface Absent { invited: readonly string[]; refused: readonly string[] }
