@@ -11,6 +11,9 @@ import (
 //
 // RequireMember refuses everybody here. So a feature works in threads only if it asks for a right, or only reads.
 
+// Comments has the place of each comment in its thread. Only the feature comments writes it.
+var Comments = entity.TableBy[pb.CommentKey]()
+
 // IsThread reports whether the conversation is a thread.
 func IsThread(v entity.Viewer) bool { return Of(v).GetType() == pb.Conversation_THREAD }
 
@@ -99,10 +102,12 @@ func threadReach(v *entity.View, viewer entity.Caller) entity.Reach {
 	}
 	reach.Hidden = func(seq uint64) bool {
 		switch e := v.Event(seq); {
-		case e == nil || e.By == viewer.User || above.GetModerates():
+		case e == nil || e.By == viewer.User:
 			return false
-		case !above.GetReads():
+		case !above.GetReads() || viewer.User != above.Author && forEarlierReaders(v, e, above):
 			return true
+		case above.Moderates:
+			return false
 		case e.By == "":
 			return !above.GetMember() && orphaned(e)
 		default:
@@ -110,4 +115,14 @@ func threadReach(v *entity.View, viewer entity.Caller) entity.Reach {
 		}
 	}
 	return reach
+}
+
+// forEarlierReaders reports whether a comment was allowed before its post got more readers. A post with comments gets none, but the
+// two may have crossed: each asks the other's entity. Nor do the new readers learn who has written one that was deleted before.
+func forEarlierReaders(v entity.Viewer, e *entity.Event, above *pb.PostStandingResponse) bool {
+	if above.Widened == 0 || !isMessage(e) {
+		return false
+	}
+	row, _ := Comments.Get(v, pb.CommentKey{Seq: e.Seq})
+	return row.GetWidened() < above.Widened
 }

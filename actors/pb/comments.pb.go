@@ -404,7 +404,7 @@ type ListCommentsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Comments      []*CommentItem         `protobuf:"bytes,1,rep,name=comments,proto3" json:"comments,omitempty"`
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	ThreadId      uint64                 `protobuf:"varint,3,opt,name=thread_id,json=threadId,proto3" json:"thread_id,omitempty"` // 0: the thread does not exist yet; see Open.
+	ThreadId      uint64                 `protobuf:"varint,3,opt,name=thread_id,json=threadId,proto3" json:"thread_id,omitempty"` // 0: there are no comments; see Open.
 	Total         uint32                 `protobuf:"varint,4,opt,name=total,proto3" json:"total,omitempty"`                       // Comments and replies in the thread.
 	Refusal       string                 `protobuf:"bytes,5,opt,name=refusal,proto3" json:"refusal,omitempty"`                    // Why the caller cannot write a comment; empty: they can.
 	Deletes       bool                   `protobuf:"varint,6,opt,name=deletes,proto3" json:"deletes,omitempty"`                   // The caller may delete the comments of others.
@@ -1636,6 +1636,7 @@ type Comment struct {
 	Replies       uint32                 `protobuf:"varint,2,opt,name=replies,proto3" json:"replies,omitempty"`
 	Likes         uint32                 `protobuf:"varint,3,opt,name=likes,proto3" json:"likes,omitempty"`
 	Gone          bool                   `protobuf:"varint,4,opt,name=gone,proto3" json:"gone,omitempty"`
+	Widened       uint32                 `protobuf:"varint,5,opt,name=widened,proto3" json:"widened,omitempty"` // That of the post's settings, when the comment was allowed.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1696,6 +1697,13 @@ func (x *Comment) GetGone() bool {
 		return x.Gone
 	}
 	return false
+}
+
+func (x *Comment) GetWidened() uint32 {
+	if x != nil {
+		return x.Widened
+	}
+	return 0
 }
 
 // A ListedComment is an entry of a list. List 0 has the comments under the post by time, and list 1 by their heat: the
@@ -1919,12 +1927,13 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\x0echanges_before\x18\x06 \x01(\rR\rchangesBefore\x12\x18\n" +
 	"\amembers\x18\a \x01(\rR\amembers\x12\x1f\n" +
 	"\vnotified_at\x18\b \x01(\x03R\n" +
-	"notifiedAt:O\x9a\xb5\x18K\b\x80\x03\x1a@to count the comments on a post, and to tell readers of new ones0\x03@\x01X\x01\"\xac\x01\n" +
+	"notifiedAt:O\x9a\xb5\x18K\b\x80\x03\x1a@to count the comments on a post, and to tell readers of new ones0\x03@\x01X\x01\"\xc6\x01\n" +
 	"\aComment\x12\x16\n" +
 	"\x06parent\x18\x01 \x01(\x04R\x06parent\x12\x18\n" +
 	"\areplies\x18\x02 \x01(\rR\areplies\x12\x14\n" +
 	"\x05likes\x18\x03 \x01(\rR\x05likes\x12\x12\n" +
-	"\x04gone\x18\x04 \x01(\bR\x04gone:E\x9a\xb5\x18A\b\x81\x03\x1a3to show comments in two levels, by time or by likes0\x03@\x01J\x01\x01X\x01\"i\n" +
+	"\x04gone\x18\x04 \x01(\bR\x04gone\x12\x18\n" +
+	"\awidened\x18\x05 \x01(\rR\awidened:E\x9a\xb5\x18A\b\x81\x03\x1a3to show comments in two levels, by time or by likes0\x03@\x01J\x01\x01X\x01\"i\n" +
 	"\rListedComment:X\x9a\xb5\x18T\b\x82\x03\x1a3to show comments in two levels, by time or by likes0\x03@\x01J\x03\x06\a\x01R\x04listR\x04rankR\x03seqX\x01\"R\n" +
 	"\rDiscussedPost:A\x9a\xb5\x18=\b\x83\x03\x1a/to delete the comments together with their post0\x03@\x01J\x01\x01X\x02\"o\n" +
 	"\aNoticed\x12\x18\n" +

@@ -582,6 +582,7 @@ func (m *Comment) CloneVT() *Comment {
 	r.Replies = m.Replies
 	r.Likes = m.Likes
 	r.Gone = m.Gone
+	r.Widened = m.Widened
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -2035,6 +2036,11 @@ func (m *Comment) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Widened != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Widened))
+		i--
+		dAtA[i] = 0x28
+	}
 	if m.Gone {
 		i--
 		if m.Gone {
@@ -2691,6 +2697,9 @@ func (m *Comment) SizeVT() (n int) {
 	}
 	if m.Gone {
 		n += 2
+	}
+	if m.Widened != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Widened))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -5679,6 +5688,25 @@ func (m *Comment) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Gone = bool(v != 0)
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Widened", wireType)
+			}
+			m.Widened = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Widened |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

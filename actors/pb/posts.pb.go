@@ -1000,7 +1000,8 @@ type PostStandingResponse struct {
 	Members       uint32                 `protobuf:"varint,7,opt,name=members,proto3" json:"members,omitempty"` // Of the tribe or the page.
 	Closed        bool                   `protobuf:"varint,8,opt,name=closed,proto3" json:"closed,omitempty"`   // The comments are closed.
 	Page          bool                   `protobuf:"varint,9,opt,name=page,proto3" json:"page,omitempty"`
-	Number        uint32                 `protobuf:"varint,10,opt,name=number,proto3" json:"number,omitempty"` // Of the member.
+	Number        uint32                 `protobuf:"varint,10,opt,name=number,proto3" json:"number,omitempty"`   // Of the member.
+	Widened       uint32                 `protobuf:"varint,11,opt,name=widened,proto3" json:"widened,omitempty"` // As in PostSettings.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1101,6 +1102,13 @@ func (x *PostStandingResponse) GetPage() bool {
 func (x *PostStandingResponse) GetNumber() uint32 {
 	if x != nil {
 		return x.Number
+	}
+	return 0
+}
+
+func (x *PostStandingResponse) GetWidened() uint32 {
+	if x != nil {
+		return x.Widened
 	}
 	return 0
 }
@@ -1543,6 +1551,7 @@ type PostSettings struct {
 	CommentsClosed bool                   `protobuf:"varint,3,opt,name=comments_closed,json=commentsClosed,proto3" json:"comments_closed,omitempty"`
 	ByModerator    bool                   `protobuf:"varint,4,opt,name=by_moderator,json=byModerator,proto3" json:"by_moderator,omitempty"` // A moderator has closed them, so the author cannot open them.
 	OnWeb          bool                   `protobuf:"varint,8,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"`                   // It was made public while that meant the open web, too.
+	Widened        uint32                 `protobuf:"varint,9,opt,name=widened,proto3" json:"widened,omitempty"`                            // How often it has got more readers.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1610,6 +1619,13 @@ func (x *PostSettings) GetOnWeb() bool {
 		return x.OnWeb
 	}
 	return false
+}
+
+func (x *PostSettings) GetWidened() uint32 {
+	if x != nil {
+		return x.Widened
+	}
+	return 0
 }
 
 // PostTags has the hashtags of a post, as keyed hashes.
@@ -1810,7 +1826,7 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\x13PostStandingRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x17\n" +
-	"\auser_id\x18\x03 \x01(\tR\x06userId\"\x9f\x02\n" +
+	"\auser_id\x18\x03 \x01(\tR\x06userId\"\xb9\x02\n" +
 	"\x14PostStandingResponse\x12\x14\n" +
 	"\x05reads\x18\x01 \x01(\bR\x05reads\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\bR\x06member\x12\x1c\n" +
@@ -1822,7 +1838,8 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\x06closed\x18\b \x01(\bR\x06closed\x12\x12\n" +
 	"\x04page\x18\t \x01(\bR\x04page\x12\x16\n" +
 	"\x06number\x18\n" +
-	" \x01(\rR\x06number\"m\n" +
+	" \x01(\rR\x06number\x12\x18\n" +
+	"\awidened\x18\v \x01(\rR\awidened\"m\n" +
 	"\x10PostShownRequest\x12\x16\n" +
 	"\x06author\x18\x01 \x01(\tR\x06author\x12\x16\n" +
 	"\x06reader\x18\x02 \x01(\tR\x06reader\x12)\n" +
@@ -1844,13 +1861,14 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x13\n" +
 	"\x11UntagPageResponse\",\n" +
 	"\vPostChanged\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xf0\x04\x10\x02\x18\x01\"\xfb\x01\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xf0\x04\x10\x02\x18\x01\"\x95\x02\n" +
 	"\fPostSettings\x12)\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x15.kith.v1.Readers.KindR\x04kind\x12\x16\n" +
 	"\x06chosen\x18\x02 \x03(\rR\x06chosen\x12'\n" +
 	"\x0fcomments_closed\x18\x03 \x01(\bR\x0ecommentsClosed\x12!\n" +
 	"\fby_moderator\x18\x04 \x01(\bR\vbyModerator\x12\x15\n" +
-	"\x06on_web\x18\b \x01(\bR\x05onWeb:E\x9a\xb5\x18A\b\xf8\x02\x1a+to show a post only to those for whom it is0\x03@\x01J\x01\x01X\x02j\x06chosen\"Q\n" +
+	"\x06on_web\x18\b \x01(\bR\x05onWeb\x12\x18\n" +
+	"\awidened\x18\t \x01(\rR\awidened:E\x9a\xb5\x18A\b\xf8\x02\x1a+to show a post only to those for whom it is0\x03@\x01J\x01\x01X\x02j\x06chosen\"Q\n" +
 	"\bPostTags\x12\x12\n" +
 	"\x04tags\x18\x01 \x03(\x06R\x04tags:1\x9a\xb5\x18-\b\xf9\x02\x1a\x1fto find posts by their hashtags0\x03@\x01J\x01\x01X\x02\"J\n" +
 	"\n" +

@@ -367,6 +367,7 @@ func (m *PostStandingResponse) CloneVT() *PostStandingResponse {
 	r.Closed = m.Closed
 	r.Page = m.Page
 	r.Number = m.Number
+	r.Widened = m.Widened
 	if rhs := m.Rights; rhs != nil {
 		tmpContainer := make([]Right_Kind, len(rhs))
 		copy(tmpContainer, rhs)
@@ -549,6 +550,7 @@ func (m *PostSettings) CloneVT() *PostSettings {
 	r.CommentsClosed = m.CommentsClosed
 	r.ByModerator = m.ByModerator
 	r.OnWeb = m.OnWeb
+	r.Widened = m.Widened
 	if rhs := m.Chosen; rhs != nil {
 		tmpContainer := make([]uint32, len(rhs))
 		copy(tmpContainer, rhs)
@@ -1544,6 +1546,11 @@ func (m *PostStandingResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) 
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Widened != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Widened))
+		i--
+		dAtA[i] = 0x58
+	}
 	if m.Number != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Number))
 		i--
@@ -2056,6 +2063,11 @@ func (m *PostSettings) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Widened != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Widened))
+		i--
+		dAtA[i] = 0x48
 	}
 	if m.OnWeb {
 		i--
@@ -2609,6 +2621,9 @@ func (m *PostStandingResponse) SizeVT() (n int) {
 	if m.Number != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Number))
 	}
+	if m.Widened != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Widened))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2770,6 +2785,9 @@ func (m *PostSettings) SizeVT() (n int) {
 	}
 	if m.OnWeb {
 		n += 2
+	}
+	if m.Widened != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Widened))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -5207,6 +5225,25 @@ func (m *PostStandingResponse) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 11:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Widened", wireType)
+			}
+			m.Widened = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Widened |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -6174,6 +6211,25 @@ func (m *PostSettings) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.OnWeb = bool(v != 0)
+		case 9:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Widened", wireType)
+			}
+			m.Widened = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Widened |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

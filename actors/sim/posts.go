@@ -17,7 +17,8 @@ import (
 )
 
 // The oracle decides who may read which post and comment, from what people have asked for: audiences, visibility,
-// blocks, friendships and follows. Only bans and ages are read from rows: timers end the former, and somebody who is too young gets no event.
+// blocks, friendships and follows. Bans and ages are read from rows: timers end the former, and somebody who is too young gets no event.
+// So is whether a comment has crossed a change of its post's readers, which depends on when an ask was answered.
 
 // A forum is what the oracle knows about a tribe, a page or a thread, besides its messages.
 type forum struct {
@@ -29,6 +30,7 @@ type forum struct {
 	wasVeiled  map[uint64]bool        // posts of a page that were for fewer at some time
 	cases      []uint64               // ids of all that were reported
 
+	widened    map[uint64]uint32     // of posts or comments, by seq
 	barred     map[uint64]bool       // by user number
 	gatherings map[uint64]*gathering // by seq
 
@@ -39,7 +41,7 @@ type forum struct {
 
 func newForum() forum {
 	return forum{
-		readers: map[uint64]*pb.Readers{}, wasVeiled: map[uint64]bool{},
+		readers: map[uint64]*pb.Readers{}, wasVeiled: map[uint64]bool{}, widened: map[uint64]uint32{},
 		barred: map[uint64]bool{}, wrote: map[string]uint64{}, gatherings: map[uint64]*gathering{},
 	}
 }
@@ -67,6 +69,14 @@ func (o *oracle) notice(ref entity.Ref, w entity.Write) {
 	case "Age":
 		age := &pb.Age{}
 		o.minors[ref] = w.Val != nil && age.UnmarshalVT(w.Val) == nil && age.Band != pb.AgeBand_ADULT
+	case "PostSettings":
+		row := &pb.PostSettings{}
+		_ = row.UnmarshalVT(w.Val) // Likewise.
+		o.talk(ref).forum.widened[last] = row.Widened
+	case "Comment":
+		row := &pb.Comment{}
+		_ = row.UnmarshalVT(w.Val) // Likewise.
+		o.talk(ref).forum.widened[last] = row.Widened
 	case "CaseCopy":
 		f := &o.talk(ref).forum
 		if f.cases = slices.DeleteFunc(f.cases, func(id uint64) bool { return id == last }); w.Val != nil {
@@ -161,7 +171,7 @@ func (t *talk) withholds(user string, seq uint64) bool {
 		return false
 	case t.forum.post == 0:
 		return t.veils(seq) && !t.reads(user, seq)
-	case !t.admits(user):
+	case !t.admits(user), t.forum.widened[seq] < above.forum.widened[t.forum.post] && user != above.said[t.forum.post].by:
 		return true
 	}
 	return !above.moderates(user) && !t.oracle.lets(t.ref.Tenant, said.by, user, !above.present(user))

@@ -6,6 +6,8 @@
 package comments
 
 import (
+	"math"
+
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -186,12 +188,13 @@ func written(tx *entity.Tx, sent *pb.MessageSent) error {
 	conversation.NoteComment(tx)
 	thread := threads.Edit(tx)
 	thread.Total++
-	enlist(tx, tx.Head().Message, sent.ReplyTo)
+	widened := uint32(math.MaxUint32) // The app writes for whoever will read the post.
 	if !tx.Caller().IsTenant() {
 		above := conversation.Above(tx, tx.Caller().User)
-		thread.Members = above.GetMembers()
+		thread.Members, widened = above.GetMembers(), above.GetWidened()
 		notifyConcerned(tx, thread, sent, above.GetAuthor())
 	}
+	enlist(tx, tx.Head().Message, sent.ReplyTo, widened)
 	changed(tx, thread)
 	return nil
 }

@@ -31,10 +31,7 @@ const (
 	glancedAmong = 8
 )
 
-var (
-	comments = entity.TableBy[pb.CommentKey]()
-	listed   = entity.TableBy[pb.ListedCommentKey]()
-)
+var listed = entity.TableBy[pb.ListedCommentKey]()
 
 // entries returns the places of a comment in the lists.
 func entries(seq uint64, c *pb.Comment) []pb.ListedCommentKey {
@@ -48,9 +45,9 @@ func entries(seq uint64, c *pb.Comment) []pb.ListedCommentKey {
 }
 
 // enlist adds a new comment. A reply to a reply stands under the same comment, so there are two levels.
-func enlist(tx *entity.Tx, seq, replyTo uint64) {
-	row := &pb.Comment{}
-	if answered, ok := comments.Get(tx, pb.CommentKey{Seq: replyTo}); ok {
+func enlist(tx *entity.Tx, seq, replyTo uint64, widened uint32) {
+	row := &pb.Comment{Widened: widened}
+	if answered, ok := conversation.Comments.Get(tx, pb.CommentKey{Seq: replyTo}); ok {
 		row.Parent = cmp.Or(answered.Parent, replyTo)
 		revise(tx, row.Parent, func(c *pb.Comment) { c.Replies++ })
 	}
@@ -59,7 +56,7 @@ func enlist(tx *entity.Tx, seq, replyTo uint64) {
 
 // revise changes the row of a comment, if it has one.
 func revise(tx *entity.Tx, seq uint64, change func(*pb.Comment)) {
-	if old, ok := comments.Get(tx, pb.CommentKey{Seq: seq}); ok {
+	if old, ok := conversation.Comments.Get(tx, pb.CommentKey{Seq: seq}); ok {
 		row := old.CloneVT()
 		change(row)
 		store(tx, seq, old, row)
@@ -80,15 +77,15 @@ func store(tx *entity.Tx, seq uint64, old, row *pb.Comment) {
 		}
 	}
 	if len(after) == 0 {
-		comments.Delete(tx, pb.CommentKey{Seq: seq})
+		conversation.Comments.Delete(tx, pb.CommentKey{Seq: seq})
 	} else {
-		comments.Put(tx, pb.CommentKey{Seq: seq}, row)
+		conversation.Comments.Put(tx, pb.CommentKey{Seq: seq}, row)
 	}
 }
 
 // unlist is for a comment that was deleted.
 func unlist(tx *entity.Tx, seq uint64) {
-	row, ok := comments.Get(tx, pb.CommentKey{Seq: seq})
+	row, ok := conversation.Comments.Get(tx, pb.CommentKey{Seq: seq})
 	if !ok || row.Gone {
 		return
 	}
@@ -101,7 +98,7 @@ func unlist(tx *entity.Tx, seq uint64) {
 
 func unlistPage(tx *entity.Tx, req *pb.UnlistCommentsRequest) (*pb.UnlistCommentsResponse, error) {
 	var page []uint64
-	for key := range comments.ScanRange(tx, pb.CommentKey{Seq: req.From}, pb.CommentKey{Seq: req.Through + 1}) {
+	for key := range conversation.Comments.ScanRange(tx, pb.CommentKey{Seq: req.From}, pb.CommentKey{Seq: req.Through + 1}) {
 		if len(page) == goneAtOnce {
 			tx.Continue(&pb.UnlistCommentsRequest{From: key.Seq, Through: req.Through})
 			break
@@ -131,7 +128,9 @@ func list(v *entity.View, req *pb.ListCommentsRequest) (*pb.ListCommentsResponse
 		return resp, nil
 	}
 	thread, _ := threads.Get(v)
-	resp.ThreadId, resp.Total = v.Self().ID, thread.GetTotal()
+	if resp.Total = thread.GetTotal(); resp.Total > 0 { // That an empty thread exists would say that somebody has opened the post.
+		resp.ThreadId = v.Self().ID
+	}
 	reach, limit := v.Reach(v.Caller()), int(min(cmp.Or(req.Limit, usualPage), maxPage))
 	looked, bytes, last := 0, 0, pb.ListedCommentKey{}
 	for key := range keys {
@@ -186,7 +185,7 @@ func order(v *entity.View, req *pb.ListCommentsRequest) (iter.Seq[pb.ListedComme
 
 // placeBefore returns the seq after which a list has a comment, or the one under which that stands. It is 0 if the caller cannot read the comment.
 func placeBefore(v *entity.View, seq, parent uint64) uint64 {
-	if !comments.Has(v, pb.CommentKey{Seq: seq}) {
+	if !conversation.Comments.Has(v, pb.CommentKey{Seq: seq}) {
 		return 0
 	}
 	switch item := show(v, v.Reach(v.Caller()), seq); {
@@ -201,7 +200,7 @@ func placeBefore(v *entity.View, seq, parent uint64) uint64 {
 
 // show returns a comment as the caller sees it. One that is gone or hidden has only its place.
 func show(v *entity.View, reach entity.Reach, seq uint64) *pb.CommentItem {
-	row, _ := comments.Get(v, pb.CommentKey{Seq: seq})
+	row, _ := conversation.Comments.Get(v, pb.CommentKey{Seq: seq})
 	item := &pb.CommentItem{Seq: seq, Parent: row.GetParent(), Replies: row.GetReplies()}
 	event, sent, err := conversation.MessageWithin(v, seq, reach)
 	if err != nil || sent.Content == nil {
@@ -242,7 +241,7 @@ func glance(v *entity.View, _ *pb.GlanceAtThreadRequest) (*pb.GlanceAtThreadResp
 // check counts the comments and their replies again, and compares the lists with them.
 func check(v *entity.View, report func(sentence string)) {
 	total, places, replies := uint32(0), 0, map[uint64]int{}
-	for key, c := range comments.Scan(v, nil) {
+	for key, c := range conversation.Comments.Scan(v, nil) {
 		if replies[key.Seq] += int(c.Replies); !c.Gone {
 			total++
 			replies[c.Parent]--

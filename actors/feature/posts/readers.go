@@ -41,6 +41,7 @@ func change(tx *entity.Tx, req *pb.ChangePostRequest) (*pb.ChangePostResponse, e
 		if err := mayWiden(tx, me, req.Seq); err != nil {
 			return nil, err
 		}
+		row.Widened++
 	}
 	conversation.Resettle(tx, req.Seq, row)
 	tx.Emit(&pb.PostChanged{Seq: req.Seq})
@@ -179,6 +180,7 @@ func standing(v *entity.View, req *pb.PostStandingRequest) (*pb.PostStandingResp
 	resp := &pb.PostStandingResponse{
 		Reads: true, Member: me != nil, Number: me.GetNumber(), Moderates: all.Has(pb.Right_DELETE_MESSAGES),
 		Author: post.By, Members: conversation.Of(v).Members, Closed: row.GetCommentsClosed(), Page: conversation.Of(v).Type == pb.Conversation_PAGE,
+		Widened: row.GetWidened(),
 	}
 	if me != nil && !all.Has(pb.Right_COMMENT) {
 		resp.Refusal = entity.Public(conversation.RequireRight(v, me, pb.Right_COMMENT)).Msg
