@@ -62,10 +62,20 @@ func report(tx *entity.Tx, req *pb.SendReportRequest) (*pb.SendReportResponse, e
 	}
 	tx.Tell(tx.Caller().Ref(), &pb.ReportSentRequest{Object: object, Report: &pb.SentReport{ConversationId: tx.Self().ID, Reason: req.Reason, Text: req.Text}})
 	said := &pb.CaseReport{Reason: req.Reason}
-	if !conversation.Bans.Has(tx, pb.BanKey{User: tx.Caller().Number}) || beyondModerators(tx, about) { // Otherwise they could go on writing to the moderators, without a name.
+	if req.Text != "" && (beyondModerators(tx, about) || mayWrite(tx, about.Accused)) {
 		said.Text = req.Text
 	}
 	return &pb.SendReportResponse{}, file(tx, found, said)
+}
+
+// mayWrite reports whether the caller's text reaches the moderators: who was banned or blocked could go on writing to them,
+// without a name. A block does not count for a member, or moderators could find out with blocks who reports.
+func mayWrite(tx *entity.Tx, accused string) bool {
+	if _, here := conversation.Member(tx, tx.Caller().User); here {
+		return true
+	}
+	readers := conversation.OnDuty(tx, pb.Right_DELETE_MESSAGES, accused)
+	return !conversation.Bans.Has(tx, pb.BanKey{User: tx.Caller().Number}) && len(user.WithoutBlockers(tx, readers)) == len(readers)
 }
 
 // look returns what a report is about, if the caller can see it.
@@ -84,10 +94,11 @@ func look(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedResponse, 
 	case req.Seq == 0 && req.UserId == "":
 		return copyOfPage(tx)
 	case req.Seq == 0:
-		if _, _, err := require(tx); err != nil {
+		_, me, err := require(tx)
+		if err != nil {
 			return nil, err
 		}
-		if m, _ := conversation.Member(tx, req.UserId); m == nil { // Also a former one, or people would leave just in time.
+		if !hasMet(tx, me, req.UserId) {
 			return nil, entity.Errorf(entity.NotFound, "this person is not a member of this tribe")
 		}
 		return &pb.QuoteReportedResponse{About: &pb.ReportCase{Kind: pb.ReportCase_PERSON, Accused: req.UserId}}, nil
@@ -103,6 +114,19 @@ func look(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedResponse, 
 		return nil, conversation.Revoked(req.Seq)
 	}
 	return found, nil
+}
+
+// hasMet reports whether somebody is a member, or has left since another came: otherwise people would leave just in time.
+// Who was here before is only for moderators to know.
+func hasMet(v entity.Viewer, me *pb.Member, id string) bool {
+	lastRecord := func(m *pb.Member) (last uint64) {
+		for key := range recordRows.Scan(v, pb.TribeRecordByMember(m.Number)) {
+			last = key.Record
+		}
+		return last
+	}
+	m, here := conversation.Member(v, id)
+	return here || m != nil && lastRecord(m) > lastRecord(me)
 }
 
 func lookAtMessage(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedResponse, error) {
