@@ -18,6 +18,13 @@ const Like = "\u2764\ufe0f"
 // MaxChosen bounds the people who can be chosen as the readers of a post. Their numbers are in one row.
 const MaxChosen = 100
 
+const (
+	// metAtOnce bounds the people whom a page of a list asks about blocks. Each takes two of the query_asks.
+	metAtOnce = 60
+	// stretchSeqs is the least number of events through which a page goes back, if posts are chosen by their content.
+	stretchSeqs = 4096
+)
+
 // The tables of posts. The features posts, reactions, comments and gatherings write them.
 var (
 	PostSettings   = entity.TableBy[pb.PostSettingsKey]()
@@ -52,6 +59,16 @@ func ForFewer(v entity.Viewer, seq uint64) bool {
 
 // Veils reports whether the message at seq is never sent to anybody, so that each reader has to ask for it.
 func Veils(v entity.Viewer, seq uint64) bool { return ReadOneByOne(v) || ForFewer(v, seq) }
+
+// StretchBefore returns the first seq of a page of posts that are chosen by their content, or 0 if the page reaches the beginning.
+// Such a page must not end after some number of hidden posts: a second account could write all but one of them, and the cursor
+// would tell what that one has. Read it in v.Unlimited: it has twice stretchSeqs events at most.
+func StretchBefore(v entity.Viewer, before uint64) uint64 {
+	if from := (max(1, (before-1)/stretchSeqs) - 1) * stretchSeqs; from > Of(v).GetBegins() {
+		return from
+	}
+	return 0
+}
 
 // SentReach is the caller's Reach without the messages that are veiled. It asks nobody, so a list of dialogs costs the same
 // with tribes in it, and no device is given a post that it would have to delete after a block.
@@ -252,6 +269,15 @@ func (r *Reader) Visits() bool {
 	info := Of(r.v)
 	return OpenToStrangers(info) && info.DissolvedAt == 0 && !Bans.Has(r.v, pb.BanKey{User: r.who.Number})
 }
+
+// Meets reports whether no block hides the person and somebody else from each other. Only in a tribe and in comments does a
+// block do that. Moderators read posts past a block, but that gives them nothing else.
+func (r *Reader) Meets(userID string) bool {
+	return !ReadOneByOne(r.v) || userID == "" || userID == r.who.User || r.who.IsTenant() || r.shownBy(userID, pb.Readers_MEMBERS)
+}
+
+// Weary reports whether a list of people must end its page, because so many have been asked.
+func (r *Reader) Weary() bool { return r.Asked() >= metAtOnce }
 
 // shownBy asks an author. Without an answer, nothing is shown.
 func (r *Reader) shownBy(author string, kind pb.Readers_Kind) bool {

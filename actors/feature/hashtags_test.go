@@ -45,9 +45,10 @@ func TestNoCursorTellsWhichHashtagAHiddenPostHas(t *testing.T) {
 	}
 }
 
-func TestThePagesOfAHashtagLeadThroughALongLog(t *testing.T) {
-	d := newDiscussion(t, 2)
+func TestThePagesOfHashtagsAlbumsAndFilesLeadThroughALongLog(t *testing.T) {
+	d := newGallery(t, 2)
 	d.limit("step_reads", 2000)
+	d.postFor(d.people[0], d.picture(d.people[0]), pb.Readers_MEMBERS)
 	first := d.tags(d.people[0], "#caves", pb.Readers_MEMBERS)
 	for range 8200 {
 		d.tags(d.people[0], "#caves", pb.Readers_ONLY_ME)
@@ -55,6 +56,14 @@ func TestThePagesOfAHashtagLeadThroughALongLog(t *testing.T) {
 	last := d.tags(d.people[0], "#caves", pb.Readers_MEMBERS)
 	if got, want := fmt.Sprint(d.pagesOf(d.people[1], "caves")), fmt.Sprintf("[[%d]%s [%d]]", last, entity.Cursor(4096), first); got != want {
 		t.Errorf("the pages are %s, want %s", got, want)
+	}
+	albums, files := &pb.ListAlbumsResponse{}, &pb.SharedFilesResponse{}
+	for page := range 2 {
+		albums = do[*pb.ListAlbumsResponse](d.server, d.people[1], "Albums.List", &pb.ListAlbumsRequest{ConversationId: d.tribe, Cursor: albums.Cursor})
+		files = do[*pb.SharedFilesResponse](d.server, d.people[1], "Files.Shared", &pb.SharedFilesRequest{ConversationId: d.tribe, Before: files.Before})
+		if more := page == 0; len(albums.Albums) != page || len(files.Events) != page || (albums.Cursor != "") != more || (files.Before != 0) != more {
+			t.Errorf("page %d has %v and %v, want an empty page and then the last one", page, albums, files)
+		}
 	}
 }
 

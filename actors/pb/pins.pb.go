@@ -340,7 +340,7 @@ func (x *ListPinsResponse) GetMore() bool {
 type PinItem struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Message       *Event                 `protobuf:"bytes,1,opt,name=message,proto3" json:"message,omitempty"`
-	By            string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`  // User id of the member who pinned it; empty if members do not see each other.
+	By            string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`  // User id of the member who pinned it; empty in a tribe, and if members do not see each other.
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -67,7 +67,7 @@ func (a album) mayAdd(v entity.Viewer) error {
 	switch {
 	case me == nil:
 		return entity.Errorf(entity.Denied, "only members can add to an album")
-	case !a.Shared && !a.made():
+	case !a.Shared && !a.made(), a.Moderates && !a.reader.Meets(a.post.By): // A moderator reads it past a block, but only to moderate it.
 		return entity.Errorf(entity.Denied, "only whoever has made this album can add to it")
 	}
 	return cmp.Or(conversation.RequireRight(v, me, pb.Right_ADD_TO_ALBUMS), conversation.RequireUndenied(v, me, pb.Right_SEND))

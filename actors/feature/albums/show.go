@@ -17,9 +17,9 @@ const (
 	// previewItems is two rows of three. They are chosen among previewAmong items.
 	previewItems = 6
 	previewAmong = 12
-	// judgedAtOnce bounds the albums and items of which one query asks who may see them. Each may take three of its query_asks.
+	// judgedAtOnce bounds the items of which one query asks who may see them. Each may take three of its query_asks.
 	judgedAtOnce = 60
-	// readAtOnce is the number of rows after which List takes no further album. The smallest step_reads has room for the largest one then.
+	// readAtOnce is the number of rows after which List takes no further album.
 	readAtOnce = 800
 )
 
@@ -32,30 +32,36 @@ func list(v *entity.View, req *pb.ListAlbumsRequest) (*pb.ListAlbumsResponse, er
 	if !conversation.HasPosts(v) || reader.Member() == nil && !reader.Visits() || req.About != 0 && !reads(v, reader, req.About) {
 		return resp, nil
 	}
+	before = min(cmp.Or(before, math.MaxUint64), v.Head().Seq+1)
+	from := conversation.StretchBefore(v, before)
+	v.Unlimited(func() { fill(v, reader, resp, req.About, from, before, limit) })
+	if resp.Cursor == "" && from > req.About {
+		resp.Cursor = entity.Cursor(from)
+	}
+	return resp, nil
+}
+
+// fill adds the albums in [from, before) to a page. Only those that the caller reads decide where it ends.
+func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListAlbumsResponse, about, from, before uint64, limit int) {
 	rows, bytes := 0, 0
-	for key, row := range albums.ScanBefore(v, pb.AlbumSettingsKey{Seq: cmp.Or(before, math.MaxUint64)}) {
-		if key.Seq <= req.About {
-			break
+	for key, row := range albums.ScanBefore(v, pb.AlbumSettingsKey{Seq: before}) {
+		if key.Seq < from || key.Seq <= about {
+			return
 		}
-		if rows += 3; rows > readAtOnce || reader.Asked()+previewAmong > judgedAtOnce {
-			resp.Cursor = entity.Cursor(key.Seq + 1)
-			break
-		}
-		if req.About != 0 && row.About != req.About {
+		if about != 0 && row.About != about {
 			continue
 		}
 		a, ok := read(v, reader, key.Seq)
 		if !ok {
 			continue
 		}
-		if len(resp.Albums) == limit || bytes > entity.MaxPageBytes/2 {
+		if len(resp.Albums) == limit || rows > readAtOnce || bytes > entity.MaxPageBytes/2 {
 			resp.Cursor = entity.Cursor(key.Seq + 1)
-			break
+			return
 		}
 		view, looked := a.view(v)
 		resp.Albums, rows, bytes = append(resp.Albums, view), rows+looked, bytes+entity.Weight(view)
 	}
-	return resp, nil
 }
 
 func reads(v entity.Viewer, reader *conversation.Reader, seq uint64) bool {

@@ -2,6 +2,7 @@ package files
 
 import (
 	"cmp"
+	"iter"
 	"math"
 	"slices"
 
@@ -181,25 +182,50 @@ func shared(v *entity.View, req *pb.SharedFilesRequest) (*pb.SharedFilesResponse
 	}
 	resp, reach := &pb.SharedFilesResponse{}, v.Reach(v.Caller())
 	limit := min(int(cmp.Or(req.Limit, sharedPage)), conversation.HistoryPage.Of(v))
-	looked, bytes := 0, 0
-	for _, in := range slices.Backward(reach.Intervals) { // What lies between them must not even show in `before`.
-		before := min(cmp.Or(req.Before, math.MaxUint64), cmp.Or(in.Through, v.Head().Seq)+1)
-		for key, row := range attached.ScanBefore(v, pb.AttachedKey{Seq: before}) {
-			if key.Seq < in.From {
-				break
-			}
-			if looked++; looked <= lookedAtOnce && !reach.Allows(key.Seq) {
-				continue // Nor must a hidden post.
-			}
-			if looked > lookedAtOnce || len(resp.Events) == limit || bytes > entity.MaxPageBytes/2 {
-				resp.Before = key.Seq + 1
-				return resp, nil
-			}
-			if _, message, err := conversation.MessageWithin(v, key.Seq, reach); err == nil && message.Content != nil && row.Until == 0 {
-				event := v.Visible(v.Event(key.Seq), reach).Wire()
-				resp.Events, bytes = append(resp.Events, event), bytes+entity.Weight(event)
+	before := min(cmp.Or(req.Before, math.MaxUint64), reach.Last(v.Head().Seq)+1)
+	if !conversation.HasPosts(v) && !conversation.IsThread(v) {
+		fill(v, reach, resp, filed(v, reach, 0, before), limit, lookedAtOnce)
+		return resp, nil
+	}
+	from := conversation.StretchBefore(v, before)
+	v.Unlimited(func() { fill(v, reach, resp, filed(v, reach, from, before), limit, math.MaxInt) })
+	if resp.Before == 0 && len(reach.Intervals) > 0 && from > reach.Intervals[0].From {
+		resp.Before = from
+	}
+	return resp, nil
+}
+
+// filed yields the messages with files in [from, before), the latest first. What lies between the intervals of the
+// reach must not even show in a cursor.
+func filed(v *entity.View, reach entity.Reach, from, before uint64) iter.Seq2[uint64, *pb.Attached] {
+	return func(yield func(uint64, *pb.Attached) bool) {
+		for _, in := range slices.Backward(reach.Intervals) {
+			for key, row := range attached.ScanBefore(v, pb.AttachedKey{Seq: min(before, cmp.Or(in.Through, v.Head().Seq)+1)}) {
+				if key.Seq < max(from, in.From) {
+					break
+				}
+				if !yield(key.Seq, row) {
+					return
+				}
 			}
 		}
 	}
-	return resp, nil
+}
+
+// fill adds the messages that the caller may see to a page. It looks at so many at most.
+func fill(v *entity.View, reach entity.Reach, resp *pb.SharedFilesResponse, all iter.Seq2[uint64, *pb.Attached], limit, most int) {
+	looked, bytes := 0, 0
+	for seq, row := range all {
+		if looked++; looked <= most && !reach.Allows(seq) {
+			continue // Also when the page is full: its cursor would say that a hidden post has files.
+		}
+		if looked > most || len(resp.Events) == limit || bytes > entity.MaxPageBytes/2 {
+			resp.Before = seq + 1
+			return
+		}
+		if _, message, err := conversation.MessageWithin(v, seq, reach); err == nil && message.Content != nil && row.Until == 0 {
+			event := v.Visible(v.Event(seq), reach).Wire()
+			resp.Events, bytes = append(resp.Events, event), bytes+entity.Weight(event)
+		}
+	}
 }

@@ -85,7 +85,7 @@ func part(tx *entity.Tx, req *pb.PartRequest) (*pb.PartResponse, error) {
 		guest, organiser := pair[0], pair[1]
 		reader := conversation.ReaderOf(tx, tx.Person(guest.UserId))
 		for _, d := range answeredBy(tx, guest.Number, false) {
-			if post := tx.Event(d.of.seq); d.of.Organiser == organiser.Number && post != nil && !reader.Reads(post) {
+			if post := tx.Event(d.of.seq); d.of.Organiser == organiser.Number && post != nil && !(reader.Reads(post) && d.of.welcomes(tx, reader)) {
 				d.giveBack(tx, guest.Number)
 			}
 		}

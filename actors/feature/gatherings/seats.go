@@ -78,12 +78,19 @@ func answerable(tx *entity.Tx, me *pb.Member, req *pb.AnswerGatheringRequest) (d
 		return date{}, entity.Errorf(entity.Invalid, "only somebody who is going can bring guests")
 	case !declines && conversation.Of(tx).Frozen:
 		return date{}, entity.Errorf(entity.Denied, "this tribe was dissolved: you can only give back your seat")
+	case !declines && !g.welcomes(tx, conversation.ReaderOf(tx, tx.Caller())):
+		return date{}, entity.Errorf(entity.Denied, "you cannot take part in this gathering")
 	case req.State == pb.Attendance_GOING && g.address(tx) != "" && !mayBeLed(tx, conversation.Name(tx, g.Organiser)):
 		return date{}, entity.Errorf(entity.Denied, "minors can only go to an address that a moderator or somebody whom they know has given")
 	case req.State == 0: // Also for what is over: it is their own record.
 		return g.date(req.Date)
 	}
 	return g.dateToCome(tx, req.Date)
+}
+
+// welcomes reports whether somebody who reads a gathering may also come. A moderator reads it past a block, to moderate it.
+func (g gathering) welcomes(v entity.Viewer, reader *conversation.Reader) bool {
+	return reader.Meets(conversation.Name(v, g.Organiser))
 }
 
 // decide returns what somebody gets who has an answer, or none, and gives a new one. It is nil if they take it back.

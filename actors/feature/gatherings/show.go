@@ -63,7 +63,7 @@ func (d date) show(v *entity.View, reader *conversation.Reader, post *entity.Eve
 	}
 	// A seat on a date that is over does not show where the next ones are.
 	seated := item.Mine.GetState() == pb.Attendance_GOING || item.Mine != nil && entity.Planted(v, entity.AddressForAll)
-	if item.Organises || item.HasAddress && seated && d.comes(v) && mayBeLed(v, post.By) {
+	if item.Organises || item.HasAddress && seated && d.comes(v) && g.welcomes(v, reader) && mayBeLed(v, post.By) {
 		item.Address = address
 	}
 	return item

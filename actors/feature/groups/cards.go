@@ -27,15 +27,17 @@ func getMembers(v *entity.View, req *pb.GetGroupMembersRequest) (*pb.GetGroupMem
 	if len(req.UserIds) > maxCardsAtOnce {
 		return nil, entity.Errorf(entity.TooLarge, "at most %d members can be read at a time", maxCardsAtOnce)
 	}
-	resp, moderator := &pb.GetGroupMembersResponse{}, seesSanctions(v, me)
+	resp, moderator, reader := &pb.GetGroupMembersResponse{}, seesSanctions(v, me), conversation.ReaderOf(v, v.Caller())
 	for i, id := range req.UserIds {
 		m, here := conversation.Member(v, id)
 		if !here || slices.Contains(req.UserIds[:i], id) || m.Number != me.Number && !conversation.SeesMembers(v, me) && !conversation.SeesMembers(v, m) {
 			continue
 		}
-		row, _ := conversation.Attributes.Get(v, pb.MemberAttributesKey{Member: m.Number})
 		card := cardOf(v, m, moderator || m.Number == me.Number)
-		card.Attributes, card.Outranked = row.CloneVT().GetAttributes(), conversation.Outranks(v, me, m)
+		card.Outranked = conversation.Outranks(v, me, m)
+		if row, ok := conversation.Attributes.Get(v, pb.MemberAttributesKey{Member: m.Number}); ok && (moderator || reader.Meets(id)) {
+			card.Attributes = row.CloneVT().Attributes
+		}
 		resp.Members = append(resp.Members, card)
 	}
 	return resp, nil

@@ -101,7 +101,7 @@ func list(v *entity.View, req *pb.ListPinsRequest) (*pb.ListPinsResponse, error)
 			continue
 		}
 		item := &pb.PinItem{Message: v.Visible(message, reach).Wire(), At: rows[seq].At}
-		if conversation.SeesMembers(v, me) {
+		if conversation.SeesMembers(v, me) && !conversation.ReadOneByOne(v) { // As in the event.
 			item.By = conversation.Name(v, rows[seq].By)
 		}
 		if bytes += entity.Weight(item); bytes > entity.MaxPageBytes && len(resp.Pins) > 0 {

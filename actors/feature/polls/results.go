@@ -1,6 +1,7 @@
 package polls
 
 import (
+	"cmp"
 	"slices"
 
 	"kith/actors/conversation"
@@ -13,23 +14,36 @@ import (
 const maxListed = 16
 
 func list(v *entity.View, req *pb.ListPollsRequest) (*pb.ListPollsResponse, error) {
-	me, err := conversation.RequireReader(v)
-	if err != nil {
-		return nil, err
-	}
 	if len(req.Seqs) > maxListed {
 		return nil, entity.Errorf(entity.TooLarge, "at most %d polls can be requested at a time", maxListed)
 	}
+	reader := conversation.ReaderOf(v, v.Caller())
+	visits := reader.Member() == nil && reader.Visits()
+	me, err := conversation.RequireReader(v)
 	resp, reach := &pb.ListPollsResponse{}, v.Reach(v.Caller())
 	for _, seq := range req.Seqs {
-		if poll, ok := polls.Get(v, pb.PollKey{Seq: seq}); ok && reach.Allows(seq) {
+		switch poll, ok := polls.Get(v, pb.PollKey{Seq: seq}); {
+		case !ok:
+		case visits && isPublic(v, reader, seq):
+			resp.Polls = append(resp.Polls, show(v, cmp.Or(me, &pb.Member{}), entity.Everything, seq, poll))
+		case err == nil && reach.Allows(seq):
 			resp.Polls = append(resp.Polls, show(v, me, reach, seq, poll))
 		}
+	}
+	if len(resp.Polls) == 0 && err != nil { // A visitor must not learn that somebody has a page.
+		return nil, err
 	}
 	return resp, nil
 }
 
-// show returns a poll as a member sees it. Current members see the current result, even if
+// isPublic reports whether a poll is a post that a visitor reads like everybody, and not as its author.
+func isPublic(v *entity.View, reader *conversation.Reader, seq uint64) bool {
+	row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: seq})
+	post := v.Event(seq)
+	return row.GetKind() == pb.Readers_PUBLIC && post != nil && reader.Reads(post)
+}
+
+// show returns a poll as a reader sees it. Current members see the current result, even if
 // others voted while they were away. People who have left see no result that changed
 // afterwards.
 func show(v *entity.View, me *pb.Member, reach entity.Reach, seq uint64, poll *pb.Poll) *pb.PollItem {
@@ -71,14 +85,15 @@ func voters(v *entity.View, req *pb.PollVotersRequest) (*pb.PollVotersResponse, 
 	}
 	page := pb.PollVoteKey{Seq: req.Seq, Member: uint32(from)}
 	resp, last, looked := &pb.PollVotersResponse{}, uint32(0), 0
+	reader := conversation.ReaderOf(v, v.Caller())
 	for key, vote := range votes.ScanAfter(v, pb.PollVoteBySeq(req.Seq), page) {
-		if looked++; looked > limit {
+		if looked++; looked > limit || reader.Weary() {
 			resp.Cursor = entity.Cursor(uint64(last))
 			break
 		}
 		last = key.Member
-		if req.Option == 0 || slices.Contains(vote.Options, req.Option) {
-			resp.Voters = append(resp.Voters, &pb.PollVoter{UserId: conversation.Name(v, last), Options: vote.Options})
+		if id := conversation.Name(v, last); (req.Option == 0 || slices.Contains(vote.Options, req.Option)) && reader.Meets(id) {
+			resp.Voters = append(resp.Voters, &pb.PollVoter{UserId: id, Options: vote.Options})
 		}
 	}
 	return resp, nil

@@ -45,8 +45,6 @@ const (
 	maxPage   = 50
 	// lookedAtOnce bounds the posts that one query looks at to find those for its reader.
 	lookedAtOnce = 200
-	// A page of the posts with a hashtag goes back through taggedSeqs events of the log at least, and twice as many at most.
-	taggedSeqs = 4096
 )
 
 func ofPerson(v *entity.View, req *pb.PostsOfPersonRequest) (*pb.ListPostsResponse, error) {
@@ -67,10 +65,9 @@ func list(v *entity.View, req *pb.ListPostsRequest) (*pb.ListPostsResponse, erro
 		fill(v, reader, resp, candidates(v, reader.Member() != nil, before), limit, lookedAtOnce)
 		return resp, nil
 	}
-	// Where such a page ends must not depend on how many hidden posts have the hashtag: a second account could write all but one of them.
-	from := (max(1, (before-1)/taggedSeqs) - 1) * taggedSeqs
+	from := conversation.StretchBefore(v, before)
 	v.Unlimited(func() { fill(v, reader, resp, withHashtag(v, req.Hashtag, from, before), limit, math.MaxInt) })
-	if resp.Cursor == "" && from > conversation.Of(v).Begins {
+	if resp.Cursor == "" && from != 0 {
 		resp.Cursor = entity.Cursor(from)
 	}
 	return resp, nil

@@ -287,15 +287,15 @@ func actors(v *entity.View, req *pb.ReactionActorsRequest) (*pb.ReactionActorsRe
 		return nil, err
 	}
 	resp, reach := &pb.ReactionActorsResponse{}, v.Reach(v.Caller())
-	last, looked := uint32(0), 0
+	reader, last, looked := conversation.ReaderOf(v, v.Caller()), uint32(0), 0
 	for key, r := range conversation.Reactions.ScanAfter(v, pb.ReactionBySeq(req.Seq), pb.ReactionKey{Seq: req.Seq, Member: uint32(after)}) {
-		if looked++; looked > limit {
+		if looked++; looked > limit || reader.Weary() {
 			resp.Cursor = entity.Cursor(uint64(last))
 			break
 		}
 		last = key.Member
-		if reach.Covers(r.Seq) && (req.Emoji == "" || slices.Contains(r.Emoji, usual(req.Emoji))) {
-			resp.Actors = append(resp.Actors, &pb.ReactionActor{UserId: conversation.Name(v, last), Emoji: r.Emoji, At: r.At})
+		if id := conversation.Name(v, last); reach.Covers(r.Seq) && (req.Emoji == "" || slices.Contains(r.Emoji, usual(req.Emoji))) && reader.Meets(id) {
+			resp.Actors = append(resp.Actors, &pb.ReactionActor{UserId: id, Emoji: r.Emoji, At: r.At})
 		}
 	}
 	return resp, nil

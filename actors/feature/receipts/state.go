@@ -22,9 +22,19 @@ func glance(v *entity.View, req *pb.GlanceRequest) (*pb.GlanceResponse, error) {
 	return resp, nil
 }
 
-// lastAt returns the time of the last message that a member may read, or 0.
+// lastAt returns the time of the last message that a member may read, or 0. A post for fewer counts only for its author,
+// because a list of dialogs asks nobody who reads it.
 func lastAt(v *entity.View, m *pb.Member) int64 {
 	head, reach := v.Head(), entity.Reach{Intervals: m.Readable}
+	if conversation.HasPosts(v) {
+		reach.Hidden = func(seq uint64) bool {
+			if !conversation.ForFewer(v, seq) {
+				return false
+			}
+			post := v.Event(seq)
+			return post == nil || post.By != m.UserId
+		}
+	}
 	switch {
 	case head.Message == 0:
 		return 0

@@ -13,10 +13,19 @@ import { textOf } from '../tribes/post.tsx';
 import { actions, howMany, Picture, touches, type Album } from './parts.tsx';
 import { say } from './words.ts';
 
+/** In a long log a page can be empty. So many are asked for at once: more for the albums of a gathering, which have no button for that. */
+const [emptyPages, emptyPagesAbout] = [4, 25];
+
+async function nextAlbums(which: ListAlbumsRequest) {
+  let page = await call('Albums.List', which);
+  for (let left = which.about ? emptyPagesAbout : emptyPages; --left && page.cursor && !page.albums?.length;) page = await call('Albums.List', { ...which, cursor: page.cursor });
+  return page;
+}
+
 /** useAlbums does not follow a large tribe, where thousands would ask at each new picture. */
 function useAlbums(conversation_id: number, which?: Partial<ListAlbumsRequest>) {
   return useListed(
-    (cursor) => call('Albums.List', { conversation_id, cursor, ...which }), (page) => page.albums?.map((album) => ({ ...album, conversation_id }) as Album),
+    (cursor) => nextAlbums({ conversation_id, cursor, ...which }), (page) => page.albums?.map((album) => ({ ...album, conversation_id }) as Album),
     (event) => touches(conversation_id)(event) && !(event.conversation && dialog(conversation_id)?.info?.large),
   );
 }

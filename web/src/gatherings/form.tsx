@@ -168,7 +168,7 @@ const Count = ({ name, hint, least, most: max, none, now, set }: { name: string;
 const WhereAndWho = ({ now, set }: Part<Fields>) => (
   <>
     <h3>{say.where}</h3>
-    <div><Text name="address" now={now} set={set} /><p class="small faint hint">{say.addressForSeated}</p></div>
+    <div><Text name="address" now={now} set={set} /><p class="small faint hint">{say.addressHint}</p></div>
     <Area now={now} set={set} />
     <h3>{say.who}</h3>
     <ul class="rows">

@@ -26,7 +26,7 @@ export function Poll({ dialog: d, message }: { dialog: Dialog; message: Message 
   const { options = [], mine = [], quiz, solution } = poll;
   const { voters = 0, votes = [] } = poll.result ?? {};
   const told = !quiz || mine.length > 0 || over; // A quiz keeps its result to itself until one has answered.
-  const fixed = !known || over || (quiz && mine.length > 0);
+  const fixed = !known || !d.info || over || (quiz && mine.length > 0);
   return (
     <div class="poll" role="group" aria-label={kindOf(poll)}>
       <b class="ask" dir="auto">{pollOf(body)}</b>
@@ -63,7 +63,7 @@ export const asMessage = (content: Content, at: number) => ({ type: 'MessageSent
 function Foot({ dialog: d, message, poll, over }: { dialog: Dialog; message: Message; poll: PollItem; over: boolean }) {
   const voters = poll.result?.voters ?? 0;
   const ends = over ? t.pollClosed : poll.closes_at ? t.closesAt(ahead(poll.closes_at)) : '';
-  const open = voters > 0 && !poll.anonymous && (!hasPosts(d) || isAdmin(d));
+  const open = voters > 0 && !poll.anonymous && d.info && (!hasPosts(d) || isAdmin(d));
   return (
     <span class="foot">
       {open ? <button class="value" tabIndex={-1} onClick={() => void openWho('votes', d, message)}>{t.votes(voters)}</button> : voters ? t.votes(voters) : poll.seq || !message.seq ? t.noVotes : '…'}

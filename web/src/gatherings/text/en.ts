@@ -29,6 +29,7 @@ export const en = {
   noFix: 'The browser does not say where you are.',
   addressWithSeat: 'You get the address with your seat',
   addressForSeated: 'Only people with a seat see the address',
+  addressHint: 'Only people with a seat see the address. Any member who sees the event can take a free seat, and give it back unnoticed',
 
   // Who
   going: plural('en', { other: '# going' }),

@@ -27,6 +27,7 @@ export const zh: Words = {
   noFix: '浏览器没有提供你的位置。',
   addressWithSeat: '获得名额后可见地址',
   addressForSeated: '只有获得名额的人能看到地址',
+  addressHint: '只有获得名额的人能看到地址。任何能看到活动的成员都可以占用空余名额，再悄悄退回',
 
   // Who
   going: chinese('# 人参加'),
