@@ -31,7 +31,7 @@ import { isAssistant, isMuted } from './store/dialog.ts';
 import { dialogs, me, nameOf, person, tribes, unread } from './store/state.ts';
 import { start } from './store/sync.ts';
 import { language, number, preferred, speak, t } from './text/index.ts';
-import { activity } from './tribes/activity.ts';
+import { unreadNotices } from './tribes/activity.ts';
 
 /** Where the server has said that it offers no people nearby, their address is like an unknown one. */
 const unoffered = computed(() => Boolean(nearby.value) && !offered.value);
@@ -72,7 +72,7 @@ function Rail() {
       <a class="go" href="#/" aria-current={here(at === 'chats' || at === 'chat')}><Icon name="chats" /><span>{t.chats}</span>
         {unread.value > 0 && <span class="badge">{number(unread.value)}<span class="sr"> {t.unreadWord}</span></span>}</a>
       <a class="go" href={toTribe()} aria-current={here(at === 'tribes')}><Icon name="tribes" /><span>{t.tribes}</span>
-        {(tribes.value.some((d) => d.state?.unread && !isMuted(d)) || activity.value.some((n) => n.unread)) && <span class="badge dot"><span class="sr"> {t.unreadWord}</span></span>}</a>
+        {(tribes.value.some((d) => d.state?.unread && !isMuted(d)) || unreadNotices() > 0) && <span class="badge dot"><span class="sr"> {t.unreadWord}</span></span>}</a>
       <a class="go" href={toPerson()} aria-current={here(at === 'people')}><Icon name="people" /><span>{t.people}</span>
         {asked > 0 && <span class="badge">{number(asked)}<span class="sr"> {t.requests}</span></span>}</a>
       <a class="go" href={toAsk()} aria-current={here(at === 'ask')}><Icon name="ask" /><span>{t.ask}</span></a>

@@ -320,3 +320,31 @@ story('a notice and a reminder lead to their comment, and the keyboard keeps its
   await focused(album);
   assert.equal(new URL(ann.page.url()).hash, `#/t/${conversation_id}/albums`);
 });
+
+story('a visitor reads a public poll, and a hidden tribe is in no list', async (world) => {
+  const [ann, bob] = await Promise.all([world.reader('Ann'), world.person('Bob')]);
+  const conversation_id = await world.tribe({ name: `Shelter ${world.number}`, visibility: 'PUBLIC' }, ann);
+  const { seq } = await ann.call('Polls.Create', { request_id: 'poll', conversation_id, question: 'When?', options: ['Monday', 'Friday'], readers: { kind: 'PUBLIC' } });
+  await ann.call('Polls.Vote', { request_id: 'vote', conversation_id, seq, options: [2] });
+  await goes(bob, `#/t/${conversation_id}`);
+  await post(bob, 'When?').getByText('1 vote').waitFor();
+  await post(bob, 'When?').getByRole('button', { name: 'Monday', disabled: true }).waitFor();
+  await world.pictured(bob, 'tribes-visited-poll');
+
+  await button(bob, 'Join').click();
+  await post(bob, 'When?').getByRole('button', { name: 'Monday', disabled: false }).waitFor();
+  await button(bob, 'Favourite').click();
+  await ann.says(conversation_id, '', { content: { text: { text: '@Bob', entities: [{ type: 'mention', length: 4, value: bob.id }] } } });
+  const marked = bob.page.getByRole('link', { name: /^Tribes\s+unread/ });
+  await until(1, async () => (await bob.call('Notices.List', {})).notices?.length);
+  await marked.waitFor();
+  await visits(bob, 'Settings');
+  await bob.page.getByRole('switch', { name: 'Hide it from my lists' }).check();
+  await world.pictured(bob, 'tribes-hide');
+  await gone(marked);
+  for (const [list, nothing] of [['activity', 'Nothing new'], ['favourites', 'No favourites yet']]) {
+    await goes(bob, `#/t/${list}`);
+    await bob.page.getByRole('heading', { name: nothing }).waitFor();
+  }
+  assert.equal(await bob.page.getByText('Shelter').count(), 0);
+});

@@ -35,8 +35,23 @@ func recommend(tx *entity.Tx, req *pb.RecommendRequest) (*pb.RecommendResponse, 
 	for _, row := range dismissed.Scan(tx, nil) {
 		ask.Dismissed = append(ask.Dismissed, row)
 	}
+	ask.Dismissed = append(ask.Dismissed, hiddenTribes(tx)...)
 	spend(tx)
 	return entity.Ask[*pb.RecommendResponse](tx, ask)
+}
+
+// hiddenTribes returns the tribes that the user has hidden. They count as dismissed, because a reason would put their names on the screen.
+func hiddenTribes(v entity.Viewer) (all []*pb.Dismissed) {
+	left := maxOwnTribes
+	for key := range user.Tribes.Scan(v, nil) {
+		if left--; left < 0 {
+			break
+		}
+		if d, _ := user.Dialogs.Get(v, pb.DialogKey(key)); d.GetSettings().GetHidden() {
+			all = append(all, &pb.Dismissed{ConversationId: key.Conversation})
+		}
+	}
+	return all
 }
 
 func requireConsent(tx *entity.Tx) error {
@@ -120,7 +135,11 @@ func (p *picking) leads(district string) (all []*lead) {
 	own, _ := entity.Ask[*pb.ListTribesResponse](p, &pb.ListTribesRequest{Limit: maxOwnTribes}) // Without an answer there are fewer reasons.
 	shared := map[string]int{}
 	for _, card := range own.GetTribes() {
-		p.passed[pb.DismissedKey{Conversation: card.ConversationId}] = true
+		key := pb.DismissedKey{Conversation: card.ConversationId}
+		if p.passed[key] {
+			continue
+		}
+		p.passed[key] = true
 		t, _ := entity.Ask[*pb.GetTribeResponse](p, &pb.GetTribeRequest{ConversationId: card.ConversationId}) // Likewise.
 		for _, tag := range t.GetTags() {
 			shared[tag]++

@@ -284,7 +284,8 @@ export interface Methods {
   'Dialogs.SetArchived': [SetArchivedRequest, SetArchivedResponse];
   /**
    * SetHidden hides a dialog from the caller's own list, until they ask for the hidden ones. This
-   * helps against somebody who looks at the screen, and against nothing else.
+   * helps against somebody who looks at the screen, and against nothing else. Notices, favourites and other lists
+   * of the caller still have the ids of hidden tribes and pages: leave these out on the screen.
    */
   'Dialogs.SetHidden': [SetHiddenRequest, SetHiddenResponse];
   /** SetDraft saves what the caller has begun to write, for all their devices. */
@@ -736,11 +737,11 @@ export interface Methods {
   'Polls.Vote': [PollVoteRequest, PollVoteResponse];
   /** Close ends the voting. The caller must be its author, or have the right DELETE_MESSAGES. */
   'Polls.Close': [ClosePollRequest, ClosePollResponse];
-  /** List returns polls with their results and the caller's own votes. */
+  /** List returns polls with their results and the caller's own votes. Somebody who is no member gets the public ones. */
   'Polls.List': [ListPollsRequest, ListPollsResponse];
   /**
    * Voters lists who voted for what. It is refused if the poll is anonymous, and for the
-   * subscribers of a channel.
+   * subscribers of a channel. In a tribe, a block hides two people from each other.
    */
   'Polls.Voters': [PollVotersRequest, PollVotersResponse];
   /** SetStatus sets the status text that others see with the caller's presence. */
@@ -3193,7 +3194,7 @@ export interface ListCommentsRequest {
 export interface ListCommentsResponse {
   comments?: CommentItem[];
   cursor?: string;
-  /** 0: the thread does not exist yet; see Open. */
+  /** 0: there are no comments; see Open. */
   thread_id?: number;
   /** Comments and replies in the thread. */
   total?: number;
@@ -3340,7 +3341,7 @@ export type Audience =
   /** The default of the act. */
   | 'AUDIENCE_UNSPECIFIED'
   | 'EVERYBODY'
-  /** Also people with whom the person shares a conversation that both can see, and in which the person takes part. */
+  /** Also people with whom the person shares a conversation that both can see, and in which the person takes part, but not an open tribe. */
   | 'ACQUAINTED'
   /** Also people whom the person has saved as contacts. */
   | 'CONTACTS'
@@ -6258,7 +6259,7 @@ export interface ListPinsResponse {
 
 export interface PinItem {
   message?: Event;
-  /** User id of the member who pinned it; empty if members do not see each other. */
+  /** User id of the member who pinned it; empty in a tribe, and if members do not see each other. */
   by?: string;
   /** Unix milliseconds. */
   at?: number;

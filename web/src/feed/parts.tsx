@@ -3,7 +3,7 @@
 import { Icon } from '../look/icons.tsx';
 import { toTribe } from '../route.ts';
 import { t } from '../text/all.ts';
-import { activity } from '../tribes/activity.ts';
+import { unreadNotices } from '../tribes/activity.ts';
 import { offeredStreams, type Stream } from '../tribes/tribes.tsx';
 import { say as ofTribes } from '../tribes/words.ts';
 import './feed.css';
@@ -15,6 +15,6 @@ export const Top = ({ at }: { at: Stream }) => (
     <nav class="tabs grow" aria-label={t.whatToShow}>
       {offeredStreams().map((to) => <a key={to} href={toTribe(to)} aria-current={to === at ? 'page' : undefined}>{ofTribes.streams[to]}</a>)}
     </nav>
-    <a class="icon to-all" href={toTribe('all')} aria-label={ofTribes.yourTribes} title={ofTribes.yourTribes}><Icon name="tribes" />{activity.value.some((n) => n.unread) && <span class="badge dot" />}</a>
+    <a class="icon to-all" href={toTribe('all')} aria-label={ofTribes.yourTribes} title={ofTribes.yourTribes}><Icon name="tribes" />{unreadNotices() > 0 && <span class="badge dot" />}</a>
   </header>
 );

@@ -8,6 +8,7 @@ import { Icon } from '../look/icons.tsx';
 import { toTribe } from '../route.ts';
 import { serverNow } from '../store/time.ts';
 import { format, t } from '../text/all.ts';
+import { unhidden } from '../tribes/activity.ts';
 import { useAsked, useListed } from '../tribes/asked.ts';
 import { later, Nothing, type Rights } from '../tribes/parts.tsx';
 import { NextGathering } from './card.tsx';
@@ -85,7 +86,7 @@ export function MyEvents() {
   return (
     <>
       <p class="acts at-end"><Subscribe tribe={0} /></p>
-      <Agenda all={all} away><Nothing icon="event" title={say.noneOfMine} says={say.noneOfMineSays} /></Agenda>
+      <Agenda all={all && unhidden(all)} away><Nothing icon="event" title={say.noneOfMine} says={say.noneOfMineSays} /></Agenda>
       {all?.length === longestPage && <p class="small faint">{say.onlyFirst(longestPage)}</p>}
     </>
   );

@@ -21,15 +21,20 @@ export function Modes({ dialog: d }: { dialog: Dialog }) {
     show({ protected: on || others, protected_by_me: on && Boolean(d.peer) });
     post('Modes.SetProtected', { conversation_id, on }).then(soon, soon); // The other person may still want it.
   };
-  const hide = (hidden: boolean) => {
-    change(conversation_id, (old) => ({ ...old, settings: { ...old.settings, hidden, ...(hidden && { pinned: 0 }) } }));
-    post('Dialogs.SetHidden', { conversation_id, hidden }).catch(soon);
-  };
   return (
     <>
       {info && !hasPosts(d) && <Switch name={t.discreet} hint={t.discreetSays} on={Boolean(info.discreet)} set={discreet} />}
       {info && (d.peer || moderates(d, 'CHANGE_SETTINGS')) && <Switch name={t.protect} hint={others ? t.protectedByOther : t.protectSays} on={Boolean(d.peer ? info.protected_by_me : info.protected)} set={protect} />}
-      {d.side !== 'ASKED' && <Switch name={t.hide} hint={t.hideSays} on={Boolean(d.settings?.hidden)} set={hide} />}
+      {d.side !== 'ASKED' && <Hide dialog={d} name={t.hide} />}
     </>
   );
+}
+
+export function Hide({ dialog: d, name }: { dialog: Dialog; name: string }) {
+  const conversation_id = d.conversation_id!;
+  const hide = (hidden: boolean) => {
+    change(conversation_id, (old) => ({ ...old, settings: { ...old.settings, hidden, ...(hidden && { pinned: 0 }) } }));
+    post('Dialogs.SetHidden', { conversation_id, hidden }).catch(soon);
+  };
+  return <Switch name={name} hint={t.hideSays} on={Boolean(d.settings?.hidden)} set={hide} />;
 }

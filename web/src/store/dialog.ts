@@ -37,7 +37,7 @@ function counted(state: DialogState, event: Event, me: string, group: boolean): 
 
 /** Places are the lists in which a dialog can be. A request stands apart until the person accepts it, and a hidden chat until they ask for it. */
 export type Place = 'chats' | 'archive' | 'requests' | 'hidden' | 'tribes' | 'threads';
-export const placeOf = (d: Dialog): Place => (d.info?.type === 'TRIBE' ? 'tribes' : d.info?.type === 'THREAD' ? 'threads' : d.side === 'ASKED' ? 'requests' : d.settings?.hidden ? 'hidden' : d.settings?.archived ? 'archive' : 'chats');
+export const placeOf = (d: Dialog): Place => (d.info?.type === 'TRIBE' && !d.settings?.hidden ? 'tribes' : d.info?.type === 'THREAD' ? 'threads' : d.side === 'ASKED' ? 'requests' : d.settings?.hidden ? 'hidden' : d.settings?.archived ? 'archive' : 'chats');
 
 /** listed are the dialogs of a place in the order of the list: the pinned ones, then by their last message. */
 export function listed(dialogs: Iterable<Dialog>, where: Place): Dialog[] {

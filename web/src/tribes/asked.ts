@@ -86,7 +86,7 @@ export function shifts(event: Heard, conversation: number | undefined): boolean 
 
 /**
  * useAuthors notices that somebody whose words are on the screen may have blocked the person. No event says so, but their card then
- * shows less. In a large tribe members see nothing of each other that could go, so no cards are followed there.
+ * shows less. In an open tribe that takes a picture or a bio. In a large one members see nothing of each other that could go, so no cards are followed there.
  */
 export function useAuthors(conversation: number, authors: readonly { by?: string }[]) {
   const ids = [...new Set(authors.flatMap(({ by }) => (by && by !== me.value ? by : [])))];

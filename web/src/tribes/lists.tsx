@@ -16,7 +16,7 @@ import { toComment, toTribe } from '../route.ts';
 import { outbox, post, refusal, type Sending } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';
 import { brief, t } from '../text/all.ts';
-import { activity } from './activity.ts';
+import { activity, unhidden, unreadNotices } from './activity.ts';
 import { useAsked } from './asked.ts';
 import { favourites, keyOf } from './own.ts';
 import { Nothing, toPost, TribeFace } from './parts.tsx';
@@ -45,14 +45,14 @@ function useSome<T>(all: readonly T[]) {
 }
 
 function Activity() {
-  const [{ value: removed }] = useAsked(async () => (await call('Reports.Notices', {})).notices ?? [], (event) => event.type === 'ContentRemoved');
-  const [some, more] = useSome(activity.value);
+  const [{ value: removed }] = useAsked(async () => unhidden((await call('Reports.Notices', {})).notices ?? []), (event) => event.type === 'ContentRemoved');
+  const [some, more] = useSome(unhidden(activity.value));
   const stranded = outbox.value.filter((s) => s.refused && !dialog(s.request.conversation_id!)) as Sending<'Messages.Send'>[];
   if (!some.length && !removed?.length && !stranded.length) return <Nothing icon="bell" title={say.noActivity} says={say.noActivitySays} />;
   return (
     <>
       <Stranded all={stranded} />
-      {activity.value.some((n) => n.unread) && <p class="acts at-end"><button class="button little" onClick={() => void activity.does('Notices.MarkSeen', {}).catch(() => {})}><Icon name="read" small />{say.markAllRead}</button></p>}
+      {unreadNotices() > 0 && <p class="acts at-end"><button class="button little" onClick={() => void activity.does('Notices.MarkSeen', {}).catch(() => {})}><Icon name="read" small />{say.markAllRead}</button></p>}
       {some.length > 0 && <ul class="card rows lines">{some.map((n) => <Notice key={`${keyOf(n)} ${n.seq ? n.date : n.why}`} notice={n} />)}</ul>}
       {more}
       {Boolean(removed?.length) && <><h2>{say.removedTitle}</h2><ul class="card rows lines">{removed!.map((n, i) => (
@@ -100,9 +100,10 @@ function Line({ of, comment, at, title, children }: { of: PostItem; comment?: nu
 
 function Favourites() {
   const chosen = useSignal('');
-  const folders = [...new Set(favourites.value.flatMap((f) => f.folder || []))].sort();
+  const all = unhidden(favourites.value);
+  const folders = [...new Set(all.flatMap((f) => f.folder || []))].sort();
   const folder = folders.includes(chosen.value) ? chosen.value : '';
-  const [some, more] = useSome(favourites.value.filter((f) => !folder || f.folder === folder));
+  const [some, more] = useSome(all.filter((f) => !folder || f.folder === folder));
   if (!some.length) return <Nothing icon="star" title={say.noFavourites} says={say.noFavouritesSays} />;
   return (
     <>
@@ -120,7 +121,7 @@ function Favourites() {
 function Seen() {
   const [known, again] = useAsked(() => call('Browsing.List', {}), () => false);
   const { records = [], paused } = known.value ?? {};
-  const [some, more] = useSome(records);
+  const [some, more] = useSome(unhidden(records));
   const forget = (what: { conversation_id?: number; seq?: number; all?: boolean }) => void call('Browsing.Delete', what).then(again, (no: Refused) => { refusal.value = no.passing ? t.offline : no.message; });
   const pause = (on: boolean) => {
     known.value = { ...known.value, paused: !on };
@@ -132,7 +133,7 @@ function Seen() {
         <Switch name={say.keepRecords} hint={say.keepRecordsSays} on={known.value ? !paused : undefined} set={pause} />
         {records.length > 0 && <li><button class="bad" onClick={() => confirm(say.forgetAllAsk, say.forgetAllSays, t.delete, () => forget({ all: true }))}><Icon name="bin" />{say.forgetAll}</button></li>}
       </Rows>
-      {known.value && !records.length && <Nothing icon="clock" title={say.nothingSeen} />}
+      {known.value && !some.length && <Nothing icon="clock" title={say.nothingSeen} />}
       {some.length > 0 && <ul class="card rows lines">{some.map(({ conversation_id = 0, seq, at = 0 }) => {
         const drop = <button class="icon" aria-label={say.forgetOne} title={say.forgetOne} onClick={() => forget({ conversation_id, seq })}><Icon name="x" /></button>;
         const key = keyOf({ conversation_id, seq });

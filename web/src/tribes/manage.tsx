@@ -5,6 +5,7 @@ import type { ReportCaseItem, TribeGroupCard, TribeRecordItem } from '../api/typ
 import { openSoon } from '../dialogs/direct.ts';
 import { openMissed } from '../catchup/own.ts';
 import { forEver, mute } from '../dialogs/menu.ts';
+import { Hide } from '../groups/modes.tsx';
 import { usePages } from '../groups/paged.ts';
 import { Face, PersonFace } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
@@ -161,6 +162,7 @@ function Settings({ tribe }: Props) {
       <Rows>
         {rights.includes('CHANGE_INFO') && <li><button class="wide" aria-haspopup="dialog" onClick={() => later(import('./found.tsx'), (m) => m.change(tribe))}><Name name={say.editTribe} hint={say.editTribeSays} /><span class="value"><Icon name="next" small /></span></button></li>}
         {d && <Quiet dialog={d} />}
+        {d && <Hide dialog={d} name={say.hideTribe} />}
       </Rows>
       <h3>{say.yourMembership}</h3>
       <Records tribe={tribe} only={me.value} />

@@ -13,7 +13,7 @@ import { route, toTribe } from '../route.ts';
 import { isMuted, type Dialog } from '../store/dialog.ts';
 import { tribes } from '../store/state.ts';
 import { number, t } from '../text/all.ts';
-import { activity } from './activity.ts';
+import { unreadNotices } from './activity.ts';
 import { discovers } from './offers.ts';
 import { cards } from './own.ts';
 import { later, TribeFace } from './parts.tsx';
@@ -47,7 +47,7 @@ export function Tribes() {
 
 /** Home has the person's tribes, and their own lists. */
 export function Home({ at }: { at?: string }) {
-  const unread = activity.value.filter((n) => n.unread).length;
+  const unread = unreadNotices();
   return (
     <section class="side" aria-label={t.tribes}>
       <header class="bar"><h1 class="grow">{t.tribes}</h1><button class="icon" aria-label={say.found} title={say.found} aria-haspopup="dialog" onClick={found}><Icon name="plus" /></button></header>

@@ -58,6 +58,7 @@ export const en = {
   notHere: 'This tribe is not open to you',
   notHereSays: 'It is hidden or has ended, or the link is not complete. A member can invite you.',
   leave: 'Leave tribe',
+  hideTribe: 'Hide it from my lists',
   leaveAsk: 'Leave this tribe?',
   leaveSays: 'You also leave its chats. What you have written stays for the others.',
   dissolve: 'Dissolve tribe',

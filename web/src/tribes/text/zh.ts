@@ -59,6 +59,7 @@ export const zh: Words = {
   notHere: '你无法查看此部落',
   notHereSays: '它已隐藏或解散，或者链接不完整。成员可以邀请你。',
   leave: '退出部落',
+  hideTribe: '从我的列表中隐藏',
   leaveAsk: '退出此部落？',
   leaveSays: '你也会退出它的群聊。你写过的内容仍会保留。',
   dissolve: '解散部落',
