@@ -319,6 +319,7 @@ func TestANewAddressIsOneNoticeForAllDates(t *testing.T) {
 		_, _ = o.goes(o.people[1], date+2, 0)
 	}
 	do[*pb.ChangeGatheringResponse](o.server, o.people[0], "Gatherings.Change", &pb.ChangeGatheringRequest{ConversationId: o.tribe, Seq: o.seq, Address: proto.String("The bridge")})
+	o.after(time.Second)
 	if all := o.notices(o.people[1]); len(all) != 1 || all[0].Date != 2 {
 		t.Errorf("they find %v, want one notice about their first date", all)
 	}
