@@ -22,6 +22,8 @@ const (
 	MaxFileUsers = 200
 	// fillers is the number of uploads at once with which a server is filled: they share their commits.
 	fillers = 32
+	// filesOfFiller is how many of them one person uploads: a million files are those of many people, and fit every quota.
+	filesOfFiller = 100
 	// fillBytes is the size of such a file.
 	fillBytes = 64
 	// FileConnections is what a load with files needs for HTTP besides a connection for each user.
@@ -72,6 +74,9 @@ func Files(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	if l.samples, err = newSamples(p); err != nil {
 		return nil, err
 	}
+	if err := l.fill(ctx); err != nil { // First, because it may take longer than a token lasts.
+		return nil, fmt.Errorf("fill the server: %w", err)
+	}
 	defer l.close()
 	for i := range p.Users/2 + 1 {
 		if err := l.meet(ctx, i); err != nil {
@@ -79,9 +84,6 @@ func Files(ctx context.Context, s *Server, p Plan) (*Report, error) {
 		}
 	}
 	l.probe = l.couples[0]
-	if err := l.fill(ctx); err != nil {
-		return nil, fmt.Errorf("fill the server: %w", err)
-	}
 	if _, err := l.round(ctx, "warming up", p.Warmup, l.couples[1:]); err != nil {
 		return nil, err
 	}
@@ -145,9 +147,14 @@ func (l *filesLoad) close() {
 func (l *filesLoad) fill(ctx context.Context) error {
 	var begun atomic.Int64
 	shown := l.plan.Progress.stage("filling", l.plan.Stored)
-	return together(ctx, fillers, func(ctx context.Context, i int) error {
-		token, err := l.server.Token(fmt.Sprint("load-filler-", i))
-		for n := begun.Add(1); err == nil && n <= int64(l.plan.Stored); n = begun.Add(1) {
+	return together(ctx, fillers, func(ctx context.Context, i int) (err error) {
+		token := ""
+		for own, n := 0, begun.Add(1); err == nil && n <= int64(l.plan.Stored); own, n = own+1, begun.Add(1) {
+			if own%filesOfFiller == 0 {
+				if token, err = l.server.Token(fmt.Sprint("load-filler-", n)); err != nil {
+					return err
+				}
+			}
 			_, err = client.Upload(ctx, l.server.HTTP, token, "filler", fillBytes, noise(l.number(), fillBytes))
 			if i == 0 {
 				shown(int(n))
