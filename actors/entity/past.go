@@ -36,8 +36,12 @@ func (tx *Tx) notePast() {
 // Happened returns the time of an event, which is never later than now.
 func (v *View) Happened(e *Event) time.Time { return time.UnixMilli(v.happened(e.Seq, e.At)) }
 
-// skimmedByTime is how many messages LastUntil reads in a row before it searches by halves, which takes about as long.
-const skimmedByTime = 128
+const (
+	// skimmedByTime is how many messages LastUntil reads in a row before it leaps. One leap takes about as long.
+	skimmedByTime = 16
+	// skimmedAfterLeaps bounds those that it reads then. Only after a wrong clock are they more than twice as many.
+	skimmedAfterLeaps = 256
+)
 
 // LastUntil returns the last message before a seq that has happened up to a time, and when it has; 0: there is none. Times are
 // Unix milliseconds. It decodes no message.
@@ -48,20 +52,39 @@ func (v *View) LastUntil(before uint64, until int64) (seq uint64, at int64) {
 	}
 	left := skimmedByTime
 	look := func(row loggedRow, h header) bool {
-		if at = v.happened(row.seq, h.at); at <= until {
+		if at, before = v.happened(row.seq, h.at), row.seq; at <= until {
 			seq = row.seq
 		}
 		left--
 		return seq == 0 && left > 0
 	}
 	if v.messagesBefore(min(before, head.Message+1), look); seq == 0 && left == 0 {
-		left = skimmedByTime
-		v.messagesBefore(min(before, v.FirstSince(until+1)), look)
+		left = skimmedAfterLeaps
+		v.messagesBefore(v.leapBack(before, until), look)
 	}
 	if seq == 0 {
 		return 0, 0
 	}
 	return seq, at
+}
+
+// leapBack returns a seq, at most before, from which on all has happened after a time, and which is not far above the first such one.
+// Its leaps grow until one is too far, and then halve. So the cost depends on how much has happened since, and not on the length of the log.
+func (v *View) leapBack(before uint64, until int64) uint64 {
+	for from, leap := uint64(1), uint64(4*skimmedByTime); before-from > 2*skimmedByTime; leap = min(4*leap, before) {
+		to := before - min(leap, (before-from)/2)
+		older := false
+		v.walk(to, before-1, func(seq uint64, h *header) bool {
+			older = v.happened(seq, h.at) <= until
+			return false
+		})
+		if older {
+			from = to
+		} else {
+			before = to
+		}
+	}
+	return before
 }
 
 func (v *View) happened(seq uint64, at int64) int64 {

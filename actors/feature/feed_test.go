@@ -320,6 +320,30 @@ func TestAFloodOfPostsForOthersDoesNotStarveAFeed(t *testing.T) {
 	}
 }
 
+func TestAListOfPostsPassesALongRunThatIsNotForItsReader(t *testing.T) {
+	d := newDiscussion(t, 4)
+	posts := func(n int, readers *pb.Readers) {
+		for range n {
+			do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: say("noise"), Readers: readers})
+		}
+	}
+	chosen := func(who entity.Caller) *pb.Readers { return &pb.Readers{Kind: pb.Readers_CHOSEN, UserIds: []string{who.User}} }
+	posts(250, &pb.Readers{Kind: pb.Readers_FRIENDS})
+	posts(1, chosen(d.people[2]))
+	posts(250, chosen(d.people[3]))
+	posts(1, nil)
+	do[*pb.RevokeResponse](d.server, d.people[1], "Messages.Revoke", &pb.RevokeRequest{ConversationId: d.tribe, Seq: d.send(d.people[1], d.tribe, "gone")})
+	posts(250, &pb.Readers{Kind: pb.Readers_ONLY_ME})
+	var got []int
+	for req := (&pb.ListPostsRequest{ConversationId: d.tribe}); len(got) == 0 || req.Cursor != ""; {
+		page := do[*pb.ListPostsResponse](d.server, d.people[2], "Posts.List", req)
+		got, req.Cursor = append(got, len(page.Posts)), page.Cursor
+	}
+	if !slices.Equal(got, []int{1, 1, 1}) {
+		t.Errorf("the pages have %v posts, want three with one each", got)
+	}
+}
+
 func TestHiddenCommentsDoNotBreakAFeedUnderTheSmallestPolicy(t *testing.T) {
 	d := newDiscussion(t, 10)
 	for _, p := range d.people[2:] {

@@ -24,7 +24,7 @@ const (
 	// lookedAtOnce bounds the posts that a page looks at to find those for its reader.
 	lookedAtOnce = 100
 	// After missedInARow posts of a place that are not for the reader, a page leaps over the next such posts. That counts as
-	// leapCounts looks, so a page passes about 4,000 of them.
+	// leapCounts looks, so a page passes about 40,000 of them.
 	missedInARow = 3
 	leapCounts   = 4
 	// maxPlaces bounds the places of a feed. 1,000: about 30 ms.
@@ -88,7 +88,7 @@ func fill(v *entity.View, resp *pb.ListFeedResponse, next []spot, limit int) (la
 	return last, next
 }
 
-// leap returns the seq before which a place goes on for the caller, after up to 200 posts that are not for them.
+// leap returns the seq before which a place goes on for the caller, after up to 2,200 posts that are not for them.
 func leap(v *entity.View, from spot) uint64 {
 	list, err := entity.Ask[*pb.ListPostsResponse](v, &pb.ListPostsRequest{ConversationId: from.place, Cursor: entity.Cursor(from.seq), Limit: 1})
 	if err != nil {

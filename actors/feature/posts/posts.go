@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"iter"
 	"math"
+	"slices"
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
@@ -45,6 +46,8 @@ const (
 	maxPage   = 50
 	// lookedAtOnce bounds the posts that one query looks at to find those for its reader.
 	lookedAtOnce = 200
+	// If none of them is, it passes so many more seqs, which takes about as long.
+	passedSeqs = 2000
 )
 
 func ofPerson(v *entity.View, req *pb.PostsOfPersonRequest) (*pb.ListPostsResponse, error) {
@@ -63,6 +66,9 @@ func list(v *entity.View, req *pb.ListPostsRequest) (*pb.ListPostsResponse, erro
 	before = min(cmp.Or(before, math.MaxUint64), v.Head().Seq+1)
 	if req.Hashtag == "" {
 		fill(v, reader, resp, candidates(v, reader.Member() != nil, before), limit, lookedAtOnce)
+		if run, ok := entity.SplitCursor(resp.Cursor, 1); ok && len(resp.Posts) == 0 && reader.Member() != nil {
+			v.Unlimited(func() { fillAfterRun(v, reader, resp, run[0], limit) })
+		}
 		return resp, nil
 	}
 	from := conversation.StretchBefore(v, before)
@@ -87,6 +93,42 @@ func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsRespons
 		item := show(v, reader, post)
 		resp.Posts, bytes = append(resp.Posts, item), bytes+entity.Weight(item)
 	}
+}
+
+// fillAfterRun is fill for a page that has met only posts that are not for its reader, a member, up to a seq. Anybody can write thousands of
+// those. They differ in little, so of each sort only one is decoded and judged.
+func fillAfterRun(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsResponse, before uint64, limit int) {
+	type sort struct {
+		author          uint32
+		kind            pb.Readers_Kind
+		chosen, covered bool
+	}
+	me, from := reader.Member(), before-min(before, passedSeqs)
+	settings, hidden := map[uint64]*pb.PostSettings{}, map[sort]bool{}
+	for key, row := range conversation.PostSettings.ScanRange(v, pb.PostSettingsKey{Seq: from}, pb.PostSettingsKey{Seq: before}) {
+		settings[key.Seq] = row
+	}
+	resp.Cursor = ""
+	v.Skim(before, func(seq uint64, author uint32, body []byte) bool {
+		if seq < from || len(hidden) == lookedAtOnce {
+			resp.Cursor = entity.Cursor(seq + 1)
+			return false
+		}
+		row := settings[seq]
+		its := sort{author, row.GetKind(), slices.Contains(row.GetChosen(), me.Number), entity.Reach{Intervals: me.Readable}.Covers(seq)}
+		if hidden[its] || isRevoked(body) {
+			return true
+		}
+		if hidden[its] = !reader.Reads(postAt(v, seq)); !hidden[its] {
+			fill(v, reader, resp, candidates(v, true, seq+1), limit, lookedAtOnce)
+		}
+		return hidden[its]
+	})
+}
+
+func isRevoked(body []byte) bool {
+	var sent pb.MessageSent
+	return sent.UnmarshalVT(body) == nil && sent.Revoked
 }
 
 // candidates yields the posts before a seq that may be for a reader, the latest first. For strangers these are
