@@ -12,10 +12,13 @@ var publicPages = entity.NewSwitch("public_pages", true, entity.Setting[bool]{
 	About: "gives each public tribe a page at /t/<id> that anybody can read without an account, and search engines, too. It has only " +
 		"posts that were made public while this was true. easemob: its clients would not tell the authors."})
 
+// HasWeb reports whether the tenant gives its public tribes pages on the open web.
+func HasWeb(v entity.Viewer) bool { return publicPages.Of(v) }
+
 // OnWeb reports whether this is a tribe that has a page on the open web.
 func OnWeb(v entity.Viewer) bool {
 	info := Of(v)
-	return info.GetType() == pb.Conversation_TRIBE && OpenToStrangers(info) && info.DissolvedAt == 0 && info.Members > 0 && publicPages.Of(v)
+	return info.GetType() == pb.Conversation_TRIBE && OpenToStrangers(info) && info.DissolvedAt == 0 && info.Members > 0 && HasWeb(v)
 }
 
 // CoverFor returns the cover of a tribe, or nil. On the web it is judged like a public post of whoever has set it.

@@ -118,3 +118,106 @@ func TestASearchPassesWhatIsHiddenWithTheFewestQueriesThatAPolicyAllows(t *testi
 		t.Errorf("%d gatherings are found, want 20", len(got))
 	}
 }
+
+// announcesOn makes a public gathering without an area that is in some days, and then each week.
+func (s *server) announcesOn(c entity.Caller, tribe uint64, title string, days int, times uint32) uint64 {
+	s.t.Helper()
+	day := s.Now().UTC().AddDate(0, 0, days).Format(time.DateOnly)
+	req := &pb.CreateGatheringRequest{ConversationId: tribe, Title: title, Starts: day + "T10:00", Ends: day + "T12:00", Zone: "UTC", Readers: &pb.Readers{Kind: pb.Readers_PUBLIC}}
+	if times > 1 {
+		req.Repetition = &pb.Repetition{Every: pb.Repetition_WEEK, Times: times}
+	}
+	return do[*pb.CreateGatheringResponse](s, c, "Gatherings.Create", req).Seq
+}
+
+func TestAGatheringWithoutAnAreaIsFoundAtTheHomeOfItsTribe(t *testing.T) {
+	s, owner, reader := newServer(t), caller(1, "owner"), caller(1, "reader")
+	id := s.founds(owner, &pb.CreateTribeRequest{Name: "Birds", Home: "861fb4667ffffff"})
+	s.announcesOn(owner, id, "At home", 1, 1)
+	s.announces(owner, id, "In Paris", pb.Readers_PUBLIC)
+	inParis := func() []string {
+		return s.discovers(reader, &pb.DiscoverRequest{Kind: pb.Discovered_GATHERING, District: "851fb467fffffff"})
+	}
+	if got := inParis(); len(got) != 2 {
+		t.Errorf("%q is found, want both", got)
+	}
+	do[*pb.ChangeTribeResponse](s, owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: id, Home: new("86283082fffffff")})
+	if got := inParis(); !slices.Equal(got, []string{"In Paris"}) {
+		t.Errorf("%q is found after the tribe has moved, want the one with its own area", got)
+	}
+}
+
+func TestGatheringsAloneAreFoundInTheOrderOfTheirNextDates(t *testing.T) {
+	s, reader := newServer(t), caller(1, "reader")
+	var want []string
+	for i := range 12 {
+		owner, days := s.signUp(fmt.Sprint("owner", i)), 10+i*5%12
+		s.announcesOn(owner, s.founds(owner, &pb.CreateTribeRequest{Name: fmt.Sprint("Tribe ", i)}), fmt.Sprint("Walk ", days), days, 1)
+		want = append(want, fmt.Sprint("Walk ", 10+i))
+	}
+	owner := s.signUp("weekly")
+	id := s.founds(owner, &pb.CreateTribeRequest{Name: "Weekly"})
+	seq := s.announcesOn(owner, id, "Walk weekly", 2, 2)
+	s.announcesOn(owner, id, "Walk once", 6, 1)
+	check := func(when string, first ...string) {
+		t.Helper()
+		for _, words := range []string{"", "walk"} {
+			if got := s.discovers(reader, &pb.DiscoverRequest{Kind: pb.Discovered_GATHERING, Words: words, Limit: 5}); !slices.Equal(got, append(first, want...)) {
+				t.Errorf("%s the order for %q is %q", when, words, got)
+			}
+		}
+		s.verify(when)
+	}
+	check("at first", "Walk weekly", "Walk once")
+	s.moveTime(3 * 24 * time.Hour)
+	check("after the first date", "Walk once", "Walk weekly")
+	do[*pb.CancelGatheringResponse](s, owner, "Gatherings.Cancel", &pb.CancelGatheringRequest{ConversationId: id, Seq: seq, Date: 2})
+	check("without the second", "Walk once")
+}
+
+func TestAPageIsFoundByTheTagsAndTheDistrictThatItsOwnerHasChosen(t *testing.T) {
+	s := newServer(t)
+	const paris = "851fb467fffffff"
+	owner, reader, former := s.listsPage("owner", "Canary"), s.signUp("reader"), s.signUp("former")
+	s.listsPage("other", "Plain")
+	own := &pb.SetListedPageRequest{Tags: []string{" Sea  Kayak", "owls"}, District: paris}
+	if _, refused := s.try(reader, "Discovery.SetPage", own); refused == nil {
+		t.Error("tags and a district are stored without a consent")
+	}
+	do[*pb.SetListedPageResponse](s, owner, "Discovery.SetPage", own)
+	do[*pb.ExceptPrivacyResponse](s, owner, "Privacy.Except", &pb.ExceptPrivacyRequest{Act: pb.Act_SEE_BIO, UserIds: []string{former.User}, Rule: pb.ExceptPrivacyRequest_REFUSED})
+	finds := func(who entity.Caller) (n int) {
+		for _, req := range []*pb.DiscoverRequest{{Kind: pb.Discovered_PAGE, Tag: "sea kayak"}, {Kind: pb.Discovered_PAGE, District: paris}, {Tag: "owls", District: paris}, {Words: "kayak"}} {
+			n += len(s.discovers(who, req))
+		}
+		return n
+	}
+	if all, none := finds(reader), finds(former); all != 4 || none != 0 || len(s.discovers(reader, &pb.DiscoverRequest{})) > 0 {
+		t.Errorf("four searches find %d pages, and %d for somebody from whom the bio is hidden; or there is a list of all people", all, none)
+	}
+	if got := do[*pb.DiscoverResponse](s, former, "Discovery.Find", &pb.DiscoverRequest{Words: "canary"}).Found; len(got) != 1 || got[0].Area != "" {
+		t.Errorf("by the name they find %v, want the page without its district", got)
+	}
+	do[*pb.WithdrawConsentResponse](s, owner, "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: "listed_page"})
+	do[*pb.GiveConsentResponse](s, owner, "Consents.Give", &pb.GiveConsentRequest{Purpose: "listed_page", Version: 1})
+	if finds(reader) > 0 || s.rowsWith(paris) > 0 {
+		t.Error("the tags or the district outlast the consent")
+	}
+}
+
+func TestTheLongestGatheringFitsIntoTheSmallestStep(t *testing.T) {
+	s, owner := newServer(t), caller(1, "owner")
+	s.limit("step_writes", 1000)
+	id := s.founds(owner, &pb.CreateTribeRequest{Name: "Birds"})
+	seq := s.announcesOn(owner, id, "Walk", 1, 1)
+	for _, first := range []rune{0x4E00, 0x6000} {
+		text := make([]rune, 1000)
+		for i := range text {
+			text[i] = first + rune(i)
+		}
+		do[*pb.ChangeGatheringResponse](s, owner, "Gatherings.Change", &pb.ChangeGatheringRequest{ConversationId: id, Seq: seq, Description: new(string(text))})
+	}
+	if got := s.discovers(owner, &pb.DiscoverRequest{Kind: pb.Discovered_GATHERING, Words: "\u6001\u6002\u6003"}); len(got) != 1 {
+		t.Errorf("%v is found by the new description", got)
+	}
+}

@@ -317,6 +317,21 @@ func TestANotificationIsComposedWhenItIsSent(t *testing.T) {
 	}
 }
 
+func TestTheNotificationOfALiveLocationEndsWithItUnlessItStandsForMore(t *testing.T) {
+	p := newPocket(t)
+	p.run("ann", "Consents.Give", `purpose: "live_location" version: 1`)
+	p.say("ann", p.group, "hello")
+	p.rings()
+	for id, short := range map[uint64]bool{p.direct: true, p.group: false} {
+		p.run("ann", "Live.Start", "conversation_id: %d seconds: 900", id)
+		devices := p.owe()
+		if life := p.own("bob", &pb.ComposePushRequest{DeviceId: "phone"}).(*pb.ComposePushResponse).LifeSeconds; life > 900 || (life > 0) != short {
+			t.Errorf("it lives for %d s, and should end with the location: %v", life, short)
+		}
+		p.send(devices)
+	}
+}
+
 func TestOnlyWhatADeviceShowsIsTakenBack(t *testing.T) {
 	p := newPocket(t)
 	p.revoke(p.direct, p.say("ann", p.direct, "oops"))

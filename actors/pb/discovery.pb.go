@@ -141,9 +141,9 @@ type Discovered struct {
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of a gathering or a post: that of its tribe. A page has none.
 	Name           string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`                                            // Of a gathering: its title.
 	Description    string                 `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"`                              // Of a tribe or a channel: its first 200 characters.
-	Tags           []string               `protobuf:"bytes,5,rep,name=tags,proto3" json:"tags,omitempty"`                                            // Of a tribe.
+	Tags           []string               `protobuf:"bytes,5,rep,name=tags,proto3" json:"tags,omitempty"`                                            // Of a tribe or a page.
 	Cover          *Image                 `protobuf:"bytes,6,opt,name=cover,proto3" json:"cover,omitempty"`                                          // Of a tribe, as in Tribes.Get.
-	Area           string                 `protobuf:"bytes,7,opt,name=area,proto3" json:"area,omitempty"`                                            // An H3 cell: the home of a tribe, or the area of a gathering.
+	Area           string                 `protobuf:"bytes,7,opt,name=area,proto3" json:"area,omitempty"`                                            // An H3 cell: the home of a tribe, the area of a gathering or else the home of its tribe, or the district of a page.
 	Members        uint32                 `protobuf:"varint,8,opt,name=members,proto3" json:"members,omitempty"`                                     // Of a tribe or a channel.
 	JoinRule       JoinRule               `protobuf:"varint,9,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
 	Joined         bool                   `protobuf:"varint,10,opt,name=joined,proto3" json:"joined,omitempty"` // The caller is in the conversation.
@@ -288,7 +288,7 @@ type DiscoverRequest struct {
 	// Each word must begin a word of the name, the tags or the description. Of a long description only about the first
 	// hundred words are found, and a single letter finds only itself.
 	Words string `protobuf:"bytes,1,opt,name=words,proto3" json:"words,omitempty"`
-	Tag   string `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"` // A whole tag of a tribe. Its gatherings have it, too.
+	Tag   string `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"` // A whole tag of a page or a tribe. The tribe's gatherings have it, too.
 	// An H3 cell of resolution 5, about 17 km across, in hexadecimal digits. It finds what is in it or in a cell next to it.
 	District      string          `protobuf:"bytes,3,opt,name=district,proto3" json:"district,omitempty"`
 	Kind          Discovered_Kind `protobuf:"varint,4,opt,name=kind,proto3,enum=kith.v1.Discovered_Kind" json:"kind,omitempty"` // Absent: all kinds.
@@ -668,6 +668,182 @@ func (*DismissRecommendedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{7}
 }
 
+type SetListedPageRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tags          []string               `protobuf:"bytes,1,rep,name=tags,proto3" json:"tags,omitempty"`         // Up to 10, each of up to 30 letters, digits, hyphens or spaces.
+	District      string                 `protobuf:"bytes,2,opt,name=district,proto3" json:"district,omitempty"` // As in DiscoverRequest; empty: none. Every adult who finds the page sees it.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetListedPageRequest) Reset() {
+	*x = SetListedPageRequest{}
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetListedPageRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetListedPageRequest) ProtoMessage() {}
+
+func (x *SetListedPageRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetListedPageRequest.ProtoReflect.Descriptor instead.
+func (*SetListedPageRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *SetListedPageRequest) GetTags() []string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
+func (x *SetListedPageRequest) GetDistrict() string {
+	if x != nil {
+		return x.District
+	}
+	return ""
+}
+
+type SetListedPageResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetListedPageResponse) Reset() {
+	*x = SetListedPageResponse{}
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetListedPageResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetListedPageResponse) ProtoMessage() {}
+
+func (x *SetListedPageResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetListedPageResponse.ProtoReflect.Descriptor instead.
+func (*SetListedPageResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{9}
+}
+
+type GetListedPageRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetListedPageRequest) Reset() {
+	*x = GetListedPageRequest{}
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetListedPageRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetListedPageRequest) ProtoMessage() {}
+
+func (x *GetListedPageRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetListedPageRequest.ProtoReflect.Descriptor instead.
+func (*GetListedPageRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{10}
+}
+
+type GetListedPageResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tags          []string               `protobuf:"bytes,1,rep,name=tags,proto3" json:"tags,omitempty"`
+	District      string                 `protobuf:"bytes,2,opt,name=district,proto3" json:"district,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetListedPageResponse) Reset() {
+	*x = GetListedPageResponse{}
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetListedPageResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetListedPageResponse) ProtoMessage() {}
+
+func (x *GetListedPageResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetListedPageResponse.ProtoReflect.Descriptor instead.
+func (*GetListedPageResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *GetListedPageResponse) GetTags() []string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
+func (x *GetListedPageResponse) GetDistrict() string {
+	if x != nil {
+		return x.District
+	}
+	return ""
+}
+
 type GatherDiscoveredRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Sought        *DiscoverRequest       `protobuf:"bytes,1,opt,name=sought,proto3" json:"sought,omitempty"`
@@ -678,7 +854,7 @@ type GatherDiscoveredRequest struct {
 
 func (x *GatherDiscoveredRequest) Reset() {
 	*x = GatherDiscoveredRequest{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[8]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -690,7 +866,7 @@ func (x *GatherDiscoveredRequest) String() string {
 func (*GatherDiscoveredRequest) ProtoMessage() {}
 
 func (x *GatherDiscoveredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[8]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -703,7 +879,7 @@ func (x *GatherDiscoveredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GatherDiscoveredRequest.ProtoReflect.Descriptor instead.
 func (*GatherDiscoveredRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *GatherDiscoveredRequest) GetSought() *DiscoverRequest {
@@ -730,7 +906,7 @@ type PickRecommendedRequest struct {
 
 func (x *PickRecommendedRequest) Reset() {
 	*x = PickRecommendedRequest{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[9]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -742,7 +918,7 @@ func (x *PickRecommendedRequest) String() string {
 func (*PickRecommendedRequest) ProtoMessage() {}
 
 func (x *PickRecommendedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[9]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -755,7 +931,7 @@ func (x *PickRecommendedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PickRecommendedRequest.ProtoReflect.Descriptor instead.
 func (*PickRecommendedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PickRecommendedRequest) GetDistrict() string {
@@ -778,13 +954,14 @@ type LookOnShelfRequest struct {
 	Any           []*ShelfKeys           `protobuf:"bytes,2,rep,name=any,proto3" json:"any,omitempty"`      // An entry must have all keys of one of these.
 	After         uint64                 `protobuf:"varint,3,opt,name=after,proto3" json:"after,omitempty"` // A place.
 	Limit         uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
+	ByTime        bool                   `protobuf:"varint,5,opt,name=by_time,json=byTime,proto3" json:"by_time,omitempty"` // The places are those of gatherings in the order of their next dates.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LookOnShelfRequest) Reset() {
 	*x = LookOnShelfRequest{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[10]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -796,7 +973,7 @@ func (x *LookOnShelfRequest) String() string {
 func (*LookOnShelfRequest) ProtoMessage() {}
 
 func (x *LookOnShelfRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[10]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -809,7 +986,7 @@ func (x *LookOnShelfRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookOnShelfRequest.ProtoReflect.Descriptor instead.
 func (*LookOnShelfRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *LookOnShelfRequest) GetShelf() string {
@@ -840,6 +1017,13 @@ func (x *LookOnShelfRequest) GetLimit() uint32 {
 	return 0
 }
 
+func (x *LookOnShelfRequest) GetByTime() bool {
+	if x != nil {
+		return x.ByTime
+	}
+	return false
+}
+
 type LookOnShelfResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Hits          []*ShelfHit            `protobuf:"bytes,1,rep,name=hits,proto3" json:"hits,omitempty"`
@@ -850,7 +1034,7 @@ type LookOnShelfResponse struct {
 
 func (x *LookOnShelfResponse) Reset() {
 	*x = LookOnShelfResponse{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[11]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -862,7 +1046,7 @@ func (x *LookOnShelfResponse) String() string {
 func (*LookOnShelfResponse) ProtoMessage() {}
 
 func (x *LookOnShelfResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[11]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -875,7 +1059,7 @@ func (x *LookOnShelfResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookOnShelfResponse.ProtoReflect.Descriptor instead.
 func (*LookOnShelfResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *LookOnShelfResponse) GetHits() []*ShelfHit {
@@ -902,7 +1086,7 @@ type ShelfHit struct {
 
 func (x *ShelfHit) Reset() {
 	*x = ShelfHit{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[12]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -914,7 +1098,7 @@ func (x *ShelfHit) String() string {
 func (*ShelfHit) ProtoMessage() {}
 
 func (x *ShelfHit) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[12]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -927,7 +1111,7 @@ func (x *ShelfHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShelfHit.ProtoReflect.Descriptor instead.
 func (*ShelfHit) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ShelfHit) GetPlace() uint64 {
@@ -956,7 +1140,7 @@ type Findable struct {
 
 func (x *Findable) Reset() {
 	*x = Findable{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[13]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -968,7 +1152,7 @@ func (x *Findable) String() string {
 func (*Findable) ProtoMessage() {}
 
 func (x *Findable) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[13]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -981,7 +1165,7 @@ func (x *Findable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Findable.ProtoReflect.Descriptor instead.
 func (*Findable) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Findable) GetConversationId() uint64 {
@@ -1015,7 +1199,7 @@ type FileOnShelfRequest struct {
 
 func (x *FileOnShelfRequest) Reset() {
 	*x = FileOnShelfRequest{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[14]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1027,7 +1211,7 @@ func (x *FileOnShelfRequest) String() string {
 func (*FileOnShelfRequest) ProtoMessage() {}
 
 func (x *FileOnShelfRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[14]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1040,7 +1224,7 @@ func (x *FileOnShelfRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileOnShelfRequest.ProtoReflect.Descriptor instead.
 func (*FileOnShelfRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *FileOnShelfRequest) GetShelf() uint32 {
@@ -1065,7 +1249,7 @@ type FileOnShelfResponse struct {
 
 func (x *FileOnShelfResponse) Reset() {
 	*x = FileOnShelfResponse{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[15]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1077,7 +1261,7 @@ func (x *FileOnShelfResponse) String() string {
 func (*FileOnShelfResponse) ProtoMessage() {}
 
 func (x *FileOnShelfResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[15]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1090,7 +1274,7 @@ func (x *FileOnShelfResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileOnShelfResponse.ProtoReflect.Descriptor instead.
 func (*FileOnShelfResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{19}
 }
 
 type ShelfKeysRequest struct {
@@ -1103,7 +1287,7 @@ type ShelfKeysRequest struct {
 
 func (x *ShelfKeysRequest) Reset() {
 	*x = ShelfKeysRequest{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[16]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1115,7 +1299,7 @@ func (x *ShelfKeysRequest) String() string {
 func (*ShelfKeysRequest) ProtoMessage() {}
 
 func (x *ShelfKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[16]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1128,7 +1312,7 @@ func (x *ShelfKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShelfKeysRequest.ProtoReflect.Descriptor instead.
 func (*ShelfKeysRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ShelfKeysRequest) GetConversationId() uint64 {
@@ -1154,7 +1338,7 @@ type PageShelfKeysRequest struct {
 
 func (x *PageShelfKeysRequest) Reset() {
 	*x = PageShelfKeysRequest{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[17]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1166,7 +1350,7 @@ func (x *PageShelfKeysRequest) String() string {
 func (*PageShelfKeysRequest) ProtoMessage() {}
 
 func (x *PageShelfKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[17]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1179,7 +1363,7 @@ func (x *PageShelfKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PageShelfKeysRequest.ProtoReflect.Descriptor instead.
 func (*PageShelfKeysRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *PageShelfKeysRequest) GetUser() uint64 {
@@ -1194,13 +1378,14 @@ type ShelfKeys struct {
 	Keys          []uint64               `protobuf:"fixed64,1,rep,packed,name=keys,proto3" json:"keys,omitempty"` // Keyed hashes. The first stands for whoever answers for it. Empty: it is not to be found.
 	Shelf         uint32                 `protobuf:"varint,2,opt,name=shelf,proto3" json:"shelf,omitempty"`
 	Rank          uint32                 `protobuf:"varint,3,opt,name=rank,proto3" json:"rank,omitempty"`
+	Minute        uint32                 `protobuf:"varint,4,opt,name=minute,proto3" json:"minute,omitempty"` // Since 1970: when the next date of a gathering begins.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ShelfKeys) Reset() {
 	*x = ShelfKeys{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[18]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1212,7 +1397,7 @@ func (x *ShelfKeys) String() string {
 func (*ShelfKeys) ProtoMessage() {}
 
 func (x *ShelfKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[18]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1225,7 +1410,7 @@ func (x *ShelfKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShelfKeys.ProtoReflect.Descriptor instead.
 func (*ShelfKeys) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ShelfKeys) GetKeys() []uint64 {
@@ -1249,6 +1434,13 @@ func (x *ShelfKeys) GetRank() uint32 {
 	return 0
 }
 
+func (x *ShelfKeys) GetMinute() uint32 {
+	if x != nil {
+		return x.Minute
+	}
+	return 0
+}
+
 type ShowDiscoveredRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -1260,7 +1452,7 @@ type ShowDiscoveredRequest struct {
 
 func (x *ShowDiscoveredRequest) Reset() {
 	*x = ShowDiscoveredRequest{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[19]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1272,7 +1464,7 @@ func (x *ShowDiscoveredRequest) String() string {
 func (*ShowDiscoveredRequest) ProtoMessage() {}
 
 func (x *ShowDiscoveredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[19]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1285,7 +1477,7 @@ func (x *ShowDiscoveredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowDiscoveredRequest.ProtoReflect.Descriptor instead.
 func (*ShowDiscoveredRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ShowDiscoveredRequest) GetConversationId() uint64 {
@@ -1319,7 +1511,7 @@ type ShowDiscoveredPageRequest struct {
 
 func (x *ShowDiscoveredPageRequest) Reset() {
 	*x = ShowDiscoveredPageRequest{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[20]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1331,7 +1523,7 @@ func (x *ShowDiscoveredPageRequest) String() string {
 func (*ShowDiscoveredPageRequest) ProtoMessage() {}
 
 func (x *ShowDiscoveredPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[20]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1344,7 +1536,7 @@ func (x *ShowDiscoveredPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowDiscoveredPageRequest.ProtoReflect.Descriptor instead.
 func (*ShowDiscoveredPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ShowDiscoveredPageRequest) GetUser() uint64 {
@@ -1370,7 +1562,7 @@ type ReviewShelvedRequest struct {
 
 func (x *ReviewShelvedRequest) Reset() {
 	*x = ReviewShelvedRequest{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[21]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1382,7 +1574,7 @@ func (x *ReviewShelvedRequest) String() string {
 func (*ReviewShelvedRequest) ProtoMessage() {}
 
 func (x *ReviewShelvedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[21]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1395,7 +1587,7 @@ func (x *ReviewShelvedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewShelvedRequest.ProtoReflect.Descriptor instead.
 func (*ReviewShelvedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ReviewShelvedRequest) GetAfter() uint64 {
@@ -1413,7 +1605,7 @@ type ReviewShelvedResponse struct {
 
 func (x *ReviewShelvedResponse) Reset() {
 	*x = ReviewShelvedResponse{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[22]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1425,7 +1617,7 @@ func (x *ReviewShelvedResponse) String() string {
 func (*ReviewShelvedResponse) ProtoMessage() {}
 
 func (x *ReviewShelvedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[22]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1438,7 +1630,7 @@ func (x *ReviewShelvedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewShelvedResponse.ProtoReflect.Descriptor instead.
 func (*ReviewShelvedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{26}
 }
 
 // Shelved says what a shelf was last told of this conversation or page, or of a gathering here.
@@ -1453,7 +1645,7 @@ type Shelved struct {
 
 func (x *Shelved) Reset() {
 	*x = Shelved{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[23]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1465,7 +1657,7 @@ func (x *Shelved) String() string {
 func (*Shelved) ProtoMessage() {}
 
 func (x *Shelved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[23]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1478,7 +1670,7 @@ func (x *Shelved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shelved.ProtoReflect.Descriptor instead.
 func (*Shelved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Shelved) GetShelf() uint32 {
@@ -1508,13 +1700,14 @@ type ShelfEntry struct {
 	What          *Findable              `protobuf:"bytes,1,opt,name=what,proto3" json:"what,omitempty"`
 	Rank          uint32                 `protobuf:"varint,2,opt,name=rank,proto3" json:"rank,omitempty"`
 	Keys          []uint64               `protobuf:"fixed64,3,rep,packed,name=keys,proto3" json:"keys,omitempty"`
+	Minute        uint32                 `protobuf:"varint,4,opt,name=minute,proto3" json:"minute,omitempty"` // As in ShelfKeys.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ShelfEntry) Reset() {
 	*x = ShelfEntry{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[24]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1526,7 +1719,7 @@ func (x *ShelfEntry) String() string {
 func (*ShelfEntry) ProtoMessage() {}
 
 func (x *ShelfEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[24]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1539,7 +1732,7 @@ func (x *ShelfEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShelfEntry.ProtoReflect.Descriptor instead.
 func (*ShelfEntry) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ShelfEntry) GetWhat() *Findable {
@@ -1563,16 +1756,24 @@ func (x *ShelfEntry) GetKeys() []uint64 {
 	return nil
 }
 
+func (x *ShelfEntry) GetMinute() uint32 {
+	if x != nil {
+		return x.Minute
+	}
+	return 0
+}
+
 // A KeyedEntry puts an entry into the list of a keyed hash: of the beginning of a word, a tag or a district.
 type KeyedEntry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Entry         uint64                 `protobuf:"varint,1,opt,name=entry,proto3" json:"entry,omitempty"` // Only in a list by time, whose places have no room for all of it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *KeyedEntry) Reset() {
 	*x = KeyedEntry{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[25]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1584,7 +1785,7 @@ func (x *KeyedEntry) String() string {
 func (*KeyedEntry) ProtoMessage() {}
 
 func (x *KeyedEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[25]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1597,7 +1798,67 @@ func (x *KeyedEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyedEntry.ProtoReflect.Descriptor instead.
 func (*KeyedEntry) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *KeyedEntry) GetEntry() uint64 {
+	if x != nil {
+		return x.Entry
+	}
+	return 0
+}
+
+// ListedPage has what the user has chosen to be found by, beside their profile.
+type ListedPage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tags          []string               `protobuf:"bytes,1,rep,name=tags,proto3" json:"tags,omitempty"`
+	District      string                 `protobuf:"bytes,2,opt,name=district,proto3" json:"district,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListedPage) Reset() {
+	*x = ListedPage{}
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListedPage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListedPage) ProtoMessage() {}
+
+func (x *ListedPage) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListedPage.ProtoReflect.Descriptor instead.
+func (*ListedPage) Descriptor() ([]byte, []int) {
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *ListedPage) GetTags() []string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
+func (x *ListedPage) GetDistrict() string {
+	if x != nil {
+		return x.District
+	}
+	return ""
 }
 
 // Dismissed is something that the user does not want to be recommended.
@@ -1612,7 +1873,7 @@ type Dismissed struct {
 
 func (x *Dismissed) Reset() {
 	*x = Dismissed{}
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[26]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1624,7 +1885,7 @@ func (x *Dismissed) String() string {
 func (*Dismissed) ProtoMessage() {}
 
 func (x *Dismissed) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[26]
+	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1637,7 +1898,7 @@ func (x *Dismissed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dismissed.ProtoReflect.Descriptor instead.
 func (*Dismissed) Descriptor() ([]byte, []int) {
-	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Dismissed) GetConversationId() uint64 {
@@ -1720,18 +1981,27 @@ const file_actors_feature_discovery_discovery_proto_rawDesc = "" +
 	"\x19DismissRecommendedRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\x1c\n" +
-	"\x1aDismissRecommendedResponse\"a\n" +
+	"\x1aDismissRecommendedResponse\"F\n" +
+	"\x14SetListedPageRequest\x12\x12\n" +
+	"\x04tags\x18\x01 \x03(\tR\x04tags\x12\x1a\n" +
+	"\bdistrict\x18\x02 \x01(\tR\bdistrict\"\x17\n" +
+	"\x15SetListedPageResponse\"\x16\n" +
+	"\x14GetListedPageRequest\"G\n" +
+	"\x15GetListedPageResponse\x12\x12\n" +
+	"\x04tags\x18\x01 \x03(\tR\x04tags\x12\x1a\n" +
+	"\bdistrict\x18\x02 \x01(\tR\bdistrict\"a\n" +
 	"\x17GatherDiscoveredRequest\x120\n" +
 	"\x06sought\x18\x01 \x01(\v2\x18.kith.v1.DiscoverRequestR\x06sought\x12\x14\n" +
 	"\x05minor\x18\x02 \x01(\bR\x05minor\"f\n" +
 	"\x16PickRecommendedRequest\x12\x1a\n" +
 	"\bdistrict\x18\x01 \x01(\tR\bdistrict\x120\n" +
-	"\tdismissed\x18\x02 \x03(\v2\x12.kith.v1.DismissedR\tdismissed\"|\n" +
+	"\tdismissed\x18\x02 \x03(\v2\x12.kith.v1.DismissedR\tdismissed\"\x95\x01\n" +
 	"\x12LookOnShelfRequest\x12\x14\n" +
 	"\x05shelf\x18\x01 \x01(\tR\x05shelf\x12$\n" +
 	"\x03any\x18\x02 \x03(\v2\x12.kith.v1.ShelfKeysR\x03any\x12\x14\n" +
 	"\x05after\x18\x03 \x01(\x04R\x05after\x12\x14\n" +
-	"\x05limit\x18\x04 \x01(\rR\x05limit\"V\n" +
+	"\x05limit\x18\x04 \x01(\rR\x05limit\x12\x17\n" +
+	"\aby_time\x18\x05 \x01(\bR\x06byTime\"V\n" +
 	"\x13LookOnShelfResponse\x12%\n" +
 	"\x04hits\x18\x01 \x03(\v2\x11.kith.v1.ShelfHitR\x04hits\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"G\n" +
@@ -1750,11 +2020,12 @@ const file_actors_feature_discovery_discovery_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"*\n" +
 	"\x14PageShelfKeysRequest\x12\x12\n" +
-	"\x04user\x18\x01 \x01(\x04R\x04user\"I\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\"a\n" +
 	"\tShelfKeys\x12\x12\n" +
 	"\x04keys\x18\x01 \x03(\x06R\x04keys\x12\x14\n" +
 	"\x05shelf\x18\x02 \x01(\rR\x05shelf\x12\x12\n" +
-	"\x04rank\x18\x03 \x01(\rR\x04rank\"\x84\x01\n" +
+	"\x04rank\x18\x03 \x01(\rR\x04rank\x12\x16\n" +
+	"\x06minute\x18\x04 \x01(\rR\x06minute\"\x84\x01\n" +
 	"\x15ShowDiscoveredRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x120\n" +
@@ -1768,22 +2039,30 @@ const file_actors_feature_discovery_discovery_proto_rawDesc = "" +
 	"\aShelved\x12\x14\n" +
 	"\x05shelf\x18\x01 \x01(\rR\x05shelf\x12\x12\n" +
 	"\x04rank\x18\x02 \x01(\rR\x04rank\x12\x16\n" +
-	"\x06digest\x18\x03 \x01(\x06R\x06digest:J\x9a\xb5\x18F\b\xc8\x03\x1a2to keep the directory of what is public up to date0\x03@\x01J\x01\x06R\x04postX\x01\"\x8c\x01\n" +
+	"\x06digest\x18\x03 \x01(\x06R\x06digest:J\x9a\xb5\x18F\b\xc8\x03\x1a2to keep the directory of what is public up to date0\x03@\x01J\x01\x06R\x04postX\x01\"\xa4\x01\n" +
 	"\n" +
 	"ShelfEntry\x12%\n" +
 	"\x04what\x18\x01 \x01(\v2\x11.kith.v1.FindableR\x04what\x12\x12\n" +
 	"\x04rank\x18\x02 \x01(\rR\x04rank\x12\x12\n" +
-	"\x04keys\x18\x03 \x03(\x06R\x04keys:/\x9a\xb5\x18+\b\xc9\x03\x1a\x16to find what is public0\x03@\x01J\x01\x06R\x05entryX\x01\"D\n" +
+	"\x04keys\x18\x03 \x03(\x06R\x04keys\x12\x16\n" +
+	"\x06minute\x18\x04 \x01(\rR\x06minute:/\x9a\xb5\x18+\b\xc9\x03\x1a\x16to find what is public0\x03@\x01J\x01\x06R\x05entryX\x01\"Z\n" +
 	"\n" +
-	"KeyedEntry:6\x9a\xb5\x182\b\xca\x03\x1a\x16to find what is public0\x03@\x01J\x02\x06\x06R\x04hashR\x05placeX\x01\"\xc8\x01\n" +
+	"KeyedEntry\x12\x14\n" +
+	"\x05entry\x18\x01 \x01(\x04R\x05entry:6\x9a\xb5\x182\b\xca\x03\x1a\x16to find what is public0\x03@\x01J\x02\x06\x06R\x04hashR\x05placeX\x01\"\xae\x01\n" +
+	"\n" +
+	"ListedPage\x12\x12\n" +
+	"\x04tags\x18\x01 \x03(\tR\x04tags\x12\x1a\n" +
+	"\bdistrict\x18\x02 \x01(\tR\bdistrict:p\x9a\xb5\x18l\b\x90\x04\x1aXto let adults find the user's page by the tags and the district that the user has chosen*\aprofile0\x01@\x01X\x01\"\xc8\x01\n" +
 	"\tDismissed\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at:p\x9a\xb5\x18l\b\xcb\x03\x1a8to recommend nothing in which the user is not interested*\x0fposts/dismissed0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x012\x9c\b\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at:p\x9a\xb5\x18l\b\xcb\x03\x1a8to recommend nothing in which the user is not interested*\x0fposts/dismissed0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x012\xcc\t\n" +
 	"\tDiscovery\x12L\n" +
 	"\x04Find\x12\x18.kith.v1.DiscoverRequest\x1a\x19.kith.v1.DiscoverResponse\"\x0f\x8a\xb5\x18\v\b\x010\x01@\x01x\x01\x88\x01\x01\x12S\n" +
 	"\tRecommend\x12\x19.kith.v1.RecommendRequest\x1a\x1a.kith.v1.RecommendResponse\"\x0f\x8a\xb5\x18\v\b\x010\x01@\x01x\x01\x88\x01\x01\x12_\n" +
-	"\aDismiss\x12\".kith.v1.DismissRecommendedRequest\x1a#.kith.v1.DismissRecommendedResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12T\n" +
+	"\aDismiss\x12\".kith.v1.DismissRecommendedRequest\x1a#.kith.v1.DismissRecommendedResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12W\n" +
+	"\aSetPage\x12\x1d.kith.v1.SetListedPageRequest\x1a\x1e.kith.v1.SetListedPageResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\x88\x01\x01\x12U\n" +
+	"\aGetPage\x12\x1d.kith.v1.GetListedPageRequest\x1a\x1e.kith.v1.GetListedPageResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12T\n" +
 	"\x06Gather\x12 .kith.v1.GatherDiscoveredRequest\x1a\x19.kith.v1.DiscoverResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12R\n" +
 	"\x04Pick\x12\x1f.kith.v1.PickRecommendedRequest\x1a\x1a.kith.v1.RecommendResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12W\n" +
 	"\x04Look\x12\x1b.kith.v1.LookOnShelfRequest\x1a\x1c.kith.v1.LookOnShelfResponse\"\x14\x8a\xb5\x18\r\b\x04\x12\x05shelf(\x01@\x01\x90\x02\x01\x12O\n" +
@@ -1807,7 +2086,7 @@ func file_actors_feature_discovery_discovery_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_discovery_discovery_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_discovery_discovery_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_actors_feature_discovery_discovery_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
 var file_actors_feature_discovery_discovery_proto_goTypes = []any{
 	(Discovered_Kind)(0),               // 0: kith.v1.Discovered.Kind
 	(Recommended_Reason)(0),            // 1: kith.v1.Recommended.Reason
@@ -1819,78 +2098,87 @@ var file_actors_feature_discovery_discovery_proto_goTypes = []any{
 	(*Recommended)(nil),                // 7: kith.v1.Recommended
 	(*DismissRecommendedRequest)(nil),  // 8: kith.v1.DismissRecommendedRequest
 	(*DismissRecommendedResponse)(nil), // 9: kith.v1.DismissRecommendedResponse
-	(*GatherDiscoveredRequest)(nil),    // 10: kith.v1.GatherDiscoveredRequest
-	(*PickRecommendedRequest)(nil),     // 11: kith.v1.PickRecommendedRequest
-	(*LookOnShelfRequest)(nil),         // 12: kith.v1.LookOnShelfRequest
-	(*LookOnShelfResponse)(nil),        // 13: kith.v1.LookOnShelfResponse
-	(*ShelfHit)(nil),                   // 14: kith.v1.ShelfHit
-	(*Findable)(nil),                   // 15: kith.v1.Findable
-	(*FileOnShelfRequest)(nil),         // 16: kith.v1.FileOnShelfRequest
-	(*FileOnShelfResponse)(nil),        // 17: kith.v1.FileOnShelfResponse
-	(*ShelfKeysRequest)(nil),           // 18: kith.v1.ShelfKeysRequest
-	(*PageShelfKeysRequest)(nil),       // 19: kith.v1.PageShelfKeysRequest
-	(*ShelfKeys)(nil),                  // 20: kith.v1.ShelfKeys
-	(*ShowDiscoveredRequest)(nil),      // 21: kith.v1.ShowDiscoveredRequest
-	(*ShowDiscoveredPageRequest)(nil),  // 22: kith.v1.ShowDiscoveredPageRequest
-	(*ReviewShelvedRequest)(nil),       // 23: kith.v1.ReviewShelvedRequest
-	(*ReviewShelvedResponse)(nil),      // 24: kith.v1.ReviewShelvedResponse
-	(*Shelved)(nil),                    // 25: kith.v1.Shelved
-	(*ShelfEntry)(nil),                 // 26: kith.v1.ShelfEntry
-	(*KeyedEntry)(nil),                 // 27: kith.v1.KeyedEntry
-	(*Dismissed)(nil),                  // 28: kith.v1.Dismissed
-	(*Image)(nil),                      // 29: kith.v1.Image
-	(JoinRule)(0),                      // 30: kith.v1.JoinRule
-	(*PostItem)(nil),                   // 31: kith.v1.PostItem
-	(*GatheringItem)(nil),              // 32: kith.v1.GatheringItem
-	(*PersonItem)(nil),                 // 33: kith.v1.PersonItem
+	(*SetListedPageRequest)(nil),       // 10: kith.v1.SetListedPageRequest
+	(*SetListedPageResponse)(nil),      // 11: kith.v1.SetListedPageResponse
+	(*GetListedPageRequest)(nil),       // 12: kith.v1.GetListedPageRequest
+	(*GetListedPageResponse)(nil),      // 13: kith.v1.GetListedPageResponse
+	(*GatherDiscoveredRequest)(nil),    // 14: kith.v1.GatherDiscoveredRequest
+	(*PickRecommendedRequest)(nil),     // 15: kith.v1.PickRecommendedRequest
+	(*LookOnShelfRequest)(nil),         // 16: kith.v1.LookOnShelfRequest
+	(*LookOnShelfResponse)(nil),        // 17: kith.v1.LookOnShelfResponse
+	(*ShelfHit)(nil),                   // 18: kith.v1.ShelfHit
+	(*Findable)(nil),                   // 19: kith.v1.Findable
+	(*FileOnShelfRequest)(nil),         // 20: kith.v1.FileOnShelfRequest
+	(*FileOnShelfResponse)(nil),        // 21: kith.v1.FileOnShelfResponse
+	(*ShelfKeysRequest)(nil),           // 22: kith.v1.ShelfKeysRequest
+	(*PageShelfKeysRequest)(nil),       // 23: kith.v1.PageShelfKeysRequest
+	(*ShelfKeys)(nil),                  // 24: kith.v1.ShelfKeys
+	(*ShowDiscoveredRequest)(nil),      // 25: kith.v1.ShowDiscoveredRequest
+	(*ShowDiscoveredPageRequest)(nil),  // 26: kith.v1.ShowDiscoveredPageRequest
+	(*ReviewShelvedRequest)(nil),       // 27: kith.v1.ReviewShelvedRequest
+	(*ReviewShelvedResponse)(nil),      // 28: kith.v1.ReviewShelvedResponse
+	(*Shelved)(nil),                    // 29: kith.v1.Shelved
+	(*ShelfEntry)(nil),                 // 30: kith.v1.ShelfEntry
+	(*KeyedEntry)(nil),                 // 31: kith.v1.KeyedEntry
+	(*ListedPage)(nil),                 // 32: kith.v1.ListedPage
+	(*Dismissed)(nil),                  // 33: kith.v1.Dismissed
+	(*Image)(nil),                      // 34: kith.v1.Image
+	(JoinRule)(0),                      // 35: kith.v1.JoinRule
+	(*PostItem)(nil),                   // 36: kith.v1.PostItem
+	(*GatheringItem)(nil),              // 37: kith.v1.GatheringItem
+	(*PersonItem)(nil),                 // 38: kith.v1.PersonItem
 }
 var file_actors_feature_discovery_discovery_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.Discovered.kind:type_name -> kith.v1.Discovered.Kind
-	29, // 1: kith.v1.Discovered.cover:type_name -> kith.v1.Image
-	30, // 2: kith.v1.Discovered.join_rule:type_name -> kith.v1.JoinRule
-	31, // 3: kith.v1.Discovered.post:type_name -> kith.v1.PostItem
-	32, // 4: kith.v1.Discovered.gathering:type_name -> kith.v1.GatheringItem
-	33, // 5: kith.v1.Discovered.person:type_name -> kith.v1.PersonItem
+	34, // 1: kith.v1.Discovered.cover:type_name -> kith.v1.Image
+	35, // 2: kith.v1.Discovered.join_rule:type_name -> kith.v1.JoinRule
+	36, // 3: kith.v1.Discovered.post:type_name -> kith.v1.PostItem
+	37, // 4: kith.v1.Discovered.gathering:type_name -> kith.v1.GatheringItem
+	38, // 5: kith.v1.Discovered.person:type_name -> kith.v1.PersonItem
 	0,  // 6: kith.v1.DiscoverRequest.kind:type_name -> kith.v1.Discovered.Kind
 	2,  // 7: kith.v1.DiscoverResponse.found:type_name -> kith.v1.Discovered
 	7,  // 8: kith.v1.RecommendResponse.recommended:type_name -> kith.v1.Recommended
 	2,  // 9: kith.v1.Recommended.what:type_name -> kith.v1.Discovered
 	1,  // 10: kith.v1.Recommended.reason:type_name -> kith.v1.Recommended.Reason
 	3,  // 11: kith.v1.GatherDiscoveredRequest.sought:type_name -> kith.v1.DiscoverRequest
-	28, // 12: kith.v1.PickRecommendedRequest.dismissed:type_name -> kith.v1.Dismissed
-	20, // 13: kith.v1.LookOnShelfRequest.any:type_name -> kith.v1.ShelfKeys
-	14, // 14: kith.v1.LookOnShelfResponse.hits:type_name -> kith.v1.ShelfHit
-	15, // 15: kith.v1.ShelfHit.what:type_name -> kith.v1.Findable
-	15, // 16: kith.v1.FileOnShelfRequest.what:type_name -> kith.v1.Findable
+	33, // 12: kith.v1.PickRecommendedRequest.dismissed:type_name -> kith.v1.Dismissed
+	24, // 13: kith.v1.LookOnShelfRequest.any:type_name -> kith.v1.ShelfKeys
+	18, // 14: kith.v1.LookOnShelfResponse.hits:type_name -> kith.v1.ShelfHit
+	19, // 15: kith.v1.ShelfHit.what:type_name -> kith.v1.Findable
+	19, // 16: kith.v1.FileOnShelfRequest.what:type_name -> kith.v1.Findable
 	3,  // 17: kith.v1.ShowDiscoveredRequest.sought:type_name -> kith.v1.DiscoverRequest
 	3,  // 18: kith.v1.ShowDiscoveredPageRequest.sought:type_name -> kith.v1.DiscoverRequest
-	15, // 19: kith.v1.ShelfEntry.what:type_name -> kith.v1.Findable
+	19, // 19: kith.v1.ShelfEntry.what:type_name -> kith.v1.Findable
 	3,  // 20: kith.v1.Discovery.Find:input_type -> kith.v1.DiscoverRequest
 	5,  // 21: kith.v1.Discovery.Recommend:input_type -> kith.v1.RecommendRequest
 	8,  // 22: kith.v1.Discovery.Dismiss:input_type -> kith.v1.DismissRecommendedRequest
-	10, // 23: kith.v1.Discovery.Gather:input_type -> kith.v1.GatherDiscoveredRequest
-	11, // 24: kith.v1.Discovery.Pick:input_type -> kith.v1.PickRecommendedRequest
-	12, // 25: kith.v1.Discovery.Look:input_type -> kith.v1.LookOnShelfRequest
-	16, // 26: kith.v1.Discovery.File:input_type -> kith.v1.FileOnShelfRequest
-	18, // 27: kith.v1.Discovery.Keys:input_type -> kith.v1.ShelfKeysRequest
-	19, // 28: kith.v1.Discovery.PageKeys:input_type -> kith.v1.PageShelfKeysRequest
-	21, // 29: kith.v1.Discovery.Show:input_type -> kith.v1.ShowDiscoveredRequest
-	22, // 30: kith.v1.Discovery.ShowPage:input_type -> kith.v1.ShowDiscoveredPageRequest
-	23, // 31: kith.v1.Discovery.Review:input_type -> kith.v1.ReviewShelvedRequest
-	4,  // 32: kith.v1.Discovery.Find:output_type -> kith.v1.DiscoverResponse
-	6,  // 33: kith.v1.Discovery.Recommend:output_type -> kith.v1.RecommendResponse
-	9,  // 34: kith.v1.Discovery.Dismiss:output_type -> kith.v1.DismissRecommendedResponse
-	4,  // 35: kith.v1.Discovery.Gather:output_type -> kith.v1.DiscoverResponse
-	6,  // 36: kith.v1.Discovery.Pick:output_type -> kith.v1.RecommendResponse
-	13, // 37: kith.v1.Discovery.Look:output_type -> kith.v1.LookOnShelfResponse
-	17, // 38: kith.v1.Discovery.File:output_type -> kith.v1.FileOnShelfResponse
-	20, // 39: kith.v1.Discovery.Keys:output_type -> kith.v1.ShelfKeys
-	20, // 40: kith.v1.Discovery.PageKeys:output_type -> kith.v1.ShelfKeys
-	2,  // 41: kith.v1.Discovery.Show:output_type -> kith.v1.Discovered
-	2,  // 42: kith.v1.Discovery.ShowPage:output_type -> kith.v1.Discovered
-	24, // 43: kith.v1.Discovery.Review:output_type -> kith.v1.ReviewShelvedResponse
-	32, // [32:44] is the sub-list for method output_type
-	20, // [20:32] is the sub-list for method input_type
+	10, // 23: kith.v1.Discovery.SetPage:input_type -> kith.v1.SetListedPageRequest
+	12, // 24: kith.v1.Discovery.GetPage:input_type -> kith.v1.GetListedPageRequest
+	14, // 25: kith.v1.Discovery.Gather:input_type -> kith.v1.GatherDiscoveredRequest
+	15, // 26: kith.v1.Discovery.Pick:input_type -> kith.v1.PickRecommendedRequest
+	16, // 27: kith.v1.Discovery.Look:input_type -> kith.v1.LookOnShelfRequest
+	20, // 28: kith.v1.Discovery.File:input_type -> kith.v1.FileOnShelfRequest
+	22, // 29: kith.v1.Discovery.Keys:input_type -> kith.v1.ShelfKeysRequest
+	23, // 30: kith.v1.Discovery.PageKeys:input_type -> kith.v1.PageShelfKeysRequest
+	25, // 31: kith.v1.Discovery.Show:input_type -> kith.v1.ShowDiscoveredRequest
+	26, // 32: kith.v1.Discovery.ShowPage:input_type -> kith.v1.ShowDiscoveredPageRequest
+	27, // 33: kith.v1.Discovery.Review:input_type -> kith.v1.ReviewShelvedRequest
+	4,  // 34: kith.v1.Discovery.Find:output_type -> kith.v1.DiscoverResponse
+	6,  // 35: kith.v1.Discovery.Recommend:output_type -> kith.v1.RecommendResponse
+	9,  // 36: kith.v1.Discovery.Dismiss:output_type -> kith.v1.DismissRecommendedResponse
+	11, // 37: kith.v1.Discovery.SetPage:output_type -> kith.v1.SetListedPageResponse
+	13, // 38: kith.v1.Discovery.GetPage:output_type -> kith.v1.GetListedPageResponse
+	4,  // 39: kith.v1.Discovery.Gather:output_type -> kith.v1.DiscoverResponse
+	6,  // 40: kith.v1.Discovery.Pick:output_type -> kith.v1.RecommendResponse
+	17, // 41: kith.v1.Discovery.Look:output_type -> kith.v1.LookOnShelfResponse
+	21, // 42: kith.v1.Discovery.File:output_type -> kith.v1.FileOnShelfResponse
+	24, // 43: kith.v1.Discovery.Keys:output_type -> kith.v1.ShelfKeys
+	24, // 44: kith.v1.Discovery.PageKeys:output_type -> kith.v1.ShelfKeys
+	2,  // 45: kith.v1.Discovery.Show:output_type -> kith.v1.Discovered
+	2,  // 46: kith.v1.Discovery.ShowPage:output_type -> kith.v1.Discovered
+	28, // 47: kith.v1.Discovery.Review:output_type -> kith.v1.ReviewShelvedResponse
+	34, // [34:48] is the sub-list for method output_type
+	20, // [20:34] is the sub-list for method input_type
 	20, // [20:20] is the sub-list for extension type_name
 	20, // [20:20] is the sub-list for extension extendee
 	0,  // [0:20] is the sub-list for field type_name
@@ -1913,7 +2201,7 @@ func file_actors_feature_discovery_discovery_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_discovery_discovery_proto_rawDesc), len(file_actors_feature_discovery_discovery_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   27,
+			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

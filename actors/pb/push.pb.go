@@ -1673,6 +1673,7 @@ type ComposePushResponse struct {
 	CollapseKey   string                 `protobuf:"bytes,7,opt,name=collapse_key,json=collapseKey,proto3" json:"collapse_key,omitempty"` // Stands for the tag where providers can read it.
 	Tags          uint32                 `protobuf:"varint,8,opt,name=tags,proto3" json:"tags,omitempty"`                                 // Number of different ones that the device has or is owed.
 	Target        *PushTarget            `protobuf:"bytes,9,opt,name=target,proto3" json:"target,omitempty"`
+	LifeSeconds   uint32                 `protobuf:"varint,10,opt,name=life_seconds,json=lifeSeconds,proto3" json:"life_seconds,omitempty"` // After that it is not worth delivering; 0: it always is.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1768,6 +1769,13 @@ func (x *ComposePushResponse) GetTarget() *PushTarget {
 		return x.Target
 	}
 	return nil
+}
+
+func (x *ComposePushResponse) GetLifeSeconds() uint32 {
+	if x != nil {
+		return x.LifeSeconds
+	}
+	return 0
 }
 
 type SettlePushRequest struct {
@@ -3201,11 +3209,12 @@ type PushPeekResponse_Message struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
 	By            string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`
-	Mentions      bool                   `protobuf:"varint,3,opt,name=mentions,proto3" json:"mentions,omitempty"` // The caller.
-	Text          string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`          // Its beginning.
-	Phrase        string                 `protobuf:"bytes,5,opt,name=phrase,proto3" json:"phrase,omitempty"`      // For a message without a text: "Picture".
-	Edited        uint64                 `protobuf:"varint,6,opt,name=edited,proto3" json:"edited,omitempty"`     // As in MessageSent.
-	Asker         string                 `protobuf:"bytes,7,opt,name=asker,proto3" json:"asker,omitempty"`        // If it is the answer of an assistant.
+	Mentions      bool                   `protobuf:"varint,3,opt,name=mentions,proto3" json:"mentions,omitempty"`                          // The caller.
+	Text          string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`                                   // Its beginning.
+	Phrase        string                 `protobuf:"bytes,5,opt,name=phrase,proto3" json:"phrase,omitempty"`                               // For a message without a text: "Picture".
+	Edited        uint64                 `protobuf:"varint,6,opt,name=edited,proto3" json:"edited,omitempty"`                              // As in MessageSent.
+	Asker         string                 `protobuf:"bytes,7,opt,name=asker,proto3" json:"asker,omitempty"`                                 // If it is the answer of an assistant.
+	LifeSeconds   uint32                 `protobuf:"varint,8,opt,name=life_seconds,json=lifeSeconds,proto3" json:"life_seconds,omitempty"` // As in ComposePushResponse.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3287,6 +3296,13 @@ func (x *PushPeekResponse_Message) GetAsker() string {
 		return x.Asker
 	}
 	return ""
+}
+
+func (x *PushPeekResponse_Message) GetLifeSeconds() uint32 {
+	if x != nil {
+		return x.LifeSeconds
+	}
+	return 0
 }
 
 var File_actors_feature_push_push_proto protoreflect.FileDescriptor
@@ -3389,7 +3405,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12%\n" +
 	"\x03due\x18\x02 \x03(\v2\x13.kith.v1.PushTargetR\x03due\"1\n" +
 	"\x12ComposePushRequest\x12\x1b\n" +
-	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\"\xe8\x02\n" +
+	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\"\x8b\x03\n" +
 	"\x13ComposePushResponse\x12+\n" +
 	"\x06notice\x18\x01 \x01(\v2\x13.kith.v1.PushNoticeR\x06notice\x12=\n" +
 	"\fnotification\x18\x02 \x01(\v2\x19.kith.v1.PushNotificationR\fnotification\x12\x16\n" +
@@ -3400,7 +3416,9 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"token_turn\x18\x06 \x01(\x04R\ttokenTurn\x12!\n" +
 	"\fcollapse_key\x18\a \x01(\tR\vcollapseKey\x12\x12\n" +
 	"\x04tags\x18\b \x01(\rR\x04tags\x12+\n" +
-	"\x06target\x18\t \x01(\v2\x13.kith.v1.PushTargetR\x06target\"\xde\x02\n" +
+	"\x06target\x18\t \x01(\v2\x13.kith.v1.PushTargetR\x06target\x12!\n" +
+	"\flife_seconds\x18\n" +
+	" \x01(\rR\vlifeSeconds\"\xde\x02\n" +
 	"\x11SettlePushRequest\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12+\n" +
 	"\x06notice\x18\x02 \x01(\v2\x13.kith.v1.PushNoticeR\x06notice\x12\x1d\n" +
@@ -3437,7 +3455,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x04R\x05after\x12\x18\n" +
 	"\athrough\x18\x03 \x01(\x04R\athrough\x12\x14\n" +
-	"\x05shown\x18\x04 \x03(\x04R\x05shown\"\x81\x04\n" +
+	"\x05shown\x18\x04 \x03(\x04R\x05shown\"\xa4\x04\n" +
 	"\x10PushPeekResponse\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x17\n" +
@@ -3449,7 +3467,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\aunheard\x18\t \x03(\x04R\aunheard\x129\n" +
 	"\x06edited\x18\b \x03(\v2!.kith.v1.PushPeekResponse.MessageR\x06edited\x12\x14\n" +
 	"\x05under\x18\n" +
-	" \x01(\x04R\x05under\x1a\xa1\x01\n" +
+	" \x01(\x04R\x05under\x1a\xc4\x01\n" +
 	"\aMessage\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12\x1a\n" +
@@ -3457,7 +3475,8 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x04text\x18\x04 \x01(\tR\x04text\x12\x16\n" +
 	"\x06phrase\x18\x05 \x01(\tR\x06phrase\x12\x16\n" +
 	"\x06edited\x18\x06 \x01(\x04R\x06edited\x12\x14\n" +
-	"\x05asker\x18\a \x01(\tR\x05asker\"\x1a\n" +
+	"\x05asker\x18\a \x01(\tR\x05asker\x12!\n" +
+	"\flife_seconds\x18\b \x01(\rR\vlifeSeconds\"\x1a\n" +
 	"\vPushChanged:\v\x92\xb5\x18\a\b\xa0\x05\x10\x02\x18\x01\":\n" +
 	"\x0ePushRegistered\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId:\v\x92\xb5\x18\a\b\xa1\x05\x10\x02\x18\x01\"\x16\n" +

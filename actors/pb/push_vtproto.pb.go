@@ -569,6 +569,7 @@ func (m *ComposePushResponse) CloneVT() *ComposePushResponse {
 	r.CollapseKey = m.CollapseKey
 	r.Tags = m.Tags
 	r.Target = m.Target.CloneVT()
+	r.LifeSeconds = m.LifeSeconds
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -788,6 +789,7 @@ func (m *PushPeekResponse_Message) CloneVT() *PushPeekResponse_Message {
 	r.Phrase = m.Phrase
 	r.Edited = m.Edited
 	r.Asker = m.Asker
+	r.LifeSeconds = m.LifeSeconds
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -2467,6 +2469,11 @@ func (m *ComposePushResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.LifeSeconds != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.LifeSeconds))
+		i--
+		dAtA[i] = 0x50
+	}
 	if m.Target != nil {
 		size, err := m.Target.MarshalToSizedBufferVT(dAtA[:i])
 		if err != nil {
@@ -3044,6 +3051,11 @@ func (m *PushPeekResponse_Message) MarshalToSizedBufferVT(dAtA []byte) (int, err
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.LifeSeconds != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.LifeSeconds))
+		i--
+		dAtA[i] = 0x40
 	}
 	if len(m.Asker) > 0 {
 		i -= len(m.Asker)
@@ -4436,6 +4448,9 @@ func (m *ComposePushResponse) SizeVT() (n int) {
 		l = m.Target.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if m.LifeSeconds != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.LifeSeconds))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -4636,6 +4651,9 @@ func (m *PushPeekResponse_Message) SizeVT() (n int) {
 	l = len(m.Asker)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.LifeSeconds != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.LifeSeconds))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -8140,6 +8158,25 @@ func (m *ComposePushResponse) UnmarshalVT(dAtA []byte) error {
 				return err
 			}
 			iNdEx = postIndex
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field LifeSeconds", wireType)
+			}
+			m.LifeSeconds = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.LifeSeconds |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -9356,6 +9393,25 @@ func (m *PushPeekResponse_Message) UnmarshalVT(dAtA []byte) error {
 			}
 			m.Asker = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 8:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field LifeSeconds", wireType)
+			}
+			m.LifeSeconds = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.LifeSeconds |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -91,13 +91,14 @@ type Sought struct {
 	// An English or Russian word also finds its other forms, and a word of three letters or more finds those that begin with it.
 	// Chinese, Japanese, Korean and Thai are found anywhere in a sentence. Words in "quotation marks" must stand exactly so.
 	// Only if nothing is found, one typo is forgiven in each word of four letters or more, but not in its first letter.
-	Words         string      `protobuf:"bytes,1,opt,name=words,proto3" json:"words,omitempty"`
-	From          string      `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`      // User id of the author.
-	Since         int64       `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`   // Unix milliseconds: at or after this time.
-	Before        int64       `protobuf:"varint,4,opt,name=before,proto3" json:"before,omitempty"` // Unix milliseconds: before this time; 0: up to now.
-	Kind          Sought_Kind `protobuf:"varint,5,opt,name=kind,proto3,enum=kith.v1.Sought_Kind" json:"kind,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Words           string      `protobuf:"bytes,1,opt,name=words,proto3" json:"words,omitempty"`
+	From            string      `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`      // User id of the author.
+	Since           int64       `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`   // Unix milliseconds: at or after this time.
+	Before          int64       `protobuf:"varint,4,opt,name=before,proto3" json:"before,omitempty"` // Unix milliseconds: before this time; 0: up to now.
+	Kind            Sought_Kind `protobuf:"varint,5,opt,name=kind,proto3,enum=kith.v1.Sought_Kind" json:"kind,omitempty"`
+	WithoutComments bool        `protobuf:"varint,6,opt,name=without_comments,json=withoutComments,proto3" json:"without_comments,omitempty"` // Of tribes and pages only the posts.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Sought) Reset() {
@@ -163,6 +164,13 @@ func (x *Sought) GetKind() Sought_Kind {
 		return x.Kind
 	}
 	return Sought_KIND_UNSPECIFIED
+}
+
+func (x *Sought) GetWithoutComments() bool {
+	if x != nil {
+		return x.WithoutComments
+	}
+	return false
 }
 
 type SearchMessagesRequest struct {
@@ -301,6 +309,7 @@ type SearchMessagesResponse struct {
 	Forgiven bool   `protobuf:"varint,3,opt,name=forgiven,proto3" json:"forgiven,omitempty"` // Nothing has these words, so these are messages with similar ones.
 	// About so many of the caller's messages were not searched, because the index is behind or is being built. Try again later.
 	Unindexed     uint64 `protobuf:"varint,4,opt,name=unindexed,proto3" json:"unindexed,omitempty"`
+	OlderComments bool   `protobuf:"varint,5,opt,name=older_comments,json=olderComments,proto3" json:"older_comments,omitempty"` // Search.Messages has left out the comments on older posts. Search.Within finds them.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -363,7 +372,15 @@ func (x *SearchMessagesResponse) GetUnindexed() uint64 {
 	return 0
 }
 
-// A FoundMessage says where a message is, and has a piece of it. Messages.History with `around` returns the whole.
+func (x *SearchMessagesResponse) GetOlderComments() bool {
+	if x != nil {
+		return x.OlderComments
+	}
+	return false
+}
+
+// A FoundMessage says where a message is, and has a piece of it. Messages.History with `around` returns the whole. If `comment`
+// is set, conversation_id and seq are those of the post, and all else is about the comment.
 type FoundMessage struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -373,8 +390,11 @@ type FoundMessage struct {
 	Kind           Sought_Kind            `protobuf:"varint,5,opt,name=kind,proto3,enum=kith.v1.Sought_Kind" json:"kind,omitempty"`
 	Excerpt        string                 `protobuf:"bytes,6,opt,name=excerpt,proto3" json:"excerpt,omitempty"` // Up to 160 characters around the first word that was found, with "…" where it is cut.
 	Words          []*FoundWord           `protobuf:"bytes,7,rep,name=words,proto3" json:"words,omitempty"`
-	Forwarded      bool                   `protobuf:"varint,8,opt,name=forwarded,proto3" json:"forwarded,omitempty"` // The words are not those of `by`.
-	Generated      bool                   `protobuf:"varint,9,opt,name=generated,proto3" json:"generated,omitempty"` // A model has written them. Clients must show that.
+	Forwarded      bool                   `protobuf:"varint,8,opt,name=forwarded,proto3" json:"forwarded,omitempty"`                // The words are not those of `by`.
+	Generated      bool                   `protobuf:"varint,9,opt,name=generated,proto3" json:"generated,omitempty"`                // A model has written them. Clients must show that.
+	Comment        uint64                 `protobuf:"varint,10,opt,name=comment,proto3" json:"comment,omitempty"`                   // Seq of a comment in the thread of the post; 0: the message itself was found.
+	ThreadId       uint64                 `protobuf:"varint,11,opt,name=thread_id,json=threadId,proto3" json:"thread_id,omitempty"` // With `comment`.
+	PostAt         int64                  `protobuf:"varint,12,opt,name=post_at,json=postAt,proto3" json:"post_at,omitempty"`       // With `comment`: the time of its post, by which it is ordered, in Unix milliseconds.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -470,6 +490,27 @@ func (x *FoundMessage) GetGenerated() bool {
 		return x.Generated
 	}
 	return false
+}
+
+func (x *FoundMessage) GetComment() uint64 {
+	if x != nil {
+		return x.Comment
+	}
+	return 0
+}
+
+func (x *FoundMessage) GetThreadId() uint64 {
+	if x != nil {
+		return x.ThreadId
+	}
+	return 0
+}
+
+func (x *FoundMessage) GetPostAt() int64 {
+	if x != nil {
+		return x.PostAt
+	}
+	return 0
 }
 
 // A FoundWord is a part of an excerpt that was looked for. It counts UTF-16 units, as TextEntity does.
@@ -1149,8 +1190,14 @@ type SearchPartRequest struct {
 	Limit          uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
 	BeforeSeq      uint64                 `protobuf:"varint,5,opt,name=before_seq,json=beforeSeq,proto3" json:"before_seq,omitempty"` // Only messages before this one; 0: all.
 	Most           *SearchEffort          `protobuf:"bytes,6,opt,name=most,proto3" json:"most,omitempty"`                             // How much it may read.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Only what is ordered at or after this time, and before that one, can get into the page. Unix milliseconds; 0: any.
+	Since         int64  `protobuf:"varint,7,opt,name=since,proto3" json:"since,omitempty"`
+	Before        int64  `protobuf:"varint,8,opt,name=before,proto3" json:"before,omitempty"`
+	BeforeComment uint64 `protobuf:"varint,9,opt,name=before_comment,json=beforeComment,proto3" json:"before_comment,omitempty"` // Under the post just before before_seq, only comments before this one; 0: all.
+	Threads       uint32 `protobuf:"varint,10,opt,name=threads,proto3" json:"threads,omitempty"`                                 // Only so many of the latest are searched; 0: all.
+	FromAbove     bool   `protobuf:"varint,11,opt,name=from_above,json=fromAbove,proto3" json:"from_above,omitempty"`            // A tribe or a page asks the thread of a post that the caller reads.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SearchPartRequest) Reset() {
@@ -1225,12 +1272,48 @@ func (x *SearchPartRequest) GetMost() *SearchEffort {
 	return nil
 }
 
+func (x *SearchPartRequest) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *SearchPartRequest) GetBefore() int64 {
+	if x != nil {
+		return x.Before
+	}
+	return 0
+}
+
+func (x *SearchPartRequest) GetBeforeComment() uint64 {
+	if x != nil {
+		return x.BeforeComment
+	}
+	return 0
+}
+
+func (x *SearchPartRequest) GetThreads() uint32 {
+	if x != nil {
+		return x.Threads
+	}
+	return 0
+}
+
+func (x *SearchPartRequest) GetFromAbove() bool {
+	if x != nil {
+		return x.FromAbove
+	}
+	return false
+}
+
 type SearchPartResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Found         []*FoundMessage        `protobuf:"bytes,1,rep,name=found,proto3" json:"found,omitempty"`
 	Stopped       *FoundMessage          `protobuf:"bytes,2,opt,name=stopped,proto3" json:"stopped,omitempty"` // Set if it has not looked at the messages before this seq and time.
 	Effort        *SearchEffort          `protobuf:"bytes,3,opt,name=effort,proto3" json:"effort,omitempty"`   // How much it has read.
 	Unindexed     uint64                 `protobuf:"varint,4,opt,name=unindexed,proto3" json:"unindexed,omitempty"`
+	OlderComments bool                   `protobuf:"varint,5,opt,name=older_comments,json=olderComments,proto3" json:"older_comments,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1293,12 +1376,20 @@ func (x *SearchPartResponse) GetUnindexed() uint64 {
 	return 0
 }
 
+func (x *SearchPartResponse) GetOlderComments() bool {
+	if x != nil {
+		return x.OlderComments
+	}
+	return false
+}
+
 type SearchEffort struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Rows          uint32                 `protobuf:"varint,1,opt,name=rows,proto3" json:"rows,omitempty"`     // Of the index.
-	Misses        uint32                 `protobuf:"varint,2,opt,name=misses,proto3" json:"misses,omitempty"` // Messages that the index has named, but that were not wanted.
-	Fresh         uint32                 `protobuf:"varint,3,opt,name=fresh,proto3" json:"fresh,omitempty"`   // Messages that are not in the index yet.
-	Bytes         uint64                 `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`   // Of rows and texts; those of a text count several times for many words.
+	Rows          uint32                 `protobuf:"varint,1,opt,name=rows,proto3" json:"rows,omitempty"`         // Of the index.
+	Misses        uint32                 `protobuf:"varint,2,opt,name=misses,proto3" json:"misses,omitempty"`     // Messages that the index has named, but that were not wanted.
+	Fresh         uint32                 `protobuf:"varint,3,opt,name=fresh,proto3" json:"fresh,omitempty"`       // Messages that are not in the index yet.
+	Bytes         uint64                 `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`       // Of rows and texts; those of a text count several times for many words.
+	Comments      uint32                 `protobuf:"varint,5,opt,name=comments,proto3" json:"comments,omitempty"` // That were looked at; a thread counts as several.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1357,6 +1448,13 @@ func (x *SearchEffort) GetFresh() uint32 {
 func (x *SearchEffort) GetBytes() uint64 {
 	if x != nil {
 		return x.Bytes
+	}
+	return 0
+}
+
+func (x *SearchEffort) GetComments() uint32 {
+	if x != nil {
+		return x.Comments
 	}
 	return 0
 }
@@ -1611,13 +1709,14 @@ var File_actors_feature_search_search_proto protoreflect.FileDescriptor
 
 const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/search/search.proto\x12\akith.v1\x1a\"actors/feature/people/people.proto\x1a\x17actors/pb/options.proto\x1a&actors/conversation/conversation.proto\"\xec\x01\n" +
+	"\"actors/feature/search/search.proto\x12\akith.v1\x1a\"actors/feature/people/people.proto\x1a\x17actors/pb/options.proto\x1a&actors/conversation/conversation.proto\"\x97\x02\n" +
 	"\x06Sought\x12\x14\n" +
 	"\x05words\x18\x01 \x01(\tR\x05words\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\tR\x04from\x12\x14\n" +
 	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x16\n" +
 	"\x06before\x18\x04 \x01(\x03R\x06before\x12(\n" +
-	"\x04kind\x18\x05 \x01(\x0e2\x14.kith.v1.Sought.KindR\x04kind\"`\n" +
+	"\x04kind\x18\x05 \x01(\x0e2\x14.kith.v1.Sought.KindR\x04kind\x12)\n" +
+	"\x10without_comments\x18\x06 \x01(\bR\x0fwithoutComments\"`\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aPICTURE\x10\x01\x12\b\n" +
@@ -1634,12 +1733,13 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12'\n" +
 	"\x06sought\x18\x02 \x01(\v2\x0f.kith.v1.SoughtR\x06sought\x12\x16\n" +
 	"\x06cursor\x18\x03 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x04 \x01(\rR\x05limit\"\x97\x01\n" +
+	"\x05limit\x18\x04 \x01(\rR\x05limit\"\xbe\x01\n" +
 	"\x16SearchMessagesResponse\x12+\n" +
 	"\x05found\x18\x01 \x03(\v2\x15.kith.v1.FoundMessageR\x05found\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x1a\n" +
 	"\bforgiven\x18\x03 \x01(\bR\bforgiven\x12\x1c\n" +
-	"\tunindexed\x18\x04 \x01(\x04R\tunindexed\"\x93\x02\n" +
+	"\tunindexed\x18\x04 \x01(\x04R\tunindexed\x12%\n" +
+	"\x0eolder_comments\x18\x05 \x01(\bR\rolderComments\"\xe3\x02\n" +
 	"\fFoundMessage\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x0e\n" +
@@ -1649,7 +1749,11 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\aexcerpt\x18\x06 \x01(\tR\aexcerpt\x12(\n" +
 	"\x05words\x18\a \x03(\v2\x12.kith.v1.FoundWordR\x05words\x12\x1c\n" +
 	"\tforwarded\x18\b \x01(\bR\tforwarded\x12\x1c\n" +
-	"\tgenerated\x18\t \x01(\bR\tgenerated\";\n" +
+	"\tgenerated\x18\t \x01(\bR\tgenerated\x12\x18\n" +
+	"\acomment\x18\n" +
+	" \x01(\x04R\acomment\x12\x1b\n" +
+	"\tthread_id\x18\v \x01(\x04R\bthreadId\x12\x17\n" +
+	"\apost_at\x18\f \x01(\x03R\x06postAt\";\n" +
 	"\tFoundWord\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\rR\x06offset\x12\x16\n" +
 	"\x06length\x18\x02 \x01(\rR\x06length\"B\n" +
@@ -1689,7 +1793,7 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"\x18\n" +
-	"\x16ForgetFrequentResponse\"\xdf\x01\n" +
+	"\x16ForgetFrequentResponse\"\xed\x02\n" +
 	"\x11SearchPartRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12'\n" +
 	"\x06sought\x18\x02 \x01(\v2\x0f.kith.v1.SoughtR\x06sought\x12\x18\n" +
@@ -1697,17 +1801,26 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\x05limit\x18\x04 \x01(\rR\x05limit\x12\x1d\n" +
 	"\n" +
 	"before_seq\x18\x05 \x01(\x04R\tbeforeSeq\x12)\n" +
-	"\x04most\x18\x06 \x01(\v2\x15.kith.v1.SearchEffortR\x04most\"\xbf\x01\n" +
+	"\x04most\x18\x06 \x01(\v2\x15.kith.v1.SearchEffortR\x04most\x12\x14\n" +
+	"\x05since\x18\a \x01(\x03R\x05since\x12\x16\n" +
+	"\x06before\x18\b \x01(\x03R\x06before\x12%\n" +
+	"\x0ebefore_comment\x18\t \x01(\x04R\rbeforeComment\x12\x18\n" +
+	"\athreads\x18\n" +
+	" \x01(\rR\athreads\x12\x1d\n" +
+	"\n" +
+	"from_above\x18\v \x01(\bR\tfromAbove\"\xe6\x01\n" +
 	"\x12SearchPartResponse\x12+\n" +
 	"\x05found\x18\x01 \x03(\v2\x15.kith.v1.FoundMessageR\x05found\x12/\n" +
 	"\astopped\x18\x02 \x01(\v2\x15.kith.v1.FoundMessageR\astopped\x12-\n" +
 	"\x06effort\x18\x03 \x01(\v2\x15.kith.v1.SearchEffortR\x06effort\x12\x1c\n" +
-	"\tunindexed\x18\x04 \x01(\x04R\tunindexed\"f\n" +
+	"\tunindexed\x18\x04 \x01(\x04R\tunindexed\x12%\n" +
+	"\x0eolder_comments\x18\x05 \x01(\bR\rolderComments\"\x82\x01\n" +
 	"\fSearchEffort\x12\x12\n" +
 	"\x04rows\x18\x01 \x01(\rR\x04rows\x12\x16\n" +
 	"\x06misses\x18\x02 \x01(\rR\x06misses\x12\x14\n" +
 	"\x05fresh\x18\x03 \x01(\rR\x05fresh\x12\x14\n" +
-	"\x05bytes\x18\x04 \x01(\x04R\x05bytes\"=\n" +
+	"\x05bytes\x18\x04 \x01(\x04R\x05bytes\x12\x1a\n" +
+	"\bcomments\x18\x05 \x01(\rR\bcomments\"=\n" +
 	"\x12SearchTitleRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"]\n" +
 	"\x11RateDialogRequest\x12'\n" +

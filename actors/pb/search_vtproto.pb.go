@@ -31,6 +31,7 @@ func (m *Sought) CloneVT() *Sought {
 	r.Since = m.Since
 	r.Before = m.Before
 	r.Kind = m.Kind
+	r.WithoutComments = m.WithoutComments
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -89,6 +90,7 @@ func (m *SearchMessagesResponse) CloneVT() *SearchMessagesResponse {
 	r.Cursor = m.Cursor
 	r.Forgiven = m.Forgiven
 	r.Unindexed = m.Unindexed
+	r.OlderComments = m.OlderComments
 	if rhs := m.Found; rhs != nil {
 		tmpContainer := make([]*FoundMessage, len(rhs))
 		for k, v := range rhs {
@@ -120,6 +122,9 @@ func (m *FoundMessage) CloneVT() *FoundMessage {
 	r.Excerpt = m.Excerpt
 	r.Forwarded = m.Forwarded
 	r.Generated = m.Generated
+	r.Comment = m.Comment
+	r.ThreadId = m.ThreadId
+	r.PostAt = m.PostAt
 	if rhs := m.Words; rhs != nil {
 		tmpContainer := make([]*FoundWord, len(rhs))
 		for k, v := range rhs {
@@ -412,6 +417,11 @@ func (m *SearchPartRequest) CloneVT() *SearchPartRequest {
 	r.Limit = m.Limit
 	r.BeforeSeq = m.BeforeSeq
 	r.Most = m.Most.CloneVT()
+	r.Since = m.Since
+	r.Before = m.Before
+	r.BeforeComment = m.BeforeComment
+	r.Threads = m.Threads
+	r.FromAbove = m.FromAbove
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -431,6 +441,7 @@ func (m *SearchPartResponse) CloneVT() *SearchPartResponse {
 	r.Stopped = m.Stopped.CloneVT()
 	r.Effort = m.Effort.CloneVT()
 	r.Unindexed = m.Unindexed
+	r.OlderComments = m.OlderComments
 	if rhs := m.Found; rhs != nil {
 		tmpContainer := make([]*FoundMessage, len(rhs))
 		for k, v := range rhs {
@@ -458,6 +469,7 @@ func (m *SearchEffort) CloneVT() *SearchEffort {
 	r.Misses = m.Misses
 	r.Fresh = m.Fresh
 	r.Bytes = m.Bytes
+	r.Comments = m.Comments
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -586,6 +598,16 @@ func (m *Sought) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.WithoutComments {
+		i--
+		if m.WithoutComments {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x30
 	}
 	if m.Kind != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Kind))
@@ -764,6 +786,16 @@ func (m *SearchMessagesResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.OlderComments {
+		i--
+		if m.OlderComments {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x28
+	}
 	if m.Unindexed != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Unindexed))
 		i--
@@ -830,6 +862,21 @@ func (m *FoundMessage) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.PostAt != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.PostAt))
+		i--
+		dAtA[i] = 0x60
+	}
+	if m.ThreadId != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ThreadId))
+		i--
+		dAtA[i] = 0x58
+	}
+	if m.Comment != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Comment))
+		i--
+		dAtA[i] = 0x50
 	}
 	if m.Generated {
 		i--
@@ -1549,6 +1596,36 @@ func (m *SearchPartRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.FromAbove {
+		i--
+		if m.FromAbove {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x58
+	}
+	if m.Threads != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Threads))
+		i--
+		dAtA[i] = 0x50
+	}
+	if m.BeforeComment != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.BeforeComment))
+		i--
+		dAtA[i] = 0x48
+	}
+	if m.Before != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Before))
+		i--
+		dAtA[i] = 0x40
+	}
+	if m.Since != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Since))
+		i--
+		dAtA[i] = 0x38
+	}
 	if m.Most != nil {
 		size, err := m.Most.MarshalToSizedBufferVT(dAtA[:i])
 		if err != nil {
@@ -1627,6 +1704,16 @@ func (m *SearchPartResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.OlderComments {
+		i--
+		if m.OlderComments {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x28
+	}
 	if m.Unindexed != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Unindexed))
 		i--
@@ -1696,6 +1783,11 @@ func (m *SearchEffort) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Comments != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Comments))
+		i--
+		dAtA[i] = 0x28
 	}
 	if m.Bytes != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Bytes))
@@ -1954,6 +2046,9 @@ func (m *Sought) SizeVT() (n int) {
 	if m.Kind != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Kind))
 	}
+	if m.WithoutComments {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2025,6 +2120,9 @@ func (m *SearchMessagesResponse) SizeVT() (n int) {
 	if m.Unindexed != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Unindexed))
 	}
+	if m.OlderComments {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2066,6 +2164,15 @@ func (m *FoundMessage) SizeVT() (n int) {
 	}
 	if m.Generated {
 		n += 2
+	}
+	if m.Comment != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Comment))
+	}
+	if m.ThreadId != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.ThreadId))
+	}
+	if m.PostAt != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.PostAt))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2327,6 +2434,21 @@ func (m *SearchPartRequest) SizeVT() (n int) {
 		l = m.Most.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if m.Since != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Since))
+	}
+	if m.Before != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Before))
+	}
+	if m.BeforeComment != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.BeforeComment))
+	}
+	if m.Threads != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Threads))
+	}
+	if m.FromAbove {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2354,6 +2476,9 @@ func (m *SearchPartResponse) SizeVT() (n int) {
 	if m.Unindexed != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Unindexed))
 	}
+	if m.OlderComments {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2375,6 +2500,9 @@ func (m *SearchEffort) SizeVT() (n int) {
 	}
 	if m.Bytes != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Bytes))
+	}
+	if m.Comments != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Comments))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2604,6 +2732,26 @@ func (m *Sought) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 6:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field WithoutComments", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.WithoutComments = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -3055,6 +3203,26 @@ func (m *SearchMessagesResponse) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field OlderComments", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.OlderComments = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -3320,6 +3488,63 @@ func (m *FoundMessage) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Generated = bool(v != 0)
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Comment", wireType)
+			}
+			m.Comment = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Comment |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 11:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ThreadId", wireType)
+			}
+			m.ThreadId = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ThreadId |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 12:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field PostAt", wireType)
+			}
+			m.PostAt = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.PostAt |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -4865,6 +5090,102 @@ func (m *SearchPartRequest) UnmarshalVT(dAtA []byte) error {
 				return err
 			}
 			iNdEx = postIndex
+		case 7:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Since", wireType)
+			}
+			m.Since = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Since |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 8:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Before", wireType)
+			}
+			m.Before = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Before |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 9:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field BeforeComment", wireType)
+			}
+			m.BeforeComment = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.BeforeComment |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Threads", wireType)
+			}
+			m.Threads = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Threads |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 11:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field FromAbove", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.FromAbove = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -5041,6 +5362,26 @@ func (m *SearchPartResponse) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field OlderComments", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.OlderComments = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -5164,6 +5505,25 @@ func (m *SearchEffort) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.Bytes |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Comments", wireType)
+			}
+			m.Comments = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Comments |= uint32(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

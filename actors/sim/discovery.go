@@ -48,6 +48,7 @@ func (d *driver) discover() {
 	who := d.signer(d.pick(people...))
 	for _, req := range []entity.Message{
 		&pb.GiveConsentRequest{Purpose: "listed_page", Version: 1}, &pb.GiveConsentRequest{Purpose: "recommendations", Version: 1},
+		&pb.SetListedPageRequest{Tags: []string{"kayak"}, District: "851fb467fffffff"},
 		&pb.RecommendRequest{District: "851fb467fffffff"}, &pb.DismissRecommendedRequest{ConversationId: 7},
 		&pb.GatherDiscoveredRequest{Sought: &pb.DiscoverRequest{}}, &pb.ListFeedRequest{},
 	} {

@@ -85,7 +85,7 @@ func (p *Phrases) add(text string, m *Manner) {
 			w.begins = true // In the text, the last character may be followed by another one.
 		case m != nil && i == len(p.text.all)-1:
 			w.begins, w.forgive = m.Names || letters >= leastBegun, m.Forgive && letters >= leastForgiven && !bytes.ContainsAny(w.Term, "0123456789")
-			if !m.Names && letters >= leastBegun {
+			if !m.Names && (letters >= leastBegun || isShortVerb(w.Term)) {
 				w.stem = stemOf(w.Term)
 				w.root = rootOf(w.stem)
 			}
@@ -130,7 +130,7 @@ func (p *Phrases) In(text string) (found []Span, all bool) {
 	if len(p.all) == 0 {
 		return nil, true
 	}
-	p.text.Split(text)
+	p.text.SplitAndJoin(text)
 	clear(p.stems.known)
 	for _, words := range p.all {
 		before := len(found)
@@ -149,6 +149,9 @@ func (p *Phrases) In(text string) (found []Span, all bool) {
 
 // at reports whether the text has a phrase from a term on.
 func (p *Phrases) at(words phrase, first int) bool {
+	if first+len(words) > p.text.plain && (len(words) > 1 || len(words[0].Term) <= p.text.all[first].first) {
+		return false // A joined term has no neighbours, and its first word is found by itself.
+	}
 	for i := range words {
 		if !words[i].Finds(p.text.At(first+i), &p.stems) {
 			return false

@@ -43,6 +43,12 @@ func (s *Stems) has(term []byte, stem string) bool {
 
 // stemOf returns the stem of an English or a Russian word, and nothing for other scripts.
 func stemOf(term []byte) string {
+	switch string(term) { // The stemmer takes these for the plurals of other words, or knows no ending of them.
+	case "goes", "gone":
+		return "go"
+	case "does":
+		return "do"
+	}
 	env := snowballstem.NewEnv(string(term))
 	switch first, _ := utf8.DecodeRune(term); {
 	case 'a' <= first && first <= 'z':
@@ -54,6 +60,9 @@ func stemOf(term []byte) string {
 	}
 	return env.Current()
 }
+
+// isShortVerb reports whether a word of two letters has other forms.
+func isShortVerb(term []byte) bool { return string(term) == "go" || string(term) == "do" }
 
 // rootOf returns what the forms of a stem begin with. The English stemmer may change last letters: "happy", "possibility" and
 // "dying" have the stems "happi", "possibl" and "die".

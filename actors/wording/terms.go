@@ -20,12 +20,14 @@ type Terms struct {
 	bytes []byte // of all terms
 	all   []term
 	rare  map[rune]string // how characters are folded that need Unicode's tables
+	plain int             // how many of them Split has found
 }
 
 type term struct {
 	begin, end int // in terms.bytes
 	Span
 	unspaced bool
+	first    int // of a joined term: the bytes of its first word
 }
 
 // A Span is a range of bytes in a text.
@@ -63,6 +65,22 @@ func (ts *Terms) Split(text string) {
 			ts.all = append(ts.all, term{begin: len(ts.bytes), Span: at, unspaced: class == unspaced})
 			ts.extend(r, class, at)
 			last = class
+		}
+	}
+	ts.plain = len(ts.all)
+}
+
+// SplitAndJoin is Split for a text that is searched. After its terms come those of each two words with a hyphen
+// between them, so that "email" finds "e-mail".
+func (ts *Terms) SplitAndJoin(text string) {
+	ts.Split(text)
+	for i := 1; i < ts.plain; i++ {
+		a, b := &ts.all[i-1], &ts.all[i]
+		if gap := text[a.To:b.From]; gap != "-" && gap != "\u2010" && gap != "\u2011" || a.unspaced || b.unspaced {
+			continue
+		}
+		if numbers := ts.bytes[a.begin] <= '9' && ts.bytes[b.begin] <= '9'; !numbers && b.end-a.begin <= maxTermBytes {
+			ts.all = append(ts.all, term{begin: a.begin, end: b.end, Span: Span{a.From, b.To}, first: a.end - a.begin})
 		}
 	}
 }

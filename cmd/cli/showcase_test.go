@@ -93,7 +93,7 @@ func TestAllThatIsNotOnTheWebLooksTheSame(t *testing.T) {
 	s := serve(t, t.TempDir())
 	ann, web := s.sharer(t, "ann"), s.nobody(t)
 	cover := ann.uploads(snapshot(t, ""), "")
-	paths := []string{"/t/", "/t/0", "/t/1/2/3", "/t/x", "/t/99999999999999999999", "/t/" + s.club(t)}
+	paths := []string{"/t//", "/t/0", "/t/1/2/3", "/t/x", "/t/99999999999999999999", "/t/" + s.club(t)}
 	for name, ends := range map[string][2]string{
 		"Listed": {"Tribes.Change", `,"visibility":"LISTED"`}, "Hidden": {"Tribes.Change", `,"visibility":"HIDDEN"`}, "Dissolved": {"Tribes.Dissolve", ""},
 	} {
@@ -178,9 +178,40 @@ func TestACrawlerFindsEachPostOnceAndIsSlowedDown(t *testing.T) {
 	t.Error("200 requests in a row were answered")
 }
 
+func TestRobotsAreLedToEachTribeOnTheWebAndToNoOther(t *testing.T) {
+	s := serve(t, t.TempDir())
+	web, ann := s.nobody(t), s.sharer(t, "ann")
+	web.asks("GET", "/t/", nil).want(t, 200, "There are no public tribes.")
+	others := []string{ann.calls("Channels.Create", `{"request_id":"c","name":"News","public":true}`).field("conversation_id")}
+	for name, ends := range map[string][2]string{
+		"Listed": {"Tribes.Change", `,"visibility":"LISTED"`}, "Hidden": {"Tribes.Change", `,"visibility":"HIDDEN"`}, "Dissolved": {"Tribes.Dissolve", ""},
+	} {
+		w := ann.founds(name, "")
+		ann.calls(ends[0], `{"conversation_id":%s%s}`, w.id, ends[1])
+		others = append(others, w.id)
+	}
+	var public []window
+	for i := range 22 {
+		public = append(public, s.sharer(t, fmt.Sprint("owner", i)).founds(fmt.Sprint("Tribe ", i), `,"description":"<b>bold</b>"`))
+	}
+	s.settled()
+	web.asks("GET", "/robots.txt", nil).want(t, 200, "Allow: /sitemap.xml\n").want(t, 200, "Sitemap: "+s.HTTPURL()+"/sitemap.xml\n")
+	sitemap, listed := web.asks("GET", "/sitemap.xml", nil).lacks(t, others...), ""
+	for next := []string{"", "/t/"}; next != nil; {
+		page := web.asks("GET", next[1], nil).want(t, 200, "Public tribes").lacks(t, others...).lacks(t, "<b>bold", "noindex")
+		listed, next = listed+page.text, regexp.MustCompile(`rel="next" href="([^"]+)"`).FindStringSubmatch(page.text)
+	}
+	for _, w := range public {
+		if sitemap.want(t, 200, "<loc>"+s.HTTPURL()+w.path+"</loc>"); strings.Count(listed, `href="`+w.path+`"`) != 1 {
+			t.Errorf("the list does not have %s once", w.path)
+		}
+	}
+	web.asks("GET", "/t/?after=%3Cb%3E", nil).want(t, 404, "")
+}
+
 func TestEachTenantHasItsOwnPagesAndCanDoWithout(t *testing.T) {
 	s := serve(t, t.TempDir(), "tenants.club.profile=bench", "tenants.club.sign_in.url=https://club.example",
-		"tenants.shy.profile=bench", "tenants.shy.policy.public_pages=false")
+		"tenants.shy.profile=bench", "tenants.shy.policy.public_pages=false", "tenants.shy.sign_in.url=https://shy.example")
 	found := func(tenant string) window {
 		token := TokenCmd{User: "ann", Tenant: tenant, Device: "phone", TTL: "1h"}
 		claims, err := token.claims(s.Config, time.Now())
@@ -201,6 +232,9 @@ func TestEachTenantHasItsOwnPagesAndCanDoWithout(t *testing.T) {
 	}
 	web.asks("GET", demo.path, nil).want(t, 200, "Of demo")
 	web.asks("GET", shy.path, nil).want(t, 404, "")
+	if list, sitemap, page := at("shy.example", "/t/"), at("shy.example", "/sitemap.xml"), at("shy.example", shy.path); list != 404 || sitemap != 404 || page != 404 {
+		t.Errorf("without public pages the list is %d, the sitemap %d and a tribe %d; want 404", list, sitemap, page)
+	}
 	if own, other := at("club.example", club.path), at("club.example", demo.path); own != 200 || other != 404 {
 		t.Errorf("at its host name a tenant's tribe is %d, and that of another %d; want 200 and 404", own, other)
 	}

@@ -238,7 +238,7 @@ func (r *reading) messages(args arguments) ([]line, error) {
 
 // search returns the messages of a range that have some words. The search only says where to read.
 func (r *reading) search(w window, words string) ([]line, error) {
-	sought := &pb.Sought{Words: words, Since: w.since, Before: w.before}
+	sought := &pb.Sought{Words: words, Since: w.since, Before: w.before, WithoutComments: true} // A comment would lead to its post, which may lack the words.
 	found, err := assist.Call[*pb.SearchMessagesResponse](r.As, &pb.SearchWithinRequest{ConversationId: w.conversation, Sought: sought, Limit: maxFound})
 	if err != nil || len(found.Found) == 0 {
 		return nil, err

@@ -22,6 +22,7 @@ import (
 )
 
 // Public tribes have pages for people without an account: /t/<id>, /t/<id>/<seq>, and below both the refs of their pictures.
+// /t/ lists them.
 
 // A Site is a tenant as the open web knows it.
 type Site struct {
@@ -29,11 +30,13 @@ type Site struct {
 	URL    string // where its people open the web client
 }
 
+func (s Site) origin() string { return strings.TrimRight(s.URL, "/") }
+
 const (
 	// showcasePolicy lets such a page have its stylesheet and its pictures, and nothing else.
 	showcasePolicy = "default-src 'none'; style-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 	// robots keeps crawlers away from all but these pages.
-	robots = "User-agent: *\nAllow: " + showcase.Prefix + "\nAllow: /docs\nAllow: /art/\nDisallow: /\nCrawl-delay: 2\n"
+	robots = "User-agent: *\nAllow: " + showcase.Prefix + "\nAllow: " + showcase.SitemapPath + "\nAllow: /docs\nAllow: /art/\nDisallow: /\nCrawl-delay: 2\n"
 	// maxSites bounds the tenants that are asked for one page. Further ones need host names of their own.
 	maxSites = 16
 	// maxShownBytes bounds a picture on the web. A thumbnail has at most 6.6 MB, if it is transparent noise.
@@ -55,7 +58,7 @@ type passer struct {
 // addShowcase adds the routes of these pages. client says whether the web client is served, too.
 func (d *Door) addShowcase(sites func() []Site, client bool) {
 	passers := limit.NewBuckets[passer]()
-	d.showcase = d.addRoute(showcase.Prefix, "showcase", func(x *exchange) *problem {
+	serve := func(x *exchange) *problem {
 		place, ok := placeOnWeb(string(x.ctx.URI().PathOriginal()))
 		who, rate := passer{limit.SiteOf(d.client(x)), place.Ref != ""}, pageRate
 		if who.picture {
@@ -68,16 +71,27 @@ func (d *Door) addShowcase(sites func() []Site, client bool) {
 			return x.missing()
 		}
 		return d.showFrom(x, sitesAt(sites(), x.host()), place, client)
-	}, fasthttp.MethodGet, fasthttp.MethodHead)
+	}
+	d.showcase = d.addRoute(showcase.Prefix, "showcase", serve, fasthttp.MethodGet, fasthttp.MethodHead)
+	d.addRoute(showcase.SitemapPath, "showcase", serve, fasthttp.MethodGet, fasthttp.MethodHead)
 	style := newPageFile(showcase.StylePath, showcase.Style)
 	style.cache = forever
 	d.addRoute(showcase.StylePath, "page", style.serve, fasthttp.MethodGet, fasthttp.MethodHead)
-	d.addPage("/robots.txt", "page", "text/plain; charset=utf-8", []byte(robots))
+	d.addRoute("/robots.txt", "page", func(x *exchange) *problem {
+		x.ctx.SetContentType("text/plain; charset=utf-8")
+		x.ctx.SetBodyString(robots)
+		if there := sitesAt(sites(), x.host()); len(there) > 0 {
+			x.ctx.Response.AppendBodyString("Sitemap: " + there[0].origin() + showcase.SitemapPath + "\n")
+		}
+		return nil
+	}, fasthttp.MethodGet, fasthttp.MethodHead)
 }
 
-// placeOnWeb reads a path. Each page has only one.
+// placeOnWeb reads a path. Each page has only one. The list of tribes and the sitemap have an empty place.
 func placeOnWeb(path string) (place *pb.FilePlace, ok bool) {
-	place = &pb.FilePlace{}
+	if place = (&pb.FilePlace{}); path == showcase.Prefix || path == showcase.SitemapPath {
+		return place, true
+	}
 	parts := strings.Split(strings.TrimPrefix(path, showcase.Prefix), "/")
 	if last := len(parts) - 1; last > 0 && conversation.IsFile(parts[last]) {
 		place.Ref, parts = parts[last], parts[:last]
@@ -112,7 +126,7 @@ func (d *Door) showFrom(x *exchange, sites []Site, place *pb.FilePlace, client b
 		if x.caller, x.place = limit.Stranger(site.Tenant, d.client(x)), place; place.Ref != "" {
 			p = d.showPicture(x)
 		} else {
-			p = d.showPage(x, &showcase.Visit{Origin: strings.TrimRight(site.URL, "/"), Client: client})
+			p = d.showPage(x, &showcase.Visit{Origin: site.origin(), Client: client})
 		}
 		if p == nil || p.Status == fasthttp.StatusTooManyRequests || p.Status >= fasthttp.StatusInternalServerError {
 			return p
@@ -138,11 +152,16 @@ func (d *Door) showPage(x *exchange, visit *showcase.Visit) *problem {
 		}
 		return nil, entity.Errorf(entity.Internal, "%s", failed.Detail)
 	}
-	body, err := visit.Page()
+	write, kind := visit.Page, pageTypes[".html"]
+	if string(x.ctx.URI().PathOriginal()) == showcase.SitemapPath {
+		write, kind = visit.Sitemap, "application/xml; charset=utf-8"
+	}
+	body, err := write()
 	if err != nil {
 		return failed
 	}
-	if x.html(); !x.unchanged(fmt.Sprintf(`W/"%.8x"`, sha256.Sum256(body))) {
+	x.html()
+	if x.ctx.SetContentType(kind); !x.unchanged(fmt.Sprintf(`W/"%.8x"`, sha256.Sum256(body))) {
 		if accepts(x.field(fasthttp.HeaderAcceptEncoding), "gzip") {
 			x.ctx.Response.Header.Set(fasthttp.HeaderContentEncoding, "gzip")
 			body = fasthttp.AppendGzipBytesLevel(nil, body, fasthttp.CompressBestSpeed)

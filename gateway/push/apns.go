@@ -63,7 +63,7 @@ func (s *apns) send(ctx context.Context, p *parcel) answer {
 	}
 	a := s.net.post(ctx, true, s.url+"/3/device/"+p.Address.Token, http.Header{
 		"Authorization": {"bearer " + token}, "Apns-Topic": {s.Topic}, "Apns-Push-Type": {"alert"}, "Apns-Priority": {priority},
-		"Apns-Collapse-Id": {p.CollapseKey}, "Apns-Expiration": {strconv.FormatInt(now.Add(timeToLive).Unix(), 10)},
+		"Apns-Collapse-Id": {p.CollapseKey}, "Apns-Expiration": {strconv.FormatInt(now.Add(p.life()).Unix(), 10)},
 	}, body)
 	var response struct{ Reason string }
 	_ = json.Unmarshal(a.body, &response) // Then there is no reason.

@@ -67,7 +67,7 @@ func (f *fcm) send(ctx context.Context, p *parcel) answer {
 	if token == "" {
 		return failure
 	}
-	android := map[string]any{"priority": "NORMAL", "ttl": fmt.Sprintf("%ds", timeToLive/time.Second)}
+	android := map[string]any{"priority": "NORMAL", "ttl": fmt.Sprintf("%ds", p.life()/time.Second)}
 	if p.shows() { // FCM lowers the priority of an app whose urgent messages show nothing.
 		android["priority"] = "HIGH"
 	}

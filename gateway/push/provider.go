@@ -41,6 +41,11 @@ type parcel struct {
 
 func (p *parcel) shows() bool { return p.Notification.Type == show }
 
+// life is how long its provider is to keep it.
+func (p *parcel) life() time.Duration {
+	return cmp.Or(time.Duration(p.LifeSeconds)*time.Second, timeToLive)
+}
+
 // An answer is how an attempt has ended.
 type answer struct {
 	outcome      string

@@ -70,7 +70,7 @@ func (w *webPush) send(ctx context.Context, p *parcel) answer {
 	}
 	header := http.Header{
 		"Authorization": {authorization}, "Content-Encoding": {"aes128gcm"}, "Content-Type": {"application/octet-stream"},
-		"Ttl": {strconv.Itoa(int(timeToLive / time.Second))}, "Topic": {p.CollapseKey}, "Urgency": {urgency},
+		"Ttl": {strconv.Itoa(int(p.life() / time.Second))}, "Topic": {p.CollapseKey}, "Urgency": {urgency},
 	}
 	if err := processors.WebPush.Admit(header); err != nil {
 		return failed(err)

@@ -1,6 +1,7 @@
 package showcase
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -52,11 +53,7 @@ func (v *Visit) gathering(p *post, seq uint64) *entity.Error {
 }
 
 func (v *Visit) date(g *pb.GatheringItem) *date {
-	zone, err := time.LoadLocation(g.Zone)
-	if err != nil {
-		zone = time.UTC
-	}
-	l := v.Language
+	zone, l := cmp.Or(entity.Zone(g.Zone), time.UTC), v.Language
 	d := &date{
 		Path: v.path(g.Seq), Title: g.Title, Zone: zone.String(), Starts: time.UnixMilli(g.StartsAt).In(zone), Ends: time.UnixMilli(g.EndsAt).In(zone),
 		Area: middleOf(g.Area), Cancelled: g.Cancelled, Repeats: g.Date < g.Dates, description: g.Description,

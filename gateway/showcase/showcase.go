@@ -51,9 +51,9 @@ type Visit struct {
 	Origin   string                                                 // such as "https://chat.example.com"
 	Client   bool                                                   // the web client is served there
 	Language *Language
-	Tribe    uint64
+	Tribe    uint64 // 0: the list of tribes
 	Seq      uint64 // 0: the page of the tribe
-	After    string // the cursor of its posts, or of the items of an album
+	After    string // the cursor of the tribes, of the posts, or of the items of an album
 
 	names map[string]string // by user id
 }
@@ -62,10 +62,12 @@ type Visit struct {
 type page struct {
 	*Language
 	Title, Summary, Canonical, Picture, Style string
-	Further                                   bool   // It is not the first page of a list.
-	Next, Join                                string // addresses; empty: there is none
-	Single                                    bool   // It is the page of one post.
-	Tribe                                     *tribe // nil: there is no such page
+	Further                                   bool     // It is not the first page of a list.
+	Next, Join                                string   // addresses; empty: there is none
+	Single                                    bool     // It is the page of one post.
+	List                                      bool     // It is the list of tribes.
+	Tribes                                    []*tribe // of that list
+	Tribe                                     *tribe   // nil: it is that list, or there is no such page
 	Posts                                     []*post
 	Dates                                     []*date
 	Data                                      []object // for search engines
@@ -80,6 +82,9 @@ type tribe struct {
 
 // Page returns the page, or the refusal of a query.
 func (v *Visit) Page() ([]byte, *entity.Error) {
+	if v.Tribe == 0 {
+		return v.list()
+	}
 	t, err := ask[*pb.GetTribeResponse](v, &pb.GetTribeRequest{ConversationId: v.Tribe})
 	if err != nil {
 		return nil, err
@@ -185,7 +190,7 @@ func (v *Visit) onePost(p *page) *entity.Error {
 
 func (v *Visit) path(seq uint64) string {
 	if seq == 0 {
-		return fmt.Sprintf("%s%d", Prefix, v.Tribe)
+		return tribePath(v.Tribe)
 	}
 	return fmt.Sprintf("%s%d/%d", Prefix, v.Tribe, seq)
 }

@@ -50,14 +50,16 @@ func show(v *entity.View, req *pb.ShowDiscoveredRequest) (*pb.Discovered, error)
 	if l == nil || conversation.Bans.Has(v, pb.BanKey{User: v.Caller().Number}) || !l.has(req.Sought) || !isFit(v, l.holder) || l.host != "" && !isFit(v, l.host) {
 		return nil, errNotListed()
 	}
+	if v.Caller().IsNobody() && !conversation.OnWeb(v) {
+		return nil, errNotListed()
+	}
 	if req.Seq != 0 {
-		return showGathering(v, req.Seq)
+		return showGathering(v, req.Seq, l)
 	}
 	found := l.shown()
 	found.ConversationId, found.Members, found.JoinRule = v.Self().ID, l.members, conversation.Of(v).JoinRule
 	_, found.Joined = conversation.Member(v, v.Caller().User)
-	t, _ := conversation.Tribes.Get(v)
-	found.Cover = t.GetCover()
+	found.Cover = conversation.CoverFor(v)
 	return found, nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/user"
@@ -46,6 +47,8 @@ var Feature = entity.Feature{Name: "discovery", Parts: []entity.Part{
 	entity.Before(goes[*pb.LeaveRequest]),
 	entity.Before(goes[*pb.RemoveRequest]),
 
+	entity.Command(setPage),
+	entity.Query(getPage),
 	entity.Query(pageKeys),
 	entity.Query(showPage),
 	entity.After(pageChanged[*pb.ProfileChanged]),
@@ -60,12 +63,12 @@ var Feature = entity.Feature{Name: "discovery", Parts: []entity.Part{
 	entity.Query(pick),
 	entity.Command(dismiss),
 }, Trial: entity.Trial{Values: map[string][]string{
-	"words": {"", "pad", "hikers"}, "tag": {"", "kayak"}, "district": {"", "851fb467fffffff"}, "cursor": {""},
+	"words": {"", "pad", "hikers"}, "tag": {"", "kayak"}, "tags": {"kayak"}, "district": {"", "851fb467fffffff"}, "cursor": {""},
 }}}
 
 var offered = entity.NewSwitch("discovery", true, entity.Setting[bool]{
 	In: map[string]bool{"easemob": false},
-	About: "lets strangers search for listed tribes, open channels, public gatherings and listed pages, and get recommendations. " +
+	About: "lets strangers search for listed tribes, open channels, public gatherings and listed pages, and get recommendations. It also lists the public pages for search engines. " +
 		"What was made or changed while this was false is listed when it next changes. easemob: its apps decide themselves who finds what."})
 
 var perMinute = entity.NewCount("discoveries_per_minute", 30, entity.Setting[int]{Unit: "requests", Least: 1, Most: 100_000,
@@ -114,12 +117,16 @@ func gather(v *entity.View, req *pb.GatherDiscoveredRequest) (*pb.DiscoverRespon
 	if !ok {
 		return nil, entity.WrongCursor()
 	}
-	kinds := []pb.Discovered_Kind{pb.Discovered_TRIBE, pb.Discovered_CHANNEL}
-	if !req.Minor {
-		kinds = append(kinds, pb.Discovered_GATHERING)
-	}
-	if !req.Minor && s.GetWords() != "" { // There is no list of all people.
-		kinds = append(kinds, pb.Discovered_PAGE)
+	kinds := []pb.Discovered_Kind{pb.Discovered_TRIBE, pb.Discovered_CHANNEL, pb.Discovered_GATHERING, pb.Discovered_PAGE}
+	switch {
+	case v.Caller().IsNobody() && (!offered.Of(v) || !conversation.HasWeb(v)):
+		return nil, errNotListed()
+	case v.Caller().IsNobody():
+		kinds = kinds[:1]
+	case req.Minor:
+		kinds = kinds[:2]
+	case s.isEmpty(): // There is no list of all people.
+		kinds = kinds[:3]
 	}
 	kinds = slices.DeleteFunc(kinds, func(kind pb.Discovered_Kind) bool { return cmp.Or(s.GetKind(), kind) != kind })
 	var resp *pb.DiscoverResponse
@@ -153,10 +160,10 @@ func hitsOf(v *entity.View, s *sought, kinds []pb.Discovered_Kind, after uint64,
 	for _, kind := range kinds {
 		each = append(each, &pb.ShelfKeys{Keys: s.keys(v, kind)})
 	}
-	end := uint64(math.MaxUint64)
+	end, byTime := uint64(math.MaxUint64), s.GetKind() == pb.Discovered_GATHERING
 	for shelf := range uint32(shelves) {
 		// What is on a damaged shelf is not found.
-		said, _ := entity.Ask[*pb.LookOnShelfResponse](v, &pb.LookOnShelfRequest{Shelf: shelfName(shelf + 1), Any: each, After: after, Limit: uint32(limit)})
+		said, _ := entity.Ask[*pb.LookOnShelfResponse](v, &pb.LookOnShelfRequest{Shelf: shelfName(shelf + 1), Any: each, After: after, Limit: uint32(limit), ByTime: byTime})
 		hits, end = append(hits, said.GetHits()...), min(end, cmp.Or(said.GetThrough(), end))
 	}
 	slices.SortFunc(hits, func(a, b *pb.ShelfHit) int { return cmp.Compare(a.Place, b.Place) })

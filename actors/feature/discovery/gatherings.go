@@ -1,18 +1,20 @@
 package discovery
 
 import (
+	"cmp"
 	"slices"
+	"time"
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
 )
 
-// reviewedAtOnce is the number of gatherings that one Step looks at. Each has up to maxKeys hashes.
+// reviewedAtOnce is the number of gatherings that one Step looks at. Each has up to maxTimedKeys hashes.
 const reviewedAtOnce = 20
 
 // gatheringListing returns the listing of the gathering at a seq, or nil unless it is public and still to come. It has the tags of
-// its tribe, and its rank only if an admin has announced it: anybody can join the largest tribe.
+// its tribe, its home unless it has an area of its own, and its rank only if an admin has announced it: anybody can join the largest tribe.
 func gatheringListing(v entity.Viewer, seq uint64) *listing {
 	g, _ := conversation.Gatherings.Get(v, pb.GatheringKey{Seq: seq})
 	if g.GetLastEndsAt() <= v.Now().UnixMilli() || !conversation.OpenToStrangers(conversation.Of(v)) || !conversation.Stands(v, seq) {
@@ -24,20 +26,25 @@ func gatheringListing(v entity.Viewer, seq uint64) *listing {
 		return nil
 	}
 	words := conversation.Words(post.Body.(*pb.MessageSent).Content)
-	l := &listing{kind: pb.Discovered_GATHERING, holder: post.By, host: tribe.holder, text: words, tags: tribe.tags, area: g.Area}
+	l := &listing{kind: pb.Discovered_GATHERING, holder: post.By, host: tribe.holder, text: words, tags: tribe.tags, area: cmp.Or(g.Area, tribe.area)}
+	for _, d := range slices.Backward(g.Dates) {
+		if !d.Cancelled && d.EndsAt > v.Now().UnixMilli() {
+			l.minute = uint32(d.StartsAt / time.Minute.Milliseconds())
+		}
+	}
 	if organiser, _ := conversation.Member(v, post.By); organiser.GetRole() >= pb.Role_ADMIN {
 		l.members = tribe.members
 	}
 	return l
 }
 
-func showGathering(v *entity.View, seq uint64) (*pb.Discovered, error) {
+func showGathering(v *entity.View, seq uint64, l *listing) (*pb.Discovered, error) {
 	got, err := entity.Ask[*pb.GetGatheringResponse](v, &pb.GetGatheringRequest{ConversationId: v.Self().ID, Seq: seq})
 	if err != nil {
 		return nil, err
 	}
 	g := got.Gathering
-	return &pb.Discovered{Kind: pb.Discovered_GATHERING, ConversationId: g.ConversationId, Seq: seq, Name: g.Title, Area: g.Area, Joined: g.Member, Gathering: g}, nil
+	return &pb.Discovered{Kind: pb.Discovered_GATHERING, ConversationId: g.ConversationId, Seq: seq, Name: g.Title, Area: l.area, Joined: g.Member, Gathering: g}, nil
 }
 
 // postChanged runs after an event about a post, which may be a gathering.

@@ -16,6 +16,8 @@ import (
 const (
 	// maxKeys bounds the keys of a listing: about a hundred words. To replace all of them fits into the smallest Step.
 	maxKeys = 300
+	// maxTimedKeys is the same for a gathering, whose keys have two lists each.
+	maxTimedKeys = 240
 	// maxSoughtKeys bounds the words that are looked up. The others are only compared with the hits.
 	maxSoughtKeys = 4
 	// maxTagBytes bounds the tag of a request. Those of tribes have 30 characters.
@@ -34,6 +36,7 @@ type listing struct {
 	text    string
 	tags    []string
 	area    string
+	minute  uint32 // of a gathering: when its next date begins, since 1970
 }
 
 // rankOf orders results: the rank falls by one each time that the members have become four times as many. So whoever makes many
@@ -45,9 +48,12 @@ func (l *listing) keys(v entity.Viewer) *pb.ShelfKeys {
 	if l == nil || !offered.Of(v) {
 		return &pb.ShelfKeys{}
 	}
-	all, seen := []uint64{}, map[string]bool{}
+	all, seen, most := []uint64{}, map[string]bool{}, maxKeys
+	if l.minute != 0 {
+		most = maxTimedKeys
+	}
 	add := func(sort, text string) {
-		if len(all) < maxKeys && !seen[sort+text] {
+		if len(all) < most && !seen[sort+text] {
 			all, seen[sort+text] = append(all, keyOf(v, l.kind, sort, text)), true
 		}
 	}
@@ -60,13 +66,13 @@ func (l *listing) keys(v entity.Viewer) *pb.ShelfKeys {
 		add("tag", plainTag(tag))
 	}
 	var terms wording.Terms
-	terms.Split(l.words())
+	terms.SplitAndJoin(l.words())
 	for i := range terms.Len() {
 		for _, begun := range beginnings(terms.At(i), terms.Unspaced(i)) {
 			add("word", begun)
 		}
 	}
-	return &pb.ShelfKeys{Keys: all, Shelf: uint32(all[0]%shelves) + 1, Rank: rankOf(l.members)}
+	return &pb.ShelfKeys{Keys: all, Shelf: uint32(all[0]%shelves) + 1, Rank: rankOf(l.members), Minute: l.minute}
 }
 
 func (l *listing) words() string { return l.name + "\n" + strings.Join(l.tags, "\n") + "\n" + l.text }
@@ -141,20 +147,31 @@ func parseSought(req *pb.DiscoverRequest) (*sought, error) {
 	if len(req.GetTag()) > maxTagBytes {
 		return nil, entity.Errorf(entity.TooLarge, "no tag is so long")
 	}
-	district, isArea := geo.Parse(req.GetDistrict())
+	district, err := parseDistrict(req.GetDistrict())
 	s := &sought{req, phrases, plainTag(req.GetTag()), district}
 	switch {
 	case req.GetWords() != "" && len(phrases.Words()) == 0, req.GetTag() != "" && s.tag == "":
 		return nil, entity.Errorf(entity.Invalid, "a word or a tag needs a letter, a digit or a symbol")
-	case req.GetDistrict() != "" && (!isArea || district.Res() != geo.Coarsest):
-		return nil, entity.Errorf(entity.Invalid, "district must be an H3 cell of resolution %d", geo.Coarsest)
+	case err != nil:
+		return nil, err
 	case req.GetKind() < 0 || req.GetKind() > pb.Discovered_PAGE:
 		return nil, entity.Errorf(entity.Invalid, "only tribes, channels, gatherings and pages can be found")
-	case req.GetKind() == pb.Discovered_PAGE && req.GetWords() == "":
-		return nil, entity.Errorf(entity.Invalid, "pages are found only by words")
+	case req.GetKind() == pb.Discovered_PAGE && s.isEmpty():
+		return nil, entity.Errorf(entity.Invalid, "pages are found only by words, a tag or a district")
 	}
 	return s, nil
 }
+
+// parseDistrict returns 0 for an empty one.
+func parseDistrict(cell string) (geo.Area, error) {
+	district, isArea := geo.Parse(cell)
+	if cell != "" && (!isArea || district.Res() != geo.Coarsest) {
+		return 0, entity.Errorf(entity.Invalid, "district must be an H3 cell of resolution %d", geo.Coarsest)
+	}
+	return district, nil
+}
+
+func (s *sought) isEmpty() bool { return s.GetWords() == "" && s.tag == "" && s.district == 0 }
 
 // keys returns the keys that a hit of a kind must have, first those that are probably rare.
 func (s *sought) keys(v entity.Viewer, kind pb.Discovered_Kind) (all []uint64) {
@@ -182,7 +199,7 @@ var shelved = entity.TableBy[pb.ShelvedKey]()
 func shelve(tx *entity.Tx, what *pb.Findable, l *listing) {
 	key, keys, row := pb.ShelvedKey{Post: what.Seq}, l.keys(tx), &pb.Shelved{}
 	if len(keys.Keys) > 0 {
-		row = &pb.Shelved{Shelf: keys.Shelf, Rank: keys.Rank, Digest: keyOf(tx, 0, "digest", fmt.Sprint(keys.Keys))}
+		row = &pb.Shelved{Shelf: keys.Shelf, Rank: keys.Rank, Digest: keyOf(tx, 0, "digest", fmt.Sprint(keys.Keys, keys.Minute))}
 	}
 	old, _ := shelved.Get(tx, key)
 	if old.GetDigest() == row.Digest && old.GetRank() == row.Rank {

@@ -1,8 +1,10 @@
 package discovery
 
 import (
+	"cmp"
 	"strings"
 
+	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/user"
@@ -11,6 +13,44 @@ import (
 // Nobody's name is in the directory unless they have chosen that.
 var listedPage = entity.NewPurpose("listed_page", 1, "to let adults whom you do not know find your page by your name and by what you say about yourself", offered)
 
+// A page has tags and a district of its own. Interests and the area of people nearby were given for other purposes.
+var described = entity.OneRow[pb.ListedPage]()
+
+// setPage emits no event, and has no request id: both would outlast the row when the consent is withdrawn.
+func setPage(tx *entity.Tx, req *pb.SetListedPageRequest) (*pb.SetListedPageResponse, error) {
+	if err := requireOffered(tx); err != nil {
+		return nil, err
+	}
+	if !user.Consented(tx, listedPage) || user.Minor(tx) {
+		return nil, entity.Errorf(entity.Denied, "only adults who let people find their page can give it tags or a district (Consents.Give)")
+	}
+	district, err := parseDistrict(req.District)
+	row := &pb.ListedPage{Tags: conversation.TidyTags(req.Tags)}
+	if len(row.Tags) > conversation.MaxTags {
+		return nil, entity.Errorf(entity.TooLarge, "a page has at most %d tags", conversation.MaxTags)
+	}
+	if err := cmp.Or(err, conversation.ValidateTags(row.Tags)); err != nil {
+		return nil, err
+	}
+	if district != 0 {
+		row.District = district.String()
+	}
+	if row.SizeVT() > 0 {
+		described.Put(tx, row)
+	} else if described.Has(tx) {
+		described.Delete(tx)
+	}
+	return &pb.SetListedPageResponse{}, pageChanged(tx, req)
+}
+
+func getPage(v *entity.View, _ *pb.GetListedPageRequest) (*pb.GetListedPageResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	row, _ := described.Get(v)
+	return &pb.GetListedPageResponse{Tags: row.GetTags(), District: row.GetDistrict()}, nil
+}
+
 // pageListing returns the listing of the user's page, or nil. It has only what everybody may see.
 func pageListing(v entity.Viewer) *listing {
 	account, _ := user.Accounts.Get(v)
@@ -18,7 +58,8 @@ func pageListing(v entity.Viewer) *listing {
 		return nil
 	}
 	profile, _ := user.Profiles.Get(v)
-	l := &listing{kind: pb.Discovered_PAGE, holder: account.UserId, name: nameOf(profile)}
+	own, _ := described.Get(v)
+	l := &listing{kind: pb.Discovered_PAGE, holder: account.UserId, name: nameOf(profile), tags: own.GetTags(), area: own.GetDistrict()}
 	if user.Suppose(v, pb.Audience_EVERYBODY, pb.Act_SEE_BIO).Allowed {
 		l.text = profile.GetBio()
 	}
@@ -50,10 +91,13 @@ func showPage(v *entity.View, req *pb.ShowDiscoveredPageRequest) (*pb.Discovered
 	caller, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: v.Caller().User, Towards: l.holder})
 	card, _ := entity.Ask[*pb.CardResponse](v, &pb.CardRequest{UserId: l.holder}) // Without one, nothing is shown.
 	person := card.GetPerson()
+	if may := user.May(v, user.Other{Caller: v.Caller()}, pb.Act_SEE_BIO); !may.Allowed && may.Reason == pb.Reason_EXCEPTION {
+		l.tags, l.area = nil, "" // Somebody from whom the user hides their bio by name must not learn their district, either.
+	}
 	if l.name, l.text = nameOf(person), person.GetBio(); err != nil || caller.Blocks || person == nil || !l.has(req.Sought) {
 		return nil, errNotListed()
 	}
-	return &pb.Discovered{Kind: pb.Discovered_PAGE, Person: &pb.PersonItem{
+	return &pb.Discovered{Kind: pb.Discovered_PAGE, Tags: l.tags, Area: l.area, Person: &pb.PersonItem{
 		UserId: person.UserId, FirstName: person.FirstName, LastName: person.LastName, Username: person.Username,
 		Avatar: person.Avatar, Bio: person.Bio, Mark: person.Mark, Followers: person.Followers,
 	}}, nil
@@ -77,6 +121,9 @@ func agreed(tx *entity.Tx, given *pb.ConsentGiven) error {
 func withdrawn(tx *entity.Tx, gone *pb.ConsentWithdrawn) error {
 	if gone.Purpose == recommending.Name {
 		dismissed.DeleteAll(tx, nil)
+	}
+	if gone.Purpose == listedPage.Name && described.Has(tx) {
+		described.Delete(tx)
 	}
 	return pageChanged(tx, gone)
 }

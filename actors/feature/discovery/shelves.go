@@ -20,6 +20,8 @@ const (
 	scannedAtOnce = 64
 	// rankShift is where the rank begins in a place. The bits below it are the number of the entry.
 	rankShift = 56
+	// minuteShift is the same for the minute in a list by time. Only the end of that number fits below it.
+	minuteShift = 34
 )
 
 var maxListed = entity.NewCount("listed_per_person", 20, entity.Setting[int]{Unit: "listings", Least: 1, Most: 1000,
@@ -34,7 +36,21 @@ var (
 // shelfName has a space, which keeps it apart from usernames.
 func shelfName(shelf uint32) string { return fmt.Sprint("shelf ", shelf) }
 
-func placeOf(key pb.ShelfEntryKey, rank uint32) uint64 { return uint64(rank)<<rankShift | key.Entry }
+// listsOf returns the rows that put an entry, which may be nil, into its lists: first by rank, and then, for a gathering, by time.
+func listsOf(key pb.ShelfEntryKey, entry *pb.ShelfEntry) (rows []pb.KeyedEntryKey) {
+	for _, hash := range entry.GetKeys() {
+		rows = append(rows, pb.KeyedEntryKey{Hash: hash, Place: uint64(entry.Rank)<<rankShift | key.Entry})
+	}
+	if entry.GetMinute() != 0 {
+		for _, hash := range entry.Keys {
+			rows = append(rows, pb.KeyedEntryKey{Hash: timed(hash), Place: uint64(entry.Minute)<<minuteShift | key.Entry%(1<<minuteShift)})
+		}
+	}
+	return rows
+}
+
+// timed returns the hash of a key's list by time.
+func timed(hash uint64) uint64 { return ^hash }
 
 func entryAt(place uint64) pb.ShelfEntryKey { return pb.ShelfEntryKey{Entry: place % (1 << rankShift)} }
 
@@ -53,18 +69,24 @@ func file(tx *entity.Tx, req *pb.FileOnShelfRequest) (*pb.FileOnShelfResponse, e
 	if len(now.Keys) == 0 || now.Shelf != req.Shelf || !slices.Contains(old.GetKeys(), now.Keys[0]) && isFull(tx, now.Keys[0]) {
 		now = &pb.ShelfKeys{}
 	}
-	for _, hash := range old.GetKeys() {
-		if old.Rank != now.Rank || !slices.Contains(now.Keys, hash) {
-			keyed.Delete(tx, pb.KeyedEntryKey{Hash: hash, Place: placeOf(key, old.Rank)})
+	entry := &pb.ShelfEntry{What: what, Rank: now.Rank, Keys: now.Keys, Minute: now.Minute}
+	before, after := listsOf(key, old), listsOf(key, entry)
+	for _, row := range before {
+		if !slices.Contains(after, row) {
+			keyed.Delete(tx, row)
 		}
 	}
-	for _, hash := range now.Keys {
-		if old.GetRank() != now.Rank || !slices.Contains(old.GetKeys(), hash) {
-			keyed.Put(tx, pb.KeyedEntryKey{Hash: hash, Place: placeOf(key, now.Rank)}, &pb.KeyedEntry{})
+	for i, row := range after {
+		switch {
+		case slices.Contains(before, row):
+		case i < len(entry.Keys):
+			keyed.Put(tx, row, &pb.KeyedEntry{})
+		default:
+			keyed.Put(tx, row, &pb.KeyedEntry{Entry: key.Entry})
 		}
 	}
 	if len(now.Keys) > 0 {
-		entries.Put(tx, key, &pb.ShelfEntry{What: what, Rank: now.Rank, Keys: now.Keys})
+		entries.Put(tx, key, entry)
 	} else if had {
 		entries.Delete(tx, key)
 	}
@@ -89,8 +111,11 @@ func look(v *entity.View, req *pb.LookOnShelfRequest) (*pb.LookOnShelfResponse, 
 			continue
 		}
 		first, left, wanted := all.Keys[0], scannedAtOnce, req.Limit
-		for key := range keyed.ScanAfter(v, pb.KeyedEntryByHash(first), pb.KeyedEntryKey{Hash: first, Place: req.After}) {
-			entry, _ := entries.Get(v, entryAt(key.Place))
+		if req.ByTime {
+			first = timed(first)
+		}
+		for key, row := range keyed.ScanAfter(v, pb.KeyedEntryByHash(first), pb.KeyedEntryKey{Hash: first, Place: req.After}) {
+			entry, _ := entries.Get(v, entryAt(cmp.Or(row.Entry, key.Place)))
 			if !slices.ContainsFunc(all.Keys, func(hash uint64) bool { return !slices.Contains(entry.GetKeys(), hash) }) {
 				resp.Hits, wanted = append(resp.Hits, &pb.ShelfHit{Place: key.Place, What: entry.What}), wanted-1
 			}
@@ -107,8 +132,8 @@ func look(v *entity.View, req *pb.LookOnShelfRequest) (*pb.LookOnShelfResponse, 
 func check(v *entity.View, report func(sentence string)) {
 	rows := 0
 	for key, entry := range entries.Scan(v, nil) {
-		for _, hash := range entry.Keys {
-			if rows++; !keyed.Has(v, pb.KeyedEntryKey{Hash: hash, Place: placeOf(key, entry.Rank)}) {
+		for _, row := range listsOf(key, entry) {
+			if rows++; !keyed.Has(v, row) {
 				report(fmt.Sprintf("entry %d of the directory is missing in a list", key.Entry))
 			}
 		}

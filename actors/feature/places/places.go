@@ -107,6 +107,9 @@ func requireAdmin(tx *entity.Tx) error {
 	if err != nil {
 		return err
 	}
+	if conversation.Of(tx).Type == pb.Conversation_TRIBE {
+		return entity.Errorf(entity.Invalid, "a tribe is on the map at its home area, if strangers can see it (Tribes.Change)")
+	}
 	if is := conversation.Of(tx).Type; is != pb.Conversation_GROUP && is != pb.Conversation_CHANNEL {
 		return entity.Errorf(entity.Invalid, "this conversation is neither a group nor a channel")
 	}

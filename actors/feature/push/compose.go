@@ -181,6 +181,7 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 		out.Type, out.Seq, n.Edited = "show", todo.show.Seq, todo.show.Edited // n is a copy.
 		out.Silent = n.Post == 0 && out.Seq == n.Shown || until(v, n.SilentUntil) > 0
 		out.Title, out.Body, resp.Phrase = wording(v, n.ConversationId, seen, todo.show, s.GetPreview())
+		resp.LifeSeconds = todo.show.LifeSeconds
 	default:
 		if out.Type = "take_back"; n.Post == 0 {
 			out.Seq = max(n.Shown, n.Through)

@@ -236,6 +236,7 @@ func candidates(v *entity.View, me *pb.Member, reach entity.Reach, after, throug
 			return m.By == next.By && m.Asker == next.Asker && m.Mentions == mentions
 		}) {
 			next.Text, next.Phrase = preview(sent.Content)
+			next.LifeSeconds = lifeOf(v, me, e, sent.Content.GetLive())
 			all = append(all, next)
 		}
 	}
@@ -261,6 +262,25 @@ func candidates(v *entity.View, me *pb.Member, reach entity.Reach, after, throug
 	}
 	slices.SortFunc(all, func(a, b *pb.PushPeekResponse_Message) int { return cmp.Compare(b.Seq, a.Seq) })
 	return all
+}
+
+// leastLife is how long the notification of a live location is worth delivering at least.
+const leastLife = time.Minute
+
+// lifeOf returns the seconds until a live location ends. It is 0 for other messages, and if the notification also stands for earlier ones.
+func lifeOf(v *entity.View, me *pb.Member, e *entity.Event, live *pb.LiveLocation) uint32 {
+	alone := live != nil
+	if alone {
+		v.MessagesBefore(e.Seq, func(earlier *entity.Event) bool {
+			alone = earlier.Seq <= conversation.ReadTo(v, me).Seq
+			return false
+		})
+	}
+	if !alone {
+		return 0
+	}
+	left := v.Happened(e).Add(time.Duration(live.Seconds) * time.Second).Sub(v.Now())
+	return uint32(max(left, leastLife) / time.Second)
 }
 
 // preview returns the beginning of a message's text or, if it has none that may stay on a screen, what it is.

@@ -64,6 +64,9 @@ func react(tx *entity.Tx, req *pb.ReactRequest) (*pb.ReactResponse, error) {
 	if err := validate(tx.Policy(), emoji); err != nil {
 		return nil, err
 	}
+	if conversation.ReadOneByOne(tx) && slices.ContainsFunc(emoji, func(e string) bool { return e != conversation.Like }) {
+		return nil, entity.Errorf(entity.Invalid, "the only reaction to a post of a tribe, or to a comment, is the like %s", conversation.Like)
+	}
 	key := pb.ReactionKey{Seq: req.Seq, Member: me.Number}
 	old, _ := conversation.Reactions.Get(tx, key)
 	if slices.Equal(old.GetEmoji(), emoji) {
@@ -179,7 +182,7 @@ func count(tx *entity.Tx, seq, changed uint64, member uint32, before, after []st
 // kinds returns the number of different reactions. A like is not among them, or a few people could leave no room for it.
 func kinds(v entity.Viewer, all *pb.ReactionCounts) int {
 	likes := slices.ContainsFunc(all.Emoji, func(r *pb.Reacting) bool { return r.Emoji == conversation.Like })
-	if likes && (conversation.HasPosts(v) || conversation.IsThread(v)) {
+	if likes && conversation.HasPosts(v) {
 		return len(all.Emoji) - 1
 	}
 	return len(all.Emoji)

@@ -24,7 +24,7 @@ import (
 
 const (
 	// indexVersion must be raised when rows or terms change.
-	indexVersion = 1
+	indexVersion = 2
 
 	blockSeqs = 256
 	shelves   = 32
@@ -153,7 +153,7 @@ func (u *updating) read(b *block, from, through uint64) {
 		for _, kind := range kindsOf(content) {
 			b.add(kindMark(kind), seq)
 		}
-		u.text.Split(textOf(content))
+		u.text.SplitAndJoin(textOf(content))
 		for i := range u.text.Len() {
 			b.add(u.text.At(i), seq)
 		}

@@ -2,7 +2,7 @@
 //
 // Package wording cuts texts into terms, and compares them with what somebody has typed. index.go keeps the index,
 // walk.go finds in it where a conversation may have a word, and within.go reads these messages as the caller may see them.
-// search.go puts the messages of all dialogs into pages. names.go and frequent.go are about people and conversations.
+// comments.go does so in the threads of a tribe or a page. search.go puts the messages of all dialogs into pages. names.go and frequent.go are about people and conversations.
 package search
 
 import (
@@ -48,15 +48,20 @@ const (
 	pageRows   = 32 << 10
 	pageMisses = 4000
 	pageFresh  = 8000
+	// pageComments is about 800 usual threads, which take 50 ms.
+	pageComments = 16 << 10
 	// pageBytes is for long texts. It takes about 0.3 s.
 	pageBytes = 32 << 20
 	// mostBytes is when the remaining conversations read nothing, so that the least efforts of a thousand do not add up.
 	mostBytes = 2 * pageBytes
 	// Each conversation may read so much, whatever the others have read.
-	leastRows   = 16
-	leastMisses = 16
-	leastFresh  = 2 * maxFresh
-	leastBytes  = 128 << 10
+	leastRows     = 16
+	leastMisses   = 16
+	leastFresh    = 2 * maxFresh
+	leastBytes    = 128 << 10
+	leastComments = 4 * threadComments
+	// mostShares is into how many parts the rest of a budget is divided at most. Most conversations need little of theirs.
+	mostShares = 8
 )
 
 func messages(v *entity.View, req *pb.SearchMessagesRequest) (*pb.SearchMessagesResponse, error) {
@@ -68,9 +73,12 @@ func messages(v *entity.View, req *pb.SearchMessagesRequest) (*pb.SearchMessages
 		if i := slices.Index(ids, p.from.id); i > 0 { // It comes first, so that each page gets further.
 			ids[0], ids[i] = ids[i], ids[0]
 		}
+		p.places = placesOf(v)
 		for _, id := range ids {
+			ask := p.partIn(id, len(ids))
+			ask.Threads = latestThreads
 			// After a refusal the user is no longer a member. The others can be searched, also after damage.
-			if said, err := entity.Ask[*pb.SearchPartResponse](v, p.partIn(id, len(ids))); err == nil {
+			if said, err := entity.Ask[*pb.SearchPartResponse](v, ask); err == nil {
 				p.add(said)
 			} else if code := entity.Public(err).Code; code == entity.Damaged || code == entity.Internal {
 				p.unindexed++
@@ -129,56 +137,60 @@ type page struct {
 	sought *pb.Sought
 	from   cursor
 	limit  int
+	places uint32 // tribes and pages among the conversations, up to mostShares
 
-	found        []*pb.FoundMessage // in order; one more than the limit, if there are more
-	stopped      *pb.FoundMessage   // the latest place at which a conversation has given up
-	rows, misses uint32             // that were read
-	bytes        uint64
-	unindexed    uint64
+	found                  []*pb.FoundMessage // in order; one more than the limit, if there are more
+	stopped                *pb.FoundMessage   // the latest place at which a conversation has given up
+	rows, misses, comments uint32             // that were read
+	bytes                  uint64
+	unindexed              uint64
+	olderComments          bool
 }
 
-// latestFirst is the order of all messages.
+// latestFirst is the order of all messages. Comments stand before their post: to order them by their own times, a page would have to ask all threads.
 func latestFirst(a, b *pb.FoundMessage) int {
 	if a.ConversationId == b.ConversationId {
-		return cmp.Compare(b.Seq, a.Seq)
+		return cmp.Or(cmp.Compare(b.Seq, a.Seq), cmp.Compare(b.Comment, a.Comment))
 	}
-	return cmp.Or(cmp.Compare(b.At, a.At), cmp.Compare(b.ConversationId, a.ConversationId))
+	return cmp.Or(cmp.Compare(orderedAt(b), orderedAt(a)), cmp.Compare(b.ConversationId, a.ConversationId))
 }
+
+func orderedAt(m *pb.FoundMessage) int64 { return cmp.Or(m.GetPostAt(), m.GetAt()) }
 
 // partIn returns the request to one of some conversations. It wants only what could still get into the page, so most of them
 // read nothing but their last event.
 func (p *page) partIn(id uint64, among int) *pb.SearchPartRequest {
 	req := &pb.SearchPartRequest{ConversationId: id, Forgive: p.from.stage == forgiving, Limit: uint32(p.limit) + 1}
 	s := p.sought // A clone would copy its unknown fields for each dialog.
-	req.Sought = &pb.Sought{Words: s.Words, From: s.From, Since: s.Since, Before: s.Before, Kind: s.Kind}
+	req.Sought = &pb.Sought{Words: s.Words, From: s.From, Since: s.Since, Before: s.Before, Kind: s.Kind, WithoutComments: s.WithoutComments}
 	req.Most = &pb.SearchEffort{
-		Rows:   max(leastRows, (pageRows-min(p.rows, pageRows))/2),
-		Misses: max(leastMisses, (pageMisses-min(p.misses, pageMisses))/uint32(min(among, 8))),
-		Bytes:  max(leastBytes, (pageBytes-min(p.bytes, pageBytes))/2),
-		Fresh:  max(leastFresh, pageFresh/uint32(among)),
+		Rows:     max(leastRows, (pageRows-min(p.rows, pageRows))/2),
+		Misses:   max(leastMisses, (pageMisses-min(p.misses, pageMisses))/uint32(min(among, mostShares))),
+		Comments: max(leastComments, (pageComments-min(p.comments, pageComments))/max(1, p.places)),
+		Bytes:    max(leastBytes, (pageBytes-min(p.bytes, pageBytes))/2),
+		Fresh:    max(leastFresh, pageFresh/uint32(among)),
 	}
 	if p.bytes >= mostBytes {
 		req.Most.Bytes = 0
 	}
-	switch before := cmp.Or(p.sought.Before, math.MaxInt64); {
+	switch {
 	case p.from.id == 0:
 	case id == p.from.id:
-		req.BeforeSeq = p.from.seq
+		req.BeforeSeq, req.BeforeComment = p.from.seq+min(1, p.from.comment), p.from.comment
 	case id > p.from.id:
-		req.Sought.Before = min(before, p.from.at)
+		req.Before = p.from.at
 	default:
-		req.Sought.Before = min(before, p.from.at+1)
+		req.Before = p.from.at + 1
 	}
-	if len(p.found) > p.limit {
-		req.Sought.Since = max(req.Sought.Since, p.found[p.limit].At)
+	if req.Since = orderedAt(p.stopped); len(p.found) > p.limit {
+		req.Since = max(req.Since, orderedAt(p.found[p.limit]))
 	}
-	req.Sought.Since = max(req.Sought.Since, p.stopped.GetAt())
 	return req
 }
 
 func (p *page) add(part *pb.SearchPartResponse) {
 	p.rows, p.misses, p.bytes = p.rows+part.Effort.Rows, p.misses+part.Effort.Misses, p.bytes+part.Effort.Bytes
-	p.unindexed += part.Unindexed
+	p.comments, p.unindexed, p.olderComments = p.comments+part.Effort.Comments, p.unindexed+part.Unindexed, p.olderComments || part.OlderComments
 	p.found = append(p.found, part.Found...)
 	slices.SortStableFunc(p.found, latestFirst)
 	p.found = p.found[:min(len(p.found), p.limit+1)]
@@ -196,15 +208,15 @@ func (p *page) close(next uint64) *pb.SearchMessagesResponse {
 	if len(p.found) > p.limit {
 		p.found, end = p.found[:p.limit], p.found[p.limit-1]
 	}
-	resp := &pb.SearchMessagesResponse{Found: p.found, Forgiven: p.from.stage == forgiving && len(p.found) > 0, Unindexed: p.unindexed}
+	resp := &pb.SearchMessagesResponse{Found: p.found, Forgiven: p.from.stage == forgiving && len(p.found) > 0, Unindexed: p.unindexed, OlderComments: p.olderComments}
 	stage := p.from.stage
 	if len(p.found) > 0 {
 		stage = max(stage, finding)
 	}
 	if end != nil {
-		resp.Cursor = entity.JoinCursor(stage, p.from.part, uint64(end.At), end.ConversationId, end.Seq)
+		resp.Cursor = entity.JoinCursor(stage, p.from.part, uint64(orderedAt(end)), end.ConversationId, end.Seq, end.Comment)
 	} else if next != 0 {
-		resp.Cursor = entity.JoinCursor(stage, next, 0, 0, 0)
+		resp.Cursor = entity.JoinCursor(stage, next, 0, 0, 0, 0)
 	}
 	return resp
 }
@@ -215,6 +227,7 @@ type cursor struct {
 	part    uint64 // the dialogs after this conversation id
 	at      int64
 	id, seq uint64
+	comment uint64 // under the post at seq; 0: that post is done
 }
 
 // The stages of a search.
@@ -228,9 +241,9 @@ func parseCursor(s string) (cursor, error) {
 	if s == "" {
 		return cursor{}, nil
 	}
-	n, ok := entity.SplitCursor(s, 5)
+	n, ok := entity.SplitCursor(s, 6)
 	if !ok || n[0] > forgiving || n[2] >= math.MaxInt64 {
 		return cursor{}, entity.WrongCursor()
 	}
-	return cursor{n[0], n[1], int64(n[2]), n[3], n[4]}, nil
+	return cursor{n[0], n[1], int64(n[2]), n[3], n[4], n[5]}, nil
 }

@@ -1,6 +1,9 @@
 package search
 
 import (
+	"cmp"
+	"math"
+
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -24,30 +27,34 @@ func within(v *entity.View, req *pb.SearchWithinRequest) (*pb.SearchMessagesResp
 // the log, as History reads it.
 func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, error) {
 	resp, sought := &pb.SearchPartResponse{}, req.Sought
-	if _, err := conversation.RequireReader(v); err != nil {
-		return nil, err
+	r := &reading{v: v, intervals: entity.Everything.Intervals}
+	if !req.FromAbove || !conversation.IsThread(v) {
+		if _, err := conversation.RequireReader(v); err != nil {
+			return nil, err
+		}
+		r.intervals = r.reach().Intervals
 	}
 	phrases, err := parseSought(sought, req.Forgive)
 	if err != nil {
 		return nil, err
 	}
-	w := &walk{v: v, phrases: phrases, kind: sought.Kind, since: sought.Since, most: req.Most, veiled: conversation.HasPosts(v) || conversation.IsThread(v)}
+	since := max(sought.Since, req.Since)
+	w := &walk{v: v, phrases: phrases, kind: sought.Kind, since: since, most: req.Most, veiled: conversation.HasPosts(v) || conversation.IsThread(v)}
 	if sought.From != "" {
 		m, _ := conversation.Member(v, sought.From)
 		if w.author = m.GetNumber(); w.author == 0 {
 			w.author = nobody
 		}
 	}
-	reach := v.Reach(v.Caller())
 	w.yield = func(seq uint64) bool {
-		e, sent, err := conversation.MessageWithin(v, seq, reach)
+		e, sent, err := conversation.MessageWithin(v, seq, r.reach())
 		if err != nil && !w.veiled { // They have deleted it for themselves, or it has expired.
 			w.effort.Misses++
 		}
 		if err != nil || sent.Content == nil {
 			return true
 		}
-		if v.Happened(e).UnixMilli() < sought.Since {
+		if v.Happened(e).UnixMilli() < since {
 			return false
 		}
 		w.read(textOf(sent.Content), sent.SizeVT())
@@ -58,14 +65,32 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 		}
 		return len(resp.Found) < int(req.Limit)
 	}
-	if v.Head().At >= sought.Since {
-		v.Unlimited(func() { w.run(reach.Intervals, endOf(v, req)) })
+	if v.Head().At >= since {
+		v.Unlimited(func() { w.run(r.intervals, endOf(v, req)) })
 	}
-	if e := w.stopped; e != nil && v.Happened(e).UnixMilli() >= sought.Since {
+	if e := w.stopped; e != nil && v.Happened(e).UnixMilli() >= since {
 		resp.Stopped = &pb.FoundMessage{ConversationId: v.Self().ID, Seq: e.Seq + 1, At: v.Happened(e).UnixMilli()}
 	}
-	resp.Effort, resp.Unindexed = &w.effort, w.unindexed
+	if resp.Effort, resp.Unindexed = &w.effort, w.unindexed; req.FromAbove {
+		resp.Effort.Comments = uint32(min(uint64(w.effort.Rows+w.effort.Fresh), v.Head().Seq))
+	} else if conversation.HasPosts(v) && !sought.WithoutComments && v.Head().At >= req.Since {
+		v.Unlimited(func() { addComments(v, r.reach(), req, resp) })
+	}
 	return resp, nil
+}
+
+// A reading finds out what the caller may read only when that matters. A thread has to ask its tribe, and most have nothing that is sought.
+type reading struct {
+	v         *entity.View
+	intervals []*pb.Interval // in which to look
+	known     *entity.Reach
+}
+
+func (r *reading) reach() entity.Reach {
+	if r.known == nil {
+		r.known = new(r.v.Reach(r.v.Caller()))
+	}
+	return *r.known
 }
 
 // nobody is the number of an author who was never a member. They are looked for like a member who has not written,
@@ -78,7 +103,7 @@ func endOf(v *entity.View, req *pb.SearchPartRequest) uint64 {
 	if req.BeforeSeq != 0 {
 		end = min(end, req.BeforeSeq)
 	}
-	if before := req.Sought.Before; before != 0 && v.Head().At >= before {
+	if before := min(cmp.Or(req.Sought.Before, math.MaxInt64), cmp.Or(req.Before, math.MaxInt64)); v.Head().At >= before {
 		end = min(end, v.FirstSince(before))
 	}
 	return end

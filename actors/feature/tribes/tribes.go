@@ -8,7 +8,6 @@ package tribes
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -94,12 +93,9 @@ const (
 	maxDescriptionChars = 1000 // a screen of a phone
 	maxRulesChars       = 4000 // as long as a message
 	maxQuestionChars    = 300  // a few sentences
-	maxTagChars         = 30   // a few words
 )
 
 const (
-	// maxTags is as many tags as fit on a card.
-	maxTags = 10
 	// homeResolution makes a home area about 36 km² large: a town, and not a street.
 	homeResolution = 6
 )
@@ -233,7 +229,7 @@ func apply(tx *entity.Tx, req *pb.ChangeTribeRequest) error {
 		}
 	}
 	if req.Tags != nil {
-		t.Tags = tidyTags(req.Tags.Tags)
+		t.Tags = conversation.TidyTags(req.Tags.Tags)
 	}
 	if err := cmp.Or(validate(t), mayOpen(tx, old, info)); err != nil {
 		return err
@@ -263,25 +259,12 @@ func defaultJoinRule(visibility pb.Conversation_Visibility) pb.JoinRule {
 	return pb.JoinRule_INVITED
 }
 
-// tidyTags returns tags in lower case, each once. If there are too many, it stops after one more than is allowed.
-func tidyTags(given []string) (tags []string) {
-	for _, tag := range given {
-		if tag = strings.ToLower(strings.Join(strings.Fields(tag), " ")); !slices.Contains(tags, tag) && len(tags) <= maxTags {
-			tags = append(tags, tag)
-		}
-	}
-	return tags
-}
-
 func validate(t *pb.Tribe) error {
-	if len(t.Tags) > maxTags {
-		return entity.Errorf(entity.TooLarge, "a tribe has at most %d tags", maxTags)
+	if len(t.Tags) > conversation.MaxTags {
+		return entity.Errorf(entity.TooLarge, "a tribe has at most %d tags", conversation.MaxTags)
 	}
-	odd := func(r rune) bool { return !unicode.In(r, unicode.L, unicode.M, unicode.N) && r != '-' && r != ' ' }
-	for _, tag := range t.Tags {
-		if tag == "" || utf8.RuneCountInString(tag) > maxTagChars || strings.ContainsFunc(tag, odd) {
-			return entity.Errorf(entity.Invalid, "a tag has 1 to %d letters, digits, hyphens or spaces", maxTagChars)
-		}
+	if err := conversation.ValidateTags(t.Tags); err != nil {
+		return err
 	}
 	if area, ok := geo.Parse(t.Home); t.Home != "" && (!ok || area.Res() != homeResolution || area.String() != t.Home) {
 		return entity.Errorf(entity.Invalid, "home must be an H3 cell of resolution %d, in lower case", homeResolution)

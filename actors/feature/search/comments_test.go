@@ -1,0 +1,146 @@
+package search_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/pb"
+)
+
+// discuss writes a post, and returns its thread.
+func (n *node) discuss(user string, in uint64, post string, readers pb.Readers_Kind) uint64 {
+	n.Helper()
+	seq := do[*pb.SendResponse](n, user, &pb.SendRequest{ConversationId: in, Content: text(post), Readers: &pb.Readers{Kind: readers}}).Seq
+	return do[*pb.OpenThreadResponse](n, user, &pb.OpenThreadRequest{ConversationId: in, Seq: seq}).ConversationId
+}
+
+func (n *node) excerpts(user string, in uint64, sought *pb.Sought, limit uint32) (all []string) {
+	n.Helper()
+	n.settle()
+	found, _, _ := n.findAll(user, in, sought, limit)
+	for _, m := range found {
+		all = append(all, m.Excerpt)
+	}
+	return all
+}
+
+func TestCommentsAreFoundOnceAtThePlaceOfTheirPost(t *testing.T) {
+	n := newNode(t)
+	in, group := n.tribe("ann", "bob"), n.group("ann", "bob")
+	var want []string
+	var threads []uint64
+	for i := range 3 {
+		threads = append(threads, n.discuss("ann", in, fmt.Sprint("needle post ", i), pb.Readers_MEMBERS))
+	}
+	for i, thread := range threads {
+		want = append(want, fmt.Sprint("needle post ", i))
+		for j := range 1 + 20*i { // The last thread is in the index.
+			want = append(want, fmt.Sprint("needle ", i, j))
+			n.say("bob", thread, 1, want[len(want)-1])
+		}
+	}
+	slices.Reverse(want)
+	n.say("ann", group, 1, "needle in the group")
+	n.catchUp()
+	if got := n.excerpts("ann", in, &pb.Sought{Words: "needle", WithoutComments: true}, 0); len(got) != len(threads) {
+		t.Errorf("without comments %q is found", got)
+	}
+	for _, limit := range []uint32{1, 7, 50} {
+		if got := n.excerpts("ann", in, &pb.Sought{Words: "needle"}, limit); !slices.Equal(got, want) {
+			t.Errorf("pages of %d in the tribe have %q, want %q", limit, got, want)
+		}
+		got := slices.DeleteFunc(n.excerpts("ann", 0, &pb.Sought{Words: "needle"}, limit), func(s string) bool { return s == "needle in the group" })
+		if !slices.Equal(got, want) {
+			t.Errorf("pages of %d in all dialogs have %q, want %q", limit, got, want)
+		}
+	}
+}
+
+func TestACommentIsFoundOnlyByWhoeverMayReadIt(t *testing.T) {
+	n := newNode(t)
+	in := n.tribe("ann", "bob")
+	for _, who := range []string{"cat", "dan", "eve"} {
+		do[*pb.JoinResponse](n, who, &pb.JoinRequest{ConversationId: in})
+	}
+	open := n.discuss("ann", in, "for all", pb.Readers_PUBLIC)
+	n.say("bob", open, 1, "needle of bob")
+	do[*pb.RevokeResponse](n, "bob", &pb.RevokeRequest{RequestId: "r", ConversationId: open, Seq: n.say("bob", open, 1, "needle that is gone")})
+	n.say("bob", n.discuss("bob", in, "for me", pb.Readers_ONLY_ME), 1, "needle in private")
+	do[*pb.BlockResponse](n, "cat", &pb.BlockRequest{RequestId: "b", UserId: "bob"})
+	do[*pb.RemoveResponse](n, "ann", &pb.RemoveRequest{RequestId: "x", ConversationId: in, UserId: "eve"})
+	for who, want := range map[string]int{"ann": 1, "bob": 2, "cat": 0, "dan": 1, "eve": 0} {
+		for _, where := range []uint64{0, in} {
+			if got := n.excerpts(who, where, &pb.Sought{Words: "needle"}, 0); len(got) != want {
+				t.Errorf("%s finds %q in %d, want %d", who, got, where, want)
+			}
+		}
+	}
+}
+
+// The comments are hidden by a block, or with their post. There are more than a page looks at.
+func TestHiddenCommentsChangeNoPage(t *testing.T) {
+	n := newNode(t)
+	in := n.tribe("ann", "eve")
+	do[*pb.JoinResponse](n, "bob", &pb.JoinRequest{ConversationId: in})
+	do[*pb.BlockResponse](n, "bob", &pb.BlockRequest{RequestId: "b", UserId: "eve"})
+	n.say("ann", n.discuss("ann", in, "first", pb.Readers_MEMBERS), 1, "needle")
+	for i := range 7 { // They share the budget of a page.
+		do[*pb.CreateTribeResponse](n, "eve", &pb.CreateTribeRequest{RequestId: fmt.Sprint(i), Name: "Own"})
+	}
+	for range 40 {
+		n.say("bob", n.discuss("ann", in, "news", pb.Readers_MEMBERS), 32, "pregnant")
+		n.say("ann", n.discuss("ann", in, "diary", pb.Readers_ONLY_ME), 1, "pregnant")
+	}
+	n.settle()
+	n.catchUp()
+	page := func(word string) *pb.SearchMessagesResponse {
+		return do[*pb.SearchMessagesResponse](n, "eve", &pb.SearchMessagesRequest{Sought: &pb.Sought{Words: word}})
+	}
+	if hidden, absent := page("pregnant"), page("divorced"); !proto.Equal(hidden, absent) || absent.Cursor == "" {
+		t.Errorf("a hidden word gets %v, and one that nobody has written %v; want the same cursor", hidden, absent)
+	}
+	n.wantFound("eve", "needle", 1)
+	n.wantFound("eve", "pregnant", 0)
+}
+
+func TestOlderThreadsAreSearchedWithinTheirTribeAndTimesAreThoseOfTheComments(t *testing.T) {
+	n := newNode(t)
+	in := n.tribe("ann", "bob")
+	old := n.discuss("ann", in, "first", pb.Readers_MEMBERS)
+	n.say("bob", old, 1, "needle early")
+	for range 200 {
+		n.discuss("ann", in, "news", pb.Readers_MEMBERS)
+	}
+	n.skip(time.Hour)
+	between := n.host.Now().Add(-time.Minute).UnixMilli()
+	n.say("bob", old, 1, "needle late")
+	n.settle()
+	if found, last, _ := n.findAll("ann", 0, &pb.Sought{Words: "needle"}, 0); len(found) != 0 || !last.OlderComments {
+		t.Errorf("all dialogs have %v and say %v; want nothing, and that older comments were left out", found, last)
+	}
+	for want, sought := range map[string]*pb.Sought{"needle late": {Words: "needle", Since: between}, "needle early": {From: "bob", Before: between}} {
+		if got := n.excerpts("ann", in, sought, 0); !slices.Equal(got, []string{want}) {
+			t.Errorf("%v finds %q, want %q", sought, got, want)
+		}
+	}
+}
+
+func TestAPageCanEndInsideAThread(t *testing.T) {
+	n := newNode(t)
+	in := n.tribe("ann", "bob")
+	thread := n.discuss("ann", in, "needle above", pb.Readers_MEMBERS)
+	n.say("bob", thread, 1, "needle below")
+	n.say("bob", thread, 300, "hay")
+	n.settle()
+	n.catchUp()
+	ask := &pb.SearchPartRequest{ConversationId: in, Sought: &pb.Sought{Words: "needle"}, Limit: 9, Most: &pb.SearchEffort{Rows: 9, Misses: 9, Fresh: 64, Bytes: 1 << 20, Comments: 64}}
+	first := do[*pb.SearchPartResponse](n, "ann", ask)
+	ask.BeforeSeq, ask.BeforeComment = first.Stopped.GetSeq()+1, first.Stopped.GetComment()
+	if second := do[*pb.SearchPartResponse](n, "ann", ask); ask.BeforeComment == 0 || len(first.Found) != 1 || len(second.Found) != 2 || second.Stopped != nil {
+		t.Errorf("the first part is %v, and the second %v; want the comment only in the second", first, second)
+	}
+}

@@ -1,0 +1,71 @@
+package showcase
+
+import (
+	"encoding/xml"
+	"strconv"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// The list of tribes and the sitemap lead search engines to the pages. Both are a search of the directory, which shows
+// somebody who is not signed in only the tribes that are on the web.
+
+// SitemapPath is where robots.txt says that the sitemap is.
+const SitemapPath = "/sitemap.xml"
+
+// sitemapPages bounds the pages of the list whose tribes the sitemap names: the largest hundred. It leads to the list for the others.
+const sitemapPages = 5
+
+func (v *Visit) tribes(cursor string) (*pb.DiscoverResponse, *entity.Error) {
+	return ask[*pb.DiscoverResponse](v, &pb.GatherDiscoveredRequest{Sought: &pb.DiscoverRequest{Cursor: cursor}})
+}
+
+func tribePath(id uint64) string { return Prefix + strconv.FormatUint(id, 10) }
+
+func (v *Visit) list() ([]byte, *entity.Error) {
+	found, err := v.tribes(v.After)
+	if err != nil {
+		return nil, err
+	}
+	p := &page{Language: v.Language, Style: StylePath, Title: v.Language.Say("Public tribes"), List: true, Canonical: v.Origin + Prefix + after(v.After)}
+	if v.Client {
+		p.Join = "/#/t/discover"
+	}
+	for _, t := range found.Found {
+		p.Tribes = append(p.Tribes, &tribe{
+			Name: t.Name, Initial: initial(t.Name), Path: tribePath(t.ConversationId), Members: int(t.Members), Hue: hue(strconv.FormatUint(t.ConversationId, 10)),
+			Description: []span{{Text: summary(t.Description)}}, Tags: t.Tags,
+		})
+	}
+	if found.Cursor != "" {
+		p.Next = Prefix + after(found.Cursor)
+	}
+	return render(p), nil
+}
+
+// Sitemap returns the addresses of the list and of the tribes, as sitemaps.org describes it. Their pages lead to their posts.
+func (v *Visit) Sitemap() ([]byte, *entity.Error) {
+	type url struct {
+		Address string `xml:"loc"`
+	}
+	all, cursor := []url{{v.Origin + Prefix}}, ""
+	for n := 0; n == 0 || n < sitemapPages && cursor != ""; n++ {
+		found, err := v.tribes(cursor)
+		if err != nil {
+			return nil, err
+		}
+		for _, t := range found.Found {
+			all = append(all, url{v.Origin + tribePath(t.ConversationId)})
+		}
+		cursor = found.Cursor
+	}
+	if cursor != "" {
+		all = append(all, url{v.Origin + Prefix + after(cursor)})
+	}
+	body, _ := xml.Marshal(struct { // Strings can always be written.
+		XMLName xml.Name `xml:"http://www.sitemaps.org/schemas/sitemap/0.9 urlset"`
+		URLs    []url    `xml:"url"`
+	}{URLs: all})
+	return append([]byte(xml.Header), body...), nil
+}
