@@ -327,7 +327,9 @@ func TestAListOfPostsPassesALongRunThatIsNotForItsReader(t *testing.T) {
 			do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: say("noise"), Readers: readers})
 		}
 	}
-	chosen := func(who entity.Caller) *pb.Readers { return &pb.Readers{Kind: pb.Readers_CHOSEN, UserIds: []string{who.User}} }
+	chosen := func(who entity.Caller) *pb.Readers {
+		return &pb.Readers{Kind: pb.Readers_CHOSEN, UserIds: []string{who.User}}
+	}
 	posts(250, &pb.Readers{Kind: pb.Readers_FRIENDS})
 	posts(1, chosen(d.people[2]))
 	posts(250, chosen(d.people[3]))

@@ -29,7 +29,7 @@ async function fill() {
   const files = Object.values(await (await fetch('/files.json')).json() as Record<string, Built>);
   const names = new Set(files.flatMap((f) => [f.file, ...(f.css ?? [])]).filter((name) => name.startsWith('assets/')));
   const cache = await caches.open(place);
-  const wanted = [...names].filter((name) => !name.startsWith('assets/h3-js')); // It is large, and only for people who show themselves nearby.
+  const wanted = [...names].filter((name) => !/^assets\/(h3-js|towns)/.test(name)); // They are large, and only for people who use areas.
   await cache.addAll([page, ...wanted.map((name) => `/${name}`)]);
   for (const old of await cache.keys()) {
     const { pathname } = new URL(old.url);

@@ -34,6 +34,13 @@ story('somebody finds a tribe by a word and by its area, reads it in their feed,
   await page.getByRole('searchbox', { name: 'Words to look for' }).fill('fjord');
   await shows('Fjordless Scullers', 'Fjordside Scullers');
   await page.getByRole('searchbox').fill('');
+  await button('Another place').click();
+  await page.getByRole('textbox', { name: 'A town, or latitude and longitude' }).fill('tromso');
+  await page.getByRole('button', { name: /^Tromsø/ }).click();
+  await button('Near Tromsø').waitFor();
+  await shows('Fjordside Scullers');
+  assert.deepEqual(sent.filter((frame) => /troms/i.test(frame)), [], 'the town has left the page');
+  await button('Near Tromsø').click();
   await button('Near me').click();
   await page.getByText('The server is told only a district').waitFor();
   await shows('Fjordside Scullers');

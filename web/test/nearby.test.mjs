@@ -365,6 +365,17 @@ story('nearby: an admin puts a group on the map, and somebody who stays hidden f
   await until(false, async () => JSON.stringify(await districts()).includes('Chess in the park')); // They hear of it a moment later, and the page asks once.
   await bob.page.goto(`${bob.link.url}/#/nearby/places`);
   await until(['Ferry news: 9 km · 1 subscriber'], lines);
+
+  const { conversation_id: tribe } = await cat.call('Tribes.Create', { request_id: 'rain', name: 'Rain Walkers', visibility: 'PUBLIC', home: latLngToCell(60.39, 5.32, 6) });
+  const day = new Date(Date.now() + 9 * 86_400_000).toISOString().slice(0, 10);
+  await cat.call('Gatherings.Create', { conversation_id: tribe, request_id: 'walk', title: 'Wet walk', starts: `${day}T10:00`, ends: `${day}T12:00`, zone: 'UTC', readers: { kind: 'PUBLIC' } });
+  await until(2, () => cat.call('Discovery.Find', { district: latLngToCell(60.39, 5.32, 5) }).then(({ found }) => found?.length, String)); // The page asks once.
+  await bob.presses('Look somewhere else');
+  await bob.page.getByRole('textbox', { name: 'A town, or latitude and longitude' }).fill('bergen');
+  await bob.page.getByRole('button', { name: 'Bergen Norway' }).click();
+  await until(['Rain Walkers', 'Wet walk'], () => listed.locator('b').allInnerTexts());
+  await bob.page.getByRole('figure').getByRole('link', { name: 'Wet walk' }).waitFor();
+  await world.pictured(bob, 'nearby-tribes');
   assert.deepEqual([await isShown(bob), await bob.remembered(), bob.asked('Consents.Give')], [false, undefined, []]);
   assert.deepEqual(bob.sent.filter((s) => /59[.,]91|10[.,]75|latitude/.test(s) || s.includes(cellOf(home))), []);
 });

@@ -50,7 +50,9 @@ story('a word is found and leads to its message: also with a typo, a filter and 
 story('one chat is searched page by page, a tribe for its posts and members, and suggestions can be removed', async (world) => {
   const { ann, bob, talk } = await world.chat();
   const tribe = await world.tribe({ name: `Canoe Club ${world.number}`, visibility: 'PUBLIC' }, ann, bob, ...Array.from({ length: 8 }, (_, i) => world.passerBy(i)));
-  await ann.says(tribe, 'A kayak for sale');
+  const seq = await ann.says(tribe, 'A kayak for sale');
+  await bob.says((await bob.call('Comments.Open', { conversation_id: tribe, seq })).conversation_id, 'With a spraydeck?');
+  await indexed(ann, 'spraydeck', 1);
   await ann.says(talk, 'The oldest kayak');
   await Promise.all(Array.from({ length: 44 }, (_, i) => bob.says(talk, `kayak ${i}`)));
   await indexed(ann, 'kayak', 46);
@@ -66,7 +68,10 @@ story('one chat is searched page by page, a tribe for its posts and members, and
   await ann.page.getByRole('button', { name: 'Search these posts' }).click();
   await ann.search.fill('kayak');
   await until(['A kayak for sale'], () => hits(ann));
-  await ann.row('A kayak for sale').click();
+  await ann.search.fill('spraydeck');
+  await ann.row('With a spraydeck?').waitFor();
+  await world.pictured(ann, 'search-comment');
+  await ann.row('With a spraydeck?').click();
   await ann.page.getByRole('textbox', { name: /comment/i }).waitFor();
   await ann.page.getByRole('link', { name: 'Members' }).click();
   await ann.page.getByRole('button', { name: /^Ann/ }).waitFor();

@@ -395,8 +395,8 @@ export interface Methods {
    */
   'Posts.View': [ViewPostsRequest, ViewPostsResponse];
   /**
-   * Find returns what has all that the request names, roughly the largest first. A request that names nothing gets all
-   * but pages. Minors find only tribes and channels, and not by area.
+   * Find returns what has all that the request names, roughly the largest first; with the kind GATHERING, the earliest first. A request
+   * that names nothing gets all but pages. Minors find only tribes and channels, and not by area.
    */
   'Discovery.Find': [DiscoverRequest, DiscoverResponse];
   /**
@@ -410,6 +410,13 @@ export interface Methods {
    * latest 500 are kept, until the consent is withdrawn.
    */
   'Discovery.Dismiss': [DismissRecommendedRequest, DismissRecommendedResponse];
+  /**
+   * SetPage replaces the tags and the district by which the caller's page is found. It needs the consent "listed_page", and
+   * they are deleted when that ends.
+   */
+  'Discovery.SetPage': [SetListedPageRequest, SetListedPageResponse];
+  /** GetPage returns them. */
+  'Discovery.GetPage': [GetListedPageRequest, GetListedPageResponse];
   /**
    * Report says the words that the caller's phone has kept in one part of a day. The reply is the same whether
    * somebody else has said them or not. It does no harm to say a word again.
@@ -861,11 +868,11 @@ export interface Methods {
   /** Attributes lists the attributes in the order of their keys, to somebody who may enter. */
   'Rooms.Attributes': [RoomAttributesRequest, RoomAttributesResponse];
   /**
-   * Messages finds messages and posts in all of the caller's dialogs, the latest first. It leaves out requests and
-   * hidden dialogs: use Within for these.
+   * Messages finds messages, posts and comments in all of the caller's dialogs, the latest first. Comments stand before
+   * their post. It leaves out requests and hidden dialogs, and in each tribe or page all but the latest 200 threads: use Within for these.
    */
   'Search.Messages': [SearchMessagesRequest, SearchMessagesResponse];
-  /** Within finds messages in one conversation, or comments in one thread, the latest first. */
+  /** Within finds messages in one conversation, posts and their comments in one tribe or page, or comments in one thread, in the order of Messages. */
   'Search.Within': [SearchWithinRequest, SearchMessagesResponse];
   /**
    * Names finds the caller's contacts, friends and the people with whom they have a direct conversation, and their groups,
@@ -1103,6 +1110,7 @@ export type Query =
   | 'Posts.OfPerson'
   | 'Posts.Get'
   | 'Posts.Audience'
+  | 'Discovery.GetPage'
   | 'Encounters.List'
   | 'Feed.List'
   | 'Files.List'
@@ -4707,11 +4715,11 @@ export interface Discovered {
   name?: string;
   /** Of a tribe or a channel: its first 200 characters. */
   description?: string;
-  /** Of a tribe. */
+  /** Of a tribe or a page. */
   tags?: string[];
   /** Of a tribe, as in Tribes.Get. */
   cover?: Image;
-  /** An H3 cell: the home of a tribe, or the area of a gathering. */
+  /** An H3 cell: the home of a tribe, the area of a gathering or else the home of its tribe, or the district of a page. */
   area?: string;
   /** Of a tribe or a channel. */
   members?: number;
@@ -4733,7 +4741,7 @@ export interface DiscoverRequest {
    * hundred words are found, and a single letter finds only itself.
    */
   words?: string;
-  /** A whole tag of a tribe. Its gatherings have it, too. */
+  /** A whole tag of a page or a tribe. The tribe's gatherings have it, too. */
   tag?: string;
   /** An H3 cell of resolution 5, about 17 km across, in hexadecimal digits. It finds what is in it or in a cell next to it. */
   district?: string;
@@ -4790,6 +4798,22 @@ export interface DismissRecommendedRequest {
 }
 
 export type DismissRecommendedResponse = Record<string, never>;
+
+export interface SetListedPageRequest {
+  /** Up to 10, each of up to 30 letters, digits, hyphens or spaces. */
+  tags?: string[];
+  /** As in DiscoverRequest; empty: none. Every adult who finds the page sees it. */
+  district?: string;
+}
+
+export type SetListedPageResponse = Record<string, never>;
+
+export type GetListedPageRequest = Record<string, never>;
+
+export interface GetListedPageResponse {
+  tags?: string[];
+  district?: string;
+}
 
 export interface ReportMeetingsRequest {
   /** Six hours: Unix seconds / 21,600. */
@@ -7252,6 +7276,8 @@ export interface Sought {
   /** Unix milliseconds: before this time; 0: up to now. */
   before?: number;
   kind?: SoughtKind;
+  /** Of tribes and pages only the posts. */
+  without_comments?: boolean;
 }
 
 export interface SearchMessagesRequest {
@@ -7278,9 +7304,14 @@ export interface SearchMessagesResponse {
   forgiven?: boolean;
   /** About so many of the caller's messages were not searched, because the index is behind or is being built. Try again later. */
   unindexed?: number;
+  /** Search.Messages has left out the comments on older posts. Search.Within finds them. */
+  older_comments?: boolean;
 }
 
-/** A FoundMessage says where a message is, and has a piece of it. Messages.History with `around` returns the whole. */
+/**
+ * A FoundMessage says where a message is, and has a piece of it. Messages.History with `around` returns the whole. If `comment`
+ * is set, conversation_id and seq are those of the post, and all else is about the comment.
+ */
 export interface FoundMessage {
   conversation_id?: number;
   seq?: number;
@@ -7296,6 +7327,12 @@ export interface FoundMessage {
   forwarded?: boolean;
   /** A model has written them. Clients must show that. */
   generated?: boolean;
+  /** Seq of a comment in the thread of the post; 0: the message itself was found. */
+  comment?: number;
+  /** With `comment`. */
+  thread_id?: number;
+  /** With `comment`: the time of its post, by which it is ordered, in Unix milliseconds. */
+  post_at?: number;
 }
 
 /** A FoundWord is a part of an excerpt that was looked for. It counts UTF-16 units, as TextEntity does. */

@@ -5,7 +5,8 @@ import type { FoundMessage } from '../api/types.gen.ts';
 import { titleOf } from '../dialogs/list.tsx';
 import { ChatFace, PersonFace } from '../look/face.tsx';
 import { Origin } from '../messages/origin.tsx';
-import { piecesOf } from '../search/hits.ts';
+import { toComment } from '../route.ts';
+import { keyOf, piecesOf } from '../search/hits.ts';
 import { dialog } from '../store/state.ts';
 import { useAsked } from '../tribes/asked.ts';
 import { Better, chosen } from './better.tsx';
@@ -24,7 +25,7 @@ async function find(words: string) {
   for (let pages = 0; pages < most.pages && found.length < most.messages && (cursor || !pages); pages++) {
     const page = await call('Search.Messages', { sought: { words }, cursor, limit: most.messages - found.length });
     found.push(...page.found ?? []);
-    [cursor, forgiven, unindexed] = [page.cursor ?? '', forgiven || Boolean(page.forgiven), unindexed || Boolean(page.unindexed)];
+    [cursor, forgiven, unindexed] = [page.cursor ?? '', forgiven || Boolean(page.forgiven), unindexed || Boolean(page.unindexed || page.older_comments)];
   }
   return { found, forgiven, partial: Boolean(cursor) || unindexed };
 }
@@ -46,7 +47,7 @@ export function Said({ words }: { words: string }) {
   return (
     <>
       <p class="small soft" role="status">{notes.filter(Boolean).join(' · ')}</p>
-      {found.length > 1 && <Better about={chosen(found)} question={say.saidQuestion(words)} label={say.sumUp} />}
+      {found.filter((hit) => !hit.comment).length > 1 && <Better about={chosen(found.filter((hit) => !hit.comment))} question={say.saidQuestion(words)} label={say.sumUp} />}
       {byPerson(found).map(([who, hits]) => <Speaker key={who} hits={hits} />)}
     </>
   );
@@ -55,7 +56,7 @@ export function Said({ words }: { words: string }) {
 function Speaker({ hits }: { hits: FoundMessage[] }) {
   const first = hits[0]!;
   const d = dialog(first.conversation_id!);
-  const list = (some: FoundMessage[]) => <ol class="excerpts">{some.map((hit) => <Hit key={`${hit.conversation_id}/${hit.seq}`} hit={hit} />)}</ol>;
+  const list = (some: FoundMessage[]) => <ol class="excerpts">{some.map((hit) => <Hit key={keyOf(hit)} hit={hit} />)}</ol>;
   return (
     <article class="card digest speaker" aria-label={writerOf(first)}>
       <header>
@@ -71,7 +72,7 @@ function Speaker({ hits }: { hits: FoundMessage[] }) {
 function Hit({ hit }: { hit: FoundMessage }) {
   const d = dialog(hit.conversation_id!);
   return (
-    <li><a href={toMessage(hit)}><span class="grow">
+    <li><a href={toComment(toMessage(hit), hit.comment)}><span class="grow">
       <span class="three" dir="auto"><Origin of={hit} inline />{piecesOf(hit).map((piece, i) => (i % 2 ? <mark>{piece}</mark> : piece))}</span>
       <span class="byline tiny faint">{d && <bdi class="cut">{titleOf(d)}</bdi>}<When at={hit.at} /></span>
     </span></a></li>

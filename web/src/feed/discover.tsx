@@ -5,7 +5,6 @@ import { useEffect } from 'preact/hooks';
 import { call, open, type Refused } from '../api/link.ts';
 import type { DiscoverRequest } from '../api/types.gen.ts';
 import { Icon } from '../look/icons.tsx';
-import { Rows, Switch } from '../look/rows.tsx';
 import { isMinor } from '../people/age.tsx';
 import { toTribe } from '../route.ts';
 import { me } from '../store/state.ts';
@@ -13,9 +12,9 @@ import { t } from '../text/all.ts';
 import { useListed } from '../tribes/asked.ts';
 import { Edge, Nothing, sentence } from '../tribes/parts.tsx';
 import { say as ofTribes } from '../tribes/words.ts';
-import { choice } from './choices.ts';
 import { Found, keyOf } from './found.tsx';
-import { district, NearMe, NearSays } from './near.tsx';
+import { Listing } from './listing.tsx';
+import { near, Near, NearSays } from './near.tsx';
 import { Top } from './parts.tsx';
 import { say } from './words.ts';
 
@@ -33,11 +32,10 @@ export function Discover({ tag }: { tag?: string }) {
   const search = () => { words.value = typed.value.trim(); };
   useEffect(() => { const timer = setTimeout(search, pause); return () => clearTimeout(timer); }, [typed.value]);
   const minor = isMinor();
-  const kinds = (Object.keys(say.kinds) as Kind[]).filter((k) => k === 'TRIBE' || (k === 'CHANNEL' ? !tag : !minor && (k === 'GATHERING' || !tag)));
+  const kinds = (Object.keys(say.kinds) as Kind[]).filter((k) => k === 'TRIBE' || (k === 'CHANNEL' ? !tag : !minor));
   const kind = kinds.find((k) => k === chosen.value);
-  const placed = !minor && kind !== 'PAGE' && kind !== 'CHANNEL';
-  const sought: DiscoverRequest = { words: words.value, tag, kind, district: placed ? district.value : '' };
-  const listed = choice('listed_page');
+  const placed = !minor && kind !== 'CHANNEL';
+  const sought: DiscoverRequest = { words: words.value, tag, kind, district: placed ? near.value.district : '' };
   return (
     <section class="talk opened" aria-label={ofTribes.streams.discover}>
       <Top at="discover" />
@@ -52,12 +50,12 @@ export function Discover({ tag }: { tag?: string }) {
               {[undefined, ...kinds].map((k) => <button key={k ?? ''} aria-pressed={k === kind} onClick={() => { chosen.value = k; }}>{k ? say.kinds[k] : say.all}</button>)}
             </div>
             {tag && <a class="chip on" href={toTribe('discover')} aria-label={say.withoutTag(tag)}><span class="cut" dir="auto">{tag}</span><Icon name="x" small /></a>}
-            {placed && <NearMe />}
+            {placed && <Near />}
           </div>
           {placed && <NearSays />}
         </div>
-        {kind === 'PAGE' && <Rows><Switch name={say.listMe} hint={say.listMeSays} {...listed} /></Rows>}
-        {kind === 'PAGE' && !words.value ? <Nothing icon="people" title={say.typeAName} says={say.typeANameSays} /> : <Results key={JSON.stringify(sought)} sought={sought} />}
+        {kind === 'PAGE' && <Listing />}
+        {kind === 'PAGE' && !words.value && !tag && !sought.district ? <Nothing icon="people" title={say.typeAName} says={say.typeANameSays} /> : <Results key={JSON.stringify(sought)} sought={sought} />}
       </div></div></div>
     </section>
   );

@@ -1,26 +1,44 @@
-// Where the person is, for as long as this page is open. The browser's point stays here: only its district is told.
+// Where the person looks, for as long as this page is open. The browser's point, or the town that they have chosen, stays here: only its district is told.
 
 import { effect, signal, useSignal } from '@preact/signals';
 import { Icon } from '../look/icons.tsx';
 import { refusal } from '../store/outbox.ts';
 import { me } from '../store/state.ts';
+import { t } from '../text/all.ts';
+import { later } from '../tribes/parts.tsx';
 import { say as ofTribes } from '../tribes/words.ts';
 import { say } from './words.ts';
 
-export const district = signal('');
-effect(() => { void me.value; district.value = ''; });
+/** near has a `name` if the person has chosen the place. Otherwise it is where they are. */
+export const near = signal<{ district?: string; name?: string }>({});
+effect(() => { void me.value; near.value = {}; });
 
-export function NearMe() {
+/** chooseDistrict asks for a town or a point. */
+export const chooseDistrict = (take: (district: string, name: string) => void) => later(import('../towns/where.tsx'), (m) => m.choosePlace((place) => {
+  import('../tribes/home.ts').then((grid) => grid.district(place)).then((district) => take(district, place.name), () => { refusal.value = t.notLoaded; });
+}));
+
+export function Near() {
   const locating = useSignal(false);
+  const { district, name } = near.value;
+  const mine = Boolean(district && !name);
   const toggle = async () => {
-    if (district.value || locating.value) return void ([district.value, locating.value] = ['', false]);
+    if (mine || locating.value) return void ([near.value, locating.value] = [{}, false]);
     locating.value = true;
     const found = await import('../tribes/home.ts').then((m) => m.district()).catch(() => '');
-    if (!locating.value) return; // They have turned it off meanwhile.
-    [district.value, locating.value] = [found, false];
-    if (!found) refusal.value = ofTribes.noFix;
+    if (!locating.value) return; // They have turned it off, or chosen a place, meanwhile.
+    locating.value = false;
+    if (found) near.value = { district: found }; else refusal.value = ofTribes.noFix;
   };
-  return <button class="button little near-me" aria-pressed={Boolean(district.value)} aria-busy={locating.value} onClick={() => void toggle()}><Icon name="place" small />{say.nearMe}</button>;
+  const choose = () => chooseDistrict((chosen, town) => { [near.value, locating.value] = [{ district: chosen, name: town }, false]; });
+  return (
+    <>
+      <button class="button little near-me" aria-pressed={mine} aria-busy={locating.value} onClick={() => void toggle()}><Icon name="place" small />{say.nearMe}</button>
+      <button class="button little near-me" aria-pressed={Boolean(name)} aria-haspopup={name ? undefined : 'dialog'} onClick={() => { if (name) near.value = {}; else choose(); }}>
+        <span class="cut">{name ? say.nearTown(name) : say.elsewhere}</span><Icon name={name ? 'x' : 'down'} small />
+      </button>
+    </>
+  );
 }
 
-export const NearSays = () => (district.value ? <p class="small faint">{say.nearSays}</p> : null);
+export const NearSays = () => (near.value.district ? <p class="small faint">{say.nearSays}</p> : null);

@@ -14,7 +14,7 @@ import { Nothing, sentence } from '../tribes/parts.tsx';
 import { say as ofTribes } from '../tribes/words.ts';
 import { choice } from './choices.ts';
 import { Found, keyOf } from './found.tsx';
-import { district, NearMe, NearSays } from './near.tsx';
+import { near, Near, NearSays } from './near.tsx';
 import { Top } from './parts.tsx';
 import { say } from './words.ts';
 
@@ -25,8 +25,8 @@ export function Recommended() {
       <Top at="recommended" />
       <div class="scroll"><div class="wall"><div class="stack">
         {isMinor() ? <Nothing icon="shield" title={say.forAdults} /> : on ? <>
-          <div class="seeking"><div class="acts"><NearMe /><span class="grow" /><button class="button little plain" onClick={() => set(false)}>{say.turnOff}</button></div><NearSays /></div>
-          <List key={district.value} />
+          <div class="seeking"><div class="acts"><Near /><span class="grow" /><button class="button little plain" onClick={() => set(false)}>{say.turnOff}</button></div><NearSays /></div>
+          <List key={near.value.district} />
         </> : on === false && (
           <div class="welcome choosing">
             <i><Icon name="star" /></i>
@@ -42,7 +42,7 @@ export function Recommended() {
 
 function List() {
   // The consent may still be on its way when this is first asked.
-  const [{ value: all }] = useAsked(async () => (await call('Discovery.Recommend', { district: district.value })).recommended ?? [], (event) => ['ConsentGiven', 'PersonBlocked', 'InterestsChanged'].includes(event.type));
+  const [{ value: all }] = useAsked(async () => (await call('Discovery.Recommend', { district: near.value.district })).recommended ?? [], (event) => ['ConsentGiven', 'PersonBlocked', 'InterestsChanged'].includes(event.type));
   const gone = useSignal<readonly string[]>([]);
   const dismiss = ({ what = {} }: Item) => void call('Discovery.Dismiss', { conversation_id: what.conversation_id, seq: what.seq })
     .then(() => { gone.value = [...gone.value, keyOf(what)]; }, (no: Refused) => { refusal.value = no.passing ? t.offline : sentence(no.message); });
@@ -60,4 +60,4 @@ function List() {
 }
 
 const reasonOf = ({ reason, tag = '', like = '' }: Item) =>
-  (reason === 'SHARED_TAG' ? say.sharedTag(tag, like) : reason === 'INTEREST' ? say.interest(tag) : reason === 'NEAR_TRIBE' ? say.nearTribe(like) : say.nearYou);
+  (reason === 'SHARED_TAG' ? say.sharedTag(tag, like) : reason === 'INTEREST' ? say.interest(tag) : reason === 'NEAR_TRIBE' ? say.nearTribe(like) : near.value.name ? say.nearTown(near.value.name) : say.nearYou);

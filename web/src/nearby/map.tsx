@@ -3,15 +3,12 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import type { Place } from '../api/types.gen.ts';
-import { Face } from '../look/face.tsx';
 import { distance, round, Ruler, useSize } from '../look/ground.tsx';
 import { Icon } from '../look/icons.tsx';
-import { toChat } from '../route.ts';
 import { t } from '../text/all.ts';
 import type { Outline, Outlines } from './outlines.ts';
-import { howMany, type Around } from './places.tsx';
-import { km, pins, type Box, type Point } from './spots.ts';
+import { howMany, SpotFace, toSpot, type Around } from './places.tsx';
+import { keyOf, km, pins, type Box, type Point, type Spot } from './spots.ts';
 import { say } from './words.ts';
 
 /** example is what somebody sees who is hidden: a grid that is nowhere, and so needs no H3. */
@@ -42,26 +39,26 @@ export function AreaMap({ area, around, wide }: { area?: string; around?: Around
   return (
     <figure class={`ground${area || here ? '' : ' nowhere'}`} ref={box}>
       {outlines || middle
-        ? size[1] > 0 && <Drawing key={wide} outlines={outlines} middle={middle} places={places} size={size} wide={wide} />
+        ? size[1] > 0 && <Drawing key={wide} outlines={outlines} middle={middle} places={places} size={size} wide={wide} town={here?.name} />
         : ready && <p class="nothing small soft">{t.notLoaded}</p>}
     </figure>
   );
 }
 
-/** What is drawn. Without outlines the middle is the person's position; without a middle the outlines are an example. */
-interface Scene { outlines?: Outlines; middle?: Point; places: readonly Place[]; size: readonly [number, number]; wide?: boolean }
+/** What is drawn. Without outlines the middle is the person's position, or a town; without a middle the outlines are an example. */
+interface Scene { outlines?: Outlines; middle?: Point; places: readonly Spot[]; size: readonly [number, number]; wide?: boolean; town?: string }
 
-function Drawing({ outlines, middle, places, size, wide }: Scene) {
+function Drawing({ outlines, middle, places, size, wide, town }: Scene) {
   const zoom = useSignal(1);
   const room = Math.min(...size);
   const radiusKm = outlines ? Math.max(...outlines.own.map(([x, y]) => Math.hypot(x, y))) : 0.5;
   const close = Math.min(room * 0.24, 40 + room * 0.08) / radiusKm;
-  const furthest = wide && middle ? Math.max(0, ...places.slice(0, Math.ceil(room / fit.px)).map((p) => km(middle, p))) : 0;
+  const furthest = wide && middle ? Math.max(0, ...places.slice(0, Math.ceil(room / fit.px)).map((p) => km(middle, p) + (p.within ?? 0))) : 0;
   const perKm = Math.max(fit.least, Math.min(close, (room / 2 - 36) / furthest)) * zoom.value;
   const radius = outlines ? radiusKm * perKm : 8; // In px.
   const path = (outline: Outline) => `M${outline.map((corner) => corner.map((far) => (far * perKm).toFixed(1))).join('L')}Z`;
   const bar = round(perKm, longestRuler);
-  const [title, more] = !outlines ? [say.youAreHere, say.onlyThisPage] : middle ? [say.yourArea, say.thisMuch] : wide ? [say.noPlacesDrawn, say.noPlacesDrawnSays] : [say.noArea, say.noAreaSays];
+  const [title, more] = !outlines ? [town ?? say.youAreHere, say.onlyThisPage] : middle ? [say.yourArea, say.thisMuch] : wide ? [say.noPlacesDrawn, say.noPlacesDrawnSays] : [say.noArea, say.noAreaSays];
   const [right, bottom] = [size[0] / 2, size[1] / 2];
   const legend = wide && middle; // Places crowd around the middle, so the caption goes into a corner.
   const corners: Box[] = [[right - 64, -bottom, right, 108 - bottom], [right - 24 - bar * perKm, bottom - 50, right, bottom], [-right, -bottom, legend ? 240 - right : -right, 52 - bottom]];
@@ -76,8 +73,8 @@ function Drawing({ outlines, middle, places, size, wide }: Scene) {
       </> : <svg class="you" aria-hidden="true"><svg x="50%" y="50%">{[1, 2, 3, 4, 5, 6].map((n) => <circle key={n} r={n * bar * perKm} />)}<circle r={radius} /></svg></svg>}
       <figcaption class={legend ? 'legend' : undefined} style={{ '--radius': `${radius}px` }}><b>{title}</b>{more}</figcaption>
       {middle && pins(places, middle, perKm, size, corners, legend ? undefined : [-120, -radius - 52, 120, -radius]).map(({ place: p, x, y, named }) => (
-        <a key={p.conversation_id} class="spot" href={toChat(p.conversation_id!)} title={p.name} style={{ '--x': `${x}px`, '--y': `${y}px` }}>
-          <Face id={p.conversation_id!} name={p.name ?? ''} size={32} shape="group" />
+        <a key={keyOf(p)} class="spot" href={toSpot(p)} title={p.name} style={{ '--x': `${x}px`, '--y': `${y}px` }}>
+          <SpotFace of={p} size={32} />
           {!named ? <span class="sr">{p.name}</span> : <span class="name"><span class="cut" dir="auto">{p.name}</span> <span class="cut tiny soft">{howMany(p)}</span></span>}
         </a>
       ))}

@@ -22,5 +22,7 @@ export function outlines(area: string): Outlines {
   return { own: outline(area), around: gridDisk(area, rings).map(outline) };
 }
 
+export const districtOf = ({ latitude = 0, longitude = 0 }: Point) => latLngToCell(latitude, longitude, coarsest);
+
 /** districts returns the numbers of a point's district and of its neighbours. */
-export const districts = ({ latitude = 0, longitude = 0 }: Point) => gridDisk(latLngToCell(latitude, longitude, coarsest), 1).map((cell) => parseInt(cell.slice(-13), 16));
+export const districts = (p: Point) => gridDisk(districtOf(p), 1).map((cell) => parseInt(cell.slice(-13), 16));

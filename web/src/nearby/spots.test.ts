@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { gather, km, pins, pointIn } from './spots.ts';
+import { gather, km, listed, pins, pointIn } from './spots.ts';
 
 const at = (conversation_id: number, latitude: number, longitude: number, members = 1) => ({ conversation_id, latitude, longitude, members });
 
@@ -28,4 +28,12 @@ test('a point is read as maps copy it, and half of one is not', () => {
 test('of two pins on one spot the larger is drawn, none is drawn outside, and a name covers no pin', () => {
   const places = [at(1, 0.01, 0), at(2, 0.0101, 0, 9), at(3, 0.01, 0.006), at(4, 1, 0)];
   expect(pins(places, {}, 100, [800, 600], []).map((p) => [p.place.conversation_id, p.x, p.y, p.named])).toEqual([[2, 0, -112, false], [3, 67, -111, true]]);
+});
+
+test('tribes and events of one area step aside within it', async () => {
+  const area = '861fb4667ffffff';
+  const found = [{ conversation_id: 1, area, members: 9 }, { conversation_id: 1, seq: 2, area }, { conversation_id: 3 }];
+  const { places } = await listed(1, () => ({ latitude: 0.001 }), async () => ({ found }));
+  const drawn = (perKm: number) => pins(places, { latitude: 0.001 }, perKm, [800, 600], []).map((p) => [p.place.seq ?? 0, Math.abs(p.y)]);
+  expect([drawn(20), drawn(5)]).toEqual([[[0, 0], [2, 40]], [[0, 0]]]);
 });

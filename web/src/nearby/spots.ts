@@ -1,12 +1,21 @@
 // Places as this page sees them: the server lists districts, and only the page knows how far away a place is.
 
-import type { AroundPlacesResponse, Place } from '../api/types.gen.ts';
+import type { AroundPlacesResponse, Discovered, DiscoverResponse, Place } from '../api/types.gen.ts';
 import { metres, offset, type Point } from '../look/earth.ts';
 
 export type { Point };
 
+/** A Spot is a place, or else a tribe or one of its events. Those have only an area, and stand in its middle. */
+export interface Spot extends Place {
+  within?: number; // So many km from there.
+  seq?: number; // Of an event.
+  starts_at?: number;
+}
+
+export const keyOf = (p: Spot) => `${p.conversation_id} ${p.seq ?? 0}`;
+
 export interface Spots {
-  places: readonly Place[]; // The nearest first.
+  places: readonly Spot[]; // The nearest first.
   more: boolean;
 }
 
@@ -22,7 +31,31 @@ export async function gather(from: Point, districts: readonly number[], pages: n
     } while (cursor && --left > 0);
     return cursor;
   }));
-  return { places: [...found.values()].sort((a, b) => km(from, a) - km(from, b) || a.conversation_id! - b.conversation_id!), more: cursors.some(Boolean) };
+  return joined(from, [{ places: [...found.values()], more: cursors.some(Boolean) }]);
+}
+
+/** So many km are between the middle of an area and its edge, by its resolution. */
+const radii: Record<string, number> = { 6: 3.2, 8: 0.45 };
+
+/** listed asks for so many pages of tribes or of events. */
+export async function listed(pages: number, middleOf: (area: string) => Point, ask: (cursor: string) => Promise<DiscoverResponse>): Promise<Spots> {
+  const found: Discovered[] = [];
+  let cursor = '';
+  do {
+    const page = await ask(cursor);
+    found.push(...page.found ?? []);
+    cursor = page.cursor ?? '';
+  } while (cursor && --pages > 0);
+  const places = found.flatMap(({ conversation_id, seq, name, members, area, gathering }): Spot[] =>
+    (area ? [{ conversation_id, type: 'TRIBE', seq, name, members, starts_at: gathering?.starts_at, ...middleOf(area), within: radii[area[1]!] }] : []));
+  return { places, more: Boolean(cursor) };
+}
+
+/** joined has each spot of some lists once. */
+export function joined(from: Point, all: readonly Spots[]): Spots {
+  const places = [...new Map(all.flatMap((some) => some.places).map((p) => [keyOf(p), p])).values()];
+  places.sort((a, b) => km(from, a) - km(from, b) || (a.starts_at ?? 0) - (b.starts_at ?? 0) || a.conversation_id! - b.conversation_id!);
+  return { places, more: all.some((some) => some.more) };
 }
 
 /** seenFrom returns km to the east and to the south of a point. */
@@ -42,20 +75,27 @@ export const pointInWords = ({ latitude = 0, longitude = 0 }: Point) => [latitud
 
 /** A Box is on the map, in px from its middle. */
 export type Box = readonly [left: number, top: number, right: number, bottom: number];
-export interface Pin { place: Place; x: number; y: number; named: boolean }
+export interface Pin { place: Spot; x: number; y: number; named: boolean }
 
 /** So large are a pin and the name beside it, in px. */
 const size = { pin: 36, name: 150 };
 
-/** pins lays places out so that none covers another, the larger ones first. Nothing is in the corners, and no name in the caption. */
-export function pins(places: readonly Place[], middle: Point, perKm: number, [width, height]: readonly [number, number], corners: readonly Box[], caption?: Box): Pin[] {
+/** aside are the px by which a pin can step aside, the shortest first. There is room for a name between two in a row. */
+const aside = [0, 1, -1, 2, -2].flatMap((row) => [0, -1, 1].map((i) => [i * (size.pin + size.name + 4), row * (size.pin + 4)] as const)).sort((a, b) => Math.hypot(...a) - Math.hypot(...b));
+
+/**
+ * pins lays places out so that none covers another: exact ones first, and then the larger ones. Those of one area step aside within it.
+ * Nothing is in the corners, and no name in the caption.
+ */
+export function pins(places: readonly Spot[], middle: Point, perKm: number, [width, height]: readonly [number, number], corners: readonly Box[], caption?: Box): Pin[] {
   const taken = [...corners];
   const apart = (a: Box, b: Box) => a[2] <= b[0] || b[2] <= a[0] || a[3] <= b[1] || b[3] <= a[1];
   const take = (b: Box) => b[0] > -width / 2 && b[1] > -height / 2 && b[2] < width / 2 && b[3] < height / 2 && taken.every((other) => apart(b, other)) && taken.push(b) > 0;
   const r = size.pin / 2;
-  const shown = [...places].sort((a, b) => (b.members ?? 0) - (a.members ?? 0)).flatMap((place) => {
+  const shown = [...places].sort((a, b) => (a.within ?? 0) - (b.within ?? 0) || (b.members ?? 0) - (a.members ?? 0)).flatMap((place) => {
     const [x, y] = seenFrom(middle, place).map((far) => Math.round(far * perKm)) as [number, number];
-    return take([x - r, y - r, x + r, y + r]) ? [{ place, x, y }] : [];
+    const free = aside.find(([dx, dy]) => Math.hypot(dx, dy) <= (place.within ?? 0) * perKm && take([x + dx - r, y + dy - r, x + dx + r, y + dy + r]));
+    return free ? [{ place, x: x + free[0], y: y + free[1] }] : [];
   });
   if (caption) taken.push(caption);
   return shown.map((pin) => ({ ...pin, named: take([pin.x + r, pin.y - r, pin.x + r + size.name, pin.y + r]) }));

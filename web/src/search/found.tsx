@@ -10,19 +10,19 @@ import { Icon, type IconName } from '../look/icons.tsx';
 import { Mark } from '../look/mark.tsx';
 import { Wait } from '../look/wait.tsx';
 import { Origin } from '../messages/origin.tsx';
-import { route, toChat, toPerson, toTribe } from '../route.ts';
+import { route, toChat, toComment, toPerson, toTribe } from '../route.ts';
 import { hasPosts, type Dialog } from '../store/dialog.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
 import { dated, moment, t } from '../text/all.ts';
 import { FoundTribeFace } from './face.tsx';
-import { piecesOf } from './hits.ts';
+import { keyOf, piecesOf } from './hits.ts';
 import { filters, typed } from './own.ts';
 import { again, busy, complete, more, results } from './results.ts';
 import { say } from './words.ts';
 
 /** Found follows the chats that this device has found by itself. */
 export function Found({ above }: { above: readonly Dialog[] }) {
-  const { hits = [], people = [], conversations = [], cursor, forgiven, unindexed, refused } = results.value ?? {};
+  const { hits = [], people = [], conversations = [], cursor, forgiven, unindexed, older_comments, refused } = results.value ?? {};
   const others = people.filter((id) => id !== me.value && !above.some((d) => d.peer === id));
   const places = conversations.filter((c) => !above.some((d) => d.conversation_id === c.conversation_id));
   const n = above.length + others.length + places.length + hits.length;
@@ -39,9 +39,10 @@ export function Found({ above }: { above: readonly Dialog[] }) {
       {hits.length > 0 && <Part name={t.messages} />}
       {hits.length > 0 && forgiven && <Note icon="search" says={say.forgiven} />}
       {unindexed ? <Note icon="clock" says={say.unindexed(unindexed)} retry={again} /> : null}
-      {hits.map((hit) => <Hit key={`${hit.conversation_id} ${hit.seq}`} hit={hit} />)}
+      {hits.map((hit) => <Hit key={keyOf(hit)} hit={hit} />)}
       {refused && <Note icon="warn" says={`${say.failed} ${refused}`} retry={cursor ? more : again} />}
       {done && !n && !cursor && <Nothing title={t.nothingFound} says={say.tryOther} />}
+      {done && !cursor && older_comments && <Note icon="search" says={say.olderComments} />}
       {done && cursor && <End key={cursor} />}
       {busy.value && (cursor || !n) && <Wait />}
       <li class="sr"><span role="status">{done && (n || !cursor) ? say.found(n) : ''}</span></li>
@@ -115,13 +116,14 @@ function Hit({ hit }: { hit: FoundMessage }) {
   const here = route.value.at === 'chat' && route.value.conversation === conversation_id && route.value.seq === seq;
   const author = by === me.value ? t.you : authorOf(d, { by, body: {} });
   const byAuthor = Boolean(filters.value.within && by);
-  const signed = !byAuthor && (by === me.value || (!d.peer && !d.info?.page_of && (by || !hasPosts(d))));
+  const signed = !byAuthor && (by === me.value || Boolean(hit.comment && by) || (!d.peer && !d.info?.page_of && (by || !hasPosts(d))));
   return (
-    <li><a class="hit" href={to} aria-current={here ? 'true' : undefined} data-item tabIndex={-1} onClick={leave}>
+    <li><a class="hit" href={toComment(to, hit.comment)} aria-current={here && !hit.comment ? 'true' : undefined} data-item tabIndex={-1} onClick={leave}>
       {byAuthor ? <PersonFace id={by} /> : <ChatFace dialog={d} />}
       <span class="two">
         <span><b class="name cut" dir="auto">{byAuthor ? author : titleOf(d)}</b><time dateTime={new Date(at).toISOString()} title={moment(at)}>{dated(at)}</time></span>
         <p class="say" dir="auto">
+          {hit.comment ? <><Icon name="chats" small /><span class="sr">{say.comment} </span></> : null}
           {signed && <b><bdi>{author.split(' ')[0]}</bdi>: </b>}
           <Origin of={hit} inline />
           {kind && <><Icon name={icons[kind]} small /><span class={hit.excerpt ? 'sr' : undefined}>{nameOfKind(kind)} </span></>}

@@ -3,7 +3,9 @@
 import type { FoundMessage } from '../api/types.gen.ts';
 import type { Heard } from '../store/sync.ts';
 
-/** removes says whether a message is gone after an event. */
+export const keyOf = (hit: FoundMessage) => `${hit.conversation_id} ${hit.seq} ${hit.comment ?? 0}`;
+
+/** removes says whether a message is gone after an event. A comment goes with its post. */
 export function removes(event: Heard, { conversation_id, seq = 0 }: FoundMessage): boolean {
   if (event.type === 'MessagesHidden') return event.body.conversation_id === conversation_id && Boolean(event.body.seqs?.includes(seq));
   if (event.type === 'DialogLeft') return event.body.conversation_id === conversation_id;
@@ -13,7 +15,9 @@ export function removes(event: Heard, { conversation_id, seq = 0 }: FoundMessage
 }
 
 /** alters says whether only the server knows if a message is still found after an event. */
-export function alters(event: Heard, { conversation_id, seq }: FoundMessage): boolean {
+export function alters(event: Heard, { conversation_id, seq, thread_id }: FoundMessage): boolean {
+  if (thread_id && event.type === 'PersonBlocked') return true;
+  if (thread_id && event.conversation === thread_id) return event.type === 'AccessChanged' || (event.type === 'Commented' && !event.body.busy); // Only an open thread is heard.
   if (event.conversation !== conversation_id) return false;
   return event.type === 'AccessChanged' || ((event.type === 'MessageEdited' || event.type === 'PostChanged') && event.body.seq === seq);
 }

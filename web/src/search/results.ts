@@ -42,9 +42,9 @@ class Search {
   });
 
   next = (cursor: string) => this.show(async () => {
-    const { found = [], cursor: next, unindexed, forgiven } = await this.page(cursor);
+    const { found = [], cursor: next, unindexed, forgiven, older_comments } = await this.page(cursor);
     const there = results.peek()!;
-    return { ...there, hits: [...there.hits, ...found], cursor: next, unindexed: there.unindexed || unindexed, forgiven: there.forgiven || forgiven, refused: undefined };
+    return { ...there, hits: [...there.hits, ...found], cursor: next, unindexed: there.unindexed || unindexed, forgiven: there.forgiven || forgiven, older_comments: there.older_comments || older_comments, refused: undefined };
   }, true);
 
   hears(event: Heard) {

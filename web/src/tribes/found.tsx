@@ -8,7 +8,9 @@ import { examine } from '../files/offered.ts';
 import { useAddress } from '../files/parts.tsx';
 import { postWith } from '../files/send.ts';
 import { say as ofFiles } from '../files/words.ts';
+import type { Point } from '../look/earth.ts';
 import { Icon } from '../look/icons.tsx';
+import { Lazy } from '../look/lazy.tsx';
 import { Choice, Radio, Switch } from '../look/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
 import { tagsIn } from '../nearby/tags.ts';
@@ -64,10 +66,10 @@ function Form({ old }: { old?: GetTribeResponse }) {
     }
   };
   const choose = () => askFor('image/*', false, async ([file]) => { if ((await examine(file!)).kind === 'picture') cover.value = file; else wrong.value = ofFiles.noPicture; });
-  const locate = async (on: boolean) => {
+  const locate = async (on: boolean, point?: Required<Point>) => {
     locating.value = on;
     if (!on) return set({ home: '' });
-    const home = await import('./home.ts').then((m) => m.here()).catch(() => '');
+    const home = await import('./home.ts').then((m) => m.here(point)).catch(() => '');
     if (!locating.value) return; // They have turned it off meanwhile.
     set({ home });
     [locating.value, wrong.value] = [false, home ? '' : say.noFix];
@@ -93,6 +95,7 @@ function Form({ old }: { old?: GetTribeResponse }) {
             <Choice<JoinRule> name={say.howToJoin} now={now.join_rule} among={joinRules[now.visibility].map((r) => [r, sentence(say.joinedBy[r])])} set={now.visibility === 'HIDDEN' ? undefined : (join_rule) => set({ join_rule })} />
             {now.join_rule === 'BY_REQUEST' && <li>{field('question', say.questionField)}</li>}
             <Switch name={say.home} hint={say.homeSays} on={Boolean(now.home) || locating.value} set={(on) => void locate(on)} />
+            {!now.home && <li><Lazy load={() => import('../towns/where.tsx')} what="Where" props={{ choose: (town) => void locate(true, town) }} quiet /></li>}
           </ul>
         </>}
         <footer class="ends"><p class="small wrong grow" role="alert">{wrong.value}</p><button class="button main" disabled={!open.value || locating.value || now.name.trim().length < 2} aria-disabled={busy.value}>{old ? t.save : t.create}</button></footer>

@@ -14,6 +14,8 @@ export const en = {
   places: 'Groups, channels and tribes',
   found: plural('en', { one: '# result', other: '# results' }),
   forgiven: 'No message has exactly these words. These have similar ones.',
+  comment: 'Comment',
+  olderComments: 'Comments on older posts were left out. To find them, search the posts of their tribe or page.',
   unindexed: plural('en', { one: 'About # message cannot be searched yet.', other: 'About # messages cannot be searched yet.' }),
   offline: 'Without a connection, only the names of your chats are searched.',
   failed: 'The search has failed.',

@@ -15,6 +15,8 @@ export const zh: Words = {
   places: '群组、频道和部落',
   found: chinese('# 个结果'),
   forgiven: '没有完全匹配的消息，以下消息含有相近的词。',
+  comment: '评论',
+  olderComments: '较早帖子下的评论未被搜索。请在其所在部落或主页的帖子中搜索。',
   unindexed: chinese('约有 # 条消息暂时还搜索不到。'),
   offline: '没有网络时，只能搜索聊天的名称。',
   failed: '搜索失败。',

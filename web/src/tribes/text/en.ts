@@ -87,7 +87,7 @@ export const en = {
   howToJoin: 'Joining',
   questionField: 'A question for those who ask',
   home: 'Home area',
-  homeSays: 'The area where you are now, about 7 km across. Whoever sees the tribe sees it',
+  homeSays: 'About 7 km across: where you are now, or at a town that you type. Whoever sees the tribe sees it, also on the map',
   noFix: 'The browser does not say where you are.',
 
   // Posts

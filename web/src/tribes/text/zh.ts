@@ -88,7 +88,7 @@ export const zh: Words = {
   howToJoin: '加入方式',
   questionField: '给申请者的问题',
   home: '所在区域',
-  homeSays: '你当前所在的区域，约 7 公里宽。能看到部落的人都能看到',
+  homeSays: '约 7 公里宽：你当前所在的区域，或你输入的城市。能看到部落的人都能看到，地图上也会显示',
   noFix: '浏览器未提供你的位置。',
 
   // Posts
