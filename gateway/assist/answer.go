@@ -12,6 +12,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/gateway/crew"
 	"kith/gateway/models"
 	"kith/gateway/review"
 )
@@ -61,7 +62,7 @@ func (a *answer) run(ctx context.Context) {
 		if errors.As(err, &failure) {
 			a.w.deps.Log.Warn("a model has failed", "assistant", a.Assistant.Item.UserId, "error", failure, "attempt", a.begun.Attempt)
 			if failure.Passing && !a.begun.Last {
-				pause(ctx, min(max(failure.RetryAfter, retryPause*time.Duration(a.begun.Attempt)), longestPause))
+				crew.Sleep(ctx, min(max(failure.RetryAfter, retryPause*time.Duration(a.begun.Attempt)), longestPause))
 				continue
 			}
 			ending, err = pb.Generated_FAILED, nil
@@ -95,7 +96,9 @@ func (a *answer) begin(ctx context.Context) bool {
 	if assistant := a.w.Assistant(a.in.Tenant, begun.Assistant); a.Course == nil && assistant != nil {
 		asker := entity.UserCaller(a.in.Tenant, begun.Asker, "")
 		// Without the context of the answer, because a question that was admitted must be settled.
-		a.Course = a.w.Course(assistant, asker, func(req proto.Message) (proto.Message, error) { return call[proto.Message](a.w.ctx, a.w, asker, req) })
+		a.Course = a.w.Course(assistant, asker, func(req proto.Message) (proto.Message, error) {
+			return call[proto.Message](a.w.crew.Working(), a.w, asker, req)
+		})
 	}
 	return a.Course != nil
 }
@@ -287,7 +290,7 @@ func (a *answer) write(ctx context.Context, ending pb.Generated_Ending) error {
 	for last := false; !last; {
 		req := &pb.WriteAnswerRequest{Offset: uint32(a.offset), Text: entity.Clip(a.text.String()[a.written:], pieceBytes)}
 		if last = a.written+len(req.Text) == a.text.Len(); last && ending != pb.Generated_ENDING_UNSPECIFIED {
-			req.Ending, ctx = ending, a.w.ctx // AnswerEnded may come before the reply.
+			req.Ending, ctx = ending, a.w.crew.Working() // AnswerEnded may come before the reply.
 		}
 		if err := a.tell(ctx, req); err != nil {
 			return err
@@ -308,11 +311,11 @@ func (a *answer) tell(ctx context.Context, req *pb.WriteAnswerRequest) error {
 
 // settle completes the record of a question that has ended.
 func (a *answer) settle() {
-	if a.Course == nil || a.w.ctx.Err() != nil {
+	if a.Course == nil || a.w.crew.Working().Err() != nil {
 		return
 	}
 	if a.Outcome.Ending == 0 { // The conversation has ended it, unless a call has failed. Then it asks for it again.
-		said, _ := call[*pb.AnswerEndingResponse](a.w.ctx, a.w, entity.Caller{Tenant: a.in.Tenant}, &pb.AnswerEndingRequest{ConversationId: a.in.ID, Question: a.question})
+		said, _ := call[*pb.AnswerEndingResponse](a.w.crew.Working(), a.w, entity.Caller{Tenant: a.in.Tenant}, &pb.AnswerEndingRequest{ConversationId: a.in.ID, Question: a.question})
 		if a.Outcome.Ending = said.GetEnding(); a.Outcome.Ending == 0 {
 			return
 		}

@@ -24,6 +24,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/gateway/crew"
 	"kith/gateway/inward"
 	"kith/gateway/models"
 	"kith/gateway/review"
@@ -145,13 +146,9 @@ type Worker struct {
 	metrics    *metrics
 	startedAt  int64 // Unix milliseconds
 
-	serving chan struct{} // closed by Serve, which sets the next two
-	node    Node
-	tenants map[entity.Tenant]string // their names
-
-	ctx     context.Context // ends with Stop
-	stop    context.CancelFunc
-	running sync.WaitGroup
+	crew    *crew.Crew
+	node    Node                     // set by Serve
+	tenants map[entity.Tenant]string // their names; set by Serve
 
 	mu      sync.Mutex                                   // guards the fields below
 	answers map[entity.Ref]map[uint64]context.CancelFunc // by conversation and question
@@ -161,7 +158,7 @@ type Worker struct {
 // New reads the keys of the models.
 func New(deps Deps) (w *Worker, err error) {
 	w = &Worker{
-		deps: deps, assistants: map[string]*Assistant{}, reviewers: map[string]*review.Reviewer{}, serving: make(chan struct{}),
+		deps: deps, assistants: map[string]*Assistant{}, reviewers: map[string]*review.Reviewer{}, crew: crew.New(deps.Log),
 		answers: map[entity.Ref]map[uint64]context.CancelFunc{}, startedAt: time.Now().UnixMilli(),
 	}
 	for name, c := range deps.Assistants {
@@ -176,7 +173,6 @@ func New(deps Deps) (w *Worker, err error) {
 			return nil, fmt.Errorf("tenants.%s.review.%w", name, err)
 		}
 	}
-	w.ctx, w.stop = context.WithCancel(context.Background())
 	w.metrics, err = newMetrics(deps.Metrics)
 	return w, err
 }
@@ -189,15 +185,12 @@ func (w *Worker) Serve(node Node) {
 			w.tenants[t] = name
 		}
 	}
-	close(w.serving)
+	w.crew.Serve()
 }
 
 // Stop ends all work. The answers stay open, and are begun again after the next start.
 func (w *Worker) Stop() {
-	w.mu.Lock()
-	w.stop()
-	w.mu.Unlock()
-	w.running.Wait()
+	w.crew.Stop(context.Background(), 0)
 	for _, a := range w.assistants {
 		a.Client.Close()
 	}
@@ -222,22 +215,15 @@ func (w *Worker) Wants(entity.Tenant) bool { return true }
 
 // Handle implements host.Follower.
 func (w *Worker) Handle(e entity.Entry, done func(error)) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.ctx.Err() != nil {
-		return // The event comes again after the next start.
-	}
-	w.running.Go(func() { // It ends with its one query, or with Stop.
-		select {
-		case <-w.ctx.Done():
-			return
-		case <-w.serving:
+	w.crew.Go(func() {
+		if !w.crew.Served() {
+			return // The event comes again after the next start.
 		}
-		waiting, err := call[*pb.WaitingAnswersResponse](w.ctx, w, entity.Caller{Tenant: e.Ref.Tenant}, &pb.WaitingAnswersRequest{ConversationId: e.Ref.ID})
+		defer done(nil)
+		waiting, err := call[*pb.WaitingAnswersResponse](w.crew.Working(), w, entity.Caller{Tenant: e.Ref.Tenant}, &pb.WaitingAnswersRequest{ConversationId: e.Ref.ID})
 		if err == nil { // Otherwise the conversation asks again.
 			w.match(e, waiting.Questions)
 		}
-		done(nil)
 	})
 }
 
@@ -251,17 +237,17 @@ func (w *Worker) match(e entity.Entry, questions []uint64) {
 		}
 	}
 	for _, question := range questions {
-		if w.answers[e.Ref][question] != nil || w.count == maxAnswers || w.ctx.Err() != nil {
+		if w.answers[e.Ref][question] != nil || w.count == maxAnswers || w.crew.Working().Err() != nil {
 			continue
 		}
 		if w.answers[e.Ref] == nil {
 			w.answers[e.Ref] = map[uint64]context.CancelFunc{}
 		}
-		ctx, cancel := context.WithCancel(w.ctx)
+		ctx, cancel := context.WithCancel(w.crew.Working())
 		w.answers[e.Ref][question] = cancel
 		w.count++
 		w.metrics.open.Inc()
-		w.running.Go(func() { // It ends with the answer, or with Stop.
+		w.crew.Go(func() { // It ends with the answer, or with Stop.
 			defer w.drop(e.Ref, question)
 			(&answer{w: w, in: e.Ref, question: question}).run(ctx)
 		})
@@ -288,19 +274,9 @@ const (
 func call[Resp proto.Message](ctx context.Context, w *Worker, caller entity.Caller, req proto.Message) (reply Resp, err error) {
 	for try := 1; ; try++ {
 		reply, err = inward.Call[Resp](ctx, w.node, w.deps.Registry, caller, req)
-		if refusal, ok := errors.AsType[*entity.Error](err); !ok || refusal.Code != entity.Overloaded || try == maxTries || !pause(ctx, tryPause) {
+		if refusal, ok := errors.AsType[*entity.Error](err); !ok || refusal.Code != entity.Overloaded || try == maxTries || !crew.Sleep(ctx, tryPause) {
 			return reply, err
 		}
-	}
-}
-
-// pause waits, and reports whether the context has lasted.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
 	}
 }
 

@@ -80,7 +80,7 @@ func (d *Depot) Check(names Names, deleteUnnamed bool) (done Checked, err error)
 		return done, fmt.Errorf("create temporary files: %w", err)
 	}
 	named := func(witness byte) error {
-		return names(func(name string, bytes int64) error { return all.deal(d.ctx, witness, name, bytes) })
+		return names(func(name string, bytes int64) error { return all.deal(d.crew.Working(), witness, name, bytes) })
 	}
 	if err := named(namedBefore); err != nil {
 		return done, err
@@ -104,12 +104,12 @@ func (d *Depot) Check(names Names, deleteUnnamed bool) (done Checked, err error)
 }
 
 func (d *Depot) list(all *dealer) (failed error) {
-	err := d.Store.List(d.ctx, func(name string, bytes int64, at time.Time) bool {
+	err := d.Store.List(d.crew.Working(), func(name string, bytes int64, at time.Time) bool {
 		witness := byte(listedYoung)
 		if at.Before(d.opened) || time.Since(at) > youngFor {
 			witness = listedOld
 		}
-		failed = all.deal(d.ctx, witness, name, bytes)
+		failed = all.deal(d.crew.Working(), witness, name, bytes)
 		return failed == nil
 	})
 	return errors.Join(err, failed)

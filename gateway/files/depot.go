@@ -27,6 +27,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
+	"kith/gateway/crew"
 	"kith/gateway/limit"
 	"kith/gateway/media"
 	"kith/gateway/outbound"
@@ -64,12 +65,8 @@ type Depot struct {
 	losses    losses
 	keeping   sync.RWMutex // held by Keeping, and for reading by each deletion
 
-	ctx      context.Context // ends with Stop
-	stop     context.CancelFunc
-	stopping sync.Mutex // held to call stop, and to begin a chore: none begins after Stop
-	chores   sync.WaitGroup
-	serving  chan struct{} // closed when node and link are set
-	node     Node
+	crew     *crew.Crew
+	node     Node // set by Serve, like the next two
 	scanners map[entity.Tenant]*scanner
 	link     func(owner entity.Caller, ref string) string
 
@@ -85,10 +82,9 @@ func New(deps Deps) (*Depot, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &Depot{Deps: deps, opened: time.Now(), metrics: m, serving: make(chan struct{})}
+	d := &Depot{Deps: deps, opened: time.Now(), metrics: m, crew: crew.New(deps.Log)}
 	d.cleaner.MemoryBytes, d.losses.objects = deps.MemoryBytes, map[string]loss{}
 	d.transfers = transfers{most: deps.MaxTransfers, metrics: m, of: map[limit.User]*sharer{}}
-	d.ctx, d.stop = context.WithCancel(context.Background())
 	return d, nil
 }
 
@@ -99,17 +95,12 @@ func (d *Depot) Serve(node Node, link func(owner entity.Caller, ref string) stri
 		t, _ := node.Tenant(name) // Both come from one configuration.
 		d.scanners[t] = &scanner{Scanner: s, tenant: name, places: make(chan struct{}, MaxScans)}
 	}
-	close(d.serving)
-	d.chores.Go(d.probe) // Until the store answers, or Stop.
+	d.crew.Serve()
+	d.crew.Go(d.probe) // Until the store answers, or Stop.
 }
 
 // Stop interrupts all transfers, which clients can resume, and waits for the followers.
-func (d *Depot) Stop() {
-	d.stopping.Lock()
-	d.stop()
-	d.stopping.Unlock()
-	d.chores.Wait()
-}
+func (d *Depot) Stop() { d.crew.Stop(context.Background(), 0) }
 
 // Warning returns an error if the last use of the store has failed.
 func (d *Depot) Warning() error {
@@ -151,7 +142,7 @@ func (d *Depot) stored(err error) error {
 			d.Log.Info("the store of files works again")
 		}
 		return nil
-	case d.ctx.Err() != nil:
+	case d.crew.Working().Err() != nil:
 		return errStopping
 	case isFull(err):
 		return d.metrics.problem(diskFull, ErrDiskFull)
@@ -170,19 +161,14 @@ const probeEvery = time.Minute
 // probe asks the store for an object that does not exist, so that wrong settings show before the first upload.
 func (d *Depot) probe() {
 	for {
-		r, err := d.Store.Open(d.ctx, Name(0, strings.Repeat("0", 32)), 0, 1)
+		r, err := d.Store.Open(d.crew.Working(), Name(0, strings.Repeat("0", 32)), 0, 1)
 		if err == nil {
 			err = r.Close()
 		} else if errors.Is(err, objects.ErrNotFound) {
 			err = nil
 		}
-		if d.stored(err) == nil {
+		if d.stored(err) == nil || !crew.Sleep(d.crew.Working(), probeEvery) {
 			return
-		}
-		select {
-		case <-d.ctx.Done():
-			return
-		case <-time.After(probeEvery):
 		}
 	}
 }

@@ -71,7 +71,7 @@ func (d *Depot) Find(who entity.Caller, place *pb.FilePlace, size Size) (*File, 
 func (f *File) name() string { return Name(f.who.Tenant, f.object) }
 
 func (f *File) locate() (*pb.LocateFileResponse, error) {
-	if f.depot.ctx.Err() != nil {
+	if f.depot.crew.Working().Err() != nil {
 		return nil, errStopping
 	}
 	return call[*pb.LocateFileResponse](f.depot, f.who, &pb.LocateFileRequest{File: f.place})
@@ -97,7 +97,7 @@ func (f *File) open(from, bytes int64) (io.ReadCloser, error) {
 		if bytes < f.Bytes && d.Changed(f.name()) { // A range has no checksum, and would complete a download that was broken off.
 			return nil, d.metrics.problem(objectLost, ErrLost)
 		}
-		body, err := d.Store.Open(d.ctx, f.name(), f.offset+from, bytes)
+		body, err := d.Store.Open(d.crew.Working(), f.name(), f.offset+from, bytes)
 		if err == nil && bytes == f.Bytes {
 			d.mended(f.name(), loss{})
 		}
@@ -127,7 +127,7 @@ type Download struct {
 }
 
 // Context returns a context that ends when the server stops.
-func (r *Download) Context() context.Context { return r.file.depot.ctx }
+func (r *Download) Context() context.Context { return r.file.depot.crew.Working() }
 
 // Read implements io.Reader. Of a whole file that the disk has changed, it keeps back the end.
 func (r *Download) Read(b []byte) (int, error) {

@@ -38,23 +38,16 @@ func (*Follower) Wants(entity.Tenant) bool { return true }
 
 // Handle implements host.Follower. The host has one event at a time for each entity.
 func (f *Follower) Handle(e entity.Entry, done func(error)) {
-	d := f.depot
-	d.stopping.Lock()
-	defer d.stopping.Unlock()
-	if d.ctx.Err() != nil {
+	if !f.depot.crew.Go(func() { done(f.run(e)) }) {
 		go done(errStopping) // It ends when done returns.
-		return
 	}
-	d.chores.Go(func() { done(f.run(e)) }) // It ends with Stop at the latest.
 }
 
 func (f *Follower) run(e entity.Entry) error {
-	select {
-	case <-f.depot.ctx.Done():
+	if !f.depot.crew.Served() {
 		return errStopping
-	case <-f.depot.serving:
-		return f.handle(e)
 	}
+	return f.depot.crew.Try(func() error { return f.handle(e) })
 }
 
 // about returns a call of the server itself to the entity of an event.
@@ -98,19 +91,19 @@ func (d *Depot) DeleteDiscarded(e entity.Entry) error {
 func (d *Depot) Keeping(do func(context.Context) error) error {
 	d.keeping.Lock()
 	defer d.keeping.Unlock()
-	return do(d.ctx)
+	return do(d.crew.Working())
 }
 
 // delete deletes an object.
 func (d *Depot) delete(name string) error {
 	d.keeping.RLock()
 	defer d.keeping.RUnlock()
-	_, release, err := d.locks.take(d.ctx, name)
+	_, release, err := d.locks.take(d.crew.Working(), name)
 	if err != nil {
 		return err
 	}
 	release() // An upload that was storing it has ended, and none will begin.
-	if err = d.stored(d.Store.Delete(d.ctx, name)); err == nil {
+	if err = d.stored(d.Store.Delete(d.crew.Working(), name)); err == nil {
 		d.metrics.deleted.Inc()
 		d.forget(name)
 	}
@@ -123,7 +116,7 @@ func (d *Depot) deletePartial(e entity.Entry) error {
 	if name == "" {
 		return err
 	}
-	_, release, err := d.locks.take(d.ctx, name)
+	_, release, err := d.locks.take(d.crew.Working(), name)
 	if err != nil {
 		return err
 	}

@@ -104,7 +104,7 @@ func Verify(ctx context.Context, store objects.Store, name string, bytes int64, 
 // Reread reads an object, and notes whether the disk has changed it. If so, it adds it to changed. One that is missing or
 // too short may just have been deleted: Check can tell.
 func (d *Depot) Reread(name string, bytes int64, fits Fit, changed *Finding) error {
-	switch err := Verify(d.ctx, d.Store, name, bytes, fits); {
+	switch err := Verify(d.crew.Working(), d.Store, name, bytes, fits); {
 	case err == nil:
 		d.forget(name)
 	case errors.Is(err, ErrChanged), errors.Is(err, syscall.EIO): // The second is how a disk with checksums says it.

@@ -58,7 +58,7 @@ func (d *Depot) scan(e entity.Entry) error {
 	<-s.places
 	judged := &pb.JudgeFileRequest{Ref: f.Ref, Undecided: refused == nil, Refused: refused != nil && *refused}
 	switch wasDown := s.down.Swap(err != nil); {
-	case d.ctx.Err() != nil:
+	case d.crew.Working().Err() != nil:
 		return errStopping
 	case err != nil:
 		if d.metrics.count(scannerDown); !wasDown {
@@ -80,7 +80,7 @@ func (d *Depot) verdict(s *scanner, req scanRequest) (refused *bool, err error) 
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(d.ctx, scanTimeout)
+	ctx, cancel := context.WithTimeout(d.crew.Working(), scanTimeout)
 	defer cancel()
 	answer, err := d.Post(ctx, s.webhook(), req.Data.Ref, body)
 	if err != nil || len(answer) == 0 {

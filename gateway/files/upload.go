@@ -115,7 +115,7 @@ func (d *Depot) hold(who entity.Caller, ref string) (*upload, error) {
 		return nil, err
 	}
 	u := &upload{Depot: d, who: who, ref: ref, name: Name(who.Tenant, found.Object)}
-	if u.wanted, u.release, err = d.locks.take(d.ctx, u.name); err != nil {
+	if u.wanted, u.release, err = d.locks.take(d.crew.Working(), u.name); err != nil {
 		return nil, err
 	}
 	if found, err = call[*pb.UploadResponse](d, who, &pb.UploadRequest{Ref: ref}); err != nil {
