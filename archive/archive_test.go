@@ -70,7 +70,7 @@ func do[Resp proto.Message](s *town, who, method string, req proto.Message) Resp
 
 func (s *town) say(who string, in uint64, text string) uint64 {
 	s.t.Helper()
-	content := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}}
+	content := pb.TextContent(text)
 	return do[*pb.SendResponse](s, who, "Messages.Send", &pb.SendRequest{ConversationId: in, Content: content}).Seq
 }
 
@@ -181,7 +181,7 @@ func TestWhatOthersWroteInAProtectedConversationStaysThere(t *testing.T) {
 	ab := do[*pb.OpenDirectResponse](s, "ann", "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"}).ConversationId
 	do[*pb.AcceptDirectResponse](s, "bob", "Directs.Accept", &pb.AcceptDirectRequest{ConversationId: ab})
 	secret := s.say("bob", ab, "the secret of bob")
-	content := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: "the answer of ann"}}}
+	content := pb.TextContent("the answer of ann")
 	do[*pb.SendResponse](s, "ann", "Messages.Send", &pb.SendRequest{ConversationId: ab, Content: content, Reply: &pb.Reply{Seq: secret}})
 	has := func(words string) bool {
 		for _, text := range s.copyFor("ann", "") {

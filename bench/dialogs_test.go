@@ -50,7 +50,7 @@ func newDialogUser(b testing.TB) *dialogUser {
 	m.all(1, func(i, _ int) (string, string, entity.Message) {
 		return "ann", "Directs.Accept", &pb.AcceptDirectRequest{ConversationId: m.ids[i]}
 	}, func(int, entity.Message) {})
-	text := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: strings.Repeat("what people say ", 8)}}}
+	text := pb.TextContent(strings.Repeat("what people say ", 8))
 	m.all(messagesInEach, func(i, n int) (string, string, entity.Message) {
 		return fmt.Sprint("friend", i), "Messages.Send", &pb.SendRequest{ConversationId: m.ids[i], RequestId: fmt.Sprint(n), Content: text}
 	}, func(int, entity.Message) {})

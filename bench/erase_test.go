@@ -17,7 +17,7 @@ import (
 func BenchmarkErase(b *testing.B) {
 	m := newDialogUser(b)
 	group := m.call("Groups.Create", &pb.CreateGroupRequest{RequestId: "group", Name: "group", UserIds: []string{"friend0"}}).(*pb.CreateGroupResponse).ConversationId
-	text := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: strings.Repeat("what people say ", 8)}}}
+	text := pb.TextContent(strings.Repeat("what people say ", 8))
 	const atOnce = 500
 	for n := 0; n < b.N; n += atOnce {
 		var wave sync.WaitGroup

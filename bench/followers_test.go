@@ -118,4 +118,4 @@ func BenchmarkPast(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 }
 
-var said = &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: "what people say"}}}
+var said = pb.TextContent("what people say")

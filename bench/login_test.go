@@ -71,7 +71,7 @@ func newLoginServer(b *testing.B, conversations int) *loginServer {
 	for i := range conversations {
 		other, _, _ := verifier(number).Verify(fmt.Sprint("friend", i))
 		direct := w.call(other, "Directs.Open", &pb.OpenDirectRequest{UserId: "me"}).(*pb.OpenDirectResponse)
-		w.call(other, "Messages.Send", &pb.SendRequest{ConversationId: direct.ConversationId, Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: "hello"}}}})
+		w.call(other, "Messages.Send", &pb.SendRequest{ConversationId: direct.ConversationId, Content: pb.TextContent("hello")})
 	}
 	return w
 }

@@ -106,7 +106,7 @@ func BenchmarkSocketWrite(b *testing.B) {
 		for buf := make([]byte, 64<<10); err == nil; _, err = in.Read(buf) {
 		}
 	}()
-	frames, _ := serverFrames(b, dialects[0].Dialect, 1, &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: strings.Repeat("x", textBytes)}}})
+	frames, _ := serverFrames(b, dialects[0].Dialect, 1, pb.TextContent(strings.Repeat("x", textBytes)))
 	timed(b, func() error {
 		_, err := out.Write(frames)
 		return err

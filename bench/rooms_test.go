@@ -29,7 +29,7 @@ func BenchmarkRoom(b *testing.B) {
 	me, _, _ := verifier(number).Verify("me")
 	group := w.call(me, "Groups.Create", &pb.CreateGroupRequest{RequestId: "group", Name: "team"}).(*pb.CreateGroupResponse).ConversationId
 	room := w.call(me, "Rooms.Create", &pb.CreateRoomRequest{RequestId: "room", Name: "lobby"}).(*pb.CreateRoomResponse).ConversationId
-	content := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: "a message of about fifty bytes, as people write them"}}}
+	content := pb.TextContent("a message of about fifty bytes, as people write them")
 	measure := func(method string, req func(i int) proto.Message) {
 		b.Run(method, func(b *testing.B) {
 			b.ReportAllocs()

@@ -273,7 +273,7 @@ func (a *asker) ask(ctx context.Context, run uint32, text string) error {
 	sent := &pb.SendResponse{}
 	err := a.Call(ctx, "Messages.Send", &pb.SendRequest{
 		ConversationId: a.conversation, RequestId: fmt.Sprint(run, "-", len(a.questions)),
-		Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}},
+		Content: pb.TextContent(text),
 	}, sent)
 	a.questions = append(a.questions, sent.Seq)
 	return err

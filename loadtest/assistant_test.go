@@ -26,7 +26,7 @@ func TestALoadOfAnswersFindsPiecesThatDoNotSpellOneMessage(t *testing.T) {
 		h := &hearing{
 			ends: 1, pieces: []*pb.AnswerPiece{{Question: 7, Attempt: 1, Text: "one "}, {Question: 7, Attempt: 1, Offset: 4, Text: "two "}},
 			messages: []*pb.MessageSent{{
-				Generated: &pb.Generated{Ending: pb.Generated_COMPLETE}, Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: "one two three"}}},
+				Generated: &pb.Generated{Ending: pb.Generated_COMPLETE}, Content: pb.TextContent("one two three"),
 			}},
 		}
 		c.spoil(h)

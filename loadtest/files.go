@@ -201,7 +201,7 @@ func (l *filesLoad) round(ctx context.Context, what string, d time.Duration, cou
 func (l *filesLoad) chat(ctx context.Context, r *round, going func() bool) error {
 	for ; going(); time.Sleep(probeEvery) {
 		began := time.Now()
-		if _, err := l.probe.send(ctx, &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: "How long does this take?"}}}); err != nil {
+		if _, err := l.probe.send(ctx, pb.TextContent("How long does this take?")); err != nil {
 			return err
 		}
 		r.note(r.text, began)

@@ -166,7 +166,7 @@ func (l *pushLoad) open(ctx context.Context, a, b int) (uint64, error) {
 }
 
 func (l *pushLoad) say(ctx context.Context, writer int, to uint64) error {
-	content := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: "Shall we meet at the harbour at seven?"}}}
+	content := pb.TextContent("Shall we meet at the harbour at seven?")
 	return l.people[writer].Call(ctx, "Messages.Send", &pb.SendRequest{RequestId: rand.Text(), ConversationId: to, Content: content}, &pb.SendResponse{})
 }
 

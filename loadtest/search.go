@@ -110,7 +110,7 @@ func (s *search) found(ctx context.Context) error {
 }
 
 func (s *search) say(member, chat int, text string) (seq uint64, err error) {
-	sent, err := s.callAs(userName(member), &pb.SendRequest{ConversationId: s.chats[chat], Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}}})
+	sent, err := s.callAs(userName(member), &pb.SendRequest{ConversationId: s.chats[chat], Content: pb.TextContent(text)})
 	if err != nil {
 		return 0, err
 	}

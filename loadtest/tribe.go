@@ -92,12 +92,12 @@ func (t *tribe) send(member int, to uint64) error {
 }
 
 func (t *tribe) text() *pb.Content {
-	return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: strings.Repeat("x", t.plan.Size)}}}
+	return pb.TextContent(strings.Repeat("x", t.plan.Size))
 }
 
 // open publishes a post and opens its thread.
 func (t *tribe) open() error {
-	sent, err := t.call(1, &pb.SendRequest{ConversationId: t.id, Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: "Discuss."}}}})
+	sent, err := t.call(1, &pb.SendRequest{ConversationId: t.id, Content: pb.TextContent("Discuss.")})
 	if err != nil {
 		return err
 	}

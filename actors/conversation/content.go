@@ -164,7 +164,7 @@ func Fit(v entity.Viewer, text string) string {
 	fits := func(n int) bool {
 		t := entity.Clip(text, n)
 		return validateLength(v.Policy(), "text", t, UTF16Units(t)) == nil && len(t)+around <= maxContentBytes.Of(v) &&
-			validateSize(v.Policy(), "message", &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: t}}}) == nil
+			validateSize(v.Policy(), "message", pb.TextContent(t)) == nil
 	}
 	if fits(len(text)) {
 		return text

@@ -67,5 +67,5 @@ func Copy(v entity.Viewer, c *pb.Content) (*pb.Content, error) {
 		return c, nil
 	}
 	rest := slices.DeleteFunc(slices.Clone(text.Entities), refused)
-	return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text.Text, Entities: rest}}}, nil
+	return pb.TextContent(text.Text, rest...), nil
 }

@@ -44,6 +44,22 @@ func (t Table[K, T, M]) Has(r Viewer, k K) bool {
 	return ok
 }
 
+// Any reports whether there is a row whose key starts with prefix; nil: any row.
+func (t Table[K, T, M]) Any(r Viewer, prefix pb.Prefix[K]) bool {
+	for range t.Scan(r, prefix) {
+		return true
+	}
+	return false
+}
+
+// Count returns the number of rows whose keys start with prefix; nil: all rows. It reads each of them.
+func (t Table[K, T, M]) Count(r Viewer, prefix pb.Prefix[K]) (n int) {
+	for range t.Scan(r, prefix) {
+		n++
+	}
+	return n
+}
+
 // Edit returns a copy of the row with the key k, or an empty row. The copy can be modified
 // and passed to Put.
 func (t Table[K, T, M]) Edit(r Viewer, k K) M {

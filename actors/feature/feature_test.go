@@ -103,7 +103,7 @@ func (s *server) send(c entity.Caller, conversation uint64, text string) uint64 
 }
 
 func say(text string) *pb.Content {
-	return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}}
+	return pb.TextContent(text)
 }
 
 // TestStrangersLearnNothing makes every call that names a conversation, as a user who is not a

@@ -90,5 +90,5 @@ func (d *driver) addToAlbums(u *upload) {
 func albumPost(title string) *pb.Content {
 	title = strings.TrimSpace(title)
 	all := &pb.TextEntity{Type: "album", Length: uint32(len(utf16.Encode([]rune(title))))}
-	return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: title, Entities: []*pb.TextEntity{all}}}}
+	return pb.TextContent(title, all)
 }

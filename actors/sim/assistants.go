@@ -168,7 +168,7 @@ func (d *driver) piece() string {
 }
 
 func plainText(text string) *pb.Content {
-	return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}}
+	return pb.TextContent(text)
 }
 
 func units(text string) uint32 { return uint32(len(utf16.Encode([]rune(text)))) }

@@ -456,9 +456,9 @@ func (d *driver) content() *pb.Content {
 		return &pb.Content{Type: &pb.Content_Custom{Custom: &pb.Custom{Type: "dice", Data: text}}}
 	case 3, 4, 5:
 		part := &pb.TextEntity{Type: "mention", Length: 1, Value: d.pick(people...)}
-		return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text, Entities: []*pb.TextEntity{part}}}}
+		return pb.TextContent(text, part)
 	default:
-		return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}}
+		return pb.TextContent(text)
 	}
 }
 

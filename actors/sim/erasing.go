@@ -88,7 +88,7 @@ func (d *driver) findNothing() {
 // confide makes somebody write the canary everywhere. Their messages only matter if they are deleted,
 // and nobody knows who wrote a post that is not signed.
 func (d *driver) confide(who entity.Caller, messages bool) {
-	text := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: canary}}}
+	text := pb.TextContent(canary)
 	name := canary
 	d.submit(who, "Devices.Connect", &pb.ConnectDeviceRequest{Model: canary, IssuedAt: d.w.core.Now().Unix(), PhoneNumber: firstNumber})
 	d.submit(who, "Logins.Keep", &pb.KeepCredentialRequest{Proved: &pb.Proved{Credential: &pb.Credential{Way: pb.Credential_MAIL, Name: "+" + who.User, Label: canary}}})

@@ -214,7 +214,7 @@ func (t *town) send(p *place, user string) {
 }
 
 func (t *town) words() *pb.Content {
-	return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: fmt.Sprintf("what is said in call %d", t.calls)}}}
+	return pb.TextContent(fmt.Sprintf("what is said in call %d", t.calls))
 }
 
 // An act is an action of a user and its probability in percent.

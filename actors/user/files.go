@@ -10,8 +10,5 @@ var Files = entity.TableBy[pb.OwnFileKey]()
 
 // HasFiles reports whether the user has any files.
 func HasFiles(v entity.Viewer) bool {
-	for range Files.Scan(v, nil) {
-		return true
-	}
-	return false
+	return Files.Any(v, nil)
 }

@@ -149,7 +149,7 @@ func (f *feed) line(l irc.Line) error {
 	}
 	req := &pb.SendRequest{
 		ConversationId: f.group, RequestId: fmt.Sprintf("%s-%d", f.run, len(f.said)),
-		Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: l.Words()}}},
+		Content: pb.TextContent(l.Words()),
 	}
 	if err := f.call(speaker, "Messages.Send", req, &pb.SendResponse{}); err != nil {
 		return err

@@ -128,7 +128,7 @@ func TestPeopleOfATownAnswerTheirVisitors(t *testing.T) {
 	})
 	direct := &pb.OpenDirectResponse{} // The town does not know of it before.
 	must(t, ann.Call(ctx, "Directs.Open", &pb.OpenDirectRequest{UserId: "lev"}, direct))
-	text := func(text string) *pb.Content { return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}} }
+	text := func(text string) *pb.Content { return pb.TextContent(text) }
 	sound := &pb.Media{Ref: s.store(t, "ann", "voice.wav", "RIFF....WAVEfmt ")}
 	for _, c := range []struct {
 		content *pb.Content

@@ -27,7 +27,7 @@ func (u *upload) finish() error {
 	}
 	sum, err := measure(object, facts)
 	if err == nil {
-		err = u.Store.Put(u.ctx, u.name, object)
+		err = u.Store.Put(u.crew.Working(), u.name, object)
 	}
 	if err := u.stored(err); err != nil {
 		return err
@@ -84,7 +84,7 @@ var (
 )
 
 func (u *upload) cleanInTurn(kind media.Kind, facts *pb.FileFacts) (path string, err error) {
-	end, err := u.owner.turn(u.ctx)
+	end, err := u.owner.turn(u.crew.Working())
 	if err != nil {
 		return "", err
 	}
@@ -98,7 +98,7 @@ func (u *upload) cleanInTurn(kind media.Kind, facts *pb.FileFacts) (path string,
 	default:
 		facts.Kind = pb.FileFacts_FILM
 	}
-	return u.file.Name(), u.cleaner.Film(u.ctx, u.file)
+	return u.file.Name(), u.cleaner.Film(u.crew.Working(), u.file)
 }
 
 func (u *upload) cleanPicture(path string, facts *pb.FileFacts) error {
@@ -113,7 +113,7 @@ func (u *upload) cleanPicture(path string, facts *pb.FileFacts) error {
 		return err
 	}
 	w := bufio.NewWriterSize(out, bufferBytes)
-	p, err := u.cleaner.Picture(u.ctx, w, u.file, int64(u.row.Length))
+	p, err := u.cleaner.Picture(u.crew.Working(), w, u.file, int64(u.row.Length))
 	facts.Width, facts.Height, facts.Blur, facts.ThumbnailMime = uint32(p.Width), uint32(p.Height), p.Blur, p.ThumbnailType
 	facts.Bytes, facts.MediumBytes, facts.SmallBytes = uint64(p.Bytes), uint64(p.MediumBytes), uint64(p.SmallBytes)
 	return errors.Join(err, w.Flush(), out.Close())

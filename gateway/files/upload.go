@@ -222,7 +222,7 @@ func (u *upload) broken(err error) error {
 	switch {
 	case err == io.EOF:
 		return nil
-	case u.ctx.Err() != nil:
+	case u.crew.Working().Err() != nil:
 		return errStopping
 	case u.wanted.Err() != nil:
 		return entity.Errorf(entity.Conflict, "another request has taken over this upload")

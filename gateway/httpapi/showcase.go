@@ -193,12 +193,7 @@ func (d *Door) showPicture(x *exchange) *problem {
 // unchanged reports whether the browser has the response already. It has to ask each time, because a post may get fewer readers.
 func (x *exchange) unchanged(tag string) bool {
 	x.ctx.Response.Header.Set(fasthttp.HeaderCacheControl, "no-cache")
-	x.ctx.Response.Header.Set(fasthttp.HeaderETag, tag)
-	known := strings.Contains(x.field(fasthttp.HeaderIfNoneMatch), tag)
-	if known {
-		x.ctx.SetStatusCode(fasthttp.StatusNotModified)
-	}
-	return known
+	return x.has(tag)
 }
 
 // missing is the response for all that is not on the web. It does not depend on the reason.

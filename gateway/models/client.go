@@ -166,22 +166,11 @@ func (c *Client) send(ctx context.Context, method, path, contentType string, bod
 	}
 	_ = resp.Body.Close() // Only the connection is lost.
 	passing := status == http.StatusRequestTimeout || status == http.StatusTooManyRequests || status >= http.StatusInternalServerError
-	return nil, &Failure{Status: status, Passing: passing, RetryAfter: retryAfter(resp.Header.Get("Retry-After"))}
+	return nil, &Failure{Status: status, Passing: passing, RetryAfter: outbound.RetryAfter(resp.Header, time.Now(), maxRetryAfter)}
 }
 
 // ended returns why a request has ended: a limit or its caller, or else the failure.
 func ended(ctx context.Context, failure error) error { return cmp.Or(context.Cause(ctx), failure) }
-
-// retryAfter reads the header field Retry-After, which has seconds or a date.
-func retryAfter(field string) time.Duration {
-	if seconds, err := strconv.ParseUint(field, 10, 64); err == nil {
-		return time.Duration(min(seconds, uint64(maxRetryAfter/time.Second))) * time.Second
-	}
-	if at, err := http.ParseTime(field); err == nil {
-		return min(max(time.Until(at), 0), maxRetryAfter)
-	}
-	return 0
-}
 
 // decode reads a whole reply of at most most bytes.
 func decode(ctx context.Context, body io.Reader, most int, into any) error {

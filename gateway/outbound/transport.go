@@ -10,6 +10,7 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -93,4 +94,16 @@ func reason(what string, err error) error {
 		text = text[:maxReasonBytes] + "…"
 	}
 	return errors.New(what + strings.ToValidUTF8(text, "�"))
+}
+
+// RetryAfter returns how long a response asks to wait, in seconds or with a date, but at most a limit.
+func RetryAfter(h http.Header, now time.Time, most time.Duration) time.Duration {
+	field := h.Get("Retry-After")
+	if seconds, err := strconv.ParseUint(field, 10, 64); err == nil {
+		return time.Duration(min(seconds, uint64(most/time.Second))) * time.Second
+	}
+	if at, err := http.ParseTime(field); err == nil {
+		return min(max(at.Sub(now), 0), most)
+	}
+	return 0
 }

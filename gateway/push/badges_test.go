@@ -33,7 +33,7 @@ func (w *world) listed(user string) (unread uint64) {
 func TestTheBadgeIsAlwaysThatOfTheApp(t *testing.T) {
 	w, rng := newWorld(t, Config{}, nil), rand.New(rand.NewPCG(1, 2))
 	ids := []uint64{w.direct("bob"), w.group("bob"), w.group("bob"), w.group("bob")}
-	text := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: "hello"}}}
+	text := pb.TextContent("hello")
 	request := w.call("stranger", &pb.OpenDirectRequest{UserId: "bob"}).(*pb.OpenDirectResponse).ConversationId
 	w.call("stranger", &pb.SendRequest{ConversationId: request, Content: text})
 	last, seen := map[uint64]uint64{}, map[uint64]bool{}

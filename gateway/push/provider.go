@@ -9,7 +9,6 @@ import (
 	"io"
 	"math"
 	"net/http"
-	"strconv"
 	"time"
 
 	"kith/actors/pb"
@@ -131,17 +130,8 @@ func (n *network) post(ctx context.Context, private bool, url string, header htt
 	default:
 		a.outcome, a.retry = broken, true
 	}
-	a.afterSeconds = n.retryAfter(resp.Header.Get("Retry-After"))
+	a.afterSeconds = uint32(outbound.RetryAfter(resp.Header, n.now(), math.MaxUint32*time.Second) / time.Second)
 	return a
-}
-
-// retryAfter returns the seconds that the header asks for, as a number or as a date.
-func (n *network) retryAfter(header string) uint32 {
-	seconds, err := strconv.ParseInt(header, 10, 64)
-	if at, dateErr := http.ParseTime(header); err != nil && dateErr == nil {
-		seconds = int64(at.Sub(n.now()) / time.Second)
-	}
-	return uint32(min(max(seconds, 0), math.MaxUint32))
 }
 
 // asGone says that the provider does not know the token.

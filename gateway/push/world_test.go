@@ -183,7 +183,7 @@ func (w *world) group(members ...string) uint64 {
 
 func (w *world) say(conversation uint64, text string) uint64 {
 	w.t.Helper()
-	content := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}}
+	content := pb.TextContent(text)
 	return w.call("ann", &pb.SendRequest{ConversationId: conversation, Content: content}).(*pb.SendResponse).Seq
 }
 

@@ -34,7 +34,7 @@ func BenchmarkPublished(b *testing.B) {
 				}
 				slices.Sort(audience.Users)
 			}
-			body := &pb.MessageSent{Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: "See you at eight, in front of the station?"}}}}
+			body := &pb.MessageSent{Content: pb.TextContent("See you at eight, in front of the station?")}
 			seq := uint64(1)
 			b.ReportAllocs()
 			for b.Loop() {

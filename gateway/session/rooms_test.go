@@ -148,7 +148,7 @@ func TestASlowConnectionLosesLowPrioritiesFirst(t *testing.T) {
 	w := newWorld(t)
 	ref, lines := w.room(5, "ann")
 	lines[0].watch("c:7")
-	long := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: strings.Repeat("a", 4000)}}}
+	long := pb.TextContent(strings.Repeat("a", 4000))
 	queued := 0
 	for _, priority := range []pb.SayRequest_Priority{pb.SayRequest_LOW, 0, pb.SayRequest_HIGH} {
 		for range 1000 {

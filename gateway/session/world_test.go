@@ -382,7 +382,7 @@ func (w *world) conversation(id uint64, messages int, members ...string) entity.
 }
 
 func (w *world) say(ref entity.Ref, text string) {
-	w.emit(ref, "bob", &pb.MessageSent{Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}}})
+	w.emit(ref, "bob", &pb.MessageSent{Content: pb.TextContent(text)})
 }
 
 // A line is a connection whose other end is the test.

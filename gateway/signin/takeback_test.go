@@ -412,7 +412,7 @@ func TestWhatAThiefHasScheduledIsNotSent(t *testing.T) {
 	w, phone := settled(t, annMail)
 	group := phone.do(&pb.CreateGroupRequest{RequestId: "1", Name: "Family"}).(*pb.CreateGroupResponse).ConversationId
 	scheduled := func(text string) proto.Message {
-		content := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}}
+		content := pb.TextContent(text)
 		return &pb.ScheduleRequest{ConversationId: group, Content: content, At: w.Now().Add(2 * day).UnixMilli()}
 	}
 	ann := w.stranger(1).takesBack(annMail)

@@ -231,7 +231,7 @@ func (w *world) say(ref entity.Ref, text string) {
 }
 
 func textMessage(text string) *pb.MessageSent {
-	return &pb.MessageSent{Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}}}
+	return &pb.MessageSent{Content: pb.TextContent(text)}
 }
 
 // count returns the value of a counter or gauge, the sum over all labels.

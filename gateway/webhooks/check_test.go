@@ -21,7 +21,7 @@ func (w *world) checked(text string) entity.Outcome {
 func (w *world) beginCheck(user, text string) <-chan entity.Outcome {
 	q := &entity.Question{
 		To: entity.Ref{Tenant: 1, Kind: pb.Kind_OUTSIDE}, Caller: entity.Caller{Tenant: 1, User: user},
-		Req: &pb.CheckMessageRequest{ConversationId: conversation, Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}}},
+		Req: &pb.CheckMessageRequest{ConversationId: conversation, Content: pb.TextContent(text)},
 	}
 	over := make(chan entity.Outcome, 1)
 	w.Answer(q, func() { over <- q.Outcome() })

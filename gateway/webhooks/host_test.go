@@ -107,7 +107,7 @@ func (r *real) direct(a, b string) uint64 {
 
 func (r *real) say(conversation uint64, text string) uint64 {
 	r.t.Helper()
-	content := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}}
+	content := pb.TextContent(text)
 	return call[*pb.SendResponse](r, "ann", "Messages.Send", &pb.SendRequest{ConversationId: conversation, Content: content}).Seq
 }
 
@@ -232,7 +232,7 @@ func TestARevokedMessageIsSentWithoutContent(t *testing.T) {
 	r.start()
 	conversation := r.direct("ann", "bob")
 	revoked, edited := r.say(conversation, "canary"), r.say(conversation, "canary")
-	content := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: "better"}}}
+	content := pb.TextContent("better")
 	call[*pb.EditResponse](r, "ann", "Messages.Edit", &pb.EditRequest{ConversationId: conversation, Seq: revoked, Content: content})
 	call[*pb.EditResponse](r, "ann", "Messages.Edit", &pb.EditRequest{ConversationId: conversation, Seq: edited, Content: content})
 	call[*pb.RevokeResponse](r, "ann", "Messages.Revoke", &pb.RevokeRequest{ConversationId: conversation, Seq: revoked})

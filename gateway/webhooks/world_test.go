@@ -113,7 +113,7 @@ func (w *world) Tenant(name string) (entity.Tenant, bool) {
 // says adds a message to the log.
 func (w *world) says(seq uint64, text string) {
 	w.t.Helper()
-	body, err := (&pb.MessageSent{Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}}}).MarshalVT()
+	body, err := (&pb.MessageSent{Content: pb.TextContent(text)}).MarshalVT()
 	if err != nil {
 		w.t.Fatal(err)
 	}

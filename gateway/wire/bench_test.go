@@ -14,7 +14,7 @@ import (
 // sentence is the message that benchmarks carry. It has the length of a typical chat
 // message.
 func sentence() *pb.Content {
-	return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: "See you at the station at half past six, I'll bring the tickets."}}}
+	return pb.TextContent("See you at the station at half past six, I'll bring the tickets.")
 }
 
 func aSend() *pb.SendRequest {

@@ -210,7 +210,7 @@ func TestUnmarshalJSONTakes(t *testing.T) {
 	for in, want := range map[string]proto.Message{
 		`{"conversation_id":"12","requestId":"r"}`:                       &pb.SendRequest{ConversationId: 12, RequestId: "r"},
 		`{"conversationId":12.000,"content":null}`:                       &pb.SendRequest{ConversationId: 12},
-		` { "content" : { "text" : { "text" : "\ud83d\ude00\/\n" } } } `: &pb.SendRequest{Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: "😀/\n"}}}},
+		` { "content" : { "text" : { "text" : "\ud83d\ude00\/\n" } } } `: &pb.SendRequest{Content: pb.TextContent("😀/\n")},
 		`{"content":{"voice":{"waveform":"-_8","duration_ms":"5"}}}`:     &pb.SendRequest{Content: &pb.Content{Type: &pb.Content_Voice{Voice: &pb.Voice{Waveform: []byte{0xfb, 0xff}, DurationMs: 5}}}},
 		`{"content":{"text":null,"custom":{}}}`:                          &pb.SendRequest{Content: &pb.Content{Type: &pb.Content_Custom{Custom: &pb.Custom{}}}},
 		`{"role":"ADMIN"}`:                                               &pb.SetRoleRequest{Role: pb.Role_ADMIN},

@@ -116,7 +116,7 @@ func (c Centrifuge) Message(run string, conversation uint64, textBytes int) (*Me
 	text := filler(textBytes)
 	frame, err := c.Call(FirstID, "Messages.Send", &pb.SendRequest{
 		ConversationId: conversation, RequestId: requestID,
-		Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}},
+		Content: pb.TextContent(text),
 	})
 	if err != nil {
 		return nil, err

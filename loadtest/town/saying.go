@@ -112,7 +112,7 @@ func (c *chat) lastOf(user string, line int) uint64 {
 }
 
 func textOf(text string) *pb.Content {
-	return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}}
+	return pb.TextContent(text)
 }
 
 // The pictures of the script all have this size.

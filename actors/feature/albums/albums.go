@@ -102,7 +102,7 @@ func titled(v entity.Viewer, title string) (*pb.Content, error) {
 		return nil, entity.Errorf(entity.Invalid, "the title of an album is one line of 1 to %d characters", maxTitleChars)
 	}
 	all := &pb.TextEntity{Type: mark, Length: uint32(conversation.UTF16Units(title))}
-	content := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: title, Entities: []*pb.TextEntity{all}}}}
+	content := pb.TextContent(title, all)
 	return content, conversation.ValidateContent(v, content, mark)
 }
 

@@ -185,7 +185,7 @@ func caption(tx *entity.Tx, req *pb.CaptionAlbumItemRequest) (*pb.CaptionAlbumIt
 	if err != nil {
 		return nil, err
 	}
-	words := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: req.Caption}}}
+	words := pb.TextContent(req.Caption)
 	if err := cmp.Or(conversation.RequireUndenied(tx, me, pb.Right_SEND), validateCaption(req.Caption), conversation.RequireContent(tx, words)); err != nil {
 		return nil, err
 	}
@@ -256,9 +256,8 @@ func banning(tx *entity.Tx, req *pb.RemoveRequest) error {
 		return nil
 	}
 	if them, _ := conversation.Member(tx, req.UserId); them != nil {
-		for range albums.Scan(tx, nil) {
+		if albums.Any(tx, nil) {
 			tx.Continue(&pb.SweepAlbumsRequest{Member: them.Number})
-			break
 		}
 	}
 	return nil

@@ -243,7 +243,7 @@ func mayWrite(tx *entity.Tx, a *pb.OpenAnswer, text string) bool {
 }
 
 func plain(text string) *pb.Content {
-	return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}}
+	return pb.TextContent(text)
 }
 
 func labelOf(tx *entity.Tx, question uint64, assistant string, ending pb.Generated_Ending) *pb.Generated {

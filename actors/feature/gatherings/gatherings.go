@@ -221,7 +221,7 @@ func (g gathering) setAddress(tx *entity.Tx, address string) error {
 	addresses.Put(tx, g.addressKey(), &pb.GatheringAddress{Address: address})
 	return cmp.Or(
 		conversation.ValidateProse("the address", address, maxAddressChars),
-		conversation.RequireContent(tx, &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: address}}}))
+		conversation.RequireContent(tx, pb.TextContent(address)))
 }
 
 // announce stores a gathering that was changed, and says so.

@@ -127,11 +127,8 @@ func (d date) hasRoom(t *pb.GatheringTally, people uint32) bool {
 	return d.of.Seats == 0 || t.Going+people <= d.of.Seats
 }
 
-func countAnswers(v entity.Viewer, member uint32) (n int) {
-	for range answers.Scan(v, pb.GatheringAnswerByMember(member)) {
-		n++
-	}
-	return n
+func countAnswers(v entity.Viewer, member uint32) int {
+	return answers.Count(v, pb.GatheringAnswerByMember(member))
 }
 
 // fill gives free seats to those who wait, in their order, but to at most so many. It returns how many more it could have seated.

@@ -136,9 +136,8 @@ func reviewInviters(tx *entity.Tx) {
 func reviewInvitations(tx *entity.Tx, leaving *pb.Member) {
 	reviewLinks(tx)
 	if leaving.Role == pb.Role_OWNER { // It may have ended with them.
-		for range applicants.Scan(tx, nil) {
+		if applicants.Any(tx, nil) {
 			tx.Continue(&pb.EndJoinRequestsRequest{})
-			break
 		}
 	}
 	for _, row := range invitedPeople.Scan(tx, nil) {

@@ -110,10 +110,7 @@ func accept(tx *entity.Tx, req *pb.AcceptGuardianRequest) (*pb.AcceptGuardianRes
 func check(v *entity.View, req *pb.CheckGuardianRequest) (*pb.CheckGuardianResponse, error) {
 	age, _ := user.Ages.Get(v)
 	out, _ := signedOut.Get(v)
-	count := 0
-	for range wards.Scan(v, nil) {
-		count++
-	}
+	count := wards.Count(v, nil)
 	return &pb.CheckGuardianResponse{
 		Adult: age.GetBand() == pb.AgeBand_ADULT, NeedsGuardian: user.NeedsGuardian(v), Full: count >= maxWards,
 		UsesDevice: devices.Has(v, pb.DeviceKey{Device: req.DeviceId}) ||

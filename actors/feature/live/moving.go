@@ -170,10 +170,7 @@ func approach(tx *entity.Tx, row *pb.LiveShare, other uint64, metres float64) (b
 func apart(metres, near float64) bool { return metres > near+max(near/4, marginMetres) }
 
 func goesOn(v entity.Viewer, seq uint64) bool {
-	for range shares.Scan(v, pb.LiveShareBySeq(seq)) {
-		return true
-	}
-	return false
+	return shares.Any(v, pb.LiveShareBySeq(seq))
 }
 
 // now asks each sender, so that a withdrawn consent, a block and a rule count from their replies on. Whoever is left

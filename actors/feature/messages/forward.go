@@ -276,9 +276,8 @@ func takeBackPage(tx *entity.Tx, req *pb.TakeBackPageRequest) (*pb.TakeBackPageR
 // outlived their original.
 func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if m, ok := conversation.Members.Get(tx, pb.MemberKey{User: req.User}); ok {
-		for range copies.Scan(tx, nil) {
+		if copies.Any(tx, nil) {
 			tx.Continue(&pb.DisownPageRequest{Member: m.Number})
-			break
 		}
 	}
 	return nil

@@ -113,11 +113,8 @@ func spend(tx *entity.Tx) error {
 }
 
 // waiting returns the number of requests that the owner hears of.
-func waiting(tx *entity.Tx) (n int) {
-	for range asking.Scan(tx, nil) {
-		n++
-	}
-	return n
+func waiting(tx *entity.Tx) int {
+	return asking.Count(tx, nil)
 }
 
 // admit lets somebody follow the owner of this page.

@@ -37,10 +37,7 @@ func pin(tx *entity.Tx, req *pb.PinRequest) (*pb.PinResponse, error) {
 	case conversation.Pins.Has(tx, key):
 		return &pb.PinResponse{}, nil // Nothing changes, so there is no event.
 	}
-	pinned := 0
-	for range conversation.Pins.Scan(tx, nil) {
-		pinned++
-	}
+	pinned := conversation.Pins.Count(tx, nil)
 	if most := maxPins.Of(tx); pinned >= most {
 		return nil, entity.Errorf(entity.TooLarge, "a conversation has at most %d pinned messages", most)
 	}

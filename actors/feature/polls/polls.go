@@ -114,7 +114,7 @@ func text(req *pb.CreatePollRequest) *pb.Content {
 		all += "\n" + strconv.Itoa(i+1) + ". " + option
 	}
 	question := &pb.TextEntity{Type: conversation.PollMark, Length: uint32(conversation.UTF16Units(req.Question))}
-	return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: all, Entities: []*pb.TextEntity{question}}}}
+	return pb.TextContent(all, question)
 }
 
 // timer returns the key of the timer that closes a poll.

@@ -34,10 +34,7 @@ func uninvited(tx *entity.Tx, _ *pb.InvitationEnded) error {
 }
 
 func isInvited(v entity.Viewer) bool {
-	for range user.Invitations.Scan(v, nil) {
-		return true
-	}
-	return false
+	return user.Invitations.Any(v, nil)
 }
 
 // decideInvitation is decide for that notice. In a browser it stays, as one that was read does.

@@ -258,8 +258,5 @@ func tellHolder(tx *entity.Tx, key pb.PushTokenKey, req *pb.HoldPushTokenRequest
 }
 
 func hasTokens(v entity.Viewer) bool {
-	for range tokens.Scan(v, nil) {
-		return true
-	}
-	return false
+	return tokens.Any(v, nil)
 }

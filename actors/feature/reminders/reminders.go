@@ -58,11 +58,8 @@ func set(tx *entity.Tx, req *pb.SetReminderRequest) (*pb.SetReminderResponse, er
 	return &pb.SetReminderResponse{}, nil
 }
 
-func count(v entity.Viewer) (n int) {
-	for range user.Reminders.Scan(v, nil) {
-		n++
-	}
-	return n
+func count(v entity.Viewer) int {
+	return user.Reminders.Count(v, nil)
 }
 
 // wake sets a timer that names no device, because the one that has made the reminder may be gone by then.

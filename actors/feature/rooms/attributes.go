@@ -47,11 +47,8 @@ func validKey(key string) bool {
 	return key != "" && utf8.RuneCountInString(key) <= maxKeyChars && !strings.ContainsFunc(key, unicode.IsControl)
 }
 
-func countAttributes(v entity.Viewer) (n int) {
-	for range attributes.Scan(v, nil) {
-		n++
-	}
-	return n
+func countAttributes(v entity.Viewer) int {
+	return attributes.Count(v, nil)
 }
 
 // listAttributes has the last key of a page as its cursor.

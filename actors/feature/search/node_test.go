@@ -167,7 +167,7 @@ func (n *node) tribe(owner, member string) uint64 {
 	return id
 }
 
-func text(s string) *pb.Content { return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: s}}} }
+func text(s string) *pb.Content { return pb.TextContent(s) }
 
 // say sends a text so many times, and returns the last seq.
 func (n *node) say(user string, in uint64, times int, s string) (seq uint64) {

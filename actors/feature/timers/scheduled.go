@@ -29,10 +29,7 @@ func schedule(tx *entity.Tx, req *pb.ScheduleRequest) (*pb.ScheduleResponse, err
 	if err := accept(tx, row, nil); err != nil {
 		return nil, err
 	}
-	n := 0
-	for range waiting.Scan(tx, pb.ScheduledMessageByMember(me.Number)) {
-		n++
-	}
+	n := waiting.Count(tx, pb.ScheduledMessageByMember(me.Number))
 	if most := maxScheduled.Of(tx); n >= most {
 		return nil, entity.Errorf(entity.TooLarge, "you can have at most %d scheduled messages in a conversation", most)
 	}

@@ -75,7 +75,7 @@ func checkAside(tx *entity.Tx, text string) error {
 	if _, err := conversation.RequireSender(tx); err != nil {
 		return err
 	}
-	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: text}}}})
+	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: pb.TextContent(text)})
 }
 
 // checkAdded checks what is added to an album, as if it were sent as one message.
@@ -95,7 +95,7 @@ func checkAdded(tx *entity.Tx, req *pb.AddToAlbumRequest) error {
 }
 
 func checkCaption(tx *entity.Tx, req *pb.CaptionAlbumItemRequest) error {
-	return checkAhead(tx, &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: req.Caption}}})
+	return checkAhead(tx, pb.TextContent(req.Caption))
 }
 
 func checkEdited(tx *entity.Tx, edited *pb.MessageEdited) error {
