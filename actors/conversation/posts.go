@@ -30,7 +30,7 @@ var (
 	PostSettings   = entity.TableBy[pb.PostSettingsKey]()
 	Reactions      = entity.TableBy[pb.ReactionKey]()
 	ReactionCounts = entity.TableBy[pb.ReactionCountsKey]()
-	Discussed      = entity.TableBy[pb.DiscussedPostKey]()
+	Commented      = entity.TableBy[pb.CommentedPostKey]()
 	Gatherings     = entity.TableBy[pb.GatheringKey]()
 	OpenGatherings = entity.TableBy[pb.OpenGatheringKey]()
 )

@@ -591,6 +591,7 @@ func (x *GlanceAtThreadResponse) GetLatest() []*CommentItem {
 type ThreadBegunRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	Commented     bool                   `protobuf:"varint,2,opt,name=commented,proto3" json:"commented,omitempty"` // It has got a comment; false: it was only opened.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -630,6 +631,13 @@ func (x *ThreadBegunRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *ThreadBegunRequest) GetCommented() bool {
+	if x != nil {
+		return x.Commented
+	}
+	return false
 }
 
 type ThreadBegunResponse struct {
@@ -1781,6 +1789,43 @@ func (*DiscussedPost) Descriptor() ([]byte, []int) {
 	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{32}
 }
 
+// A CommentedPost has had a comment. Readers look at these, because an empty thread would say that somebody has opened its post.
+type CommentedPost struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CommentedPost) Reset() {
+	*x = CommentedPost{}
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CommentedPost) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CommentedPost) ProtoMessage() {}
+
+func (x *CommentedPost) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CommentedPost.ProtoReflect.Descriptor instead.
+func (*CommentedPost) Descriptor() ([]byte, []int) {
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{33}
+}
+
 // Noticed has those who were told of a post or a comment.
 type Noticed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1791,7 +1836,7 @@ type Noticed struct {
 
 func (x *Noticed) Reset() {
 	*x = Noticed{}
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[33]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1803,7 +1848,7 @@ func (x *Noticed) String() string {
 func (*Noticed) ProtoMessage() {}
 
 func (x *Noticed) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_comments_comments_proto_msgTypes[33]
+	mi := &file_actors_feature_comments_comments_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1816,7 +1861,7 @@ func (x *Noticed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Noticed.ProtoReflect.Descriptor instead.
 func (*Noticed) Descriptor() ([]byte, []int) {
-	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Noticed) GetMembers() []uint32 {
@@ -1877,9 +1922,10 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\\\n" +
 	"\x16GlanceAtThreadResponse\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\rR\x05total\x12,\n" +
-	"\x06latest\x18\x02 \x03(\v2\x14.kith.v1.CommentItemR\x06latest\"&\n" +
+	"\x06latest\x18\x02 \x03(\v2\x14.kith.v1.CommentItemR\x06latest\"D\n" +
 	"\x12ThreadBegunRequest\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x15\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x1c\n" +
+	"\tcommented\x18\x02 \x01(\bR\tcommented\"\x15\n" +
 	"\x13ThreadBegunResponse\")\n" +
 	"\x13ReviewThreadRequest\x12\x12\n" +
 	"\x04gone\x18\x01 \x01(\bR\x04gone\"\x16\n" +
@@ -1935,7 +1981,8 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\x04gone\x18\x04 \x01(\bR\x04gone\x12\x18\n" +
 	"\awidened\x18\x05 \x01(\rR\awidened:E\x9a\xb5\x18A\b\x81\x03\x1a3to show comments in two levels, by time or by likes0\x03@\x01J\x01\x01X\x01\"i\n" +
 	"\rListedComment:X\x9a\xb5\x18T\b\x82\x03\x1a3to show comments in two levels, by time or by likes0\x03@\x01J\x03\x06\a\x01R\x04listR\x04rankR\x03seqX\x01\"R\n" +
-	"\rDiscussedPost:A\x9a\xb5\x18=\b\x83\x03\x1a/to delete the comments together with their post0\x03@\x01J\x01\x01X\x02\"o\n" +
+	"\rDiscussedPost:A\x9a\xb5\x18=\b\x83\x03\x1a/to delete the comments together with their post0\x03@\x01J\x01\x01X\x02\"G\n" +
+	"\rCommentedPost:6\x9a\xb5\x182\b\x98\x04\x1a$to find the comments under the posts0\x03@\x01J\x01\x01X\x02\"o\n" +
 	"\aNoticed\x12\x18\n" +
 	"\amembers\x18\x01 \x03(\rR\amembers:J\x9a\xb5\x18F\b\xa8\x04\x1a8to withdraw a notice when its post or comment is deleted0\x03@\x01J\x01\x01X\x022\xad\t\n" +
 	"\bComments\x12`\n" +
@@ -1969,7 +2016,7 @@ func file_actors_feature_comments_comments_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_comments_comments_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_comments_comments_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_actors_feature_comments_comments_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_actors_feature_comments_comments_proto_goTypes = []any{
 	(ListCommentsRequest_Order)(0),   // 0: kith.v1.ListCommentsRequest.Order
 	(*CommentItem)(nil),              // 1: kith.v1.CommentItem
@@ -2005,15 +2052,16 @@ var file_actors_feature_comments_comments_proto_goTypes = []any{
 	(*Comment)(nil),                  // 31: kith.v1.Comment
 	(*ListedComment)(nil),            // 32: kith.v1.ListedComment
 	(*DiscussedPost)(nil),            // 33: kith.v1.DiscussedPost
-	(*Noticed)(nil),                  // 34: kith.v1.Noticed
-	(*Content)(nil),                  // 35: kith.v1.Content
-	(*Forwarded)(nil),                // 36: kith.v1.Forwarded
-	(*Generated)(nil),                // 37: kith.v1.Generated
+	(*CommentedPost)(nil),            // 34: kith.v1.CommentedPost
+	(*Noticed)(nil),                  // 35: kith.v1.Noticed
+	(*Content)(nil),                  // 36: kith.v1.Content
+	(*Forwarded)(nil),                // 37: kith.v1.Forwarded
+	(*Generated)(nil),                // 38: kith.v1.Generated
 }
 var file_actors_feature_comments_comments_proto_depIdxs = []int32{
-	35, // 0: kith.v1.CommentItem.content:type_name -> kith.v1.Content
-	36, // 1: kith.v1.CommentItem.forwarded:type_name -> kith.v1.Forwarded
-	37, // 2: kith.v1.CommentItem.generated:type_name -> kith.v1.Generated
+	36, // 0: kith.v1.CommentItem.content:type_name -> kith.v1.Content
+	37, // 1: kith.v1.CommentItem.forwarded:type_name -> kith.v1.Forwarded
+	38, // 2: kith.v1.CommentItem.generated:type_name -> kith.v1.Generated
 	0,  // 3: kith.v1.ListCommentsRequest.order:type_name -> kith.v1.ListCommentsRequest.Order
 	1,  // 4: kith.v1.ListCommentsResponse.comments:type_name -> kith.v1.CommentItem
 	1,  // 5: kith.v1.GlanceAtThreadResponse.latest:type_name -> kith.v1.CommentItem
@@ -2063,7 +2111,7 @@ func file_actors_feature_comments_comments_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_comments_comments_proto_rawDesc), len(file_actors_feature_comments_comments_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   34,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

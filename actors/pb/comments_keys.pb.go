@@ -74,6 +74,25 @@ func (DiscussedPostKey) TakeFrom(b Key) (k DiscussedPostKey, rest Key) {
 	return k, b
 }
 
+// CommentedPostKey is the key of a row of CommentedPost.
+type CommentedPostKey struct {
+	Seq uint64
+}
+
+// Row says which rows have such keys.
+func (CommentedPostKey) Row() *CommentedPost { return nil }
+
+// AppendTo appends the key to the bytes of a longer one.
+func (k CommentedPostKey) AppendTo(b Key) Key {
+	return b.U64(k.Seq)
+}
+
+// TakeFrom splits off a leading key.
+func (CommentedPostKey) TakeFrom(b Key) (k CommentedPostKey, rest Key) {
+	k.Seq, b = b.TakeU64()
+	return k, b
+}
+
 // NoticedKey is the key of a row of Noticed.
 type NoticedKey struct {
 	Seq uint64

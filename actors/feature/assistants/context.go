@@ -181,9 +181,9 @@ func datesOf(v *entity.View, seq uint64) (dates []*pb.PassageDate, zone string) 
 	return dates, g.GetZone()
 }
 
-// discussed reports whether a post below a seq has a thread.
+// discussed reports whether a post below a seq has had a comment.
 func discussed(v *entity.View, below uint64) bool {
-	for range conversation.Discussed.ScanBefore(v, pb.DiscussedPostKey{Seq: below}) {
+	for range conversation.Commented.ScanBefore(v, pb.CommentedPostKey{Seq: below}) {
 		return true
 	}
 	return false
@@ -193,7 +193,7 @@ func discussed(v *entity.View, below uint64) bool {
 // Each thread decides for itself what the caller may read, and what may leave.
 func readComments(v *entity.View, req *pb.ReadPassagesRequest, below uint64, resp *pb.ReadPassagesResponse) {
 	reach, looked, threads, effort := v.Reach(v.Caller()), 0, 0, uint32(0)
-	for key := range conversation.Discussed.ScanBefore(v, pb.DiscussedPostKey{Seq: below}) {
+	for key := range conversation.Commented.ScanBefore(v, pb.CommentedPostKey{Seq: below}) {
 		if looked++; looked > usualLooked || threads == maxThreads || effort >= maxEffort {
 			resp.Partial = resp.Partial || effort >= maxEffort || key.Seq >= v.FirstSince(req.Since)
 			break

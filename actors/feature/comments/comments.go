@@ -52,7 +52,10 @@ const goneAtOnce = 20
 // clearedAtOnce is the number of threads that one Step tells of a ban. The next Step waits for a timer, so other tells pass in between.
 const clearedAtOnce = 100
 
-var threads = entity.OneRow[pb.Thread]()
+var (
+	threads   = entity.OneRow[pb.Thread]()
+	discussed = entity.TableBy[pb.DiscussedPostKey]()
+)
 
 // requireReader asks the tribe or page itself, because a thread that does not exist yet does not know it.
 func requireReader(v entity.Viewer, above, post uint64) (*pb.PostStandingResponse, error) {
@@ -80,10 +83,13 @@ func open(tx *entity.Tx, req *pb.OpenThreadRequest) (*pb.OpenThreadResponse, err
 
 // begun runs on the tribe or the page. A thread that was opened while its post was deleted ends here, with all that was written meanwhile.
 func begun(tx *entity.Tx, req *pb.ThreadBegunRequest) (*pb.ThreadBegunResponse, error) {
-	if conversation.Stands(tx, req.Seq) {
-		conversation.Discussed.Put(tx, pb.DiscussedPostKey{Seq: req.Seq}, &pb.DiscussedPost{})
-	} else {
+	switch {
+	case !conversation.Stands(tx, req.Seq):
 		tellThread(tx, req.Seq, &pb.ReviewThreadRequest{Gone: true})
+	case req.Commented:
+		conversation.Commented.Put(tx, pb.CommentedPostKey{Seq: req.Seq}, &pb.CommentedPost{})
+	default:
+		discussed.Put(tx, pb.DiscussedPostKey{Seq: req.Seq}, &pb.DiscussedPost{})
 	}
 	return &pb.ThreadBegunResponse{}, nil
 }
@@ -93,7 +99,7 @@ func tellThread(tx *entity.Tx, post uint64, req entity.Message) {
 }
 
 func postChanged(tx *entity.Tx, changed *pb.PostChanged) error {
-	if conversation.Discussed.Has(tx, pb.DiscussedPostKey{Seq: changed.Seq}) {
+	if discussed.Has(tx, pb.DiscussedPostKey{Seq: changed.Seq}) {
 		tellThread(tx, changed.Seq, &pb.ReviewThreadRequest{})
 	}
 	return nil
@@ -101,15 +107,16 @@ func postChanged(tx *entity.Tx, changed *pb.PostChanged) error {
 
 // endThread runs on the tribe or the page.
 func endThread(tx *entity.Tx, post uint64) {
-	if key := (pb.DiscussedPostKey{Seq: post}); conversation.Discussed.Has(tx, key) {
-		conversation.Discussed.Delete(tx, key)
+	if key := (pb.DiscussedPostKey{Seq: post}); discussed.Has(tx, key) {
+		discussed.Delete(tx, key)
+		conversation.Commented.Delete(tx, pb.CommentedPostKey{Seq: post})
 		tellThread(tx, post, &pb.ReviewThreadRequest{Gone: true})
 	}
 }
 
 func endPage(tx *entity.Tx, req *pb.EndThreadsRequest) (*pb.EndThreadsResponse, error) {
 	left := goneAtOnce
-	for key := range conversation.Discussed.ScanRange(tx, pb.DiscussedPostKey{Seq: req.From}, pb.DiscussedPostKey{Seq: req.Through + 1}) {
+	for key := range discussed.ScanRange(tx, pb.DiscussedPostKey{Seq: req.From}, pb.DiscussedPostKey{Seq: req.Through + 1}) {
 		if left--; left < 0 {
 			tx.Continue(&pb.EndThreadsRequest{From: key.Seq, Through: req.Through})
 			break
@@ -157,7 +164,7 @@ func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 // clearPage begins with the latest posts, which people are reading. The tribe does not know where somebody has commented.
 func clearPage(tx *entity.Tx, req *pb.ClearThreadsRequest) (*pb.ClearThreadsResponse, error) {
 	left := clearedAtOnce
-	for key := range conversation.Discussed.ScanBefore(tx, pb.DiscussedPostKey{Seq: req.Before}) {
+	for key := range discussed.ScanBefore(tx, pb.DiscussedPostKey{Seq: req.Before}) {
 		tellThread(tx, key.Seq, &pb.ClearCommentsRequest{User: req.User})
 		if left--; left == 0 {
 			clearBefore(tx, req.User, key.Seq)
@@ -187,7 +194,10 @@ func written(tx *entity.Tx, sent *pb.MessageSent) error {
 	}
 	conversation.NoteComment(tx)
 	thread := threads.Edit(tx)
-	thread.Total++
+	if thread.Total++; thread.Total == 1 {
+		info := conversation.Of(tx)
+		tx.Tell(entity.Conversation(tx.Self().Tenant, info.Under), &pb.ThreadBegunRequest{Seq: info.Post, Commented: true})
+	}
 	widened := uint32(math.MaxUint32) // The app writes for whoever will read the post.
 	if !tx.Caller().IsTenant() {
 		above := conversation.Above(tx, tx.Caller().User)

@@ -48,7 +48,7 @@ func addComments(v *entity.View, reach entity.Reach, req *pb.SearchPartRequest, 
 	defer func() {
 		resp.Effort.Comments, resp.Effort.Misses, resp.Effort.Bytes = spent.Comments, resp.Effort.Misses+spent.Misses, resp.Effort.Bytes+spent.Bytes
 	}()
-	for key := range conversation.Discussed.ScanBefore(v, pb.DiscussedPostKey{Seq: first}) {
+	for key := range conversation.Commented.ScanBefore(v, pb.CommentedPostKey{Seq: first}) {
 		for len(posts) > 0 && posts[0].Seq > key.Seq {
 			posts = posts[1:]
 		}

@@ -1,1 +1,0 @@
-import{dr as e,sr as t,un as n}from"./first-CT48c04p.js";import{t as r}from"./kDS-J02G.js";var i=t=>n(r.switchAsk,r.switchSays(t.user),r.switchAccount,()=>{e(t).then(e=>e?location.reload():a())});function a(){t.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

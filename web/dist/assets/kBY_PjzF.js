@@ -1,1 +1,0 @@
-import{n as e,o as t,s as n,t as r}from"./h3-js.es-C3lBGHZF.js";import{o as i}from"./kDGLe7Wc.js";var a=5,o=5,s=([e,t])=>({latitude:e,longitude:t}),c=t=>s(e(t));function l(e){let n=c(e),o=e=>r(e).map(e=>i(n,s(e)));return{own:o(e),around:t(e,a).map(o)}}var u=({latitude:e=0,longitude:r=0})=>t(n(e,r,o),1).map(e=>parseInt(e.slice(-13),16));export{c as n,l as r,u as t};

@@ -1,1 +1,0 @@
-export{t as translated}from"./kDY2Yqq1.js";

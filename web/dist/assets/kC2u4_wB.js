@@ -1,1 +1,0 @@
-import{At as e,ui as t}from"./first-CT48c04p.js";var n=t(()=>!e.value.length||e.value.includes(`listed_page`));export{n as t};

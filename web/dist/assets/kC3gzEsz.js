@@ -1,1 +1,0 @@
-import{t as e}from"./kBMUP6Cn.js";import{t}from"./kCqiIUhv.js";import{mn as n}from"./first-CT48c04p.js";var r=({dialog:r})=>n(e,{dialog:r,group:t(r.conversation_id)});export{r as TribeMembers};

@@ -1,0 +1,1 @@
+export{t as say}from"./kcU7y70y.js";

@@ -1,1 +1,0 @@
-export{t as districts,n as middleOf,r as outlines}from"./kBY_PjzF.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kPR-smzV.js","assets/first-CT48c04p.js","assets/first-DHJByErh.css","assets/kyuLy7d6.js","assets/kDb7gyqp.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCB9zzCu.js";import{ri as n}from"./first-CT48c04p.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kPR-smzV.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kyuLy7d6.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDb7gyqp.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

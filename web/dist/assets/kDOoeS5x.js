@@ -1,1 +1,0 @@
-import{n as e,r as t,s as n}from"./h3-js.es-C3lBGHZF.js";import{o as r}from"./kBpMrsGn.js";var i=6;async function a(){let{latitude:e,longitude:t}=await r();return n(e,t,i)}var o=async()=>t(await a(),5),s=t=>e(t).map(e=>e.toFixed(2)).join(`, `);export{o as district,a as here,s as middleOf};

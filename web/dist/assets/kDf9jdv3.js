@@ -1,1 +1,0 @@
-export{t as NewPoll}from"./kDHRXr4r.js";

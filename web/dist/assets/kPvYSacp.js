@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/k0J8gEvm.js","assets/first-CT48c04p.js","assets/first-DHJByErh.css"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCB9zzCu.js";import{ri as n}from"./first-CT48c04p.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kBiPFZ8s.js`),[]),"./text/ru.ts":()=>n(()=>import(`./k0J8gEvm.js`),__vite__mapDeps([0,1,2])),"./text/zh.ts":()=>n(()=>import(`./kBkFmR0L.js`),[])}),`./text/${t}.ts`,3));export{r as t};

@@ -1,0 +1,1 @@
+export{o as position}from"./kr3Jli9B.js";
