@@ -99,7 +99,7 @@ func reason(what string, err error) error {
 // RetryAfter returns how long a response asks to wait, in seconds or with a date, but at most a limit.
 func RetryAfter(h http.Header, now time.Time, most time.Duration) time.Duration {
 	field := h.Get("Retry-After")
-	if seconds, err := strconv.ParseUint(field, 10, 64); err == nil {
+	if seconds, err := strconv.ParseUint(field, 10, 64); err == nil || errors.Is(err, strconv.ErrRange) {
 		return time.Duration(min(seconds, uint64(most/time.Second))) * time.Second
 	}
 	if at, err := http.ParseTime(field); err == nil {

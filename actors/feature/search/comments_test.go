@@ -112,8 +112,16 @@ func TestOlderThreadsAreSearchedWithinTheirTribeAndTimesAreThoseOfTheComments(t 
 	in := n.tribe("ann", "bob")
 	old := n.discuss("ann", in, "first", pb.Readers_MEMBERS)
 	n.say("bob", old, 1, "needle early")
+	var opened []uint64
 	for range 200 {
-		n.discuss("ann", in, "news", pb.Readers_MEMBERS)
+		opened = append(opened, n.discuss("ann", in, "news", pb.Readers_MEMBERS))
+	}
+	n.settle()
+	if found, last, _ := n.findAll("ann", 0, &pb.Sought{Words: "needle"}, 0); len(found) != 2 || last.OlderComments {
+		t.Errorf("behind posts that were only opened, all dialogs have %v and say %v; want both comments, and no sign of those", found, last)
+	}
+	for _, thread := range opened {
+		n.say("ann", thread, 1, "nice")
 	}
 	n.skip(time.Hour)
 	between := n.host.Now().Add(-time.Minute).UnixMilli()
