@@ -26,8 +26,6 @@ const (
 	// maxPleasOfOne bounds the pleas of one person in an album, and maxPleas those of all, which each reading scans: see makeRoom.
 	maxPleasOfOne = 30
 	maxPleas      = 300
-	// maxModerators bounds the moderators who get a notice of a plea.
-	maxModerators = 20
 )
 
 var pleas = entity.TableBy[pb.RemovalPleaKey]()
@@ -134,13 +132,12 @@ func (a album) answerers(tx *entity.Tx, entry *pb.AlbumEntry) []string {
 	if conversation.ForFewer(tx, a.post.Seq) { // It has no moderators.
 		return they
 	}
-	for m := range conversation.Moderators(tx) {
-		if len(they) > maxModerators {
-			break
-		}
-		if m.UserId != they[0] && conversation.Can(tx, m, pb.Right_DELETE_MESSAGES) {
-			they = append(they, m.UserId)
-		}
+	moderators := conversation.OnDuty(tx, pb.Right_DELETE_MESSAGES, they[0])
+	if _, here := conversation.Member(tx, tx.Caller().User); !here { // For a member, blocks would find out who has pleaded.
+		moderators = user.WithoutBlockers(tx, moderators)
+	}
+	for _, m := range moderators {
+		they = append(they, m.UserId)
 	}
 	return they
 }

@@ -45,7 +45,7 @@ func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostRespons
 		row = nil
 	case req.Withdrawn:
 		row = without(old, req.Comment)
-	case isPersonal(row) && user.HasBlocked(tx, tx.Caller()):
+	case (isPersonal(row) || row.Why == pb.PostNotice_ASKED_TO_JOIN) && user.HasBlocked(tx, tx.Caller()):
 		row = nil
 	default:
 		renew(tx, row, old, req.Comment)

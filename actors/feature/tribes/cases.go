@@ -56,6 +56,14 @@ func (l *load) count(has, theirs bool) {
 
 func (l load) within(all, theirs int) bool { return l.all < all && l.theirs < theirs }
 
+// takes reports whether the operator has room for a case. Half of it is for grave ones, or an owner could fill it with trifles.
+func (l load) takes(c *pb.ReportCase) bool {
+	if c.Grave {
+		return l.within(maxForOperator, maxForOperatorOfOne)
+	}
+	return l.within(maxForOperator/2, maxForOperatorOfOne/2)
+}
+
 func errOperatorFull() error {
 	return entity.Errorf(entity.TooLarge, "whoever runs this server has many reports about this already; try again later")
 }
@@ -74,8 +82,8 @@ func caseAbout(v entity.Viewer, found *pb.QuoteReportedResponse) (uint64, *pb.Re
 	return 0, nil
 }
 
-// file adds the caller's report to the case about its object, which it opens if there is none.
-func file(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseReport) error {
+// file adds the caller's report to the case about its object, which it opens if there is none. Only a welcome one gives notices.
+func file(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseReport, welcome bool) error {
 	id, was := caseAbout(tx, found)
 	about := cmp.Or(was, found.About).CloneVT()
 	about.Grave = about.Grave || isGrave(said.Reason)
@@ -85,13 +93,17 @@ func file(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseReport) e
 	}
 	moderators, operator := loadsOf(tx, about.Accused)
 	needsOperator := len(onDuty) == 0 || about.Grave || about.Accused == ownerOf(tx) // An owner chooses the moderators.
-	about.ForOperator = about.ForOperator || needsOperator && operator.within(maxForOperator, maxForOperatorOfOne)
+	about.ForOperator = about.ForOperator || needsOperator && operator.takes(about)
 	switch {
+	case isGrave(said.Reason) && !about.ForOperator: // Moderators could dismiss it, and it could not be repeated.
+		return errOperatorFull()
 	case was != nil:
 	case len(onDuty) > 0 && moderators.within(maxCases, maxCasesOfOne):
 		id = open(tx, about, found.Content)
-		for _, m := range onDuty {
-			conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Why: pb.PostNotice_REPORTED})
+		if welcome {
+			for _, m := range onDuty {
+				conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Why: pb.PostNotice_REPORTED})
+			}
 		}
 	case about.ForOperator:
 		id, about.OnlyOperator = open(tx, about, found.Content), true
@@ -251,7 +263,7 @@ func decide(tx *entity.Tx, req *pb.DecideReportRequest) (*pb.DecideReportRespons
 
 func leaveToOperator(tx *entity.Tx, req *pb.DecideReportRequest, c *pb.ReportCase) error {
 	if !c.ForOperator {
-		if _, operator := loadsOf(tx, c.Accused); !operator.within(maxForOperator, maxForOperatorOfOne) {
+		if _, operator := loadsOf(tx, c.Accused); !operator.takes(c) {
 			return errOperatorFull()
 		}
 		refer(tx, req.CaseId, c, false)

@@ -24,7 +24,7 @@ export const townsIn = (list: string): Town[] => list.trim().split('\n').map((li
 
 /** find returns the towns with this name, and then the largest ones with a word that begins so. */
 export function find(towns: readonly Town[], typed: string): Chosen[] {
-  const sought = keyOf(typed);
+  const sought = keyOf(typed).replace(/(?<=\p{Script=Han}{2})市$/u, ''); // "City", which most names lack.
   if (!sought.trim()) return [];
   return towns.flatMap(({ names, keys, ...town }) => {
     const whole = keys.indexOf(sought);

@@ -1,0 +1,91 @@
+package feature_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"kith/actors/pb"
+)
+
+// Moderating, and asking moderators, is no way to somebody past their block.
+
+func TestABlockedModeratorDoesNotWriteInReasons(t *testing.T) {
+	d := newDiscussion(t, 3)
+	ex, author, guest := d.people[0], d.people[1], d.people[2]
+	first, second := d.send(author, d.tribe, "one"), d.send(author, d.tribe, "two")
+	do[*pb.SendReportResponse](d.server, guest, "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, Seq: second, Reason: pb.CaseReport_SPAM})
+	d.block(author, ex)
+	do[*pb.RevokeResponse](d.server, ex, "Messages.Revoke", &pb.RevokeRequest{ConversationId: d.tribe, Seq: first, Reason: "I will find you"})
+	id := do[*pb.ListReportsResponse](d.server, ex, "Reports.List", &pb.ListReportsRequest{ConversationId: d.tribe}).Cases[0].Id
+	do[*pb.DecideReportResponse](d.server, ex, "Reports.Decide", &pb.DecideReportRequest{ConversationId: d.tribe, CaseId: id, Remove: true, Reason: "tonight"})
+	if got := fmt.Sprint(d.removals(author)); got != "[POST POST]" {
+		t.Errorf("the notices are %s, want both without a reason", got)
+	}
+}
+
+func TestWhoIsBlockedRingsNoPhoneThroughATribe(t *testing.T) {
+	found := func(p *pocket, how string) uint64 {
+		return p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" %s`, how).(*pb.CreateTribeResponse).ConversationId
+	}
+	for name, prepare := range map[string]func(p *pocket) (pester func()){
+		"requests to join": func(p *pocket) func() {
+			tribe := found(p, "visibility: LISTED")
+			return func() {
+				p.run("eve", "Groups.AskToJoin", "conversation_id: %d", tribe)
+				p.run("eve", "Groups.WithdrawRequest", "conversation_id: %d", tribe)
+			}
+		},
+		"reports": func(p *pocket) func() {
+			tribe := found(p, "visibility: PUBLIC")
+			p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
+			p.mute(tribe)
+			return func() {
+				seq := p.run("cat", "Messages.Send", `conversation_id: %d content {text {text: "hi"}} readers {kind: PUBLIC}`, tribe).(*pb.SendResponse).Seq
+				p.run("eve", "Reports.Send", "conversation_id: %d seq: %d reason: SPAM", tribe, seq)
+			}
+		},
+	} {
+		p := newPocket(t)
+		pester := prepare(p)
+		p.run("bob", "Privacy.Block", `user_id: "eve"`)
+		for range 8 {
+			pester()
+			p.rings()
+			p.after(time.Hour + time.Minute)
+		}
+		if p.rung > 0 {
+			t.Errorf("%s: it has rung %d times in a night", name, p.rung)
+		}
+	}
+}
+
+func TestAPleaOfABlockedVisitorGivesAModeratorNoNotice(t *testing.T) {
+	g := newGallery(t, 2)
+	owner, maker, ex := g.people[0], g.people[1], g.signUp("ex")
+	g.seq = do[*pb.CreateAlbumResponse](g.server, maker, "Albums.Create", &pb.CreateAlbumRequest{ConversationId: g.tribe, Title: "Caves", Readers: &pb.Readers{Kind: pb.Readers_PUBLIC}}).Seq
+	g.add(maker, 1)
+	g.block(owner, ex)
+	if err := g.plead(ex, 1); err != nil || len(g.notices(owner)) != 0 || len(g.notices(maker)) != 1 {
+		t.Errorf("%v, and the notices %v and %v; want one for whoever has added the picture", err, g.notices(owner), g.notices(maker))
+	}
+}
+
+func TestLightReportsKeepNoGraveOneFromTheOperator(t *testing.T) {
+	d := newDiscussion(t, 4)
+	owner, friend, puppet, witness := d.people[0], d.people[1], d.people[2], d.people[3]
+	do[*pb.AssignRolesResponse](d.server, owner, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: friend.User, Give: []uint32{1}})
+	for range 20 {
+		d.complains(puppet, &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.send(owner, d.tribe, "harmless")})
+	}
+	d.complains(witness, &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.post, Reason: pb.CaseReport_CHILD_SAFETY})
+	if all := do[*pb.WaitingReportsResponse](d.server, moderator, "Reports.Waiting", &pb.WaitingReportsRequest{}).All; all.Grave != 1 {
+		t.Errorf("the operator has %v, want a grave case", all)
+	}
+	for range 9 {
+		d.complains(puppet, &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.send(owner, d.tribe, "harmless"), Reason: pb.CaseReport_ILLEGAL})
+	}
+	if _, err := d.try(witness, "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.send(owner, d.tribe, "vile"), Reason: pb.CaseReport_ILLEGAL}); err == nil {
+		t.Error("a grave report is accepted, though the operator has no room for it")
+	}
+}
