@@ -15,30 +15,23 @@ const maxMentionsAsked = 100
 
 // An Outlet decides which messages of a conversation the caller may send to another server: a model, a translator or a
 // transcriber. There is no other place where that is decided. Whoever sends asks again after each wait, so that nothing
-// leaves that was deleted or forbidden meanwhile. It asks each person only once.
+// leaves that was deleted or forbidden meanwhile. It remembers what each person has said.
 type Outlet struct {
-	v          *entity.View
-	acquainted bool              // the caller is a member, and can see the others
-	above      *pb.BoundResponse // what holds for the post of a thread; nil: it is no thread
-	people     map[outletKey]*pb.AllowsShowingResponse
-	mentions   int // people who were asked because of one
-}
-
-type outletKey struct {
-	user       string
-	acquainted bool
+	v        *entity.View
+	among    uint64            // the conversation whose members may be acquainted with the caller
+	above    *pb.BoundResponse // what holds for the post of a thread; nil: it is no thread
+	people   map[string]*pb.AllowsShowingResponse
+	asked    int
+	mentions int // people who were asked because of one
 }
 
 // OutletOf returns the Outlet for the caller.
 func OutletOf(v *entity.View) *Outlet {
-	o := &Outlet{v: v, people: map[outletKey]*pb.AllowsShowingResponse{}}
+	o := &Outlet{v: v, among: v.Self().ID, people: map[string]*pb.AllowsShowingResponse{}}
 	if !IsThread(v) {
-		_, here := Member(v, v.Caller().User)
-		o.acquainted = here && !HidesMembers(v)
 		return o
 	}
-	standing := Above(v, v.Caller().User)
-	o.acquainted = standing.GetMember() && !standing.Page
+	o.among = Of(v).Under
 	above, _ := entity.Ask[*pb.BoundResponse](v, &pb.BoundRequest{ConversationId: Of(v).Under, Seq: Of(v).Post})
 	o.above = cmp.Or(above, &pb.BoundResponse{Yes: true}) // Without an answer, nothing leaves.
 	return o
@@ -52,7 +45,7 @@ func (o *Outlet) MayLeave(e *entity.Event, sent *pb.MessageSent) error {
 	if err := o.MayBeKept(e.Seq, sent); err != nil {
 		return err
 	}
-	if e.By != "" && !o.ask(outletKey{e.By, o.acquainted}).GetYes() || sent.Forwarded != nil && !o.ask(o.named(sent.Forwarded.By)).GetYes() {
+	if e.By != "" && !o.ask(e.By).GetYes() || sent.Forwarded != nil && !o.ask(sent.Forwarded.By).GetYes() {
 		return entity.Errorf(entity.Denied, "the author of this message does not let it leave the server")
 	}
 	return nil
@@ -95,38 +88,45 @@ func (o *Outlet) Words(c *pb.Content) string {
 
 // Author returns the first name of the author of a message that may leave, or "".
 func (o *Outlet) Author(e *entity.Event) string {
-	return o.ask(outletKey{e.By, o.acquainted}).GetFirstName()
+	return o.ask(e.By).GetFirstName()
 }
 
-// Asked returns how many people have been asked so far.
-func (o *Outlet) Asked() int { return len(o.people) }
+// Asked returns how many queries it has made about people so far.
+func (o *Outlet) Asked() int { return o.asked }
 
 // mentioned returns the first name of somebody who allows that, or "".
 func (o *Outlet) mentioned(user string) string {
-	key := o.named(user)
-	if _, known := o.people[key]; !known {
+	if _, known := o.people[user]; !known {
 		if o.mentions++; o.mentions > maxMentionsAsked {
 			return ""
 		}
 	}
-	return o.ask(key).GetFirstName()
+	return o.ask(user).GetFirstName()
 }
 
-// named returns the key of somebody whom a message only names, and who need not be here.
-func (o *Outlet) named(user string) outletKey {
-	if !o.acquainted || !entity.ValidUserID(user) {
-		return outletKey{user, false}
+// ask returns what somebody allows the caller. Without an answer, that is nothing. Most people allow it to everybody, so
+// it matters only for the others whether the two are acquainted.
+func (o *Outlet) ask(user string) *pb.AllowsShowingResponse {
+	said, known := o.people[user]
+	if known || !entity.ValidUserID(user) {
+		return said
 	}
-	_, here := Member(o.v, user)
-	return outletKey{user, here}
-}
-
-// ask returns what somebody allows the caller. Without an answer, that is nothing.
-func (o *Outlet) ask(key outletKey) *pb.AllowsShowingResponse {
-	said, known := o.people[key]
-	if !known && entity.ValidUserID(key.user) {
-		said, _ = entity.Ask[*pb.AllowsShowingResponse](o.v, &pb.AllowsShowingRequest{UserId: key.user, Acquainted: key.acquainted})
-		o.people[key] = said
+	if said = o.allows(user, false); !said.GetYes() && o.isAcquainted(user) {
+		said = o.allows(user, true)
 	}
+	o.people[user] = said
 	return said
+}
+
+func (o *Outlet) allows(user string, acquainted bool) *pb.AllowsShowingResponse {
+	o.asked++
+	said, _ := entity.Ask[*pb.AllowsShowingResponse](o.v, &pb.AllowsShowingRequest{UserId: user, Acquainted: acquainted})
+	return said
+}
+
+// isAcquainted asks what every other privacy rule asks: to be a member of the same conversation is not always enough.
+func (o *Outlet) isAcquainted(user string) bool {
+	o.asked++
+	shared, _ := entity.Ask[*pb.AcquaintedResponse](o.v, &pb.AcquaintedRequest{ConversationId: o.among, UserIds: []string{user}})
+	return len(shared.GetUserIds()) > 0
 }

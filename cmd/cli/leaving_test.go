@@ -118,8 +118,9 @@ func TestATranslatorGetsNothingThatAnAssistantWouldNot(t *testing.T) {
 
 func TestACommentLeavesOnlyIfItsAuthorAllowsItAndItsPostStays(t *testing.T) {
 	b := newBureau(t)
-	tribe := b.ann.founds("Paddlers", "")
-	b.bob.calls("Groups.Join", `{"conversation_id":%s}`, tribe.id)
+	tribe := b.ann.founds("Paddlers", `,"join_rule":"BY_REQUEST"`)
+	b.bob.calls("Groups.AskToJoin", `{"conversation_id":%s}`, tribe.id)
+	b.ann.calls("Groups.Decide", `{"conversation_id":%s,"user_id":"bob-5582","approve":true}`, tribe.id)
 	comment := func() string {
 		b.group = b.ann.calls("Comments.Open", `{"conversation_id":%s,"seq":%s}`, tribe.id, tribe.says("PUBLIC", "Where?")).field("conversation_id")
 		return b.says("Take the north path")
@@ -130,6 +131,19 @@ func TestACommentLeavesOnlyIfItsAuthorAllowsItAndItsPostStays(t *testing.T) {
 	b.translates(b.cat, seq, "es").want(t, 403, "author") // Who only visits.
 	b.ann.calls("Timers.SetAutoDelete", `{"conversation_id":%s,"seconds":86400}`, tribe.id)
 	b.translates(b.bob, comment(), "es").want(t, 403, "disappear")
+}
+
+func TestWhoWalksIntoATribeSendsAwayNoWordsThatAreForAcquaintances(t *testing.T) {
+	b := newBureau(t)
+	tribe := b.ann.founds("Paddlers", "")
+	b.bob.calls("Groups.Join", `{"conversation_id":%s}`, tribe.id)
+	b.ann.calls("Privacy.Set", `{"act":"SHOW_TO_ASSISTANT","audience":"ACQUAINTED"}`)
+	post := tribe.says("PUBLIC", "Where?")
+	b.group = tribe.id
+	b.translates(b.bob, post, "es").want(t, 403, "author")
+	b.group = b.ann.calls("Comments.Open", `{"conversation_id":%s,"seq":%s}`, tribe.id, post).field("conversation_id")
+	b.translates(b.bob, b.says("Take the north path"), "es").want(t, 403, "author")
+	b.left(t, 0)
 }
 
 func TestTranslationsAndTranscriptsAreReviewed(t *testing.T) {

@@ -134,7 +134,7 @@ func (r *room) takes(text string) bool {
 	return r.messages >= 0 && r.bytes >= 0
 }
 
-// pass adds those of some messages to a reply that may leave, as far as they fit. It returns how many people it has asked.
+// pass adds those of some messages to a reply that may leave, as far as they fit. It returns how many queries it has made about people.
 func pass(v *entity.View, me *pb.Member, req *pb.ReadPassagesRequest, found []said, resp *pb.ReadPassagesResponse) int {
 	if len(found) == 0 {
 		return 0
