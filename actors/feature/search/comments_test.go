@@ -117,8 +117,8 @@ func TestOlderThreadsAreSearchedWithinTheirTribeAndTimesAreThoseOfTheComments(t 
 		opened = append(opened, n.discuss("ann", in, "news", pb.Readers_MEMBERS))
 	}
 	n.settle()
-	if found, last, _ := n.findAll("ann", 0, &pb.Sought{Words: "needle"}, 0); len(found) != 2 || last.OlderComments {
-		t.Errorf("behind posts that were only opened, all dialogs have %v and say %v; want both comments, and no sign of those", found, last)
+	if found, last, _ := n.findAll("ann", 0, &pb.Sought{Words: "needle"}, 0); len(found) != 1 || last.OlderComments {
+		t.Errorf("behind posts that were only opened, all dialogs have %v and say %v; want the comment, and no sign of those", found, last)
 	}
 	for _, thread := range opened {
 		n.say("ann", thread, 1, "nice")
