@@ -78,6 +78,18 @@ func TestANoticeGoesWithItsLastCause(t *testing.T) {
 	p.wantNotices("the post is deleted", "bob", "[]")
 }
 
+func TestAMentionIsWithdrawnFromWhoCanNoLongerReadItsPost(t *testing.T) {
+	p := newPocket(t)
+	tribe := p.tribe()
+	post := p.say("ann", tribe, "@bob look")
+	p.want("a mention", mentioned)
+	p.run("ann", "Posts.Change", "conversation_id: %d seq: %d comments_closed: true", tribe, post)
+	p.wantNotices("he still reads it", "bob", "[MENTIONED]")
+	p.run("ann", "Posts.Change", "conversation_id: %d seq: %d readers {kind: ONLY_ME}", tribe, post)
+	p.want("it is not for him", takenBack)
+	p.wantNotices("it is not for him", "bob", "[]")
+}
+
 func TestTheNoticesOfCommentsGoWithTheirPost(t *testing.T) {
 	p := newPocket(t)
 	tribe, post, thread := p.discussion()

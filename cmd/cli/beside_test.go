@@ -161,7 +161,11 @@ func TestARehearsalChangesNothingOutsideOfItsFolder(t *testing.T) {
 	list := bytesIn(t, filepath.Join(backups, datadir.ErasedFile))
 
 	data := s.withKeys(t)
-	must(t, (&RestoreCmd{Src: backup, Dest: data, Rehearsal: true}).run(io.Discard, io.Discard))
+	var said strings.Builder
+	must(t, (&RestoreCmd{Src: backup, Dest: data, Rehearsal: true}).run(&said, io.Discard))
+	if !strings.Contains(said.String(), "This is a rehearsal") {
+		t.Errorf("the restore says %q, want that it is a rehearsal", said.String())
+	}
 	must(t, os.RemoveAll(filepath.Join(data, datadir.Files))) // As with a bucket, it has the files of the real server.
 	r := serve(t, data, append(settings, h.settings...)...)
 	if got, err := r.stored(t, "ann", ref); got != "letter" || !strings.Contains(r.readiness(t), "rehearsal") {

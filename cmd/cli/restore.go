@@ -128,7 +128,11 @@ func (c *RestoreCmd) run(out, terminal io.Writer) error {
 	if c.JSON {
 		return printJSON(out, restored{From: from, DataDir: c.Dest, Verified: !c.NoVerify, Copied: done, Objects: objects})
 	}
-	_, err = fmt.Fprintf(out, "restored %d files, %d bytes%s\n\n%s\n", done.Files, done.Bytes, c.howToStart(objects), undone)
+	note := undone
+	if c.Rehearsal {
+		note = datadir.RehearsalNote
+	}
+	_, err = fmt.Fprintf(out, "restored %d files, %d bytes%s\n\n%s\n", done.Files, done.Bytes, c.howToStart(objects), note)
 	return err
 }
 

@@ -102,6 +102,7 @@ func postChanged(tx *entity.Tx, changed *pb.PostChanged) error {
 	if discussed.Has(tx, pb.DiscussedPostKey{Seq: changed.Seq}) {
 		tellThread(tx, changed.Seq, &pb.ReviewThreadRequest{})
 	}
+	withdrawFromFormerReaders(tx, changed.Seq)
 	return nil
 }
 

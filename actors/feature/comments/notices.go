@@ -95,6 +95,32 @@ func withdraw(tx *entity.Tx, seq uint64) {
 	}
 }
 
+// withdrawFromFormerReaders runs on the tribe or the page. It takes back the mentions in a post from those who can no longer read it.
+func withdrawFromFormerReaders(tx *entity.Tx, seq uint64) {
+	key := pb.NoticedKey{Seq: seq}
+	row, ok := noticed.Get(tx, key)
+	if !ok {
+		return
+	}
+	var members []*pb.Member
+	for _, number := range row.Members {
+		if id := conversation.Name(tx, number); id != "" {
+			if m, here := conversation.Member(tx, id); here {
+				members = append(members, m)
+			}
+		}
+	}
+	kept := &pb.Noticed{}
+	for _, m := range conversation.WhoReads(tx, seq, members) {
+		kept.Members = append(kept.Members, m.Number)
+	}
+	former := slices.DeleteFunc(slices.Clone(row.Members), func(number uint32) bool { return slices.Contains(kept.Members, number) })
+	if len(former) > 0 {
+		noticed.Put(tx, key, kept)
+		tellWithdrawn(tx, &pb.RecallNoticesRequest{Seq: seq, Members: former})
+	}
+}
+
 func recall(tx *entity.Tx, req *pb.RecallNoticesRequest) (*pb.RecallNoticesResponse, error) {
 	tellWithdrawn(tx, req)
 	return &pb.RecallNoticesResponse{}, nil
