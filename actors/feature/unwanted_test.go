@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"kith/actors/entity"
 	"kith/actors/pb"
 )
 
@@ -88,4 +89,53 @@ func TestLightReportsKeepNoGraveOneFromTheOperator(t *testing.T) {
 	if _, err := d.try(witness, "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.send(owner, d.tribe, "vile"), Reason: pb.CaseReport_ILLEGAL}); err == nil {
 		t.Error("a grave report is accepted, though the operator has no room for it")
 	}
+}
+
+func TestAStrangerWhoModeratesDoesNotWriteToAMinorInReasons(t *testing.T) {
+	s := withAges(t)
+	eve, _ := s.born("eve", adult)
+	kim, _ := s.born("kim", "2011-06-15")
+	d := &discussion{server: s, people: []entity.Caller{eve, kim}}
+	d.found("Paddlers")
+	remove := func(by entity.Caller, place uint64, reason string) {
+		do[*pb.RevokeResponse](s, by, "Messages.Revoke", &pb.RevokeRequest{ConversationId: place, Seq: d.send(kim, place, "hi"), Reason: reason})
+	}
+	remove(eve, d.tribe, "write to me elsewhere")
+	remove(eve, d.thread, "tell nobody")
+	remove(moderator, d.tribe, "of the operator")
+	do[*pb.AskFriendResponse](s, kim, "Friends.Ask", &pb.AskFriendRequest{UserId: "eve"})
+	do[*pb.AcceptFriendResponse](s, eve, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "kim"})
+	remove(eve, d.tribe, "of a friend")
+	if got, want := fmt.Sprint(s.removals(kim)), "[POST of a friend POST of the operator COMMENT POST]"; got != want {
+		t.Errorf("the notices are %s, want %s", got, want)
+	}
+}
+
+func TestWhatWaitsForItsPaceDoesNotRingAfterABlock(t *testing.T) {
+	p := newPocket(t)
+	tribe, _, thread := p.discussion()
+	p.say("ann", thread, "@bob one")
+	p.want("a mention", mentioned)
+	p.say("ann", thread, "@bob two")
+	p.want("another one, before he has looked")
+	p.run("bob", "Privacy.Block", `user_id: "ann"`)
+	p.after(time.Hour)
+	p.want("an hour after the block")
+	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
+	p.say("cat", thread, "@bob three")
+	p.after(time.Hour)
+	p.want("a mention by somebody else", mentioned)
+}
+
+func TestABlockedModeratorDeletesCommentsButWritesNone(t *testing.T) {
+	d := newDiscussion(t, 3)
+	ex, author, guest := d.people[0], d.people[1], d.people[2]
+	post := d.send(author, d.tribe, "mine")
+	thread := do[*pb.OpenThreadResponse](d.server, ex, "Comments.Open", &pb.OpenThreadRequest{ConversationId: d.tribe, Seq: post}).ConversationId
+	d.send(ex, thread, "before")
+	d.block(author, ex)
+	if _, err := d.try(ex, "Messages.Send", &pb.SendRequest{ConversationId: thread, Content: say("lies")}); err == nil {
+		t.Error("they have written a comment that the author of the post can neither see nor delete")
+	}
+	do[*pb.RevokeResponse](d.server, ex, "Messages.Revoke", &pb.RevokeRequest{ConversationId: thread, Seq: d.send(guest, thread, "spam")})
 }

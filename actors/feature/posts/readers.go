@@ -184,6 +184,8 @@ func standing(v *entity.View, req *pb.PostStandingRequest) (*pb.PostStandingResp
 	}
 	if me != nil && !all.Has(pb.Right_COMMENT) {
 		resp.Refusal = entity.Public(conversation.RequireRight(v, me, pb.Right_COMMENT)).Msg
+	} else if resp.Moderates && !reader.Meets(post.By) { // They read the post past a block, but only to moderate it.
+		resp.Refusal = "you cannot comment on this post"
 	}
 	rights := all & conversation.SetOf(pb.Right_SEND_PICTURES, pb.Right_SEND_LINKS, pb.Right_REACT, pb.Right_DELETE_MESSAGES)
 	if me != nil && post.By == req.UserId {

@@ -1,6 +1,8 @@
 package push
 
 import (
+	"slices"
+
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/user"
@@ -34,6 +36,22 @@ func activityChanged(tx *entity.Tx, changed *pb.ActivityChanged) error {
 			return false
 		}
 		return true
+	})
+	return nil
+}
+
+// personBlocked drops the rings that are held back, of the kinds that a block stops. A notice names nobody, so any of them may be
+// from that person. The notices stay unread.
+func personBlocked(tx *entity.Tx, _ *pb.PersonBlocked) error {
+	change(tx, devices(tx), func(d device) (changed bool) {
+		for _, n := range slices.Clone(d.Notices) {
+			row := noticeOf(tx, n)
+			if row.GetUnread() && (n.Held || waits(tx, n)) && (row.Why <= pb.PostNotice_MENTIONED || row.Why == pb.PostNotice_ASKED_TO_JOIN) {
+				d.finish(tx, n)
+				changed = true
+			}
+		}
+		return changed
 	})
 	return nil
 }

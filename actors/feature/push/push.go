@@ -51,6 +51,7 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 	entity.Command(settle),
 	entity.Command(remind),
 	entity.After(activityChanged),
+	entity.After(personBlocked),
 	entity.After(reminderDue),
 	entity.After(invited),
 	entity.After(uninvited),

@@ -308,11 +308,21 @@ func notify(tx *entity.Tx, req *pb.NotifyRemovalRequest) (*pb.NotifyRemovalRespo
 	}
 	row := req.Notice.CloneVT()
 	row.At = tx.Now().UnixMilli()
-	if user.HasBlocked(tx, tx.Caller()) { // A reason is a moderator's own words.
+	if !hearsReason(tx) {
 		row.Reason = ""
 	}
 	notices.Put(tx, pb.RemovalNoticeKey{Notice: tx.Emit(&pb.ContentRemoved{Notice: row})}, row)
 	return &pb.NotifyRemovalResponse{}, nil
+}
+
+// hearsReason reports whether the user is shown the caller's reason. It is a moderator's own words to one person, and anybody can
+// found a tribe. So it must not be a way around a block, or to a minor.
+func hearsReason(tx *entity.Tx) bool {
+	by := tx.Caller()
+	if user.Minor(tx) && !by.IsTenant() {
+		return user.May(tx, user.Other{Caller: by}, pb.Act_SEND_MESSAGE).Allowed
+	}
+	return !user.HasBlocked(tx, by)
 }
 
 func listNotices(v *entity.View, _ *pb.RemovalNoticesRequest) (*pb.RemovalNoticesResponse, error) {
