@@ -139,3 +139,26 @@ func TestABlockedModeratorDeletesCommentsButWritesNone(t *testing.T) {
 	}
 	do[*pb.RevokeResponse](d.server, ex, "Messages.Revoke", &pb.RevokeRequest{ConversationId: thread, Seq: d.send(guest, thread, "spam")})
 }
+
+// Otherwise a block would be a test of who has reported or pleaded.
+func TestAModeratorsNoticesDoNotDependOnWhomTheyHaveBlocked(t *testing.T) {
+	noticed := func(blocks bool) (why []pb.PostNotice_Why) {
+		g := newGallery(t, 2)
+		owner, visitor := g.people[0], g.signUp("visitor")
+		g.add(g.people[1], 1)
+		if blocks {
+			g.block(owner, visitor)
+		}
+		g.complains(visitor, &pb.SendReportRequest{ConversationId: g.tribe, Seq: g.seq})
+		if err := g.plead(visitor, 1); err != nil || len(g.cases(owner, g.tribe)) != 1 {
+			t.Fatalf("%v, and the cases %v; want one", err, g.cases(owner, g.tribe))
+		}
+		for _, n := range g.notices(owner) {
+			why = append(why, n.Why)
+		}
+		return why
+	}
+	if with, without := noticed(true), noticed(false); len(with) != len(without) {
+		t.Errorf("the notices are %v with a block, and %v without", with, without)
+	}
+}

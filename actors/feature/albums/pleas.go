@@ -132,11 +132,10 @@ func (a album) answerers(tx *entity.Tx, entry *pb.AlbumEntry) []string {
 	if conversation.ForFewer(tx, a.post.Seq) { // It has no moderators.
 		return they
 	}
-	moderators := conversation.OnDuty(tx, pb.Right_DELETE_MESSAGES, they[0])
-	if _, here := conversation.Member(tx, tx.Caller().User); !here { // For a member, blocks would find out who has pleaded.
-		moderators = user.WithoutBlockers(tx, moderators)
+	if _, here := conversation.Member(tx, tx.Caller().User); !here { // A visitor may be blocked. To ask would show who has pleaded.
+		return they
 	}
-	for _, m := range moderators {
+	for _, m := range conversation.OnDuty(tx, pb.Right_DELETE_MESSAGES, they[0]) {
 		they = append(they, m.UserId)
 	}
 	return they

@@ -82,8 +82,9 @@ func caseAbout(v entity.Viewer, found *pb.QuoteReportedResponse) (uint64, *pb.Re
 	return 0, nil
 }
 
-// file adds the caller's report to the case about its object, which it opens if there is none. Only a welcome one gives notices.
-func file(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseReport, welcome bool) error {
+// file adds the caller's report to the case about its object, which it opens if there is none.
+// Only that of a member gives notices: a visitor may be blocked, and if only theirs were missing, that would say who has reported.
+func file(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseReport) error {
 	id, was := caseAbout(tx, found)
 	about := cmp.Or(was, found.About).CloneVT()
 	about.Grave = about.Grave || isGrave(said.Reason)
@@ -100,7 +101,7 @@ func file(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseReport, w
 	case was != nil:
 	case len(onDuty) > 0 && moderators.within(maxCases, maxCasesOfOne):
 		id = open(tx, about, found.Content)
-		if welcome {
+		if _, here := conversation.Member(tx, tx.Caller().User); here {
 			for _, m := range onDuty {
 				conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Why: pb.PostNotice_REPORTED})
 			}

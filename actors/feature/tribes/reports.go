@@ -61,14 +61,14 @@ func report(tx *entity.Tx, req *pb.SendReportRequest) (*pb.SendReportResponse, e
 		return nil, entity.Errorf(entity.TooLarge, "you have reported a lot today; try again later")
 	}
 	tx.Tell(tx.Caller().Ref(), &pb.ReportSentRequest{Object: object, Report: &pb.SentReport{ConversationId: tx.Self().ID, Reason: req.Reason, Text: req.Text}})
-	said, welcome := &pb.CaseReport{Reason: req.Reason}, beyondModerators(tx, about) || mayWrite(tx, about.Accused)
-	if welcome {
+	said := &pb.CaseReport{Reason: req.Reason}
+	if req.Text != "" && (beyondModerators(tx, about) || mayWrite(tx, about.Accused)) {
 		said.Text = req.Text
 	}
-	return &pb.SendReportResponse{}, file(tx, found, said, welcome)
+	return &pb.SendReportResponse{}, file(tx, found, said)
 }
 
-// mayWrite reports whether the caller's text, and a notice, reach the moderators: who was banned or blocked could go on writing to them,
+// mayWrite reports whether the caller's text reaches the moderators: who was banned or blocked could go on writing to them,
 // without a name. A block does not count for a member, or moderators could find out with blocks who reports.
 func mayWrite(tx *entity.Tx, accused string) bool {
 	if _, here := conversation.Member(tx, tx.Caller().User); here {
