@@ -124,9 +124,13 @@ func (o *Outlet) allows(user string, acquainted bool) *pb.AllowsShowingResponse 
 	return said
 }
 
-// isAcquainted asks what every other privacy rule asks: to be a member of the same conversation is not always enough.
 func (o *Outlet) isAcquainted(user string) bool {
 	o.asked++
-	shared, _ := entity.Ask[*pb.AcquaintedResponse](o.v, &pb.AcquaintedRequest{ConversationId: o.among, UserIds: []string{user}})
+	return AcquaintedIn(o.v, o.among, user)
+}
+
+// AcquaintedIn reports whether a conversation makes the caller and a user acquainted. To be its members is not always enough.
+func AcquaintedIn(v entity.Viewer, conversationID uint64, user string) bool {
+	shared, _ := entity.Ask[*pb.AcquaintedResponse](v, &pb.AcquaintedRequest{ConversationId: conversationID, UserIds: []string{user}})
 	return len(shared.GetUserIds()) > 0
 }

@@ -192,3 +192,15 @@ func TestWhoWasTurnedAwayCanBeLetBack(t *testing.T) {
 	p.run("ann", "Gatherings.TurnAway", `conversation_id: %d seq: %d user_id: "bob" undo: true`, tribe, seq)
 	p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
 }
+
+func TestWhoWalksIntoATribeDoesNotSeeThatSomebodyReservedComes(t *testing.T) {
+	o := newOuting(t, 4, &pb.CreateGatheringRequest{})
+	open, reserved, eve := o.people[1], o.people[2], o.people[3]
+	do[*pb.SetPrivacyResponse](o.server, reserved, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEE_PROFILE, Audience: pb.Audience_ACQUAINTED})
+	o.answer(open, pb.Attendance_GOING)
+	o.answer(reserved, pb.Attendance_GOING)
+	got := do[*pb.GatheringPeopleResponse](o.server, eve, "Gatherings.People", &pb.GatheringPeopleRequest{ConversationId: o.tribe, Seq: o.seq}).People
+	if len(got) != 1 || got[0].UserId != open.User {
+		t.Errorf("she sees %v, want only %s", got, open.User)
+	}
+}

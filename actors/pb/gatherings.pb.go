@@ -2188,6 +2188,7 @@ func (x *DownloadGatheringResponse) GetCalendar() string {
 type SeenAtGatheringRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Acquainted    bool                   `protobuf:"varint,2,opt,name=acquainted,proto3" json:"acquainted,omitempty"` // With the caller, through the tribe.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2227,6 +2228,13 @@ func (x *SeenAtGatheringRequest) GetUserId() string {
 		return x.UserId
 	}
 	return ""
+}
+
+func (x *SeenAtGatheringRequest) GetAcquainted() bool {
+	if x != nil {
+		return x.Acquainted
+	}
+	return false
 }
 
 type SeenAtGatheringResponse struct {
@@ -4095,9 +4103,12 @@ const file_actors_feature_gatherings_gatherings_proto_rawDesc = "" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04date\x18\x03 \x01(\rR\x04date\"7\n" +
 	"\x19DownloadGatheringResponse\x12\x1a\n" +
-	"\bcalendar\x18\x01 \x01(\tR\bcalendar\"1\n" +
+	"\bcalendar\x18\x01 \x01(\tR\bcalendar\"Q\n" +
 	"\x16SeenAtGatheringRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"+\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1e\n" +
+	"\n" +
+	"acquainted\x18\x02 \x01(\bR\n" +
+	"acquainted\"+\n" +
 	"\x17SeenAtGatheringResponse\x12\x10\n" +
 	"\x03yes\x18\x01 \x01(\bR\x03yes\"(\n" +
 	"\x14TickGatheringRequest\x12\x10\n" +

@@ -61,13 +61,16 @@ func people(v *entity.View, req *pb.GatheringPeopleRequest) (*pb.GatheringPeople
 
 // showsThemselves asks somebody who comes. Without an answer they are left out.
 func showsThemselves(v *entity.View, id string) bool {
-	said, _ := entity.Ask[*pb.SeenAtGatheringResponse](v, &pb.SeenAtGatheringRequest{UserId: id})
-	return said.GetYes()
+	seen := func(acquainted bool) bool {
+		said, _ := entity.Ask[*pb.SeenAtGatheringResponse](v, &pb.SeenAtGatheringRequest{UserId: id, Acquainted: acquainted})
+		return said.GetYes()
+	}
+	return seen(false) || conversation.AcquaintedIn(v, v.Self().ID, id) && seen(true) // Most people show themselves to everybody.
 }
 
 // seen runs on somebody who comes. The list says where they will be, so a minor is in it only for people whom they know.
-func seen(v *entity.View, _ *pb.SeenAtGatheringRequest) (*pb.SeenAtGatheringResponse, error) {
-	may := user.May(v, user.Other{Caller: v.Caller(), Acquainted: true}, pb.Act_SEE_PROFILE).Allowed
+func seen(v *entity.View, req *pb.SeenAtGatheringRequest) (*pb.SeenAtGatheringResponse, error) {
+	may := user.May(v, user.Other{Caller: v.Caller(), Acquainted: req.Acquainted}, pb.Act_SEE_PROFILE).Allowed
 	return &pb.SeenAtGatheringResponse{Yes: may && !user.IsErased(v) && (!user.Minor(v) || user.IsClose(v, v.Caller()))}, nil
 }
 
