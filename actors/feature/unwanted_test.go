@@ -111,6 +111,24 @@ func TestAStrangerWhoModeratesDoesNotWriteToAMinorInReasons(t *testing.T) {
 	}
 }
 
+// With one follower, it would be a private chat.
+func TestAMinorReadsAPostForFollowersOnlyFromAFriend(t *testing.T) {
+	s := withAges(t)
+	eve, _ := s.born("eve", adult)
+	kim, _ := s.born("kim", "2011-06-15")
+	d := &discussion{server: s, people: []entity.Caller{eve, kim}}
+	d.found("Paddlers")
+	do[*pb.SetPrivacyResponse](s, eve, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FOLLOW, Audience: pb.Audience_EVERYBODY})
+	post := d.postFor(eve, say("just between us"), pb.Readers_FOLLOWERS)
+	if !s.follow(kim, "eve") || d.reads(kim, post) {
+		t.Error("a minor cannot follow, or reads it")
+	}
+	do[*pb.AskFriendResponse](s, kim, "Friends.Ask", &pb.AskFriendRequest{UserId: "eve"})
+	if do[*pb.AcceptFriendResponse](s, eve, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "kim"}); !d.reads(kim, post) {
+		t.Error("a friend does not read it")
+	}
+}
+
 func TestWhatWaitsForItsPaceDoesNotRingAfterABlock(t *testing.T) {
 	p := newPocket(t)
 	tribe, _, thread := p.discussion()

@@ -192,14 +192,15 @@ func (t *talk) reads(user string, seq uint64) bool {
 		return t.moderates(user) || o.lets(tenant, author, user, false)
 	case !o.lets(tenant, author, user, false):
 		return false
+	case o.minors[entity.User(tenant, user)] && !o.friends[entity.User(tenant, author)][user]:
+		return false
 	case kind == pb.Readers_FOLLOWERS:
 		page := o.conversations[entity.Conversation(tenant, entity.Secret{}.PageNumber(tenant, author))]
 		return page != nil && page.present(user)
 	case kind == pb.Readers_FRIENDS:
 		return o.friends[entity.User(tenant, author)][user]
 	}
-	reached := !o.minors[entity.User(tenant, user)] || o.friends[entity.User(tenant, author)][user]
-	return kind == pb.Readers_CHOSEN && reached && slices.Contains(t.forum.readers[seq].UserIds, user)
+	return kind == pb.Readers_CHOSEN && slices.Contains(t.forum.readers[seq].UserIds, user)
 }
 
 // welcomes reports whether a user may read public posts without being a member.

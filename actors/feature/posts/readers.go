@@ -155,8 +155,8 @@ func shown(v *entity.View, req *pb.PostShownRequest) (*pb.PostShownResponse, err
 	switch {
 	case err != nil || reader.Blocks:
 		return &pb.PostShownResponse{}, nil
-	case req.Kind == pb.Readers_CHOSEN && reader.Minor: // Otherwise any member could write to them where no moderator reads.
-		return &pb.PostShownResponse{Yes: user.IsFriend(v, v.Person(req.Reader))}, nil
+	case reader.Minor && (req.Kind == pb.Readers_CHOSEN || req.Kind == pb.Readers_FOLLOWERS) && !user.IsFriend(v, v.Person(req.Reader)):
+		return &pb.PostShownResponse{}, nil // Otherwise any member could write to them where no moderator reads.
 	case req.Kind != pb.Readers_FOLLOWERS:
 		return &pb.PostShownResponse{Yes: true}, nil
 	}
