@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kDO7Ts9y.js";

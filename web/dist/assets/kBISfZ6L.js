@@ -1,1 +1,0 @@
-export{r as askConsent}from"./kRCm63Zb.js";

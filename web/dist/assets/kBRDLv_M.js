@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCmDqG7a.js","assets/first-D4pKpAuW.js","assets/first-DHJByErh.css","assets/kUgVP7dO.js","assets/kD6MxwK7.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kC3o0GIy.js";import{ui as n}from"./first-D4pKpAuW.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kCmDqG7a.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kUgVP7dO.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kD6MxwK7.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,0 +1,1 @@
+export{t as say}from"./kD4H7mL1.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/k3FtKfSv.js","assets/first-D4pKpAuW.js","assets/first-DHJByErh.css","assets/kWSza6YB.js","assets/kBemahs1.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kC3o0GIy.js";import{ui as n}from"./first-D4pKpAuW.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./k3FtKfSv.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kWSza6YB.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kBemahs1.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

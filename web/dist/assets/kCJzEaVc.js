@@ -1,1 +1,0 @@
-export{t as say}from"./kcU7y70y.js";

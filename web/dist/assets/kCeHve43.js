@@ -1,0 +1,1 @@
+export{t as subscribe}from"./kB8vsK8e.js";

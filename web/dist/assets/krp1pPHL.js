@@ -1,1 +1,0 @@
-export{o as position}from"./kr3Jli9B.js";
