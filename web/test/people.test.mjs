@@ -168,7 +168,7 @@ story('where the law wants it, people say how old they are, accept the terms, an
     await ann.getByText('This code is from kid.').waitFor();
     const contacts = ann.getByRole('switch', { name: 'Contacts on their phone' });
     await contacts.check();
-    assert.equal(await ann.getByRole('dialog').getByRole('switch').count(), 4, 'a guardian can allow assistants, but neither people nearby nor that texts are kept');
+    assert.equal(await ann.getByRole('dialog').getByRole('switch').count(), 3, 'a guardian cannot allow people nearby, and this server has no assistants');
     await ann.getByRole('button', { name: 'Allow', exact: true }).click();
     await ann.getByRole('button', { name: 'Take back' }).waitFor();
     const allowed = async () => (await server.call(server.token('ann', 'another'), 'Guardians.List')).wards[0].purposes ?? [];
