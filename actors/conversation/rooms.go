@@ -66,8 +66,9 @@ func RequireVisitor(v entity.Viewer, user string) (*entity.Seating, error) {
 	if err := RequireUnshunned(v, user); err != nil {
 		return nil, err
 	}
-	if standing.GetKind() >= pb.RoomStanding_ADMIN { // Neither a crowd nor a block keeps them from moderating.
-		return &entity.Seating{Seats: math.MaxInt}, nil
+	moderating := &entity.Seating{Seats: math.MaxInt} // Neither a crowd nor a block keeps them from it.
+	if user == room.OwnerId {
+		return moderating, nil
 	}
 	said, err := entity.Ask[*pb.RoomVisitorResponse](v, &pb.RoomVisitorRequest{UserId: user, OwnerId: room.OwnerId})
 	switch {
@@ -75,18 +76,21 @@ func RequireVisitor(v entity.Viewer, user string) (*entity.Seating, error) {
 		return nil, err
 	case said.TooYoung:
 		return nil, entity.Errorf(entity.Denied, "until you are 18, you can enter only the rooms of your friends, contacts and guardian")
+	case standing.GetKind() == pb.RoomStanding_ADMIN:
+		return moderating, nil
 	}
 	return &entity.Seating{Seats: Seats(v, room), Blocked: said.Blocked}, nil
 }
 
-// RequireUnshunned returns an error if the owner of a room has blocked somebody. To them it looks like a ban.
+// RequireUnshunned returns an error if the owner of a room has blocked somebody, or is a minor to whom they may not write.
+// To them it looks like a ban.
 func RequireUnshunned(v entity.Viewer, user string) error {
 	room, _ := Rooms.Get(v)
 	if user == room.OwnerId {
 		return nil
 	}
 	owner, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: room.OwnerId, Towards: user})
-	if owner.GetBlocks() {
+	if owner.GetBlocks() || owner.GetMinor() && !owner.Knows {
 		return errUnwelcome()
 	}
 	return err

@@ -60,9 +60,13 @@ func offer(tx *entity.Tx, req *pb.OfferGuardianRequest) (*pb.OfferGuardianRespon
 func find(v entity.Viewer) (*pb.GuardianCode, error) {
 	code, ok := codes.Get(v)
 	if !ok || code.ExpiresAt <= v.Now().UnixMilli() {
-		return nil, entity.Errorf(entity.NotFound, "this code is not valid, or was used already; ask for a new one")
+		return nil, errInvalidCode()
 	}
 	return code, nil
+}
+
+func errInvalidCode() error {
+	return entity.Errorf(entity.NotFound, "this code is not valid, or was used already; ask for a new one")
 }
 
 func show(v *entity.View, _ *pb.ShowGuardianCodeRequest) (*pb.ShowGuardianCodeResponse, error) {
@@ -108,6 +112,9 @@ func accept(tx *entity.Tx, req *pb.AcceptGuardianRequest) (*pb.AcceptGuardianRes
 
 // check runs on the guardian and on the minor.
 func check(v *entity.View, req *pb.CheckGuardianRequest) (*pb.CheckGuardianResponse, error) {
+	if user.Guardians.Has(v) && user.HasBlocked(v, v.Caller()) { // Without a guardian, a minor could not end the block.
+		return nil, errInvalidCode()
+	}
 	age, _ := user.Ages.Get(v)
 	out, _ := signedOut.Get(v)
 	count := wards.Count(v, nil)

@@ -23,7 +23,7 @@ func activityChanged(tx *entity.Tx, changed *pb.ActivityChanged) error {
 		case row.GetWithdrawn() && old != nil:
 			old.NotBefore = 0
 			d.mark(tx, old, false)
-		case row.GetRingsAt() >= now && activityPhrase(tx, row) != "":
+		case row.GetAt() == now && row.RingsAt >= now && activityPhrase(tx, row) != "": // One that has only lost a cause is no news.
 			turn := max(uint64(now), old.GetThrough()+1)
 			n := d.with(tag, turn-1, turn)
 			if row.RingsAt == now {

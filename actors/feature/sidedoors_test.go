@@ -1,0 +1,92 @@
+package feature_test
+
+import (
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+func TestDeletingACommentDoesNotBringBackARingThatABlockHasDropped(t *testing.T) {
+	p := newPocket(t)
+	_, _, thread := p.discussion()
+	p.say("ann", thread, "@bob one")
+	p.want("a mention", mentioned)
+	second := p.say("ann", thread, "@bob two")
+	p.run("bob", "Privacy.Block", `user_id: "ann"`)
+	p.after(time.Minute)
+	p.run("ann", "Messages.Revoke", "conversation_id: %d seq: %d", thread, second)
+	p.after(time.Hour)
+	p.want("an hour after the block")
+}
+
+// Nobody is asked before they are made an admin.
+func TestAMinorWhoIsAnAdminEntersOnlyTheRoomOfSomebodyClose(t *testing.T) {
+	s := newServer(t)
+	eve, mia := s.signUp("eve"), s.signUp("mia")
+	room := s.openRoom(eve, "mia")
+	if err := s.setStanding(eve, room, "mia", pb.RoomStanding_ADMIN); err != nil {
+		t.Fatal(err)
+	}
+	if s.turnsOutAMinor(mia); s.seating(mia, room) != nil {
+		t.Error("a minor may enter the room of a stranger")
+	}
+	do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "eve", FirstName: "Eve"})
+	if s.seating(mia, room) == nil {
+		t.Error("a minor may not enter the room of a contact")
+	}
+	if s.block(mia, eve); s.seating(mia, room) != nil {
+		t.Error("a minor may enter, and hears an owner whom they have blocked")
+	}
+}
+
+// Nor before they are made the owner.
+func TestTheRoomOfAMinorIsOnlyForThoseWhoMayWriteToThem(t *testing.T) {
+	s := newServer(t)
+	eve, mia := s.signUp("eve"), s.signUp("mia")
+	room := s.openRoom(eve, "mia")
+	for _, kind := range []pb.RoomStanding_Kind{pb.RoomStanding_ADMIN, pb.RoomStanding_OWNER} {
+		if err := s.setStanding(eve, room, "mia", kind); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if s.turnsOutAMinor(mia); s.seating(eve, room) != nil || s.seating(mia, room) == nil {
+		t.Error("a stranger may enter the room of a minor, or the minor may not")
+	}
+	do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "eve", FirstName: "Eve"})
+	if s.seating(eve, room) == nil {
+		t.Error("a contact may not enter")
+	}
+}
+
+func TestWhomAMinorHasBlockedDoesNotReplaceTheirGuardian(t *testing.T) {
+	s := newServer(t)
+	policy, _ := entity.Profile("kaliu")
+	s.Policy(policy)
+	kim, _ := s.born("kim", "2011-06-15")
+	mum, _ := s.born("mum", adult)
+	ex, _ := s.born("ex", adult)
+	kim.Device, mum.Device, ex.Device = "kim's", "mum's", "ex's"
+	invite := func() *pb.AcceptGuardianRequest {
+		s.Advance(time.Second)
+		return &pb.AcceptGuardianRequest{Code: do[*pb.InviteGuardianResponse](s, kim, "Guardians.Invite", &pb.InviteGuardianRequest{}).Code}
+	}
+	old := invite()
+	do[*pb.AcceptGuardianResponse](s, mum, "Guardians.Accept", invite())
+	s.block(kim, ex)
+	if _, err := s.try(ex, "Guardians.Accept", old); err == nil {
+		t.Errorf("the guardian is %v", do[*pb.ListGuardiansResponse](s, kim, "Guardians.List", &pb.ListGuardiansRequest{}).Guardian)
+	}
+}
+
+func TestABlockedModeratorDoesNotRewriteAComment(t *testing.T) {
+	d := newDiscussion(t, 3)
+	ex, author := d.people[0], d.people[1]
+	thread := do[*pb.OpenThreadResponse](d.server, ex, "Comments.Open", &pb.OpenThreadRequest{ConversationId: d.tribe, Seq: d.send(author, d.tribe, "mine")}).ConversationId
+	seq := d.send(ex, thread, "before")
+	d.block(author, ex)
+	if _, err := d.try(ex, "Messages.Edit", &pb.EditRequest{ConversationId: thread, Seq: seq, Content: say("lies")}); err == nil {
+		t.Error("they have rewritten it")
+	}
+}
