@@ -191,7 +191,10 @@ func TestACalendarIsASecretAndCannotBeAskedForAllTheTime(t *testing.T) {
 	ann := s.people("plain", "ann")[0]
 	o := newOuting(t, ann, object{})
 	open := func() string {
-		ann.post(t, "Calendars.Open", object{"tribe_id": o.tribe})
+		until(t, func() error { // She hears a moment later that she is in the tribe.
+			_, err := ann.try(t, "Calendars.Open", object{"tribe_id": o.tribe})
+			return err
+		})
 		return s.url(ann.post(t, "Calendars.List", object{}).list("calendars")[0]["path"].(string))
 	}
 	old, url := open(), open()

@@ -146,7 +146,7 @@ test('a back end signs tokens, manages a group with a key, and fetches a file as
   const { seq } = await ann('Messages.Send', { conversation_id, content: { file: { media: { ref } } } });
   Object.assign(reader.env, { REF: ref, CHAT: conversation_id, SEQ: seq, KEY: (await runs('kith key create mirror --scope read')).trim() });
   assert.equal(await runs(`${code.file}cat file`), 'hello');
-  assert.match(await runs(`curl -s "http://${usual}/v1/files/$REF" -H "Authorization: Bearer $KEY"`), /"\/v1\/files\/ is called as a user/);
+  assert.match(await runs(`curl -s "http://${usual}/v1/files/$REF" -H "Authorization: Bearer $KEY"`), /needs a key with the scope moderate/); // Without a user, a key gets only what was reported.
 });
 
 /** fits checks that got has everything in want. A word with $ takes the value that it first meets. */
