@@ -159,6 +159,16 @@ func TestABlockedModeratorDeletesCommentsButWritesNone(t *testing.T) {
 }
 
 // Otherwise a block would be a test of who has reported or pleaded.
+func TestAVisitorsReportDoesNotSilenceThatOfAMember(t *testing.T) {
+	g := newGallery(t, 3)
+	owner, post := g.people[0], g.postFor(g.people[1], say("rude"), pb.Readers_PUBLIC)
+	g.complains(g.signUp("visitor"), &pb.SendReportRequest{ConversationId: g.tribe, Seq: post})
+	g.complains(g.people[2], &pb.SendReportRequest{ConversationId: g.tribe, Seq: post})
+	if got := g.notices(owner); len(got) != 1 || got[0].Why != pb.PostNotice_REPORTED {
+		t.Errorf("the notices are %v, want one of the report", got)
+	}
+}
+
 func TestAModeratorsNoticesDoNotDependOnWhomTheyHaveBlocked(t *testing.T) {
 	noticed := func(blocks bool) (why []pb.PostNotice_Why) {
 		g := newGallery(t, 2)

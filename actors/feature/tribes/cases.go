@@ -101,11 +101,6 @@ func file(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseReport) e
 	case was != nil:
 	case len(onDuty) > 0 && moderators.within(maxCases, maxCasesOfOne):
 		id = open(tx, about, found.Content)
-		if _, here := conversation.Member(tx, tx.Caller().User); here {
-			for _, m := range onDuty {
-				conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Why: pb.PostNotice_REPORTED})
-			}
-		}
 	case about.ForOperator:
 		id, about.OnlyOperator = open(tx, about, found.Content), true
 	case needsOperator:
@@ -124,6 +119,11 @@ func file(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseReport) e
 	}
 	if about.Reporters <= maxStatements || graver {
 		statements.Put(tx, key, said)
+		if _, here := conversation.Member(tx, tx.Caller().User); here && !about.OnlyOperator { // Also if a visitor has opened the case.
+			for _, m := range onDuty {
+				conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Why: pb.PostNotice_REPORTED})
+			}
+		}
 	}
 	cases.Put(tx, pb.ReportCaseKey{Id: id}, about)
 	if about.ForOperator && (graver || !was.GetForOperator()) {
