@@ -60,7 +60,7 @@ func TestTheRoomOfAMinorIsOnlyForThoseWhoMayWriteToThem(t *testing.T) {
 	}
 }
 
-func TestWhomAMinorHasBlockedDoesNotReplaceTheirGuardian(t *testing.T) {
+func TestAnOlderCodeDoesNotReplaceAGuardian(t *testing.T) {
 	s := newServer(t)
 	policy, _ := entity.Profile("kaliu")
 	s.Policy(policy)
@@ -74,9 +74,21 @@ func TestWhomAMinorHasBlockedDoesNotReplaceTheirGuardian(t *testing.T) {
 	}
 	old := invite()
 	do[*pb.AcceptGuardianResponse](s, mum, "Guardians.Accept", invite())
-	s.block(kim, ex)
 	if _, err := s.try(ex, "Guardians.Accept", old); err == nil {
 		t.Errorf("the guardian is %v", do[*pb.ListGuardiansResponse](s, kim, "Guardians.List", &pb.ListGuardiansRequest{}).Guardian)
+	}
+	do[*pb.AcceptGuardianResponse](s, ex, "Guardians.Accept", invite())
+}
+
+func TestAMinorWhoIsAnAdminDoesNotHearWhomTheyHaveBlocked(t *testing.T) {
+	s := newServer(t)
+	ann, eve, mia := s.signUp("ann"), s.signUp("eve"), s.signUp("mia")
+	s.turnsOutAMinor(mia)
+	do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "ann", FirstName: "Ann"})
+	room := s.openRoom(ann, "mia", "eve")
+	s.block(mia, eve)
+	if err := s.setStanding(ann, room, "mia", pb.RoomStanding_ADMIN); err != nil || len(s.seating(mia, room).Blocked) != 1 {
+		t.Errorf("%v, and the seat %v; want one that leaves eve out", err, s.seating(mia, room))
 	}
 }
 

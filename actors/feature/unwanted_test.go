@@ -129,6 +129,30 @@ func TestAMinorReadsAPostForFollowersOnlyFromAFriend(t *testing.T) {
 	}
 }
 
+func TestAPlainCommentDoesNotRingAnEarlierMentionAgain(t *testing.T) {
+	p := newPocket(t)
+	tribe, _, thread := p.discussion()
+	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
+	p.say("ann", thread, "@bob one")
+	p.want("a mention", mentioned)
+	p.run("bob", "Privacy.Block", `user_id: "ann"`)
+	p.after(2 * time.Hour)
+	p.say("cat", thread, "plain")
+	p.want("a comment in a muted tribe")
+}
+
+func TestAMentionWhosePushHasFailedDoesNotRingAfterABlock(t *testing.T) {
+	p := newPocket(t)
+	_, _, thread := p.discussion()
+	p.outcome = pb.SettlePushRequest_FAILED
+	p.say("ann", thread, "@bob one")
+	p.send(p.owe())
+	p.outcome = 0
+	p.run("bob", "Privacy.Block", `user_id: "ann"`)
+	p.after(time.Minute)
+	p.want("after the block")
+}
+
 func TestWhatWaitsForItsPaceDoesNotRingAfterABlock(t *testing.T) {
 	p := newPocket(t)
 	tribe, _, thread := p.discussion()
@@ -162,7 +186,9 @@ func TestABlockedModeratorDeletesCommentsButWritesNone(t *testing.T) {
 func TestAVisitorsReportDoesNotSilenceThatOfAMember(t *testing.T) {
 	g := newGallery(t, 3)
 	owner, post := g.people[0], g.postFor(g.people[1], say("rude"), pb.Readers_PUBLIC)
-	g.complains(g.signUp("visitor"), &pb.SendReportRequest{ConversationId: g.tribe, Seq: post})
+	for i := range 10 { // As many as a case keeps.
+		g.complains(g.signUp(fmt.Sprint("visitor", i)), &pb.SendReportRequest{ConversationId: g.tribe, Seq: post})
+	}
 	g.complains(g.people[2], &pb.SendReportRequest{ConversationId: g.tribe, Seq: post})
 	if got := g.notices(owner); len(got) != 1 || got[0].Why != pb.PostNotice_REPORTED {
 		t.Errorf("the notices are %v, want one of the report", got)

@@ -801,8 +801,9 @@ type CheckGuardianResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Adult         bool                   `protobuf:"varint,1,opt,name=adult,proto3" json:"adult,omitempty"`
 	NeedsGuardian bool                   `protobuf:"varint,2,opt,name=needs_guardian,json=needsGuardian,proto3" json:"needs_guardian,omitempty"`
-	UsesDevice    bool                   `protobuf:"varint,3,opt,name=uses_device,json=usesDevice,proto3" json:"uses_device,omitempty"` // The user is signed in on the device of the request, or was.
-	Full          bool                   `protobuf:"varint,4,opt,name=full,proto3" json:"full,omitempty"`                               // The user is the guardian of as many minors as anybody can be.
+	UsesDevice    bool                   `protobuf:"varint,3,opt,name=uses_device,json=usesDevice,proto3" json:"uses_device,omitempty"`       // The user is signed in on the device of the request, or was.
+	Full          bool                   `protobuf:"varint,4,opt,name=full,proto3" json:"full,omitempty"`                                     // The user is the guardian of as many minors as anybody can be.
+	GuardedSince  int64                  `protobuf:"varint,5,opt,name=guarded_since,json=guardedSince,proto3" json:"guarded_since,omitempty"` // When the user's guardian has become that, in Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -863,6 +864,13 @@ func (x *CheckGuardianResponse) GetFull() bool {
 		return x.Full
 	}
 	return false
+}
+
+func (x *CheckGuardianResponse) GetGuardedSince() int64 {
+	if x != nil {
+		return x.GuardedSince
+	}
+	return 0
 }
 
 type GuardRequest struct {
@@ -1161,7 +1169,8 @@ type Guardian struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Purposes      []string               `protobuf:"bytes,2,rep,name=purposes,proto3" json:"purposes,omitempty"`
-	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`       // Unix milliseconds.
+	Since         int64                  `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"` // When they have become the guardian. Codes from before that are not valid.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1213,6 +1222,13 @@ func (x *Guardian) GetPurposes() []string {
 func (x *Guardian) GetAt() int64 {
 	if x != nil {
 		return x.At
+	}
+	return 0
+}
+
+func (x *Guardian) GetSince() int64 {
+	if x != nil {
+		return x.Since
 	}
 	return 0
 }
@@ -1390,13 +1406,14 @@ const file_actors_feature_guardians_guardians_proto_rawDesc = "" +
 	"\x15OfferGuardianResponse\"L\n" +
 	"\x14CheckGuardianRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1b\n" +
-	"\tdevice_id\x18\x02 \x01(\tR\bdeviceId\"\x89\x01\n" +
+	"\tdevice_id\x18\x02 \x01(\tR\bdeviceId\"\xae\x01\n" +
 	"\x15CheckGuardianResponse\x12\x14\n" +
 	"\x05adult\x18\x01 \x01(\bR\x05adult\x12%\n" +
 	"\x0eneeds_guardian\x18\x02 \x01(\bR\rneedsGuardian\x12\x1f\n" +
 	"\vuses_device\x18\x03 \x01(\bR\n" +
 	"usesDevice\x12\x12\n" +
-	"\x04full\x18\x04 \x01(\bR\x04full\"\x90\x01\n" +
+	"\x04full\x18\x04 \x01(\bR\x04full\x12#\n" +
+	"\rguarded_since\x18\x05 \x01(\x03R\fguardedSince\"\x90\x01\n" +
 	"\fGuardRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1a\n" +
 	"\bpurposes\x18\x02 \x03(\tR\bpurposes\x12\x16\n" +
@@ -1412,11 +1429,12 @@ const file_actors_feature_guardians_guardians_proto_rawDesc = "" +
 	"\x04ends\x18\x04 \x01(\bR\x04ends\"\x0e\n" +
 	"\fWardResponse\"\x1e\n" +
 	"\x0fGuardianChanged:\v\x92\xb5\x18\a\b\xf0\x02\x10\x02\x18\x01\"\x1b\n" +
-	"\fWardsChanged:\v\x92\xb5\x18\a\b\xf1\x02\x10\x02\x18\x01\"\xae\x01\n" +
+	"\fWardsChanged:\v\x92\xb5\x18\a\b\xf1\x02\x10\x02\x18\x01\"\xc4\x01\n" +
 	"\bGuardian\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1a\n" +
 	"\bpurposes\x18\x02 \x03(\tR\bpurposes\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at:]\x9a\xb5\x18Y\b\xe8\x01\x1aDto know who allows a minor to use the server, and for which purposes*\bguardian0\x01@\x01X\x01\"\xa0\x01\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x14\n" +
+	"\x05since\x18\x04 \x01(\x03R\x05since:]\x9a\xb5\x18Y\b\xe8\x01\x1aDto know who allows a minor to use the server, and for which purposes*\bguardian0\x01@\x01X\x01\"\xa0\x01\n" +
 	"\fGuardedMinor\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1a\n" +
 	"\bpurposes\x18\x02 \x03(\tR\bpurposes\x12\x0e\n" +

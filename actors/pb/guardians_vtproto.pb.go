@@ -327,6 +327,7 @@ func (m *CheckGuardianResponse) CloneVT() *CheckGuardianResponse {
 	r.NeedsGuardian = m.NeedsGuardian
 	r.UsesDevice = m.UsesDevice
 	r.Full = m.Full
+	r.GuardedSince = m.GuardedSince
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -458,6 +459,7 @@ func (m *Guardian) CloneVT() *Guardian {
 	r := new(Guardian)
 	r.UserId = m.UserId
 	r.At = m.At
+	r.Since = m.Since
 	if rhs := m.Purposes; rhs != nil {
 		tmpContainer := make([]string, len(rhs))
 		copy(tmpContainer, rhs)
@@ -1257,6 +1259,11 @@ func (m *CheckGuardianResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error)
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.GuardedSince != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.GuardedSince))
+		i--
+		dAtA[i] = 0x28
+	}
 	if m.Full {
 		i--
 		if m.Full {
@@ -1603,6 +1610,11 @@ func (m *Guardian) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Since != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Since))
+		i--
+		dAtA[i] = 0x20
 	}
 	if m.At != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.At))
@@ -2017,6 +2029,9 @@ func (m *CheckGuardianResponse) SizeVT() (n int) {
 	if m.Full {
 		n += 2
 	}
+	if m.GuardedSince != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.GuardedSince))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2136,6 +2151,9 @@ func (m *Guardian) SizeVT() (n int) {
 	}
 	if m.At != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.At))
+	}
+	if m.Since != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Since))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -3877,6 +3895,25 @@ func (m *CheckGuardianResponse) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Full = bool(v != 0)
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field GuardedSince", wireType)
+			}
+			m.GuardedSince = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.GuardedSince |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -4565,6 +4602,25 @@ func (m *Guardian) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.At |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 4:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Since", wireType)
+			}
+			m.Since = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Since |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

@@ -1448,6 +1448,7 @@ type RoomVisitorResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TooYoung      bool                   `protobuf:"varint,1,opt,name=too_young,json=tooYoung,proto3" json:"too_young,omitempty"`
 	Blocked       []uint64               `protobuf:"varint,2,rep,packed,name=blocked,proto3" json:"blocked,omitempty"` // User numbers, sorted.
+	Minor         bool                   `protobuf:"varint,3,opt,name=minor,proto3" json:"minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1494,6 +1495,13 @@ func (x *RoomVisitorResponse) GetBlocked() []uint64 {
 		return x.Blocked
 	}
 	return nil
+}
+
+func (x *RoomVisitorResponse) GetMinor() bool {
+	if x != nil {
+		return x.Minor
+	}
+	return false
 }
 
 type ShowsInRoomRequest struct {
@@ -2290,10 +2298,11 @@ const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"H\n" +
 	"\x12RoomVisitorRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x19\n" +
-	"\bowner_id\x18\x02 \x01(\tR\aownerId\"L\n" +
+	"\bowner_id\x18\x02 \x01(\tR\aownerId\"b\n" +
 	"\x13RoomVisitorResponse\x12\x1b\n" +
 	"\ttoo_young\x18\x01 \x01(\bR\btooYoung\x12\x18\n" +
-	"\ablocked\x18\x02 \x03(\x04R\ablocked\"V\n" +
+	"\ablocked\x18\x02 \x03(\x04R\ablocked\x12\x14\n" +
+	"\x05minor\x18\x03 \x01(\bR\x05minor\"V\n" +
 	"\x12ShowsInRoomRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"'\n" +

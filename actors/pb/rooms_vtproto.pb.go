@@ -501,6 +501,7 @@ func (m *RoomVisitorResponse) CloneVT() *RoomVisitorResponse {
 	}
 	r := new(RoomVisitorResponse)
 	r.TooYoung = m.TooYoung
+	r.Minor = m.Minor
 	if rhs := m.Blocked; rhs != nil {
 		tmpContainer := make([]uint64, len(rhs))
 		copy(tmpContainer, rhs)
@@ -1950,6 +1951,16 @@ func (m *RoomVisitorResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Minor {
+		i--
+		if m.Minor {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x18
+	}
 	if len(m.Blocked) > 0 {
 		var pksize2 int
 		for _, num := range m.Blocked {
@@ -3041,6 +3052,9 @@ func (m *RoomVisitorResponse) SizeVT() (n int) {
 			l += protohelpers.SizeOfVarint(uint64(e))
 		}
 		n += 1 + protohelpers.SizeOfVarint(uint64(l)) + l
+	}
+	if m.Minor {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -6093,6 +6107,26 @@ func (m *RoomVisitorResponse) UnmarshalVT(dAtA []byte) error {
 			} else {
 				return fmt.Errorf("proto: wrong wireType = %d for field Blocked", wireType)
 			}
+		case 3:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Minor", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Minor = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -94,6 +94,8 @@ func accept(tx *entity.Tx, req *pb.AcceptGuardianRequest) (*pb.AcceptGuardianRes
 		}
 	}
 	switch guardian, minor := answers[0].Reply, answers[1].Reply; {
+	case code.ExpiresAt-codeLife.Milliseconds() < minor.GuardedSince && minor.GuardedSince <= tx.Now().UnixMilli(): // It was meant for the same choice.
+		return nil, errInvalidCode()
 	case me.User == code.UserId:
 		return nil, entity.Errorf(entity.Denied, "somebody else has to be your guardian")
 	case !guardian.Adult:
@@ -112,14 +114,12 @@ func accept(tx *entity.Tx, req *pb.AcceptGuardianRequest) (*pb.AcceptGuardianRes
 
 // check runs on the guardian and on the minor.
 func check(v *entity.View, req *pb.CheckGuardianRequest) (*pb.CheckGuardianResponse, error) {
-	if user.Guardians.Has(v) && user.HasBlocked(v, v.Caller()) { // Without a guardian, a minor could not end the block.
-		return nil, errInvalidCode()
-	}
+	guardian, _ := user.Guardians.Get(v)
 	age, _ := user.Ages.Get(v)
 	out, _ := signedOut.Get(v)
 	count := wards.Count(v, nil)
 	return &pb.CheckGuardianResponse{
-		Adult: age.GetBand() == pb.AgeBand_ADULT, NeedsGuardian: user.NeedsGuardian(v), Full: count >= maxWards,
+		Adult: age.GetBand() == pb.AgeBand_ADULT, NeedsGuardian: user.NeedsGuardian(v), Full: count >= maxWards, GuardedSince: guardian.GetSince(),
 		UsesDevice: devices.Has(v, pb.DeviceKey{Device: req.DeviceId}) ||
 			slices.ContainsFunc(out.GetDevices(), func(d *pb.SignedOut_Device) bool { return d.DeviceId == req.DeviceId && d.Through != 0 }),
 	}, nil

@@ -60,7 +60,10 @@ func guard(tx *entity.Tx, req *pb.GuardRequest) (*pb.GuardResponse, error) {
 	if req.Ends {
 		user.Guardians.Delete(tx)
 	} else {
-		row := &pb.Guardian{UserId: guardian, Purposes: req.Purposes, At: tx.Now().UnixMilli()}
+		row := &pb.Guardian{UserId: guardian, Purposes: req.Purposes, At: tx.Now().UnixMilli(), Since: old.GetSince()}
+		if req.Begins {
+			row.Since = row.At
+		}
 		user.Guardians.Put(tx, row)
 		tx.Tell(entity.User(tx.Self().Tenant, guardian), &pb.WardRequest{UserId: guardian, WardId: req.UserId, Purposes: req.Purposes})
 	}

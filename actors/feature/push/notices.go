@@ -23,7 +23,7 @@ func activityChanged(tx *entity.Tx, changed *pb.ActivityChanged) error {
 		case row.GetWithdrawn() && old != nil:
 			old.NotBefore = 0
 			d.mark(tx, old, false)
-		case row.GetAt() == now && row.RingsAt >= now && activityPhrase(tx, row) != "": // One that has only lost a cause is no news.
+		case isNews(row, now) && row.RingsAt >= now && activityPhrase(tx, row) != "":
 			turn := max(uint64(now), old.GetThrough()+1)
 			n := d.with(tag, turn-1, turn)
 			if row.RingsAt == now {
@@ -40,13 +40,20 @@ func activityChanged(tx *entity.Tx, changed *pb.ActivityChanged) error {
 	return nil
 }
 
-// personBlocked drops the rings that are held back, of the kinds that a block stops. A notice names nobody, so any of them may be
+// isNews reports whether a notice has just got the cause that it names. One that has only lost a cause is no news, and
+// neither is a mention behind which somebody has commented.
+func isNews(row *pb.PostNotice, now int64) bool {
+	causes := row.GetCauses()
+	return row.GetAt() == now && (row.Why > pb.PostNotice_MENTIONED || len(causes) > 0 && causes[len(causes)-1].Why == row.Why)
+}
+
+// personBlocked drops the rings that are still owed, of the kinds that a block stops. A notice names nobody, so any of them may be
 // from that person. The notices stay unread.
 func personBlocked(tx *entity.Tx, _ *pb.PersonBlocked) error {
 	change(tx, devices(tx), func(d device) (changed bool) {
 		for _, n := range slices.Clone(d.Notices) {
 			row := noticeOf(tx, n)
-			if row.GetUnread() && (n.Held || waits(tx, n)) && (row.Why <= pb.PostNotice_MENTIONED || row.Why == pb.PostNotice_ASKED_TO_JOIN) {
+			if row.GetUnread() && n.OwedAt != 0 && (row.Why <= pb.PostNotice_MENTIONED || row.Why == pb.PostNotice_ASKED_TO_JOIN) {
 				d.finish(tx, n)
 				changed = true
 			}

@@ -133,7 +133,7 @@ func shows(v *entity.View, req *pb.ShowsInRoomRequest) (*pb.ShowsInRoomResponse,
 func visitor(v *entity.View, req *pb.RoomVisitorRequest) (*pb.RoomVisitorResponse, error) {
 	tenant := v.Self().Tenant
 	owner := entity.UserCaller(tenant, req.OwnerId, "")
-	resp := &pb.RoomVisitorResponse{TooYoung: user.Minor(v) && !user.IsClose(v, owner)}
+	resp := &pb.RoomVisitorResponse{Minor: user.Minor(v), TooYoung: user.Minor(v) && !user.IsClose(v, owner)}
 	for key := range user.Blocked.Scan(v, nil) {
 		resp.Blocked = append(resp.Blocked, key.User)
 	}

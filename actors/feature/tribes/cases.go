@@ -119,10 +119,10 @@ func file(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseReport) e
 	}
 	if about.Reporters <= maxStatements || graver {
 		statements.Put(tx, key, said)
-		if _, here := conversation.Member(tx, tx.Caller().User); here && !about.OnlyOperator { // Also if a visitor has opened the case.
-			for _, m := range onDuty {
-				conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Why: pb.PostNotice_REPORTED})
-			}
+	}
+	if _, here := conversation.Member(tx, tx.Caller().User); here && !about.OnlyOperator { // Also if a visitor has opened the case.
+		for _, m := range onDuty {
+			conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Why: pb.PostNotice_REPORTED})
 		}
 	}
 	cases.Put(tx, pb.ReportCaseKey{Id: id}, about)
