@@ -83,7 +83,7 @@ func TestPlanted(t *testing.T) {
 }
 
 // tableSeeds is the number of simulations within which every table must have had a row.
-const tableSeeds = 80
+const tableSeeds = 200
 
 // Each row that a simulation writes must have a key of the declared format. Every table must
 // have had a row, except those of dead letters, because no simulated tell fails permanently, of the
@@ -95,8 +95,10 @@ func TestEveryTableHasTheRowsThatItDeclares(t *testing.T) {
 	}
 	written := map[string]int{"DeadLetter": 1, "Journal": 1, "Inspection": 1, "OperatorExport": 1, "ServerKey": 1}
 	var missing []string
+	all := slices.Clone(feature.All) // A random request for a reminder hardly ever names a message that its caller reads.
+	all[slices.IndexFunc(all, func(f entity.Feature) bool { return f.Name == "reminders" })].Trial.Together = []string{"Reminders.Set"}
 	for s := range uint64(tableSeeds) {
-		if err := sim.Crash(sim.Run{Seed: s + 1, Steps: *steps, Tables: written}, feature.All...); err != nil {
+		if err := sim.Crash(sim.Run{Seed: s + 1, Steps: *steps, Tables: written}, all...); err != nil {
 			t.Fatal(err)
 		}
 		missing = slices.DeleteFunc(reg.Tables(), func(name string) bool { return written[name] > 0 })
