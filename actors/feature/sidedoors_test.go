@@ -78,6 +78,10 @@ func TestAnOlderCodeDoesNotReplaceAGuardian(t *testing.T) {
 		t.Errorf("the guardian is %v", do[*pb.ListGuardiansResponse](s, kim, "Guardians.List", &pb.ListGuardiansRequest{}).Guardian)
 	}
 	do[*pb.AcceptGuardianResponse](s, ex, "Guardians.Accept", invite())
+	s.block(kim, mum)
+	if _, err := s.try(mum, "Guardians.Accept", invite()); err == nil {
+		t.Error("somebody whom the minor has blocked replaces the guardian with a later code")
+	}
 }
 
 func TestAMinorWhoIsAnAdminDoesNotHearWhomTheyHaveBlocked(t *testing.T) {

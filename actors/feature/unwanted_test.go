@@ -141,6 +141,18 @@ func TestAPlainCommentDoesNotRingAnEarlierMentionAgain(t *testing.T) {
 	p.want("a comment in a muted tribe")
 }
 
+func TestABlockDropsNoTakeBack(t *testing.T) {
+	p := newPocket(t)
+	tribe, _, thread := p.discussion()
+	p.say("ann", thread, "@bob one")
+	p.want("a mention", mentioned)
+	p.run("bob", "Groups.Leave", "conversation_id: %d", tribe)
+	p.run("bob", "Privacy.Block", `user_id: "eve"`)
+	if got := p.send(p.owe()); len(got) == 0 {
+		t.Error("the mention stays on the phone")
+	}
+}
+
 func TestAMentionWhosePushHasFailedDoesNotRingAfterABlock(t *testing.T) {
 	p := newPocket(t)
 	_, _, thread := p.discussion()

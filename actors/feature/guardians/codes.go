@@ -114,7 +114,10 @@ func accept(tx *entity.Tx, req *pb.AcceptGuardianRequest) (*pb.AcceptGuardianRes
 
 // check runs on the guardian and on the minor.
 func check(v *entity.View, req *pb.CheckGuardianRequest) (*pb.CheckGuardianResponse, error) {
-	guardian, _ := user.Guardians.Get(v)
+	guardian, guarded := user.Guardians.Get(v)
+	if guarded && user.HasBlocked(v, v.Caller()) { // Without a guardian, a minor could not end the block.
+		return nil, errInvalidCode()
+	}
 	age, _ := user.Ages.Get(v)
 	out, _ := signedOut.Get(v)
 	count := wards.Count(v, nil)

@@ -53,7 +53,7 @@ func personBlocked(tx *entity.Tx, _ *pb.PersonBlocked) error {
 	change(tx, devices(tx), func(d device) (changed bool) {
 		for _, n := range slices.Clone(d.Notices) {
 			row := noticeOf(tx, n)
-			if row.GetUnread() && n.OwedAt != 0 && (row.Why <= pb.PostNotice_MENTIONED || row.Why == pb.PostNotice_ASKED_TO_JOIN) {
+			if row.GetUnread() && n.OwedAt != 0 && n.After < n.Through && (row.Why <= pb.PostNotice_MENTIONED || row.Why == pb.PostNotice_ASKED_TO_JOIN) {
 				d.finish(tx, n)
 				changed = true
 			}
