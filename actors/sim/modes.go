@@ -38,8 +38,11 @@ func (o *oracle) protects(t *talk, by string, seq uint64, e *pb.ProtectionChange
 func (t *talk) protected() bool { return len(t.privacy.wishes) > 0 || t.privacy.secured }
 
 // binds reports whether the protection holds for a user. The wish of the other person does not if the user
-// has not answered them, or if it was made behind the user's closed side.
+// has not answered them, or if it was made behind the user's closed side. Comments are protected with their post.
 func (t *talk) binds(user string) bool {
+	if t.forum.post != 0 {
+		return t.forum.under.binds(user)
+	}
 	if t.privacy.secured || t.privacy.wishes[user] != 0 {
 		return true
 	}
