@@ -377,6 +377,10 @@ func (d *driver) rest() {
 		w.settle()
 		w.pass(time.Second)
 	}
+	if slices.ContainsFunc(w.check.durable.keys, func(key string) bool { return isDue(key, now) }) {
+		w.sweep() // A Step of the last tick may have set it, with a time in the past.
+		w.settle()
+	}
 	if w.failure != nil {
 		return
 	}
@@ -410,6 +414,15 @@ var (
 	dueTable   = byte(proto.GetExtension((&pb.Due{}).ProtoReflect().Descriptor().Options(), pb.E_Table).(*pb.Table).Number)
 )
 
+// isDue reports whether a key is that of a timer in the index which is due at a time.
+func isDue(key string, now time.Time) bool {
+	if key[kindAt] != 0 || key[kindAt+1] != dueTable {
+		return false
+	}
+	at, _ := entity.Key(key[dueAt:]).TakeU64()
+	return int64(at) <= now.UnixMilli()
+}
+
 // compareIndex checks that the index contains every timer and nothing else, and that no timer
 // is overdue.
 func (d *driver) compareIndex(now time.Time) {
@@ -419,7 +432,7 @@ func (d *driver) compareIndex(now time.Time) {
 		case key[kindAt] == 0 && key[kindAt+1] == dueTable:
 			at, _ := entity.Key(key[dueAt:]).TakeU64()
 			found[key[:2]+key[dueRefAt:]+fmt.Sprint(at)] = true
-			if int64(at) <= now.UnixMilli() {
+			if isDue(key, now) {
 				d.w.fail("at rest: a timer that was due at %d has not fired: %q", at, key[dueRefAt:])
 			}
 		case key[kindAt] != 0 && len(key) > tableAt && key[tableAt] == timerTable:
