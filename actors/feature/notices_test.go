@@ -12,7 +12,7 @@ import (
 
 // These tests follow notices from what causes them to the phone of bob.
 
-const mentioned = "Paddlers|You were mentioned"
+const mentioned, moved = "Paddlers|You were mentioned", "Paddlers|An event has a new time or place"
 
 func (p *pocket) mute(id uint64) {
 	p.run("bob", "Dialogs.SetMuted", "conversation_id: %d until: %d", id, p.Now().AddDate(1, 0, 0).UnixMilli())
@@ -33,6 +33,12 @@ func (p *pocket) outing() (tribe, seq uint64) {
 	seq = p.run("ann", "Gatherings.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-02-02T10:00" ends: "2026-02-02T11:00"`, tribe).(*pb.CreateGatheringResponse).Seq
 	p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
 	return tribe, seq
+}
+
+// move moves an outing to another day of its month.
+func (p *pocket) move(tribe, seq uint64, day int) {
+	p.run("ann", "Gatherings.Move", `conversation_id: %d seq: %d date: 1 starts: "2026-02-%dT10:00" ends: "2026-02-%[3]dT11:00"`, tribe, seq, day)
+	p.after(time.Second)
 }
 
 func (p *pocket) wantNotices(when, who, want string) {
@@ -127,22 +133,17 @@ func TestNoMemberRingsAPhoneAtWill(t *testing.T) {
 }
 
 func TestAGatheringThatMovesAgainRingsAtItsPace(t *testing.T) {
-	const moved = "Paddlers|An event has a new time or place"
 	p := newPocket(t)
 	tribe, seq := p.outing()
-	move := func(day int) {
-		p.run("ann", "Gatherings.Move", `conversation_id: %d seq: %d date: 1 starts: "2026-02-%dT10:00" ends: "2026-02-%[3]dT11:00"`, tribe, seq, day)
-		p.after(time.Second)
-	}
-	move(10)
+	p.move(tribe, seq, 10)
 	p.want("moved", moved)
-	move(11)
-	move(12)
+	p.move(tribe, seq, 11)
+	p.move(tribe, seq, 12)
 	p.want("moved again at once")
 	p.after(15 * time.Minute)
 	p.want("after the pace", moved)
 	p.after(3 * 24 * time.Hour)
-	move(13)
+	p.move(tribe, seq, 13)
 	p.want("days later, and he has never looked", moved)
 	p.run("ann", "Gatherings.Cancel", "conversation_id: %d seq: %d", tribe, seq)
 	p.after(time.Second)
@@ -236,5 +237,102 @@ func TestNobodyGetsPastABlockThroughAnAssistant(t *testing.T) {
 	}
 	if missed := fmt.Sprint(p.run("bob", "Catchup.Missed", "conversation_id: %d", p.group)); strings.Contains(missed, "cat?") {
 		t.Errorf("he has missed %s", missed)
+	}
+}
+
+func TestABlockWithdrawsOnlyWhatThatPersonHasCaused(t *testing.T) {
+	for blocked, want := range map[string][]string{"ann": {mentioned}, "cat": nil} {
+		p := newPocket(t)
+		tribe, _, thread := p.discussion()
+		p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
+		p.say("ann", thread, "@bob one")
+		p.want("a mention", mentioned)
+		p.after(time.Minute)
+		p.say("cat", thread, "@bob two")
+		p.after(time.Minute)
+		p.run("bob", "Privacy.Block", "user_id: %q", blocked)
+		p.after(time.Hour)
+		p.want("he has blocked "+blocked, want...)
+		p.wantNotices("one of the two is left", "bob", "[MENTIONED]")
+		p.run("bob", "Privacy.Block", `user_id: "ann"`)
+		p.run("bob", "Privacy.Block", `user_id: "cat"`)
+		p.want("both are blocked", takenBack)
+		p.wantNotices("both are blocked", "bob", "[]")
+	}
+}
+
+func TestAFloodDoesNotTakeTheMentionOfSomebodyElseWithIt(t *testing.T) {
+	p := newPocket(t)
+	tribe, _, thread := p.discussion()
+	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
+	p.say("cat", thread, "@bob hello")
+	for range 12 {
+		p.after(time.Minute)
+		p.say("ann", thread, "@bob!")
+	}
+	p.run("bob", "Privacy.Block", `user_id: "ann"`)
+	p.wantNotices("after the block", "bob", "[MENTIONED]")
+}
+
+func TestAMoveThatWaitsForItsPaceDoesNotRingAfterABlock(t *testing.T) {
+	p := newPocket(t)
+	tribe, seq := p.outing()
+	p.run("ann", "Groups.SetRole", `conversation_id: %d user_id: "bob" role: ADMIN`, tribe) // So he still reads its post.
+	p.move(tribe, seq, 10)
+	p.want("moved", moved)
+	p.move(tribe, seq, 11)
+	p.run("bob", "Privacy.Block", `user_id: "ann"`)
+	p.after(time.Hour)
+	p.want("an hour after the block", takenBack)
+}
+
+func TestAnInvitationDoesNotRingAfterABlockBecauseAnotherOneIsOpen(t *testing.T) {
+	p := newPocket(t)
+	p.openTo(caller(1, "bob"), pb.Audience_FRIENDS)
+	for _, who := range []string{"ann", "eve"} {
+		group := p.run(who, "Groups.Create", `request_id: "g" name: "Ours"`).(*pb.CreateGroupResponse).ConversationId
+		p.run(who, "Groups.Invite", `conversation_id: %d user_ids: "bob"`, group)
+		p.rings()
+		p.after(time.Minute)
+	}
+	p.run("bob", "Privacy.Block", `user_id: "eve"`)
+	p.after(time.Hour)
+	if p.rings(); p.rung != 1 {
+		t.Errorf("it has rung %d times, want once: for the invitation of ann", p.rung)
+	}
+}
+
+func TestSilentCommentsDoNotSwallowTheRingOfAMention(t *testing.T) {
+	p := newPocket(t)
+	tribe := p.tribe()
+	p.mute(tribe)
+	for _, text := range []string{"one", "two", "three", "@bob four"} {
+		post := p.say("bob", tribe, "mine")
+		p.say("ann", p.run("ann", "Comments.Open", "conversation_id: %d seq: %d", tribe, post).(*pb.OpenThreadResponse).ConversationId, text)
+	}
+	p.want("a mention after three comments in a muted tribe", mentioned)
+}
+
+func TestACommentBehindAnUnreadMentionRingsAsAComment(t *testing.T) {
+	p := newPocket(t)
+	tribe := p.tribe()
+	thread := p.run("ann", "Comments.Open", "conversation_id: %d seq: %d", tribe, p.say("bob", tribe, "mine")).(*pb.OpenThreadResponse).ConversationId
+	p.say("ann", thread, "@bob one")
+	p.want("a mention", mentioned)
+	p.after(2 * time.Hour)
+	p.say("ann", thread, "plain")
+	p.want("a comment", "Paddlers|New comment on your post")
+}
+
+func TestWhatWaitsForAModeratorRingsOnceInANight(t *testing.T) {
+	p := newPocket(t)
+	tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: LISTED`).(*pb.CreateTribeResponse).ConversationId
+	for hour := range 13 {
+		p.run("eve", "Groups.AskToJoin", "conversation_id: %d", tribe)
+		p.run("eve", "Groups.WithdrawRequest", "conversation_id: %d", tribe)
+		if p.rings(); p.rung != 1+hour/12 {
+			t.Fatalf("after %d hours it has rung %d times", hour, p.rung)
+		}
+		p.after(time.Hour + time.Second)
 	}
 }

@@ -18,7 +18,7 @@ func TestDeletingACommentDoesNotBringBackARingThatABlockHasDropped(t *testing.T)
 	p.after(time.Minute)
 	p.run("ann", "Messages.Revoke", "conversation_id: %d seq: %d", thread, second)
 	p.after(time.Hour)
-	p.want("an hour after the block")
+	p.want("an hour after the block", takenBack)
 }
 
 // Nobody is asked before they are made an admin.

@@ -162,7 +162,7 @@ func TestAMentionWhosePushHasFailedDoesNotRingAfterABlock(t *testing.T) {
 	p.outcome = 0
 	p.run("bob", "Privacy.Block", `user_id: "ann"`)
 	p.after(time.Minute)
-	p.want("after the block")
+	p.want("after the block", takenBack)
 }
 
 func TestWhatWaitsForItsPaceDoesNotRingAfterABlock(t *testing.T) {
@@ -174,7 +174,7 @@ func TestWhatWaitsForItsPaceDoesNotRingAfterABlock(t *testing.T) {
 	p.want("another one, before he has looked")
 	p.run("bob", "Privacy.Block", `user_id: "ann"`)
 	p.after(time.Hour)
-	p.want("an hour after the block")
+	p.want("an hour after the block", takenBack)
 	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
 	p.say("cat", thread, "@bob three")
 	p.after(time.Hour)

@@ -590,6 +590,8 @@ type PostNotice_Cause struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Why           PostNotice_Why         `protobuf:"varint,1,opt,name=why,proto3,enum=kith.v1.PostNotice_Why" json:"why,omitempty"`
 	Comment       uint64                 `protobuf:"varint,2,opt,name=comment,proto3" json:"comment,omitempty"`
+	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`     // Unix milliseconds.
+	Mark          uint32                 `protobuf:"varint,4,opt,name=mark,proto3" json:"mark,omitempty"` // Of whoever has caused it, if a block withdraws it: enough to recognise them, too little to find them.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -638,6 +640,20 @@ func (x *PostNotice_Cause) GetComment() uint64 {
 	return 0
 }
 
+func (x *PostNotice_Cause) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+func (x *PostNotice_Cause) GetMark() uint32 {
+	if x != nil {
+		return x.Mark
+	}
+	return 0
+}
+
 var File_actors_feature_notices_notices_proto protoreflect.FileDescriptor
 
 const file_actors_feature_notices_notices_proto_rawDesc = "" +
@@ -663,7 +679,7 @@ const file_actors_feature_notices_notices_proto_rawDesc = "" +
 	"\x14NotifyOfPostResponse\"c\n" +
 	"\x0fActivityChanged\x12\x16\n" +
 	"\x06unread\x18\x01 \x01(\rR\x06unread\x12+\n" +
-	"\x06notice\x18\x02 \x01(\v2\x13.kith.v1.PostNoticeR\x06notice:\v\x92\xb5\x18\a\b\xfa\x04\x10\x02\x18\x01\"\x81\x06\n" +
+	"\x06notice\x18\x02 \x01(\v2\x13.kith.v1.PostNoticeR\x06notice:\v\x92\xb5\x18\a\b\xfa\x04\x10\x02\x18\x01\"\xa5\x06\n" +
 	"\n" +
 	"PostNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
@@ -676,10 +692,12 @@ const file_actors_feature_notices_notices_proto_rawDesc = "" +
 	"\twithdrawn\x18\b \x01(\bR\twithdrawn\x127\n" +
 	"\x06causes\x18\t \x03(\v2\x19.kith.v1.PostNotice.CauseB\x04\xb0\xb5\x18\x01R\x06causes\x12\x1f\n" +
 	"\brings_at\x18\n" +
-	" \x01(\x03B\x04\xb0\xb5\x18\x01R\aringsAt\x1aL\n" +
+	" \x01(\x03B\x04\xb0\xb5\x18\x01R\aringsAt\x1ap\n" +
 	"\x05Cause\x12)\n" +
 	"\x03why\x18\x01 \x01(\x0e2\x17.kith.v1.PostNotice.WhyR\x03why\x12\x18\n" +
-	"\acomment\x18\x02 \x01(\x04R\acomment\"\xf1\x01\n" +
+	"\acomment\x18\x02 \x01(\x04R\acomment\x12\x0e\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x12\n" +
+	"\x04mark\x18\x04 \x01(\rR\x04mark\"\xf1\x01\n" +
 	"\x03Why\x12\x13\n" +
 	"\x0fWHY_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tCOMMENTED\x10\x01\x12\v\n" +

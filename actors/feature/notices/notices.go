@@ -2,7 +2,7 @@
 // conversation.Notify, and push brings them to devices.
 //
 // What is new rings at once. What only repeats an unread notice waits for its pace, and so does what was withdrawn and comes
-// again. So nobody can ring a phone at will, and yet the last word always arrives.
+// again. So nobody can ring a phone at will, and yet the last word always arrives. causes.go has what a notice stands for.
 package notices
 
 import (
@@ -19,6 +19,7 @@ var Feature = entity.Feature{Name: "notices", Parts: []entity.Part{
 	entity.Command(notify),
 	entity.Query(list),
 	entity.Command(markSeen),
+	entity.After(blocked),
 }}
 
 var _ = entity.NewSpan("activity_life", 30*24*time.Hour, entity.Setting[time.Duration]{Least: time.Hour, Most: 365 * 24 * time.Hour,
@@ -28,11 +29,11 @@ const (
 	// maxNotices bounds those of one person, and maxOfOnePlace those about comments and mentions in one tribe or page, so that a
 	// flood there leaves the others. The oldest one makes room.
 	maxNotices, maxOfOnePlace = 100, 30
-	// maxCauses bounds the causes that a notice remembers: it is withdrawn when these are gone.
-	maxCauses = 8
 	// pace is the time after which an unread notice rings again, and datePace that of a gathering, which may begin soon.
 	pace, datePace = time.Hour, 15 * time.Minute
-	// maxRings is how many posts of one place ring within the pace, if the person looks at none of them.
+	// dutyPace is that of what waits to be decided. Anybody can cause it without a name, so it rings once in a night.
+	dutyPace = 12 * time.Hour
+	// maxRings is how many posts of one place ring within the pace, if the person looks at none of them. Mentions have as many of their own.
 	maxRings = 3
 )
 
@@ -42,42 +43,42 @@ func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostRespons
 	old, _ := user.PostNotices.Get(tx, key)
 	switch account, _ := user.Accounts.Get(tx); {
 	case account.GetUserId() != req.UserId:
-		row = nil
 	case req.Withdrawn:
-		row = without(old, req.Comment)
-	case (isPersonal(row) || row.Why == pb.PostNotice_ASKED_TO_JOIN) && user.HasBlocked(tx, tx.Caller()):
-		row = nil
+		withdraw(tx, old, func(c *pb.PostNotice_Cause) bool {
+			return c.Comment == req.Comment && (req.Seq == 0 || c.Why <= pb.PostNotice_MENTIONED)
+		})
+	case blockStops(req.Why) && user.HasBlocked(tx, tx.Caller()):
 	default:
-		renew(tx, row, old, req.Comment)
+		renew(tx, row, old, newCause(tx, req))
+		if user.PostNotices.Put(tx, key, row); old == nil {
+			makeRoom(tx, row.ConversationId)
+		}
+		emit(tx, shown(row))
 	}
-	if row == nil {
-		return &pb.NotifyOfPostResponse{}, nil
-	}
-	if user.PostNotices.Put(tx, key, row); old == nil {
-		makeRoom(tx, row.ConversationId)
-	}
-	emit(tx, shown(row))
 	return &pb.NotifyOfPostResponse{}, nil
 }
 
 // isPersonal reports whether a notice is a word from somebody. What happens to a gathering or a tribe is none, and a plea names nobody.
 func isPersonal(n *pb.PostNotice) bool { return n.Why <= pb.PostNotice_MENTIONED }
 
+// isDuty reports whether a notice says that something waits for the user to decide it.
+func isDuty(n *pb.PostNotice) bool {
+	return n.Why == pb.PostNotice_ASKED_TO_JOIN || n.Why == pb.PostNotice_REPORTED || n.Why == pb.PostNotice_PLEADED
+}
+
 // renew completes a new notice, which takes the place of an old one. That may be nil.
-func renew(tx *entity.Tx, row, old *pb.PostNotice, comment uint64) {
+func renew(tx *entity.Tx, row, old *pb.PostNotice, cause *pb.PostNotice_Cause) {
 	why, pending := row.Why, old.GetUnread() || old.GetWithdrawn()
 	row.At, row.Unread, row.RingsAt = tx.Now().UnixMilli(), true, old.GetRingsAt()
 	if old.GetUnread() && row.Date == 0 { // Of a date only the latest is true.
-		row.Causes = slices.Clone(old.Causes[max(0, len(old.Causes)+1-maxCauses):])
+		row.Causes = slices.Clone(old.Causes)
 	}
-	if !slices.ContainsFunc(row.Causes, func(c *pb.PostNotice_Cause) bool { return c.Why == why && c.Comment == comment }) {
-		row.Causes = append(row.Causes, &pb.PostNotice_Cause{Why: why, Comment: comment})
-	}
-	sumUp(row)
+	add(row, cause)
 	switch {
-	case isPersonal(row) && ringing(tx, row) >= maxRings:
+	case isPersonal(row) && ringing(tx, row, why) >= maxRings:
 	case !pending || why != old.Why && outranks(why, old):
 		row.RingsAt = row.At
+	case isDuty(row) && old.Unread && tx.Now().Sub(time.UnixMilli(old.RingsAt)).Abs() < dutyPace:
 	case row.Date != 0:
 		row.RingsAt = nextRing(tx.Now(), old.RingsAt, datePace)
 	default:
@@ -104,41 +105,16 @@ func nextRing(now time.Time, ringsAt int64, pace time.Duration) int64 {
 	return ringsAt + pace.Milliseconds()
 }
 
-// ringing counts the other posts of a place that have rung lately, and at which the person has not looked.
-func ringing(tx *entity.Tx, beside *pb.PostNotice) (n int) {
+// ringing counts the other posts of a place that have rung lately, and at which the person has not looked. Comments may have been
+// muted, so they do not count against a mention.
+func ringing(tx *entity.Tx, beside *pb.PostNotice, why pb.PostNotice_Why) (n int) {
 	for _, row := range user.PostNotices.Scan(tx, pb.PostNoticeByConversation(beside.ConversationId)) {
-		if isPersonal(row) && row.Seq != beside.Seq && (row.Unread || row.Withdrawn) && tx.Now().Sub(time.UnixMilli(row.RingsAt)).Abs() < pace {
+		counts := isPersonal(row) && (row.Why == pb.PostNotice_MENTIONED || why != pb.PostNotice_MENTIONED)
+		if counts && row.Seq != beside.Seq && (row.Unread || row.Withdrawn) && tx.Now().Sub(time.UnixMilli(row.RingsAt)).Abs() < pace {
 			n++
 		}
 	}
 	return n
-}
-
-// without returns a notice without the cause that a comment has given it, or the post or tribe itself. It returns nil if there is none.
-func without(old *pb.PostNotice, comment uint64) *pb.PostNotice {
-	row := old.CloneVT()
-	i := slices.IndexFunc(row.GetCauses(), func(c *pb.PostNotice_Cause) bool {
-		return c.Comment == comment && (row.Seq == 0 || c.Why <= pb.PostNotice_MENTIONED)
-	})
-	if i < 0 {
-		return nil
-	}
-	if row.Causes = slices.Delete(row.Causes, i, i+1); len(row.Causes) > 0 {
-		sumUp(row)
-	} else {
-		row.Withdrawn, row.Unread, row.Comment = true, false, 0
-	}
-	return row
-}
-
-// sumUp lets a notice say its weightiest cause: a mention says more than a comment.
-func sumUp(row *pb.PostNotice) {
-	row.Why = pb.PostNotice_WHY_UNSPECIFIED
-	for _, c := range row.Causes {
-		if c.Why > row.Why {
-			row.Why, row.Comment = c.Why, c.Comment
-		}
-	}
 }
 
 // makeRoom keeps the notices that have rung lately, or a flood would make ringing forget them.

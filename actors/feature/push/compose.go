@@ -130,7 +130,7 @@ func choose(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) *pb.Pu
 		return &pb.PushPeekResponse_Message{Phrase: reminder}
 	}
 	if n.Post != 0 {
-		if phrase := activityPhrase(v, row); phrase != "" && (!isGone(n, seen) || outlasts(row)) {
+		if phrase := activityPhrase(v, row, n.OwedAt); phrase != "" && (!isGone(n, seen) || outlasts(row)) {
 			return &pb.PushPeekResponse_Message{Phrase: phrase}
 		}
 		return nil

@@ -27,22 +27,28 @@ func invited(tx *entity.Tx, _ *pb.InvitationReceived) error {
 }
 
 func uninvited(tx *entity.Tx, _ *pb.InvitationEnded) error {
-	if !isInvited(tx) {
+	if !user.Invitations.Any(tx, nil) {
 		reconsider(tx, isInvitation)
 	}
 	return nil
 }
 
-func isInvited(v entity.Viewer) bool {
-	return user.Invitations.Any(v, nil)
+// invitedSince reports whether an invitation is open that has come since a time. One that has ended while it waited does not ring.
+func invitedSince(v entity.Viewer, since int64) bool {
+	for _, row := range user.Invitations.Scan(v, nil) {
+		if row.At >= since {
+			return true
+		}
+	}
+	return false
 }
 
 // decideInvitation is decide for that notice. In a browser it stays, as one that was read does.
 func decideInvitation(v entity.Viewer, d device, n *pb.PushNotice) task {
 	switch {
-	case !isInvited(v):
+	case !user.Invitations.Any(v, nil):
 		return task{takeBack: (n.Shown != 0 || n.Tried) && d.token.Provider != pb.PushAddress_WEB_PUSH}
-	case n.After < n.Through && !silenced(v, 0) && len(user.Requirements(v)) == 0:
+	case n.After < n.Through && invitedSince(v, n.OwedAt) && !silenced(v, 0) && len(user.Requirements(v)) == 0:
 		return task{show: &pb.PushPeekResponse_Message{Phrase: invitation}}
 	}
 	return task{}

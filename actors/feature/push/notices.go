@@ -1,8 +1,6 @@
 package push
 
 import (
-	"slices"
-
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/user"
@@ -23,7 +21,7 @@ func activityChanged(tx *entity.Tx, changed *pb.ActivityChanged) error {
 		case row.GetWithdrawn() && old != nil:
 			old.NotBefore = 0
 			d.mark(tx, old, false)
-		case isNews(row, now) && row.RingsAt >= now && activityPhrase(tx, row) != "":
+		case row.GetAt() == now && row.RingsAt >= now && activityPhrase(tx, row, now) != "":
 			turn := max(uint64(now), old.GetThrough()+1)
 			n := d.with(tag, turn-1, turn)
 			if row.RingsAt == now {
@@ -40,27 +38,15 @@ func activityChanged(tx *entity.Tx, changed *pb.ActivityChanged) error {
 	return nil
 }
 
-// isNews reports whether a notice has just got the cause that it names. One that has only lost a cause is no news, and
-// neither is a mention behind which somebody has commented.
-func isNews(row *pb.PostNotice, now int64) bool {
-	causes := row.GetCauses()
-	return row.GetAt() == now && (row.Why > pb.PostNotice_MENTIONED || len(causes) > 0 && causes[len(causes)-1].Why == row.Why)
-}
-
-// personBlocked drops the rings that are still owed, of the kinds that a block stops. A notice names nobody, so any of them may be
-// from that person. The notices stay unread.
-func personBlocked(tx *entity.Tx, _ *pb.PersonBlocked) error {
-	change(tx, devices(tx), func(d device) (changed bool) {
-		for _, n := range slices.Clone(d.Notices) {
-			row := noticeOf(tx, n)
-			if row.GetUnread() && n.OwedAt != 0 && n.After < n.Through && (row.Why <= pb.PostNotice_MENTIONED || row.Why == pb.PostNotice_ASKED_TO_JOIN) {
-				d.finish(tx, n)
-				changed = true
-			}
+// newsSince returns the weightiest of the causes that a notice has got since a time, and still has. Only these ring: not
+// one that has rung before, and not one that was withdrawn while it waited.
+func newsSince(row *pb.PostNotice, since int64) (why pb.PostNotice_Why) {
+	for _, c := range row.GetCauses() {
+		if c.At >= since {
+			why = max(why, c.Why)
 		}
-		return changed
-	})
-	return nil
+	}
+	return why
 }
 
 // noticeOf returns the notice in the user's activity that a tag is for, or nil.
@@ -80,11 +66,12 @@ func outlasts(row *pb.PostNotice) bool {
 	return row.GetUnread() && (row.Why == pb.PostNotice_CALLED_OFF || row.Why == pb.PostNotice_DISSOLVED)
 }
 
-// activityPhrase says what has happened, or nothing if the user is not to be notified of it. All but comments and replies pass a mute,
+// activityPhrase says what has happened since a time, or nothing if the user is not to be notified of it. All but comments and replies pass a mute,
 // like mentions.
-func activityPhrase(v entity.Viewer, row *pb.PostNotice) string {
+func activityPhrase(v entity.Viewer, row *pb.PostNotice, since int64) string {
+	why := newsSince(row, since)
 	mentions, others := allows(v, row.GetConversationId(), pb.Conversation_THREAD)
-	if !row.GetUnread() || !mentions || !others && row.Why < pb.PostNotice_MENTIONED {
+	if !row.GetUnread() || !mentions || !others && why < pb.PostNotice_MENTIONED {
 		return ""
 	}
 	return map[pb.PostNotice_Why]string{
@@ -102,5 +89,5 @@ func activityPhrase(v entity.Viewer, row *pb.PostNotice) string {
 		pb.PostNotice_ASKED_TO_JOIN: "Somebody asks to join",
 		pb.PostNotice_REPORTED:      "A report waits for you",
 		pb.PostNotice_DISSOLVED:     "A tribe of yours was dissolved",
-	}[row.Why]
+	}[why]
 }

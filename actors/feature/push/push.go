@@ -51,7 +51,6 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 	entity.Command(settle),
 	entity.Command(remind),
 	entity.After(activityChanged),
-	entity.After(personBlocked),
 	entity.After(reminderDue),
 	entity.After(invited),
 	entity.After(uninvited),

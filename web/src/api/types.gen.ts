@@ -4218,6 +4218,10 @@ export type PostNoticeWhy =
 export interface PostNoticeCause {
   why?: PostNoticeWhy;
   comment?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  /** Of whoever has caused it, if a block withdraws it: enough to recognise them, too little to find them. */
+  mark?: number;
 }
 
 /**

@@ -1,0 +1,82 @@
+package notices
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// maxCauses bounds the causes that a notice remembers: it is withdrawn when these are gone.
+const maxCauses = 8
+
+// blockStops reports whether a block stops a kind of notice. Not so reports and pleas: their silence would tell who has made them.
+// And not so what people must know, whoever has caused it.
+func blockStops(why pb.PostNotice_Why) bool {
+	return why <= pb.PostNotice_MENTIONED || why == pb.PostNotice_RESCHEDULED || why == pb.PostNotice_ASKED_TO_JOIN
+}
+
+func newCause(tx *entity.Tx, req *pb.NotifyOfPostRequest) *pb.PostNotice_Cause {
+	cause := &pb.PostNotice_Cause{Why: req.Why, Comment: req.Comment, At: tx.Now().UnixMilli()}
+	if blockStops(req.Why) {
+		cause.Mark = markOf(tx, tx.Caller().User)
+	}
+	return cause
+}
+
+// markOf returns what stands for somebody in the user's notices; it is never 0. It has only 16 bits, and others for each user,
+// because it outlasts the erasure of that person. If two have the same, a block of one withdraws the notices of both.
+func markOf(tx *entity.Tx, person string) uint32 {
+	account, _ := user.Accounts.Get(tx)
+	return 1 + uint32(binary.BigEndian.Uint16(tx.Seal("cause of a notice", account.GetUserId(), person)))
+}
+
+// add gives a notice one more cause. Without room it takes the place of the oldest one of the same person, so that their flood
+// leaves those of others.
+func add(row *pb.PostNotice, cause *pb.PostNotice_Cause) {
+	row.Causes = slices.DeleteFunc(row.Causes, func(c *pb.PostNotice_Cause) bool {
+		return c.Why == cause.Why && c.Comment == cause.Comment && c.Mark == cause.Mark
+	})
+	if len(row.Causes) >= maxCauses {
+		oldest := max(0, slices.IndexFunc(row.Causes, func(c *pb.PostNotice_Cause) bool { return c.Mark == cause.Mark }))
+		row.Causes = slices.Delete(row.Causes, oldest, oldest+1)
+	}
+	row.Causes = append(row.Causes, cause)
+	sumUp(row)
+}
+
+// blocked withdraws what somebody has caused, and nothing else.
+func blocked(tx *entity.Tx, who *pb.PersonBlocked) error {
+	mark := markOf(tx, who.UserId)
+	for _, row := range user.PostNotices.Scan(tx, nil) {
+		withdraw(tx, row, func(c *pb.PostNotice_Cause) bool { return c.Mark == mark })
+	}
+	return nil
+}
+
+// withdraw takes some causes from a notice, which may be nil. With the last one the notice is withdrawn.
+func withdraw(tx *entity.Tx, old *pb.PostNotice, gone func(*pb.PostNotice_Cause) bool) {
+	if !slices.ContainsFunc(old.GetCauses(), gone) {
+		return
+	}
+	row := old.CloneVT()
+	if row.Causes = slices.DeleteFunc(row.Causes, gone); len(row.Causes) > 0 {
+		sumUp(row)
+	} else {
+		row.Withdrawn, row.Unread, row.Comment = true, false, 0
+	}
+	user.PostNotices.Put(tx, user.NoticeKey(row), row)
+	emit(tx, shown(row))
+}
+
+// sumUp lets a notice say its weightiest cause: a mention says more than a comment.
+func sumUp(row *pb.PostNotice) {
+	row.Why = pb.PostNotice_WHY_UNSPECIFIED
+	for _, c := range row.Causes {
+		if c.Why > row.Why {
+			row.Why, row.Comment = c.Why, c.Comment
+		}
+	}
+}
