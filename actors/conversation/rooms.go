@@ -76,7 +76,7 @@ func RequireVisitor(v entity.Viewer, user string) (*entity.Seating, error) {
 		return nil, err
 	case said.TooYoung:
 		return nil, entity.Errorf(entity.Denied, "until you are 18, you can enter only the rooms of your friends, contacts and guardian")
-	case standing.GetKind() == pb.RoomStanding_ADMIN && !said.Minor: // Nobody is asked before they are made an admin.
+	case standing.GetKind() == pb.RoomStanding_ADMIN && !said.Minor: // They have accepted that. A minor is spared it.
 		return moderating, nil
 	}
 	return &entity.Seating{Seats: Seats(v, room), Blocked: said.Blocked}, nil

@@ -27,6 +27,25 @@ func (s *server) setStanding(c entity.Caller, room uint64, user string, kind pb.
 	return refused
 }
 
+// acceptRole accepts to be an admin.
+func (s *server) acceptRole(c entity.Caller, room uint64) *entity.Error {
+	s.t.Helper()
+	_, refused := s.try(c, "Rooms.Answer", &pb.AnswerRoomOfferRequest{ConversationId: room, Accept: pb.RoomStanding_ADMIN})
+	return refused
+}
+
+// appoint offers somebody a role, which they accept.
+func (s *server) appoint(owner entity.Caller, room uint64, c entity.Caller, role pb.RoomStanding_Kind) {
+	s.t.Helper()
+	do[*pb.SetRoomStandingResponse](s, owner, "Rooms.SetStanding", &pb.SetRoomStandingRequest{ConversationId: room, UserId: c.User, Kind: role})
+	do[*pb.AnswerRoomOfferResponse](s, c, "Rooms.Answer", &pb.AnswerRoomOfferRequest{ConversationId: room, Accept: role})
+}
+
+func (s *server) ownRooms(c entity.Caller) []*pb.GetRoomResponse {
+	s.t.Helper()
+	return do[*pb.OwnRoomsResponse](s, c, "Rooms.Own", &pb.OwnRoomsRequest{}).Rooms
+}
+
 func (s *server) seating(c entity.Caller, room uint64) *entity.Seating {
 	policy, _ := entity.Profile("dev")
 	return s.reg.Position(s.Rows(), entity.Conversation(1, room), c, &policy, 1).Seating
@@ -130,15 +149,15 @@ func TestTheRoomOfAnErasedOwnerGoesToItsOldestAdmin(t *testing.T) {
 	owner, first, second, banned := s.signUp("olivia"), s.signUp("fiona"), s.signUp("simon"), s.signUp("boris")
 	room := s.openRoom(owner, "fiona", "simon")
 	do[*pb.SetRoomAttributeResponse](s, owner, "Rooms.SetAttribute", &pb.SetRoomAttributeRequest{ConversationId: room, Key: "topic", Value: "oolong"})
-	s.setStanding(owner, room, "fiona", pb.RoomStanding_ADMIN)
-	s.setStanding(owner, room, "simon", pb.RoomStanding_ADMIN)
+	s.appoint(owner, room, first, pb.RoomStanding_ADMIN)
+	s.appoint(owner, room, second, pb.RoomStanding_ADMIN)
 	s.setStanding(owner, room, "boris", pb.RoomStanding_BANNED)
 	for _, c := range []entity.Caller{banned, owner, second} {
 		if s.deleteAccount(c); s.rowsWith(c.User) > 0 {
 			t.Errorf("%d rows name %s, who was erased", s.rowsWith(c.User), c.User)
 		}
 	}
-	if own := do[*pb.OwnRoomsResponse](s, first, "Rooms.Own", &pb.OwnRoomsRequest{}).Rooms; len(own) != 1 || own[0].Standing != pb.RoomStanding_OWNER {
+	if own := s.ownRooms(first); len(own) != 1 || own[0].Standing != pb.RoomStanding_OWNER {
 		t.Errorf("the rooms of the first admin = %v, want one as its owner", own)
 	}
 	if s.deleteAccount(first); s.rowsWith("lobby")+s.rowsWith("oolong")+s.rowsWith("fiona") > 0 {

@@ -35,7 +35,7 @@ func TestAnAdminOfARoomHearsAllAndIsNotAboveTheOwnersBlock(t *testing.T) {
 	s := newServer(t)
 	ann, bob, eve := s.signUp("ann"), s.signUp("bob"), s.signUp("eve")
 	room := s.openRoom(ann, "bob", "eve")
-	s.setStanding(ann, room, "bob", pb.RoomStanding_ADMIN)
+	s.appoint(ann, room, bob, pb.RoomStanding_ADMIN)
 	if s.block(bob, eve); len(s.seating(bob, room).Blocked) > 0 {
 		t.Error("an admin does not hear somebody whom they must moderate")
 	}

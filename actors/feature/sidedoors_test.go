@@ -21,14 +21,11 @@ func TestDeletingACommentDoesNotBringBackARingThatABlockHasDropped(t *testing.T)
 	p.want("an hour after the block", takenBack)
 }
 
-// Nobody is asked before they are made an admin.
 func TestAMinorWhoIsAnAdminEntersOnlyTheRoomOfSomebodyClose(t *testing.T) {
 	s := newServer(t)
 	eve, mia := s.signUp("eve"), s.signUp("mia")
 	room := s.openRoom(eve, "mia")
-	if err := s.setStanding(eve, room, "mia", pb.RoomStanding_ADMIN); err != nil {
-		t.Fatal(err)
-	}
+	s.appoint(eve, room, mia, pb.RoomStanding_ADMIN)
 	if s.turnsOutAMinor(mia); s.seating(mia, room) != nil {
 		t.Error("a minor may enter the room of a stranger")
 	}
@@ -41,16 +38,12 @@ func TestAMinorWhoIsAnAdminEntersOnlyTheRoomOfSomebodyClose(t *testing.T) {
 	}
 }
 
-// Nor before they are made the owner.
 func TestTheRoomOfAMinorIsOnlyForThoseWhoMayWriteToThem(t *testing.T) {
 	s := newServer(t)
 	eve, mia := s.signUp("eve"), s.signUp("mia")
 	room := s.openRoom(eve, "mia")
-	for _, kind := range []pb.RoomStanding_Kind{pb.RoomStanding_ADMIN, pb.RoomStanding_OWNER} {
-		if err := s.setStanding(eve, room, "mia", kind); err != nil {
-			t.Fatal(err)
-		}
-	}
+	s.appoint(eve, room, mia, pb.RoomStanding_ADMIN)
+	s.appoint(eve, room, mia, pb.RoomStanding_OWNER)
 	if s.turnsOutAMinor(mia); s.seating(eve, room) != nil || s.seating(mia, room) == nil {
 		t.Error("a stranger may enter the room of a minor, or the minor may not")
 	}
@@ -91,8 +84,8 @@ func TestAMinorWhoIsAnAdminDoesNotHearWhomTheyHaveBlocked(t *testing.T) {
 	do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "ann", FirstName: "Ann"})
 	room := s.openRoom(ann, "mia", "eve")
 	s.block(mia, eve)
-	if err := s.setStanding(ann, room, "mia", pb.RoomStanding_ADMIN); err != nil || len(s.seating(mia, room).Blocked) != 1 {
-		t.Errorf("%v, and the seat %v; want one that leaves eve out", err, s.seating(mia, room))
+	if s.appoint(ann, room, mia, pb.RoomStanding_ADMIN); len(s.seating(mia, room).Blocked) != 1 {
+		t.Errorf("the seat is %v, want one that leaves eve out", s.seating(mia, room))
 	}
 }
 
@@ -104,5 +97,44 @@ func TestABlockedModeratorDoesNotRewriteAComment(t *testing.T) {
 	d.block(author, ex)
 	if _, err := d.try(ex, "Messages.Edit", &pb.EditRequest{ConversationId: thread, Seq: seq, Content: say("lies")}); err == nil {
 		t.Error("they have rewritten it")
+	}
+}
+
+func TestNobodyRunsARoomWithoutAcceptingIt(t *testing.T) {
+	s := newServer(t)
+	eve, ann, ex := s.signUp("eve"), s.signUp("ann"), s.signUp("ex")
+	room := s.openRoom(eve, "ann", "ex")
+	s.block(ann, ex)
+	s.setStanding(eve, room, "ann", pb.RoomStanding_ADMIN)
+	if len(s.ownRooms(ann)) > 0 || len(s.seating(ann, room).Blocked) == 0 {
+		t.Fatal("she has the room in her list, or hears whom she has blocked, before she has answered")
+	}
+	s.setStanding(eve, room, "ann", pb.RoomStanding_KIND_UNSPECIFIED)
+	if s.acceptRole(ann, room) == nil {
+		t.Error("she accepts an offer that was taken back")
+	}
+	s.appoint(eve, room, ann, pb.RoomStanding_ADMIN)
+	s.setStanding(eve, room, "ex", pb.RoomStanding_ADMIN)
+	s.appoint(eve, room, ann, pb.RoomStanding_OWNER)
+	if s.acceptRole(ex, room) == nil {
+		t.Error("the offer of a former owner still holds")
+	}
+}
+
+func TestABlockBetweenTheOwnerAndAnAdminEndsTheRole(t *testing.T) {
+	for _, byOwner := range []bool{true, false} {
+		s := newServer(t)
+		ann, bob := s.signUp("ann"), s.signUp("bob")
+		room := s.openRoom(ann, "bob")
+		s.appoint(ann, room, bob, pb.RoomStanding_ADMIN)
+		if byOwner {
+			s.block(ann, bob)
+		} else {
+			s.block(bob, ann)
+		}
+		all := do[*pb.RoomStandingsResponse](s, ann, "Rooms.Standings", &pb.RoomStandingsRequest{ConversationId: room}).People
+		if len(all) != 1 || len(s.ownRooms(bob)) > 0 {
+			t.Errorf("by the owner: %v; the standings are %v, and he runs %v", byOwner, all, s.ownRooms(bob))
+		}
 	}
 }

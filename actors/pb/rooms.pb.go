@@ -126,7 +126,7 @@ func (x RoomStanding_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RoomStanding_Kind.Descriptor instead.
 func (RoomStanding_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{35, 0}
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{39, 0}
 }
 
 // RoomInfo has what everybody in a room knows about it.
@@ -369,6 +369,7 @@ type GetRoomResponse struct {
 	People        uint32                 `protobuf:"varint,2,opt,name=people,proto3" json:"people,omitempty"`                                    // How many are there now.
 	Standing      RoomStanding_Kind      `protobuf:"varint,3,opt,name=standing,proto3,enum=kith.v1.RoomStanding_Kind" json:"standing,omitempty"` // Of the caller.
 	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`                                      // When the caller may speak again, in Unix milliseconds; 0: no time is set.
+	Offered       RoomStanding_Kind      `protobuf:"varint,5,opt,name=offered,proto3,enum=kith.v1.RoomStanding_Kind" json:"offered,omitempty"`   // The role that the caller can accept.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -429,6 +430,13 @@ func (x *GetRoomResponse) GetUntil() int64 {
 		return x.Until
 	}
 	return 0
+}
+
+func (x *GetRoomResponse) GetOffered() RoomStanding_Kind {
+	if x != nil {
+		return x.Offered
+	}
+	return RoomStanding_KIND_UNSPECIFIED
 }
 
 // ChangeRoomRequest changes only the fields that are set.
@@ -1072,6 +1080,102 @@ func (*SetRoomStandingResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{16}
 }
 
+type AnswerRoomOfferRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Accept         RoomStanding_Kind      `protobuf:"varint,3,opt,name=accept,proto3,enum=kith.v1.RoomStanding_Kind" json:"accept,omitempty"` // The role that was offered; KIND_UNSPECIFIED: they decline.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *AnswerRoomOfferRequest) Reset() {
+	*x = AnswerRoomOfferRequest{}
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AnswerRoomOfferRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AnswerRoomOfferRequest) ProtoMessage() {}
+
+func (x *AnswerRoomOfferRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AnswerRoomOfferRequest.ProtoReflect.Descriptor instead.
+func (*AnswerRoomOfferRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *AnswerRoomOfferRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *AnswerRoomOfferRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *AnswerRoomOfferRequest) GetAccept() RoomStanding_Kind {
+	if x != nil {
+		return x.Accept
+	}
+	return RoomStanding_KIND_UNSPECIFIED
+}
+
+type AnswerRoomOfferResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AnswerRoomOfferResponse) Reset() {
+	*x = AnswerRoomOfferResponse{}
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AnswerRoomOfferResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AnswerRoomOfferResponse) ProtoMessage() {}
+
+func (x *AnswerRoomOfferResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AnswerRoomOfferResponse.ProtoReflect.Descriptor instead.
+func (*AnswerRoomOfferResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{18}
+}
+
 type RoomStandingsRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -1083,7 +1187,7 @@ type RoomStandingsRequest struct {
 
 func (x *RoomStandingsRequest) Reset() {
 	*x = RoomStandingsRequest{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[17]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1095,7 +1199,7 @@ func (x *RoomStandingsRequest) String() string {
 func (*RoomStandingsRequest) ProtoMessage() {}
 
 func (x *RoomStandingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[17]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1108,7 +1212,7 @@ func (x *RoomStandingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomStandingsRequest.ProtoReflect.Descriptor instead.
 func (*RoomStandingsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RoomStandingsRequest) GetConversationId() uint64 {
@@ -1142,7 +1246,7 @@ type RoomStandingsResponse struct {
 
 func (x *RoomStandingsResponse) Reset() {
 	*x = RoomStandingsResponse{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[18]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1154,7 +1258,7 @@ func (x *RoomStandingsResponse) String() string {
 func (*RoomStandingsResponse) ProtoMessage() {}
 
 func (x *RoomStandingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[18]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1167,7 +1271,7 @@ func (x *RoomStandingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomStandingsResponse.ProtoReflect.Descriptor instead.
 func (*RoomStandingsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RoomStandingsResponse) GetPeople() []*RoomStanding {
@@ -1196,7 +1300,7 @@ type SetRoomAttributeRequest struct {
 
 func (x *SetRoomAttributeRequest) Reset() {
 	*x = SetRoomAttributeRequest{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[19]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1208,7 +1312,7 @@ func (x *SetRoomAttributeRequest) String() string {
 func (*SetRoomAttributeRequest) ProtoMessage() {}
 
 func (x *SetRoomAttributeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[19]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1221,7 +1325,7 @@ func (x *SetRoomAttributeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoomAttributeRequest.ProtoReflect.Descriptor instead.
 func (*SetRoomAttributeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SetRoomAttributeRequest) GetConversationId() uint64 {
@@ -1260,7 +1364,7 @@ type SetRoomAttributeResponse struct {
 
 func (x *SetRoomAttributeResponse) Reset() {
 	*x = SetRoomAttributeResponse{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[20]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1272,7 +1376,7 @@ func (x *SetRoomAttributeResponse) String() string {
 func (*SetRoomAttributeResponse) ProtoMessage() {}
 
 func (x *SetRoomAttributeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[20]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1285,7 +1389,7 @@ func (x *SetRoomAttributeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoomAttributeResponse.ProtoReflect.Descriptor instead.
 func (*SetRoomAttributeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{22}
 }
 
 type RoomAttributesRequest struct {
@@ -1298,7 +1402,7 @@ type RoomAttributesRequest struct {
 
 func (x *RoomAttributesRequest) Reset() {
 	*x = RoomAttributesRequest{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[21]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1310,7 +1414,7 @@ func (x *RoomAttributesRequest) String() string {
 func (*RoomAttributesRequest) ProtoMessage() {}
 
 func (x *RoomAttributesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[21]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1323,7 +1427,7 @@ func (x *RoomAttributesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomAttributesRequest.ProtoReflect.Descriptor instead.
 func (*RoomAttributesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RoomAttributesRequest) GetConversationId() uint64 {
@@ -1350,7 +1454,7 @@ type RoomAttributesResponse struct {
 
 func (x *RoomAttributesResponse) Reset() {
 	*x = RoomAttributesResponse{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[22]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1362,7 +1466,7 @@ func (x *RoomAttributesResponse) String() string {
 func (*RoomAttributesResponse) ProtoMessage() {}
 
 func (x *RoomAttributesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[22]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1375,7 +1479,7 @@ func (x *RoomAttributesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomAttributesResponse.ProtoReflect.Descriptor instead.
 func (*RoomAttributesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RoomAttributesResponse) GetAttributes() []*RoomAttribute {
@@ -1402,7 +1506,7 @@ type RoomVisitorRequest struct {
 
 func (x *RoomVisitorRequest) Reset() {
 	*x = RoomVisitorRequest{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[23]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1414,7 +1518,7 @@ func (x *RoomVisitorRequest) String() string {
 func (*RoomVisitorRequest) ProtoMessage() {}
 
 func (x *RoomVisitorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[23]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1427,7 +1531,7 @@ func (x *RoomVisitorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomVisitorRequest.ProtoReflect.Descriptor instead.
 func (*RoomVisitorRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RoomVisitorRequest) GetUserId() string {
@@ -1455,7 +1559,7 @@ type RoomVisitorResponse struct {
 
 func (x *RoomVisitorResponse) Reset() {
 	*x = RoomVisitorResponse{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[24]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1467,7 +1571,7 @@ func (x *RoomVisitorResponse) String() string {
 func (*RoomVisitorResponse) ProtoMessage() {}
 
 func (x *RoomVisitorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[24]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1480,7 +1584,7 @@ func (x *RoomVisitorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomVisitorResponse.ProtoReflect.Descriptor instead.
 func (*RoomVisitorResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RoomVisitorResponse) GetTooYoung() bool {
@@ -1514,7 +1618,7 @@ type ShowsInRoomRequest struct {
 
 func (x *ShowsInRoomRequest) Reset() {
 	*x = ShowsInRoomRequest{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[25]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1526,7 +1630,7 @@ func (x *ShowsInRoomRequest) String() string {
 func (*ShowsInRoomRequest) ProtoMessage() {}
 
 func (x *ShowsInRoomRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[25]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1539,7 +1643,7 @@ func (x *ShowsInRoomRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowsInRoomRequest.ProtoReflect.Descriptor instead.
 func (*ShowsInRoomRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ShowsInRoomRequest) GetUserId() string {
@@ -1565,7 +1669,7 @@ type ShowsInRoomResponse struct {
 
 func (x *ShowsInRoomResponse) Reset() {
 	*x = ShowsInRoomResponse{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[26]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1577,7 +1681,7 @@ func (x *ShowsInRoomResponse) String() string {
 func (*ShowsInRoomResponse) ProtoMessage() {}
 
 func (x *ShowsInRoomResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[26]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1590,7 +1694,7 @@ func (x *ShowsInRoomResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowsInRoomResponse.ProtoReflect.Descriptor instead.
 func (*ShowsInRoomResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ShowsInRoomResponse) GetYes() bool {
@@ -1598,6 +1702,86 @@ func (x *ShowsInRoomResponse) GetYes() bool {
 		return x.Yes
 	}
 	return false
+}
+
+type PartInRoomRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PartInRoomRequest) Reset() {
+	*x = PartInRoomRequest{}
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PartInRoomRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PartInRoomRequest) ProtoMessage() {}
+
+func (x *PartInRoomRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PartInRoomRequest.ProtoReflect.Descriptor instead.
+func (*PartInRoomRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *PartInRoomRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+type PartInRoomResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PartInRoomResponse) Reset() {
+	*x = PartInRoomResponse{}
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PartInRoomResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PartInRoomResponse) ProtoMessage() {}
+
+func (x *PartInRoomResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PartInRoomResponse.ProtoReflect.Descriptor instead.
+func (*PartInRoomResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{30}
 }
 
 type NoteRoomRequest struct {
@@ -1611,7 +1795,7 @@ type NoteRoomRequest struct {
 
 func (x *NoteRoomRequest) Reset() {
 	*x = NoteRoomRequest{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[27]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1623,7 +1807,7 @@ func (x *NoteRoomRequest) String() string {
 func (*NoteRoomRequest) ProtoMessage() {}
 
 func (x *NoteRoomRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[27]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1636,7 +1820,7 @@ func (x *NoteRoomRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteRoomRequest.ProtoReflect.Descriptor instead.
 func (*NoteRoomRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *NoteRoomRequest) GetUserId() string {
@@ -1668,7 +1852,7 @@ type NoteRoomResponse struct {
 
 func (x *NoteRoomResponse) Reset() {
 	*x = NoteRoomResponse{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[28]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1680,7 +1864,7 @@ func (x *NoteRoomResponse) String() string {
 func (*NoteRoomResponse) ProtoMessage() {}
 
 func (x *NoteRoomResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[28]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1693,7 +1877,7 @@ func (x *NoteRoomResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteRoomResponse.ProtoReflect.Descriptor instead.
 func (*NoteRoomResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{32}
 }
 
 // RoomSaid is a message in a room. Nobody can get it later.
@@ -1709,7 +1893,7 @@ type RoomSaid struct {
 
 func (x *RoomSaid) Reset() {
 	*x = RoomSaid{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[29]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1721,7 +1905,7 @@ func (x *RoomSaid) String() string {
 func (*RoomSaid) ProtoMessage() {}
 
 func (x *RoomSaid) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[29]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1734,7 +1918,7 @@ func (x *RoomSaid) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomSaid.ProtoReflect.Descriptor instead.
 func (*RoomSaid) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RoomSaid) GetUserId() string {
@@ -1777,7 +1961,7 @@ type RoomCrowd struct {
 
 func (x *RoomCrowd) Reset() {
 	*x = RoomCrowd{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[30]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1789,7 +1973,7 @@ func (x *RoomCrowd) String() string {
 func (*RoomCrowd) ProtoMessage() {}
 
 func (x *RoomCrowd) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[30]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1802,7 +1986,7 @@ func (x *RoomCrowd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomCrowd.ProtoReflect.Descriptor instead.
 func (*RoomCrowd) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RoomCrowd) GetPeople() uint32 {
@@ -1836,7 +2020,7 @@ type RoomChanged struct {
 
 func (x *RoomChanged) Reset() {
 	*x = RoomChanged{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[31]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1848,7 +2032,7 @@ func (x *RoomChanged) String() string {
 func (*RoomChanged) ProtoMessage() {}
 
 func (x *RoomChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[31]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1861,7 +2045,7 @@ func (x *RoomChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomChanged.ProtoReflect.Descriptor instead.
 func (*RoomChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RoomChanged) GetRoom() *RoomInfo {
@@ -1882,7 +2066,7 @@ type RoomAttributeSet struct {
 
 func (x *RoomAttributeSet) Reset() {
 	*x = RoomAttributeSet{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[32]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1894,7 +2078,7 @@ func (x *RoomAttributeSet) String() string {
 func (*RoomAttributeSet) ProtoMessage() {}
 
 func (x *RoomAttributeSet) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[32]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1907,7 +2091,7 @@ func (x *RoomAttributeSet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomAttributeSet.ProtoReflect.Descriptor instead.
 func (*RoomAttributeSet) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RoomAttributeSet) GetKey() string {
@@ -1929,13 +2113,14 @@ type RoomStandingChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          RoomStanding_Kind      `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.RoomStanding_Kind" json:"kind,omitempty"`
 	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // As in RoomStanding.
+	Offered       RoomStanding_Kind      `protobuf:"varint,3,opt,name=offered,proto3,enum=kith.v1.RoomStanding_Kind" json:"offered,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RoomStandingChanged) Reset() {
 	*x = RoomStandingChanged{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[33]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1947,7 +2132,7 @@ func (x *RoomStandingChanged) String() string {
 func (*RoomStandingChanged) ProtoMessage() {}
 
 func (x *RoomStandingChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[33]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1960,7 +2145,7 @@ func (x *RoomStandingChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomStandingChanged.ProtoReflect.Descriptor instead.
 func (*RoomStandingChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RoomStandingChanged) GetKind() RoomStanding_Kind {
@@ -1977,6 +2162,13 @@ func (x *RoomStandingChanged) GetUntil() int64 {
 	return 0
 }
 
+func (x *RoomStandingChanged) GetOffered() RoomStanding_Kind {
+	if x != nil {
+		return x.Offered
+	}
+	return RoomStanding_KIND_UNSPECIFIED
+}
+
 // A Room has what a room needs besides its Conversation. A room that was dissolved has none.
 type Room struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1988,7 +2180,7 @@ type Room struct {
 
 func (x *Room) Reset() {
 	*x = Room{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[34]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2000,7 +2192,7 @@ func (x *Room) String() string {
 func (*Room) ProtoMessage() {}
 
 func (x *Room) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[34]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2013,7 +2205,7 @@ func (x *Room) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Room.ProtoReflect.Descriptor instead.
 func (*Room) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Room) GetOwnerId() string {
@@ -2035,15 +2227,16 @@ type RoomStanding struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Kind          RoomStanding_Kind      `protobuf:"varint,2,opt,name=kind,proto3,enum=kith.v1.RoomStanding_Kind" json:"kind,omitempty"`
-	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"` // Only with MUTED: when it ends, in Unix milliseconds; 0: when it is lifted.
-	Since         int64                  `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"` // Unix milliseconds.
+	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`                                    // Only with MUTED: when it ends, in Unix milliseconds; 0: when it is lifted.
+	Since         int64                  `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"`                                    // Unix milliseconds.
+	Offered       RoomStanding_Kind      `protobuf:"varint,5,opt,name=offered,proto3,enum=kith.v1.RoomStanding_Kind" json:"offered,omitempty"` // ADMIN or OWNER: they were asked to be that, and have not answered.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RoomStanding) Reset() {
 	*x = RoomStanding{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[35]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2055,7 +2248,7 @@ func (x *RoomStanding) String() string {
 func (*RoomStanding) ProtoMessage() {}
 
 func (x *RoomStanding) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[35]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2068,7 +2261,7 @@ func (x *RoomStanding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomStanding.ProtoReflect.Descriptor instead.
 func (*RoomStanding) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RoomStanding) GetUserId() string {
@@ -2099,6 +2292,13 @@ func (x *RoomStanding) GetSince() int64 {
 	return 0
 }
 
+func (x *RoomStanding) GetOffered() RoomStanding_Kind {
+	if x != nil {
+		return x.Offered
+	}
+	return RoomStanding_KIND_UNSPECIFIED
+}
+
 // A RoomAttribute is a value that an app keeps with a room.
 type RoomAttribute struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2110,7 +2310,7 @@ type RoomAttribute struct {
 
 func (x *RoomAttribute) Reset() {
 	*x = RoomAttribute{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[36]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2122,7 +2322,7 @@ func (x *RoomAttribute) String() string {
 func (*RoomAttribute) ProtoMessage() {}
 
 func (x *RoomAttribute) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[36]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2135,7 +2335,7 @@ func (x *RoomAttribute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomAttribute.ProtoReflect.Descriptor instead.
 func (*RoomAttribute) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RoomAttribute) GetKey() string {
@@ -2162,7 +2362,7 @@ type OwnRoom struct {
 
 func (x *OwnRoom) Reset() {
 	*x = OwnRoom{}
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[37]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2174,7 +2374,7 @@ func (x *OwnRoom) String() string {
 func (*OwnRoom) ProtoMessage() {}
 
 func (x *OwnRoom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[37]
+	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2187,7 +2387,7 @@ func (x *OwnRoom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnRoom.ProtoReflect.Descriptor instead.
 func (*OwnRoom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *OwnRoom) GetRole() Role {
@@ -2217,12 +2417,13 @@ const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\x12CreateRoomResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"9\n" +
 	"\x0eGetRoomRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x9e\x01\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\xd4\x01\n" +
 	"\x0fGetRoomResponse\x12%\n" +
 	"\x04room\x18\x01 \x01(\v2\x11.kith.v1.RoomInfoR\x04room\x12\x16\n" +
 	"\x06people\x18\x02 \x01(\rR\x06people\x126\n" +
 	"\bstanding\x18\x03 \x01(\x0e2\x1a.kith.v1.RoomStanding.KindR\bstanding\x12\x14\n" +
-	"\x05until\x18\x04 \x01(\x03R\x05until\"\x8c\x02\n" +
+	"\x05until\x18\x04 \x01(\x03R\x05until\x124\n" +
+	"\aoffered\x18\x05 \x01(\x0e2\x1a.kith.v1.RoomStanding.KindR\aoffered\"\x8c\x02\n" +
 	"\x11ChangeRoomRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -2273,7 +2474,13 @@ const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12.\n" +
 	"\x04kind\x18\x04 \x01(\x0e2\x1a.kith.v1.RoomStanding.KindR\x04kind\x12\x18\n" +
 	"\aseconds\x18\x05 \x01(\rR\aseconds\"\x19\n" +
-	"\x17SetRoomStandingResponse\"m\n" +
+	"\x17SetRoomStandingResponse\"\x94\x01\n" +
+	"\x16AnswerRoomOfferRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x122\n" +
+	"\x06accept\x18\x03 \x01(\x0e2\x1a.kith.v1.RoomStanding.KindR\x06accept\"\x19\n" +
+	"\x17AnswerRoomOfferResponse\"m\n" +
 	"\x14RoomStandingsRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
@@ -2307,7 +2514,10 @@ const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"'\n" +
 	"\x13ShowsInRoomResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\"v\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\",\n" +
+	"\x11PartInRoomRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"\x14\n" +
+	"\x12PartInRoomResponse\"v\n" +
 	"\x0fNoteRoomRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12!\n" +
@@ -2326,18 +2536,20 @@ const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\x04room\x18\x01 \x01(\v2\x11.kith.v1.RoomInfoR\x04room:\v\x92\xb5\x18\a\b\x92\x05\x10\x03\x18\x01\"G\n" +
 	"\x10RoomAttributeSet\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\v\x92\xb5\x18\a\b\x93\x05\x10\x03\x18\x01\"h\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\v\x92\xb5\x18\a\b\x93\x05\x10\x03\x18\x01\"\x9e\x01\n" +
 	"\x13RoomStandingChanged\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.kith.v1.RoomStanding.KindR\x04kind\x12\x14\n" +
-	"\x05until\x18\x02 \x01(\x03R\x05until:\v\x92\xb5\x18\a\b\x94\x05\x10\x03\x18\x01\"p\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until\x124\n" +
+	"\aoffered\x18\x03 \x01(\x0e2\x1a.kith.v1.RoomStanding.KindR\aoffered:\v\x92\xb5\x18\a\b\x94\x05\x10\x03\x18\x01\"p\n" +
 	"\x04Room\x12\x19\n" +
 	"\bowner_id\x18\x01 \x01(\tR\aownerId\x12\x14\n" +
-	"\x05seats\x18\x02 \x01(\rR\x05seats:7\x9a\xb5\x183\b\x90\x03\x1a\x1eto decide who may enter a room0\x01@\x01X\x01j\bowner_id\"\xa6\x02\n" +
+	"\x05seats\x18\x02 \x01(\rR\x05seats:7\x9a\xb5\x183\b\x90\x03\x1a\x1eto decide who may enter a room0\x01@\x01X\x01j\bowner_id\"\xdc\x02\n" +
 	"\fRoomStanding\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12.\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x1a.kith.v1.RoomStanding.KindR\x04kind\x12\x14\n" +
 	"\x05until\x18\x03 \x01(\x03R\x05until\x12\x14\n" +
-	"\x05since\x18\x04 \x01(\x03R\x05since\"V\n" +
+	"\x05since\x18\x04 \x01(\x03R\x05since\x124\n" +
+	"\aoffered\x18\x05 \x01(\x0e2\x1a.kith.v1.RoomStanding.KindR\aoffered\"V\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +
@@ -2350,8 +2562,7 @@ const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:?\x9a\xb5\x18;\b\x92\x03\x1a(to keep what an app needs to show a room0\x03@\x01J\x01\bR\x03keyX\x01\"k\n" +
 	"\aOwnRoom\x12!\n" +
-	"\x04role\x18\x01 \x01(\x0e2\r.kith.v1.RoleR\x04role:=\x9a\xb5\x189\b\x93\x03\x1a$to list the rooms that a person runs*\x05rooms0\x01@\x01J\x01\x04X\x012\xbb\n" +
-	"\n" +
+	"\x04role\x18\x01 \x01(\x0e2\r.kith.v1.RoleR\x04role:=\x9a\xb5\x189\b\x93\x03\x1a$to list the rooms that a person runs*\x05rooms0\x01@\x01J\x01\x04X\x012\xf4\v\n" +
 	"\x05Rooms\x12M\n" +
 	"\x06Create\x12\x1a.kith.v1.CreateRoomRequest\x1a\x1b.kith.v1.CreateRoomResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02\x18\x01@\x01\x12X\n" +
@@ -2361,13 +2572,15 @@ const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\x03Own\x12\x18.kith.v1.OwnRoomsRequest\x1a\x19.kith.v1.OwnRoomsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12R\n" +
 	"\x03Say\x12\x13.kith.v1.SayRequest\x1a\x14.kith.v1.SayResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x04\x88\x01\x01\x12a\n" +
 	"\x06People\x12\x1a.kith.v1.RoomPeopleRequest\x1a\x1b.kith.v1.RoomPeopleResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12o\n" +
-	"\vSetStanding\x12\x1f.kith.v1.SetRoomStandingRequest\x1a .kith.v1.SetRoomStandingResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12j\n" +
+	"\vSetStanding\x12\x1f.kith.v1.SetRoomStandingRequest\x1a .kith.v1.SetRoomStandingResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12h\n" +
+	"\x06Answer\x12\x1f.kith.v1.AnswerRoomOfferRequest\x1a .kith.v1.AnswerRoomOfferResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12j\n" +
 	"\tStandings\x12\x1d.kith.v1.RoomStandingsRequest\x1a\x1e.kith.v1.RoomStandingsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12p\n" +
 	"\fSetAttribute\x12 .kith.v1.SetRoomAttributeRequest\x1a!.kith.v1.SetRoomAttributeResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x12m\n" +
 	"\n" +
 	"Attributes\x12\x1e.kith.v1.RoomAttributesRequest\x1a\x1f.kith.v1.RoomAttributesResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12\\\n" +
 	"\aVisitor\x12\x1b.kith.v1.RoomVisitorRequest\x1a\x1c.kith.v1.RoomVisitorResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12Z\n" +
-	"\x05Shows\x12\x1b.kith.v1.ShowsInRoomRequest\x1a\x1c.kith.v1.ShowsInRoomResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12I\n" +
+	"\x05Shows\x12\x1b.kith.v1.ShowsInRoomRequest\x1a\x1c.kith.v1.ShowsInRoomResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12M\n" +
+	"\x04Part\x12\x1a.kith.v1.PartInRoomRequest\x1a\x1b.kith.v1.PartInRoomResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12I\n" +
 	"\x04Note\x12\x18.kith.v1.NoteRoomRequest\x1a\x19.kith.v1.NoteRoomResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -2383,7 +2596,7 @@ func file_actors_feature_rooms_rooms_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_rooms_rooms_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_rooms_rooms_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
+var file_actors_feature_rooms_rooms_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_actors_feature_rooms_rooms_proto_goTypes = []any{
 	(SayRequest_Priority)(0),         // 0: kith.v1.SayRequest.Priority
 	(RoomStanding_Kind)(0),           // 1: kith.v1.RoomStanding.Kind
@@ -2404,81 +2617,93 @@ var file_actors_feature_rooms_rooms_proto_goTypes = []any{
 	(*RoomPeopleResponse)(nil),       // 16: kith.v1.RoomPeopleResponse
 	(*SetRoomStandingRequest)(nil),   // 17: kith.v1.SetRoomStandingRequest
 	(*SetRoomStandingResponse)(nil),  // 18: kith.v1.SetRoomStandingResponse
-	(*RoomStandingsRequest)(nil),     // 19: kith.v1.RoomStandingsRequest
-	(*RoomStandingsResponse)(nil),    // 20: kith.v1.RoomStandingsResponse
-	(*SetRoomAttributeRequest)(nil),  // 21: kith.v1.SetRoomAttributeRequest
-	(*SetRoomAttributeResponse)(nil), // 22: kith.v1.SetRoomAttributeResponse
-	(*RoomAttributesRequest)(nil),    // 23: kith.v1.RoomAttributesRequest
-	(*RoomAttributesResponse)(nil),   // 24: kith.v1.RoomAttributesResponse
-	(*RoomVisitorRequest)(nil),       // 25: kith.v1.RoomVisitorRequest
-	(*RoomVisitorResponse)(nil),      // 26: kith.v1.RoomVisitorResponse
-	(*ShowsInRoomRequest)(nil),       // 27: kith.v1.ShowsInRoomRequest
-	(*ShowsInRoomResponse)(nil),      // 28: kith.v1.ShowsInRoomResponse
-	(*NoteRoomRequest)(nil),          // 29: kith.v1.NoteRoomRequest
-	(*NoteRoomResponse)(nil),         // 30: kith.v1.NoteRoomResponse
-	(*RoomSaid)(nil),                 // 31: kith.v1.RoomSaid
-	(*RoomCrowd)(nil),                // 32: kith.v1.RoomCrowd
-	(*RoomChanged)(nil),              // 33: kith.v1.RoomChanged
-	(*RoomAttributeSet)(nil),         // 34: kith.v1.RoomAttributeSet
-	(*RoomStandingChanged)(nil),      // 35: kith.v1.RoomStandingChanged
-	(*Room)(nil),                     // 36: kith.v1.Room
-	(*RoomStanding)(nil),             // 37: kith.v1.RoomStanding
-	(*RoomAttribute)(nil),            // 38: kith.v1.RoomAttribute
-	(*OwnRoom)(nil),                  // 39: kith.v1.OwnRoom
-	(*Content)(nil),                  // 40: kith.v1.Content
-	(Role)(0),                        // 41: kith.v1.Role
+	(*AnswerRoomOfferRequest)(nil),   // 19: kith.v1.AnswerRoomOfferRequest
+	(*AnswerRoomOfferResponse)(nil),  // 20: kith.v1.AnswerRoomOfferResponse
+	(*RoomStandingsRequest)(nil),     // 21: kith.v1.RoomStandingsRequest
+	(*RoomStandingsResponse)(nil),    // 22: kith.v1.RoomStandingsResponse
+	(*SetRoomAttributeRequest)(nil),  // 23: kith.v1.SetRoomAttributeRequest
+	(*SetRoomAttributeResponse)(nil), // 24: kith.v1.SetRoomAttributeResponse
+	(*RoomAttributesRequest)(nil),    // 25: kith.v1.RoomAttributesRequest
+	(*RoomAttributesResponse)(nil),   // 26: kith.v1.RoomAttributesResponse
+	(*RoomVisitorRequest)(nil),       // 27: kith.v1.RoomVisitorRequest
+	(*RoomVisitorResponse)(nil),      // 28: kith.v1.RoomVisitorResponse
+	(*ShowsInRoomRequest)(nil),       // 29: kith.v1.ShowsInRoomRequest
+	(*ShowsInRoomResponse)(nil),      // 30: kith.v1.ShowsInRoomResponse
+	(*PartInRoomRequest)(nil),        // 31: kith.v1.PartInRoomRequest
+	(*PartInRoomResponse)(nil),       // 32: kith.v1.PartInRoomResponse
+	(*NoteRoomRequest)(nil),          // 33: kith.v1.NoteRoomRequest
+	(*NoteRoomResponse)(nil),         // 34: kith.v1.NoteRoomResponse
+	(*RoomSaid)(nil),                 // 35: kith.v1.RoomSaid
+	(*RoomCrowd)(nil),                // 36: kith.v1.RoomCrowd
+	(*RoomChanged)(nil),              // 37: kith.v1.RoomChanged
+	(*RoomAttributeSet)(nil),         // 38: kith.v1.RoomAttributeSet
+	(*RoomStandingChanged)(nil),      // 39: kith.v1.RoomStandingChanged
+	(*Room)(nil),                     // 40: kith.v1.Room
+	(*RoomStanding)(nil),             // 41: kith.v1.RoomStanding
+	(*RoomAttribute)(nil),            // 42: kith.v1.RoomAttribute
+	(*OwnRoom)(nil),                  // 43: kith.v1.OwnRoom
+	(*Content)(nil),                  // 44: kith.v1.Content
+	(Role)(0),                        // 45: kith.v1.Role
 }
 var file_actors_feature_rooms_rooms_proto_depIdxs = []int32{
 	2,  // 0: kith.v1.GetRoomResponse.room:type_name -> kith.v1.RoomInfo
 	1,  // 1: kith.v1.GetRoomResponse.standing:type_name -> kith.v1.RoomStanding.Kind
-	6,  // 2: kith.v1.OwnRoomsResponse.rooms:type_name -> kith.v1.GetRoomResponse
-	40, // 3: kith.v1.SayRequest.content:type_name -> kith.v1.Content
-	0,  // 4: kith.v1.SayRequest.priority:type_name -> kith.v1.SayRequest.Priority
-	37, // 5: kith.v1.RoomPeopleResponse.people:type_name -> kith.v1.RoomStanding
-	1,  // 6: kith.v1.SetRoomStandingRequest.kind:type_name -> kith.v1.RoomStanding.Kind
-	37, // 7: kith.v1.RoomStandingsResponse.people:type_name -> kith.v1.RoomStanding
-	38, // 8: kith.v1.RoomAttributesResponse.attributes:type_name -> kith.v1.RoomAttribute
-	41, // 9: kith.v1.NoteRoomRequest.role:type_name -> kith.v1.Role
-	40, // 10: kith.v1.RoomSaid.content:type_name -> kith.v1.Content
-	0,  // 11: kith.v1.RoomSaid.priority:type_name -> kith.v1.SayRequest.Priority
-	41, // 12: kith.v1.RoomSaid.role:type_name -> kith.v1.Role
-	2,  // 13: kith.v1.RoomChanged.room:type_name -> kith.v1.RoomInfo
-	1,  // 14: kith.v1.RoomStandingChanged.kind:type_name -> kith.v1.RoomStanding.Kind
-	1,  // 15: kith.v1.RoomStanding.kind:type_name -> kith.v1.RoomStanding.Kind
-	41, // 16: kith.v1.OwnRoom.role:type_name -> kith.v1.Role
-	3,  // 17: kith.v1.Rooms.Create:input_type -> kith.v1.CreateRoomRequest
-	5,  // 18: kith.v1.Rooms.Get:input_type -> kith.v1.GetRoomRequest
-	7,  // 19: kith.v1.Rooms.Change:input_type -> kith.v1.ChangeRoomRequest
-	9,  // 20: kith.v1.Rooms.Dissolve:input_type -> kith.v1.DissolveRoomRequest
-	11, // 21: kith.v1.Rooms.Own:input_type -> kith.v1.OwnRoomsRequest
-	13, // 22: kith.v1.Rooms.Say:input_type -> kith.v1.SayRequest
-	15, // 23: kith.v1.Rooms.People:input_type -> kith.v1.RoomPeopleRequest
-	17, // 24: kith.v1.Rooms.SetStanding:input_type -> kith.v1.SetRoomStandingRequest
-	19, // 25: kith.v1.Rooms.Standings:input_type -> kith.v1.RoomStandingsRequest
-	21, // 26: kith.v1.Rooms.SetAttribute:input_type -> kith.v1.SetRoomAttributeRequest
-	23, // 27: kith.v1.Rooms.Attributes:input_type -> kith.v1.RoomAttributesRequest
-	25, // 28: kith.v1.Rooms.Visitor:input_type -> kith.v1.RoomVisitorRequest
-	27, // 29: kith.v1.Rooms.Shows:input_type -> kith.v1.ShowsInRoomRequest
-	29, // 30: kith.v1.Rooms.Note:input_type -> kith.v1.NoteRoomRequest
-	4,  // 31: kith.v1.Rooms.Create:output_type -> kith.v1.CreateRoomResponse
-	6,  // 32: kith.v1.Rooms.Get:output_type -> kith.v1.GetRoomResponse
-	8,  // 33: kith.v1.Rooms.Change:output_type -> kith.v1.ChangeRoomResponse
-	10, // 34: kith.v1.Rooms.Dissolve:output_type -> kith.v1.DissolveRoomResponse
-	12, // 35: kith.v1.Rooms.Own:output_type -> kith.v1.OwnRoomsResponse
-	14, // 36: kith.v1.Rooms.Say:output_type -> kith.v1.SayResponse
-	16, // 37: kith.v1.Rooms.People:output_type -> kith.v1.RoomPeopleResponse
-	18, // 38: kith.v1.Rooms.SetStanding:output_type -> kith.v1.SetRoomStandingResponse
-	20, // 39: kith.v1.Rooms.Standings:output_type -> kith.v1.RoomStandingsResponse
-	22, // 40: kith.v1.Rooms.SetAttribute:output_type -> kith.v1.SetRoomAttributeResponse
-	24, // 41: kith.v1.Rooms.Attributes:output_type -> kith.v1.RoomAttributesResponse
-	26, // 42: kith.v1.Rooms.Visitor:output_type -> kith.v1.RoomVisitorResponse
-	28, // 43: kith.v1.Rooms.Shows:output_type -> kith.v1.ShowsInRoomResponse
-	30, // 44: kith.v1.Rooms.Note:output_type -> kith.v1.NoteRoomResponse
-	31, // [31:45] is the sub-list for method output_type
-	17, // [17:31] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	1,  // 2: kith.v1.GetRoomResponse.offered:type_name -> kith.v1.RoomStanding.Kind
+	6,  // 3: kith.v1.OwnRoomsResponse.rooms:type_name -> kith.v1.GetRoomResponse
+	44, // 4: kith.v1.SayRequest.content:type_name -> kith.v1.Content
+	0,  // 5: kith.v1.SayRequest.priority:type_name -> kith.v1.SayRequest.Priority
+	41, // 6: kith.v1.RoomPeopleResponse.people:type_name -> kith.v1.RoomStanding
+	1,  // 7: kith.v1.SetRoomStandingRequest.kind:type_name -> kith.v1.RoomStanding.Kind
+	1,  // 8: kith.v1.AnswerRoomOfferRequest.accept:type_name -> kith.v1.RoomStanding.Kind
+	41, // 9: kith.v1.RoomStandingsResponse.people:type_name -> kith.v1.RoomStanding
+	42, // 10: kith.v1.RoomAttributesResponse.attributes:type_name -> kith.v1.RoomAttribute
+	45, // 11: kith.v1.NoteRoomRequest.role:type_name -> kith.v1.Role
+	44, // 12: kith.v1.RoomSaid.content:type_name -> kith.v1.Content
+	0,  // 13: kith.v1.RoomSaid.priority:type_name -> kith.v1.SayRequest.Priority
+	45, // 14: kith.v1.RoomSaid.role:type_name -> kith.v1.Role
+	2,  // 15: kith.v1.RoomChanged.room:type_name -> kith.v1.RoomInfo
+	1,  // 16: kith.v1.RoomStandingChanged.kind:type_name -> kith.v1.RoomStanding.Kind
+	1,  // 17: kith.v1.RoomStandingChanged.offered:type_name -> kith.v1.RoomStanding.Kind
+	1,  // 18: kith.v1.RoomStanding.kind:type_name -> kith.v1.RoomStanding.Kind
+	1,  // 19: kith.v1.RoomStanding.offered:type_name -> kith.v1.RoomStanding.Kind
+	45, // 20: kith.v1.OwnRoom.role:type_name -> kith.v1.Role
+	3,  // 21: kith.v1.Rooms.Create:input_type -> kith.v1.CreateRoomRequest
+	5,  // 22: kith.v1.Rooms.Get:input_type -> kith.v1.GetRoomRequest
+	7,  // 23: kith.v1.Rooms.Change:input_type -> kith.v1.ChangeRoomRequest
+	9,  // 24: kith.v1.Rooms.Dissolve:input_type -> kith.v1.DissolveRoomRequest
+	11, // 25: kith.v1.Rooms.Own:input_type -> kith.v1.OwnRoomsRequest
+	13, // 26: kith.v1.Rooms.Say:input_type -> kith.v1.SayRequest
+	15, // 27: kith.v1.Rooms.People:input_type -> kith.v1.RoomPeopleRequest
+	17, // 28: kith.v1.Rooms.SetStanding:input_type -> kith.v1.SetRoomStandingRequest
+	19, // 29: kith.v1.Rooms.Answer:input_type -> kith.v1.AnswerRoomOfferRequest
+	21, // 30: kith.v1.Rooms.Standings:input_type -> kith.v1.RoomStandingsRequest
+	23, // 31: kith.v1.Rooms.SetAttribute:input_type -> kith.v1.SetRoomAttributeRequest
+	25, // 32: kith.v1.Rooms.Attributes:input_type -> kith.v1.RoomAttributesRequest
+	27, // 33: kith.v1.Rooms.Visitor:input_type -> kith.v1.RoomVisitorRequest
+	29, // 34: kith.v1.Rooms.Shows:input_type -> kith.v1.ShowsInRoomRequest
+	31, // 35: kith.v1.Rooms.Part:input_type -> kith.v1.PartInRoomRequest
+	33, // 36: kith.v1.Rooms.Note:input_type -> kith.v1.NoteRoomRequest
+	4,  // 37: kith.v1.Rooms.Create:output_type -> kith.v1.CreateRoomResponse
+	6,  // 38: kith.v1.Rooms.Get:output_type -> kith.v1.GetRoomResponse
+	8,  // 39: kith.v1.Rooms.Change:output_type -> kith.v1.ChangeRoomResponse
+	10, // 40: kith.v1.Rooms.Dissolve:output_type -> kith.v1.DissolveRoomResponse
+	12, // 41: kith.v1.Rooms.Own:output_type -> kith.v1.OwnRoomsResponse
+	14, // 42: kith.v1.Rooms.Say:output_type -> kith.v1.SayResponse
+	16, // 43: kith.v1.Rooms.People:output_type -> kith.v1.RoomPeopleResponse
+	18, // 44: kith.v1.Rooms.SetStanding:output_type -> kith.v1.SetRoomStandingResponse
+	20, // 45: kith.v1.Rooms.Answer:output_type -> kith.v1.AnswerRoomOfferResponse
+	22, // 46: kith.v1.Rooms.Standings:output_type -> kith.v1.RoomStandingsResponse
+	24, // 47: kith.v1.Rooms.SetAttribute:output_type -> kith.v1.SetRoomAttributeResponse
+	26, // 48: kith.v1.Rooms.Attributes:output_type -> kith.v1.RoomAttributesResponse
+	28, // 49: kith.v1.Rooms.Visitor:output_type -> kith.v1.RoomVisitorResponse
+	30, // 50: kith.v1.Rooms.Shows:output_type -> kith.v1.ShowsInRoomResponse
+	32, // 51: kith.v1.Rooms.Part:output_type -> kith.v1.PartInRoomResponse
+	34, // 52: kith.v1.Rooms.Note:output_type -> kith.v1.NoteRoomResponse
+	37, // [37:53] is the sub-list for method output_type
+	21, // [21:37] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_rooms_rooms_proto_init() }
@@ -2496,7 +2721,7 @@ func file_actors_feature_rooms_rooms_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_rooms_rooms_proto_rawDesc), len(file_actors_feature_rooms_rooms_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   38,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

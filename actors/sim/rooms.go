@@ -58,10 +58,11 @@ func (d *driver) host() {
 	d.pause()
 	plan(cast[0], "Rooms.SetAttribute")
 	d.planFor(t, cast[0], "Rooms.SetStanding", &pb.SetRoomStandingRequest{ConversationId: room, UserId: cast[1], Kind: pb.RoomStanding_ADMIN})
+	d.planFor(t, cast[1], "Rooms.Answer", &pb.AnswerRoomOfferRequest{ConversationId: room, Accept: pb.RoomStanding_ADMIN})
 	plan(cast[1], "Rooms.Say")
 	for range 4 {
 		plan(d.pick(cast[:2]...), d.pick("Rooms.SetStanding", "Rooms.SetStanding", "Rooms.Change", "Rooms.Standings", "Rooms.Own"))
-		plan(d.pick(cast...), d.pick("Rooms.Say", "Rooms.Say", "Rooms.People", "Rooms.Get", "Rooms.Attributes"))
+		plan(d.pick(cast...), d.pick("Rooms.Say", "Rooms.Say", "Rooms.Answer", "Rooms.People", "Rooms.Get", "Rooms.Attributes"))
 	}
 	if d.one(4) {
 		plan(cast[0], "Rooms.Dissolve")

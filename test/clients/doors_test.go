@@ -217,6 +217,7 @@ var trials = []trial{
 	{"Typing.Type", of(nil), "ok ok ok not_found not_found"},
 	{"Rooms.SetStanding", inRoom(toward("former", object{"kind": "BANNED"})), "ok denied denied denied denied"},
 	{"Rooms.Get", inRoom(of(nil)), "ok ok ok denied ok"},
+	{"Rooms.Answer", inRoom(of(nil)), "not_found not_found not_found denied not_found"},
 	{"Rooms.Standings", inRoom(of(object{"cursor": "!"})), "invalid denied denied denied denied"},
 	{"Rooms.Change", inRoom(of(object{"seats": 1})), "invalid denied denied denied denied"},
 	{"Rooms.SetAttribute", inRoom(of(object{"key": "topic", "value": "tea"})), "ok denied denied denied denied"},

@@ -73,6 +73,18 @@ story('three people talk in a room, one is removed, and nothing is kept', async 
   await world.pictured(ann, 'room-settings');
   await presses(ann, 'Close');
 
+  await presses(ann, 'Who is here');
+  await presses(ann, 'More: Bob');
+  await presses(ann, 'Ask to be an admin');
+  await ann.page.getByRole('dialog').getByText('Asked', { exact: true }).waitFor();
+  await presses(ann, 'Close');
+  await shows(bob, 'The owner asks you to be an admin');
+  await shows(bob, 'can speak now');
+  await world.pictured(bob, 'room-offer');
+  await presses(bob, 'Accept');
+  await bob.writes('Order, please');
+  await ann.log.getByRole('button', { name: 'Bob Admin' }).waitFor();
+
   for (const p of [ann, bob]) assert.doesNotMatch(await p.page.evaluate(stored), /in goal|Welcome, both/);
   assert.equal(await ann.row('Match night').count(), 0);
   await ann.page.getByRole('link', { name: 'Leave' }).click();

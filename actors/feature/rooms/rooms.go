@@ -1,8 +1,8 @@
 // Package rooms implements conversations in which nothing that is said is stored. To be in a room is to be subscribed to its
 // channel, which only the gateway knows: see gateway/session/rooms.go.
 //
-// rooms.go creates, changes and dissolves rooms, talking.go sends messages and says who is there, standings.go has admins,
-// mutes and bans, and attributes.go the values of apps.
+// rooms.go creates, changes and dissolves rooms, talking.go sends messages and says who is there, standings.go has mutes
+// and bans, roles.go admins and owners, and attributes.go the values of apps.
 package rooms
 
 import (
@@ -32,6 +32,9 @@ var Feature = entity.Feature{Name: "rooms", Parts: []entity.Part{
 
 	entity.Command(setStanding),
 	entity.Query(standings),
+	entity.Command(answer),
+	entity.After(blocked),
+	entity.Command(part),
 	entity.Before(forgotten),
 	entity.Verify(pb.Kind_CONVERSATION, check),
 
@@ -66,7 +69,7 @@ func create(tx *entity.Tx, req *pb.CreateRoomRequest) (*pb.CreateRoomResponse, e
 	}
 	conversation.Info.Put(tx, info)
 	conversation.Rooms.Put(tx, room)
-	put(tx, room.OwnerId, pb.RoomStanding_OWNER, 0)
+	put(tx, &pb.RoomStanding{UserId: room.OwnerId, Kind: pb.RoomStanding_OWNER})
 	return &pb.CreateRoomResponse{ConversationId: tx.Self().ID}, nil
 }
 
@@ -83,7 +86,7 @@ func get(v *entity.View, _ *pb.GetRoomRequest) (*pb.GetRoomResponse, error) {
 	}
 	_, count := v.Guests(0, 0)
 	mine := standingOf(v, v.Caller().User)
-	return &pb.GetRoomResponse{Room: infoOf(v), People: uint32(count), Standing: mine.GetKind(), Until: mine.GetUntil()}, nil
+	return &pb.GetRoomResponse{Room: infoOf(v), People: uint32(count), Standing: mine.GetKind(), Until: mine.GetUntil(), Offered: mine.GetOffered()}, nil
 }
 
 // requireVisitor returns an error if the caller may not enter, however many are there.
@@ -134,8 +137,7 @@ func dissolve(tx *entity.Tx, _ *pb.DissolveRoomRequest) (*pb.DissolveRoomRespons
 	if err := conversation.RequireOwner(me, "dissolve the room"); err != nil {
 		return nil, err
 	}
-	staff, _ := census(tx)
-	for _, s := range staff {
+	for _, s := range censusOf(tx).staff {
 		tell(tx, s.UserId, pb.Role_ROLE_UNSPECIFIED)
 	}
 	disband(tx)

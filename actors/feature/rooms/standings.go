@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// maxAdmins is the number of admins besides the owner, as in Easemob.
+	// maxAdmins is the number of admins besides the owner, as in Easemob. Those who were asked to be one count, too.
 	maxAdmins = 99
 	// maxStandings bounds the other standings. A Step counts them, and step_reads is at least 2,000.
 	maxStandings = 1500
@@ -103,30 +103,32 @@ func setStanding(tx *entity.Tx, req *pb.SetRoomStandingRequest) (*pb.SetRoomStan
 		return nil, entity.Errorf(entity.Invalid, "only a mute has a time, of up to %s", conversation.Period(maxMute))
 	}
 	old := standingOf(tx, req.UserId)
-	if old.GetKind() == req.Kind && old.GetUntil() == 0 && lasts == 0 {
+	if old.GetKind() == req.Kind && old.GetUntil() == 0 && old.GetOffered() == 0 && lasts == 0 {
 		return &pb.SetRoomStandingResponse{}, nil // Nothing changes.
 	}
 	if err := maySet(tx, me, req, old.GetKind()); err != nil {
 		return nil, err
 	}
-	if err := requireSpace(tx, req, old.GetKind()); err != nil {
+	if err := requireSpace(tx, req); err != nil {
 		return nil, err
 	}
 	if old.GetKind() == pb.RoomStanding_ADMIN && (req.Kind == pb.RoomStanding_MUTED || req.Kind == pb.RoomStanding_ALLOWED) {
 		tx.SignalUnsigned([]uint64{keyOf(tx, req.UserId).User}, &pb.AccessChanged{}) // Sessions do not check again for these standings.
 	}
-	switch {
-	case req.Kind == pb.RoomStanding_OWNER:
-		put(tx, crown(tx, req.UserId), pb.RoomStanding_ADMIN, 0)
+	switch promotes := req.Kind >= pb.RoomStanding_ADMIN && req.Kind > old.GetKind(); {
+	case promotes && tx.Caller().Key() == "":
+		offer(tx, req.UserId, req.Kind)
+	case promotes:
+		promote(tx, req.UserId, req.Kind)
 	case lasts > 0:
-		put(tx, req.UserId, req.Kind, tx.Now().Add(lasts).UnixMilli())
+		put(tx, &pb.RoomStanding{UserId: req.UserId, Kind: req.Kind, Until: tx.Now().Add(lasts).UnixMilli()})
 	default:
-		put(tx, req.UserId, req.Kind, 0)
+		put(tx, &pb.RoomStanding{UserId: req.UserId, Kind: req.Kind})
 	}
 	return &pb.SetRoomStandingResponse{}, nil
 }
 
-// maySet returns an error if the caller's rank does not allow a change. Nobody is made to run a room who is not there.
+// maySet returns an error if the caller's rank does not allow a change. Nobody is asked to run a room who is not there.
 func maySet(tx *entity.Tx, me *pb.Member, req *pb.SetRoomStandingRequest, old pb.RoomStanding_Kind) error {
 	switch {
 	case old == pb.RoomStanding_OWNER:
@@ -134,7 +136,7 @@ func maySet(tx *entity.Tx, me *pb.Member, req *pb.SetRoomStandingRequest, old pb
 	case max(old, req.Kind) < pb.RoomStanding_ADMIN, req.UserId == me.UserId && req.Kind == pb.RoomStanding_KIND_UNSPECIFIED:
 		return nil
 	}
-	if err := conversation.RequireOwner(me, "appoint and dismiss admins"); err != nil || req.Kind < pb.RoomStanding_ADMIN {
+	if err := conversation.RequireOwner(me, "appoint and dismiss admins"); err != nil || req.Kind <= old {
 		return err
 	}
 	if req.Kind == pb.RoomStanding_OWNER && old != pb.RoomStanding_ADMIN {
@@ -146,55 +148,54 @@ func maySet(tx *entity.Tx, me *pb.Member, req *pb.SetRoomStandingRequest, old pb
 	return entity.Errorf(entity.Denied, "only somebody whom you see in the room can be given a role")
 }
 
-func requireSpace(tx *entity.Tx, req *pb.SetRoomStandingRequest, old pb.RoomStanding_Kind) error {
+func requireSpace(tx *entity.Tx, req *pb.SetRoomStandingRequest) error {
 	row, had := conversation.Standings.Get(tx, keyOf(tx, req.UserId))
 	switch {
 	case had && row.UserId != req.UserId:
 		return entity.Errorf(entity.Conflict, "%s cannot have a standing in this room, because their number belongs to somebody else", req.UserId)
-	case req.Kind == pb.RoomStanding_KIND_UNSPECIFIED, old == pb.RoomStanding_ADMIN, had && req.Kind < pb.RoomStanding_ADMIN:
+	case req.Kind == pb.RoomStanding_KIND_UNSPECIFIED, max(row.GetKind(), row.GetOffered()) >= pb.RoomStanding_ADMIN, had && req.Kind < pb.RoomStanding_ADMIN:
 		return nil
 	}
-	switch staff, others := census(tx); {
-	case req.Kind == pb.RoomStanding_ADMIN && len(staff) > maxAdmins:
+	switch all := censusOf(tx); {
+	case req.Kind == pb.RoomStanding_ADMIN && len(all.staff)+len(all.asked) > maxAdmins:
 		return entity.Errorf(entity.TooLarge, "a room can have at most %d admins", maxAdmins)
-	case req.Kind < pb.RoomStanding_ADMIN && others >= maxStandings:
+	case req.Kind < pb.RoomStanding_ADMIN && all.others >= maxStandings:
 		return entity.Errorf(entity.TooLarge, "at most %d people can be banned, muted or on the allow-list; lift some of that first", maxStandings)
 	}
 	return nil
 }
 
-// census returns the owner and the admins, and the number of other rows.
-func census(v entity.Viewer) (staff []*pb.RoomStanding, others int) {
-	for _, s := range conversation.Standings.Scan(v, nil) {
-		if s.Kind >= pb.RoomStanding_ADMIN {
-			staff = append(staff, s)
-		} else {
-			others++
-		}
-	}
-	return staff, others
+// A census has the standings of a room. A Step can read them only once.
+type census struct {
+	staff  []*pb.RoomStanding // The owner and the admins.
+	asked  []*pb.RoomStanding // Those who were asked to be an admin.
+	others int
 }
 
-// crown makes somebody the owner, and returns the former one. All sessions check again, because who may be here depends on the owner.
-func crown(tx *entity.Tx, user string) (former string) {
-	tx.SignalWatchers(&pb.AccessChanged{})
-	room := conversation.Rooms.Edit(tx)
-	former, room.OwnerId = room.OwnerId, user
-	conversation.Rooms.Put(tx, room)
-	put(tx, user, pb.RoomStanding_OWNER, 0)
-	return former
+func censusOf(v entity.Viewer) (all census) {
+	for _, s := range conversation.Standings.Scan(v, nil) {
+		switch {
+		case s.Kind >= pb.RoomStanding_ADMIN:
+			all.staff = append(all.staff, s)
+		case s.Offered != 0:
+			all.asked = append(all.asked, s)
+		default:
+			all.others++
+		}
+	}
+	return all
 }
 
 // put writes a standing, and tells the person. Their sessions check at once whether they may stay.
-func put(tx *entity.Tx, user string, kind pb.RoomStanding_Kind, until int64) {
-	key := keyOf(tx, user)
-	if kind == pb.RoomStanding_KIND_UNSPECIFIED {
+func put(tx *entity.Tx, s *pb.RoomStanding) {
+	key := keyOf(tx, s.UserId)
+	if s.Since = cmp.Or(s.Since, tx.Now().UnixMilli()); s.Kind == 0 && s.Offered == 0 {
 		conversation.Standings.Delete(tx, key)
 	} else {
-		conversation.Standings.Put(tx, key, &pb.RoomStanding{UserId: user, Kind: kind, Until: until, Since: tx.Now().UnixMilli()})
+		conversation.Standings.Put(tx, key, s)
 	}
-	tell(tx, user, runs(rankOf(kind)))
-	tx.SignalTo([]uint64{key.User}, &pb.RoomStandingChanged{Kind: kind, Until: until})
+	tell(tx, s.UserId, runs(rankOf(s.Kind)))
+	tx.SignalTo([]uint64{key.User}, &pb.RoomStandingChanged{Kind: s.Kind, Until: s.Until, Offered: s.Offered})
 }
 
 func tell(tx *entity.Tx, user string, role pb.Role) {
@@ -218,33 +219,15 @@ func standings(v *entity.View, req *pb.RoomStandingsRequest) (*pb.RoomStandingsR
 	return &pb.RoomStandingsResponse{People: slices.DeleteFunc(page, func(s *pb.RoomStanding) bool { return over(v, s) }), Cursor: cursor}, nil
 }
 
-// forgotten gives the room of an erased owner to the admin who has been one for the longest time. Without an admin it is
-// dissolved. The kernel deletes the standing.
-func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
-	room, ok := conversation.Rooms.Get(tx)
-	if !ok || keyOf(tx, room.OwnerId).User != req.User {
-		return nil
-	}
-	staff, _ := census(tx)
-	admins := slices.DeleteFunc(staff, func(s *pb.RoomStanding) bool { return s.Kind == pb.RoomStanding_OWNER })
-	if len(admins) == 0 {
-		disband(tx)
-		return nil
-	}
-	conversation.Standings.Delete(tx, pb.RoomStandingKey{User: req.User}) // Now, so that there are never two owners.
-	crown(tx, slices.MinFunc(admins, func(a, b *pb.RoomStanding) int { return cmp.Compare(a.Since, b.Since) }).UserId)
-	return nil
-}
-
 // check verifies that a room has one owner, and nothing that could be a message or a member.
 func check(v *entity.View, report func(sentence string)) {
 	room, exists := conversation.Rooms.Get(v)
-	staff, others := census(v)
-	owners := slices.DeleteFunc(slices.Clone(staff), func(s *pb.RoomStanding) bool { return s.Kind != pb.RoomStanding_OWNER })
+	all := censusOf(v)
+	owners := slices.DeleteFunc(slices.Clone(all.staff), func(s *pb.RoomStanding) bool { return s.Kind != pb.RoomStanding_OWNER })
 	switch info := conversation.Of(v); {
 	case exists && (len(owners) != 1 || owners[0].UserId != room.OwnerId):
 		report(fmt.Sprintf("%d people have the standing of the owner, or the room names another one", len(owners)))
-	case !exists && len(staff)+others > 0:
+	case !exists && len(all.staff)+len(all.asked)+all.others > 0:
 		report("it has standings, and is no room")
 	case info.GetType() == pb.Conversation_ROOM && (v.Head().Seq != 0 || info.NextNumber != 0):
 		report("it is a room, and has a log or members")

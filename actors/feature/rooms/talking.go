@@ -116,6 +116,9 @@ func people(v *entity.View, req *pb.RoomPeopleRequest) (*pb.RoomPeopleResponse, 
 		item := &pb.RoomStanding{UserId: guest.User}
 		if s := standingOf(v, guest.User); moderates || s.GetKind() >= pb.RoomStanding_ADMIN {
 			item.Kind, item.Until = s.GetKind(), s.GetUntil()
+			if moderates {
+				item.Offered = s.GetOffered()
+			}
 		}
 		resp.People = append(resp.People, item)
 	}

@@ -856,11 +856,16 @@ export interface Methods {
    */
   'Rooms.People': [RoomPeopleRequest, RoomPeopleResponse];
   /**
-   * SetStanding mutes or bans somebody, puts them on the allow-list, makes them an admin or the owner, or takes that back.
+   * SetStanding mutes or bans somebody, puts them on the allow-list, offers them to be an admin or the owner, or takes that back.
    * Only admins may do this, and only the owner where an admin is concerned; admins may step down. Only somebody whom People
-   * shows becomes an admin, and only an admin the owner. Who is banned is out at once.
+   * shows is asked to be an admin, and only an admin to be the owner. A server key appoints them without asking. Who is banned is out at once.
    */
   'Rooms.SetStanding': [SetRoomStandingRequest, SetRoomStandingResponse];
+  /**
+   * Answer accepts or declines the role that the caller was offered. An offer ends when the person's standing is set, and when
+   * the room gets another owner. A block between the owner and an admin ends the role of the admin.
+   */
+  'Rooms.Answer': [AnswerRoomOfferRequest, AnswerRoomOfferResponse];
   /** Standings lists everybody who has a standing. Only admins may call it. */
   'Rooms.Standings': [RoomStandingsRequest, RoomStandingsResponse];
   /** SetAttribute stores a value for apps, such as the address of a stream. Only admins may do this. A room has at most 100. */
@@ -7070,6 +7075,8 @@ export interface GetRoomResponse {
   standing?: RoomStandingKind;
   /** When the caller may speak again, in Unix milliseconds; 0: no time is set. */
   until?: number;
+  /** The role that the caller can accept. */
+  offered?: RoomStandingKind;
 }
 
 /** ChangeRoomRequest changes only the fields that are set. */
@@ -7150,6 +7157,15 @@ export interface SetRoomStandingRequest {
 
 export type SetRoomStandingResponse = Record<string, never>;
 
+export interface AnswerRoomOfferRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** The role that was offered; KIND_UNSPECIFIED: they decline. */
+  accept?: RoomStandingKind;
+}
+
+export type AnswerRoomOfferResponse = Record<string, never>;
+
 export interface RoomStandingsRequest {
   conversation_id: number;
   /** From the previous page; empty: the first. */
@@ -7222,6 +7238,7 @@ export interface RoomStandingChanged {
   kind?: RoomStandingKind;
   /** As in RoomStanding. */
   until?: number;
+  offered?: RoomStandingKind;
 }
 
 export type RoomStandingKind =
@@ -7241,6 +7258,8 @@ export interface RoomStanding {
   until?: number;
   /** Unix milliseconds. */
   since?: number;
+  /** ADMIN or OWNER: they were asked to be that, and have not answered. */
+  offered?: RoomStandingKind;
 }
 
 /** A RoomAttribute is a value that an app keeps with a room. */

@@ -43,7 +43,7 @@ export function enter({ conversation_id, about, lines, inside, out, stirred }: V
     if (event.type === 'RoomSaid') add(event.at, event.body);
     if (event.type === 'RoomChanged') learn({ room: event.body.room });
     if (event.type === 'RoomCrowd') learn({ people: event.body.people });
-    if (event.type === 'RoomStandingChanged') learn({ standing: event.body.kind, until: event.body.until });
+    if (event.type === 'RoomStandingChanged') learn({ standing: event.body.kind, until: event.body.until, offered: event.body.offered });
     if (event.type === 'RoomCrowd' || event.type === 'RoomStandingChanged') stirred.value++;
   });
   const subscription = client.newSubscription(`c:${conversation_id}`);

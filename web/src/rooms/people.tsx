@@ -22,7 +22,7 @@ import { say } from './words.ts';
 const mutes = [600, 24 * 3600];
 
 /** actsOn is what the person may do about somebody. */
-function actsOn(visit: Visit, { user_id = '', kind }: RoomStanding) {
+function actsOn(visit: Visit, { user_id = '', kind, offered }: RoomStanding) {
   const owns = visit.about.value?.standing === 'OWNER';
   const set = (to?: RoomStanding['kind'], seconds?: number) => () => {
     post('Rooms.SetStanding', { conversation_id: visit.conversation_id, user_id, kind: to, seconds }).then(() => { visit.stirred.value++; }, () => {});
@@ -30,11 +30,15 @@ function actsOn(visit: Visit, { user_id = '', kind }: RoomStanding) {
   const item = (icon: IconName, name: string, act: () => void, bad?: boolean) => ({ icon, name, act, bad });
   if (!runs(visit) || kind === 'OWNER' || (kind === 'ADMIN' && !owns && user_id !== me.value)) return [];
   const lift = kind && kind !== 'KIND_UNSPECIFIED' ? [item('retry', say.lift[kind], set())] : [];
-  if (kind === 'ADMIN') return owns ? [item('star', say.makeOwner, () => confirm(`${say.makeOwner}: ${nameOf(person(user_id))}`, say.makeOwnerSays, say.makeOwner, set('OWNER'))), ...lift] : lift;
+  const ask = kind === 'ADMIN'
+    ? item('star', say.makeOwner, () => confirm(`${say.makeOwner}: ${nameOf(person(user_id))}`, say.makeOwnerSays, say.makeOwner, set('OWNER')))
+    : item('staff', say.makeAdmin, set('ADMIN'));
+  const role = owns ? [offered && kind !== 'MUTED' ? item('retry', say.takeOfferBack, set(kind)) : ask] : [];
+  if (kind === 'ADMIN') return [...role, ...lift];
   if (kind === 'BANNED') return lift;
   return [
     ...lift, ...mutes.map((seconds) => item('quiet', say.mute(lasting(seconds)), set('MUTED', seconds))),
-    ...kind === 'ALLOWED' ? [] : [item('megaphone', say.allow, set('ALLOWED'))], ...owns ? [item('staff', say.makeAdmin, set('ADMIN'))] : [],
+    ...kind === 'ALLOWED' ? [] : [item('megaphone', say.allow, set('ALLOWED'))], ...role,
     item('block', say.ban, set('BANNED'), true),
   ];
 }
@@ -75,6 +79,7 @@ function People({ visit, method }: { visit: Visit; method: 'Rooms.People' | 'Roo
           <li key={id}>
             <PersonFace id={id} size={36} /><button class="grow cut name" dir="auto" onClick={() => void openPerson(id)}>{nameOf(person(id))}</button>
             {who.kind && who.kind !== 'KIND_UNSPECIFIED' && <span class={`chip ${who.kind === 'MUTED' || who.kind === 'BANNED' ? 'warn' : 'on'}`}>{say.kinds[who.kind]}</span>}
+            {who.offered && <span class="chip">{say.asked}</span>}
             {acts.length > 0 && <button class="icon" aria-label={`${t.more}: ${nameOf(person(id))}`} aria-expanded={opened.value === id} onClick={() => { opened.value = opened.value === id ? '' : id; }}><Icon name="more" /></button>}
             {opened.value === id && <div class="acts">{acts.map((a) => <button key={a.name} class={`button little${a.bad ? ' bad' : ''}`} onClick={() => { opened.value = ''; a.act(); }}>{a.name}</button>)}</div>}
           </li>

@@ -7,7 +7,7 @@ import { Face, hue, PersonFace } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
 import { closeSheet, openSheet } from '../look/sheet.tsx';
 import { Words } from '../messages/words.tsx';
-import { refusal } from '../store/outbox.ts';
+import { post, refusal } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
 import { onDevice, serverNow } from '../store/time.ts';
 import { clock, moment, number, sameDay, t } from '../text/all.ts';
@@ -46,9 +46,27 @@ export function Room({ conversation }: { conversation: number }) {
       </header>
       <p class="kept small soft"><Icon name="once" small />{say.notKept}</p>
       {announcement && <p class="kept small told" dir="auto" tabIndex={0}><Icon name="megaphone" small />{announcement}</p>}
+      <Offer visit={visit} />
       <Lines visit={visit} />
       <Speak visit={visit} />
     </section>
+  );
+}
+
+/** Offer asks whether the person wants the role that the owner has offered. */
+function Offer({ visit: { conversation_id, about } }: { visit: Visit }) {
+  const role = about.value!.offered;
+  if (role !== 'ADMIN' && role !== 'OWNER') return null;
+  const answer = (accept?: typeof role) => () => {
+    post('Rooms.Answer', { conversation_id, accept }).catch(() => { about.value = { ...about.value, offered: undefined }; });
+    document.getElementById('write')?.focus();
+  };
+  return (
+    <div class="kept small offer" role="status">
+      <p>{say.offers[role]}</p>
+      <button class="button little" onClick={answer()}>{say.decline}</button>
+      <button class="button little main" onClick={answer(role)}>{say.accept}</button>
+    </div>
   );
 }
 

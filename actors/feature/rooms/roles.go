@@ -1,0 +1,107 @@
+package rooms
+
+import (
+	"cmp"
+	"slices"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// Who runs a room has it in their list, and hears there whom they have blocked. So people are asked first.
+
+// maxParted bounds the rooms that hear of one block. In further ones the role stays, and the owner's block holds all the same.
+const maxParted = 200
+
+// offer leaves somebody's standing as it is, and notes the role that they can accept. Without a role it ends the offer.
+func offer(tx *entity.Tx, user string, role pb.RoomStanding_Kind) {
+	old := standingOf(tx, user)
+	put(tx, &pb.RoomStanding{UserId: user, Kind: old.GetKind(), Until: old.GetUntil(), Since: old.GetSince(), Offered: role})
+}
+
+func answer(tx *entity.Tx, req *pb.AnswerRoomOfferRequest) (*pb.AnswerRoomOfferResponse, error) {
+	if err := requireVisitor(tx); err != nil {
+		return nil, err
+	}
+	me := tx.Caller().User
+	switch offered := standingOf(tx, me).GetOffered(); {
+	case offered == 0 || req.Accept != 0 && req.Accept != offered:
+		return nil, entity.Errorf(entity.NotFound, "this offer has ended")
+	case req.Accept == 0:
+		offer(tx, me, 0)
+	default:
+		promote(tx, me, offered)
+	}
+	return &pb.AnswerRoomOfferResponse{}, nil
+}
+
+// promote makes somebody an admin or the owner. A former owner becomes an admin.
+func promote(tx *entity.Tx, user string, role pb.RoomStanding_Kind) {
+	if role == pb.RoomStanding_OWNER {
+		user = crown(tx, user, censusOf(tx))
+	}
+	put(tx, &pb.RoomStanding{UserId: user, Kind: pb.RoomStanding_ADMIN})
+}
+
+// crown makes somebody the owner, and returns the former one, whose offers end. All sessions check again, because who may be here
+// depends on the owner.
+func crown(tx *entity.Tx, user string, all census) (former string) {
+	tx.SignalWatchers(&pb.AccessChanged{})
+	for _, s := range slices.Concat(all.staff, all.asked) {
+		if s.Offered != 0 && s.UserId != user {
+			offer(tx, s.UserId, 0)
+		}
+	}
+	room := conversation.Rooms.Edit(tx)
+	former, room.OwnerId = room.OwnerId, user
+	conversation.Rooms.Put(tx, room)
+	put(tx, &pb.RoomStanding{UserId: user, Kind: pb.RoomStanding_OWNER})
+	return former
+}
+
+// blocked runs on a user.
+func blocked(tx *entity.Tx, who *pb.PersonBlocked) error {
+	left := maxParted
+	for key := range ownRooms.Scan(tx, nil) {
+		if left--; left < 0 {
+			break
+		}
+		tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), &pb.PartInRoomRequest{UserId: who.UserId})
+	}
+	return nil
+}
+
+// part ends the role or the offer of one of two people, if the other is the owner. So the owner's words are no longer in the list of
+// somebody who has blocked them, and nobody inherits the room of somebody who has blocked them.
+func part(tx *entity.Tx, req *pb.PartInRoomRequest) (*pb.PartInRoomResponse, error) {
+	room, _ := conversation.Rooms.Get(tx)
+	for _, pair := range [][2]string{{tx.Caller().User, req.UserId}, {req.UserId, tx.Caller().User}} {
+		switch s := standingOf(tx, pair[1]); {
+		case pair[0] != room.GetOwnerId():
+		case s.GetKind() == pb.RoomStanding_ADMIN:
+			put(tx, &pb.RoomStanding{UserId: s.UserId})
+		case s.GetOffered() != 0:
+			offer(tx, s.UserId, 0)
+		}
+	}
+	return &pb.PartInRoomResponse{}, nil
+}
+
+// forgotten gives the room of an erased owner to the admin who has been one for the longest time. Without an admin it is
+// dissolved. The kernel deletes the standing.
+func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
+	room, ok := conversation.Rooms.Get(tx)
+	if !ok || keyOf(tx, room.OwnerId).User != req.User {
+		return nil
+	}
+	all := censusOf(tx)
+	all.staff = slices.DeleteFunc(all.staff, func(s *pb.RoomStanding) bool { return s.Kind == pb.RoomStanding_OWNER })
+	if len(all.staff) == 0 {
+		disband(tx)
+		return nil
+	}
+	conversation.Standings.Delete(tx, pb.RoomStandingKey{User: req.User}) // Now, so that there are never two owners.
+	crown(tx, slices.MinFunc(all.staff, func(a, b *pb.RoomStanding) int { return cmp.Compare(a.Since, b.Since) }).UserId, all)
+	return nil
+}
