@@ -232,7 +232,7 @@ func (a *answer) stream(ctx context.Context, request models.Request) (ending pb.
 	defer cancel(nil)
 	pieces, carried := make(chan string), make(chan error, 1)
 	go func() { // It ends with the pieces.
-		err := a.carry(ctx, pieces)
+		err := a.w.crew.Try(func() error { return a.carry(ctx, pieces) })
 		cancel(err)
 		carried <- err
 	}()
