@@ -265,11 +265,11 @@ const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger
     'nearby-time': ['#/nearby', async (page) => { await shown(page); await page.locator('.until').first().click(); }],
     'nearby-consent': ['#/nearby', consent],
     'nearby-interests': ['#/nearby', (page) => page.locator('.one:has(.i-star)').click()],
-    'nearby-private': ['#/nearby', async (page) => { await page.locator('.one:has(.i-lock)').click(); await page.locator('dialog .main').click(); await page.locator('dialog .i-bin').waitFor(); }],
     'nearby-places': ['#/nearby', async (page) => { await shown(page); await page.locator('[href$="/places"]').click(); await page.locator('a.one').first().waitFor(); }],
     'nearby-hidden': ['#/nearby', hidden],
     'nearby-places-ask': ['#/nearby', async (page) => { await hidden(page); await page.locator('[href$="/places"]').click(); }],
-    'nearby-places-here': ['#/nearby/places', async (page) => { await page.locator('[href$="/places"][aria-current]').waitFor(); await page.locator('.sharing button').click(); await page.locator('.ground .you').waitFor(); await page.locator('a.one').first().waitFor(); }],
+    'nearby-places-here': ['#/nearby/places', async (page) => { await page.locator('[href$="/places"][aria-current]').waitFor(); await page.locator('.sharing button').first().click(); await page.locator('.ground .you').waitFor(); await page.locator('a.one').first().waitFor(); }],
+    'nearby-private': ['#/nearby', async (page) => { await page.locator('.one:has(.i-lock)').click(); await page.locator('dialog .main').click(); await page.locator('dialog .i-bin').waitFor(); }], // Last, for a private place hides her.
     'nearby-put': [`#/c/${group}/details`, async (page) => {
       await ann.call('Groups.Change', { conversation_id: group, join_rule: 'OPEN', history_hidden: true });
       await ann.call('Places.Put', { conversation_id: group, latitude: 48.8584, longitude: 2.2945 });
@@ -291,7 +291,7 @@ const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger
     tribes: ['#/t/all', (page) => page.locator('.yours').waitFor()],
     'tribes-feed': ['#/t', (page) => page.locator('.posted').first().waitFor()],
     'tribes-discover': ['#/t/discover', (page) => page.locator('.found-one').first().waitFor()],
-    'tribes-discover-near': ['#/t/discover/kayak', async (page) => { await page.locator('.near-me').click(); await page.locator('.near-me[aria-pressed=true]').waitFor(); }],
+    'tribes-discover-near': ['#/t/discover/kayak', async (page) => { await page.locator('.near-me').first().click(); await page.locator('.near-me[aria-pressed=true]').waitFor(); }],
     'tribes-discover-people': ['#/t/discover', (page) => page.locator('.seeking .tabs button').last().click()],
     'tribes-recommended-choice': ['#/t/recommended', async (page) => { await ann.call('Consents.Withdraw', { purpose: 'recommendations' }); await page.locator('.choosing').waitFor(); }],
     'tribes-recommended': ['#/t/recommended', async (page) => { await ann.call('Consents.Give', { purpose: 'recommendations', version: 1 }); await page.locator('.reasoned').first().waitFor(); }],
@@ -388,7 +388,6 @@ async function show(view, user, screens, at = shared.server) {
 await rm(folder, { recursive: true, force: true });
 await mkdir(folder, { recursive: true });
 await shared.start();
-const models = await Server.town(1);
 try {
   const world = new World();
   const ann = await world.reader('Ann');
@@ -396,12 +395,12 @@ try {
   const places = await town(world, ann);
   for (const view of Object.keys(views)) {
     await show(view, ann, screens(places));
-    await show(view, { id: 'ann' }, ofModels({ call: (...request) => models.call(models.token('ann', 'another'), ...request) }), models);
+    const models = await Server.town(1); // One for each view: an assistant greets only in an empty talk.
+    await show(view, { id: 'ann' }, ofModels({ call: (...request) => models.call(models.token('ann', 'another'), ...request) }), models).finally(() => models.stop());
     await show(view, newcomer, { empty: ['#/'] });
     await show(view, undefined, { 'sign-in': [''] });
   }
   console.log(`The pictures are in ${folder}.`);
 } finally {
-  await models.stop();
   await shared.stop();
 }
