@@ -24,6 +24,7 @@ const (
 type InviteGuardianRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Renew         bool                   `protobuf:"varint,2,opt,name=renew,proto3" json:"renew,omitempty"` // Ends the code that the caller has, and makes a new one.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -63,6 +64,13 @@ func (x *InviteGuardianRequest) GetRequestId() string {
 		return x.RequestId
 	}
 	return ""
+}
+
+func (x *InviteGuardianRequest) GetRenew() bool {
+	if x != nil {
+		return x.Renew
+	}
+	return false
 }
 
 type InviteGuardianResponse struct {
@@ -749,6 +757,7 @@ type CheckGuardianRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	DeviceId      string                 `protobuf:"bytes,2,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
+	CodeExpiresAt int64                  `protobuf:"varint,3,opt,name=code_expires_at,json=codeExpiresAt,proto3" json:"code_expires_at,omitempty"` // Only for the minor: it stands for the code, which must be their present one.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -797,13 +806,19 @@ func (x *CheckGuardianRequest) GetDeviceId() string {
 	return ""
 }
 
+func (x *CheckGuardianRequest) GetCodeExpiresAt() int64 {
+	if x != nil {
+		return x.CodeExpiresAt
+	}
+	return 0
+}
+
 type CheckGuardianResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Adult         bool                   `protobuf:"varint,1,opt,name=adult,proto3" json:"adult,omitempty"`
 	NeedsGuardian bool                   `protobuf:"varint,2,opt,name=needs_guardian,json=needsGuardian,proto3" json:"needs_guardian,omitempty"`
-	UsesDevice    bool                   `protobuf:"varint,3,opt,name=uses_device,json=usesDevice,proto3" json:"uses_device,omitempty"`       // The user is signed in on the device of the request, or was.
-	Full          bool                   `protobuf:"varint,4,opt,name=full,proto3" json:"full,omitempty"`                                     // The user is the guardian of as many minors as anybody can be.
-	GuardedSince  int64                  `protobuf:"varint,5,opt,name=guarded_since,json=guardedSince,proto3" json:"guarded_since,omitempty"` // When the user's guardian has become that, in Unix milliseconds.
+	UsesDevice    bool                   `protobuf:"varint,3,opt,name=uses_device,json=usesDevice,proto3" json:"uses_device,omitempty"` // The user is signed in on the device of the request, or was.
+	Full          bool                   `protobuf:"varint,4,opt,name=full,proto3" json:"full,omitempty"`                               // The user is the guardian of as many minors as anybody can be.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -866,20 +881,14 @@ func (x *CheckGuardianResponse) GetFull() bool {
 	return false
 }
 
-func (x *CheckGuardianResponse) GetGuardedSince() int64 {
-	if x != nil {
-		return x.GuardedSince
-	}
-	return 0
-}
-
 type GuardRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Purposes      []string               `protobuf:"bytes,2,rep,name=purposes,proto3" json:"purposes,omitempty"`
 	Begins        bool                   `protobuf:"varint,3,opt,name=begins,proto3" json:"begins,omitempty"`
 	Ends          bool                   `protobuf:"varint,4,opt,name=ends,proto3" json:"ends,omitempty"`
-	GuardianId    string                 `protobuf:"bytes,5,opt,name=guardian_id,json=guardianId,proto3" json:"guardian_id,omitempty"` // Empty: the caller.
+	GuardianId    string                 `protobuf:"bytes,5,opt,name=guardian_id,json=guardianId,proto3" json:"guardian_id,omitempty"`             // Empty: the caller.
+	CodeExpiresAt int64                  `protobuf:"varint,6,opt,name=code_expires_at,json=codeExpiresAt,proto3" json:"code_expires_at,omitempty"` // With `begins`, as in CheckGuardianRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -947,6 +956,13 @@ func (x *GuardRequest) GetGuardianId() string {
 		return x.GuardianId
 	}
 	return ""
+}
+
+func (x *GuardRequest) GetCodeExpiresAt() int64 {
+	if x != nil {
+		return x.CodeExpiresAt
+	}
+	return 0
 }
 
 type GuardResponse struct {
@@ -1169,8 +1185,7 @@ type Guardian struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Purposes      []string               `protobuf:"bytes,2,rep,name=purposes,proto3" json:"purposes,omitempty"`
-	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`       // Unix milliseconds.
-	Since         int64                  `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"` // When they have become the guardian. Codes from before that are not valid.
+	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1226,9 +1241,47 @@ func (x *Guardian) GetAt() int64 {
 	return 0
 }
 
-func (x *Guardian) GetSince() int64 {
+// An OwnGuardianCode says which code of the user is valid. The code is computed from the time.
+type OwnGuardianCode struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ExpiresAt     int64                  `protobuf:"varint,1,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"` // Unix milliseconds.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OwnGuardianCode) Reset() {
+	*x = OwnGuardianCode{}
+	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OwnGuardianCode) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OwnGuardianCode) ProtoMessage() {}
+
+func (x *OwnGuardianCode) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[24]
 	if x != nil {
-		return x.Since
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OwnGuardianCode.ProtoReflect.Descriptor instead.
+func (*OwnGuardianCode) Descriptor() ([]byte, []int) {
+	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *OwnGuardianCode) GetExpiresAt() int64 {
+	if x != nil {
+		return x.ExpiresAt
 	}
 	return 0
 }
@@ -1245,7 +1298,7 @@ type GuardedMinor struct {
 
 func (x *GuardedMinor) Reset() {
 	*x = GuardedMinor{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[24]
+	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1257,7 +1310,7 @@ func (x *GuardedMinor) String() string {
 func (*GuardedMinor) ProtoMessage() {}
 
 func (x *GuardedMinor) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[24]
+	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1270,7 +1323,7 @@ func (x *GuardedMinor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GuardedMinor.ProtoReflect.Descriptor instead.
 func (*GuardedMinor) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *GuardedMinor) GetUserId() string {
@@ -1306,7 +1359,7 @@ type GuardianCode struct {
 
 func (x *GuardianCode) Reset() {
 	*x = GuardianCode{}
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[25]
+	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1318,7 +1371,7 @@ func (x *GuardianCode) String() string {
 func (*GuardianCode) ProtoMessage() {}
 
 func (x *GuardianCode) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[25]
+	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1331,7 +1384,7 @@ func (x *GuardianCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GuardianCode.ProtoReflect.Descriptor instead.
 func (*GuardianCode) Descriptor() ([]byte, []int) {
-	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *GuardianCode) GetUserId() string {
@@ -1359,10 +1412,11 @@ var File_actors_feature_guardians_guardians_proto protoreflect.FileDescriptor
 
 const file_actors_feature_guardians_guardians_proto_rawDesc = "" +
 	"\n" +
-	"(actors/feature/guardians/guardians.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"6\n" +
+	"(actors/feature/guardians/guardians.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"L\n" +
 	"\x15InviteGuardianRequest\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\"K\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\x14\n" +
+	"\x05renew\x18\x02 \x01(\bR\x05renew\"K\n" +
 	"\x16InviteGuardianResponse\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x1d\n" +
 	"\n" +
@@ -1403,24 +1457,25 @@ const file_actors_feature_guardians_guardians_proto_rawDesc = "" +
 	"\tdevice_id\x18\x03 \x01(\tR\bdeviceId\x12\x1d\n" +
 	"\n" +
 	"expires_at\x18\x04 \x01(\x03R\texpiresAt\"\x17\n" +
-	"\x15OfferGuardianResponse\"L\n" +
+	"\x15OfferGuardianResponse\"t\n" +
 	"\x14CheckGuardianRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1b\n" +
-	"\tdevice_id\x18\x02 \x01(\tR\bdeviceId\"\xae\x01\n" +
+	"\tdevice_id\x18\x02 \x01(\tR\bdeviceId\x12&\n" +
+	"\x0fcode_expires_at\x18\x03 \x01(\x03R\rcodeExpiresAt\"\x8f\x01\n" +
 	"\x15CheckGuardianResponse\x12\x14\n" +
 	"\x05adult\x18\x01 \x01(\bR\x05adult\x12%\n" +
 	"\x0eneeds_guardian\x18\x02 \x01(\bR\rneedsGuardian\x12\x1f\n" +
 	"\vuses_device\x18\x03 \x01(\bR\n" +
 	"usesDevice\x12\x12\n" +
-	"\x04full\x18\x04 \x01(\bR\x04full\x12#\n" +
-	"\rguarded_since\x18\x05 \x01(\x03R\fguardedSince\"\x90\x01\n" +
+	"\x04full\x18\x04 \x01(\bR\x04fullJ\x04\b\x05\x10\x06\"\xb8\x01\n" +
 	"\fGuardRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1a\n" +
 	"\bpurposes\x18\x02 \x03(\tR\bpurposes\x12\x16\n" +
 	"\x06begins\x18\x03 \x01(\bR\x06begins\x12\x12\n" +
 	"\x04ends\x18\x04 \x01(\bR\x04ends\x12\x1f\n" +
 	"\vguardian_id\x18\x05 \x01(\tR\n" +
-	"guardianId\"\x0f\n" +
+	"guardianId\x12&\n" +
+	"\x0fcode_expires_at\x18\x06 \x01(\x03R\rcodeExpiresAt\"\x0f\n" +
 	"\rGuardResponse\"o\n" +
 	"\vWardRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x17\n" +
@@ -1429,12 +1484,15 @@ const file_actors_feature_guardians_guardians_proto_rawDesc = "" +
 	"\x04ends\x18\x04 \x01(\bR\x04ends\"\x0e\n" +
 	"\fWardResponse\"\x1e\n" +
 	"\x0fGuardianChanged:\v\x92\xb5\x18\a\b\xf0\x02\x10\x02\x18\x01\"\x1b\n" +
-	"\fWardsChanged:\v\x92\xb5\x18\a\b\xf1\x02\x10\x02\x18\x01\"\xc4\x01\n" +
+	"\fWardsChanged:\v\x92\xb5\x18\a\b\xf1\x02\x10\x02\x18\x01\"\xb4\x01\n" +
 	"\bGuardian\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1a\n" +
 	"\bpurposes\x18\x02 \x03(\tR\bpurposes\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x14\n" +
-	"\x05since\x18\x04 \x01(\x03R\x05since:]\x9a\xb5\x18Y\b\xe8\x01\x1aDto know who allows a minor to use the server, and for which purposes*\bguardian0\x01@\x01X\x01\"\xa0\x01\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at:]\x9a\xb5\x18Y\b\xe8\x01\x1aDto know who allows a minor to use the server, and for which purposes*\bguardian0\x01@\x01X\x01J\x04\b\x04\x10\x05\"\x81\x01\n" +
+	"\x0fOwnGuardianCode\x12\x1d\n" +
+	"\n" +
+	"expires_at\x18\x01 \x01(\x03R\texpiresAt:O\x9a\xb5\x18K\b\xeb\x01\x1a*to know which code for a guardian is valid*\bguardian0\x01@\x01X\x01r\n" +
+	"expires_at\"\xa0\x01\n" +
 	"\fGuardedMinor\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1a\n" +
 	"\bpurposes\x18\x02 \x03(\tR\bpurposes\x12\x0e\n" +
@@ -1472,7 +1530,7 @@ func file_actors_feature_guardians_guardians_proto_rawDescGZIP() []byte {
 	return file_actors_feature_guardians_guardians_proto_rawDescData
 }
 
-var file_actors_feature_guardians_guardians_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_actors_feature_guardians_guardians_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_actors_feature_guardians_guardians_proto_goTypes = []any{
 	(*InviteGuardianRequest)(nil),    // 0: kith.v1.InviteGuardianRequest
 	(*InviteGuardianResponse)(nil),   // 1: kith.v1.InviteGuardianResponse
@@ -1498,8 +1556,9 @@ var file_actors_feature_guardians_guardians_proto_goTypes = []any{
 	(*GuardianChanged)(nil),          // 21: kith.v1.GuardianChanged
 	(*WardsChanged)(nil),             // 22: kith.v1.WardsChanged
 	(*Guardian)(nil),                 // 23: kith.v1.Guardian
-	(*GuardedMinor)(nil),             // 24: kith.v1.GuardedMinor
-	(*GuardianCode)(nil),             // 25: kith.v1.GuardianCode
+	(*OwnGuardianCode)(nil),          // 24: kith.v1.OwnGuardianCode
+	(*GuardedMinor)(nil),             // 25: kith.v1.GuardedMinor
+	(*GuardianCode)(nil),             // 26: kith.v1.GuardianCode
 }
 var file_actors_feature_guardians_guardians_proto_depIdxs = []int32{
 	8,  // 0: kith.v1.ListGuardiansResponse.guardian:type_name -> kith.v1.GuardianItem
@@ -1543,7 +1602,7 @@ func file_actors_feature_guardians_guardians_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_guardians_guardians_proto_rawDesc), len(file_actors_feature_guardians_guardians_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   26,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

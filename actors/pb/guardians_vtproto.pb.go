@@ -25,6 +25,7 @@ func (m *InviteGuardianRequest) CloneVT() *InviteGuardianRequest {
 	}
 	r := new(InviteGuardianRequest)
 	r.RequestId = m.RequestId
+	r.Renew = m.Renew
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -307,6 +308,7 @@ func (m *CheckGuardianRequest) CloneVT() *CheckGuardianRequest {
 	r := new(CheckGuardianRequest)
 	r.UserId = m.UserId
 	r.DeviceId = m.DeviceId
+	r.CodeExpiresAt = m.CodeExpiresAt
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -327,7 +329,6 @@ func (m *CheckGuardianResponse) CloneVT() *CheckGuardianResponse {
 	r.NeedsGuardian = m.NeedsGuardian
 	r.UsesDevice = m.UsesDevice
 	r.Full = m.Full
-	r.GuardedSince = m.GuardedSince
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -348,6 +349,7 @@ func (m *GuardRequest) CloneVT() *GuardRequest {
 	r.Begins = m.Begins
 	r.Ends = m.Ends
 	r.GuardianId = m.GuardianId
+	r.CodeExpiresAt = m.CodeExpiresAt
 	if rhs := m.Purposes; rhs != nil {
 		tmpContainer := make([]string, len(rhs))
 		copy(tmpContainer, rhs)
@@ -459,7 +461,6 @@ func (m *Guardian) CloneVT() *Guardian {
 	r := new(Guardian)
 	r.UserId = m.UserId
 	r.At = m.At
-	r.Since = m.Since
 	if rhs := m.Purposes; rhs != nil {
 		tmpContainer := make([]string, len(rhs))
 		copy(tmpContainer, rhs)
@@ -473,6 +474,23 @@ func (m *Guardian) CloneVT() *Guardian {
 }
 
 func (m *Guardian) CloneMessageVT() proto.Message {
+	return m.CloneVT()
+}
+
+func (m *OwnGuardianCode) CloneVT() *OwnGuardianCode {
+	if m == nil {
+		return (*OwnGuardianCode)(nil)
+	}
+	r := new(OwnGuardianCode)
+	r.ExpiresAt = m.ExpiresAt
+	if len(m.unknownFields) > 0 {
+		r.unknownFields = make([]byte, len(m.unknownFields))
+		copy(r.unknownFields, m.unknownFields)
+	}
+	return r
+}
+
+func (m *OwnGuardianCode) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
@@ -547,6 +565,16 @@ func (m *InviteGuardianRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error)
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Renew {
+		i--
+		if m.Renew {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x10
 	}
 	if len(m.RequestId) > 0 {
 		i -= len(m.RequestId)
@@ -1212,6 +1240,11 @@ func (m *CheckGuardianRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) 
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.CodeExpiresAt != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.CodeExpiresAt))
+		i--
+		dAtA[i] = 0x18
+	}
 	if len(m.DeviceId) > 0 {
 		i -= len(m.DeviceId)
 		copy(dAtA[i:], m.DeviceId)
@@ -1258,11 +1291,6 @@ func (m *CheckGuardianResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error)
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
-	}
-	if m.GuardedSince != 0 {
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.GuardedSince))
-		i--
-		dAtA[i] = 0x28
 	}
 	if m.Full {
 		i--
@@ -1336,6 +1364,11 @@ func (m *GuardRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.CodeExpiresAt != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.CodeExpiresAt))
+		i--
+		dAtA[i] = 0x30
 	}
 	if len(m.GuardianId) > 0 {
 		i -= len(m.GuardianId)
@@ -1611,11 +1644,6 @@ func (m *Guardian) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if m.Since != 0 {
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Since))
-		i--
-		dAtA[i] = 0x20
-	}
 	if m.At != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.At))
 		i--
@@ -1636,6 +1664,44 @@ func (m *Guardian) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.UserId)))
 		i--
 		dAtA[i] = 0xa
+	}
+	return len(dAtA) - i, nil
+}
+
+func (m *OwnGuardianCode) MarshalVT() (dAtA []byte, err error) {
+	if m == nil {
+		return nil, nil
+	}
+	size := m.SizeVT()
+	dAtA = make([]byte, size)
+	n, err := m.MarshalToSizedBufferVT(dAtA[:size])
+	if err != nil {
+		return nil, err
+	}
+	return dAtA[:n], nil
+}
+
+func (m *OwnGuardianCode) MarshalToVT(dAtA []byte) (int, error) {
+	size := m.SizeVT()
+	return m.MarshalToSizedBufferVT(dAtA[:size])
+}
+
+func (m *OwnGuardianCode) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
+	i := len(dAtA)
+	_ = i
+	var l int
+	_ = l
+	if m.unknownFields != nil {
+		i -= len(m.unknownFields)
+		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.ExpiresAt != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ExpiresAt))
+		i--
+		dAtA[i] = 0x8
 	}
 	return len(dAtA) - i, nil
 }
@@ -1755,6 +1821,9 @@ func (m *InviteGuardianRequest) SizeVT() (n int) {
 	l = len(m.RequestId)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Renew {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2007,6 +2076,9 @@ func (m *CheckGuardianRequest) SizeVT() (n int) {
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if m.CodeExpiresAt != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.CodeExpiresAt))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2028,9 +2100,6 @@ func (m *CheckGuardianResponse) SizeVT() (n int) {
 	}
 	if m.Full {
 		n += 2
-	}
-	if m.GuardedSince != 0 {
-		n += 1 + protohelpers.SizeOfVarint(uint64(m.GuardedSince))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2061,6 +2130,9 @@ func (m *GuardRequest) SizeVT() (n int) {
 	l = len(m.GuardianId)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.CodeExpiresAt != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.CodeExpiresAt))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2152,8 +2224,18 @@ func (m *Guardian) SizeVT() (n int) {
 	if m.At != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.At))
 	}
-	if m.Since != 0 {
-		n += 1 + protohelpers.SizeOfVarint(uint64(m.Since))
+	n += len(m.unknownFields)
+	return n
+}
+
+func (m *OwnGuardianCode) SizeVT() (n int) {
+	if m == nil {
+		return 0
+	}
+	var l int
+	_ = l
+	if m.ExpiresAt != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.ExpiresAt))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2264,6 +2346,26 @@ func (m *InviteGuardianRequest) UnmarshalVT(dAtA []byte) error {
 			}
 			m.RequestId = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 2:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Renew", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Renew = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -3764,6 +3866,25 @@ func (m *CheckGuardianRequest) UnmarshalVT(dAtA []byte) error {
 			}
 			m.DeviceId = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 3:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field CodeExpiresAt", wireType)
+			}
+			m.CodeExpiresAt = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.CodeExpiresAt |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -3895,25 +4016,6 @@ func (m *CheckGuardianResponse) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Full = bool(v != 0)
-		case 5:
-			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field GuardedSince", wireType)
-			}
-			m.GuardedSince = 0
-			for shift := uint(0); ; shift += 7 {
-				if shift >= 64 {
-					return protohelpers.ErrIntOverflow
-				}
-				if iNdEx >= l {
-					return io.ErrUnexpectedEOF
-				}
-				b := dAtA[iNdEx]
-				iNdEx++
-				m.GuardedSince |= int64(b&0x7F) << shift
-				if b < 0x80 {
-					break
-				}
-			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -4101,6 +4203,25 @@ func (m *GuardRequest) UnmarshalVT(dAtA []byte) error {
 			}
 			m.GuardianId = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 6:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field CodeExpiresAt", wireType)
+			}
+			m.CodeExpiresAt = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.CodeExpiresAt |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -4606,11 +4727,62 @@ func (m *Guardian) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
-		case 4:
-			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Since", wireType)
+		default:
+			iNdEx = preIndex
+			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
+			if err != nil {
+				return err
 			}
-			m.Since = 0
+			if (skippy < 0) || (iNdEx+skippy) < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if (iNdEx + skippy) > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.unknownFields = append(m.unknownFields, dAtA[iNdEx:iNdEx+skippy]...)
+			iNdEx += skippy
+		}
+	}
+
+	if iNdEx > l {
+		return io.ErrUnexpectedEOF
+	}
+	return nil
+}
+func (m *OwnGuardianCode) UnmarshalVT(dAtA []byte) error {
+	l := len(dAtA)
+	iNdEx := 0
+	for iNdEx < l {
+		preIndex := iNdEx
+		var wire uint64
+		for shift := uint(0); ; shift += 7 {
+			if shift >= 64 {
+				return protohelpers.ErrIntOverflow
+			}
+			if iNdEx >= l {
+				return io.ErrUnexpectedEOF
+			}
+			b := dAtA[iNdEx]
+			iNdEx++
+			wire |= uint64(b&0x7F) << shift
+			if b < 0x80 {
+				break
+			}
+		}
+		fieldNum := int32(wire >> 3)
+		wireType := int(wire & 0x7)
+		if wireType == 4 {
+			return fmt.Errorf("proto: OwnGuardianCode: wiretype end group for non-group")
+		}
+		if fieldNum <= 0 {
+			return fmt.Errorf("proto: OwnGuardianCode: illegal tag %d (wire type %d)", fieldNum, wire)
+		}
+		switch fieldNum {
+		case 1:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ExpiresAt", wireType)
+			}
+			m.ExpiresAt = 0
 			for shift := uint(0); ; shift += 7 {
 				if shift >= 64 {
 					return protohelpers.ErrIntOverflow
@@ -4620,7 +4792,7 @@ func (m *Guardian) UnmarshalVT(dAtA []byte) error {
 				}
 				b := dAtA[iNdEx]
 				iNdEx++
-				m.Since |= int64(b&0x7F) << shift
+				m.ExpiresAt |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

@@ -159,7 +159,12 @@ story('where the law wants it, people say how old they are, accept the terms, an
       await page.getByRole('button', { name: 'Accept' }).click();
     }
     await begun(ann);
+    const shownToAStranger = await kid.locator('.code').innerText();
+    await kid.getByRole('button', { name: 'End this code' }).click();
+    await kid.getByText(shownToAStranger).waitFor({ state: 'detached' });
     const code = await kid.locator('.code').innerText();
+    await kid.reload();
+    await kid.getByText(code).waitFor();
     await ann.getByRole('link', { name: 'Settings' }).click();
     await ann.getByRole('link', { name: 'Privacy' }).click();
     await ann.getByRole('button', { name: 'Allow a child to use Kith' }).click();

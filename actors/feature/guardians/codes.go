@@ -15,25 +15,58 @@ import (
 const codeLife = 3 * 24 * time.Hour
 
 var (
-	codes = entity.OneRow[pb.GuardianCode]()
+	codes   = entity.OneRow[pb.GuardianCode]()    // Of a code: it leads to the minor.
+	ownCode = entity.OneRow[pb.OwnGuardianCode]() // Of the minor: it decides.
 
 	// The feature devices writes these tables.
 	devices   = entity.TableBy[pb.DeviceKey]()
 	signedOut = entity.OneRow[pb.SignedOut]()
 )
 
-func invite(tx *entity.Tx, _ *pb.InviteGuardianRequest) (*pb.InviteGuardianResponse, error) {
+func invite(tx *entity.Tx, req *pb.InviteGuardianRequest) (*pb.InviteGuardianResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
 	if !user.NeedsGuardian(tx) {
 		return nil, entity.Errorf(entity.Conflict, "you can use this server without a guardian")
 	}
-	me, expires := tx.Caller(), tx.Now().Add(codeLife).UnixMilli()
+	me, expires := tx.Caller(), validUntil(tx)
+	renews := req.Renew || expires == 0
+	if renews {
+		expires = max(tx.Now().Add(codeLife).UnixMilli(), expires+1)
+	}
 	code := spell(binary.BigEndian.Uint64(tx.Seal("guardian code", me.User, strconv.FormatInt(expires, 10))))
-	user.Leads(tx, entity.Name(me.Tenant, code))
-	tx.Tell(entity.Name(me.Tenant, code), &pb.OfferGuardianRequest{Code: code, UserId: me.User, DeviceId: me.Device, ExpiresAt: expires})
+	if renews {
+		ownCode.Put(tx, &pb.OwnGuardianCode{ExpiresAt: expires})
+		user.Leads(tx, entity.Name(me.Tenant, code))
+		tx.Tell(entity.Name(me.Tenant, code), &pb.OfferGuardianRequest{Code: code, UserId: me.User, DeviceId: me.Device, ExpiresAt: expires})
+	}
 	return &pb.InviteGuardianResponse{Code: code, ExpiresAt: expires}, nil
+}
+
+// validUntil returns when the user's code expires, or 0 if they have none. One that would last much longer than a code can is
+// from a clock that was ahead.
+func validUntil(v entity.Viewer) int64 {
+	row, _ := ownCode.Get(v)
+	if left := time.UnixMilli(row.GetExpiresAt()).Sub(v.Now()); left <= 0 || left > codeLife+time.Hour {
+		return 0
+	}
+	return row.ExpiresAt
+}
+
+// useCode ends the user's code, if it is the one that expires at a time, and reports whether it was.
+func useCode(tx *entity.Tx, expires int64) bool {
+	row, ok := ownCode.Get(tx)
+	if ok = ok && row.ExpiresAt == expires; ok {
+		ownCode.Delete(tx)
+	}
+	return ok
+}
+
+// blocked ends the user's code, which whoever is blocked may have seen.
+func blocked(tx *entity.Tx, _ *pb.PersonBlocked) error {
+	useCode(tx, validUntil(tx))
+	return nil
 }
 
 // spell writes a number in characters that nobody confuses. Hyphens also keep codes apart from
@@ -71,7 +104,13 @@ func errInvalidCode() error {
 
 func show(v *entity.View, _ *pb.ShowGuardianCodeRequest) (*pb.ShowGuardianCodeResponse, error) {
 	code, err := find(v)
-	return &pb.ShowGuardianCodeResponse{UserId: code.GetUserId()}, err
+	if err != nil {
+		return nil, err
+	}
+	if _, err := entity.Ask[*pb.CheckGuardianResponse](v, &pb.CheckGuardianRequest{UserId: code.UserId, CodeExpiresAt: code.ExpiresAt}); err != nil {
+		return nil, err
+	}
+	return &pb.ShowGuardianCodeResponse{UserId: code.UserId}, nil
 }
 
 // accept asks both sides, so that minors cannot be guardians, least of all their own.
@@ -86,7 +125,7 @@ func accept(tx *entity.Tx, req *pb.AcceptGuardianRequest) (*pb.AcceptGuardianRes
 	me := tx.Caller()
 	answers := entity.AskAll[*pb.CheckGuardianResponse](tx, []*pb.CheckGuardianRequest{
 		{UserId: me.User, DeviceId: code.DeviceId},
-		{UserId: code.UserId, DeviceId: me.Device},
+		{UserId: code.UserId, DeviceId: me.Device, CodeExpiresAt: code.ExpiresAt},
 	})
 	for _, a := range answers {
 		if a.Err != nil {
@@ -94,8 +133,6 @@ func accept(tx *entity.Tx, req *pb.AcceptGuardianRequest) (*pb.AcceptGuardianRes
 		}
 	}
 	switch guardian, minor := answers[0].Reply, answers[1].Reply; {
-	case code.ExpiresAt-codeLife.Milliseconds() < minor.GuardedSince && minor.GuardedSince <= tx.Now().UnixMilli(): // It was meant for the same choice.
-		return nil, errInvalidCode()
 	case me.User == code.UserId:
 		return nil, entity.Errorf(entity.Denied, "somebody else has to be your guardian")
 	case !guardian.Adult:
@@ -108,21 +145,21 @@ func accept(tx *entity.Tx, req *pb.AcceptGuardianRequest) (*pb.AcceptGuardianRes
 		return nil, entity.Errorf(entity.Conflict, "%s does not need a guardian any more", code.UserId)
 	}
 	codes.Delete(tx)
-	tx.Tell(entity.User(me.Tenant, code.UserId), &pb.GuardRequest{UserId: code.UserId, Purposes: req.Purposes, Begins: true})
+	tx.Tell(entity.User(me.Tenant, code.UserId), &pb.GuardRequest{UserId: code.UserId, Purposes: req.Purposes, Begins: true, CodeExpiresAt: code.ExpiresAt})
 	return &pb.AcceptGuardianResponse{UserId: code.UserId}, nil
 }
 
 // check runs on the guardian and on the minor.
 func check(v *entity.View, req *pb.CheckGuardianRequest) (*pb.CheckGuardianResponse, error) {
-	guardian, guarded := user.Guardians.Get(v)
-	if guarded && user.HasBlocked(v, v.Caller()) { // Without a guardian, a minor could not end the block.
+	shutOut := user.Guardians.Has(v) && user.HasBlocked(v, v.Caller()) // Without a guardian, a minor could not end the block.
+	if req.CodeExpiresAt != 0 && (req.CodeExpiresAt != validUntil(v) || shutOut) {
 		return nil, errInvalidCode()
 	}
 	age, _ := user.Ages.Get(v)
 	out, _ := signedOut.Get(v)
 	count := wards.Count(v, nil)
 	return &pb.CheckGuardianResponse{
-		Adult: age.GetBand() == pb.AgeBand_ADULT, NeedsGuardian: user.NeedsGuardian(v), Full: count >= maxWards, GuardedSince: guardian.GetSince(),
+		Adult: age.GetBand() == pb.AgeBand_ADULT, NeedsGuardian: user.NeedsGuardian(v), Full: count >= maxWards,
 		UsesDevice: devices.Has(v, pb.DeviceKey{Device: req.DeviceId}) ||
 			slices.ContainsFunc(out.GetDevices(), func(d *pb.SignedOut_Device) bool { return d.DeviceId == req.DeviceId && d.Through != 0 }),
 	}, nil

@@ -20,6 +20,7 @@ var Feature = entity.Feature{Name: "guardians", Parts: []entity.Part{
 	entity.Query(show),
 	entity.Command(accept),
 	entity.Query(check),
+	entity.After(blocked),
 
 	entity.Command(guard),
 	entity.Command(ward),
@@ -52,6 +53,8 @@ func guard(tx *entity.Tx, req *pb.GuardRequest) (*pb.GuardResponse, error) {
 	switch {
 	case req.Begins && !user.NeedsGuardian(tx): // They are older since they made the code.
 		return &pb.GuardResponse{}, nil
+	case req.Begins && !useCode(tx, req.CodeExpiresAt): // They have just ended it.
+		return &pb.GuardResponse{}, nil
 	case !req.Begins && old.GetUserId() != guardian: // There is another guardian now.
 		return &pb.GuardResponse{}, nil
 	case req.Begins && old != nil && old.UserId != guardian:
@@ -60,11 +63,7 @@ func guard(tx *entity.Tx, req *pb.GuardRequest) (*pb.GuardResponse, error) {
 	if req.Ends {
 		user.Guardians.Delete(tx)
 	} else {
-		row := &pb.Guardian{UserId: guardian, Purposes: req.Purposes, At: tx.Now().UnixMilli(), Since: old.GetSince()}
-		if req.Begins {
-			row.Since = row.At
-		}
-		user.Guardians.Put(tx, row)
+		user.Guardians.Put(tx, &pb.Guardian{UserId: guardian, Purposes: req.Purposes, At: tx.Now().UnixMilli()})
 		tx.Tell(entity.User(tx.Self().Tenant, guardian), &pb.WardRequest{UserId: guardian, WardId: req.UserId, Purposes: req.Purposes})
 	}
 	return &pb.GuardResponse{}, restrict(tx, req.Purposes)

@@ -597,7 +597,10 @@ export interface Methods {
   'Groups.RevokeLink': [RevokeInviteLinkRequest, RevokeInviteLinkResponse];
   /** AdminLog lists what has happened in the last 48 hours, as far as the caller could have seen it. They need SEE_LOG. */
   'Groups.AdminLog': [AdminLogRequest, AdminLogResponse];
-  /** Invite returns a code for the caller's guardian. An earlier code remains valid until its time. */
+  /**
+   * Invite returns the code for the caller's guardian. A minor has one at a time. It ends when it is used, after three days, when
+   * they ask for a new one, and when they block somebody.
+   */
   'Guardians.Invite': [InviteGuardianRequest, InviteGuardianResponse];
   /** Show returns who has made a code. */
   'Guardians.Show': [ShowGuardianCodeRequest, ShowGuardianCodeResponse];
@@ -5802,6 +5805,8 @@ export interface Invitation {
 
 export interface InviteGuardianRequest {
   request_id?: string;
+  /** Ends the code that the caller has, and makes a new one. */
+  renew?: boolean;
 }
 
 export interface InviteGuardianResponse {

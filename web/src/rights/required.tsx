@@ -58,8 +58,9 @@ export function Required() {
       {step?.is === 'ACCEPT_TERMS' && <Accept terms={step.terms} accept={() => go(knock('Terms.Accept', { request_id: `terms ${step.terms.version}`, version: step.terms.version }))} />}
       {step?.is === 'HAVE_GUARDIAN' && <>
         <h1>{say.needGuardian}</h1><p class="soft">{say.needGuardianSays}</p>
-        <p class="code">{step.code}</p><p class="small soft">{say.codeUntil(moment(step.until))}</p>
+        <p class="code" aria-live="polite">{step.code}</p><p class="small soft">{say.codeUntil(moment(step.until))}</p>
         <button class="button main" onClick={() => location.reload()}>{say.wasAllowed}</button>
+        <button class="button plain" onClick={() => go(knock('Guardians.Invite', { request_id: random(), renew: true }))}>{say.newCode}</button>
       </>}
       {step && step.is !== 'KEEP_ACCOUNT' && <CopyByDoor fails={(why) => { refused.value = why; }} />}
       <p class="small wrong" role="alert">{refused.value}</p>

@@ -62,7 +62,7 @@ function Offer({ visit: { conversation_id, about } }: { visit: Visit }) {
     document.getElementById('write')?.focus();
   };
   return (
-    <div class="kept small offer" role="status">
+    <div class="kept small role-offer" role="status">
       <p>{say.offers[role]}</p>
       <button class="button little" onClick={answer()}>{say.decline}</button>
       <button class="button little main" onClick={answer(role)}>{say.accept}</button>

@@ -32,6 +32,7 @@ export const ru: Words = {
   needGuardian: 'Нужно разрешение взрослого',
   needGuardianSays: 'Передайте этот код родителю или опекуну. Его вводят в Kith, в разделе «Конфиденциальность».',
   codeUntil: (when) => `Код действует до: ${when}.`,
+  newCode: 'Отменить этот код и получить новый',
   wasAllowed: 'Разрешение получено',
   allowChild: 'Разрешить ребёнку Kith',
   childCode: 'Код',

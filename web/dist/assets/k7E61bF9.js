@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kDKUci6R.js";

@@ -1,0 +1,1 @@
+export{t as say}from"./kxm8RK7T.js";

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kDO7Ts9y.js";

@@ -1,1 +1,0 @@
-export{t as say}from"./kD4H7mL1.js";

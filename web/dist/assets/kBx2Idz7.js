@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/krOMtf-6.js","assets/first-peXyi1Hx.js","assets/first-DHJByErh.css","assets/kCZoGX1L.js","assets/kBIk5l2C.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kC1njqbZ.js";import{ui as n}from"./first-peXyi1Hx.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./krOMtf-6.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kCZoGX1L.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kBIk5l2C.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

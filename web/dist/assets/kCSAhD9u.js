@@ -1,1 +1,0 @@
-import{ui as e}from"./first-peXyi1Hx.js";import{n as t,t as n}from"./kC1njqbZ.js";var r=await n(n=>t(Object.assign({"./text/en.ts":()=>e(()=>import(`./kCJHEGKx.js`),[]),"./text/ru.ts":()=>e(()=>import(`./kgRL1KqR.js`),[]),"./text/zh.ts":()=>e(()=>import(`./kDg1rYVV.js`),[])}),`./text/${n}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{t as subscribe}from"./kB8vsK8e.js";

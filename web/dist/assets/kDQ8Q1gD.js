@@ -1,0 +1,1 @@
+export{t as subscribe}from"./kDHWm6-4.js";
