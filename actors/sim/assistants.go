@@ -62,7 +62,7 @@ func (d *driver) consult() {
 	d.planned = append(d.planned, first, d.own(who, &pb.GiveConsentRequest{Purpose: d.pick("assistants", "assistants", "improve_assistants"), Version: 1}), nil,
 		d.own(who, &pb.GrantRequest{Assistant: assistant, Scope: pb.Grant_CONVERSATION, ConversationId: cmp.Or(d.via(), in), Seconds: spans[d.w.rng.IntN(len(spans))]}))
 	for range 1 + d.w.rng.IntN(2) {
-		asks := plainText(d.piece())
+		asks := pb.TextContent(d.piece())
 		asks.GetText().Entities = []*pb.TextEntity{{Type: "mention", Length: 1, Value: assistant}}
 		d.planned = append(d.planned, d.own(who, &pb.SendRequest{ConversationId: in, Content: asks}))
 	}
@@ -165,10 +165,6 @@ func (d *driver) showModel() {
 func (d *driver) piece() string {
 	d.nonce++
 	return fmt.Sprintf("word%d\n%s", d.nonce, d.pick("", "👍"))
-}
-
-func plainText(text string) *pb.Content {
-	return pb.TextContent(text)
 }
 
 func units(text string) uint32 { return uint32(len(utf16.Encode([]rune(text)))) }
@@ -357,7 +353,7 @@ func (d *driver) confideQuestions(who entity.Caller) (next *pb.WriteAnswerReques
 	do(d.own(who, &pb.GiveConsentRequest{Purpose: "assistants", Version: 1}))
 	do(d.own(who, &pb.GiveConsentRequest{Purpose: "improve_assistants", Version: 1}))
 	for _, ending := range []pb.Generated_Ending{pb.Generated_COMPLETE, 0} {
-		do(d.own(who, &pb.SendRequest{ConversationId: id, Content: plainText(canary)}))
+		do(d.own(who, &pb.SendRequest{ConversationId: id, Content: pb.TextContent(canary)}))
 		seq := d.w.check.oracle.logs[entity.Conversation(who.Tenant, id)] - 1 // AnswerAwaited follows it.
 		do(d.own(server, &pb.BeginAnswerRequest{ConversationId: id, Question: seq}))
 		use := uint64(d.w.core.Now().UnixMilli())

@@ -317,7 +317,7 @@ func (o *oracle) words() map[string]bool {
 		}
 		for _, q := range t.questions {
 			if !q.ended || t.stands(q.answer) {
-				note(plainText(q.text))
+				note(pb.TextContent(q.text))
 			}
 		}
 		for _, item := range t.later.waiting {

@@ -245,7 +245,7 @@ func (t *Town) answer(ctx context.Context, c *chat, e *errand) error {
 		return nil
 	}
 	c.errand = nil
-	req := &pb.SendRequest{ConversationId: c.id, RequestId: rand.Text(), Content: textOf(e.text)}
+	req := &pb.SendRequest{ConversationId: c.id, RequestId: rand.Text(), Content: pb.TextContent(e.text)}
 	if c.Chat != nil && c.Kind != "direct" {
 		req.Reply = &pb.Reply{Seq: e.seq}
 	}

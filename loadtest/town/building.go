@@ -238,7 +238,7 @@ func (t *Town) settle(ctx context.Context, c *chat) error {
 		deeds = append(deeds, deed{user, "Dialogs.SetDraft", &pb.SetDraftRequest{ConversationId: c.id, Text: text}, &pb.SetDraftResponse{}})
 	}
 	for _, s := range c.Scheduled {
-		req := &pb.ScheduleRequest{ConversationId: c.id, RequestId: rand.Text(), Content: textOf(s.Text), At: t.Now().Add(s.After).UnixMilli()}
+		req := &pb.ScheduleRequest{ConversationId: c.id, RequestId: rand.Text(), Content: pb.TextContent(s.Text), At: t.Now().Add(s.After).UnixMilli()}
 		deeds = append(deeds, deed{s.By, "Timers.Schedule", req, &pb.ScheduleResponse{}})
 	}
 	return together(deeds, func(d deed) error { return t.call(ctx, d.by, d.method, d.req, d.resp) })

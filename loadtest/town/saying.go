@@ -59,7 +59,7 @@ func (t *Town) say(ctx context.Context, c *chat) ([]deed, error) {
 func (c *chat) follow(l *Line, seq uint64) []deed {
 	var deeds []deed
 	if l.Edit != "" {
-		req := &pb.EditRequest{ConversationId: c.id, Seq: seq, Content: textOf(l.Edit)}
+		req := &pb.EditRequest{ConversationId: c.id, Seq: seq, Content: pb.TextContent(l.Edit)}
 		deeds = append(deeds, deed{l.By, "Messages.Edit", req, &pb.EditResponse{}})
 	}
 	if l.Pin {
@@ -111,10 +111,6 @@ func (c *chat) lastOf(user string, line int) uint64 {
 	return 0
 }
 
-func textOf(text string) *pb.Content {
-	return pb.TextContent(text)
-}
-
 // The pictures of the script all have this size.
 const photoWidth, photoHeight = 960, 640
 
@@ -123,7 +119,7 @@ func (t *Town) contentOf(ctx context.Context, l *Line) *pb.Content {
 	if scenes[l.Photo] != nil {
 		media, err := t.upload(ctx, t.people[l.By], l.Photo)
 		if t.report(ctx, err); err != nil { // The server may take no files.
-			return textOf(l.Text)
+			return pb.TextContent(l.Text)
 		}
 		return &pb.Content{Type: &pb.Content_Image{Image: &pb.Image{Media: media, Caption: l.Text}}}
 	}
@@ -131,7 +127,7 @@ func (t *Town) contentOf(ctx context.Context, l *Line) *pb.Content {
 		image := &pb.Image{Media: &pb.Media{Ref: l.Photo, Mime: "image/svg+xml"}, Width: photoWidth, Height: photoHeight, Caption: l.Text}
 		return &pb.Content{Type: &pb.Content_Image{Image: image}}
 	}
-	content := textOf(l.Text)
+	content := pb.TextContent(l.Text)
 	text := content.GetText()
 	for _, id := range l.Mentions {
 		name := "@" + t.people[id].FirstName

@@ -126,7 +126,7 @@ func (t *Town) comment(ctx context.Context, post *pb.OpenThreadRequest, comments
 				return err
 			}
 		}
-		req := &pb.SendRequest{ConversationId: thread.ConversationId, RequestId: rand.Text(), Content: textOf(l.Text)}
+		req := &pb.SendRequest{ConversationId: thread.ConversationId, RequestId: rand.Text(), Content: pb.TextContent(l.Text)}
 		if err := t.call(ctx, l.By, "Messages.Send", req, &pb.SendResponse{}); err != nil {
 			return err
 		}

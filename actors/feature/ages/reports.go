@@ -49,10 +49,7 @@ func report(tx *entity.Tx, req *pb.ReportAgeRequest) (*pb.ReportAgeResponse, err
 	if err := user.ValidateReason(req.Reason); err != nil {
 		return nil, err
 	}
-	key, made := pb.AgeReportKey{User: other.Number}, 0
-	for range reports.Scan(tx, nil) {
-		made++
-	}
+	key, made := pb.AgeReportKey{User: other.Number}, reports.Count(tx, nil)
 	if made >= maxReported && !reports.Has(tx, key) {
 		return nil, entity.Errorf(entity.TooLarge, "you have reported %d people lately; write to the people who run this server about others", made)
 	}

@@ -200,7 +200,7 @@ func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64
 	if label.Notice = strings.TrimSpace(shown) == ""; label.Notice {
 		shown, label.More = sentence(label.Ending), false
 	}
-	message := &pb.MessageSent{Content: plain(shown), ReplyTo: question, Generated: label}
+	message := &pb.MessageSent{Content: pb.TextContent(shown), ReplyTo: question, Generated: label}
 	if conversation.AllMayRead(tx, question) {
 		asked := tx.Event(question)
 		message.Replied, message.RepliedBy = asked.Body.(*pb.MessageSent), asked.By
@@ -234,16 +234,12 @@ func textAt(v entity.Viewer, seq uint64) string {
 // mayWrite reports whether the assistant, who is the caller, may send a text. A group may allow it no links. The asker must
 // have the same rights, because they can have a model say anything.
 func mayWrite(tx *entity.Tx, a *pb.OpenAnswer, text string) bool {
-	needs := conversation.Needs(plain(text))
+	needs := conversation.Needs(pb.TextContent(text))
 	if needs == 0 {
 		return true
 	}
 	asker, _ := conversation.Member(tx, conversation.Name(tx, a.Asker))
-	return conversation.RequireContent(tx, plain(text)) == nil && needs&^conversation.RightsOf(tx, asker) == 0
-}
-
-func plain(text string) *pb.Content {
-	return pb.TextContent(text)
+	return conversation.RequireContent(tx, pb.TextContent(text)) == nil && needs&^conversation.RightsOf(tx, asker) == 0
 }
 
 func labelOf(tx *entity.Tx, question uint64, assistant string, ending pb.Generated_Ending) *pb.Generated {

@@ -111,10 +111,9 @@ func validGrants(v entity.Viewer) (all []*pb.Grant) {
 
 // clockWasAhead ends all grants, because those that this clock has made would last too long, and nothing tells them apart.
 func clockWasAhead(tx *entity.Tx) {
-	for range grants.Scan(tx, nil) {
+	if grants.Any(tx, nil) {
 		grants.DeleteAll(tx, nil)
 		tx.EmitUnsigned(&pb.GrantsChanged{})
-		return
 	}
 }
 

@@ -252,9 +252,7 @@ func check(v *entity.View, report func(sentence string)) {
 			}
 		}
 	}
-	for range listed.Scan(v, nil) {
-		places--
-	}
+	places -= listed.Count(v, nil)
 	delete(replies, 0)
 	thread, _ := threads.Get(v)
 	wrong := places != 0 || total != thread.GetTotal()

@@ -149,15 +149,13 @@ func list(v *entity.View, req *pb.ListContactsRequest) (*pb.ListContactsResponse
 // check counts the contacts again, and verifies that nothing imported is left without consent.
 func check(v *entity.View, report func(sentence string)) {
 	book, _ := books.Get(v)
-	n, found, entries := 0, 0, 0
+	n, found := 0, 0
 	for _, contact := range user.Contacts.Scan(v, nil) {
 		if n++; contact.Imported {
 			found++
 		}
 	}
-	for range imported.Scan(v, nil) {
-		entries++
-	}
+	entries := imported.Count(v, nil)
 	if int(book.GetContacts()) != n || int(book.GetImported()) != entries {
 		report("the number of its contacts is wrong")
 	}

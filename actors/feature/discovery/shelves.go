@@ -138,10 +138,7 @@ func check(v *entity.View, report func(sentence string)) {
 			}
 		}
 	}
-	for range keyed.Scan(v, nil) {
-		rows--
-	}
-	if rows < 0 {
+	if keyed.Count(v, nil) > rows {
 		report("a list of the directory has an entry that does not belong there")
 	}
 }

@@ -101,11 +101,7 @@ func mayAsk(tx *entity.Tx, other entity.Caller) error {
 }
 
 func requireRoom(v entity.Viewer) error {
-	n, most := 0, maxFriends.Of(v)
-	for range user.Friends.Scan(v, nil) {
-		n++
-	}
-	if n >= most {
+	if n := user.Friends.Count(v, nil); n >= maxFriends.Of(v) {
 		return entity.Errorf(entity.TooLarge, "you have %d friends, which is the limit; remove somebody first", n)
 	}
 	return nil

@@ -161,10 +161,7 @@ func dropPage(tx *entity.Tx, req *pb.DropGatheringsRequest) (*pb.DropGatheringsR
 
 // check counts all answers again.
 func check(v *entity.View, report func(sentence string)) {
-	counted, unmatched := map[pb.GatheringTallyKey]*pb.GatheringTally{}, 0
-	for range tickets.Scan(v, nil) {
-		unmatched++
-	}
+	counted, unmatched := map[pb.GatheringTallyKey]*pb.GatheringTally{}, tickets.Count(v, nil)
 	for key, row := range answers.Scan(v, nil) {
 		d := date{of: gathering{seq: key.Seq}, number: key.Date}
 		if ticket, _ := tickets.Get(v, d.ticketKey(row.State, row.Ticket)); ticket.GetMember() != key.Member || !tallies.Has(v, d.tallyKey()) {

@@ -48,9 +48,7 @@ func sendInvitations(tx *entity.Tx, users []string, by *pb.Member) error {
 		}
 	}
 	if n > 0 {
-		for range invitedPeople.Scan(tx, nil) {
-			n++
-		}
+		n += invitedPeople.Count(tx, nil)
 	}
 	if n > most {
 		return entity.Errorf(entity.TooLarge, "at most %d people can have an open invitation to a %s", most, conversation.Noun(conversation.Of(tx)))

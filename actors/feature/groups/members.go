@@ -131,11 +131,7 @@ func appoint(tx *entity.Tx, user string, role pb.Role) {
 }
 
 func requireRoomForAdmin(tx *entity.Tx, info *pb.Conversation) error {
-	admins, most := 0, maxAdmins.Of(tx)
-	for range conversation.Admins.Scan(tx, nil) {
-		admins++
-	}
-	if admins >= most {
+	if most := maxAdmins.Of(tx); conversation.Admins.Count(tx, nil) >= most {
 		return entity.Errorf(entity.TooLarge, "a %s can have at most %d admins, including the owner", conversation.Noun(info), most)
 	}
 	return nil

@@ -68,11 +68,7 @@ func left(tx *entity.Tx, said *pb.DialogLeft) error {
 // check compares the number of people whom the user follows with their list.
 func check(v *entity.View, report func(sentence string)) {
 	row, _ := user.Follows.Get(v)
-	n := uint32(0)
-	for range user.Followed.Scan(v, nil) {
-		n++
-	}
-	if n != row.GetFollowed() {
+	if uint32(user.Followed.Count(v, nil)) != row.GetFollowed() {
 		report("the number of people whom the user follows differs from their list")
 	}
 }

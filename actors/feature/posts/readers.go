@@ -130,11 +130,7 @@ func audience(v *entity.View, _ *pb.PostAudienceRequest) (*pb.PostAudienceRespon
 
 // circle runs on the author.
 func circle(v *entity.View, _ *pb.CircleRequest) (*pb.CircleResponse, error) {
-	resp := &pb.CircleResponse{Public: !user.Minor(v)}
-	for range user.Friends.Scan(v, nil) {
-		resp.Friends++
-	}
-	return resp, nil
+	return &pb.CircleResponse{Public: !user.Minor(v), Friends: uint32(user.Friends.Count(v, nil))}, nil
 }
 
 // following runs on the author's page.

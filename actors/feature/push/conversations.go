@@ -164,7 +164,7 @@ func reviewPage(tx *entity.Tx, req *pb.ReviewPushesRequest) (*pb.ReviewPushesRes
 }
 
 func reachable(v *entity.View, _ *pb.PushReachableRequest) (*pb.PushReachableResponse, error) {
-	if !hasTokens(v) {
+	if !tokens.Any(v, nil) {
 		return &pb.PushReachableResponse{}, nil
 	}
 	account, _ := user.Accounts.Get(v)

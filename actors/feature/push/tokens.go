@@ -256,7 +256,3 @@ func tellHolder(tx *entity.Tx, key pb.PushTokenKey, req *pb.HoldPushTokenRequest
 	req.UserId = account.GetUserId()
 	tx.Tell(entity.Ref{Tenant: tx.Self().Tenant, Kind: key.Holder.Kind, ID: key.Holder.Number}, req)
 }
-
-func hasTokens(v entity.Viewer) bool {
-	return tokens.Any(v, nil)
-}

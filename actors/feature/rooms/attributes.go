@@ -34,7 +34,7 @@ func setAttribute(tx *entity.Tx, req *pb.SetRoomAttributeRequest) (*pb.SetRoomAt
 		return &pb.SetRoomAttributeResponse{}, nil // Nothing changes, so there is no signal.
 	case req.Value == "":
 		attributes.Delete(tx, key)
-	case !had && countAttributes(tx) >= maxAttributes:
+	case !had && attributes.Count(tx, nil) >= maxAttributes:
 		return nil, entity.Errorf(entity.TooLarge, "a room has at most %d attributes; delete one first", maxAttributes)
 	default:
 		attributes.Put(tx, key, &pb.RoomAttribute{Key: req.Key, Value: req.Value})
@@ -45,10 +45,6 @@ func setAttribute(tx *entity.Tx, req *pb.SetRoomAttributeRequest) (*pb.SetRoomAt
 
 func validKey(key string) bool {
 	return key != "" && utf8.RuneCountInString(key) <= maxKeyChars && !strings.ContainsFunc(key, unicode.IsControl)
-}
-
-func countAttributes(v entity.Viewer) int {
-	return attributes.Count(v, nil)
 }
 
 // listAttributes has the last key of a page as its cursor.

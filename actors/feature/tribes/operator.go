@@ -85,10 +85,7 @@ func listWaiting(v *entity.View, req *pb.WaitingReportsRequest) (*pb.WaitingRepo
 
 // checkWaiting counts the list again.
 func checkWaiting(v *entity.View, report func(sentence string)) {
-	n, all := uint32(0), Waiting(v)
-	for range waitingCases.Scan(v, nil) {
-		n++
-	}
+	n, all := uint32(waitingCases.Count(v, nil)), Waiting(v)
 	if n != all.Grave+all.Others {
 		report(fmt.Sprintf("%d cases wait for the operator, but %d are counted", n, all.Grave+all.Others))
 	}
