@@ -51,11 +51,11 @@ func (c *Cleaner) Film(ctx context.Context, f *os.File) error {
 
 // film cleans a film that has at most a share of the most boxes and samples.
 func (c *Cleaner) film(ctx context.Context, f *os.File, share int) error {
-	end, err := c.take(ctx, min(filmMemoryBytes/int64(share), c.budget()), share == 1)
+	turn, err := c.take(ctx, min(filmMemoryBytes/int64(share), c.budget()), share == 1)
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer turn.end()
 	info, err := f.Stat()
 	if err != nil {
 		return fmt.Errorf("read the film: %w", err)

@@ -2,18 +2,11 @@ package media
 
 import (
 	"bufio"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"image"
 	"io"
-	"runtime"
-	"sync"
-	"sync/atomic"
-	"time"
-
-	"golang.org/x/sync/semaphore"
 )
 
 const (
@@ -42,9 +35,6 @@ const (
 	// So is one with more than densePixels, if each of its bytes stands for more than pixelsOfByte: that costs its sender nothing.
 	// A screenshot has about 20.
 	densePixels, pixelsOfByte = 1 << 20, 100
-	// maxWaiting bounds the pictures that wait for their turn, and maxWait how long each does.
-	maxWaiting = 256
-	maxWait    = 30 * time.Second
 )
 
 var (
@@ -69,19 +59,6 @@ type PictureInfo struct {
 	Blur []byte
 }
 
-// Cleaner bounds what all pictures and films use together, so a server has one. The zero value works.
-type Cleaner struct {
-	// Cores is the number of pictures that are worked on at once. The default is half of the cores.
-	Cores int
-	// MemoryBytes bounds what they allocate, which the collector frees in its own time. A picture
-	// that needs more on its own is too large. The default is DefaultMemoryBytes.
-	MemoryBytes int64
-
-	once                  sync.Once
-	cores, memory, costly *semaphore.Weighted
-	waiting               atomic.Int32
-}
-
 // Picture writes to dst the picture in src without its metadata, and then its thumbnails. The same
 // src always gives the same bytes. Nothing is written if the picture is refused. An error of src,
 // dst or ctx is returned as such, and never as ErrNotPicture.
@@ -95,13 +72,14 @@ func (c *Cleaner) Picture(ctx context.Context, dst io.Writer, src io.ReaderAt, s
 	if need > c.budget() {
 		return PictureInfo{}, fmt.Errorf("%w: it needs %d MiB of memory", ErrTooManyPixels, need>>20)
 	}
-	end, err := c.take(ctx, need, p.isCostly(need, size))
+	turn, err := c.take(ctx, need, p.isCostly(need, size))
 	if err != nil {
 		return PictureInfo{}, err
 	}
-	defer end()
+	defer turn.end()
+	in.turn = turn
 	first, err := p.firstFrame(in)
-	if err != nil || in.err != nil {
+	if in.turn = nil; err != nil || in.err != nil {
 		return PictureInfo{}, in.blame(err)
 	}
 	info, thumbnails, err := p.thumbnails(first)
@@ -113,53 +91,6 @@ func (c *Cleaner) Picture(ctx context.Context, dst io.Writer, src io.ReaderAt, s
 		return PictureInfo{}, fmt.Errorf("write the picture: %w", err)
 	}
 	return info, nil
-}
-
-// take waits for a core and for memory. Of costly files only one at a time may wait for those, so that a
-// usual one waits for no more than that, however many people send them.
-func (c *Cleaner) take(ctx context.Context, memory int64, costly bool) (end func(), err error) {
-	c.once.Do(func() {
-		c.cores = semaphore.NewWeighted(int64(cmp.Or(c.Cores, max(1, runtime.GOMAXPROCS(0)/2))))
-		c.memory, c.costly = semaphore.NewWeighted(c.budget()), semaphore.NewWeighted(1)
-	})
-	type claim struct {
-		of *semaphore.Weighted
-		n  int64
-	}
-	claims, taken := []claim{{c.cores, 1}, {c.memory, memory}}, 0
-	if costly {
-		claims = append([]claim{{c.costly, 1}}, claims...)
-	}
-	end = func() {
-		for _, one := range claims[:taken] {
-			one.of.Release(one.n)
-		}
-	}
-	for ; taken < len(claims); taken++ {
-		if err := c.acquire(ctx, claims[taken].of, claims[taken].n); err != nil {
-			end()
-			return nil, err
-		}
-	}
-	return end, nil
-}
-
-func (c *Cleaner) budget() int64 { return cmp.Or(c.MemoryBytes, DefaultMemoryBytes) }
-
-func (c *Cleaner) acquire(ctx context.Context, s *semaphore.Weighted, n int64) error {
-	if err := ctx.Err(); err != nil || s.TryAcquire(n) {
-		return err
-	}
-	defer c.waiting.Add(-1)
-	if c.waiting.Add(1) > maxWaiting {
-		return ErrBusy
-	}
-	limited, cancel := context.WithTimeout(ctx, maxWait)
-	defer cancel()
-	if s.Acquire(limited, n) != nil {
-		return cmp.Or(ctx.Err(), ErrBusy)
-	}
-	return nil
 }
 
 // plan is what the walk through a picture has found.

@@ -483,11 +483,11 @@ func TestAUsualPictureWaitsForOneCostlyPictureAtMost(t *testing.T) {
 		c, order := &Cleaner{Cores: 1}, make(chan bool, 11)
 		for i := range cap(order) {
 			go func() {
-				end, err := c.take(t.Context(), 1, i < 10)
+				turn, err := c.take(t.Context(), 1, i < 10)
 				must(t, err)
 				order <- i < 10
 				time.Sleep(time.Second)
-				end()
+				turn.end()
 			}()
 			synctest.Wait()
 		}

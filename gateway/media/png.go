@@ -66,7 +66,7 @@ func (p *plan) walkPNG(c *cursor) error {
 		p.clean.add(pngChunk("eXIf", minimalExif(p.orientation)))
 	}
 	p.finish = func() error {
-		err := p.repackProfile(readUpTo(c.in, profileFrom, profileTo, maxProfileBytes))
+		err := p.repackProfile(io.NewSectionReader(c.in, profileFrom, profileTo-profileFrom))
 		p.clean.join(body)
 		return err
 	}
@@ -104,9 +104,10 @@ func (p *plan) pngFrame(control []byte) error {
 
 // repackProfile adds the profile in a chunk iCCP to the clean picture, unless it is broken: browsers show such
 // a picture without it. A few KiB can unpack to maxProfileBytes, so they are never in memory at once.
-func (p *plan) repackProfile(chunk []byte) error {
-	_, packed, _ := bytes.Cut(chunk, []byte{0, 0}) // They follow its name, which is dropped.
-	r, err := zlib.NewReader(bytes.NewReader(packed))
+func (p *plan) repackProfile(chunk *io.SectionReader) error {
+	const mostNameBytes = 79
+	name, _, _ := bytes.Cut(readUpTo(chunk, 0, chunk.Size(), mostNameBytes+2), []byte{0, 0}) // It is dropped.
+	r, err := zlib.NewReader(io.NewSectionReader(chunk, int64(len(name))+2, chunk.Size()))
 	if err != nil {
 		return nil
 	}

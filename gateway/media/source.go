@@ -29,12 +29,16 @@ type source struct {
 	ctx  context.Context
 	r    io.ReaderAt
 	size int64
+	turn *turn // While it is decoded: each read lets others have the core.
 	err  error
 }
 
 // ReadAt must be asked only for bytes below size.
 func (s *source) ReadAt(p []byte, at int64) (n int, err error) {
-	if err = s.ctx.Err(); err == nil {
+	if err = cmp.Or(s.err, s.ctx.Err()); err == nil && s.turn != nil {
+		err = s.turn.share(s.ctx)
+	}
+	if err == nil {
 		n, err = s.r.ReadAt(p, at)
 	}
 	if n == len(p) {
@@ -52,6 +56,8 @@ func (s *source) head() []byte { return readUpTo(s, 0, s.size, headBytes) }
 // blame returns the error for a picture whose walk or decoding has ended with err.
 func (s *source) blame(err error) error {
 	switch {
+	case errors.Is(s.err, ErrTooManyPixels):
+		return s.err
 	case s.err != nil:
 		return fmt.Errorf("read the picture: %w", s.err)
 	case errors.Is(err, ErrTooManyPixels):

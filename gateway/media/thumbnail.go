@@ -64,7 +64,7 @@ func (p *plan) thumbnails(first image.Image) (PictureInfo, []byte, error) {
 }
 
 func (p *plan) medium(first image.Image) *image.RGBA {
-	return turn(shrink(first, image.Rectangle{Max: p.size}.Sub(p.origin), MediumSide), p.orientation)
+	return oriented(shrink(first, image.Rectangle{Max: p.size}.Sub(p.origin), MediumSide), p.orientation)
 }
 
 // thumbnailMemory returns the most that the thumbnails of a picture allocate.
@@ -143,8 +143,8 @@ func average(m image.Image, area image.Rectangle, side int) *image.RGBA {
 
 func swapsSides(orientation int) bool { return orientation >= 5 }
 
-// turn returns m as it is shown with an orientation of Exif.
-func turn(m *image.RGBA, orientation int) *image.RGBA {
+// oriented returns m as it is shown with an orientation of Exif.
+func oriented(m *image.RGBA, orientation int) *image.RGBA {
 	if orientation <= 1 {
 		return m
 	}

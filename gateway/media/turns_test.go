@@ -5,8 +5,10 @@ import (
 	"errors"
 	"image"
 	"io"
+	"math/rand/v2"
 	"testing"
 	"testing/synctest"
+	"time"
 )
 
 // Such a file costs its sender nothing, so a few accounts could keep the queue of photos full.
@@ -14,11 +16,43 @@ func TestAFewBytesWithManyPixelsWaitWithTheCostlyPictures(t *testing.T) {
 	file := asPNG(t, image.NewGray(image.Rect(0, 0, 1500, 1500)))
 	synctest.Test(t, func(t *testing.T) {
 		c := &Cleaner{Cores: 2}
-		end, err := c.take(t.Context(), 1, true)
+		turn, err := c.take(t.Context(), 1, true)
 		must(t, err)
-		defer end()
+		defer turn.end()
 		if _, err := c.Picture(t.Context(), io.Discard, bytes.NewReader(file), int64(len(file))); !errors.Is(err, ErrBusy) {
 			t.Errorf("%d bytes get %v, want to wait for the costly picture", len(file), err)
+		}
+	})
+}
+
+// slowFile stands for a picture whose bytes keep a decoder busy, such as a PNG with millions of empty blocks.
+type slowFile struct {
+	*bytes.Reader
+	each time.Duration // for 64 KiB
+}
+
+func (f slowFile) ReadAt(p []byte, at int64) (int, error) {
+	time.Sleep(f.each * time.Duration(len(p)) / bufferBytes)
+	return f.Reader.ReadAt(p, at)
+}
+
+func TestAPictureThatKeepsItsDecoderBusyHoldsUpNoOther(t *testing.T) {
+	noise := image.NewGray(image.Rect(0, 0, 2000, 2000))
+	_, _ = rand.NewChaCha8([32]byte{}).Read(noise.Pix) // It never fails.
+	slow, small := asPNG(t, noise), asPNG(t, image.NewGray(image.Rect(0, 0, 8, 8)))
+	synctest.Test(t, func(t *testing.T) {
+		c, walked, ended := &Cleaner{Cores: 1}, 70*time.Second, make(chan error)
+		go func() {
+			_, err := c.Picture(t.Context(), io.Discard, slowFile{bytes.NewReader(slow), time.Second}, int64(len(slow)))
+			ended <- err
+		}()
+		time.Sleep(walked)
+		began := time.Now()
+		if _, err := c.Picture(t.Context(), io.Discard, bytes.NewReader(small), int64(len(small))); err != nil || time.Since(began) > 2*time.Second {
+			t.Errorf("a small picture gets %v after %v", err, time.Since(began))
+		}
+		if err := <-ended; !errors.Is(err, ErrTooManyPixels) {
+			t.Errorf("the slow one gets %v, want to be given up", err)
 		}
 	})
 }

@@ -1,0 +1,121 @@
+package media
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+)
+
+const (
+	// maxWaiting bounds the pictures that wait for their turn, and maxWait how long each does.
+	maxWaiting = 256
+	maxWait    = 30 * time.Second
+	// The size of a picture does not say how long it takes: one pixel can come in millions of empty blocks. So after each
+	// slice a decoder lets those have the core who wait for it, after usualWork it counts as costly, and after maxWork it is given up.
+	// A photo takes about one slice.
+	slice     = 250 * time.Millisecond
+	usualWork = 3 * time.Second
+	maxWork   = 20 * time.Second
+)
+
+// Cleaner bounds what all pictures and films use together, so a server has one. The zero value works.
+type Cleaner struct {
+	// Cores is the number of pictures that are worked on at once. The default is half of the cores.
+	Cores int
+	// MemoryBytes bounds what they allocate, which the collector frees in its own time. A picture
+	// that needs more on its own is too large. The default is DefaultMemoryBytes.
+	MemoryBytes int64
+
+	once                  sync.Once
+	cores, memory, costly *semaphore.Weighted
+	waiting               atomic.Int32
+}
+
+// A turn is what one file has of a Cleaner.
+type turn struct {
+	costly *semaphore.Weighted
+	claims []claim // The core is the last, so whoever has one waits for nothing else.
+	since  time.Time
+	worked time.Duration // Before since.
+}
+
+type claim struct {
+	of *semaphore.Weighted
+	n  int64
+}
+
+// take waits for memory and for a core. Of costly files only one at a time may wait for those, so that a
+// usual one waits for no more than that, however many people send them.
+func (c *Cleaner) take(ctx context.Context, memory int64, costly bool) (*turn, error) {
+	c.once.Do(func() {
+		c.cores = semaphore.NewWeighted(int64(cmp.Or(c.Cores, max(1, runtime.GOMAXPROCS(0)/2))))
+		c.memory, c.costly = semaphore.NewWeighted(c.budget()), semaphore.NewWeighted(1)
+	})
+	t, claims := &turn{costly: c.costly}, []claim{{c.memory, memory}, {c.cores, 1}}
+	if costly {
+		claims = append([]claim{{c.costly, 1}}, claims...)
+	}
+	for i, one := range claims {
+		if err := c.acquire(ctx, one.of, one.n); err != nil {
+			t.end()
+			return nil, err
+		}
+		t.claims = claims[:i+1]
+	}
+	t.since = time.Now()
+	return t, nil
+}
+
+func (c *Cleaner) budget() int64 { return cmp.Or(c.MemoryBytes, DefaultMemoryBytes) }
+
+func (c *Cleaner) acquire(ctx context.Context, s *semaphore.Weighted, n int64) error {
+	if err := ctx.Err(); err != nil || s.TryAcquire(n) {
+		return err
+	}
+	defer c.waiting.Add(-1)
+	if c.waiting.Add(1) > maxWaiting {
+		return ErrBusy
+	}
+	limited, cancel := context.WithTimeout(ctx, maxWait)
+	defer cancel()
+	if s.Acquire(limited, n) != nil {
+		return cmp.Or(ctx.Err(), ErrBusy)
+	}
+	return nil
+}
+
+// share goes to the end of the queue for a core, if a slice is over. Only end may follow an error.
+func (t *turn) share(ctx context.Context) error {
+	if time.Since(t.since) < slice {
+		return nil
+	}
+	if t.worked += time.Since(t.since); t.worked > maxWork {
+		return fmt.Errorf("%w: it takes more than %v to decode", ErrTooManyPixels, maxWork)
+	}
+	if t.worked > usualWork && t.claims[0].of != t.costly {
+		if !t.costly.TryAcquire(1) { // It must not wait, for it has memory.
+			return ErrBusy
+		}
+		t.claims = append([]claim{{t.costly, 1}}, t.claims...)
+	}
+	last := len(t.claims) - 1
+	t.claims[last].of.Release(1)
+	if err := t.claims[last].of.Acquire(ctx, 1); err != nil {
+		t.claims = t.claims[:last]
+		return err
+	}
+	t.since = time.Now()
+	return nil
+}
+
+func (t *turn) end() {
+	for _, one := range t.claims {
+		one.of.Release(one.n)
+	}
+}
