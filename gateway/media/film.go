@@ -35,11 +35,12 @@ var filmBoxes = map[string][]string{
 	"traf": {"tfhd", "tfdt", "trun", "sbgp", "sgpd", "sdtp", "subs"},
 }
 
-// metadataHandlers mark the tracks in which action cameras, drones and phones record where they are.
-var metadataHandlers = []string{"meta", "camm"}
+// playedHandlers mark the tracks with pictures and sound. All others count as metadata: action cameras, drones and phones
+// record there where they are, also as subtitles.
+var playedHandlers = []string{"vide", "soun", "auxv"}
 
 // Film overwrites the metadata of an MP4, QuickTime or M4A file: places, devices, titles, the
-// times of recording, and the samples of tracks with metadata unless the film is in fragments. The
+// times of recording, and the samples of tracks with metadata. The
 // file keeps its size. It is left as it is if it has another format, or if the error is ErrNotFilm.
 // A second call changes nothing, or finishes the work of an interrupted one. The caller syncs f.
 func (c *Cleaner) Film(ctx context.Context, f *os.File) error {
@@ -68,11 +69,10 @@ func (c *Cleaner) film(ctx context.Context, f *os.File, share int) error {
 	if w.movies != 1 {
 		w.refuse("it does not have one list of tracks")
 	}
-	if !w.fragments {
-		for _, track := range w.metadataTracks {
-			w.blankSamples(w.find(track, "mdia", "minf", "stbl"))
-		}
+	for _, track := range w.metadataTracks {
+		w.blankSamples(w.find(track, "mdia", "minf", "stbl"))
 	}
+	w.blankFragments()
 	if w.err != nil {
 		return w.err
 	}
@@ -87,7 +87,8 @@ type filmWalk struct {
 	mp4
 	size           int64
 	movies         int
-	fragments      bool
+	defaults       box    // mvex
+	fragments      []box  // each moof
 	media          []span // the content of each mdat, in order
 	metadataTracks []box
 	samples        int64 // of those tracks
@@ -133,9 +134,11 @@ func (w *filmWalk) keep(b box) {
 	case "moov":
 		w.movies++
 	case "mvex":
-		w.fragments = true
+		w.defaults = b
+	case "moof":
+		w.fragments = append(w.fragments, b)
 	case "trak":
-		if slices.Contains(metadataHandlers, w.handler(b)) {
+		if !slices.Contains(playedHandlers, w.handler(b)) {
 			w.metadataTracks = append(w.metadataTracks, b)
 		}
 	case "mvhd", "tkhd", "mdhd":

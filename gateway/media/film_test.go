@@ -226,3 +226,34 @@ func BenchmarkFilm(b *testing.B) {
 		must(b, errors.Join(err, new(Cleaner).Film(context.Background(), f)))
 	}
 }
+
+func TestNoTrackKeepsAPlace(t *testing.T) {
+	const place, frame = "+52.5123", "PICTURE!"
+	numbered := func(id int, handler string) string {
+		return atom("trak", atom("tkhd", numbers(0, 0, 0, id)), atom("mdia", atom("hdlr", numbers(0, 0), handler)))
+	}
+	// fragment has a frame and two places. The tracks get the offset of its data from its start.
+	fragment := func(tracks func(data int) string) string {
+		movie := atom("moov", numbered(1, "vide"), numbered(2, "meta"), atom("mvex", atom("trex", numbers(0, 2, 1, 0, 8, 0))))
+		return fileType + movie + atom("moof", tracks(len(atom("moof", tracks(0)))+8)) + atom("mdat", frame, place, place)
+	}
+	film := func(data int) string {
+		return atom("traf", atom("tfhd", numbers(0x10, 1, 8)), atom("trun", numbers(1, 1, data)))
+	}
+	table := atom("stco", numbers(0, 1, 32)) + atom("stsc", numbers(0, 1, 1, 1, 1)) + atom("stsz", numbers(0, 8, 1))
+	for name, file := range map[string]string{
+		"subtitles, as drones write them": fileType + atom("mdat", frame, place) + atom("moov", track("vide"), track("sbtl", table)),
+		"before the first fragment":       fileType + atom("mdat", frame, place) + atom("moov", track("vide"), track("meta", table), atom("mvex")),
+		"in a fragment, after the track before it": fragment(func(data int) string {
+			return film(data) + atom("traf", atom("tfhd", numbers(0, 2)), atom("trun", numbers(0, 1)), atom("trun", numbers(0, 1)))
+		}),
+		"in a fragment, with an offset and sizes": fragment(func(data int) string {
+			return film(data) + atom("traf", atom("tfhd", numbers(0x20000, 2)), atom("trun", numbers(0x305, 2, data+8, 0, 40, 3, 40, 13)))
+		}),
+	} {
+		got, err := cleanFilm(t, []byte(file))
+		if err != nil || bytes.Contains(got, []byte("52.5")) || !bytes.Contains(got, []byte(frame)) {
+			t.Errorf("%s: %v, %q", name, err, got)
+		}
+	}
+}
