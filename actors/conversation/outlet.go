@@ -17,17 +17,17 @@ const maxMentionsAsked = 100
 // transcriber. There is no other place where that is decided. Whoever sends asks again after each wait, so that nothing
 // leaves that was deleted or forbidden meanwhile. It remembers what each person has said.
 type Outlet struct {
-	v        *entity.View
-	among    uint64            // the conversation whose members may be acquainted with the caller
-	above    *pb.BoundResponse // what holds for the post of a thread; nil: it is no thread
-	people   map[string]*pb.AllowsShowingResponse
-	asked    int
-	mentions int // people who were asked because of one
+	v      *entity.View
+	among  uint64            // the conversation whose members may be acquainted with the caller
+	above  *pb.BoundResponse // what holds for the post of a thread; nil: it is no thread
+	people map[string]*pb.AllowsShowingResponse
+	named  map[string]string // what has become of the mentions of others
+	asked  int
 }
 
 // OutletOf returns the Outlet for the caller.
 func OutletOf(v *entity.View) *Outlet {
-	o := &Outlet{v: v, among: v.Self().ID, people: map[string]*pb.AllowsShowingResponse{}}
+	o := &Outlet{v: v, among: v.Self().ID, people: map[string]*pb.AllowsShowingResponse{}, named: map[string]string{}}
 	if !IsThread(v) {
 		return o
 	}
@@ -94,14 +94,20 @@ func (o *Outlet) Author(e *entity.Event) string {
 // Asked returns how many queries it has made about people so far.
 func (o *Outlet) Asked() int { return o.asked }
 
-// mentioned returns the first name of somebody who allows that, or "".
+// mentioned returns the first name of somebody who allows that, or "". Anybody can mention any id, and the answer would tell who is a
+// minor or has blocked them. So only those are asked who are acquainted with the caller here, or whose words have been judged already.
 func (o *Outlet) mentioned(user string) string {
-	if _, known := o.people[user]; !known {
-		if o.mentions++; o.mentions > maxMentionsAsked {
-			return ""
-		}
+	if _, known := o.people[user]; known || user == o.v.Caller().User || entity.IsAssistant(user) {
+		return o.ask(user).GetFirstName()
 	}
-	return o.ask(user).GetFirstName()
+	name, seen := o.named[user]
+	if !seen && len(o.named) < maxMentionsAsked {
+		if entity.ValidUserID(user) && o.isAcquainted(user) {
+			name = o.allows(user, true).GetFirstName()
+		}
+		o.named[user] = name
+	}
+	return name
 }
 
 // ask returns what somebody allows the caller. Without an answer, that is nothing. Most people allow it to everybody, so
