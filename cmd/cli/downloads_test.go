@@ -149,6 +149,18 @@ func TestALinkOpensOnlyItsFile(t *testing.T) {
 	s.sharer(t, "dan").asks("POST", "/v1/Files.Link", []byte(`{"file":{"ref":"`+one.ref+`"}}`), "Content-Type", "application/json").want(t, 404, "")
 }
 
+func TestWhoHasALinkDoesNotLockOutItsMaker(t *testing.T) {
+	s := serve(t, t.TempDir(), "tenants.demo.policy.requests_per_minute=120", "tenants.demo.policy.request_burst=30")
+	ann, nobody := s.sharer(t, "ann"), sharer{t: t, url: s.HTTPURL()}
+	link := ann.links(ann.sends(s.club(t), "file", ann.uploads([]byte("one"), "")))
+	for range 200 {
+		nobody.asks("GET", link, nil)
+	}
+	for range 3 {
+		ann.calls("Files.List", "{}")
+	}
+}
+
 func TestEqualFilesAreStoredOnceAndMendEachOther(t *testing.T) {
 	s, file := serve(t, t.TempDir()), noise(1000)
 	ann, bob := s.sharer(t, "ann"), s.sharer(t, "bob")

@@ -27,6 +27,7 @@ type exchange struct {
 	scopes  []pb.Op_Scope   // of a server key
 	begun   bool            // its command may have taken effect
 	place   *pb.FilePlace   // set by linked
+	byLink  bool            // whoever asks has only a link that the caller has made
 }
 
 // field returns a header field of the request.

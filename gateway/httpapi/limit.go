@@ -27,8 +27,11 @@ func (d *Door) limited(next step) step {
 }
 
 // take counts a request, or returns how long it has to wait. A token that was refused costs its user
-// nothing more, because they have no way to stop whoever has it.
+// nothing more, because they have no way to stop whoever has it. Nor does a link.
 func (d *Door) take(x *exchange, p *entity.Policy) time.Duration {
+	if x.byLink {
+		return d.requests.Take(limit.LinksOf(x.caller), p, d.now())
+	}
 	if x.lease.Issued < d.registrations.Get(x.device()).refusedBefore {
 		return d.requests.Take(limit.RefusedOf(x.caller), p, d.now())
 	}

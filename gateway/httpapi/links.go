@@ -84,6 +84,7 @@ func (d *Door) linked(next step) step {
 			return d.fetch(x)
 		}
 		h := &x.ctx.Request.Header
+		x.byLink = true
 		h.Set(fasthttp.HeaderAuthorization, l.Authorization)
 		if h.Del(userField); l.User != "" {
 			h.Set(userField, l.User)

@@ -41,6 +41,12 @@ func RefusedOf(c entity.Caller) User {
 	return DeviceOf(c)
 }
 
+// LinksOf identifies all who fetch a file with a link of the caller's user, as if they were one more device.
+func LinksOf(c entity.Caller) User {
+	c.Device = "file links"
+	return DeviceOf(c)
+}
+
 // CalendarsOf identifies all programs that fetch a calendar of the caller's user, as if they were one more device.
 func CalendarsOf(c entity.Caller) User {
 	c.Device = "calendar programs"
