@@ -134,7 +134,8 @@ func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminAct
 			act.By = act.UserId // They may have had no number yet.
 		}
 		if !overdue(v, act) && wanted(act) && witnessed(reach, reader, row) {
-			if OriginalsKept(v) == 0 || act.Seq != 0 && (v.Event(act.Seq) == nil || ForFewer(v, act.Seq)) { // The policy has changed, or the author their mind.
+			// A tenant reads no messages. And the policy may have changed, or the author their mind.
+			if v.Caller().IsTenant() || OriginalsKept(v) == 0 || act.Seq != 0 && (v.Event(act.Seq) == nil || ForFewer(v, act.Seq)) {
 				act.Before, act.After = nil, nil
 			}
 			if weight += entity.Weight(act); weight > entity.MaxPageBytes && len(page) > 0 {

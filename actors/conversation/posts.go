@@ -140,6 +140,17 @@ func OpenToStrangers(info *pb.Conversation) bool {
 	return info.GetType() == pb.Conversation_PAGE || info.GetVisibility() == pb.Conversation_PUBLIC && !info.Frozen
 }
 
+// NoteAnswer notes that the caller has voted in a post or answered to it, in front of those for whom it is now.
+func NoteAnswer(tx *entity.Tx, seq uint64) {
+	if !ForFewer(tx, seq) || tx.Event(seq).By == tx.Caller().User {
+		return
+	}
+	if row := PostSettings.Edit(tx, pb.PostSettingsKey{Seq: seq}); !row.Answered {
+		row.Answered = true
+		putSettings(tx, seq, row)
+	}
+}
+
 // Resettle stores other settings for a post.
 func Resettle(tx *entity.Tx, seq uint64, row *pb.PostSettings) {
 	putSettings(tx, seq, row)

@@ -1552,6 +1552,7 @@ type PostSettings struct {
 	ByModerator    bool                   `protobuf:"varint,4,opt,name=by_moderator,json=byModerator,proto3" json:"by_moderator,omitempty"` // A moderator has closed them, so the author cannot open them.
 	OnWeb          bool                   `protobuf:"varint,8,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"`                   // It was made public while that meant the open web, too.
 	Widened        uint32                 `protobuf:"varint,9,opt,name=widened,proto3" json:"widened,omitempty"`                            // How often it has got more readers.
+	Answered       bool                   `protobuf:"varint,10,opt,name=answered,proto3" json:"answered,omitempty"`                         // Somebody has voted, or said whether they come, while it was for fewer than all members.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1626,6 +1627,13 @@ func (x *PostSettings) GetWidened() uint32 {
 		return x.Widened
 	}
 	return 0
+}
+
+func (x *PostSettings) GetAnswered() bool {
+	if x != nil {
+		return x.Answered
+	}
+	return false
 }
 
 // PostTags has the hashtags of a post, as keyed hashes.
@@ -1861,14 +1869,16 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x13\n" +
 	"\x11UntagPageResponse\",\n" +
 	"\vPostChanged\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xf0\x04\x10\x02\x18\x01\"\x95\x02\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xf0\x04\x10\x02\x18\x01\"\xb1\x02\n" +
 	"\fPostSettings\x12)\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x15.kith.v1.Readers.KindR\x04kind\x12\x16\n" +
 	"\x06chosen\x18\x02 \x03(\rR\x06chosen\x12'\n" +
 	"\x0fcomments_closed\x18\x03 \x01(\bR\x0ecommentsClosed\x12!\n" +
 	"\fby_moderator\x18\x04 \x01(\bR\vbyModerator\x12\x15\n" +
 	"\x06on_web\x18\b \x01(\bR\x05onWeb\x12\x18\n" +
-	"\awidened\x18\t \x01(\rR\awidened:E\x9a\xb5\x18A\b\xf8\x02\x1a+to show a post only to those for whom it is0\x03@\x01J\x01\x01X\x02j\x06chosen\"Q\n" +
+	"\awidened\x18\t \x01(\rR\awidened\x12\x1a\n" +
+	"\banswered\x18\n" +
+	" \x01(\bR\banswered:E\x9a\xb5\x18A\b\xf8\x02\x1a+to show a post only to those for whom it is0\x03@\x01J\x01\x01X\x02j\x06chosen\"Q\n" +
 	"\bPostTags\x12\x12\n" +
 	"\x04tags\x18\x01 \x03(\x06R\x04tags:1\x9a\xb5\x18-\b\xf9\x02\x1a\x1fto find posts by their hashtags0\x03@\x01J\x01\x01X\x02\"J\n" +
 	"\n" +

@@ -551,6 +551,7 @@ func (m *PostSettings) CloneVT() *PostSettings {
 	r.ByModerator = m.ByModerator
 	r.OnWeb = m.OnWeb
 	r.Widened = m.Widened
+	r.Answered = m.Answered
 	if rhs := m.Chosen; rhs != nil {
 		tmpContainer := make([]uint32, len(rhs))
 		copy(tmpContainer, rhs)
@@ -2064,6 +2065,16 @@ func (m *PostSettings) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Answered {
+		i--
+		if m.Answered {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x50
+	}
 	if m.Widened != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Widened))
 		i--
@@ -2788,6 +2799,9 @@ func (m *PostSettings) SizeVT() (n int) {
 	}
 	if m.Widened != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Widened))
+	}
+	if m.Answered {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -6230,6 +6244,26 @@ func (m *PostSettings) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Answered", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Answered = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -83,7 +83,8 @@ const (
 	// areaResolution makes an area about 0.7 km² large: a quarter, and not a house.
 	areaResolution = 8
 
-	// maxComing bounds the gatherings of a tribe that have dates to come. 100, as in Discord.
+	// maxComing bounds the gatherings of a tribe that have dates to come. 100, as in Discord. Those for fewer than all members
+	// are counted apart, because no moderator can delete them.
 	maxComing = 100
 	// maxOpen also counts those that have ended lately. Each list reads them.
 	maxOpen = 300
@@ -109,7 +110,7 @@ func create(tx *entity.Tx, req *pb.CreateGatheringRequest) (*pb.CreateGatheringR
 	if err != nil {
 		return nil, err
 	}
-	if err := mayOrganise(tx, me); err != nil {
+	if err := mayOrganise(tx, me, req.Readers.GetKind() > pb.Readers_MEMBERS); err != nil {
 		return nil, err
 	}
 	g := gathering{Gathering: &pb.Gathering{
@@ -132,7 +133,7 @@ func create(tx *entity.Tx, req *pb.CreateGatheringRequest) (*pb.CreateGatheringR
 	return &pb.CreateGatheringResponse{Seq: g.seq}, nil
 }
 
-func mayOrganise(tx *entity.Tx, me *pb.Member) error {
+func mayOrganise(tx *entity.Tx, me *pb.Member, forFewer bool) error {
 	info := conversation.Of(tx)
 	if info.Type != pb.Conversation_TRIBE {
 		return entity.Errorf(entity.Invalid, "only tribes have gatherings")
@@ -146,8 +147,8 @@ func mayOrganise(tx *entity.Tx, me *pb.Member) error {
 		}
 	}
 	all, coming, own := 0, 0, 0
-	for _, row := range conversation.OpenGatherings.Scan(tx, nil) {
-		if all++; row.EndsAt > tx.Now().UnixMilli() {
+	for key, row := range conversation.OpenGatherings.Scan(tx, nil) {
+		if all++; row.EndsAt > tx.Now().UnixMilli() && conversation.ForFewer(tx, key.Seq) == forFewer {
 			coming++
 		}
 		if row.Organiser == me.Number {

@@ -49,6 +49,7 @@ func answer(tx *entity.Tx, req *pb.AnswerGatheringRequest) (*pb.AnswerGatheringR
 	if !proto.Equal(row, old) {
 		d.withdraw(tx, me.Number)
 		d.enter(tx, me.Number, row)
+		conversation.NoteAnswer(tx, req.Seq)
 		if left := d.fill(tx, atOnce); left == 0 {
 			d.of.soon(tx)
 		}

@@ -142,6 +142,9 @@ func get(v *entity.View, req *pb.GetPlaceRequest) (*pb.GetPlaceResponse, error) 
 	if !ok || !offered.Of(v) || !holds(v, row) {
 		return &pb.GetPlaceResponse{}, nil
 	}
+	if _, here := conversation.Member(v, v.Caller().User); !here && requireReader(v) != nil { // As on the map.
+		return &pb.GetPlaceResponse{}, nil
+	}
 	info := conversation.Of(v)
 	return &pb.GetPlaceResponse{Place: &pb.Place{
 		ConversationId: req.ConversationId, Type: info.Type, Name: info.Name, Members: info.Members,

@@ -169,6 +169,7 @@ func vote(tx *entity.Tx, req *pb.PollVoteRequest) (*pb.PollVoteResponse, error) 
 		votes.Delete(tx, key)
 	} else {
 		votes.Put(tx, key, &pb.PollVote{Options: chosen})
+		conversation.NoteAnswer(tx, req.Seq)
 	}
 	tally.Seq = tx.EmitUnsigned(&pb.PollVoted{Seq: req.Seq})
 	tallies.Put(tx, pb.PollTallyKey{Seq: req.Seq}, tally)

@@ -66,7 +66,7 @@ func list(v *entity.View, req *pb.ListPostsRequest) (*pb.ListPostsResponse, erro
 	before = min(cmp.Or(before, math.MaxUint64), v.Head().Seq+1)
 	if req.Hashtag == "" {
 		fill(v, reader, resp, candidates(v, reader.Member() != nil, before), limit, lookedAtOnce)
-		if run, ok := entity.SplitCursor(resp.Cursor, 1); ok && len(resp.Posts) == 0 && reader.Member() != nil {
+		if run, ok := entity.SplitCursor(resp.Cursor, 1); ok && len(resp.Posts) == 0 {
 			v.Unlimited(func() { fillAfterRun(v, reader, resp, run[0], limit) })
 		}
 		return resp, nil
@@ -95,13 +95,13 @@ func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsRespons
 	}
 }
 
-// fillAfterRun is fill for a page that has met only posts that are not for its reader, a member, up to a seq. Anybody can write thousands of
+// fillAfterRun is fill for a page that has met only posts that are not for its reader, up to a seq. Anybody can write thousands of
 // those. They differ in little, so of each sort only one is decoded and judged.
 func fillAfterRun(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsResponse, before uint64, limit int) {
 	type sort struct {
-		author          uint32
-		kind            pb.Readers_Kind
-		chosen, covered bool
+		author                 uint32
+		kind                   pb.Readers_Kind
+		chosen, covered, onWeb bool
 	}
 	me, from := reader.Member(), before-min(before, passedSeqs)
 	settings, hidden := map[uint64]*pb.PostSettings{}, map[sort]bool{}
@@ -115,12 +115,12 @@ func fillAfterRun(v *entity.View, reader *conversation.Reader, resp *pb.ListPost
 			return false
 		}
 		row := settings[seq]
-		its := sort{author, row.GetKind(), slices.Contains(row.GetChosen(), me.Number), entity.Reach{Intervals: me.Readable}.Covers(seq)}
+		its := sort{author, row.GetKind(), slices.Contains(row.GetChosen(), me.GetNumber()), entity.Reach{Intervals: me.GetReadable()}.Covers(seq), row.GetOnWeb()}
 		if hidden[its] || isRevoked(body) {
 			return true
 		}
 		if hidden[its] = !reader.Reads(postAt(v, seq)); !hidden[its] {
-			fill(v, reader, resp, candidates(v, true, seq+1), limit, lookedAtOnce)
+			fill(v, reader, resp, candidates(v, me != nil, seq+1), limit, lookedAtOnce)
 		}
 		return hidden[its]
 	})

@@ -38,7 +38,7 @@ func change(tx *entity.Tx, req *pb.ChangePostRequest) (*pb.ChangePostResponse, e
 		return &pb.ChangePostResponse{}, nil // Nothing changes, so there is no event.
 	}
 	if widens(old, row) {
-		if err := mayWiden(tx, me, req.Seq); err != nil {
+		if err := mayWiden(tx, me, req.Seq, old.Answered && old.Kind != row.Kind); err != nil {
 			return nil, err
 		}
 		row.Widened++
@@ -77,10 +77,14 @@ func widens(old, row *pb.PostSettings) bool {
 	return old.Kind != row.Kind || slices.ContainsFunc(row.Chosen, func(number uint32) bool { return !slices.Contains(old.Chosen, number) })
 }
 
-// mayWiden returns an error unless the author may show a post to more people.
-func mayWiden(tx *entity.Tx, me *pb.Member, seq uint64) error {
+// mayWiden returns an error unless the author may show a post to more people. Those who have voted or answered must expect
+// that more are chosen, but not a wider circle.
+func mayWiden(tx *entity.Tx, me *pb.Member, seq uint64, exposes bool) error {
 	if !conversation.Can(tx, me, pb.Right_SEND) {
 		return entity.Errorf(entity.Denied, "you cannot post here, so you can only show your post to fewer people")
+	}
+	if exposes {
+		return entity.Errorf(entity.Denied, "a post with votes or answers of others cannot be shown to a wider circle, because they were not given for it")
 	}
 	for _, entry := range conversation.AlbumEntries.Scan(tx, pb.AlbumEntryBySeq(seq)) {
 		if entry.By != me.Number {
