@@ -294,6 +294,7 @@ type NotifyOfPostRequest struct {
 	Date           uint32                 `protobuf:"varint,5,opt,name=date,proto3" json:"date,omitempty"`
 	Comment        uint64                 `protobuf:"varint,6,opt,name=comment,proto3" json:"comment,omitempty"`
 	Withdrawn      bool                   `protobuf:"varint,7,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"` // The post or the comment is gone, or what was said of the tribe is no longer true.
+	By             string                 `protobuf:"bytes,8,opt,name=by,proto3" json:"by,omitempty"`                // Who has caused it, if that is not the caller.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -375,6 +376,13 @@ func (x *NotifyOfPostRequest) GetWithdrawn() bool {
 		return x.Withdrawn
 	}
 	return false
+}
+
+func (x *NotifyOfPostRequest) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
 }
 
 type NotifyOfPostResponse struct {
@@ -481,6 +489,8 @@ type PostNotice struct {
 	// Only the server has these.
 	Causes        []*PostNotice_Cause `protobuf:"bytes,9,rep,name=causes,proto3" json:"causes,omitempty"`
 	RingsAt       int64               `protobuf:"varint,10,opt,name=rings_at,json=ringsAt,proto3" json:"rings_at,omitempty"` // When devices were last alerted, or will be, in Unix milliseconds.
+	Mark          uint32              `protobuf:"varint,11,opt,name=mark,proto3" json:"mark,omitempty"`                      // That of its latest cause, also if that was withdrawn.
+	InVain        uint32              `protobuf:"varint,12,opt,name=in_vain,json=inVain,proto3" json:"in_vain,omitempty"`    // How often that person has lately caused it and withdrawn it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -585,6 +595,20 @@ func (x *PostNotice) GetRingsAt() int64 {
 	return 0
 }
 
+func (x *PostNotice) GetMark() uint32 {
+	if x != nil {
+		return x.Mark
+	}
+	return 0
+}
+
+func (x *PostNotice) GetInVain() uint32 {
+	if x != nil {
+		return x.InVain
+	}
+	return 0
+}
+
 // A Cause is one of the things for which a notice stands.
 type PostNotice_Cause struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -667,7 +691,7 @@ const file_actors_feature_notices_notices_proto_rawDesc = "" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\x1a\n" +
-	"\x18MarkActivitySeenResponse\"\xe0\x01\n" +
+	"\x18MarkActivitySeenResponse\"\xf0\x01\n" +
 	"\x13NotifyOfPostRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x10\n" +
@@ -675,11 +699,12 @@ const file_actors_feature_notices_notices_proto_rawDesc = "" +
 	"\x03why\x18\x04 \x01(\x0e2\x17.kith.v1.PostNotice.WhyR\x03why\x12\x12\n" +
 	"\x04date\x18\x05 \x01(\rR\x04date\x12\x18\n" +
 	"\acomment\x18\x06 \x01(\x04R\acomment\x12\x1c\n" +
-	"\twithdrawn\x18\a \x01(\bR\twithdrawn\"\x16\n" +
+	"\twithdrawn\x18\a \x01(\bR\twithdrawn\x12\x0e\n" +
+	"\x02by\x18\b \x01(\tR\x02by\"\x16\n" +
 	"\x14NotifyOfPostResponse\"c\n" +
 	"\x0fActivityChanged\x12\x16\n" +
 	"\x06unread\x18\x01 \x01(\rR\x06unread\x12+\n" +
-	"\x06notice\x18\x02 \x01(\v2\x13.kith.v1.PostNoticeR\x06notice:\v\x92\xb5\x18\a\b\xfa\x04\x10\x02\x18\x01\"\xa5\x06\n" +
+	"\x06notice\x18\x02 \x01(\v2\x13.kith.v1.PostNoticeR\x06notice:\v\x92\xb5\x18\a\b\xfa\x04\x10\x02\x18\x01\"\xde\x06\n" +
 	"\n" +
 	"PostNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
@@ -692,7 +717,9 @@ const file_actors_feature_notices_notices_proto_rawDesc = "" +
 	"\twithdrawn\x18\b \x01(\bR\twithdrawn\x127\n" +
 	"\x06causes\x18\t \x03(\v2\x19.kith.v1.PostNotice.CauseB\x04\xb0\xb5\x18\x01R\x06causes\x12\x1f\n" +
 	"\brings_at\x18\n" +
-	" \x01(\x03B\x04\xb0\xb5\x18\x01R\aringsAt\x1ap\n" +
+	" \x01(\x03B\x04\xb0\xb5\x18\x01R\aringsAt\x12\x18\n" +
+	"\x04mark\x18\v \x01(\rB\x04\xb0\xb5\x18\x01R\x04mark\x12\x1d\n" +
+	"\ain_vain\x18\f \x01(\rB\x04\xb0\xb5\x18\x01R\x06inVain\x1ap\n" +
 	"\x05Cause\x12)\n" +
 	"\x03why\x18\x01 \x01(\x0e2\x17.kith.v1.PostNotice.WhyR\x03why\x12\x18\n" +
 	"\acomment\x18\x02 \x01(\x04R\acomment\x12\x0e\n" +

@@ -105,6 +105,7 @@ func (m *NotifyOfPostRequest) CloneVT() *NotifyOfPostRequest {
 	r.Date = m.Date
 	r.Comment = m.Comment
 	r.Withdrawn = m.Withdrawn
+	r.By = m.By
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -184,6 +185,8 @@ func (m *PostNotice) CloneVT() *PostNotice {
 	r.Comment = m.Comment
 	r.Withdrawn = m.Withdrawn
 	r.RingsAt = m.RingsAt
+	r.Mark = m.Mark
+	r.InVain = m.InVain
 	if rhs := m.Causes; rhs != nil {
 		tmpContainer := make([]*PostNotice_Cause, len(rhs))
 		for k, v := range rhs {
@@ -392,6 +395,13 @@ func (m *NotifyOfPostRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if len(m.By) > 0 {
+		i -= len(m.By)
+		copy(dAtA[i:], m.By)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.By)))
+		i--
+		dAtA[i] = 0x42
 	}
 	if m.Withdrawn {
 		i--
@@ -602,6 +612,16 @@ func (m *PostNotice) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.InVain != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.InVain))
+		i--
+		dAtA[i] = 0x60
+	}
+	if m.Mark != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Mark))
+		i--
+		dAtA[i] = 0x58
+	}
 	if m.RingsAt != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.RingsAt))
 		i--
@@ -756,6 +776,10 @@ func (m *NotifyOfPostRequest) SizeVT() (n int) {
 	if m.Withdrawn {
 		n += 2
 	}
+	l = len(m.By)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -847,6 +871,12 @@ func (m *PostNotice) SizeVT() (n int) {
 	}
 	if m.RingsAt != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.RingsAt))
+	}
+	if m.Mark != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Mark))
+	}
+	if m.InVain != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.InVain))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -1336,6 +1366,38 @@ func (m *NotifyOfPostRequest) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Withdrawn = bool(v != 0)
+		case 8:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field By", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.By = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -1874,6 +1936,44 @@ func (m *PostNotice) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.RingsAt |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 11:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Mark", wireType)
+			}
+			m.Mark = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Mark |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 12:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field InVain", wireType)
+			}
+			m.InVain = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.InVain |= uint32(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

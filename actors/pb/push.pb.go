@@ -3213,7 +3213,7 @@ type PushPeekResponse_Message struct {
 	Text          string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`                                   // Its beginning.
 	Phrase        string                 `protobuf:"bytes,5,opt,name=phrase,proto3" json:"phrase,omitempty"`                               // For a message without a text: "Picture".
 	Edited        uint64                 `protobuf:"varint,6,opt,name=edited,proto3" json:"edited,omitempty"`                              // As in MessageSent.
-	Asker         string                 `protobuf:"bytes,7,opt,name=asker,proto3" json:"asker,omitempty"`                                 // If it is the answer of an assistant.
+	Asker         string                 `protobuf:"bytes,7,opt,name=asker,proto3" json:"asker,omitempty"`                                 // Who has asked an assistant or, if it has no author, who has added the reader.
 	LifeSeconds   uint32                 `protobuf:"varint,8,opt,name=life_seconds,json=lifeSeconds,proto3" json:"life_seconds,omitempty"` // As in ComposePushResponse.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -13,15 +13,15 @@ import (
 const maxCauses = 8
 
 // blockStops reports whether a block stops a kind of notice. Not so reports and pleas: their silence would tell who has made them.
-// And not so what people must know, whoever has caused it.
+// And not so what guests must know, or they would come in vain.
 func blockStops(why pb.PostNotice_Why) bool {
-	return why <= pb.PostNotice_MENTIONED || why == pb.PostNotice_RESCHEDULED || why == pb.PostNotice_ASKED_TO_JOIN
+	return why <= pb.PostNotice_MENTIONED || why == pb.PostNotice_RESCHEDULED || why == pb.PostNotice_ASKED_TO_JOIN || why == pb.PostNotice_DISSOLVED
 }
 
-func newCause(tx *entity.Tx, req *pb.NotifyOfPostRequest) *pb.PostNotice_Cause {
+func newCause(tx *entity.Tx, req *pb.NotifyOfPostRequest, by string) *pb.PostNotice_Cause {
 	cause := &pb.PostNotice_Cause{Why: req.Why, Comment: req.Comment, At: tx.Now().UnixMilli()}
 	if blockStops(req.Why) {
-		cause.Mark = markOf(tx, tx.Caller().User)
+		cause.Mark = markOf(tx, by)
 	}
 	return cause
 }
@@ -65,6 +65,9 @@ func withdraw(tx *entity.Tx, old *pb.PostNotice, gone func(*pb.PostNotice_Cause)
 	if row.Causes = slices.DeleteFunc(row.Causes, gone); len(row.Causes) > 0 {
 		sumUp(row)
 	} else {
+		if row.Unread {
+			row.InVain++
+		}
 		row.Withdrawn, row.Unread, row.Comment = true, false, 0
 	}
 	user.PostNotices.Put(tx, user.NoticeKey(row), row)

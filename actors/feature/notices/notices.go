@@ -6,6 +6,7 @@
 package notices
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -26,14 +27,14 @@ var _ = entity.NewSpan("activity_life", 30*24*time.Hour, entity.Setting[time.Dur
 	About: "is how long people find a notice that somebody has answered or mentioned them at a post. 30 d."})
 
 const (
-	// maxNotices bounds those of one person, and maxOfOnePlace those about comments and mentions in one tribe or page, so that a
+	// maxNotices bounds those of one person, and maxOfOnePlace those that anybody can cause in one tribe or page, so that a
 	// flood there leaves the others. The oldest one makes room.
 	maxNotices, maxOfOnePlace = 100, 30
 	// pace is the time after which an unread notice rings again, and datePace that of a gathering, which may begin soon.
 	pace, datePace = time.Hour, 15 * time.Minute
-	// dutyPace is that of what waits to be decided. Anybody can cause it without a name, so it rings once in a night.
+	// dutyPace is that of what waits to be decided. Anybody can cause it without a name, so each kind rings once in a night for one place.
 	dutyPace = 12 * time.Hour
-	// maxRings is how many posts of one place ring within the pace, if the person looks at none of them. Mentions have as many of their own.
+	// maxRings is for how many posts of one place one person rings within the pace, if the user looks at none of them. Mentions have as many of their own.
 	maxRings = 3
 )
 
@@ -41,15 +42,16 @@ func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostRespons
 	row := &pb.PostNotice{ConversationId: req.ConversationId, Seq: req.Seq, Date: req.Date, Why: req.Why}
 	key := user.NoticeKey(row)
 	old, _ := user.PostNotices.Get(tx, key)
+	by := cmp.Or(req.By, tx.Caller().User)
 	switch account, _ := user.Accounts.Get(tx); {
 	case account.GetUserId() != req.UserId:
 	case req.Withdrawn:
 		withdraw(tx, old, func(c *pb.PostNotice_Cause) bool {
 			return c.Comment == req.Comment && (req.Seq == 0 || c.Why <= pb.PostNotice_MENTIONED)
 		})
-	case blockStops(req.Why) && user.HasBlocked(tx, tx.Caller()):
+	case blockStops(req.Why) && user.HasBlocked(tx, tx.Person(by)):
 	default:
-		renew(tx, row, old, newCause(tx, req))
+		renew(tx, row, old, newCause(tx, req, by))
 		if user.PostNotices.Put(tx, key, row); old == nil {
 			makeRoom(tx, row.ConversationId)
 		}
@@ -69,16 +71,19 @@ func isDuty(n *pb.PostNotice) bool {
 // renew completes a new notice, which takes the place of an old one. That may be nil.
 func renew(tx *entity.Tx, row, old *pb.PostNotice, cause *pb.PostNotice_Cause) {
 	why, pending := row.Why, old.GetUnread() || old.GetWithdrawn()
-	row.At, row.Unread, row.RingsAt = tx.Now().UnixMilli(), true, old.GetRingsAt()
+	row.At, row.Unread, row.RingsAt, row.Mark = tx.Now().UnixMilli(), true, old.GetRingsAt(), cause.Mark
 	if old.GetUnread() && row.Date == 0 { // Of a date only the latest is true.
 		row.Causes = slices.Clone(old.Causes)
+	}
+	if old != nil && old.Mark == row.Mark && rangWithin(tx, old, dutyPace) {
+		row.InVain = old.InVain
 	}
 	add(row, cause)
 	switch {
 	case isPersonal(row) && ringing(tx, row, why) >= maxRings:
+	case (isDuty(row) || !blockStops(why) && user.HasBlocked(tx, tx.Caller())) && hasRung(tx, row):
 	case !pending || why != old.Why && outranks(why, old):
 		row.RingsAt = row.At
-	case isDuty(row) && old.Unread && tx.Now().Sub(time.UnixMilli(old.RingsAt)).Abs() < dutyPace:
 	case row.Date != 0:
 		row.RingsAt = nextRing(tx.Now(), old.RingsAt, datePace)
 	default:
@@ -105,33 +110,69 @@ func nextRing(now time.Time, ringsAt int64, pace time.Duration) int64 {
 	return ringsAt + pace.Milliseconds()
 }
 
-// ringing counts the other posts of a place that have rung lately, and at which the person has not looked. Comments may have been
-// muted, so they do not count against a mention.
+// rangWithin reports whether a notice has rung lately, or is about to.
+func rangWithin(tx *entity.Tx, n *pb.PostNotice, pace time.Duration) bool {
+	return tx.Now().Sub(time.UnixMilli(n.RingsAt)).Abs() < pace
+}
+
+// hasRung reports whether an unread notice of the same kind and place has rung within dutyPace.
+func hasRung(tx *entity.Tx, like *pb.PostNotice) bool {
+	for _, row := range user.PostNotices.Scan(tx, pb.PostNoticeByConversation(like.ConversationId)) {
+		if row.Why == like.Why && row.Unread && rangWithin(tx, row, dutyPace) {
+			return true
+		}
+	}
+	return false
+}
+
+// ringing counts how often the same person has lately rung in a place without the user having looked: for other posts that are unread,
+// and for what was withdrawn. That counts for a night, because the user cannot find out whom to block. Comments may have been muted,
+// so they do not count against a mention.
 func ringing(tx *entity.Tx, beside *pb.PostNotice, why pb.PostNotice_Why) (n int) {
 	for _, row := range user.PostNotices.Scan(tx, pb.PostNoticeByConversation(beside.ConversationId)) {
-		counts := isPersonal(row) && (row.Why == pb.PostNotice_MENTIONED || why != pb.PostNotice_MENTIONED)
-		if counts && row.Seq != beside.Seq && (row.Unread || row.Withdrawn) && tx.Now().Sub(time.UnixMilli(row.RingsAt)).Abs() < pace {
+		if !isPersonal(row) || row.Mark != beside.Mark || why == pb.PostNotice_MENTIONED && row.Why != why {
+			continue
+		}
+		if rangWithin(tx, row, dutyPace) {
+			n += int(row.InVain)
+		}
+		if row.Unread && row.Seq != beside.Seq && rangWithin(tx, row, pace) {
 			n++
 		}
 	}
 	return n
 }
 
-// makeRoom keeps the notices that have rung lately, or a flood would make ringing forget them.
+// stillCounts reports whether a notice keeps others from ringing.
+func stillCounts(tx *entity.Tx, n *pb.PostNotice) bool {
+	return rangWithin(tx, n, pace) || (isDuty(n) || n.InVain > 0) && rangWithin(tx, n, dutyPace)
+}
+
+// makeRoom keeps the notices that still count for as long as it can, or a flood would make them forgotten.
 func makeRoom(tx *entity.Tx, place uint64) {
-	personal := func(yield func(pb.PostNoticeKey, *pb.PostNotice) bool) {
-		for key, row := range user.PostNotices.Scan(tx, pb.PostNoticeByConversation(place)) {
-			if isPersonal(row) && tx.Now().Sub(time.UnixMilli(row.RingsAt)).Abs() >= pace && !yield(key, row) {
-				return
+	trim := func(prefix pb.Prefix[pb.PostNoticeKey], most int, mayGo func(*pb.PostNotice) bool) {
+		rows := func(yield func(pb.PostNoticeKey, *pb.PostNotice) bool) {
+			for key, row := range user.PostNotices.Scan(tx, prefix) {
+				if mayGo(row) && !yield(key, row) {
+					return
+				}
 			}
 		}
+		for _, oldest := range user.Beyond(rows, most) {
+			user.PostNotices.Delete(tx, oldest)
+		}
 	}
-	for _, oldest := range user.Beyond(personal, maxOfOnePlace) {
-		user.PostNotices.Delete(tx, oldest)
+	trim(pb.PostNoticeByConversation(place), maxOfOnePlace, func(n *pb.PostNotice) bool {
+		return (isPersonal(n) || n.Why == pb.PostNotice_PLEADED) && !stillCounts(tx, n)
+	})
+	counting := 0
+	for _, row := range user.PostNotices.Scan(tx, nil) {
+		if stillCounts(tx, row) {
+			counting++
+		}
 	}
-	for _, oldest := range user.Beyond(user.PostNotices.Scan(tx, nil), maxNotices) {
-		user.PostNotices.Delete(tx, oldest)
-	}
+	trim(nil, max(maxNotices/2, maxNotices-counting), func(n *pb.PostNotice) bool { return !stillCounts(tx, n) })
+	trim(nil, maxNotices, func(*pb.PostNotice) bool { return true })
 }
 
 func emit(tx *entity.Tx, changed *pb.PostNotice) {
@@ -147,7 +188,7 @@ func emit(tx *entity.Tx, changed *pb.PostNotice) {
 // shown returns a notice as clients get it.
 func shown(row *pb.PostNotice) *pb.PostNotice {
 	row = row.CloneVT()
-	row.Causes, row.RingsAt = nil, 0
+	row.Causes, row.RingsAt, row.Mark, row.InVain = nil, 0, 0, 0
 	return row
 }
 

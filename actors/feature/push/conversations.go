@@ -231,9 +231,11 @@ func candidates(v *entity.View, me *pb.Member, reach entity.Reach, after, throug
 		next := &pb.PushPeekResponse_Message{Seq: seq, By: e.By, Mentions: mentions, Edited: sent.Edited}
 		if who := conversation.Instigator(v, e); who != e.By {
 			next.Asker = who
+		} else if who == "" && !sent.System { // Its author cannot be blocked, so it passes no mute, and no block of whoever has put the reader here.
+			next.Asker, next.Mentions = conversation.Name(v, me.AddedBy), false
 		}
 		if !slices.ContainsFunc(all, func(m *pb.PushPeekResponse_Message) bool {
-			return m.By == next.By && m.Asker == next.Asker && m.Mentions == mentions
+			return m.By == next.By && m.Asker == next.Asker && m.Mentions == next.Mentions
 		}) {
 			next.Text, next.Phrase = preview(sent.Content)
 			next.LifeSeconds = lifeOf(v, me, e, sent.Content.GetLive())

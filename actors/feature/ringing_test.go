@@ -1,0 +1,129 @@
+package feature_test
+
+import (
+	"testing"
+	"time"
+
+	"kith/actors/pb"
+)
+
+// What is done without a name, or must be known whoever has done it, is no way to ring a phone all night.
+
+// night calls pester every five minutes for eight hours, and returns how often the phone of bob has rung.
+func (p *pocket) night(pester func(i int)) int {
+	p.rings()
+	p.rung = 0
+	for i := range 96 {
+		pester(i)
+		p.after(5 * time.Minute)
+		p.rings()
+	}
+	return p.rung
+}
+
+func TestAChannelIsSilentToWhoHasBlockedWhoeverAddedThem(t *testing.T) {
+	p := newPocket(t)
+	p.say("bob", p.direct, "hi")
+	channel := p.run("ann", "Channels.Create", `request_id: "c" name: "News"`).(*pb.CreateChannelResponse).ConversationId
+	p.run("ann", "Groups.Invite", `conversation_id: %d user_ids: "bob"`, channel)
+	p.rings()
+	p.say("ann", channel, "news")
+	p.want("before the block", "News|news")
+	p.run("bob", "Privacy.Block", `user_id: "ann"`)
+	if n := p.night(func(int) { p.say("ann", channel, "I know where you live") }); n > 0 {
+		t.Errorf("it has rung %d times", n)
+	}
+}
+
+func TestAMentionWithoutAnAuthorDoesNotPassAMute(t *testing.T) {
+	p := newPocket(t)
+	channel := p.run("ann", "Channels.Create", `request_id: "c" name: "News" public: true`).(*pb.CreateChannelResponse).ConversationId
+	p.run("bob", "Groups.Join", "conversation_id: %d", channel)
+	p.mute(channel)
+	p.say("ann", channel, "@bob!")
+	p.want("nobody could be blocked for it")
+}
+
+func TestPleasInManyAlbumsRingOnceInANightAndLeaveOtherNotices(t *testing.T) {
+	p := newPocket(t)
+	_, _, thread := p.discussion()
+	p.say("ann", thread, "@bob elsewhere")
+	tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Cavers" visibility: PUBLIC`).(*pb.CreateTribeResponse).ConversationId
+	p.run("eve", "Groups.Join", "conversation_id: %d", tribe)
+	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
+	p.mute(tribe)
+	ref := p.picture(caller(1, "eve")).GetImage().Media.Ref
+	n := p.night(func(i int) {
+		for j := range 2 {
+			seq := p.run("eve", "Albums.Create", `conversation_id: %d title: "%d %d"`, tribe, i, j).(*pb.CreateAlbumResponse).Seq
+			p.run("eve", "Albums.Add", `conversation_id: %d seq: %d items {image {media {ref: %q}}}`, tribe, seq, ref)
+			p.run("cat", "Albums.Plead", `conversation_id: %d seq: %d item_id: 1`, tribe, seq)
+		}
+	})
+	if all := p.run("bob", "Notices.List", "").(*pb.ActivityResponse).Notices; n != 1 || all[len(all)-1].Why != pb.PostNotice_MENTIONED {
+		t.Errorf("it has rung %d times, and the oldest notice is %v; want once, and the mention", n, all[len(all)-1])
+	}
+}
+
+func TestABlockedOwnerDoesNotRingByDissolvingAndRestoring(t *testing.T) {
+	p := newPocket(t)
+	tribe := p.tribe()
+	p.run("bob", "Privacy.Block", `user_id: "ann"`)
+	if n := p.night(func(i int) {
+		p.run("ann", []string{"Tribes.Dissolve", "Tribes.Restore"}[i%2], "conversation_id: %d", tribe)
+	}); n > 0 {
+		t.Errorf("it has rung %d times", n)
+	}
+}
+
+func TestABlockedModeratorWhoCallsOffDateAfterDateRingsOnce(t *testing.T) {
+	p := newPocket(t)
+	tribe := p.tribe()
+	p.mute(tribe)
+	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
+	seq := p.run("cat", "Gatherings.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-02-02T10:00" ends: "2026-02-02T11:00" repetition {every: WEEK times: 12}`, tribe).(*pb.CreateGatheringResponse).Seq
+	for date := 1; date <= 12; date++ {
+		p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d date: %d state: GOING", tribe, seq, date)
+	}
+	p.run("bob", "Privacy.Block", `user_id: "ann"`)
+	if n := p.night(func(i int) {
+		if i%8 == 0 {
+			p.run("ann", "Gatherings.Cancel", "conversation_id: %d seq: %d date: %d", tribe, seq, 1+i/8)
+		}
+	}); n != 1 {
+		t.Errorf("it has rung %d times", n)
+	}
+}
+
+func TestTheMentionsOfOnePersonDoNotSilenceThatOfAnother(t *testing.T) {
+	p := newPocket(t)
+	tribe := p.tribe()
+	p.mute(tribe)
+	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
+	for range 3 {
+		p.revoke(tribe, p.say("ann", tribe, "@bob!"))
+	}
+	p.rings()
+	p.say("cat", tribe, "@bob urgent")
+	p.want("a friend", mentioned)
+}
+
+func TestMentionsThatAreDeletedBeforeAnybodyCanBeBlockedRingFewTimes(t *testing.T) {
+	for name, inThread := range map[string]bool{"posts": false, "comments": true} {
+		p := newPocket(t)
+		where, _, thread := p.discussion()
+		if inThread {
+			where = thread
+		}
+		var last uint64
+		if n := p.night(func(i int) {
+			if i%14 == 0 {
+				last = p.say("ann", where, "@bob!")
+			} else if i%14 == 13 {
+				p.revoke(where, last)
+			}
+		}); n > 3 {
+			t.Errorf("%s: it has rung %d times", name, n)
+		}
+	}
+}
