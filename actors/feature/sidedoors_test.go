@@ -83,6 +83,10 @@ func (f family) accepts(c entity.Caller, code string) bool {
 func TestAMinorCanEndACodeThatTheWrongPersonHas(t *testing.T) {
 	for name, end := range map[string]func(f family){
 		"by a new one": func(f family) { f.code(true) },
+		"by signing out": func(f family) {
+			serverCalls[*pb.ConnectDeviceResponse](f.server, entity.UserCaller(1, "kim", "lost"), &pb.ConnectDeviceRequest{})
+			do[*pb.SignOutDeviceResponse](f.server, f.kim, "Devices.SignOut", &pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_DeviceId{DeviceId: "lost"}})
+		},
 		"by a block": func(f family) {
 			f.block(f.kim, f.ex)
 			f.accepts(f.mum, f.code(false))
@@ -170,5 +174,45 @@ func TestABlockBetweenTheOwnerAndAnAdminEndsTheRole(t *testing.T) {
 		if len(all) != 1 || len(s.ownRooms(bob)) > 0 {
 			t.Errorf("by the owner: %v; the standings are %v, and he runs %v", byOwner, all, s.ownRooms(bob))
 		}
+	}
+}
+
+func TestABlockEndsARoleAlsoIfItIsOlderThanTheOwner(t *testing.T) {
+	for _, heir := range []string{"ann", "eve"} {
+		s := newServer(t)
+		first, ann, eve := s.signUp("olivia"), s.signUp("ann"), s.signUp("eve")
+		room := s.openRoom(first, "ann", "eve")
+		s.appoint(first, room, ann, pb.RoomStanding_ADMIN)
+		s.appoint(first, room, eve, pb.RoomStanding_ADMIN)
+		s.block(ann, eve)
+		s.appoint(first, room, caller(1, heir), pb.RoomStanding_OWNER)
+		if all := do[*pb.RoomStandingsResponse](s, first, "Rooms.Standings", &pb.RoomStandingsRequest{ConversationId: room}).People; len(all) != 2 {
+			t.Errorf("%s is the owner, and the standings are %v", heir, all)
+		}
+	}
+}
+
+func TestAMinorIsNoAdminOfTheRoomOfAStranger(t *testing.T) {
+	s := newServer(t)
+	ann, eve, mia := s.signUp("ann"), s.signUp("eve"), s.signUp("mia")
+	s.turnsOutAMinor(mia)
+	do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "ann", FirstName: "Ann"})
+	room := s.openRoom(ann, "mia", "eve")
+	s.appoint(ann, room, mia, pb.RoomStanding_ADMIN)
+	s.appoint(ann, room, eve, pb.RoomStanding_ADMIN)
+	s.appoint(ann, room, eve, pb.RoomStanding_OWNER)
+	if all := do[*pb.RoomStandingsResponse](s, eve, "Rooms.Standings", &pb.RoomStandingsRequest{ConversationId: room}).People; len(all) != 2 {
+		t.Errorf("the standings are %v; the minor would inherit the words of a stranger", all)
+	}
+}
+
+func TestTheBioOfSomebodyWhoIsBlockedIsNotShown(t *testing.T) {
+	s := newServer(t)
+	ann, ex, bio := s.signUp("ann"), s.signUp("ex"), "Ann, answer me"
+	s.send(ex, s.openDirect(ann, ex), "hi")
+	s.block(ann, ex)
+	do[*pb.ChangeProfileResponse](s, ex, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &ex.User, Bio: &bio})
+	if card := do[*pb.GetPeopleResponse](s, ann, "People.Get", &pb.GetPeopleRequest{UserIds: []string{"ex"}}).People[0]; card.Bio != "" {
+		t.Errorf("she reads %q", card.Bio)
 	}
 }

@@ -1707,6 +1707,7 @@ func (x *ShowsInRoomResponse) GetYes() bool {
 type PartInRoomRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Blocked       string                 `protobuf:"bytes,2,opt,name=blocked,proto3" json:"blocked,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1744,6 +1745,13 @@ func (*PartInRoomRequest) Descriptor() ([]byte, []int) {
 func (x *PartInRoomRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
+	}
+	return ""
+}
+
+func (x *PartInRoomRequest) GetBlocked() string {
+	if x != nil {
+		return x.Blocked
 	}
 	return ""
 }
@@ -1789,6 +1797,7 @@ type NoteRoomRequest struct {
 	UserId         string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Role           Role                   `protobuf:"varint,3,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"` // ROLE_UNSPECIFIED: they do not run it.
+	Beside         []string               `protobuf:"bytes,4,rep,name=beside,proto3" json:"beside,omitempty"`                // Their new owner or admins, whom they may have blocked before.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1842,6 +1851,13 @@ func (x *NoteRoomRequest) GetRole() Role {
 		return x.Role
 	}
 	return Role_ROLE_UNSPECIFIED
+}
+
+func (x *NoteRoomRequest) GetBeside() []string {
+	if x != nil {
+		return x.Beside
+	}
+	return nil
 }
 
 type NoteRoomResponse struct {
@@ -2514,14 +2530,16 @@ const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"'\n" +
 	"\x13ShowsInRoomResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\",\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"F\n" +
 	"\x11PartInRoomRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"\x14\n" +
-	"\x12PartInRoomResponse\"v\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x18\n" +
+	"\ablocked\x18\x02 \x01(\tR\ablocked\"\x14\n" +
+	"\x12PartInRoomResponse\"\x8e\x01\n" +
 	"\x0fNoteRoomRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12!\n" +
-	"\x04role\x18\x03 \x01(\x0e2\r.kith.v1.RoleR\x04role\"\x12\n" +
+	"\x04role\x18\x03 \x01(\x0e2\r.kith.v1.RoleR\x04role\x12\x16\n" +
+	"\x06beside\x18\x04 \x03(\tR\x06beside\"\x12\n" +
 	"\x10NoteRoomResponse\"\xb9\x01\n" +
 	"\bRoomSaid\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12*\n" +

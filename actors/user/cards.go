@@ -70,6 +70,9 @@ func ownSide(v *entity.View, card *pb.PersonItem, known *pb.CardRequest) *pb.Per
 	other := Other{Caller: v.Person(card.UserId), Acquainted: known.Acquainted || known.Direct}
 	card = card.CloneVT()
 	card.Friend, card.Blocked = IsFriend(v, other.Caller), HasBlocked(v, other.Caller)
+	if card.Blocked { // It would be a way to write to them. The name stays, or they would not know whom they have blocked.
+		card.Bio = ""
+	}
 	if c := contact(v, other.Caller); c != nil {
 		card.Named = &pb.PersonNamed{FirstName: c.FirstName, LastName: c.LastName}
 	}

@@ -63,8 +63,8 @@ func useCode(tx *entity.Tx, expires int64) bool {
 	return ok
 }
 
-// blocked ends the user's code, which whoever is blocked may have seen.
-func blocked(tx *entity.Tx, _ *pb.PersonBlocked) error {
+// endCode ends the user's code, because somebody may have seen it whom they block, or who has a device that is signed out.
+func endCode[E entity.Message](tx *entity.Tx, _ E) error {
 	useCode(tx, validUntil(tx))
 	return nil
 }

@@ -20,7 +20,8 @@ var Feature = entity.Feature{Name: "guardians", Parts: []entity.Part{
 	entity.Query(show),
 	entity.Command(accept),
 	entity.Query(check),
-	entity.After(blocked),
+	entity.After(endCode[*pb.PersonBlocked]),
+	entity.After(endCode[*pb.DeviceSignedOut]),
 
 	entity.Command(guard),
 	entity.Command(ward),

@@ -42,6 +42,18 @@ func promote(tx *entity.Tx, user string, role pb.RoomStanding_Kind) {
 		user = crown(tx, user, censusOf(tx))
 	}
 	put(tx, &pb.RoomStanding{UserId: user, Kind: pb.RoomStanding_ADMIN})
+	room, _ := conversation.Rooms.Get(tx)
+	introduce(tx, room.OwnerId, user)
+}
+
+// introduce has the owner and some admins look whether one has blocked the other.
+func introduce(tx *entity.Tx, owner string, admins ...string) {
+	for _, id := range admins {
+		tell(tx, id, pb.Role_ADMIN, owner)
+	}
+	if len(admins) > 0 {
+		tell(tx, owner, pb.Role_OWNER, admins...)
+	}
 }
 
 // crown makes somebody the owner, and returns the former one, whose offers end. All sessions check again, because who may be here
@@ -57,6 +69,13 @@ func crown(tx *entity.Tx, user string, all census) (former string) {
 	former, room.OwnerId = room.OwnerId, user
 	conversation.Rooms.Put(tx, room)
 	put(tx, &pb.RoomStanding{UserId: user, Kind: pb.RoomStanding_OWNER})
+	var admins []string
+	for _, s := range all.staff {
+		if s.UserId != user && s.UserId != former {
+			admins = append(admins, s.UserId)
+		}
+	}
+	introduce(tx, user, admins...)
 	return former
 }
 
@@ -67,7 +86,7 @@ func blocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 		if left--; left < 0 {
 			break
 		}
-		tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), &pb.PartInRoomRequest{UserId: who.UserId})
+		tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), &pb.PartInRoomRequest{UserId: tx.Caller().User, Blocked: who.UserId})
 	}
 	return nil
 }
@@ -76,7 +95,7 @@ func blocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 // somebody who has blocked them, and nobody inherits the room of somebody who has blocked them.
 func part(tx *entity.Tx, req *pb.PartInRoomRequest) (*pb.PartInRoomResponse, error) {
 	room, _ := conversation.Rooms.Get(tx)
-	for _, pair := range [][2]string{{tx.Caller().User, req.UserId}, {req.UserId, tx.Caller().User}} {
+	for _, pair := range [][2]string{{req.UserId, req.Blocked}, {req.Blocked, req.UserId}} {
 		switch s := standingOf(tx, pair[1]); {
 		case pair[0] != room.GetOwnerId():
 		case s.GetKind() == pb.RoomStanding_ADMIN:

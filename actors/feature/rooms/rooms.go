@@ -184,5 +184,10 @@ func note(tx *entity.Tx, req *pb.NoteRoomRequest) (*pb.NoteRoomResponse, error) 
 	} else if ownRooms.Has(tx, key) {
 		ownRooms.Delete(tx, key)
 	}
+	for _, other := range req.Beside {
+		if they := tx.Person(other); user.HasBlocked(tx, they) || req.Role == pb.Role_ADMIN && user.Minor(tx) && !user.IsClose(tx, they) {
+			tx.Tell(entity.Conversation(tx.Self().Tenant, req.ConversationId), &pb.PartInRoomRequest{UserId: req.UserId, Blocked: other})
+		}
+	}
 	return &pb.NoteRoomResponse{}, nil
 }

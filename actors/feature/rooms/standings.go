@@ -198,8 +198,8 @@ func put(tx *entity.Tx, s *pb.RoomStanding) {
 	tx.SignalTo([]uint64{key.User}, &pb.RoomStandingChanged{Kind: s.Kind, Until: s.Until, Offered: s.Offered})
 }
 
-func tell(tx *entity.Tx, user string, role pb.Role) {
-	tx.Tell(entity.User(tx.Self().Tenant, user), &pb.NoteRoomRequest{UserId: user, ConversationId: tx.Self().ID, Role: role})
+func tell(tx *entity.Tx, user string, role pb.Role, beside ...string) {
+	tx.Tell(entity.User(tx.Self().Tenant, user), &pb.NoteRoomRequest{UserId: user, ConversationId: tx.Self().ID, Role: role, Beside: beside})
 }
 
 func keyOf(v entity.Viewer, user string) pb.RoomStandingKey {
