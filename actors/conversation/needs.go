@@ -84,6 +84,14 @@ func filesNeed(all []slot) (needs Rights) {
 	return needs
 }
 
+// MayName returns an error if the name of a group has a link that a member may not send. A tribe lists the names of its groups.
+func MayName(v entity.Viewer, m *pb.Member, name string) error {
+	if Of(v).Under == 0 || !hasLink(name) {
+		return nil
+	}
+	return RequireRight(v, m, pb.Right_SEND_LINKS)
+}
+
 func textNeeds(text string) Rights {
 	if hasLink(text) {
 		return SetOf(pb.Right_SEND_LINKS)

@@ -143,6 +143,9 @@ func RightsOf(v entity.Viewer, m *pb.Member) Rights {
 	}
 	rights := granted(info, m) &^ denied(v, info, m)
 	if info.Under != 0 && m.UserId != "" {
+		if ModeratesAbove(v, m.UserId) {
+			rights |= SetOf(pb.Right_DELETE_MESSAGES)
+		}
 		rights &^= deniedAbove(v, m)
 	}
 	return rights
@@ -158,6 +161,11 @@ func RightsHere(v entity.Viewer, m *pb.Member) Rights {
 
 // Denied returns the rights that were taken from a member here. They also lack these in everything under a tribe.
 func Denied(v entity.Viewer, m *pb.Member) Rights { return denied(v, Of(v), m) }
+
+// DeniedBelow returns what a member of a tribe lacks in its groups: also what it withholds from all members. Who may post says nothing of who may chat.
+func DeniedBelow(v entity.Viewer, m *pb.Member) Rights {
+	return Denied(v, m) | everyday&^granted(Of(v), m)
+}
 
 func granted(info *pb.Conversation, m *pb.Member) Rights {
 	rights := ofRank(info.GetPermissions(), m.GetRole())
@@ -213,6 +221,15 @@ func restricted(v entity.Viewer, m *pb.Member) Rights {
 		return 0
 	}
 	return SetOf(r.Denies...)
+}
+
+// ModeratesAbove reports whether this is a group of a tribe, and somebody moderates that tribe.
+func ModeratesAbove(v entity.Viewer, user string) bool {
+	if Of(v).GetUnder() == 0 {
+		return false
+	}
+	above, _ := entity.Ask[*pb.TribeStandingResponse](v, &pb.TribeStandingRequest{ConversationId: Of(v).Under, UserId: user})
+	return above.GetModerates()
 }
 
 // deniedAbove returns what the tribe takes from a member of one of its groups. Without an answer it is everything.

@@ -298,3 +298,58 @@ func TestAPushThatIsGivenUpIsAnEvent(t *testing.T) {
 		t.Errorf("%d were given up after a day, want 51", givenUp)
 	}
 }
+
+// groupIn returns an open group that a member has made in the tribe.
+func (d *discussion) groupIn(maker entity.Caller) uint64 {
+	return do[*pb.CreateTribeGroupResponse](d.server, maker, "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: d.tribe, Name: "Corner"}).ConversationId
+}
+
+func TestWhatATribeWithholdsIsWithheldInItsGroups(t *testing.T) {
+	d := newDiscussion(t, 2)
+	owner, member := d.people[0], d.people[1]
+	group := d.groupIn(member)
+	do[*pb.ChangeGroupResponse](d.server, owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: d.tribe, Permissions: &pb.Permissions{Send: pb.Role_ADMIN, Withheld: []pb.Right_Kind{pb.Right_SEND_LINKS}}})
+	d.send(member, group, "only posts are for admins")
+	if _, refused := d.try(member, "Messages.Send", &pb.SendRequest{ConversationId: group, Content: say("https://example.com")}); refused == nil {
+		t.Error("a member sends a link in their own group")
+	}
+	do[*pb.ChangeGroupResponse](d.server, owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: d.tribe, Permissions: &pb.Permissions{Send: pb.Role_MEMBER}})
+	if _, refused := d.try(member, "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: d.tribe, Name: "https://example.com"}); refused == nil {
+		t.Error("a member lists a link as the name of a group")
+	}
+}
+
+func TestTheOpenGroupsOfATribeAreOpenToItsModerators(t *testing.T) {
+	d := newDiscussion(t, 2)
+	owner, maker := d.people[0], d.people[1]
+	group := d.groupIn(maker)
+	remove := func() {
+		do[*pb.RemoveResponse](d.server, maker, "Groups.Remove", &pb.RemoveRequest{ConversationId: group, UserId: owner.User})
+	}
+	d.joins(owner.User, group)
+	remove()
+	d.joins(owner.User, group)
+	do[*pb.RevokeResponse](d.server, owner, "Messages.Revoke", &pb.RevokeRequest{ConversationId: group, Seq: d.send(maker, group, "abuse")})
+	do[*pb.ChangeGroupResponse](d.server, maker, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: group, JoinRule: pb.JoinRule_INVITED})
+	seq := d.send(maker, group, "private")
+	remove()
+	if _, refused := d.try(owner, "Groups.Join", &pb.JoinRequest{ConversationId: group}); refused == nil {
+		t.Error("a moderator enters a closed group")
+	}
+	if _, refused := d.try(owner, "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, PlaceId: group, Seq: seq, Reason: pb.CaseReport_SPAM}); refused == nil {
+		t.Error("a moderator who was removed gets a message with its files by reporting it to themselves")
+	}
+}
+
+func TestAMemberGivesUpARoleUnlessItDeniesSomething(t *testing.T) {
+	d := newDiscussion(t, 2)
+	owner, bob := d.people[0], d.people[1]
+	quiet := do[*pb.CreateCustomRoleResponse](d.server, owner, "Groups.CreateRole", &pb.CreateCustomRoleRequest{ConversationId: d.tribe, Name: "quiet", Denies: []pb.Right_Kind{pb.Right_SEND_LINKS}}).RoleId
+	do[*pb.AssignRolesResponse](d.server, owner, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: bob.User, Give: []uint32{1, quiet}})
+	do[*pb.SetRoleResponse](d.server, owner, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: d.tribe, UserId: bob.User, Role: pb.Role_ADMIN})
+	do[*pb.SetRoleResponse](d.server, bob, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: d.tribe, UserId: bob.User, Role: pb.Role_MEMBER})
+	do[*pb.AssignRolesResponse](d.server, bob, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: bob.User, Take: []uint32{1}})
+	if _, refused := d.try(bob, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: bob.User, Take: []uint32{quiet}}); refused == nil {
+		t.Error("he gives up a denial")
+	}
+}

@@ -1872,8 +1872,9 @@ func (x *TribeStandingRequest) GetUserId() string {
 
 type TribeStandingResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Role          Role                   `protobuf:"varint,1,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"` // Absent: they are not a member.
-	Denied        []Right_Kind           `protobuf:"varint,2,rep,packed,name=denied,proto3,enum=kith.v1.Right_Kind" json:"denied,omitempty"`
+	Role          Role                   `protobuf:"varint,1,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"`                  // Absent: they are not a member.
+	Denied        []Right_Kind           `protobuf:"varint,2,rep,packed,name=denied,proto3,enum=kith.v1.Right_Kind" json:"denied,omitempty"` // Also what it withholds from them.
+	Moderates     bool                   `protobuf:"varint,3,opt,name=moderates,proto3" json:"moderates,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1920,6 +1921,13 @@ func (x *TribeStandingResponse) GetDenied() []Right_Kind {
 		return x.Denied
 	}
 	return nil
+}
+
+func (x *TribeStandingResponse) GetModerates() bool {
+	if x != nil {
+		return x.Moderates
+	}
+	return false
 }
 
 type TribeAdmitsRequest struct {
@@ -5965,10 +5973,11 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x18RemoveTribeGroupResponse\"X\n" +
 	"\x14TribeStandingRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x17\n" +
-	"\auser_id\x18\x02 \x01(\tR\x06userId\"g\n" +
+	"\auser_id\x18\x02 \x01(\tR\x06userId\"\x85\x01\n" +
 	"\x15TribeStandingResponse\x12!\n" +
 	"\x04role\x18\x01 \x01(\x0e2\r.kith.v1.RoleR\x04role\x12+\n" +
-	"\x06denied\x18\x02 \x03(\x0e2\x13.kith.v1.Right.KindR\x06denied\"\x8a\x01\n" +
+	"\x06denied\x18\x02 \x03(\x0e2\x13.kith.v1.Right.KindR\x06denied\x12\x1c\n" +
+	"\tmoderates\x18\x03 \x01(\bR\tmoderates\"\x8a\x01\n" +
 	"\x12TribeAdmitsRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x19\n" +
 	"\buser_ids\x18\x02 \x03(\tR\auserIds\x12\x14\n" +

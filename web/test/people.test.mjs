@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { Server } from './server.mjs';
 import { story } from './story.mjs';
-import { shared, until } from './world.mjs';
+import { shared, until, World } from './world.mjs';
 
 /** audience returns for whom somebody's rule allows an act, as the server has it. */
 const audience = async (person, act) => (await person.call('Privacy.Get')).settings.find((s) => s.act === act).audience;
@@ -182,6 +182,17 @@ story('where the law wants it, people say how old they are, accept the terms, an
     await until([], allowed);
     await kid.getByRole('button', { name: 'They have allowed it' }).click();
     await begun(kid);
+    await kid.evaluate(() => { location.hash = '#/settings/privacy'; });
+    await kid.getByRole('button', { name: 'Your guardian' }).click();
+    await kid.getByRole('button', { name: 'Ask another adult' }).click();
+    const dad = server.token('dad', 'his');
+    await server.call(dad, 'Ages.Declare', { birth_date: '1980-01-01' });
+    await server.call(dad, 'Terms.Accept', { version: 1 });
+    const other = await kid.locator('dialog .code').innerText();
+    await World.prototype.pictured({ page: kid }, 'guardian');
+    await server.call(dad, 'Guardians.Accept', { code: other });
+    await kid.getByRole('dialog').getByText('dad').waitFor();
+    await kid.getByRole('button', { name: 'Close' }).last().click();
     for (const [place, there] of [['nearby', 'No chats yet'], ['settings/privacy', 'Phone number'], ['settings/terms', 'Your phone’s contacts']]) {
       await kid.evaluate((to) => { location.hash = `#/${to}`; }, place);
       await kid.getByText(there).first().waitFor();

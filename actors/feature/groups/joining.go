@@ -226,6 +226,8 @@ func wayIn(v entity.Viewer, token string) (way, error) {
 		return w, entity.Errorf(entity.NotFound, "this link does not work: it may have expired, or have been revoked or used up")
 	case w == way{}:
 		return w, conversation.NotHere()
+	case w.how == pb.Admission_OPEN && conversation.ModeratesAbove(v, v.Caller().User): // No member has a corner of a tribe that is open to all but them.
+		return w, nil
 	}
 	return w, requireUnbanned(v)
 }

@@ -64,14 +64,15 @@ func listed(v *entity.View, me *pb.Member, admins bool, after uint64) iter.Seq[u
 	}
 }
 
-// setRole changes the role of a member. Only the owner can do this. If they make another
+// setRole changes the role of a member. Only the owner can do this, but an admin can step down. If the owner makes another
 // member the owner, they become an admin, or a member if there is no room for another admin.
 func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error) {
 	info, me, err := require(tx)
 	if err != nil {
 		return nil, err
 	}
-	if err := conversation.RequireOwner(me, "change the roles of members"); err != nil {
+	stepsDown := req.UserId == me.UserId && me.Role == pb.Role_ADMIN && req.Role == pb.Role_MEMBER
+	if err := conversation.RequireOwner(me, "change the roles of members"); err != nil && !stepsDown {
 		return nil, err
 	}
 	them, err := find(tx, req.UserId)
@@ -82,7 +83,7 @@ func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error)
 		return nil, entity.Errorf(entity.Invalid, "role must be MEMBER, ADMIN or OWNER")
 	case them.Role == req.Role:
 		return &pb.SetRoleResponse{}, nil // Nothing changes, so there is no event.
-	case req.UserId == me.UserId:
+	case req.UserId == me.UserId && !stepsDown:
 		return nil, entity.Errorf(entity.Invalid, "a %s needs an owner: make somebody else the owner instead", conversation.Noun(info))
 	case req.Role > them.Role && (entity.IsAssistant(them.UserId) || !mayRaise(tx, them)):
 		return nil, entity.Errorf(entity.Denied, "this person cannot be given a role")

@@ -154,6 +154,9 @@ func putRoles(tx *entity.Tx, info *pb.Conversation, what pb.AdminAct_What, role 
 
 func assignRoles(tx *entity.Tx, req *pb.AssignRolesRequest) (*pb.AssignRolesResponse, error) {
 	me, err := requireRight(tx, pb.Right_MANAGE_ROLES)
+	if m, here := conversation.Member(tx, tx.Caller().User); here && resigns(tx, req) {
+		me, err = m, nil
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -161,7 +164,7 @@ func assignRoles(tx *entity.Tx, req *pb.AssignRolesRequest) (*pb.AssignRolesResp
 	switch {
 	case err != nil:
 		return nil, err
-	case me.Role != pb.Role_OWNER && !conversation.Outranks(tx, me, them):
+	case me.Role != pb.Role_OWNER && !conversation.Outranks(tx, me, them) && !resigns(tx, req):
 		return nil, notOver(me, them, "change the roles of")
 	case len(req.Give)+len(req.Take) > maxRoles:
 		return nil, entity.Errorf(entity.TooLarge, "at most %d roles can be given and taken at a time", maxRoles)
@@ -190,6 +193,16 @@ func assignRoles(tx *entity.Tx, req *pb.AssignRolesRequest) (*pb.AssignRolesResp
 	return &pb.AssignRolesResponse{}, nil
 }
 
+// resigns reports whether the caller only gives up roles that deny nothing. Nobody was asked before they got them.
+func resigns(v entity.Viewer, req *pb.AssignRolesRequest) bool {
+	info := conversation.Of(v)
+	return req.UserId == v.Caller().User && len(req.Give) == 0 && len(req.Take) > 0 && len(req.Take) <= maxRoles &&
+		!slices.ContainsFunc(req.Take, func(id uint32) bool {
+			i := indexOfRole(info, id)
+			return i < 0 || len(info.Roles[i].Denies) > 0
+		})
+}
+
 // assign changes copies of two rows. raised says whether the member has got a role that allows something. One that only denies
 // is shown to nobody else, and needs no care: a block must not protect from it.
 func assign(tx *entity.Tx, info *pb.Conversation, me, them *pb.Member, req *pb.AssignRolesRequest) (changed, raised bool, err error) {
@@ -197,7 +210,7 @@ func assign(tx *entity.Tx, info *pb.Conversation, me, them *pb.Member, req *pb.A
 		role, err := findRole(tx, me, id)
 		give, is := i < len(req.Give), func(other uint32) bool { return other == id }
 		switch {
-		case err != nil:
+		case err != nil && !resigns(tx, req):
 			return false, false, err
 		case give && slices.Contains(req.Take, id):
 			return false, false, entity.Errorf(entity.Invalid, "role %d cannot be both given and taken", id)

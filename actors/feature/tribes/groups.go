@@ -45,8 +45,11 @@ func createGroup(tx *entity.Tx, req *pb.CreateTribeGroupRequest) (*pb.CreateTrib
 	}
 	conversation.Info.Put(tx, info)
 	tell(tx, req.TribeId, &pb.AdoptTribeGroupRequest{GroupId: tx.Self().ID})
-	_, err := conversation.Enter(tx, &pb.GroupCreated{Name: req.Name}, pb.Role_OWNER, tx.Caller().User)
-	return &pb.CreateTribeGroupResponse{ConversationId: tx.Self().ID}, err
+	if _, err := conversation.Enter(tx, &pb.GroupCreated{Name: req.Name}, pb.Role_OWNER, tx.Caller().User); err != nil {
+		return nil, err
+	}
+	me, _ := conversation.Member(tx, tx.Caller().User)
+	return &pb.CreateTribeGroupResponse{ConversationId: tx.Self().ID}, conversation.MayName(tx, me, req.Name)
 }
 
 func standing(v *entity.View, req *pb.TribeStandingRequest) (*pb.TribeStandingResponse, error) {
@@ -54,7 +57,7 @@ func standing(v *entity.View, req *pb.TribeStandingRequest) (*pb.TribeStandingRe
 	if !here {
 		return &pb.TribeStandingResponse{}, nil
 	}
-	return &pb.TribeStandingResponse{Role: m.Role, Denied: conversation.Denied(v, m).List()}, nil
+	return &pb.TribeStandingResponse{Role: m.Role, Denied: conversation.DeniedBelow(v, m).List(), Moderates: conversation.Can(v, m, pb.Right_DELETE_MESSAGES)}, nil
 }
 
 func admits(v *entity.View, req *pb.TribeAdmitsRequest) (*pb.TribeAdmitsResponse, error) {

@@ -197,6 +197,9 @@ func quote(v *entity.View, req *pb.QuoteReportedRequest) (*pb.QuoteReportedRespo
 	}
 	about := &pb.ReportCase{Kind: pb.ReportCase_COMMENT, PlaceId: req.ConversationId, Seq: req.Seq, Post: conversation.Of(v).Post}
 	if inTribe(v) {
+		if _, here := conversation.Member(v, v.Caller().User); !here && conversation.ModeratesAbove(v, v.Caller().User) {
+			return nil, conversation.NotHere() // The case would give them files that they can no longer fetch.
+		}
 		about.Kind = pb.ReportCase_MESSAGE
 	}
 	return copyOf(v, about)

@@ -541,7 +541,7 @@ export interface Methods {
    * the owner, they become an admin, or a member if there is no room for another admin. In a channel or
    * an open group, somebody who was only added and has never written gets a role only from somebody who could add them.
    * Nobody gets a higher role from somebody whom they have blocked. Whoever has blocked the person who added them
-   * gets one only from somebody who could add them.
+   * gets one only from somebody who could add them. An admin can step down.
    */
   'Groups.SetRole': [SetRoleRequest, SetRoleResponse];
   /** Change changes the name, the announcement or the rules of a group. */
@@ -562,6 +562,7 @@ export interface Methods {
   /**
    * AssignRoles gives custom roles to a member whom the caller outranks, and takes others from them. A role that allows
    * something is given with the same care as in SetRole. What a role denies still holds when they leave and come back.
+   * Everybody can give up their own roles that deny nothing.
    */
   'Groups.AssignRoles': [AssignRolesRequest, AssignRolesResponse];
   /** SetTitle gives a title to the caller or to a member whom they outrank. It needs MANAGE_ROLES, except to drop one's own. */
@@ -599,7 +600,7 @@ export interface Methods {
   'Groups.AdminLog': [AdminLogRequest, AdminLogResponse];
   /**
    * Invite returns the code for the caller's guardian. A minor has one at a time. It ends when it is used, after three days, when
-   * they ask for a new one, and when they block somebody.
+   * they ask for a new one, when they block somebody, and when one of their devices is signed out.
    */
   'Guardians.Invite': [InviteGuardianRequest, InviteGuardianResponse];
   /** Show returns who has made a code. */
@@ -4255,6 +4256,10 @@ export interface PostNotice {
   causes?: PostNoticeCause[];
   /** When devices were last alerted, or will be, in Unix milliseconds. */
   rings_at?: number;
+  /** That of its latest cause, also if that was withdrawn. */
+  mark?: number;
+  /** How often that person has lately caused it and withdrawn it. */
+  in_vain?: number;
 }
 
 export type RepetitionEvery =

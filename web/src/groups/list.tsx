@@ -106,7 +106,7 @@ function One(shown: Shown) {
   const { group, member: m } = shown;
   const id = m.user_id!;
   const p = person(id);
-  const items = [...itemsFor(shown), ...reporting(shown)];
+  const items = [...itemsFor(shown), ...resigning(shown), ...reporting(shown)];
   const menu = (e: globalThis.Event) => openMenu(e, t.whatToDoWith(nameOf(p)), items);
   const title = m.title || (m.role === 'OWNER' ? t.owner : m.role === 'ADMIN' && t.admin);
   const roles = rolesOf(group, m);
@@ -129,6 +129,18 @@ function One(shown: Shown) {
 /** Only a tribe has moderators to whom a member can be reported. */
 const reporting = ({ group, member: { user_id } }: Shown): Item[] => (group?.type === 'TRIBE' && user_id !== me.value
   ? [{ icon: 'flag', name: t.report, act: async () => (await import('../tribes/actions.tsx')).report({ conversation_id: group.conversation_id!, user_id }) }] : []);
+
+/** resigning lets the person give up what they were given without being asked. */
+function resigning({ group, member: { user_id = '', role, roles = [] }, renew }: Shown): Item[] {
+  if (!group || user_id !== me.value || role === 'OWNER' || (role !== 'ADMIN' && !roles.length)) return [];
+  const conversation_id = group.conversation_id!;
+  const act = async () => {
+    const take = group.roles?.filter((r) => roles.includes(r.id!) && !r.denies?.length).map((r) => r.id!) ?? [];
+    if (take.length) await post('Groups.AssignRoles', { conversation_id, user_id, take });
+    if (role === 'ADMIN') await post('Groups.SetRole', { conversation_id, user_id, role: 'MEMBER' });
+  };
+  return [{ icon: 'down', name: say.resign, act: () => void act().then(renew, renew) }];
+}
 
 /** itemsFor has what the person may do with somebody whom they outrank. Ranks are the owner's to give. */
 function itemsFor({ group, member: m, happens, renew }: Shown): Item[] {

@@ -4,12 +4,13 @@
 import { signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, open, type Refused } from '../api/link.ts';
-import type { GuardianItem } from '../api/types.gen.ts';
+import type { GuardianItem, InviteGuardianResponse } from '../api/types.gen.ts';
 import { PersonFace } from '../look/face.tsx';
 import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
 import { post, refusal } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
-import { t } from '../text/all.ts';
+import { hear } from '../store/sync.ts';
+import { moment, t } from '../text/all.ts';
 import { age } from '../people/age.tsx';
 import { WardPurposes } from './consents.tsx';
 import { say } from './words.ts';
@@ -17,15 +18,39 @@ import { say } from './words.ts';
 /** wards are the children whom the person allows it; undefined: this server needs no guardians, or the person is no adult. */
 const wards = signal<readonly GuardianItem[] | undefined>(undefined);
 
+/** guardian is the adult who allows it to the person, if they need one. */
+export const guardian = signal<string | undefined>(undefined);
+
 async function ask() {
   const { guardians, band } = age.value;
-  wards.value = guardians && band === 'ADULT' ? (await call('Guardians.List', {})).wards ?? [] : undefined;
+  const both = guardians ? await call('Guardians.List', {}) : {};
+  wards.value = guardians && band === 'ADULT' ? both.wards ?? [] : undefined;
+  guardian.value = both.guardian?.user_id;
 }
 
 /** useWards returns them, and asks for them when a page opens. */
 export function useWards() {
   useEffect(() => { if (open.value) void ask().catch(() => {}); }, [open.value, age.value]);
   return wards.value;
+}
+
+/** Guardian shows a child who their guardian is, and gives them the code with which another adult takes that place. */
+export function Guardian() {
+  const given = useSignal<InviteGuardianResponse | undefined>(undefined);
+  const invite = () => void post('Guardians.Invite', { renew: true }).then((code) => { given.value = code; }, () => {});
+  useEffect(() => hear((event) => { if (event.type === 'GuardianChanged') void ask().catch(() => {}); }), []);
+  useEffect(() => { given.value = undefined; }, [guardian.value]);
+  const id = guardian.value ?? '';
+  return (
+    <Sheet title={say.yourGuardian}>
+      <div class="form scroll">
+        <ul class="rows people"><li><PersonFace id={id} size={36} /><b class="grow cut" dir="auto">{nameOf(person(id))}</b></li></ul>
+        <p class="soft">{given.value ? say.needGuardianSays : say.otherGuardianSays}</p>
+        <div aria-live="polite">{given.value && <><p class="code">{given.value.code}</p><p class="small soft">{say.codeUntil(moment(given.value.expires_at!))}</p></>}</div>
+        <footer class="ends"><button class="button" onClick={closeSheet}>{t.close}</button><button class="button main" onClick={invite}>{given.value ? say.newCode : say.otherGuardian}</button></footer>
+      </div>
+    </Sheet>
+  );
 }
 
 export function Wards() {

@@ -54,7 +54,8 @@ export async function write(d: Dialog, rights: Rights, { files = [], poll }: Beg
   const id = d.conversation_id!;
   if (!drafts.has(id)) drafts.set(id, begun(id));
   const draft = await drafts.get(id)!;
-  if (poll || files.length) draft.value = { ...draft.value, poll: poll ? draft.value.poll ?? unasked : undefined };
+  const kept = files.length || !draft.value.poll?.question.trim() ? undefined : draft.value.poll; // A poll without a question was not meant.
+  draft.value = { ...draft.value, poll: poll ? draft.value.poll ?? unasked : kept };
   void addPictures(draft, rights, files);
   openSheet(() => <Write dialog={d} rights={rights} draft={draft} />);
 }

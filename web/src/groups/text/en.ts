@@ -31,6 +31,8 @@ export const en = {
   deleteRoleAsk: (name: string) => `Delete the role “${name}”?`,
   deleteRoleSays: 'All who have it lose what it allows, and get back what it denies.',
 
+  resign: 'Give up my roles',
+  banSays: 'They can no longer read or write here. They come back only if an admin allows it.',
   rolesAndTitle: 'Roles and title',
   title: 'Title',
   noRoles: 'There are no roles yet.',

@@ -33,6 +33,8 @@ export const zh: Words = {
   deleteRoleAsk: (name) => `删除角色“${name}”？`,
   deleteRoleSays: '持有者将失去它允许的权限，并恢复它禁止的权限。',
 
+  resign: '放弃我的角色',
+  banSays: '他们将无法再在这里阅读或发言。只有经管理员允许才能再次加入。',
   rolesAndTitle: '角色和头衔',
   title: '头衔',
   noRoles: '还没有角色。',

@@ -179,6 +179,8 @@ export const en = {
   answersKept: 'Nobody can read the answers, not even you. Write them again when you change a question.',
 
   allowChild: 'Allow a child to use Kith',
+  yourGuardian: 'Your guardian',
+  yourGuardianHint: 'The adult who allows you to use Kith',
   allowChildHint: 'With the code that they see',
 };
 

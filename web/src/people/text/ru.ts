@@ -182,5 +182,7 @@ export const ru: Words = {
   answersKept: 'Прочитать ответы не может никто, даже вы. Если измените вопрос, напишите их снова.',
 
   allowChild: 'Разрешить ребёнку Kith',
+  yourGuardian: 'Ваш опекун',
+  yourGuardianHint: 'Взрослый, который разрешил вам Kith',
   allowChildHint: 'По коду, который видит ребёнок',
 };

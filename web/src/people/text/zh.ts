@@ -181,5 +181,7 @@ export const zh: Words = {
   answersKept: '没有人能看到答案，包括你自己。修改问题时请重新填写。',
 
   allowChild: '允许孩子使用 Kith',
+  yourGuardian: '你的监护人',
+  yourGuardianHint: '允许你使用 Kith 的成年人',
   allowChildHint: '输入孩子看到的代码',
 };

@@ -1,1 +1,0 @@
-export{t as say}from"./kxm8RK7T.js";

@@ -1,0 +1,1 @@
+export{o as position}from"./kD_D6p4A.js";

@@ -1,0 +1,1 @@
+export{t as Crowd}from"./kCG0QUra.js";

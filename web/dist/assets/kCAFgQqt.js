@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDfVYB6D.js","assets/first-Ddg2Kel8.js","assets/first-DHJByErh.css","assets/kCc3OTmm.js","assets/kC01JpVa.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kKcXOY7A.js";import{ui as n}from"./first-Ddg2Kel8.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kDfVYB6D.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kCc3OTmm.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kC01JpVa.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

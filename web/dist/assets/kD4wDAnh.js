@@ -1,0 +1,1 @@
+export{t as Person}from"./kPe1bdtb.js";

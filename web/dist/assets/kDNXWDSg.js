@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCFetNgX.js","assets/first-Ddg2Kel8.js","assets/first-DHJByErh.css"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kKcXOY7A.js";import{ui as n}from"./first-Ddg2Kel8.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kBI8hzDQ.js`),[]),"./text/ru.ts":()=>n(()=>import(`./kCFetNgX.js`),__vite__mapDeps([0,1,2])),"./text/zh.ts":()=>n(()=>import(`./kBSK4S76.js`),[])}),`./text/${t}.ts`,3));export{r as t};

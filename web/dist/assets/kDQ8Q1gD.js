@@ -1,1 +1,0 @@
-export{t as subscribe}from"./kDHWm6-4.js";

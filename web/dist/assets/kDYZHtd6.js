@@ -1,1 +1,0 @@
-import{n as e,t}from"./kKcXOY7A.js";import{ui as n}from"./first-Ddg2Kel8.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kBi-Hxea.js`),[]),"./text/ru.ts":()=>n(()=>import(`./kycSFqkt.js`),[]),"./text/zh.ts":()=>n(()=>import(`./kDeaED40.js`),[])}),`./text/${t}.ts`,3));export{r as t};

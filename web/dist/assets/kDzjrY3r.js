@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kBI-dpwD.js","assets/first-Ddg2Kel8.js","assets/first-DHJByErh.css","assets/kD33XRCG.js","assets/kBsb_zTb.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kKcXOY7A.js";import{ui as n}from"./first-Ddg2Kel8.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kBI-dpwD.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kD33XRCG.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kBsb_zTb.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};
