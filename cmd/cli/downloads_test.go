@@ -161,6 +161,18 @@ func TestWhoHasALinkDoesNotLockOutItsMaker(t *testing.T) {
 	}
 }
 
+func TestWhoHasALinkDoesNotTakeTheTransfersOfItsMaker(t *testing.T) {
+	s := serve(t, t.TempDir())
+	ann, nobody := s.sharer(t, "ann"), sharer{t: t, url: s.HTTPURL()}
+	link := ann.links(ann.sends(s.club(t), "file", ann.uploads(noise(16<<20), "")))
+	for range 33 {
+		paused, err := nobody.try("GET", link, nil)
+		must(t, err)
+		defer paused.Body.Close()
+	}
+	ann.uploads([]byte("one more"), "")
+}
+
 func TestEqualFilesAreStoredOnceAndMendEachOther(t *testing.T) {
 	s, file := serve(t, t.TempDir()), noise(1000)
 	ann, bob := s.sharer(t, "ann"), s.sharer(t, "bob")

@@ -9,6 +9,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/gateway/limit"
 	"kith/storage/objects"
 )
 
@@ -35,6 +36,8 @@ type File struct {
 	Mime  string
 	Name  string // may be empty
 	Bytes int64
+	// ByLink says that it goes to whoever has a link. Their transfers must not take the places of its maker.
+	ByLink bool
 
 	depot    *Depot
 	who      entity.Caller
@@ -79,7 +82,11 @@ func (f *File) locate() (*pb.LocateFileResponse, error) {
 
 // Open returns a range of the file. allowed is called whenever the right to the file is checked again.
 func (f *File) Open(from, bytes int64, allowed func() error) (*Download, error) {
-	_, end, err := f.depot.transfers.begin(f.who)
+	sharer := f.who
+	if f.ByLink {
+		sharer.Number = limit.LinksOf(f.who).Number
+	}
+	_, end, err := f.depot.transfers.begin(sharer)
 	if err != nil {
 		return nil, err
 	}

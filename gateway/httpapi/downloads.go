@@ -57,6 +57,7 @@ func (d *Door) fetch(x *exchange) *problem {
 	if err != nil {
 		return fileRefusal(err)
 	}
+	f.ByLink = x.byLink
 	return d.send(x, f, size)
 }
 

@@ -16,12 +16,14 @@ const (
 	// maxWaiting bounds the pictures that wait for their turn, and maxWait how long each does.
 	maxWaiting = 256
 	maxWait    = 30 * time.Second
+	// sparePart is the divisor of the memory for the spare part: by default enough for a photo of 24 megapixels.
+	sparePart = 8
 	// The size of a picture does not say how long it takes: one pixel can come in millions of empty blocks. So after each
 	// slice a decoder lets those have the core who wait for it, after usualWork it counts as costly, and after maxWork it is given up.
 	// A photo takes about one slice.
 	slice     = 250 * time.Millisecond
 	usualWork = 3 * time.Second
-	maxWork   = 20 * time.Second
+	maxWork   = 10 * time.Second
 )
 
 // Cleaner bounds what all pictures and films use together, so a server has one. The zero value works.
@@ -29,12 +31,13 @@ type Cleaner struct {
 	// Cores is the number of pictures that are worked on at once. The default is half of the cores.
 	Cores int
 	// MemoryBytes bounds what they allocate, which the collector frees in its own time. A picture
-	// that needs more on its own is too large. The default is DefaultMemoryBytes.
+	// that needs more on its own is too large. The default is DefaultMemoryBytes. So that one which
+	// needs all of it holds up no photos, these can have a spare part on top.
 	MemoryBytes int64
 
-	once                  sync.Once
-	cores, memory, costly *semaphore.Weighted
-	waiting               atomic.Int32
+	once                         sync.Once
+	cores, memory, spare, costly *semaphore.Weighted
+	waiting                      atomic.Int32
 }
 
 // A turn is what one file has of a Cleaner.
@@ -56,17 +59,24 @@ func (c *Cleaner) take(ctx context.Context, memory int64, costly bool) (*turn, e
 	c.once.Do(func() {
 		c.cores = semaphore.NewWeighted(int64(cmp.Or(c.Cores, max(1, runtime.GOMAXPROCS(0)/2))))
 		c.memory, c.costly = semaphore.NewWeighted(c.budget()), semaphore.NewWeighted(1)
+		c.spare = semaphore.NewWeighted(c.budget() / sparePart)
 	})
 	t, claims := &turn{costly: c.costly}, []claim{{c.memory, memory}, {c.cores, 1}}
 	if costly {
 		claims = append([]claim{{c.costly, 1}}, claims...)
+	} else if memory <= c.budget()/sparePart {
+		if c.memory.TryAcquire(memory) {
+			t.claims = claims[:1]
+		} else {
+			claims[0].of = c.spare
+		}
 	}
-	for i, one := range claims {
+	for _, one := range claims[len(t.claims):] {
 		if err := c.acquire(ctx, one.of, one.n); err != nil {
 			t.end()
 			return nil, err
 		}
-		t.claims = claims[:i+1]
+		t.claims = claims[:len(t.claims)+1]
 	}
 	t.since = time.Now()
 	return t, nil

@@ -41,7 +41,7 @@ func TestAPictureThatKeepsItsDecoderBusyHoldsUpNoOther(t *testing.T) {
 	_, _ = rand.NewChaCha8([32]byte{}).Read(noise.Pix) // It never fails.
 	slow, small := asPNG(t, noise), asPNG(t, image.NewGray(image.Rect(0, 0, 8, 8)))
 	synctest.Test(t, func(t *testing.T) {
-		c, walked, ended := &Cleaner{Cores: 1}, 70*time.Second, make(chan error)
+		c, walked, ended := &Cleaner{Cores: 1}, 66*time.Second, make(chan error)
 		go func() {
 			_, err := c.Picture(t.Context(), io.Discard, slowFile{bytes.NewReader(slow), time.Second}, int64(len(slow)))
 			ended <- err
@@ -54,5 +54,17 @@ func TestAPictureThatKeepsItsDecoderBusyHoldsUpNoOther(t *testing.T) {
 		if err := <-ended; !errors.Is(err, ErrTooManyPixels) {
 			t.Errorf("the slow one gets %v, want to be given up", err)
 		}
+	})
+}
+
+func TestAPhotoDoesNotWaitForAPictureThatHasAllMemory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &Cleaner{Cores: 2}
+		hog, err := c.take(t.Context(), DefaultMemoryBytes, true)
+		must(t, err)
+		defer hog.end()
+		photo, err := c.take(t.Context(), 30<<20, false)
+		must(t, err)
+		photo.end()
 	})
 }
