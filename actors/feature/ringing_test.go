@@ -127,3 +127,56 @@ func TestMentionsThatAreDeletedBeforeAnybodyCanBeBlockedRingFewTimes(t *testing.
 		}
 	}
 }
+
+func TestNoPlayWithCausesRingsWithoutEnd(t *testing.T) {
+	for name, pester := range map[string]func(p *pocket, tribe, thread uint64){
+		"a mention outranks a comment again and again": func(p *pocket, _, thread uint64) {
+			mention := p.say("eve", thread, "@bob!")
+			p.rings()
+			p.run("eve", "Messages.Revoke", "conversation_id: %d seq: %d", thread, mention)
+		},
+		"a second account covers the first": func(p *pocket, tribe, _ uint64) {
+			post := p.say("ann", tribe, "@bob!")
+			p.rings()
+			p.say("eve", p.run("eve", "Comments.Open", "conversation_id: %d seq: %d", tribe, post).(*pb.OpenThreadResponse).ConversationId, "@bob!")
+			p.revoke(tribe, post)
+		},
+	} {
+		p := newPocket(t)
+		tribe, _, thread := p.discussion()
+		p.run("eve", "Groups.Join", "conversation_id: %d", tribe)
+		p.say("ann", thread, "nice")
+		if n := p.night(func(int) { pester(p, tribe, thread) }); n > 6 {
+			t.Errorf("%s: it has rung %d times", name, n)
+		}
+	}
+}
+
+func TestWhoLooksAtTheirNoticesHearsEachOne(t *testing.T) {
+	p := newPocket(t)
+	_, _, thread := p.discussion()
+	if n := p.night(func(int) {
+		p.run("bob", "Notices.MarkSeen", "")
+		p.say("ann", thread, "@bob!")
+	}); n != 96 {
+		t.Errorf("it has rung %d times for 96 mentions", n)
+	}
+}
+
+func TestAChannelIsSilentWhenWhoeverHasAddedSomebodyIsErased(t *testing.T) {
+	p := newPocket(t)
+	p.Outside("Accounts.Record", &pb.RecordErasureResponse{})
+	p.say("bob", p.direct, "hi")
+	channel := p.run("eve", "Channels.Create", `request_id: "c" name: "News" public: true`).(*pb.CreateChannelResponse).ConversationId
+	p.run("ann", "Groups.Join", "conversation_id: %d", channel)
+	p.run("eve", "Groups.SetRole", `conversation_id: %d user_id: "ann" role: ADMIN`, channel)
+	p.run("ann", "Groups.Invite", `conversation_id: %d user_ids: "bob"`, channel)
+	p.run("ann", "Accounts.Delete", `user_id: "ann"`)
+	p.after(2 * time.Minute)
+	p.rings()
+	p.say("eve", channel, "I see you")
+	p.want("nobody is left whom he could block")
+	p.run("bob", "Push.SetEverything", "conversation_id: %d on: true", channel)
+	p.say("eve", channel, "news")
+	p.want("he has asked for it", "News|news")
+}

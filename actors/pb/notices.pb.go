@@ -489,8 +489,6 @@ type PostNotice struct {
 	// Only the server has these.
 	Causes        []*PostNotice_Cause `protobuf:"bytes,9,rep,name=causes,proto3" json:"causes,omitempty"`
 	RingsAt       int64               `protobuf:"varint,10,opt,name=rings_at,json=ringsAt,proto3" json:"rings_at,omitempty"` // When devices were last alerted, or will be, in Unix milliseconds.
-	Mark          uint32              `protobuf:"varint,11,opt,name=mark,proto3" json:"mark,omitempty"`                      // That of its latest cause, also if that was withdrawn.
-	InVain        uint32              `protobuf:"varint,12,opt,name=in_vain,json=inVain,proto3" json:"in_vain,omitempty"`    // How often that person has lately caused it and withdrawn it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -595,16 +593,55 @@ func (x *PostNotice) GetRingsAt() int64 {
 	return 0
 }
 
-func (x *PostNotice) GetMark() uint32 {
-	if x != nil {
-		return x.Mark
-	}
-	return 0
+// UnheededRings has the times for which the user's devices were alerted lately, and at which the user has not looked.
+type UnheededRings struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Rings         []*UnheededRings_Ring  `protobuf:"bytes,1,rep,name=rings,proto3" json:"rings,omitempty"`
+	EndsAt        int64                  `protobuf:"varint,2,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"` // Unix milliseconds.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PostNotice) GetInVain() uint32 {
+func (x *UnheededRings) Reset() {
+	*x = UnheededRings{}
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnheededRings) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnheededRings) ProtoMessage() {}
+
+func (x *UnheededRings) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[8]
 	if x != nil {
-		return x.InVain
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnheededRings.ProtoReflect.Descriptor instead.
+func (*UnheededRings) Descriptor() ([]byte, []int) {
+	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *UnheededRings) GetRings() []*UnheededRings_Ring {
+	if x != nil {
+		return x.Rings
+	}
+	return nil
+}
+
+func (x *UnheededRings) GetEndsAt() int64 {
+	if x != nil {
+		return x.EndsAt
 	}
 	return 0
 }
@@ -622,7 +659,7 @@ type PostNotice_Cause struct {
 
 func (x *PostNotice_Cause) Reset() {
 	*x = PostNotice_Cause{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[8]
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -634,7 +671,7 @@ func (x *PostNotice_Cause) String() string {
 func (*PostNotice_Cause) ProtoMessage() {}
 
 func (x *PostNotice_Cause) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[8]
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -678,6 +715,82 @@ func (x *PostNotice_Cause) GetMark() uint32 {
 	return 0
 }
 
+type UnheededRings_Ring struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	At             int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	Why            PostNotice_Why         `protobuf:"varint,4,opt,name=why,proto3,enum=kith.v1.PostNotice_Why" json:"why,omitempty"` // Replies count as comments.
+	Mark           uint32                 `protobuf:"varint,5,opt,name=mark,proto3" json:"mark,omitempty"`                           // As in PostNotice.Cause.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *UnheededRings_Ring) Reset() {
+	*x = UnheededRings_Ring{}
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnheededRings_Ring) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnheededRings_Ring) ProtoMessage() {}
+
+func (x *UnheededRings_Ring) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnheededRings_Ring.ProtoReflect.Descriptor instead.
+func (*UnheededRings_Ring) Descriptor() ([]byte, []int) {
+	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{8, 0}
+}
+
+func (x *UnheededRings_Ring) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+func (x *UnheededRings_Ring) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *UnheededRings_Ring) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *UnheededRings_Ring) GetWhy() PostNotice_Why {
+	if x != nil {
+		return x.Why
+	}
+	return PostNotice_WHY_UNSPECIFIED
+}
+
+func (x *UnheededRings_Ring) GetMark() uint32 {
+	if x != nil {
+		return x.Mark
+	}
+	return 0
+}
+
 var File_actors_feature_notices_notices_proto protoreflect.FileDescriptor
 
 const file_actors_feature_notices_notices_proto_rawDesc = "" +
@@ -704,7 +817,7 @@ const file_actors_feature_notices_notices_proto_rawDesc = "" +
 	"\x14NotifyOfPostResponse\"c\n" +
 	"\x0fActivityChanged\x12\x16\n" +
 	"\x06unread\x18\x01 \x01(\rR\x06unread\x12+\n" +
-	"\x06notice\x18\x02 \x01(\v2\x13.kith.v1.PostNoticeR\x06notice:\v\x92\xb5\x18\a\b\xfa\x04\x10\x02\x18\x01\"\xde\x06\n" +
+	"\x06notice\x18\x02 \x01(\v2\x13.kith.v1.PostNoticeR\x06notice:\v\x92\xb5\x18\a\b\xfa\x04\x10\x02\x18\x01\"\xa5\x06\n" +
 	"\n" +
 	"PostNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
@@ -717,9 +830,7 @@ const file_actors_feature_notices_notices_proto_rawDesc = "" +
 	"\twithdrawn\x18\b \x01(\bR\twithdrawn\x127\n" +
 	"\x06causes\x18\t \x03(\v2\x19.kith.v1.PostNotice.CauseB\x04\xb0\xb5\x18\x01R\x06causes\x12\x1f\n" +
 	"\brings_at\x18\n" +
-	" \x01(\x03B\x04\xb0\xb5\x18\x01R\aringsAt\x12\x18\n" +
-	"\x04mark\x18\v \x01(\rB\x04\xb0\xb5\x18\x01R\x04mark\x12\x1d\n" +
-	"\ain_vain\x18\f \x01(\rB\x04\xb0\xb5\x18\x01R\x06inVain\x1ap\n" +
+	" \x01(\x03B\x04\xb0\xb5\x18\x01R\aringsAt\x1ap\n" +
 	"\x05Cause\x12)\n" +
 	"\x03why\x18\x01 \x01(\x0e2\x17.kith.v1.PostNotice.WhyR\x03why\x12\x18\n" +
 	"\acomment\x18\x02 \x01(\x04R\acomment\x12\x0e\n" +
@@ -743,7 +854,16 @@ const file_actors_feature_notices_notices_proto_rawDesc = "" +
 	"\aPLEADED\x10\x11\x12\x11\n" +
 	"\rASKED_TO_JOIN\x10 \x12\f\n" +
 	"\bREPORTED\x10!\x12\r\n" +
-	"\tDISSOLVED\x10\":}\x9a\xb5\x18y\b\x84\x03\x1a3to tell the user who has answered or mentioned them*\x0eposts/activity0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x01b\ractivity_lifer\x02at2\x81\x02\n" +
+	"\tDISSOLVED\x10\":}\x9a\xb5\x18y\b\x84\x03\x1a3to tell the user who has answered or mentioned them*\x0eposts/activity0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x01b\ractivity_lifer\x02at\"\xb6\x02\n" +
+	"\rUnheededRings\x121\n" +
+	"\x05rings\x18\x01 \x03(\v2\x1b.kith.v1.UnheededRings.RingR\x05rings\x12\x17\n" +
+	"\aends_at\x18\x02 \x01(\x03R\x06endsAt\x1a\x90\x01\n" +
+	"\x04Ring\x12\x0e\n" +
+	"\x02at\x18\x01 \x01(\x03R\x02at\x12'\n" +
+	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x10\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12)\n" +
+	"\x03why\x18\x04 \x01(\x0e2\x17.kith.v1.PostNotice.WhyR\x03why\x12\x12\n" +
+	"\x04mark\x18\x05 \x01(\rR\x04mark:F\x9a\xb5\x18B\b\x85\x03\x1a.to keep anybody from ringing a phone all night0\x01@\x01X\x01r\aends_at2\x81\x02\n" +
 	"\aNotices\x12H\n" +
 	"\x04List\x12\x18.kith.v1.ActivityRequest\x1a\x19.kith.v1.ActivityResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12Y\n" +
 	"\bMarkSeen\x12 .kith.v1.MarkActivitySeenRequest\x1a!.kith.v1.MarkActivitySeenResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12Q\n" +
@@ -763,7 +883,7 @@ func file_actors_feature_notices_notices_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_notices_notices_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_notices_notices_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_actors_feature_notices_notices_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_actors_feature_notices_notices_proto_goTypes = []any{
 	(PostNotice_Why)(0),              // 0: kith.v1.PostNotice.Why
 	(*ActivityRequest)(nil),          // 1: kith.v1.ActivityRequest
@@ -774,26 +894,30 @@ var file_actors_feature_notices_notices_proto_goTypes = []any{
 	(*NotifyOfPostResponse)(nil),     // 6: kith.v1.NotifyOfPostResponse
 	(*ActivityChanged)(nil),          // 7: kith.v1.ActivityChanged
 	(*PostNotice)(nil),               // 8: kith.v1.PostNotice
-	(*PostNotice_Cause)(nil),         // 9: kith.v1.PostNotice.Cause
+	(*UnheededRings)(nil),            // 9: kith.v1.UnheededRings
+	(*PostNotice_Cause)(nil),         // 10: kith.v1.PostNotice.Cause
+	(*UnheededRings_Ring)(nil),       // 11: kith.v1.UnheededRings.Ring
 }
 var file_actors_feature_notices_notices_proto_depIdxs = []int32{
-	8, // 0: kith.v1.ActivityResponse.notices:type_name -> kith.v1.PostNotice
-	0, // 1: kith.v1.NotifyOfPostRequest.why:type_name -> kith.v1.PostNotice.Why
-	8, // 2: kith.v1.ActivityChanged.notice:type_name -> kith.v1.PostNotice
-	0, // 3: kith.v1.PostNotice.why:type_name -> kith.v1.PostNotice.Why
-	9, // 4: kith.v1.PostNotice.causes:type_name -> kith.v1.PostNotice.Cause
-	0, // 5: kith.v1.PostNotice.Cause.why:type_name -> kith.v1.PostNotice.Why
-	1, // 6: kith.v1.Notices.List:input_type -> kith.v1.ActivityRequest
-	3, // 7: kith.v1.Notices.MarkSeen:input_type -> kith.v1.MarkActivitySeenRequest
-	5, // 8: kith.v1.Notices.Notify:input_type -> kith.v1.NotifyOfPostRequest
-	2, // 9: kith.v1.Notices.List:output_type -> kith.v1.ActivityResponse
-	4, // 10: kith.v1.Notices.MarkSeen:output_type -> kith.v1.MarkActivitySeenResponse
-	6, // 11: kith.v1.Notices.Notify:output_type -> kith.v1.NotifyOfPostResponse
-	9, // [9:12] is the sub-list for method output_type
-	6, // [6:9] is the sub-list for method input_type
-	6, // [6:6] is the sub-list for extension type_name
-	6, // [6:6] is the sub-list for extension extendee
-	0, // [0:6] is the sub-list for field type_name
+	8,  // 0: kith.v1.ActivityResponse.notices:type_name -> kith.v1.PostNotice
+	0,  // 1: kith.v1.NotifyOfPostRequest.why:type_name -> kith.v1.PostNotice.Why
+	8,  // 2: kith.v1.ActivityChanged.notice:type_name -> kith.v1.PostNotice
+	0,  // 3: kith.v1.PostNotice.why:type_name -> kith.v1.PostNotice.Why
+	10, // 4: kith.v1.PostNotice.causes:type_name -> kith.v1.PostNotice.Cause
+	11, // 5: kith.v1.UnheededRings.rings:type_name -> kith.v1.UnheededRings.Ring
+	0,  // 6: kith.v1.PostNotice.Cause.why:type_name -> kith.v1.PostNotice.Why
+	0,  // 7: kith.v1.UnheededRings.Ring.why:type_name -> kith.v1.PostNotice.Why
+	1,  // 8: kith.v1.Notices.List:input_type -> kith.v1.ActivityRequest
+	3,  // 9: kith.v1.Notices.MarkSeen:input_type -> kith.v1.MarkActivitySeenRequest
+	5,  // 10: kith.v1.Notices.Notify:input_type -> kith.v1.NotifyOfPostRequest
+	2,  // 11: kith.v1.Notices.List:output_type -> kith.v1.ActivityResponse
+	4,  // 12: kith.v1.Notices.MarkSeen:output_type -> kith.v1.MarkActivitySeenResponse
+	6,  // 13: kith.v1.Notices.Notify:output_type -> kith.v1.NotifyOfPostResponse
+	11, // [11:14] is the sub-list for method output_type
+	8,  // [8:11] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_notices_notices_proto_init() }
@@ -808,7 +932,7 @@ func file_actors_feature_notices_notices_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_notices_notices_proto_rawDesc), len(file_actors_feature_notices_notices_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   9,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -15,7 +15,7 @@ const maxCauses = 8
 // blockStops reports whether a block stops a kind of notice. Not so reports and pleas: their silence would tell who has made them.
 // And not so what guests must know, or they would come in vain.
 func blockStops(why pb.PostNotice_Why) bool {
-	return why <= pb.PostNotice_MENTIONED || why == pb.PostNotice_RESCHEDULED || why == pb.PostNotice_ASKED_TO_JOIN || why == pb.PostNotice_DISSOLVED
+	return isPersonal(why) || why == pb.PostNotice_RESCHEDULED || why == pb.PostNotice_ASKED_TO_JOIN || why == pb.PostNotice_DISSOLVED
 }
 
 func newCause(tx *entity.Tx, req *pb.NotifyOfPostRequest, by string) *pb.PostNotice_Cause {
@@ -50,6 +50,7 @@ func add(row *pb.PostNotice, cause *pb.PostNotice_Cause) {
 // blocked withdraws what somebody has caused, and nothing else.
 func blocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 	mark := markOf(tx, who.UserId)
+	forgetRings(tx, func(r *pb.UnheededRings_Ring) bool { return r.Mark == mark })
 	for _, row := range user.PostNotices.Scan(tx, nil) {
 		withdraw(tx, row, func(c *pb.PostNotice_Cause) bool { return c.Mark == mark })
 	}
@@ -65,9 +66,6 @@ func withdraw(tx *entity.Tx, old *pb.PostNotice, gone func(*pb.PostNotice_Cause)
 	if row.Causes = slices.DeleteFunc(row.Causes, gone); len(row.Causes) > 0 {
 		sumUp(row)
 	} else {
-		if row.Unread {
-			row.InVain++
-		}
 		row.Withdrawn, row.Unread, row.Comment = true, false, 0
 	}
 	user.PostNotices.Put(tx, user.NoticeKey(row), row)

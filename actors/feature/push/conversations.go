@@ -216,8 +216,11 @@ func peekAtThread(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse
 
 // hearsOf reports whether a member is among those whom the deletion of a message concerns.
 func hearsOf(v *entity.View, me *pb.Member, seq uint64) bool {
-	return !conversation.Of(v).Large || everything.Has(v, pb.PushEverythingKey{User: v.Caller().Number}) ||
-		slices.Contains(mentionedIn(v, max(seq, 1)-1, seq), me.Number)
+	return !conversation.Of(v).Large || wantsEverything(v) || slices.Contains(mentionedIn(v, max(seq, 1)-1, seq), me.Number)
+}
+
+func wantsEverything(v *entity.View) bool {
+	return everything.Has(v, pb.PushEverythingKey{User: v.Caller().Number})
 }
 
 // candidates returns the messages in a range of which a member may be notified.
@@ -232,7 +235,9 @@ func candidates(v *entity.View, me *pb.Member, reach entity.Reach, after, throug
 		if who := conversation.Instigator(v, e); who != e.By {
 			next.Asker = who
 		} else if who == "" && !sent.System { // Its author cannot be blocked, so it passes no mute, and no block of whoever has put the reader here.
-			next.Asker, next.Mentions = conversation.Name(v, me.AddedBy), false
+			if next.Asker, next.Mentions = conversation.Name(v, me.AddedBy), false; me.Added && next.Asker == "" && !wantsEverything(v) {
+				return // They were erased, and the block with them.
+			}
 		}
 		if !slices.ContainsFunc(all, func(m *pb.PushPeekResponse_Message) bool {
 			return m.By == next.By && m.Asker == next.Asker && m.Mentions == next.Mentions
@@ -254,7 +259,7 @@ func candidates(v *entity.View, me *pb.Member, reach entity.Reach, after, throug
 			add(seq, true)
 		}
 	})
-	if left := maxScanned; !large || everything.Has(v, pb.PushEverythingKey{User: v.Caller().Number}) {
+	if left := maxScanned; !large || wantsEverything(v) {
 		v.MessagesBefore(min(through, v.Head().Seq)+1, func(e *entity.Event) bool {
 			if left--; e.Seq > after && !slices.Contains(mentioning, e.Seq) {
 				add(e.Seq, false)

@@ -1,0 +1,96 @@
+package notices
+
+import (
+	"slices"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// What is new rings at once. What only repeats an unread notice waits for its pace, and so does what was withdrawn and comes again.
+//
+// But others decide what a notice says, and could make it seem new again and again. So rings are also counted in a row of their own,
+// which only the user can empty: by looking, or by blocking. Beyond its limits a notice is silent.
+
+var unheeded = entity.OneRow[pb.UnheededRings]()
+
+const (
+	// pace is the time after which an unread notice rings again, and datePace that of a gathering, which may begin soon.
+	pace, datePace = time.Hour, 15 * time.Minute
+	// night is how long a ring counts.
+	night = 12 * time.Hour
+	// These bound the rings of one kind in a night: by one person in one place, in one place, and in all.
+	ringsByOne, ringsInOnePlace, ringsInAll = 3, 12, 50
+)
+
+// ringTime returns when a new cause may ring. old is the notice that it joins, or nil.
+func ringTime(now time.Time, old *pb.PostNotice, why pb.PostNotice_Why) int64 {
+	if !old.GetUnread() && !old.GetWithdrawn() || why != old.Why && outranks(why, old) {
+		return now.UnixMilli()
+	}
+	wait := pace
+	if old.Date != 0 {
+		wait = datePace
+	}
+	switch left := time.UnixMilli(old.RingsAt).Sub(now); {
+	case left.Abs() > wait: // If it is that far ahead, the clock was wrong.
+		return now.UnixMilli()
+	case left > 0:
+		return old.RingsAt
+	}
+	return old.RingsAt + wait.Milliseconds()
+}
+
+// outranks reports whether a reason says more than an unread notice with another one.
+func outranks(why pb.PostNotice_Why, old *pb.PostNotice) bool {
+	if old.Date != 0 {
+		return why == pb.PostNotice_CALLED_OFF || why == pb.PostNotice_SEATED || why == pb.PostNotice_TURNED_AWAY
+	}
+	return why > old.Why && !old.Withdrawn
+}
+
+// spendRing counts a ring for a cause of a notice, and reports whether there was room for it.
+func spendRing(tx *entity.Tx, n *pb.PostNotice, cause *pb.PostNotice_Cause) bool {
+	ring, most := &pb.UnheededRings_Ring{At: n.At, ConversationId: n.ConversationId, Seq: n.Seq, Why: cause.Why, Mark: cause.Mark}, ringsInOnePlace
+	switch why := cause.Why; {
+	case why == pb.PostNotice_REPLIED: // Both may be muted, so they do not count against mentions.
+		ring.Why = pb.PostNotice_COMMENTED
+	case why == pb.PostNotice_ASKED_TO_JOIN, why == pb.PostNotice_REPORTED, why == pb.PostNotice_PLEADED, // A second one says nothing new.
+		!blockStops(why) && user.HasBlocked(tx, tx.Caller()):
+		most = 1
+	case n.Date != 0: // The last word about a date must arrive. Who gives back their seat hears no more.
+		return true
+	}
+	rings := slices.DeleteFunc(unheeded.Edit(tx).Rings, func(r *pb.UnheededRings_Ring) bool { return tx.Now().Sub(time.UnixMilli(r.At)).Abs() >= night })
+	byOne, here, all := 0, 0, 0
+	for _, r := range rings {
+		if r.Why != ring.Why {
+			continue
+		}
+		if all++; r.ConversationId != ring.ConversationId {
+			continue
+		}
+		if here++; r.Mark == ring.Mark {
+			byOne++
+		}
+	}
+	if byOne >= ringsByOne || here >= most || all >= ringsInAll {
+		return false
+	}
+	unheeded.Put(tx, &pb.UnheededRings{Rings: append(rings, ring), EndsAt: tx.Now().Add(night).UnixMilli()})
+	return true
+}
+
+func forgetRings(tx *entity.Tx, which func(*pb.UnheededRings_Ring) bool) {
+	row := unheeded.Edit(tx)
+	if !slices.ContainsFunc(row.Rings, which) {
+		return
+	}
+	if row.Rings = slices.DeleteFunc(row.Rings, which); len(row.Rings) > 0 {
+		unheeded.Put(tx, row)
+	} else {
+		unheeded.Delete(tx)
+	}
+}
