@@ -204,3 +204,15 @@ func TestWhoWalksIntoATribeDoesNotSeeThatSomebodyReservedComes(t *testing.T) {
 		t.Errorf("she sees %v, want only %s", got, open.User)
 	}
 }
+
+// Anybody who has its address can ask for it many times at once, and not read the answers.
+func TestACalendarOfLongTextsStaysSmall(t *testing.T) {
+	long := &pb.CreateGatheringRequest{Description: strings.Repeat("🛶", 1000), Address: strings.Repeat("🛶", 300), Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 53}}
+	o := newOuting(t, 1, long)
+	for range 9 {
+		do[*pb.CreateGatheringResponse](o.server, o.people[0], "Gatherings.Create", o.complete(long))
+	}
+	if got := serverCalls[*pb.ReadCalendarResponse](o.server, o.people[0], &pb.ReadCalendarRequest{TribeId: o.tribe}).Calendar; len(got) > 400<<10 || !strings.Contains(got, "Paddle") {
+		t.Errorf("it has %d bytes", len(got))
+	}
+}

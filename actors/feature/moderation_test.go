@@ -2,6 +2,7 @@ package feature_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -323,16 +324,21 @@ func TestTheOpenGroupsOfATribeAreOpenToItsModerators(t *testing.T) {
 	d := newDiscussion(t, 2)
 	owner, maker := d.people[0], d.people[1]
 	group := d.groupIn(maker)
-	remove := func() {
-		do[*pb.RemoveResponse](d.server, maker, "Groups.Remove", &pb.RemoveRequest{ConversationId: group, UserId: owner.User})
+	remove := &pb.RemoveRequest{ConversationId: group, UserId: owner.User}
+	closeAndRemove := func() {
+		do[*pb.ChangeGroupResponse](d.server, maker, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: group, JoinRule: pb.JoinRule_INVITED})
+		do[*pb.RemoveResponse](d.server, maker, "Groups.Remove", remove)
 	}
 	d.joins(owner.User, group)
-	remove()
+	if _, refused := d.try(maker, "Groups.Remove", remove); refused == nil {
+		t.Fatal("a moderator is removed, and could come back at once")
+	}
+	closeAndRemove()
+	do[*pb.ChangeGroupResponse](d.server, maker, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: group, JoinRule: pb.JoinRule_OPEN})
 	d.joins(owner.User, group)
 	do[*pb.RevokeResponse](d.server, owner, "Messages.Revoke", &pb.RevokeRequest{ConversationId: group, Seq: d.send(maker, group, "abuse")})
-	do[*pb.ChangeGroupResponse](d.server, maker, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: group, JoinRule: pb.JoinRule_INVITED})
 	seq := d.send(maker, group, "private")
-	remove()
+	closeAndRemove()
 	if _, refused := d.try(owner, "Groups.Join", &pb.JoinRequest{ConversationId: group}); refused == nil {
 		t.Error("a moderator enters a closed group")
 	}
@@ -341,15 +347,17 @@ func TestTheOpenGroupsOfATribeAreOpenToItsModerators(t *testing.T) {
 	}
 }
 
-func TestAMemberGivesUpARoleUnlessItDeniesSomething(t *testing.T) {
+func TestAMemberGivesUpWhatARoleAllowsButNotWhatItDenies(t *testing.T) {
 	d := newDiscussion(t, 2)
 	owner, bob := d.people[0], d.people[1]
-	quiet := do[*pb.CreateCustomRoleResponse](d.server, owner, "Groups.CreateRole", &pb.CreateCustomRoleRequest{ConversationId: d.tribe, Name: "quiet", Denies: []pb.Right_Kind{pb.Right_SEND_LINKS}}).RoleId
+	quiet := do[*pb.CreateCustomRoleResponse](d.server, owner, "Groups.CreateRole", &pb.CreateCustomRoleRequest{ConversationId: d.tribe, Name: "quiet", Allows: []pb.Right_Kind{pb.Right_DELETE_MESSAGES}, Denies: []pb.Right_Kind{pb.Right_SEND_LINKS}}).RoleId
 	do[*pb.AssignRolesResponse](d.server, owner, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: bob.User, Give: []uint32{1, quiet}})
 	do[*pb.SetRoleResponse](d.server, owner, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: d.tribe, UserId: bob.User, Role: pb.Role_ADMIN})
 	do[*pb.SetRoleResponse](d.server, bob, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: d.tribe, UserId: bob.User, Role: pb.Role_MEMBER})
-	do[*pb.AssignRolesResponse](d.server, bob, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: bob.User, Take: []uint32{1}})
-	if _, refused := d.try(bob, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: bob.User, Take: []uint32{quiet}}); refused == nil {
-		t.Error("he gives up a denial")
+	do[*pb.AssignRolesResponse](d.server, bob, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: bob.User, Take: []uint32{1, quiet}})
+	do[*pb.AssignRolesResponse](d.server, bob, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: bob.User, Take: []uint32{quiet}})
+	rights := do[*pb.GetGroupResponse](d.server, bob, "Groups.Get", &pb.GetGroupRequest{ConversationId: d.tribe}).Rights
+	if slices.Contains(rights, pb.Right_DELETE_MESSAGES) || slices.Contains(rights, pb.Right_SEND_LINKS) {
+		t.Errorf("his rights are %v", rights)
 	}
 }

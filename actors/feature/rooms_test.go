@@ -192,9 +192,18 @@ func TestWhatARoomStoresIsLimited(t *testing.T) {
 	if admins != 99 || attributes != 100 || listed != 100 {
 		t.Errorf("%d admins, and %d attributes of which %d are listed; want 99, 100 and 100", admins, attributes, listed)
 	}
+	s.signUp("mallory")
 	do[*pb.SetRoomStandingResponse](s, ann, "Rooms.SetStanding", &pb.SetRoomStandingRequest{ConversationId: room, UserId: "mallory", Kind: pb.RoomStanding_MUTED, Seconds: 60})
 	named := s.rowsWith("mallory")
 	if s.passes(2 * time.Hour); s.rowsWith("mallory") != named-1 {
 		t.Error("the row of a mute stays when it is over")
+	}
+}
+
+func TestBanningAMadeUpIdMakesNoAccount(t *testing.T) {
+	s := newServer(t)
+	ann := s.signUp("ann")
+	if s.setStanding(ann, s.openRoom(ann), "ghost", pb.RoomStanding_BANNED); s.rowsWith("ghost") > 0 {
+		t.Errorf("%d rows name somebody who does not exist", s.rowsWith("ghost"))
 	}
 }

@@ -98,7 +98,12 @@ func (t *talk) decreed(c *entity.Call, reply proto.Message, now time.Time) {
 			l.held[req.UserId][id] = true
 		}
 		for _, id := range req.Take {
-			delete(l.held[req.UserId], id)
+			_, had := l.held[req.UserId][id]
+			if resigns := req.UserId == c.Caller.User && t.roles[req.UserId] != pb.Role_OWNER; had && resigns && (!l.held[req.UserId][id] || len(l.roles[id].GetDenies()) > 0) {
+				l.held[req.UserId][id] = false // What it denies still holds.
+			} else {
+				delete(l.held[req.UserId], id)
+			}
 		}
 	case *pb.RestrictMemberRequest:
 		l.restrictions[req.UserId] = &pb.Restriction{Denies: req.Denies, Until: end(req.Until)}

@@ -9,8 +9,8 @@ import (
 	"kith/actors/user"
 )
 
-// maxCalendarDates bounds a calendar to some hundred kilobytes. The latest dates are left out.
-const maxCalendarDates = 500
+// maxCalendarDates and maxCalendarBytes, of their texts, bound a calendar to some hundred kilobytes. The latest dates are left out.
+const maxCalendarDates, maxCalendarBytes = 500, 256 << 10
 
 var calendars = entity.TableBy[pb.CalendarKey]()
 

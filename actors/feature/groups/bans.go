@@ -51,6 +51,8 @@ func remove(tx *entity.Tx, req *pb.RemoveRequest) (*pb.RemoveResponse, error) {
 		return nil, entity.Errorf(entity.Denied, "the owner cannot be removed; suspend them, or use Groups.Dissolve")
 	case !conversation.Outranks(tx, me, them):
 		return nil, notOver(me, them, "remove")
+	case conversation.Of(tx).JoinRule == pb.JoinRule_OPEN && conversation.ModeratesAbove(tx, req.UserId):
+		return nil, entity.Errorf(entity.Denied, "an open group of a tribe is open to the tribe's moderators; close it first")
 	}
 	if until := endOfSanction(tx, req.Until); old == nil || old.Until != until {
 		ban(tx, &pb.Ban{UserId: req.UserId, By: me.Number, At: tx.Now().UnixMilli(), Until: until})

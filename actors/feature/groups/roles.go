@@ -154,7 +154,7 @@ func putRoles(tx *entity.Tx, info *pb.Conversation, what pb.AdminAct_What, role 
 
 func assignRoles(tx *entity.Tx, req *pb.AssignRolesRequest) (*pb.AssignRolesResponse, error) {
 	me, err := requireRight(tx, pb.Right_MANAGE_ROLES)
-	if m, here := conversation.Member(tx, tx.Caller().User); here && resigns(tx, req) {
+	if m, here := conversation.Member(tx, tx.Caller().User); here && resigns(tx, m, req) {
 		me, err = m, nil
 	}
 	if err != nil {
@@ -164,7 +164,7 @@ func assignRoles(tx *entity.Tx, req *pb.AssignRolesRequest) (*pb.AssignRolesResp
 	switch {
 	case err != nil:
 		return nil, err
-	case me.Role != pb.Role_OWNER && !conversation.Outranks(tx, me, them) && !resigns(tx, req):
+	case me.Role != pb.Role_OWNER && !conversation.Outranks(tx, me, them) && !resigns(tx, me, req):
 		return nil, notOver(me, them, "change the roles of")
 	case len(req.Give)+len(req.Take) > maxRoles:
 		return nil, entity.Errorf(entity.TooLarge, "at most %d roles can be given and taken at a time", maxRoles)
@@ -193,14 +193,10 @@ func assignRoles(tx *entity.Tx, req *pb.AssignRolesRequest) (*pb.AssignRolesResp
 	return &pb.AssignRolesResponse{}, nil
 }
 
-// resigns reports whether the caller only gives up roles that deny nothing. Nobody was asked before they got them.
-func resigns(v entity.Viewer, req *pb.AssignRolesRequest) bool {
-	info := conversation.Of(v)
-	return req.UserId == v.Caller().User && len(req.Give) == 0 && len(req.Take) > 0 && len(req.Take) <= maxRoles &&
-		!slices.ContainsFunc(req.Take, func(id uint32) bool {
-			i := indexOfRole(info, id)
-			return i < 0 || len(info.Roles[i].Denies) > 0
-		})
+// resigns reports whether the caller only gives up roles of their own. Nobody was asked before they got them. What these deny still
+// holds, as after leaving, except for the owner.
+func resigns(v entity.Viewer, me *pb.Member, req *pb.AssignRolesRequest) bool {
+	return req.UserId == v.Caller().User && me.GetRole() != pb.Role_OWNER && len(req.Give) == 0
 }
 
 // assign changes copies of two rows. raised says whether the member has got a role that allows something. One that only denies
@@ -210,11 +206,11 @@ func assign(tx *entity.Tx, info *pb.Conversation, me, them *pb.Member, req *pb.A
 		role, err := findRole(tx, me, id)
 		give, is := i < len(req.Give), func(other uint32) bool { return other == id }
 		switch {
-		case err != nil && !resigns(tx, req):
+		case err != nil && (role == nil || !resigns(tx, me, req)):
 			return false, false, err
 		case give && slices.Contains(req.Take, id):
 			return false, false, entity.Errorf(entity.Invalid, "role %d cannot be both given and taken", id)
-		case give && slices.Contains(them.Roles, id), !give && !conversation.Has(them, id):
+		case give && slices.Contains(them.Roles, id), !give && !conversation.Has(them, id), resigns(tx, me, req) && !slices.Contains(them.Roles, id):
 			continue
 		}
 		act := &pb.AdminAct{What: pb.AdminAct_ROLE_TAKEN, UserId: them.UserId, Name: role.Name}
@@ -222,6 +218,8 @@ func assign(tx *entity.Tx, info *pb.Conversation, me, them *pb.Member, req *pb.A
 		if changed = true; give {
 			them.Roles, raised, act.What = append(them.Roles, id), raised || len(role.Allows) > 0, pb.AdminAct_ROLE_GIVEN
 			info.Roles[indexOfRole(info, id)].Given = true
+		} else if resigns(tx, me, req) && len(role.Denies) > 0 {
+			them.LapsedRoles = append(them.LapsedRoles, id)
 		}
 		conversation.Audit(tx, act)
 	}

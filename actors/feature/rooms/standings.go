@@ -9,6 +9,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/user"
 )
 
 const (
@@ -109,6 +110,11 @@ func setStanding(tx *entity.Tx, req *pb.SetRoomStandingRequest) (*pb.SetRoomStan
 	if err := maySet(tx, me, req, old.GetKind()); err != nil {
 		return nil, err
 	}
+	if old == nil && req.Kind < pb.RoomStanding_ADMIN {
+		if err := requireSomebody(tx, req.UserId); err != nil {
+			return nil, err
+		}
+	}
 	if err := requireSpace(tx, req); err != nil {
 		return nil, err
 	}
@@ -146,6 +152,19 @@ func maySet(tx *entity.Tx, me *pb.Member, req *pb.SetRoomStandingRequest, old pb
 		return err
 	}
 	return entity.Errorf(entity.Denied, "only somebody whom you see in the room can be given a role")
+}
+
+// requireSomebody returns an error for a made-up id, for which a standing would leave an account. A server key may name people
+// before they come.
+func requireSomebody(tx *entity.Tx, id string) error {
+	if there, err := sees(tx, id); err != nil || there {
+		return err
+	}
+	card, err := entity.Ask[*pb.CardResponse](tx, &pb.CardRequest{UserId: id})
+	if err == nil && card.Person == nil {
+		return user.Unknown(id)
+	}
+	return err
 }
 
 func requireSpace(tx *entity.Tx, req *pb.SetRoomStandingRequest) error {

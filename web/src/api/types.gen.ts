@@ -562,7 +562,7 @@ export interface Methods {
   /**
    * AssignRoles gives custom roles to a member whom the caller outranks, and takes others from them. A role that allows
    * something is given with the same care as in SetRole. What a role denies still holds when they leave and come back.
-   * Everybody can give up their own roles that deny nothing.
+   * Everybody can give up their own roles; what these deny still holds.
    */
   'Groups.AssignRoles': [AssignRolesRequest, AssignRolesResponse];
   /** SetTitle gives a title to the caller or to a member whom they outrank. It needs MANAGE_ROLES, except to drop one's own. */
@@ -4256,10 +4256,6 @@ export interface PostNotice {
   causes?: PostNoticeCause[];
   /** When devices were last alerted, or will be, in Unix milliseconds. */
   rings_at?: number;
-  /** That of its latest cause, also if that was withdrawn. */
-  mark?: number;
-  /** How often that person has lately caused it and withdrawn it. */
-  in_vain?: number;
 }
 
 export type RepetitionEvery =

@@ -135,8 +135,7 @@ function resigning({ group, member: { user_id = '', role, roles = [] }, renew }:
   if (!group || user_id !== me.value || role === 'OWNER' || (role !== 'ADMIN' && !roles.length)) return [];
   const conversation_id = group.conversation_id!;
   const act = async () => {
-    const take = group.roles?.filter((r) => roles.includes(r.id!) && !r.denies?.length).map((r) => r.id!) ?? [];
-    if (take.length) await post('Groups.AssignRoles', { conversation_id, user_id, take });
+    if (roles.length) await post('Groups.AssignRoles', { conversation_id, user_id, take: roles });
     if (role === 'ADMIN') await post('Groups.SetRole', { conversation_id, user_id, role: 'MEMBER' });
   };
   return [{ icon: 'down', name: say.resign, act: () => void act().then(renew, renew) }];

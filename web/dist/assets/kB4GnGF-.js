@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kD4mtY_p.js";

@@ -1,1 +1,0 @@
-export{o as position}from"./kD_D6p4A.js";

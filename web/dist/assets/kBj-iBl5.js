@@ -1,1 +1,0 @@
-import{n as e,t}from"./kBlz7Cek.js";import{ui as n}from"./first-Cdi71H3x.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kDSLu4mb.js`),[]),"./text/ru.ts":()=>n(()=>import(`./kCZh2oJE.js`),[]),"./text/zh.ts":()=>n(()=>import(`./k7U9rvT0.js`),[])}),`./text/${t}.ts`,3));export{r as t};

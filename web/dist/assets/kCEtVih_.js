@@ -1,1 +1,0 @@
-export{a as renew,o as renews}from"./kD1t5YZ1.js";

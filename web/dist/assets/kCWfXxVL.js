@@ -1,0 +1,1 @@
+export{t as Person}from"./kBJZcfH1.js";

@@ -1,1 +1,0 @@
-export{r as askConsent}from"./k3Jn28jM.js";

@@ -1,0 +1,1 @@
+export{t as subscribe}from"./kFe6rTi9.js";

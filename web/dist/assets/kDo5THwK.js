@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kBAcqeXt.js","assets/first-Cdi71H3x.js","assets/first-RcuPxmFR.css","assets/kCYGdKiy.js","assets/kBtw88dn.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBlz7Cek.js";import{ui as n}from"./first-Cdi71H3x.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kBAcqeXt.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kCYGdKiy.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kBtw88dn.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

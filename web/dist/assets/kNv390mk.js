@@ -1,0 +1,1 @@
+export{r as confirmed}from"./kDRsQhs5.js";

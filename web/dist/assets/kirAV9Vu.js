@@ -1,1 +1,0 @@
-export{t as subscribe}from"./kBQY_7ho.js";

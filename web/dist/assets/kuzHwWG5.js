@@ -1,0 +1,1 @@
+export{a as renew,o as renews}from"./kCAr5mh2.js";
