@@ -61,6 +61,7 @@ func oneByOne(next fasthttp.RequestHandler) fasthttp.RequestHandler {
 			hangUp(ctx)
 		}
 		c.intake = intake{}
+		c.owe(ctx)
 		c.rest()
 	}
 }

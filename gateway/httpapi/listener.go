@@ -46,9 +46,10 @@ type listener struct {
 	addresses *limit.Addresses
 	crowd     crowd
 
-	mu    sync.Mutex // guards the fields below, and conn.place
-	conns map[*conn]struct{}
-	quiet limit.Crowd[*conn] // may be closed to make room
+	mu     sync.Mutex // guards the fields below, and conn.place
+	conns  map[*conn]struct{}
+	quiet  limit.Crowd[*conn] // may be closed to make room
+	unsent unsent
 }
 
 func newListener(ln net.Listener, l limits, c crowd) *listener {
@@ -120,10 +121,15 @@ func (l *listener) displace(m *limit.Member[*conn]) bool {
 	if m == nil {
 		return false
 	}
-	l.crowd.displaced.Inc()
-	l.forget(m.Conn)
-	_ = m.Conn.Conn.Close() // The goroutine that serves it notices.
+	l.cut(m.Conn)
 	return true
+}
+
+// cut does the work of displace. The caller holds mu.
+func (l *listener) cut(c *conn) {
+	l.crowd.displaced.Inc()
+	l.forget(c)
+	_ = c.Conn.Close() // The goroutine that serves it notices.
 }
 
 // release removes a connection from the counts.
@@ -141,6 +147,7 @@ func (l *listener) forget(c *conn) {
 	delete(l.conns, c)
 	l.addresses.Release(c.prefix)
 	l.crowd.open.Dec()
+	l.settle(c)
 	c.leave()
 }
 
@@ -190,6 +197,7 @@ type conn struct {
 	intake   intake               // for the request that is being read
 	place    *limit.Member[*conn] // in listener.quiet; nil while protected by work
 	unread   atomic.Bool          // the peer may be sending data that will not be read
+	debt     debt
 	once     sync.Once
 }
 

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"bufio"
 	"io"
 	"net"
 	"net/http"
@@ -9,6 +10,11 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
 )
 
 // watched is a listener that reports when the server has read all bytes of a connection:
@@ -100,6 +106,34 @@ func TestMemoryOfAConnectionIsBoundedByWhatItSent(t *testing.T) {
 				t.Errorf("%d bytes are held for each connection, want at most %d", each, mostHeld)
 			}
 		})
+	}
+}
+
+func TestResponsesThatNobodyReadsHaveOneBoundTogether(t *testing.T) {
+	const conns, each = 40, 8 << 20 // More than the kernel takes.
+	w := start(t, nil)
+	long := &pb.HistoryResponse{}
+	long.ProtoReflect().SetUnknown(protowire.AppendBytes(protowire.AppendTag(nil, 999, protowire.BytesType), make([]byte, each)))
+	w.node.answers(func(_ *entity.Call, done func(entity.Result)) { go done(entity.Result{Reply: long}) })
+	ask := "POST /v1/Messages.History HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer " + w.token(t, "one", "ann", "phone") +
+		"\r\nContent-Type: application/x-protobuf\r\nContent-Length: 2\r\n\r\n\x08\x05"
+	before := held()
+	var last *http.Response
+	for range conns {
+		c := w.dial(t)
+		_, err := io.WriteString(c, ask)
+		if err == nil {
+			last, err = http.ReadResponse(bufio.NewReader(c), nil)
+		}
+		if err != nil || last.StatusCode != http.StatusOK {
+			t.Fatal(last, err)
+		}
+	}
+	if got := held() - before; got > conns*each/2 {
+		t.Errorf("%d MiB are held", got>>20)
+	}
+	if n, err := io.Copy(io.Discard, last.Body); err != nil || n < each {
+		t.Errorf("the latest response has %d bytes: %v", n, err)
 	}
 }
 

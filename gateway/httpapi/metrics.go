@@ -36,7 +36,7 @@ func newCrowd(r prometheus.Registerer, name, listener string) (crowd, error) {
 			Name: "kith_" + name + "_turned_away_total", Help: "Connections that " + listener + " closed at once because there were too many.",
 		}),
 		displaced: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "kith_" + name + "_displaced_total", Help: "Idle or unauthenticated connections that " + listener + " closed to make room for new ones.",
+			Name: "kith_" + name + "_displaced_total", Help: "Connections that were idle, unauthenticated or did not read, and that " + listener + " closed to make room for new ones.",
 		}),
 	}
 	return c, errors.Join(r.Register(c.open), r.Register(c.turnedAway), r.Register(c.displaced))

@@ -128,6 +128,7 @@ func (f *pageFile) serve(x *exchange) *problem {
 		return nil
 	}
 	x.ctx.SetContentType(f.kind)
+	x.ctx.Conn().(*conn).debt.shared = true
 	x.ctx.Response.SetBodyRaw(f.plain)
 	accept := x.field(fasthttp.HeaderAcceptEncoding)
 	for _, c := range f.codings {
