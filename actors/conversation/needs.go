@@ -84,9 +84,9 @@ func filesNeed(all []slot) (needs Rights) {
 	return needs
 }
 
-// MayName returns an error if the name of a group has a link that a member may not send. A tribe lists the names of its groups.
-func MayName(v entity.Viewer, m *pb.Member, name string) error {
-	if Of(v).Under == 0 || !hasLink(name) {
+// MayName returns an error if the name or the announcement of a group in a tribe has a link that a member may not send.
+func MayName(v entity.Viewer, m *pb.Member, name, announcement string) error {
+	if Of(v).Under == 0 || !hasLink(name) && !hasLink(announcement) {
 		return nil
 	}
 	return RequireRight(v, m, pb.Right_SEND_LINKS)

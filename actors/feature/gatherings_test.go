@@ -216,3 +216,14 @@ func TestACalendarOfLongTextsStaysSmall(t *testing.T) {
 		t.Errorf("it has %d bytes", len(got))
 	}
 }
+
+func TestAFloodOfDatesLeavesInACalendarWhatItsReaderHasAnswered(t *testing.T) {
+	o := newOuting(t, 3, &pb.CreateGatheringRequest{Title: "Real", Starts: "2026-06-10T10:00", Ends: "2026-06-10T12:00"})
+	o.answer(o.people[1], pb.Attendance_GOING)
+	for range 10 {
+		do[*pb.CreateGatheringResponse](o.server, o.people[2], "Gatherings.Create", o.complete(&pb.CreateGatheringRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 53}}))
+	}
+	if got := serverCalls[*pb.ReadCalendarResponse](o.server, o.people[1], &pb.ReadCalendarRequest{TribeId: o.tribe}).Calendar; strings.Count(got, "SUMMARY:Real") != 1 {
+		t.Error("it is missing, or there twice")
+	}
+}

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith/actors/entity"
 	"kith/actors/pb"
 )
@@ -317,6 +319,9 @@ func TestWhatATribeWithholdsIsWithheldInItsGroups(t *testing.T) {
 	do[*pb.ChangeGroupResponse](d.server, owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: d.tribe, Permissions: &pb.Permissions{Send: pb.Role_MEMBER}})
 	if _, refused := d.try(member, "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: d.tribe, Name: "https://example.com"}); refused == nil {
 		t.Error("a member lists a link as the name of a group")
+	}
+	if _, refused := d.try(member, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: group, Announcement: proto.String("https://example.com")}); refused == nil {
+		t.Error("a member announces a link")
 	}
 }
 

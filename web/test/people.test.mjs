@@ -160,7 +160,7 @@ story('where the law wants it, people say how old they are, accept the terms, an
     }
     await begun(ann);
     const shownToAStranger = await kid.locator('.code').innerText();
-    await kid.getByRole('button', { name: 'End this code' }).click();
+    await kid.getByRole('button', { name: 'Replace this code' }).click();
     await kid.getByText(shownToAStranger).waitFor({ state: 'detached' });
     const code = await kid.locator('.code').innerText();
     await kid.reload();

@@ -82,6 +82,18 @@ story('roles: a moderator is made, mutes somebody who reads why, and all of it i
   await until(0, () => ann.page.getByText('Ann removed Cat').count());
 });
 
+story('roles: an admin whom nobody has asked gives that up', async (world) => {
+  const [ann, bob] = [await world.person('Ann'), await checked(world, 'Bob')];
+  const group = await world.group('Choir', ann, bob);
+  await Promise.all([details(ann, group), details(bob, group)]);
+  await about(ann, 'Bob', /admin/i);
+  await bob.page.getByRole('button', { name: /^What to do with (Bob|You)/ }).click();
+  await bob.page.getByRole('menuitem', { name: 'Give up my roles' }).click();
+  await looked(world, bob, 'resign');
+  await button(sheet(bob), 'Give up my roles').click();
+  await bob.page.getByRole('button', { name: /^What to do with (Bob|You)/ }).waitFor({ state: 'detached' });
+});
+
 story('roles: a link that needs approval leads to a request, and ends when it is revoked', async (world) => {
   const [ann, bob] = [await checked(world, 'Ann'), await checked(world, 'Bob')];
   const { conversation_id: group } = await ann.call('Groups.Create', { request_id: 'closed', name: 'Choir', announcement: 'Thursdays at seven' });

@@ -1,7 +1,9 @@
 package gatherings
 
 import (
+	"cmp"
 	"crypto/hmac"
+	"slices"
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
@@ -101,20 +103,28 @@ func readCalendar(v *entity.View, req *pb.ReadCalendarRequest) (*pb.ReadCalendar
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	name, each := "Kith", ofAllTribes(v)
-	if req.TribeId != 0 {
-		tribe, err := entity.Ask[*pb.GetTribeResponse](v, &pb.GetTribeRequest{ConversationId: req.TribeId})
-		if err != nil {
-			return nil, err
-		}
-		name, each = tribe.Name, []*pb.ListGatheringsRequest{{ConversationId: req.TribeId, Limit: maxPage}}
+	if req.TribeId == 0 {
+		mine, err := recent(v, ofAllTribes(v)...)
+		return &pb.ReadCalendarResponse{Calendar: subscription("Kith", mine, req.Client)}, err
 	}
-	for _, one := range each {
-		one.Recent = true
-	}
-	all, err := collect(v, each, maxCalendarDates)
+	tribe, err := entity.Ask[*pb.GetTribeResponse](v, &pb.GetTribeRequest{ConversationId: req.TribeId})
 	if err != nil {
 		return nil, err
 	}
-	return &pb.ReadCalendarResponse{Calendar: subscription(name, all, req.Client)}, nil
+	// What the user has answered comes first, so that no flood of other dates leaves it out.
+	mine, err := recent(v, &pb.ListGatheringsRequest{ConversationId: req.TribeId, Limit: maxPage, Mine: true})
+	others, err2 := recent(v, &pb.ListGatheringsRequest{ConversationId: req.TribeId, Limit: maxPage})
+	others = slices.DeleteFunc(others, func(item *pb.GatheringItem) bool {
+		return slices.ContainsFunc(mine, func(own *pb.GatheringItem) bool { return own.Seq == item.Seq && own.Date == item.Date })
+	})
+	all := append(mine, others...)
+	return &pb.ReadCalendarResponse{Calendar: subscription(tribe.Name, all[:min(len(all), maxCalendarDates)], req.Client)}, cmp.Or(err, err2)
+}
+
+// recent returns the earliest dates of some lists, with those that have ended lately.
+func recent(v *entity.View, each ...*pb.ListGatheringsRequest) ([]*pb.GatheringItem, error) {
+	for _, one := range each {
+		one.Recent = true
+	}
+	return collect(v, each, maxCalendarDates)
 }

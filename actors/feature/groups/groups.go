@@ -194,7 +194,7 @@ func change(tx *entity.Tx, req *pb.ChangeGroupRequest) (*pb.ChangeGroupResponse,
 		return nil, err
 	}
 	if req.Name != nil || req.Announcement != nil {
-		if err := cmp.Or(conversation.RequireRight(tx, me, pb.Right_CHANGE_INFO), conversation.MayName(tx, me, req.GetName())); err != nil {
+		if err := cmp.Or(conversation.RequireRight(tx, me, pb.Right_CHANGE_INFO), conversation.MayName(tx, me, req.GetName(), req.GetAnnouncement())); err != nil {
 			return nil, err
 		}
 	}

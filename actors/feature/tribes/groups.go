@@ -49,7 +49,7 @@ func createGroup(tx *entity.Tx, req *pb.CreateTribeGroupRequest) (*pb.CreateTrib
 		return nil, err
 	}
 	me, _ := conversation.Member(tx, tx.Caller().User)
-	return &pb.CreateTribeGroupResponse{ConversationId: tx.Self().ID}, conversation.MayName(tx, me, req.Name)
+	return &pb.CreateTribeGroupResponse{ConversationId: tx.Self().ID}, conversation.MayName(tx, me, req.Name, req.Announcement)
 }
 
 func standing(v *entity.View, req *pb.TribeStandingRequest) (*pb.TribeStandingResponse, error) {

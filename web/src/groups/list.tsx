@@ -138,7 +138,7 @@ function resigning({ group, member: { user_id = '', role, roles = [] }, renew }:
     if (roles.length) await post('Groups.AssignRoles', { conversation_id, user_id, take: roles });
     if (role === 'ADMIN') await post('Groups.SetRole', { conversation_id, user_id, role: 'MEMBER' });
   };
-  return [{ icon: 'down', name: say.resign, act: () => void act().then(renew, renew) }];
+  return [{ icon: 'down', name: say.resign, act: () => confirm(say.resign, say.resignSays, say.resign, () => void act().then(renew, renew)) }];
 }
 
 /** itemsFor has what the person may do with somebody whom they outrank. Ranks are the owner's to give. */

@@ -32,6 +32,7 @@ export const en = {
   deleteRoleSays: 'All who have it lose what it allows, and get back what it denies.',
 
   resign: 'Give up my roles',
+  resignSays: 'You stay a member. You cannot take them back yourself.',
   banSays: 'They can no longer read or write here. They come back only if an admin allows it.',
   rolesAndTitle: 'Roles and title',
   title: 'Title',

@@ -34,6 +34,7 @@ export const zh: Words = {
   deleteRoleSays: '持有者将失去它允许的权限，并恢复它禁止的权限。',
 
   resign: '放弃我的角色',
+  resignSays: '你仍是成员，但无法自行恢复这些角色。',
   banSays: '他们将无法再在这里阅读或发言。只有经管理员允许才能再次加入。',
   rolesAndTitle: '角色和头衔',
   title: '头衔',

@@ -30,7 +30,7 @@ export const en = {
   needGuardian: 'An adult has to allow this',
   needGuardianSays: 'Give this code to a parent or guardian. They enter it in Kith, under Privacy.',
   codeUntil: (when: string) => `It is good until ${when}.`,
-  newCode: 'End this code, and get a new one',
+  newCode: 'Replace this code',
   wasAllowed: 'They have allowed it',
   yourGuardian: 'Your guardian',
   otherGuardian: 'Ask another adult',

@@ -32,7 +32,7 @@ export const zh: Words = {
   needGuardian: '需要成年人同意',
   needGuardianSays: '请把此代码交给父母或监护人，由他们在 Kith 的“隐私”中输入。',
   codeUntil: (when) => `有效期至${when}。`,
-  newCode: '作废此代码并获取新代码',
+  newCode: '更换此代码',
   wasAllowed: '已经同意',
   yourGuardian: '你的监护人',
   otherGuardian: '请另一位成年人担任',

@@ -1,0 +1,1 @@
+export{t as Person}from"./kBW2Tu0M.js";

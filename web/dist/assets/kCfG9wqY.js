@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kVtgpSb0.js","assets/first-KjbMpcA9.js","assets/first-RcuPxmFR.css","assets/kgPU419K.js","assets/kCsnh8uP.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kC7XbudJ.js";import{ui as n}from"./first-KjbMpcA9.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kVtgpSb0.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kgPU419K.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kCsnh8uP.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

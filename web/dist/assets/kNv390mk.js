@@ -1,1 +1,0 @@
-export{r as confirmed}from"./kDRsQhs5.js";

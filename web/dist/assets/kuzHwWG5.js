@@ -1,1 +1,0 @@
-export{a as renew,o as renews}from"./kCAr5mh2.js";
