@@ -41,6 +41,13 @@ func RefusedOf(c entity.Caller) User {
 	return DeviceOf(c)
 }
 
+// ConnectsOf identifies the connecting of the caller's device, as if it were one more device. So one that connects in a loop
+// keeps out no other, and a user who has used up their requests can still come back.
+func ConnectsOf(c entity.Caller) User {
+	c.Device += " connects"
+	return DeviceOf(c)
+}
+
 // LinksOf identifies all who fetch a file with a link of the caller's user, as if they were one more device.
 func LinksOf(c entity.Caller) User {
 	c.Device = "file links"

@@ -326,7 +326,7 @@ func (s *Session) grant() bool {
 	if s.hub.Requests.Take(user, s.policy, s.hub.Now()) > 0 {
 		return false
 	}
-	s.refusals = max(0, s.refusals-1)
+	s.refusals, s.shared = max(0, s.refusals-1), 0
 	return true
 }
 

@@ -12,6 +12,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/auth"
+	"kith/gateway/limit"
 	"kith/gateway/wire"
 )
 
@@ -59,6 +60,10 @@ func (s *Session) connect(cmd *protocol.Command) {
 	policy := s.hub.backend.Policy(caller.Tenant)
 	if policy == nil {
 		s.refuse(cmd.Id, entity.Errorf(entity.Unauthorized, "the token's tenant does not exist on this server"))
+		return
+	}
+	if s.hub.Requests.Take(limit.ConnectsOf(caller), policy, s.hub.Now()) > 0 {
+		s.refuse(cmd.Id, entity.Errorf(entity.Exhausted, "you connect too often; try again in a few seconds"))
 		return
 	}
 	device, dialect, refusal := s.describe(req)

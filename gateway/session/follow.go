@@ -40,9 +40,14 @@ func (s *Session) follow(id uint32, req *protocol.SubscribeRequest) {
 }
 
 // shares reports whether a command can share a question with others, so that it does not count
-// as a request: a client that has reconnected subscribes to everybody on its screen at once.
+// as a request: a client that has reconnected subscribes to everybody on its screen at once. When a
+// question is full, the next command counts again. The caller holds mu.
 func (s *Session) shares(cmd *protocol.Command) bool {
-	return strings.HasPrefix(cmd.GetSubscribe().GetChannel(), personChannel) && s.hub.people.busy(keyOf(s.caller))
+	free := s.shared < entity.MaxPeople && strings.HasPrefix(cmd.GetSubscribe().GetChannel(), personChannel) && s.hub.people.busy(keyOf(s.caller))
+	if free {
+		s.shared++
+	}
+	return free
 }
 
 // tickPeople asks for the cards that may have changed.

@@ -60,7 +60,7 @@ type viewer struct {
 	caller  entity.Caller
 	follows map[uint64]*follow // by the number of the person
 	stale   []*follow          // whose cards have to be asked for
-	waiting []waiting          // subscribe commands without a reply
+	waiting int                // subscribe commands without a reply
 	asking  bool               // a question is in progress
 	queued  bool               // people.queue has it
 }
@@ -72,6 +72,7 @@ type follow struct {
 	via      uint64     // the group in which both may be acquainted, or 0
 	card     uint64     // hash of the latest card
 	sessions []*Session // of the follower, which receive the card
+	waiting  []waiting  // subscribe commands without a reply; one for each session at most
 	stale    bool       // by.stale has it
 }
 
@@ -83,7 +84,6 @@ func (f *follow) person() userKey {
 // A waiting is a subscribe command that is answered with the card.
 type waiting struct {
 	session   *Session
-	follow    *follow
 	id        uint32 // of the command
 	recovered bool   // the client asked to recover
 }
@@ -141,8 +141,8 @@ func (p *people) add(w waiting, user string, via uint64) (*viewer, *entity.Error
 		f.via = via
 	}
 	f.sessions = append(f.sessions, w.session)
-	w.follow = f
-	by.waiting = append(by.waiting, w)
+	f.waiting = append(f.waiting, w)
+	by.waiting++
 	f.mark()
 	return by, nil
 }
@@ -200,13 +200,11 @@ func (p *people) part(s *Session, f *follow) (waits []uint32) {
 	if i < 0 {
 		return nil
 	}
-	f.by.waiting = slices.DeleteFunc(f.by.waiting, func(w waiting) bool {
-		mine := w.follow == f && w.session == s
-		if mine {
-			waits = append(waits, w.id)
-		}
-		return mine
-	})
+	if j := slices.IndexFunc(f.waiting, func(w waiting) bool { return w.session == s }); j >= 0 {
+		waits = []uint32{f.waiting[j].id}
+		f.waiting = slices.Delete(f.waiting, j, j+1)
+		f.by.waiting--
+	}
 	if f.sessions = slices.Delete(f.sessions, i, i+1); len(f.sessions) == 0 {
 		p.drop(f)
 	}
@@ -304,23 +302,24 @@ func (p *people) begin(by *viewer) (q question, ok bool) {
 	if by.asking || len(by.stale) == 0 {
 		return question{}, false
 	}
-	via, rest := by.stale[0].via, by.stale[:0:0]
-	for _, f := range by.stale {
+	by.stale = slices.DeleteFunc(by.stale, func(f *follow) bool {
 		switch {
-		case len(f.sessions) == 0:
-			f.stale = false // Nobody needs it any more.
-		case f.via != via || len(q.follows) == entity.MaxPeople:
-			rest = append(rest, f)
+		case len(f.sessions) == 0: // Nobody needs it any more.
+		case len(q.follows) == entity.MaxPeople || len(q.follows) > 0 && f.via != q.follows[0].via:
+			return false
 		default:
-			f.stale = false
 			q.follows = append(q.follows, f)
 		}
+		f.stale = false
+		return true
+	})
+	if len(by.stale) == 0 {
+		by.stale = nil
 	}
-	by.stale = rest
 	if len(q.follows) == 0 {
-		return p.begin(by)
+		return question{}, false
 	}
-	q.by, q.requested, by.asking = by, len(by.waiting) > 0, true
+	q.by, q.requested, by.asking = by, by.waiting > 0, true
 	p.asking++
 	return q, true
 }
@@ -365,12 +364,8 @@ func (p *people) sum(card *pb.PersonItem) uint64 {
 func (p *people) answered(f *follow, sum uint64, err *entity.Error) (waits []waiting, hears []*Session) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	f.by.waiting = slices.DeleteFunc(f.by.waiting, func(w waiting) bool {
-		if w.follow == f {
-			waits = append(waits, w)
-		}
-		return w.follow == f
-	})
+	waits, f.waiting = f.waiting, nil
+	f.by.waiting -= len(waits)
 	if err != nil {
 		if err.Code.Temporary() && len(waits) < len(f.sessions) {
 			f.mark()

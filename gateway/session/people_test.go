@@ -9,6 +9,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/gateway/limit"
 	"kith/gateway/wire"
 )
 
@@ -330,4 +331,47 @@ func TestFollowingUnderLoad(t *testing.T) {
 		n.round()
 		expect(t, ann.got(), "card p:bob bob true")
 	})
+}
+
+func TestSubscriptionsThatShareAQuestionStillCostRequests(t *testing.T) {
+	n := newNeighbourhood(t)
+	limit.RequestsPerMinute.Set(&n.policy, 60)
+	entity.PolicyKeyOf("request_burst").Set(&n.policy, 5)
+	MaxFollowed.Set(&n.policy, 3000)
+	ann := n.signedIn("ann")
+	for i := range 900 {
+		ann.send(ann.watchCommand(fmt.Sprint("p:user", i)))
+	}
+	if count := n.hub.people.count.Load(); count < 300 || count > 600 {
+		t.Errorf("five requests have paid for %d subscriptions, want about %d for each", count, entity.MaxPeople)
+	}
+}
+
+// BenchmarkLeavingWhileWaiting is the time for which a user who hangs up holds the lock of all followers, for each subscription.
+func BenchmarkLeavingWhileWaiting(b *testing.B) {
+	const follows = 3000
+	for range b.N/follows + 1 {
+		b.StopTimer()
+		n := newNeighbourhood(b)
+		MaxFollowed.Set(&n.policy, follows)
+		ann := n.signedIn("ann")
+		for i := range follows {
+			ann.send(ann.watchCommand(fmt.Sprint("p:user", i)))
+		}
+		b.StartTimer()
+		ann.session.Closed()
+	}
+}
+
+func TestConnectingAgainAndAgainIsRefused(t *testing.T) {
+	n := newNeighbourhood(t)
+	limit.RequestsPerMinute.Set(&n.policy, 60)
+	entity.PolicyKeyOf("request_burst").Set(&n.policy, 20)
+	for i := range 21 {
+		l := n.signedIn("ann")
+		if admitted := l.session.state == connected; admitted != (i < 20) {
+			t.Fatalf("connection %d is admitted: %v", i+1, admitted)
+		}
+		l.session.Closed()
+	}
 }

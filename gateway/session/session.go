@@ -59,7 +59,8 @@ type Session struct {
 
 	waiting  []*protocol.Command // commands that arrived while connecting
 	waits    int                 // their size in bytes
-	refusals int                 // refused requests minus granted ones, at least 0
+	refusals int32               // refused requests minus granted ones, at least 0
+	shared   int32               // subscriptions to people that were free since the last granted request
 
 	// In Unix milliseconds; 0: never.
 	authBy, expiresAt, pingAt, pongBy, retryAt int64
