@@ -8,35 +8,35 @@ import (
 	"kith/gateway/limit"
 )
 
-// A response stays in memory until its client has read it, which nobody can make them do. So all such responses have one bound.
-// Beyond it the oldest loses its connection: to refuse the newest would let those who do not read keep out those who do.
+// A body stays in memory until its client has sent all of it, and a response until they have read it. Nobody can make them do
+// either. So all of these have one bound. Beyond it the oldest loses its connection: to refuse the newest would let those who
+// stall keep out those who do not.
 
 const (
-	// maxUnsent bounds the bytes of these responses, like those of requests in progress.
-	maxUnsent = limit.MaxHeld
+	// maxBacklog bounds their bytes, like those of requests in progress.
+	maxBacklog = limit.MaxHeld
 	// leastCounted leaves out the small ones. The kernel takes them at once.
 	leastCounted = 16 << 10
 )
 
-// unsent has the connections with such a response, the oldest first. The listener's mu guards it.
-type unsent struct {
+// A backlog has the connections with such a body or response, the oldest first. The listener's mu guards it.
+type backlog struct {
 	conns list.List // of *conn
 	bytes int
 }
 
-// A debt is the response that a connection has not written yet.
+// A debt is what one connection has in the backlog.
 type debt struct {
-	shared bool // Its body is the same for all, and takes no memory of its own.
-	left   int  // Bytes. Only the goroutine of the connection uses these two.
+	shared bool // The body of its response is the same for all, and takes no memory of its own.
+	left   int  // Bytes of the response that are not written. Only the goroutine of the connection uses these two.
 
 	bytes int           // The listener's mu guards these two.
-	place *list.Element // In unsent; nil: there is no debt.
+	place *list.Element // In the backlog; nil: there is no debt.
 }
 
-// owe counts a response until it is written.
-func (c *conn) owe(ctx *fasthttp.RequestCtx) {
-	shared := c.debt.shared
-	if c.debt.shared = false; shared || ctx.IsHead() || ctx.Response.IsBodyStream() || len(ctx.Response.Body()) < leastCounted {
+// owe sets the bytes that a connection has in the backlog.
+func (c *conn) owe(bytes int) {
+	if bytes < leastCounted {
 		return
 	}
 	l := c.listener
@@ -45,12 +45,22 @@ func (c *conn) owe(ctx *fasthttp.RequestCtx) {
 	if _, there := l.conns[c]; !there {
 		return
 	}
-	l.settle(c)
-	c.debt.left = len(ctx.Response.Body())
-	c.debt.bytes, c.debt.place = c.debt.left, l.unsent.conns.PushBack(c)
-	for l.unsent.bytes += c.debt.bytes; l.unsent.bytes > maxUnsent && l.unsent.conns.Len() > 1; {
-		l.cut(l.unsent.conns.Front().Value.(*conn))
+	if c.debt.place == nil {
+		c.debt.bytes, c.debt.place = 0, l.backlog.conns.PushBack(c)
 	}
+	l.backlog.bytes, c.debt.bytes = l.backlog.bytes+bytes-c.debt.bytes, bytes
+	for l.backlog.bytes > maxBacklog && l.backlog.conns.Len() > 1 {
+		l.cut(l.backlog.conns.Front().Value.(*conn))
+	}
+}
+
+// oweResponse counts a response until it is written.
+func (c *conn) oweResponse(ctx *fasthttp.RequestCtx) {
+	if !c.debt.shared && !ctx.IsHead() && !ctx.Response.IsBodyStream() && len(ctx.Response.Body()) >= leastCounted {
+		c.debt.left = len(ctx.Response.Body())
+		c.owe(c.debt.left)
+	}
+	c.debt.shared = false
 }
 
 // Write also ends the debt, with its last bytes.
@@ -68,7 +78,7 @@ func (c *conn) Write(b []byte) (n int, err error) {
 // settle ends the debt of a connection, if it has one. The caller holds mu.
 func (l *listener) settle(c *conn) {
 	if c.debt.place != nil {
-		l.unsent.conns.Remove(c.debt.place)
-		l.unsent.bytes, c.debt.place = l.unsent.bytes-c.debt.bytes, nil
+		l.backlog.conns.Remove(c.debt.place)
+		l.backlog.bytes, c.debt.place = l.backlog.bytes-c.debt.bytes, nil
 	}
 }

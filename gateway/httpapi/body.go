@@ -35,8 +35,9 @@ func (d *Door) received(next step) step {
 	return func(x *exchange) *problem {
 		b := bodies.Get().(*buffer)
 		defer func() {
-			*b = (*b)[:0]
-			bodies.Put(b)
+			if *b = (*b)[:0]; cap(*b) < leastCounted { // A larger one would be held without being counted.
+				bodies.Put(b)
+			}
 		}()
 		c, most := x.ctx.Conn().(*conn), wire.MaxMessageBytes
 		if x.route.method.Open {
@@ -47,7 +48,7 @@ func (d *Door) received(next step) step {
 		if err := c.SetReadDeadline(time.Now().Add(d.cfg.BodyTimeout)); err != nil {
 			return invalidBody() // The connection was just closed to make room for another.
 		}
-		if p := receive(b, &x.ctx.Request, most); p != nil {
+		if p := receive(b, &x.ctx.Request, most, c.owe); p != nil {
 			return p
 		}
 		c.work()
@@ -63,7 +64,7 @@ func (d *Door) received(next step) step {
 
 // receive reads the body of r into b. After a refusal the connection is closed, because
 // the rest of the body is still to come.
-func receive(b *buffer, r *fasthttp.Request, most int) *problem {
+func receive(b *buffer, r *fasthttp.Request, most int, takes func(bytes int)) *problem {
 	announced := r.Header.ContentLength() // Negative: chunked, or no body.
 	if announced > most {
 		return largeBody(most)
@@ -71,7 +72,7 @@ func receive(b *buffer, r *fasthttp.Request, most int) *problem {
 	if !r.IsBodyStream() {
 		return nil
 	}
-	err := b.fill(r.BodyStream(), most+1)
+	err := b.fill(r.BodyStream(), most+1, takes)
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return tardy()
@@ -87,11 +88,12 @@ func receive(b *buffer, r *fasthttp.Request, most int) *problem {
 // A buffer never grows beyond what it may hold. A bytes.Buffer would take twice as much.
 type buffer []byte
 
-// fill reads until r ends, or b has most bytes.
-func (b *buffer) fill(r io.Reader, most int) error {
+// fill reads until r ends, or b has most bytes. It says how much memory it takes.
+func (b *buffer) fill(r io.Reader, most int, takes func(bytes int)) error {
 	for len(*b) < most {
 		if len(*b) == cap(*b) {
 			*b = append(make(buffer, 0, min(most, max(leastBufferBytes, 2*len(*b)))), *b...)
+			takes(cap(*b))
 		}
 		n, err := r.Read((*b)[len(*b):min(most, cap(*b))])
 		switch *b = (*b)[:len(*b)+n]; {

@@ -32,8 +32,8 @@ type Config struct {
 	// try again.
 	CallTimeout time.Duration `koanf:"call_timeout"`
 
-	// MaxConns bounds the open connections. 2,048: with the largest bodies on all of
-	// them, 128 MiB. They count towards the process's limit of open files.
+	// MaxConns bounds the open connections. 2,048: each takes up to 48 KiB, and
+	// larger bodies and responses 64 MiB together. They count towards the process's limit of open files.
 	MaxConns int `koanf:"max_conns"`
 	// MaxConnsPerIP bounds the connections from one IPv4 address or one IPv6 network of
 	// 64 bits, which is what one customer has. 200. Behind a trusted proxy it bounds the

@@ -61,7 +61,7 @@ func oneByOne(next fasthttp.RequestHandler) fasthttp.RequestHandler {
 			hangUp(ctx)
 		}
 		c.intake = intake{}
-		c.owe(ctx)
+		c.oweResponse(ctx)
 		c.rest()
 	}
 }

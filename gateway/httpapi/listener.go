@@ -46,10 +46,10 @@ type listener struct {
 	addresses *limit.Addresses
 	crowd     crowd
 
-	mu     sync.Mutex // guards the fields below, and conn.place
-	conns  map[*conn]struct{}
-	quiet  limit.Crowd[*conn] // may be closed to make room
-	unsent unsent
+	mu      sync.Mutex // guards the fields below, and conn.place
+	conns   map[*conn]struct{}
+	quiet   limit.Crowd[*conn] // may be closed to make room
+	backlog backlog
 }
 
 func newListener(ln net.Listener, l limits, c crowd) *listener {
@@ -160,10 +160,11 @@ func (c *conn) leave() {
 }
 
 // work protects the connection from being closed to make room for others, until rest is
-// called.
+// called. Its request is complete.
 func (c *conn) work() {
 	c.listener.mu.Lock()
 	defer c.listener.mu.Unlock()
+	c.listener.settle(c)
 	c.leave()
 }
 

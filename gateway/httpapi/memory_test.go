@@ -2,9 +2,12 @@ package httpapi
 
 import (
 	"bufio"
+	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"os"
 	"runtime"
 	"strings"
 	"sync"
@@ -134,6 +137,27 @@ func TestResponsesThatNobodyReadsHaveOneBoundTogether(t *testing.T) {
 	}
 	if n, err := io.Copy(io.Discard, last.Body); err != nil || n < each {
 		t.Errorf("the latest response has %d bytes: %v", n, err)
+	}
+}
+
+func TestBodiesThatNeverEndHaveOneBoundTogether(t *testing.T) {
+	const conns = 2 * maxBacklog / maxInquiryBytes
+	w := prepare(t, func(c *Config) { c.MaxConnsPerIP = 2 * conns })
+	w.door.routes[methodPath+"Messages.Send"].ai = true // These have the largest bodies.
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.listen(t, ln)
+	sent := fmt.Sprintf("POST /v1/Messages.Send HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Length: %d\r\n\r\n%s",
+		w.token(t, "one", "ann", "phone"), maxInquiryBytes, strings.Repeat(" ", maxInquiryBytes-1))
+	first := w.dial(t)
+	_, _ = io.WriteString(first, sent) // It may be cut off at any time.
+	for range conns {
+		_, _ = io.WriteString(w.dial(t), sent)
+	}
+	if answer, err := io.ReadAll(first); len(answer) > 0 || errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Errorf("the oldest has waited for its time to end: %.30q, %v", answer, err)
 	}
 }
 

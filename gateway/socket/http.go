@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/panjf2000/gnet/v2"
+	"golang.org/x/sys/unix"
 
 	"kith/gateway/limit"
 	"kith/gateway/session"
@@ -141,12 +142,21 @@ func (g *httpListener) Close() error {
 
 func (g *httpListener) Addr() net.Addr { return g.server.Addr(HTTP) }
 
+// maxUnsentBytes bounds what the kernel keeps of an HTTP response beyond what it has sent: two buffers of a download.
+const maxUnsentBytes = 128 << 10
+
 // arrive turns the file descriptor into a connection of package net.
 func (l *leaving) arrive(s *Server) (*httpConn, error) {
 	f := os.NewFile(uintptr(l.fd), "tcp")
 	c, err := net.FileConn(f)
 	if err = errors.Join(err, f.Close()); err != nil {
 		return nil, fmt.Errorf("take a connection from its loop: %w", err)
+	}
+	// Otherwise the kernel takes megabytes for each client that does not read. What is on its way does not count, so fast lines stay fast.
+	if raw, err := c.(*net.TCPConn).SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) {
+			_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, maxUnsentBytes)
+		}) // It works without, too.
 	}
 	g := &httpConn{
 		server: s, speech: l.speech, tls: l.tls, tcp: c.(*net.TCPConn),
