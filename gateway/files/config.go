@@ -18,7 +18,7 @@ type Config struct {
 	// and one of http.max_conns, of which they never take more than half. With S3 there are at most 256.
 	// Visitors of public pages get a quarter of them at most.
 	MaxTransfers int `koanf:"max_transfers"`
-	// MemoryBytes bounds what making thumbnails and cleaning films take together; small ones can have an eighth more. A picture that needs more is
+	// MemoryBytes bounds what making thumbnails and cleaning films take together; small ones can have a sixth more. A picture that needs more is
 	// refused: a photo takes about 6 bytes a pixel. Until Go has collected what they leave behind, the process
 	// can have two or three times as much. Default 512 MiB, or a quarter of the memory if that is less.
 	MemoryBytes int64 `koanf:"memory_bytes"`

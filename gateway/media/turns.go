@@ -16,13 +16,13 @@ const (
 	// maxWaiting bounds the pictures that wait for their turn, and maxWait how long each does.
 	maxWaiting = 256
 	maxWait    = 30 * time.Second
-	// sparePart is the divisor of the memory for the spare part: by default enough for a photo of 24 megapixels.
-	sparePart = 8
+	// sparePart is the divisor of the memory for the spare part: by default enough for a photo of 12 megapixels, which takes 70 MiB.
+	sparePart = 6
 	// The size of a picture does not say how long it takes: one pixel can come in millions of empty blocks. So after each
 	// slice a decoder lets those have the core who wait for it, after usualWork it counts as costly, and after maxWork it is given up.
 	// A photo takes about one slice.
 	slice     = 250 * time.Millisecond
-	usualWork = 3 * time.Second
+	usualWork = 2 * time.Second
 	maxWork   = 10 * time.Second
 )
 
@@ -38,11 +38,13 @@ type Cleaner struct {
 	once                         sync.Once
 	cores, memory, spare, costly *semaphore.Weighted
 	waiting                      atomic.Int32
+	short                        atomic.Int32 // Those among them that are not costly, and wait for memory.
 }
 
 // A turn is what one file has of a Cleaner.
 type turn struct {
-	costly *semaphore.Weighted
+	of     *Cleaner
+	large  bool    // It leaves no memory for the largest picture that is not costly.
 	claims []claim // The core is the last, so whoever has one waits for nothing else.
 	since  time.Time
 	worked time.Duration // Before since.
@@ -61,7 +63,7 @@ func (c *Cleaner) take(ctx context.Context, memory int64, costly bool) (*turn, e
 		c.memory, c.costly = semaphore.NewWeighted(c.budget()), semaphore.NewWeighted(1)
 		c.spare = semaphore.NewWeighted(c.budget() / sparePart)
 	})
-	t, claims := &turn{costly: c.costly}, []claim{{c.memory, memory}, {c.cores, 1}}
+	t, claims := &turn{of: c, large: memory > c.budget()-costlyBytes}, []claim{{c.memory, memory}, {c.cores, 1}}
 	if costly {
 		claims = append([]claim{{c.costly, 1}}, claims...)
 	} else if memory <= c.budget()/sparePart {
@@ -72,7 +74,15 @@ func (c *Cleaner) take(ctx context.Context, memory int64, costly bool) (*turn, e
 		}
 	}
 	for _, one := range claims[len(t.claims):] {
-		if err := c.acquire(ctx, one.of, one.n); err != nil {
+		short := !costly && one.of == c.memory
+		if short {
+			c.short.Add(1)
+		}
+		err := c.acquire(ctx, one.of, one.n)
+		if short {
+			c.short.Add(-1)
+		}
+		if err != nil {
 			t.end()
 			return nil, err
 		}
@@ -108,11 +118,15 @@ func (t *turn) share(ctx context.Context) error {
 	if t.worked += time.Since(t.since); t.worked > maxWork {
 		return fmt.Errorf("%w: it takes more than %v to decode", ErrTooManyPixels, maxWork)
 	}
-	if t.worked > usualWork && t.claims[0].of != t.costly {
-		if !t.costly.TryAcquire(1) { // It must not wait, for it has memory.
-			return ErrBusy
-		}
-		t.claims = append([]claim{{t.costly, 1}}, t.claims...)
+	switch costly := t.of.costly; {
+	case t.worked <= usualWork:
+	case t.large && t.of.short.Load() > 0: // It gives way, and can be tried again.
+		return ErrBusy
+	case t.claims[0].of == costly:
+	case costly.TryAcquire(1): // It must not wait, for it has memory.
+		t.claims = append([]claim{{costly, 1}}, t.claims...)
+	default:
+		return ErrBusy
 	}
 	last := len(t.claims) - 1
 	t.claims[last].of.Release(1)

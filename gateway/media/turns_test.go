@@ -63,8 +63,32 @@ func TestAPhotoDoesNotWaitForAPictureThatHasAllMemory(t *testing.T) {
 		hog, err := c.take(t.Context(), DefaultMemoryBytes, true)
 		must(t, err)
 		defer hog.end()
-		photo, err := c.take(t.Context(), 30<<20, false)
+		photo, err := c.take(t.Context(), 4032*3024*3/2+thumbnailMemory(image.Pt(4032, 3024)), false)
 		must(t, err)
 		photo.end()
+	})
+}
+
+func TestASlowPictureGivesItsMemoryToAPhotoOfASmallServer(t *testing.T) {
+	photo := asJPEG(t, image.NewGray(image.Rect(0, 0, 1024, 768)))
+	synctest.Test(t, func(t *testing.T) {
+		c, ended := &Cleaner{MemoryBytes: 128 << 20}, make(chan error)
+		hog, err := c.take(t.Context(), c.MemoryBytes, true)
+		must(t, err)
+		go func() {
+			for err == nil {
+				time.Sleep(slice)
+				err = hog.share(t.Context())
+			}
+			hog.end()
+			ended <- err
+		}()
+		began := time.Now()
+		if _, err := c.Picture(t.Context(), io.Discard, bytes.NewReader(photo), int64(len(photo))); err != nil || time.Since(began) > 3*time.Second {
+			t.Errorf("the photo gets %v after %v", err, time.Since(began))
+		}
+		if err := <-ended; !errors.Is(err, ErrBusy) {
+			t.Errorf("the slow one gets %v, want to be tried again", err)
+		}
 	})
 }
