@@ -24,6 +24,16 @@ func Instigator(v entity.Viewer, e *entity.Event) string {
 	return e.By
 }
 
+// Owner returns the user id of the owner, or "" if there is none.
+func Owner(v entity.Viewer) string {
+	for m := range Moderators(v) {
+		if m.Role == pb.Role_OWNER {
+			return m.UserId
+		}
+	}
+	return ""
+}
+
 // maxOnDuty bounds the moderators who get a notice of what waits for them. A tribe can have hundreds, who need not all come running.
 const maxOnDuty = 20
 

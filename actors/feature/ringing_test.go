@@ -1,6 +1,7 @@
 package feature_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -179,4 +180,48 @@ func TestAChannelIsSilentWhenWhoeverHasAddedSomebodyIsErased(t *testing.T) {
 	p.run("bob", "Push.SetEverything", "conversation_id: %d on: true", channel)
 	p.say("eve", channel, "news")
 	p.want("he has asked for it", "News|news")
+}
+
+func TestStrangersDoNotTakeAwayTheNoticesOrTheRingsOfAFriend(t *testing.T) {
+	p := newPocket(t)
+	tribe := p.tribe()
+	p.mute(tribe)
+	p.run("bob", "Contacts.Save", `user_id: "ann" first_name: "Ann"`)
+	p.say("ann", tribe, "@bob first")
+	for i := range 35 {
+		who := p.signUp(fmt.Sprint("stranger", i%5)).User
+		if i < 5 {
+			p.run(who, "Groups.Join", "conversation_id: %d", tribe)
+		}
+		p.after(time.Second)
+		p.run(who, "Messages.Revoke", "conversation_id: %d seq: %d", tribe, p.say(who, tribe, "@bob!"))
+	}
+	p.wantNotices("after the flood", "bob", "[MENTIONED]")
+	p.rings()
+	p.say("ann", tribe, "@bob urgent")
+	p.want("his contact", mentioned)
+}
+
+func TestAnOrganiserNeitherTrapsAGuestNorRingsAllNight(t *testing.T) {
+	p := newPocket(t)
+	tribe := p.tribe()
+	p.mute(tribe)
+	seq := p.run("ann", "Gatherings.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-01-01T01:00" ends: "2026-01-01T02:00"`, tribe).(*pb.CreateGatheringResponse).Seq
+	p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
+	p.run("ann", "Gatherings.CheckIn", `conversation_id: %d seq: %d user_id: "bob"`, tribe, seq)
+	if n := p.night(func(i int) { p.move(tribe, seq, 10+i%2) }); n > 13 {
+		t.Errorf("it has rung %d times", n)
+	}
+	p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d state: NOT_GOING", tribe, seq)
+}
+
+func TestTheChannelOfABlockedOwnerIsSilent(t *testing.T) {
+	p := newPocket(t)
+	channel := p.run("ann", "Channels.Create", `request_id: "c" name: "News" public: true`).(*pb.CreateChannelResponse).ConversationId
+	p.run("bob", "Groups.Join", "conversation_id: %d", channel)
+	p.say("ann", channel, "news")
+	p.want("before the block", "News|news")
+	p.run("bob", "Privacy.Block", `user_id: "ann"`)
+	p.say("ann", channel, "I see you")
+	p.want("after it")
 }

@@ -2316,6 +2316,7 @@ type PushPeekResponse struct {
 	Unheard       []uint64                    `protobuf:"varint,9,rep,packed,name=unheard,proto3" json:"unheard,omitempty"`
 	Edited        []*PushPeekResponse_Message `protobuf:"bytes,8,rep,name=edited,proto3" json:"edited,omitempty"` // Those of `shown` that were edited, with only `seq` and `edited`.
 	Under         uint64                      `protobuf:"varint,10,opt,name=under,proto3" json:"under,omitempty"` // Only of a thread: its tribe or page.
+	Owner         string                      `protobuf:"bytes,11,opt,name=owner,proto3" json:"owner,omitempty"`  // Only of a channel without signatures: its posts count as theirs.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2418,6 +2419,13 @@ func (x *PushPeekResponse) GetUnder() uint64 {
 		return x.Under
 	}
 	return 0
+}
+
+func (x *PushPeekResponse) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
 }
 
 // PushChanged is sent when the user's settings for notifications have changed, or a device has lost its token.
@@ -3455,7 +3463,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x04R\x05after\x12\x18\n" +
 	"\athrough\x18\x03 \x01(\x04R\athrough\x12\x14\n" +
-	"\x05shown\x18\x04 \x03(\x04R\x05shown\"\xa4\x04\n" +
+	"\x05shown\x18\x04 \x03(\x04R\x05shown\"\xba\x04\n" +
 	"\x10PushPeekResponse\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x17\n" +
@@ -3467,7 +3475,8 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\aunheard\x18\t \x03(\x04R\aunheard\x129\n" +
 	"\x06edited\x18\b \x03(\v2!.kith.v1.PushPeekResponse.MessageR\x06edited\x12\x14\n" +
 	"\x05under\x18\n" +
-	" \x01(\x04R\x05under\x1a\xc4\x01\n" +
+	" \x01(\x04R\x05under\x12\x14\n" +
+	"\x05owner\x18\v \x01(\tR\x05owner\x1a\xc4\x01\n" +
 	"\aMessage\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12\x1a\n" +

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { picture, sound, upload } from './samples.mjs';
 import { story } from './story.mjs';
+import { until } from './world.mjs';
 
 story('a moderator plays, opens and reads what was reported and then deleted, and hands a case over', async (world) => {
   const [ann, bob] = await Promise.all([world.person('Ann'), world.person('Bob')]);
@@ -23,6 +24,7 @@ story('a moderator plays, opens and reads what was reported and then deleted, an
   await page.evaluate((to) => { location.hash = to; }, `#/t/${conversation_id}/reports`);
   const cases = page.getByRole('article', { name: 'Report about Bob' });
   await cases.getByText('https://evil.example/hidden').waitFor();
+  await until(['REPORTED seen'], async () => (await ann.call('Notices.List', {})).notices.map((n) => `${n.why} ${n.unread ? 'unread' : 'seen'}`));
   const heard = page.waitForResponse((r) => r.url().includes(contents[0].voice.media.ref));
   await cases.getByRole('button', { name: 'Play', exact: true }).click();
   assert.equal((await heard).status(), 200);

@@ -2,6 +2,7 @@ package gatherings
 
 import (
 	"cmp"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -99,7 +100,8 @@ func (d date) decide(tx *entity.Tx, old *pb.GatheringAnswer, req *pb.AnswerGathe
 	switch {
 	case old.GetState() == pb.Attendance_TURNED_AWAY:
 		return nil, entity.Errorf(entity.Denied, "the organiser has taken you off this date")
-	case old.GetArrived() && d.comes(tx) && (req.State != old.State || req.Guests != old.Guests):
+	case old.GetArrived() && d.comes(tx) && time.UnixMilli(d.StartsAt).Sub(tx.Now()) < day && // Unless it was moved away since.
+		(req.State != old.State || req.Guests != old.Guests):
 		return nil, entity.Errorf(entity.Denied, "you have been checked in, so your answer stays")
 	case req.State == 0:
 		return nil, nil

@@ -45,7 +45,7 @@ func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostRespons
 	case blockStops(req.Why) && user.HasBlocked(tx, tx.Person(by)):
 	default:
 		renew(tx, row, old, newCause(tx, req, by))
-		if user.PostNotices.Put(tx, key, row); old == nil {
+		if user.PostNotices.Put(tx, key, row); old == nil || old.Withdrawn {
 			makeRoom(tx, row.ConversationId)
 		}
 		emit(tx, shown(row))
@@ -69,21 +69,25 @@ func renew(tx *entity.Tx, row, old *pb.PostNotice, cause *pb.PostNotice_Cause) {
 	}
 }
 
-// makeRoom deletes the oldest notices that are too many.
+// makeRoom deletes the notices that are too many. Withdrawn ones have room of their own, or a flood of them would push out the others unseen.
 func makeRoom(tx *entity.Tx, place uint64) {
-	common := func(yield func(pb.PostNoticeKey, *pb.PostNotice) bool) {
-		for key, row := range user.PostNotices.Scan(tx, pb.PostNoticeByConversation(place)) {
-			if (isPersonal(row.Why) || row.Why == pb.PostNotice_PLEADED) && !yield(key, row) {
-				return
+	trim := func(prefix pb.Prefix[pb.PostNoticeKey], most int, counts func(*pb.PostNotice) bool) {
+		rows := func(yield func(pb.PostNoticeKey, *pb.PostNotice) bool) {
+			for key, row := range user.PostNotices.Scan(tx, prefix) {
+				if counts(row) && !yield(key, row) {
+					return
+				}
 			}
 		}
+		for _, oldest := range user.Beyond(rows, most) {
+			user.PostNotices.Delete(tx, oldest)
+		}
 	}
-	for _, oldest := range user.Beyond(common, maxOfOnePlace) {
-		user.PostNotices.Delete(tx, oldest)
-	}
-	for _, oldest := range user.Beyond(user.PostNotices.Scan(tx, nil), maxNotices) {
-		user.PostNotices.Delete(tx, oldest)
-	}
+	trim(nil, maxOfOnePlace, (*pb.PostNotice).GetWithdrawn)
+	trim(pb.PostNoticeByConversation(place), maxOfOnePlace, func(n *pb.PostNotice) bool {
+		return !n.Withdrawn && (isPersonal(n.Why) || n.Why == pb.PostNotice_PLEADED)
+	})
+	trim(nil, maxNotices, func(n *pb.PostNotice) bool { return !n.Withdrawn })
 }
 
 func emit(tx *entity.Tx, changed *pb.PostNotice) {

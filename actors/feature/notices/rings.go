@@ -60,8 +60,6 @@ func spendRing(tx *entity.Tx, n *pb.PostNotice, cause *pb.PostNotice_Cause) bool
 	case why == pb.PostNotice_ASKED_TO_JOIN, why == pb.PostNotice_REPORTED, why == pb.PostNotice_PLEADED, // A second one says nothing new.
 		!blockStops(why) && user.HasBlocked(tx, tx.Caller()):
 		most = 1
-	case n.Date != 0: // The last word about a date must arrive. Who gives back their seat hears no more.
-		return true
 	}
 	rings := slices.DeleteFunc(unheeded.Edit(tx).Rings, func(r *pb.UnheededRings_Ring) bool { return tx.Now().Sub(time.UnixMilli(r.At)).Abs() >= night })
 	byOne, here, all := 0, 0, 0
@@ -76,7 +74,11 @@ func spendRing(tx *entity.Tx, n *pb.PostNotice, cause *pb.PostNotice_Cause) bool
 			byOne++
 		}
 	}
-	if byOne >= ringsByOne || here >= most || all >= ringsInAll {
+	switch friend := isPersonal(cause.Why) && user.IsClose(tx, tx.Caller()); {
+	case byOne >= ringsByOne && n.Date == 0: // A date may have to be moved more often.
+		return false
+	case friend && all < 2*ringsInAll: // Strangers cannot use up the rings of friends.
+	case here >= most || all >= ringsInAll:
 		return false
 	}
 	unheeded.Put(tx, &pb.UnheededRings{Rings: append(rings, ring), EndsAt: tx.Now().Add(night).UnixMilli()})

@@ -138,7 +138,7 @@ func choose(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) *pb.Pu
 	mentions, others := allows(v, n.ConversationId, seen.Type)
 	blocked := func(id string) bool { return id != "" && user.HasBlocked(v, v.Person(id)) }
 	for _, m := range seen.Messages {
-		if m.Seq > n.After && m.Seq <= n.Through && (others || mentions && m.Mentions) && !blocked(m.By) && !blocked(m.Asker) {
+		if m.Seq > n.After && m.Seq <= n.Through && (others || mentions && m.Mentions) && !blocked(cmp.Or(m.By, seen.Owner)) && !blocked(m.Asker) {
 			return m
 		}
 	}

@@ -197,6 +197,9 @@ func peek(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error)
 	if after := max(req.After, resp.Read); after < req.Through && !conversation.Unanswered(v, me) {
 		resp.Messages = candidates(v, me, reach, after, req.Through)
 	}
+	if info.Type == pb.Conversation_CHANNEL && slices.ContainsFunc(resp.Messages, func(m *pb.PushPeekResponse_Message) bool { return m.By == "" }) {
+		resp.Owner = conversation.Owner(v)
+	}
 	return resp, nil
 }
 

@@ -93,7 +93,7 @@ func file(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseReport) e
 		onDuty = conversation.OnDuty(tx, pb.Right_DELETE_MESSAGES, about.Accused)
 	}
 	moderators, operator := loadsOf(tx, about.Accused)
-	needsOperator := len(onDuty) == 0 || about.Grave || about.Accused == ownerOf(tx) // An owner chooses the moderators.
+	needsOperator := len(onDuty) == 0 || about.Grave || about.Accused == conversation.Owner(tx) // An owner chooses the moderators.
 	about.ForOperator = about.ForOperator || needsOperator && operator.takes(about)
 	switch {
 	case isGrave(said.Reason) && !about.ForOperator: // Moderators could dismiss it, and it could not be repeated.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 
-	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
 )
@@ -24,16 +23,6 @@ func isGrave(reason pb.CaseReport_Reason) bool {
 // beyondModerators reports whether only the operator can judge a case, whoever has which role.
 func beyondModerators(v entity.Viewer, c *pb.ReportCase) bool {
 	return !isTribe(v) || c.Kind == pb.ReportCase_TRIBE
-}
-
-// ownerOf returns the user id of the owner of a tribe or a page, or "".
-func ownerOf(v entity.Viewer) string {
-	for m := range conversation.Moderators(v) {
-		if m.Role == pb.Role_OWNER {
-			return m.UserId
-		}
-	}
-	return ""
 }
 
 // refer brings the operator's list up to date with a case.

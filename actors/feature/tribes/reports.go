@@ -149,7 +149,7 @@ func copyOfTribe(tx *entity.Tx) (*pb.QuoteReportedResponse, error) {
 		}
 	}
 	t, _ := conversation.Tribes.Get(tx)
-	about := &pb.ReportCase{Kind: pb.ReportCase_TRIBE, Accused: ownerOf(tx), CoverBy: t.CoverBy}
+	about := &pb.ReportCase{Kind: pb.ReportCase_TRIBE, Accused: conversation.Owner(tx), CoverBy: t.CoverBy}
 	return front(about, t.Cover, info.Name, t.Description, t.Rules, strings.Join(t.Tags, ", "), t.Question, info.Announcement), nil
 }
 

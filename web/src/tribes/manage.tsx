@@ -1,5 +1,6 @@
 // The parts of a tribe besides its posts, and what members and moderators do there.
 
+import { useEffect } from 'preact/hooks';
 import { call } from '../api/link.ts';
 import type { ReportCaseItem, TribeGroupCard, TribeRecordItem } from '../api/types.gen.ts';
 import { openSoon } from '../dialogs/direct.ts';
@@ -21,6 +22,7 @@ import { dialog, me } from '../store/state.ts';
 import { brief, moment, t } from '../text/all.ts';
 import { Front, Laws } from './about.tsx';
 import { askFor, copyLink, quietly, report, sanctions, type At } from './actions.tsx';
+import { activity } from './activity.ts';
 import { useAsked } from './asked.ts';
 import { later, Nothing } from './parts.tsx';
 import { authorOf, Named } from './post.tsx';
@@ -31,6 +33,10 @@ interface Props { tribe: Known; renew: () => Promise<void> }
 
 export function TribePart({ part, ...props }: Props & { part: Part }) {
   const Shown = { events: Events, about: About, members: Members, chats: Chats, reports: Reports, records: Records, settings: Settings }[part];
+  const { conversation_id } = props.tribe;
+  // To look at what waits is to have seen its notice, so that the next one rings.
+  const waits = activity.value.some((n) => n.unread && n.conversation_id === conversation_id && n.why === ({ reports: 'REPORTED', members: 'ASKED_TO_JOIN' } as Partial<Record<Part, string>>)[part]);
+  useEffect(() => { if (waits) void activity.does('Notices.MarkSeen', { conversation_id }).catch(() => {}); }, [waits]);
   return <Shown {...props} />;
 }
 

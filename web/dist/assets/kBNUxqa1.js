@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kBvYfSkJ.js","assets/first-CvfaIa69.js","assets/first-RcuPxmFR.css","assets/kLrkjfEI.js","assets/k-QGe8YS.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBHCtkWq.js";import{ui as n}from"./first-CvfaIa69.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kBvYfSkJ.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kLrkjfEI.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./k-QGe8YS.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

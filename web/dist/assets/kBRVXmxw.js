@@ -1,0 +1,1 @@
+export{o as position}from"./klAw4_z0.js";

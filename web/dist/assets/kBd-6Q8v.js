@@ -1,1 +1,0 @@
-export{t as Person}from"./kBW2Tu0M.js";

@@ -1,0 +1,1 @@
+export{t as Crowd}from"./kD9WIkK4.js";
