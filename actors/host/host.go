@@ -29,6 +29,7 @@ type Host struct {
 	draining atomic.Bool
 
 	stop    context.CancelFunc
+	ticking sync.Mutex
 	running sync.WaitGroup
 }
 
@@ -146,6 +147,13 @@ func (h *Host) answer(ctx context.Context) {
 			f()
 		}
 	}
+}
+
+// Tick is Core.Tick for a host that also ticks by itself. Tests call it to save a second.
+func (h *Host) Tick() {
+	h.ticking.Lock()
+	defer h.ticking.Unlock()
+	h.Core.Tick()
 }
 
 func (h *Host) tick(ctx context.Context) {
