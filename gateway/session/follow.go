@@ -99,7 +99,7 @@ func (h *Hub) showPeople(q question, r entity.Result) {
 			}
 		}
 	}
-	if next, ok := h.people.end(q.by, r.Err); ok {
+	if next, ok := h.people.end(q, r.Err); ok {
 		h.askPeople(next)
 		return
 	}

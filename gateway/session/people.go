@@ -51,7 +51,7 @@ type people struct {
 	of        map[userKey][]*follow // by the person who is followed
 	changed   map[userKey]struct{}  // people whose log or presence has changed since the last round
 	queue     []*viewer             // who has stale cards
-	asking    int                   // questions in progress
+	asking    int                   // questions in progress for which no client waits
 	overload  bool                  // the backend refuses questions in this round
 }
 
@@ -320,7 +320,9 @@ func (p *people) begin(by *viewer) (q question, ok bool) {
 		return question{}, false
 	}
 	q.by, q.requested, by.asking = by, by.waiting > 0, true
-	p.asking++
+	if !q.requested {
+		p.asking++
+	}
 	return q, true
 }
 
@@ -391,17 +393,21 @@ func (p *people) again(f *follow) {
 	p.changed[f.person()] = struct{}{}
 }
 
-// end ends the question of a follower, and returns their next one. After an overload, the next
-// round continues.
-func (p *people) end(by *viewer, err *entity.Error) (next question, ok bool) {
+// end ends the question of a follower, and returns their next one if a client waits for it. Otherwise they go to the
+// end of the queue, so that a few with thousands of questions hold up nobody. After an overload, the next round continues.
+func (p *people) end(q question, err *entity.Error) (next question, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	by.asking = false
-	p.asking--
-	if err != nil && err.Code.Temporary() {
-		p.overload = true
-		p.enqueue(by)
-		return question{}, false
+	by := q.by
+	if by.asking = false; !q.requested {
+		p.asking--
 	}
-	return p.begin(by)
+	overloaded := err != nil && err.Code.Temporary()
+	if by.waiting > 0 && !overloaded {
+		return p.begin(by)
+	}
+	if p.overload = p.overload || overloaded; len(by.stale) > 0 {
+		p.enqueue(by)
+	}
+	return question{}, false
 }

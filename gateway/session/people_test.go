@@ -375,3 +375,31 @@ func TestConnectingAgainAndAgainIsRefused(t *testing.T) {
 		l.session.Closed()
 	}
 }
+
+func TestFollowersWithManyQuestionsTakeTurnsWithTheOthers(t *testing.T) {
+	n := newNeighbourhood(t)
+	for i := range maxAsking {
+		l := n.signedIn(fmt.Sprint("hog", i))
+		for group := range 50 { // Each group needs a question of its own.
+			c := l.watchCommand(fmt.Sprint("p:user", group))
+			c.Subscribe.Data = fmt.Appendf(nil, `{"conversation_id":%d}`, 1+group)
+			l.send(c)
+		}
+		n.settle()
+	}
+	ann := n.signedIn("ann")
+	ann.watch("p:bob")
+	for i := range maxAsking {
+		n.own(fmt.Sprint("hog", i), &pb.ProfileChanged{})
+	}
+	n.now = n.now.Add(roundEvery)
+	n.hub.Tick(n.now)
+	n.cards["bob"].FirstName = "Robert"
+	n.own("bob", &pb.ProfileChanged{})
+	n.now = n.now.Add(roundEvery)
+	n.hub.Tick(n.now)
+	for range 4 * maxAsking {
+		n.do()
+	}
+	expect(t, ann.got(), "card p:bob Robert false")
+}
