@@ -37,6 +37,7 @@ const pagePolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img
 // features that the page does not use, so that an attacker cannot use them either.
 var pageFields = [][2]string{
 	{"Content-Security-Policy", pagePolicy},
+	{"Cross-Origin-Opener-Policy", "same-origin"}, // A site that has opened the page cannot go on steering it.
 	{"Referrer-Policy", "no-referrer"},
 	{"Permissions-Policy", "camera=(), display-capture=(), geolocation=(self), microphone=(self), payment=(), usb=()"},
 	{"Vary", "Accept-Encoding"},

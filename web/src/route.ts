@@ -36,3 +36,6 @@ export const toAsk = (id = '') => `#/ask${id && `/${encodeURIComponent(id)}`}`;
 export const toNearby = '#/nearby';
 export const toSettings = (page = '') => `#/settings${page && `/${page}`}`;
 export const go = (to: string) => { location.hash = to; };
+
+/** firstAddress is the one with which the page was loaded. */
+export const firstAddress = globalThis.location?.hash ?? '';

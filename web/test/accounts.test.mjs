@@ -63,6 +63,11 @@ class Device {
     await this.enters({ 'Six digits': await this.mail.code(to) });
   }
 
+  async letsItIn() {
+    const asked = await this.page.getByText(/To go on, type \d+/).innerText();
+    await this.enters({ 'The number': /type (\d+)/.exec(asked)[1] });
+  }
+
   async namesHerself() {
     await this.enters({ 'Your name': 'Ann' });
     await this.done();
@@ -137,7 +142,10 @@ withAccounts('an account begins with a mail, gets a passkey and a second device,
   await second.looksAt('Scan this code');
   await first.page.goto(await second.scanned());
   await first.looksAt('in your network');
-  await first.press('Sign it in');
+  await first.press('Sign it in'); // A click that another site has lured them into does nothing.
+  await first.enters({ 'The number': '1' });
+  await first.looksAt('That is not the number above');
+  await first.letsItIn();
   await second.isAnn();
 
   await second.goes('#/settings/devices');
@@ -346,7 +354,7 @@ withAccounts('a new number needs a code for the old one, or waits', calls, async
   const laptop = await device();
   await laptop.press('Use a QR code');
   await ann.page.goto(await laptop.scanned());
-  await ann.press('Sign it in');
+  await ann.letsItIn();
   await laptop.isAnn();
 
   await laptop.goes('#/settings/security');
@@ -496,7 +504,7 @@ withAccounts('a device that was linked on a borrowed phone is asked about again'
   await ann.namesHerself();
   await thief.press('Use a QR code');
   await ann.page.goto(await thief.scanned());
-  await ann.press('Sign it in');
+  await ann.letsItIn();
   await thief.isAnn();
   await ann.looksAt('We ask again');
   await ann.press('No, sign it out');

@@ -40,7 +40,13 @@ story('three people talk in a room, one is removed, and nothing is kept', async 
   await presses(ann, 'Save');
   await presses(ann, 'Close');
 
-  await bob.page.evaluate((hash) => { location.hash = hash; }, link.hash);
+  const his = new URL(link.hash, bob.page.url());
+  await bob.page.goto('about:blank');
+  await bob.page.goto(his.href); // From another site, which must not learn who he is.
+  await shows(bob, 'This link leads into a room');
+  await world.pictured(bob, 'room-link');
+  await shows(ann, '1 here now');
+  await presses(bob, 'Come in');
   await cat.page.evaluate((hash) => { location.hash = hash; }, link.hash.replace('/room', '')); // Its number is enough.
   for (const p of [ann, bob, cat]) await shows(p, '3 here now');
   await shows(bob, 'Kick-off is at eight');

@@ -3,7 +3,7 @@
 // a new second password, somebody who takes the account back.
 
 import { installation, knock, renews, shelf } from '../api/door.ts';
-import { call } from '../api/link.ts';
+import { call, Refused } from '../api/link.ts';
 import type { CredentialItem, FormerItem, UnusualSignIn } from '../api/types.gen.ts';
 import { closeSheet } from '../look/sheet.tsx';
 import { go, toSettings } from '../route.ts';
@@ -31,7 +31,8 @@ export function attend() {
   else if (location.hash.startsWith(newcomer)) askName().catch(failed);
   else if (location.hash === takenBack) {
     location.replace(toSettings('security'));
-    sayTakenBack().catch(failed);
+    if (shelf[takenBack]) sayTakenBack().catch(failed); // Otherwise a link has only claimed it.
+    delete shelf[takenBack];
   } else void call('Credentials.List', {}).then(({ unusual = [], former, anchor, take_back, reset_at, new_number }) => { // What the device has kept may be settled.
     if (take_back) { // To answer any other warning would not stop it.
       if (!take_back.here && news(take_back.at)) waitsForTakeBack(take_back, anchor!);
@@ -60,9 +61,15 @@ async function approve(link: string) {
   location.replace(toSettings('devices'));
   const { challenge, device, network, city, nearby } = await knock('Credentials.ShowLink', { link });
   const yes = () => add({ proof: { challenge } });
+  // Any site can send somebody to this address, and make them click where the button will be. It cannot read this number.
+  const number = String(100 + crypto.getRandomValues(new Uint32Array(1))[0]! % 900);
+  const sure = (typed: string) => {
+    if (typed !== number) throw new Refused('invalid', say.notThatNumber);
+    return renews() ? yes() : confirmed(yes);
+  };
   inSheet({
-    title: say.approve, says: `${[device, nearby ? say.sameNetwork : say.otherNetwork(city ?? network ?? '')].filter(Boolean).join(' · ')}\n\n${say.approveSays}`,
-    main: [say.signItIn, () => (renews() ? yes() : confirmed(yes))], others: [[t.cancel, closeSheet]],
+    title: say.approve, says: `${[device, nearby ? say.sameNetwork : say.otherNetwork(city ?? network ?? '')].filter(Boolean).join(' · ')}\n\n${say.approveSays}\n\n${say.typeNumber(number)}`,
+    fields: [[say.theNumber, 'digits']], main: [say.signItIn, sure], others: [[t.cancel, closeSheet]],
   });
 }
 

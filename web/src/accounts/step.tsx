@@ -15,6 +15,7 @@ const kinds = {
   PHONE: { type: 'tel', autocomplete: 'tel', required: true },
   code: { type: 'text', autocomplete: 'one-time-code', inputMode: 'numeric', class: 'digits', required: true },
   longCode: { type: 'text', autocomplete: 'one-time-code', inputMode: 'numeric', required: true },
+  digits: { type: 'text', autocomplete: 'off', inputMode: 'numeric', required: true },
   password: { type: 'password', autocomplete: 'current-password', required: true },
   newPassword: { type: 'password', autocomplete: 'new-password', minLength: 8, required: true },
   text: { type: 'text', autocomplete: 'off', required: true },

@@ -3,7 +3,7 @@
 import { signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { encode } from 'uqr';
-import { installation, knock, take } from '../api/door.ts';
+import { installation, knock, shelf, take } from '../api/door.ts';
 import type { Refused } from '../api/link.ts';
 import { forget, keep, random, type Session } from '../api/session.ts';
 import type { FinishSignInRequest, Proof, SecondFactor } from '../api/types.gen.ts';
@@ -91,7 +91,7 @@ async function finish(request: FinishSignInRequest, provider?: string): Promise<
   const again = (choice: FinishSignInRequest) => (provider ? toProvider(provider, 'SignIn.Finish', { ignore_former: request.ignore_former, ...choice }) : finish({ ...request, ...choice }));
   const { tokens, created, second_factor, dormant, former, link } = await knock('SignIn.Finish', { ...request, installation: installation(), cookie: true })
     .catch((no: Refused) => { if (request.take_back) inWords(no); throw no; });
-  if (tokens && request.take_back) location.replace(takenBack);
+  if (tokens && request.take_back) location.replace(shelf[takenBack] = takenBack);
   if (created) location.replace(newcomer + (/^#\/(c|people)\//.test(location.hash) ? location.hash.slice(1) : ''));
   if (tokens) signedIn.value = take(tokens);
   else if (former) {

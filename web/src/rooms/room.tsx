@@ -1,12 +1,13 @@
 // A room. To have it on the screen is to be in it.
 
-import { useSignal } from '@preact/signals';
+import { signal, useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { call, type Refused } from '../api/link.ts';
 import { Face, hue, PersonFace } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
 import { closeSheet, openSheet } from '../look/sheet.tsx';
 import { Words } from '../messages/words.tsx';
+import { firstAddress } from '../route.ts';
 import { post, refusal } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
 import { onDevice, serverNow } from '../store/time.ts';
@@ -16,7 +17,24 @@ import { personMenu, Settings, Who } from './people.tsx';
 import './rooms.css';
 import { say } from './words.ts';
 
+const [arrival] = performance.getEntriesByType('navigation') as PerformanceNavigationTiming[];
+
+/** sentTo is the conversation to which a link from outside has led. To enter a room at once would tell that site who its visitor is. */
+const sentTo = signal(arrival?.type === 'navigate' ? Number(/#\/c\/(\d+)/.exec(firstAddress)?.[1]) : 0);
+
 export function Room({ conversation }: { conversation: number }) {
+  if (sentTo.value !== conversation) return <Inside conversation={conversation} />;
+  return (
+    <section class="talk empty"><div class="nothing grow pad"><Icon name="chats" />
+      <h1>{say.linkLeads}</h1>
+      <p class="small soft">{say.linkLeadsSays}</p>
+      <a class="button plain" href="#/">{t.backToChats}</a>
+      <button class="button main" onClick={() => { sentTo.value = 0; }}>{say.comeIn}</button>
+    </div></section>
+  );
+}
+
+function Inside({ conversation }: { conversation: number }) {
   const tries = useSignal(0);
   const visit = useMemo(() => visitOf(conversation), [conversation, tries.value]);
   const { about: { value: about }, out: { value: out }, inside } = visit;

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kH9cI38z.js","assets/first-BozAtdnc.js","assets/first-RcuPxmFR.css","assets/kBsqX6yz.js","assets/kBiwsaBj.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBAsCImm.js";import{ui as n}from"./first-BozAtdnc.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kH9cI38z.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kBsqX6yz.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kBiwsaBj.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{o as position}from"./klAw4_z0.js";

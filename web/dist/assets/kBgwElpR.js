@@ -1,1 +1,0 @@
-import{ui as e}from"./first-BozAtdnc.js";import{n as t,t as n}from"./kBAsCImm.js";var r=await n(n=>t(Object.assign({"./text/en.ts":()=>e(()=>import(`./kXuWSAne.js`),[]),"./text/ru.ts":()=>e(()=>import(`./kB5i4jR8.js`),[]),"./text/zh.ts":()=>e(()=>import(`./kCAOHEP7.js`),[])}),`./text/${n}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{t as inviteTo,n as sayWhoNot}from"./kBgv5g9m.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kC3IfnAk.js","assets/first-BozAtdnc.js","assets/first-RcuPxmFR.css","assets/kCcPzgZ4.js","assets/kD4wOHYu.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBAsCImm.js";import{ui as n}from"./first-BozAtdnc.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kC3IfnAk.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kCcPzgZ4.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kD4wOHYu.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

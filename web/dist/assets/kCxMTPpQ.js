@@ -1,1 +1,0 @@
-export{t as Crowd}from"./kD9WIkK4.js";

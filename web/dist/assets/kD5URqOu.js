@@ -1,0 +1,1 @@
+export{t as say}from"./kD78Ot4A.js";

@@ -1,1 +1,0 @@
-import{Pt as e,_i as t}from"./first-BozAtdnc.js";var n=t(()=>!e.value.length||e.value.includes(`listed_page`));export{n as t};
