@@ -23,7 +23,7 @@ const (
 	// purgeRest says how many times as long as the last purge took an early one has to wait. 100: however
 	// many people are erased, that costs a hundredth of a core.
 	purgeRest = 100
-	// purgeRetry is the least time between a failed purge and the next one.
+	// purgeRetry is the least time between a failed purge of the store and the next one.
 	purgeRetry = 10 * time.Minute
 )
 
@@ -92,8 +92,8 @@ func (p *purger) run(stop <-chan struct{}) {
 		if wait = time.Second; p.now().Before(p.due()) {
 			continue
 		}
-		if took, err := p.purge(ctx); err != nil && ctx.Err() == nil {
-			wait = min(p.every, max(purgeRetry, purgeRest*took))
+		if rest, err := p.purge(ctx); err != nil && ctx.Err() == nil {
+			wait = min(p.every, rest)
 			p.log.Error("deleted data cannot be removed from the files of the store", "error", err, "again_in", wait)
 		}
 	}
@@ -119,20 +119,24 @@ func (p *purger) due() time.Time {
 	return due
 }
 
-func (p *purger) purge(ctx context.Context) (took time.Duration, err error) {
+// purge returns with an error how long to rest before the next try. Only the store's time counts as work: that of the index is
+// mostly spent waiting for it to catch up, and whoever keeps it behind must not put off the purges of the store.
+func (p *purger) purge(ctx context.Context) (rest time.Duration, err error) {
 	began, since := p.now(), steady()
-	if err = p.db.Purge(ctx); err == nil {
-		err = p.index(ctx)
+	err = p.db.Purge(ctx)
+	took := steady().Sub(since)
+	if err != nil {
+		return max(purgeRetry, purgeRest*took), err
 	}
-	if took = steady().Sub(since); err != nil {
-		return took, err
+	if err := p.index(ctx); err != nil {
+		return max(PurgeAfter, purgeRest*took), err
 	}
 	p.log.Info("deleted data was removed from the files of the store", "took", took.Round(time.Millisecond))
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.began, p.took = began.Unix(), took
 	p.store()
-	return took, nil
+	return 0, nil
 }
 
 // store writes the file. p.mu is held.

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"context"
+	"errors"
 	"path/filepath"
 	"testing"
 	"time"
@@ -43,5 +45,24 @@ func TestLaterErasuresDoNotPutOffThePurge(t *testing.T) {
 	p.began = first // It came too early for the second one.
 	if due := p.due().Unix(); due != first+45 {
 		t.Errorf("the next purge is %d s later, want 45", due-first)
+	}
+}
+
+func TestWaitingForTheIndexPutsOffNoPurge(t *testing.T) {
+	n, _, _ := reloadableNode(t, "")
+	began, worked, behind := time.Now(), time.Duration(0), errors.New("the index is behind")
+	p := &purger{db: n.DB, every: 24 * time.Hour, path: filepath.Join(t.TempDir(), "purged"), log: n.Log, now: time.Now, index: func(context.Context) error {
+		worked = time.Since(began)
+		for time.Since(began) < worked+time.Millisecond {
+		}
+		return behind
+	}}
+	if rest, err := p.purge(t.Context()); !errors.Is(err, behind) || rest > max(PurgeAfter, purgeRest*worked) {
+		t.Errorf("after %v of work it rests for %v: %v", worked, rest, err)
+	}
+	behind = nil
+	began = time.Now()
+	if _, err := p.purge(t.Context()); err != nil || p.took > worked {
+		t.Errorf("%v of work count as %v: %v", worked, p.took, err)
 	}
 }

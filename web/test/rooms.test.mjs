@@ -40,7 +40,7 @@ story('three people talk in a room, one is removed, and nothing is kept', async 
   await presses(ann, 'Save');
   await presses(ann, 'Close');
 
-  const his = new URL(link.hash, bob.page.url());
+  const his = new URL(link.hash.replace('#/', '#'), bob.page.url()); // One of many ways to write it.
   await bob.page.goto('about:blank');
   await bob.page.goto(his.href); // From another site, which must not learn who he is.
   await shows(bob, 'This link leads into a room');

@@ -19,17 +19,20 @@ import { say } from './words.ts';
 
 const [arrival] = performance.getEntriesByType('navigation') as PerformanceNavigationTiming[];
 
-/** sentTo is the conversation to which a link from outside has led. To enter a room at once would tell that site who its visitor is. */
-const sentTo = signal(arrival?.type === 'navigate' ? Number(/#\/c\/(\d+)/.exec(firstAddress)?.[1]) : 0);
+/**
+ * ledHere is true of a page that a link from outside has opened at some place, until the person agrees to enter a room. To enter at once
+ * would tell that site who its visitor is. Many addresses end in a room, so it does not matter which it was.
+ */
+const ledHere = signal(arrival?.type === 'navigate' && !['', '#/'].includes(firstAddress) && !new URLSearchParams(firstAddress.slice(1)).get('token'));
 
 export function Room({ conversation }: { conversation: number }) {
-  if (sentTo.value !== conversation) return <Inside conversation={conversation} />;
+  if (!ledHere.value) return <Inside conversation={conversation} />;
   return (
     <section class="talk empty"><div class="nothing grow pad"><Icon name="chats" />
       <h1>{say.linkLeads}</h1>
       <p class="small soft">{say.linkLeadsSays}</p>
       <a class="button plain" href="#/">{t.backToChats}</a>
-      <button class="button main" onClick={() => { sentTo.value = 0; }}>{say.comeIn}</button>
+      <button class="button main" onClick={() => { ledHere.value = false; }}>{say.comeIn}</button>
     </div></section>
   );
 }

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kSrpjinO.js","assets/first-UN-1tf2x.js","assets/first-RcuPxmFR.css","assets/kDqEWgXW.js","assets/kmZOdKCy.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kDqjIJGC.js";import{di as n}from"./first-UN-1tf2x.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kSrpjinO.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kDqEWgXW.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kmZOdKCy.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

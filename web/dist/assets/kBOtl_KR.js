@@ -1,1 +1,0 @@
-import{t as e}from"./kB5hM9tB.js";import{t}from"./k7Fed9w4.js";import{bn as n,kr as r}from"./first-UN-1tf2x.js";var i=({dialog:i})=>n(e,{dialog:i,group:t(i.conversation_id),first:r.value.at===`tribes`?r.value.path[2]:void 0});export{i as TribeMembers};

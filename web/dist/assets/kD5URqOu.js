@@ -1,1 +1,0 @@
-export{t as say}from"./kD78Ot4A.js";

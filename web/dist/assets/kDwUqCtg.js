@@ -1,1 +1,0 @@
-export{t as NewPoll}from"./kZRE29rp.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kE3x6UeW.js","assets/first-UN-1tf2x.js","assets/first-RcuPxmFR.css","assets/kCZ2Nocf.js","assets/kCKMisUd.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kDqjIJGC.js";import{di as n}from"./first-UN-1tf2x.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kE3x6UeW.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kCZ2Nocf.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kCKMisUd.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};
