@@ -71,14 +71,25 @@ func kindMark(kind pb.Sought_Kind) []byte { return []byte{2, byte(kind)} }
 func update(v *entity.View, news *entity.News) (writes []entity.Write, more bool) {
 	stored := indexedThrough(v)
 	u := &updating{v: v, stored: stored, blocks: map[uint64]*block{}}
-	for ; len(news.Changes) > 0 && u.bytes < updateBytes; news.Changes = news.Changes[1:] {
-		from, to, known := changedBy(v.Event(news.Changes[0]))
+	var later []uint64
+	for i, seq := range news.Changes {
+		if u.bytes-u.rowBytes >= updateBytes {
+			later = append(later, news.Changes[i:]...)
+			break
+		}
+		from, to, known := changedBy(v.Event(seq))
 		if !known { // The index is further behind than the log keeps changes.
 			news.Changes = nil
 			return []entity.Write{{Key: []byte{0}, End: []byte{shelves + 1}}}, true
 		}
-		u.renew(from, min(to, stored))
+		// Their order does not matter. So all changes of a block are made while its rows are at hand, or each would cost all of them.
+		if atHand := from/blockSeqs == to/blockSeqs && u.blocks[from/blockSeqs] != nil; atHand || u.bytes < updateBytes {
+			u.renew(from, min(to, stored))
+		} else {
+			later = append(later, seq)
+		}
 	}
+	news.Changes = later
 	if len(news.Changes) > 0 || min(news.Last, v.Head().Seq) < stored+maxFresh {
 		return u.writes(), len(news.Changes) > 0
 	}
@@ -93,11 +104,12 @@ func update(v *entity.View, news *entity.News) (writes []entity.Write, more bool
 
 // An updating collects what an update changes.
 type updating struct {
-	v      *entity.View
-	stored uint64 // the last seq that the stored rows have
-	blocks map[uint64]*block
-	bytes  int // that were read
-	text   wording.Terms
+	v        *entity.View
+	stored   uint64 // the last seq that the stored rows have
+	blocks   map[uint64]*block
+	bytes    int // that were read
+	rowBytes int // those of them that are rows of the index
+	text     wording.Terms
 }
 
 // A block has the messages that an update enters into one.
@@ -131,7 +143,7 @@ func (u *updating) takeOut(b *block, from, through uint64) {
 		b.rows = new([shelves][]byte)
 		for shelf := range byte(shelves) {
 			b.rows[shelf] = u.v.Indexed(blockKey(shelf, from/blockSeqs))
-			u.bytes += len(b.rows[shelf])
+			u.bytes, u.rowBytes = u.bytes+len(b.rows[shelf]), u.rowBytes+len(b.rows[shelf])
 		}
 	}
 	for seq := from; seq <= through; seq++ {

@@ -507,3 +507,27 @@ func TestAnEditCostsTheIndexItsOwnMessage(t *testing.T) {
 		t.Error("40 edits of two short messages among long ones took more than one commit of the index")
 	}
 }
+
+func TestManyEditsInFullBlocksCostEachBlockOnce(t *testing.T) {
+	n := newNode(t)
+	in, rng := n.group("eve"), rand.New(rand.NewPCG(1, 2))
+	var last uint64
+	for range 2*256 + 40 {
+		var words []byte
+		for range 300 { // All different, so that each row of a block is full.
+			words = fmt.Appendf(words, "%c%011x ", 'a'+rng.IntN(26), rng.Uint64()>>20)
+		}
+		last = n.say("eve", in, 1, string(words))
+	}
+	n.catchUp()
+	for i := range uint64(40) {
+		do[*pb.EditResponse](n, "eve", &pb.EditRequest{ConversationId: in, Seq: last - 100 - i%2*256, Content: text(fmt.Sprint("edit", i))})
+	}
+	commits := 1
+	for n.host.IndexSome() {
+		commits++
+	}
+	if commits > 3 {
+		t.Errorf("40 edits in two blocks took %d commits of the index", commits)
+	}
+}
