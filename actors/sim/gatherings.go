@@ -35,7 +35,7 @@ type comer struct {
 	user    string
 	guests  uint32
 	waits   bool
-	wasShut bool // for a while they could not read the gathering
+	wasShut bool // for a while they could not come
 }
 
 // gathered returns a function that learns from a Step and checks it. It runs after those for the events.
@@ -129,19 +129,24 @@ func (t *talk) dated(writes []entity.Write, now time.Time) {
 			g.over[date] = g.over[date] || d.EndsAt <= now.UnixMilli()
 			g.lists[date] = slices.DeleteFunc(g.lists[date], func(c *comer) bool { return !t.present(c.user) })
 			for _, c := range g.lists[date] {
-				c.wasShut = c.wasShut || !t.reads(c.user, seq)
+				c.wasShut = c.wasShut || !t.mayCome(c.user, seq)
 			}
 		}
 	}
 }
 
-// dropped learns that an answer was deleted. Somebody who may not read a gathering any more can lose theirs at any time.
+// mayCome reports whether somebody can have a seat. A moderator reads a gathering past a block, but cannot.
+func (t *talk) mayCome(user string, seq uint64) bool {
+	return t.reads(user, seq) && t.oracle.lets(t.ref.Tenant, t.said[seq].by, user, false)
+}
+
+// dropped learns that an answer was deleted. Somebody who may not come any more can lose theirs at any time.
 func (t *talk) dropped(row []byte) {
 	const keyBytes = 4 + 8 + 4
 	key, _ := pb.GatheringAnswerKey{}.TakeFrom(row[len(row)-keyBytes:])
 	if g := t.forum.gatherings[key.Seq]; g != nil {
 		g.lists[key.Date] = slices.DeleteFunc(g.lists[key.Date], func(c *comer) bool {
-			return t.numbers[c.user] == key.Member && (c.wasShut || !t.reads(c.user, key.Seq))
+			return t.numbers[c.user] == key.Member && (c.wasShut || !t.mayCome(c.user, key.Seq))
 		})
 	}
 }
