@@ -37,5 +37,6 @@ export const toNearby = '#/nearby';
 export const toSettings = (page = '') => `#/settings${page && `/${page}`}`;
 export const go = (to: string) => { location.hash = to; };
 
-/** firstAddress is the one with which the page was loaded. */
-export const firstAddress = globalThis.location?.hash ?? '';
+/** touched says whether the person has pressed anything on this page. Until then, only a link has decided where they are. */
+export let touched = false;
+for (const press of ['pointerdown', 'keydown', 'click']) globalThis.addEventListener?.(press, () => { touched = true; }, { capture: true, once: true });

@@ -48,6 +48,7 @@ story('three people talk in a room, one is removed, and nothing is kept', async 
   await shows(ann, '1 here now');
   await presses(bob, 'Come in');
   await cat.page.evaluate((hash) => { location.hash = hash; }, link.hash.replace('/room', '')); // Its number is enough.
+  await presses(cat, 'Come in');
   for (const p of [ann, bob, cat]) await shows(p, '3 here now');
   await shows(bob, 'Kick-off is at eight');
   for (const [p, text] of [[ann, 'Welcome, both of you'], [bob, 'Who is in goal tonight?'], [cat, 'BUY CHEAP TICKETS']]) {

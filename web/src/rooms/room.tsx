@@ -1,13 +1,13 @@
 // A room. To have it on the screen is to be in it.
 
-import { signal, useSignal } from '@preact/signals';
+import { useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { call, type Refused } from '../api/link.ts';
 import { Face, hue, PersonFace } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
 import { closeSheet, openSheet } from '../look/sheet.tsx';
 import { Words } from '../messages/words.tsx';
-import { firstAddress } from '../route.ts';
+import { touched } from '../route.ts';
 import { post, refusal } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
 import { onDevice, serverNow } from '../store/time.ts';
@@ -17,22 +17,16 @@ import { personMenu, Settings, Who } from './people.tsx';
 import './rooms.css';
 import { say } from './words.ts';
 
-const [arrival] = performance.getEntriesByType('navigation') as PerformanceNavigationTiming[];
-
-/**
- * ledHere is true of a page that a link from outside has opened at some place, until the person agrees to enter a room. To enter at once
- * would tell that site who its visitor is. Many addresses end in a room, so it does not matter which it was.
- */
-const ledHere = signal(arrival?.type === 'navigate' && !['', '#/'].includes(firstAddress) && !new URLSearchParams(firstAddress.slice(1)).get('token'));
-
+/** Room asks first if only a link has led there. To enter at once would tell another site who its visitor is. */
 export function Room({ conversation }: { conversation: number }) {
-  if (!ledHere.value) return <Inside conversation={conversation} />;
+  const agreed = useSignal(touched);
+  if (agreed.value) return <Inside conversation={conversation} />;
   return (
     <section class="talk empty"><div class="nothing grow pad"><Icon name="chats" />
       <h1>{say.linkLeads}</h1>
       <p class="small soft">{say.linkLeadsSays}</p>
       <a class="button plain" href="#/">{t.backToChats}</a>
-      <button class="button main" onClick={() => { ledHere.value = false; }}>{say.comeIn}</button>
+      <button class="button main" onClick={() => { agreed.value = true; }}>{say.comeIn}</button>
     </div></section>
   );
 }

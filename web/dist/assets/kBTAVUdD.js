@@ -1,1 +1,0 @@
-export{t as Advise,n as Better,r as chosen}from"./kNVs1-b0.js";

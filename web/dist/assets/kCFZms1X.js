@@ -1,0 +1,1 @@
+export{t as say}from"./knjq1R6-.js";

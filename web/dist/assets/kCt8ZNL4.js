@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kDk8Q5F_.js";

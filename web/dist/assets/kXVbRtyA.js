@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/ksWP6GbX.js","assets/first-NUAW681t.js","assets/first-RcuPxmFR.css","assets/kCj7eDes.js","assets/kCFFQDhN.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./ki75tUoa.js";import{di as n}from"./first-NUAW681t.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./ksWP6GbX.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kCj7eDes.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kCFFQDhN.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDYqSjTr.js","assets/first-NUAW681t.js","assets/first-RcuPxmFR.css","assets/kaIjxXgf.js","assets/kBHc7N_f.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./ki75tUoa.js";import{di as n}from"./first-NUAW681t.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kDYqSjTr.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kaIjxXgf.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kBHc7N_f.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

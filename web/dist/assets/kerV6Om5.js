@@ -1,0 +1,1 @@
+export{t as Accept,n as Terms}from"./kDt9Q7bY.js";

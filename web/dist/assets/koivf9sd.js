@@ -1,1 +1,0 @@
-import{t as e}from"./kkTFSoBI.js";import{t}from"./kCIrbv9T.js";import{bn as n,kr as r}from"./first-NUAW681t.js";var i=({dialog:i})=>n(e,{dialog:i,group:t(i.conversation_id),first:r.value.at===`tribes`?r.value.path[2]:void 0});export{i as TribeMembers};
