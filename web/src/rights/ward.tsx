@@ -37,7 +37,7 @@ export function useWards() {
 /** Guardian shows a child who their guardian is, and gives them the code with which another adult takes that place. */
 export function Guardian() {
   const given = useSignal<InviteGuardianResponse | undefined>(undefined);
-  const invite = () => void post('Guardians.Invite', { renew: true }).then((code) => { given.value = code; }, () => {});
+  const invite = () => void post('Guardians.Invite', { renew: !!given.value }).then((code) => { given.value = code; }, () => {});
   useEffect(() => hear((event) => { if (event.type === 'GuardianChanged') void ask().catch(() => {}); }), []);
   useEffect(() => { given.value = undefined; }, [guardian.value]);
   const id = guardian.value ?? '';

@@ -1,0 +1,1 @@
+export{t as Person}from"./k80B0QTT.js";

@@ -1,1 +1,0 @@
-export{t as subscribe}from"./kBOaDLT0.js";

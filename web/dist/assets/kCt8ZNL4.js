@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kDk8Q5F_.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kC8sUN2u.js","assets/first-D5kq6ewx.js","assets/first-RcuPxmFR.css","assets/kB3vv46y.js","assets/kDu8cDFx.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBC8-YkW.js";import{di as n}from"./first-D5kq6ewx.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kC8sUN2u.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kB3vv46y.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDu8cDFx.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

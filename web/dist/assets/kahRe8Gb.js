@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kBMB6Ay2.js","assets/first-D5kq6ewx.js","assets/first-RcuPxmFR.css","assets/kDPFYSzo.js","assets/kyNqCYqe.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBC8-YkW.js";import{di as n}from"./first-D5kq6ewx.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kBMB6Ay2.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kDPFYSzo.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kyNqCYqe.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};
