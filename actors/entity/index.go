@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"slices"
 
 	"kith/actors/pb"
 )
@@ -49,7 +50,7 @@ func (r *Registry) Note(news *News, e Entry) {
 func (r *Registry) UpdateIndex(ix *Index, rows, index Reader, ref Ref, news *News) (writes []Write, more bool, fault error) {
 	defer func() {
 		if page := recovered(recover(), Page{}); page.Err != nil {
-			writes, more, fault = []Write{{Key: refKey(nil, ref), End: after(refKey(nil, ref))}}, false, page.Fault
+			writes, more, fault = []Write{Unindex(ref)}, false, page.Fault
 		}
 	}()
 	v := &View{ref: ref, caller: Caller{Tenant: ref.Tenant}, reg: r, rows: &durable{Reader: rows}, budget: math.MaxInt, inquiry: &inquiry{Turn: Turn{Index: index}}}
@@ -98,6 +99,39 @@ func (v *View) indexKey(key []byte) []byte {
 func (ix *Index) ProgressKey(incarnation uint64) []byte {
 	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64([]byte{0xFF, 0xFF}, incarnation), ix.Version)
 }
+
+// newsPrefix begins the keys of the rows in which an index keeps the news that it has not taken in yet.
+var newsPrefix = []byte{0xFF, 0xFE}
+
+// NewsRow returns the write that keeps the news of an entity in an index, or with nil deletes them.
+func NewsRow(ref Ref, news *News) Write {
+	w := Write{Key: refKey(slices.Clone(newsPrefix), ref)}
+	if news != nil {
+		w.Val = binary.AppendUvarint(nil, news.Last)
+		for _, seq := range news.Changes {
+			w.Val = binary.AppendUvarint(w.Val, seq)
+		}
+	}
+	return w
+}
+
+// ReadNews yields all news that an index keeps.
+func ReadNews(index Reader, yield func(Ref, News)) error {
+	return index.Scan(newsPrefix, after(newsPrefix), false, func(key, val []byte) bool {
+		var news News
+		last, n := binary.Uvarint(val)
+		for news.Last = last; n > 0 && n < len(val); {
+			val = val[n:]
+			last, n = binary.Uvarint(val)
+			news.Changes = append(news.Changes, last)
+		}
+		yield(RefOfKey(key[len(newsPrefix):]), news)
+		return true
+	})
+}
+
+// Unindex returns the write that deletes all rows of an index about an entity.
+func Unindex(ref Ref) Write { return Write{Key: refKey(nil, ref), End: after(refKey(nil, ref))} }
 
 // NextLog returns the first entity with a log after a key, and the key after that log. It is nil if there is none.
 func NextLog(rows Reader, from Key) (ref Ref, next Key, err error) {

@@ -186,9 +186,14 @@ func (h *Host) index(ctx context.Context) {
 	}
 }
 
-// AwaitIndex waits until the index has taken in what is durable now: then it has no words that were deleted before.
-func (h *Host) AwaitIndex(ctx context.Context) error {
-	for wanted := h.followers.written.Load(); h.indexer.come.Load().Commit < wanted; {
+// CleanIndex returns when the index has no words that were deleted before the call. If that takes longer than patience, the
+// index loses the conversations that it is late with, until it has entered them again.
+func (h *Host) CleanIndex(ctx context.Context, patience time.Duration) error {
+	wanted := h.followers.written.Load()
+	for end := time.Now().Add(patience); !h.indexClean(wanted); {
+		if !time.Now().Before(end) && h.cleanIndex(wanted) {
+			break
+		}
 		select {
 		case <-ctx.Done():
 			return ctx.Err()

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -25,28 +26,22 @@ type IndexStore interface {
 }
 
 // An indexer is the follower that keeps the index. Other followers get one event at a time, and the node's store says
-// how far they have come. This one reads the journal in pages, and stores its place in the same write as its rows: so
+// how far they have come. This one reads the journal in pages, and stores its place in the same write as its rows and chores: so
 // whatever is left of an index after a crash fits its place, and each node of a cluster can have an index of its own.
 type indexer struct {
 	core *Core
 	*entity.Follower
 
 	come    atomic.Pointer[entity.Progress] // as it is stored in the index; Read is set while the index is being built
-	current atomic.Int64                    // when it has last read the journal to its end, by Clock.Elapsed
+	current atomic.Int64                    // up to when it has all events, by Clock.Elapsed
+	owes    atomic.Bool                     // it has chores
+	builds  atomic.Bool                     // some of them are whole logs
 	hurry   chan struct{}                   // ends the rest of Host.index
 	spent   prometheus.Counter
 	begun   *prometheus.CounterVec
 
-	mu     sync.Mutex       // guards what is below, and writing to the index
-	chores []chore          // what is left of a page
-	until  *entity.Progress // how far it has come when they are done
-	whole  time.Duration    // when the page was read, if it ended with the journal; else negative
-}
-
-// A chore is an entity whose rows in the index have to be brought up to date.
-type chore struct {
-	ref  entity.Ref
-	news entity.News
+	mu     sync.Mutex // guards what is below, and writing to the index
+	chores chores     // what it has read, and not yet taken in
 }
 
 const (
@@ -82,6 +77,10 @@ func (c *Core) openIndex(last entity.Moment) error {
 	c.indexer = ix
 	view := c.Index.Snapshot()
 	val, found, err := view.Get(ix.progressKey())
+	err = errors.Join(err, entity.ReadNews(view, func(ref entity.Ref, news entity.News) {
+		ch := ix.chores.of(ref, c.Clock.Elapsed())
+		ch.news, ch.stored = news, true
+	}))
 	c.giveBack(view)
 	come := &entity.Progress{}
 	// The journal has everything after the commit that the store knows of, if it knows the follower.
@@ -95,6 +94,7 @@ func (c *Core) openIndex(last entity.Moment) error {
 		return ix.restart(indexStale, c.stamp)
 	}
 	ix.come.Store(come)
+	ix.owes.Store(len(ix.chores.all) > 0)
 	return nil
 }
 
@@ -106,7 +106,7 @@ func (ix *indexer) restart(because string, commit uint64) error {
 	if commit > 0 {
 		ix.core.Log.Info("the search index is being built; until then searches find only the latest messages", "because", because)
 	}
-	ix.chores, ix.until = nil, nil
+	ix.chores = chores{}
 	ix.come.Store(&entity.Progress{Commit: commit, Read: []byte{0}})
 	if err := ix.core.Index.Discard(); err != nil {
 		return fmt.Errorf("throw the search index away: %w", err)
@@ -128,8 +128,10 @@ func (c *Core) IndexStatus() (s IndexStatus, ok bool) {
 	come := c.indexer.come.Load()
 	if s.Built = 1; come.Read != nil {
 		s.Built = min(entity.ShareBefore(come.Read), 0.99)
+	} else if c.indexer.builds.Load() {
+		s.Built = 0.99
 	}
-	if come.Commit < c.followers.written.Load() {
+	if c.indexer.owes.Load() || come.Commit < c.followers.written.Load() {
 		s.Behind = max(1, c.Clock.Elapsed()-time.Duration(c.indexer.current.Load()))
 	}
 	return s, true
@@ -151,105 +153,146 @@ func (c *Core) RebuildIndex() error {
 }
 
 // IndexSome does the next piece of work for the index, and reports whether more is waiting.
-func (c *Core) IndexSome() (more bool) {
+func (c *Core) IndexSome() (more bool) { return c.indexer.commit(c.indexer.doChores) }
+
+// cleanIndex makes sure that the index has no words that were deleted up to a commit, however far it is behind: it drops
+// the rows of the logs whose changes are still waiting, and enters those logs again later. It reports whether it has read
+// the journal up to the commit. If not, it must be called again.
+func (c *Core) cleanIndex(commit uint64) bool {
+	c.indexer.commit(func() []entity.Write { return c.indexer.chores.dropChanged(commit) })
+	return c.indexClean(commit)
+}
+
+// indexClean reports whether the index has taken in all changes up to a commit.
+func (c *Core) indexClean(commit uint64) bool {
 	ix := c.indexer
+	ix.mu.Lock()
+	defer ix.mu.Unlock()
+	return ix.come.Load().Commit >= commit && !ix.chores.changed(commit)
+}
+
+// commit reads what is new, and stores it with the writes of some work. It reports whether more is waiting.
+func (ix *indexer) commit(work func() []entity.Write) (more bool) {
+	c := ix.core
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
 	if c.Storage.Low() {
 		return false // What is left of the disk is for the store.
 	}
 	began := c.Clock.Elapsed()
-	err := ix.work()
+	whole, err := ix.advance(work)
 	ix.spent.Add((c.Clock.Elapsed() - began).Seconds())
 	if err != nil {
 		c.Fatal(err)
 		return false
 	}
-	return ix.until != nil || ix.whole < 0 || ix.come.Load().Read != nil
+	oldest, builds := ix.chores.survey(began)
+	if whole {
+		ix.current.Store(int64(oldest))
+	}
+	ix.owes.Store(len(ix.chores.all) > 0)
+	ix.builds.Store(builds)
+	return !whole || ix.owes.Load() || ix.come.Load().Read != nil
 }
 
-// work does some chores, and stores their rows in one commit.
-func (ix *indexer) work() error {
+// advance is commit without the figures. whole means that it has read the journal to its end.
+func (ix *indexer) advance(work func() []entity.Write) (whole bool, err error) {
 	c := ix.core
 	if c.Index.Damaged() {
-		return ix.restart(indexDamaged, c.published.Load())
+		return false, ix.restart(indexDamaged, c.published.Load())
 	}
-	if ix.until == nil {
-		if err := ix.readPage(); err != nil { // The logs have all that the journal has lost.
-			c.noteRead(entity.Ref{}, err)
-			return ix.restart(indexStale, c.published.Load())
-		}
+	come := ix.come.Load()
+	until := come.CloneVT()
+	if whole, err = ix.readPage(until); err != nil { // The logs have all that the journal has lost.
+		c.noteRead(entity.Ref{}, err)
+		return false, ix.restart(indexStale, c.published.Load())
 	}
-	writes := ix.doChores()
-	come, done := ix.come.Load(), len(ix.chores) == 0
-	if done && (ix.until.Commit != come.Commit || come.Read != nil) {
-		val, err := ix.until.MarshalVT()
+	writes := ix.chores.rows(work())
+	if until.Commit != come.Commit || come.Read != nil {
+		val, err := until.MarshalVT()
 		if err != nil {
-			return err
+			return false, err
 		}
-		writes, come = append(writes, entity.Write{Key: ix.progressKey(), Val: append([]byte{}, val...)}), ix.until
+		writes = append(writes, entity.Write{Key: ix.progressKey(), Val: append([]byte{}, val...)})
 	}
 	if err := c.Index.Commit(writes); err != nil {
-		return fmt.Errorf("write the search index: %w", err)
+		return false, fmt.Errorf("write the search index: %w", err)
 	}
-	if ix.come.Store(come); done {
-		ix.until = nil
-		ix.current.Store(max(ix.current.Load(), int64(ix.whole)))
-	}
-	return nil
+	ix.builds.Store(come.Read != nil || ix.builds.Load()) // Until commit knows better.
+	ix.owes.Store(len(ix.chores.all) > 0)
+	ix.come.Store(until)
+	return whole, nil
 }
 
-// readPage finds the next chores.
-func (ix *indexer) readPage() error {
+// readPage finds the next chores, and moves until past them. That is quick, so it does not wait for those that it has.
+func (ix *indexer) readPage(until *entity.Progress) (whole bool, err error) {
 	c := ix.core
-	ix.until, ix.whole = ix.come.Load().CloneVT(), c.Clock.Elapsed()
-	view := c.Storage.Snapshot()
-	defer c.giveBack(view)
-	places, events := map[entity.Ref]int{}, 0
-	newsOf := func(ref entity.Ref) *entity.News {
-		i, ok := places[ref]
-		if !ok {
-			i, places[ref], ix.chores = len(ix.chores), len(ix.chores), append(ix.chores, chore{ref: ref})
-		}
-		return &ix.chores[i].news
+	if len(ix.chores.all) >= maxChores {
+		return false, nil
 	}
-	err := entity.ReadJournal(view, ix.until.Commit, func(commit uint64, all []entity.Entry) bool {
+	view, now, events := c.Storage.Snapshot(), c.Clock.Elapsed(), 0
+	defer c.giveBack(view)
+	err = entity.ReadJournal(view, until.Commit, func(commit uint64, all []entity.Entry) bool {
 		for _, e := range all {
 			if ix.Follows(e.Type) && e.Ref.Kind == ix.Index.On {
-				c.Registry.Note(newsOf(e.Ref), e)
+				ch := ix.chores.of(e.Ref, now)
+				if len(ch.news.Changes) == 0 {
+					ch.changed = commit
+				}
+				c.Registry.Note(&ch.news, e)
 			}
 		}
-		if ix.until.Commit, events = commit, events+len(all); events >= maxIndexedEvents {
-			ix.whole = -1
-		}
-		return ix.whole >= 0
+		until.Commit, events = commit, events+len(all)
+		return events < maxIndexedEvents
 	})
-	for logs := 0; ix.until.Read != nil && logs < maxIndexedLogs; logs++ {
-		ref, next, err := entity.NextLog(view, ix.until.Read)
-		if c.noteRead(ref, err); err != nil { // `kith verify` says what is lost.
-			next = entity.PastShard(ix.until.Read)
-		} else if next != nil && ref.Kind == ix.Index.On {
-			newsOf(ref).Last = math.MaxUint64
-		}
-		ix.until.Read = next
+	if _, builds := ix.chores.survey(now); !builds {
+		ix.readLogs(view, until, now)
 	}
-	return err
+	return events < maxIndexedEvents, err
 }
 
-// doChores returns the writes of the next chores. It ends at one that needs its own writes to go on.
+// readLogs makes chores of the next logs, while the index is being built.
+func (ix *indexer) readLogs(view entity.Reader, until *entity.Progress, now time.Duration) {
+	for logs := 0; until.Read != nil && logs < maxIndexedLogs; logs++ {
+		ref, next, err := entity.NextLog(view, until.Read)
+		if ix.core.noteRead(ref, err); err != nil { // `kith verify` says what is lost.
+			next = entity.PastShard(until.Read)
+		} else if next != nil && ref.Kind == ix.Index.On {
+			ch := ix.chores.of(ref, now)
+			ch.news.Last, ch.walked = math.MaxUint64, true
+		}
+		until.Read = next
+	}
+}
+
+// doChores returns the writes of the chores whose turn it is.
 func (ix *indexer) doChores() (all []entity.Write) {
 	c := ix.core
 	view, index := c.Storage.Snapshot(), c.Index.Snapshot()
 	defer c.giveBack(view)
 	defer c.giveBack(index)
-	for began := c.Clock.Elapsed(); len(ix.chores) > 0 && c.Clock.Elapsed()-began < indexAtOnce; {
-		next := &ix.chores[0]
-		writes, more, fault := c.Registry.UpdateIndex(ix.Index, view, index, next.ref, &next.news)
-		c.noteRead(next.ref, fault) // One damaged log must not stop the index of all others.
-		if all = append(all, writes...); more {
+	var unfinished []*chore // They need their own writes to go on.
+	for began, now := c.Clock.Elapsed(), time.Duration(0); now < indexAtOnce; {
+		line, ch := ix.chores.next()
+		if ch == nil {
 			break
 		}
-		ix.chores = ix.chores[1:]
+		writes, more := []entity.Write(nil), true
+		if len(ch.news.Changes) > maxChanges {
+			writes = append(writes, ch.drop())
+		} else {
+			var fault error
+			writes, more, fault = c.Registry.UpdateIndex(ix.Index, view, index, ch.ref, &ch.news)
+			c.noteRead(ch.ref, fault) // One damaged log must not stop the index of all others.
+		}
+		if all, ch.done = append(all, writes...), !more; more {
+			unfinished = append(unfinished, ch)
+		}
+		took := c.Clock.Elapsed() - began - now
+		line.spent, now = line.spent+took, now+took
+	}
+	for _, ch := range unfinished {
+		ix.chores.queue(ch, true)
 	}
 	return all
 }

@@ -43,11 +43,14 @@ type node struct {
 type clock struct {
 	began   time.Time
 	skipped atomic.Int64
+	stride  atomic.Int64 // is skipped at each look
 }
 
-func (c *clock) Now() time.Time         { return c.began.Add(c.Elapsed()) }
-func (c *clock) Elapsed() time.Duration { return time.Since(c.began) + time.Duration(c.skipped.Load()) }
-func (*clock) Witness() host.Witness    { return host.Witness{} }
+func (c *clock) Now() time.Time { return c.began.Add(c.Elapsed()) }
+func (c *clock) Elapsed() time.Duration {
+	return time.Since(c.began) + time.Duration(c.skipped.Add(c.stride.Load()))
+}
+func (*clock) Witness() host.Witness { return host.Witness{} }
 
 // newNode starts a node with some policy keys, each followed by its value.
 func newNode(t *testing.T, keys ...any) *node {
@@ -84,7 +87,7 @@ func (n *node) start(withIndex bool) {
 	})
 	n.index, err = storage.OpenScratch(storage.Config{FS: hooked, Dir: "index", Fatal: fatal, Logger: log}, n.db)
 	n.must(err)
-	cfg := host.Config{Registry: reg, Storage: n.db, Clock: &n.clock, ClockRight: true, Log: log, Tenants: map[string]*entity.Policy{"acme": &n.policy}, Fatal: fatal, IndexHeld: func() bool { return true }}
+	cfg := host.Config{Registry: reg, Storage: n.db, Clock: &n.clock, ClockRight: true, Log: log, Tenants: map[string]*entity.Policy{"acme": &n.policy, "other": &n.policy}, Fatal: fatal, IndexHeld: func() bool { return true }}
 	if withIndex {
 		cfg.Index = n.index
 	}
@@ -116,6 +119,15 @@ func (n *node) cutPower() {
 // catchUp writes the index until it has everything.
 func (n *node) catchUp() {
 	for n.host.IndexSome() {
+	}
+}
+
+// slowly lets the index make some commits, each with one piece of work.
+func (n *node) slowly(commits int) {
+	n.clock.stride.Store(int64(time.Second))
+	defer n.clock.stride.Store(0)
+	for range commits {
+		n.host.IndexSome()
 	}
 }
 

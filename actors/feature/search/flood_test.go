@@ -1,0 +1,85 @@
+package search_test
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"kith/actors/pb"
+)
+
+// flood fills some groups with texts whose words are all different, which costs the index most. It returns the groups.
+func (n *node) flood(groups int) (all []uint64) {
+	rng := rand.New(rand.NewPCG(1, 2))
+	for range groups {
+		in := n.group("eve")
+		for range 1000 {
+			var words []byte
+			for range 300 {
+				words = fmt.Appendf(words, "%c%011x ", 'a'+rng.IntN(26), rng.Uint64()>>20)
+			}
+			n.say("eve", in, 1, string(words))
+		}
+		all = append(all, in)
+	}
+	return all
+}
+
+// The clock makes each piece of work take a whole commit of the index, so that commits can be counted.
+func TestAFloodDoesNotKeepOthersOutOfTheIndex(t *testing.T) {
+	for _, tenant := range []string{"acme", "other"} {
+		t.Run("from "+tenant, func(t *testing.T) {
+			n := newNode(t)
+			acme := n.tenant
+			n.tenant, _ = n.host.Tenant(tenant)
+			n.flood(3)
+			n.tenant = acme
+			n.slowly(5)
+			n.say("ann", n.group("ann"), 40, "heron")
+			if n.slowly(3); !n.indexHas("heron") {
+				t.Error("40 short messages wait for the flood that came before them")
+			}
+			if status, _ := n.host.IndexStatus(); status.Behind == 0 {
+				t.Error("the index says that it is not behind")
+			}
+		})
+	}
+}
+
+func TestWhatWaitsForTheIndexSurvivesAPowerCut(t *testing.T) {
+	n := newNode(t)
+	in := n.group("ann")
+	seq := n.say("ann", in, 1, "secret")
+	n.say("ann", in, 40, "heron")
+	n.catchUp()
+	n.flood(1)
+	do[*pb.RevokeResponse](n, "ann", &pb.RevokeRequest{ConversationId: in, Seq: seq})
+	n.slowly(1)
+	n.host.Tick() // The journal is dropped as far as the index has read it.
+	n.stop()
+	n.disk = n.disk.CrashClone(vfs.CrashCloneCfg{})
+	n.start(true)
+	if n.catchUp(); n.indexHas("secret") {
+		t.Error("the index keeps a word that was revoked before the power cut")
+	}
+	n.wantFound("ann", "heron", 40)
+}
+
+func TestDeletedWordsLeaveAnIndexThatIsBehind(t *testing.T) {
+	n := newNode(t)
+	in := n.group("ann")
+	seq := n.say("ann", in, 1, "secret")
+	n.say("ann", in, 40, "heron")
+	n.catchUp()
+	n.flood(1)
+	do[*pb.RevokeResponse](n, "ann", &pb.RevokeRequest{ConversationId: in, Seq: seq})
+	n.must(n.host.CleanIndex(context.Background(), 0))
+	if status, _ := n.host.IndexStatus(); n.indexHas("secret") || status.Behind == 0 {
+		t.Errorf("the index has the revoked word: %v, and is behind by %v", n.indexHas("secret"), status.Behind)
+	}
+	n.catchUp()
+	n.wantFound("ann", "heron", 40)
+}
