@@ -116,7 +116,7 @@ func TestABlockLooksLikeSilence(t *testing.T) {
 	}
 }
 
-// A stranger to a minor must not reach them, and finds what others find who are refused everything.
+// A stranger to a minor must not reach them, and finds what others find who are refused everything, by somebody without a username.
 func TestAMinorLooksLikeSilence(t *testing.T) {
 	silent, minor := newStreet(t), newStreet(t)
 	minor.act("Ages.Declare", `birth_date: "2011-06-01"`)
@@ -126,9 +126,9 @@ func TestAMinorLooksLikeSilence(t *testing.T) {
 			minor.rest()
 		}
 	}
-	// Adults must not find a minor by their username, although whoever knows it can notice that.
-	finds := func(line string) bool { return strings.HasPrefix(line, "Profiles.Find ") }
-	if found := difference(slices.DeleteFunc(silent.look("stranger"), finds), slices.DeleteFunc(minor.look("stranger"), finds)); found != "" {
+	silent.act("Profiles.DropName", `username: "ann_the_first"`)
+	minor.rest()
+	if found := difference(silent.look("stranger"), minor.look("stranger")); found != "" {
 		t.Errorf("a stranger to a minor notices it: %s", found)
 	}
 }

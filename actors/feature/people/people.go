@@ -57,7 +57,16 @@ func card(v *entity.View, req *pb.CardRequest) (*pb.CardResponse, error) {
 		return &pb.CardResponse{}, nil // Nobody, or another subject with the same number.
 	}
 	who := user.Other{Caller: v.Caller(), Acquainted: req.Acquainted || req.Direct && user.HasDirect(v, v.Caller())}
-	return &pb.CardResponse{Person: show(v, req.UserId, func(act pb.Act) user.Decision { return user.May(v, who, act) })}, nil
+	person := show(v, req.UserId, func(act pb.Act) user.Decision { return user.May(v, who, act) })
+	if person.Username != "" && v.Caller().User != "" && user.Minor(v) && !knows(v, v.Caller()) && user.CallerMayBeAdult(v) {
+		person.Username = "" // Profiles.Find denies it, and the difference would tell who is a minor.
+	}
+	return &pb.CardResponse{Person: person}, nil
+}
+
+// knows reports whether a minor lets somebody write to them, whatever groups they share.
+func knows(v *entity.View, other entity.Caller) bool {
+	return user.May(v, user.Other{Caller: other}, pb.Act_SEND_MESSAGE).Allowed
 }
 
 func standing(v *entity.View, req *pb.PersonStandingRequest) (*pb.PersonStandingResponse, error) {
@@ -70,7 +79,7 @@ func standing(v *entity.View, req *pb.PersonStandingRequest) (*pb.PersonStanding
 		own, _ := user.Credentials.Get(v)
 		resp.TakenBackAt, resp.TakenBackBy = own.GetTakenBackAt(), own.GetTakenBackBy()
 	}
-	resp.Knows = resp.Minor && user.May(v, user.Other{Caller: other}, pb.Act_SEND_MESSAGE).Allowed
+	resp.Knows = resp.Minor && knows(v, other)
 	return resp, nil
 }
 
