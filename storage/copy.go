@@ -123,6 +123,11 @@ func copyFile(from, to string) (n int64, err error) {
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, in.Close()) }()
+	return writeFile(to, in)
+}
+
+// writeFile creates a file and syncs its content, but not its directory.
+func writeFile(to string, in io.Reader) (n int64, err error) {
 	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return 0, err

@@ -12,7 +12,7 @@ import (
 // writer converts groups to batches. It reuses its memory.
 type writer struct {
 	batch *pebble.Batch
-	mark  []byte  // begins each group in the log; never stored as a row
+	mark  []byte  // begins each group in the log before which all is synced; never stored as a row
 	order []int32 // indices of the group, sorted by key
 }
 
@@ -21,10 +21,12 @@ type writer struct {
 const markAt = 14
 
 // fill fills the batch with a group and returns how many operations it has.
-func (w *writer) fill(group []entity.Write) (rows int, err error) {
+func (w *writer) fill(group []entity.Write, marked bool) (rows int, err error) {
 	w.batch.Reset()
-	if err := w.batch.LogData(w.mark, nil); err != nil {
-		return 0, err
+	if marked { // A power cut may tear an unsynced group and leave later ones, which must not look like damage.
+		if err := w.batch.LogData(w.mark, nil); err != nil {
+			return 0, err
+		}
 	}
 	if slices.ContainsFunc(group, isRange) {
 		return w.inOrder(group)

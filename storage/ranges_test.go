@@ -8,6 +8,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/cockroachdb/pebble/v2"
+
 	"kith/actors/entity"
 )
 
@@ -28,7 +30,7 @@ func TestDeletingARangeRowByRowGivesTheSameResult(t *testing.T) {
 			if most == maxPoints && slices.ContainsFunc(spelled, isRange) {
 				t.Fatal("a range is left, although there are only 60 rows")
 			}
-			if rows, err := d.group.fill(spelled); err != nil || rows > 0 && d.apply() != nil || d.advance() != nil {
+			if rows, err := d.group.fill(spelled, true); err != nil || rows > 0 && d.apply(pebble.Sync) != nil || d.advance() != nil {
 				t.Fatalf("%d rows: %v", rows, err)
 			}
 			check(t, d, want, rng)

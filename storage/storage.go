@@ -41,8 +41,9 @@ type DB struct {
 	files *files // with the identity; its incarnation does not change after Open
 	sheet *metrics
 
-	committing sync.Mutex // held during a commit; guards group; taken before viewMu
+	committing sync.Mutex // held during a commit; guards group and unsynced; taken before viewMu
 	group      writer
+	unsynced   bool                // the log ends with groups that Apply has not synced
 	era        atomic.Pointer[era] // of the views that are created now
 
 	scrape sync.Mutex // held while Pebble's metrics are read and by Close; taken before viewMu
@@ -225,8 +226,28 @@ func (d *DB) Commit(group []entity.Write) error {
 	return d.commit(group)
 }
 
+// Apply is Commit without the fsync, for a group that is durable elsewhere: in the log of a cluster. A power cut
+// leaves the groups up to some point, and at least those before the last Sync or Commit.
+func (d *DB) Apply(group []entity.Write) error {
+	d.committing.Lock()
+	defer d.committing.Unlock()
+	return d.write(group, pebble.NoSync)
+}
+
+// Sync makes all groups durable that Apply has stored.
+func (d *DB) Sync() error {
+	d.committing.Lock()
+	defer d.committing.Unlock()
+	if !d.unsynced {
+		return nil
+	}
+	return d.commit([]entity.Write{{Key: lastKey}})
+}
+
 // commit is Commit while d.committing is held.
-func (d *DB) commit(group []entity.Write) error {
+func (d *DB) commit(group []entity.Write) error { return d.write(group, pebble.Sync) }
+
+func (d *DB) write(group []entity.Write, how *pebble.WriteOptions) error {
 	if fault := d.fault.Load(); fault != nil {
 		return *fault
 	}
@@ -239,7 +260,7 @@ func (d *DB) commit(group []entity.Write) error {
 			return fmt.Errorf("storage: commit a group: %w", err)
 		}
 	}
-	rows, err := d.group.fill(group)
+	rows, err := d.group.fill(group, !d.unsynced)
 	if err != nil {
 		return fmt.Errorf("storage: commit a group: %w", err)
 	}
@@ -248,9 +269,10 @@ func (d *DB) commit(group []entity.Write) error {
 	}
 	began := time.Since(d.born)
 	d.commitBegan.Store(max(1, int64(began)))
-	if err := d.apply(); err != nil {
+	if err := d.apply(how); err != nil {
 		return err
 	}
+	d.unsynced = !how.Sync
 	if err := d.advance(); err != nil {
 		return d.fail(err)
 	}
@@ -259,15 +281,15 @@ func (d *DB) commit(group []entity.Write) error {
 	return nil
 }
 
-// apply writes the batch to the log and waits for its fsync. A failed commit of Pebble
+// apply writes the batch to the log and waits for its fsync if there is one. A failed commit of Pebble
 // ends in a panic or in Fatalf, which panics too (see pebbleLog). Both are faults.
-func (d *DB) apply() (err error) {
+func (d *DB) apply(how *pebble.WriteOptions) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			err = d.fail(fmt.Errorf("commit a group: %v", r))
 		}
 	}()
-	if err := d.group.batch.Commit(pebble.Sync); err != nil {
+	if err := d.group.batch.Commit(how); err != nil {
 		return d.fail(fmt.Errorf("commit a group: %w", err))
 	}
 	return nil
@@ -283,9 +305,12 @@ func (d *DB) Checkpoint(dir string) (err error) {
 			err = d.fail(fmt.Errorf("write a checkpoint to %s: %v", dir, r))
 		}
 	}()
-	// The log does not have to be flushed first: everything committed is synced. A
+	// Pebble does not have to flush the log: after Sync, everything is synced. Its
 	// flush would also be a second writer to the log, and checkLog relies on there
 	// being only one.
+	if err := d.Sync(); err != nil {
+		return err
+	}
 	if err := d.db.Checkpoint(dir); err != nil {
 		return fmt.Errorf("write a checkpoint to %s: %w", dir, err)
 	}

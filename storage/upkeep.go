@@ -78,6 +78,9 @@ func (d *DB) upkeep() {
 // atomic load.
 func (d *DB) Low() bool { return d.low.Load() }
 
+// FreeBytes returns the free disk space at the last check.
+func (d *DB) FreeBytes() uint64 { return d.freeBytes.Load() }
+
 // measureDisk updates the free space and Low. If the file system cannot report it, Low
 // stays false.
 func (d *DB) measureDisk() {
