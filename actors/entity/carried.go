@@ -51,6 +51,7 @@ func (e *Event) Carry() ([]byte, error) {
 	carried := &pb.CarriedEvent{
 		Of: carriedRef(e.Ref), Type: e.Type.Number, Seq: e.Seq, Stamp: e.Stamp, At: e.At, By: e.By, Unreadable: e.Body == nil,
 		Class: e.header.class, Ordinal: e.header.ordinal, Prev: e.header.prev, Author: e.header.by, KeyId: e.header.keyID, Leaving: e.Leaving,
+		Veiled: e.Veiled,
 	}
 	if e.Audience != nil {
 		carried.Audience, carried.Users, carried.Watchers = true, e.Audience.Users, e.Audience.Watchers
@@ -73,7 +74,7 @@ func (r *Registry) CarriedEvent(b []byte) (*Event, error) {
 	}
 	e := &Event{
 		Ref: refCarried(carried.Of), Seq: carried.Seq, Stamp: carried.Stamp, At: carried.At, By: carried.By, Leaving: carried.Leaving,
-		Type: r.events.byNumber[carried.Type],
+		Type: r.events.byNumber[carried.Type], Veiled: carried.Veiled,
 	}
 	e.header = header{
 		class: carried.Class, ordinal: carried.Ordinal, prev: carried.Prev, by: carried.Author, keyID: carried.KeyId,

@@ -14,8 +14,9 @@ import (
 const nodeShard = 0xFFFF
 
 var (
-	stamped  = OneRow[pb.Stamped]()
-	tenanted = TableBy[pb.TenantedKey]()
+	stamped      = OneRow[pb.Stamped]()
+	tenanted     = TableBy[pb.TenantedKey]()
+	clusterNotes = TableBy[pb.ClusterNoteKey]()
 )
 
 func nodeKey(table uint32) []byte { return systemPrefix(nodeShard, table) }
@@ -102,6 +103,25 @@ func readTenants(rows Reader, yield func(name string, row *pb.Tenanted)) error {
 		err = bad
 	}
 	return err
+}
+
+// ClusterRow returns the write that stores a note of the cluster.
+func ClusterRow(name string, text []byte) Write {
+	val, err := (&pb.ClusterNote{Text: text}).MarshalVT()
+	if err != nil {
+		panic(fault{err})
+	}
+	return Write{Key: pb.ClusterNoteKey{Name: name}.AppendTo(nodeKey(clusterNotes.num)), Val: val}
+}
+
+// ReadClusterRow returns a note of the cluster, or nil.
+func ReadClusterRow(rows Reader, name string) ([]byte, error) {
+	var row pb.ClusterNote
+	val, _, err := rows.Get(ClusterRow(name, nil).Key)
+	if err == nil {
+		err = row.UnmarshalVT(val)
+	}
+	return row.Text, err
 }
 
 // ErrNodeLost is for a store that has lost the node's own rows. Tenants would get each other's numbers,

@@ -25,6 +25,14 @@ type Guest struct {
 	Ticket uint64 // 1, 2, 3 … in the order of their coming
 }
 
+// A Move says that somebody has come to a node of a cluster or to a room there, or has left.
+type Move struct {
+	Tenant Tenant
+	User   string
+	Room   uint64 // the number of the conversation; 0: the node itself
+	Left   bool
+}
+
 // Inside reports whether the user of this entity is in a room now. It is for queries.
 func (v *View) Inside(room Ref) bool {
 	return v.inquiry != nil && v.inquiry.Guests != nil && v.inquiry.Guests.Inside(room, v.ref.ID)

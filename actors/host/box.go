@@ -40,6 +40,7 @@ func (b *Box) CheckFrozen() error { return b.memory.CheckFrozen() }
 type Job struct {
 	call   *entity.Call
 	done   func(entity.Result)
+	ticket Ticket // instead of done, in a cluster
 	tell   *entity.Tell
 	forget bool
 	due    *entity.Due
@@ -158,6 +159,9 @@ func (b *Box) run(j *Job) bool {
 		b.putAside(j, spent, out.Asks)
 		return false
 	}
+	if out.Err != nil && j.call != nil {
+		c.paces.giveBack(j.call)
+	}
 	it := item{box: b, job: j, out: out, at: turn.Now.UnixMilli(), rowsRead: b.read.rows, bytesRead: b.read.bytes}
 	if j.aside != nil {
 		it.rowsRead += j.aside.rows
@@ -263,19 +267,19 @@ func (c *Core) stay(ref entity.Ref) time.Duration {
 }
 
 // note logs and counts the faults of a Step.
-func (c *Core) note(method string, out *entity.Outcome) {
+func (r *Replica) note(method string, out *entity.Outcome) {
 	if out.Panic == "" && out.Bound == "" && out.Fault == nil {
 		return
 	}
 	switch {
 	case out.Fault != nil:
-		c.metrics.unreadable.Inc()
-		c.Log.Error("a row could not be read", "method", method, "error", out.Fault)
+		r.metrics.unreadable.Inc()
+		r.Log.Error("a row could not be read", "method", method, "error", out.Fault)
 	case out.Panic != "":
-		c.metrics.panics.Inc()
-		c.Log.Error("a method panicked", "method", method, "panic", out.Panic)
+		r.metrics.panics.Inc()
+		r.Log.Error("a method panicked", "method", method, "panic", out.Panic)
 	case out.Bound != "":
-		c.metrics.bounds.Inc()
-		c.Log.Error("a step was too large", "method", method, "of", out.Bound)
+		r.metrics.bounds.Inc()
+		r.Log.Error("a step was too large", "method", method, "of", out.Bound)
 	}
 }

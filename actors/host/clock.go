@@ -41,6 +41,8 @@ const (
 	// doubtFor is how long after a reboot a clock without time servers may still turn out to be behind.
 	// 1 d: a machine without a battery begins where it stopped, and finds them when it has a network.
 	doubtFor = 24 * time.Hour
+	// maxApart is how far the time of a node may be from that of its leader. More than a message between them takes.
+	maxApart = 200 * time.Millisecond
 	// maxLags bounds the corrections that are remembered, because each commit stores them.
 	maxLags = 4
 )
@@ -196,6 +198,36 @@ func (k *timekeeper) accept() time.Duration {
 	return now.at.Sub(old.after(now.elapsed))
 }
 
+// follow sets the time to that of a cluster's leader, unless they are close.
+func (k *timekeeper) follow(leader time.Time) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	old, elapsed := k.known.Load(), k.clock.Elapsed()
+	if old.guessed || leader.Sub(old.after(elapsed)).Abs() > maxApart {
+		k.known.Store(&known{at: leader, elapsed: elapsed, slept: k.clock.Witness().Up - elapsed})
+	}
+}
+
+// takeOver goes on from the last commit of another leader: never before it, and with what that knew about the time.
+func (k *timekeeper) takeOver(last entity.Moment) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	now, elapsed := *k.known.Load(), k.clock.Elapsed()
+	now.at, now.elapsed, now.off = now.after(elapsed), elapsed, 0
+	if now.slept = k.clock.Witness().Up - elapsed; now.at.Before(last.At) {
+		now.at = last.At
+	}
+	now.vouched, now.doubted, now.lags = last.Vouched && !now.guessed, cmp.Or(last.Doubted, now.doubted), last.Lags
+	k.known.Store(&now)
+}
+
+// FollowClock takes the time of a cluster's leader. So a machine with a wrong clock serves the right time, also when it leads next.
+func (r *Replica) FollowClock(leader time.Time) {
+	if r.core.Load() == nil {
+		r.time.follow(leader)
+	}
+}
+
 // moment returns what a commit stores about the time.
 func (k *timekeeper) moment() entity.Moment {
 	n, elapsed := k.known.Load(), k.clock.Elapsed()
@@ -208,17 +240,17 @@ func (k *timekeeper) moment() entity.Moment {
 }
 
 // Now returns the server's time, which everything uses.
-func (c *Core) Now() time.Time {
-	if c.Planted == entity.ClockBelieved {
-		return c.Clock.Now()
+func (r *Replica) Now() time.Time {
+	if r.Planted == entity.ClockBelieved {
+		return r.Clock.Now()
 	}
-	return c.time.now()
+	return r.time.now()
 }
 
 // Latest returns the later of the server's time and the machine's clock, which may be right
 // although it is not used.
-func (c *Core) Latest() time.Time {
-	now, clock := c.Now(), c.Clock.Now().Round(0)
+func (r *Replica) Latest() time.Time {
+	now, clock := r.Now(), r.Clock.Now().Round(0)
 	if clock.After(now) {
 		return clock
 	}
@@ -227,12 +259,12 @@ func (c *Core) Latest() time.Time {
 
 // ClockOff returns how far the machine's clock is ahead of the server's time, or 0 if it is
 // used.
-func (c *Core) ClockOff() time.Duration { return c.time.off() }
+func (r *Replica) ClockOff() time.Duration { return r.time.off() }
 
 // ClockGuessed reports whether the time continues from the last commit after a reboot,
 // because no reliable clock is known yet. If the machine was off for long, new events get
 // times that are too early. So a starting server waits for time servers.
-func (c *Core) ClockGuessed() bool { return c.time.known.Load().guessed }
+func (r *Replica) ClockGuessed() bool { return r.time.known.Load().guessed }
 
 // AcceptClock sets the server's time to the machine's clock, which the operator has
 // confirmed. It returns the difference.
@@ -251,9 +283,9 @@ func (c *Core) moved(by time.Duration, why string) {
 	c.beat() // So that the next start knows it.
 }
 
-func (c *Core) logMove(by time.Duration, why string) {
+func (r *Replica) logMove(by time.Duration, why string) {
 	if by.Abs() > maxOff {
-		c.Log.Warn("the server's time was set to the machine's clock", "moved", by, "why", why)
+		r.Log.Warn("the server's time was set to the machine's clock", "moved", by, "why", why)
 	}
 }
 

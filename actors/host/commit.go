@@ -27,6 +27,7 @@ type Group struct {
 	writes []entity.Write
 	bytes  int
 	stamp  uint64 // of its commit; 0: it wrote nothing
+	shared bool   // it went to the log of a cluster
 }
 
 // maxGroupBytes bounds a group, because its rows are in memory three times while it is
@@ -97,13 +98,13 @@ func (c *Core) Take() *Group {
 }
 
 // Sync stamps a group and makes it durable. A group without writes needs no fsync, because
-// everything before it is durable already.
+// everything before it is durable already. In a cluster its answers still go through the log.
 func (c *Core) Sync(g *Group) error {
 	stamp := c.stamp + 1
 	for i := range g.items {
 		out := &g.items[i].out
 		if g.items[i].box != nil && len(out.Writes) > 0 {
-			c.written.note(g.items[i].box.Ref(), stamp)
+			c.written.note(g.items[i].box.Ref().ID, stamp)
 		}
 		for j := range out.Writes {
 			out.Writes[j].Stamp(stamp)
@@ -114,40 +115,61 @@ func (c *Core) Sync(g *Group) error {
 		}
 		g.writes = append(g.writes, out.Writes...)
 	}
-	if len(g.writes) == 0 {
-		return nil
+	row, journaled := c.followers.journal.Row(stamp)
+	if len(g.writes) > 0 {
+		if c.stamp, g.stamp = stamp, stamp; journaled {
+			g.writes = append(g.writes, row)
+		}
+		g.writes = append(g.writes, entity.StampRow(stamp, c.moment()))
+		c.metrics.groups.Observe(float64(len(g.items)))
 	}
-	c.stamp, g.stamp = stamp, stamp
-	g.writes = append(c.followers.write(g.writes, stamp), entity.StampRow(stamp, c.moment()))
-	c.metrics.groups.Observe(float64(len(g.items)))
+	switch g.shared = c.shared != nil; {
+	case g.shared:
+		return c.share(g, journaled)
+	case len(g.writes) == 0:
+		return nil
+	case journaled:
+		c.journaled.Store(stamp)
+	}
 	return c.Storage.Commit(g.writes)
 }
 
+// commit makes writes durable that belong to no group.
+func (c *Core) commit(writes []entity.Write) error {
+	if c.shared != nil {
+		return c.shared.Append(writes, &Bulletin{})
+	}
+	return c.Storage.Commit(writes)
+}
+
+// result returns what the caller of an outcome gets.
+func (it *item) result() entity.Result {
+	return entity.Result{
+		Reply: it.out.Reply, Err: it.out.Err, Rows: it.rowsRead + len(it.out.Writes), Bytes: it.bytesRead + it.bytes,
+		Written: it.bytes, Effects: len(it.out.Events) + len(it.out.Tells), Took: it.job.took,
+	}
+}
+
 // Release sends out the replies, tells and events of a durable group, in the order of the
-// Steps. One goroutine releases all groups, in the order in which they were taken.
+// Steps. One goroutine releases all groups, in the order in which they were taken. In a
+// cluster, replies and events are in the log, from which each node publishes them.
 func (c *Core) Release(g *Group) {
+	var signals []*entity.Event
 	for i := range g.items {
 		it := &g.items[i]
 		if it.box != nil {
 			it.box.durable.Store(it.out.Version)
 		}
-		if it.job != nil && it.job.done != nil {
-			c.result(it.job.done, entity.Result{
-				Reply: it.out.Reply, Err: it.out.Err, Rows: it.rowsRead + len(it.out.Writes), Bytes: it.bytesRead + it.bytes,
-				Written: it.bytes, Effects: len(it.out.Events) + len(it.out.Tells), Took: it.job.took,
-			})
+		if it.job != nil && it.job.done != nil && !g.shared {
+			c.result(it.job.done, it.result())
 		}
 		// Tells come before events: a user who connects in between misses the events, and
 		// Welcome waits for their tells.
-		c.outbox.released(it)
-		for _, e := range it.out.Events {
-			if c.Planted != entity.HeadStands {
-				c.heads.moved(e)
-			}
-			c.publish(e)
-		}
-		for _, e := range it.out.Signals {
-			c.publish(e)
+		if c.outbox.released(it); g.shared {
+			signals = append(signals, it.out.Signals...)
+		} else {
+			c.announce(it.out.Events)
+			c.announce(it.out.Signals)
 		}
 		c.timers.released(it)
 		for _, s := range it.out.Swept {
@@ -161,15 +183,18 @@ func (c *Core) Release(g *Group) {
 			c.unreleased.Add(-1)
 		}
 	}
+	if !g.shared {
+		c.announced(g.stamp)
+	} else if signals != nil {
+		c.shared.Signal(signals)
+	}
 	if g.stamp != 0 {
-		c.published.Store(g.stamp)
 		c.followers.released(g.stamp)
 	}
-	c.flush()
 	if cap(g.items) <= maxKeptGroup {
 		clear(g.items)
 		clear(g.writes)
-		g.items, g.writes, g.bytes, g.stamp = g.items[:0], g.writes[:0], 0, 0
+		*g = Group{items: g.items[:0], writes: g.writes[:0]}
 		c.groups.Put(g)
 	}
 }

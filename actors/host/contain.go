@@ -12,38 +12,38 @@ import (
 // runs, the test sees them.
 
 // result calls done with the result of a call.
-func (c *Core) result(done func(entity.Result), r entity.Result) {
-	defer c.contain()
-	done(r)
+func (r *Replica) result(done func(entity.Result), result entity.Result) {
+	defer r.contain()
+	done(result)
 }
 
 // reply runs a question from the pool, or refuses it.
-func (c *Core) reply(answer func(refusal *entity.Error), refusal *entity.Error) {
-	defer c.entered.Add(-1)
-	defer c.contain()
+func (r *Replica) reply(answer func(refusal *entity.Error), refusal *entity.Error) {
+	defer r.entered.Add(-1)
+	defer r.contain()
 	answer(refusal)
 }
 
 // publish passes an event or a signal to the listener.
-func (c *Core) publish(e *entity.Event) {
-	defer c.contain()
-	c.Listener.Published(e)
+func (r *Replica) publish(e *entity.Event) {
+	defer r.contain()
+	r.Listener.Published(e)
 }
 
 // flush tells the listener that a group is complete.
-func (c *Core) flush() {
-	defer c.contain()
-	c.Listener.Released()
+func (r *Replica) flush() {
+	defer r.contain()
+	r.Listener.Released()
 }
 
 // contain recovers a panic of the function that defers it. The value may contain the text
 // of a message, so only its type is logged.
-func (c *Core) contain() {
-	if !c.contains {
+func (r *Replica) contain() {
+	if !r.contains {
 		return
 	}
-	if r := recover(); r != nil {
-		c.metrics.panics.Inc()
-		c.Log.Error("a callback panicked", "panic", fmt.Sprintf("%T", r), "stack", string(debug.Stack()))
+	if p := recover(); p != nil {
+		r.metrics.panics.Inc()
+		r.Log.Error("a callback panicked", "panic", fmt.Sprintf("%T", p), "stack", string(debug.Stack()))
 	}
 }

@@ -1,12 +1,9 @@
 package host
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -88,6 +85,9 @@ type Config struct {
 	Index IndexStore
 	// IndexHeld, if set, says when a Host must leave it to the caller to run IndexSome. It is for tests and measurements.
 	IndexHeld func() bool
+	// OthersIndexed, in a cluster, returns the last commit that the indexes of the other nodes have all read, so that the
+	// journal is kept for them. If it is nil or reports false, there are no others.
+	OthersIndexed func() (commit uint64, any bool)
 	// Adviser answers their questions to other servers; nil: all are refused.
 	Adviser Adviser
 
@@ -159,36 +159,29 @@ const (
 // can use a part of it.
 const DefaultMaxUnreleasedBytes = 256 << 20
 
-// A Core runs the entities of one node.
+// A Core runs the entities. Of all nodes of a cluster only the leader has one, and only for as long as it leads.
 type Core struct {
-	Config
-	policies map[entity.Tenant]*entity.Policy
-	numbers  map[string]entity.Tenant
+	*Replica
+	Scheduler Scheduler
+
+	shared SharedLog // nil: this is the only node, and commits go straight to the store; the committer's
+	ended  atomic.Bool
 
 	shards     [entity.Shards]shard
 	dirty      atomic.Uint64 // a bit for each shard whose queue is not empty
 	unreleased atomic.Int64  // jobs accepted and not yet released
 	bytes      atomic.Int64  // of rows that wait to become durable
-	entered    atomic.Int64  // queries not yet answered, and calls not yet accepted or refused
 	stamp      uint64        // of the last commit; the committer's
 	firstShard int           // with which the next group begins; the committer's
-	published  atomic.Uint64 // the stamp of the last commit whose events have all been published
-	heads      heads
-	groups     sync.Pool // of *Group
-	lines      lines
-	written    written
+	groups     sync.Pool     // of *Group
 	outbox     outbox
 	followers  followers
 	tails      tails
-	indexer    *indexer   // nil: the node has no index
 	inspecting sync.Mutex // held while an inspection is recorded
 	timers     timers
 	sweeps     sweeps
 	paces      paces
-	time       timekeeper
 	unknown    sync.Map // the names of unknown methods for which commands are waiting
-	metrics    *metrics
-	contains   bool // panics of callbacks are recovered; does not change after the start
 }
 
 // A shard is a slice of the entities and their commit queue.
@@ -201,122 +194,95 @@ type shard struct {
 // NewCore opens a node on a store: it numbers new tenants and finds the tells that were
 // not delivered yet. Nothing runs until the scheduler does.
 func NewCore(cfg Config) (*Core, error) {
-	cfg.MaxMailbox = cmp.Or(cfg.MaxMailbox, defaultMaxMailbox)
-	cfg.MaxUnreleased = cmp.Or(cfg.MaxUnreleased, defaultMaxUnreleased)
-	cfg.MaxUnreleasedBytes = cmp.Or(cfg.MaxUnreleasedBytes, DefaultMaxUnreleasedBytes)
-	cfg.IdleAfter = cmp.Or(cfg.IdleAfter, defaultIdleAfter)
-	cfg.BriefAfter = cmp.Or(cfg.BriefAfter, defaultBriefAfter)
-	if cfg.Listener == nil {
-		cfg.Listener = nobody{}
+	r, err := NewReplica(cfg)
+	if err != nil {
+		return nil, err
 	}
-	c := &Core{Config: cfg, metrics: newMetrics()}
+	return r.NewCore(cfg.Scheduler, nil)
+}
+
+// NewCore begins to run the entities where the last commit has left them. With a log, the replica must have all its entries.
+func (r *Replica) NewCore(s Scheduler, log SharedLog) (*Core, error) {
+	c := &Core{Replica: r, Scheduler: s, shared: log}
 	c.outbox.core, c.timers.core, c.sweeps.core = c, c, c
-	c.timers.waiting.Store(cfg.TimersWait)
+	c.timers.waiting.Store(r.TimersWait)
 	for i := range c.shards {
 		c.shards[i].boxes = map[entity.Ref]*Box{}
 	}
-	view := cfg.Storage.Snapshot()
+	view := r.Storage.Snapshot()
 	defer c.giveBack(view)
 	stamp, last, err := entity.ReadStamp(view)
 	if err != nil {
 		return nil, fmt.Errorf("read the last commit: %w", err)
 	}
-	c.stamp, c.written.before = stamp, stamp
-	c.published.Store(stamp)
-	c.logMove(c.time.start(hurried(cfg.Clock, cfg.ClockSpeed), last, cfg.ClockRight), "it follows time servers")
+	if c.stamp = stamp; log != nil {
+		c.time.takeOver(last)
+	}
 	if last.Recall || last.At.Sub(c.Now()) > maxLate {
 		c.timers.recall()
 	}
-	if err := c.intern(view); err != nil {
-		return nil, err
+	if err := errors.Join(c.follow(view, last), c.resume(view), c.sweeps.start(view)); err != nil {
+		c.End()
+		return c, err
 	}
-	return c, errors.Join(checkPaces(cfg.Registry), c.openIndex(last), c.follow(view, last), c.resume(view), c.sweeps.start(view))
+	r.core.Store(c)
+	return c, nil
 }
 
-type nobody struct{}
-
-func (nobody) Published(*entity.Event) {}
-func (nobody) Released()               {}
-
-// intern gives each configured tenant a number, which never changes.
-func (c *Core) intern(view entity.Reader) error {
-	known, err := entity.ReadTenants(view)
-	if err != nil {
-		return fmt.Errorf("read the tenants: %w", err)
-	}
-	c.policies, c.numbers = map[entity.Tenant]*entity.Policy{}, map[string]entity.Tenant{}
-	last := entity.Tenant(0)
-	for _, t := range known {
-		last = max(last, t)
-	}
-	var writes []entity.Write
-	for _, name := range slices.Sorted(maps.Keys(c.Tenants)) {
-		t, ok := known[name]
-		if !ok {
-			last++
-			t = last
-			writes = append(writes, entity.TenantRow(name, t, c.Registry.Lives(c.Tenants[name])))
-		}
-		c.numbers[name], c.policies[t] = t, c.Tenants[name]
-	}
-	if len(writes) > 0 || c.stamp == 0 { // What seems new may only have been lost.
-		err = entity.CheckNode(view)
-	}
-	if err != nil || len(writes) == 0 {
-		return err
-	}
-	return c.Storage.Commit(writes)
+// End makes a Core begin nothing more, because another one may take its place. Whatever it has not committed is dropped.
+func (c *Core) End() {
+	c.ended.Store(true)
+	c.Replica.core.CompareAndSwap(c, nil)
+	c.metrics.entities.Set(0)
+	c.metrics.tells.Set(0)
 }
-
-// Tenant returns the number of a configured tenant.
-func (c *Core) Tenant(name string) (entity.Tenant, bool) {
-	t, ok := c.numbers[name]
-	return t, ok
-}
-
-// Policy returns the policy of a tenant, or nil if it is not configured.
-func (c *Core) Policy(t entity.Tenant) *entity.Policy { return c.policies[t] }
 
 // Submit sends a call to its entity, or a query to the pool. It calls done with the result
 // once that is durable, from another goroutine; done must not block.
 func (c *Core) Submit(call *entity.Call, done func(entity.Result)) {
-	policy := c.policies[call.To.Tenant]
-	switch {
-	case policy == nil || call.To.Tenant != call.Caller.Tenant:
-		done(entity.Result{Err: entity.Errorf(entity.NotFound, "there is no such tenant")})
-	case call.Method.ReadOnly():
-		c.query(call, policy, done)
-	case call.Method.Pace == 0:
-		c.command(call, done)
-	case c.paces.take(call, c.Clock.Elapsed()):
-		c.command(call, c.paces.unlessRefused(call, done))
-	default:
-		done(entity.Result{Reply: call.Method.NewReply()})
+	if call.Method.ReadOnly() {
+		c.Query(call, done)
+		return
+	}
+	if r, now := c.command(&Job{call: call, done: done}); now {
+		done(r)
 	}
 }
 
-// command sends a call to its entity, unless there is no room for it.
-func (c *Core) command(call *entity.Call, done func(entity.Result)) {
+// command sends a call to its entity. If there is no room for it, or no need, it returns the result.
+func (c *Core) command(j *Job) (r entity.Result, now bool) {
+	call := j.call
+	if c.policyOf(call) == nil {
+		return entity.Result{Err: errNoTenant}, true
+	}
+	if call.Method.Pace != 0 && !c.paces.take(call, c.Clock.Elapsed()) {
+		return entity.Result{Reply: call.Method.NewReply()}, true
+	}
 	switch {
 	case c.Storage.Low() && !call.Method.Frees:
-		c.refuse(done, "the disk is nearly full; reading and deleting go on")
+		r = c.overloaded("the disk is nearly full; reading and deleting go on")
 	case c.unreleased.Load() >= int64(c.MaxUnreleased) || c.bytes.Load() >= c.MaxUnreleasedBytes:
-		c.refuse(done, "the server is overloaded; try again with the same request_id")
+		r = c.overloaded("the server is overloaded; try again with the same request_id")
+	case !c.post(call.To, j, c.MaxMailbox):
+		r = c.overloaded("too many requests wait there; try again with the same request_id")
 	default:
-		if !c.post(call.To, &Job{call: call, done: done}, c.MaxMailbox) {
-			c.refuse(done, "too many requests wait there; try again with the same request_id")
-		}
+		return r, false
 	}
+	c.paces.giveBack(call)
+	return r, true
 }
 
-func (c *Core) refuse(done func(entity.Result), why string) {
-	c.metrics.overloaded.Inc()
-	done(entity.Result{Err: entity.Errorf(entity.Overloaded, "%s", why)})
+func (r *Replica) overloaded(why string) entity.Result {
+	r.metrics.overloaded.Inc()
+	return entity.Result{Err: entity.Errorf(entity.Overloaded, "%s", why)}
 }
 
 // post sends a job to an entity, and loads the entity if it is not in memory. It returns
 // false if more than bound calls are waiting there; 0 is no bound.
 func (c *Core) post(ref entity.Ref, j *Job, bound int) bool {
+	if c.ended.Load() {
+		return true
+	}
 	s := &c.shards[ref.Shard()]
 	s.mu.Lock()
 	b := s.boxes[ref]
@@ -339,13 +305,6 @@ func (c *Core) post(ref entity.Ref, j *Job, bound int) bool {
 	c.Scheduler.Send(b, j)
 	s.mu.Unlock()
 	return true
-}
-
-// giveBack closes a view. This only fails if the store has failed.
-func (c *Core) giveBack(view entity.Snapshot) {
-	if err := view.Close(); err != nil {
-		c.Fatal(err)
-	}
 }
 
 // Idle reports whether every accepted call has been released and every query

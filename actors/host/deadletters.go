@@ -8,9 +8,9 @@ import (
 
 // DeadLetters returns the first limit dead letters and commands with unknown methods, and
 // how many there are in all.
-func (c *Core) DeadLetters(limit int) (first []entity.Parked, all int, err error) {
-	view := c.Storage.Snapshot()
-	defer c.giveBack(view)
+func (r *Replica) DeadLetters(limit int) (first []entity.Parked, all int, err error) {
+	view := r.Storage.Snapshot()
+	defer r.giveBack(view)
 	add := func(p entity.Parked) bool {
 		if all++; len(first) < limit {
 			first = append(first, p)
@@ -21,7 +21,7 @@ func (c *Core) DeadLetters(limit int) (first []entity.Parked, all int, err error
 		if err := entity.ReadParked(view, shard, add); err != nil {
 			return first, all, fmt.Errorf("read the dead letters of shard %d: %w", shard, err)
 		}
-		if err := c.Registry.ReadUnknown(view, shard, add); err != nil {
+		if err := r.Registry.ReadUnknown(view, shard, add); err != nil {
 			return first, all, fmt.Errorf("read what waits in shard %d: %w", shard, err)
 		}
 	}
@@ -29,9 +29,9 @@ func (c *Core) DeadLetters(limit int) (first []entity.Parked, all int, err error
 }
 
 // CountDeadLetters counts the dead letters, up to a limit. Unlike DeadLetters it reads nothing else.
-func (c *Core) CountDeadLetters(most int) (n int, err error) {
-	view := c.Storage.Snapshot()
-	defer c.giveBack(view)
+func (r *Replica) CountDeadLetters(most int) (n int, err error) {
+	view := r.Storage.Snapshot()
+	defer r.giveBack(view)
 	for shard := uint16(0); shard < entity.Shards && n < most && err == nil; shard++ {
 		err = entity.ReadParked(view, shard, func(entity.Parked) bool {
 			n++

@@ -7,6 +7,9 @@
 // a Core for production, which protoactor-go schedules; package sim schedules one with a
 // seed.
 //
+// A Core stands on a Replica, which only reads: queries, positions, the index. In a cluster every node has a Replica,
+// and the leader also has a Core, whose commits go through a SharedLog. A Reader is a Replica for production.
+//
 // The life of a command:
 //
 //	Submit ─▶ mailbox ─▶ turn (Step) ─▶ its shard's queue ─▶ Take ─▶ Sync ─▶ Release

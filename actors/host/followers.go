@@ -33,8 +33,7 @@ type followers struct {
 	all    []*following          // by name
 
 	journal entity.Journal // of the next commit; the committer's
-	written atomic.Uint64  // the last commit with a row in the journal
-	dropped uint64         // the journal has no rows up to this commit; tick's
+	dropped atomic.Uint64  // the journal has no rows up to this commit
 }
 
 // A following is one follower at work. The events of an entity wait in a line. If one of them fails
@@ -112,11 +111,10 @@ const (
 func (c *Core) follow(view entity.Reader, at entity.Moment) error {
 	fs := &c.followers
 	fs.core, fs.byName = c, map[string]*following{}
-	last, err := entity.LastJournal(view)
-	if err != nil {
-		return fmt.Errorf("read the journal: %w", err)
+	if c.indexing != nil && c.shared != nil {
+		kept, _ := c.keptAfter(at)
+		fs.dropped.Store(kept) // At most, as an earlier leader has stored.
 	}
-	fs.written.Store(last)
 	before, begins := at.Followers, false
 	for _, name := range slices.Sorted(maps.Keys(c.Followers)) {
 		declared := c.Registry.Follower(name)
@@ -139,7 +137,7 @@ func (c *Core) follow(view entity.Reader, at entity.Moment) error {
 		return nil
 	}
 	at.Followers = fs.progress() // The time stays: nothing says yet that it is right.
-	return c.Storage.Commit([]entity.Write{entity.StampRow(c.stamp, at)})
+	return c.commit([]entity.Write{entity.StampRow(c.stamp, at)})
 }
 
 // beginning returns a key before all logs for a follower that wants the past.
@@ -157,10 +155,26 @@ func (fs *followers) progress() (all []*entity.Progress) {
 		f.stored.Store(come)
 		all = append(all, f.withBegun(come))
 	}
-	if ix := fs.core.indexer; ix != nil {
-		all = append(all, &entity.Progress{Follower: ix.Name, Commit: ix.come.Load().Commit})
+	if commit, any := fs.indexed(); any {
+		all = append(all, &entity.Progress{Follower: fs.core.indexing.Name, Commit: max(commit, fs.dropped.Load())})
 	}
 	return all
+}
+
+// indexed returns the last commit that the indexes of all nodes have read, if there may be any.
+func (fs *followers) indexed() (commit uint64, any bool) {
+	c := fs.core
+	if commit, any = c.Indexed(); c.indexing == nil || c.OthersIndexed == nil {
+		return commit, any
+	}
+	others, some := c.OthersIndexed()
+	switch {
+	case !some:
+		return commit, any
+	case !any:
+		return min(others, c.journaled.Load()), true
+	}
+	return min(commit, others), true
 }
 
 // note adds an event to the journal if somebody wants it.
@@ -170,7 +184,7 @@ func (fs *followers) note(e *entity.Event) {
 			f.beginIn(e.Ref.Tenant)
 		}
 	}
-	if ix := fs.core.indexer; fs.core.tails.any.Load() || ix != nil && ix.Follows(e.Type.Number) {
+	if c := fs.core; c.tails.any.Load() || c.indexing != nil && (c.indexer != nil || c.shared != nil) && c.indexing.Follows(e.Type.Number) {
 		fs.journal.Add(e)
 		return
 	}
@@ -182,19 +196,9 @@ func (fs *followers) note(e *entity.Event) {
 	}
 }
 
-// write adds the row of a commit, if it has events that somebody wants.
-func (fs *followers) write(writes []entity.Write, stamp uint64) []entity.Write {
-	row, any := fs.journal.Row(stamp)
-	if !any {
-		return writes
-	}
-	fs.written.Store(stamp)
-	return append(writes, row)
-}
-
 // released wakes the followers after a commit.
 func (fs *followers) released(stamp uint64) {
-	if fs.written.Load() < stamp {
+	if fs.core.journaled.Load() < stamp {
 		return // It has no events for them.
 	}
 	for _, f := range fs.all {
@@ -207,19 +211,19 @@ func (fs *followers) released(stamp uint64) {
 // tick moves events that take too long to the outbox, and deletes the part of the journal that all
 // followers have handled. The same commit stores how far they have come.
 func (fs *followers) tick() {
-	done, changed := fs.written.Load(), false
+	done, changed := fs.core.journaled.Load(), false
 	for _, f := range fs.all {
 		f.moveLate()
 		f.wake()
 		come := f.come.Load()
 		done, changed = min(done, come.Commit), changed || come != f.stored.Load()
 	}
-	if ix := fs.core.indexer; ix != nil {
-		done = min(done, ix.come.Load().Commit)
+	if commit, any := fs.indexed(); any {
+		done = min(done, commit)
 	}
-	done = max(fs.core.tails.seen(fs.core.Clock.Elapsed(), done), fs.dropped)
-	if done > fs.dropped || changed {
-		fs.dropped = done
+	done = max(fs.core.tails.seen(fs.core.Clock.Elapsed(), done), fs.dropped.Load())
+	if done > fs.dropped.Load() || changed {
+		fs.dropped.Store(done)
 		fs.core.push(0, item{out: entity.Outcome{Writes: []entity.Write{entity.DropJournal(done)}}})
 	}
 }
@@ -275,7 +279,7 @@ func (f *following) endure(view entity.Reader, err error) {
 	case f.stuckAt == 0 || f.stuckAt > now:
 		f.stuckAt = now
 	case now-f.stuckAt >= maxStuck.Milliseconds():
-		from, last := f.commit, f.core.followers.written.Load()
+		from, last := f.commit, f.core.journaled.Load()
 		for step := uint64(1); err != nil && f.commit < last; step *= 2 {
 			f.commit = min(last, f.commit+step)
 			err = entity.ReadJournal(view, f.commit, func(uint64, []entity.Entry) bool { return false })
@@ -288,7 +292,7 @@ func (f *following) endure(view entity.Reader, err error) {
 
 // behind returns by how many commits the follower is behind the journal.
 func (f *following) behind() float64 {
-	return max(0, float64(f.core.followers.written.Load())-float64(f.come.Load().Commit))
+	return max(0, float64(f.core.journaled.Load())-float64(f.come.Load().Commit))
 }
 
 // wants reports whether the follower handles an event.
@@ -420,7 +424,9 @@ func (f *following) handle(e entity.Entry, done func(err error, panicked bool)) 
 			done(errPanicked, true)
 		}
 	}()
-	f.does.Handle(e, func(err error) { done(err, false) })
+	if !f.core.ended.Load() {
+		f.does.Handle(e, func(err error) { done(err, false) })
+	}
 }
 
 var errPanicked = errors.New("the follower has panicked at this event; the server's log has the details")

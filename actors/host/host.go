@@ -17,20 +17,29 @@ import (
 )
 
 // A Host is a Core in production: protoactor-go schedules the entities, one goroutine
-// commits, one releases, and a pool runs queries.
+// commits, and one releases.
 type Host struct {
 	*Core
+	reader *Reader
+	alone  bool        // it was started with its reader, and stops it
+	lost   func(error) // gets the error of a commit
 
-	system   *actor.ActorSystem
-	workers  *workers
-	wake     chan struct{}
-	durable  chan *Group
-	queries  chan func()
-	draining atomic.Bool
+	system    *actor.ActorSystem
+	workers   *workers
+	wake      chan struct{}
+	durable   chan *Group
+	releasing sync.WaitGroup          // the groups in durable, and the one that is being released
+	sharing   atomic.Pointer[sharing] // for the committer, by Share
+	draining  atomic.Bool
 
 	stop    context.CancelFunc
 	ticking sync.Mutex
 	running sync.WaitGroup
+}
+
+type sharing struct {
+	log   SharedLog
+	begun chan struct{}
 }
 
 const (
@@ -41,43 +50,54 @@ const (
 	turnsPerWorker = 64
 )
 
-// Start opens a node on a store and runs it until Stop. It sets cfg.Scheduler. Without
+// Start opens a single node on a store and runs it until Stop. It sets cfg.Scheduler. Without
 // cfg.Clock it uses that of the machine.
 func Start(cfg Config) (*Host, error) {
+	r, err := Open(cfg)
+	if err != nil {
+		return nil, err
+	}
+	h, err := r.Lead(nil, cfg.Fatal)
+	if err != nil {
+		r.Stop()
+		return nil, err
+	}
+	h.alone = true
+	return h, nil
+}
+
+// Lead runs the entities until Stop. log is nil on a single node. If a commit fails, the Host calls lost and commits no more.
+func (r *Reader) Lead(log SharedLog, lost func(error)) (*Host, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	h := &Host{
+		reader: r, lost: lost, stop: cancel,
 		system: actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
 			return slog.New(slog.DiscardHandler) // The core has metrics for what it would log.
 		})),
 		wake:    make(chan struct{}, 1),
-		durable: make(chan *Group, 1),            // One group is released while the next one syncs.
-		queries: make(chan func(), maxWaiting+1), // One more for timers.tick.
-		stop:    cancel,
+		durable: make(chan *Group, 1), // One group is released while the next one syncs.
 	}
 	h.workers = newWorkers(&h.running)
-	if cfg.Scheduler = (actors{h}); cfg.Clock == nil {
-		cfg.Clock = newMachine()
-	}
-	core, err := NewCore(cfg)
-	h.Core = core
-	if err != nil {
+	core, err := r.NewCore(actors{h}, log)
+	if h.Core = core; err != nil {
 		cancel()
 		h.system.Shutdown()
 		return nil, err
 	}
-	h.contains, h.lines.atOnce = true, runtime.GOMAXPROCS(0) // Half of the pool.
-	for range 2 * runtime.GOMAXPROCS(0) {
-		h.running.Go(func() { h.answer(ctx) })
-	}
 	h.running.Go(func() { h.commit(ctx) })
-	h.running.Go(func() { h.release(ctx) })
+	h.running.Go(h.release)
 	h.running.Go(func() { h.tick(ctx) })
-	if h.indexer != nil {
-		h.running.Go(func() { h.index(ctx) })
-	}
 	h.workers.start()
 	actors{h}.Wake()
 	return h, nil
+}
+
+// Share makes a single node commit through the log of a cluster. It returns when everything from before is published.
+func (h *Host) Share(log SharedLog) {
+	s := &sharing{log, make(chan struct{})}
+	h.sharing.Store(s)
+	actors{h}.Wake()
+	<-s.begun
 }
 
 // Submit is Core.Submit until the host stops.
@@ -85,16 +105,20 @@ func (h *Host) Submit(call *entity.Call, done func(entity.Result)) {
 	h.entered.Add(1) // Before draining is read, so that Stop waits for this call.
 	defer h.entered.Add(-1)
 	if h.draining.Load() {
-		h.refuse(done, "the server is going down; try again with the same request_id")
+		done(h.overloaded(goingDown))
 		return
 	}
 	h.Core.Submit(call, done)
 }
 
+const goingDown = "the server is going down; try again with the same request_id"
+
 // Stop refuses new calls and queries, waits until all accepted ones have been answered or
 // ctx ends, and stops.
 func (h *Host) Stop(ctx context.Context) error {
-	h.draining.Store(true)
+	if h.draining.Store(true); h.alone {
+		h.reader.Drain()
+	}
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
 	var err error
@@ -105,11 +129,20 @@ func (h *Host) Stop(ctx context.Context) error {
 			err = fmt.Errorf("calls were still on their way: %w", ctx.Err())
 		}
 	}
+	if h.Abandon(); h.alone {
+		h.reader.Stop()
+	}
+	return err
+}
+
+// Abandon stops at once, and answers no more calls.
+func (h *Host) Abandon() {
 	h.stop()
+	h.End()
 	h.workers.stop()
 	h.running.Wait()
+	h.End() // For the metrics, which the last turns have changed.
 	h.system.Shutdown()
-	return err
 }
 
 // commit makes outcomes durable, group by group.
@@ -121,31 +154,37 @@ func (h *Host) commit(ctx context.Context) {
 			return
 		case <-h.wake:
 		}
-		for g := h.Take(); g != nil; g = h.Take() {
+		for g := h.next(); g != nil; g = h.next() {
 			if err := h.Sync(g); err != nil {
-				h.Fatal(fmt.Errorf("commit: %w", err))
+				h.lost(fmt.Errorf("commit: %w", err))
 				return
 			}
+			if g.shared { // Little is left to do, and the next group has to know its tells.
+				h.Release(g)
+				continue
+			}
+			h.releasing.Add(1)
 			h.durable <- g
 		}
 	}
 }
 
-// release releases groups in the order of their commits.
-func (h *Host) release(context.Context) {
-	for g := range h.durable {
-		h.Release(g)
+// next returns the next group, after it has done what Share asks for.
+func (h *Host) next() *Group {
+	if h.sharing.Load() != nil {
+		s := h.sharing.Swap(nil)
+		h.releasing.Wait()
+		h.shared = s.log
+		close(s.begun)
 	}
+	return h.Take()
 }
 
-func (h *Host) answer(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case f := <-h.queries:
-			f()
-		}
+// release releases groups in the order of their commits.
+func (h *Host) release() {
+	for g := range h.durable {
+		h.Release(g)
+		h.releasing.Done()
 	}
 }
 
@@ -167,40 +206,6 @@ func (h *Host) tick(ctx context.Context) {
 			h.Tick()
 		}
 	}
-}
-
-// index keeps the index up to date. After each piece of work it rests, so that messages come first.
-func (h *Host) index(ctx context.Context) {
-	for rest := time.Duration(0); ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(rest):
-		case <-h.indexer.hurry:
-		}
-		began := time.Now()
-		more := (h.IndexHeld == nil || !h.IndexHeld()) && h.IndexSome()
-		if rest = indexRest * time.Since(began); !more {
-			rest = max(rest, indexEvery)
-		}
-	}
-}
-
-// CleanIndex returns when the index has no words that were deleted before the call. If that takes longer than patience, the
-// index loses the conversations that it is late with, until it has entered them again.
-func (h *Host) CleanIndex(ctx context.Context, patience time.Duration) error {
-	wanted := h.followers.written.Load()
-	for end := time.Now().Add(patience); !h.indexClean(wanted); {
-		if !time.Now().Before(end) && h.cleanIndex(wanted) {
-			break
-		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(indexEvery / 10):
-		}
-	}
-	return nil
 }
 
 // actors is the Scheduler of a Host.
@@ -229,17 +234,7 @@ func (a actors) Wake() {
 }
 
 // Query hands f to the pool.
-func (a actors) Query(f func()) bool {
-	if a.draining.Load() {
-		return false
-	}
-	select {
-	case a.queries <- f:
-		return true
-	default:
-		return false
-	}
-}
+func (a actors) Query(f func()) bool { return !a.draining.Load() && pool{r: a.reader}.Query(f) }
 
 // After runs f later, on a goroutine of its own.
 func (actors) After(d time.Duration, f func()) func() bool { return time.AfterFunc(d, f).Stop }
@@ -340,9 +335,12 @@ func (w *workers) Schedule(turn func()) {
 func (w *workers) Throughput() int { return turnsPerWorker }
 
 // Await submits a call, and waits for its reply.
-func (h *Host) Await(call *entity.Call) (proto.Message, error) {
+func (h *Host) Await(call *entity.Call) (proto.Message, error) { return Await(h.Submit, call) }
+
+// Await submits a call in some way, and waits for its reply.
+func Await(submit func(*entity.Call, func(entity.Result)), call *entity.Call) (proto.Message, error) {
 	answer := make(chan entity.Result, 1)
-	h.Submit(call, func(r entity.Result) { answer <- r })
+	submit(call, func(r entity.Result) { answer <- r })
 	r := <-answer
 	if r.Err != nil {
 		return nil, r.Err

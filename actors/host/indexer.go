@@ -29,7 +29,7 @@ type IndexStore interface {
 // how far they have come. This one reads the journal in pages, and stores its place in the same write as its rows and chores: so
 // whatever is left of an index after a crash fits its place, and each node of a cluster can have an index of its own.
 type indexer struct {
-	core *Core
+	of *Replica
 	*entity.Follower
 
 	come    atomic.Pointer[entity.Progress] // as it is stored in the index; Read is set while the index is being built
@@ -65,50 +65,65 @@ const (
 )
 
 // openIndex continues the index where it was, or begins a new one. last is the moment of the store's last commit.
-func (c *Core) openIndex(last entity.Moment) error {
-	follower := c.Registry.Indexer()
-	if c.Index == nil || follower == nil {
+func (r *Replica) openIndex(stamp uint64, last entity.Moment) error {
+	if r.Index == nil || r.indexing == nil {
 		return nil
 	}
-	ix := &indexer{core: c, Follower: follower, hurry: make(chan struct{}, 1)}
+	ix := &indexer{of: r, Follower: r.indexing, hurry: make(chan struct{}, 1)}
 	ix.spent = prometheus.NewCounter(prometheus.CounterOpts{Name: "kith_index_work_seconds_total", Help: "Time in which the search index was being written."})
 	ix.begun = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "kith_index_builds_total", Help: "How often the search index was begun anew."}, []string{"because"})
-	ix.current.Store(int64(c.Clock.Elapsed()))
-	c.indexer = ix
-	view := c.Index.Snapshot()
+	ix.current.Store(int64(r.Clock.Elapsed()))
+	r.indexer = ix
+	view := r.Index.Snapshot()
 	val, found, err := view.Get(ix.progressKey())
 	err = errors.Join(err, entity.ReadNews(view, func(ref entity.Ref, news entity.News) {
-		ch := ix.chores.of(ref, c.Clock.Elapsed())
+		ch := ix.chores.of(ref, r.Clock.Elapsed())
 		ch.news, ch.stored = news, true
 	}))
-	c.giveBack(view)
+	r.giveBack(view)
 	come := &entity.Progress{}
-	// The journal has everything after the commit that the store knows of, if it knows the follower.
-	known := slices.IndexFunc(last.Followers, func(p *entity.Progress) bool { return p.Follower == ix.Name })
+	kept, known := r.keptAfter(last)
 	switch {
 	case err != nil || come.UnmarshalVT(val) != nil:
-		return ix.restart(indexDamaged, c.stamp)
+		return ix.restart(indexDamaged, stamp)
 	case !found:
-		return ix.restart(indexMissing, c.stamp)
-	case known < 0 || come.Commit < last.Followers[known].Commit || come.Commit > c.stamp:
-		return ix.restart(indexStale, c.stamp)
+		return ix.restart(indexMissing, stamp)
+	case !known || come.Commit < kept || come.Commit > stamp:
+		return ix.restart(indexStale, stamp)
 	}
 	ix.come.Store(come)
 	ix.owes.Store(len(ix.chores.all) > 0)
 	return nil
 }
 
-func (ix *indexer) progressKey() []byte { return ix.Index.ProgressKey(ix.core.Storage.Incarnation()) }
+// keptAfter returns the commit after which the journal has everything, if the store knows the follower.
+func (r *Replica) keptAfter(last entity.Moment) (commit uint64, known bool) {
+	i := slices.IndexFunc(last.Followers, func(p *entity.Progress) bool { return p.Follower == r.indexing.Name })
+	if i < 0 {
+		return 0, false
+	}
+	return last.Followers[i].Commit, true
+}
+
+// Indexed returns the last commit that the index has read, and false if the node has none.
+func (r *Replica) Indexed() (commit uint64, has bool) {
+	if r.indexer == nil {
+		return 0, false
+	}
+	return r.indexer.come.Load().Commit, true
+}
+
+func (ix *indexer) progressKey() []byte { return ix.Index.ProgressKey(ix.of.Storage.Incarnation()) }
 
 // restart throws the index away. The new one has what the logs have, and follows the journal after a durable commit.
 func (ix *indexer) restart(because string, commit uint64) error {
 	ix.begun.WithLabelValues(because).Inc()
 	if commit > 0 {
-		ix.core.Log.Info("the search index is being built; until then searches find only the latest messages", "because", because)
+		ix.of.Log.Info("the search index is being built; until then searches find only the latest messages", "because", because)
 	}
 	ix.chores = chores{}
 	ix.come.Store(&entity.Progress{Commit: commit, Read: []byte{0}})
-	if err := ix.core.Index.Discard(); err != nil {
+	if err := ix.of.Index.Discard(); err != nil {
 		return fmt.Errorf("throw the search index away: %w", err)
 	}
 	return nil
@@ -121,51 +136,51 @@ type IndexStatus struct {
 }
 
 // IndexStatus returns how far the index has come, and false if the node has none.
-func (c *Core) IndexStatus() (s IndexStatus, ok bool) {
-	if c.indexer == nil {
+func (r *Replica) IndexStatus() (s IndexStatus, ok bool) {
+	if r.indexer == nil {
 		return s, false
 	}
-	come := c.indexer.come.Load()
+	come := r.indexer.come.Load()
 	if s.Built = 1; come.Read != nil {
 		s.Built = min(entity.ShareBefore(come.Read), 0.99)
-	} else if c.indexer.builds.Load() {
+	} else if r.indexer.builds.Load() {
 		s.Built = 0.99
 	}
-	if c.indexer.owes.Load() || come.Commit < c.followers.written.Load() {
-		s.Behind = max(1, c.Clock.Elapsed()-time.Duration(c.indexer.current.Load()))
+	if r.indexer.owes.Load() || come.Commit < r.journaled.Load() {
+		s.Behind = max(1, r.Clock.Elapsed()-time.Duration(r.indexer.current.Load()))
 	}
 	return s, true
 }
 
 // RebuildIndex throws the index away, and begins to build it anew. The node must have one.
-func (c *Core) RebuildIndex() error {
-	ix := c.indexer
+func (r *Replica) RebuildIndex() error {
+	ix := r.indexer
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
-	if c.Storage.Low() {
+	if r.Storage.Low() {
 		return entity.Errorf(entity.Overloaded, "the disk is nearly full, so no new index could be written; make room first")
 	}
 	select {
 	case ix.hurry <- struct{}{}:
 	default: // It has been told.
 	}
-	return ix.restart(indexAsked, c.published.Load())
+	return ix.restart(indexAsked, r.published.Load())
 }
 
 // IndexSome does the next piece of work for the index, and reports whether more is waiting.
-func (c *Core) IndexSome() (more bool) { return c.indexer.commit(c.indexer.doChores) }
+func (r *Replica) IndexSome() (more bool) { return r.indexer.commit(r.indexer.doChores) }
 
 // cleanIndex makes sure that the index has no words that were deleted up to a commit, however far it is behind: it drops
 // the rows of the logs whose changes are still waiting, and enters those logs again later. It reports whether it has read
 // the journal up to the commit. If not, it must be called again.
-func (c *Core) cleanIndex(commit uint64) bool {
-	c.indexer.commit(func() []entity.Write { return c.indexer.chores.dropChanged(commit) })
-	return c.indexClean(commit)
+func (r *Replica) cleanIndex(commit uint64) bool {
+	r.indexer.commit(func() []entity.Write { return r.indexer.chores.dropChanged(commit) })
+	return r.indexClean(commit)
 }
 
 // indexClean reports whether the index has taken in all changes up to a commit.
-func (c *Core) indexClean(commit uint64) bool {
-	ix := c.indexer
+func (r *Replica) indexClean(commit uint64) bool {
+	ix := r.indexer
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
 	return ix.come.Load().Commit >= commit && !ix.chores.changed(commit)
@@ -173,7 +188,7 @@ func (c *Core) indexClean(commit uint64) bool {
 
 // commit reads what is new, and stores it with the writes of some work. It reports whether more is waiting.
 func (ix *indexer) commit(work func() []entity.Write) (more bool) {
-	c := ix.core
+	c := ix.of
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
 	if c.Storage.Low() {
@@ -197,14 +212,16 @@ func (ix *indexer) commit(work func() []entity.Write) (more bool) {
 
 // advance is commit without the figures. whole means that it has read the journal to its end.
 func (ix *indexer) advance(work func() []entity.Write) (whole bool, err error) {
-	c := ix.core
+	c := ix.of
 	if c.Index.Damaged() {
 		return false, ix.restart(indexDamaged, c.published.Load())
 	}
 	come := ix.come.Load()
 	until := come.CloneVT()
 	if whole, err = ix.readPage(until); err != nil { // The logs have all that the journal has lost.
-		c.noteRead(entity.Ref{}, err)
+		if err != errJournalDropped {
+			c.noteRead(entity.Ref{}, err)
+		}
 		return false, ix.restart(indexStale, c.published.Load())
 	}
 	writes := ix.chores.rows(work())
@@ -224,14 +241,21 @@ func (ix *indexer) advance(work func() []entity.Write) (whole bool, err error) {
 	return whole, nil
 }
 
+// errJournalDropped is for a node that was away from its cluster for so long that the journal was not kept for it.
+var errJournalDropped = errors.New("the journal begins after the place of the index")
+
 // readPage finds the next chores, and moves until past them. That is quick, so it does not wait for those that it has.
 func (ix *indexer) readPage(until *entity.Progress) (whole bool, err error) {
-	c := ix.core
+	c := ix.of
 	if len(ix.chores.all) >= maxChores {
 		return false, nil
 	}
 	view, now, events := c.Storage.Snapshot(), c.Clock.Elapsed(), 0
 	defer c.giveBack(view)
+	_, last, _ := entity.ReadStamp(view) // Whoever needs that row reports its damage.
+	if kept, _ := c.keptAfter(last); kept > until.Commit {
+		return false, errJournalDropped
+	}
 	err = entity.ReadJournal(view, until.Commit, func(commit uint64, all []entity.Entry) bool {
 		for _, e := range all {
 			if ix.Follows(e.Type) && e.Ref.Kind == ix.Index.On {
@@ -255,7 +279,7 @@ func (ix *indexer) readPage(until *entity.Progress) (whole bool, err error) {
 func (ix *indexer) readLogs(view entity.Reader, until *entity.Progress, now time.Duration) {
 	for logs := 0; until.Read != nil && logs < maxIndexedLogs; logs++ {
 		ref, next, err := entity.NextLog(view, until.Read)
-		if ix.core.noteRead(ref, err); err != nil { // `kith verify` says what is lost.
+		if ix.of.noteRead(ref, err); err != nil { // `kith verify` says what is lost.
 			next = entity.PastShard(until.Read)
 		} else if next != nil && ref.Kind == ix.Index.On {
 			ch := ix.chores.of(ref, now)
@@ -267,7 +291,7 @@ func (ix *indexer) readLogs(view entity.Reader, until *entity.Progress, now time
 
 // doChores returns the writes of the chores whose turn it is.
 func (ix *indexer) doChores() (all []entity.Write) {
-	c := ix.core
+	c := ix.of
 	view, index := c.Storage.Snapshot(), c.Index.Snapshot()
 	defer c.giveBack(view)
 	defer c.giveBack(index)
@@ -300,7 +324,7 @@ func (ix *indexer) doChores() (all []entity.Write) {
 func (ix *indexer) register(r prometheus.Registerer) {
 	gauge := func(name, help string, of func(IndexStatus) float64) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 {
-			s, _ := ix.core.IndexStatus()
+			s, _ := ix.of.IndexStatus()
 			return of(s)
 		})
 	}

@@ -35,9 +35,9 @@ func (c *Core) Inspect(i entity.Inspection) error {
 }
 
 // Inspections returns the latest inspections, the last one first.
-func (c *Core) Inspections(limit int) (latest []entity.Inspection, err error) {
-	view := c.Storage.Snapshot()
-	defer c.giveBack(view)
+func (r *Replica) Inspections(limit int) (latest []entity.Inspection, err error) {
+	view := r.Storage.Snapshot()
+	defer r.giveBack(view)
 	err = entity.ReadInspections(view, func(_ uint64, i entity.Inspection) bool {
 		latest = append(latest, i)
 		return len(latest) < limit

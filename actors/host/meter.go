@@ -37,7 +37,7 @@ type reading struct {
 
 // withIndex returns the index for the query, or nil if the node has none.
 func (r *reading) withIndex() entity.Reader {
-	if r.lazy.core.indexer == nil {
+	if r.lazy.of.indexer == nil {
 		return nil
 	}
 	r.index.Reader = &r.lazy
@@ -46,20 +46,20 @@ func (r *reading) withIndex() entity.Reader {
 
 // A lazyIndex opens a view of the index when it is first read, because most queries never do.
 type lazyIndex struct {
-	core *Core
+	of   *Replica
 	view entity.Snapshot
 }
 
 func (l *lazyIndex) open() entity.Reader {
 	if l.view == nil {
-		l.view = l.core.Index.Snapshot()
+		l.view = l.of.Index.Snapshot()
 	}
 	return l.view
 }
 
 func (l *lazyIndex) close() {
 	if l.view != nil {
-		l.core.giveBack(l.view)
+		l.of.giveBack(l.view)
 	}
 }
 

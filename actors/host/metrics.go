@@ -44,31 +44,36 @@ func newMetrics() *metrics {
 	}
 }
 
-// Register makes the core's metrics part of r.
-func (c *Core) Register(r prometheus.Registerer) {
-	m := c.metrics
-	for _, f := range c.followers.all {
-		r.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "kith_host_follower_behind", Help: "Commits by which a follower is behind the journal.", ConstLabels: prometheus.Labels{"follower": f.Name},
-		}, f.behind))
+// Register makes the metrics part of to. Those of the Core are 0 while the node has none.
+func (r *Replica) Register(to prometheus.Registerer) {
+	m := r.metrics
+	gauge := func(name, help string, labels prometheus.Labels, of func(*Core) float64) {
+		to.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help, ConstLabels: labels}, func() float64 {
+			if c := r.core.Load(); c != nil {
+				return of(c)
+			}
+			return 0
+		}))
 	}
-	if c.indexer != nil {
-		c.indexer.register(r)
+	for name := range r.Followers {
+		gauge("kith_host_follower_behind", "Commits by which a follower is behind the journal.", prometheus.Labels{"follower": name},
+			func(c *Core) float64 { return c.followers.byName[name].behind() })
 	}
-	for _, class := range append(c.Registry.SweptClasses(), sweptLetters) {
+	if r.indexer != nil {
+		r.indexer.register(to)
+	}
+	for _, class := range append(r.Registry.SweptClasses(), sweptLetters) {
 		m.swept.WithLabelValues(class) // So that the first deletion is an increase.
 	}
-	r.MustRegister(m.swept, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "kith_retention_late_seconds", Help: "For how long the oldest timer has been due, or a new policy has not been applied to all old data.",
-	}, func() float64 { return c.lateness().Seconds() }))
-	r.MustRegister(m.entities, m.tells, m.groups, m.overloaded, m.dropped, m.panics, m.bounds, m.parked, m.unreadable, m.skipped,
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "kith_host_unreleased", Help: "Calls accepted and not yet released."},
-			func() float64 { return float64(c.unreleased.Load()) }),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "kith_host_unknown_methods", Help: "Tells and timers whose method this server does not know. They stay until one does."},
-			func() float64 { return float64(c.waiting()) }),
+	gauge("kith_retention_late_seconds", "For how long the oldest timer has been due, or a new policy has not been applied to all old data.", nil,
+		func(c *Core) float64 { return c.lateness().Seconds() })
+	gauge("kith_host_unreleased", "Calls accepted and not yet released.", nil, func(c *Core) float64 { return float64(c.unreleased.Load()) })
+	gauge("kith_host_unknown_methods", "Tells and timers whose method this server does not know. They stay until one does.", nil,
+		func(c *Core) float64 { return float64(c.waiting()) })
+	to.MustRegister(m.swept, m.entities, m.tells, m.groups, m.overloaded, m.dropped, m.panics, m.bounds, m.parked, m.unreadable, m.skipped,
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "kith_host_clock_held", Help: "1 while the server does not use the machine's clock, but counts the time itself."},
 			func() float64 {
-				if c.ClockOff() != 0 {
+				if r.ClockOff() != 0 {
 					return 1
 				}
 				return 0

@@ -67,19 +67,15 @@ func (p *paces) take(c *entity.Call, now time.Duration) bool {
 	return true
 }
 
-// unlessRefused returns a done that gives the pace back if the call is refused. Otherwise the corrected call would be
-// answered and dropped.
-func (p *paces) unlessRefused(c *entity.Call, done func(entity.Result)) func(entity.Result) {
-	k := paceOf(c)
-	return func(r entity.Result) {
-		if r.Err != nil {
-			p.mu.Lock()
-			delete(p.heard, k)
-			delete(p.older, k)
-			p.mu.Unlock()
-		}
-		done(r)
+// giveBack forgets a call that was refused. Otherwise the corrected call would be answered and dropped.
+func (p *paces) giveBack(c *entity.Call) {
+	if c.Method.Pace == 0 {
+		return
 	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	delete(p.heard, paceOf(c))
+	delete(p.older, paceOf(c))
 }
 
 func paceOf(c *entity.Call) pace { return pace{c.Method, c.To, c.Caller.Number, c.Method.Ends(c.Req)} }

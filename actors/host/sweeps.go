@@ -62,7 +62,7 @@ func (s *sweeps) start(view entity.Reader) error {
 	}
 	now := c.Clock.Elapsed()
 	s.since.Store(&now)
-	return c.Storage.Commit(writes)
+	return c.commit(writes)
 }
 
 // lateness returns for how long data may have outlived its time because the server is behind. All

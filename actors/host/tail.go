@@ -68,7 +68,7 @@ func (c *Core) Tail(q TailQuestion) (t Tail, err error) {
 	t.Missed = q.After < dropped
 	err = entity.ReadJournal(view, q.After, func(_ uint64, events []entity.Entry) bool {
 		for _, e := range events {
-			if !q.Wants(e.Ref.Tenant) || !c.shared(e.Ref) {
+			if !q.Wants(e.Ref.Tenant) || !c.watchable(e.Ref) {
 				continue
 			}
 			if len(t.Events) == maxTail {
@@ -88,9 +88,9 @@ func (c *Core) Tail(q TailQuestion) (t Tail, err error) {
 	return t, nil
 }
 
-// shared reports whether an entity is a conversation. The logs of people are their own: they say,
+// watchable reports whether an entity is a conversation. The logs of people are their own: they say,
 // for example, whom somebody has blocked.
-func (c *Core) shared(ref entity.Ref) bool {
+func (c *Core) watchable(ref entity.Ref) bool {
 	channel := c.Registry.Channel(ref, "")
 	return channel != "" && !strings.HasSuffix(channel, ":")
 }

@@ -226,6 +226,13 @@ func (o *outbox) newest(of pair) (number uint64, any bool) {
 	return q.last.Number, true
 }
 
+// awaits reports whether tells are on their way to an entity, and whether one of them waits for another version.
+func (o *outbox) awaits(to entity.Ref) (some, stuck bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.to[to] > 0, o.deaf[to] > 0
+}
+
 // holds reports whether a tell that was received may be delivered again. Such a tell is in memory, for it is the first of
 // its pair or a replayed one.
 func (o *outbox) holds(t *entity.Tell) bool {

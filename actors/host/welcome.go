@@ -18,53 +18,56 @@ const (
 
 // Published returns the stamp of the last commit whose events have all been published. A
 // view may show later ones already.
-func (c *Core) Published() uint64 { return c.published.Load() }
+func (r *Replica) Published() uint64 { return r.published.Load() }
 
 // Welcome reads the positions that a connecting device needs: of its user's own log, of
 // the user's latest conversations, as many as a device may have channels, and of the logs
 // in heard, which the device has received up to a seq. It calls done from another
 // goroutine. For gone, see Positions.
-func (c *Core) Welcome(viewer entity.Caller, gone func() bool, heard map[entity.Ref]uint64, done func(entity.Welcome)) {
+func (r *Replica) Welcome(viewer entity.Caller, gone func() bool, heard map[entity.Ref]uint64, done func(entity.Welcome)) {
 	fail := func(err *entity.Error) {
 		done(entity.Welcome{Positions: []entity.Position{{Ref: viewer.Ref(), Err: err}}})
 	}
-	policy := c.policies[viewer.Tenant]
+	policy := r.policies[viewer.Tenant]
 	if policy == nil {
-		fail(entity.Errorf(entity.NotFound, "there is no such tenant"))
+		fail(errNoTenant)
 		return
 	}
-	c.afterTells(viewer.Ref(), maxTellWaits, func(all bool) {
-		c.ask(viewer, true, gone, func(refusal *entity.Error) {
+	r.afterTells(viewer.Ref(), maxTellWaits, func(all bool) {
+		r.ask(viewer, true, gone, func(refusal *entity.Error) {
 			if refusal != nil {
 				fail(refusal)
 				return
 			}
-			done(c.welcome(viewer, heard, policy, all))
+			done(r.welcome(viewer, heard, policy, all))
 		})
 	})
 }
 
 // afterTells calls then when all tells for an entity have been delivered. If that takes
 // too long, or one has an unknown method, it calls then with false.
-func (c *Core) afterTells(ref entity.Ref, waits int, then func(all bool)) {
-	c.outbox.mu.Lock()
-	expected, never := c.outbox.to[ref] > 0, c.outbox.deaf[ref] > 0
-	c.outbox.mu.Unlock()
+func (r *Replica) afterTells(ref entity.Ref, waits int, then func(all bool)) {
+	leading, awaited := r.core.Load(), r.awaited.has(ref)
+	if leading == nil || awaited {
+		then(!awaited)
+		return
+	}
+	expected, never := leading.outbox.awaits(ref)
 	if !expected || never || waits == 0 {
 		then(!expected)
 		return
 	}
-	c.Scheduler.After(waitForTells, func() { c.afterTells(ref, waits-1, then) })
+	r.Scheduler.After(waitForTells, func() { r.afterTells(ref, waits-1, then) })
 }
 
 // welcome uses the list in the user's rows if sure, which means that it is up to date. If
 // not, it asks each conversation whether the user is a member.
-func (c *Core) welcome(viewer entity.Caller, heard map[entity.Ref]uint64, policy *entity.Policy, sure bool) (w entity.Welcome) {
-	view := c.positionReader(viewer.Ref())
-	defer c.giveBack(view)
+func (r *Replica) welcome(viewer entity.Caller, heard map[entity.Ref]uint64, policy *entity.Policy, sure bool) (w entity.Welcome) {
+	view := r.positionReader(viewer.Ref())
+	defer r.giveBack(view)
 	position := func(f entity.Follow) entity.Position {
-		p := c.Registry.Position(view, f.Ref, viewer, policy, c.Storage.Incarnation())
-		c.noteRead(f.Ref, p.Fault)
+		p := r.Registry.Position(view, f.Ref, viewer, policy, r.Storage.Incarnation())
+		r.noteRead(f.Ref, p.Fault)
 		p.Came = f.Came
 		return p
 	}
@@ -72,9 +75,9 @@ func (c *Core) welcome(viewer entity.Caller, heard map[entity.Ref]uint64, policy
 	if w.Positions[0].Err != nil {
 		return w
 	}
-	all, more, fault := c.Registry.Follows(view, viewer, policy)
-	c.noteRead(viewer.Ref(), fault)
-	latest := c.latest(all, heard, policy)
+	all, more, fault := r.Registry.Follows(view, viewer, policy)
+	r.noteRead(viewer.Ref(), fault)
+	latest := r.latest(all, heard, policy)
 	w.More = more || !sure || len(latest) > entity.MaxChannels.Of(policy)
 	w.Positions = slices.Grow(w.Positions, min(len(latest), entity.MaxChannels.Of(policy)))
 	own, returns := heard[viewer.Ref()]
@@ -105,27 +108,27 @@ type standing struct {
 
 // latest returns the logs whose events are sent to all members, and those in heard. The
 // log with the latest event comes first.
-func (c *Core) latest(all []entity.Follow, heard map[entity.Ref]uint64, policy *entity.Policy) []standing {
+func (r *Replica) latest(all []entity.Follow, heard map[entity.Ref]uint64, policy *entity.Policy) []standing {
 	found := make([]standing, 0, len(all))
 	var unknown []int // in found
 	var rooms []*head // for each of these
 	for _, f := range all {
-		at, room := c.heads.get(f.Ref)
+		at, room := r.heads.get(f.Ref)
 		if room != nil {
 			unknown, rooms = append(unknown, len(found)), append(rooms, room)
 		}
 		found = append(found, standing{f, at})
 	}
 	if len(unknown) > 0 {
-		view := c.Storage.Snapshot() // Opened after get: heads.put adds what is published since then.
+		view := r.Storage.Snapshot() // Opened after get: heads.put adds what is published since then.
 		for n, i := range unknown {
-			read, fault := c.Registry.Standing(view, found[i].Ref, policy, c.Storage.Incarnation())
-			c.noteRead(found[i].Ref, fault)
+			read, fault := r.Registry.Standing(view, found[i].Ref, policy, r.Storage.Incarnation())
+			r.noteRead(found[i].Ref, fault)
 			if fault == nil {
-				found[i].Standing = c.heads.put(found[i].Ref, rooms[n], read)
+				found[i].Standing = r.heads.put(found[i].Ref, rooms[n], read)
 			}
 		}
-		c.giveBack(view)
+		r.giveBack(view)
 	}
 	found = slices.DeleteFunc(found, func(s standing) bool {
 		_, asked := heard[s.Ref]

@@ -15,7 +15,7 @@ type written struct {
 }
 
 // note is called before the commit is visible to anybody.
-func (w *written) note(ref entity.Ref, stamp uint64) { w.at[ref.ID%uint64(len(w.at))].Store(stamp) }
+func (w *written) note(entityID, stamp uint64) { w.at[entityID%uint64(len(w.at))].Store(stamp) }
 
 func (w *written) last(ref entity.Ref) uint64 {
 	return max(w.before, w.at[ref.ID%uint64(len(w.at))].Load())

@@ -193,6 +193,7 @@ type CarriedEvent struct {
 	Users         []uint64 `protobuf:"fixed64,15,rep,packed,name=users,proto3" json:"users,omitempty"`
 	Watchers      bool     `protobuf:"varint,16,opt,name=watchers,proto3" json:"watchers,omitempty"`
 	Leaving       uint64   `protobuf:"varint,17,opt,name=leaving,proto3" json:"leaving,omitempty"`
+	Veiled        bool     `protobuf:"varint,18,opt,name=veiled,proto3" json:"veiled,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -346,6 +347,370 @@ func (x *CarriedEvent) GetLeaving() uint64 {
 	return 0
 }
 
+func (x *CarriedEvent) GetVeiled() bool {
+	if x != nil {
+		return x.Veiled
+	}
+	return false
+}
+
+// A CarriedEntry is an entry of a cluster's log: what one commit has written, and what clients hear of it.
+type CarriedEntry struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Writes        []byte                 `protobuf:"bytes,1,opt,name=writes,proto3" json:"writes,omitempty"`            // See cluster/entry.go.
+	Stamp         uint64                 `protobuf:"varint,2,opt,name=stamp,proto3" json:"stamp,omitempty"`             // 0: no Step has written anything.
+	Written       []uint64               `protobuf:"fixed64,3,rep,packed,name=written,proto3" json:"written,omitempty"` // The numbers of the entities whose rows have changed.
+	Journaled     bool                   `protobuf:"varint,4,opt,name=journaled,proto3" json:"journaled,omitempty"`
+	Outcomes      []*CarriedOutcome      `protobuf:"bytes,5,rep,name=outcomes,proto3" json:"outcomes,omitempty"`
+	Roster        []byte                 `protobuf:"bytes,6,opt,name=roster,proto3" json:"roster,omitempty"`           // The members from now on, as JSON; empty: as before.
+	Compare       []uint32               `protobuf:"varint,7,rep,packed,name=compare,proto3" json:"compare,omitempty"` // Each node adds up the rows of these shards.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CarriedEntry) Reset() {
+	*x = CarriedEntry{}
+	mi := &file_actors_pb_carried_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CarriedEntry) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CarriedEntry) ProtoMessage() {}
+
+func (x *CarriedEntry) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_pb_carried_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CarriedEntry.ProtoReflect.Descriptor instead.
+func (*CarriedEntry) Descriptor() ([]byte, []int) {
+	return file_actors_pb_carried_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *CarriedEntry) GetWrites() []byte {
+	if x != nil {
+		return x.Writes
+	}
+	return nil
+}
+
+func (x *CarriedEntry) GetStamp() uint64 {
+	if x != nil {
+		return x.Stamp
+	}
+	return 0
+}
+
+func (x *CarriedEntry) GetWritten() []uint64 {
+	if x != nil {
+		return x.Written
+	}
+	return nil
+}
+
+func (x *CarriedEntry) GetJournaled() bool {
+	if x != nil {
+		return x.Journaled
+	}
+	return false
+}
+
+func (x *CarriedEntry) GetOutcomes() []*CarriedOutcome {
+	if x != nil {
+		return x.Outcomes
+	}
+	return nil
+}
+
+func (x *CarriedEntry) GetRoster() []byte {
+	if x != nil {
+		return x.Roster
+	}
+	return nil
+}
+
+func (x *CarriedEntry) GetCompare() []uint32 {
+	if x != nil {
+		return x.Compare
+	}
+	return nil
+}
+
+type CarriedOutcome struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The ticket of the call; 0: no node waits for an answer.
+	Router  uint64   `protobuf:"fixed64,1,opt,name=router,proto3" json:"router,omitempty"`
+	Number  uint64   `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	Reply   []byte   `protobuf:"bytes,3,opt,name=reply,proto3" json:"reply,omitempty"`
+	Refused bool     `protobuf:"varint,4,opt,name=refused,proto3" json:"refused,omitempty"`
+	Code    uint32   `protobuf:"varint,5,opt,name=code,proto3" json:"code,omitempty"`
+	Message string   `protobuf:"bytes,6,opt,name=message,proto3" json:"message,omitempty"`
+	Cost    []uint64 `protobuf:"varint,7,rep,packed,name=cost,proto3" json:"cost,omitempty"` // Rows, bytes, written bytes, effects and nanoseconds.
+	Awaited bool     `protobuf:"varint,8,opt,name=awaited,proto3" json:"awaited,omitempty"`  // Tells are on their way to the entity.
+	Events  [][]byte `protobuf:"bytes,9,rep,name=events,proto3" json:"events,omitempty"`     // Each is a CarriedEvent.
+	// For each event, 0, or which event of the entry has its audience, from 1.
+	Audiences     []uint32 `protobuf:"varint,10,rep,packed,name=audiences,proto3" json:"audiences,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CarriedOutcome) Reset() {
+	*x = CarriedOutcome{}
+	mi := &file_actors_pb_carried_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CarriedOutcome) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CarriedOutcome) ProtoMessage() {}
+
+func (x *CarriedOutcome) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_pb_carried_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CarriedOutcome.ProtoReflect.Descriptor instead.
+func (*CarriedOutcome) Descriptor() ([]byte, []int) {
+	return file_actors_pb_carried_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *CarriedOutcome) GetRouter() uint64 {
+	if x != nil {
+		return x.Router
+	}
+	return 0
+}
+
+func (x *CarriedOutcome) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *CarriedOutcome) GetReply() []byte {
+	if x != nil {
+		return x.Reply
+	}
+	return nil
+}
+
+func (x *CarriedOutcome) GetRefused() bool {
+	if x != nil {
+		return x.Refused
+	}
+	return false
+}
+
+func (x *CarriedOutcome) GetCode() uint32 {
+	if x != nil {
+		return x.Code
+	}
+	return 0
+}
+
+func (x *CarriedOutcome) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *CarriedOutcome) GetCost() []uint64 {
+	if x != nil {
+		return x.Cost
+	}
+	return nil
+}
+
+func (x *CarriedOutcome) GetAwaited() bool {
+	if x != nil {
+		return x.Awaited
+	}
+	return false
+}
+
+func (x *CarriedOutcome) GetEvents() [][]byte {
+	if x != nil {
+		return x.Events
+	}
+	return nil
+}
+
+func (x *CarriedOutcome) GetAudiences() []uint32 {
+	if x != nil {
+		return x.Audiences
+	}
+	return nil
+}
+
+// A CarriedNote is what one node tells another outside of the log.
+type CarriedNote struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Pulse         []byte                 `protobuf:"bytes,1,opt,name=pulse,proto3" json:"pulse,omitempty"` // As JSON.
+	Moves         []*CarriedMove         `protobuf:"bytes,2,rep,name=moves,proto3" json:"moves,omitempty"`
+	Signals       [][]byte               `protobuf:"bytes,3,rep,name=signals,proto3" json:"signals,omitempty"`    // Each is a CarriedEvent.
+	After         uint64                 `protobuf:"varint,4,opt,name=after,proto3" json:"after,omitempty"`       // The entry of the log that comes before the signals.
+	Complete      bool                   `protobuf:"varint,5,opt,name=complete,proto3" json:"complete,omitempty"` // All who were connected when this stream began have been named.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CarriedNote) Reset() {
+	*x = CarriedNote{}
+	mi := &file_actors_pb_carried_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CarriedNote) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CarriedNote) ProtoMessage() {}
+
+func (x *CarriedNote) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_pb_carried_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CarriedNote.ProtoReflect.Descriptor instead.
+func (*CarriedNote) Descriptor() ([]byte, []int) {
+	return file_actors_pb_carried_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *CarriedNote) GetPulse() []byte {
+	if x != nil {
+		return x.Pulse
+	}
+	return nil
+}
+
+func (x *CarriedNote) GetMoves() []*CarriedMove {
+	if x != nil {
+		return x.Moves
+	}
+	return nil
+}
+
+func (x *CarriedNote) GetSignals() [][]byte {
+	if x != nil {
+		return x.Signals
+	}
+	return nil
+}
+
+func (x *CarriedNote) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+func (x *CarriedNote) GetComplete() bool {
+	if x != nil {
+		return x.Complete
+	}
+	return false
+}
+
+// A CarriedMove says that somebody has come to a node or to a room there, or has left.
+type CarriedMove struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tenant        uint32                 `protobuf:"varint,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	User          string                 `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
+	Room          uint64                 `protobuf:"fixed64,3,opt,name=room,proto3" json:"room,omitempty"`
+	Left          bool                   `protobuf:"varint,4,opt,name=left,proto3" json:"left,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CarriedMove) Reset() {
+	*x = CarriedMove{}
+	mi := &file_actors_pb_carried_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CarriedMove) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CarriedMove) ProtoMessage() {}
+
+func (x *CarriedMove) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_pb_carried_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CarriedMove.ProtoReflect.Descriptor instead.
+func (*CarriedMove) Descriptor() ([]byte, []int) {
+	return file_actors_pb_carried_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *CarriedMove) GetTenant() uint32 {
+	if x != nil {
+		return x.Tenant
+	}
+	return 0
+}
+
+func (x *CarriedMove) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *CarriedMove) GetRoom() uint64 {
+	if x != nil {
+		return x.Room
+	}
+	return 0
+}
+
+func (x *CarriedMove) GetLeft() bool {
+	if x != nil {
+		return x.Left
+	}
+	return false
+}
+
 var File_actors_pb_carried_proto protoreflect.FileDescriptor
 
 const file_actors_pb_carried_proto_rawDesc = "" +
@@ -365,7 +730,7 @@ const file_actors_pb_carried_proto_rawDesc = "" +
 	"\x06device\x18\x05 \x01(\tR\x06device\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x06 \x01(\tR\trequestId\x12\x18\n" +
-	"\arequest\x18\a \x01(\fR\arequest\"\xae\x03\n" +
+	"\arequest\x18\a \x01(\fR\arequest\"\xc6\x03\n" +
 	"\fCarriedEvent\x12#\n" +
 	"\x02of\x18\x01 \x01(\v2\x13.kith.v1.CarriedRefR\x02of\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\rR\x04type\x12\x10\n" +
@@ -386,7 +751,39 @@ const file_actors_pb_carried_proto_rawDesc = "" +
 	"\baudience\x18\x0e \x01(\bR\baudience\x12\x14\n" +
 	"\x05users\x18\x0f \x03(\x06R\x05users\x12\x1a\n" +
 	"\bwatchers\x18\x10 \x01(\bR\bwatchers\x12\x18\n" +
-	"\aleaving\x18\x11 \x01(\x04R\aleavingB\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\aleaving\x18\x11 \x01(\x04R\aleaving\x12\x16\n" +
+	"\x06veiled\x18\x12 \x01(\bR\x06veiled\"\xdb\x01\n" +
+	"\fCarriedEntry\x12\x16\n" +
+	"\x06writes\x18\x01 \x01(\fR\x06writes\x12\x14\n" +
+	"\x05stamp\x18\x02 \x01(\x04R\x05stamp\x12\x18\n" +
+	"\awritten\x18\x03 \x03(\x06R\awritten\x12\x1c\n" +
+	"\tjournaled\x18\x04 \x01(\bR\tjournaled\x123\n" +
+	"\boutcomes\x18\x05 \x03(\v2\x17.kith.v1.CarriedOutcomeR\boutcomes\x12\x16\n" +
+	"\x06roster\x18\x06 \x01(\fR\x06roster\x12\x18\n" +
+	"\acompare\x18\a \x03(\rR\acompare\"\x82\x02\n" +
+	"\x0eCarriedOutcome\x12\x16\n" +
+	"\x06router\x18\x01 \x01(\x06R\x06router\x12\x16\n" +
+	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x14\n" +
+	"\x05reply\x18\x03 \x01(\fR\x05reply\x12\x18\n" +
+	"\arefused\x18\x04 \x01(\bR\arefused\x12\x12\n" +
+	"\x04code\x18\x05 \x01(\rR\x04code\x12\x18\n" +
+	"\amessage\x18\x06 \x01(\tR\amessage\x12\x12\n" +
+	"\x04cost\x18\a \x03(\x04R\x04cost\x12\x18\n" +
+	"\aawaited\x18\b \x01(\bR\aawaited\x12\x16\n" +
+	"\x06events\x18\t \x03(\fR\x06events\x12\x1c\n" +
+	"\taudiences\x18\n" +
+	" \x03(\rR\taudiences\"\x9b\x01\n" +
+	"\vCarriedNote\x12\x14\n" +
+	"\x05pulse\x18\x01 \x01(\fR\x05pulse\x12*\n" +
+	"\x05moves\x18\x02 \x03(\v2\x14.kith.v1.CarriedMoveR\x05moves\x12\x18\n" +
+	"\asignals\x18\x03 \x03(\fR\asignals\x12\x14\n" +
+	"\x05after\x18\x04 \x01(\x04R\x05after\x12\x1a\n" +
+	"\bcomplete\x18\x05 \x01(\bR\bcomplete\"a\n" +
+	"\vCarriedMove\x12\x16\n" +
+	"\x06tenant\x18\x01 \x01(\rR\x06tenant\x12\x12\n" +
+	"\x04user\x18\x02 \x01(\tR\x04user\x12\x12\n" +
+	"\x04room\x18\x03 \x01(\x06R\x04room\x12\x12\n" +
+	"\x04left\x18\x04 \x01(\bR\x04leftB\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_pb_carried_proto_rawDescOnce sync.Once
@@ -400,24 +797,30 @@ func file_actors_pb_carried_proto_rawDescGZIP() []byte {
 	return file_actors_pb_carried_proto_rawDescData
 }
 
-var file_actors_pb_carried_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_actors_pb_carried_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_actors_pb_carried_proto_goTypes = []any{
-	(*CarriedRef)(nil),   // 0: kith.v1.CarriedRef
-	(*CarriedCall)(nil),  // 1: kith.v1.CarriedCall
-	(*CarriedEvent)(nil), // 2: kith.v1.CarriedEvent
-	(Kind)(0),            // 3: kith.v1.Kind
-	(Class)(0),           // 4: kith.v1.Class
+	(*CarriedRef)(nil),     // 0: kith.v1.CarriedRef
+	(*CarriedCall)(nil),    // 1: kith.v1.CarriedCall
+	(*CarriedEvent)(nil),   // 2: kith.v1.CarriedEvent
+	(*CarriedEntry)(nil),   // 3: kith.v1.CarriedEntry
+	(*CarriedOutcome)(nil), // 4: kith.v1.CarriedOutcome
+	(*CarriedNote)(nil),    // 5: kith.v1.CarriedNote
+	(*CarriedMove)(nil),    // 6: kith.v1.CarriedMove
+	(Kind)(0),              // 7: kith.v1.Kind
+	(Class)(0),             // 8: kith.v1.Class
 }
 var file_actors_pb_carried_proto_depIdxs = []int32{
-	3, // 0: kith.v1.CarriedRef.kind:type_name -> kith.v1.Kind
+	7, // 0: kith.v1.CarriedRef.kind:type_name -> kith.v1.Kind
 	0, // 1: kith.v1.CarriedCall.to:type_name -> kith.v1.CarriedRef
 	0, // 2: kith.v1.CarriedEvent.of:type_name -> kith.v1.CarriedRef
-	4, // 3: kith.v1.CarriedEvent.class:type_name -> kith.v1.Class
-	4, // [4:4] is the sub-list for method output_type
-	4, // [4:4] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	8, // 3: kith.v1.CarriedEvent.class:type_name -> kith.v1.Class
+	4, // 4: kith.v1.CarriedEntry.outcomes:type_name -> kith.v1.CarriedOutcome
+	6, // 5: kith.v1.CarriedNote.moves:type_name -> kith.v1.CarriedMove
+	6, // [6:6] is the sub-list for method output_type
+	6, // [6:6] is the sub-list for method input_type
+	6, // [6:6] is the sub-list for extension type_name
+	6, // [6:6] is the sub-list for extension extendee
+	0, // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_actors_pb_carried_proto_init() }
@@ -432,7 +835,7 @@ func file_actors_pb_carried_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_pb_carried_proto_rawDesc), len(file_actors_pb_carried_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   3,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1285,6 +1285,51 @@ func (x *Inspection) GetAbout() string {
 	return ""
 }
 
+// A ClusterNote is something that the nodes of a cluster store about it: its members, and how far they have come in its log.
+type ClusterNote struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Text          []byte                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClusterNote) Reset() {
+	*x = ClusterNote{}
+	mi := &file_actors_pb_kernel_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClusterNote) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClusterNote) ProtoMessage() {}
+
+func (x *ClusterNote) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_pb_kernel_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClusterNote.ProtoReflect.Descriptor instead.
+func (*ClusterNote) Descriptor() ([]byte, []int) {
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *ClusterNote) GetText() []byte {
+	if x != nil {
+		return x.Text
+	}
+	return nil
+}
+
 // Tenanted maps the name of a tenant to the number that is part of every key.
 type Tenanted struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -1297,7 +1342,7 @@ type Tenanted struct {
 
 func (x *Tenanted) Reset() {
 	*x = Tenanted{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[20]
+	mi := &file_actors_pb_kernel_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1309,7 +1354,7 @@ func (x *Tenanted) String() string {
 func (*Tenanted) ProtoMessage() {}
 
 func (x *Tenanted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[20]
+	mi := &file_actors_pb_kernel_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1322,7 +1367,7 @@ func (x *Tenanted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenanted.ProtoReflect.Descriptor instead.
 func (*Tenanted) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{20}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Tenanted) GetNumber() uint32 {
@@ -1438,7 +1483,9 @@ const file_actors_pb_kernel_proto_rawDesc = "" +
 	"\boperator\x18\x02 \x01(\tR\boperator\x12\x16\n" +
 	"\x06tenant\x18\x03 \x01(\tR\x06tenant\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x14\n" +
-	"\x05about\x18\x05 \x01(\tR\x05about:E\x9a\xb5\x18A\b\x1a\x1a4to show which operators have looked at people's data0\x03@\x01J\x01\x06X\x01\"e\n" +
+	"\x05about\x18\x05 \x01(\tR\x05about:E\x9a\xb5\x18A\b\x1a\x1a4to show which operators have looked at people's data0\x03@\x01J\x01\x06X\x01\"s\n" +
+	"\vClusterNote\x12\x12\n" +
+	"\x04text\x18\x01 \x01(\fR\x04text:P\x9a\xb5\x18L\b\x0e\x1a9to keep the copies of the store on several machines equal0\x03@\x01J\x01\bR\x04nameX\x01\"e\n" +
 	"\bTenanted\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12\x14\n" +
 	"\x05swept\x18\x02 \x01(\x06R\x05swept:+\x9a\xb5\x18'\b\t\x1a\x12to keep keys short0\x03@\x01J\x01\bR\x06tenantX\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
@@ -1455,29 +1502,30 @@ func file_actors_pb_kernel_proto_rawDescGZIP() []byte {
 	return file_actors_pb_kernel_proto_rawDescData
 }
 
-var file_actors_pb_kernel_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_actors_pb_kernel_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_actors_pb_kernel_proto_goTypes = []any{
-	(*Event)(nil),      // 0: kith.v1.Event
-	(*Hole)(nil),       // 1: kith.v1.Hole
-	(*Unreadable)(nil), // 2: kith.v1.Unreadable
-	(*Veiled)(nil),     // 3: kith.v1.Veiled
-	(*Log)(nil),        // 4: kith.v1.Log
-	(*Requested)(nil),  // 5: kith.v1.Requested
-	(*Origin)(nil),     // 6: kith.v1.Origin
-	(*OutboxHead)(nil), // 7: kith.v1.OutboxHead
-	(*Heard)(nil),      // 8: kith.v1.Heard
-	(*Outbox)(nil),     // 9: kith.v1.Outbox
-	(*DeadLetter)(nil), // 10: kith.v1.DeadLetter
-	(*Timer)(nil),      // 11: kith.v1.Timer
-	(*Due)(nil),        // 12: kith.v1.Due
-	(*Floor)(nil),      // 13: kith.v1.Floor
-	(*Past)(nil),       // 14: kith.v1.Past
-	(*Stamped)(nil),    // 15: kith.v1.Stamped
-	(*Lag)(nil),        // 16: kith.v1.Lag
-	(*Progress)(nil),   // 17: kith.v1.Progress
-	(*Journal)(nil),    // 18: kith.v1.Journal
-	(*Inspection)(nil), // 19: kith.v1.Inspection
-	(*Tenanted)(nil),   // 20: kith.v1.Tenanted
+	(*Event)(nil),       // 0: kith.v1.Event
+	(*Hole)(nil),        // 1: kith.v1.Hole
+	(*Unreadable)(nil),  // 2: kith.v1.Unreadable
+	(*Veiled)(nil),      // 3: kith.v1.Veiled
+	(*Log)(nil),         // 4: kith.v1.Log
+	(*Requested)(nil),   // 5: kith.v1.Requested
+	(*Origin)(nil),      // 6: kith.v1.Origin
+	(*OutboxHead)(nil),  // 7: kith.v1.OutboxHead
+	(*Heard)(nil),       // 8: kith.v1.Heard
+	(*Outbox)(nil),      // 9: kith.v1.Outbox
+	(*DeadLetter)(nil),  // 10: kith.v1.DeadLetter
+	(*Timer)(nil),       // 11: kith.v1.Timer
+	(*Due)(nil),         // 12: kith.v1.Due
+	(*Floor)(nil),       // 13: kith.v1.Floor
+	(*Past)(nil),        // 14: kith.v1.Past
+	(*Stamped)(nil),     // 15: kith.v1.Stamped
+	(*Lag)(nil),         // 16: kith.v1.Lag
+	(*Progress)(nil),    // 17: kith.v1.Progress
+	(*Journal)(nil),     // 18: kith.v1.Journal
+	(*Inspection)(nil),  // 19: kith.v1.Inspection
+	(*ClusterNote)(nil), // 20: kith.v1.ClusterNote
+	(*Tenanted)(nil),    // 21: kith.v1.Tenanted
 }
 var file_actors_pb_kernel_proto_depIdxs = []int32{
 	9,  // 0: kith.v1.DeadLetter.tell:type_name -> kith.v1.Outbox
@@ -1502,7 +1550,7 @@ func file_actors_pb_kernel_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_pb_kernel_proto_rawDesc), len(file_actors_pb_kernel_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   21,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

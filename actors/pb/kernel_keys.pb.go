@@ -251,6 +251,25 @@ func (InspectionKey) TakeFrom(b Key) (k InspectionKey, rest Key) {
 	return k, b
 }
 
+// ClusterNoteKey is the key of a row of ClusterNote.
+type ClusterNoteKey struct {
+	Name string
+}
+
+// Row says which rows have such keys.
+func (ClusterNoteKey) Row() *ClusterNote { return nil }
+
+// AppendTo appends the key to the bytes of a longer one.
+func (k ClusterNoteKey) AppendTo(b Key) Key {
+	return b.Str(k.Name)
+}
+
+// TakeFrom splits off a leading key.
+func (ClusterNoteKey) TakeFrom(b Key) (k ClusterNoteKey, rest Key) {
+	k.Name, b = b.TakeStr()
+	return k, b
+}
+
 // TenantedKey is the key of a row of Tenanted.
 type TenantedKey struct {
 	Tenant string

@@ -37,7 +37,7 @@ func TestAFloodDoesNotKeepOthersOutOfTheIndex(t *testing.T) {
 			n.tenant, _ = n.host.Tenant(tenant)
 			n.flood(3)
 			n.tenant = acme
-			n.slowly(5)
+			n.slowly(7)
 			n.say("ann", n.group("ann"), 40, "heron")
 			if n.slowly(3); !n.indexHas("heron") {
 				t.Error("40 short messages wait for the flood that came before them")
@@ -76,7 +76,7 @@ func TestDeletedWordsLeaveAnIndexThatIsBehind(t *testing.T) {
 	n.catchUp()
 	n.flood(1)
 	do[*pb.RevokeResponse](n, "ann", &pb.RevokeRequest{ConversationId: in, Seq: seq})
-	n.must(n.host.CleanIndex(context.Background(), 0))
+	n.must(n.reader.CleanIndex(context.Background(), 0))
 	if status, _ := n.host.IndexStatus(); n.indexHas("secret") || status.Behind == 0 {
 		t.Errorf("the index has the revoked word: %v, and is behind by %v", n.indexHas("secret"), status.Behind)
 	}

@@ -32,6 +32,7 @@ type node struct {
 
 	db       *storage.DB
 	index    *storage.Scratch
+	reader   *host.Reader
 	host     *host.Host
 	tenant   entity.Tenant
 	requests int
@@ -91,7 +92,9 @@ func (n *node) start(withIndex bool) {
 	if withIndex {
 		cfg.Index = n.index
 	}
-	n.host, err = host.Start(cfg)
+	n.reader, err = host.Open(cfg)
+	n.must(err)
+	n.host, err = n.reader.Lead(nil, fatal)
 	n.must(err)
 	n.tenant, _ = n.host.Tenant("acme")
 }
@@ -99,6 +102,7 @@ func (n *node) start(withIndex bool) {
 func (n *node) stop() {
 	n.Helper()
 	n.must(n.host.Stop(context.Background()))
+	n.reader.Stop()
 	n.must(n.index.Close())
 	n.must(n.db.Close())
 }

@@ -1,0 +1,160 @@
+package host
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync/atomic"
+
+	"kith/actors/entity"
+)
+
+// A Replica is what every node does with its copy of the store: it answers queries, keeps an index, and passes
+// on what has become durable.
+type Replica struct {
+	Config
+	policies map[entity.Tenant]*entity.Policy
+	numbers  map[string]entity.Tenant
+	core     atomic.Pointer[Core] // nil: another node runs the entities
+
+	entered   atomic.Int64  // queries not yet answered, and calls not yet accepted or refused
+	published atomic.Uint64 // the stamp of the last commit whose events have all been published
+	journaled atomic.Uint64 // the last commit with a row in the journal
+	heads     heads
+	lines     lines
+	written   written
+	awaited   awaited
+	indexing  *entity.Follower // nil: no feature has an index
+	indexer   *indexer         // nil: the node has none
+	time      timekeeper
+	metrics   *metrics
+	contains  bool // panics of callbacks are recovered; does not change after the start
+}
+
+// NewReplica opens a store. It numbers new tenants; in a cluster, the leader must have done that.
+func NewReplica(cfg Config) (*Replica, error) {
+	cfg.MaxMailbox = cmp.Or(cfg.MaxMailbox, defaultMaxMailbox)
+	cfg.MaxUnreleased = cmp.Or(cfg.MaxUnreleased, defaultMaxUnreleased)
+	cfg.MaxUnreleasedBytes = cmp.Or(cfg.MaxUnreleasedBytes, DefaultMaxUnreleasedBytes)
+	cfg.IdleAfter = cmp.Or(cfg.IdleAfter, defaultIdleAfter)
+	cfg.BriefAfter = cmp.Or(cfg.BriefAfter, defaultBriefAfter)
+	if cfg.Listener == nil {
+		cfg.Listener = nobody{}
+	}
+	r := &Replica{Config: cfg, metrics: newMetrics(), indexing: cfg.Registry.Indexer()}
+	view := cfg.Storage.Snapshot()
+	defer r.giveBack(view)
+	stamp, last, err := entity.ReadStamp(view)
+	if err != nil {
+		return nil, fmt.Errorf("read the last commit: %w", err)
+	}
+	r.written.before = stamp
+	r.published.Store(stamp)
+	r.logMove(r.time.start(hurried(cfg.Clock, cfg.ClockSpeed), last, cfg.ClockRight), "it follows time servers")
+	if err := r.intern(view, stamp); err != nil {
+		return nil, err
+	}
+	journaled, err := entity.LastJournal(view)
+	if r.journaled.Store(journaled); err != nil {
+		return nil, fmt.Errorf("read the journal: %w", err)
+	}
+	return r, errors.Join(checkPaces(cfg.Registry), r.openIndex(stamp, last))
+}
+
+type nobody struct{}
+
+func (nobody) Published(*entity.Event) {}
+func (nobody) Released()               {}
+
+// intern gives each configured tenant a number, which never changes.
+func (r *Replica) intern(view entity.Reader, stamp uint64) (err error) {
+	var writes []entity.Write
+	if r.numbers, writes, err = NumberTenants(view, r.Lives()); err != nil {
+		return err
+	}
+	r.policies = map[entity.Tenant]*entity.Policy{}
+	for name, t := range r.numbers {
+		r.policies[t] = r.Tenants[name]
+	}
+	if len(writes) > 0 || stamp == 0 { // What seems new may only have been lost.
+		err = entity.CheckNode(view)
+	}
+	if err != nil || len(writes) == 0 {
+		return err
+	}
+	return r.Storage.Commit(writes)
+}
+
+// Lives returns Registry.Lives of each tenant's policy.
+func (c *Config) Lives() map[string]uint64 {
+	lives := map[string]uint64{}
+	for name, policy := range c.Tenants {
+		lives[name] = c.Registry.Lives(policy)
+	}
+	return lives
+}
+
+// NumberTenants returns the numbers of the tenants in Config.Lives, and the writes that store those which are new.
+func NumberTenants(view entity.Reader, lives map[string]uint64) (numbers map[string]entity.Tenant, writes []entity.Write, err error) {
+	known, err := entity.ReadTenants(view)
+	if err != nil {
+		return nil, nil, fmt.Errorf("read the tenants: %w", err)
+	}
+	numbers, last := map[string]entity.Tenant{}, entity.Tenant(0)
+	for _, t := range known {
+		last = max(last, t)
+	}
+	for _, name := range slices.Sorted(maps.Keys(lives)) {
+		if numbers[name] = known[name]; numbers[name] == 0 {
+			last++
+			numbers[name], writes = last, append(writes, entity.TenantRow(name, last, lives[name]))
+		}
+	}
+	return numbers, writes, nil
+}
+
+// Tenant returns the number of a configured tenant.
+func (r *Replica) Tenant(name string) (entity.Tenant, bool) {
+	t, ok := r.numbers[name]
+	return t, ok
+}
+
+// Policy returns the policy of a tenant, or nil if it is not configured.
+func (r *Replica) Policy(t entity.Tenant) *entity.Policy { return r.policies[t] }
+
+var errNoTenant = entity.Errorf(entity.NotFound, "there is no such tenant")
+
+// policyOf returns nil also if the call would leave the caller's tenant.
+func (r *Replica) policyOf(call *entity.Call) *entity.Policy {
+	if call.To.Tenant != call.Caller.Tenant {
+		return nil
+	}
+	return r.policies[call.To.Tenant]
+}
+
+// announce passes durable events, or signals, to the listener.
+func (r *Replica) announce(events []*entity.Event) {
+	for _, e := range events {
+		if e.Seq != 0 && r.Planted != entity.HeadStands {
+			r.heads.moved(e)
+		}
+		r.publish(e)
+	}
+}
+
+// announced ends a group, whose commit has a stamp if it has written something.
+func (r *Replica) announced(stamp uint64) {
+	if stamp != 0 {
+		r.published.Store(stamp)
+	}
+	r.flush()
+}
+
+// giveBack closes a view. This only fails if the store has failed.
+func (r *Replica) giveBack(view entity.Snapshot) {
+	if err := view.Close(); err != nil {
+		r.Fatal(err)
+	}
+}
