@@ -174,7 +174,9 @@ func TestARehearsalChangesNothingOutsideOfItsFolder(t *testing.T) {
 	r.say(t, "ann", id, "only a test")
 	must(t, (&EraseCmd{AdminFlags: r.admin(), User: "ann", Yes: true}).run(nil, io.Discard))
 	r.settled()
-	soon(t, "the followers are done", func() bool { return r.counted(t, "kith_host_follower_behind", "") == 0 && r.Host.PendingTells() == 0 })
+	soon(t, "the followers are done", func() bool {
+		return r.counted(t, "kith_host_follower_behind", "") == 0 && r.Host.Leading().PendingTells() == 0
+	})
 	r.end(t)
 	if got, err := s.stored(t, "ann", ref); got != "letter" {
 		t.Errorf("on the real server the file is %q: %v", got, err)

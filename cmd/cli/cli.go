@@ -33,6 +33,7 @@ type commandLine struct {
 	Export      ExportCmd      `cmd:"" help:"Save everything that a running server stores about somebody."`
 	Backup      BackupCmd      `cmd:"" help:"Copy the store and the files of a running server."`
 	Restore     RestoreCmd     `cmd:"" help:"Create a data folder from a backup."`
+	Cluster     ClusterCmd     `cmd:"" help:"Grow a server to several nodes, look at them, and replace those that are lost."`
 	Files       FilesCmd       `cmd:"" help:"Find files that a running server has lost, and bytes that belong to none."`
 	Search      SearchCmd      `cmd:"" help:"Show how far the search index of a running server has come, and build it anew."`
 	Erase       EraseCmd       `cmd:"" help:"Delete a user and everything that the server stores about them."`

@@ -135,7 +135,7 @@ func TestNoFileHasARevokedMessageAfterADay(t *testing.T) {
 }
 
 func (s *served) settled() {
-	for !s.Host.Settled() {
+	for !s.Host.Leading().Settled() {
 	}
 }
 

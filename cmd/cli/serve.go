@@ -3,10 +3,12 @@ package cli
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"os"
 	"os/signal"
 	"syscall"
 
+	"kith/cluster"
 	"kith/cmd/node"
 	"kith/cmd/settings"
 )
@@ -35,6 +37,18 @@ func (c *ServeCmd) Run() error {
 	}
 	node.TuneMemory(os.Getenv, os.DirFS("/"))
 	log := node.NewLog(config.Log)
+	for {
+		if err := c.serve(config, log); !errors.Is(err, cluster.ErrBehind) {
+			return err
+		}
+		log.Warn("this node was away for longer than the others keep their log; it starts again with a copy of their store")
+	}
+}
+
+func (c *ServeCmd) serve(config settings.Config, log *slog.Logger) error {
+	if err := node.Prepare(context.Background(), config, log); err != nil {
+		return err
+	}
 	n, err := node.New(config, log, c.AcceptClock)
 	if err != nil {
 		return err
@@ -55,18 +69,27 @@ func (c *ServeCmd) Run() error {
 func wait(n *node.Node) error {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
+	defer signal.Stop(signals)
+	stopped := make(chan struct{})
+	defer close(stopped)
+	var failure error
 	select {
-	case err := <-n.Failed:
-		return err // What was acknowledged is durable; a supervisor starts the node again.
+	case failure = <-n.Failed:
+		if !errors.Is(failure, cluster.ErrBehind) && !errors.Is(failure, cluster.ErrRemoved) {
+			return failure // What was acknowledged is durable; a supervisor starts the node again.
+		}
 	case <-signals:
 	}
 	n.Log.Info("stopping; clients are told to reconnect")
 	ctx, cancel := context.WithTimeout(context.Background(), n.Config.ShutdownTimeout)
 	defer cancel()
-	go func() {
-		<-signals
-		n.Log.Warn("stopped at once")
-		os.Exit(exitError)
+	go func() { // It ends with the node.
+		select {
+		case <-signals:
+			n.Log.Warn("stopped at once")
+			os.Exit(exitError)
+		case <-stopped:
+		}
 	}()
-	return n.Stop(ctx)
+	return errors.Join(failure, n.Stop(ctx))
 }

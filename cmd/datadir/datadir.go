@@ -24,6 +24,7 @@ const (
 	Index         = "index" // of search
 	Backups       = "backups"
 	Certificates  = "certificates"
+	Keys          = "keys"
 	Fingerprints  = "fingerprints" // of the keys; not among them, so that it stays if they are lost
 	SocketFile    = "operator.sock"
 	RestoredFile  = "restored.txt"  // the incarnation of the store, and when it was first served
@@ -34,7 +35,7 @@ const (
 
 // besideStore is all that a data folder may have without its store.
 var besideStore = []string{
-	"keys", Fingerprints, Certificates, Backups, Files, Index, ErasedFile, FiguresFile, SocketFile, RestoredFile, PurgedFile,
+	Keys, Fingerprints, Certificates, Backups, Files, Index, ErasedFile, FiguresFile, SocketFile, RestoredFile, PurgedFile,
 	RehearsalFile, Store + storage.DraftSuffix, "lost+found",
 }
 

@@ -47,12 +47,16 @@ func (o Operator) Backup(name string) (dir string, copied httpapi.BackupFiles, e
 		return "", copied, entity.Errorf(entity.Conflict, "%s already exists; use another name", dir)
 	}
 	began := time.Now()
+	if err := o.Host.CatchUp(); err != nil { // It may be the last node that is left.
+		o.Log.Warn("this node has no leader, so the backup may lack what the others have acknowledged")
+	}
 	copied, err = o.checkpoint(dir)
 	err = errors.Join(err, o.Erasures.update(), o.damage()) // A backup has the damage, too, and must not replace a good one.
 	if o.backupFailed.Store(err != nil); err != nil {
 		o.Log.Error("a backup has failed", "dir", dir, "error", err)
 		return "", copied, err
 	}
+	o.backedUp.Store(new(began.UTC()))
 	o.Console.Monitor.Mark(monitor.Backup, filepath.Base(dir), time.Since(began))
 	o.Log.Info("backed up", "dir", dir, "took", time.Since(began), "objects", copied.Objects)
 	if copied.Lost > 0 {
@@ -161,6 +165,9 @@ func (o Operator) copyObjects(ctx context.Context, dir string) (done httpapi.Bac
 		name, want := files.Name(object.Tenant, object.Name), int64(object.Bytes)
 		if want == 0 {
 			return nil // An unfinished upload begins again after a restore.
+		}
+		if o.Host.Clustered() {
+			_, _ = o.files.Fetch(ctx, name, want) // If it is still missing, it is counted.
 		}
 		bytes, err := mirror.Add(ctx, name)
 		if err == nil && bytes == want && !mirror.Linked(name) { // Older links have the same damage, but older copies may be whole.

@@ -17,7 +17,7 @@ const clockWait = 20 * time.Second
 
 // AwaitClock waits until it is known what time it is, or no longer.
 func (n *Node) AwaitClock() {
-	if !n.Host.ClockGuessed() {
+	if !n.Host.ClockGuessed() || n.Host.Clustered() { // The leader has the time.
 		return
 	}
 	n.Log.Warn("it is not known what time it is: the machine was off, and its clock is far from the last commit. Time servers are waited for", "most", clockWait)

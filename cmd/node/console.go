@@ -49,6 +49,10 @@ func (n *Node) Notices() (all []monitor.Notice) {
 	if later := n.restartDue.Load(); later != nil && len(*later) > 0 {
 		all = append(all, monitor.Notice{What: "Some changed settings need a restart", Why: strings.Join(*later, ", "), Page: "configuration"})
 	}
+	for _, warning := range n.Host.Status().Warnings {
+		what, why, _ := strings.Cut(warning, ". ")
+		all = append(all, monitor.Notice{What: strings.TrimSuffix(what, "."), Why: why, Page: "cluster"})
+	}
 	return append(all, n.remains()...)
 }
 

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"kith/cluster"
 	"kith/cmd/settings"
 	"kith/gateway/files"
 	"kith/gateway/httpapi"
@@ -25,6 +26,9 @@ func otherFiles(c settings.Config) (n int) {
 	}
 	for _, a := range c.Assistants {
 		n += a.Connections()
+	}
+	if c.Cluster.Listen != "" || c.ClusterFolders().IsMember() { // A server that founds one while it runs has the spare ones.
+		n += cluster.Descriptors
 	}
 	return n + depotFiles(c) + c.HTTP.MaxConns + httpapi.InternalConns + webhooks.MaxConnections + push.MaxConnections + storage.DefaultMaxOpenFiles + indexFiles + spareFiles
 }

@@ -31,6 +31,7 @@ type erasureList struct {
 	data, backups string      // the folders with the copies
 	db            *storage.DB // knows the names of tenants
 	purger        *purger
+	toOthers      func([]datadir.Erasure) error // has the other nodes of a cluster take lines
 	log           *slog.Logger
 
 	applied atomic.Bool // the start is over: all people in the list are erased
@@ -87,10 +88,32 @@ func (l *erasureList) add(t entity.Tenant, req *pb.RecordErasureRequest) error {
 		return nil
 	}
 	if err = l.update(line); err == nil {
-		l.written.Store(line, true)
 		l.purger.hurry()
+		err = l.toOthers([]datadir.Erasure{line})
+	}
+	if err == nil {
+		l.written.Store(line, true)
 	}
 	return err
+}
+
+// take adds the lines of another node.
+func (l *erasureList) take(lines []datadir.Erasure) error {
+	before := l.merge(nil)
+	after := l.merge(lines)
+	if len(after.people) > len(before.people) {
+		l.purger.hurry()
+	}
+	return cmp.Or(after.unread, after.unwritten)
+}
+
+// share gives all lines to the other nodes, which may have been away.
+func (l *erasureList) share() error {
+	list := l.merge(nil)
+	if list.unread != nil || len(list.people) == 0 {
+		return list.unread
+	}
+	return l.toOthers(list.people)
 }
 
 func (l *erasureList) tenant(number entity.Tenant) (string, error) {
@@ -194,11 +217,11 @@ func (l *erasureList) report(err error) error {
 }
 
 // eraseAgain erases the people in the list whom the store still has, because it was restored or
-// copied from an earlier state. It returns when nothing of them is left.
+// copied from an earlier state. It returns when nothing of them is left. The store of a member of a cluster never is.
 func (n *Node) eraseAgain() error {
 	defer n.Erasures.applied.Store(true)
 	list := n.Erasures.merge(nil)
-	if list.unread != nil { // That it cannot be written is reported, and a server starts on a full disk, too.
+	if list.unread != nil || n.Host.Clustered() { // That it cannot be written is reported, and a server starts on a full disk, too.
 		return list.unread
 	}
 	store, begun := n.Erasures.store(), 0
@@ -218,13 +241,13 @@ func (n *Node) eraseAgain() error {
 		}
 	}
 	if begun == 0 {
-		for since := time.Now(); len(list.people) > 0 && !n.Host.Settled() && time.Since(since) < finishFor; {
+		for since := time.Now(); len(list.people) > 0 && !n.Host.Leading().Settled() && time.Since(since) < finishFor; {
 			time.Sleep(settleEvery)
 		}
 		return nil
 	}
 	n.Log.Info("the store has people who were erased since; the server starts when they are erased again", "people", begun)
-	settle(n.Host.Settled, settleFor, n.Log)
+	settle(n.Host.Leading().Settled, settleFor, n.Log)
 	return nil
 }
 

@@ -18,8 +18,8 @@ import (
 
 	"kith/actors/entity"
 	feature "kith/actors/feature/files"
-	"kith/actors/host"
 	"kith/actors/pb"
+	"kith/cluster"
 	"kith/cmd/datadir"
 	"kith/gateway/files"
 	"kith/gateway/httpapi"
@@ -43,6 +43,12 @@ func (n *Node) openDepot(registry *entity.Registry) error {
 	if n.borrowsFiles() {
 		store, uploads = borrowed{store}, filepath.Join(n.Config.DataDir, datadir.Files, datadir.Uploads)
 	}
+	if n.files, err = n.Host.Files(store, filepath.Join(uploads, "incoming")); err != nil {
+		return fmt.Errorf("the store of files: %w", err)
+	}
+	if !n.Config.Files.S3.Set() {
+		store = n.files
+	}
 	scanners := map[string]files.Scanner{}
 	for name, t := range n.Config.Tenants {
 		if t.Scanner.URL != "" {
@@ -50,7 +56,7 @@ func (n *Node) openDepot(registry *entity.Registry) error {
 		}
 	}
 	n.Depot, err = files.New(files.Deps{
-		Registry: registry, Store: store, Dir: uploads, MaxTransfers: n.Config.MaxTransfers(),
+		Registry: registry, Store: store, Peers: n.files, Dir: uploads, MaxTransfers: n.Config.MaxTransfers(),
 		KeepFree:    2 * uint64(n.Config.Storage.MinFreeBytes), // Uploads are refused long before messages are.
 		MemoryBytes: n.Config.Files.MemoryBytes, Scanners: scanners, Post: n.Webhooks.Post, Log: n.Log, Metrics: n.Metrics,
 	})
@@ -59,10 +65,11 @@ func (n *Node) openDepot(registry *entity.Registry) error {
 
 // requireFilesDisk returns an error if the folder for objects is new although the store has had some. Otherwise each
 // deletion would succeed and leave the bytes on a disk that is not mounted, and that disk would later hide new uploads.
+// A member of a cluster fetches what it lacks, and deletes what comes back.
 func (n *Node) requireFilesDisk(registry *entity.Registry) error {
 	dir := filepath.Join(n.Config.FilesDir(), datadir.Objects)
 	all, missing := os.ReadDir(dir) // The folders of tenants are never removed.
-	if n.Config.Files.S3.Set() || slices.ContainsFunc(all, func(e fs.DirEntry) bool { return e.Name() != "lost+found" }) {
+	if n.Config.Files.S3.Set() || n.Config.ClusterFolders().IsMember() || slices.ContainsFunc(all, func(e fs.DirEntry) bool { return e.Name() != "lost+found" }) {
 		return nil
 	}
 	if has, ever := n.stored(registry); !has && (!ever || !errors.Is(missing, fs.ErrNotExist)) { // A restore without objects leaves it empty.
@@ -111,8 +118,10 @@ const tidyEvery = time.Hour
 
 // tidyFiles deletes the bytes that no follower will, until the node is stopped.
 func (n *Node) tidyFiles() {
-	if err := n.Depot.DeleteLeftovers(n.unfinishedUploads); err != nil && n.running() == nil {
-		n.Log.Warn("uploads that are not needed any more cannot be deleted", "error", err)
+	if !n.Host.Clustered() { // Otherwise keepUp does it, when the rows are up to date.
+		if err := n.Depot.DeleteLeftovers(n.unfinishedUploads); err != nil && n.running() == nil {
+			n.Log.Warn("uploads that are not needed any more cannot be deleted", "error", err)
+		}
 	}
 	for !n.borrowsFiles() && n.running() == nil {
 		for name := range n.Config.Tenants {
@@ -137,7 +146,7 @@ func (n *Node) unfinishedUploads(keep func(name string)) error {
 // deleteDiscarded goes on until the shelves of a tenant have nothing to delete, or to the end of a round in which something has failed.
 func (n *Node) deleteDiscarded(tenant string) error {
 	t, _ := n.Host.Tenant(tenant) // All tenants got one at the start.
-	for {
+	for n.Host.Leading() != nil {
 		rows := n.DB.Snapshot()
 		all, err := feature.Undeleted(n.Host.Registry, rows, t, n.Host.Policy(t))
 		err = errors.Join(err, rows.Close())
@@ -151,22 +160,24 @@ func (n *Node) deleteDiscarded(tenant string) error {
 			return err
 		}
 	}
+	return nil
 }
 
 // A backend runs the calls of clients, and shows the depot the uploads that they begin without it.
 type backend struct {
-	*host.Host
-	depot *files.Depot
+	*cluster.Node
+	submit func(*entity.Call, func(entity.Result))
+	depot  *files.Depot
 }
 
 // Submit implements session.Backend and inward.Submitter.
 func (b backend) Submit(c *entity.Call, done func(entity.Result)) {
 	req, begins := c.Req.(*pb.BeginFileRequest)
 	if !begins {
-		b.Host.Submit(c, done)
+		b.submit(c, done)
 		return
 	}
-	b.Host.Submit(c, func(r entity.Result) {
+	b.submit(c, func(r entity.Result) {
 		var err error
 		if r.Err != nil {
 			err = r.Err
@@ -194,10 +205,10 @@ func (o Operator) CheckFiles(req httpapi.FilesCheckRequest) (files.Checked, erro
 		return files.Checked{}, entity.Errorf(entity.Conflict, "another check of the files is not finished yet")
 	}
 	defer o.checking.Unlock()
-	done, err := o.Depot.Check(func(yield func(string, int64) error) error {
-		rows := o.DB.Snapshot()
-		return errors.Join(o.namedObjects(rows, yield), rows.Close())
-	}, req.Delete)
+	if err := o.Host.CatchUp(); err != nil {
+		return files.Checked{}, err
+	}
+	done, err := o.checkFiles(req.Delete)
 	if err == nil && req.Read { // That can take hours, so it holds no snapshot, which would keep deleted rows.
 		err = feature.Objects(o.Host.Registry, o.DB, func(object feature.Object) error {
 			if object.Bytes == 0 {
@@ -209,6 +220,13 @@ func (o Operator) CheckFiles(req httpapi.FilesCheckRequest) (files.Checked, erro
 	o.Log.Info("checked the files", "objects", done.Objects, "missing", done.Missing.Objects, "truncated", done.Truncated.Objects,
 		"changed", done.Changed.Objects, "unnamed", done.Unnamed.Objects, "deleted", done.Deleted, "complete", err == nil)
 	return done, err
+}
+
+func (n *Node) checkFiles(deleteUnnamed bool) (files.Checked, error) {
+	return n.Depot.Check(func(yield func(string, int64) error) error {
+		rows := n.DB.Snapshot()
+		return errors.Join(n.namedObjects(rows, yield), rows.Close())
+	}, deleteUnnamed)
 }
 
 // namedObjects calls yield with each object that rows name, as files.Names does.

@@ -18,6 +18,7 @@ const FilesCheck = "files"
 func (n *Node) checks() []httpapi.Check {
 	return append([]httpapi.Check{
 		{Name: "serving", Ready: n.running},
+		{Name: "cluster", Ready: n.Host.Ready},
 		{Name: "disk", Ready: func() error {
 			if n.DB.Low() {
 				return errors.New("the disk is nearly full: writes are refused")

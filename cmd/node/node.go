@@ -3,6 +3,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/feature"
 	"kith/actors/host"
+	"kith/cluster"
 	"kith/cmd/datadir"
 	"kith/cmd/settings"
 	"kith/gateway/aiapi"
@@ -72,7 +74,7 @@ type Node struct {
 	DB    *storage.DB
 	Index *storage.Scratch // nil: search is off
 	Depot *files.Depot
-	Host  *host.Host
+	Host  *cluster.Node
 
 	// What clients talk to.
 	Socket       *socket.Server
@@ -102,6 +104,14 @@ type Node struct {
 	purger         *purger
 	personal       sync.Map // has the names of the tenants whose user ids say who people are
 
+	// For a cluster.
+	files        *cluster.Files
+	hasFiles     atomic.Bool   // at some time it has had all objects
+	met          chan struct{} // it may have missed something; for keepUp
+	settingsHash string
+	backedUp     atomic.Pointer[time.Time]
+	tail         func(tailQuestion) (httpapi.TailResult, error)
+
 	Draining   chan struct{}  // closed when the node begins to stop
 	Failed     chan error     // errors that end the node
 	background sync.WaitGroup // goroutines that end with Draining
@@ -122,12 +132,11 @@ type Node struct {
 
 // New opens the store and creates all parts. Nothing listens yet.
 func New(config settings.Config, log *slog.Logger, clockRight bool) (n *Node, err error) {
-	// Only the user who runs the node may read its files, from their creation on.
-	syscall.Umask(0o077)
+	keepFilesPrivate()
 	log, logged := keeping(log)
 	n = &Node{
 		Config: config, Log: log, logged: logged, Metrics: prometheus.NewRegistry(),
-		Draining: make(chan struct{}), Failed: make(chan error, 8),
+		Draining: make(chan struct{}), Failed: make(chan error, 8), met: make(chan struct{}, 1),
 		Reread: func() (settings.Config, error) { return config, nil }, latest: config, inForce: inForce{config: config},
 	}
 	n.pause = n.linger
@@ -167,16 +176,27 @@ func New(config settings.Config, log *slog.Logger, clockRight bool) (n *Node, er
 	if err != nil {
 		return nil, err
 	}
+	n.Host = n.newHost(registry, hub)
 	n.BackupDir, err = config.BackupDir()
 	if err = errors.Join(err, n.openDepot(registry), n.openIndex(), n.openPush(registry), n.openAssistants(registry)); err != nil {
 		return nil, err
 	}
-	n.purger = newPurger(config, n.DB, n.purgeIndex, log)
-	n.Erasures = &erasureList{webhooks: n.tenantsServer(), data: config.DataDir, backups: n.BackupDir, db: n.DB, purger: n.purger, log: log}
-	n.Host, err = host.Start(host.Config{
-		Registry: registry, Storage: n.DB, Listener: hub, Adviser: n.Erasures, Online: hub.Online, Guests: hub, Log: log, Tenants: tenants,
+	return n.openHost(hub, tenants, clockRight)
+}
+
+// keepFilesPrivate lets only the user who runs the node read its files, from their creation on.
+func keepFilesPrivate() { syscall.Umask(0o077) }
+
+// openHost begins to run calls, and creates the parts that make them.
+func (n *Node) openHost(hub *session.Hub, tenants map[string]*entity.Policy, clockRight bool) (*Node, error) {
+	registry := n.Host.Registry
+	n.purger = newPurger(n.Config, n.DB, n.purgeBeside, n.Log)
+	n.Erasures = &erasureList{webhooks: n.tenantsServer(), data: n.Config.DataDir, backups: n.BackupDir, db: n.DB, purger: n.purger, log: n.Log}
+	n.Erasures.toOthers = cluster.ToAll(n.Host, "erased", n.Erasures.take)
+	err := n.Host.Open(host.Config{
+		Registry: registry, Listener: hub, Adviser: n.Erasures, Online: hub.Online, Guests: hub, Log: n.Log, Tenants: tenants,
 		Followers: n.followers(), Index: n.indexStore(),
-		ClockRight: clockRight, ClockSpeed: config.ClockSpeed, MaxUnreleasedBytes: settings.UnreleasedBytes(settings.MemoryOf(os.DirFS("/"))),
+		ClockRight: clockRight, ClockSpeed: n.Config.ClockSpeed, MaxUnreleasedBytes: settings.UnreleasedBytes(settings.MemoryOf(os.DirFS("/"))),
 		Brief: registry.Brief, Restored: n.restoredAt(), TimersWait: true,
 		Fatal: n.fatal,
 	})
@@ -184,8 +204,14 @@ func New(config settings.Config, log *slog.Logger, clockRight bool) (n *Node, er
 		return nil, err
 	}
 	deliver := n.Webhooks.Defer() // Events that wait may be of people who are erased again.
-	if err = n.wire(registry, hub); err == nil {
+	if err = n.deriveKeys(); err == nil {
+		err = n.wire(registry, hub)
+	}
+	if err == nil {
 		err = n.eraseAgain()
+	}
+	if err == nil {
+		err = n.resume(deliver)
 	}
 	if err != nil {
 		n.Webhooks.Stop(context.Background())
@@ -193,19 +219,22 @@ func New(config settings.Config, log *slog.Logger, clockRight bool) (n *Node, er
 		n.Depot.Stop()
 		return nil, errors.Join(err, n.Host.Stop(context.Background()))
 	}
-	n.resume(deliver)
 	return n, nil
 }
 
 // resume lets out what has waited for the start, once it is certain that nothing of it is erased or has expired.
-func (n *Node) resume(deliver func()) {
+func (n *Node) resume(deliver func()) error {
 	n.dropUnfinishedAtStart()
 	n.Depot.Serve(n.Host, n.scannerLink)
-	n.Host.BeginTimers()
-	n.catchUp()
+	n.files.Serve(n.Depot)
+	if h := n.Host.Leading(); h != nil {
+		h.BeginTimers()
+		n.catchUp(context.Background(), h, h.Now())
+	}
 	deliver()
-	n.push.Serve(n.Host)
+	n.push.Serve(here{n.Host})
 	n.assist.Serve(n.Host)
+	return cmp.Or(n.Host.Begin(), n.shareLinks())
 }
 
 // catchUpFor bounds the wait for overdue timers. 30 s: a third of the time that systemd gives a service to start.
@@ -213,12 +242,12 @@ const catchUpFor = 30 * time.Second
 
 // catchUp runs the timers that became due while the server was down, and their tells. Otherwise the
 // clients that reconnect first would get expired messages, their copies and their files.
-func (n *Node) catchUp() {
-	at, since := n.Host.Now(), time.Now()
-	if !n.Host.FireOverdue(at) {
+func (n *Node) catchUp(ctx context.Context, h *host.Host, at time.Time) {
+	since := time.Now()
+	if !h.FireOverdue(at) {
 		return
 	}
-	for n.Host.FireOverdue(at) || !n.Host.Settled() {
+	for ctx.Err() == nil && (h.FireOverdue(at) || !h.Settled()) {
 		if time.Since(since) >= catchUpFor {
 			n.Log.Warn("the server starts before all overdue timers have run; messages that have expired may be readable until then")
 			return
@@ -240,7 +269,7 @@ func (n *Node) wire(registry *entity.Registry, hub *session.Hub) error {
 	}
 	// Clients use the same token many times, over HTTP and WebSocket.
 	tokens := auth.NewCache(n.Verifier, auth.CacheTokens)
-	hub.Serve(backend{n.Host, n.Depot}, lasting{tokens, n.Host.Now})
+	hub.Serve(backend{n.Host, n.Host.SubmitHere, n.Depot}, lasting{tokens, n.Host.Now})
 	proxies, err := limit.ParseProxies(n.Config.TrustedProxies)
 	if err != nil {
 		return fmt.Errorf("the trusted proxies: %w", err)
@@ -271,7 +300,7 @@ func (n *Node) wire(registry *entity.Registry, hub *session.Hub) error {
 		return err
 	}
 	n.Door, err = httpapi.New(limits, httpapi.Deps{
-		Registry: registry, Submitter: backend{n.Host, n.Depot}, Tokens: tokens, Requests: n.requests, SignOuts: hub.SignOuts,
+		Registry: registry, Submitter: backend{n.Host, n.Host.Submit, n.Depot}, Tokens: tokens, Requests: n.requests, SignOuts: hub.SignOuts,
 		Policy: n.Host.Policy, Now: steady, Metrics: n.Metrics, Log: n.Log, Page: page,
 		Exporter: Exporter{n}, Desk: n.Desk, Tenant: n.Host.Tenant, Docs: docsOf(n.Config, registry), Depot: n.Depot, Sites: n.sites,
 		Desks: map[string]httpapi.Desk{"Translations": n.translations, "Processors": registrar{n}}, Register: n.register,
@@ -283,11 +312,11 @@ func (n *Node) wire(registry *entity.Registry, hub *session.Hub) error {
 	if box := n.Config.Mailbox; box != nil {
 		n.Door.ShowHere(signin.MailboxPath, box.Text)
 	}
-	if err := n.Webhooks.Serve(n.Host); err != nil {
+	if err := n.Webhooks.Serve(here{n.Host}); err != nil {
 		return fmt.Errorf("webhooks: %w", err)
 	}
 	n.Host.Register(n.Metrics)
-	n.Metrics.MustRegister(n.DB.Collector(), n.purger.collector(), n.storedFiles())
+	n.Metrics.MustRegister(n.DB.Collector(), n.Host.Collector(), n.purger.collector(), n.storedFiles())
 	n.Metrics.MustRegister(n.waitingReports()...)
 	socket, err := n.Config.OperatorSocket()
 	if err != nil {
@@ -353,6 +382,7 @@ func (n *Node) Start() error {
 		n.background.Go(func() { n.Console.Monitor.Run(n.Draining) })
 		n.background.Go(func() { n.purger.run(n.Draining) })
 		n.background.Go(n.tidyFiles)
+		n.background.Go(n.keepUp)
 		return nil
 	case err := <-n.Failed:
 		if errors.Is(err, syscall.EACCES) {
@@ -368,12 +398,22 @@ func (n *Node) certify() {
 	if !expected && len(n.Config.TLS.Domains) > 0 && n.Config.TLS.ACMEDirectory == "" {
 		n.Log.Warn("Let's Encrypt connects to port 443 of each domain, which must lead to listen.ws", "listen.ws", n.Config.Listen.WS)
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	go func() {
-		<-n.Draining
-		cancel()
-	}()
+	ctx, cancel := n.untilDraining()
+	defer cancel()
 	n.certs.Run(ctx)
+}
+
+// untilDraining returns a context that ends when the node begins to stop.
+func (n *Node) untilDraining() (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() { // It ends with the context.
+		select {
+		case <-n.Draining:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, cancel
 }
 
 // WebSocketURL returns the URL for WebSockets.
@@ -424,6 +464,7 @@ const keptForEnd = 2 * time.Second
 // store.
 func (n *Node) Stop(ctx context.Context) error {
 	close(n.Draining)
+	n.Host.Leave()
 	doors, cancel := context.WithTimeout(ctx, n.Config.ShutdownTimeout-min(keptForEnd, n.Config.ShutdownTimeout/2))
 	defer cancel()
 	n.Depot.Stop()

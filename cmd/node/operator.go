@@ -34,9 +34,9 @@ func (o Operator) Clock() httpapi.Clock {
 }
 
 // AcceptClock implements httpapi.Admin.
-func (o Operator) AcceptClock() httpapi.Clock {
-	o.Host.AcceptClock()
-	return o.Clock()
+func (o Operator) AcceptClock() (httpapi.Clock, error) {
+	err := o.Host.AcceptClock()
+	return o.Clock(), err
 }
 
 // Person returns the user of a tenant whom an operator has named.

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"path/filepath"
@@ -31,12 +32,12 @@ const (
 // who has noticed a deletion, and earlier after an erasure. Its times are in a file, so that restarts
 // neither put a purge off nor cause one.
 type purger struct {
-	db    *storage.DB
-	index func(context.Context) error // purges the search index, which has the words of messages
-	every time.Duration
-	path  string
-	now   func() time.Time
-	log   *slog.Logger
+	db     *storage.DB
+	beside func(ctx context.Context, regular bool) error // purges what else has the words of messages
+	every  time.Duration
+	path   string
+	now    func() time.Time
+	log    *slog.Logger
 
 	mu     sync.Mutex    // guards the fields below, and the file
 	began  int64         // when the last purge began that has succeeded, in Unix seconds
@@ -46,8 +47,8 @@ type purger struct {
 }
 
 // newPurger continues where the last server was. For a new or restored store the first period begins now.
-func newPurger(config settings.Config, db *storage.DB, index func(context.Context) error, log *slog.Logger) *purger {
-	p := &purger{db: db, index: index, every: config.Storage.PurgeEvery, path: filepath.Join(config.DataDir, datadir.PurgedFile), now: time.Now, log: log}
+func newPurger(config settings.Config, db *storage.DB, beside func(context.Context, bool) error, log *slog.Logger) *purger {
+	p := &purger{db: db, beside: beside, every: config.Storage.PurgeEvery, path: filepath.Join(config.DataDir, datadir.PurgedFile), now: time.Now, log: log}
 	text, _ := keyfile.Read(p.path) // Then it is not known.
 	var incarnation uint64
 	if _, err := fmt.Sscan(string(text), &incarnation, &p.began, &p.took, &p.erased); err != nil || incarnation != db.Incarnation() {
@@ -128,7 +129,7 @@ func (p *purger) purge(ctx context.Context) (rest time.Duration, err error) {
 	if err != nil {
 		return max(purgeRetry, purgeRest*took), err
 	}
-	if err := p.index(ctx); err != nil {
+	if err := p.beside(ctx, p.regular(began)); err != nil {
 		return max(PurgeAfter, purgeRest*took), err
 	}
 	p.log.Info("deleted data was removed from the files of the store", "took", took.Round(time.Millisecond))
@@ -137,6 +138,18 @@ func (p *purger) purge(ctx context.Context) (rest time.Duration, err error) {
 	p.began, p.took = began.Unix(), took
 	p.store()
 	return 0, nil
+}
+
+// regular reports whether a purge at a time is due also without an erasure.
+func (p *purger) regular(at time.Time) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return at.Sub(time.Unix(p.began, 0)).Abs() >= p.every
+}
+
+// purgeBeside purges the search index, and the log of a cluster.
+func (n *Node) purgeBeside(ctx context.Context, regular bool) error {
+	return errors.Join(n.purgeIndex(ctx), n.Host.PurgeLog(ctx, regular))
 }
 
 // store writes the file. p.mu is held.

@@ -51,7 +51,7 @@ func TestLaterErasuresDoNotPutOffThePurge(t *testing.T) {
 func TestWaitingForTheIndexPutsOffNoPurge(t *testing.T) {
 	n, _, _ := reloadableNode(t, "")
 	began, worked, behind := time.Now(), time.Duration(0), errors.New("the index is behind")
-	p := &purger{db: n.DB, every: 24 * time.Hour, path: filepath.Join(t.TempDir(), "purged"), log: n.Log, now: time.Now, index: func(context.Context) error {
+	p := &purger{db: n.DB, every: 24 * time.Hour, path: filepath.Join(t.TempDir(), "purged"), log: n.Log, now: time.Now, beside: func(context.Context, bool) error {
 		worked = time.Since(began)
 		for time.Since(began) < worked+time.Millisecond {
 		}

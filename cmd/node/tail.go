@@ -10,10 +10,20 @@ import (
 )
 
 // Tail implements httpapi.Admin.
-func (o Operator) Tail(by string, req httpapi.TailRequest) (result httpapi.TailResult, err error) {
+func (o Operator) Tail(by string, req httpapi.TailRequest) (httpapi.TailResult, error) {
+	return o.tail(tailQuestion{by, req})
+}
+
+type tailQuestion struct {
+	By      string
+	Request httpapi.TailRequest
+}
+
+func (n *Node) tailAtLeader(h *host.Host, asked tailQuestion) (result httpapi.TailResult, err error) {
+	by, req := asked.By, asked.Request
 	names := map[entity.Tenant]string{}
-	for name := range o.Config.Tenants {
-		if number, ok := o.Host.Tenant(name); ok && (req.Tenant == "" || req.Tenant == name) {
+	for name := range n.Config.Tenants {
+		if number, ok := h.Tenant(name); ok && (req.Tenant == "" || req.Tenant == name) {
 			names[number] = name
 		}
 	}
@@ -25,12 +35,12 @@ func (o Operator) Tail(by string, req httpapi.TailRequest) (result httpapi.TailR
 		by = httpapi.Sudo(by, req.Sudo)
 		q.Reads = &entity.Inspection{Operator: by, Tenant: req.Tenant, Reason: req.Reason}
 	}
-	t, err := o.Host.Tail(q)
+	t, err := h.Tail(q)
 	if err != nil {
 		return result, err
 	}
 	if t.Recorded {
-		o.Log.Warn("an operator reads the messages of people", "operator", by, "tenant", req.Tenant, "reason", req.Reason)
+		n.Log.Warn("an operator reads the messages of people", "operator", by, "tenant", req.Tenant, "reason", req.Reason)
 	}
 	result = httpapi.TailResult{After: t.Commit, Missed: t.Missed, Tenants: len(names), Events: []httpapi.Happening{}}
 	size := 0

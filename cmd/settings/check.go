@@ -121,6 +121,7 @@ func (c Config) checkListen(k *checker) {
 		}
 		taken[d.address] = d.key
 	}
+	k.lines("", c.Cluster.Check())
 }
 
 // checkTLS reports certificates that can never be obtained, and connections on which others

@@ -76,6 +76,12 @@ func (c Config) OwnKey(tenant string) (ed25519.PrivateKey, error) {
 	return key, err
 }
 
+// HasHadOwnKey reports whether the server has ever used a key of its own for a tenant.
+func (c Config) HasHadOwnKey(tenant string) bool {
+	_, err := os.Lstat(filepath.Join(c.DataDir, datadir.Fingerprints, tenant))
+	return err == nil
+}
+
 // KeyFileStates returns the times and sizes of the files with keys of each tenant.
 func (c Config) KeyFileStates() map[string]string {
 	all := map[string]string{}

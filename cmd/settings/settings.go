@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/cluster"
 	"kith/gateway/assist"
 	"kith/gateway/certs"
 	"kith/gateway/files"
@@ -34,6 +35,9 @@ type Config struct {
 	Operator Operator `koanf:"operator"`
 	// Storage has the sizes of the store.
 	Storage Storage `koanf:"storage"`
+	// Cluster is for servers with several nodes. A single one needs none of it: `kith cluster invite` makes it the
+	// first node of a cluster while it runs.
+	Cluster cluster.Settings `koanf:"cluster"`
 	// Files says where pictures, voice, films and documents are stored.
 	Files files.Config `koanf:"files"`
 	// Tenants are isolated customers, by name. Default: one, "demo", with the profile "dev".
@@ -230,6 +234,7 @@ func Default() Config {
 		MaxConnectionsPerAddress: 200,
 		MaxUnauthenticated:       3000,
 
+		Cluster:         cluster.DefaultSettings(),
 		HTTP:            httpapi.DefaultConfig(),
 		Files:           files.DefaultConfig(),
 		Log:             Log{Level: slog.LevelInfo, Format: "text"},

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/cluster"
 	"kith/gateway/auth"
 	"kith/gateway/files"
 	"kith/gateway/httpapi"
@@ -130,6 +131,7 @@ func TestAFileSetsEachKind(t *testing.T) {
 		MaxConnections:  500,
 		HTTP:            httpapi.DefaultConfig(),
 		Files:           files.DefaultConfig(),
+		Cluster:         cluster.DefaultSettings(),
 		Log:             Log{slog.LevelDebug, "json"},
 		ShutdownTimeout: 20 * time.Second,
 

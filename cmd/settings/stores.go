@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"kith/cluster"
 	"kith/cmd/datadir"
 	"kith/gateway/keyfile"
 	"kith/storage"
@@ -40,9 +41,16 @@ func (c *Config) rehearseIfMarked() {
 	if c.Rehearsal = datadir.IsRehearsal(c.DataDir); !c.Rehearsal {
 		return
 	}
-	c.Operator.BackupDir, c.Operator.Socket = "", ""
+	c.Operator.BackupDir, c.Operator.Socket, c.Cluster = "", "", cluster.DefaultSettings()
 	if _, err := os.Stat(filepath.Join(c.DataDir, datadir.Files, datadir.Objects)); err == nil {
 		c.Files.Dir, c.Files.S3 = "", objects.S3Config{}
+	}
+}
+
+// ClusterFolders says where a member of a cluster keeps things.
+func (c Config) ClusterFolders() cluster.Folders {
+	return cluster.Folders{
+		Data: c.DataDir, Store: filepath.Join(c.DataDir, datadir.Store), Shared: []string{datadir.Keys, datadir.Fingerprints, datadir.RestoredFile},
 	}
 }
 

@@ -23,7 +23,7 @@ var rewrite = flag.Bool("rewrite", false, "write template.toml from the comments
 var configSources = []string{
 	"settings.go", "../../gateway/certs/config.go", "../../gateway/files/config.go", "../../gateway/httpapi/config.go", "../../gateway/outbound/webhook.go",
 	"../../gateway/signin/config.go", "../../gateway/translate/config.go", "../../gateway/assist/config.go", "../../gateway/review/config.go",
-	"../../gateway/models/client.go", "../../storage/objects/s3.go",
+	"../../gateway/models/client.go", "../../storage/objects/s3.go", "../../cluster/settings.go",
 }
 
 // documented returns what the comments say about each field, by "package.Type.Field", and
@@ -192,7 +192,7 @@ func normal(c Config) Config {
 			}
 		}
 	}
-	none(&c.Origins, &c.TLS.Domains, &c.Operator.Names, &c.TrustedProxies)
+	none(&c.Origins, &c.TLS.Domains, &c.Operator.Names, &c.TrustedProxies, &c.Cluster.Join)
 	for name, t := range c.Tenants {
 		none(&t.SignIn.PasskeyOrigins, &t.SignIn.NetworkMaps, &t.SignIn.DataCentres, &t.SignIn.Phone.Countries, &t.Translator.Languages)
 		c.Tenants[name] = t

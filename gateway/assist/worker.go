@@ -199,6 +199,17 @@ func (w *Worker) Stop() {
 	}
 }
 
+// Yield ends the answers in progress, because another node leads now and begins them again.
+func (w *Worker) Yield() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, answers := range w.answers {
+		for _, cancel := range answers {
+			cancel()
+		}
+	}
+}
+
 // Assistant returns a tenant's assistant by its name or its user id, or nil. It must not be called before Serve.
 func (w *Worker) Assistant(t entity.Tenant, name string) *Assistant {
 	if a := w.assistants[strings.TrimPrefix(name, entity.AssistantPrefix)]; a != nil && a.Serves(w.tenants[t]) {

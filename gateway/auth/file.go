@@ -23,14 +23,17 @@ func OwnKeyPath(data, tenant string) string {
 // MakeOwnKey writes a new private key to path, which only its owner can read. If the file
 // exists, it does nothing. A power failure leaves either the whole key or no file.
 func MakeOwnKey(path string) error {
+	seed := make([]byte, ed25519.SeedSize)
+	_, _ = rand.Read(seed) // It never fails.
+	return MakeOwnKeyFrom(path, seed)
+}
+
+// MakeOwnKeyFrom is MakeOwnKey for the key that follows from 32 secret bytes.
+func MakeOwnKeyFrom(path string, seed []byte) error {
 	if _, err := os.Lstat(path); err == nil {
 		return nil
 	}
-	_, private, err := ed25519.GenerateKey(rand.Reader)
-	if err != nil {
-		return fmt.Errorf("make a key: %w", err)
-	}
-	der, err := x509.MarshalPKCS8PrivateKey(private)
+	der, err := x509.MarshalPKCS8PrivateKey(ed25519.NewKeyFromSeed(seed))
 	if err != nil {
 		return fmt.Errorf("encode a key: %w", err)
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
-	"kith/actors/host"
+	"kith/cluster"
 	"kith/gateway/files"
 	"kith/gateway/httpapi"
 	"kith/gateway/monitor"
@@ -38,7 +38,7 @@ type Setting struct {
 // A Console has the parts of a server that it shows. It is safe for concurrent use.
 type Console struct {
 	Server    Server
-	Host      *host.Host
+	Host      *cluster.Node
 	Admin     httpapi.Admin
 	Notices   func() []monitor.Notice // about the process
 	Monitor   *monitor.Monitor

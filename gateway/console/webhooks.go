@@ -17,7 +17,9 @@ func (c *Console) webhooks(operator string, req in) (w webhook, err error) {
 	t, err := c.tenant(operator, req)
 	if err == nil {
 		w.Status, w.Configured = c.Webhooks.Status(t.number)
-		w.Waiting = len(c.Host.Owed(webhooks.Follower, t.number, false))
+		var owed []entity.Entry
+		owed, err = c.Host.Owed(webhooks.Follower, t.number, false)
+		w.Waiting = len(owed)
 	}
 	return w, err
 }
@@ -42,8 +44,9 @@ func (c *Console) sendAgain(operator string, req againRequest) (none, error) {
 	}
 	c.Webhooks.Resume(t.number)
 	event := entity.Entry{Ref: entity.Conversation(t.number, req.ConversationID), Seq: req.Seq}
-	if owed := c.Host.Owed(webhooks.Follower, t.number, true); named && !slices.Contains(owed, event) {
+	owed, err := c.Host.Owed(webhooks.Follower, t.number, true)
+	if err == nil && named && !slices.Contains(owed, event) {
 		c.Webhooks.Handle(event, func(error) {}) // The list of attempts says how it went.
 	}
-	return none{}, nil
+	return none{}, err
 }

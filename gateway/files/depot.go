@@ -44,6 +44,7 @@ type Node interface {
 type Deps struct {
 	Registry     *entity.Registry
 	Store        objects.Store
+	Peers        Peers  // may be nil
 	Dir          string // for unfinished uploads
 	KeepFree     uint64 // bytes of its disk that uploads leave to messages
 	MaxTransfers int

@@ -83,6 +83,9 @@ func (d *Depot) DeleteDiscarded(e entity.Entry) error {
 	if err := d.delete(name); err != nil {
 		return err
 	}
+	if d.Peers != nil {
+		d.Peers.DeleteCopies(d.crew.Working(), name)
+	}
 	_, err = await[*pb.ObjectDeletedResponse](d, d.about(e, "Files.Deleted", &pb.ObjectDeletedRequest{Seq: e.Seq}))
 	return err
 }
@@ -116,6 +119,10 @@ func (d *Depot) deletePartial(e entity.Entry) error {
 	if name == "" {
 		return err
 	}
+	return d.deleteUpload(name)
+}
+
+func (d *Depot) deleteUpload(name string) error {
 	_, release, err := d.locks.take(d.crew.Working(), name)
 	if err != nil {
 		return err

@@ -124,7 +124,7 @@ func (d *Depot) hold(who entity.Caller, ref string) (*upload, error) {
 	}
 	u.row, u.durable = found.File, found.File.Received
 	if u.row.State == pb.OwnFile_UPLOADING && u.durable > 0 {
-		if info, err := os.Stat(d.partial(u.name)); err != nil || uint64(info.Size()) < u.durable {
+		if info, err := os.Stat(d.partial(u.name)); (err != nil || uint64(info.Size()) < u.durable) && u.adopt() != nil {
 			u.durable = 0 // Backups have no unfinished uploads.
 		}
 	}

@@ -45,7 +45,9 @@ type Admin interface {
 	// Clock returns the time of the process and that of the machine.
 	Clock() Clock
 	// AcceptClock makes the process follow the machine's clock.
-	AcceptClock() Clock
+	AcceptClock() (Clock, error)
+	// Cluster does something to the cluster, or without Do returns its status.
+	Cluster(ClusterRequest) (any, error)
 	// Tail returns what has happened in conversations since the last question.
 	Tail(operator string, req TailRequest) (TailResult, error)
 	// Inspections returns the latest times that operators have looked at people's data, at most limit.
@@ -167,6 +169,29 @@ type Erased struct {
 	Places int       `json:"places"` // conversations and names that were told to forget the user
 }
 
+// A ClusterRequest is the body of POST /admin/cluster/do.
+type ClusterRequest struct {
+	Do     string `json:"do"`
+	Name   string `json:"name,omitempty"`   // of the node to remove, or to lead
+	Listen string `json:"listen,omitempty"` // for the first invitation
+}
+
+// What a ClusterRequest can do.
+const ClusterInvite, ClusterCheck, ClusterRemove, ClusterLead = "invite", "check", "remove", "lead"
+
+// An Invitation is the response to ClusterInvite.
+type Invitation struct {
+	Join string `json:"join"` // the value of the setting cluster.join
+}
+
+func changeCluster(a Admin, body []byte) (any, error) {
+	var req ClusterRequest
+	if err := decodeStrictly(body, &req); err != nil {
+		return nil, entity.Errorf(entity.Invalid, `the body must be like {"do": "lead", "name": "node-b"}`)
+	}
+	return a.Cluster(req)
+}
+
 // A SearchIndex is the response of GET /admin/search and of POST /admin/search/rebuild.
 type SearchIndex struct {
 	Built    float64 `json:"built"`     // about which share of all conversations it has, from 0 to 1
@@ -272,7 +297,9 @@ func (i *Internal) actions() map[string]action {
 		}},
 		admin + "export":         {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) { return exportFor(a, operator, body) }},
 		admin + "clock":          {verb: fasthttp.MethodGet, run: func([]byte) (any, error) { return a.Clock(), nil }},
-		admin + "clock/accept":   {verb: fasthttp.MethodPost, run: func([]byte) (any, error) { return a.AcceptClock(), nil }},
+		admin + "clock/accept":   {verb: fasthttp.MethodPost, run: func([]byte) (any, error) { return a.AcceptClock() }},
+		admin + "cluster":        {console: true, verb: fasthttp.MethodGet, run: func([]byte) (any, error) { return a.Cluster(ClusterRequest{}) }},
+		admin + "cluster/do":     {verb: fasthttp.MethodPost, run: func(body []byte) (any, error) { return changeCluster(a, body) }},
 		admin + "search":         {verb: fasthttp.MethodGet, run: func([]byte) (any, error) { return a.Search(false) }},
 		admin + "search/rebuild": {verb: fasthttp.MethodPost, run: func([]byte) (any, error) { return a.Search(true) }},
 		admin + "tail": {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) {

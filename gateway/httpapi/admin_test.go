@@ -76,10 +76,12 @@ func (*desk) Export(to io.Writer, who entity.Caller, language string) error {
 
 func (*desk) Search(bool) (SearchIndex, error) { return SearchIndex{}, nil }
 
-func (d *desk) AcceptClock() Clock {
+func (d *desk) AcceptClock() (Clock, error) {
 	c := d.Clock()
-	return Clock{Time: c.Machine, Machine: c.Machine, Followed: true}
+	return Clock{Time: c.Machine, Machine: c.Machine, Followed: true}, nil
 }
+
+func (d *desk) Cluster(req ClusterRequest) (any, error) { return req, nil }
 
 func (d *desk) Tail(by string, req TailRequest) (TailResult, error) {
 	if by == "" {

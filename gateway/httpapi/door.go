@@ -11,6 +11,7 @@ import (
 	"os"
 	"runtime/debug"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -69,6 +70,7 @@ type Door struct {
 	exports       exports
 	depot         *files.Depot
 	links         cipher.AEAD
+	sharedLinks   atomic.Pointer[cipher.AEAD]
 	leads         sync.Map // *route by path; see Lead
 	docs          Docs
 	documents     sync.Map // *route by path; see documenting
@@ -107,7 +109,7 @@ func New(cfg Config, deps Deps) (*Door, error) {
 		d.addExport(deps.Exporter)
 	}
 	if d.depot = deps.Depot; d.depot != nil {
-		if d.links, err = newLinkCipher(); err != nil {
+		if d.links, err = newLinkCipher(randomLinkKey()); err != nil {
 			return nil, err
 		}
 		d.addUploads()

@@ -21,7 +21,7 @@ const fileLinkLife = time.Hour
 
 // A link lets a player or a download fetch one file, which cannot send a token. It is that token and the
 // place of the file, encrypted. So each request is checked as if it came from whoever has made the link.
-// The key is only in memory: after a restart clients ask for new links.
+// The key is only in memory: after a restart clients ask for new links. The nodes of a cluster share one.
 type link struct {
 	Until         int64          `json:"t"` // Unix seconds, by Door.now
 	Place         []byte         `json:"p"`
@@ -30,14 +30,42 @@ type link struct {
 	Owner         *entity.Caller `json:"o,omitempty"` // instead of both, for a scanner
 }
 
-func newLinkCipher() (cipher.AEAD, error) {
-	var key [32]byte
-	_, _ = rand.Read(key[:]) // It never fails.
-	block, err := aes.NewCipher(key[:])
+func newLinkCipher(key []byte) (cipher.AEAD, error) {
+	block, err := aes.NewCipher(key)
 	if err != nil {
 		return nil, err
 	}
 	return cipher.NewGCMWithRandomNonce(block)
+}
+
+func randomLinkKey() []byte {
+	key := make([]byte, 32)
+	_, _ = rand.Read(key) // It never fails.
+	return key
+}
+
+// ShareLinks makes links with a key of 32 bytes that the other nodes of a cluster have, too. Earlier links still work here.
+func (d *Door) ShareLinks(key []byte) error {
+	shared, err := newLinkCipher(key)
+	if err == nil {
+		d.sharedLinks.Store(&shared)
+	}
+	return err
+}
+
+// linkCipher returns the cipher for new links.
+func (d *Door) linkCipher() cipher.AEAD {
+	if shared := d.sharedLinks.Load(); shared != nil {
+		return *shared
+	}
+	return d.links
+}
+
+func (d *Door) unseal(sealed []byte, ref string) ([]byte, error) {
+	if text, err := d.linkCipher().Open(nil, nil, sealed, []byte(ref)); err == nil {
+		return text, nil
+	}
+	return d.links.Open(nil, nil, sealed, []byte(ref))
 }
 
 // link answers Files.Link.
@@ -57,7 +85,7 @@ func (d *Door) seal(l link, place *pb.FilePlace) string {
 	l.Until = d.now().Add(fileLinkLife).Unix()
 	l.Place, _ = (&pb.FilePlace{ConversationId: place.ConversationId, Seq: place.Seq, UserId: place.UserId}).MarshalVT() // It cannot fail,
 	text, _ := json.Marshal(l)                                                                                           // nor can this.
-	return filesPath + place.Ref + "?link=" + base64.RawURLEncoding.EncodeToString(d.links.Seal(nil, nil, text, []byte(place.Ref)))
+	return filesPath + place.Ref + "?link=" + base64.RawURLEncoding.EncodeToString(d.linkCipher().Seal(nil, nil, text, []byte(place.Ref)))
 }
 
 // linked finds the place of a file: in the address, or in its link.
@@ -74,7 +102,7 @@ func (d *Door) linked(next step) step {
 		x.place = &pb.FilePlace{Ref: x.last()}
 		text, err := base64.RawURLEncoding.AppendDecode(nil, sealed)
 		if err == nil {
-			text, err = d.links.Open(nil, nil, text, []byte(x.place.Ref))
+			text, err = d.unseal(text, x.place.Ref)
 		}
 		if err != nil || json.Unmarshal(text, &l) != nil || x.place.UnmarshalVT(l.Place) != nil || l.Until < d.now().Unix() {
 			return refuse(entity.Unauthorized, "this link has expired; get a new one with Files.Link")

@@ -39,6 +39,7 @@ type event struct {
 	sent bool // it is a new message
 	came time.Time
 	done func(error)
+	era  uint64 // Worker.era when it came
 }
 
 // Wants implements host.Follower. The host leaves out the tenants in which nobody has ever had a token.
@@ -61,12 +62,15 @@ func (w *Worker) Handle(e entity.Entry, done func(error)) {
 		}
 		w.lines[e.Ref] = l
 	}
-	l.events = append(l.events, event{e.Seq, e.Type == w.sentType, time.Now(), done})
+	l.events = append(l.events, event{e.Seq, e.Type == w.sentType, time.Now(), done, w.era.Load()})
 	w.events++
 	if !waits {
 		w.schedule(l, l.wait)
 	}
 }
+
+// Yield drops the events that wait, because another node leads now and handles them.
+func (w *Worker) Yield() { w.era.Add(1) }
 
 // schedule lets the next round of a line begin after a time. w.mu is held.
 func (w *Worker) schedule(l *line, after time.Duration) {
@@ -96,10 +100,14 @@ func (w *Worker) runRounds() {
 func (w *Worker) round(l *line) {
 	events := w.ripe(l)
 	err := w.crew.Try(func() error {
-		if l.ref.Kind == pb.Kind_USER {
+		own := slices.DeleteFunc(slices.Clone(events), func(e event) bool { return e.era != w.era.Load() })
+		switch {
+		case len(own) == 0:
+			return nil
+		case l.ref.Kind == pb.Kind_USER:
 			return w.sendDue(l.ref)
 		}
-		return w.tellMembers(l, newsOf(events))
+		return w.tellMembers(l, newsOf(own))
 	})
 	if transient(err) {
 		l.again = len(events)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -65,6 +66,8 @@ type Worker struct {
 	attemptFor  time.Duration
 
 	crew *crew.Crew
+
+	era atomic.Uint64 // counts the calls of Yield
 
 	mu       sync.Mutex // guards the fields below
 	tenants  map[entity.Tenant]*tenant

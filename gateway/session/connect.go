@@ -204,7 +204,7 @@ func (j *joining) known(r entity.Result) {
 	if !ok {
 		return
 	}
-	if came {
+	if j.hub.tellOthers(j.caller); came {
 		j.hub.tellPresence(keyOf(j.caller))
 	}
 	if tooMany != nil {

@@ -47,6 +47,8 @@ var (
 	// Pinging is not terminal, because the user can do nothing about it, and the cause
 	// may be their network.
 	Pinging = &Disconnect{"pinging", 4011, "the client sent too many pings", false}
+	// CutOff is for a node of a cluster that has had no leader for some seconds.
+	CutOff = &Disconnect{"cut_off", 4012, "this server cannot reach the others of its cluster; connect again", false}
 
 	// Exposed is for a token that would be sent unencrypted over a network. It is
 	// terminal, because the client would send the token again after each reconnect.
@@ -64,7 +66,7 @@ var gone = &Disconnect{Name: "gone"}
 var disconnects = []*Disconnect{
 	Shutdown, ServerError, Expired, Slow, NoPong,
 	InvalidToken, BadRequest, Stale, TooManySessions, NotOffered, TooManyRequests,
-	TooLarge, SignedOut, Restricted, Crowded, Pinging, Exposed, BadFrame, BadKind, NotUTF8,
+	TooLarge, SignedOut, Restricted, Crowded, Pinging, CutOff, Exposed, BadFrame, BadKind, NotUTF8,
 }
 
 // disconnectFor returns the Disconnect for an error of package wire.

@@ -110,15 +110,7 @@ func (h *Hub) watching(ref entity.Ref) []*Session {
 
 // search adds all sessions that have a channel to the index. It takes about 0.5 µs for
 // each session (BenchmarkSearch), once per conversation.
-func (h *Hub) search(ref entity.Ref) {
-	var all []*Session
-	for i := range h.users {
-		all = h.users[i].appendAll(all[:0])
-		for _, s := range all {
-			s.declare(ref)
-		}
-	}
-}
+func (h *Hub) search(ref entity.Ref) { h.each(func(s *Session) { s.declare(ref) }) }
 
 // declare adds the session to the index if it has the channel.
 func (s *Session) declare(ref entity.Ref) {

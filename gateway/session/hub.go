@@ -19,15 +19,17 @@ type Hub struct {
 	flusher  atomic.Pointer[Flusher]
 	connect  *entity.Method // Devices.Connect
 
-	users    [userShards]userShard
-	holders  holders
-	rooms    rooms
-	presence presence
-	people   people
-	epochs   epochs
-	signOuts [signOutCounters]atomic.Uint32
-	metrics  *metrics
-	toldOnce sync.Once // ahead logs its warning only once
+	users     [userShards]userShard
+	holders   holders
+	rooms     rooms
+	presence  presence
+	people    people
+	elsewhere elsewhere
+	count     atomic.Int64 // of the sessions in users
+	epochs    epochs
+	signOuts  [signOutCounters]atomic.Uint32
+	metrics   *metrics
+	toldOnce  sync.Once // ahead logs its warning only once
 
 	// Only the publishing goroutine uses the fields below.
 	frame    wire.Frame // the event that is being published
@@ -170,6 +172,9 @@ func (h *Hub) channelOf(e *entity.Event) string {
 // have queued.
 func (h *Hub) Released() { h.flush() }
 
+// Sessions returns how many clients are connected.
+func (h *Hub) Sessions() int { return int(h.count.Load()) }
+
 func (h *Hub) shard(k userKey) *userShard {
 	return &h.users[(k.number^uint64(k.tenant))%userShards]
 }
@@ -208,6 +213,7 @@ func (h *Hub) register(s *Session) (tooMany *Session, came bool) {
 		tooMany = all[old]
 		all = slices.Delete(all, old, old+1)
 	}
+	h.count.Add(int64(len(all) - len(u.sessions[k])))
 	u.sessions[k] = all
 	return tooMany, came
 }
@@ -238,8 +244,12 @@ func (h *Hub) unregister(s *Session) {
 	k := keyOf(s.caller)
 	u := h.shard(k)
 	u.mu.Lock()
-	defer u.mu.Unlock()
 	i := slices.Index(u.sessions[k], s)
+	if i >= 0 {
+		h.count.Add(-1)
+		defer h.tellOthers(s.caller)
+	}
+	defer u.mu.Unlock()
 	switch {
 	case i < 0:
 	case len(u.sessions[k]) == 1:

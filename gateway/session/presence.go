@@ -59,12 +59,14 @@ func (p *presence) init(r *entity.Registry) error {
 	return nil
 }
 
-// Online reports whether a user has a session on this node, or had one and was not reported
+// Online reports whether a user has a session on any node, or had one and was not reported
 // as offline yet.
 func (h *Hub) Online(ref entity.Ref) bool {
 	k := userKey{ref.Tenant, ref.ID}
-	return ref.Kind == pb.Kind_USER && (len(h.sessions(k)) > 0 || h.presence.lingers(k))
+	return ref.Kind == pb.Kind_USER && (h.here(k) || h.elsewhere.has(k))
 }
+
+func (h *Hub) here(k userKey) bool { return len(h.sessions(k)) > 0 || h.presence.lingers(k) }
 
 func (p *presence) lingers(k userKey) bool {
 	p.mu.Lock()
@@ -165,7 +167,10 @@ func (h *Hub) tellPresence(k userKey) {
 		return
 	}
 	h.metrics.presenceTold.Inc()
-	h.backend.Submit(call, func(r entity.Result) { h.told(k, r) })
+	h.backend.Submit(call, func(r entity.Result) {
+		h.told(k, r)
+		h.tellOthers(call.Caller)
+	})
 }
 
 // call returns the call for a user. There is none if no feature uses presence.

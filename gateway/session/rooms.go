@@ -18,6 +18,7 @@ type rooms struct {
 	of      map[entity.Ref]*room
 	stirred map[entity.Ref]*room // those in which people have come or gone since the last round
 	next    time.Time            // of the next round
+	moved   func(entity.Move)    // tells the other nodes of a cluster; nil: there are none
 }
 
 type room struct {
@@ -32,6 +33,7 @@ type guest struct {
 	entity.Guest
 	blocked  []uint64 // as in entity.Seating
 	sessions []*Session
+	nodes    int // the other ones on which they are in the room
 }
 
 // crowdEvery is how often a room hears that people have come or gone. A signal for each of them would be 50 million frames
@@ -71,6 +73,19 @@ func (r *room) index(ticket uint64) int {
 func (all *rooms) enter(ref entity.Ref, s *Session, seating *entity.Seating) bool {
 	all.mu.Lock()
 	defer all.mu.Unlock()
+	if r := all.of[ref]; r != nil && r.byNumber[s.caller.Number] == nil && len(r.guests) >= seating.Seats {
+		return false
+	}
+	g := all.seat(ref, s.caller.Number, s.caller.User)
+	if g.blocked = seating.Blocked; !slices.Contains(g.sessions, s) {
+		g.sessions = append(g.sessions, s)
+		all.tellOthers(ref, g)
+	}
+	return true
+}
+
+// seat returns a guest, who may be new. The caller holds mu.
+func (all *rooms) seat(ref entity.Ref, number uint64, user string) *guest {
 	r := all.of[ref]
 	if r == nil {
 		if all.of == nil {
@@ -79,20 +94,20 @@ func (all *rooms) enter(ref entity.Ref, s *Session, seating *entity.Seating) boo
 		r = &room{byNumber: map[uint64]*guest{}}
 		all.of[ref] = r
 	}
-	g := r.byNumber[s.caller.Number]
+	g := r.byNumber[number]
 	if g == nil {
-		if len(r.guests) >= seating.Seats {
-			return false
-		}
 		r.tickets++
 		r.came++
-		g = &guest{Guest: entity.Guest{User: s.caller.User, Ticket: r.tickets}}
-		r.guests, r.byNumber[s.caller.Number], all.stirred[ref] = append(r.guests, g), g, r
+		g = &guest{Guest: entity.Guest{User: user, Ticket: r.tickets}}
+		r.guests, r.byNumber[number], all.stirred[ref] = append(r.guests, g), g, r
 	}
-	if g.blocked = seating.Blocked; !slices.Contains(g.sessions, s) {
-		g.sessions = append(g.sessions, s)
+	return g
+}
+
+func (all *rooms) tellOthers(ref entity.Ref, g *guest) {
+	if all.moved != nil {
+		all.moved(entity.Move{Tenant: ref.Tenant, User: g.User, Room: ref.ID, Left: len(g.sessions) == 0})
 	}
-	return true
 }
 
 // leave takes a session out of a room, if the channel is one and the session is there.
@@ -104,12 +119,21 @@ func (all *rooms) leave(ref entity.Ref, s *Session) {
 		return
 	}
 	g := r.byNumber[s.caller.Number]
-	if g.sessions = slices.DeleteFunc(g.sessions, func(other *Session) bool { return other == s }); len(g.sessions) > 0 {
+	g.sessions = slices.DeleteFunc(g.sessions, func(other *Session) bool { return other == s })
+	all.tellOthers(ref, g)
+	all.unseat(ref, s.caller.Number)
+}
+
+// unseat frees the seat of a guest, unless they are still there. The caller holds mu.
+func (all *rooms) unseat(ref entity.Ref, number uint64) {
+	r := all.of[ref]
+	g := r.byNumber[number]
+	if len(g.sessions) > 0 || g.nodes > 0 {
 		return
 	}
 	i := r.index(g.Ticket)
 	r.guests = slices.Delete(r.guests, i, i+1)
-	delete(r.byNumber, s.caller.Number)
+	delete(r.byNumber, number)
 	r.went++
 	if all.stirred[ref] = r; len(r.guests) == 0 {
 		delete(all.of, ref)

@@ -267,6 +267,16 @@ func (w *Worker) Handle(e entity.Entry, done func(error)) {
 func (w *Worker) Stop(ctx context.Context) {
 	w.mu.Lock()
 	w.stopped = true
+	w.mu.Unlock()
+	w.Yield()
+	w.crew.Stop(ctx, stopGrace)
+	w.guarded.CloseIdleConnections()
+	w.open.CloseIdleConnections()
+}
+
+// Yield fails the attempts that have not begun, because another node leads now and makes them.
+func (w *Worker) Yield() {
+	w.mu.Lock()
 	var left []task
 	for _, l := range w.lines {
 		left = append(left, l.waiting...)
@@ -277,9 +287,6 @@ func (w *Worker) Stop(ctx context.Context) {
 	for _, t := range left {
 		t.done(errStopping)
 	}
-	w.crew.Stop(ctx, stopGrace)
-	w.guarded.CloseIdleConnections()
-	w.open.CloseIdleConnections()
 }
 
 // line returns the queue of a tenant. w.mu is held.

@@ -1,0 +1,176 @@
+package cluster
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"kith/actors/entity"
+	"kith/actors/host"
+	"kith/actors/pb"
+)
+
+// An entry is what the log has at one index. It has rows and not commands, so followers run no feature, and versions may differ.
+type entry struct {
+	writes   []entity.Write
+	bulletin host.Bulletin
+	roster   *roster  // nil: as before
+	compare  []uint32 // the shards whose rows each node adds up
+
+	replies map[uint64][]byte // those of a decoded entry that this node waits for, by the number of their ticket
+}
+
+func (e *entry) encode() ([]byte, error) {
+	b := &e.bulletin
+	carried := &pb.CarriedEntry{Writes: encodeWrites(e.writes), Stamp: b.Stamp, Written: b.Written, Journaled: b.Journaled, Compare: e.compare}
+	if e.roster != nil {
+		carried.Roster = e.roster.text()
+	}
+	outcomes, audiences, events := make([]pb.CarriedOutcome, len(b.Notices)), map[*entity.Audience]uint32{}, uint32(0)
+	for i := range b.Notices {
+		out := &outcomes[i]
+		if err := encodeResult(out, &b.Notices[i]); err != nil {
+			return nil, err
+		}
+		for _, event := range b.Notices[i].Events {
+			events++
+			earlier := audiences[event.Audience]
+			if earlier != 0 {
+				event = new(*event)
+				event.Audience = nil
+			} else if event.Audience != nil && len(event.Audience.Users) > smallAudience {
+				audiences[event.Audience] = events
+			}
+			text, err := event.Carry()
+			if err != nil {
+				return nil, err
+			}
+			out.Events, out.Audiences = append(out.Events, text), append(out.Audiences, earlier)
+		}
+		carried.Outcomes = append(carried.Outcomes, out)
+	}
+	return carried.MarshalVT()
+}
+
+// smallAudience is the size up to which an audience is cheaper to repeat than to look up.
+const smallAudience = 8
+
+func encodeResult(out *pb.CarriedOutcome, n *host.Notice) (err error) {
+	if n.Ticket.Router == 0 {
+		return nil
+	}
+	r := &n.Result
+	out.Router, out.Number, out.Awaited = n.Ticket.Router, n.Ticket.Number, n.Awaited
+	out.Cost = []uint64{uint64(r.Rows), uint64(r.Bytes), uint64(r.Written), uint64(r.Effects), uint64(r.Took)}
+	if r.Err != nil {
+		out.Refused, out.Code, out.Message = true, uint32(r.Err.Code), r.Err.Msg
+	} else if r.Reply != nil {
+		out.Reply, err = r.Reply.(entity.Message).MarshalVT()
+	}
+	return err
+}
+
+// decodeEntry reads an entry for the router of this node. Without a registry it leaves out what clients hear.
+func decodeEntry(data []byte, registry *entity.Registry, router uint64) (e *entry, err error) {
+	var carried pb.CarriedEntry
+	if err := carried.UnmarshalVT(data); err != nil {
+		return nil, err
+	}
+	e = &entry{bulletin: host.Bulletin{Stamp: carried.Stamp, Written: carried.Written, Journaled: carried.Journaled}, compare: carried.Compare}
+	if e.writes, err = decodeWrites(carried.Writes); err != nil {
+		return nil, err
+	}
+	if e.roster, err = decodeRoster(carried.Roster); err != nil || registry == nil {
+		return e, err
+	}
+	e.bulletin.Notices, e.replies = make([]host.Notice, len(carried.Outcomes)), map[uint64][]byte{}
+	events := make([]*entity.Event, 0, len(carried.Outcomes))
+	for i, out := range carried.Outcomes {
+		n := &e.bulletin.Notices[i]
+		if out.Router == router {
+			decodeResult(n, out)
+			e.replies[out.Number] = out.Reply
+		}
+		for j, text := range out.Events {
+			event, err := registry.CarriedEvent(text)
+			if err != nil || j >= len(out.Audiences) || int(out.Audiences[j]) > len(events) {
+				return nil, errors.Join(errMalformed, err)
+			}
+			if earlier := out.Audiences[j]; earlier != 0 {
+				event.Audience = events[earlier-1].Audience
+			}
+			events = append(events, event)
+		}
+		n.Events = events[len(events)-len(out.Events):]
+	}
+	return e, nil
+}
+
+func decodeResult(n *host.Notice, out *pb.CarriedOutcome) {
+	var cost [5]uint64
+	copy(cost[:], out.Cost)
+	n.Ticket, n.Awaited = host.Ticket{Router: out.Router, Number: out.Number}, out.Awaited
+	n.Result = entity.Result{Rows: int(cost[0]), Bytes: int(cost[1]), Written: int(cost[2]), Effects: int(cost[3]), Took: time.Duration(cost[4])}
+	if out.Refused {
+		n.Result.Err = &entity.Error{Code: entity.Code(out.Code), Msg: out.Message}
+	}
+}
+
+// A write is its kind, its key with a length, and for two kinds more bytes with a length. A message for each would cost
+// a follower three allocations.
+const (
+	putsRow = iota
+	deletesRow
+	deletesRange
+)
+
+var errMalformed = errors.New("it is malformed")
+
+func encodeWrites(writes []entity.Write) []byte {
+	size := 0
+	for i := range writes {
+		size += 1 + 2*binary.MaxVarintLen32 + len(writes[i].Key) + len(writes[i].Val) + len(writes[i].End)
+	}
+	b := make([]byte, 0, size)
+	for i := range writes {
+		switch w := &writes[i]; {
+		case w.End != nil:
+			b = protowire.AppendBytes(protowire.AppendBytes(append(b, deletesRange), w.Key), w.End)
+		case w.Val == nil:
+			b = protowire.AppendBytes(append(b, deletesRow), w.Key)
+		default:
+			b = protowire.AppendBytes(protowire.AppendBytes(append(b, putsRow), w.Key), w.Val)
+		}
+	}
+	return b
+}
+
+func decodeWrites(b []byte) (writes []entity.Write, err error) {
+	take := func() []byte {
+		field, n := protowire.ConsumeBytes(b)
+		if n < 0 {
+			n, err = len(b), errMalformed
+		}
+		b = b[n:]
+		return field
+	}
+	for len(b) > 0 && err == nil {
+		kind := b[0]
+		b = b[1:]
+		w := entity.Write{Key: take()}
+		switch kind {
+		case putsRow:
+			w.Val = take()
+		case deletesRange:
+			w.End = take()
+		case deletesRow:
+		default:
+			err = fmt.Errorf("it has a write of the unknown kind %d", kind)
+		}
+		writes = append(writes, w)
+	}
+	return writes, err
+}

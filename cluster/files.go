@@ -1,0 +1,224 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"strings"
+	"time"
+
+	"kith/actors/entity"
+	"kith/storage/objects"
+)
+
+// Files lets the nodes share the bytes of files. As a store of objects it is for nodes that each have their own folder: an
+// object is stored when most voters have it, and is read from another node if this one lacks it. With S3 only unfinished
+// uploads and their deletion pass through it.
+type Files struct {
+	objects.Store // of this node
+	node          *Node
+	incoming      string // a folder on the same disk, for objects that are being received
+}
+
+// Uploads is the part of a node that has unfinished uploads. files.Depot is one.
+type Uploads interface {
+	// OpenUpload opens an unfinished upload.
+	OpenUpload(name string) (*os.File, error)
+	// DeleteCopy deletes what this node has of an object.
+	DeleteCopy(name string) error
+}
+
+// Files returns the Files of the node. It empties a folder, which it uses from then on.
+func (n *Node) Files(own objects.Store, incoming string) (*Files, error) {
+	return &Files{own, n, incoming}, os.RemoveAll(incoming)
+}
+
+// Serve answers the other nodes from now on.
+func (f *Files) Serve(uploads Uploads) {
+	handle := func(pattern string, do func(w http.ResponseWriter, r *http.Request, name string) error) {
+		f.node.routes.HandleFunc(pattern+"/{name...}", func(w http.ResponseWriter, r *http.Request) {
+			switch err := do(w, r, r.PathValue("name")); {
+			case errors.Is(err, objects.ErrNotFound) || errors.Is(err, os.ErrNotExist):
+				refuse(w, http.StatusNotFound, entity.Errorf(entity.NotFound, "it has no such object"))
+			case err != nil:
+				refuse(w, http.StatusServiceUnavailable, err)
+			}
+		})
+	}
+	handle("PUT /objects", func(_ http.ResponseWriter, r *http.Request, name string) error {
+		return f.keep(r.Context(), name, r.Body, int64(numberIn(r.URL.Query().Get("length"))))
+	})
+	handle("GET /objects", func(w http.ResponseWriter, r *http.Request, name string) error {
+		body, err := f.Store.Open(r.Context(), name, int64(numberIn(r.URL.Query().Get("offset"))), int64(numberIn(r.URL.Query().Get("length"))))
+		if err == nil {
+			send(w, body, r)
+		}
+		return err
+	})
+	handle("DELETE /objects", func(_ http.ResponseWriter, _ *http.Request, name string) error { return uploads.DeleteCopy(name) })
+	handle("GET /uploads", func(w http.ResponseWriter, r *http.Request, name string) error {
+		file, err := uploads.OpenUpload(name)
+		if err != nil {
+			return err
+		}
+		if info, err := file.Stat(); err != nil || uint64(info.Size()) < numberIn(r.URL.Query().Get("length")) {
+			return errors.Join(objects.ErrNotFound, file.Close())
+		}
+		send(w, file, r)
+		return nil
+	})
+}
+
+// send answers with as many bytes as a request asks for. If there are fewer, its reader gets an error.
+func send(w http.ResponseWriter, body io.ReadCloser, r *http.Request) {
+	defer body.Close() //nolint:errcheck // It was only read.
+	length := r.URL.Query().Get("length")
+	w.Header().Set("Content-Length", length)
+	_, _ = io.CopyN(patient{w}, body, int64(numberIn(length))) // The other side notices.
+}
+
+// keep stores an object that comes from another node.
+func (f *Files) keep(ctx context.Context, name string, body io.Reader, length int64) error {
+	if f.node.DB.Low() {
+		return errors.New("its disk is nearly full")
+	}
+	if err := os.MkdirAll(f.incoming, 0o700); err != nil {
+		return err
+	}
+	file, err := os.CreateTemp(f.incoming, "")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(file.Name()) //nolint:errcheck // It goes at the next start at the latest.
+	_, err = io.CopyN(file, body, length)
+	if err = errors.Join(err, file.Close()); err != nil {
+		return err
+	}
+	return f.Store.Put(ctx, name, file.Name())
+}
+
+// Put implements objects.Store.
+func (f *Files) Put(ctx context.Context, name, path string) error {
+	err := f.Store.Put(ctx, name, path)
+	g := f.node.group.Load()
+	if err != nil || g == nil {
+		return err
+	}
+	info, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
+	return g.byMost(func(p *peer) error {
+		sending, cancel := context.WithCancel(p.ctx)
+		defer cancel()
+		body, err := f.Store.Open(sending, name, 0, info.Size())
+		if err != nil {
+			return err
+		}
+		defer p.whileAlive(sending, cancel)()
+		resp, err := g.link.request(sending, p.address(), http.MethodPut, fmt.Sprintf("/objects/%s?length=%d", name, info.Size()), body)
+		if err != nil {
+			return err
+		}
+		return resp.Body.Close()
+	})
+}
+
+// whileAlive calls cancel when the peer is away, until ctx ends or stop is called.
+func (p *peer) whileAlive(ctx context.Context, cancel func()) (stop func()) {
+	ctx, stop = context.WithCancel(ctx)
+	go func() { // It ends with ctx.
+		for sleep(ctx, time.Second) {
+			if p.silence() > awayAfter {
+				cancel()
+			}
+		}
+	}()
+	return stop
+}
+
+// Open implements objects.Store.
+func (f *Files) Open(ctx context.Context, name string, offset, length int64) (io.ReadCloser, error) {
+	body, err := f.Store.Open(ctx, name, offset, length)
+	if !errors.Is(err, objects.ErrNotFound) && !errors.Is(err, objects.ErrDamaged) || !f.node.Clustered() || strings.HasPrefix(name, "0/") { // No tenant has the number 0.
+		return body, err
+	}
+	return f.fromOthers(ctx, fmt.Sprintf("/objects/%s?offset=%d&length=%d", name, offset, length))
+}
+
+// fromOthers returns the bytes of the first node that has some. If most voters have not, nobody has.
+func (f *Files) fromOthers(ctx context.Context, path string) (io.ReadCloser, error) {
+	g := f.node.group.Load()
+	lacks := map[uint64]bool{g.card.ID: true}
+	for _, p := range *g.peers.Load() {
+		if !p.alive() {
+			continue
+		}
+		reading, cancel := context.WithCancel(ctx)
+		p.whileAlive(reading, cancel)
+		resp, err := g.link.request(reading, p.address(), http.MethodGet, path, nil)
+		if err == nil {
+			return cancelling{resp.Body, cancel}, nil
+		}
+		cancel()
+		lacks[p.id] = statusOf(err) == http.StatusNotFound
+	}
+	if g.machine.roster.Load().spare(func(id uint64) bool { return lacks[id] }) < 0 {
+		return nil, errors.New("this node lacks an object, and the nodes that may have it do not answer")
+	}
+	return nil, objects.ErrNotFound
+}
+
+type cancelling struct {
+	io.ReadCloser
+	cancel func()
+}
+
+func (c cancelling) Close() error {
+	defer c.cancel()
+	return c.ReadCloser.Close()
+}
+
+// Fetch makes sure that this node has an object of a size, and reports whether it had to get it.
+func (f *Files) Fetch(ctx context.Context, name string, length int64) (fetched bool, err error) {
+	body, err := f.Store.Open(ctx, name, 0, length)
+	if err == nil {
+		return false, body.Close()
+	}
+	if !f.node.Clustered() {
+		return false, err
+	}
+	if body, err = f.fromOthers(ctx, fmt.Sprintf("/objects/%s?length=%d", name, length)); err != nil {
+		return false, err
+	}
+	return true, errors.Join(f.keep(ctx, name, body, length), body.Close())
+}
+
+// Upload returns the first bytes of an unfinished upload that has begun on another node.
+func (f *Files) Upload(ctx context.Context, name string, length int64) (io.ReadCloser, error) {
+	if !f.node.Clustered() {
+		return nil, objects.ErrNotFound
+	}
+	return f.fromOthers(ctx, fmt.Sprintf("/uploads/%s?length=%d", name, length))
+}
+
+// DeleteCopies has the other nodes delete what they have of an object. One that does not answer does it when it next
+// compares its folder with its rows, so it holds up no deletion on the others.
+func (f *Files) DeleteCopies(ctx context.Context, name string) {
+	g := f.node.group.Load()
+	if g == nil {
+		return
+	}
+	for _, p := range *g.peers.Load() {
+		if p.alive() {
+			asking, cancel := context.WithTimeout(ctx, awayAfter)
+			if resp, err := g.link.request(asking, p.address(), http.MethodDelete, "/objects/"+name, nil); err == nil {
+				_ = resp.Body.Close() // It is empty.
+			}
+			cancel()
+		}
+	}
+}

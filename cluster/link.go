@@ -1,0 +1,266 @@
+package cluster
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"strconv"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"kith/actors/entity"
+)
+
+// All members have the same key, and accept only that one. There is no authority, no name and no date in it: a node
+// with a wrong clock or a new address still gets in, and whoever is a member has the whole store anyway.
+
+// A link is how a node makes requests to others.
+type link struct {
+	cluster, id uint64 // 0 before it has joined
+	addr        string // at which the others reach it
+	pin         [sha256.Size]byte
+	own         []tls.Certificate // empty: it only has an invitation
+
+	asks, streams *http.Client
+}
+
+const (
+	// connectFor bounds connecting, the handshake, and the wait for the first line of a stream.
+	connectFor = 3 * time.Second
+	// stallFor is how long the bytes of a stream may wait for the other machine. Then the stream ends, and begins again.
+	stallFor = 3 * time.Second
+	// maxFrameBytes bounds a message in a stream. An entry has at most a group's rows, and its events.
+	maxFrameBytes = 256 << 20
+	// maxAskBytes bounds a question or an answer in JSON.
+	maxAskBytes = 64 << 20
+)
+
+// The headers of a request between members.
+const (
+	clusterField, fromField, toField, addrField = "Kith-Cluster", "Kith-From", "Kith-To", "Kith-Address"
+	indexField                                  = "Kith-Index"
+)
+
+var errStranger = errors.New("it has another key: it belongs to another cluster, or has another cluster.secret_file")
+
+// newLink returns a link with the cluster's key.
+func newLink(seed []byte) (*link, error) {
+	key := ed25519.NewKeyFromSeed(seed)
+	template := &x509.Certificate{}
+	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	if err != nil {
+		return nil, fmt.Errorf("make the cluster's certificate: %w", err)
+	}
+	return pinnedLink(sha256.Sum256(key.Public().(ed25519.PublicKey)), tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}), nil
+}
+
+// pinnedLink returns a link to whoever has the key with a hash.
+func pinnedLink(pin [sha256.Size]byte, own ...tls.Certificate) *link {
+	l := &link{pin: pin, own: own}
+	client := func(dialer *net.Dialer) *http.Client {
+		dialer.Timeout, dialer.KeepAliveConfig = connectFor, net.KeepAliveConfig{Enable: true, Idle: stallFor, Interval: time.Second, Count: 5}
+		return &http.Client{Transport: &http.Transport{
+			DialContext: dialer.DialContext, TLSHandshakeTimeout: connectFor, IdleConnTimeout: time.Minute, DisableCompression: true, MaxIdleConnsPerHost: 8,
+			TLSClientConfig: &tls.Config{
+				MinVersion: tls.VersionTLS13, Certificates: own,
+				InsecureSkipVerify: true, // The key is checked instead of a name.
+				VerifyConnection: func(s tls.ConnectionState) error {
+					if !l.isMember(&s) {
+						return errStranger
+					}
+					return nil
+				},
+			},
+		}}
+	}
+	l.asks, l.streams = client(&net.Dialer{}), client(&net.Dialer{Control: boundStalls})
+	return l
+}
+
+func boundStalls(_, _ string, c syscall.RawConn) error {
+	return c.Control(func(fd uintptr) {
+		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(stallFor.Milliseconds())) // Then it takes longer.
+	})
+}
+
+// isMember reports whether the other side of a connection has proved that it has the key.
+func (l *link) isMember(s *tls.ConnectionState) bool {
+	if s == nil || len(s.PeerCertificates) == 0 {
+		return false
+	}
+	key, ok := s.PeerCertificates[0].PublicKey.(ed25519.PublicKey)
+	return ok && sha256.Sum256(key) == l.pin
+}
+
+func (l *link) close() {
+	l.asks.CloseIdleConnections()
+	l.streams.CloseIdleConnections()
+}
+
+// An address is where a request goes. Another member that listens there by now refuses it, unless id is 0.
+type address struct {
+	id   uint64
+	addr string
+}
+
+// refusedBy is the error with which another node has answered.
+type refusedBy struct {
+	status int
+	why    entity.Error
+}
+
+func (r *refusedBy) Error() string { return r.why.Msg }
+func (r *refusedBy) Unwrap() error { return &r.why }
+
+func statusOf(err error) int {
+	if r, ok := errors.AsType[*refusedBy](err); ok {
+		return r.status
+	}
+	return 0
+}
+
+// request returns the response if it is no refusal. The caller closes its body.
+func (l *link) request(ctx context.Context, to address, method, path string, body io.Reader) (*http.Response, error) {
+	req, err := http.NewRequestWithContext(ctx, method, "https://"+to.addr+path, body)
+	if err != nil {
+		return nil, err
+	}
+	for field, number := range map[string]uint64{clusterField: l.cluster, fromField: l.id, toField: to.id} {
+		req.Header.Set(field, strconv.FormatUint(number, 10))
+	}
+	req.Header.Set(addrField, l.addr)
+	client := l.asks
+	if method == streamMethod {
+		client, req.Header["Connection"], req.Header["Upgrade"] = l.streams, []string{"Upgrade"}, []string{streamProtocol}
+	}
+	resp, err := client.Do(req)
+	if err != nil {
+		return nil, errors.Unwrap(err) // Without the address, which may have the name of a file.
+	}
+	if resp.StatusCode < http.StatusMultipleChoices {
+		return resp, nil
+	}
+	defer resp.Body.Close() //nolint:errcheck // It was only read.
+	refused := &refusedBy{status: resp.StatusCode, why: entity.Error{Code: entity.Overloaded, Msg: "the other node answers " + resp.Status}}
+	_ = json.NewDecoder(io.LimitReader(resp.Body, maxAskBytes)).Decode(&refused.why) // Then it has the status.
+	return nil, refused
+}
+
+// ask sends a question in JSON, and decodes the answer.
+func (l *link) ask(ctx context.Context, to address, path string, question, answer any) error {
+	text, err := json.Marshal(question)
+	if err != nil {
+		return err
+	}
+	resp, err := l.request(ctx, to, http.MethodPost, path, bytes.NewReader(text))
+	if err != nil {
+		return err
+	}
+	return errors.Join(json.NewDecoder(io.LimitReader(resp.Body, maxAskBytes)).Decode(answer), resp.Body.Close())
+}
+
+// refuse answers a request with an error.
+func refuse(w http.ResponseWriter, status int, err error) {
+	why, ok := errors.AsType[*entity.Error](err)
+	if !ok {
+		why = &entity.Error{Code: entity.Internal, Msg: err.Error()} // Only an operator sees it.
+	}
+	w.WriteHeader(status)
+	_ = json.NewEncoder(w).Encode(why) // The other side notices.
+}
+
+// answering returns the handler for a question in JSON.
+func answering[Question, Answer any](answer func(*http.Request, Question) (Answer, error)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		var q Question
+		if err := json.NewDecoder(io.LimitReader(r.Body, maxAskBytes)).Decode(&q); err != nil {
+			refuse(w, http.StatusBadRequest, entity.Errorf(entity.Invalid, "the question of the other node cannot be read"))
+			return
+		}
+		switch a, err := answer(r, q); {
+		case errors.Is(err, errNotLeading):
+			refuse(w, http.StatusMisdirectedRequest, err)
+		case err != nil:
+			refuse(w, http.StatusUnprocessableEntity, err)
+		default:
+			_ = json.NewEncoder(w).Encode(a) // The other side notices.
+		}
+	}
+}
+
+// A stream begins as a request, and then carries frames from whoever has made it: length(4) bytes.
+const streamMethod, streamProtocol = "PATCH", "kith/1"
+
+// openStream returns a stream, which ends with ctx, and the headers of the response.
+func (l *link) openStream(ctx context.Context, to address, path string, patience time.Duration) (io.ReadWriteCloser, http.Header, error) {
+	opening, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	resp, err := l.request(opening, to, streamMethod, path, nil)
+	if err != nil {
+		return nil, nil, err
+	}
+	conn, ok := resp.Body.(io.ReadWriteCloser)
+	if !ok {
+		return nil, nil, errors.Join(errors.New("the other node opens no stream"), resp.Body.Close())
+	}
+	context.AfterFunc(ctx, func() { _ = conn.Close() }) // Its writer notices.
+	return conn, resp.Header, nil
+}
+
+// readStream accepts a stream, and calls take with each frame until ctx ends, or the stream does, or no frame has come for
+// a time that is not 0. The bytes are valid until take returns.
+func readStream(ctx context.Context, w http.ResponseWriter, index uint64, silence time.Duration, take func(frame []byte) error) {
+	conn, buffered, err := http.NewResponseController(w).Hijack()
+	if err != nil {
+		return
+	}
+	defer conn.Close()                                      //nolint:errcheck // It was only read.
+	defer context.AfterFunc(ctx, func() { conn.Close() })() //nolint:errcheck // Likewise.
+	_ = conn.SetDeadline(time.Time{})                       // Reading fails, too.
+	_, err = fmt.Fprintf(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: %s\r\n%s: %d\r\n\r\n", streamProtocol, indexField, index)
+	const keptBytes = 1 << 20
+	in, frame := bufio.NewReaderSize(buffered, 64<<10), make([]byte, 4)
+	for err == nil {
+		if silence > 0 && in.Buffered() == 0 {
+			_ = conn.SetReadDeadline(time.Now().Add(silence)) // Likewise.
+		}
+		if _, err = io.ReadFull(in, frame[:4]); err != nil {
+			return
+		}
+		size := int(binary.BigEndian.Uint32(frame[:4]))
+		if size > maxFrameBytes {
+			return
+		}
+		if size > cap(frame) || cap(frame) > keptBytes {
+			frame = make([]byte, max(4, size))
+		}
+		if _, err = io.ReadFull(in, frame[:size]); err == nil {
+			err = take(frame[:size])
+		}
+	}
+}
+
+// appendFrame appends a frame whose bytes are appended by fill.
+func appendFrame(b []byte, fill func([]byte) ([]byte, error)) ([]byte, error) {
+	start := len(b)
+	filled, err := fill(append(b, 0, 0, 0, 0))
+	if err != nil {
+		return b, err
+	}
+	binary.BigEndian.PutUint32(filled[start:], uint32(len(filled)-start-4))
+	return filled, nil
+}

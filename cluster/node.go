@@ -1,0 +1,253 @@
+package cluster
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"log/slog"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/host"
+	"kith/storage"
+)
+
+// Config has the parts of a Node.
+type Config struct {
+	Settings Settings
+	Folders  Folders
+	DB       *storage.DB
+	Version  string
+	Sessions Sessions
+
+	// These are only called in a cluster, and only after Begin.
+
+	// Leads is called when this node has begun to lead, before it takes commands. ctx ends when it leads no more.
+	Leads func(ctx context.Context, h *host.Host)
+	// Yields is called when it leads no more.
+	Yields func()
+	// Describe adds to the node's pulse.
+	Describe func() About
+
+	// These are called at any time, and must not block.
+
+	// Met is called when a stream from another node has begun: one of the two may have missed something.
+	Met func()
+	// Fail is called when the node cannot go on. With ErrBehind it has to be started again.
+	Fail func(error)
+}
+
+// A Node runs the calls of one server, wherever the entities are: here while it is alone or leads, and otherwise at the leader.
+type Node struct {
+	Config
+	*host.Reader
+	Log      *slog.Logger
+	Registry *entity.Registry
+
+	routes *http.ServeMux
+	alone  atomic.Pointer[host.Host] // nil: commands go through the group
+	host   atomic.Pointer[host.Host] // nil: another node leads
+	group  atomic.Pointer[group]     // nil: it is a single server
+	begun  atomic.Bool
+
+	founding sync.Mutex // held to found a group, and to stop
+	leaving  atomic.Bool
+
+	asks leaderAsks
+}
+
+// New returns a Node that does nothing yet.
+func New(cfg Config, registry *entity.Registry, log *slog.Logger) *Node {
+	n := &Node{Config: cfg, Registry: registry, Log: log, routes: http.NewServeMux()}
+	n.asks.register(n)
+	return n
+}
+
+// Open lets the node answer queries. A single server also runs commands from now on, and a member of a cluster after Begin.
+func (n *Node) Open(cfg host.Config) (err error) {
+	cfg.Storage, cfg.OthersIndexed = store{n.DB, n}, func() (uint64, bool) {
+		if g := n.group.Load(); g != nil {
+			return g.othersIndexed(), true
+		}
+		return 0, false
+	}
+	c, err := n.ownCard()
+	if err != nil {
+		return err
+	}
+	if c != nil {
+		return n.openMember(c, cfg)
+	}
+	if n.Reader, err = host.Open(cfg); err != nil {
+		return err
+	}
+	h, err := n.Lead(nil, n.commitFailed)
+	if err != nil {
+		n.Reader.Stop()
+		return err
+	}
+	n.alone.Store(h)
+	n.host.Store(h)
+	return nil
+}
+
+// store counts the disks of a cluster as full if most of them are.
+type store struct {
+	*storage.DB
+	of *Node
+}
+
+// Low implements host.Storage.
+func (s store) Low() bool {
+	g := s.of.group.Load()
+	return s.DB.Low() || g != nil && g.lowDisks.Load()
+}
+
+// Begin lets a member lead and serve. It founds the cluster if the settings say so.
+func (n *Node) Begin() error {
+	n.begun.Store(true)
+	if g := n.group.Load(); g != nil {
+		g.begin()
+		return nil
+	}
+	switch c, err := n.Folders.readCard(); {
+	case c != nil && c.Recovered:
+		return n.found(c.Listen, c.Key)
+	case err == nil && n.Settings.founds():
+		return n.found("", nil)
+	default:
+		return err
+	}
+}
+
+// Clustered reports whether the node is a member of a cluster.
+func (n *Node) Clustered() bool { return n.group.Load() != nil }
+
+// Leading returns the host that runs the entities, or nil if another node does.
+func (n *Node) Leading() *host.Host { return n.host.Load() }
+
+// SharedKey returns a secret for a purpose that all members have and no backup has, or nil on a single server.
+func (n *Node) SharedKey(purpose string) []byte {
+	g := n.group.Load()
+	if g == nil {
+		return nil
+	}
+	key := sha256.Sum256(append([]byte(purpose+"\x00"), g.card.Key...))
+	return key[:]
+}
+
+// Submit runs a call, and calls done with its result once that is durable. done must not block. A query sees everything
+// that any node has acknowledged before.
+func (n *Node) Submit(call *entity.Call, done func(entity.Result)) {
+	if n.alone.Load() != nil || !call.Method.ReadOnly() {
+		n.SubmitHere(call, done)
+		return
+	}
+	n.confirm(func(refused *entity.Error) {
+		if refused != nil {
+			done(entity.Result{Err: refused})
+		} else {
+			n.Query(call, done)
+		}
+	})
+}
+
+// SubmitHere is Submit for a caller that stays with this node: a query sees everything that this one has acknowledged, and asks no other.
+func (n *Node) SubmitHere(call *entity.Call, done func(entity.Result)) {
+	if h := n.alone.Load(); h != nil {
+		h.Submit(call, done)
+		return
+	}
+	g := n.group.Load()
+	var refused *entity.Error
+	switch {
+	case call.Method.Since > g.machine.roster.Load().Contract:
+		refused = entity.Errorf(entity.Unsupported, "%s works when all nodes of the cluster are upgraded", call.Method.Name)
+	case call.Method.ReadOnly():
+		n.Query(call, done)
+	default:
+		refused = g.router.submit(call, done)
+	}
+	if refused != nil {
+		done(entity.Result{Err: refused})
+	}
+}
+
+// Await submits a call, and waits for its reply.
+func (n *Node) Await(call *entity.Call) (proto.Message, error) { return host.Await(n.Submit, call) }
+
+func (n *Node) confirm(then func(refused *entity.Error)) {
+	switch g := n.group.Load(); {
+	case g == nil:
+		then(nil)
+	case g.cutOff.Load():
+		then(errCutOff)
+	default:
+		g.member.Confirm(func(sure bool) {
+			if sure {
+				then(nil)
+			} else {
+				then(errCutOff)
+			}
+		})
+	}
+}
+
+// CatchUp returns nil when this node's store has everything that any node has acknowledged before.
+func (n *Node) CatchUp() error {
+	result := make(chan *entity.Error, 1)
+	n.confirm(func(refused *entity.Error) { result <- refused })
+	if refused := <-result; refused != nil {
+		return refused
+	}
+	return nil
+}
+
+// Ready returns an error unless the node can serve clients.
+func (n *Node) Ready() error {
+	g := n.group.Load()
+	if g == nil || n.alone.Load() != nil {
+		return nil
+	}
+	if !g.inTouch.Load() || time.Since(g.born)-time.Duration(g.touched.Load()) > aliveFor {
+		return errors.New("this node has no leader, or is still catching up with it; kith cluster status says more")
+	}
+	return nil
+}
+
+// handOverFor bounds the wait for another node to take the lead. Raft gives an attempt half a second.
+const handOverFor = 2 * time.Second
+
+// Leave hands the lead over, if this node has it and another one can take it. It is the first step of stopping.
+func (n *Node) Leave() {
+	n.founding.Lock()
+	defer n.founding.Unlock()
+	n.leaving.Store(true)
+	g := n.group.Load()
+	for end := time.Now().Add(handOverFor); g != nil && time.Now().Before(end) && g.member.Status().Leader == g.card.ID && g.handOver(); {
+		time.Sleep(pollEvery)
+	}
+}
+
+// Stop waits until all calls have been answered or ctx ends, and stops.
+func (n *Node) Stop(ctx context.Context) (err error) {
+	n.Leave()
+	g := n.group.Load()
+	if g == nil {
+		n.Drain()
+		defer n.Reader.Stop()
+		return n.alone.Load().Stop(ctx)
+	}
+	for !g.failed.Load() && sleep(ctx, pollEvery) {
+		if open, _, _ := g.router.state(); open == 0 && !n.Answering() {
+			break
+		}
+	}
+	defer n.Reader.Stop()
+	return g.stop()
+}

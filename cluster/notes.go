@@ -1,0 +1,198 @@
+package cluster
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"slices"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// Sessions are the clients that are connected to this node. session.Hub has them.
+type Sessions interface {
+	// Watch has moved called, without blocking, for everybody who comes or leaves from now on.
+	Watch(moved func(entity.Move))
+	// Present returns a move for everybody who is here.
+	Present() []entity.Move
+	// Elsewhere takes a move on another node. For each node, coming and leaving alternate.
+	Elsewhere(entity.Move)
+	// Doubt says that signals may have been lost.
+	Doubt()
+	// CutOff sends all clients to other nodes.
+	CutOff()
+}
+
+// A note is a move, or an encoded pb.CarriedNote.
+type note struct {
+	move entity.Move
+	text []byte
+}
+
+const (
+	// moveBytes is about what a move takes.
+	moveBytes = 64
+	// movesAtOnce bounds the moves in one frame.
+	movesAtOnce = 4096
+)
+
+// tell adds a note to the streams to all peers.
+func (g *group) tell(n note) {
+	for _, p := range *g.peers.Load() {
+		p.notes.add(n, moveBytes+len(n.text))
+	}
+}
+
+// sendNotes begins each stream with everybody who is here. Moves that happen meanwhile come after that, so the last word
+// about each person is the right one.
+func (g *group) sendNotes(ctx context.Context, p *peer) {
+	conn, _, err := g.link.openStream(ctx, p.address(), "/notes", connectFor)
+	if err != nil {
+		return // sendMessages reports it.
+	}
+	p.notes.reset(true)
+	defer p.notes.reset(false)
+	b := appendNote(nil, g.pulseFor(p))
+	for some := range slices.Chunk(g.Sessions.Present(), movesAtOnce) {
+		if _, err := conn.Write(appendMoves(b, some)); err != nil {
+			return
+		}
+		b = b[:0]
+	}
+	if _, err := conn.Write(appendNote(b, encodeNote(&pb.CarriedNote{Complete: true}))); err != nil {
+		return
+	}
+	_ = p.notes.writeTo(ctx, conn, func(b []byte, all []note) ([]byte, error) { // It begins again.
+		var moves []entity.Move
+		for _, n := range all {
+			if n.text == nil {
+				moves = append(moves, n.move)
+			} else {
+				b, moves = appendNote(appendMoves(b, moves), n), moves[:0]
+			}
+		}
+		return appendMoves(b, moves), nil
+	})
+}
+
+func encodeNote(n *pb.CarriedNote) note {
+	text, _ := n.MarshalVT() // It cannot fail.
+	return note{text: text}
+}
+
+func appendNote(b []byte, n note) []byte {
+	b, _ = appendFrame(b, func(b []byte) ([]byte, error) { return append(b, n.text...), nil }) // It cannot fail.
+	return b
+}
+
+func appendMoves(b []byte, moves []entity.Move) []byte {
+	if len(moves) == 0 {
+		return b
+	}
+	n := &pb.CarriedNote{}
+	for _, m := range moves {
+		n.Moves = append(n.Moves, &pb.CarriedMove{Tenant: uint32(m.Tenant), User: m.User, Room: m.Room, Left: m.Left})
+	}
+	return appendNote(b, encodeNote(n))
+}
+
+// readNotes reads a peer's stream, in place of its earlier one.
+func (g *group) readNotes(w http.ResponseWriter, r *http.Request) {
+	p := g.sender(r)
+	ctx, cancel := context.WithCancel(p.ctx)
+	defer cancel()
+	if earlier := p.reader.Swap(&cancel); earlier != nil {
+		(*earlier)()
+	}
+	p.reading.Lock()
+	defer p.reading.Unlock()
+	p.stream++
+	readStream(ctx, w, 0, awayAfter, func(frame []byte) error {
+		var n pb.CarriedNote
+		if err := n.UnmarshalVT(frame); err != nil {
+			return err
+		}
+		return g.takeNote(p, &n)
+	})
+}
+
+// takeNote is called while p.reading is held.
+func (g *group) takeNote(p *peer, n *pb.CarriedNote) error {
+	if n.Pulse != nil {
+		var pulse Pulse
+		if err := json.Unmarshal(n.Pulse, &pulse); err != nil {
+			return err
+		}
+		g.takePulse(p, pulse)
+	}
+	for _, m := range n.Moves {
+		who := entity.Move{Tenant: entity.Tenant(m.Tenant), User: m.User, Room: m.Room}
+		_, was := p.present[who]
+		if p.present[who] = p.stream; m.Left {
+			delete(p.present, who)
+		}
+		if who.Left = m.Left; was == m.Left {
+			g.Sessions.Elsewhere(who)
+		}
+	}
+	if n.Complete {
+		g.dropPeople(p, func(stream uint64) bool { return stream != p.stream })
+		if g.member.Status().Leader == p.id {
+			g.Sessions.Doubt()
+		}
+		g.Met()
+	}
+	return g.takeSignals(n)
+}
+
+// forgetPeople takes everybody for gone who was connected to a peer. Without wait, it does nothing while a stream is open.
+func (g *group) forgetPeople(p *peer, wait bool) {
+	if wait {
+		p.reading.Lock()
+	} else if !p.reading.TryLock() {
+		return
+	}
+	defer p.reading.Unlock()
+	g.dropPeople(p, func(uint64) bool { return true })
+}
+
+func (g *group) dropPeople(p *peer, gone func(stream uint64) bool) {
+	for who, stream := range p.present {
+		if gone(stream) {
+			delete(p.present, who)
+			who.Left = true
+			g.Sessions.Elsewhere(who)
+		}
+	}
+}
+
+// signal sends the leader's signals to all nodes.
+func (g *group) signal(signals []*entity.Event) {
+	n := &pb.CarriedNote{After: g.member.Status().Applied.Index}
+	g.afterEntry(n.After, func() { g.Replica.Signal(signals) })
+	for _, s := range signals {
+		if text, err := s.Carry(); err == nil { // Its session would not get it either.
+			n.Signals = append(n.Signals, text)
+		}
+	}
+	g.tell(encodeNote(n))
+}
+
+func (g *group) takeSignals(n *pb.CarriedNote) error {
+	if len(n.Signals) == 0 || !g.begun.Load() {
+		return nil
+	}
+	if g.errands.Load() >= maxErrands {
+		return errTooSlow // The next stream begins with a doubt.
+	}
+	signals := make([]*entity.Event, len(n.Signals))
+	for i, text := range n.Signals {
+		var err error
+		if signals[i], err = g.Registry.CarriedEvent(text); err != nil {
+			return err
+		}
+	}
+	g.afterEntry(n.After, func() { g.Replica.Signal(signals) })
+	return nil
+}

@@ -1,0 +1,87 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"io"
+	"sync"
+)
+
+// An outlet has what waits to be written to a stream. Adding never blocks. If too much waits, the stream ends: what comes
+// after a loss must not arrive as if there had been none.
+type outlet[T any] struct {
+	most int // of the weights that wait
+	more chan struct{}
+
+	mu      sync.Mutex // guards what is below
+	open    bool
+	waiting []T
+	weight  int
+}
+
+func newOutlet[T any](most int) *outlet[T] {
+	return &outlet[T]{most: most, more: make(chan struct{}, 1)}
+}
+
+// add drops the item if there is no stream.
+func (o *outlet[T]) add(item T, weight int) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if !o.open {
+		return
+	}
+	if o.open = o.weight <= o.most; o.open {
+		o.waiting, o.weight = append(o.waiting, item), o.weight+weight
+	}
+	select {
+	case o.more <- struct{}{}:
+	default: // The writer has been told.
+	}
+}
+
+// reset drops what waits, and says whether items are kept from now on.
+func (o *outlet[T]) reset(open bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.open, o.waiting, o.weight = open, nil, 0
+}
+
+var errTooSlow = errors.New("it reads too slowly")
+
+// writeTo writes the frames of all items until ctx or the stream ends. What has come during one write goes into the next.
+func (o *outlet[T]) writeTo(ctx context.Context, conn io.ReadWriter, frames func([]byte, []T) ([]byte, error)) error {
+	defer o.reset(false)
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	go func() { // It ends when the stream is closed. Nothing comes but its end.
+		_, err := conn.Read(make([]byte, 1))
+		cancel(err)
+	}()
+	const keptBytes = 1 << 20
+	var items []T
+	var b []byte
+	for {
+		select {
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-o.more:
+		}
+		o.mu.Lock()
+		open := o.open
+		items, o.waiting, o.weight = o.waiting, items[:0], 0
+		o.mu.Unlock()
+		if !open {
+			return errTooSlow
+		}
+		var err error
+		if b, err = frames(b[:0], items); err == nil && len(b) > 0 {
+			_, err = conn.Write(b)
+		}
+		if err != nil {
+			return err
+		}
+		if clear(items); cap(b) > keptBytes {
+			b = nil
+		}
+	}
+}

@@ -1,0 +1,213 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/cluster/raft"
+)
+
+// A peer is another node, and the two streams to it.
+type peer struct {
+	id       uint64
+	addr     atomic.Pointer[string]
+	messages *outlet[*raft.Message]
+	notes    *outlet[note]
+	ctx      context.Context // ends when it is removed
+	remove   context.CancelFunc
+
+	since   time.Time             // when this node began to listen for it
+	heard   atomic.Pointer[heard] // nil: not yet
+	failure atomic.Pointer[error] // why the stream for Raft cannot be opened; nil: it is open
+
+	reading sync.Mutex // held while its notes are read; guards what is below
+	present map[entity.Move]uint64
+	stream  uint64 // counts its streams of notes; present says which has last named somebody
+	reader  atomic.Pointer[context.CancelFunc]
+}
+
+const (
+	// redialAfter is the pause between two attempts to open a stream.
+	redialAfter = 200 * time.Millisecond
+	// maxWaitingBytes bounds what waits for one stream. Twice what Raft has on its way.
+	maxWaitingBytes = 32 << 20
+)
+
+// ErrRemoved ends a node that is no member any more.
+var ErrRemoved = errors.New("this node was removed from its cluster. Its data folder has everybody's data and the cluster's keys: delete it. " +
+	"With an empty one it can join again")
+
+func (p *peer) address() address { return address{p.id, *p.addr.Load()} }
+
+// peer returns a peer, or nil.
+func (g *group) peer(id uint64) *peer { return (*g.peers.Load())[id] }
+
+// meet returns the peer with an id, and begins its streams if it is new. It need not be in the roster: a node that was
+// away has to answer a leader that has joined since.
+func (g *group) meet(id uint64, addr string) *peer {
+	g.meeting.Lock()
+	defer g.meeting.Unlock()
+	if p := g.peer(id); p != nil {
+		return p
+	}
+	p := &peer{
+		id: id, since: time.Now(), present: map[entity.Move]uint64{},
+		messages: newOutlet[*raft.Message](maxWaitingBytes), notes: newOutlet[note](maxWaitingBytes),
+	}
+	p.addr.Store(&addr)
+	p.ctx, p.remove = context.WithCancel(g.ctx)
+	all := maps.Clone(*g.peers.Load())
+	all[id] = p
+	g.peers.Store(&all)
+	g.spawn(func() { redial(p.ctx, func(ctx context.Context) { g.sendMessages(ctx, p) }) })
+	g.spawn(func() { redial(p.ctx, func(ctx context.Context) { g.sendNotes(ctx, p) }) })
+	return p
+}
+
+// followRoster makes the peers those of a new roster.
+func (g *group) followRoster(r *roster) {
+	for _, m := range r.Members {
+		if m.ID != g.card.ID {
+			if p := g.meet(m.ID, m.Addr); !p.alive() {
+				p.addr.Store(&m.Addr)
+			}
+		}
+	}
+	g.meeting.Lock()
+	defer g.meeting.Unlock()
+	all := maps.Clone(*g.peers.Load())
+	for _, id := range r.Removed {
+		if p := all[id]; p != nil {
+			delete(all, id)
+			p.remove()
+			g.spawn(func() { g.forgetPeople(p, true) })
+		}
+	}
+	if g.peers.Store(&all); slices.Contains(r.Removed, g.card.ID) {
+		g.fail(ErrRemoved)
+	}
+}
+
+// redial runs a stream again and again, until ctx ends.
+func redial(ctx context.Context, stream func(context.Context)) {
+	for ctx.Err() == nil {
+		one, cancel := context.WithCancel(ctx)
+		stream(one)
+		cancel()
+		sleep(ctx, redialAfter)
+	}
+}
+
+// sleep reports whether ctx has lasted.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}
+
+// send is raft.Config.Send.
+func (g *group) send(m *raft.Message) {
+	if p := g.peer(m.GetTo()); p != nil {
+		const overhead = 128
+		bytes := overhead
+		for _, e := range m.Entries {
+			bytes += len(e.Data)
+		}
+		p.messages.add(m, bytes)
+	}
+}
+
+func (g *group) sendMessages(ctx context.Context, p *peer) {
+	conn, _, err := g.link.openStream(ctx, p.address(), "/raft", connectFor)
+	if err == nil {
+		if p.failure.Swap(nil) != nil {
+			g.Log.Info("a node can be reached again", "node", g.nameOf(p.id))
+		}
+		p.messages.reset(true)
+		err = p.messages.writeTo(ctx, conn, func(b []byte, all []*raft.Message) (_ []byte, err error) {
+			for i := 0; i < len(all) && err == nil; i++ {
+				b, err = appendFrame(b, func(b []byte) ([]byte, error) { return proto.MarshalOptions{}.MarshalAppend(b, all[i]) })
+			}
+			return b, err
+		})
+	}
+	switch g.member.Unreachable(p.id); {
+	case ctx.Err() != nil:
+	case statusOf(err) == http.StatusGone:
+		g.fail(ErrRemoved)
+	case p.failure.Swap(&err) == nil:
+		g.Log.Warn("a node cannot be reached", "node", g.nameOf(p.id), "address", *p.addr.Load(), "error", err)
+	}
+}
+
+func (g *group) readMessages(w http.ResponseWriter, r *http.Request) {
+	p := g.sender(r)
+	readStream(p.ctx, w, 0, 0, func(frame []byte) error {
+		m := &raft.Message{}
+		if err := proto.Unmarshal(frame, m); err != nil || m.GetFrom() != p.id {
+			return errMalformed
+		}
+		g.member.Step(m)
+		return nil
+	})
+}
+
+// sender returns the peer that opens a stream. Its own word says where it is now.
+func (g *group) sender(r *http.Request) *peer {
+	addr := r.Header.Get(addrField)
+	p := g.meet(numberIn(r.Header.Get(fromField)), addr)
+	p.addr.Store(&addr)
+	return p
+}
+
+func numberIn(text string) uint64 {
+	number, _ := strconv.ParseUint(text, 10, 64) // 0 is no member, no term and no entry.
+	return number
+}
+
+// ServeHTTP lets only members of this cluster past it, and those who ask to join.
+func (g *group) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if !g.enter() {
+		refuse(w, http.StatusServiceUnavailable, errStopping)
+		return
+	}
+	defer g.running.Done()
+	from, to := numberIn(r.Header.Get(fromField)), numberIn(r.Header.Get(toField))
+	switch {
+	case r.URL.Path == joinPath:
+		r.Body = http.MaxBytesReader(w, r.Body, maxJoinBytes)
+		answering(g.welcome)(w, r)
+	case !g.link.isMember(r.TLS):
+		refuse(w, http.StatusForbidden, entity.Errorf(entity.Denied, "this address is for the nodes of a Kith cluster"))
+	case numberIn(r.Header.Get(clusterField)) != g.card.Cluster:
+		refuse(w, http.StatusConflict, entity.Errorf(entity.Conflict,
+			"it belongs to another cluster: one of the two was recovered, restored or founded anew. Empty the folder of the one that is out of date, and let it join"))
+	case slices.Contains(g.machine.roster.Load().Removed, from):
+		refuse(w, http.StatusGone, ErrRemoved)
+	case from == 0 || from == g.card.ID || to != 0 && to != g.card.ID:
+		refuse(w, http.StatusConflict, entity.Errorf(entity.Conflict, "another node has this address now"))
+	default:
+		g.routes.ServeHTTP(w, r)
+	}
+}
+
+// nameOf returns what operators call a member.
+func (g *group) nameOf(id uint64) string {
+	if m := g.machine.roster.Load().byID(id); m != nil {
+		return m.Name
+	}
+	return "a new node"
+}

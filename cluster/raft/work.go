@@ -1,0 +1,162 @@
+package raft
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	pb "go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
+)
+
+// Run ticks, writes and applies until ctx ends. Then it stops the member.
+func (m *Member) Run(ctx context.Context) {
+	var running sync.WaitGroup
+	for work, do := range map[chan struct{}]func() bool{m.writes: m.Write, m.applies: m.Apply} {
+		running.Go(func() {
+			for {
+				select {
+				case <-ctx.Done():
+					return
+				case <-work:
+					do()
+				}
+			}
+		})
+	}
+	clock := time.NewTicker(TickEvery)
+	defer clock.Stop()
+	for ctx.Err() == nil {
+		select {
+		case <-ctx.Done():
+		case <-clock.C:
+			m.Tick()
+		}
+	}
+	m.Stop()
+	running.Wait()
+}
+
+// Write makes durable what waits for the log, and reports whether there was any.
+func (m *Member) Write() bool {
+	m.mu.Lock()
+	asked, through := m.toWrite, m.trim.synced
+	if m.ended || len(asked) == 0 && through <= m.log.Begin().Index {
+		m.mu.Unlock()
+		return false
+	}
+	m.toWrite, m.writing = nil, 1
+	m.mu.Unlock()
+
+	err := m.log.write(asked)
+	m.finish(asked, err, "write the cluster's log")
+	if err == nil {
+		m.finish(nil, m.log.trim(through), "shorten the cluster's log")
+	}
+	m.mu.Lock()
+	defer m.unlock()
+	if m.writing = 0; m.cfg.Planted == NoQuorum {
+		m.settle(m.log.Last().Index)
+	}
+	return true
+}
+
+// finish lets out the messages that have waited for some work.
+func (m *Member) finish(asked []*pb.Message, err error, what string) {
+	m.mu.Lock()
+	defer m.unlock()
+	if err != nil {
+		m.end(fmt.Errorf("%s: %w", what, err))
+	}
+	for _, msg := range asked {
+		for _, response := range msg.Responses {
+			if !m.ended {
+				m.route(response)
+			}
+		}
+	}
+}
+
+// Apply passes the entries that are committed to the machine, and reports whether there was any work.
+func (m *Member) Apply() bool {
+	m.mu.Lock()
+	asked, trim := m.toApply, m.trim
+	if m.toApply = nil; m.ended || len(asked) == 0 && trim.wanted == trim.synced {
+		m.mu.Unlock()
+		return false
+	}
+	m.mu.Unlock()
+
+	var err error
+	for _, msg := range asked {
+		for i := 0; i < len(msg.Entries) && err == nil; i++ {
+			err = m.apply(msg.Entries[i])
+		}
+	}
+	if trim.wanted > trim.synced && err == nil && m.cfg.Planted != UnsyncedTrim {
+		err = m.cfg.Machine.Sync()
+	}
+	m.finish(asked, err, "apply the cluster's log")
+	m.mu.Lock()
+	defer m.unlock()
+	if m.trim.synced = trim.wanted; trim.wanted > trim.synced {
+		wake(m.writes)
+	}
+	m.settle(m.status.Applied.Index) // Only now does raft accept the next change of the members.
+	m.releaseReads()
+	return true
+}
+
+func (m *Member) apply(from *pb.Entry) error {
+	e, change, err := entryOf(from)
+	if err != nil {
+		return err
+	}
+	m.mu.Lock()
+	if p := m.proposed[e.Index]; p != nil && p.term == e.Term {
+		if e.Local = p.local; p.change != nil && change == nil {
+			p.err, e.Local = ErrChanging, nil
+		}
+	}
+	m.mu.Unlock()
+	if err := m.cfg.Machine.Apply(e); err != nil {
+		return err
+	}
+	if change != nil { // Otherwise a restart could go back to members that are two changes old, whose majority shares nobody with the new one.
+		if err := m.cfg.Machine.Sync(); err != nil {
+			return err
+		}
+	}
+	m.mu.Lock()
+	defer m.unlock()
+	if m.status.Applied = e.Place; change != nil && !m.ended {
+		m.log.members = m.node.ApplyConfChange(change)
+	}
+	if s := &m.status; s.Leader == m.cfg.ID && s.Term == e.Term && !s.Leading {
+		s.Leading = true
+		m.cfg.Changed()
+	}
+	return nil
+}
+
+// entryOf also returns the change of the members, if the entry is one.
+func entryOf(from *pb.Entry) (e Entry, change *pb.ConfChangeV2, err error) {
+	e = Entry{Place: Place{from.GetIndex(), from.GetTerm()}, Data: from.Data}
+	if from.GetType() == pb.EntryConfChangeV2 {
+		change = &pb.ConfChangeV2{}
+		err = proto.Unmarshal(from.Data, change)
+		e.Data = change.Context
+	}
+	return e, change, err
+}
+
+// Trim has the log drop the entries up to one, as far as they are applied. That happens soon, after a Sync of the machine.
+func (m *Member) Trim(through uint64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if through = min(through, m.status.Applied.Index); through > max(m.trim.wanted, m.log.Begin().Index) {
+		m.trim.wanted = through
+		wake(m.applies)
+	}
+}

@@ -1,0 +1,141 @@
+package cluster
+
+import (
+	"sync"
+
+	"kith/actors/entity"
+	"kith/actors/host"
+)
+
+// A router keeps the commands of this node until the log has their answers. It sends them to the leader in the order in
+// which they came, because a client may have several on their way.
+//
+// A line to a leader is attached when this node has passed on every entry that can answer what was sent over earlier
+// lines. So the commands that are still open then were never run, and never will be. They are sent again, and each takes
+// effect once, with or without a request id.
+type router struct {
+	id uint64 // drawn at each start, so that answers from before it find no call
+
+	mu     sync.Mutex // guards what is below; held while a line is used
+	first  uint64     // the number of open[0]
+	open   []order    // the first one is not answered
+	line   line       // nil: there is no leader
+	closed bool       // commands are refused
+	again  uint64     // how many were sent more than once
+}
+
+type order struct {
+	call *entity.Call // nil: it is answered
+	done func(entity.Result)
+	sent bool
+}
+
+// A line takes commands to the leader, in order. If it loses one, it loses all later ones. send must not block.
+type line interface {
+	send(call *entity.Call, t host.Ticket)
+}
+
+// maxOrders bounds the commands from the oldest open one on. Twice what a leader accepts.
+const maxOrders = 128 << 10
+
+var (
+	errCutOff  = entity.Errorf(entity.Overloaded, "this server cannot reach the others of its cluster; try again with the same request_id")
+	errUnknown = entity.Errorf(entity.Unknown, "this server has lost the others of its cluster, so it does not know whether this was done; try again with the same request_id")
+	errCrowded = entity.Errorf(entity.Overloaded, "the server is overloaded; try again with the same request_id")
+)
+
+// submit returns an error instead of calling done if it does not take the command.
+func (r *router) submit(call *entity.Call, done func(entity.Result)) *entity.Error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	switch {
+	case r.closed:
+		return errCutOff
+	case len(r.open) >= maxOrders:
+		return errCrowded
+	}
+	r.open = append(r.open, order{call: call, done: done})
+	r.send(len(r.open) - 1)
+	return nil
+}
+
+// send sends an open command, if there is a line. r.mu is held.
+func (r *router) send(i int) {
+	if o := &r.open[i]; r.line != nil && o.call != nil {
+		if o.sent {
+			r.again++
+		}
+		o.sent = true
+		r.line.send(o.call, host.Ticket{Router: r.id, Number: r.first + uint64(i)})
+	}
+}
+
+// attach sends all open commands over a new line, unless that has ended meanwhile.
+func (r *router) attach(l line, ended func() bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if ended() {
+		return
+	}
+	r.line = l
+	for i := range r.open {
+		r.send(i)
+	}
+}
+
+// detach lets commands wait. It must be called after the ended of attach has become true.
+func (r *router) detach() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.line = nil
+}
+
+// claim adds their callers to the notices of an entry that answer commands of this node.
+func (r *router) claim(e *entry) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for i := range e.bulletin.Notices {
+		n := &e.bulletin.Notices[i]
+		at := n.Ticket.Number - r.first
+		if n.Ticket.Router != r.id || at >= uint64(len(r.open)) || r.open[at].call == nil {
+			continue
+		}
+		o := r.open[at]
+		r.open[at], n.Done, n.To = order{}, o.done, o.call.To
+		if reply, encoded := e.replies[n.Ticket.Number]; encoded && n.Result.Err == nil {
+			if n.Result.Reply = o.call.Method.NewReply(); n.Result.Reply.(entity.Message).UnmarshalVT(reply) != nil {
+				n.Result.Reply, n.Result.Err = nil, entity.Errorf(entity.Unknown, "it was done, but this server cannot read the reply")
+			}
+		}
+	}
+	for len(r.open) > 0 && r.open[0].call == nil {
+		r.open, r.first = r.open[1:], r.first+1
+	}
+}
+
+// refuse sets whether commands are refused. If so, all open ones fail together: one that was sent again later would be
+// overtaken by those that its client repeats.
+func (r *router) refuse(closed bool) {
+	r.mu.Lock()
+	var failed []order
+	if r.closed = closed; closed {
+		failed, r.open, r.first = r.open, nil, r.first+uint64(len(r.open))
+	}
+	r.mu.Unlock()
+	for _, o := range failed {
+		switch {
+		case o.call == nil:
+		case o.sent:
+			o.done(entity.Result{Err: errUnknown})
+		default:
+			o.done(entity.Result{Err: errCutOff})
+		}
+	}
+}
+
+// state returns about how many commands are open, whether there is a line, and how many commands were sent again.
+func (r *router) state() (open int, attached bool, again uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.open), r.line != nil, r.again
+}

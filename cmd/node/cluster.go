@@ -1,0 +1,221 @@
+package node
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"kith/actors/entity"
+	feature "kith/actors/feature/files"
+	"kith/actors/host"
+	"kith/cluster"
+	"kith/cmd/settings"
+	"kith/gateway/auth"
+	"kith/gateway/files"
+	"kith/gateway/httpapi"
+	"kith/gateway/session"
+	"kith/storage"
+	"kith/storage/objects"
+)
+
+// This file has what the parts of a server do differently in a cluster.
+
+// Prepare lets an empty data folder join its cluster, or fetches the store for a node that is too far behind. It comes
+// before New, and waits for the other nodes until ctx ends.
+func Prepare(ctx context.Context, config settings.Config, log *slog.Logger) error {
+	keepFilesPrivate()
+	return cluster.Prepare(ctx, config.Cluster, config.ClusterFolders(), log)
+}
+
+// newHost returns what runs the calls. It does nothing before it is opened.
+func (n *Node) newHost(registry *entity.Registry, hub *session.Hub) *cluster.Node {
+	n.settingsHash = hashOfSettings(n.Config)
+	h := cluster.New(cluster.Config{
+		Settings: n.Config.Cluster, Folders: n.Config.ClusterFolders(), DB: n.DB, Version: Version, Sessions: hub,
+		Leads: n.lead, Yields: n.yield, Describe: func() cluster.About { return n.about(hub) },
+		Met: func() {
+			select {
+			case n.met <- struct{}{}:
+			default: // keepUp has been told.
+			}
+		},
+		Fail: func(err error) { n.Failed <- err },
+	}, registry, n.Log)
+	n.tail = cluster.AtLeader(h, "tail", n.tailAtLeader)
+	return h
+}
+
+// overdueFor is how old a timer must be to hold up a new leader. Then the whole cluster was down.
+const overdueFor = 10 * time.Second
+
+func (n *Node) lead(ctx context.Context, h *host.Host) {
+	h.BeginTimers()
+	n.catchUp(ctx, h, h.Now().Add(-overdueFor))
+}
+
+// yield drops the work that the next leader begins again.
+func (n *Node) yield() {
+	n.Webhooks.Yield()
+	n.push.Yield()
+	n.assist.Yield()
+}
+
+func (n *Node) about(hub *session.Hub) cluster.About {
+	about := cluster.About{
+		Settings: n.settingsHash, HasFiles: n.hasFiles.Load(), Connections: hub.Sessions(), FreeBytes: n.DB.FreeBytes(),
+	}
+	if at := n.backedUp.Load(); at != nil {
+		about.Backup = *at
+	}
+	return about
+}
+
+// hashOfSettings covers what a Step or a token depends on.
+func hashOfSettings(config settings.Config) string {
+	flat, hash := settings.Flat(config), sha256.New()
+	for _, key := range slices.Sorted(maps.Keys(flat)) {
+		parts := strings.Split(key, ".")
+		if parts[0] == "assistants" || parts[0] == "tenants" && slices.Contains([]string{"profile", "policy", "accounts", "audience", "keys"}, parts[2]) {
+			fmt.Fprintln(hash, key, flat[key])
+		}
+	}
+	return fmt.Sprintf("%x", hash.Sum(nil)[:4])
+}
+
+// deriveKeys gives a tenant that is new to a cluster the same key on all nodes, whichever starts first.
+func (n *Node) deriveKeys() (err error) {
+	for name := range n.Config.Tenants {
+		if seed := n.Host.SharedKey("key of tenant " + name); seed != nil && !n.Config.HasHadOwnKey(name) {
+			err = errors.Join(err, auth.MakeOwnKeyFrom(auth.OwnKeyPath(n.Config.DataDir, name), seed))
+		}
+	}
+	return err
+}
+
+// shareLinks lets a link to a file work on every node.
+func (n *Node) shareLinks() error {
+	if key := n.Host.SharedKey("links to files"); key != nil {
+		return n.Door.ShareLinks(key)
+	}
+	return nil
+}
+
+// keepUpRest is the least time between two looks at all files.
+const keepUpRest = 5 * time.Second
+
+// keepUp gets the files and the erasures that this node has missed, and deletes the files that others have deleted
+// meanwhile: whenever it meets another node, and every hour. It ends when the node stops.
+func (n *Node) keepUp() {
+	ctx, cancel := n.untilDraining()
+	defer cancel()
+	for wait := tidyEvery; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-n.met:
+		case <-time.After(wait):
+		}
+		if !n.Host.Clustered() {
+			continue
+		}
+		began, err := time.Now(), n.Host.CatchUp()
+		if wait = time.Second; err != nil {
+			continue
+		}
+		if wait, err = tidyEvery, errors.Join(n.Erasures.share(), n.mendFiles(ctx)); err != nil && ctx.Err() == nil {
+			wait = time.Minute
+			n.Log.Warn("this node may lack files, or have some that were deleted; that is tried again in a minute", "error", err)
+		}
+		n.linger(max(keepUpRest, purgeRest/10*time.Since(began)))
+	}
+}
+
+// mendFiles makes the folder of objects what the rows say.
+func (n *Node) mendFiles(ctx context.Context) error {
+	if n.Config.Files.S3.Set() {
+		n.hasFiles.Store(true)
+		return n.Depot.DeleteLeftovers(n.unfinishedUploads)
+	}
+	fetched, failed := int64(0), error(nil)
+	err := feature.Objects(n.Host.Registry, n.DB, func(o feature.Object) error {
+		if o.Bytes == 0 {
+			return ctx.Err()
+		}
+		switch got, err := n.files.Fetch(ctx, files.Name(o.Tenant, o.Name), int64(o.Bytes)); {
+		case errors.Is(err, objects.ErrNotFound): // It was deleted meanwhile, or `kith files check` reports it.
+		case err != nil:
+			failed = err
+		case got:
+			fetched++
+		}
+		return ctx.Err()
+	})
+	if err == nil && failed == nil {
+		n.hasFiles.Store(true)
+	}
+	if err == nil {
+		err = n.Host.CatchUp() // A node that is behind would take new objects for deleted ones.
+	}
+	if err != nil {
+		return err
+	}
+	checked, err := n.checkFiles(true)
+	if fetched+checked.Deleted > 0 {
+		n.Log.Info("the files of this node are those of the cluster again", "fetched", fetched, "deleted", checked.Deleted)
+	}
+	return errors.Join(failed, err, n.Depot.DeleteLeftovers(n.unfinishedUploads))
+}
+
+// Cluster implements httpapi.Admin.
+func (o Operator) Cluster(req httpapi.ClusterRequest) (answer any, err error) {
+	switch req.Do {
+	case httpapi.ClusterInvite:
+		if o.Config.Rehearsal {
+			return nil, entity.Errorf(entity.Conflict, "a rehearsal cannot be part of a cluster")
+		}
+		invitation, err := o.Host.Invite(req.Listen)
+		if err == nil {
+			err = o.shareLinks()
+		}
+		return httpapi.Invitation{Join: invitation}, err
+	case httpapi.ClusterCheck:
+		return o.Host.Compare()
+	case httpapi.ClusterRemove:
+		err = o.Host.Remove(req.Name)
+	case httpapi.ClusterLead:
+		err = o.Host.GiveLead(req.Name)
+	case "":
+		return o.Host.Status(), nil
+	default:
+		return nil, entity.Errorf(entity.Invalid, "do is one of invite, check, remove and lead")
+	}
+	if err == nil {
+		_ = o.Host.CatchUp() // So that the status shows it. A node that has removed itself cannot.
+	}
+	return o.Host.Status(), err
+}
+
+// here is for the followers of the journal, which run on the leader: their queries need not ask the other nodes.
+type here struct{ *cluster.Node }
+
+// Submit implements inward.Submitter.
+func (h here) Submit(c *entity.Call, done func(entity.Result)) { h.SubmitHere(c, done) }
+
+// Recover makes the data folder of a stopped node a cluster of one, if agree returns nil.
+func Recover(config settings.Config, log *slog.Logger, agree func(cluster.Recovery) error) error {
+	keepFilesPrivate()
+	if is, _ := storage.IsStore(config.ClusterFolders().Store); !is { // Opening would create one.
+		return fmt.Errorf("%s has no store; name the data folder of the node that is left", config.DataDir)
+	}
+	db, err := config.OpenStore(log)
+	if err != nil {
+		return err
+	}
+	return errors.Join(cluster.Recover(context.Background(), config.Cluster, config.ClusterFolders(), db, log, agree), db.Close())
+}

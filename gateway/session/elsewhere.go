@@ -1,0 +1,124 @@
+package session
+
+import (
+	"sync"
+	"sync/atomic"
+
+	"kith/actors/entity"
+)
+
+// In a cluster, somebody is online or in a room if they are on any node. So each hub tells the others who comes and leaves.
+
+// elsewhere knows who is online on other nodes. Their guests in rooms are in the rooms themselves.
+type elsewhere struct {
+	watcher atomic.Pointer[func(entity.Move)] // nil: there are no other nodes
+	telling sync.Mutex                        // held from looking whether a user is here until the watcher knows it
+
+	mu    sync.RWMutex // guards nodes
+	nodes map[userKey]uint8
+}
+
+func (e *elsewhere) has(k userKey) bool {
+	if e.watcher.Load() == nil {
+		return false
+	}
+	e.mu.RLock()
+	defer e.mu.RUnlock()
+	return e.nodes[k] > 0
+}
+
+// Watch has moved called for everybody who comes to this node or to a room here, or leaves, and sometimes again. It must not block.
+func (h *Hub) Watch(moved func(entity.Move)) {
+	h.elsewhere.watcher.Store(&moved)
+	h.rooms.mu.Lock()
+	defer h.rooms.mu.Unlock()
+	h.rooms.moved = moved
+}
+
+// tellOthers tells the other nodes whether a user is online here.
+func (h *Hub) tellOthers(c entity.Caller) {
+	if moved := h.elsewhere.watcher.Load(); moved != nil {
+		h.elsewhere.telling.Lock()
+		defer h.elsewhere.telling.Unlock()
+		(*moved)(entity.Move{Tenant: c.Tenant, User: c.User, Left: !h.here(keyOf(c))})
+	}
+}
+
+// Present returns a move for everybody who is online on this node, and for each of their rooms.
+func (h *Hub) Present() (all []entity.Move) {
+	h.each(func(s *Session) { all = append(all, entity.Move{Tenant: s.caller.Tenant, User: s.caller.User}) })
+	h.presence.mu.Lock()
+	for _, t := range h.presence.turns {
+		if t.was {
+			all = append(all, entity.Move{Tenant: t.caller.Tenant, User: t.caller.User})
+		}
+	}
+	h.presence.mu.Unlock()
+	h.rooms.mu.RLock()
+	defer h.rooms.mu.RUnlock()
+	for ref, r := range h.rooms.of {
+		for _, g := range r.guests {
+			if len(g.sessions) > 0 {
+				all = append(all, entity.Move{Tenant: ref.Tenant, User: g.User, Room: ref.ID})
+			}
+		}
+	}
+	return all
+}
+
+// Elsewhere takes a move on another node. For each node, coming and leaving must alternate.
+func (h *Hub) Elsewhere(m entity.Move) {
+	k := userKey{m.Tenant, entity.UserNumber(m.Tenant, m.User)}
+	if m.Room != 0 {
+		h.rooms.elsewhere(entity.Conversation(m.Tenant, m.Room), k.number, m)
+		return
+	}
+	e := &h.elsewhere
+	e.mu.Lock()
+	if e.nodes == nil {
+		e.nodes = map[userKey]uint8{}
+	}
+	if !m.Left {
+		e.nodes[k]++
+	} else if e.nodes[k]--; e.nodes[k] == 0 {
+		delete(e.nodes, k)
+	}
+	e.mu.Unlock()
+	h.people.note(k)
+}
+
+// elsewhere seats somebody whom another node has let in, whether there is room or not, or lets them go.
+func (all *rooms) elsewhere(ref entity.Ref, number uint64, m entity.Move) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	g := all.seat(ref, number, m.User)
+	if !m.Left {
+		g.nodes++
+		return
+	}
+	g.nodes--
+	all.unseat(ref, number)
+}
+
+// Doubt has all sessions check the channels that their clients have subscribed to, because a signal that ends one may be lost.
+func (h *Hub) Doubt() {
+	h.each((*Session).doubtAll)
+	h.flush()
+}
+
+// CutOff ends all sessions, so that their clients connect to another node.
+func (h *Hub) CutOff() {
+	h.each(func(s *Session) { s.Disconnect(CutOff) })
+	h.flush()
+}
+
+// each calls do with every session that has connected.
+func (h *Hub) each(do func(*Session)) {
+	var all []*Session
+	for i := range h.users {
+		all = h.users[i].appendAll(all[:0])
+		for _, s := range all {
+			do(s)
+		}
+	}
+}
