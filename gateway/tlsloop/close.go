@@ -21,6 +21,9 @@ func (c *Conn) Close() error {
 type under struct {
 	net.Conn
 	closing atomic.Bool // from now on, Write does not block
+
+	rationed bool // it is a server's
+	ration   int  // bytes that may be read before data has to come out; the reader's
 }
 
 func (u *under) SetWriteDeadline(t time.Time) error {

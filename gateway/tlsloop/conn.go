@@ -24,18 +24,19 @@ const RecordBytes = 16 << 10
 type Conn struct {
 	*tls.Conn
 	under *under
+	begun bool // Read has been called
 }
 
 // Server returns the server side of a TLS connection.
 func Server(c net.Conn, cfg *tls.Config) *Conn {
-	u := &under{Conn: c}
-	return &Conn{tls.Server(u, cfg), u}
+	u := &under{Conn: c, rationed: true, ration: maxHandshakeBytes}
+	return &Conn{Conn: tls.Server(u, cfg), under: u}
 }
 
 // Client returns the client side of a TLS connection.
 func Client(c net.Conn, cfg *tls.Config) *Conn {
 	u := &under{Conn: c}
-	return &Conn{tls.Client(u, cfg), u}
+	return &Conn{Conn: tls.Client(u, cfg), under: u}
 }
 
 // Under returns the underlying connection.
