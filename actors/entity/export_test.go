@@ -139,6 +139,3 @@ func Looking(r Reader) (get func(key []byte) (val []byte), scan func(lower, uppe
 	}
 	return get, scan
 }
-
-// bytes is what is held.
-func (a *replies) bytes() int { return 8*(cap(a.old)+cap(a.young)) + 16*(cap(a.last)+cap(a.lists)) }

@@ -24,6 +24,7 @@ type Memory struct {
 	pending []pendingRow         // rows of Steps that are not durable, oldest first
 	events  map[uint64]loggedRow // event rows that are not durable
 	logged  []pendingEvent
+	unsaved int   // bytes of the events in logged
 	cuts    []cut // deletions that are not durable, oldest first
 
 	sweepAt int64 // when the next sweep is due, in Unix milliseconds; 0: unknown
@@ -48,6 +49,7 @@ type pendingRow struct {
 type pendingEvent struct {
 	version uint64
 	seq     uint64
+	bytes   int
 }
 
 // maxMemoryBytes bounds the rows that an entity keeps between Steps, except those that are
@@ -57,6 +59,9 @@ const maxMemoryBytes = 256 << 10
 // slotBytes is the memory of a row in addition to its key and value. Missing rows are cached
 // and counted, too, so that requests for many of them cannot fill the memory.
 const slotBytes = 128
+
+// rowCopies is how often a row is in memory: as it is stored, decoded, and in what is derived from it.
+const rowCopies = 3
 
 // maxScratchBytes and maxExtra bound the buffers that are kept for the next Step. They are
 // enough for a message; larger ones are freed.
@@ -86,6 +91,11 @@ func (m *Memory) Pending() bool { return m.durable < m.version }
 // Empty reports whether the entity does not exist: it has no events and no pending writes.
 func (m *Memory) Empty() bool { return m.head.Seq == 0 && !m.Pending() }
 
+// Bytes returns about how much memory the entity's rows, events and requests take.
+func (m *Memory) Bytes() int {
+	return rowCopies*m.bytes + m.unsaved + m.requests.bytes() + m.requests.replies.bytes()
+}
+
 // Durable notes that all writes up to a version are durable, so that a durable view that is
 // opened from now on contains them.
 func (m *Memory) Durable(version uint64) {
@@ -102,6 +112,7 @@ func (m *Memory) Durable(version uint64) {
 	done = 0
 	for done < len(m.logged) && m.logged[done].version <= version {
 		seq := m.logged[done].seq
+		m.unsaved -= m.logged[done].bytes
 		if m.events[seq].version <= version { // If not, it has been rewritten since.
 			delete(m.events, seq)
 		}
@@ -297,7 +308,8 @@ func (m *Memory) keep(tx *Tx, extra []Write) []Write {
 	for _, l := range tx.logged {
 		l.version = m.version
 		m.events[l.seq] = l
-		m.logged = append(m.logged, pendingEvent{m.version, l.seq})
+		m.logged = append(m.logged, pendingEvent{m.version, l.seq, len(l.val)})
+		m.unsaved += len(l.val)
 		writes = append(writes, Write{Key: logKey(make([]byte, 0, 24), m.ref, l.seq), Val: l.val, Stamped: l.stamped, First: l.first})
 	}
 	for _, key := range tx.order {

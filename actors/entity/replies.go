@@ -32,6 +32,9 @@ type replies struct {
 	last   []place  // the requests of the last stretch, in order
 }
 
+// bytes returns the size of the lists.
+func (a *replies) bytes() int { return 8*(cap(a.old)+cap(a.young)) + 16*(cap(a.last)+cap(a.lists)) }
+
 // listed is a row with the requests of a stretch of the log.
 type listed struct {
 	stretch uint64

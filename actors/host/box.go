@@ -1,6 +1,7 @@
 package host
 
 import (
+	"container/list"
 	"sync/atomic"
 	"time"
 
@@ -26,6 +27,8 @@ type Box struct {
 	queued int           // jobs that were sent and are not finished
 	calls  int           // of those, calls of clients
 	used   time.Duration // when the last one finished, by Clock.Elapsed
+	bytes  int           // of memory that it took then
+	place  *list.Element // in the shard's byUse
 }
 
 // Ref names the entity.
@@ -197,6 +200,7 @@ func (c *Core) enqueue(b *Box, it item, now time.Duration) {
 		b.calls--
 	}
 	b.used = now
+	c.weigh(s, b)
 	if b.queued == 0 && b.memory.Empty() && b.debts == nil { // A room has no log.
 		c.putAway(s, b)
 	}
@@ -229,6 +233,8 @@ func (c *Core) early(it *item) bool {
 // held.
 func (c *Core) putAway(s *shard, b *Box) {
 	delete(s.boxes, b.Ref())
+	s.byUse.Remove(b.place)
+	c.loaded.Add(-int64(b.bytes))
 	c.Scheduler.Stop(b)
 	c.metrics.entities.Dec()
 }

@@ -191,6 +191,7 @@ func (c *Core) Release(g *Group) {
 	if g.stamp != 0 {
 		c.followers.released(g.stamp)
 	}
+	c.shed()
 	if cap(g.items) <= maxKeptGroup {
 		clear(g.items)
 		clear(g.writes)

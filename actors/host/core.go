@@ -1,6 +1,7 @@
 package host
 
 import (
+	"container/list"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -113,6 +114,9 @@ type Config struct {
 	// client calls are refused; default DefaultMaxUnreleasedBytes. A disk that stalls must
 	// not fill the memory.
 	MaxUnreleasedBytes int64
+	// MaxLoadedBytes is about how much memory the loaded entities may take together; default 1 GiB.
+	// Beyond it, the idle ones that were used least recently are unloaded.
+	MaxLoadedBytes int64
 	// IdleAfter is how long an entity stays in memory without a call; default
 	// five minutes.
 	IdleAfter time.Duration
@@ -149,10 +153,11 @@ type Config struct {
 
 // The defaults of Config.
 const (
-	defaultMaxMailbox    = 1024
-	defaultMaxUnreleased = 65536
-	defaultIdleAfter     = 5 * time.Minute
-	defaultBriefAfter    = 500 * time.Millisecond
+	defaultMaxMailbox     = 1024
+	defaultMaxUnreleased  = 65536
+	defaultMaxLoadedBytes = 1 << 30
+	defaultIdleAfter      = 5 * time.Minute
+	defaultBriefAfter     = 500 * time.Millisecond
 )
 
 // DefaultMaxUnreleasedBytes is 256 MiB. It is exported so that machines with little memory
@@ -171,6 +176,7 @@ type Core struct {
 	dirty      atomic.Uint64 // a bit for each shard whose queue is not empty
 	unreleased atomic.Int64  // jobs accepted and not yet released
 	bytes      atomic.Int64  // of rows that wait to become durable
+	loaded     atomic.Int64  // the sum of the boxes' bytes
 	stamp      uint64        // of the last commit; the committer's
 	firstShard int           // with which the next group begins; the committer's
 	groups     sync.Pool     // of *Group
@@ -188,6 +194,7 @@ type Core struct {
 type shard struct {
 	mu    sync.Mutex // guards what is below; held for a few instructions
 	boxes map[entity.Ref]*Box
+	byUse list.List // of the boxes, the least recently used first
 	queue []item
 }
 
@@ -289,7 +296,7 @@ func (c *Core) post(ref entity.Ref, j *Job, bound int) bool {
 	if b == nil {
 		b = &Box{core: c}
 		b.memory = entity.NewMemory(ref, b.openView, c.Planted)
-		s.boxes[ref] = b
+		s.boxes[ref], b.place = b, s.byUse.PushBack(b)
 		c.Scheduler.Spawn(b)
 		c.metrics.entities.Inc()
 	}

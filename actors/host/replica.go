@@ -38,6 +38,7 @@ func NewReplica(cfg Config) (*Replica, error) {
 	cfg.MaxMailbox = cmp.Or(cfg.MaxMailbox, defaultMaxMailbox)
 	cfg.MaxUnreleased = cmp.Or(cfg.MaxUnreleased, defaultMaxUnreleased)
 	cfg.MaxUnreleasedBytes = cmp.Or(cfg.MaxUnreleasedBytes, DefaultMaxUnreleasedBytes)
+	cfg.MaxLoadedBytes = cmp.Or(cfg.MaxLoadedBytes, defaultMaxLoadedBytes)
 	cfg.IdleAfter = cmp.Or(cfg.IdleAfter, defaultIdleAfter)
 	cfg.BriefAfter = cmp.Or(cfg.BriefAfter, defaultBriefAfter)
 	if cfg.Listener == nil {

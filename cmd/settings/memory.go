@@ -41,11 +41,15 @@ func UnreleasedBytes(memory int64) int64 {
 	return min(host.DefaultMaxUnreleasedBytes, memory/unreleasedShare)
 }
 
+// LoadedBytes returns the limit for the entities in memory; 0: the host's default.
+func LoadedBytes(memory int64) int64 { return max(0, memory/loadedShare) }
+
 // Divisors of the machine's memory that limit the defaults. They matter below 4 GiB.
 const (
 	cacheShare      = 8
 	memTableShare   = 64 // of which there are four
 	unreleasedShare = 16
+	loadedShare     = 8 // on every machine
 	// connectionBytes is the memory of a busy connection, including the kernel's buffers.
 	connectionBytes = 64 << 10
 )
