@@ -2,12 +2,14 @@ package search_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"kith/actors/entity"
 	"kith/actors/pb"
 )
 
@@ -82,4 +84,39 @@ func TestDeletedWordsLeaveAnIndexThatIsBehind(t *testing.T) {
 	}
 	n.catchUp()
 	n.wantFound("ann", "heron", 40)
+}
+
+// Otherwise one request would load the index of a whole chat.
+func TestClearedBlocksLeaveTheIndexUnread(t *testing.T) {
+	n := newNode(t, "revoke_direct_by_either", true, "revoke_window_direct", entity.Unlimited)
+	in := do[*pb.OpenDirectResponse](n, "ann", &pb.OpenDirectRequest{UserId: "bob"}).ConversationId
+	n.say("ann", in, 1, "ebb")
+	n.settle()
+	_, _ = n.try("bob", &pb.SendRequest{ConversationId: in, Content: text("ebb")}) // It accepts a request, if there is one.
+	n.say("ann", in, 6*256, "ebb")
+	n.catchUp()
+	seq := n.say("ann", in, 1, "ebb")
+	do[*pb.ClearDirectResponse](n, "ann", &pb.ClearDirectRequest{ConversationId: in})
+	view, index := n.db.Snapshot(), n.index.Snapshot()
+	counted := &gets{Reader: index}
+	news := &entity.News{Changes: []uint64{seq + 1}}
+	_, _, err := n.host.Registry.UpdateIndex(n.host.Registry.Indexer().Index, view, counted, entity.Conversation(n.tenant, in), news)
+	n.must(errors.Join(err, view.Close(), index.Close()))
+	if counted.rows < 32 || counted.rows > 2*32+1 {
+		t.Errorf("%d rows of the index were read, want those of the first and the last block", counted.rows)
+	}
+	if n.catchUp(); n.indexHas("ebb") {
+		t.Error("the index has words that were cleared")
+	}
+}
+
+// gets counts the rows that are read one by one.
+type gets struct {
+	entity.Reader
+	rows int
+}
+
+func (g *gets) Get(key []byte) ([]byte, bool, error) {
+	g.rows++
+	return g.Reader.Get(key)
 }

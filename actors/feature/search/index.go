@@ -84,7 +84,7 @@ func update(v *entity.View, news *entity.News) (writes []entity.Write, more bool
 		}
 		// Their order does not matter. So all changes of a block are made while its rows are at hand, or each would cost all of them.
 		if atHand := from/blockSeqs == to/blockSeqs && u.blocks[from/blockSeqs] != nil; atHand || u.bytes < updateBytes {
-			u.renew(from, min(to, stored))
+			u.change(from, min(to, stored))
 		} else {
 			later = append(later, seq)
 		}
@@ -110,6 +110,7 @@ type updating struct {
 	bytes    int // that were read
 	rowBytes int // those of them that are rows of the index
 	text     wording.Terms
+	dropped  []entity.Write // of whole blocks
 }
 
 // A block has the messages that an update enters into one.
@@ -117,6 +118,27 @@ type block struct {
 	postings
 	changed offsets          // those that the stored rows may have
 	rows    *[shelves][]byte // as they are stored; nil: there are no such messages
+}
+
+// change takes in a change of the messages in [from, through]. It reads two blocks at most: a longer range has expired,
+// and the blocks between its ends are deleted unread.
+func (u *updating) change(from, through uint64) {
+	if from/blockSeqs+1 < through/blockSeqs {
+		skim(u.v, from, through, func(seq uint64, _ uint32, _ []byte) bool {
+			from = seq + 1 // A closed side keeps the beginning of what was cleared, as it is.
+			return false
+		})
+	}
+	first, end := from/blockSeqs+1, through/blockSeqs
+	if first >= end {
+		u.renew(from, through)
+		return
+	}
+	u.renew(from, first*blockSeqs-1)
+	u.renew(end*blockSeqs, through)
+	for shelf := range byte(shelves) {
+		u.dropped = append(u.dropped, entity.Write{Key: blockKey(shelf, first), End: blockKey(shelf, end)})
+	}
 }
 
 // renew enters the messages in [from, through] as the log has them.
@@ -191,7 +213,7 @@ func (u *updating) writes() (all []entity.Write) {
 			}
 		}
 	}
-	return all
+	return append(all, u.dropped...) // Last, because another change may have written rows of these blocks.
 }
 
 // merge returns a stored row without the changed messages, and with the fresh lists of its shelf. It uses those up.
