@@ -126,13 +126,35 @@ var anyText = entity.NewSwitch("reactions_of_any_text", false, entity.Setting[bo
 	In:    map[string]bool{"easemob": true, "dev": true, "bench": true},
 	About: "lets reactions have letters and digits, for apps that name pictures of their own. false: subscribers cannot write under a post in this way."})
 
-// spells reports whether a reaction has letters or digits, other than the few that are emoji.
+// spells reports whether a reaction is more than one emoji, or has letters or digits other than the few that are emoji.
 func spells(s string) bool {
 	const keycap = "\u20e3"
 	if s = strings.ReplaceAll(s, "\ufe0f", ""); s == "ℹ" || len(s) > 0 && s[1:] == keycap {
 		return false
 	}
-	return strings.ContainsFunc(s, func(r rune) bool { return unicode.In(r, unicode.L, unicode.N) })
+	return strings.ContainsFunc(s, func(r rune) bool { return unicode.In(r, unicode.L, unicode.N) }) || !oneEmoji(s)
+}
+
+// oneEmoji reports whether s is a flag, one sign, or pictures that are joined into one. Letters in circles and squares are no pictures.
+func oneEmoji(s string) bool {
+	const maxJoined, maxTags = 4, 7 // A family, and the flag of a region.
+	within := func(first, last rune) func(rune) bool { return func(r rune) bool { return r >= first && r <= last } }
+	if tags, ok := strings.CutPrefix(s, "🏴"); ok && strings.TrimFunc(tags, within(0xE0020, 0xE007F)) == "" {
+		return utf8.RuneCountInString(tags) <= maxTags
+	}
+	if utf8.RuneCountInString(s) == 2 && strings.TrimFunc(s, within(0x1F1E6, 0x1F1FF)) == "" {
+		return true
+	}
+	parts := strings.Split(s, "\u200d")
+	for _, part := range parts {
+		r, size := utf8.DecodeRuneInString(part)
+		tone := part[size:]
+		picture := r == '↔' || r == '↕' || r == '⬛' || within(0x2600, 0x27BF)(r) || within(0x1F300, 0x1FAFF)(r)
+		if len(parts) > 1 && !picture || utf8.RuneCountInString(tone) > 1 || strings.TrimFunc(tone, within(0x1F3FB, 0x1F3FF)) != "" {
+			return false
+		}
+	}
+	return len(parts) <= maxJoined
 }
 
 func hasSpace(s string) bool {
