@@ -110,8 +110,8 @@ func (m *Memory) Held() (rows, pending, events, requests int) {
 	return len(m.rows), len(m.pending), len(m.events), m.requests.words
 }
 
-// Bytes is what a Memory believes that it holds.
-func (m *Memory) Bytes() (rows, requests int) {
+// RowBytes is what a Memory believes that it holds.
+func (m *Memory) RowBytes() (rows, requests int) {
 	return m.bytes, m.requests.bytes() + m.requests.replies.bytes()
 }
 

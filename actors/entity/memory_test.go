@@ -175,7 +175,7 @@ func TestTheMemoryOfRowsIsBounded(t *testing.T) {
 	most := 0
 	for i := range 3 * entity.MaxMemoryBytes / 128 / 5 {
 		w.must(Get(fmt.Sprint(i)), Get(fmt.Sprint("b", i)), Get(fmt.Sprint("c", i)), Get(fmt.Sprint("d", i)), Get(fmt.Sprint("e", i)))
-		bytes, _ := w.memory(one).Bytes()
+		bytes, _ := w.memory(one).RowBytes()
 		most = max(most, bytes)
 	}
 	if most > entity.MaxMemoryBytes+2048 {
@@ -190,7 +190,7 @@ func TestTheMemoryOfRowsIsBounded(t *testing.T) {
 	w.settle()
 	w.must(Get("a"))
 	w.must(Get("a"))
-	if bytes, _ := w.memory(one).Bytes(); bytes > entity.MaxMemoryBytes+2048 {
+	if bytes, _ := w.memory(one).RowBytes(); bytes > entity.MaxMemoryBytes+2048 {
 		t.Errorf("it holds %d bytes when nothing is pending", bytes)
 	}
 }

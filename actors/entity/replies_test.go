@@ -33,7 +33,7 @@ func TestAnswersInTheLogTakeNoRows(t *testing.T) {
 		}
 		wantNew(t, "bob's", w.request(bob, fmt.Sprint("0 ", reload), Say("x")))
 	}
-	if _, bytes := w.memory(one).Bytes(); bytes > 20*messages {
+	if _, bytes := w.memory(one).RowBytes(); bytes > 20*messages {
 		t.Errorf("%d bytes of memory are for %d requests", bytes, messages)
 	}
 }
@@ -146,7 +146,7 @@ func TestAVeryBusyLogIsBounded(t *testing.T) {
 	for _, i := range []int{0, 1000, n - 1000, n - 1} {
 		wantRepeat(t, fmt.Sprint("request ", i), w.request(ann, fmt.Sprint(i), Say("x")), uint64(i+1))
 	}
-	if _, bytes := w.memory(one).Bytes(); bytes > entity.MaxRequestBytes {
+	if _, bytes := w.memory(one).RowBytes(); bytes > entity.MaxRequestBytes {
 		t.Errorf("%d bytes are held", bytes)
 	}
 	w.turn.Now = w.turn.Now.AddDate(0, 0, 2)

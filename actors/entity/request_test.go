@@ -298,7 +298,7 @@ func TestTheMemoryOfRequestsIsBounded(t *testing.T) {
 		// They reach no store, which would take most of the time.
 		c := w.call(ann, &DoRequest{CounterId: 1, RequestId: fmt.Sprint(i), Acts: []*Act{Now()}})
 		m.Durable(m.Step(w.reg, c, w.turn).Version)
-		_, bytes := m.Bytes()
+		_, bytes := m.RowBytes()
 		most = max(most, bytes)
 	}
 	if most > entity.MaxRequestBytes+2048 {
