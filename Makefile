@@ -1,11 +1,11 @@
 # One line per target; CI calls the same targets a person does. `make help` lists them.
-.PHONY: help run build test check lint feature unit race sim soak attack clients browsers docs pictures fuzz bench generate fresh web tools nightly clean
+.PHONY: help run build test check lint feature unit race sim cluster-sim soak attack clients browsers docs pictures fuzz bench generate fresh web tools nightly clean
 SHELL := /bin/bash
 GO ?= go
 STATICCHECK := $(GO) run -modfile tools/go.mod honnef.co/go/tools/cmd/staticcheck
 
 help:     ## this list
-	@grep -hE '^[a-z]+: .*##' $(MAKEFILE_LIST) | sed 's/:.*##/\t/' | expand -t 12
+	@grep -hE '^[a-z-]+: .*##' $(MAKEFILE_LIST) | sed 's/:.*##/\t/' | expand -t 12
 
 run:      ## build, then start a server with a small town in it; its store is in ./data
 	@scripts/build
@@ -34,6 +34,9 @@ race:     ## the same under the race detector
 
 sim:      ## crash simulation for two minutes; FOR=10m for more, FIRST=n for the seeds from n on
 	$(GO) test ./actors/feature -run 'TestCrash$$|TestPlanted' -count 1 -timeout 0 -for $(or $(FOR),2m) $(if $(FIRST),-first $(FIRST)) -v
+
+cluster-sim: ## simulated clusters with faults, each test for a minute; FOR=10m for more, FIRST=n for the seeds from n on
+	$(GO) test ./cluster/raft -run TestSimulated -count 1 -timeout 0 -for $(or $(FOR),1m) -first $(or $(FIRST),$$(date +%s)000) -v
 
 soak:     ## a simulated town over four months, with a steady load; PERDAY=n calls a day
 	$(GO) test ./actors/feature -run 'TestSoak$$' -count 1 -timeout 0 -perday $(or $(PERDAY),1000) -v

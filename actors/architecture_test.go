@@ -46,6 +46,7 @@ var imports = map[string]string{
 	"actors/host":                 "actors/entity actors/pb",
 	"cluster":                     "actors/entity actors/pb actors/host cluster/raft storage storage/objects gateway/keyfile",
 	"cluster/raft":                "actors/entity storage",
+	"cluster/raft/rafttest":       "cluster/raft storage", // Only for tests: no package may import it.
 	"actors/sim":                  "actors/entity actors/host actors/pb storage archive",
 	"storage":                     "actors/entity",
 	"storage/objects":             "",

@@ -1,0 +1,103 @@
+package rafttest
+
+import (
+	"encoding/binary"
+	"errors"
+	"io"
+	"log/slog"
+	"math/rand/v2"
+	"path"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"kith/storage"
+)
+
+// A Disk has the files of one store, and knows which of their bytes are synced.
+type Disk struct {
+	FS *vfs.MemFS // the store is in the folder db
+
+	atSync  func() // is called once, in the next fsync of the store's log
+	syncing bool   // it has not returned
+}
+
+const (
+	folder = "db"
+	// sectorBytes is what a disk writes completely or not at all.
+	sectorBytes = 512
+)
+
+// NewDisk returns an empty Disk.
+func NewDisk() *Disk { return &Disk{FS: vfs.NewCrashableMem()} }
+
+// Open opens or creates the store on a disk.
+func (w *World) Open(d *Disk) (*storage.DB, error) {
+	var seed [32]byte
+	binary.BigEndian.PutUint64(seed[:], w.Rand.Uint64())
+	return storage.Open(storage.Config{
+		FS: storage.SyncHook(d.FS, d.hook), Dir: folder, MemTableBytes: 1 << 20, CacheBytes: 1 << 20,
+		Random: rand.NewChaCha8(seed), Logger: slog.New(slog.DiscardHandler), Fatal: func(err error) { w.Fail("a store has failed: %w", err) },
+	})
+}
+
+func (d *Disk) hook() {
+	if f := d.atSync; f != nil {
+		d.atSync, d.syncing = nil, true
+		f()
+		d.syncing = false
+	}
+}
+
+// clone returns a disk with what is synced.
+func (d *Disk) clone() *Disk { return &Disk{FS: d.FS.CrashClone(vfs.CrashCloneCfg{})} }
+
+// cut returns what a power cut leaves of an open store. Pebble hands unsynced groups to the disk whenever it likes. So
+// that the seed alone decides, the power fails inside an fsync, when the disk has them all and has promised nothing.
+func (d *Disk) cut(db *storage.DB, rng *rand.Rand) (left *Disk, err error) {
+	if d.syncing {
+		return d.torn(rng)
+	}
+	left, d.atSync = d.clone(), func() { left, err = d.torn(rng) }
+	failed := db.Sync()
+	d.atSync = nil
+	return left, errors.Join(err, failed)
+}
+
+// torn returns a disk with what is synced, and with some sectors of the rest of the store's log.
+func (d *Disk) torn(rng *rand.Rand) (*Disk, error) {
+	left := d.clone()
+	names, err := left.FS.List(folder)
+	if err != nil {
+		return nil, err
+	}
+	name := path.Join(folder, slices.Max(slices.DeleteFunc(names, func(name string) bool { return path.Ext(name) != ".log" })))
+	kept, keptErr := read(left.FS, name)
+	all, allErr := read(d.FS, name)
+	f, err := left.FS.Create(name, vfs.WriteCategoryUnspecified)
+	if err = errors.Join(err, keptErr, allErr); err != nil {
+		return nil, err
+	}
+	percent, sectors := []int{0, 50, 90, 100}[rng.IntN(4)], rand.New(rand.NewPCG(rng.Uint64(), 0))
+	kept = append(kept, make([]byte, max(0, len(all)-len(kept)))...)
+	for at := 0; at < len(all); at += sectorBytes {
+		if sectors.IntN(100) < percent {
+			copy(kept[at:], all[at:min(at+sectorBytes, len(all))])
+		}
+	}
+	_, err = f.Write(kept)
+	dir, dirErr := left.FS.OpenDir(folder)
+	if err = errors.Join(err, dirErr, f.Sync(), f.Close()); err != nil {
+		return nil, err
+	}
+	return left, errors.Join(dir.Sync(), dir.Close())
+}
+
+func read(fs vfs.FS, name string) ([]byte, error) {
+	f, err := fs.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	content, err := io.ReadAll(f)
+	return content, errors.Join(err, f.Close())
+}
