@@ -24,7 +24,7 @@ const logKeptFor = time.Minute
 func (g *group) sendCopy(w http.ResponseWriter, r *http.Request) {
 	s := g.member.Status()
 	switch {
-	case s.Leader != g.card.ID: // Only the leader's log is kept for the receiver.
+	case s.Leader != g.card.ID && g.alive(s.Leader): // The leader keeps its log for the receiver. There may be none until that is back.
 		refuse(w, http.StatusMisdirectedRequest, errNotLeading)
 		return
 	case s.Applied.Index < numberIn(r.URL.Query().Get("after")) || len(g.DB.Damaged()) > 0:
@@ -57,7 +57,7 @@ func (g *group) copying() bool {
 	return g.copies.Load() > 0 || last != 0 && time.Since(g.born)-last < logKeptFor
 }
 
-// fetchCopy replaces the store by a copy of the leader's. If it is interrupted, the next start does it again.
+// fetchCopy replaces the store by a copy of another node's. If it is interrupted, the next start does it again.
 func fetchCopy(ctx context.Context, f Folders, c *card, log *slog.Logger) error {
 	l, err := newLink(c.Key)
 	if err != nil {
@@ -66,7 +66,7 @@ func fetchCopy(ctx context.Context, f Folders, c *card, log *slog.Logger) error 
 	defer l.close()
 	l.cluster, l.id = c.Cluster, c.ID
 	fetched, old, began := f.own("fetched"), f.own("old"), time.Now()
-	log.Info("fetching a copy of the store from the leader", "addresses", c.Fetch)
+	log.Info("fetching a copy of the store", "addresses", c.Fetch)
 	for try, said := 0, began; ; try++ {
 		err := fetchInto(ctx, l, c, c.Fetch[try%len(c.Fetch)], fetched)
 		if err == nil {

@@ -55,7 +55,7 @@ type group struct {
 	touched            atomic.Int64 // when it was last certain of the leader, since born
 	inTouch, cutOff    atomic.Bool  // it has been at some time; it has not been for awayAfter
 	confirming, failed atomic.Bool
-	lowDisks           atomic.Bool // most voters have too little room
+	lowDisks           atomic.Bool // see lacksRoom
 	leaders            atomic.Uint64
 
 	ctx      context.Context

@@ -70,7 +70,7 @@ func New(cfg Config, registry *entity.Registry, log *slog.Logger) *Node {
 
 // Open lets the node answer queries. A single server also runs commands from now on, and a member of a cluster after Begin.
 func (n *Node) Open(cfg host.Config) (err error) {
-	cfg.Storage, cfg.OthersIndexed = store{n.DB, n}, func() (uint64, bool) {
+	cfg.Storage, cfg.Full, cfg.OthersIndexed = n.DB, n.full, func() (uint64, bool) {
 		if g := n.group.Load(); g != nil {
 			return g.othersIndexed(), true
 		}
@@ -96,16 +96,12 @@ func (n *Node) Open(cfg host.Config) (err error) {
 	return nil
 }
 
-// store counts the disks of a cluster as full if most of them are.
-type store struct {
-	*storage.DB
-	of *Node
-}
-
-// Low implements host.Storage.
-func (s store) Low() bool {
-	g := s.of.group.Load()
-	return s.DB.Low() || g != nil && g.lowDisks.Load()
+// full is host.Config.Full. In a cluster it is about a majority: a leader whose own disk is full hands over.
+func (n *Node) full() bool {
+	if g := n.group.Load(); g != nil {
+		return g.lowDisks.Load()
+	}
+	return n.DB.Low()
 }
 
 // Begin lets a member lead and serve. It founds the cluster if the settings say so.

@@ -96,7 +96,7 @@ func (g *group) beat(ctx context.Context) {
 				g.forgetPeople(p, false)
 			}
 		}
-		g.lowDisks.Store(g.machine.roster.Load().spare(func(id uint64) bool { p := g.pulseOf(id); return p == nil || !p.DiskLow }) < 0)
+		g.lowDisks.Store(g.lacksRoom())
 		if g.begun.Load() {
 			g.checkTouch()
 		}
@@ -105,6 +105,12 @@ func (g *group) beat(ctx context.Context) {
 			g.member.Trim(max(g.appliedByAll(), g.entries.Before(keptLogBytes)))
 		}
 	}
+}
+
+// lacksRoom reports whether the running voters are a majority only with those whose disks are nearly full.
+func (g *group) lacksRoom() bool {
+	r := g.machine.roster.Load()
+	return r.spare(g.alive) >= 0 && r.spare(func(id uint64) bool { p := g.pulseOf(id); return p != nil && !p.DiskLow }) < 0
 }
 
 func (g *group) takeOwnPulse() {

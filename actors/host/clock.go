@@ -303,7 +303,7 @@ func (c *Core) beat() {
 
 // compareClocks adjusts the server's time, and logs once if the machine's clock is not used.
 func (c *Core) compareClocks() {
-	if c.time.clock.Elapsed()-time.Duration(c.time.beaten.Load()) >= beatEvery && !c.Storage.Low() {
+	if c.time.clock.Elapsed()-time.Duration(c.time.beaten.Load()) >= beatEvery && !c.full() {
 		c.beat()
 	}
 	if by := c.time.look(); by != 0 {

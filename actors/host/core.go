@@ -89,6 +89,8 @@ type Config struct {
 	// OthersIndexed, in a cluster, returns the last commit that the indexes of the other nodes have all read, so that the
 	// journal is kept for them. If it is nil or reports false, there are no others.
 	OthersIndexed func() (commit uint64, any bool)
+	// Full, if set, says in place of Storage.Low when only deletions may be committed.
+	Full func() bool
 	// Adviser answers their questions to other servers; nil: all are refused.
 	Adviser Adviser
 
@@ -266,7 +268,7 @@ func (c *Core) command(j *Job) (r entity.Result, now bool) {
 		return entity.Result{Reply: call.Method.NewReply()}, true
 	}
 	switch {
-	case c.Storage.Low() && !call.Method.Frees:
+	case c.full() && !call.Method.Frees:
 		r = c.overloaded("the disk is nearly full; reading and deleting go on")
 	case c.unreleased.Load() >= int64(c.MaxUnreleased) || c.bytes.Load() >= c.MaxUnreleasedBytes:
 		r = c.overloaded("the server is overloaded; try again with the same request_id")
@@ -319,4 +321,11 @@ func (c *Core) post(ref entity.Ref, j *Job, bound int) bool {
 func (c *Core) Idle() bool {
 	// The order matters: a call is added to unreleased before it is removed from entered.
 	return c.entered.Load() == 0 && c.unreleased.Load() == 0
+}
+
+func (c *Core) full() bool {
+	if c.Full != nil {
+		return c.Full()
+	}
+	return c.Storage.Low()
 }

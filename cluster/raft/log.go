@@ -45,7 +45,7 @@ type hardState struct{ term, vote, commit uint64 }
 // A slot is what is always in memory of an entry.
 type slot struct {
 	term  uint64
-	start int64     // the bytes of the entries before it, since some earlier one
+	end   int64     // the bytes of the entries up to its end, since some earlier one
 	entry *pb.Entry // only of the latest ones
 }
 
@@ -73,7 +73,7 @@ func word(b []byte, i int) uint64 { return binary.BigEndian.Uint64(b[8*i:]) }
 func OpenLog(db *storage.DB) (*Log, error) {
 	l := &Log{db: db}
 	var bad error
-	bytesBefore := int64(0)
+	end := int64(0)
 	err := db.Scan(nil, nil, false, func(key, val []byte) bool {
 		switch {
 		case bytes.Equal(key, beginKey) && len(val) == 16:
@@ -81,8 +81,8 @@ func OpenLog(db *storage.DB) (*Log, error) {
 		case bytes.Equal(key, stateKey) && len(val) == 24:
 			l.state = hardState{word(val, 0), word(val, 1), word(val, 2)}
 		case bytes.Equal(key, entryKey(l.last()+1)) && len(val) > 8:
-			l.slots = append(l.slots, slot{term: word(val, 0), start: bytesBefore})
-			bytesBefore += int64(len(val)) + entryBytes
+			end += int64(len(val[9:])) + entryBytes
+			l.slots = append(l.slots, slot{term: word(val, 0), end: end})
 		default:
 			bad = fmt.Errorf("%w: after entry %d it has the row %x", storage.ErrDamaged, l.last(), key)
 		}
@@ -159,12 +159,12 @@ func (l *Log) write(asked []*pb.Message) error {
 // add adds the slot of an entry, in place of all from its index on. l.mu is held.
 func (l *Log) add(e *pb.Entry) {
 	l.slots = l.slots[:e.GetIndex()-l.begin.Index-1]
-	s := slot{term: e.GetTerm(), entry: e}
+	s := slot{term: e.GetTerm(), end: int64(len(e.Data)) + entryBytes, entry: e}
 	if n := len(l.slots); n > 0 {
-		s.start = l.slots[n-1].start + entryBytes + int64(len(l.slots[n-1].entry.GetData()))
+		s.end += l.slots[n-1].end
 	}
 	l.cached = min(l.cached, len(l.slots))
-	for l.slots = append(l.slots, s); s.start-l.slots[l.cached].start > cacheBytes; l.cached++ {
+	for l.slots = append(l.slots, s); s.end-l.slots[l.cached].end > cacheBytes; l.cached++ {
 		l.slots[l.cached].entry = nil
 	}
 }
@@ -191,7 +191,7 @@ func (l *Log) Before(bytes int64) uint64 {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	n := 0
-	for n < len(l.slots) && l.slots[len(l.slots)-1].start-l.slots[n].start > bytes {
+	for n < len(l.slots) && l.slots[len(l.slots)-1].end-l.slots[n].end > bytes {
 		n++
 	}
 	return l.begin.Index + uint64(n)

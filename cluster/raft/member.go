@@ -163,14 +163,9 @@ func (m *Member) Tick() {
 func (m *Member) Step(msg *Message) {
 	m.mu.Lock()
 	defer m.unlock()
-	current := msg.GetTerm() >= m.status.Term
 	switch kind := msg.GetType(); {
 	case m.ended, msg.GetTo() != m.cfg.ID, raft.IsLocalMsg(kind):
-	case kind == pb.MsgSnap && msg.GetSnapshot().GetMetadata().GetIndex() > m.node.BasicStatus().GetCommit():
-		if current {
-			m.end(ErrBehind)
-		}
-	case kind == pb.MsgHeartbeat && current && msg.GetCommit() > m.log.Last().Index:
+	case kind == pb.MsgHeartbeat && msg.GetTerm() >= m.status.Term && msg.GetCommit() > m.log.Last().Index:
 		m.end(ErrRolledBack)
 	default:
 		_ = m.node.Step(msg) // It refuses those of members that it does not know.
@@ -243,6 +238,10 @@ func (m *Member) noteLeader() {
 func (m *Member) route(msg *pb.Message) {
 	switch msg.GetTo() {
 	case raft.LocalAppendThread:
+		if msg.Snapshot != nil { // The log has not got the entry at which the leader's begins.
+			m.end(ErrBehind)
+			return
+		}
 		if n := len(msg.Entries); n > 0 {
 			m.appended = msg.Entries[n-1].GetIndex()
 		}
