@@ -212,3 +212,16 @@ func TestADeletedChatDoesNotComeBackWithAnUnblock(t *testing.T) {
 		t.Errorf("ann has the old message: %v, the new one: %v; bob has the old one: %v", has(ann, "tulips"), has(ann, "roses"), has(bob, "tulips"))
 	}
 }
+
+func TestWhoHasBlockedKeepsTheirCopiesWhenTheOtherClears(t *testing.T) {
+	s := newServer(t)
+	s.with(clearing)
+	alice, bob := caller(1, "alice"), caller(1, "bob")
+	ab, ac := s.openDirect(alice, bob), s.openDirect(alice, caller(1, "cat"))
+	s.forwardTo(alice, ab, ac, s.send(bob, ab, "a threat"))
+	do[*pb.BlockResponse](s, alice, "Privacy.Block", &pb.BlockRequest{UserId: "bob"})
+	do[*pb.ClearDirectResponse](s, bob, "Directs.Clear", &pb.ClearDirectRequest{ConversationId: ab})
+	if got := s.texts(alice, ac); len(got) != 1 || got[0] != "a threat" {
+		t.Errorf("of what alice has forwarded, %q is left", got)
+	}
+}

@@ -243,8 +243,12 @@ func narrowed(tx *entity.Tx, changed *pb.PostChanged) error {
 }
 
 func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
-	copiedFrom.DeleteRange(tx, pb.ForwardedFromKey{Seq: gone.From}, pb.ForwardedFromKey{Seq: gone.Through + 1})
-	takeBackAll(tx, gone.From, gone.Through)
+	from := conversation.FirstDeleted(tx, gone)
+	if from > gone.Through {
+		return nil
+	}
+	copiedFrom.DeleteRange(tx, pb.ForwardedFromKey{Seq: from}, pb.ForwardedFromKey{Seq: gone.Through + 1})
+	takeBackAll(tx, from, gone.Through)
 	return nil
 }
 
