@@ -27,7 +27,7 @@ var onCards = map[string]struct{ value, adult, minor string }{
 	"user_id":      {"ann", everybody, everybody},
 	"first_name":   {"Ann", everybody, everybody},
 	"last_name":    {"Lee", everybody, everybody},
-	"username":     {"ann_the_first", everybody, everybody},
+	"username":     {"ann_the_first", acquainted, near},
 	"avatar":       {"img/1", notBlocked, near},
 	"bio":          {"sailor", notBlocked, near},
 	"gender":       {"woman", near, near},

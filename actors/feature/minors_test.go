@@ -36,10 +36,6 @@ func TestAdultStrangersNeitherFindNorBefriendAChild(t *testing.T) {
 		if _, refused := s.try(who, "Profiles.Find", &pb.FindNameRequest{Username: "kimmy"}); (refused != nil) != (who == eve) {
 			t.Errorf("%s looks for kim and gets %v", who.User, refused)
 		}
-		// A name on the card that nobody has would tell that kim is a child.
-		if card := do[*pb.GetPeopleResponse](s, who, "People.Get", &pb.GetPeopleRequest{UserIds: []string{"kim"}}).People[0]; (card.Username == "") != (who == eve) {
-			t.Errorf("%s sees the username %q", who.User, card.Username)
-		}
 		do[*pb.AskFriendResponse](s, who, "Friends.Ask", &pb.AskFriendRequest{UserId: "kim", Text: "write to me"})
 	}
 	got, _ := s.try(kim, "Friends.Requests", s.reg.ByName("Friends.Requests").New())

@@ -116,7 +116,7 @@ func TestABlockLooksLikeSilence(t *testing.T) {
 	}
 }
 
-// A stranger to a minor must not reach them, and finds what others find who are refused everything, by somebody without a username.
+// A stranger to a minor must not reach them, and finds what others find who are refused everything.
 func TestAMinorLooksLikeSilence(t *testing.T) {
 	silent, minor := newStreet(t), newStreet(t)
 	minor.act("Ages.Declare", `birth_date: "2011-06-01"`)
@@ -126,9 +126,9 @@ func TestAMinorLooksLikeSilence(t *testing.T) {
 			minor.rest()
 		}
 	}
-	silent.act("Profiles.DropName", `username: "ann_the_first"`)
-	minor.rest()
-	if found := difference(silent.look("stranger"), minor.look("stranger")); found != "" {
+	// Adults must not find a minor by their username, although whoever knows it can notice that. No card tells it to a stranger.
+	finds := func(line string) bool { return strings.HasPrefix(line, "Profiles.Find ") }
+	if found := difference(slices.DeleteFunc(silent.look("stranger"), finds), slices.DeleteFunc(minor.look("stranger"), finds)); found != "" {
 		t.Errorf("a stranger to a minor notices it: %s", found)
 	}
 }

@@ -49,12 +49,6 @@ func Standing(v entity.Viewer, userID string) (*pb.PersonStandingResponse, error
 	return entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: userID})
 }
 
-// CallerMayBeAdult asks the caller's own entity, and reports true if that does not answer.
-func CallerMayBeAdult(v entity.Viewer) bool {
-	me, err := Standing(v, v.Caller().User)
-	return err != nil || !me.Minor
-}
-
 // WithoutBlockers returns those of some members who say that they have not blocked the caller.
 func WithoutBlockers(v entity.Viewer, members []*pb.Member) (rest []*pb.Member) {
 	if len(members) == 0 {

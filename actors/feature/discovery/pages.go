@@ -94,6 +94,9 @@ func showPage(v *entity.View, req *pb.ShowDiscoveredPageRequest) (*pb.Discovered
 	if may := user.May(v, user.Other{Caller: v.Caller()}, pb.Act_SEE_BIO); !may.Allowed && may.Reason == pb.Reason_EXCEPTION {
 		l.tags, l.area = nil, "" // Somebody from whom the user hides their bio by name must not learn their district, either.
 	}
+	if profile, _ := user.Profiles.Get(v); person != nil {
+		person.Username = profile.GetUsername() // Whoever has their page listed wants to be found.
+	}
 	if l.name, l.text = nameOf(person), person.GetBio(); err != nil || caller.Blocks || person == nil || !l.has(req.Sought) {
 		return nil, errNotListed()
 	}

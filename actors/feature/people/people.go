@@ -57,16 +57,7 @@ func card(v *entity.View, req *pb.CardRequest) (*pb.CardResponse, error) {
 		return &pb.CardResponse{}, nil // Nobody, or another subject with the same number.
 	}
 	who := user.Other{Caller: v.Caller(), Acquainted: req.Acquainted || req.Direct && user.HasDirect(v, v.Caller())}
-	person := show(v, req.UserId, func(act pb.Act) user.Decision { return user.May(v, who, act) })
-	if person.Username != "" && v.Caller().User != "" && user.Minor(v) && !knows(v, v.Caller()) && user.CallerMayBeAdult(v) {
-		person.Username = "" // Profiles.Find denies it, and the difference would tell who is a minor.
-	}
-	return &pb.CardResponse{Person: person}, nil
-}
-
-// knows reports whether a minor lets somebody write to them, whatever groups they share.
-func knows(v *entity.View, other entity.Caller) bool {
-	return user.May(v, user.Other{Caller: other}, pb.Act_SEND_MESSAGE).Allowed
+	return &pb.CardResponse{Person: show(v, req.UserId, func(act pb.Act) user.Decision { return user.May(v, who, act) })}, nil
 }
 
 func standing(v *entity.View, req *pb.PersonStandingRequest) (*pb.PersonStandingResponse, error) {
@@ -79,7 +70,7 @@ func standing(v *entity.View, req *pb.PersonStandingRequest) (*pb.PersonStanding
 		own, _ := user.Credentials.Get(v)
 		resp.TakenBackAt, resp.TakenBackBy = own.GetTakenBackAt(), own.GetTakenBackBy()
 	}
-	resp.Knows = resp.Minor && knows(v, other)
+	resp.Knows = resp.Minor && user.May(v, user.Other{Caller: other}, pb.Act_SEND_MESSAGE).Allowed
 	return resp, nil
 }
 
@@ -100,8 +91,11 @@ func show(v *entity.View, userID string, decide func(pb.Act) user.Decision) *pb.
 	p, _ := user.Profiles.Get(v)
 	marked, _ := user.Marks.Get(v)
 	card := &pb.PersonItem{
-		UserId: userID, FirstName: p.GetFirstName(), LastName: p.GetLastName(), Username: p.GetUsername(),
+		UserId: userID, FirstName: p.GetFirstName(), LastName: p.GetLastName(),
 		MayWrite: decide(pb.Act_SEND_MESSAGE).Allowed, MayInvite: decide(pb.Act_INVITE).Allowed, Mark: marked.GetMark(),
+	}
+	if card.MayWrite { // Adults cannot find a minor by it. If strangers saw it, or saw only that of adults, that would tell who is one.
+		card.Username = p.GetUsername()
 	}
 	shown := func(said string, act pb.Act) string {
 		if said == "" || !decide(act).Allowed { // Most people leave most of it empty, so this saves rows.

@@ -91,8 +91,11 @@ func sheltered(v *entity.View, userID string) bool {
 	if v.Caller().User == "" { // The server itself asks, for a sign-in or an operator.
 		return false
 	}
-	they, err := user.Standing(v, userID)
-	return err != nil || they.Minor && !they.Knows && user.CallerMayBeAdult(v)
+	if they, err := user.Standing(v, userID); err != nil || !they.Minor || they.Knows {
+		return err != nil
+	}
+	me, err := user.Standing(v, v.Caller().User)
+	return err != nil || !me.Minor
 }
 
 // named runs on the user who has claimed a username. The user's previous username is given up.

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"strings"
 
 	"kith/actors/conversation"
@@ -50,10 +51,17 @@ func names(v *entity.View, req *pb.SearchNamesRequest) (*pb.SearchNamesResponse,
 		return nil, entity.WrongCursor()
 	}
 	all, next := knownAfter(v, place[0], place[1])
-	if id := stranger(v, req.Words); id != "" && req.Cursor == "" {
-		all = append([]known{{userID: id}}, all...)
+	username := strings.TrimPrefix(strings.TrimSpace(req.Words), "@")
+	owner, _ := entity.Ask[*pb.FindNameResponse](v, &pb.FindNameRequest{Username: username}) // Most words are nobody's username.
+	if req.Cursor == "" && isStranger(v, owner.GetUserId()) {
+		all = append([]known{{userID: owner.UserId}}, all...)
 	}
 	describe(v, all)
+	for _, k := range all {
+		if k.person != nil && k.userID == owner.GetUserId() {
+			k.person.Username = cmp.Or(k.person.Username, username) // Their card may not have it.
+		}
+	}
 	resp := named(all, exactly, next)
 	if len(resp.People)+len(resp.Conversations) == 0 && req.Cursor == "" {
 		loosely, _ := parseName(req.Words, true) // It has been checked.
@@ -119,16 +127,13 @@ func isSaved(v *entity.View, userID string) bool {
 	return user.Contacts.Has(v, pb.SavedContactKey{User: other.Number}) || user.IsFriend(v, other)
 }
 
-// stranger returns the user id of whoever has a username, if the caller may find them and they are in none of the lists.
-func stranger(v *entity.View, typed string) string {
-	found, err := entity.Ask[*pb.FindNameResponse](v, &pb.FindNameRequest{Username: strings.TrimPrefix(strings.TrimSpace(typed), "@")})
-	if err != nil || isSaved(v, found.UserId) {
-		return ""
+// isStranger reports whether somebody is in none of the lists.
+func isStranger(v *entity.View, userID string) bool {
+	if userID == "" || isSaved(v, userID) {
+		return false
 	}
-	if d, ok := user.Dialogs.Get(v, pb.DialogKey{Conversation: v.DirectNumber(v.Caller().User, found.UserId)}); ok && isListed(d) && d.Peer == found.UserId {
-		return ""
-	}
-	return found.UserId
+	d, ok := user.Dialogs.Get(v, pb.DialogKey{Conversation: v.DirectNumber(v.Caller().User, userID)})
+	return !ok || !isListed(d) || d.Peer != userID
 }
 
 // describe asks people and conversations for their names.

@@ -26,11 +26,15 @@ async function ask(conversation: number) {
   members(conversation).value = found;
 }
 
+/** foundAs has the usernames by which people were found. Their cards may not have them. */
+const foundAs = new Map<string, string>();
+
 /** seek finds members among the people whom this device has met, such as the authors on the screen, and by a whole username. */
 async function seek(conversation_id: number, name: string): Promise<string[]> {
   const listed = new Set(members(conversation_id).value);
   const met = matching(everybody().filter((p) => !listed.has(p.user_id)), name).map((p) => p.user_id);
   const named = await call('Profiles.Find', { username: name }).then((r) => r.user_id ?? [], () => []);
+  if (typeof named === 'string') foundAs.set(named, name);
   const found = await call('Groups.GetMembers', { conversation_id, user_ids: met.concat(named) });
   return (found.members ?? []).map((m) => m.user_id!);
 }
@@ -57,7 +61,7 @@ const shown = 6;
 /** matching are the people of whom a name, or the username, begins with what was written. */
 export function matching(people: readonly Person[], begun: string): Person[] {
   const word = plain(begun);
-  const names = (p: Person) => [p.username ?? '', ...nameOf(p).split(' ')];
+  const names = (p: Person) => [p.username ?? foundAs.get(p.user_id) ?? '', ...nameOf(p).split(' ')];
   return people.filter((p) => names(p).some((name) => plain(name).startsWith(word))).slice(0, shown);
 }
 

@@ -1,0 +1,1 @@
+export{t as subscribe}from"./kvqPFt26.js";

@@ -1,0 +1,1 @@
+export{t as Crowd}from"./kl3m5YnB.js";

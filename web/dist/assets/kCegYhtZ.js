@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kD3f1g-R.js";

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kB-an2p0.js";

@@ -1,1 +1,0 @@
-export{r as askConsent}from"./k4geB3V4.js";

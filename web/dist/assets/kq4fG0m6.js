@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kiBYLcKs.js","assets/first-CMiS6EZl.js","assets/first-RcuPxmFR.css","assets/kBIlhSt4.js","assets/kD_XND7G.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kfB-Obrd.js";import{di as n}from"./first-CMiS6EZl.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kiBYLcKs.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kBIlhSt4.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kD_XND7G.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};
