@@ -49,6 +49,7 @@ type Node struct {
 	Log      *slog.Logger
 	Registry *entity.Registry
 
+	clock  host.Clock // of its machine
 	routes *http.ServeMux
 	alone  atomic.Pointer[host.Host] // nil: commands go through the group
 	host   atomic.Pointer[host.Host] // nil: another node leads
@@ -76,6 +77,10 @@ func (n *Node) Open(cfg host.Config) (err error) {
 		}
 		return 0, false
 	}
+	if cfg.Clock == nil {
+		cfg.Clock = host.MachineClock()
+	}
+	n.clock = cfg.Clock
 	c, err := n.ownCard()
 	if err != nil {
 		return err

@@ -117,7 +117,7 @@ func (g *group) takeOwnPulse() {
 	s := g.member.Status()
 	p := &Pulse{
 		Name: g.Settings.name(), Version: g.Version, Contract: entity.Contract, Leader: s.Leader, Applied: s.Applied.Index,
-		DiskLow: g.DB.Low(), Machine: time.Now().UTC(), Sum: g.comparison.own(),
+		DiskLow: g.DB.Low(), Machine: g.clock.Now().UTC(), Sum: g.comparison.own(),
 	}
 	if g.begun.Load() {
 		indexed, has := g.Indexed()
@@ -145,7 +145,7 @@ func (g *group) pulseFor(p *peer) note {
 	if h := p.heard.Load(); h != nil {
 		pulse.Seen = h.highest
 	}
-	if pulse.Machine = time.Now().UTC(); !pulse.Time.IsZero() {
+	if pulse.Machine = g.clock.Now().UTC(); !pulse.Time.IsZero() {
 		pulse.Time = g.Now().UTC()
 	}
 	text, _ := json.Marshal(pulse) // It cannot fail.
@@ -153,7 +153,7 @@ func (g *group) pulseFor(p *peer) note {
 }
 
 func (g *group) takePulse(p *peer, pulse Pulse) {
-	h := &heard{Pulse: pulse, at: time.Now(), ahead: time.Until(pulse.Machine), highest: pulse.Applied}
+	h := &heard{Pulse: pulse, at: time.Now(), ahead: pulse.Machine.Sub(g.clock.Now()), highest: pulse.Applied}
 	if before := p.heard.Load(); before != nil {
 		h.highest = max(h.highest, before.highest)
 	}

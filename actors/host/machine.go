@@ -14,7 +14,8 @@ type machine struct {
 	boot  uint64
 }
 
-func newMachine() machine {
+// MachineClock returns the Clock of this machine.
+func MachineClock() Clock {
 	m := machine{start: time.Now()}
 	if id, err := os.ReadFile("/proc/sys/kernel/random/boot_id"); err == nil {
 		m.boot = max(1, xxhash.Sum64(id))

@@ -22,7 +22,7 @@ type Reader struct {
 func Open(cfg Config) (r *Reader, err error) {
 	r = &Reader{queries: make(chan func(), maxWaiting+1)} // One more for timers.tick.
 	if cfg.Scheduler = (pool{r: r}); cfg.Clock == nil {
-		cfg.Clock = newMachine()
+		cfg.Clock = MachineClock()
 	}
 	if r.Replica, err = NewReplica(cfg); err != nil {
 		return nil, err

@@ -42,6 +42,11 @@ func serve(t testing.TB, dir string, set ...string) *served {
 // tryToServe is serve for a data folder that may be refused.
 func tryToServe(t testing.TB, dir string, set ...string) (*served, error) {
 	t.Helper()
+	return start(t, configOf(t, dir, set...))
+}
+
+func configOf(t testing.TB, dir string, set ...string) settings.Config {
+	t.Helper()
 	var environ []string // Secrets are refused in flags.
 	for _, hook := range []string{"webhook", "scanner", "review.webhook"} {
 		if strings.Contains(strings.Join(set, " "), "tenants.demo."+hook+".url=") {
@@ -50,7 +55,7 @@ func tryToServe(t testing.TB, dir string, set ...string) (*served, error) {
 	}
 	c, err := settings.Load(onLoopback(dir, append([]string{"tenants.demo.profile=bench"}, set...)...), environ)
 	must(t, err)
-	return start(t, c)
+	return c
 }
 
 // onLoopback returns the flags of a small node with ports of its own.

@@ -196,8 +196,9 @@ func (n *Node) openHost(hub *session.Hub, tenants map[string]*entity.Policy, clo
 	err := n.Host.Open(host.Config{
 		Registry: registry, Listener: hub, Adviser: n.Erasures, Online: hub.Online, Guests: hub, Log: n.Log, Tenants: tenants,
 		Followers: n.followers(), Index: n.indexStore(),
-		ClockRight: clockRight, ClockSpeed: n.Config.ClockSpeed, MaxUnreleasedBytes: settings.UnreleasedBytes(settings.MemoryOf(os.DirFS("/"))),
-		MaxLoadedBytes: settings.LoadedBytes(settings.MemoryOf(os.DirFS("/"))), Brief: registry.Brief, Restored: n.restoredAt(), TimersWait: true,
+		Clock: n.Config.Clock, ClockRight: clockRight, ClockSpeed: n.Config.ClockSpeed,
+		MaxUnreleasedBytes: settings.UnreleasedBytes(settings.MemoryOf(os.DirFS("/"))),
+		MaxLoadedBytes:     settings.LoadedBytes(settings.MemoryOf(os.DirFS("/"))), Brief: registry.Brief, Restored: n.restoredAt(), TimersWait: true,
 		Fatal: n.fatal,
 	})
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/host"
 	"kith/cluster"
 	"kith/gateway/assist"
 	"kith/gateway/certs"
@@ -85,6 +86,8 @@ type Config struct {
 	// Mailbox and ClockSpeed are set by kith dev alone.
 	Mailbox    *signin.Mailbox `koanf:"-"`
 	ClockSpeed uint16          `koanf:"-"`
+	// Clock is set by tests that need a machine with a wrong one.
+	Clock host.Clock `koanf:"-"`
 	// Rehearsal says that the data folder is marked as a copy to try out.
 	Rehearsal bool `koanf:"-"`
 }

@@ -9,10 +9,16 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"kith"
+	"kith/cmd/node"
 )
 
-// asProgram makes this test binary the program that it tests.
+// asProgram makes this test binary the program that it tests. Its value is the version.
 const asProgram = "KITH_TEST_AS_PROGRAM"
+
+// The earlier version has no to-do lists yet.
+const earlier, current = "1.0", "1.1"
 
 // refused is the exit code of `kith call` if the server has refused the request.
 const refused = 4
@@ -21,16 +27,21 @@ func TestMain(m *testing.M) {
 	if os.Getenv(asProgram) == "" {
 		os.Exit(m.Run())
 	}
+	node.Version = os.Getenv(asProgram)
 	if err := os.Unsetenv(asProgram); err != nil {
 		panic(err)
 	}
-	main()
+	if node.Version == earlier {
+		kith.Main()
+	} else {
+		main()
+	}
 }
 
 // program runs the program in a folder.
 func program(t *testing.T, dir string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(t.Context(), os.Args[0], args...)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), asProgram+"=1")
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), asProgram+"="+current)
 	cmd.Stderr = os.Stderr
 	return cmd
 }
@@ -50,12 +61,21 @@ func says(t *testing.T, dir string, words []string, args ...string) string {
 	return string(out)
 }
 
-// serve starts a server in a folder. It returns the addresses of its listeners, and a function
-// that stops it.
-func serve(t *testing.T, dir string) (doors []string, stop func()) {
+// A server is a running program.
+type server struct {
+	HTTP, WebSocket, TCP, Internal string
+	stop                           func()
+}
+
+// serve starts a version of the server in a folder.
+func serve(t *testing.T, dir, version string, set ...string) (s server) {
 	t.Helper()
-	cmd := program(t, dir, "serve", "--json", "--set", "listen.ws=127.0.0.1:0", "--set", "listen.tcp=127.0.0.1:0",
-		"--set", "listen.internal=127.0.0.1:0", "--set", "tenants.demo.policy.max_todos=1")
+	args := []string{"serve", "--json"}
+	for _, setting := range append(set, "listen.ws=127.0.0.1:0", "listen.tcp=127.0.0.1:0", "listen.internal=127.0.0.1:0") {
+		args = append(args, "--set", setting)
+	}
+	cmd := program(t, dir, args...)
+	cmd.Env = append(cmd.Env, asProgram+"="+version)
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -63,11 +83,10 @@ func serve(t *testing.T, dir string) (doors []string, stop func()) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	var ready struct{ HTTP, WebSocket, TCP string }
-	if err := json.NewDecoder(out).Decode(&ready); err != nil {
+	if err := json.NewDecoder(out).Decode(&s); err != nil {
 		t.Fatal(err)
 	}
-	return []string{ready.HTTP, ready.WebSocket, ready.TCP}, func() {
+	s.stop = func() {
 		t.Helper()
 		if err := cmd.Process.Signal(syscall.SIGTERM); err != nil {
 			t.Fatal(err)
@@ -76,6 +95,7 @@ func serve(t *testing.T, dir string) (doors []string, stop func()) {
 			t.Error(err)
 		}
 	}
+	return s
 }
 
 // An additional feature is available everywhere where Kith's own features are.
@@ -84,7 +104,8 @@ func TestAFeatureOfOnesOwnIsServed(t *testing.T) {
 	says(t, dir, []string{"Todos.Add", "Todos.Finish"}, "call", "Todos.")
 	says(t, dir, []string{"#max_todos = 50"}, "config", "init")
 
-	doors, stop := serve(t, dir)
+	s := serve(t, dir, current, "tenants.demo.policy.max_todos=1")
+	doors := []string{s.HTTP, s.WebSocket, s.TCP}
 	opened := says(t, dir, nil, "call", "Directs.Open", `{"user_id":"bob"}`, "--as", "ann", "--addr", doors[0], "--json")
 	var direct struct {
 		ID json.Number `json:"conversation_id"`
@@ -105,7 +126,7 @@ func TestAFeatureOfOnesOwnIsServed(t *testing.T) {
 			says(t, dir, nil, "call", "Todos.Finish", here+","+strings.TrimPrefix(strings.TrimSpace(added), "{"), "--as", "bob", "--addr", door, "--json")
 		}
 	}
-	stop()
+	s.stop()
 
 	says(t, dir, []string{"problems: 0"}, "verify")
 	says(t, dir, []string{"Todo ", "sweep2"}, "rows", "c:"+direct.ID.String(), "--table", "Todo")
