@@ -120,7 +120,8 @@ func (s *Status) warnings(own *Pulse) []string {
 			all = append(all, fmt.Sprintf(format, strings.Join(names, ", ")))
 		}
 	}
-	warn("Away: %s. Start it again, or replace it: an empty node with the same name takes its place.", func(n NodeStatus) bool { return !n.Running })
+	warn("Away: %s. Start it again, or replace it: an empty node with the same name takes its place.",
+		func(n NodeStatus) bool { return !n.Running && s.Spare >= 0 })
 	warn("The store of %s has differed from this one's. Run kith cluster check.", func(n NodeStatus) bool { return n.Differs })
 	warn("The disk of %s is nearly full.", func(n NodeStatus) bool { return n.Running && n.DiskLow })
 	warn("The clock of %s is more than half a second from this one's. Let all machines follow time servers.",

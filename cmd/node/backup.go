@@ -56,7 +56,6 @@ func (o Operator) Backup(name string) (dir string, copied httpapi.BackupFiles, e
 		o.Log.Error("a backup has failed", "dir", dir, "error", err)
 		return "", copied, err
 	}
-	o.backedUp.Store(new(began.UTC()))
 	o.Console.Monitor.Mark(monitor.Backup, filepath.Base(dir), time.Since(began))
 	o.Log.Info("backed up", "dir", dir, "took", time.Since(began), "objects", copied.Objects)
 	if copied.Lost > 0 {

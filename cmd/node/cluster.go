@@ -19,6 +19,7 @@ import (
 	"kith/gateway/auth"
 	"kith/gateway/files"
 	"kith/gateway/httpapi"
+	"kith/gateway/monitor"
 	"kith/gateway/session"
 	"kith/storage"
 	"kith/storage/objects"
@@ -70,8 +71,10 @@ func (n *Node) about(hub *session.Hub) cluster.About {
 	about := cluster.About{
 		Settings: n.settingsHash, HasFiles: n.hasFiles.Load(), Connections: hub.Sessions(), FreeBytes: n.DB.FreeBytes(),
 	}
-	if at := n.backedUp.Load(); at != nil {
-		about.Backup = *at
+	for _, m := range n.Console.Monitor.Marks() {
+		if m.What == monitor.Backup {
+			about.Backup = m.At
+		}
 	}
 	return about
 }

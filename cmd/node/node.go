@@ -109,7 +109,6 @@ type Node struct {
 	hasFiles     atomic.Bool   // at some time it has had all objects
 	met          chan struct{} // it may have missed something; for keepUp
 	settingsHash string
-	backedUp     atomic.Pointer[time.Time]
 	tail         func(tailQuestion) (httpapi.TailResult, error)
 
 	Draining   chan struct{}  // closed when the node begins to stop
