@@ -35,12 +35,8 @@ type choreLine struct {
 	fifo[*chore]
 }
 
-const (
-	// maxChores bounds the chores in memory; beyond it the journal is read no further. 256 Ki: about 40 MB.
-	maxChores = 256 << 10
-	// maxChanges is the number of waiting changes from which a log is entered anew instead. 16,384: a row of 48 KiB.
-	maxChanges = 16 << 10
-)
+// maxChanges is the number of waiting changes from which a log is entered anew instead. 16,384: a row of 48 KiB.
+const maxChanges = 16 << 10
 
 // of returns the chore of an entity, whose news the caller will change.
 func (cs *chores) of(ref entity.Ref, now time.Duration) *chore {

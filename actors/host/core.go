@@ -84,6 +84,8 @@ type Config struct {
 	Followers map[string]Follower
 	// Index has the rows of the follower that keeps an index; nil: the node has none.
 	Index IndexStore
+	// MaxChores bounds the entities that wait for the index; beyond it the journal is read no further. Default 256 Ki: about 40 MB.
+	MaxChores int
 	// IndexHeld, if set, says when a Host must leave it to the caller to run IndexSome. It is for tests and measurements.
 	IndexHeld func() bool
 	// OthersIndexed, in a cluster, returns the last commit that the indexes of the other nodes have all read, so that the
@@ -157,6 +159,7 @@ type Config struct {
 const (
 	defaultMaxMailbox     = 1024
 	defaultMaxUnreleased  = 65536
+	defaultMaxChores      = 256 << 10
 	defaultMaxLoadedBytes = 1 << 30
 	defaultIdleAfter      = 5 * time.Minute
 	defaultBriefAfter     = 500 * time.Millisecond

@@ -62,6 +62,7 @@ const (
 	indexStale   = "stale"   // the journal does not begin where it ends
 	indexDamaged = "damaged"
 	indexAsked   = "asked"
+	indexFlooded = "flooded" // a purge is due, and it has too many chores to find the deletions
 )
 
 // openIndex continues the index where it was, or begins a new one. last is the moment of the store's last commit.
@@ -172,9 +173,17 @@ func (r *Replica) IndexSome() (more bool) { return r.indexer.commit(r.indexer.do
 
 // cleanIndex makes sure that the index has no words that were deleted up to a commit, however far it is behind: it drops
 // the rows of the logs whose changes are still waiting, and enters those logs again later. It reports whether it has read
-// the journal up to the commit. If not, it must be called again.
+// the journal up to the commit. If not, it must be called again. An index that can read no further is built anew.
 func (r *Replica) cleanIndex(commit uint64) bool {
-	r.indexer.commit(func() []entity.Write { return r.indexer.chores.dropChanged(commit) })
+	ix := r.indexer
+	ix.commit(func() []entity.Write { return ix.chores.dropChanged(commit) })
+	ix.mu.Lock()
+	if ix.come.Load().Commit < commit && len(ix.chores.all) >= r.MaxChores {
+		if err := ix.restart(indexFlooded, r.published.Load()); err != nil {
+			r.Fatal(err)
+		}
+	}
+	ix.mu.Unlock()
 	return r.indexClean(commit)
 }
 
@@ -247,7 +256,7 @@ var errJournalDropped = errors.New("the journal begins after the place of the in
 // readPage finds the next chores, and moves until past them. That is quick, so it does not wait for those that it has.
 func (ix *indexer) readPage(until *entity.Progress) (whole bool, err error) {
 	c := ix.of
-	if len(ix.chores.all) >= maxChores {
+	if len(ix.chores.all) >= c.MaxChores {
 		return false, nil
 	}
 	view, now, events := c.Storage.Snapshot(), c.Clock.Elapsed(), 0

@@ -37,6 +37,7 @@ type Replica struct {
 func NewReplica(cfg Config) (*Replica, error) {
 	cfg.MaxMailbox = cmp.Or(cfg.MaxMailbox, defaultMaxMailbox)
 	cfg.MaxUnreleased = cmp.Or(cfg.MaxUnreleased, defaultMaxUnreleased)
+	cfg.MaxChores = cmp.Or(cfg.MaxChores, defaultMaxChores)
 	cfg.MaxUnreleasedBytes = cmp.Or(cfg.MaxUnreleasedBytes, DefaultMaxUnreleasedBytes)
 	cfg.MaxLoadedBytes = cmp.Or(cfg.MaxLoadedBytes, defaultMaxLoadedBytes)
 	cfg.IdleAfter = cmp.Or(cfg.IdleAfter, defaultIdleAfter)

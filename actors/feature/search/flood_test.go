@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -81,6 +82,27 @@ func TestDeletedWordsLeaveAnIndexThatIsBehind(t *testing.T) {
 	n.must(n.reader.CleanIndex(context.Background(), 0))
 	if status, _ := n.host.IndexStatus(); n.indexHas("secret") || status.Behind == 0 {
 		t.Errorf("the index has the revoked word: %v, and is behind by %v", n.indexHas("secret"), status.Behind)
+	}
+	n.catchUp()
+	n.wantFound("ann", "heron", 40)
+}
+
+func TestDeletedWordsLeaveAnIndexThatCanReadNoFurther(t *testing.T) {
+	n := newNode(t)
+	n.stop()
+	n.chores = 1
+	n.start(true)
+	in := n.group("ann")
+	seq := n.say("ann", in, 1, "secret")
+	n.say("ann", in, 40, "heron")
+	n.catchUp()
+	n.flood(1)
+	n.slowly(1)
+	do[*pb.RevokeResponse](n, "ann", &pb.RevokeRequest{ConversationId: in, Seq: seq})
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	defer cancel()
+	if n.must(n.reader.CleanIndex(ctx, 0)); n.indexHas("secret") {
+		t.Error("the index has the revoked word")
 	}
 	n.catchUp()
 	n.wantFound("ann", "heron", 40)

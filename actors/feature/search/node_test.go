@@ -36,6 +36,7 @@ type node struct {
 	host     *host.Host
 	tenant   entity.Tenant
 	requests int
+	chores   int // MaxChores
 
 	atSync atomic.Pointer[func()] // runs before each fsync of the index
 }
@@ -90,7 +91,7 @@ func (n *node) start(withIndex bool) {
 	n.must(err)
 	cfg := host.Config{Registry: reg, Storage: n.db, Clock: &n.clock, ClockRight: true, Log: log, Tenants: map[string]*entity.Policy{"acme": &n.policy, "other": &n.policy}, Fatal: fatal, IndexHeld: func() bool { return true }}
 	if withIndex {
-		cfg.Index = n.index
+		cfg.Index, cfg.MaxChores = n.index, n.chores
 	}
 	n.reader, err = host.Open(cfg)
 	n.must(err)
