@@ -1,0 +1,104 @@
+package cluster
+
+import (
+	"encoding/binary"
+	"sync"
+
+	"kith/actors/entity"
+	"kith/actors/host"
+)
+
+// A reception takes the commands of all routers to the entities of one term, and their outcomes to the log. It is the
+// host's SharedLog, and the line of the leader's own router.
+type reception struct {
+	registry *entity.Registry
+	propose  func(*entry) error // returns when the entry is applied here
+	signal   func([]*entity.Event)
+	runner   interface { // is set before the first command
+		Order(*entity.Call, host.Ticket)
+		Refuse(host.Ticket, *entity.Error)
+	}
+
+	mu      sync.Mutex // guards intakes and their fields
+	intakes map[uint64]*intake
+}
+
+// An intake counts the commands of another node's router.
+type intake struct {
+	open int    // are ordered, and not yet answered in the log
+	end  func() // ends its stream, without blocking; nil: it has none
+}
+
+// Append implements host.SharedLog.
+func (r *reception) Append(writes []entity.Write, b *host.Bulletin) error {
+	answered := map[uint64]int{}
+	for i := range b.Notices {
+		answered[b.Notices[i].Ticket.Router]++
+	}
+	if err := r.propose(&entry{writes: writes, bulletin: *b}); err != nil {
+		return err
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for router, in := range r.intakes {
+		in.open -= answered[router]
+	}
+	return nil
+}
+
+// Signal implements host.SharedLog.
+func (r *reception) Signal(signals []*entity.Event) { r.signal(signals) }
+
+func (r *reception) send(call *entity.Call, ticket host.Ticket) { r.runner.Order(call, ticket) }
+
+// takeOver returns the intake of a router for a new stream, or nil if the earlier one is not finished yet.
+func (r *reception) takeOver(router uint64, end func()) *intake {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	switch earlier := r.intakes[router]; {
+	case r.intakes == nil:
+		r.intakes = map[uint64]*intake{}
+	case earlier != nil && earlier.end != nil:
+		earlier.end()
+		return nil
+	case earlier != nil && earlier.open > 0:
+		return nil
+	}
+	r.intakes[router] = &intake{end: end}
+	return r.intakes[router]
+}
+
+// leave is called after the last frame of a stream.
+func (r *reception) leave(in *intake) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	in.end = nil
+}
+
+// ticketed is a frame of the stream for commands: number(8) call.
+type ticketed struct {
+	call   *entity.Call
+	number uint64
+}
+
+func (t ticketed) appendTo(b []byte) ([]byte, error) {
+	call, err := t.call.Carry()
+	return append(binary.BigEndian.AppendUint64(b, t.number), call...), err
+}
+
+// order takes a frame.
+func (r *reception) order(in *intake, router uint64, frame []byte) error {
+	if len(frame) < 8 {
+		return errMalformed
+	}
+	r.mu.Lock()
+	in.open++
+	r.mu.Unlock()
+	ticket := host.Ticket{Router: router, Number: binary.BigEndian.Uint64(frame)}
+	if call, err := r.registry.CarriedCall(frame[8:]); err != nil {
+		r.runner.Refuse(ticket, entity.Errorf(entity.Unsupported, "the leader of the cluster does not know this method yet; try again when all nodes are upgraded"))
+	} else {
+		r.runner.Order(call, ticket)
+	}
+	return nil
+}
