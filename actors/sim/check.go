@@ -102,8 +102,12 @@ func (c *checker) observe(b *host.Box, j *host.Job, turn entity.Turn, out *entit
 	if !c.blind {
 		c.queued.effects = append(c.queued.effects, c.oracle.ruled(ref, j, turn.Now, out))
 	}
+	if c.w.cluster != nil {
+		c.w.cluster.observe(j.Call(), out)
+	} else if j.Call() != nil {
+		c.inOrder(j.Call())
+	}
 	if call := j.Call(); call != nil {
-		c.inOrder(call)
 		c.known[call] = cl
 		if !out.Repeat {
 			c.w.count(call, out.Err)
@@ -213,6 +217,10 @@ func (c *checker) synced() {
 
 // submit passes a call to the node and records the result.
 func (c *checker) submit(call *entity.Call) {
+	if c.w.cluster != nil {
+		c.w.cluster.submit(call)
+		return
+	}
 	if call.Method.ReadOnly() {
 		c.w.core.Submit(call, func(res entity.Result) { c.answered(call, res) })
 		return
@@ -220,15 +228,20 @@ func (c *checker) submit(call *entity.Call) {
 	from := sender{call.Caller, call.To}
 	c.sent[from] = append(c.sent[from], call)
 	c.w.core.Submit(call, func(res entity.Result) {
-		if reply, ok := res.Reply.(*pb.InviteGuardianResponse); ok {
-			c.code = reply.Code
-		}
+		c.replied(res)
 		if cl, ok := c.known[call]; ok {
 			c.told = append(c.told, cl)
 		} else { // The call was refused before it reached the entity.
 			c.sent[from] = slices.DeleteFunc(c.sent[from], func(other *entity.Call) bool { return other == call })
 		}
 	})
+}
+
+// replied keeps what later calls need of the result of a command.
+func (c *checker) replied(res entity.Result) {
+	if reply, ok := res.Reply.(*pb.InviteGuardianResponse); ok {
+		c.code = reply.Code
+	}
 }
 
 // inOrder checks that an entity processes the calls of a device in the order in which they

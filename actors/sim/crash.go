@@ -35,20 +35,14 @@ type Tally struct{ OK, Refused int }
 // random fsyncs, power cuts, late and repeated tells, entities that are unloaded, and clocks
 // that advance and jump. It returns the first error, with the command that repeats the run.
 func Crash(run Run, features ...entity.Feature) error {
-	if run.Trace == nil {
-		run.Trace = func(string, ...any) {}
+	d, err := newDriver(run, features)
+	if err == nil {
+		err = d.w.start()
 	}
-	reg, err := entity.New(append(slices.Clone(features), historian)...)
 	if err != nil {
 		return err
 	}
-	reg.Plant(run.Bug)
-	w, err := newWorld(run.Seed, reg, run.Bug, run.Trace)
-	if err != nil {
-		return err
-	}
-	w.tally, w.tables = run.Tally, run.Tables
-	d := &driver{w: w, features: features}
+	w := d.w
 	d.run(run.Steps)
 	if w.failure == nil {
 		if err := w.db.Close(); err != nil {
@@ -60,6 +54,20 @@ func Crash(run Run, features ...entity.Feature) error {
 			run.Seed, w.failure, run.Seed, run.Steps)
 	}
 	return nil
+}
+
+func newDriver(run Run, features []entity.Feature) (*driver, error) {
+	if run.Trace == nil {
+		run.Trace = func(string, ...any) {}
+	}
+	reg, err := entity.New(append(slices.Clone(features), historian)...)
+	if err != nil {
+		return nil, err
+	}
+	reg.Plant(run.Bug)
+	w := newWorld(run.Seed, reg, run.Bug, run.Trace)
+	w.tally, w.tables = run.Tally, run.Tables
+	return &driver{w: w, features: features}, nil
 }
 
 // run performs the given number of steps and then the final checks. A panic, also one of the
@@ -121,13 +129,18 @@ func (d *driver) step() error {
 	case p < 720 && len(w.queues) > 0:
 		w.turn()
 	default:
-		w.pass(time.Millisecond)
-		if c := d.next(); c != nil {
-			w.trace("%s/%s %s %v", c.Caller.User, c.Caller.Device, c.Method.Name, c.Req)
-			w.check.submit(c)
-		}
+		d.call()
 	}
 	return nil
+}
+
+// call makes the next call.
+func (d *driver) call() {
+	d.w.pass(time.Millisecond)
+	if c := d.next(); c != nil {
+		d.w.trace("%s/%s %s %v", c.Caller.User, c.Caller.Device, c.Method.Name, c.Req)
+		d.w.check.submit(c)
+	}
 }
 
 // look requests a position and a page of a log as one of its readers.
@@ -142,7 +155,8 @@ func (d *driver) look() {
 	if ref.Tenant != viewer.Tenant {
 		return
 	}
-	w.core.Positions(viewer, nil, []entity.Ref{ref}, func(all []entity.Position) {
+	node, _ := w.anywhere()
+	node.Positions(viewer, nil, []entity.Ref{ref}, func(all []entity.Position) {
 		t := w.check.oracle.talk(ref)
 		last := w.check.oracle.last(t, viewer.User)
 		if got := all[0]; got.Head != last || (got.Err == nil) != (len(t.members[viewer.User]) > 0) {
@@ -154,7 +168,7 @@ func (d *driver) look() {
 		}
 	})
 	after := w.rng.Uint64N(w.check.oracle.logs[ref] + 2)
-	w.core.Replay(viewer, nil, ref, after, 1+w.rng.IntN(12), func(page entity.Page) {
+	node.Replay(viewer, nil, ref, after, 1+w.rng.IntN(12), func(page entity.Page) {
 		if problem := w.check.oracle.page(ref, viewer.User, after, page); problem != "" {
 			w.fail("a replay of %s after %d for %s: %s", ref, after, viewer.User, problem)
 		}

@@ -15,8 +15,9 @@ func (d *driver) connect() {
 			heard[t.ref] = w.rng.Uint64N(w.check.oracle.logs[t.ref] + 2)
 		}
 	}
-	w.core.Welcome(owner, nil, heard, func(got entity.Welcome) {
-		if problem := d.wrongWelcome(owner, got); problem != "" {
+	node, heads := w.anywhere()
+	node.Welcome(owner, nil, heard, func(got entity.Welcome) {
+		if problem := d.wrongWelcome(owner, got, node.Published(), heads); problem != "" {
 			w.fail("%s/%s received a wrong welcome: %s", owner.User, owner.Device, problem)
 		}
 	})
@@ -24,8 +25,9 @@ func (d *driver) connect() {
 
 // wrongWelcome describes the error in what a device receives when it connects, or returns "".
 // It must contain every conversation whose events the user receives, even if there are no new
-// ones, because the device can only recover events of these conversations.
-func (d *driver) wrongWelcome(owner entity.Caller, got entity.Welcome) string {
+// ones, because the device can only recover events of these conversations. Its node has
+// published the commits up to stamp, and with them the events up to heads.
+func (d *driver) wrongWelcome(owner entity.Caller, got entity.Welcome, stamp uint64, heads map[entity.Ref]uint64) string {
 	w := d.w
 	if got.Positions[0].Err != nil {
 		return "" // The user does not exist yet.
@@ -34,18 +36,18 @@ func (d *driver) wrongWelcome(owner entity.Caller, got entity.Welcome) string {
 	for _, p := range got.Positions {
 		told[p.Ref] = p
 	}
-	calm := w.core.PendingTells() == 0 && w.core.Published() == w.check.stamp()
+	calm := w.core.PendingTells() == 0 && stamp == w.check.stamp()
 	for _, t := range d.talks() {
 		want := w.reg.Position(w.check.durable, t.ref, owner, w.core.Policy(owner.Tenant), w.db.Incarnation())
 		p, ok := told[t.ref]
-		published := w.check.heads[t.ref]
+		published := heads[t.ref]
 		switch {
 		case !ok && calm && want.Err == nil && !want.Ended && want.Named:
 			return fmt.Sprintf("%s is missing, although the user is a member", t.ref)
 		case !ok || p.Err != nil || want.Err != nil || want.Ended: // The last event for this user reports that.
 		case p.Epoch != want.Epoch || p.Head > want.Head && want.Head >= want.Since || p.Head < min(published, want.Head):
 			return fmt.Sprintf("%s has the position %+v; the last published event is %d and the durable position is %+v", t.ref, p, published, want)
-		case p.Stamp <= w.core.Published() && p.Head > published:
+		case p.Stamp <= stamp && p.Head > published:
 			return fmt.Sprintf("%s claims that events up to %d are published, but the last one is %d", t.ref, p.Head, published)
 		}
 	}

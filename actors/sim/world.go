@@ -40,6 +40,7 @@ type world struct {
 	ending    bool // the node's last life, in which it has all of them
 	erasures  []erasure
 
+	cluster *Cluster // nil: it is a single server; otherwise db and core are those of the last leader
 	check   *checker // nil: without checks
 	tally   map[string]Tally
 	tables  map[string]int
@@ -91,14 +92,15 @@ func tenants() map[string]*entity.Policy {
 // code with features.
 func policyCount(p *entity.Policy, key string) int { return entity.PolicyKeyOf(key).Value(p).(int) }
 
-func newWorld(seed uint64, reg *entity.Registry, bug entity.Bug, trace func(string, ...any)) (*world, error) {
+// newWorld returns a world whose node has not started.
+func newWorld(seed uint64, reg *entity.Registry, bug entity.Bug, trace func(string, ...any)) *world {
 	w := &world{
 		rng: rand.New(rand.NewPCG(seed, 0)), reg: reg, bug: bug, trace: trace, policies: tenants(),
 		disk: vfs.NewCrashableMem(), clocks: newClocks(),
 	}
 	w.check = newChecker(w)
 	w.followers = []*follower{newFollower(w, historian.Name), newFollower(w, "webhooks"), newFollower(w, "files")}
-	return w, w.start()
+	return w
 }
 
 // start starts the node on the disk, as after a reboot.
@@ -122,6 +124,12 @@ func (w *world) start() error {
 		return fmt.Errorf("open the store: %w", err)
 	}
 	w.db = db
+	w.core, err = host.NewCore(w.config(db))
+	return errors.Join(err, w.woke())
+}
+
+// config describes the next life of a node.
+func (w *world) config(db *storage.DB) host.Config {
 	config := host.Config{
 		Registry: w.reg, Storage: db, Clock: w, Scheduler: w,
 		Log: slog.New(slog.DiscardHandler), Tenants: w.policies, Fatal: w.fatal,
@@ -130,8 +138,7 @@ func (w *world) start() error {
 	if w.check != nil {
 		config.Listener, config.Observe, config.Answered = w.check, w.check.observe, w.check.answers
 	}
-	w.core, err = host.NewCore(config)
-	return errors.Join(err, w.woke())
+	return config
 }
 
 // fail records the first failure.
@@ -271,6 +278,15 @@ func (w *world) query() {
 	f()
 }
 
+// anywhere returns a node that a client may read from, and the last event of each log that it has published.
+func (w *world) anywhere() (*host.Replica, map[entity.Ref]uint64) {
+	if w.cluster == nil {
+		return w.core.Replica, w.check.heads
+	}
+	n := w.cluster.anyNode()
+	return n.Replica, n.heads
+}
+
 // pass lets time pass, and runs the timers that are due by then.
 func (w *world) pass(d time.Duration) {
 	w.clocks.pass(d)
@@ -290,6 +306,11 @@ func (w *world) pass(d time.Duration) {
 // crash cuts the power and restarts the node. Some of the data that was not synced is lost.
 // With midSync, the power fails during the sync of a commit.
 func (w *world) crash(midSync bool) error {
+	if w.cluster != nil {
+		w.cluster.machines.BlackOut()
+		w.settle()
+		return nil
+	}
 	var left *vfs.MemFS
 	var failed error
 	seed := w.rng.Uint64()
@@ -331,6 +352,10 @@ func (w *world) crash(midSync bool) error {
 
 // settle runs until there is nothing left to do.
 func (w *world) settle() {
+	if w.cluster != nil {
+		w.cluster.settle()
+		return
+	}
 	for w.failure == nil {
 		switch {
 		case len(w.queues) > 0:

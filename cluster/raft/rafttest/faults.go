@@ -15,7 +15,7 @@ var faults = []struct {
 }{
 	{"power cuts", 3, func(n *Node) bool { n.Cut(n.downtime()); return true }},
 	{"power cuts", 2, func(n *Node) bool { n.doomed = true; return true }},
-	{"power cuts of all", 1, (*Node).blackOut},
+	{"power cuts of all", 1, func(n *Node) bool { n.BlackOut(); return true }},
 	{"partitions", 4, func(n *Node) bool { return n.part(true, true) }},
 	{"one-way partitions", 1, func(n *Node) bool { return n.part(true, false) }},
 	{"one-way partitions", 1, func(n *Node) bool { return n.part(false, true) }},
@@ -43,6 +43,9 @@ func (w *World) Calm() {
 		n.doomed = false
 	}
 }
+
+// Stormy reports whether faults are going on.
+func (w *World) Stormy() bool { return w.stormy }
 
 func (w *World) strike() {
 	if !w.stormy {
@@ -79,11 +82,11 @@ func (w *World) downtime() time.Duration {
 	return w.duration()
 }
 
-func (n *Node) blackOut() bool {
-	for _, other := range n.Nodes() {
-		other.Cut(n.Within(time.Second))
+// BlackOut cuts the power of all nodes for a moment.
+func (w *World) BlackOut() {
+	for _, n := range w.Nodes() {
+		n.Cut(w.Within(time.Second))
 	}
-	return true
 }
 
 // part separates a node, and perhaps some with it, from the others.

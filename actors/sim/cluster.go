@@ -1,0 +1,245 @@
+package sim
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/host"
+	"kith/storage"
+)
+
+// Machines are what the nodes of a Cluster run on: a log, disks and a network, with their faults. Only Pass and Settle let
+// them work. Their time is not that of the entities, for which hours go by between two heartbeats.
+type Machines interface {
+	Pass(time.Duration)
+	// Storm begins faults, and Calm ends them.
+	Storm()
+	Calm()
+	// BlackOut cuts the power of all for a moment.
+	BlackOut()
+	// Settle waits until done is true and all nodes have applied everything, and compares their stores.
+	Settle(what string, done func() bool)
+	Err() error
+}
+
+// A Cluster is the crash simulation for several nodes: the same calls and the same oracle. The Machines say when a Node
+// starts, leads and ends. Clients call through any of them, and repeat at another one what was not answered.
+//
+// The models follow the latest leader. An earlier one that knows nothing of it runs no more Steps, but its last group is
+// still on its way. And the oracle knows one durable state, so a query waits until its node has exactly that.
+type Cluster struct {
+	// NewIDs is a deliberate mistake of the clients: they repeat a call with another request id.
+	NewIDs bool
+	// Counts gets how often each thing has happened.
+	Counts map[string]int
+
+	*driver
+	machines Machines
+	nodes    []*Node // that run
+	term     *Term   // nil: nobody leads
+	last     *Term   // the latest one that has begun
+
+	queued, flying *batch // of the Steps since the last Take, and of the group that is being committed; nil: there is none
+	events         map[spot]made
+	heard          uint64 // the last commit of a node that has told a client something
+	clients
+}
+
+// A batch is the Steps that are committed as one group.
+type batch struct {
+	term      uint64
+	committed bool // some node has applied it
+}
+
+// A spot is a place in the log of an entity.
+type spot struct {
+	ref entity.Ref
+	seq uint64
+}
+
+// made is the last event that a Step has made for a spot.
+type made struct {
+	*entity.Event
+	*batch
+}
+
+// NewCluster returns a Cluster without nodes.
+func NewCluster(run Run, m Machines, features ...entity.Feature) (*Cluster, error) {
+	d, err := newDriver(run, features)
+	if err != nil {
+		return nil, err
+	}
+	d.w.cluster = &Cluster{Counts: map[string]int{}, driver: d, machines: m, events: map[spot]made{}, clients: newClients()}
+	return d.w.cluster, nil
+}
+
+// Found prepares the store with which all nodes begin.
+func (c *Cluster) Found(db *storage.DB) error {
+	_, err := host.NewReplica(c.w.config(db))
+	return err
+}
+
+// Run performs some random actions in a storm, and then the final checks. It returns the first failure.
+func (c *Cluster) Run(steps int) error {
+	c.settle()
+	c.machines.Storm()
+	for i := 0; i < steps && c.Err() == nil; i++ {
+		c.step()
+	}
+	c.machines.Calm()
+	for _, check := range []func(){c.compareNodes, c.end, c.compareNodes} {
+		if c.Err() == nil {
+			check()
+		}
+	}
+	return c.Err()
+}
+
+// Err returns the first failure.
+func (c *Cluster) Err() error {
+	c.w.failure = cmp.Or(c.w.failure, c.machines.Err())
+	return c.w.failure
+}
+
+// step performs one random action.
+func (c *Cluster) step() {
+	w := c.w
+	switch p := w.rng.IntN(1000); {
+	case c.term == nil && p < 600:
+		c.lapse(50 * time.Millisecond)
+	case c.term == nil:
+		c.call()
+	case p < 4:
+		c.peek()
+	case p < 24:
+		c.look()
+	case p < 34:
+		c.connect()
+	case p < 64:
+		c.sync(w.check.oracle.device(c.owner()))
+	case p < 84:
+		w.pass(time.Duration(w.rng.IntN(90)) * time.Second)
+		w.sweep()
+	case p < 87:
+		w.pass(time.Duration(w.rng.IntN(60)) * time.Hour)
+	case p < 89:
+		c.rest()
+	case p < 91:
+		c.export(c.caller(false))
+	case p < 110:
+		c.lapse(100 * time.Millisecond)
+	case p < 280:
+		c.lapse(3 * time.Millisecond)
+	case p < 380 && c.query():
+	case p < 740 && len(w.queues) > 0:
+		w.turn()
+	default:
+		c.call()
+	}
+}
+
+// lapse lets the machines work for at most some time.
+func (c *Cluster) lapse(most time.Duration) {
+	c.machines.Pass(time.Duration(c.w.rng.Int64N(int64(most))))
+	c.reconnect()
+}
+
+// query runs a query, and reports whether any could run.
+func (c *Cluster) query() bool {
+	first := c.w.rng.IntN(len(c.nodes) + 1)
+	for i := range len(c.nodes) + 1 {
+		queries := &c.w.queries // Those of the leader's followers and questions.
+		if at := (first + i) % (len(c.nodes) + 1); at < len(c.nodes) {
+			if queries = &c.nodes[at].queries; len(*queries) > 0 && !c.nodes[at].level() {
+				continue
+			}
+		}
+		if len(*queries) > 0 {
+			f := (*queries)[0]
+			*queries = (*queries)[1:]
+			f()
+			return true
+		}
+	}
+	return false
+}
+
+// maxLapses is how often in a row settle lets the machines work in vain: for about a minute.
+const maxLapses = 30_000
+
+// settle runs until a node leads and there is nothing left to do.
+func (c *Cluster) settle() {
+	w := c.w
+	for lapses := 0; c.Err() == nil; {
+		switch waits := c.waitsFor(); {
+		case c.term != nil && len(w.queues) > 0:
+			w.turn()
+			lapses = 0
+		case c.term != nil && c.query():
+		case waits != "" && lapses == maxLapses:
+			w.fail("nothing happens any more, and %s", waits)
+		case waits != "":
+			c.lapse(4 * time.Millisecond)
+			lapses++
+		case len(w.timers) == 0:
+			return
+		default:
+			w.pass(time.Second)
+		}
+	}
+}
+
+// waitsFor says what the machines still have to do, or returns "".
+func (c *Cluster) waitsFor() string {
+	switch {
+	case c.term == nil:
+		return "nobody leads"
+	case c.term.busy:
+		return "a commit has not ended"
+	case c.unanswered > 0:
+		return "a call is not answered"
+	case slices.ContainsFunc(c.nodes, func(n *Node) bool { return len(n.queries) > 0 }):
+		return "a node lacks the last commit"
+	}
+	return ""
+}
+
+// compareNodes checks that all nodes have the same rows, and have published every event.
+func (c *Cluster) compareNodes() {
+	c.settle()
+	c.machines.Settle("the stores can be compared", func() bool { return true })
+	c.machines.Pass(10 * time.Millisecond)
+	for _, n := range c.nodes {
+		for ref, last := range c.w.check.oracle.logs {
+			if c.Err() == nil && n.level() && n.door.Idle() && n.heads[ref] != last {
+				c.w.fail("%s has published %s up to event %d, and the last one is %d", n, ref, n.heads[ref], last)
+			}
+		}
+	}
+}
+
+// observe notes the outcome of a Step. call is nil if no client has asked for it.
+func (c *Cluster) observe(call *entity.Call, out *entity.Outcome) {
+	for _, e := range out.Events {
+		c.events[spot{e.Ref, e.Seq}] = made{e, c.queued}
+	}
+	if call != nil {
+		c.stepped(c.attempts[call], out)
+	}
+}
+
+func (c *Cluster) anyNode() *Node { return c.nodes[c.w.rng.IntN(len(c.nodes))] }
+
+// A Door is where clients come into a Node.
+type Door interface {
+	fmt.Stringer
+	// Submit returns an error instead of calling done if it does not take a command.
+	Submit(call *entity.Call, done func(entity.Result)) *entity.Error
+	// Confirm says true when the node has everything that was committed before.
+	Confirm(func(sure bool))
+	// Idle reports whether the node has passed on all that it has applied.
+	Idle() bool
+}

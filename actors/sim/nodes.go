@@ -1,0 +1,227 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/host"
+	"kith/storage"
+)
+
+// A Node is a member of a Cluster from one start to its end.
+type Node struct {
+	*host.Replica
+
+	c       *Cluster
+	db      *storage.DB
+	door    Door
+	queries []func()
+	heads   map[entity.Ref]uint64 // the last event of each log that it has published, or had at its start
+	over    bool
+}
+
+// Start starts a node on a store.
+func (c *Cluster) Start(db *storage.DB, door Door) (n *Node, err error) {
+	n = &Node{c: c, db: db, door: door, heads: map[entity.Ref]uint64{}}
+	config := c.w.config(db)
+	config.Scheduler, config.Listener = pool{c.w, n}, ears{n}
+	if n.Replica, err = host.NewReplica(config); err != nil {
+		return nil, err
+	}
+	stamp := n.stamp()
+	for at, e := range c.events {
+		if e.committed && e.Stamp <= stamp {
+			n.heads[at.ref] = max(n.heads[at.ref], at.seq)
+		}
+	}
+	c.nodes = append(c.nodes, n)
+	return n, nil
+}
+
+// End is called when the node has lost its power.
+func (n *Node) End() {
+	c := n.c
+	if n.over = true; c.last != nil && c.last.node == n {
+		c.last.End()
+	}
+	c.nodes = slices.DeleteFunc(c.nodes, func(other *Node) bool { return other == n })
+	c.leave(n)
+}
+
+func (n *Node) String() string { return n.door.String() }
+
+// stamp returns the number of the last commit in its store.
+func (n *Node) stamp() uint64 {
+	stamp, _, err := entity.ReadStamp(n.db)
+	if err != nil {
+		n.c.w.fail("read the last commit: %w", err)
+	}
+	return stamp
+}
+
+// level reports whether it has the same commits as the leader, and so as the durable model.
+func (n *Node) level() bool { return n.c.term != nil && n.stamp() == n.c.term.node.stamp() }
+
+// pool is the Scheduler of a node's queries.
+type pool struct {
+	*world
+	n *Node
+}
+
+func (p pool) Query(f func()) bool {
+	p.n.queries = append(p.n.queries, f)
+	return true
+}
+
+// ears is the Listener of a node.
+type ears struct{ n *Node }
+
+// Published checks that the node publishes the committed events, each once and in order, when their rows can be read.
+func (l ears) Published(e *entity.Event) {
+	n, c := l.n, l.n.c
+	if e.Seq == 0 {
+		return // It is a signal, which may be lost.
+	}
+	switch want := c.events[spot{e.Ref, e.Seq}]; {
+	case want.Event == nil || !want.committed:
+		c.w.fail("%s has published event %d of %s, which is not committed", n, e.Seq, e.Ref)
+	case e.Seq != n.heads[e.Ref]+1:
+		c.w.fail("%s has published event %d of %s after %d", n, e.Seq, e.Ref, n.heads[e.Ref])
+	case e != want.Event && describe(e) != describe(want.Event):
+		c.w.fail("%s has published\n%s\nwant\n%s", n, describe(e), describe(want.Event))
+	case e.Stamp > n.stamp():
+		c.w.fail("%s has published event %d of %s before it has its rows", n, e.Seq, e.Ref)
+	}
+	n.heads[e.Ref], c.heard = e.Seq, max(c.heard, e.Stamp)
+	c.Counts["events published"]++
+}
+
+func (ears) Released() {}
+
+func describe(e *entity.Event) string {
+	return fmt.Sprint(Format(entity.Outcome{Events: []*entity.Event{e}}), e.Stamp, e.At, e.By, e.Leaving, e.Veiled, e.Audience)
+}
+
+// A Term is the time in which a node runs the entities.
+type Term struct {
+	*host.Core
+
+	node   *Node
+	number uint64
+	wake   func()
+	over   bool
+	busy   bool // Commit has to be called, or has not returned
+}
+
+// Lead begins a term, whose node must have all entries of earlier ones. wake asks for a call of Commit. If a later term
+// has begun already, this one is over at once.
+func (n *Node) Lead(number uint64, wake func()) *Term {
+	c, w := n.c, n.c.w
+	t := &Term{node: n, number: number, wake: wake}
+	if c.last != nil {
+		if t.over = number < c.last.number; t.over {
+			return t
+		}
+		c.last.End()
+	}
+	w.trace("%s leads", n)
+	if c.last, w.db = t, n.db; c.flying != nil && c.flying.committed {
+		w.check.synced()
+	}
+	c.queued, c.flying, w.check.inFlight = &batch{term: number}, nil, stage{}
+	if err := w.check.crashed(); err != nil {
+		w.fail("%s begins to lead: %w", n, err)
+	}
+	return t
+}
+
+// Open starts the entities, and reports whether they run. It may wait in the log's Append, and returns its error.
+func (t *Term) Open(log host.SharedLog) (bool, error) {
+	c := t.node.c
+	if t.over {
+		return false, nil
+	}
+	core, err := t.node.NewCore(turns{c.w, t}, log)
+	if err != nil {
+		return false, err
+	}
+	if t.over {
+		core.End()
+		return false, nil
+	}
+	t.Core, c.w.core, c.term = core, core, t
+	t.Tick()
+	return true, nil
+}
+
+// End is called when the node knows that it leads no more.
+func (t *Term) End() {
+	if t.over {
+		return
+	}
+	if t.over = true; t.Core != nil {
+		t.Core.End()
+	}
+	c := t.node.c
+	c.term, c.w.queues, c.w.queries, c.w.timers = nil, nil, nil, nil
+}
+
+// Commit commits groups until there is none. It waits in the log's Append, and returns its error.
+func (t *Term) Commit() error {
+	c := t.node.c
+	for !t.over {
+		g := t.Take()
+		if g == nil {
+			break
+		}
+		c.w.check.taken()
+		c.queued, c.flying = &batch{term: t.number}, c.queued
+		if err := t.Sync(g); err != nil || t.over {
+			return err
+		}
+		t.Applied(t.node) // A group may have nothing for the log.
+		t.Release(g)
+	}
+	t.busy = false
+	return nil
+}
+
+// Applied is called when a node has applied the term's last group.
+func (t *Term) Applied(by *Node) {
+	c := t.node.c
+	if c.last != t || c.flying == nil {
+		return // The leader has been faster, or the next one has it already.
+	}
+	if c.flying.committed = true; by == t.node {
+		c.w.check.synced()
+		c.flying = nil
+	}
+}
+
+// turns is the Scheduler of a Term. After its end nothing runs.
+type turns struct {
+	*world
+	t *Term
+}
+
+func (s turns) Send(b *host.Box, j *host.Job) {
+	if !s.t.over {
+		s.world.Send(b, j)
+	}
+}
+
+func (s turns) Wake() {
+	s.t.busy = true
+	s.t.wake()
+}
+
+func (s turns) Query(f func()) bool { return !s.t.over && s.world.Query(f) }
+
+func (s turns) After(d time.Duration, f func()) (stop func() bool) {
+	if s.t.over {
+		return func() bool { return true }
+	}
+	return s.world.After(d, f)
+}
