@@ -91,6 +91,7 @@ type Member struct {
 	proposed map[uint64]*proposal
 	appended uint64 // the last entry that raft has asked to write
 	reads    reads
+	tie      tie
 	trim     struct{ wanted, synced uint64 }
 }
 
@@ -146,6 +147,7 @@ func (m *Member) Tick() {
 		return
 	}
 	m.node.Tick()
+	m.tickTie()
 	if m.writing > 0 {
 		if m.writing++; m.writing%stuckTicks == 0 {
 			m.handOver()
@@ -168,6 +170,9 @@ func (m *Member) Step(msg *Message) {
 	case kind == pb.MsgHeartbeat && msg.GetTerm() >= m.status.Term && msg.GetCommit() > m.log.Last().Index:
 		m.end(ErrRolledBack)
 	default:
+		if kind == pb.MsgVote {
+			m.noteRival(msg)
+		}
 		_ = m.node.Step(msg) // It refuses those of members that it does not know.
 	}
 }

@@ -227,7 +227,7 @@ func TestSimulatedFaultsLoseNothing(t *testing.T) {
 	rafttest.Seeds(t, "./cluster/raft", 4, func(o rafttest.Options) error { return simulate(rafttest.New(t, o)) })
 }
 
-func TestASeedRepeatsItsRun(t *testing.T) {
+func TestSimulatedRunsRepeatWithTheirSeed(t *testing.T) {
 	var digests []uint64
 	for _, seed := range []uint64{1, 1} {
 		w := rafttest.New(t, rafttest.Options{Seed: seed})
@@ -241,19 +241,19 @@ func TestASeedRepeatsItsRun(t *testing.T) {
 	}
 }
 
-func TestPlantedBugsAreFound(t *testing.T) {
+func TestSimulatedBugsAreFound(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		rafttest.Options
 	}{
-		{"log not synced", rafttest.Options{Seed: 1, Planted: raft.LogNotSynced}},
+		{"log not synced", rafttest.Options{Seed: 5, Planted: raft.LogNotSynced}},
 		{"no quorum", rafttest.Options{Seed: 1, Planted: raft.NoQuorum}},
 		{"stale term", rafttest.Options{Seed: 1, Planted: raft.StaleTerm}},
 		{"leads early", rafttest.Options{Seed: 1, Planted: raft.LeadsEarly}},
 		{"unsynced trim", rafttest.Options{Seed: 1, Planted: raft.UnsyncedTrim}},
 		{"vote not kept", rafttest.Options{Seed: 8, Planted: raft.VoteNotKept}},
 		{"unconfirmed read", rafttest.Options{Seed: 1, Planted: raft.UnconfirmedRead}},
-		{"empty under its old id", rafttest.Options{Seed: 1, EmptyReturns: true}},
+		{"empty under its old id", rafttest.Options{Seed: 11, EmptyReturns: true}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			rafttest.Find(t, c.Seed, func(seed uint64) error {
@@ -276,9 +276,13 @@ func TestSimulatedFailoversAreQuick(t *testing.T) {
 			for i := 0; i < perSeed && w.Await("a node leads", func() bool { return w.Leader() != nil }); i++ {
 				w.Pass(300*time.Millisecond + w.Within(100*time.Millisecond))
 				old, began, before := w.Leader(), w.Now(), uint64(len(l.authors))
+				term := w.Last().Term
 				old.Cut(time.Hour)
 				w.Await("another node acknowledges", func() bool { return l.acked > before && l.ackedBy != old.ID })
 				took = append(took, w.Now()-began)
+				if w.Now()-began > time.Second {
+					t.Logf("seed %d: a failover took %v, from term %d to %d", o.Seed, w.Now()-began, term, w.Last().Term)
+				}
 				w.SwitchOn(old.ID)
 			}
 		})

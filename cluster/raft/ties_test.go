@@ -1,0 +1,62 @@
+package raft
+
+import (
+	"testing"
+)
+
+// idle is a machine without state.
+type idle struct{}
+
+func (idle) Apply(Entry) error { return nil }
+func (idle) Sync() error       { return nil }
+
+func TestATieIsSettledLongBeforeTheNextTimeout(t *testing.T) {
+	var sent []*Message
+	members := map[uint64]*Member{} // The third one is off.
+	for _, id := range []uint64{1, 2} {
+		m, err := Start(Config{
+			ID: id, Log: newDisk(t).open(), Machine: idle{}, Applied: First, Voters: []uint64{1, 2, 3},
+			Send: func(m *Message) { sent = append(sent, m) }, Changed: func() {}, Fail: func(err error) { t.Error(err) },
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		members[id] = m
+	}
+	// The messages of each round are on their way at the same time.
+	exchange := func() {
+		const rounds = 20
+		for range rounds {
+			round := sent
+			sent = nil
+			for _, m := range round {
+				if to := members[m.GetTo()]; to != nil {
+					to.Step(m)
+				}
+			}
+			for _, m := range members {
+				m.Write()
+				m.Apply()
+			}
+		}
+	}
+	for _, m := range members {
+		m.mu.Lock()
+		if err := m.node.Campaign(); err != nil {
+			t.Error(err)
+		}
+		m.unlock()
+	}
+	exchange()
+	if s := members[1].Status(); s.Leader != 0 || s.Term != First.Term+1 {
+		t.Fatalf("the status is %+v, want a term without a leader", s)
+	}
+	for range electionTicks / 2 {
+		members[1].Tick()
+		members[2].Tick()
+		exchange()
+	}
+	if s := members[1].Status(); !s.Leading {
+		t.Errorf("the status of the member with the lower id is %+v, want it to lead", s)
+	}
+}
