@@ -97,9 +97,12 @@ func (w *World) start(s *seat) {
 	n.After(w.Within(raft.TickEvery), n.tick)
 }
 
-// fetch replaces the rows of a seat by the leader's, if that has enough of them.
+// fetch replaces the rows of a seat by the leader's, or by any node's while none leads, if that has enough of them.
 func (w *World) fetch(s *seat) bool {
 	from := w.Leader()
+	if all := w.Nodes(); from == nil && len(all) > 0 {
+		from = all[w.Rand.IntN(len(all))]
+	}
 	if from == nil || from.applied < s.needs || from.seat.rows.syncing || !w.Reaches(from.ID, s.id) || !w.Check(from.DB.Sync()) {
 		return false
 	}
