@@ -36,7 +36,7 @@ sim:      ## crash simulation for two minutes; FOR=10m for more, FIRST=n for the
 	$(GO) test ./actors/feature -run 'TestCrash$$|TestPlanted' -count 1 -timeout 0 -for $(or $(FOR),2m) $(if $(FIRST),-first $(FIRST)) -v
 
 cluster-sim: ## simulated clusters with faults, each test for a minute; FOR=10m for more, FIRST=n for the seeds from n on
-	$(GO) test ./cluster/raft -run TestSimulated -count 1 -timeout 0 -for $(or $(FOR),1m) -first $(or $(FIRST),$$(date +%s)000) -v
+	$(GO) test ./cluster/raft ./cluster -run TestSimulated -count 1 -timeout 0 -for $(or $(FOR),1m) -first $(or $(FIRST),$$(date +%s)000) -v
 
 soak:     ## a simulated town over four months, with a steady load; PERDAY=n calls a day
 	$(GO) test ./actors/feature -run 'TestSoak$$' -count 1 -timeout 0 -perday $(or $(PERDAY),1000) -v
@@ -67,6 +67,7 @@ bench:    ## where each microsecond of a message goes
 	$(GO) test ./bench -run '^$$' -bench 'Login|People|May|Nearby|Encounter' -benchtime 200x
 	$(GO) test ./bench ./cmd/cli -run '^$$' -bench 'Dialogs|Invite|Open|Refresh|Passwords' -benchtime 10x
 	$(GO) test ./cmd/cli -run '^$$' -bench Crowd -benchtime 20x
+	$(GO) test ./cluster -run '^$$' -bench Entry
 	@scripts/build
 	bin/kith load direct --spawn --inflight 8
 	bin/kith load direct --spawn --inflight 1 --echo

@@ -38,7 +38,7 @@ const (
 	forgetsStream     // the leader takes a new stream while commands of the earlier one are on their way
 )
 
-func simulate(t *testing.T, o rafttest.Options, planted bug) (digest uint64, err error) {
+func simulate(t *testing.T, o rafttest.Options, steps int, planted bug) (digest uint64, err error) {
 	w := rafttest.New(t, o)
 	s := &simulation{bug: planted, nodes: map[uint64]*simNode{}, terms: map[uint64]*simTerm{}}
 	if s.cluster, err = sim.NewCluster(sim.Run{Seed: o.Seed, Trace: o.Trace}, w, feature.All...); err != nil {
@@ -47,7 +47,7 @@ func simulate(t *testing.T, o rafttest.Options, planted bug) (digest uint64, err
 	s.cluster.NewIDs, s.cluster.Counts = planted == newIDs, w.Counts
 	err = w.Run(func() {
 		w.Found(s, rafttest.NewDisk())
-		w.Check(s.cluster.Run(*steps))
+		w.Check(s.cluster.Run(steps))
 	})
 	return w.Digest(), cmp.Or(s.cluster.Err(), err)
 }
@@ -87,14 +87,15 @@ func (s *simulation) roster(m rafttest.Members) *roster {
 // Nothing that was sent to anybody by any node may be lost, doubled, reordered, or shown to people who may not see it.
 func TestSimulatedClustersAreLikeOneServer(t *testing.T) {
 	rafttest.Seeds(t, "./cluster", 2, func(o rafttest.Options) error {
-		_, err := simulate(t, o, noBug)
+		_, err := simulate(t, o, *steps, noBug)
 		return err
 	})
 }
 
-func TestASeedRepeatsItsCluster(t *testing.T) {
-	first, err := simulate(t, rafttest.Options{Seed: 1}, noBug)
-	second, again := simulate(t, rafttest.Options{Seed: 1}, noBug)
+func TestSimulatedClustersRepeatWithTheirSeed(t *testing.T) {
+	const few = 500
+	first, err := simulate(t, rafttest.Options{Seed: 1}, few, noBug)
+	second, again := simulate(t, rafttest.Options{Seed: 1}, few, noBug)
 	if err = errors.Join(err, again); err != nil || first != second {
 		t.Errorf("the traces have the hashes %x and %x (%v), want the same twice", first, second, err)
 	}
@@ -115,7 +116,7 @@ func TestSimulatedBugsAreFound(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			rafttest.Find(t, 1, func(seed uint64) error {
-				_, err := simulate(t, rafttest.Options{Seed: seed}, c.bug)
+				_, err := simulate(t, rafttest.Options{Seed: seed}, *steps, c.bug)
 				return err
 			})
 		})
