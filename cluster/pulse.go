@@ -56,9 +56,6 @@ const (
 	awayAfter = 5 * time.Second
 	// journalFor is how long the journal is kept for the index of a node that is away. After that it builds a new one.
 	journalFor = time.Hour
-	// keptLogBytes is how much of the log is kept for a node that is away. After that it fetches a copy. 256 MiB: some
-	// 400,000 messages, which take seconds to apply.
-	keptLogBytes = 256 << 20
 	// trimEvery is the time between two trims of the log. Each costs two fsyncs.
 	trimEvery = 5 * time.Second
 )
@@ -102,7 +99,7 @@ func (g *group) beat(ctx context.Context) {
 		}
 		if time.Since(trimmed) >= trimEvery && !g.copying() {
 			trimmed = time.Now()
-			g.member.Trim(max(g.appliedByAll(), g.entries.Before(keptLogBytes)))
+			g.member.Trim(max(g.appliedByAll(), g.entries.Before(g.Settings.KeptLogBytes)))
 		}
 	}
 }

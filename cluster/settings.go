@@ -30,10 +30,16 @@ type Settings struct {
 	// Voters is how many nodes have a vote: 3 or 5. The cluster works while most of them do. Further nodes have
 	// everything, and get a vote when one is removed. Default 3.
 	Voters int `koanf:"voters"`
+	// KeptLogBytes is how much of the log is kept for a node that is away. After that it fetches a copy of the whole store.
+	// Default 256 MiB: some 400,000 messages, which take seconds to apply.
+	KeptLogBytes int64 `koanf:"kept_log_bytes"`
 }
 
 // DefaultSettings returns the settings of a single server.
-func DefaultSettings() Settings { return Settings{Voters: 3} }
+func DefaultSettings() Settings { return Settings{Voters: 3, KeptLogBytes: 256 << 20} }
+
+// leastLogBytes is a second of a hundred messages. With less, running nodes would need copies.
+const leastLogBytes = 64 << 10
 
 var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 
@@ -45,6 +51,9 @@ func (s Settings) Check() error {
 	}
 	if s.Voters != 3 && s.Voters != 5 {
 		errs = append(errs, errors.New("cluster.voters is 3 or 5: an even number survives no more losses than the odd one below it"))
+	}
+	if s.KeptLogBytes < leastLogBytes {
+		errs = append(errs, errors.New("cluster.kept_log_bytes is at least 64KiB"))
 	}
 	switch {
 	case s.Listen != "":
