@@ -24,7 +24,7 @@ func newRules(d wire.Dialect) *talk.Rules {
 // verifier.
 func newPair(r *talk.Rules, n int) *talk.Conversation {
 	p := talk.NewConversation(r, n, []string{fmt.Sprintf("user-%04d", 2*n), fmt.Sprintf("user-%04d", 2*n+1)})
-	connect := talk.Step{Frame: func(p *talk.Person, id uint32) ([]byte, error) { return p.Codec().Connect(id, p.Name) }}
+	connect := talk.Step{Frame: func(p *talk.Person, id uint32) ([]byte, error) { return p.Codec().Connect(id, p.Name, nil) }}
 	open := talk.Step{
 		Frame: func(p *talk.Person, id uint32) ([]byte, error) {
 			other := p.Conversation().People[1-p.Member()]

@@ -44,6 +44,8 @@ type fleet struct {
 	failed chan error    // the first error
 	epoch  time.Time
 	loop   gnet.EventLoop // set when the first user is connected
+
+	roaming *roaming // nil: a connection that ends is an error
 }
 
 // A link is the connection of one user.
@@ -53,15 +55,29 @@ type link struct {
 	joined bool
 	tls    *tlsloop.Conn // nil without TLS
 	left   []byte        // decrypted bytes of an incomplete message
+
+	// These are for a fleet that roams.
+	node     int
+	heard    int64         // when something has last come, or nothing was expected
+	patience time.Duration // with a silent node
+	why      *uint64       // the count of the reason for which it is closed; nil: the server has done that
+	roams    bool          // a write may fail: then the link is closed, and its user goes on
 }
+
+// errRead is in the errors of a connection that is broken.
+var errRead = errors.New("read")
 
 // Write implements talk.Link.
 func (l *link) Write(b []byte) (err error) {
 	if l.tls != nil {
 		_, err = l.tls.Write(b)
-		return err
+	} else {
+		_, err = l.conn.Write(b)
 	}
-	_, err = l.conn.Write(b)
+	if err != nil && l.roams {
+		l.hangUp(nil)
+		return nil
+	}
 	return err
 }
 
@@ -72,7 +88,7 @@ func (l *link) read() error {
 	}
 	b, err := l.conn.Peek(-1)
 	if err != nil {
-		return fmt.Errorf("%s: read: %w", l.person.Name, err)
+		return fmt.Errorf("%s: %w: %w", l.person.Name, errRead, err)
 	}
 	n, err := l.person.Read(b)
 	if err != nil {
@@ -90,7 +106,7 @@ func (l *link) decrypt() error {
 			break
 		}
 		if err != nil {
-			return fmt.Errorf("%s: read: %w", l.person.Name, err)
+			return fmt.Errorf("%s: %w: %w", l.person.Name, errRead, err)
 		}
 		n, err := l.person.Read(l.left)
 		if err != nil {
@@ -129,11 +145,11 @@ func Fits(connections int) error {
 	return nil
 }
 
-// join connects users and returns when all of their scripts are done.
+// join connects users and returns when all of their scripts are done. Neighbours get different nodes.
 func (f *fleet) join(ctx context.Context, s *Server, people []*talk.Person, shown func(done int)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	dialer := net.Dialer{Timeout: dialTimeout}
+	nodes := s.nodes()
 	joining, done := 0, 0
 	await := func() error {
 		timeout := time.NewTimer(joinTimeout)
@@ -151,27 +167,16 @@ func (f *fleet) join(ctx context.Context, s *Server, people []*talk.Person, show
 			return fmt.Errorf("no user could connect for %v; %d of %d are connected", joinTimeout, done, len(people))
 		}
 	}
-	for _, p := range people {
+	for i, p := range people {
 		if joining == maxJoining {
 			if err := await(); err != nil {
 				return err
 			}
 		}
-		conn, err := dialer.DialContext(ctx, "tcp", s.Address)
-		if err != nil {
+		if err := f.enroll(ctx, nodes[i%len(nodes)], &link{person: p, node: i % len(nodes)}); err != nil {
 			return fmt.Errorf("connect %s: %w", p.Name, err)
 		}
 		joining++
-		l := &link{person: p}
-		if s.TLS {
-			l.tls = tlsloop.Client(conn, client.TLS(s.Address))
-			if err := l.tls.HandshakeContext(ctx); err != nil {
-				return fmt.Errorf("start TLS for %s: %w", p.Name, err)
-			}
-		}
-		if _, err := f.client.EnrollContext(conn, l); err != nil {
-			return fmt.Errorf("connect %s: %w", p.Name, err)
-		}
 	}
 	for joining > 0 {
 		if err := await(); err != nil {
@@ -179,6 +184,26 @@ func (f *fleet) join(ctx context.Context, s *Server, people []*talk.Person, show
 		}
 	}
 	return nil
+}
+
+// enroll connects a link to a node, and passes it to the event loop.
+func (f *fleet) enroll(ctx context.Context, node *Server, l *link) error {
+	conn, err := dialTCP(ctx, node.Address)
+	if err != nil {
+		return err
+	}
+	if node.TLS {
+		l.tls = tlsloop.Client(conn, client.TLS(node.Address))
+		if err := l.tls.HandshakeContext(ctx); err != nil {
+			return errors.Join(fmt.Errorf("start TLS: %w", err), conn.Close())
+		}
+	}
+	_, err = f.client.EnrollContext(conn, l)
+	return err
+}
+
+func dialTCP(ctx context.Context, address string) (net.Conn, error) {
+	return (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", address)
 }
 
 // do runs a function on the event loop and waits for it. When it returns, even with an
@@ -213,7 +238,12 @@ func (f *fleet) do(ctx context.Context, what func()) error {
 }
 
 // close ends all connections.
-func (f *fleet) close() error { return f.client.Stop() }
+func (f *fleet) close() error {
+	if f.roaming != nil {
+		f.roaming.stop()
+	}
+	return f.client.Stop()
+}
 
 func (f *fleet) now() int64 { return int64(time.Since(f.epoch)) }
 
@@ -233,7 +263,12 @@ func (f *fleet) OnOpen(c gnet.Conn) (out []byte, action gnet.Action) {
 	if l.tls != nil {
 		l.tls.MoveToLoop(c, l.tls.Unread())
 	}
-	f.loop = c.EventLoop()
+	if f.loop == nil {
+		f.loop = c.EventLoop()
+	}
+	if l.roams = f.roaming != nil; l.roams {
+		f.roaming.add(l, f.now())
+	}
 	if err := l.person.Begin(); err != nil {
 		return nil, f.fail(fmt.Errorf("%s: %w", l.person.Name, err))
 	}
@@ -246,7 +281,12 @@ func (f *fleet) OnOpen(c gnet.Conn) (out []byte, action gnet.Action) {
 // OnTraffic implements gnet.EventHandler.
 func (f *fleet) OnTraffic(c gnet.Conn) gnet.Action {
 	l := c.Context().(*link)
-	if err := l.read(); err != nil {
+	if l.roams {
+		l.heard = f.now()
+	}
+	if err := l.read(); err != nil && f.roaming.survives(l, err) {
+		return gnet.Close
+	} else if err != nil {
 		return f.fail(err)
 	}
 	if out := l.person.Take(); len(out) > 0 {
@@ -271,6 +311,10 @@ func (f *fleet) OnTraffic(c gnet.Conn) gnet.Action {
 func (f *fleet) OnClose(c gnet.Conn, err error) gnet.Action {
 	l := c.Context().(*link)
 	if f.leave && l.joined {
+		return gnet.None
+	}
+	if l.roams && l.joined {
+		f.move(l)
 		return gnet.None
 	}
 	if err == nil {

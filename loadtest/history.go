@@ -22,13 +22,16 @@ const (
 	readTimeout = time.Minute
 )
 
-// readBack compares the history of some conversations with what was sent.
+// readBack compares the history of some conversations with what was sent, on each node that is running.
 func (l *load) readBack(ctx context.Context) error {
 	step := max(1, len(l.all)/readConversations)
 	shown := l.plan.Progress.stage("reading back", len(l.all)/step)
+	nodes := l.server.reachable(ctx)
 	for i := 0; i < len(l.all); i += step {
-		if err := l.read(ctx, l.all[i]); err != nil {
-			return err
+		for _, node := range nodes {
+			if err := l.read(ctx, node, l.all[i]); err != nil {
+				return fmt.Errorf("at %s: %w", node.Address, err)
+			}
 		}
 		shown(i/step + 1)
 	}
@@ -37,10 +40,10 @@ func (l *load) readBack(ctx context.Context) error {
 }
 
 // read reads one conversation as its first user.
-func (l *load) read(ctx context.Context, c *talk.Conversation) error {
+func (l *load) read(ctx context.Context, node *Server, c *talk.Conversation) error {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	reader, err := dial(ctx, l.server, c.People[0].Name)
+	reader, err := dial(ctx, node, c.People[0].Name)
 	if err != nil {
 		return err
 	}
@@ -50,7 +53,7 @@ func (l *load) read(ctx context.Context, c *talk.Conversation) error {
 		return nil // There are no messages.
 	}
 	after, whole := low-1, true
-	if high > readEvents && high-readEvents > after {
+	if !l.plan.readAll && high > readEvents && high-readEvents > after {
 		after, whole = high-readEvents, false
 	}
 	reading := c.Account.Reading(whole)

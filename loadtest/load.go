@@ -1,6 +1,7 @@
 package loadtest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,7 +40,7 @@ type Plan struct {
 	Logs        []string      // files of IRC with their texts
 	Searches    int           // of each kind
 	Pieces      int           // of a long answer of an assistant
-	Pace        time.Duration // between two of them
+	Pace        time.Duration // between two of them, or two bursts of a steady load
 	Dialogs     int           // of each person who is notified
 	Rate        int           // receivers a second
 	Dir         string        // below which its store is; empty for the folder for temporary files
@@ -50,6 +51,9 @@ type Plan struct {
 	Codec       talk.Codec
 	Profile     string    // file for a profile of the server (CPU, or memory for an idle load); empty for none
 	Progress    *Progress // nil for no progress
+
+	patience time.Duration // with a silent node of a cluster, at least; 0: the usual one
+	readAll  bool          // the whole history is read back
 }
 
 const (
@@ -100,6 +104,14 @@ const MaxInFlight = 256
 
 // Direct measures users who write to each other in pairs.
 func Direct(ctx context.Context, s *Server, p Plan) (*Report, error) {
+	l, err := newDirect(s, p)
+	if err != nil {
+		return nil, err
+	}
+	return l.run(ctx)
+}
+
+func newDirect(s *Server, p Plan) (*load, error) {
 	if p.Users < 2 || p.Users%2 != 0 {
 		return nil, fmt.Errorf("%d users cannot form pairs: the number must be even and at least 2", p.Users)
 	}
@@ -120,7 +132,7 @@ func Direct(ctx context.Context, s *Server, p Plan) (*Report, error) {
 			}
 		}
 	}
-	return l.run(ctx)
+	return l, nil
 }
 
 // userName returns the name of the nth user.
@@ -135,12 +147,13 @@ func (l *load) connect() talk.Step {
 		if err != nil {
 			return nil, err
 		}
-		return p.Codec().Connect(id, token)
+		return p.Codec().Connect(id, token, p.Position())
 	}}
 }
 
 // openDirect is the step that opens the conversation of a pair.
 var openDirect = talk.Step{
+	Once: true,
 	Frame: func(p *talk.Person, id uint32) ([]byte, error) {
 		other := p.Conversation().People[1-p.Member()]
 		return p.Codec().Call(id, "Directs.Open", &pb.OpenDirectRequest{UserId: other.Name})
@@ -192,7 +205,10 @@ func Group(ctx context.Context, s *Server, p Plan) (*Report, error) {
 // without a subscription.
 var subscribe = talk.Step{
 	Frame: func(p *talk.Person, id uint32) ([]byte, error) {
-		return p.Codec().Subscribe(id, p.Conversation().Channel())
+		if p.Recovered() {
+			return nil, nil
+		}
+		return p.Codec().Subscribe(id, p.Channel(), p.Position())
 	},
 	Fine: alreadySubscribed,
 }
@@ -260,7 +276,7 @@ type mark struct {
 
 // mark records the current state of the load.
 func (l *load) mark(ctx context.Context) (m mark, err error) {
-	if m.usage, err = l.server.usage(ctx); err != nil {
+	if m.usage, err = l.server.usageOfAll(ctx); err != nil {
 		return m, err
 	}
 	err = l.fleet.do(ctx, func() { m.at, m.counts, m.times = time.Now(), l.counts(), l.rules.Times.Take() })
@@ -277,11 +293,7 @@ func (l *load) counts() (sum oracle.Counts) {
 // run connects all users, drives the load and checks the result.
 func (l *load) run(ctx context.Context) (r *Report, err error) {
 	defer func() { err = errors.Join(err, l.fleet.close()) }()
-	var people []*talk.Person
-	for _, c := range l.all {
-		people = append(people, c.People...)
-	}
-	if err := l.fleet.join(ctx, l.server, people, l.plan.Progress.stage("connecting", len(people))); err != nil {
+	if err := l.connectAll(ctx); err != nil {
 		return nil, err
 	}
 	before, after, err := l.drive(ctx)
@@ -292,10 +304,30 @@ func (l *load) run(ctx context.Context) (r *Report, err error) {
 	if err := l.settle(ctx, r); err != nil {
 		return r, err
 	}
-	if r.Versions, err = versions(ctx, l.server); err != nil {
+	if r.Versions, err = versions(ctx, l.server.reachable(ctx)[0]); err != nil {
 		return r, err
 	}
 	return r, l.verdict(ctx, r)
+}
+
+func (l *load) people() (all []*talk.Person) {
+	for _, c := range l.all {
+		all = append(all, c.People...)
+	}
+	return all
+}
+
+// connectAll connects all users. In a cluster they stay connected to some node from then on.
+func (l *load) connectAll(ctx context.Context) error {
+	if l.server.Others != nil {
+		l.fleet.roam(l.server.nodes(), cmp.Or(l.plan.patience, usualPatience))
+	}
+	people := l.people()
+	err := l.fleet.join(ctx, l.server, people, l.plan.Progress.stage("connecting", len(people)))
+	if err == nil && l.server.Others != nil {
+		l.fleet.watch()
+	}
+	return err
 }
 
 // drive starts the messages. It returns the marks at the beginning and at the end of
@@ -327,7 +359,7 @@ func (l *load) drive(ctx context.Context) (before, after mark, err error) {
 			profiled <- nil
 			return
 		}
-		profiled <- l.server.profile(ctx, l.plan.Profile, l.plan.Duration)
+		profiled <- l.server.profileAll(ctx, l.plan.Profile, l.plan.Duration)
 	}()
 	shown = l.plan.Progress.running("measuring", l.plan.Duration, &l.through)
 	if err = l.wait(ctx, l.plan.Duration, shown); err != nil {
@@ -387,6 +419,9 @@ func (l *load) settle(ctx context.Context, r *Report) error {
 		for _, c := range l.all {
 			r.count(c.Account.Finish())
 			r.faults = append(r.faults, c.Account.Faults()...)
+		}
+		if roaming := l.fleet.roaming; roaming != nil {
+			r.moved(len(roaming.nodes), roaming.moves)
 		}
 	})
 }

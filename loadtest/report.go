@@ -40,6 +40,8 @@ type Report struct {
 	BytesPerConnection *float64 `json:"bytes_per_connection"`
 	Fsyncs             *uint64  `json:"fsyncs"`
 
+	Moves *Moves `json:"moves,omitempty"` // only in a cluster, where CPU and memory are those of all nodes together
+
 	Files  *FilesReport  `json:"files,omitempty"`  // only of a load with files, which has none of the above
 	Nearby *NearbyReport `json:"nearby,omitempty"` // only of a load of people nearby, which has of the above only the memory
 	Search *SearchReport `json:"search,omitempty"` // the same for a load of search
@@ -61,6 +63,7 @@ type Report struct {
 // Parameters are the settings of the load.
 type Parameters struct {
 	Load        string  `json:"load"`
+	Nodes       int     `json:"nodes,omitempty"`
 	Users       int     `json:"users,omitempty"`
 	Members     int     `json:"members,omitempty"`
 	Online      int     `json:"online,omitempty"`
@@ -186,7 +189,7 @@ func newReport(p Plan, before, after mark) *Report {
 	r.Rate, r.deliveries = &rate, deliveries/seconds
 	r.AckP50Ms, r.AckP99Ms = quantiles(after.times.Acked)
 	r.E2EP50Ms, r.E2EP99Ms = quantiles(after.times.Delivered)
-	if after.usage.CPU == 0 || messages == 0 || deliveries == 0 {
+	if before.usage.RSS == 0 || after.usage.CPU == 0 || messages == 0 || deliveries == 0 {
 		return r
 	}
 	used := after.usage.CPU - before.usage.CPU
@@ -223,6 +226,14 @@ func (r *Report) count(c oracle.Counts) {
 	r.Duplicated += c.Duplicated
 	r.Reordered += c.Reordered
 	r.unknown += c.Unknown
+}
+
+// moved adds what is known of a cluster. The fsyncs of its log are not. A node that has ended connections may have begun
+// to count its usage anew.
+func (r *Report) moved(nodes int, m Moves) {
+	if r.Parameters.Nodes, r.Moves, r.Fsyncs = nodes, &m, nil; m.Ended > 0 {
+		r.CPUPerMessage, r.CPUPerDelivery = nil, nil
+	}
 }
 
 func (r *Report) counts() oracle.Counts {
@@ -279,6 +290,9 @@ func (r *Report) WriteTable(out io.Writer, colour bool) error {
 		row("messages", "%d sent, %d acknowledged, %d unknown", r.Sent, r.Acked, r.unknown)
 		row("deliveries", "%d; lost %s, duplicated %s, reordered %s", r.Delivered, wrong(r.Lost), wrong(r.Duplicated), wrong(r.Reordered))
 		row("rate", "%.0f messages/s, %.0f deliveries/s", *r.Rate, r.deliveries)
+	}
+	if m := r.Moves; m != nil {
+		row("nodes", "%d; users went to another after %d ended connections, %d refusals and %d silences", r.Parameters.Nodes, m.Ended, m.Refused, m.Silent)
 	}
 	if r.AckP50Ms != nil && r.E2EP50Ms != nil {
 		row("acknowledged after", "%.2f ms (median), %.2f ms (99 %%)", *r.AckP50Ms, *r.AckP99Ms)

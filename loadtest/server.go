@@ -40,6 +40,8 @@ type Server struct {
 	// Restart restarts the server on the same store. It is nil if this program has not
 	// started the server.
 	Restart func(context.Context) error
+	// Others are the other nodes of its cluster. Only direct, group and steady loads use them.
+	Others []*Server
 }
 
 // Usage is what a server has used since it was started.
@@ -100,23 +102,28 @@ const maxProfile = 25 * time.Second
 
 // page requests a page of the internal listener. making is how long the server needs to
 // produce it.
-func (s *Server) page(ctx context.Context, path string, making time.Duration) (body []byte, err error) {
+func (s *Server) page(ctx context.Context, path string, making time.Duration) ([]byte, error) {
+	return s.request(ctx, http.MethodGet, path, nil, making)
+}
+
+func (s *Server) request(ctx context.Context, method, path string, sent io.Reader, making time.Duration) (body []byte, err error) {
 	url := s.Internal + path
 	ctx, cancel := context.WithTimeout(ctx, making+askTimeout)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	req, err := http.NewRequestWithContext(ctx, method, url, sent)
 	if err != nil {
 		return nil, err
 	}
+	req.Header.Set("Content-Type", "application/json")
 	resp, err := httpapi.Operator(s.DataDir).Do(req)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, resp.Body.Close()) }()
-	if resp.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%s answers %s", url, resp.Status)
+	if body, err = io.ReadAll(io.LimitReader(resp.Body, maxPageBytes)); resp.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("%s answers %s: %.300s", url, resp.Status, bytes.TrimSpace(body))
 	}
-	return io.ReadAll(io.LimitReader(resp.Body, maxPageBytes))
+	return body, err
 }
 
 // The metrics that a load uses.

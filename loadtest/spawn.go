@@ -37,6 +37,7 @@ type Child struct {
 	input    io.Closer
 	dir      string // contains its store; Stop deletes it
 	settings []string
+	grown    []*Child // the other nodes of its cluster
 }
 
 // start runs a program and reads the line with which it reports that it is ready.
@@ -150,17 +151,22 @@ func (c *Child) reach(where, data string) error {
 		return fmt.Errorf("the server's address: %w", err)
 	}
 	c.Address = at.Host
+	c.Token, err = Tokens(data)
+	return err
+}
+
+// Tokens returns a Server's Token for the tenant "bench" of a data folder.
+func Tokens(data string) (func(user string) (string, error), error) {
 	key, err := auth.ReadOwnKey(auth.OwnKeyPath(data, tenant))
 	if err != nil {
-		return err
+		return nil, err
 	}
-	c.Token = func(user string) (string, error) {
+	return func(user string) (string, error) {
 		now := time.Now()
 		return auth.Mint(key, auth.Claims{
 			User: user, Tenant: tenant, Device: "load", IssuedAt: now.Unix(), Expires: now.Add(tokenLife).Unix(),
 		})
-	}
-	return nil
+	}, nil
 }
 
 // SpawnEcho starts an echo server with `program load echo-server`.
@@ -175,8 +181,16 @@ func SpawnEcho(ctx context.Context, program string) (*Child, error) {
 }
 
 // Stop stops the server, waits for it and deletes its store.
-func (c *Child) Stop() error {
-	err := c.end()
+func (c *Child) Stop() (err error) {
+	for _, node := range c.grown { // The last one would wait for a leader, to finish what it has begun.
+		_, _ = node.process.Process.Kill(), node.process.Wait() // Nothing of it is needed any more.
+		err = errors.Join(err, node.input.Close(), os.RemoveAll(node.dir))
+	}
+	if c.grown == nil {
+		err = c.end()
+	} else {
+		_, _ = c.process.Process.Kill(), c.process.Wait() // Likewise.
+	}
 	if c.dir != "" {
 		err = errors.Join(err, os.RemoveAll(c.dir))
 	}

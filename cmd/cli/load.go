@@ -9,6 +9,8 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -48,8 +50,8 @@ func (LoadCmd) Help() string {
 type loadFlags struct {
 	Spawn    bool     `help:"Start a durable server with a temporary store, and stop it at the end."`
 	Dir      string   `placeholder:"DIR" help:"Folder for the store of that server, on the disk to measure. Default: the folder for temporary files."`
-	Addr     string   `placeholder:"HOST:PORT" help:"Address of a running server. Default: from the configuration."`
-	Internal string   `placeholder:"HOST:PORT" help:"Its internal address, to read CPU time, memory and fsyncs. Default without --addr: from the configuration."`
+	Addr     string   `placeholder:"HOST:PORT" help:"Address of a running server; for direct and group, those of several nodes with commas between them. Default: from the configuration."`
+	Internal string   `placeholder:"HOST:PORT" help:"Its internal address, or one for each node, to read CPU time, memory and fsyncs. Default without --addr: from the configuration."`
 	File     string   `name:"config" short:"c" placeholder:"FILE" help:"Configuration file of the running server. It must be on this machine, because the command needs its keys to issue tokens."`
 	DataDir  string   `name:"data-dir" placeholder:"DIR" help:"Data folder of the running server (data_dir; default: data)."`
 	Set      []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Any setting of the running server by its key. Can be repeated."`
@@ -60,6 +62,22 @@ type loadFlags struct {
 	Raw        bool `help:"Use protobuf over raw TCP instead of WebSockets. --addr is then the address for raw TCP; the address for WebSockets, which is needed to read the history, comes from the configuration."`
 	TLS        bool `name:"tls" help:"Connect with TLS. A server started by --spawn gets a certificate."`
 	NoProgress bool `name:"no-progress" help:"Show no progress. It is only shown on a terminal."`
+
+	nodes int // that --spawn starts; 0: the load is for a single server
+}
+
+// nodeFlags are the flags of the loads that can use a cluster.
+type nodeFlags struct {
+	Nodes int `default:"1" help:"Number of nodes that --spawn starts as a cluster. The users are spread over them."`
+}
+
+// allow lets a load use several nodes.
+func (f nodeFlags) allow(c *loadFlags) error {
+	if f.Nodes < 1 || f.Nodes > loadtest.MaxNodes || f.Nodes > 1 && !c.Spawn {
+		return usage(fmt.Sprintf("--nodes must be from 1 to %d, and needs --spawn; name running nodes with --addr", loadtest.MaxNodes))
+	}
+	c.nodes = f.Nodes
+	return nil
 }
 
 // talkFlags are the flags of loads with messages.
@@ -89,6 +107,7 @@ func (t talkFlags) plan(kind string) (loadtest.Plan, error) {
 type LoadDirectCmd struct {
 	loadFlags
 	talkFlags
+	nodeFlags
 	Users    int  `default:"400" help:"Number of users, who are in pairs."`
 	WithEcho bool `name:"echo" help:"Run the same load on a bare echo server first, and compare the latencies."`
 }
@@ -98,13 +117,17 @@ func (LoadDirectCmd) Help() string {
 	return `Examples:
 
   kith load direct --spawn
-  kith load direct --spawn --inflight 1 --raw --echo`
+  kith load direct --spawn --inflight 1 --raw --echo
+  kith load direct --spawn --nodes 3
+  kith load direct --addr 10.0.0.1:8000,10.0.0.2:8000,10.0.0.3:8000
+
+With several nodes, a user whose node fails goes to another one, recovers, and repeats what has no answer.`
 }
 
 // Run measures.
 func (c *LoadDirectCmd) Run() error {
 	plan, err := c.plan("direct")
-	if err != nil {
+	if err = cmp.Or(err, c.allow(&c.loadFlags)); err != nil {
 		return err
 	}
 	plan.Users = c.Users
@@ -128,6 +151,7 @@ func (c *LoadDirectCmd) Run() error {
 type LoadGroupCmd struct {
 	loadFlags
 	talkFlags
+	nodeFlags
 	Members int `default:"1000" help:"Number of members, who are all connected."`
 	Senders int `default:"10" help:"Number of members who write."`
 }
@@ -142,7 +166,7 @@ func (LoadGroupCmd) Help() string {
 // Run measures.
 func (c *LoadGroupCmd) Run() error {
 	plan, err := c.plan("group")
-	if err != nil {
+	if err = cmp.Or(err, c.allow(&c.loadFlags)); err != nil {
 		return err
 	}
 	plan.Members, plan.Senders = c.Members, c.Senders
@@ -386,7 +410,7 @@ type loadRun func(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*lo
 func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, settings ...string) error {
 	return c.report(plan, func(ctx context.Context, p loadtest.Plan) (report *loadtest.Report, err error) {
 		if !c.Spawn {
-			server, err := c.running()
+			server, err := c.runningNodes()
 			if err != nil {
 				return nil, err
 			}
@@ -402,11 +426,22 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 		if err != nil {
 			return nil, fmt.Errorf("find this program: %w", err)
 		}
-		child, err := loadtest.Spawn(ctx, program, c.Dir, connections+spareConnections, c.Raw, c.TLS, settings...)
+		if c.nodes == loadtest.MaxNodes {
+			settings = append(settings, fmt.Sprint("cluster.voters=", c.nodes))
+		}
+		spawn := func(more ...string) (*loadtest.Child, error) {
+			return loadtest.Spawn(ctx, program, c.Dir, connections+spareConnections, c.Raw, c.TLS, slices.Concat(settings, more)...)
+		}
+		child, err := spawn()
 		if err != nil {
 			return nil, err
 		}
 		defer func() { err = errors.Join(err, child.Stop()) }()
+		if c.nodes > 1 {
+			if err := child.Grow(ctx, c.nodes, spawn); err != nil {
+				return nil, err
+			}
+		}
 		return run(ctx, &child.Server, p)
 	})
 }
@@ -453,6 +488,30 @@ func (c *loadFlags) writeJSON(report *loadtest.Report) error {
 		return fmt.Errorf("write the report: %w", err)
 	}
 	return errors.Join(report.WriteJSON(f), f.Close())
+}
+
+// runningNodes returns the running server, with the other nodes that the flags name.
+func (c *loadFlags) runningNodes() (*loadtest.Server, error) {
+	addrs, internals := strings.Split(c.Addr, ","), strings.Split(c.Internal, ",")
+	switch {
+	case len(addrs) > 1 && c.nodes == 0:
+		return nil, usage("only direct and group take several addresses")
+	case len(addrs) > 1 && slices.Contains(addrs, ""), c.Internal != "" && len(internals) != len(addrs):
+		return nil, usage("--addr needs one address for each node, and --internal as many or none")
+	}
+	var nodes []*loadtest.Server
+	for i, addr := range addrs {
+		one := *c
+		one.Addr, one.Internal = addr, internals[i%len(internals)]
+		node, err := one.running()
+		if err != nil {
+			return nil, err
+		}
+		if nodes = append(nodes, node); i > 0 {
+			nodes[0].Others = nodes[1:]
+		}
+	}
+	return nodes[0], nil
 }
 
 // running returns the running server that the flags specify.

@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"fmt"
+	"iter"
 	"math/bits"
 )
 
@@ -138,6 +139,21 @@ func (a *Account) Send(sender int, text []byte, now int64) (n uint64) {
 		a.owed++
 	}
 	return n
+}
+
+// Unacked yields the numbers of a sender's messages that are not acknowledged, in order. Each time, text is that message.
+func (a *Account) Unacked(sender int, text []byte) iter.Seq[uint64] {
+	return func(yield func(uint64) bool) {
+		s := &a.senders[sender]
+		for n := s.sent - min(s.sent, uint64(len(s.flights))); n < s.sent; n++ {
+			if f := a.flight(sender, n); f == nil || f.acked {
+				continue
+			}
+			if a.seal.Write(text, a.number, sender, n); !yield(n) {
+				return
+			}
+		}
+	}
 }
 
 // flight returns a message that is in progress, or nil.

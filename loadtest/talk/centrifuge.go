@@ -39,9 +39,13 @@ func (c Centrifuge) Hello(*Person) []byte {
 }
 
 // Connect implements Codec.
-func (c Centrifuge) Connect(id uint32, token string) ([]byte, error) {
+func (c Centrifuge) Connect(id uint32, token string, from *Position) ([]byte, error) {
 	payload := fmt.Sprintf(`{"payload":%q,"app":"kith load"}`, c.Dialect.Payload)
-	return c.frame(&protocol.Command{Id: id, Connect: &protocol.ConnectRequest{Token: token, Data: []byte(payload)}})
+	req := &protocol.ConnectRequest{Token: token, Data: []byte(payload)}
+	if from != nil {
+		req.Subs = map[string]*protocol.SubscribeRequest{from.Channel: from.request("")}
+	}
+	return c.frame(&protocol.Command{Id: id, Connect: req})
 }
 
 // Call implements Codec.
@@ -54,8 +58,8 @@ func (c Centrifuge) Call(id uint32, method string, req entity.Message) ([]byte, 
 }
 
 // Subscribe implements Codec.
-func (c Centrifuge) Subscribe(id uint32, channel string) ([]byte, error) {
-	return c.frame(&protocol.Command{Id: id, Subscribe: &protocol.SubscribeRequest{Channel: channel}})
+func (c Centrifuge) Subscribe(id uint32, channel string, from *Position) ([]byte, error) {
+	return c.frame(&protocol.Command{Id: id, Subscribe: from.request(channel)})
 }
 
 // Pong implements Codec.
@@ -174,7 +178,7 @@ func (c Centrifuge) Read(b []byte, h Hearer) (n int, err error) {
 		return 0, nil
 	case op == wire.Close:
 		code, reason := wire.Message{Op: op, Data: payload}.Closing()
-		return n, fmt.Errorf("the server closed the connection: %s (code %d)", reason, code)
+		return n, ended(uint32(code), string(reason))
 	case op.Control():
 		return n, nil
 	case c.Dialect.Protocol == wire.Protobuf:
@@ -191,7 +195,7 @@ func greeting(b []byte, h Hearer) (n int, err error) {
 	}
 	if !bytes.HasPrefix(b[len(switching):], []byte("101 ")) {
 		line, _, _ := bytes.Cut(b, []byte("\r\n"))
-		return 0, fmt.Errorf("the server did not accept the WebSocket: %s", line)
+		return 0, fmt.Errorf("the server did not accept the WebSocket: %s; %w", line, ErrTryAgain)
 	}
 	return end + len("\r\n\r\n"), h.Greeted()
 }

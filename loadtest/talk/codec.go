@@ -8,6 +8,8 @@
 package talk
 
 import (
+	"github.com/centrifugal/protocol"
+
 	"kith/actors/entity"
 )
 
@@ -16,10 +18,10 @@ type Codec interface {
 	// Hello returns what a user writes before any command. The server's answer calls
 	// Hearer.Greeted. If Hello returns nil, there is no answer.
 	Hello(p *Person) []byte
-	// Connect, Call and Subscribe return the frames of commands.
-	Connect(id uint32, token string) ([]byte, error)
+	// Connect, Call and Subscribe return the frames of commands. A position, if there is one, asks for all after it.
+	Connect(id uint32, token string, from *Position) ([]byte, error)
 	Call(id uint32, method string, req entity.Message) ([]byte, error)
-	Subscribe(id uint32, channel string) ([]byte, error)
+	Subscribe(id uint32, channel string, from *Position) ([]byte, error)
 	// Pong returns the answer to a ping.
 	Pong() []byte
 	// Message returns the frame of a message with a text of textBytes bytes. run is a
@@ -40,6 +42,10 @@ type Hearer interface {
 	Pinged()
 	Replied(id uint32, data []byte) error
 	Refused(id, code uint32, sentence []byte) error
+	// Channel returns the only channel that it subscribes to.
+	Channel() string
+	// Placed is called when the server says where a channel begins. result is nil if that answers no command.
+	Placed(at Position, result *protocol.SubscribeResult) error
 	// Acked is called for the reply to a message.
 	Acked(id uint32, seq uint64) error
 	// Heard is called for each event of a channel. text is nil if the event is not a

@@ -20,13 +20,13 @@ func (Echo) Hello(p *Person) []byte {
 }
 
 // Connect implements Codec.
-func (Echo) Connect(uint32, string) ([]byte, error) { return nil, errNoCommands }
+func (Echo) Connect(uint32, string, *Position) ([]byte, error) { return nil, errNoCommands }
 
 // Call implements Codec.
 func (Echo) Call(uint32, string, entity.Message) ([]byte, error) { return nil, errNoCommands }
 
 // Subscribe implements Codec.
-func (Echo) Subscribe(uint32, string) ([]byte, error) { return nil, errNoCommands }
+func (Echo) Subscribe(uint32, string, *Position) ([]byte, error) { return nil, errNoCommands }
 
 // Decode implements Codec.
 func (Echo) Decode([]byte, entity.Message) error { return errNoCommands }

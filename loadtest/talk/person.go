@@ -47,9 +47,10 @@ type Rules struct {
 	Seal      *oracle.Seal
 	Times     *Times // nil if latency is not measured
 
-	Now     func() int64 // in nanoseconds, from any starting point
-	May     func() bool  // called before each message; if false, the message waits
-	Through func()       // called for each message that is acknowledged and delivered to all
+	Now     func() int64     // in nanoseconds, from any starting point
+	May     func() bool      // called before each message; if false, the message waits
+	Through func()           // called for each message that is acknowledged and delivered to all
+	Acked   func(sent int64) // called for each acknowledgement, with when the message was first sent; may be nil
 }
 
 // A Conversation is a group of people who receive each other's messages.
@@ -120,12 +121,14 @@ type Link interface {
 	Write(b []byte) error
 }
 
-// A Step is one command of a script, with an optional function for its reply.
+// A Step is one command of a script, with an optional function for its reply. Without a frame it is left out.
 type Step struct {
 	Frame func(p *Person, id uint32) ([]byte, error)
 	Reply func(p *Person, data []byte) error
 	// Fine is the code of an error that counts as success. 0 stands for none.
 	Fine uint32
+	// Once leaves it out when the person connects again.
+	Once bool
 }
 
 // A Person is a member of a conversation with one connection. They send a hello, then
@@ -144,6 +147,10 @@ type Person struct {
 	waiting      bool   // in Conversation.free
 	out          []byte // output for the server
 	now          int64
+
+	first     map[string]Position // where each channel began
+	seq       uint64              // of the conversation's last event
+	recovered bool
 }
 
 // Codec returns the codec that the person uses.
@@ -151,6 +158,9 @@ func (p *Person) Codec() Codec { return p.conversation.rules.Codec }
 
 // Conversation returns the person's conversation.
 func (p *Person) Conversation() *Conversation { return p.conversation }
+
+// Channel implements Hearer.
+func (p *Person) Channel() string { return p.conversation.channel }
 
 // Member returns the person's number in the conversation. Those below the number of
 // senders send.
@@ -178,14 +188,13 @@ func (p *Person) Take() []byte {
 
 // step appends the next command of the script to the output.
 func (p *Person) step() error {
-	if p.answered == len(p.Script) {
-		return nil
+	for ; p.answered < len(p.Script); p.answered++ {
+		if b, err := p.Script[p.answered].Frame(p, uint32(p.answered+1)); err != nil || b != nil {
+			p.out = append(p.out, b...)
+			return err
+		}
 	}
-	b, err := p.Script[p.answered].Frame(p, uint32(p.answered+1))
-	if err != nil {
-		return err
-	}
-	p.out = append(p.out, b...)
+	p.repeat()
 	return nil
 }
 
@@ -205,7 +214,7 @@ func (p *Person) Rest() { p.slots = 0 }
 func (p *Person) use() error {
 	c := p.conversation
 	out, now := c.out[:0], c.rules.Now()
-	for ; p.slots > 0 && c.Account.CanSend(p.member) && c.rules.May(); p.slots-- {
+	for ; p.slots > 0 && p.Ready() && c.Account.CanSend(p.member) && c.rules.May(); p.slots-- {
 		frame, err := p.Next(now)
 		if err != nil {
 			return err
@@ -282,7 +291,7 @@ func (p *Person) Refused(id, code uint32, sentence []byte) error {
 		p.answered++
 		return p.step()
 	}
-	return fmt.Errorf("command %d was refused: %s", id, sentence)
+	return refused(id, code, sentence)
 }
 
 // Acked implements Hearer.
@@ -290,6 +299,9 @@ func (p *Person) Acked(id uint32, seq uint64) error {
 	at, ok := p.conversation.Account.Acked(p.member, uint64(id)-FirstID, seq)
 	if t := p.conversation.rules.Times; ok && t != nil {
 		record(t.Acked, p.now-at)
+	}
+	if acked := p.conversation.rules.Acked; ok && acked != nil {
+		acked(at)
 	}
 	return nil
 }
@@ -300,7 +312,7 @@ func (p *Person) Heard(channel []byte, seq uint64, text []byte) error {
 	if string(channel) != c.channel {
 		return nil // The person's own log.
 	}
-	if text == nil {
+	if p.seq = seq; text == nil {
 		c.Account.Passed(p.member, seq)
 		return nil
 	}

@@ -3,8 +3,10 @@ package talk
 import (
 	"bytes"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 
+	"github.com/centrifugal/protocol"
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
@@ -16,9 +18,8 @@ const (
 	errorCode, errorMessage = 1, 2
 	resultData              = 1
 
-	pushChannel, pushPublication, pushDisconnect = 2, 4, 12
-	publicationData, publicationOffset           = 4, 6
-	disconnectReason                             = 2
+	pushChannel, pushPublication, pushSignal = 2, 4, 8
+	publicationData, publicationOffset       = 4, 6
 
 	eventType, eventBody = 1, 5
 	sentContent          = 1
@@ -103,7 +104,7 @@ func readReply(b []byte, h Hearer) error {
 		h.Pinged()
 		return nil
 	}
-	var id uint32
+	id, whole := uint32(0), b
 	for len(b) > 0 {
 		f, rest, err := next(b)
 		if err != nil {
@@ -113,7 +114,7 @@ func readReply(b []byte, h Hearer) error {
 		case replyID:
 			id = uint32(f.n)
 		case replyPush:
-			return readPush(f.value, h)
+			return readPush(f.value, whole, h)
 		case replyError:
 			code, err := find(f.value, errorCode)
 			if err != nil {
@@ -133,7 +134,15 @@ func readReply(b []byte, h Hearer) error {
 		}
 		b = rest
 	}
-	return h.Replied(id, nil)
+	return readWhole(whole, h)
+}
+
+func readWhole(b []byte, h Hearer) error {
+	r := &protocol.Reply{}
+	if err := r.UnmarshalVT(b); err != nil {
+		return err
+	}
+	return readRare(r, h)
 }
 
 // readResult reads the result of a call. The result of Messages.Send begins with the
@@ -149,8 +158,8 @@ func readResult(id uint32, data []byte, h Hearer) error {
 	return h.Acked(id, f.n)
 }
 
-// readPush reads a publication. It ignores other pushes, except a disconnect.
-func readPush(b []byte, h Hearer) error {
+// readPush reads the push in a reply.
+func readPush(b, reply []byte, h Hearer) error {
 	var channel []byte
 	for len(b) > 0 {
 		f, rest, err := next(b)
@@ -162,16 +171,12 @@ func readPush(b []byte, h Hearer) error {
 			channel = f.value
 		case pushPublication:
 			return readPublication(channel, f.value, h)
-		case pushDisconnect:
-			reason, err := within(f.value, disconnectReason)
-			if err != nil {
-				return err
-			}
-			return errors.New("the server ended the connection: " + string(reason))
+		case pushSignal:
+			return nil
 		}
 		b = rest
 	}
-	return nil
+	return readWhole(reply, h)
 }
 
 func readPublication(channel, b []byte, h Hearer) error {
@@ -230,18 +235,20 @@ func readLine(b []byte, h Hearer) error {
 	}
 	if rest, ok := bytes.CutPrefix(b, []byte(`{"push":{"channel":"`)); ok {
 		channel, rest, _ := bytes.Cut(rest, []byte{'"'})
-		return readLinePush(channel, rest, h)
+		if event, ok := bytes.CutPrefix(rest, []byte(`,"pub":{"data":`)); ok {
+			return readLinePublication(channel, event, h)
+		}
 	}
 	rest, ok := bytes.CutPrefix(b, []byte(`{"id":`))
 	if !ok {
-		if bytes.HasPrefix(b, []byte(`{"push":{"disconnect":`)) {
-			return errors.New("the server ended the connection: " + string(b))
-		}
-		return nil // A push that is not about messages.
+		return readWholeLine(b, h)
 	}
-	id := uint32(digits(rest))
-	if refusal, ok := bytes.CutPrefix(bytes.TrimLeft(rest, "0123456789"), []byte(`,"error":{"code":`)); ok {
+	id, rest := uint32(digits(rest)), bytes.TrimLeft(rest, "0123456789")
+	if refusal, ok := bytes.CutPrefix(rest, []byte(`,"error":{"code":`)); ok {
 		return h.Refused(id, uint32(digits(refusal)), refusal)
+	}
+	if !bytes.HasPrefix(rest, []byte(`,"rpc":`)) {
+		return readWholeLine(b, h)
 	}
 	_, data, _ := bytes.Cut(rest, []byte(`"data":`))
 	data = bytes.TrimSuffix(data, []byte(`}}`))
@@ -252,11 +259,18 @@ func readLine(b []byte, h Hearer) error {
 	return h.Acked(id, digits(seq))
 }
 
-// readLinePush reads a publication in JSON.
-func readLinePush(channel, b []byte, h Hearer) error {
-	event, ok := bytes.CutPrefix(b, []byte(`,"pub":{"data":`))
+func readWholeLine(b []byte, h Hearer) error {
+	r := &protocol.Reply{}
+	if err := json.Unmarshal(b, r); err != nil {
+		return err
+	}
+	return readRare(r, h)
+}
+
+// readLinePublication reads a publication in JSON, from its event on.
+func readLinePublication(channel, event []byte, h Hearer) error {
 	at := bytes.LastIndex(event, []byte(`,"offset":`))
-	if !ok || at < 0 {
+	if at < 0 {
 		return nil
 	}
 	seq := digits(event[at+len(`,"offset":`):])

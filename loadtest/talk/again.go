@@ -1,0 +1,121 @@
+package talk
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/centrifugal/protocol"
+
+	"kith/actors/entity"
+)
+
+// This file has what a person needs to go on at another node: where they are in their conversation's log, and which of their
+// messages have no answer.
+
+// ErrTryAgain is in the errors after which a client connects again.
+var ErrTryAgain = errors.New("a client would try again")
+
+// A Position says how far somebody has received a channel.
+type Position struct {
+	Channel, Epoch string
+	Seq            uint64
+}
+
+// Position returns how far the person has received their conversation, or nil if they have never had it.
+func (p *Person) Position() *Position {
+	at, known := p.first[p.conversation.channel]
+	if !known {
+		return nil
+	}
+	at.Seq = max(at.Seq, p.seq)
+	return &at
+}
+
+// Recovered reports whether the person has got their conversation back since they lost their connection.
+func (p *Person) Recovered() bool { return p.recovered }
+
+// Disconnected makes the person wait for the next Begin. After their script they repeat the messages that have no answer.
+func (p *Person) Disconnected() {
+	p.Script = slices.DeleteFunc(p.Script, func(s Step) bool { return s.Once })
+	p.greeted, p.answered, p.recovered, p.out = false, 0, false, p.out[:0]
+}
+
+// repeat appends the messages that are not acknowledged to the output, in order and with their request ids.
+func (p *Person) repeat() {
+	if p.message == nil {
+		return
+	}
+	for n := range p.conversation.Account.Unacked(p.member, p.message.Text) {
+		p.out = append(p.out, p.message.Numbered(n)...)
+	}
+	p.Give(0)
+}
+
+// Placed implements Hearer.
+func (p *Person) Placed(at Position, result *protocol.SubscribeResult) error {
+	own := at.Channel == p.conversation.channel
+	if own && result.GetWasRecovering() && !result.Recovered {
+		return fmt.Errorf("cannot recover from %+v: the server goes on at %+v", p.Position(), at)
+	}
+	if _, known := p.first[at.Channel]; !known {
+		if p.first == nil {
+			p.first = map[string]Position{}
+		}
+		p.first[at.Channel] = at
+	}
+	p.recovered = p.recovered || own && result.GetRecovered()
+	return nil
+}
+
+// request returns the request for everything after a position, which may be nil.
+func (at *Position) request(channel string) *protocol.SubscribeRequest {
+	if at == nil {
+		return &protocol.SubscribeRequest{Channel: channel}
+	}
+	return &protocol.SubscribeRequest{Channel: channel, Recover: true, Epoch: at.Epoch, Offset: at.Seq}
+}
+
+// readRare reads a reply that is about the connection or a subscription. These are few, so the library decodes them.
+func readRare(r *protocol.Reply, h Hearer) error {
+	if end := r.GetPush().GetDisconnect(); end != nil {
+		return ended(end.Code, end.Reason)
+	}
+	if s := r.GetPush().GetSubscribe(); s != nil {
+		return h.Placed(Position{r.Push.Channel, s.Epoch, s.Offset}, nil)
+	}
+	if r.Push != nil {
+		return nil
+	}
+	results := r.GetConnect().GetSubs()
+	if r.Subscribe != nil {
+		results = map[string]*protocol.SubscribeResult{h.Channel(): r.Subscribe}
+	}
+	for channel, s := range results {
+		if err := h.Placed(Position{channel, s.Epoch, s.Offset}, s); err != nil {
+			return err
+		}
+	}
+	return h.Replied(r.Id, nil)
+}
+
+// ended returns the error for a connection that the server has ended. Centrifuge's SDKs give up after the codes from 3500 to
+// 3999 and from 4500 to 4999.
+func ended(code uint32, reason string) error {
+	err := fmt.Errorf("the server closed the connection: %s (code %d)", reason, code)
+	if code >= 3500 && code < 5000 && code%1000 >= 500 {
+		return err
+	}
+	return fmt.Errorf("%w; %w", err, ErrTryAgain)
+}
+
+// ErrRefused is in the errors for commands that the server has refused.
+var ErrRefused = errors.New("was refused")
+
+func refused(id, code uint32, sentence []byte) error {
+	err := fmt.Errorf("command %d %w: %s", id, ErrRefused, sentence)
+	if c, known := entity.CodeOfWire(code); known && c.Temporary() {
+		return fmt.Errorf("%w; %w", err, ErrTryAgain)
+	}
+	return err
+}
