@@ -1,5 +1,5 @@
 # One line per target; CI calls the same targets a person does. `make help` lists them.
-.PHONY: help run build test check lint feature unit race sim cluster-sim soak attack clients browsers docs pictures fuzz bench generate fresh web tools nightly clean
+.PHONY: help run build test check lint feature unit race sim cluster-sim cluster-faults soak attack clients browsers docs pictures fuzz bench generate fresh web tools nightly clean
 SHELL := /bin/bash
 GO ?= go
 STATICCHECK := $(GO) run -modfile tools/go.mod honnef.co/go/tools/cmd/staticcheck
@@ -37,6 +37,10 @@ sim:      ## crash simulation for two minutes; FOR=10m for more, FIRST=n for the
 
 cluster-sim: ## simulated clusters with faults, each test for a minute; FOR=10m for more, FIRST=n for the seeds from n on
 	$(GO) test ./cluster/raft ./cluster -run TestSimulated -count 1 -timeout 0 -for $(or $(FOR),1m) -first $(or $(FIRST),$$(date +%s)000) -v
+
+cluster-faults: build ## three real nodes under load, through a thousand faults; needs root; FAULTS=n, ONLY=kill,pause, SEED=n
+	$(GO) build -o bin/kith-faults ./loadtest/faults
+	bin/kith-faults -kith bin/kith -faults $(or $(FAULTS),1000) -only '$(ONLY)' -seed $(or $(SEED),0)
 
 soak:     ## a simulated town over four months, with a steady load; PERDAY=n calls a day
 	$(GO) test ./actors/feature -run 'TestSoak$$' -count 1 -timeout 0 -perday $(or $(PERDAY),1000) -v
