@@ -19,20 +19,22 @@ var faults = []fault{
 	{"kill-twice", 4, (*blow).killTwice},
 	{"kill-two", 3, (*blow).killTwo},
 	{"term", 9, (*blow).term},
-	{"pause", 14, func(b *blow) { b.victim.signal(syscall.SIGSTOP); b.outlast(); b.victim.signal(syscall.SIGCONT) }},
-	{"cut", 12, func(b *blow) { defer b.cut(both(b.victim, b.rest()...))(); b.outlast() }},
+	{"pause", 14, (*blow).pause},
+	{"cut", 12, (*blow).cutOff},
 	{"cut-out", 5, func(b *blow) { defer b.cut([]way{{b.victim, b.rest()[0]}, {b.victim, b.rest()[1]}})(); b.outlast() }},
 	{"cut-in", 5, func(b *blow) { defer b.cut([]way{{b.rest()[0], b.victim}, {b.rest()[1], b.victim}})(); b.outlast() }},
 	{"cut-one-link", 4, (*blow).cutOneLink},
 	{"cut-all", 2, (*blow).cutAll},
-	{"cut-for-long", 1, func(b *blow) { defer b.cut(both(b.victim, b.rest()...))(); b.outlast(); b.sleep(long) }},
 	{"power", 7, func(b *blow) { b.victim.failDisk(); b.victim.kill(); b.outlast(); b.victim.reboot() }},
 	{"power-of-all", 3, (*blow).powerOfAll},
 	{"disk-fails", 5, (*blow).diskFails},
 	{"disk-low", 2, func(b *blow) { defer b.victim.fill(lowBytes)(); b.sleep(noticeDisk); b.outlast() }},
 	{"disk-full", 3, (*blow).diskFull},
-	{"disk-frozen", 4, func(b *blow) { b.victim.freeze(); b.outlast(); b.victim.thaw() }},
-	{"away-for-long", 1, func(b *blow) { b.victim.kill(); b.outlast(); b.sleep(long); b.victim.start() }},
+	{"disk-frozen", 4, (*blow).diskFrozen},
+	{"cut-long", 1, func(b *blow) { b.lasts = long; b.cutOff() }},
+	{"pause-long", 1, func(b *blow) { b.lasts = long; b.pause() }},
+	{"frozen-long", 1, func(b *blow) { b.lasts = long; b.diskFrozen() }},
+	{"kill-long", 1, (*blow).killLong},
 	{"emptied", 1, (*blow).emptied},
 }
 
@@ -54,6 +56,7 @@ type blow struct {
 	*site
 	leader, victim *node
 	leads          bool          // the victim is the leader
+	lasts          time.Duration // at least
 	failover       time.Duration // 0: none was measured
 }
 
@@ -61,6 +64,8 @@ func (b *blow) rest() []*node { return b.others(b.victim) }
 
 // outlast waits until the others work without the victim. Sometimes it ends earlier, so that the victim returns in the midst of that.
 func (b *blow) outlast() {
+	end := time.Now().Add(b.lasts)
+	defer func() { b.sleep(time.Until(end)) }()
 	switch early := b.random.IntN(4) == 0; {
 	case early:
 		b.upTo(election)
@@ -92,6 +97,17 @@ func (b *blow) killTwice() {
 	b.victim.start()
 }
 
+// killLong makes a node need a copy, and kills it again at about the time when it fetches that.
+func (b *blow) killLong() {
+	b.lasts = long
+	b.victim.kill()
+	b.outlast()
+	b.victim.start()
+	b.upTo(2 * starting)
+	b.victim.kill()
+	b.victim.start()
+}
+
 func (b *blow) killTwo() {
 	second := b.rest()[b.random.IntN(nodeCount-1)]
 	b.victim.kill()
@@ -112,6 +128,17 @@ func (b *blow) term() {
 	n.kill()
 	b.outlast()
 	n.start()
+}
+
+func (b *blow) pause() {
+	b.victim.signal(syscall.SIGSTOP)
+	b.outlast()
+	b.victim.signal(syscall.SIGCONT)
+}
+
+func (b *blow) cutOff() {
+	defer b.cut(both(b.victim, b.rest()...))()
+	b.outlast()
 }
 
 // cutOneLink parts the leader and one follower, who both still reach the third node.
@@ -149,6 +176,12 @@ func (b *blow) diskFails() {
 	b.await("the node to end because of its disk", b.victim.ended)
 	b.outlast()
 	b.victim.reboot()
+}
+
+func (b *blow) diskFrozen() {
+	b.victim.freeze()
+	b.outlast()
+	b.victim.thaw()
 }
 
 // diskFull leaves no byte. The node may end, or go on in the files that it has reserved.

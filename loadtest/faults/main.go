@@ -34,12 +34,11 @@ var (
 	count   = flag.Int("faults", 1000, "how many faults")
 	only    = flag.String("only", "", "names of faults with commas between them; default: all")
 	seed    = flag.Uint64("seed", 0, "chooses the faults, but not how the nodes take turns; default: any")
+	pace    = flag.Duration("pace", 20*time.Millisecond, "the time between two bursts of about two messages")
 	inside  = flag.String("inside", "", "the folder of the run; set by this program when it has made its namespaces")
 )
 
 const (
-	// pace is the time between two bursts of messages: about a hundred messages a second.
-	pace = 20 * time.Millisecond
 	// compareEvery is after how many faults the stores are compared. More often than a copy replaces one.
 	compareEvery = 10
 	// showEvery is after how many faults a line is printed.
@@ -95,7 +94,7 @@ func run(ctx context.Context) (err error) {
 		return err
 	}
 	codec := talk.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}}
-	if s.load, s.ctx, err = loadtest.BeginSteady(ctx, server, loadtest.Plan{Kind: "steady", InFlight: 8, Size: 128, Pace: pace, Codec: codec}); err != nil {
+	if s.load, s.ctx, err = loadtest.BeginSteady(ctx, server, loadtest.Plan{Kind: "steady", InFlight: 8, Size: 128, Pace: *pace, Codec: codec}); err != nil {
 		return err
 	}
 	t := tally{began: time.Now(), of: map[string]*outcomes{}}
