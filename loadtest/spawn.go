@@ -184,7 +184,7 @@ func SpawnEcho(ctx context.Context, program string) (*Child, error) {
 func (c *Child) Stop() (err error) {
 	for _, node := range c.grown { // The last one would wait for a leader, to finish what it has begun.
 		_, _ = node.process.Process.Kill(), node.process.Wait() // Nothing of it is needed any more.
-		err = errors.Join(err, node.input.Close(), os.RemoveAll(node.dir))
+		err = errors.Join(err, os.RemoveAll(node.dir))
 	}
 	if c.grown == nil {
 		err = c.end()
