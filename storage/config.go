@@ -46,6 +46,10 @@ type Config struct {
 	// writes. Up to four of them exist while the disk is slow. Default 64 MiB.
 	MemTableBytes int64
 
+	// Fleeting says that rows are deleted within seconds, and seldom read. Then they are not compressed, and compactions
+	// begin later, when most of what they would copy is gone. 53 → 46 µs a message on three nodes, kith load direct.
+	Fleeting bool
+
 	// MaxOpenFiles bounds the table files that are open at the same time. They count
 	// against the process's limit of file descriptors, like sockets. Default
 	// DefaultMaxOpenFiles.
@@ -132,6 +136,7 @@ const (
 	memTables        = 4  // before writes stop, so that a burst can outlast a slow flush
 	bloomBitsPerKey  = 10 // 1 % false positives
 	l0Compaction     = 4  // sublevels of L0 that start a compaction
+	l0Fleeting       = 16 // the same with Config.Fleeting
 	l0StopWrites     = 24 // sublevels of L0 that stop writes
 	compactionsLeast = 1
 	compactionsMost  = 2 // both cores, when compactions are behind
@@ -180,6 +185,10 @@ func (d *DB) pebbleOptions(fresh bool) *pebble.Options {
 	o.Experimental.CompactionScheduler = d.pacer
 	for i := range o.Levels {
 		o.Levels[i].FilterPolicy = bloom.FilterPolicy(bloomBitsPerKey)
+	}
+	if d.cfg.Fleeting {
+		o.L0CompactionThreshold = l0Fleeting
+		o.ApplyCompressionSettings(func() pebble.DBCompressionSettings { return pebble.DBCompressionNone })
 	}
 	if d.cfg.tune != nil {
 		d.cfg.tune(o)
