@@ -372,19 +372,32 @@ func (n *Node) Start() error {
 	n.serve("the HTTP server", func() error { return n.Door.Serve(n.Socket.HTTP()) })
 	n.serve("the internal listener", func() error { return n.internal.Serve(n.InternalPort) })
 	n.serve("the operator's socket", func() error { return n.internal.ServeOperator(n.OperatorSocket) })
+	if err := n.awaitSockets(); err != nil {
+		return err
+	}
+	if err := n.reserveLocalhost(); err != nil {
+		return err
+	}
+	go n.certify() // Until the node is stopped.
+	n.Console.Monitor.Mark(monitor.Start, Version, 0)
+	n.background.Go(func() { n.Console.Monitor.Run(n.Draining) })
+	n.background.Go(func() { n.purger.run(n.Draining) })
+	n.background.Go(n.tidyFiles)
+	n.background.Go(n.keepUp)
+	return nil
+}
+
+// awaitSockets returns when clients can connect. A node that is behind starts all the same, and fails afterwards: it goes
+// on in the same process, and only Stop releases everything.
+func (n *Node) awaitSockets() error {
 	select {
 	case <-n.Socket.Started():
-		if err := n.reserveLocalhost(); err != nil {
-			return err
-		}
-		go n.certify() // Until the node is stopped.
-		n.Console.Monitor.Mark(monitor.Start, Version, 0)
-		n.background.Go(func() { n.Console.Monitor.Run(n.Draining) })
-		n.background.Go(func() { n.purger.run(n.Draining) })
-		n.background.Go(n.tidyFiles)
-		n.background.Go(n.keepUp)
 		return nil
 	case err := <-n.Failed:
+		if errors.Is(err, cluster.ErrBehind) {
+			defer func() { n.Failed <- err }()
+			return n.awaitSockets()
+		}
 		if errors.Is(err, syscall.EACCES) {
 			err = fmt.Errorf("%w; only root may open ports below 1024, and services with AmbientCapabilities=CAP_NET_BIND_SERVICE", err)
 		}
