@@ -431,6 +431,9 @@ func (l *load) verdict(ctx context.Context, r *Report) error {
 	if err := r.counts().Err(); err != nil {
 		return fmt.Errorf("%w\n  %s", err, strings.Join(r.faults[:min(len(r.faults), 10)], "\n  "))
 	}
+	if r.Moves != nil && r.Acked != r.Sent {
+		return fmt.Errorf("%d messages have no answer, although their senders have tried other nodes", r.Sent-r.Acked)
+	}
 	if l.server.URL == "" {
 		return nil
 	}

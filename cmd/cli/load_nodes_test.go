@@ -1,0 +1,47 @@
+package cli
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"kith/loadtest"
+)
+
+func TestALoadOnSeveralNodesOutlastsTheLossOfOne(t *testing.T) {
+	a, b, c := trio(t)
+	addrs := []string{a.webSocket(), b.webSocket(), c.webSocket()}
+	direct := LoadDirectCmd{
+		loadFlags: loadFlags{Addr: strings.Join(addrs, ","), DataDir: a.dir, JSON: filepath.Join(t.TempDir(), "report"), NoProgress: true},
+		talkFlags: talkFlags{InFlight: 4, Size: 128, Duration: time.Second, Protocol: "json"}, nodeFlags: nodeFlags{1}, Users: 2,
+	}
+	must(t, direct.Run())
+	text, err := os.ReadFile(direct.JSON)
+	must(t, err)
+	r := &loadtest.Report{}
+	if must(t, json.Unmarshal(text, r)); r.Parameters.Nodes != 3 {
+		t.Errorf("the report has %d nodes, want 3", r.Parameters.Nodes)
+	}
+
+	server, err := direct.runningNodes()
+	must(t, err)
+	plan, err := direct.plan("steady")
+	must(t, err)
+	plan.Pace = 2 * time.Millisecond
+	load, _, err := loadtest.BeginSteady(t.Context(), server, plan)
+	must(t, err)
+	for i := range 40 {
+		if i == 20 {
+			a.end(t)
+		}
+		_, err := load.Silence()
+		must(t, err)
+	}
+	r, err = load.End(t.Context())
+	if must(t, err); r.Moves.Ended == 0 {
+		t.Errorf("the moves are %+v, want some after ended connections", r.Moves)
+	}
+}
