@@ -291,9 +291,7 @@ func (r *Report) WriteTable(out io.Writer, colour bool) error {
 		row("deliveries", "%d; lost %s, duplicated %s, reordered %s", r.Delivered, wrong(r.Lost), wrong(r.Duplicated), wrong(r.Reordered))
 		row("rate", "%.0f messages/s, %.0f deliveries/s", *r.Rate, r.deliveries)
 	}
-	if m := r.Moves; m != nil {
-		row("nodes", "%d; users went to another after %d ended connections, %d refusals and %d silences", r.Parameters.Nodes, m.Ended, m.Refused, m.Silent)
-	}
+	r.Moves.rows(row, r.Parameters.Nodes)
 	if r.AckP50Ms != nil && r.E2EP50Ms != nil {
 		row("acknowledged after", "%.2f ms (median), %.2f ms (99 %%)", *r.AckP50Ms, *r.AckP99Ms)
 		row("delivered after", "%.2f ms (median), %.2f ms (99 %%)", *r.E2EP50Ms, *r.E2EP99Ms)

@@ -31,6 +31,13 @@ type Moves struct {
 	Freely  uint64 `json:"freely"`  // for no reason
 }
 
+// rows adds its line to a table, unless it is nil.
+func (m *Moves) rows(row func(name, format string, args ...any), nodes int) {
+	if m != nil {
+		row("nodes", "%d; users went to another after %d ended connections, %d refusals and %d silences", nodes, m.Ended, m.Refused, m.Silent)
+	}
+}
+
 // roaming lets the users of a fleet go on at another node when theirs fails. Its goroutines end with ctx.
 type roaming struct {
 	nodes    []*Server
