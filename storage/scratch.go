@@ -17,7 +17,8 @@ import (
 // A Scratch is a store whose rows can be computed again. So it is never mended: if it cannot be opened, it is
 // thrown away. A disk that fails to store data is still a fault.
 type Scratch struct {
-	cfg Config
+	cfg  Config
+	from *DB
 
 	mu sync.RWMutex // guards db; views and purges hold it for reading
 	db *DB
@@ -35,7 +36,7 @@ func OpenScratch(cfg Config, from *DB) (*Scratch, error) {
 	cfg.CacheBytes, cfg.MemTableBytes = from.cfg.CacheBytes/scratchShare, max(leastMemTable, from.cfg.MemTableBytes/scratchShare)
 	cfg.scratch = true
 	cfg.setDefaults()
-	s := &Scratch{cfg: cfg, endPurge: func() {}}
+	s := &Scratch{cfg: cfg, from: from, endPurge: func() {}}
 	var err error
 	if s.db, err = Open(cfg); err == nil || errors.Is(err, ErrInUse) || errors.Is(err, ErrStuck) || errors.Is(err, ErrFull) {
 		return s, err
@@ -83,8 +84,14 @@ func (s *Scratch) create() error {
 	return err
 }
 
-// Commit is DB.Commit.
+// Commit is DB.Commit. It first makes durable what the rows were computed from: a Scratch that a crash leaves ahead of
+// its store has to be built anew.
 func (s *Scratch) Commit(group []entity.Write) error {
+	if len(group) > 0 {
+		if err := s.from.Sync(); err != nil {
+			return err
+		}
+	}
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.db.Commit(group)

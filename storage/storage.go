@@ -41,9 +41,9 @@ type DB struct {
 	files *files // with the identity; its incarnation does not change after Open
 	sheet *metrics
 
-	committing sync.Mutex // held during a commit; guards group and unsynced; taken before viewMu
+	committing sync.Mutex // held during a commit; guards group and changes of unsynced; taken before viewMu
 	group      writer
-	unsynced   bool                // the log ends with groups that Apply has not synced
+	unsynced   atomic.Bool         // the log ends with groups that Apply has not synced
 	era        atomic.Pointer[era] // of the views that are created now
 
 	scrape sync.Mutex // held while Pebble's metrics are read and by Close; taken before viewMu
@@ -236,11 +236,11 @@ func (d *DB) Apply(group []entity.Write) error {
 
 // Sync makes all groups durable that Apply has stored.
 func (d *DB) Sync() error {
-	d.committing.Lock()
-	defer d.committing.Unlock()
-	if !d.unsynced {
+	if !d.unsynced.Load() { // So it does not wait for the commits of a single server.
 		return nil
 	}
+	d.committing.Lock()
+	defer d.committing.Unlock()
 	return d.commit([]entity.Write{{Key: lastKey}})
 }
 
@@ -260,7 +260,7 @@ func (d *DB) write(group []entity.Write, how *pebble.WriteOptions) error {
 			return fmt.Errorf("storage: commit a group: %w", err)
 		}
 	}
-	rows, err := d.group.fill(group, !d.unsynced)
+	rows, err := d.group.fill(group, !d.unsynced.Load())
 	if err != nil {
 		return fmt.Errorf("storage: commit a group: %w", err)
 	}
@@ -272,7 +272,7 @@ func (d *DB) write(group []entity.Write, how *pebble.WriteOptions) error {
 	if err := d.apply(how); err != nil {
 		return err
 	}
-	d.unsynced = !how.Sync
+	d.unsynced.Store(!how.Sync)
 	if err := d.advance(); err != nil {
 		return d.fail(err)
 	}
