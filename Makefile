@@ -1,5 +1,5 @@
 # One line per target; CI calls the same targets a person does. `make help` lists them.
-.PHONY: help run build test check lint feature unit race sim cluster-sim cluster-faults soak attack clients browsers docs pictures fuzz bench generate fresh web tools nightly clean
+.PHONY: help run cluster build test check lint feature unit race sim cluster-sim cluster-faults soak attack clients browsers docs pictures fuzz bench generate fresh web tools nightly clean
 SHELL := /bin/bash
 GO ?= go
 STATICCHECK := $(GO) run -modfile tools/go.mod honnef.co/go/tools/cmd/staticcheck
@@ -10,6 +10,10 @@ help:     ## this list
 run:      ## build, then start a server with a small town in it; its store is in ./data
 	@scripts/build
 	@exec bin/kith dev --keep
+
+cluster:  ## the same town on three nodes behind one address, with keys that kill them
+	@scripts/build
+	@exec bin/kith dev --nodes 3
 
 build:    ## build bin/kith
 	@scripts/build

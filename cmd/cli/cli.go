@@ -55,6 +55,7 @@ const (
 	exitUsage = 2 // the command line is invalid
 
 	exitRefused = 4 // the server has refused the request
+	exitRemoved = 5 // the node is no member of its cluster any more, so starting it again does not help
 )
 
 // Main runs the program with additional features. It exits if that fails.

@@ -29,6 +29,10 @@ type DevCmd struct {
 	Logs  string  `placeholder:"DIR" help:"Replay chat logs instead: a folder with one day in each file, as kith feed takes them."`
 	Days  int     `default:"3" placeholder:"N" help:"How many days of the logs go on at once, each as a group."`
 	Seed  uint64  `placeholder:"N" help:"Which days, and who reacts to what. Default: others each time."`
+	Nodes int     `default:"1" placeholder:"N" help:"1, or 3 for a cluster behind one address, with keys that kill and start its nodes."`
+
+	Behind string `hidden:"" help:"Be a node of the cluster at this address."`
+	Model  string `hidden:"" help:"The address of that cluster's stand-in for a model."`
 }
 
 // maxClockSpeed is ten minutes each second. Timers are looked at once a second, and the shortest tick has fifteen minutes.
@@ -36,7 +40,7 @@ const maxClockSpeed = 600
 
 // Help is what `kith dev --help` says below its first line.
 func (DevCmd) Help() string {
-	return "Examples:\n\n  kith dev\n  kith dev --clock 60\n\n" +
+	return "Examples:\n\n  kith dev\n  kith dev --clock 60\n  kith dev --nodes 3\n\n" +
 		"It is kith serve with a small town in it, whose people talk to each other and answer whoever writes to them. " +
 		"Each has a connection of their own and calls the methods that everybody has. Without visitors the town sleeps. It ends on Ctrl-C.\n\n" +
 		"If you show yourself to people nearby, they are around you. If you turn encounters on, the town plays your phone, too.\n\n" +
@@ -47,6 +51,9 @@ func (DevCmd) Help() string {
 
 // Run lives until it is told to stop.
 func (c *DevCmd) Run() (err error) {
+	if c.Behind != "" {
+		return c.runBehind()
+	}
 	config, err := settings.Load(c.Flags, os.Environ())
 	if err != nil {
 		return err
@@ -65,6 +72,8 @@ func (c *DevCmd) Run() (err error) {
 		return fmt.Errorf("--clock is %d; it must be from 1 to %d", c.Clock, maxClockSpeed)
 	case c.Clock > 1 && c.Keep:
 		return errors.New("--clock cannot be used with --keep: it would delete what expires, and leave a folder whose time is in the future")
+	case c.Nodes > 1 && (c.Nodes != devNodes || c.Keep || c.Clock > 1 || c.Logs != "" || config.TLS.Set() || config.PublicDoor() != ""):
+		return usage("--nodes is 1 or 3, and three run only on loopback, without TLS, --keep, --clock and --logs")
 	case !c.Keep:
 		if config.Operator.BackupDir, err = config.BackupDir(); err != nil { // Backups outlive the new folder.
 			return err
@@ -79,6 +88,9 @@ func (c *DevCmd) Run() (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, model.stop()) }()
+	if c.Nodes == devNodes {
+		return c.runNodes(config, model.url)
+	}
 	model.fill(&config)
 	config.Mailbox = mailbox(config, os.Stdout)
 	node.TuneMemory(os.Getenv, os.DirFS("/"))

@@ -8,6 +8,8 @@ import (
 	"os/signal"
 	"syscall"
 
+	"github.com/coreos/go-systemd/v22/daemon"
+
 	"kith/cluster"
 	"kith/cmd/node"
 	"kith/cmd/settings"
@@ -19,6 +21,8 @@ type ServeCmd struct {
 
 	AcceptClock bool `help:"The machine's clock is right, however far it is from the last commit. Running: kith clock accept."`
 	JSON        bool `name:"json" help:"When ready, print the addresses as one line of JSON."`
+
+	adjust func(*settings.Config) // for kith dev; may be nil
 }
 
 // Help is what `kith serve --help` says below its first line.
@@ -31,17 +35,35 @@ func (ServeCmd) Help() string {
 
 // Run serves until it is told to stop.
 func (c *ServeCmd) Run() error {
-	config, err := settings.Load(c.Flags, os.Environ())
+	config, err := c.load()
 	if err != nil {
 		return err
 	}
 	node.TuneMemory(os.Getenv, os.DirFS("/"))
 	log := node.NewLog(config.Log)
 	for {
-		if err := c.serve(config, log); !errors.Is(err, cluster.ErrBehind) {
+		switch err := c.serve(config, log); {
+		case errors.Is(err, cluster.ErrRemoved):
+			return codedError{err, exitRemoved}
+		case !errors.Is(err, cluster.ErrBehind):
 			return err
 		}
 		log.Warn("this node was away for longer than the others keep their log; it starts again with a copy of their store")
+	}
+}
+
+func (c *ServeCmd) load() (settings.Config, error) {
+	config, err := settings.Load(c.Flags, os.Environ())
+	if err == nil && c.adjust != nil {
+		c.adjust(&config)
+	}
+	return config, err
+}
+
+// tellSystemd does nothing unless the server is a unit of Type=notify.
+func tellSystemd(log *slog.Logger, state string) {
+	if _, err := daemon.SdNotify(false, state); err != nil {
+		log.Warn("systemd cannot be told the state of the server", "error", err)
 	}
 }
 
@@ -53,7 +75,7 @@ func (c *ServeCmd) serve(config settings.Config, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	n.Reread = func() (settings.Config, error) { return settings.Load(c.Flags, os.Environ()) }
+	n.Reread = c.load
 	go n.GiveBackMemory() // Until the node is told to stop.
 	n.AwaitClock()
 	if err := n.Start(); err != nil {
@@ -62,6 +84,7 @@ func (c *ServeCmd) serve(config settings.Config, log *slog.Logger) error {
 	if err := c.welcome(os.Stdout, n); err != nil {
 		return err
 	}
+	tellSystemd(log, daemon.SdNotifyReady)
 	return wait(n)
 }
 
@@ -79,6 +102,7 @@ func wait(n *node.Node) error {
 			return failure // What was acknowledged is durable; a supervisor starts the node again.
 		}
 	case <-signals:
+		tellSystemd(n.Log, daemon.SdNotifyStopping) // Not after a failure: a node that is behind goes on in this process.
 	}
 	n.Log.Info("stopping; clients are told to reconnect")
 	ctx, cancel := context.WithTimeout(context.Background(), n.Config.ShutdownTimeout)

@@ -11,6 +11,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/cmd/node"
+	"kith/cmd/settings"
 )
 
 // A browser signs in by an address. A token fits into one (#token=…), behind the sign that
@@ -55,12 +56,14 @@ func signInLinks(n *node.Node, out io.Writer, users ...string) string {
 // trialTenant is the first tenant for which the server signs tokens, if out may show some.
 // What a service prints is kept in a log, which others read. And where others can come in,
 // a token is for somebody, and for no screen.
-func trialTenant(n *node.Node, out io.Writer) string {
-	if !onTerminal(out) || n.Config.PublicDoor() != "" {
+func trialTenant(n *node.Node, out io.Writer) string { return trialTenantOf(n.Config, out) }
+
+func trialTenantOf(config settings.Config, out io.Writer) string {
+	if !onTerminal(out) || config.PublicDoor() != "" {
 		return ""
 	}
-	for _, name := range slices.Sorted(maps.Keys(n.Config.Tenants)) {
-		if !n.Config.Tenants[name].Keys.Set() {
+	for _, name := range slices.Sorted(maps.Keys(config.Tenants)) {
+		if !config.Tenants[name].Keys.Set() {
 			return name
 		}
 	}

@@ -1,0 +1,61 @@
+package cli
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"regexp"
+	"testing"
+	"time"
+)
+
+// The nodes of kith dev are processes of the same program, which here is that of the tests.
+func init() {
+	if os.Getenv("RUN_AS_KITH") != "" {
+		Main()
+		os.Exit(0)
+	}
+}
+
+func TestADevelopmentClusterOutlivesItsLeaderAndNoNodeOutlivesIt(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
+	defer cancel()
+	dev := exec.CommandContext(ctx, os.Args[0], "dev", "--nodes=3", "--listen-ws=127.0.0.1:0", "--set=storage.min_free_bytes=0")
+	dev.Env, dev.Stderr = append(os.Environ(), "RUN_AS_KITH=1", "TMPDIR="+t.TempDir()), os.Stderr
+	keys, err := dev.StdinPipe()
+	must(t, err)
+	out, err := dev.StdoutPipe()
+	must(t, err)
+	must(t, dev.Start())
+	lines := bufio.NewScanner(out)
+	says := func(pattern string) string {
+		for lines.Scan() {
+			if found := regexp.MustCompile(pattern).FindStringSubmatch(lines.Text()); found != nil {
+				return found[1]
+			}
+		}
+		t.Fatalf("it has ended, want %s", pattern)
+		return ""
+	}
+	answers := func(url string) bool {
+		resp, err := http.Get(url)
+		return err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusOK
+	}
+	front := says(`(http://\S+)`)
+	says(`(survives the loss of any one)`)
+	_, err = io.WriteString(keys, "k")
+	must(t, err)
+	says(`(is down)`)
+	leader := "http://" + says(`leads.*--addr (\S+)`) + "/healthz"
+	if !answers(front+"/") || !answers(leader) {
+		t.Error("the front or the new leader does not answer")
+	}
+	must(t, dev.Process.Kill())
+	_ = dev.Wait() // It was killed.
+	for ; answers(leader); time.Sleep(devPoll) {
+		must(t, ctx.Err())
+	}
+}
