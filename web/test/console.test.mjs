@@ -96,7 +96,7 @@ inConsole('each page of the console has no barriers, and its curl works', async 
   await page.evaluate(() => { navigator.clipboard.writeText = async (text) => { window.copied = text; }; }); // All stories share the real one.
   const pages = {
     '': 'Messages.Send', users: '<b>Ann</b>', 'users/ann': 'Last connected', conversations: 'Harbour', [`conversations/${talk}`]: 'owner', live: 'Pause', deadletters: 'There are none',
-    webhooks: 'Latest attempts', mailbox: 'Nobody has asked', storage: 'As long as the account', backups: 'There is no backup', log: 'Warnings and errors', inspections: 'listed users', configuration: '(not shown)',
+    webhooks: 'Latest attempts', mailbox: 'Nobody has asked', storage: 'As long as the account', backups: 'There is no backup', cluster: 'This is a single server', log: 'Warnings and errors', inspections: 'listed users', configuration: '(not shown)',
   };
   for (const [i, [path, text]] of Object.entries(pages).entries()) {
     await page.emulateMedia({ colorScheme: i % 2 ? 'dark' : 'light' });

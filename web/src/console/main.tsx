@@ -8,6 +8,7 @@ import './console.css';
 import { Icon, Logo, type IconName } from '../look/icons.tsx';
 import { Ages } from './ages.tsx';
 import { enter, leave, outside, tenant, useAsk } from './ask.ts';
+import { Cluster } from './cluster.tsx';
 import { Conversation, Conversations, Live } from './conversations.tsx';
 import { DeadLetters, Mailbox, Webhooks } from './deliveries.tsx';
 import { lasting, report, type Report } from './figures.ts';
@@ -31,6 +32,7 @@ const places: Place[] = [
   { path: 'webhooks', name: 'Webhooks', icon: 'hook', All: Webhooks },
   { path: 'mailbox', name: 'Mailbox', icon: 'at', All: Mailbox },
   { path: 'storage', name: 'Storage', icon: 'store', All: Storage, under: 'Machine' },
+  { path: 'cluster', name: 'Cluster', icon: 'globe', All: Cluster },
   { path: 'backups', name: 'Backups', icon: 'box', All: Backups },
   { path: 'log', name: 'Log', icon: 'file', All: Log },
   { path: 'inspections', name: 'Inspections', icon: 'eye', All: Inspections },
