@@ -5,6 +5,7 @@ import { mkdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { latLngToCell } from 'h3-js';
+import { Cluster } from './cluster.mjs';
 import { film, picture, sound, upload } from './samples.mjs';
 import { Server } from './server.mjs';
 import { shared, until, World } from './world.mjs';
@@ -385,10 +386,30 @@ async function show(view, user, screens, at = shared.server) {
   await context.close();
 }
 
+/** showCluster takes pictures of the console of a cluster that has lost a node. */
+async function showCluster() {
+  const cluster = await Cluster.start();
+  try {
+    await cluster.grows();
+    await cluster.ends(cluster.nodes[2], 'SIGKILL');
+    for (const view of Object.keys(views)) {
+      const page = await shared.browser.newPage(views[view]);
+      await page.goto(cluster.nodes[0].operate('console'));
+      await page.getByRole('link', { name: 'Away: node-3' }).click();
+      await page.getByRole('table').getByText('away for').waitFor();
+      await page.screenshot({ path: `${folder}/console-cluster-${view}.png` });
+      await page.close();
+    }
+  } finally {
+    await cluster.stop();
+  }
+}
+
 await rm(folder, { recursive: true, force: true });
 await mkdir(folder, { recursive: true });
 await shared.start();
 try {
+  if (only.test('console-cluster')) await showCluster();
   const world = new World();
   const ann = await world.reader('Ann');
   const newcomer = await world.reader('Eve');

@@ -4,6 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { stories } from './story.mjs';
 import { shared } from './world.mjs';
 import './town.test.mjs'; // First, because it waits longest.
+import './cluster.test.mjs';
 import './tribes.test.mjs';
 import './reports.test.mjs';
 import './albums.test.mjs';

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 
-const program = process.env.SERVER_BINARY ?? fileURLToPath(new URL('../../bin/kith', import.meta.url));
+export const program = process.env.SERVER_BINARY ?? fileURLToPath(new URL('../../bin/kith', import.meta.url));
 
 /** The server takes no secret from its command line. */
 const secret = (setting) => setting.includes('secret=');
@@ -17,8 +17,11 @@ const variable = (setting) => [`KITH_${setting.split('=')[0].toUpperCase().repla
 
 export class Server {
   /** start starts a server. settings are those of `kith serve --set`. */
-  static async start(...settings) {
-    const server = await Server.#run((dir) => ['serve', '--json', `--data-dir=${join(dir, 'data')}`], settings);
+  static start(...settings) { return Server.startIn(undefined, settings); }
+
+  /** startIn is like start, in the folder of a server that has ended. */
+  static async startIn(folder, settings) {
+    const server = await Server.#run((dir) => ['serve', '--json', `--data-dir=${join(dir, 'data')}`], settings, folder);
     const ready = JSON.parse(await server.#says(/^{.*/));
     server.port = Number(new URL(ready.http).port);
     server.internal = new URL(ready.internal).host;
@@ -35,11 +38,11 @@ export class Server {
     return server;
   }
 
-  static async #run(command, settings) {
+  static async #run(command, settings, folder) {
     const server = new Server();
-    server.dir = await mkdtemp(join(tmpdir(), 'kith-web-'));
+    server.dir = folder ?? await mkdtemp(join(tmpdir(), 'kith-web-'));
     server.process = spawn(program, [
-      ...command(server.dir), '--listen-ws=127.0.0.1:0', '--listen-internal=127.0.0.1:0', '--log-level=warn',
+      ...command(server.dir), '--listen-ws=127.0.0.1:0', '--listen-internal=127.0.0.1:0', '--set=log.level=warn',
       ...['storage.cache_bytes=16MiB', 'storage.mem_table_bytes=8MiB', 'storage.min_free_bytes=0', ...settings.filter((s) => !secret(s))].map((s) => `--set=${s}`),
     ], { stdio: ['ignore', 'pipe', 'inherit'], env: { PATH: process.env.PATH, HOME: server.dir, TMPDIR: server.dir, ...Object.fromEntries(settings.filter(secret).map(variable)) } });
     server.ended = new Promise((resolve) => server.process.once('exit', resolve));

@@ -12,7 +12,7 @@ export function story(claim, tell) {
   stories.push({ claim, run: async (t) => {
     const world = new World();
     try {
-      await tell(world);
+      await tell(world, t);
     } catch (error) {
       for (const p of world.people.filter((p) => p.page && !p.page.isClosed())) {
         const picture = join(tmpdir(), `kith-web-${p.id}.png`);
