@@ -18,7 +18,7 @@ cluster:  ## the same town on three nodes behind one address, with keys that kil
 build:    ## build bin/kith
 	@scripts/build
 
-test:     ## everything that CI runs; installs node, npm, chromium, khal, aiosmtpd through apt when it is root
+test:     ## everything that CI runs; installs node, npm, chromium, khal, aiosmtpd, systemd through apt when it is root
 	@scripts/test
 
 check: lint fresh ## what needs no running server: format, vet, staticcheck, generated code

@@ -328,7 +328,9 @@ func TestTheDashboardAndTheAlertsUseMetricsThatExist(t *testing.T) {
 	s.say(t, "ann", s.direct(t), "hello")
 	s.consolePage(t).await("/admin/overview", "webhook of demo")
 	_, err := certs.New(certs.Config{Domains: []string{"chat.example"}}, certs.Deps{Dir: t.TempDir(), Now: time.Now, Log: s.Log, Metrics: s.Metrics})
-	must(t, err) // Only a server with TLS has its metric.
+	must(t, err) // Only a server with TLS has its metric,
+	_, err = s.Host.Invite("127.0.0.1:0")
+	must(t, err) // and only a member of a cluster those of one.
 	resp, err := httpapi.Operator("").Get("http://" + s.InternalPort.Addr().String() + "/metrics")
 	must(t, err)
 	metrics, err := io.ReadAll(resp.Body)

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// The nodes of kith dev are processes of the same program, which here is that of the tests.
+// Some tests need Kith as a process. The program of the tests can be it, and so can the nodes that kith dev starts.
 func init() {
 	if os.Getenv("RUN_AS_KITH") != "" {
 		Main()

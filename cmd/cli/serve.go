@@ -84,7 +84,6 @@ func (c *ServeCmd) serve(config settings.Config, log *slog.Logger) error {
 	if err := c.welcome(os.Stdout, n); err != nil {
 		return err
 	}
-	tellSystemd(log, daemon.SdNotifyReady)
 	return wait(n)
 }
 
@@ -93,6 +92,7 @@ func wait(n *node.Node) error {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	defer signal.Stop(signals)
+	tellSystemd(n.Log, daemon.SdNotifyReady) // Only now a signal stops it in order.
 	stopped := make(chan struct{})
 	defer close(stopped)
 	var failure error

@@ -131,3 +131,52 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "A certificate ends within a week."}
+
+  # A single server has none of these metrics. Each node reports on all, so the label node says who is meant, and instance who says so.
+  # Give each cluster a job of its own.
+  - name: kith-cluster
+    rules:
+      - alert: KithNoLeader
+        expr: kith_cluster_has_leader == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} knows no leader, and serves nobody. Run kith cluster status there."}
+
+      - alert: KithNodeAway
+        expr: max by (job, node) (kith_cluster_away_seconds) > 300
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.node }} has not been heard for five minutes. Start it again, or replace it."}
+
+      - alert: KithNoSpareNode
+        expr: max by (job) (kith_cluster_spare_voters) < 1
+        for: 30m
+        labels: {severity: critical}
+        annotations: {summary: "The cluster cannot lose another node. Run kith cluster status."}
+
+      - alert: KithNodeBehind
+        expr: min by (job, node) (kith_cluster_behind_entries) > 10000 and max by (job, node) (kith_cluster_away_seconds) == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.node }} runs, but does not catch up. Look at its disk and its network."}
+
+      - alert: KithLeaderKeepsChanging
+        expr: max by (job) (increase(kith_cluster_leaders_total[15m])) > 8
+        labels: {severity: warning}
+        annotations: {summary: "The leader changes more often than an upgrade explains. Look for a slow disk, a lack of CPU, or lost packets."}
+
+      - alert: KithClocksDiffer
+        expr: max by (job) (abs(kith_cluster_clock_ahead_seconds) and kith_cluster_away_seconds == 0) > 0.5
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "The clocks of two nodes are more than half a second apart. Let all machines follow time servers."}
+
+      - alert: KithStoresDiffer
+        expr: max by (job) (kith_cluster_store_differs) == 1
+        labels: {severity: critical}
+        annotations: {summary: "The stores of two nodes are not equal. Run kith cluster check."}
+
+      - alert: KithSettingsDiffer
+        expr: max by (job) (kith_cluster_settings_differ) == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations: {summary: "The nodes have different tenants, policies, keys or assistants. kith cluster status says which one; make them equal."}
