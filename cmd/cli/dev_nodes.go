@@ -226,7 +226,9 @@ func (d *devCluster) boardOf(s cluster.Status) string {
 		n, state, colour, more := d.node(i), "follows", green, ""
 		switch {
 		case n.process == nil:
-			state, colour = "is down", magenta
+			if state, colour = "is down", magenta; s.Spare > 0 {
+				s.Verdict = "The others have not missed it yet."
+			}
 		case !n.ready:
 			state, colour = "waits", yellow
 		case s.Leader == devName(i):

@@ -8,6 +8,7 @@ import { story } from './story.mjs';
 import { until } from './world.mjs';
 
 const numbered = /\w+ \d+\./g;
+const numbersOf = async (name, reader) => (await reader.reads(new RegExp(`(?<=${name} )\\d+(?=\\.)`, 'g'))).map(Number);
 
 /** talk lets two people write numbered messages until it is told to rest. */
 function talk(people) {
@@ -20,21 +21,23 @@ function talk(people) {
     /** flows waits until each has seen what the other wrote after this moment. */
     async flows() {
       const next = count + 2;
-      const latest = async (reader, writer) => (await reader.reads(new RegExp(`(?<=${writer.name} )\\d+(?=\\.)`, 'g'))).at(-1);
-      await Promise.all(people.map((p, i) => until(true, async () => await latest(p, people[1 - i]) >= next)));
+      await Promise.all(people.map((p, i) => until(true, async () => (await numbersOf(people[1 - i].name, p)).at(-1) >= next)));
     },
     /** rests returns how many messages each has written. */
     async rests() { going = false; await writing; return count; },
   };
 }
 
-/** watch notes when each message first appears in the page, and each screen on which somebody's messages are not consecutive. */
+/**
+ * watch notes when each message first appears in the page, and each screen that has one twice or out of order.
+ * A gap is no fault yet: after a recovery, new messages may come a moment before those that were missed.
+ */
 function watch() {
   Object.assign(window, { seen: {}, wrong: [] });
   new MutationObserver(() => {
     const last = {};
     for (const [text, name, n] of document.querySelector('[role=log]')?.textContent.matchAll(/(Ann|Bob) (\d+)\./g) ?? []) {
-      if (last[name] && Number(n) !== last[name] + 1 && window.wrong.length < 10) window.wrong.push(`${text} after ${last[name]}`);
+      if (Number(n) <= last[name] && window.wrong.length < 10) window.wrong.push(`${text} after ${last[name]}`);
       last[name] = Number(n);
       window.seen[text] ??= Date.now();
     }
@@ -44,9 +47,10 @@ function watch() {
 /** scrollsBack returns the whole chat, oldest first. After a recovery a page has only the latest messages. */
 async function scrollsBack(person) {
   const all = [];
+  for (const name of ['Ann', 'Bob']) await until(true, async () => (await numbersOf(name, person)).every((n, i, [first]) => n === first + i));
   await until(true, async () => {
     const shown = await person.reads(numbered);
-    all.unshift(...shown.slice(0, all.length ? shown.indexOf(all[0]) : undefined));
+    all.unshift(...shown.slice(0, all.length ? Math.max(0, shown.indexOf(all[0])) : undefined));
     await person.log.evaluate((log) => { log.scrollTop = 0; });
     return all.includes('Ann 1.') && all.includes('Bob 1.');
   });
@@ -105,7 +109,7 @@ story('cluster: two people talk while a server grows to three nodes, is restarte
   for (const p of both) assert.deepEqual(anns.filter((text) => text.startsWith(p.name)), written(p));
   assert.deepEqual(bobs, anns);
   const pages = await Promise.all(both.map((p) => p.page.evaluate(() => ({ seen: window.seen, wrong: window.wrong }))));
-  assert.deepEqual(pages.map((p) => p.wrong), [[], []], 'a screen had a message twice, out of order, or with a gap before it');
+  assert.deepEqual(pages.map((p) => p.wrong), [[], []], 'a screen had a message twice or out of order');
 
   const ways = anns.map((text) => pages.map((p) => p.seen[text]).sort());
   const slowest = (i) => Math.max(0, ...ways.filter(([sent]) => sent >= steps[i].began && !(sent >= steps[i + 1]?.began)).map(([sent, came]) => came - sent));

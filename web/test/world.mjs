@@ -126,7 +126,7 @@ export class World {
   async #close() {
     for (const p of this.people.filter((p) => p.context)) {
       // Browsers log each failed connection. A page whose network was cut can do nothing about it.
-      const errors = p.errors.filter((e) => (!p.link.wasDown || !/net::ERR_|closed before receiving a handshake/.test(e)) && !p.refusals.some((status) => e.includes(`a status of ${status}`)));
+      const errors = p.errors.filter((e) => (!p.link.wasDown || !/net::ERR_|closed before receiving a handshake|already in CLOSING/.test(e)) && !p.refusals.some((status) => e.includes(`a status of ${status}`)));
       await p.context.close();
       await p.link.close();
       p.requests.delete(p.link.url);
