@@ -23,6 +23,11 @@ function talk(people) {
       const next = count + 2;
       await Promise.all(people.map((p, i) => until(true, async () => (await numbersOf(people[1 - i].name, p)).at(-1) >= next)));
     },
+    /** goesOn waits until each has written once more after this moment. */
+    async goesOn() {
+      const next = count + 2;
+      await until(true, () => count >= next);
+    },
     /** rests returns how many messages each has written. */
     async rests() { going = false; await writing; return count; },
   };
@@ -95,7 +100,11 @@ story('cluster: two people talk while a server grows to three nodes, is restarte
   // Only the leader is sure to have all that was acknowledged. If another node is left, the last moment may be lost.
   const last = await cluster.leader();
   await step('two are lost', async () => {
+    ann.link.silence(); // So one of her messages is stored without her knowing it, and her page sends it again after the recovery.
+    await chat.goesOn();
     await Promise.all(cluster.nodes.filter((node) => node !== last).map((node) => cluster.ends(node, 'SIGKILL')));
+    ann.link.cut();
+    ann.link.mend();
     await until(false, async () => (await cluster.ready()).includes(last));
     await cluster.ends(last, 'SIGTERM');
     await cluster.recovers(last);
