@@ -81,9 +81,6 @@ func (n *Node) Open(cfg host.Config) (err error) {
 		cfg.Clock = host.MachineClock()
 	}
 	n.clock = cfg.Clock
-	if cfg.Index != nil {
-		cfg.Index = laterIndex{cfg.Index, n.DB}
-	}
 	c, err := n.ownCard()
 	if err != nil {
 		return err
@@ -102,23 +99,6 @@ func (n *Node) Open(cfg host.Config) (err error) {
 	n.alone.Store(h)
 	n.host.Store(h)
 	return nil
-}
-
-// A laterIndex is never durable before the rows that it was made from. A member applies entries without an fsync, and an index
-// that is ahead of its store after a crash is built anew. It costs a member an fsync a second, and a single server nothing.
-type laterIndex struct {
-	host.IndexStore
-	db *storage.DB
-}
-
-// Commit implements host.IndexStore.
-func (ix laterIndex) Commit(group []entity.Write) error {
-	if len(group) > 0 {
-		if err := ix.db.Sync(); err != nil {
-			return err
-		}
-	}
-	return ix.IndexStore.Commit(group)
 }
 
 // full is host.Config.Full. In a cluster it is about a majority: a leader whose own disk is full hands over.
