@@ -167,8 +167,12 @@ func (c *Cluster) query() bool {
 	return false
 }
 
-// maxLapses is how often in a row settle lets the machines work in vain: for about a minute.
-const maxLapses = 30_000
+const (
+	// lapsesPerSecond is about how often settle lets the machines work in a second of theirs.
+	lapsesPerSecond = 500
+	// maxLapses is how often in a row it does so in vain.
+	maxLapses = 60 * lapsesPerSecond
+)
 
 // settle runs until a node leads and there is nothing left to do.
 func (c *Cluster) settle() {
@@ -183,7 +187,9 @@ func (c *Cluster) settle() {
 			w.fail("nothing happens any more, and %s", waits)
 		case waits != "":
 			c.lapse(4 * time.Millisecond)
-			lapses++
+			if lapses++; lapses%lapsesPerSecond == 0 && c.term != nil {
+				w.pass(time.Second) // A call may wait for an answer from outside that never comes.
+			}
 		case len(w.timers) == 0:
 			return
 		default:
