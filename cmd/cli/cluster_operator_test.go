@@ -222,7 +222,8 @@ func TestNewMethodsWaitForTheLastNode(t *testing.T) {
 		s.end(t)
 		s.setContract(t, 0)
 	}
-	a, b = a.again(t), b.again(t)
+	a.again(t)
+	b = b.again(t)
 	_, err := b.ready(t).call("ann", "Profiles.Change", `{"first_name":"Ann"}`)
 	wantRefusal(t, "a new method", err, "when all nodes of the cluster are upgraded")
 	c = c.again(t)
