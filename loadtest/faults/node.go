@@ -8,6 +8,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -133,6 +135,18 @@ func (n *node) ended() bool {
 	}
 }
 
+// paused reports whether no thread of the node is in a system call.
+func (n *node) paused() bool {
+	if n.process == nil || n.ended() {
+		return true
+	}
+	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", n.process.Process.Pid)) // The pattern is valid.
+	return !slices.ContainsFunc(threads, func(name string) bool {
+		status, err := os.ReadFile(name)
+		return err == nil && !strings.Contains(string(status), "State:\tT")
+	})
+}
+
 // kill is kill -9.
 func (n *node) kill() {
 	if n.process == nil {
@@ -150,6 +164,10 @@ func (n *node) kill() {
 func (n *node) failDisk() {
 	const shutdown, noLogFlush = 0x8004587d, 2 // EXT4_IOC_SHUTDOWN, EXT4_GOING_FLAGS_NOLOGFLUSH
 	n.mayEnd = true
+	// An fsync that overlaps with the shutdown of ext4 may succeed although its data is dropped. No real power cut lets a program see that.
+	n.signal(syscall.SIGSTOP)
+	defer n.signal(syscall.SIGCONT)
+	n.site.await("the node to pause", n.paused)
 	root, err := os.Open(n.disk)
 	if err == nil {
 		err = errors.Join(unix.IoctlSetPointerInt(int(root.Fd()), shutdown, noLogFlush), root.Close())
