@@ -172,6 +172,7 @@ func (g *group) startMember(found func(addr string) error) (err error) {
 	}
 	g.router.id, g.commitWait = newID(), newCommitWait()
 	g.machine.db, g.machine.router, g.machine.applied = g.DB, g.router.id, g.applied
+	g.machine.signOuts.ousts = g.Sessions.Ousts
 	g.machine.roster.Store(r)
 	g.peers.Store(&map[uint64]*peer{})
 	g.member, err = raft.Start(raft.Config{
@@ -206,6 +207,7 @@ func (g *group) serve() {
 	g.machine.replica = g.Replica
 	_, applied, _ := readRoster(g.DB, g.card.Cluster) // It was read at the start, and written since.
 	c := &courier{replica: g.Replica, router: &g.router, index: applied.Index}
+	g.router.seen.Store(applied.Index)
 	g.spawn(func() {
 		for {
 			select {

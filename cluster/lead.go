@@ -56,7 +56,7 @@ type term struct {
 
 // lead runs the entities until ctx ends.
 func (g *group) lead(ctx context.Context, number uint64) {
-	r := &reception{registry: g.Registry, propose: func(e *entry) error { return g.propose(number, e) }, signal: g.signal}
+	r := &reception{registry: g.Registry, propose: func(e *entry) error { return g.propose(number, e) }, signal: g.signal, signOuts: &g.machine.signOuts}
 	t, runner := &term{group: g, number: number, ctx: ctx, reception: r}, g.alone.Load()
 	if runner != nil {
 		runner.Share(r)
@@ -144,7 +144,9 @@ func (g *group) follow(ctx context.Context, s raft.Status) {
 // A remote is the line to a leader on another node.
 type remote struct{ *outlet[ticketed] }
 
-func (r remote) send(call *entity.Call, t host.Ticket) { r.add(ticketed{call, t.Number}, 1) }
+func (r remote) send(call *entity.Call, t host.Ticket, seen uint64) {
+	r.add(ticketed{call, t.Number, seen}, 1)
+}
 
 func (g *group) sendCalls(ctx context.Context, leader *peer, term uint64) {
 	ctx, cancel := context.WithCancel(ctx)

@@ -13,9 +13,10 @@ import (
 
 // A machine is the store as Raft sees it.
 type machine struct {
-	db     *storage.DB
-	router uint64 // of this node
-	roster atomic.Pointer[roster]
+	db       *storage.DB
+	router   uint64 // of this node
+	roster   atomic.Pointer[roster]
+	signOuts signOuts
 	// applied gets each entry when its rows can be read, before the next one is applied.
 	applied func(index uint64, e *entry)
 
@@ -39,6 +40,7 @@ func (m *machine) Apply(from raft.Entry) (err error) {
 	}
 	if m.replica != nil {
 		m.replica.Expect(&e.bulletin)
+		m.signOuts.note(from.Index, &e.bulletin)
 	}
 	writes := append(e.writes[:len(e.writes):len(e.writes)], placeRow(from.Place))
 	if e.roster != nil {
@@ -82,6 +84,7 @@ func (c *courier) take(e errand) {
 		c.router.claim(e.entry)
 		c.replica.Publish(&e.entry.bulletin)
 		c.index = e.index
+		c.router.seen.Store(e.index)
 	}
 	for ; len(c.waiting) > 0 && c.waiting[0].index <= c.index; c.waiting = c.waiting[1:] {
 		c.waiting[0].do()

@@ -36,7 +36,7 @@ type Config struct {
 
 	// These are called at any time, and must not block.
 
-	// Met is called when a stream from another node has begun: one of the two may have missed something.
+	// Met is called when a stream from another node has begun, or this one is in touch again: it may have missed something.
 	Met func()
 	// Fail is called when the node cannot go on. With ErrBehind it has to be started again.
 	Fail func(error)
@@ -149,6 +149,7 @@ func (n *Node) Submit(call *entity.Call, done func(entity.Result)) {
 		n.SubmitHere(call, done)
 		return
 	}
+	done = n.group.Load().guard(call, done)
 	n.confirm(func(refused *entity.Error) {
 		if refused != nil {
 			done(entity.Result{Err: refused})
@@ -170,7 +171,7 @@ func (n *Node) SubmitHere(call *entity.Call, done func(entity.Result)) {
 	case call.Method.Since > g.machine.roster.Load().Contract:
 		refused = entity.Errorf(entity.Unsupported, "%s works when all nodes of the cluster are upgraded", call.Method.Name)
 	case call.Method.ReadOnly():
-		n.Query(call, done)
+		n.Query(call, g.guard(call, done))
 	default:
 		refused = g.router.submit(call, done)
 	}

@@ -22,6 +22,8 @@ type Sessions interface {
 	Doubt()
 	// CutOff sends all clients to other nodes.
 	CutOff()
+	// Ousts returns which devices of its user an event signs out, or nil if none.
+	Ousts(*entity.Event) func(device string) bool
 }
 
 // A note is a move, or an encoded pb.CarriedNote.

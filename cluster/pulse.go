@@ -200,7 +200,9 @@ func (g *group) checkTouch() {
 		asked := time.Since(g.born)
 		g.member.Confirm(func(sure bool) {
 			if _, attached, _ := g.router.state(); sure && attached && g.alive(g.member.Status().Leader) {
-				g.touched.Store(int64(asked))
+				if before := time.Duration(g.touched.Swap(int64(asked))); asked-before > aliveFor/2 {
+					g.Met() // The others may have left it out, although no stream has ended.
+				}
 				g.inTouch.Store(true)
 			}
 			g.confirming.Store(false)

@@ -14,6 +14,7 @@ type reception struct {
 	registry *entity.Registry
 	propose  func(*entry) error // returns when the entry is applied here
 	signal   func([]*entity.Event)
+	signOuts *signOuts
 	runner   interface { // is set before the first command
 		Order(*entity.Call, host.Ticket)
 		Refuse(host.Ticket, *entity.Error)
@@ -49,7 +50,13 @@ func (r *reception) Append(writes []entity.Write, b *host.Bulletin) error {
 // Signal implements host.SharedLog.
 func (r *reception) Signal(signals []*entity.Event) { r.signal(signals) }
 
-func (r *reception) send(call *entity.Call, ticket host.Ticket) { r.runner.Order(call, ticket) }
+func (r *reception) send(call *entity.Call, ticket host.Ticket, seen uint64) {
+	if r.signOuts.since(seen, call.Caller) {
+		r.runner.Refuse(ticket, errOvertaken)
+	} else {
+		r.runner.Order(call, ticket)
+	}
+}
 
 // takeOver returns the intake of a router for a new stream, or nil if the earlier one is not finished yet.
 func (r *reception) takeOver(router uint64, end func()) *intake {
@@ -75,30 +82,30 @@ func (r *reception) leave(in *intake) {
 	in.end = nil
 }
 
-// ticketed is a frame of the stream for commands: number(8) call.
+// ticketed is a frame of the stream for commands: number(8) seen(8) call.
 type ticketed struct {
-	call   *entity.Call
-	number uint64
+	call         *entity.Call
+	number, seen uint64
 }
 
 func (t ticketed) appendTo(b []byte) ([]byte, error) {
 	call, err := t.call.Carry()
-	return append(binary.BigEndian.AppendUint64(b, t.number), call...), err
+	return append(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, t.number), t.seen), call...), err
 }
 
 // order takes a frame.
 func (r *reception) order(in *intake, router uint64, frame []byte) error {
-	if len(frame) < 8 {
+	if len(frame) < 16 {
 		return errMalformed
 	}
 	r.mu.Lock()
 	in.open++
 	r.mu.Unlock()
 	ticket := host.Ticket{Router: router, Number: binary.BigEndian.Uint64(frame)}
-	if call, err := r.registry.CarriedCall(frame[8:]); err != nil {
+	if call, err := r.registry.CarriedCall(frame[16:]); err != nil {
 		r.runner.Refuse(ticket, entity.Errorf(entity.Unsupported, "the leader of the cluster does not know this method yet; try again when all nodes are upgraded"))
 	} else {
-		r.runner.Order(call, ticket)
+		r.send(call, ticket, binary.BigEndian.Uint64(frame[8:]))
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"kith/actors/entity"
 	"kith/actors/host"
@@ -14,7 +15,8 @@ import (
 // lines. So the commands that are still open then were never run, and never will be. They are sent again, and each takes
 // effect once, with or without a request id.
 type router struct {
-	id uint64 // drawn at each start, so that answers from before it find no call
+	id   uint64        // drawn at each start, so that answers from before it find no call
+	seen atomic.Uint64 // the last entry that this node has passed on
 
 	mu     sync.Mutex // guards what is below; held while a line is used
 	first  uint64     // the number of open[0]
@@ -27,12 +29,13 @@ type router struct {
 type order struct {
 	call *entity.Call // nil: it is answered
 	done func(entity.Result)
+	seen uint64 // the router's, when it came
 	sent bool
 }
 
 // A line takes commands to the leader, in order. If it loses one, it loses all later ones. send must not block.
 type line interface {
-	send(call *entity.Call, t host.Ticket)
+	send(call *entity.Call, t host.Ticket, seen uint64)
 }
 
 // maxOrders bounds the commands from the oldest open one on. Twice what a leader accepts.
@@ -54,7 +57,7 @@ func (r *router) submit(call *entity.Call, done func(entity.Result)) *entity.Err
 	case len(r.open) >= maxOrders:
 		return errCrowded
 	}
-	r.open = append(r.open, order{call: call, done: done})
+	r.open = append(r.open, order{call: call, done: done, seen: r.seen.Load()})
 	r.send(len(r.open) - 1)
 	return nil
 }
@@ -66,7 +69,7 @@ func (r *router) send(i int) {
 			r.again++
 		}
 		o.sent = true
-		r.line.send(o.call, host.Ticket{Router: r.id, Number: r.first + uint64(i)})
+		r.line.send(o.call, host.Ticket{Router: r.id, Number: r.first + uint64(i)}, o.seen)
 	}
 }
 

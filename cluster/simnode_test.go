@@ -154,7 +154,7 @@ type simTerm struct {
 
 func (n *simNode) lead(number uint64) {
 	t := &simTerm{n: n, number: number}
-	t.reception = reception{registry: n.host.Registry, propose: t.propose, signal: func([]*entity.Event) {}, runner: t}
+	t.reception = reception{registry: n.host.Registry, propose: t.propose, signal: func([]*entity.Event) {}, signOuts: &n.machine.signOuts, runner: t}
 	t.committer = n.Go(t.commit)
 	t.host = n.host.Lead(number, t.committer.Wake)
 	n.term, n.s.terms[number] = t, t
@@ -274,8 +274,8 @@ func (s *simStream) redial() {
 	})
 }
 
-func (s *simStream) send(call *entity.Call, t host.Ticket) {
-	if s.waiting = append(s.waiting, ticketed{call, t.Number}); len(s.waiting) == 1 {
+func (s *simStream) send(call *entity.Call, t host.Ticket, seen uint64) {
+	if s.waiting = append(s.waiting, ticketed{call, t.Number, seen}); len(s.waiting) == 1 {
 		s.deliver(s.from.Latency())
 	}
 	if n := s.from; n.Stormy() && n.OneIn(breakOneIn) {
@@ -312,8 +312,8 @@ type backwards struct {
 	held []func()
 }
 
-func (b *backwards) send(call *entity.Call, t host.Ticket) {
-	b.held = append(b.held, func() { b.line.send(call, t) })
+func (b *backwards) send(call *entity.Call, t host.Ticket, seen uint64) {
+	b.held = append(b.held, func() { b.line.send(call, t, seen) })
 	b.n.After(0, func() {
 		last := len(b.held) - 1
 		b.held[last]()

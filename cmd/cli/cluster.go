@@ -246,6 +246,7 @@ func (c *ClusterRecoverCmd) run(in io.Reader, out io.Writer) error {
 			fmt.Fprintln(out, "Its log cannot be read, so it has only what its store has.")
 		}
 		fmt.Fprintln(out, "Messages and files that only the others have are lost: as a rule the last second, or all since this node was cut off.\n"+
+			"Whatever was erased, deleted or signed out in that time is back: do it again.\n"+
 			"Clients load everything again by themselves. The others must never start again with their folders: together they would serve, too.")
 		if c.Yes {
 			return nil

@@ -224,7 +224,9 @@ func TestNewMethodsWaitForTheLastNode(t *testing.T) {
 	}
 	a.again(t)
 	b = b.again(t)
-	_, err := b.ready(t).call("ann", "Profiles.Change", `{"first_name":"Ann"}`)
+	b.ready(t)
+	time.Sleep(time.Second) // The leader looks at the versions several times.
+	_, err := b.call("ann", "Profiles.Change", `{"first_name":"Ann"}`)
 	wantRefusal(t, "a new method", err, "when all nodes of the cluster are upgraded")
 	c = c.again(t)
 	soon(t, "the method works", func() bool {

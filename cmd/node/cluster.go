@@ -79,13 +79,16 @@ func (n *Node) about(hub *session.Hub) cluster.About {
 	return about
 }
 
-// hashOfSettings covers what a Step or a token depends on.
+// hashOfSettings covers what a Step or a token depends on, and whether the leader calls a webhook, a scanner or push services.
 func hashOfSettings(config settings.Config) string {
 	flat, hash := settings.Flat(config), sha256.New()
 	for _, key := range slices.Sorted(maps.Keys(flat)) {
 		parts := strings.Split(key, ".")
 		if parts[0] == "assistants" || parts[0] == "tenants" && slices.Contains([]string{"profile", "policy", "accounts", "audience", "keys"}, parts[2]) {
 			fmt.Fprintln(hash, key, flat[key])
+		}
+		if parts[0] == "tenants" && slices.Contains([]string{"webhook", "scanner", "push"}, parts[2]) {
+			fmt.Fprintln(hash, key, fmt.Sprint(flat[key]) != "") // Addresses and paths may differ between machines.
 		}
 	}
 	return fmt.Sprintf("%x", hash.Sum(nil)[:4])
@@ -162,13 +165,14 @@ func (n *Node) mendFiles(ctx context.Context) error {
 	if err == nil && failed == nil {
 		n.hasFiles.Store(true)
 	}
+	settled := time.Now()
 	if err == nil {
 		err = n.Host.CatchUp() // A node that is behind would take new objects for deleted ones.
 	}
 	if err != nil {
 		return err
 	}
-	checked, err := n.checkFiles(true)
+	checked, err := n.checkFiles(true, settled)
 	if fetched+checked.Deleted > 0 {
 		n.Log.Info("the files of this node are those of the cluster again", "fetched", fetched, "deleted", checked.Deleted)
 	}

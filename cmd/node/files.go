@@ -208,7 +208,7 @@ func (o Operator) CheckFiles(req httpapi.FilesCheckRequest) (files.Checked, erro
 	if err := o.Host.CatchUp(); err != nil {
 		return files.Checked{}, err
 	}
-	done, err := o.checkFiles(req.Delete)
+	done, err := o.checkFiles(req.Delete, time.Time{})
 	if err == nil && req.Read { // That can take hours, so it holds no snapshot, which would keep deleted rows.
 		err = feature.Objects(o.Host.Registry, o.DB, func(object feature.Object) error {
 			if object.Bytes == 0 {
@@ -222,11 +222,11 @@ func (o Operator) CheckFiles(req httpapi.FilesCheckRequest) (files.Checked, erro
 	return done, err
 }
 
-func (n *Node) checkFiles(deleteUnnamed bool) (files.Checked, error) {
+func (n *Node) checkFiles(deleteUnnamed bool, settled time.Time) (files.Checked, error) {
 	return n.Depot.Check(func(yield func(string, int64) error) error {
 		rows := n.DB.Snapshot()
 		return errors.Join(n.namedObjects(rows, yield), rows.Close())
-	}, deleteUnnamed)
+	}, deleteUnnamed, settled)
 }
 
 // namedObjects calls yield with each object that rows name, as files.Names does.

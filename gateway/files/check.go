@@ -73,7 +73,8 @@ type sighting struct {
 // Check compares the store with the rows, while both change. It reads the rows before and after it lists the
 // store. An object is named from before its upload until it is discarded, and never again. So one that is
 // needed both times must be in the list, and one in the list that is not named afterwards is never needed again.
-func (d *Depot) Check(names Names, deleteUnnamed bool) (done Checked, err error) {
+// An object that was put before settled is never young.
+func (d *Depot) Check(names Names, deleteUnnamed bool, settled time.Time) (done Checked, err error) {
 	var all dealer
 	defer func() { err = errors.Join(err, all.close()) }()
 	if err := all.open(d.Dir); err != nil {
@@ -85,7 +86,7 @@ func (d *Depot) Check(names Names, deleteUnnamed bool) (done Checked, err error)
 	if err := named(namedBefore); err != nil {
 		return done, err
 	}
-	if err := d.list(&all); err != nil {
+	if err := d.list(&all, settled); err != nil {
 		return done, err
 	}
 	if err := named(namedAfter); err != nil {
@@ -103,10 +104,10 @@ func (d *Depot) Check(names Names, deleteUnnamed bool) (done Checked, err error)
 	return done, nil
 }
 
-func (d *Depot) list(all *dealer) (failed error) {
+func (d *Depot) list(all *dealer, settled time.Time) (failed error) {
 	err := d.Store.List(d.crew.Working(), func(name string, bytes int64, at time.Time) bool {
 		witness := byte(listedYoung)
-		if at.Before(d.opened) || time.Since(at) > youngFor {
+		if at.Before(d.opened) || at.Before(settled) || time.Since(at) > youngFor {
 			witness = listedOld
 		}
 		failed = all.deal(d.crew.Working(), witness, name, bytes)

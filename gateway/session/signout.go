@@ -45,22 +45,35 @@ func (s *Session) ousted(err *entity.Error) bool {
 	return true
 }
 
-// oust ends the sessions that an event in a user's log ends.
-func (h *Hub) oust(e *entity.Event) {
-	why := SignedOut
-	ends := func(string) bool { return true }
+// ousting returns which devices an event in a user's log ends, and why. For most events it returns nil.
+func ousting(e *entity.Event) (ends func(device string) bool, why *Disconnect) {
+	all := func(string) bool { return true }
 	switch out := e.Body.(type) {
 	case *pb.DeviceSignedOut:
-		if out.Replaced {
+		if why = SignedOut; out.Replaced {
 			why = TooManySessions
 		}
-		ends = func(device string) bool {
+		return func(device string) bool {
 			return device == out.DeviceId || out.DeviceId == "" && device != out.KeptDeviceId
-		}
+		}, why
 	case *pb.UserRestricted:
-		why = Restricted
+		return all, Restricted
 	case *pb.AccountErased:
-	default:
+		return all, SignedOut
+	}
+	return nil, nil
+}
+
+// Ousts returns which devices of its user an event ends, or nil if none.
+func (*Hub) Ousts(e *entity.Event) func(device string) bool {
+	ends, _ := ousting(e)
+	return ends
+}
+
+// oust ends the sessions that an event ends.
+func (h *Hub) oust(e *entity.Event) {
+	ends, why := ousting(e)
+	if ends == nil {
 		return
 	}
 	h.signOutsOf(e.Ref.Tenant, e.Ref.ID).Add(1)
