@@ -213,15 +213,27 @@ func TestADeletedChatDoesNotComeBackWithAnUnblock(t *testing.T) {
 	}
 }
 
-func TestWhoHasBlockedKeepsTheirCopiesWhenTheOtherClears(t *testing.T) {
+func TestABlockKeepsNoCopyAliveWhenTheOtherClears(t *testing.T) {
 	s := newServer(t)
 	s.with(clearing)
-	alice, bob := caller(1, "alice"), caller(1, "bob")
-	ab, ac := s.openDirect(alice, bob), s.openDirect(alice, caller(1, "cat"))
-	s.forwardTo(alice, ab, ac, s.send(bob, ab, "a threat"))
-	do[*pb.BlockResponse](s, alice, "Privacy.Block", &pb.BlockRequest{UserId: "bob"})
-	do[*pb.ClearDirectResponse](s, bob, "Directs.Clear", &pb.ClearDirectRequest{ConversationId: ab})
-	if got := s.texts(alice, ac); len(got) != 1 || got[0] != "a threat" {
-		t.Errorf("of what alice has forwarded, %q is left", got)
+	ann, mal := s.signUp("ann"), s.signUp("mal")
+	chat, group := s.openDirect(ann, mal), s.openGroup(mal)
+	s.send(mal, chat, "hello")
+	secret := s.send(ann, chat, "my secret")
+	s.forwardTo(mal, chat, group, secret)
+	s.block(mal, ann)
+	do[*pb.ClearDirectResponse](s, ann, "Directs.Clear", &pb.ClearDirectRequest{ConversationId: chat})
+	if slices.Contains(s.texts(mal, group), "my secret") {
+		t.Error("the copy stays")
+	}
+	if !slices.Contains(s.texts(mal, chat), "my secret") {
+		t.Error("mal has lost what he had before the block")
+	}
+	if s.forwards(mal, chat, secret) {
+		t.Error("mal makes a copy that ann cannot revoke")
+	}
+	do[*pb.UnblockResponse](s, mal, "Privacy.Unblock", &pb.UnblockRequest{UserId: "ann"})
+	if !s.forwards(mal, chat, s.send(ann, chat, "again")) {
+		t.Error("a later message cannot be forwarded")
 	}
 }

@@ -362,3 +362,22 @@ func TestHiddenCommentsDoNotBreakAFeedUnderTheSmallestPolicy(t *testing.T) {
 		t.Errorf("the page has %d posts, want 10", len(page.Posts))
 	}
 }
+
+func TestAnErasureThatKeepsMessagesDeletesPostsWhichNobodyCanReadAnyMore(t *testing.T) {
+	s := newServer(t)
+	s.limit("account_delete_messages", false)
+	ann, bob := s.signUp("ann"), s.signUp("bob")
+	tribe := s.openTribe(bob)
+	s.enter(ann, tribe)
+	for kind := pb.Readers_MEMBERS; kind <= pb.Readers_ONLY_ME; kind++ {
+		readers := &pb.Readers{Kind: kind}
+		if kind == pb.Readers_CHOSEN {
+			readers.UserIds = []string{"bob"}
+		}
+		do[*pb.SendResponse](s, ann, "Messages.Send", &pb.SendRequest{ConversationId: tribe, Content: say("diary for " + kind.String()), Readers: readers})
+	}
+	s.deleteAccount(ann)
+	if s.after(time.Hour); s.rowsWith("diary for ") != 1 || s.rowsWith("diary for MEMBERS") != 1 {
+		t.Errorf("%d posts stay, want only that for all members", s.rowsWith("diary for "))
+	}
+}

@@ -310,3 +310,31 @@ func TestAWishBehindABlockDoesNotInheritTheTimeOfAnother(t *testing.T) {
 		t.Error("ann cannot forward the threat")
 	}
 }
+
+func TestALargeGroupAcquaintsNobodyForInviteAll(t *testing.T) {
+	for most, added := range map[int]bool{3: true, 2: false} {
+		s := newServer(t)
+		s.limit("max_acquainted", most)
+		ann, bob, eve := s.signUp("ann"), s.signUp("bob"), s.signUp("eve")
+		group := s.openGroup(eve)
+		s.enter(ann, group)
+		s.enter(bob, group)
+		all := do[*pb.InviteAllResponse](s, eve, "Groups.InviteAll", &pb.InviteAllRequest{ConversationId: s.club(eve), Via: group})
+		if slices.Contains(all.UserIds, "ann") != added {
+			t.Errorf("with max_acquainted = %d and three members: %v", most, all)
+		}
+	}
+}
+
+func TestOnlyASearchThatCountsAsAGuessTriesAUsername(t *testing.T) {
+	s := newServer(t)
+	ann, eve := s.signUp("ann"), s.signUp("eve")
+	do[*pb.ClaimNameResponse](s, ann, "Profiles.ClaimName", &pb.ClaimNameRequest{Username: "tulip_fan"})
+	do[*pb.SetPrivacyResponse](s, ann, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEND_MESSAGE, Audience: pb.Audience_NOBODY})
+	s.save(eve, ann)
+	for cursor, want := range map[string]int{"": 1, "0.0.0": 0} {
+		if found := do[*pb.SearchNamesResponse](s, eve, "Search.Names", &pb.SearchNamesRequest{Words: "tulip_fan", Cursor: cursor}); len(found.People) != want {
+			t.Errorf("with the cursor %q eve finds %v", cursor, found.People)
+		}
+	}
+}

@@ -1120,6 +1120,7 @@ type ForgetMessagesRequest struct {
 	Member        uint32                 `protobuf:"varint,1,opt,name=member,proto3" json:"member,omitempty"` // 0: everybody.
 	From          uint64                 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`     // Seqs.
 	Through       uint64                 `protobuf:"varint,3,opt,name=through,proto3" json:"through,omitempty"`
+	OnlyForFewer  bool                   `protobuf:"varint,4,opt,name=only_for_fewer,json=onlyForFewer,proto3" json:"only_for_fewer,omitempty"` // Only the posts that are not for all members: without their author, nobody can read them.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1173,6 +1174,13 @@ func (x *ForgetMessagesRequest) GetThrough() uint64 {
 		return x.Through
 	}
 	return 0
+}
+
+func (x *ForgetMessagesRequest) GetOnlyForFewer() bool {
+	if x != nil {
+		return x.OnlyForFewer
+	}
+	return false
 }
 
 type ForgetMessagesResponse struct {
@@ -1659,11 +1667,12 @@ const file_actors_feature_accounts_accounts_proto_rawDesc = "" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\fR\x05after\x12\x16\n" +
 	"\x06member\x18\x03 \x01(\rR\x06member\"\x16\n" +
-	"\x14ForgetPersonResponse\"]\n" +
+	"\x14ForgetPersonResponse\"\x83\x01\n" +
 	"\x15ForgetMessagesRequest\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\rR\x06member\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x04R\x04from\x12\x18\n" +
-	"\athrough\x18\x03 \x01(\x04R\athrough\"\x18\n" +
+	"\athrough\x18\x03 \x01(\x04R\athrough\x12$\n" +
+	"\x0eonly_for_fewer\x18\x04 \x01(\bR\fonlyForFewer\"\x18\n" +
 	"\x16ForgetMessagesResponse\"(\n" +
 	"\x12ForgetOwnerRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\"\x15\n" +

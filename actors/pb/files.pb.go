@@ -1131,9 +1131,11 @@ func (x *UploadResponse) GetObject() string {
 }
 
 type FileProgressRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
-	Received      uint64                 `protobuf:"varint,2,opt,name=received,proto3" json:"received,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Ref      string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	Received uint64                 `protobuf:"varint,2,opt,name=received,proto3" json:"received,omitempty"`
+	// The SHA-256 of the object that the caller is about to store. All who store one for this upload must have the same.
+	Hash          []byte `protobuf:"bytes,3,opt,name=hash,proto3" json:"hash,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1180,6 +1182,13 @@ func (x *FileProgressRequest) GetReceived() uint64 {
 		return x.Received
 	}
 	return 0
+}
+
+func (x *FileProgressRequest) GetHash() []byte {
+	if x != nil {
+		return x.Hash
+	}
+	return nil
 }
 
 type FileProgressResponse struct {
@@ -3295,7 +3304,8 @@ type OwnFile struct {
 	Due         int64                  `protobuf:"varint,11,opt,name=due,proto3" json:"due,omitempty"`       // The time of its timer; 0: it has none.
 	// Nothing uses it, and it cannot be sent any more. It is deleted when it is due, unless a message was
 	// on its way.
-	Closing       bool `protobuf:"varint,12,opt,name=closing,proto3" json:"closing,omitempty"`
+	Closing       bool   `protobuf:"varint,12,opt,name=closing,proto3" json:"closing,omitempty"`
+	Promised      string `protobuf:"bytes,13,opt,name=promised,proto3" json:"promised,omitempty"` // While it is uploaded: the only content that its object may get.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3412,6 +3422,13 @@ func (x *OwnFile) GetClosing() bool {
 		return x.Closing
 	}
 	return false
+}
+
+func (x *OwnFile) GetPromised() string {
+	if x != nil {
+		return x.Promised
+	}
+	return ""
 }
 
 // FileSpace counts the files of a user.
@@ -3865,10 +3882,11 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\"N\n" +
 	"\x0eUploadResponse\x12$\n" +
 	"\x04file\x18\x01 \x01(\v2\x10.kith.v1.OwnFileR\x04file\x12\x16\n" +
-	"\x06object\x18\x02 \x01(\tR\x06object\"C\n" +
+	"\x06object\x18\x02 \x01(\tR\x06object\"W\n" +
 	"\x13FileProgressRequest\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x1a\n" +
-	"\breceived\x18\x02 \x01(\x04R\breceived\"\x16\n" +
+	"\breceived\x18\x02 \x01(\x04R\breceived\x12\x12\n" +
+	"\x04hash\x18\x03 \x01(\fR\x04hash\"\x16\n" +
 	"\x14FileProgressResponse\"c\n" +
 	"\x11FinishFileRequest\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\x12(\n" +
@@ -3979,7 +3997,7 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\bDOCUMENT\x10\x00\x12\v\n" +
 	"\aPICTURE\x10\x01\x12\t\n" +
 	"\x05SOUND\x10\x02\x12\b\n" +
-	"\x04FILM\x10\x03\"\xf4\x03\n" +
+	"\x04FILM\x10\x03\"\x96\x04\n" +
 	"\aOwnFile\x12,\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x16.kith.v1.OwnFile.StateR\x05state\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
@@ -3993,7 +4011,8 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x04uses\x18\n" +
 	" \x01(\rB\x04\xb0\xb5\x18\x01R\x04uses\x12\x16\n" +
 	"\x03due\x18\v \x01(\x03B\x04\xb0\xb5\x18\x01R\x03due\x12\x1e\n" +
-	"\aclosing\x18\f \x01(\bB\x04\xb0\xb5\x18\x01R\aclosing\"8\n" +
+	"\aclosing\x18\f \x01(\bB\x04\xb0\xb5\x18\x01R\aclosing\x12 \n" +
+	"\bpromised\x18\r \x01(\tB\x04\xb0\xb5\x18\x01R\bpromised\"8\n" +
 	"\x05State\x12\r\n" +
 	"\tUPLOADING\x10\x00\x12\t\n" +
 	"\x05READY\x10\x01\x12\b\n" +

@@ -3647,6 +3647,59 @@ func (x *ForwardedFrom) GetSeq() uint64 {
 	return 0
 }
 
+// ForwardingEnded names the messages of a direct conversation that one person has cleared, and that the other has kept.
+type ForwardingEnded struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	From          uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"` // Seqs.
+	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForwardingEnded) Reset() {
+	*x = ForwardingEnded{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForwardingEnded) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForwardingEnded) ProtoMessage() {}
+
+func (x *ForwardingEnded) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForwardingEnded.ProtoReflect.Descriptor instead.
+func (*ForwardingEnded) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{54}
+}
+
+func (x *ForwardingEnded) GetFrom() uint64 {
+	if x != nil {
+		return x.From
+	}
+	return 0
+}
+
+func (x *ForwardingEnded) GetThrough() uint64 {
+	if x != nil {
+		return x.Through
+	}
+	return 0
+}
+
 // MessageEdited is sent when the content of a message was replaced.
 type MessageEdited struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3660,7 +3713,7 @@ type MessageEdited struct {
 
 func (x *MessageEdited) Reset() {
 	*x = MessageEdited{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3672,7 +3725,7 @@ func (x *MessageEdited) String() string {
 func (*MessageEdited) ProtoMessage() {}
 
 func (x *MessageEdited) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3685,7 +3738,7 @@ func (x *MessageEdited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageEdited.ProtoReflect.Descriptor instead.
 func (*MessageEdited) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *MessageEdited) GetSeq() uint64 {
@@ -3712,7 +3765,7 @@ type MessageRevoked struct {
 
 func (x *MessageRevoked) Reset() {
 	*x = MessageRevoked{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3724,7 +3777,7 @@ func (x *MessageRevoked) String() string {
 func (*MessageRevoked) ProtoMessage() {}
 
 func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3737,7 +3790,7 @@ func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageRevoked.ProtoReflect.Descriptor instead.
 func (*MessageRevoked) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *MessageRevoked) GetSeq() uint64 {
@@ -3759,7 +3812,7 @@ type MessagesExpired struct {
 
 func (x *MessagesExpired) Reset() {
 	*x = MessagesExpired{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3771,7 +3824,7 @@ func (x *MessagesExpired) String() string {
 func (*MessagesExpired) ProtoMessage() {}
 
 func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3784,7 +3837,7 @@ func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessagesExpired.ProtoReflect.Descriptor instead.
 func (*MessagesExpired) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *MessagesExpired) GetFrom() uint64 {
@@ -3814,7 +3867,7 @@ type Album_Item struct {
 
 func (x *Album_Item) Reset() {
 	*x = Album_Item{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3826,7 +3879,7 @@ func (x *Album_Item) String() string {
 func (*Album_Item) ProtoMessage() {}
 
 func (x *Album_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4161,7 +4214,10 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\x92\x01\n" +
 	"\rForwardedFrom\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq:F\x9a\xb5\x18B\b\x1e\x1a5to know the copies of a copy as those of the original0\x03@\x01J\x01\x01X\x02\"f\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq:F\x9a\xb5\x18B\b\x1e\x1a5to know the copies of a copy as those of the original0\x03@\x01J\x01\x01X\x02\"\x92\x01\n" +
+	"\x0fForwardingEnded\x12\x12\n" +
+	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough:Q\x9a\xb5\x18M\b\x1f\x1aCto make no copy of a message that its author cannot revoke any more0\x03@\x01X\x01\"f\n" +
 	"\rMessageEdited\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x127\n" +
 	"\amessage\x18\x02 \x01(\v2\x14.kith.v1.MessageSentB\a\xa2\xb5\x18\x03seqR\amessage:\n" +
@@ -4203,7 +4259,7 @@ func file_actors_feature_messages_messages_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_messages_messages_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
+var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
 var file_actors_feature_messages_messages_proto_goTypes = []any{
 	(Readers_Kind)(0),             // 0: kith.v1.Readers.Kind
 	(Generated_Ending)(0),         // 1: kith.v1.Generated.Ending
@@ -4261,11 +4317,12 @@ var file_actors_feature_messages_messages_proto_goTypes = []any{
 	(*ForwardedCopies)(nil),       // 53: kith.v1.ForwardedCopies
 	(*ForwardedCopy)(nil),         // 54: kith.v1.ForwardedCopy
 	(*ForwardedFrom)(nil),         // 55: kith.v1.ForwardedFrom
-	(*MessageEdited)(nil),         // 56: kith.v1.MessageEdited
-	(*MessageRevoked)(nil),        // 57: kith.v1.MessageRevoked
-	(*MessagesExpired)(nil),       // 58: kith.v1.MessagesExpired
-	(*Album_Item)(nil),            // 59: kith.v1.Album.Item
-	(*Event)(nil),                 // 60: kith.v1.Event
+	(*ForwardingEnded)(nil),       // 56: kith.v1.ForwardingEnded
+	(*MessageEdited)(nil),         // 57: kith.v1.MessageEdited
+	(*MessageRevoked)(nil),        // 58: kith.v1.MessageRevoked
+	(*MessagesExpired)(nil),       // 59: kith.v1.MessagesExpired
+	(*Album_Item)(nil),            // 60: kith.v1.Album.Item
+	(*Event)(nil),                 // 61: kith.v1.Event
 }
 var file_actors_feature_messages_messages_proto_depIdxs = []int32{
 	33, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
@@ -4278,7 +4335,7 @@ var file_actors_feature_messages_messages_proto_depIdxs = []int32{
 	52, // 7: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
 	54, // 8: kith.v1.ForwardTakenRequest.copy:type_name -> kith.v1.ForwardedCopy
 	33, // 9: kith.v1.EditRequest.content:type_name -> kith.v1.Content
-	60, // 10: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
+	61, // 10: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
 	34, // 11: kith.v1.Content.text:type_name -> kith.v1.Text
 	37, // 12: kith.v1.Content.image:type_name -> kith.v1.Image
 	38, // 13: kith.v1.Content.voice:type_name -> kith.v1.Voice
@@ -4298,9 +4355,9 @@ var file_actors_feature_messages_messages_proto_depIdxs = []int32{
 	36, // 27: kith.v1.Voice.media:type_name -> kith.v1.Media
 	36, // 28: kith.v1.Video.media:type_name -> kith.v1.Media
 	37, // 29: kith.v1.Video.poster:type_name -> kith.v1.Image
-	59, // 30: kith.v1.Album.items:type_name -> kith.v1.Album.Item
+	60, // 30: kith.v1.Album.items:type_name -> kith.v1.Album.Item
 	34, // 31: kith.v1.Post.text:type_name -> kith.v1.Text
-	59, // 32: kith.v1.Post.items:type_name -> kith.v1.Album.Item
+	60, // 32: kith.v1.Post.items:type_name -> kith.v1.Album.Item
 	45, // 33: kith.v1.Post.link:type_name -> kith.v1.Link
 	36, // 34: kith.v1.File.media:type_name -> kith.v1.Media
 	36, // 35: kith.v1.Sticker.media:type_name -> kith.v1.Media
@@ -4378,7 +4435,7 @@ func file_actors_feature_messages_messages_proto_init() {
 		(*Content_Post)(nil),
 		(*Content_SharedPost)(nil),
 	}
-	file_actors_feature_messages_messages_proto_msgTypes[57].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[58].OneofWrappers = []any{
 		(*Album_Item_Image)(nil),
 		(*Album_Item_Video)(nil),
 	}
@@ -4388,7 +4445,7 @@ func file_actors_feature_messages_messages_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messages_messages_proto_rawDesc), len(file_actors_feature_messages_messages_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   58,
+			NumMessages:   59,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

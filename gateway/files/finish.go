@@ -26,10 +26,16 @@ func (u *upload) finish() error {
 		return err
 	}
 	sum, err := measure(object, facts)
-	if err == nil {
-		err = u.Store.Put(u.crew.Working(), u.name, object)
+	if err != nil {
+		return u.stored(err)
 	}
-	if err := u.stored(err); err != nil {
+	switch _, err := call[*pb.FileProgressResponse](u.Depot, u.who, &pb.FileProgressRequest{Ref: u.ref, Received: u.durable, Hash: sum}); {
+	case err != nil && entity.Public(err).Code == entity.Invalid:
+		return u.refuse(wrongChecksum, err)
+	case err != nil:
+		return err
+	}
+	if err := u.stored(u.Store.Put(u.crew.Working(), u.name, object)); err != nil {
 		return err
 	}
 	switch _, err := call[*pb.FinishFileResponse](u.Depot, u.who, &pb.FinishFileRequest{Ref: u.ref, Facts: facts, Hash: sum}); {

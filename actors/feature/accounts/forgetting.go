@@ -30,6 +30,8 @@ func forget(tx *entity.Tx, req *pb.ForgetPersonRequest) (*pb.ForgetPersonRespons
 			tx.Continue(&pb.ForgetMessagesRequest{From: 1, Through: tx.Head().Seq})
 		case conversation.EraseMessages.Of(tx) && from <= through:
 			tx.Continue(&pb.ForgetMessagesRequest{Member: m.Number, From: from, Through: through})
+		case conversation.HasPosts(tx) && from <= through:
+			tx.Continue(&pb.ForgetMessagesRequest{Member: m.Number, From: from, Through: through, OnlyForFewer: true})
 		}
 	}
 	if next := tx.ErasePerson(who, req.After); next != nil {
@@ -46,10 +48,10 @@ func forgetMessages(tx *entity.Tx, req *pb.ForgetMessagesRequest) (*pb.ForgetMes
 		through = unname(tx, req.From, through)
 		conversation.Expire(tx, req.From, through)
 	} else {
-		through = revoke(tx, req.Member, req.From, through)
+		through = revoke(tx, req, through)
 	}
 	if through < req.Through {
-		tx.Continue(&pb.ForgetMessagesRequest{Member: req.Member, From: through + 1, Through: req.Through})
+		tx.Continue(&pb.ForgetMessagesRequest{Member: req.Member, From: through + 1, Through: req.Through, OnlyForFewer: req.OnlyForFewer})
 	}
 	return &pb.ForgetMessagesResponse{}, nil
 }
@@ -91,9 +93,9 @@ func withoutName(e *entity.Event) entity.Message {
 }
 
 // revoke revokes the messages of a member in a range, and returns how far it has come.
-func revoke(tx *entity.Tx, member uint32, from, through uint64) uint64 {
+func revoke(tx *entity.Tx, req *pb.ForgetMessagesRequest, through uint64) uint64 {
 	var theirs []uint64
-	tx.Authored(member, from, through, func(seq uint64) bool {
+	tx.Authored(req.Member, req.From, through, func(seq uint64) bool {
 		if len(theirs) == revokedAtOnce {
 			through = seq - 1
 			return false
@@ -102,7 +104,9 @@ func revoke(tx *entity.Tx, member uint32, from, through uint64) uint64 {
 		return true
 	})
 	for _, seq := range theirs {
-		conversation.TakeBack(tx, seq)
+		if !req.OnlyForFewer || conversation.ForFewer(tx, seq) {
+			conversation.TakeBack(tx, seq)
+		}
 	}
 	return through
 }

@@ -73,6 +73,13 @@ func progress(tx *entity.Tx, req *pb.FileProgressRequest) (*pb.FileProgressRespo
 	if err != nil {
 		return nil, err
 	}
+	if len(req.Hash) > 0 { // Several nodes may complete one upload. None may replace the object, which other files may share by then.
+		content := contentOf(tx, req.Hash)
+		if f.Promised != "" && f.Promised != content {
+			return nil, entity.Errorf(entity.Invalid, "this upload has had two different contents; send the file again")
+		}
+		f.Promised = content
+	}
 	f.Received = min(req.Received, f.Length-1) // A client takes the last byte for the end, which only Finish is.
 	put(tx, id, f)
 	return &pb.FileProgressResponse{}, nil
@@ -87,7 +94,7 @@ func finish(tx *entity.Tx, req *pb.FinishFileRequest) (*pb.FinishFileResponse, e
 		return nil, err
 	}
 	f.State, f.Received, f.ClaimedMime, f.Facts = pb.OwnFile_READY, f.Length, "", req.Facts
-	f.Content = contentOf(tx, req.Hash)
+	f.Content, f.Promised = contentOf(tx, req.Hash), ""
 	if Scanned.Of(tx) {
 		f.State = pb.OwnFile_HELD
 		tx.Emit(&pb.FileHeld{Ref: req.Ref})

@@ -98,7 +98,11 @@ func vouch(v *entity.View, req *pb.VouchRequest) (*pb.VouchResponse, error) {
 	}
 	users, cursor := conversation.MembersAfter(v, after, limit)
 	users = slices.DeleteFunc(users, entity.IsAssistant) // Only who names one adds it.
-	return &pb.VouchResponse{UserIds: users, Cursor: cursor, Acquainted: conversation.Introduced(v, me, conversation.TakingPart(v, users))}, nil
+	resp := &pb.VouchResponse{UserIds: users, Cursor: cursor}
+	if int(conversation.Of(v).Members) <= conversation.MaxAcquainted.Of(v) {
+		resp.Acquainted = conversation.Introduced(v, me, conversation.TakingPart(v, users))
+	}
+	return resp, nil
 }
 
 // admitAll lets in those of the given users who are willing, and invites the others and those

@@ -1,6 +1,7 @@
 package messages
 
 import (
+	"cmp"
 	"slices"
 
 	"kith/actors/conversation"
@@ -42,6 +43,7 @@ const (
 var (
 	copies     = entity.TableBy[pb.ForwardedCopiesKey]()
 	copiedFrom = entity.TableBy[pb.ForwardedFromKey]()
+	ended      = entity.OneRow[pb.ForwardingEnded]()
 )
 
 func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error) {
@@ -155,6 +157,8 @@ func copyOf(v entity.Viewer, seq uint64, reach entity.Reach) (*pb.ForwardedMessa
 		return nil, conversation.Revoked(seq)
 	case conversation.Veils(v, seq) || sent.Content.GetPost() != nil:
 		return nil, entity.Errorf(entity.Denied, "this cannot be forwarded: share the post, so that only its readers see it")
+	case wasCleared(v, seq):
+		return nil, entity.Errorf(entity.Denied, "message %d cannot be forwarded, because the other person has deleted the chat", seq)
 	case sent.Content == nil:
 		return nil, entity.Errorf(entity.NotFound, "message %d was edited while you were not a member", seq)
 	case len(made.GetCopies()) >= maxCopies:
@@ -207,7 +211,16 @@ func forwardTaken(tx *entity.Tx, req *pb.ForwardTakenRequest) (*pb.ForwardTakenR
 // lends reports whether a message may have copies, which is true until it is revoked or
 // expires.
 func lends(tx *entity.Tx, seq uint64) bool {
+	if wasCleared(tx, seq) {
+		return false
+	}
 	return conversation.Stands(tx, seq) && !conversation.ForFewer(tx, seq) || tx.Event(seq) != nil && conversation.WasLetGo(tx, seq)
+}
+
+// wasCleared is for a message that is still there. Somebody with a closed side has kept it, and its author cannot reach it.
+func wasCleared(v entity.Viewer, seq uint64) bool {
+	row, ok := ended.Get(v)
+	return ok && row.From <= seq && seq <= row.Through
 }
 
 // takeBack runs in the conversation of a copy, and revokes the copy. The event does not name
@@ -242,13 +255,15 @@ func narrowed(tx *entity.Tx, changed *pb.PostChanged) error {
 	return nil
 }
 
+// expired takes back all copies, also of what somebody with a closed side keeps. Otherwise a block would make them last for ever.
 func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
-	from := conversation.FirstDeleted(tx, gone)
-	if from > gone.Through {
-		return nil
+	if deleted := conversation.FirstDeleted(tx, gone); deleted > gone.From {
+		row := ended.Edit(tx)
+		row.From, row.Through = min(cmp.Or(row.From, gone.From), gone.From), max(row.Through, deleted-1)
+		ended.Put(tx, row)
 	}
-	copiedFrom.DeleteRange(tx, pb.ForwardedFromKey{Seq: from}, pb.ForwardedFromKey{Seq: gone.Through + 1})
-	takeBackAll(tx, from, gone.Through)
+	copiedFrom.DeleteRange(tx, pb.ForwardedFromKey{Seq: gone.From}, pb.ForwardedFromKey{Seq: gone.Through + 1})
+	takeBackAll(tx, gone.From, gone.Through)
 	return nil
 }
 

@@ -2,6 +2,7 @@ package search
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"kith/actors/conversation"
@@ -44,28 +45,29 @@ func names(v *entity.View, req *pb.SearchNamesRequest) (*pb.SearchNamesResponse,
 	if err != nil {
 		return nil, err
 	}
-	place, ok := entity.SplitCursor(req.Cursor, 2)
+	place, ok := entity.SplitCursor(req.Cursor, 3)
 	if req.Cursor == "" {
-		place = []uint64{amongDialogs, 0}
+		place = []uint64{amongDialogs, 0, 0}
 	} else if !ok {
 		return nil, entity.WrongCursor()
 	}
 	all, next := knownAfter(v, place[0], place[1])
-	username := strings.TrimPrefix(strings.TrimSpace(req.Words), "@")
-	owner, _ := entity.Ask[*pb.FindNameResponse](v, &pb.FindNameRequest{Username: username}) // Most words are nobody's username.
-	if req.Cursor == "" && isStranger(v, owner.GetUserId()) {
-		all = append([]known{{userID: owner.UserId}}, all...)
-	}
-	describe(v, all)
-	for _, k := range all {
-		if k.person != nil && k.userID == owner.GetUserId() {
-			k.person.Username = cmp.Or(k.person.Username, username) // Their card may not have it.
+	owner, username := place[2], strings.TrimPrefix(strings.TrimSpace(req.Words), "@")
+	var first []known
+	if req.Cursor == "" { // Only then does the call count as a guess.
+		found, _ := entity.Ask[*pb.FindNameResponse](v, &pb.FindNameRequest{Username: username}) // Most words are nobody's username.
+		if id := found.GetUserId(); id != "" {
+			owner, first = v.Person(id).Number, []known{{userID: id}}
 		}
 	}
-	resp := named(all, exactly, next)
+	all = append(first, slices.DeleteFunc(all, func(k known) bool { return k.userID != "" && v.Person(k.userID).Number == owner })...)
+	if describe(v, all); len(first) > 0 && all[0].person != nil {
+		all[0].person.Username = cmp.Or(all[0].person.Username, username) // Their card may not have it.
+	}
+	resp := named(all, exactly, next, owner)
 	if len(resp.People)+len(resp.Conversations) == 0 && req.Cursor == "" {
 		loosely, _ := parseName(req.Words, true) // It has been checked.
-		resp = named(all, loosely, next)
+		resp = named(all, loosely, next, owner)
 	}
 	return resp, nil
 }
@@ -82,15 +84,15 @@ func namesAtOnce(v *entity.View) int {
 	return min(pageNames, entity.QueryAsks.Of(v)/4, entity.StepReads.Of(v)/10)
 }
 
-// knownAfter returns the user's people and conversations after a place, each once, and the cursor for the rest.
-func knownAfter(v *entity.View, list, after uint64) (all []known, next string) {
+// knownAfter returns the user's people and conversations after a place, each once, and the last one that it has looked at if there may be more.
+func knownAfter(v *entity.View, list, after uint64) (all []known, next *known) {
 	left := namesAtOnce(v)
 	take := func(k known, wanted bool) bool {
 		if wanted {
 			all = append(all, k)
 		}
 		if left--; left == 0 {
-			next = entity.JoinCursor(k.list, k.number)
+			next = &k
 		}
 		return left > 0
 	}
@@ -127,15 +129,6 @@ func isSaved(v *entity.View, userID string) bool {
 	return user.Contacts.Has(v, pb.SavedContactKey{User: other.Number}) || user.IsFriend(v, other)
 }
 
-// isStranger reports whether somebody is in none of the lists.
-func isStranger(v *entity.View, userID string) bool {
-	if userID == "" || isSaved(v, userID) {
-		return false
-	}
-	d, ok := user.Dialogs.Get(v, pb.DialogKey{Conversation: v.DirectNumber(v.Caller().User, userID)})
-	return !ok || !isListed(d) || d.Peer != userID
-}
-
 // describe asks people and conversations for their names.
 func describe(v *entity.View, all []known) {
 	for i := range all {
@@ -147,9 +140,9 @@ func describe(v *entity.View, all []known) {
 	}
 }
 
-// named returns the page of those whose names have some words.
-func named(all []known, words *wording.Phrases, next string) *pb.SearchNamesResponse {
-	resp := &pb.SearchNamesResponse{Cursor: next}
+// named returns the page of those whose names have some words. Its cursor names the owner of the username, who is on the first page.
+func named(all []known, words *wording.Phrases, next *known, owner uint64) *pb.SearchNamesResponse {
+	resp := &pb.SearchNamesResponse{}
 	for i, k := range all {
 		if _, has := words.In(k.group.GetName()); has {
 			resp.Conversations = append(resp.Conversations, k.group)
@@ -157,9 +150,12 @@ func named(all []known, words *wording.Phrases, next string) *pb.SearchNamesResp
 			resp.People = append(resp.People, k.person)
 		}
 		if len(resp.People)+len(resp.Conversations) == maxNamed && i < len(all)-1 {
-			resp.Cursor = entity.JoinCursor(k.list, k.number)
+			next = &k
 			break
 		}
+	}
+	if next != nil {
+		resp.Cursor = entity.JoinCursor(next.list, next.number, owner)
 	}
 	return resp
 }

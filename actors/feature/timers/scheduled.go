@@ -180,6 +180,10 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 		tx.TellAt(key.AppendTo(nil), tx.Now().Add(askAgainAfter), req)
 		return &pb.SendScheduledResponse{}, nil
 	}
+	if first, earlier := firstDue(tx, key, row); first != key { // Its timer is overtaken, or waits for an answer. It will find nothing.
+		tx.TellAt(key.AppendTo(nil), tx.Now(), req)
+		key, row = first, earlier
+	}
 	waiting.Delete(tx, key)
 	tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
 	if !author.Suspended && !stopped(row, author) {
@@ -191,4 +195,14 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 	}
 	conversation.Reserve(tx, conversation.Files(row.Content), true) // After the message, which then carries its files.
 	return &pb.SendScheduledResponse{}, nil
+}
+
+// firstDue returns the earliest message of the author of one that is due. Of two for the same time, it is the one that was scheduled first.
+func firstDue(tx *entity.Tx, key pb.ScheduledMessageKey, row *pb.ScheduledMessage) (pb.ScheduledMessageKey, *pb.ScheduledMessage) {
+	for otherKey, other := range waiting.Scan(tx, pb.ScheduledMessageByMember(key.Member)) {
+		if other.At < row.At || other.At == row.At && otherKey.Id < key.Id {
+			key, row = otherKey, other
+		}
+	}
+	return key, row
 }

@@ -319,7 +319,7 @@ export interface Methods {
   /**
    * Clear deletes all messages for both people, on all their devices, which receive
    * MessagesExpired. Messages that are sent at the same time stay. Copies that were forwarded are
-   * revoked. If the other person has blocked the caller, they keep what they had; the caller
+   * revoked. If the other person has blocked the caller, they keep what they had, but cannot forward it; the caller
    * cannot notice that. It is refused unless the profile lets both people revoke all messages at
    * any time: see `clear_direct` in Messages.Limits. A talk with an assistant can always be cleared.
    */

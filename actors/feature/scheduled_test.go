@@ -1,0 +1,43 @@
+package feature_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"kith/actors/pb"
+)
+
+// The first message has to wait for its author, so the timers of the others overtake it.
+func TestScheduledMessagesKeepTheirOrder(t *testing.T) {
+	s := newServer(t)
+	ann, bob := s.signUp("ann"), s.signUp("bob")
+	chat := s.openDirect(ann, bob)
+	s.send(bob, chat, "hello")
+	want := []string{"hello"}
+	for i, wait := range []time.Duration{time.Minute, 3 * time.Minute, 3 * time.Minute} {
+		want = append(want, fmt.Sprint("part ", i))
+		do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: chat, Content: say(want[i+1]), At: s.Now().Add(wait).UnixMilli()})
+	}
+	s.unreadable(ann)
+	s.after(2 * time.Minute)
+	s.Queried = nil
+	s.after(2 * time.Minute)
+	if got := s.texts(bob, chat); !slices.Equal(got, want) {
+		t.Errorf("bob has %q, want %q", got, want)
+	}
+}
+
+func TestAHundredLongMessagesForOneTimeAreAllSent(t *testing.T) {
+	s := newServer(t)
+	ann := s.signUp("ann")
+	group, long := s.openGroup(ann), strings.Repeat("\u82b1", 4000)
+	for range 100 {
+		do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: group, Content: say(long), At: s.Now().Add(time.Minute).UnixMilli()})
+	}
+	if s.after(time.Hour); s.rowsOfTable("ScheduledMessage") != 0 || s.rowsWith(long) != 100 {
+		t.Errorf("%d wait, and the store has %d", s.rowsOfTable("ScheduledMessage"), s.rowsWith(long))
+	}
+}
