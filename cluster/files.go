@@ -25,8 +25,8 @@ type Files struct {
 
 // Uploads is the part of a node that has unfinished uploads. files.Depot is one.
 type Uploads interface {
-	// OpenUpload opens an unfinished upload.
-	OpenUpload(name string) (*os.File, error)
+	// OpenUpload opens an unfinished upload, if it has so many bytes of it that count.
+	OpenUpload(name string, length uint64) (*os.File, error)
 	// DeleteCopy deletes what this node has of an object.
 	DeleteCopy(name string) error
 }
@@ -60,15 +60,11 @@ func (f *Files) Serve(uploads Uploads) {
 	})
 	handle("DELETE /objects", func(_ http.ResponseWriter, _ *http.Request, name string) error { return uploads.DeleteCopy(name) })
 	handle("GET /uploads", func(w http.ResponseWriter, r *http.Request, name string) error {
-		file, err := uploads.OpenUpload(name)
-		if err != nil {
-			return err
+		file, err := uploads.OpenUpload(name, numberIn(r.URL.Query().Get("length")))
+		if err == nil {
+			send(w, file, r)
 		}
-		if info, err := file.Stat(); err != nil || uint64(info.Size()) < numberIn(r.URL.Query().Get("length")) {
-			return errors.Join(objects.ErrNotFound, file.Close())
-		}
-		send(w, file, r)
-		return nil
+		return err
 	})
 }
 
@@ -196,6 +192,9 @@ func (f *Files) Fetch(ctx context.Context, name string, length int64) (fetched b
 	}
 	return true, errors.Join(f.keep(ctx, name, body, length), body.Close())
 }
+
+// Clustered reports whether the node is a member of a cluster.
+func (f *Files) Clustered() bool { return f.node.Clustered() }
 
 // Upload returns the first bytes of an unfinished upload that has begun on another node.
 func (f *Files) Upload(ctx context.Context, name string, length int64) (io.ReadCloser, error) {

@@ -113,9 +113,9 @@ func TestAStartDeletesTheUploadsThatAreNotUnfinished(t *testing.T) {
 	s.end(t)
 	uploads := filepath.Join(s.Config.FilesDir(), datadir.Uploads)
 	left := filepath.Join(uploads, "1-"+strings.Repeat("f", 32))
-	must(t, errors.Join(os.WriteFile(left, nil, 0o600), os.WriteFile(left+".clean", nil, 0o600)))
+	must(t, errors.Join(os.WriteFile(left, nil, 0o600), os.WriteFile(left+".clean", nil, 0o600), os.WriteFile(left+".vouched", nil, 0o600)))
 	ann = serve(t, s.dir).sharer(t, "ann")
-	soon(t, "only the unfinished upload is left", func() bool { return len(filesIn(uploads)) <= 1 })
+	soon(t, "only the two files of the unfinished upload are left", func() bool { return len(filesIn(uploads)) == 2 })
 	ann.patches(ref, 500, file[500:]).want(t, 204, "")
 	ann.gets("/v1/files/"+ref, file)
 }

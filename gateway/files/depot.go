@@ -187,7 +187,7 @@ func (d *Depot) DeleteLeftovers(unfinished func(keep func(name string)) error) e
 		return err
 	}
 	for _, e := range all {
-		if path := filepath.Join(d.Dir, e.Name()); uploadFile.MatchString(e.Name()) && !kept[strings.TrimSuffix(path, cleaned)] {
+		if path := filepath.Join(d.Dir, e.Name()); uploadFile.MatchString(e.Name()) && !kept[strings.TrimSuffix(strings.TrimSuffix(path, cleaned), vouched)] {
 			err = errors.Join(err, remove(path))
 		}
 	}

@@ -29,6 +29,9 @@ func (u *upload) finish() error {
 	if err != nil {
 		return u.stored(err)
 	}
+	if err := u.requireTurn(); err != nil {
+		return err
+	}
 	switch _, err := call[*pb.FileProgressResponse](u.Depot, u.who, &pb.FileProgressRequest{Ref: u.ref, Received: u.durable, Hash: sum}); {
 	case err != nil && entity.Public(err).Code == entity.Invalid:
 		return u.refuse(wrongChecksum, err)
@@ -46,7 +49,7 @@ func (u *upload) finish() error {
 	}
 	u.durable = u.row.Length
 	u.metrics.uploads.Inc()
-	_ = remove(path) // It goes at the next start at the latest.
+	_ = errors.Join(remove(path+vouched), remove(path)) // They go at the next start at the latest.
 	return nil
 }
 

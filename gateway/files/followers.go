@@ -128,5 +128,5 @@ func (d *Depot) deleteUpload(name string) error {
 		return err
 	}
 	defer release()
-	return errors.Join(remove(d.partial(name)+cleaned), remove(d.partial(name)), keyfile.SyncFolder(d.Dir))
+	return errors.Join(remove(d.partial(name)+cleaned), remove(d.partial(name)+vouched), remove(d.partial(name)), keyfile.SyncFolder(d.Dir))
 }

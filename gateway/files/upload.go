@@ -123,10 +123,8 @@ func (d *Depot) hold(who entity.Caller, ref string) (*upload, error) {
 		return nil, err
 	}
 	u.row, u.durable = found.File, found.File.Received
-	if u.row.State == pb.OwnFile_UPLOADING && u.durable > 0 {
-		if info, err := os.Stat(d.partial(u.name)); (err != nil || uint64(info.Size()) < u.durable) && u.adopt() != nil {
-			u.durable = 0 // Backups have no unfinished uploads.
-		}
+	if u.row.State == pb.OwnFile_UPLOADING && u.durable > 0 && !d.has(u.name, u.durable) && u.adopt() != nil {
+		u.durable = 0 // Backups have no unfinished uploads.
 	}
 	return u, nil
 }
@@ -146,6 +144,9 @@ func (u *upload) write(p Piece) (err error) {
 		if _, err := call[*pb.FileProgressResponse](u.Depot, u.who, &pb.FileProgressRequest{Ref: u.ref}); err != nil {
 			return err
 		}
+	}
+	if err := u.vouch(u.durable); err != nil {
+		return u.stored(err)
 	}
 	if u.file, err = os.OpenFile(u.partial(u.name), os.O_CREATE|os.O_RDWR, 0o600); err != nil {
 		return u.stored(err)
@@ -225,7 +226,7 @@ func (u *upload) broken(err error) error {
 	case u.crew.Working().Err() != nil:
 		return errStopping
 	case u.wanted.Err() != nil:
-		return entity.Errorf(entity.Conflict, "another request has taken over this upload")
+		return errTakenOver
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return u.metrics.problem(stalled, ErrStalled)
 	default:
@@ -246,9 +247,15 @@ func (u *upload) checkpoint(end uint64) error {
 	if err != nil {
 		return u.stored(err)
 	}
+	if err := u.requireTurn(); err != nil {
+		return err
+	}
 	if _, err := call[*pb.FileProgressResponse](u.Depot, u.who, &pb.FileProgressRequest{Ref: u.ref, Received: end}); err != nil {
 		return err
 	}
 	u.durable = end
+	if err := u.vouch(end); err != nil {
+		return u.stored(err)
+	}
 	return nil
 }
