@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"golang.org/x/net/netutil"
 
 	"kith/actors/entity"
 	"kith/actors/host"
@@ -32,6 +31,7 @@ type group struct {
 	born       time.Time
 	link       *link
 	server     *http.Server
+	porch      *porch
 	logStore   *storage.DB
 	entries    *raft.Log
 	member     *raft.Member
@@ -77,7 +77,7 @@ const (
 	// maxConnections bounds those from other nodes. Each has three streams, and files that it sends or fetches.
 	maxConnections = 256
 	// Descriptors is about how many file descriptors a member needs: for connections in both directions, and its log.
-	Descriptors = 2*maxConnections + logFiles
+	Descriptors = 2*maxConnections + maxStrangers + logFiles
 )
 
 // ownCard returns the card of this node, or nil if it is a single server.
@@ -144,11 +144,12 @@ func (n *Node) startGroup(c *card, found func(addr string) error) (g *group, err
 	g.handle()
 	g.Sessions.Watch(func(m entity.Move) { g.tell(note{move: m}) })
 	g.followRoster(g.machine.roster.Load())
+	g.porch = newPorch(listener)
 	g.server = &http.Server{
 		Handler: g, ReadHeaderTimeout: connectFor, IdleTimeout: 2 * time.Minute, ErrorLog: log.New(io.Discard, "", 0),
-		BaseContext: func(net.Listener) context.Context { return g.ctx },
+		BaseContext: func(net.Listener) context.Context { return g.ctx }, ConnContext: withGuest, DisableGeneralOptionsHandler: true,
 	}
-	secure := tls.NewListener(netutil.LimitListener(listener, maxConnections), &tls.Config{MinVersion: tls.VersionTLS13, Certificates: g.link.own, ClientAuth: tls.RequestClientCert})
+	secure := tls.NewListener(g.porch, &tls.Config{MinVersion: tls.VersionTLS13, Certificates: g.link.own, ClientAuth: tls.RequestClientCert})
 	g.spawn(func() { _ = g.server.Serve(secure) }) // It ends with stop.
 	g.spawn(func() { g.member.Run(g.ctx) })
 	g.spawn(func() { g.beat(g.ctx) })

@@ -129,7 +129,14 @@ type admission struct {
 
 // welcome answers an application.
 func (g *group) welcome(r *http.Request, a application) (admission, error) {
-	a.HasKey = g.link.isMember(r.TLS)
+	if a.HasKey = g.link.isMember(r.TLS); !a.HasKey {
+		select {
+		case g.porch.applying <- struct{}{}:
+			defer func() { <-g.porch.applying }()
+		default:
+			return admission{}, entity.Errorf(entity.Overloaded, "too many nodes ask to join just now")
+		}
+	}
 	if _, err := g.asks.admit(a); err != nil {
 		return admission{}, err
 	}

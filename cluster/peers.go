@@ -180,6 +180,13 @@ func numberIn(text string) uint64 {
 
 // ServeHTTP lets only members of this cluster past it, and those who ask to join.
 func (g *group) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if !g.link.isMember(r.TLS) {
+		hurry(w)
+	} else if !g.porch.letIn(r.Context()) {
+		hurry(w)
+		refuse(w, http.StatusServiceUnavailable, entity.Errorf(entity.Overloaded, "it has too many connections from other nodes"))
+		return
+	}
 	if !g.enter() {
 		refuse(w, http.StatusServiceUnavailable, errStopping)
 		return
