@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
+	"net/http"
 	"slices"
+	"sync"
 	"time"
 
 	"kith/actors/entity"
@@ -159,7 +161,7 @@ func (t *term) remove(name string) (none struct{}, err error) {
 		return none, err
 	}
 	next := t.machine.roster.Load().without(m.ID)
-	if next.spare(t.alive) < 0 {
+	if next.spare(t.rollCall(next.ids(true))) < 0 {
 		return none, entity.Errorf(entity.Conflict, "without %s too few nodes with a vote would be running; add a node first, or remove those that are away", name)
 	}
 	if m.ID != t.card.ID {
@@ -170,6 +172,36 @@ func (t *term) remove(name string) (none struct{}, err error) {
 		return none, err
 	}
 	return none, errNotLeading // So it is asked of the next leader.
+}
+
+// rollCall asks members whether they are running and not about to stop, and returns who has said so. A pulse cannot tell: the
+// last one of a node that has stopped counts for aliveFor.
+func (t *term) rollCall(ids []uint64) (present func(id uint64) bool) {
+	ctx, cancel := context.WithTimeout(t.ctx, aliveFor)
+	defer cancel()
+	var asking sync.WaitGroup
+	answered := make([]bool, len(ids))
+	for i, id := range ids {
+		if p := t.peer(id); p != nil && p.alive() {
+			asking.Go(func() { answered[i] = t.link.ask(ctx, p.address(), presentPath, struct{}{}, &struct{}{}) == nil }) // It ends with ctx.
+		} else if id == t.card.ID {
+			answered[i] = t.stays()
+		}
+	}
+	asking.Wait()
+	return func(id uint64) bool { return answered[slices.Index(ids, id)] }
+}
+
+const presentPath = "/present"
+
+func (g *group) stays() bool { return !g.leaving.Load() && !g.failed.Load() }
+
+// answerRollCall is the other side of rollCall.
+func (g *group) answerRollCall(*http.Request, struct{}) (none struct{}, err error) {
+	if !g.stays() {
+		return none, errStopping
+	}
+	return none, nil
 }
 
 func (t *term) giveLead(name string) (none struct{}, err error) {

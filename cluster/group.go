@@ -198,6 +198,7 @@ func (g *group) handle() {
 	g.routes.HandleFunc(streamMethod+" /notes", g.readNotes)
 	g.routes.HandleFunc(streamMethod+" /calls", g.readCalls)
 	g.routes.HandleFunc("GET /copy", g.sendCopy)
+	g.routes.Handle("POST "+presentPath, answering(g.answerRollCall))
 	g.routes.Handle("POST /standing", answering(func(*http.Request, struct{}) (standing, error) {
 		return standing{g.card.ID, g.member.Status().Leader, g.entries.Last()}, nil
 	}))

@@ -165,6 +165,16 @@ func TestNodesAreRemovedAndTheirVotesGoToOthers(t *testing.T) {
 	wantRefusal(t, "to remove a node that is needed", d.Host.Remove("b"), "add a node first")
 }
 
+func TestNoNodeIsRemovedThatIsNeededSinceAMoment(t *testing.T) {
+	a, b, c := trio(t)
+	a.leads(t)
+	c.end(t) // Its last pulse is still fresh.
+	wantRefusal(t, "to remove a node that is needed", a.Host.Remove("b"), "add a node first")
+	if !t.Failed() {
+		must(t, b.Host.Remove("c"))
+	}
+}
+
 func TestABackupOfAFollowerBecomesASingleServer(t *testing.T) {
 	a, b, _ := trio(t)
 	a.leads(t)
