@@ -175,7 +175,7 @@ func Prepare(ctx context.Context, s Settings, f Folders, log *slog.Logger) error
 	case hasStore && len(s.Join) > 0 && !s.founds():
 		return fmt.Errorf("%s has a store that belongs to no cluster, and joining would replace it. Use an empty data folder; "+
 			"or, to found a cluster with this store, set cluster.founder = %q", f.Data, s.name())
-	case hasStore, len(s.Join) == 0 && (s.Listen == "" || s.founds()):
+	case hasStore, len(s.Join) == 0 && (s.Listen == "" && c == nil || s.founds()): // With a card, it has tried to join.
 		return nil
 	case len(s.Join) == 0:
 		return fmt.Errorf("%s has no store, and this node would serve an empty one. To join a cluster, set cluster.join to an invitation "+

@@ -141,9 +141,12 @@ func (c *ClusterInviteCmd) run(out io.Writer) error {
 	if c.JSON {
 		return printJSON(out, i)
 	}
-	_, err := fmt.Fprintf(out, "On the new machine, with an empty data folder and the same configuration, put in its address and run:\n\n"+
-		"  kith serve -c kith.toml --set cluster.listen=ADDRESS:8004 --set cluster.join=%s\n\n"+
-		"This works for one node, within an hour. Keep it secret: that node gets all data and all keys. Later starts need neither setting.\n", i.Join)
+	_, err := fmt.Fprintf(out, "Give the new machine the same configuration, with its own address in it:\n\n"+
+		"  [cluster]\n  listen = \"ADDRESS:8004\"\n\n"+
+		"Keep that setting on every node, also on this one. Without it, a node that has lost its data folder starts as a new, empty server.\n"+
+		"Then run there, with an empty data folder:\n\n"+
+		"  kith serve -c kith.toml --set cluster.join=%s\n\n"+
+		"This works for one node, within an hour. Keep it secret: that node gets all data and all keys. Later starts need no invitation.\n", i.Join)
 	return err
 }
 

@@ -95,6 +95,26 @@ func TestFoldersThatCannotBeAMemberAreRefused(t *testing.T) {
 	a.wantEqualStores(t, 3)
 }
 
+func TestAWipedNodeWithTheSettingsOfItsInvitationServesNoEmptyStore(t *testing.T) {
+	t.Parallel()
+	a := aNode(t, t.TempDir(), "a")
+	var advice bytes.Buffer
+	must(t, (&ClusterInviteCmd{clusterFlags{AdminFlags: a.admin()}, "127.0.0.1:0"}).run(&advice))
+	var usual []string
+	if kept := regexp.MustCompile(`\[cluster\]\s+listen = "(.+)"`).FindStringSubmatch(advice.String()); kept != nil {
+		usual = []string{"cluster.listen=" + strings.Replace(kept[1], "ADDRESS:8004", "127.0.0.1:0", 1)}
+	}
+	_, err := tryNode(t, t.TempDir(), "b", usual...)
+	wantRefusal(t, "an empty folder with the configuration that the invitation advises", err, "would serve an empty one")
+
+	join, dir := a.invitation(t), t.TempDir()
+	aNode(t, t.TempDir(), "b", join...)
+	_, err = tryNode(t, dir, "c", join...)
+	wantRefusal(t, "an invitation that was used", err, "get a new one")
+	_, err = tryNode(t, dir, "c")
+	wantRefusal(t, "a folder that has failed to join", err, "would serve an empty one")
+}
+
 func TestANodeOfAnotherClusterAtAnOldAddressIsNotHeard(t *testing.T) {
 	a, _, c := trio(t)
 	other := aNode(t, t.TempDir(), "c")
