@@ -45,6 +45,7 @@ func newMultitude(t *testing.T) *multitude {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	t.Cleanup(cancel)
 	policy, _ := entity.Profile("dev")
+	entity.PolicyKeyOf("max_acquainted").Set(&policy, *members) // So that one can add all the others.
 	c := &multitude{
 		T: t, ctx: ctx, policy: &policy,
 		joined: map[uint64]int{}, left: map[uint64]int{}, news: make(chan struct{}, 1),

@@ -338,3 +338,23 @@ func TestOnlyASearchThatCountsAsAGuessTriesAUsername(t *testing.T) {
 		}
 	}
 }
+
+func TestNoLimitOfInvitationsTellsWhoSubscribes(t *testing.T) {
+	for _, key := range []string{"max_invitations_per_day", "max_invitations"} {
+		s := newServer(t)
+		s.limit(key, 1)
+		ann, bob, eve := s.signUp("ann"), s.signUp("bob"), s.signUp("eve")
+		s.signUp("cy")
+		s.signUp("dan")
+		channel := s.openChannel(ann)
+		do[*pb.ChangeGroupResponse](s, ann, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: channel, Permissions: &pb.Permissions{Invite: pb.Role_MEMBER}})
+		s.enter(bob, channel)
+		s.enter(eve, channel)
+		s.invite(eve, channel, "dan")
+		_, ofMember := s.try(eve, "Groups.Invite", &pb.InviteRequest{ConversationId: channel, UserIds: []string{"bob"}})
+		_, ofOther := s.try(eve, "Groups.Invite", &pb.InviteRequest{ConversationId: channel, UserIds: []string{"cy"}})
+		if (ofMember == nil) != (ofOther == nil) {
+			t.Errorf("at %s: %v for a subscriber, and %v for somebody else", key, ofMember, ofOther)
+		}
+	}
+}

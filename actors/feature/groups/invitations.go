@@ -38,9 +38,7 @@ const (
 	reviewedAtOnce = 50
 )
 
-// sendInvitations runs on the conversation. For somebody who was banned it lifts the ban: the caller has
-// checked that it may.
-func sendInvitations(tx *entity.Tx, users []string, by *pb.Member) error {
+func requireInvitationRoom(tx *entity.Tx, users []string) error {
 	n, most := 0, maxInvitations.Of(tx)
 	for _, user := range users {
 		if !invitedPeople.Has(tx, invitedKey(tx, user)) {
@@ -53,15 +51,11 @@ func sendInvitations(tx *entity.Tx, users []string, by *pb.Member) error {
 	if n > most {
 		return entity.Errorf(entity.TooLarge, "at most %d people can have an open invitation to a %s", most, conversation.Noun(conversation.Of(tx)))
 	}
-	if err := spend(tx, len(users)); err != nil {
-		return err
-	}
-	for _, user := range users {
-		sendInvitation(tx, user, by)
-	}
 	return nil
 }
 
+// sendInvitation runs on the conversation. For somebody who was banned it lifts the ban: the caller has
+// checked that it may.
 func sendInvitation(tx *entity.Tx, user string, by *pb.Member) {
 	liftBan(tx, user)
 	key := invitedKey(tx, user)

@@ -139,8 +139,24 @@ func admitAll(tx *entity.Tx, users, willing []string, amnesty bool) (*pb.InviteR
 			resp.Invited = append(resp.Invited, user)
 		}
 	}
-	if err := sendInvitations(tx, asked, me); err != nil || len(fresh) == 0 {
-		return resp, err
+	cost, full := len(asked), requireInvitationRoom(tx, asked)
+	switch {
+	case !sees: // Neither limit may tell them who is a member.
+		cost = len(resp.UserIds) + len(resp.Invited)
+		if full != nil {
+			asked = nil
+		}
+	case full != nil:
+		return nil, full
+	}
+	if err := spend(tx, cost); err != nil {
+		return nil, err
+	}
+	for _, user := range asked {
+		sendInvitation(tx, user, me)
+	}
+	if len(fresh) == 0 {
+		return resp, nil
 	}
 	return resp, admit(tx, way{how: pb.Admission_ADDED}, fresh...)
 }
