@@ -334,21 +334,10 @@ func (t *town) census(day int) Census {
 		w.fail("close the store: %w", err)
 		return c
 	}
-	if err := w.start(); err != nil {
-		w.fail("restart the node: %w", err)
+	// A second time, so that the log is in a table. While the store is open, a compaction may have both its input and its output.
+	if err := errors.Join(w.start(), w.db.Close()); err != nil {
+		w.fail("open and close the store: %w", err)
 		return c
-	}
-	view := w.db.Snapshot()
-	err := view.Scan(nil, nil, false, func(key, val []byte) bool {
-		name, bytes := t.rowName(key, val), len(key)+len(val)
-		n := c.Tables[name]
-		c.Tables[name] = Counted{n.Rows + 1, n.Bytes + bytes}
-		c.All = Counted{c.All.Rows + 1, c.All.Bytes + bytes}
-		return true
-	})
-	_, wrong := t.reg.Verify(view, func(p entity.Problem) { w.fail("day %d: %s", day, p) }, nil)
-	if err = errors.Join(err, wrong, view.Close()); err != nil {
-		w.fail("read the store: %w", err)
 	}
 	files, err := w.disk.List("db")
 	for _, name := range files {
@@ -359,6 +348,22 @@ func (t *town) census(day int) Census {
 	}
 	if err != nil {
 		w.fail("measure the files of the store: %w", err)
+	}
+	if err := w.start(); err != nil {
+		w.fail("restart the node: %w", err)
+		return c
+	}
+	view := w.db.Snapshot()
+	err = view.Scan(nil, nil, false, func(key, val []byte) bool {
+		name, bytes := t.rowName(key, val), len(key)+len(val)
+		n := c.Tables[name]
+		c.Tables[name] = Counted{n.Rows + 1, n.Bytes + bytes}
+		c.All = Counted{c.All.Rows + 1, c.All.Bytes + bytes}
+		return true
+	})
+	_, wrong := t.reg.Verify(view, func(p entity.Problem) { w.fail("day %d: %s", day, p) }, nil)
+	if err = errors.Join(err, wrong, view.Close()); err != nil {
+		w.fail("read the store: %w", err)
 	}
 	return c
 }
