@@ -41,3 +41,25 @@ func TestAHundredLongMessagesForOneTimeAreAllSent(t *testing.T) {
 		t.Errorf("%d wait, and the store has %d", s.rowsOfTable("ScheduledMessage"), s.rowsWith(long))
 	}
 }
+
+func TestOnePersonSchedulesOnlySoMuchForOneDay(t *testing.T) {
+	s := newServer(t)
+	s.limit("max_scheduled_kib_per_day", 20)
+	ann, long := s.signUp("ann"), say(strings.Repeat("\u82b1", 4000))
+	schedules := func(in time.Duration) bool {
+		_, err := s.try(ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: s.openGroup(ann), Content: long, At: s.Now().Add(in).UnixMilli()})
+		return err == nil
+	}
+	if got := []bool{schedules(time.Hour), schedules(time.Hour), schedules(time.Hour), schedules(25 * time.Hour)}; !slices.Equal(got, []bool{true, true, false, true}) {
+		t.Errorf("three for one day and one for the next, each in a group of its own: %v", got)
+	}
+	group := s.openGroup(ann)
+	id := do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: group, Content: long, At: s.Now().Add(49 * time.Hour).UnixMilli()}).Id
+	if _, err := s.try(ann, "Timers.ChangeScheduled", &pb.ChangeScheduledRequest{ConversationId: group, Id: id, At: s.Now().Add(time.Hour).UnixMilli()}); err == nil {
+		t.Error("she has moved one more to the day that is full")
+	}
+	do[*pb.ChangeScheduledResponse](s, ann, "Timers.ChangeScheduled", &pb.ChangeScheduledRequest{ConversationId: group, Id: id, Now: true})
+	if s.after(7 * 24 * time.Hour); s.rowsOfTable("BookedDay")+s.rowsOfTable("ScheduledTurn") != 0 {
+		t.Errorf("%d days and %d turns are left", s.rowsOfTable("BookedDay"), s.rowsOfTable("ScheduledTurn"))
+	}
+}

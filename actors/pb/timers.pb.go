@@ -894,6 +894,182 @@ func (*SendScheduledResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{16}
 }
 
+type BookedRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Day           uint32                 `protobuf:"varint,1,opt,name=day,proto3" json:"day,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BookedRequest) Reset() {
+	*x = BookedRequest{}
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BookedRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BookedRequest) ProtoMessage() {}
+
+func (x *BookedRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BookedRequest.ProtoReflect.Descriptor instead.
+func (*BookedRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *BookedRequest) GetDay() uint32 {
+	if x != nil {
+		return x.Day
+	}
+	return 0
+}
+
+type BookedResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kib           uint64                 `protobuf:"varint,1,opt,name=kib,proto3" json:"kib,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BookedResponse) Reset() {
+	*x = BookedResponse{}
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BookedResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BookedResponse) ProtoMessage() {}
+
+func (x *BookedResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BookedResponse.ProtoReflect.Descriptor instead.
+func (*BookedResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *BookedResponse) GetKib() uint64 {
+	if x != nil {
+		return x.Kib
+	}
+	return 0
+}
+
+type BookRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Day           uint32                 `protobuf:"varint,1,opt,name=day,proto3" json:"day,omitempty"`
+	Kib           uint32                 `protobuf:"varint,2,opt,name=kib,proto3" json:"kib,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BookRequest) Reset() {
+	*x = BookRequest{}
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BookRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BookRequest) ProtoMessage() {}
+
+func (x *BookRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BookRequest.ProtoReflect.Descriptor instead.
+func (*BookRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *BookRequest) GetDay() uint32 {
+	if x != nil {
+		return x.Day
+	}
+	return 0
+}
+
+func (x *BookRequest) GetKib() uint32 {
+	if x != nil {
+		return x.Kib
+	}
+	return 0
+}
+
+type BookResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BookResponse) Reset() {
+	*x = BookResponse{}
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BookResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BookResponse) ProtoMessage() {}
+
+func (x *BookResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BookResponse.ProtoReflect.Descriptor instead.
+func (*BookResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{20}
+}
+
 // AutoDeleteChanged is sent when the time after which new messages are deleted has changed.
 type AutoDeleteChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -904,7 +1080,7 @@ type AutoDeleteChanged struct {
 
 func (x *AutoDeleteChanged) Reset() {
 	*x = AutoDeleteChanged{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[17]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -916,7 +1092,7 @@ func (x *AutoDeleteChanged) String() string {
 func (*AutoDeleteChanged) ProtoMessage() {}
 
 func (x *AutoDeleteChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[17]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -929,7 +1105,7 @@ func (x *AutoDeleteChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AutoDeleteChanged.ProtoReflect.Descriptor instead.
 func (*AutoDeleteChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *AutoDeleteChanged) GetSeconds() uint32 {
@@ -949,7 +1125,7 @@ type ScheduledChanged struct {
 
 func (x *ScheduledChanged) Reset() {
 	*x = ScheduledChanged{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[18]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -961,7 +1137,7 @@ func (x *ScheduledChanged) String() string {
 func (*ScheduledChanged) ProtoMessage() {}
 
 func (x *ScheduledChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[18]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -974,7 +1150,7 @@ func (x *ScheduledChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduledChanged.ProtoReflect.Descriptor instead.
 func (*ScheduledChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{22}
 }
 
 // A Keeping contains the time for which messages are kept. It applies from the seq in its key
@@ -990,7 +1166,7 @@ type Keeping struct {
 
 func (x *Keeping) Reset() {
 	*x = Keeping{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[19]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1002,7 +1178,7 @@ func (x *Keeping) String() string {
 func (*Keeping) ProtoMessage() {}
 
 func (x *Keeping) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[19]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1015,7 +1191,7 @@ func (x *Keeping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Keeping.ProtoReflect.Descriptor instead.
 func (*Keeping) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Keeping) GetSeconds() uint32 {
@@ -1053,7 +1229,7 @@ type ScheduledMessage struct {
 
 func (x *ScheduledMessage) Reset() {
 	*x = ScheduledMessage{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[20]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1065,7 +1241,7 @@ func (x *ScheduledMessage) String() string {
 func (*ScheduledMessage) ProtoMessage() {}
 
 func (x *ScheduledMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[20]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1078,7 +1254,7 @@ func (x *ScheduledMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduledMessage.ProtoReflect.Descriptor instead.
 func (*ScheduledMessage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ScheduledMessage) GetContent() *Content {
@@ -1126,7 +1302,7 @@ type ScheduledHead struct {
 
 func (x *ScheduledHead) Reset() {
 	*x = ScheduledHead{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[21]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1138,7 +1314,7 @@ func (x *ScheduledHead) String() string {
 func (*ScheduledHead) ProtoMessage() {}
 
 func (x *ScheduledHead) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[21]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1151,12 +1327,102 @@ func (x *ScheduledHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduledHead.ProtoReflect.Descriptor instead.
 func (*ScheduledHead) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ScheduledHead) GetId() uint64 {
 	if x != nil {
 		return x.Id
+	}
+	return 0
+}
+
+// A ScheduledTurn puts the messages of an author in the order of their times, without their contents.
+type ScheduledTurn struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ScheduledTurn) Reset() {
+	*x = ScheduledTurn{}
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ScheduledTurn) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ScheduledTurn) ProtoMessage() {}
+
+func (x *ScheduledTurn) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ScheduledTurn.ProtoReflect.Descriptor instead.
+func (*ScheduledTurn) Descriptor() ([]byte, []int) {
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{26}
+}
+
+// A BookedDay is a day for which the user has scheduled messages, in all conversations.
+type BookedDay struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kib           uint64                 `protobuf:"varint,1,opt,name=kib,proto3" json:"kib,omitempty"`
+	EndsAt        int64                  `protobuf:"varint,2,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"` // Unix milliseconds.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BookedDay) Reset() {
+	*x = BookedDay{}
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BookedDay) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BookedDay) ProtoMessage() {}
+
+func (x *BookedDay) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BookedDay.ProtoReflect.Descriptor instead.
+func (*BookedDay) Descriptor() ([]byte, []int) {
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *BookedDay) GetKib() uint64 {
+	if x != nil {
+		return x.Kib
+	}
+	return 0
+}
+
+func (x *BookedDay) GetEndsAt() int64 {
+	if x != nil {
+		return x.EndsAt
 	}
 	return 0
 }
@@ -1218,7 +1484,15 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\x14SendScheduledRequest\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\rR\x06member\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\"\x17\n" +
-	"\x15SendScheduledResponse\":\n" +
+	"\x15SendScheduledResponse\"!\n" +
+	"\rBookedRequest\x12\x10\n" +
+	"\x03day\x18\x01 \x01(\rR\x03day\"\"\n" +
+	"\x0eBookedResponse\x12\x10\n" +
+	"\x03kib\x18\x01 \x01(\x04R\x03kib\"1\n" +
+	"\vBookRequest\x12\x10\n" +
+	"\x03day\x18\x01 \x01(\rR\x03day\x12\x10\n" +
+	"\x03kib\x18\x02 \x01(\rR\x03kib\"\x0e\n" +
+	"\fBookResponse\":\n" +
 	"\x11AutoDeleteChanged\x12\x18\n" +
 	"\aseconds\x18\x01 \x01(\rR\aseconds:\v\x92\xb5\x18\a\b\x90\x01\x10\x02\x18\x01\"\x1f\n" +
 	"\x10ScheduledChanged:\v\x92\xb5\x18\a\b\x91\x01\x10\x03\x18\x01\"\xa4\x01\n" +
@@ -1235,7 +1509,11 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\n" +
 	"changed_by\x18\x05 \x01(\tB\x04\xb0\xb5\x18\x01R\tchangedBy:R\x9a\xb5\x18N\bq\x1a\x16to send it at its time*\x1cconversations/<id>/scheduled0\x01@\x01J\x02\x02\x06R\x06memberR\x02idX\x01\"K\n" +
 	"\rScheduledHead\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id:*\x9a\xb5\x18&\br\x1a\x1cto number scheduled messages0\x03@\x01X\x012\xa1\x06\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id:*\x9a\xb5\x18&\br\x1a\x1cto number scheduled messages0\x03@\x01X\x01\"W\n" +
+	"\rScheduledTurn:F\x9a\xb5\x18B\bs\x1a#to send scheduled messages in order0\x01@\x01J\x03\x02\x06\x06R\x06memberR\x02atR\x02idX\x01\"\x97\x01\n" +
+	"\tBookedDay\x12\x10\n" +
+	"\x03kib\x18\x01 \x01(\x04R\x03kib\x12\x17\n" +
+	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:_\x9a\xb5\x18[\bt\x1a0to limit how much the user schedules for one day0\x01@\x01J\x01\x06R\x03dayX\x01b\x0erequest_windowr\aends_at2\xac\a\n" +
 	"\x06Timers\x12k\n" +
 	"\rSetAutoDelete\x12\x1d.kith.v1.SetAutoDeleteRequest\x1a\x1e.kith.v1.SetAutoDeleteResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12c\n" +
 	"\n" +
@@ -1246,7 +1524,10 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\x0fCancelScheduled\x12\x1f.kith.v1.CancelScheduledRequest\x1a .kith.v1.CancelScheduledResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12`\n" +
 	"\tScheduled\x12\x19.kith.v1.ScheduledRequest\x1a\x1a.kith.v1.ScheduledResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12Z\n" +
 	"\rSendScheduled\x12\x1d.kith.v1.SendScheduledRequest\x1a\x1e.kith.v1.SendScheduledResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x02(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12H\n" +
+	"\x06Booked\x12\x16.kith.v1.BookedRequest\x1a\x17.kith.v1.BookedResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12?\n" +
+	"\x04Book\x12\x14.kith.v1.BookRequest\x1a\x15.kith.v1.BookResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_timers_timers_proto_rawDescOnce sync.Once
@@ -1260,7 +1541,7 @@ func file_actors_feature_timers_timers_proto_rawDescGZIP() []byte {
 	return file_actors_feature_timers_timers_proto_rawDescData
 }
 
-var file_actors_feature_timers_timers_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_actors_feature_timers_timers_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_actors_feature_timers_timers_proto_goTypes = []any{
 	(*SetAutoDeleteRequest)(nil),    // 0: kith.v1.SetAutoDeleteRequest
 	(*SetAutoDeleteResponse)(nil),   // 1: kith.v1.SetAutoDeleteResponse
@@ -1279,23 +1560,29 @@ var file_actors_feature_timers_timers_proto_goTypes = []any{
 	(*ScheduledItem)(nil),           // 14: kith.v1.ScheduledItem
 	(*SendScheduledRequest)(nil),    // 15: kith.v1.SendScheduledRequest
 	(*SendScheduledResponse)(nil),   // 16: kith.v1.SendScheduledResponse
-	(*AutoDeleteChanged)(nil),       // 17: kith.v1.AutoDeleteChanged
-	(*ScheduledChanged)(nil),        // 18: kith.v1.ScheduledChanged
-	(*Keeping)(nil),                 // 19: kith.v1.Keeping
-	(*ScheduledMessage)(nil),        // 20: kith.v1.ScheduledMessage
-	(*ScheduledHead)(nil),           // 21: kith.v1.ScheduledHead
-	(*Content)(nil),                 // 22: kith.v1.Content
-	(*Reply)(nil),                   // 23: kith.v1.Reply
+	(*BookedRequest)(nil),           // 17: kith.v1.BookedRequest
+	(*BookedResponse)(nil),          // 18: kith.v1.BookedResponse
+	(*BookRequest)(nil),             // 19: kith.v1.BookRequest
+	(*BookResponse)(nil),            // 20: kith.v1.BookResponse
+	(*AutoDeleteChanged)(nil),       // 21: kith.v1.AutoDeleteChanged
+	(*ScheduledChanged)(nil),        // 22: kith.v1.ScheduledChanged
+	(*Keeping)(nil),                 // 23: kith.v1.Keeping
+	(*ScheduledMessage)(nil),        // 24: kith.v1.ScheduledMessage
+	(*ScheduledHead)(nil),           // 25: kith.v1.ScheduledHead
+	(*ScheduledTurn)(nil),           // 26: kith.v1.ScheduledTurn
+	(*BookedDay)(nil),               // 27: kith.v1.BookedDay
+	(*Content)(nil),                 // 28: kith.v1.Content
+	(*Reply)(nil),                   // 29: kith.v1.Reply
 }
 var file_actors_feature_timers_timers_proto_depIdxs = []int32{
-	22, // 0: kith.v1.ScheduleRequest.content:type_name -> kith.v1.Content
-	23, // 1: kith.v1.ScheduleRequest.reply:type_name -> kith.v1.Reply
-	22, // 2: kith.v1.ChangeScheduledRequest.content:type_name -> kith.v1.Content
+	28, // 0: kith.v1.ScheduleRequest.content:type_name -> kith.v1.Content
+	29, // 1: kith.v1.ScheduleRequest.reply:type_name -> kith.v1.Reply
+	28, // 2: kith.v1.ChangeScheduledRequest.content:type_name -> kith.v1.Content
 	14, // 3: kith.v1.ScheduledResponse.messages:type_name -> kith.v1.ScheduledItem
-	22, // 4: kith.v1.ScheduledItem.content:type_name -> kith.v1.Content
-	23, // 5: kith.v1.ScheduledItem.reply:type_name -> kith.v1.Reply
-	22, // 6: kith.v1.ScheduledMessage.content:type_name -> kith.v1.Content
-	23, // 7: kith.v1.ScheduledMessage.reply:type_name -> kith.v1.Reply
+	28, // 4: kith.v1.ScheduledItem.content:type_name -> kith.v1.Content
+	29, // 5: kith.v1.ScheduledItem.reply:type_name -> kith.v1.Reply
+	28, // 6: kith.v1.ScheduledMessage.content:type_name -> kith.v1.Content
+	29, // 7: kith.v1.ScheduledMessage.reply:type_name -> kith.v1.Reply
 	0,  // 8: kith.v1.Timers.SetAutoDelete:input_type -> kith.v1.SetAutoDeleteRequest
 	2,  // 9: kith.v1.Timers.AutoDelete:input_type -> kith.v1.AutoDeleteRequest
 	4,  // 10: kith.v1.Timers.Expire:input_type -> kith.v1.ExpireRequest
@@ -1304,16 +1591,20 @@ var file_actors_feature_timers_timers_proto_depIdxs = []int32{
 	10, // 13: kith.v1.Timers.CancelScheduled:input_type -> kith.v1.CancelScheduledRequest
 	12, // 14: kith.v1.Timers.Scheduled:input_type -> kith.v1.ScheduledRequest
 	15, // 15: kith.v1.Timers.SendScheduled:input_type -> kith.v1.SendScheduledRequest
-	1,  // 16: kith.v1.Timers.SetAutoDelete:output_type -> kith.v1.SetAutoDeleteResponse
-	3,  // 17: kith.v1.Timers.AutoDelete:output_type -> kith.v1.AutoDeleteResponse
-	5,  // 18: kith.v1.Timers.Expire:output_type -> kith.v1.ExpireResponse
-	7,  // 19: kith.v1.Timers.Schedule:output_type -> kith.v1.ScheduleResponse
-	9,  // 20: kith.v1.Timers.ChangeScheduled:output_type -> kith.v1.ChangeScheduledResponse
-	11, // 21: kith.v1.Timers.CancelScheduled:output_type -> kith.v1.CancelScheduledResponse
-	13, // 22: kith.v1.Timers.Scheduled:output_type -> kith.v1.ScheduledResponse
-	16, // 23: kith.v1.Timers.SendScheduled:output_type -> kith.v1.SendScheduledResponse
-	16, // [16:24] is the sub-list for method output_type
-	8,  // [8:16] is the sub-list for method input_type
+	17, // 16: kith.v1.Timers.Booked:input_type -> kith.v1.BookedRequest
+	19, // 17: kith.v1.Timers.Book:input_type -> kith.v1.BookRequest
+	1,  // 18: kith.v1.Timers.SetAutoDelete:output_type -> kith.v1.SetAutoDeleteResponse
+	3,  // 19: kith.v1.Timers.AutoDelete:output_type -> kith.v1.AutoDeleteResponse
+	5,  // 20: kith.v1.Timers.Expire:output_type -> kith.v1.ExpireResponse
+	7,  // 21: kith.v1.Timers.Schedule:output_type -> kith.v1.ScheduleResponse
+	9,  // 22: kith.v1.Timers.ChangeScheduled:output_type -> kith.v1.ChangeScheduledResponse
+	11, // 23: kith.v1.Timers.CancelScheduled:output_type -> kith.v1.CancelScheduledResponse
+	13, // 24: kith.v1.Timers.Scheduled:output_type -> kith.v1.ScheduledResponse
+	16, // 25: kith.v1.Timers.SendScheduled:output_type -> kith.v1.SendScheduledResponse
+	18, // 26: kith.v1.Timers.Booked:output_type -> kith.v1.BookedResponse
+	20, // 27: kith.v1.Timers.Book:output_type -> kith.v1.BookResponse
+	18, // [18:28] is the sub-list for method output_type
+	8,  // [8:18] is the sub-list for method input_type
 	8,  // [8:8] is the sub-list for extension type_name
 	8,  // [8:8] is the sub-list for extension extendee
 	0,  // [0:8] is the sub-list for field type_name
@@ -1332,7 +1623,7 @@ func file_actors_feature_timers_timers_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_timers_timers_proto_rawDesc), len(file_actors_feature_timers_timers_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   22,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -47,3 +47,55 @@ func (ScheduledMessageKey) TakeFrom(b Key) (k ScheduledMessageKey, rest Key) {
 func ScheduledMessageByMember(member uint32) Prefix[ScheduledMessageKey] {
 	return Prefix[ScheduledMessageKey](Key(nil).U32(member))
 }
+
+// ScheduledTurnKey is the key of a row of ScheduledTurn.
+type ScheduledTurnKey struct {
+	Member uint32
+	At     uint64
+	Id     uint64
+}
+
+// Row says which rows have such keys.
+func (ScheduledTurnKey) Row() *ScheduledTurn { return nil }
+
+// AppendTo appends the key to the bytes of a longer one.
+func (k ScheduledTurnKey) AppendTo(b Key) Key {
+	return b.U32(k.Member).U64(k.At).U64(k.Id)
+}
+
+// TakeFrom splits off a leading key.
+func (ScheduledTurnKey) TakeFrom(b Key) (k ScheduledTurnKey, rest Key) {
+	k.Member, b = b.TakeU32()
+	k.At, b = b.TakeU64()
+	k.Id, b = b.TakeU64()
+	return k, b
+}
+
+// ScheduledTurnByMember names the rows whose keys begin so.
+func ScheduledTurnByMember(member uint32) Prefix[ScheduledTurnKey] {
+	return Prefix[ScheduledTurnKey](Key(nil).U32(member))
+}
+
+// ScheduledTurnByMemberAt names the rows whose keys begin so.
+func ScheduledTurnByMemberAt(member uint32, at uint64) Prefix[ScheduledTurnKey] {
+	return Prefix[ScheduledTurnKey](Key(nil).U32(member).U64(at))
+}
+
+// BookedDayKey is the key of a row of BookedDay.
+type BookedDayKey struct {
+	Day uint64
+}
+
+// Row says which rows have such keys.
+func (BookedDayKey) Row() *BookedDay { return nil }
+
+// AppendTo appends the key to the bytes of a longer one.
+func (k BookedDayKey) AppendTo(b Key) Key {
+	return b.U64(k.Day)
+}
+
+// TakeFrom splits off a leading key.
+func (BookedDayKey) TakeFrom(b Key) (k BookedDayKey, rest Key) {
+	k.Day, b = b.TakeU64()
+	return k, b
+}

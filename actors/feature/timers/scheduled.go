@@ -14,6 +14,7 @@ import (
 
 var (
 	waiting     = entity.TableBy[pb.ScheduledMessageKey]()
+	turns       = entity.TableBy[pb.ScheduledTurnKey]()
 	waitingHead = entity.OneRow[pb.ScheduledHead]()
 )
 
@@ -32,6 +33,9 @@ func schedule(tx *entity.Tx, req *pb.ScheduleRequest) (*pb.ScheduleResponse, err
 	n := waiting.Count(tx, pb.ScheduledMessageByMember(me.Number))
 	if most := maxScheduled.Of(tx); n >= most {
 		return nil, entity.Errorf(entity.TooLarge, "you can have at most %d scheduled messages in a conversation", most)
+	}
+	if err := requireBooking(tx, row); err != nil {
+		return nil, err
 	}
 	head := waitingHead.Edit(tx)
 	head.Id++
@@ -60,12 +64,27 @@ func accept(tx *entity.Tx, row *pb.ScheduledMessage, replaced *pb.Content) (err 
 // put stores a message, sets its timer and informs the author's devices.
 func put(tx *entity.Tx, me *pb.Member, id uint64, row *pb.ScheduledMessage) {
 	key := pb.ScheduledMessageKey{Member: me.Number, Id: id}
-	old, _ := waiting.Get(tx, key)
+	old, replaces := waiting.Get(tx, key)
+	if replaces {
+		turns.Delete(tx, turnOf(key, old))
+	}
+	turns.Put(tx, turnOf(key, row), &pb.ScheduledTurn{})
 	conversation.Reserve(tx, conversation.Files(row.Content), false)
 	conversation.Reserve(tx, conversation.Files(old.GetContent()), true)
 	row.ChangedAt, row.ChangedBy = tx.Now().UnixMilli(), tx.Caller().Device
 	waiting.Put(tx, key, row)
 	tx.TellAt(key.AppendTo(nil), time.UnixMilli(row.At), &pb.SendScheduledRequest{Member: me.Number, Id: id})
+	tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
+}
+
+func turnOf(key pb.ScheduledMessageKey, row *pb.ScheduledMessage) pb.ScheduledTurnKey {
+	return pb.ScheduledTurnKey{Member: key.Member, At: uint64(row.At), Id: key.Id}
+}
+
+// remove deletes a message, and informs the author's devices.
+func remove(tx *entity.Tx, key pb.ScheduledMessageKey, row *pb.ScheduledMessage) {
+	waiting.Delete(tx, key)
+	turns.Delete(tx, turnOf(key, row))
 	tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
 }
 
@@ -93,6 +112,11 @@ func changeScheduled(tx *entity.Tx, req *pb.ChangeScheduledRequest) (*pb.ChangeS
 	if err := accept(tx, row, replaced); err != nil {
 		return nil, err
 	}
+	if !req.Now {
+		if err := requireBooking(tx, row); err != nil {
+			return nil, err
+		}
+	}
 	put(tx, me, req.Id, row)
 	return &pb.ChangeScheduledResponse{}, nil
 }
@@ -112,10 +136,9 @@ func cancelScheduled(tx *entity.Tx, req *pb.CancelScheduledRequest) (*pb.CancelS
 	if !ok {
 		return nil, noScheduled(req.Id)
 	}
-	waiting.Delete(tx, key)
+	remove(tx, key, row)
 	conversation.Reserve(tx, conversation.Files(row.Content), true)
 	tx.CancelTold(key.AppendTo(nil), &pb.SendScheduledRequest{})
-	tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
 	return &pb.CancelScheduledResponse{}, nil
 }
 
@@ -156,6 +179,7 @@ func peerErased(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 		}
 		conversation.Reserve(tx, files, true)
 		waiting.DeleteAll(tx, nil)
+		turns.DeleteAll(tx, nil)
 	}
 	return nil
 }
@@ -184,8 +208,7 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 		tx.TellAt(key.AppendTo(nil), tx.Now(), req)
 		key, row = first, earlier
 	}
-	waiting.Delete(tx, key)
-	tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
+	remove(tx, key, row)
 	if !author.Suspended && !stopped(row, author) {
 		send := &pb.SendRequest{ConversationId: tx.Self().ID, Content: row.Content}
 		if _, _, err := conversation.Answered(tx, row.Reply); err == nil {
@@ -199,10 +222,12 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 
 // firstDue returns the earliest message of the author of one that is due. Of two for the same time, it is the one that was scheduled first.
 func firstDue(tx *entity.Tx, key pb.ScheduledMessageKey, row *pb.ScheduledMessage) (pb.ScheduledMessageKey, *pb.ScheduledMessage) {
-	for otherKey, other := range waiting.Scan(tx, pb.ScheduledMessageByMember(key.Member)) {
-		if other.At < row.At || other.At == row.At && otherKey.Id < key.Id {
-			key, row = otherKey, other
+	for turn := range turns.Scan(tx, pb.ScheduledTurnByMember(key.Member)) {
+		first := pb.ScheduledMessageKey{Member: key.Member, Id: turn.Id}
+		if earlier, ok := waiting.Get(tx, first); ok && earlier.At <= row.At {
+			return first, earlier
 		}
+		break
 	}
 	return key, row
 }

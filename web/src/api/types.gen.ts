@@ -498,7 +498,10 @@ export interface Methods {
    * to many others that day. The caller needs the role in the permission `invite`.
    */
   'Groups.Invite': [InviteRequest, InviteResponse];
-  /** InviteAll invites the members of another conversation. */
+  /**
+   * InviteAll invites the members of another conversation. Being in one of more than max_acquainted members
+   * gives no right to add anybody, so these get invitations, of which max_invitations_per_day can be sent.
+   */
   'Groups.InviteAll': [InviteAllRequest, InviteAllResponse];
   /** Join makes the caller a member of a group or a channel that is open, has invited them, or whose link they have. */
   'Groups.Join': [JoinRequest, JoinResponse];

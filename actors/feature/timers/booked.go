@@ -1,0 +1,43 @@
+package timers
+
+import (
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// What somebody schedules over weeks can be due in one moment, and no rate limit applies then. So
+// their entity counts it by the day on which it is due.
+
+var bookedDays = entity.TableBy[pb.BookedDayKey]()
+
+// requireBooking runs on the conversation. It counts a message towards its day, if that has room.
+func requireBooking(tx *entity.Tx, row *pb.ScheduledMessage) error {
+	due, kib := uint32(row.At/day.Milliseconds()), uint32(row.SizeVT()>>10+1)
+	so, err := entity.Ask[*pb.BookedResponse](tx, &pb.BookedRequest{Day: due})
+	if err != nil {
+		return err
+	}
+	if so.Kib >= uint64(maxScheduledKiB.Of(tx)) {
+		return entity.Errorf(entity.TooLarge, "you have scheduled too much for that day; choose another one")
+	}
+	tx.Tell(tx.Caller().Ref(), &pb.BookRequest{Day: due, Kib: kib})
+	return nil
+}
+
+func booked(v *entity.View, req *pb.BookedRequest) (*pb.BookedResponse, error) {
+	row, _ := bookedDays.Get(v, pb.BookedDayKey{Day: uint64(req.Day)})
+	return &pb.BookedResponse{Kib: row.GetKib()}, nil
+}
+
+func book(tx *entity.Tx, req *pb.BookRequest) (*pb.BookResponse, error) {
+	if err := user.Claim(tx, tx.Caller().User); err != nil {
+		return nil, err
+	}
+	key := pb.BookedDayKey{Day: uint64(req.Day)}
+	row := bookedDays.Edit(tx, key)
+	row.Kib += uint64(req.Kib)
+	row.EndsAt = (int64(req.Day) + 1) * day.Milliseconds()
+	bookedDays.Put(tx, key, row)
+	return &pb.BookResponse{}, nil
+}
