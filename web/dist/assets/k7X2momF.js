@@ -1,0 +1,1 @@
+export{t as Person}from"./k2rzL3a4.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDFjjxrU.js","assets/first-BcQvsNJW.js","assets/first-RcuPxmFR.css","assets/kCXo8HEa.js","assets/kDtMxyB8.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kD67t_Bp.js";import{di as n}from"./first-BcQvsNJW.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kDFjjxrU.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kCXo8HEa.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDtMxyB8.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/k7Fv3Cx_.js","assets/first-BcQvsNJW.js","assets/first-RcuPxmFR.css","assets/kD0Fdxvi.js","assets/ks_TdVk_.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kD67t_Bp.js";import{di as n}from"./first-BcQvsNJW.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./k7Fv3Cx_.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kD0Fdxvi.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./ks_TdVk_.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kBTPk3Da.js","assets/first-BcQvsNJW.js","assets/first-RcuPxmFR.css","assets/kB_PASVX.js","assets/kM-tm3-Q.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kD67t_Bp.js";import{di as n}from"./first-BcQvsNJW.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kBTPk3Da.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kB_PASVX.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kM-tm3-Q.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

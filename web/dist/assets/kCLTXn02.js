@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCQN20pr.js","assets/first-BcQvsNJW.js","assets/first-RcuPxmFR.css","assets/k96H-3ib.js","assets/kBLB8DxC.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kD67t_Bp.js";import{di as n}from"./first-BcQvsNJW.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kCQN20pr.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./k96H-3ib.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kBLB8DxC.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

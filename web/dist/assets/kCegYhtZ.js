@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kD3f1g-R.js";
