@@ -15,6 +15,7 @@ import (
 
 	"kith/actors/pb"
 	"kith/gateway/client"
+	"kith/loadtest/exit"
 )
 
 const (
@@ -67,7 +68,7 @@ type round struct {
 // Two more exchange texts: first alone, for as long as the warm-up, then among the files.
 func Files(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	if p.Users < 2 || p.Users%2 != 0 || p.Users > MaxFileUsers {
-		return nil, fmt.Errorf("%d users cannot form pairs: the number must be even and from 2 to %d", p.Users, MaxFileUsers)
+		return nil, exit.Errorf(exit.Usage, "%d users cannot form pairs: the number must be even and from 2 to %d", p.Users, MaxFileUsers)
 	}
 	l := &filesLoad{plan: p, server: s, run: rand.Uint32()}
 	var err error

@@ -14,6 +14,7 @@ import (
 	"kith/gateway/client"
 	"kith/gateway/tlsloop"
 	"kith/loadtest/echo"
+	"kith/loadtest/exit"
 	"kith/loadtest/talk"
 )
 
@@ -136,10 +137,10 @@ func Fits(connections int) error {
 	}
 	switch {
 	case connections > MaxConnections:
-		return fmt.Errorf("%d connections are too many for one process, which can make %d: it would run out of file descriptors and local ports; "+
+		return exit.Errorf(exit.Machine, "%d connections are too many for one process, which can make %d: it would run out of file descriptors and local ports; "+
 			"run several processes against one server with --addr", connections, MaxConnections)
 	case uint64(connections)+spareFiles > limit.Cur:
-		return fmt.Errorf("%d connections and %d other files are too many for this process, which may open %d: raise the limit (ulimit -n)",
+		return exit.Errorf(exit.Machine, "%d connections and %d other files are too many for this process, which may open %d: raise the limit (ulimit -n)",
 			connections, spareFiles, limit.Cur)
 	}
 	return nil
@@ -164,7 +165,7 @@ func (f *fleet) join(ctx context.Context, s *Server, people []*talk.Person, show
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-timeout.C:
-			return fmt.Errorf("no user could connect for %v; %d of %d are connected", joinTimeout, done, len(people))
+			return exit.Errorf(exit.Server, "no user could connect for %v; %d of %d are connected", joinTimeout, done, len(people))
 		}
 	}
 	for i, p := range people {
@@ -320,5 +321,5 @@ func (f *fleet) OnClose(c gnet.Conn, err error) gnet.Action {
 	if err == nil {
 		err = net.ErrClosed
 	}
-	return f.fail(fmt.Errorf("the connection of %s ended: %w", l.person.Name, err))
+	return f.fail(exit.Errorf(exit.Server, "the connection of %s ended: %w", l.person.Name, err))
 }

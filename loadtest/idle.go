@@ -3,8 +3,8 @@ package loadtest
 import (
 	"context"
 	"errors"
-	"fmt"
 
+	"kith/loadtest/exit"
 	"kith/loadtest/talk"
 )
 
@@ -20,7 +20,7 @@ const firstPart = 3
 // of the cost of a connection.
 func Idle(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 	if p.Connections < firstPart {
-		return nil, fmt.Errorf("%d connections are too few to measure the memory of one", p.Connections)
+		return nil, exit.Errorf(exit.Usage, "%d connections are too few to measure the memory of one", p.Connections)
 	}
 	if err := Fits(p.Connections); err != nil {
 		return nil, err

@@ -12,6 +12,7 @@ import (
 
 	"kith/actors/pb"
 	"kith/gateway/client"
+	"kith/loadtest/exit"
 	"kith/loadtest/oracle"
 	"kith/loadtest/talk"
 )
@@ -79,7 +80,7 @@ type load struct {
 // newLoad starts a fleet without users.
 func newLoad(s *Server, p Plan, senders int) (*load, error) {
 	if p.Size < oracle.MinTextBytes || p.Size > MaxSize {
-		return nil, fmt.Errorf("a message cannot have %d bytes: it needs at least %d to be recognized again, and at most %d are allowed", p.Size, oracle.MinTextBytes, MaxSize)
+		return nil, exit.Errorf(exit.Usage, "a message cannot have %d bytes: it needs at least %d to be recognized again, and at most %d are allowed", p.Size, oracle.MinTextBytes, MaxSize)
 	}
 	l := &load{plan: p, server: s}
 	var err error
@@ -113,7 +114,7 @@ func Direct(ctx context.Context, s *Server, p Plan) (*Report, error) {
 
 func newDirect(s *Server, p Plan) (*load, error) {
 	if p.Users < 2 || p.Users%2 != 0 {
-		return nil, fmt.Errorf("%d users cannot form pairs: the number must be even and at least 2", p.Users)
+		return nil, exit.Errorf(exit.Usage, "%d users cannot form pairs: the number must be even and at least 2", p.Users)
 	}
 	if err := Fits(p.Users); err != nil {
 		return nil, err
@@ -171,7 +172,7 @@ var openDirect = talk.Step{
 // Group measures one group in which some members send and all receive.
 func Group(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	if p.Members < 2 || p.Senders < 1 || p.Senders > min(p.Members, oracle.MaxSenders) {
-		return nil, fmt.Errorf("%d senders and %d members are not possible: there must be at least two members and one sender, and at most all members, but not more than %d, can send",
+		return nil, exit.Errorf(exit.Usage, "%d senders and %d members are not possible: there must be at least two members and one sender, and at most all members, but not more than %d, can send",
 			p.Senders, p.Members, oracle.MaxSenders)
 	}
 	if err := Fits(p.Members); err != nil {

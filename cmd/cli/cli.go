@@ -49,7 +49,7 @@ type commandLine struct {
 	Version kong.VersionFlag `help:"Print the version."`
 }
 
-// The exit codes. A storage fault ends the process with storage.ExitFault (3).
+// The exit codes. A storage fault ends the process with storage.ExitFault (3). Package loadtest/exit has more, for kith load.
 const (
 	exitError = 1 // the command has failed
 	exitUsage = 2 // the command line is invalid

@@ -13,6 +13,7 @@ import (
 	"kith/gateway/client"
 	"kith/gateway/httpapi"
 	"kith/gateway/wire"
+	"kith/loadtest/exit"
 )
 
 // DoorFlags select the server and the user for a command.
@@ -147,5 +148,5 @@ func exitCode(err error) int {
 	if errors.As(err, &coded) {
 		return coded.code
 	}
-	return exitError
+	return max(exitError, int(exit.Of(err)))
 }

@@ -92,9 +92,9 @@ type talkFlags struct {
 func (t talkFlags) plan(kind string) (loadtest.Plan, error) {
 	switch {
 	case t.InFlight < 1 || t.InFlight > loadtest.MaxInFlight:
-		return loadtest.Plan{}, fmt.Errorf("--inflight is %d; it must be from 1 to %d", t.InFlight, loadtest.MaxInFlight)
+		return loadtest.Plan{}, usage(fmt.Sprintf("--inflight is %d; it must be from 1 to %d", t.InFlight, loadtest.MaxInFlight))
 	case t.Duration < time.Second || t.Warmup < 0:
-		return loadtest.Plan{}, errors.New("--duration must be at least 1s, and --warmup not negative")
+		return loadtest.Plan{}, usage("--duration must be at least 1s, and --warmup not negative")
 	}
 	codec := talk.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}}
 	if t.Protocol == "json" {
@@ -417,7 +417,7 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 			return run(ctx, server, p)
 		}
 		if c.Addr != "" || c.Internal != "" {
-			return nil, errors.New("--spawn starts a server, so it cannot be used with --addr and --internal")
+			return nil, usage("--spawn starts a server, so it cannot be used with --addr and --internal")
 		}
 		if err := loadtest.Fits(connections); err != nil {
 			return nil, err
@@ -534,7 +534,7 @@ func (c *loadFlags) running() (*loadtest.Server, error) {
 		at = config.Listen.TCP
 	}
 	if at == "" {
-		return nil, errors.New("the configuration has no address for raw TCP (listen.tcp); specify it with --addr")
+		return nil, usage("the configuration has no address for raw TCP (listen.tcp); specify it with --addr")
 	}
 	s := &loadtest.Server{Address: at, TLS: c.TLS, DataDir: config.DataDir, URL: "ws://" + webSocket + wire.SocketPath}
 	web := cmp.Or(c.Addr, config.Listen.ForHTTP())
