@@ -105,6 +105,7 @@ func Assistant(ctx context.Context, s *Server, p Plan, model *standin.Server) (*
 	}
 	r.compare(short, long)
 	report := &Report{Parameters: p.parameters(), Assistant: r}
+	report.Time("", "first signal after", long.first) // With the time until the review lets the first characters go.
 	report.Versions, err = versions(ctx, s)
 	return report, err
 }

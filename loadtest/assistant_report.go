@@ -1,5 +1,7 @@
 package loadtest
 
+import "kith/loadtest/result"
+
 // An AssistantReport is the result of a load of answers. Each answer was checked: any fault ends the load.
 type AssistantReport struct {
 	Streams int `json:"streams"`
@@ -27,15 +29,15 @@ func (r *AssistantReport) compare(short, long volley) {
 	r.FirstP50Ms, r.FirstP99Ms = quantiles(long.first)
 }
 
-// rows adds the lines for people.
-func (r *AssistantReport) rows(row func(name, format string, args ...any)) {
-	row("answers", "%d stopped, %[1]d short, %[1]d long (%d at once); each is one message", r.Streams, r.AtOnce)
-	row("signals", "each agrees with its message; %d gaps", r.Gaps)
-	row("short answer", "%.0f µs of CPU, with its question and its record", r.CPUPerShort)
-	row("long answer", "%.0f µs of CPU for %d pieces more, in %.1f signals", r.CPUPerLong, r.Pieces, r.Signals)
-	row("piece", "%.1f µs of CPU", r.CPUPerPiece)
-	if r.FirstP50Ms != nil {
-		row("first signal after", "%.0f ms (median), %.0f ms (99 %%), with the time until the review lets the first characters go", *r.FirstP50Ms, *r.FirstP99Ms)
+// figures adds its figures, unless it is nil.
+func (r *AssistantReport) figures(all *result.Figures) {
+	if r == nil {
+		return
 	}
-	row("memory of a stream", "%.1f KiB of heap and stacks; the server has %.0f MiB while all stream", r.BytesPerStream/(1<<10), float64(r.RSS)/(1<<20))
+	all.Row("answers", result.Count("streams", "each of stopped, short and long", r.Streams), result.Count("at_once", "at once", r.AtOnce))
+	all.Row("signals", result.Fact("signals_per_answer", "per long answer", r.Signals, result.Things), result.Cost("gaps", "gaps", float64(r.Gaps), result.Things))
+	all.Row("server CPU", cpu("cpu_per_short_answer", "per short answer", r.CPUPerShort).OnTop("server CPU per short answer"),
+		cpu("cpu_per_long_answer", "per long answer", r.CPUPerLong), cpu("cpu_per_piece", "per piece", r.CPUPerPiece).OnTop("server CPU per piece"))
+	all.Row("server memory", result.Cost("memory", "while all stream", float64(r.RSS), result.Bytes),
+		result.Cost("memory_per_stream", "heap and stacks per stream", r.BytesPerStream, result.Bytes).OnTop("memory per stream"))
 }

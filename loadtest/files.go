@@ -98,6 +98,10 @@ func Files(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	}
 	p.Progress.clear()
 	r := &Report{Parameters: p.parameters(), Files: newFilesReport(quiet, busy, l.samples.bytes)}
+	r.Time("upload_", "uploaded after", busy.upload)
+	r.Time("download_", "fetched after", busy.download)
+	r.Time("quiet_", "texts without files", quiet.text)
+	r.Time("", "texts among files", busy.text)
 	r.Versions, err = versions(ctx, s)
 	return r, err
 }

@@ -1,5 +1,7 @@
 package loadtest
 
+import "kith/loadtest/result"
+
 // A FilesReport is the result of a load with files. Each file was uploaded, sent, fetched and compared: any
 // fault ends the load. The server's usage includes that of the texts. Values that were not measured are null.
 type FilesReport struct {
@@ -37,22 +39,17 @@ func newFilesReport(quiet, busy *round, fileBytes int64) *FilesReport {
 	return r
 }
 
-// rows adds the lines for people.
-func (r *FilesReport) rows(row func(name, format string, args ...any)) {
-	const mib = 1 << 20
-	row("files", "%d of %d bytes, each fetched and compared", r.Files, r.FileBytes)
-	row("rate", "%.1f files/s, %.1f MiB/s in each direction", r.Rate, r.BytesPerSecond/mib)
-	times := func(name string, p50, p99 *float64) {
-		if p50 != nil {
-			row(name, "%.2f ms (median), %.2f ms (99 %%)", *p50, *p99)
-		}
+// figures adds its figures, unless it is nil.
+func (r *FilesReport) figures(all *result.Figures) {
+	if r == nil {
+		return
 	}
-	times("uploaded after", r.UploadP50Ms, r.UploadP99Ms)
-	times("fetched after", r.DownloadP50Ms, r.DownloadP99Ms)
-	times("texts without files", r.QuietTextP50Ms, r.QuietTextP99Ms)
-	times("texts among files", r.TextP50Ms, r.TextP99Ms)
-	if r.CPUPerFile != nil {
-		row("server CPU", "%.2f ms a file, %.2f ms a MiB", *r.CPUPerFile, *r.CPUPerFile*mib/float64(r.FileBytes))
-		row("server memory", "%.1f MiB before, %.1f MiB at most", float64(*r.QuietRSS)/mib, float64(*r.PeakRSS)/mib)
-	}
+	all.Row("files", result.Count("files", "", r.Files), result.Fact("file_size", "each of", float64(r.FileBytes), result.Bytes))
+	all.Row("rate", result.Gain("rate", "files", r.Rate, result.PerSecond).OnTop("files"),
+		result.Gain("throughput", "in each direction", r.BytesPerSecond, result.BytesPerSecond).OnTop("in each direction"))
+	perFile := result.Known(r.CPUPerFile)
+	all.Row("server CPU", result.Cost("cpu_per_file", "per file", perFile, result.Milliseconds).OnTop("server CPU per file"),
+		result.Cost("cpu_per_mib", "per MiB", perFile*(1<<20)/float64(r.FileBytes), result.Milliseconds))
+	all.Row("server memory", result.Cost("quiet_memory", "before", result.Known(r.QuietRSS), result.Bytes),
+		result.Cost("memory", "at most", result.Known(r.PeakRSS), result.Bytes))
 }

@@ -1,5 +1,7 @@
 package loadtest
 
+import "kith/loadtest/result"
+
 // The goals of people nearby. Ratios within one run say more than times do on a shared machine.
 const (
 	// findGoal is the most that a list among many people should cost, in lists among FewSharers.
@@ -31,18 +33,23 @@ type FindReport struct {
 	P99Ms  float64 `json:"p99_ms"`
 }
 
-// rows adds the lines for people.
-func (r *NearbyReport) rows(row func(name, format string, args ...any)) {
-	find := func(name string, f FindReport) {
-		row(name, "%.0f µs of CPU for %.1f people, after %.2f ms (median), %.2f ms (99 %%)", f.CPU, f.People, f.P50Ms, f.P99Ms)
+// figures adds its figures, unless it is nil.
+func (r *NearbyReport) figures(all *result.Figures) {
+	if r == nil {
+		return
 	}
-	row("shown", "%.0f µs of CPU a person, with their consent", r.CPUPerShow)
-	find("list among few", r.FindAmongFew)
-	find("list in a city", r.FindInCities)
-	find("list in the stadium", r.FindInStadium)
-	row("times that among few", "%.2f in a city, %.2f in the stadium (goal: %v)", r.FindInCities.CPU/r.FindAmongFew.CPU, r.FindInStadium.CPU/r.FindAmongFew.CPU, findGoal)
-	row("moves", "%d, each found in its new area after its tick", r.Moves)
-	row("move that changes nothing", "%.0f µs of CPU", r.CPUPerIdleMove)
-	row("move to another area", "%.0f µs of CPU, and %.0f µs at its tick", r.CPUPerMove, r.CPUPerTick)
-	row("times the one that does not", "%.2f (goal: %v)", (r.CPUPerMove+r.CPUPerTick)/r.CPUPerIdleMove, moveGoal)
+	find := func(name, row string, f FindReport) {
+		PageReport{CPU: f.CPU, P50Ms: f.P50Ms, P99Ms: f.P99Ms}.costs(all, name, row)
+		all.Row(row, result.Fact(name+"_people", "people", f.People, result.Things))
+	}
+	all.Row("shown, with consent", cpu("cpu_per_show", "CPU per person", r.CPUPerShow).OnTop("CPU to show a person"))
+	find("few", "list among few", r.FindAmongFew)
+	find("city", "list in a city", r.FindInCities)
+	find("stadium", "list in the stadium", r.FindInStadium)
+	all.Row("times that among few", ratio("city_to_few", "in a city", r.FindInCities.CPU, r.FindAmongFew.CPU).WithGoal(findGoal).OnTop("a city against few"),
+		ratio("stadium_to_few", "in the stadium", r.FindInStadium.CPU, r.FindAmongFew.CPU).WithGoal(findGoal).OnTop("the stadium against few"))
+	all.Row("moves", result.Count("moves", "", r.Moves))
+	all.Row("move that changes nothing", cpu("cpu_per_idle_move", "CPU", r.CPUPerIdleMove))
+	all.Row("move to another area", cpu("cpu_per_move", "CPU", r.CPUPerMove), cpu("cpu_per_tick", "at its tick", r.CPUPerTick))
+	all.Row("times the one that does not", ratio("move_to_idle", "", r.CPUPerMove+r.CPUPerTick, r.CPUPerIdleMove).WithGoal(moveGoal))
 }

@@ -18,6 +18,7 @@ import (
 
 	"kith/actors/pb"
 	"kith/gateway/client"
+	"kith/loadtest/result"
 )
 
 const (
@@ -226,13 +227,16 @@ func (l *pushLoad) measure(ctx context.Context, r *PushRound, first, rounds int)
 	return err
 }
 
-// rows adds the lines for people.
-func (r *PushReport) rows(row func(name, format string, args ...any)) {
-	round := func(name string, of PushRound) {
-		row(name, "%.0f µs of CPU and %.2f fsyncs for each receiver", of.CPU, of.Fsyncs)
+// figures adds its figures, unless it is nil.
+func (r *PushReport) figures(all *result.Figures) {
+	if r == nil {
+		return
 	}
-	row("pushes", "%d, one for each receiver of each message", r.Pushes)
-	round("without a token", r.Without)
-	round("a person's first push", r.First)
-	round("a later one", r.Later)
+	round := func(name, row string, of PushRound) {
+		all.Row(row, cpu("cpu_"+name, "CPU per receiver", of.CPU).OnTop("CPU: "+row), result.Cost("fsyncs_"+name, "fsyncs", of.Fsyncs, result.Things))
+	}
+	all.Row("pushes", result.Count("pushes", "", r.Pushes))
+	round("without_token", "without a token", r.Without)
+	round("first_push", "a person's first push", r.First)
+	round("later_push", "a later push", r.Later)
 }

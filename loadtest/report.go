@@ -2,18 +2,16 @@ package loadtest
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"io"
 	"os"
 	"runtime"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"kith/loadtest/oracle"
+	"kith/loadtest/result"
 )
 
 // A Report is the result of a load. The counts cover the whole run, including the
@@ -53,6 +51,10 @@ type Report struct {
 	Parameters Parameters `json:"parameters"`
 	Versions   Versions   `json:"versions"`
 	Echo       *Report    `json:"echo,omitempty"` // the same load on a bare echo server, if requested
+
+	// More has the figures that are in no field above. A new load needs only this and Time.
+	More result.Figures `json:"-"`
+	result.Record
 
 	kernelPerMessage float64 // part of CPUPerMessage; 0 if unknown
 	deliveries       float64 // per second
@@ -189,6 +191,8 @@ func newReport(p Plan, before, after mark) *Report {
 	r.Rate, r.deliveries = &rate, deliveries/seconds
 	r.AckP50Ms, r.AckP99Ms = quantiles(after.times.Acked)
 	r.E2EP50Ms, r.E2EP99Ms = quantiles(after.times.Delivered)
+	r.Time("ack_", "acknowledged after", after.times.Acked)
+	r.Time("", "delivered after", after.times.Delivered)
 	if before.usage.RSS == 0 || after.usage.CPU == 0 || messages == 0 || deliveries == 0 {
 		return r
 	}
@@ -247,82 +251,4 @@ func (r *Report) Ratio() float64 {
 		return 0
 	}
 	return *r.E2EP99Ms / *r.Echo.E2EP99Ms
-}
-
-// WriteJSON writes the report for other programs.
-func (r *Report) WriteJSON(out io.Writer) error {
-	e := json.NewEncoder(out)
-	e.SetIndent("", "  ")
-	return e.Encode(r)
-}
-
-// WriteTable writes the report for people. If colour is set, faults are red.
-func (r *Report) WriteTable(out io.Writer, colour bool) error {
-	t := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	row := func(name, format string, args ...any) {
-		fmt.Fprintf(t, "  %s\t%s\n", name, fmt.Sprintf(format, args...))
-	}
-	wrong := func(n uint64) string {
-		if n > 0 && colour {
-			return fmt.Sprintf("\033[31m%d\033[0m", n)
-		}
-		return fmt.Sprint(n)
-	}
-	if r.Files != nil {
-		r.Files.rows(row)
-	}
-	if r.Nearby != nil {
-		r.Nearby.rows(row)
-	}
-	if r.Search != nil {
-		r.Search.rows(row)
-	}
-	if r.Tribe != nil {
-		r.Tribe.rows(row)
-	}
-	if r.Assistant != nil {
-		r.Assistant.rows(row)
-	}
-	if r.Push != nil {
-		r.Push.rows(row)
-	}
-	if r.Rate != nil {
-		row("messages", "%d sent, %d acknowledged, %d unknown", r.Sent, r.Acked, r.unknown)
-		row("deliveries", "%d; lost %s, duplicated %s, reordered %s", r.Delivered, wrong(r.Lost), wrong(r.Duplicated), wrong(r.Reordered))
-		row("rate", "%.0f messages/s, %.0f deliveries/s", *r.Rate, r.deliveries)
-	}
-	r.Moves.rows(row, r.Parameters.Nodes)
-	if r.AckP50Ms != nil && r.E2EP50Ms != nil {
-		row("acknowledged after", "%.2f ms (median), %.2f ms (99 %%)", *r.AckP50Ms, *r.AckP99Ms)
-		row("delivered after", "%.2f ms (median), %.2f ms (99 %%)", *r.E2EP50Ms, *r.E2EP99Ms)
-	}
-	if r.CPUPerMessage != nil {
-		kernel := ""
-		if r.kernelPerMessage > 0 {
-			kernel = fmt.Sprintf(" (%.2f of it in the kernel)", r.kernelPerMessage)
-		}
-		row("server CPU", "%.2f µs a message%s, %.2f µs a delivery", *r.CPUPerMessage, kernel, *r.CPUPerDelivery)
-	}
-	if r.Fsyncs != nil {
-		row("fsyncs", "%d", *r.Fsyncs)
-	}
-	if r.RSS != nil {
-		row("server memory", "%.1f MiB", float64(*r.RSS)/(1<<20))
-	}
-	if r.CPUPerLogin != nil {
-		row("server CPU", "%.0f µs a login", *r.CPUPerLogin)
-	}
-	if r.BytesPerConnection != nil {
-		row("memory per connection", "%.0f bytes (%.2f KiB)", *r.BytesPerConnection, *r.BytesPerConnection/1024)
-	}
-	if ratio := r.Ratio(); ratio > 0 {
-		row("bare echo", "%.2f ms (median), %.2f ms (99 %%); %.0f messages/s", *r.Echo.E2EP50Ms, *r.Echo.E2EP99Ms, *r.Echo.Rate)
-		if r.Echo.CPUPerMessage != nil {
-			row("bare echo's CPU", "%.2f µs a message", *r.Echo.CPUPerMessage)
-		}
-		row("times the echo's 99 %", "%.2f", ratio)
-	}
-	v := r.Versions
-	row("versions", "kith %s %.12s, %s, kernel %s, %d cores", v.Kith, v.Commit, v.Go, v.Kernel, v.Cores)
-	return t.Flush()
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"kith/loadtest/result"
 	"kith/loadtest/talk"
 )
 
@@ -31,10 +32,11 @@ type Moves struct {
 	Freely  uint64 `json:"freely"`  // for no reason
 }
 
-// rows adds its line to a table, unless it is nil.
-func (m *Moves) rows(row func(name, format string, args ...any), nodes int) {
+// figures adds its figures, unless it is nil.
+func (m *Moves) figures(all *result.Figures) {
 	if m != nil {
-		row("nodes", "%d; users went to another after %d ended connections, %d refusals and %d silences", nodes, m.Ended, m.Refused, m.Silent)
+		all.Row("went to another node", result.Count("moves_ended", "after an ended connection", m.Ended),
+			result.Count("moves_refused", "a refusal", m.Refused), result.Count("moves_silent", "a silence", m.Silent))
 	}
 }
 

@@ -1,5 +1,18 @@
 package loadtest
 
+import (
+	"strings"
+	"unicode"
+
+	"kith/loadtest/result"
+)
+
+// The goals of search, in CPU.
+const (
+	indexGoalMicros  = 50  // for a message
+	searchGoalMillis = 100 // for a first page
+)
+
 // A SearchReport is the result of a load of search. A wrong result ends the load. CPU times are those of the whole
 // process, in µs.
 type SearchReport struct {
@@ -21,13 +34,20 @@ type OneSearchReport struct {
 	PageReport
 }
 
-// rows adds the lines for people.
-func (r *SearchReport) rows(row func(name, format string, args ...any)) {
-	row("rush", "%.1f µs of CPU to send and index a message; the index was at most %.1f s behind", r.CPUPerMessage, float64(r.MostBehindMs)/1000)
-	row("indexing", "%.1f µs of CPU a message, when they trickle in (goal: 50)", r.CPUPerIndexed)
-	row("rebuilding", "%.1f µs of CPU a message, in %.0f s; %.0f bytes a message", r.CPUPerRebuilt, r.RebuildS, r.BytesPer)
-	for _, s := range r.Searches {
-		row(s.Name, "%.1f ms of CPU for %d (goal: 100), after %.1f ms (median)", s.CPU/1000, s.Items, s.P50Ms)
+// figures adds its figures, unless it is nil.
+func (r *SearchReport) figures(all *result.Figures) {
+	if r == nil {
+		return
 	}
-	row("all pages of a word", "have all its %d messages, each once and in order", r.Counted)
+	all.Row("rush", cpu("cpu_per_message", "CPU to send and index a message", r.CPUPerMessage).OnTop("CPU to send and index"),
+		result.Cost("most_behind", "the index behind by at most", float64(r.MostBehindMs), result.Milliseconds))
+	all.Row("indexing a trickle", cpu("cpu_per_indexed", "CPU per message", r.CPUPerIndexed).WithGoal(indexGoalMicros).OnTop("CPU to index a message"))
+	all.Row("rebuilding", cpu("cpu_per_rebuilt", "CPU per message", r.CPUPerRebuilt), result.Cost("rebuild", "in", r.RebuildS, result.Seconds))
+	all.Row("index", result.Cost("index_per_message", "per message", r.BytesPer, result.Bytes).OnTop("index per message"))
+	for _, s := range r.Searches {
+		name := strings.Join(strings.FieldsFunc(s.Name, func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) }), "_")
+		all.Row(s.Name, result.Cost(name+"_cpu", "CPU", s.CPU/1e3, result.Milliseconds).WithGoal(searchGoalMillis),
+			result.Cost(name+"_p50", "p50", s.P50Ms, result.Milliseconds), result.Count(name+"_items", "found", s.Items))
+	}
+	all.Row("all pages of a word", result.Count("counted", "messages", r.Counted))
 }

@@ -1,5 +1,7 @@
 package loadtest
 
+import "kith/loadtest/result"
+
 // A TribeReport is the result of a load of a tribe. A missing frame, too many of them, or somebody who stays in a thread
 // after a ban ends the load. CPU times are those of the whole process, in µs.
 type TribeReport struct {
@@ -44,23 +46,41 @@ type PageReport struct {
 	P99Ms float64 `json:"p99_ms"`
 }
 
-// rows adds the lines for people.
-func (r *TribeReport) rows(row func(name, format string, args ...any)) {
-	page := func(name string, p PageReport) {
-		row(name, "%.0f µs of CPU for %d, after %.2f ms (median), %.2f ms (99 %%)", p.CPU, p.Items, p.P50Ms, p.P99Ms)
+// costs adds what a page costs.
+func (p PageReport) costs(all *result.Figures, name, row string) {
+	all.Row(row, cpu(name+"_cpu", "CPU", p.CPU), result.Cost(name+"_p50", "p50", p.P50Ms, result.Milliseconds), result.Cost(name+"_p99", "p99", p.P99Ms, result.Milliseconds))
+}
+
+// outGoalMillis is how long somebody may keep a thread that is no longer theirs.
+const outGoalMillis = 1000
+
+// figures adds its figures, unless it is nil.
+func (r *TribeReport) figures(all *result.Figures) {
+	if r == nil {
+		return
 	}
-	row("joining", "%.0f µs of CPU a person", r.CPUPerJoin)
-	row("coming online", "%.0f µs of CPU a person, with three subscriptions", r.CPUPerSession)
-	row("message in a group", "%.1f µs of CPU, and %.2f µs for each receiver", r.Message.CPU, r.Message.CPUPerReceiver)
-	row("post", "%.1f µs of CPU, and %.2f µs for each receiver", r.Post.CPU, r.Post.CPUPerReceiver)
-	row("times the message", "%.2f, and %.2f for each receiver (goal: 1)", r.Post.CPU/r.Message.CPU, r.Post.CPUPerReceiver/r.Message.CPUPerReceiver)
-	row("comment", "%.1f µs of CPU", r.CPUPerComment)
-	row("busy thread", "%d comments in %.0f s took %.1f %% of a core", r.Comments, r.Seconds, 100*r.Cores)
-	row("frames for each reader", "%d to %d: %.2f a second at most (goal: 1)", r.FewestFrames, r.MostFrames, float64(r.MostFrames)/r.Seconds)
-	page("page of posts", r.PostsPage)
-	page("page of comments", r.CommentsPage)
-	page("feed of 300 places", r.FeedPage)
-	page("a later page of it", r.LaterPage)
-	page("page of discovery", r.FoundPage)
-	row("out of the thread after", "%.0f ms (banned), %.0f ms (left), %.0f ms (blocked) (goal: 1000)", r.BanMs, r.LeaveMs, r.BlockMs)
+	page := func(name, row string, p PageReport) {
+		p.costs(all, name, row)
+		all.Row(row, result.Count(name+"_items", "items", p.Items))
+	}
+	out := func(name, label string, ms float64) result.Figure {
+		return result.Cost(name, label, ms, result.Milliseconds).WithGoal(outGoalMillis)
+	}
+	all.Row("joining", cpu("cpu_per_join", "CPU per person", r.CPUPerJoin))
+	all.Row("coming online", cpu("cpu_per_session", "CPU per person, with three subscriptions", r.CPUPerSession))
+	all.Row("message in a group", cpu("cpu_per_message", "CPU", r.Message.CPU), cpu("cpu_per_delivery", "for each receiver", r.Message.CPUPerReceiver))
+	all.Row("post", cpu("cpu_per_post", "CPU", r.Post.CPU).OnTop("CPU per post"), cpu("cpu_per_post_receiver", "for each receiver", r.Post.CPUPerReceiver).OnTop("CPU per receiver"))
+	all.Row("times the message", ratio("post_to_message", "", r.Post.CPU, r.Message.CPU),
+		ratio("post_receiver_to_message", "for each receiver", r.Post.CPUPerReceiver, r.Message.CPUPerReceiver).WithGoal(1))
+	all.Row("comment", cpu("cpu_per_comment", "CPU", r.CPUPerComment).OnTop("CPU per comment"))
+	all.Row("busy thread", result.Count("comments", "comments", r.Comments), result.Fact("thread_time", "in", r.Seconds, result.Seconds),
+		result.Cost("thread_cpu", "CPU", r.Cores, result.Cores))
+	all.Row("frames for each reader", result.Count("fewest_frames", "from", r.FewestFrames), result.Count("most_frames", "to", r.MostFrames),
+		result.Cost("frame_rate", "at most", float64(r.MostFrames)/r.Seconds, result.PerSecond).WithGoal(1))
+	page("posts", "page of posts", r.PostsPage)
+	page("comments", "page of comments", r.CommentsPage)
+	page("feed", "feed of 300 places", r.FeedPage)
+	page("later_feed", "a later page of it", r.LaterPage)
+	page("discovery", "page of discovery", r.FoundPage)
+	all.Row("out of the thread after", out("out_banned", "banned", r.BanMs), out("out_left", "left", r.LeaveMs), out("out_blocked", "blocked", r.BlockMs))
 }

@@ -18,7 +18,7 @@ func TestALoadOfATribeMeasuresPostsAndABusyThread(t *testing.T) {
 	if err := report.WriteTable(&table, false); err != nil {
 		t.Fatal(err)
 	}
-	if r := report.Tribe; r.Comments != 40 || r.MostFrames == 0 || r.PostsPage.Items != 20 || r.CommentsPage.Items != 20 || r.LaterPage.Items != 20 || r.BlockMs == 0 || !strings.Contains(table.String(), "(goal: 1000)") {
+	if r := report.Tribe; r.Comments != 40 || r.MostFrames == 0 || r.PostsPage.Items != 20 || r.CommentsPage.Items != 20 || r.LaterPage.Items != 20 || r.BlockMs == 0 || !strings.Contains(table.String(), "(goal: 1,000 ms)") {
 		t.Errorf("the report is\n%s", table.String())
 	}
 }

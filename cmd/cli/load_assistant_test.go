@@ -26,7 +26,7 @@ func TestALoadOfAnswersMeasuresStreamsAndPieces(t *testing.T) {
 	must(t, err)
 	var table bytes.Buffer
 	must(t, report.WriteTable(&table, false))
-	if r := report.Assistant; r.Signals < 1 || r.FirstP50Ms == nil || r.RSS == 0 || !strings.Contains(table.String(), "5 stopped, 5 short, 5 long") {
+	if r := report.Assistant; r.Signals < 1 || r.FirstP50Ms == nil || r.RSS == 0 || !strings.Contains(table.String(), "stopped, short and long 5") {
 		t.Errorf("the report is\n%s", table.String())
 	}
 }

@@ -32,7 +32,7 @@ func TestALoadOfFilesMeasuresDocumentsAndPictures(t *testing.T) {
 		must(t, err)
 		var table bytes.Buffer
 		must(t, report.WriteTable(&table, false))
-		if r := report.Files; r.Files == 0 || r.TextP50Ms == nil || r.PeakRSS == nil || !strings.Contains(table.String(), "each fetched and compared") {
+		if r := report.Files; r.Files == 0 || r.TextP50Ms == nil || r.PeakRSS == nil || !strings.Contains(table.String(), "was fetched and compared") {
 			t.Errorf("the report is\n%s", table.String())
 		}
 		s.settled()

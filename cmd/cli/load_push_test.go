@@ -17,7 +17,7 @@ func TestALoadOfNotificationsMeasuresDirectsAndGroups(t *testing.T) {
 		must(t, err)
 		var table bytes.Buffer
 		must(t, report.WriteTable(&table, false))
-		if report.Push.Later.Fsyncs == 0 || !strings.Contains(table.String(), "16, one for each") {
+		if report.Push.Later.Fsyncs == 0 || report.Push.Pushes != 16 || !strings.Contains(table.String(), "got one push") {
 			t.Errorf("the report is\n%s", table.String())
 		}
 	}

@@ -1,0 +1,128 @@
+package loadtest
+
+import (
+	"encoding/json"
+	"io"
+	"slices"
+
+	"github.com/HdrHistogram/hdrhistogram-go"
+
+	"kith/loadtest/result"
+)
+
+// Time adds all times of one kind, in microseconds. They become the figures prefix+"p50" to prefix+"max", and a line in the plot of
+// percentiles. The load's main latency has no prefix.
+func (r *Report) Time(prefix, row string, times *hdrhistogram.Histogram) {
+	r.Latencies = append(r.Latencies, result.Latency{Prefix: prefix, Row: row, Histogram: result.Histogram{Histogram: times}})
+}
+
+// Figures returns all figures of the report. Of a run that has failed, it returns only the counts that show how.
+func (r *Report) Figures() (all result.Figures) {
+	if r.Rate != nil || r.Sent > 0 {
+		all.Row("messages", result.Count("sent", "sent", r.Sent), result.Count("acked", "acknowledged", r.Acked), result.Count("unknown", "unknown", r.unknown))
+		all.Row("deliveries", result.Count("delivered", "", r.Delivered),
+			result.Faults("lost", r.Lost), result.Faults("duplicated", r.Duplicated), result.Faults("reordered", r.Reordered))
+	}
+	r.Moves.figures(&all)
+	if r.Failed != "" {
+		return all
+	}
+	if r.Rate != nil {
+		all.Row("rate", result.Gain("rate", "messages", *r.Rate, result.PerSecond).OnTop("messages"),
+			result.Gain("delivery_rate", "deliveries", r.deliveries, result.PerSecond))
+	}
+	r.Files.figures(&all)
+	r.Nearby.figures(&all)
+	r.Search.figures(&all)
+	r.Tribe.figures(&all)
+	r.Assistant.figures(&all)
+	r.Push.figures(&all)
+	all = append(all, r.More...)
+	for _, l := range r.Latencies {
+		all.Latency(l)
+	}
+	r.usageFigures(&all)
+	r.echoFigures(&all)
+	return all
+}
+
+func (r *Report) usageFigures(all *result.Figures) {
+	const cpu, memory = "server CPU", "server memory"
+	all.Row(cpu, result.Cost("cpu_per_message", "per message", result.Known(r.CPUPerMessage), result.Microseconds).OnTop("server CPU per message"))
+	if r.CPUPerMessage != nil && r.kernelPerMessage > 0 {
+		all.Row(cpu, result.Cost("kernel_cpu_per_message", "in the kernel", r.kernelPerMessage, result.Microseconds))
+	}
+	all.Row(cpu, result.Cost("cpu_per_delivery", "per delivery", result.Known(r.CPUPerDelivery), result.Microseconds),
+		result.Cost("cpu_per_login", "per login", result.Known(r.CPUPerLogin), result.Microseconds).OnTop("server CPU per login"))
+	all.Row("fsyncs", result.Fact("fsyncs", "", result.Known(r.Fsyncs), result.Things))
+	all.Row(memory, result.Cost("memory", "", result.Known(r.RSS), result.Bytes).OnTop(memory),
+		result.Cost("memory_per_connection", "per connection", result.Known(r.BytesPerConnection), result.Bytes).OnTop("memory per connection"))
+}
+
+func (r *Report) echoFigures(all *result.Figures) {
+	if r.Ratio() == 0 {
+		return
+	}
+	all.Row("bare echo", result.Fact("echo_p50", "p50", result.Known(r.Echo.E2EP50Ms), result.Milliseconds),
+		result.Fact("echo_p99", "p99", result.Known(r.Echo.E2EP99Ms), result.Milliseconds),
+		result.Fact("echo_rate", "messages", result.Known(r.Echo.Rate), result.PerSecond),
+		result.Fact("echo_cpu_per_message", "CPU per message", result.Known(r.Echo.CPUPerMessage), result.Microseconds))
+	all.Row("times the echo's p99", result.Cost("p99_to_echo", "", r.Ratio(), result.Times))
+}
+
+// Result returns the report in the form that all loads share.
+func (r *Report) Result() *result.Result {
+	out := &result.Result{Format: result.Format, Load: r.Parameters.Load, Figures: r.Figures(), Record: r.Record}
+	if r.Failed == "" {
+		out.Checked = slices.Concat(r.Checked, r.checked())
+	}
+	return out
+}
+
+// checked says what those loads have proved that end at their first fault.
+func (r *Report) checked() []string {
+	switch {
+	case r.Files != nil:
+		return []string{"Each file was fetched and compared."}
+	case r.Nearby != nil:
+		return []string{"Each list is right, and each move was found in its new area after its tick."}
+	case r.Search != nil:
+		return []string{"All pages of a word have all its messages, each once and in order."}
+	case r.Tribe != nil:
+		return []string{"No reader missed a post, or kept the thread after a ban, a block or leaving."}
+	case r.Assistant != nil:
+		return []string{"Each answer is one message, and each signal agrees with it."}
+	case r.Push != nil:
+		return []string{"Each receiver of each message got one push."}
+	}
+	return nil
+}
+
+// WriteJSON writes the report for other programs: the keys of its result, and its own.
+func (r *Report) WriteJSON(out io.Writer) error {
+	shared, own := r.Result(), *r
+	own.Record = shared.Record
+	e := json.NewEncoder(out)
+	e.SetIndent("", "  ")
+	return e.Encode(struct {
+		Format int    `json:"format"`
+		Load   string `json:"load"`
+		*Report
+		Figures result.Figures `json:"figures"`
+	}{shared.Format, shared.Load, &own, shared.Figures})
+}
+
+// WriteTable writes the report for people. If colour is set, faults are red.
+func (r *Report) WriteTable(out io.Writer, colour bool) error {
+	return r.Result().WriteTable(out, colour)
+}
+
+// cpu returns a figure of CPU time.
+func cpu(name, label string, micros float64) result.Figure {
+	return result.Cost(name, label, micros, result.Microseconds)
+}
+
+// ratio returns a figure that says how many times one cost is another.
+func ratio(name, label string, cost, other float64) result.Figure {
+	return result.Cost(name, label, cost/other, result.Times)
+}

@@ -1,0 +1,70 @@
+package result
+
+import (
+	"math"
+	"strconv"
+	"strings"
+)
+
+// A Unit is that of a figure or a series. Files have values in this unit; people may see a larger one, such as MiB.
+type Unit string
+
+// The units.
+const (
+	Things         Unit = ""
+	Microseconds   Unit = "µs"
+	Milliseconds   Unit = "ms"
+	Seconds        Unit = "s"
+	Bytes          Unit = "B"
+	PerSecond      Unit = "/s"
+	BytesPerSecond Unit = "B/s"
+	Cores          Unit = "cores" // seconds of CPU a second
+	Percent        Unit = "%"
+	Times          Unit = "×" // a ratio
+)
+
+// Format returns a value for people.
+func (u Unit) Format(value float64) string {
+	number, unit := u.Split(value)
+	if unit == "" || u == PerSecond || u == Times {
+		return number + unit
+	}
+	return number + " " + unit
+}
+
+// Split returns the number and the unit of Format apart.
+func (u Unit) Split(value float64) (number, unit string) {
+	factor, unit := u.Scale(value)
+	return Number(value / factor), unit
+}
+
+// Scale returns the unit in which people read a value best, and how many of u make one of it.
+func (u Unit) Scale(value float64) (factor float64, unit string) {
+	factor, unit = 1, string(u)
+	if u == Bytes || u == BytesPerSecond {
+		for _, prefix := range []string{"Ki", "Mi", "Gi", "Ti"} {
+			if math.Abs(value) >= factor*1024 {
+				factor, unit = factor*1024, prefix+string(u)
+			}
+		}
+	}
+	return factor, unit
+}
+
+// Number returns a value with three significant digits, or all that are before the point, in groups of three.
+func Number(value float64) string {
+	decimals := 0
+	if size := math.Abs(value); size != math.Trunc(size) {
+		const mostDecimals = 4
+		decimals = min(max(2-int(math.Floor(math.Log10(size))), 0), mostDecimals)
+	}
+	text, sign := strconv.FormatFloat(math.Abs(value), 'f', decimals, 64), ""
+	if value < 0 {
+		sign = "-"
+	}
+	whole, _, _ := strings.Cut(text, ".")
+	for i := len(whole) - 3; i > 0; i -= 3 {
+		text = text[:i] + "," + text[i:]
+	}
+	return sign + text
+}
