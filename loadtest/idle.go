@@ -36,6 +36,9 @@ func Idle(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 	}
 	defer func() { err = errors.Join(err, l.fleet.close()) }()
 	people := l.silent()
+	if err := s.prepare(ctx, people); err != nil {
+		return nil, err
+	}
 	first := p.Connections / firstPart
 	few, err := l.gatherIdle(ctx, people[:first])
 	if err != nil {

@@ -221,6 +221,9 @@ const alreadySubscribed = 105
 // gather creates a group and makes all users join it. They disconnect at once, so that
 // they do not receive the events of others joining.
 func gather(ctx context.Context, s *Server, p Plan, names []string) (group uint64, err error) {
+	if s.Peer != nil {
+		return 0, nil // It makes its group when it prepares.
+	}
 	l, err := newLoad(s, p, p.Senders)
 	if err != nil {
 		return 0, err
@@ -324,6 +327,9 @@ func (l *load) connectAll(ctx context.Context) error {
 		l.fleet.roam(l.server.nodes(), cmp.Or(l.plan.patience, usualPatience))
 	}
 	people := l.people()
+	if err := l.server.prepare(ctx, people); err != nil {
+		return err
+	}
 	err := l.fleet.join(ctx, l.server, people, l.plan.Progress.stage("connecting", len(people)))
 	if err == nil && l.server.Others != nil {
 		l.fleet.watch()

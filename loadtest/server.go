@@ -42,6 +42,8 @@ type Server struct {
 	Restart func(context.Context) error
 	// Others are the other nodes of its cluster. Only direct, group and steady loads use them.
 	Others []*Server
+	// Peer is nil for Kith. A server that has one needs only Address besides it.
+	Peer Peer
 }
 
 // Usage is what a server has used since it was started.
@@ -55,6 +57,9 @@ type Usage struct {
 // usage measures the server. If both are available, fsyncs come from the server itself
 // and everything else from the kernel.
 func (s *Server) usage(ctx context.Context) (u Usage, err error) {
+	if s.Peer != nil {
+		return s.Peer.Usage()
+	}
 	if s.Internal != "" {
 		if u, err = s.scrape(ctx); err != nil {
 			return u, fmt.Errorf("read the server's usage from its metrics: %w", err)

@@ -52,6 +52,7 @@ type Account struct {
 	seal    *Seal
 	number  int
 	hearOwn bool // senders also receive their own messages
+	noSeqs  bool // the server does not number the messages
 	senders []sender
 	members []member
 	counts  Counts
@@ -118,6 +119,10 @@ func NewAccount(seal *Seal, r Rules) *Account {
 	}
 	return a
 }
+
+// WithoutSeqs is for a server that does not number the messages of a conversation: all have the same seq, and only the order of each
+// sender is checked. It also replaces Rules.HearOwn. Call it before the first message.
+func (a *Account) WithoutSeqs(hearOwn bool) { a.noSeqs, a.hearOwn = true, hearOwn }
 
 // CanSend reports whether a sender has a free place for another message. It has one
 // unless an old message is still missing.
@@ -204,7 +209,7 @@ func (a *Account) Delivered(to int, seq uint64, text []byte) (at int64, ok bool)
 		a.fault("member %d received message %d of sender %d again, at seq %d", to, n, from, seq)
 		return 0, false
 	}
-	if early := m.hear(seq); late || early {
+	if early := !a.noSeqs && m.hear(seq); late || early {
 		a.counts.Reordered++
 		a.fault("member %d received message %d of sender %d, at seq %d, after a later one", to, n, from, seq)
 	}

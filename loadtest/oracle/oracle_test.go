@@ -395,3 +395,30 @@ func BenchmarkDelivered(b *testing.B) {
 		a.Acked(0, n, i)
 	}
 }
+
+func TestWithoutSeqsOnlyTheOrderOfEachSenderCounts(t *testing.T) {
+	for name, c := range map[string]struct {
+		heard []int // by the third member: 0 and 1 are from one sender, 2 is from the other
+		want  Counts
+	}{
+		"another order of the senders": {[]int{2, 0, 1}, Counts{}},
+		"another order of one sender":  {[]int{1, 0, 2}, Counts{Reordered: 1}},
+		"twice":                        {[]int{0, 1, 2, 1}, Counts{Duplicated: 1}},
+		"never":                        {[]int{0, 1}, Counts{Lost: 1}},
+	} {
+		w := newTalk(true)
+		w.WithoutSeqs(false)
+		all := []said{w.say(0), w.say(0), w.say(1)}
+		for _, m := range all {
+			w.Acked(m.from, m.n, 1)
+			w.Delivered(1-m.from, 1, m.text)
+		}
+		for _, i := range c.heard {
+			w.Delivered(2, 1, all[i].text)
+		}
+		got := w.Finish()
+		if got.Sent, got.Acked, got.Delivered = 0, 0, 0; got != c.want {
+			t.Errorf("%s: faults = %+v, want %+v", name, got, c.want)
+		}
+	}
+}

@@ -66,10 +66,15 @@ type Message struct {
 	id      []byte // the part with the id of the command
 	request []byte // the digits at the end of the request id
 	put     func(b []byte, id uint64)
+	foreign Foreign // if it is set, it makes each frame anew
 }
 
 // Numbered returns the frame of the nth message. It is valid until the next call.
 func (m *Message) Numbered(n uint64) []byte {
+	if m.foreign != nil {
+		m.frame = m.foreign.AppendMessage(m.frame[:0], n, m.Text)
+		return m.frame
+	}
 	m.put(m.id, FirstID+n)
 	for i := len(m.request) - 1; i >= 0; i, n = i-1, n>>4 {
 		m.request[i] = "0123456789abcdef"[n&15]

@@ -143,9 +143,10 @@ type Person struct {
 	greeted      bool
 	answered     int // commands of the script that were answered
 	message      *Message
-	slots        int    // free ones
-	waiting      bool   // in Conversation.free
-	out          []byte // output for the server
+	foreign      *foreign // nil: they use the codec of the rules
+	slots        int      // free ones
+	waiting      bool     // in Conversation.free
+	out          []byte   // output for the server
 	now          int64
 
 	first     map[string]Position // where each channel began
@@ -154,7 +155,12 @@ type Person struct {
 }
 
 // Codec returns the codec that the person uses.
-func (p *Person) Codec() Codec { return p.conversation.rules.Codec }
+func (p *Person) Codec() Codec {
+	if p.foreign != nil {
+		return p.foreign
+	}
+	return p.conversation.rules.Codec
+}
 
 // Conversation returns the person's conversation.
 func (p *Person) Conversation() *Conversation { return p.conversation }
@@ -237,7 +243,7 @@ func (p *Person) Next(now int64) ([]byte, error) {
 	c := p.conversation
 	if p.message == nil {
 		var err error
-		if p.message, err = c.rules.Codec.Message(c.rules.Run, c.id, c.rules.TextBytes); err != nil {
+		if p.message, err = p.Codec().Message(c.rules.Run, c.id, c.rules.TextBytes); err != nil {
 			return nil, fmt.Errorf("%s: %w", p.Name, err)
 		}
 	}
@@ -250,7 +256,7 @@ func (p *Person) Next(now int64) ([]byte, error) {
 func (p *Person) Read(b []byte) (read int, err error) {
 	p.now = p.conversation.rules.Now()
 	for read < len(b) {
-		n, err := p.conversation.rules.Codec.Read(b[read:], p)
+		n, err := p.Codec().Read(b[read:], p)
 		if err != nil {
 			return read, fmt.Errorf("%s: %w", p.Name, err)
 		}
