@@ -1,0 +1,126 @@
+package plot
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+
+	"kith/loadtest/result"
+)
+
+// An Axis is a range of values, some of which have labels.
+type Axis struct {
+	From, To float64
+	Ticks    []Tick // in rising order
+
+	logarithmic bool
+	unit        result.Unit
+}
+
+// A Tick is a value with a label.
+type Tick struct {
+	At    float64
+	Label string
+}
+
+// mostTicks bounds the ticks of an axis, so that their labels fit on a phone.
+const mostTicks = 8
+
+// Time returns an axis of seconds from 0 on.
+func Time(seconds float64) Axis {
+	a := Axis{To: max(seconds, 1)}
+	step := 3600 * round(a.To/3600/mostTicks)
+	for _, s := range slices.Backward([]float64{1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600}) {
+		if a.To/s <= mostTicks {
+			step = s
+		}
+	}
+	per, unit := 1.0, "s"
+	if step >= 3600 {
+		per, unit = 3600, "h"
+	} else if step >= 60 {
+		per, unit = 60, "min"
+	}
+	for i := 0.0; i*step <= a.To; i++ {
+		a.Ticks = append(a.Ticks, Tick{i * step, fmt.Sprintf("%g %s", i*step/per, unit)})
+	}
+	return a
+}
+
+// part returns where a value is, from 0 to 1.
+func (a Axis) part(v float64) float64 {
+	if a.To <= a.From {
+		return 0
+	}
+	v = min(max(v, a.From), a.To)
+	if a.logarithmic {
+		return math.Log(v/a.From) / math.Log(a.To/a.From)
+	}
+	return (v - a.From) / (a.To - a.From)
+}
+
+const (
+	// logarithmicAbove is the ratio of the highest value to the lowest from which the lowest would lie on a linear axis.
+	logarithmicAbove = 40
+	// The values that an axis can show. Others lie on its ends.
+	leastValue, mostValue = 1e-3, 1e15
+)
+
+// valueAxis returns an axis with round ends that has all values. A linear one begins at zero, so that it does not exaggerate.
+func valueAxis(lines []Line, unit result.Unit, mayBeLogarithmic bool) Axis {
+	least, most := mostValue, 0.0
+	for _, l := range lines {
+		for _, p := range l.Points {
+			least, most = min(least, max(p[1], leastValue)), max(most, min(p[1], mostValue))
+		}
+	}
+	a := Axis{unit: unit}
+	if mayBeLogarithmic && most > logarithmicAbove*least {
+		for e := math.Floor(math.Log10(least)); a.To < most; e++ {
+			a.To = math.Pow(10, e)
+			a.Ticks = append(a.Ticks, Tick{a.To, label(a.To, string(unit))})
+		}
+		a.From, a.logarithmic = a.Ticks[0].At, true
+		return a
+	}
+	if most < leastValue {
+		most = 1
+	}
+	factor, name := unit.Scale(most)
+	step := round(most / factor / 4.5)
+	if unit == result.Things {
+		step = math.Ceil(step)
+	}
+	for i := 0.0; a.To < most; i++ {
+		a.To = i * step * factor
+		a.Ticks = append(a.Ticks, Tick{a.To, label(i*step, name)})
+	}
+	a.Ticks[0].Label = "0"
+	return a
+}
+
+// label returns a round number without zeros at its end, with its unit if that is short.
+func label(v float64, unit string) string {
+	number := fmt.Sprintf("%.4g", v)
+	if v >= 1000 {
+		number = result.Number(math.Round(v))
+	}
+	if u := result.Unit(unit); u == result.Things || u == result.PerSecond || u == result.Cores {
+		return number
+	}
+	return number + " " + unit
+}
+
+// round returns the least of 1, 2, 5, 10, 20 and so on that is at least v.
+func round(v float64) float64 {
+	power := math.Pow(10, math.Floor(math.Log10(v)))
+	for _, m := range []float64{1, 2, 5} {
+		if m*power >= v {
+			return m * power
+		}
+	}
+	return 10 * power
+}
+
+func byValue(a, b [2]float64) int { return cmp.Compare(a[1], b[1]) }

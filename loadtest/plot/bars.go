@@ -1,0 +1,134 @@
+package plot
+
+import (
+	"math"
+
+	"kith/loadtest/result"
+)
+
+// Bars compares some things in several respects. Each respect is a group of bars with a scale of its own, which begins at zero.
+type Bars struct {
+	Title  string
+	Note   string // a sentence below the title
+	Groups []Group
+	Footer string // a sentence at the end, such as the machine
+}
+
+// A Group is the bars of one figure.
+type Group struct {
+	Title  string
+	Unit   result.Unit
+	Better result.Direction
+	Bars   []Bar
+}
+
+// A Bar is one value, such as the median of several rounds.
+type Bar struct {
+	Label     string
+	Note      string  // a few words beside the label, such as "no fsync"
+	Value     float64 // NaN: it was not measured
+	Low, High float64 // the spread; none is drawn if they are equal
+	Strong    bool    // it has Kith's colour, and the others are grey
+}
+
+// The measures of bars, in pixels.
+const (
+	leastColumn = 360.0
+	columnGap   = 44.0
+	barPitch    = 36.0
+	barHeight   = 9.0
+	groupHead   = 42.0
+)
+
+// SVG implements Plot. The groups stand side by side as far as the width allows.
+func (b Bars) SVG(width int) []byte {
+	c := &canvas{width: float64(width)}
+	y := c.heading(b.Title, b.Note)
+	inside := c.width - 2*margin + columnGap
+	columns := max(min(int(inside/(leastColumn+columnGap)), len(b.Groups)), 1)
+	pitch, bottom := inside/float64(columns), y
+	for i, g := range b.Groups {
+		if i%columns == 0 {
+			y = bottom
+		}
+		bottom = max(bottom, g.draw(c, margin+float64(i%columns)*pitch, y, pitch-columnGap))
+	}
+	if b.Footer != "" {
+		bottom = c.paragraph(bottom+10, b.Footer)
+	}
+	return c.picture(b.Title, bottom+margin)
+}
+
+// draw draws the group below y, and returns where it ends.
+func (g Group) draw(c *canvas, x, y, width float64) float64 {
+	y += groupHead - 8
+	c.text(x, y, ink, bold+` font-size="13"`, g.Title)
+	if hint := string(g.Better) + " is better"; g.Better != "" {
+		if 1.1*wide(g.Title)+wide(hint) > width {
+			y += lineHeight
+			c.text(x, y, faint, "", hint)
+		} else {
+			c.text(x+width, y, faint, right, hint)
+		}
+	}
+	y += 8
+	c.printf(`<path d="M%.1f %.1fh%.1f" %s/>`+"\n", x, y, width, rule.stroke())
+	most := math.SmallestNonzeroFloat64
+	for _, bar := range g.Bars {
+		if finite(bar.Value) {
+			most = max(most, bar.Value)
+		}
+		if bar.spreads() {
+			most = max(most, bar.High)
+		}
+	}
+	for _, bar := range g.Bars {
+		bar.label(c, x, y+22, width, g.Unit)
+		bar.draw(c, x, y+28, func(v float64) float64 { return max(v, 0) / most * width })
+		y += barPitch
+	}
+	return y + 2
+}
+
+func (b Bar) spreads() bool {
+	return finite(b.Value) && finite(b.Low) && finite(b.High) && b.High > b.Low
+}
+
+// label writes the bar's name and its value. Where the line is too short, it drops the numbers of the spread, which is drawn anyway.
+func (b Bar) label(c *canvas, x, y, width float64, unit result.Unit) {
+	weight := ""
+	if b.Strong {
+		weight = bold
+	}
+	c.printf(`<text x="%.1f" y="%.1f"><tspan %s%s font-size="13">%s</tspan><tspan dx="6" %s>%s</tspan></text>`+"\n",
+		x, y, ink.fill(), weight, escape(b.Label), faint.fill(), escape(b.Note))
+	if !finite(b.Value) {
+		c.text(x+width, y, faint, right, "not measured")
+		return
+	}
+	value, spread := unit.Format(b.Value), ""
+	if factor, _ := unit.Scale(b.Value); b.spreads() {
+		spread = result.Number(b.Low/factor) + "–" + result.Number(b.High/factor)
+	}
+	if 1.1*wide(b.Label+value)+wide(b.Note+spread) > width {
+		spread = ""
+	}
+	c.printf(`<text x="%.1f" y="%.1f"%s><tspan %s>%s</tspan><tspan dx="8" %s%s font-size="13">%s</tspan></text>`+"\n",
+		x+width, y, right, faint.fill(), spread, ink.fill(), bold, escape(value))
+}
+
+func (b Bar) draw(c *canvas, x, y float64, length func(float64) float64) {
+	if !finite(b.Value) {
+		return
+	}
+	k := muted
+	if b.Strong {
+		k = inks[0]
+	}
+	c.printf(`<rect x="%.1f" y="%.1f" width="%.1f" height="%g" rx="3" %s/>`+"\n", x, y, max(length(b.Value), 2), barHeight, k.fill())
+	if b.spreads() {
+		c.printf(`<path d="M%.1f %.1fv7m0-3.5H%.1fm0-3.5v7" stroke-width="1.2" %s/>`+"\n", x+length(b.Low), y+1, x+length(b.High), ink.stroke())
+	}
+}
+
+func finite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }

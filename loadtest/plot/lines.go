@@ -1,0 +1,178 @@
+package plot
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"kith/loadtest/result"
+)
+
+// Lines shows how some values of one unit change along an axis.
+type Lines struct {
+	Title string
+	Note  string // a sentence below the title
+	Unit  result.Unit
+	Lines []Line
+	X     Axis
+	Bands []Band
+	Wide  bool // the scale is logarithmic if the values differ so much that the small ones would not be seen
+}
+
+// A Line is one of them.
+type Line struct {
+	Label  string
+	Points [][2]float64 // x and y, in the order of x
+	Named  bool         // its values are written at the ticks of the axis
+}
+
+// A Band is a stretch of the axis that is shaded, such as the warm-up.
+type Band struct {
+	Label    string
+	From, To float64
+}
+
+// A frame is the rectangle in which lines are drawn, with its scales.
+type frame struct {
+	left, right, top, bottom float64
+	x, y                     Axis
+}
+
+func (f frame) atX(v float64) float64 { return f.left + f.x.part(v)*(f.right-f.left) }
+func (f frame) atY(v float64) float64 { return f.bottom - f.y.part(v)*(f.bottom-f.top) }
+
+// SVG implements Plot.
+func (l Lines) SVG(width int) []byte {
+	c := &canvas{width: float64(width)}
+	l.Lines = drawable(l.Lines, width)
+	f := frame{x: l.X, y: valueAxis(l.Lines, l.Unit, l.Wide), right: c.width - margin - 8}
+	f.top = l.legend(c, c.heading(l.Title, l.Note)) + 22
+	f.bottom = f.top + min(max(c.width*0.3, 160), 290)
+	for _, t := range f.y.Ticks {
+		f.left = max(f.left, margin+wide(t.Label)+8)
+	}
+	for _, b := range l.Bands {
+		b.draw(c, f)
+	}
+	f.grid(c)
+	for i, line := range slices.Backward(l.Lines) { // The first lies on top.
+		line.draw(c, f, inks[i%len(inks)], len(l.Lines) == 1 || i == 0 && line.Named)
+	}
+	return c.picture(l.Title, f.bottom+lineHeight+margin)
+}
+
+// drawable returns the lines without points that are not finite, and with at most two points for each pixel or so: the lowest and the
+// highest, so that no stall is smoothed away.
+func drawable(lines []Line, width int) []Line {
+	lines = slices.Clone(lines)
+	for i, l := range lines {
+		points := slices.DeleteFunc(slices.Clone(l.Points), func(p [2]float64) bool { return !finite(p[0]) || !finite(p[1]) })
+		if lines[i].Points = points; len(points) <= width {
+			continue
+		}
+		lines[i].Points = nil
+		for part := range slices.Chunk(points, 2*len(points)/width+1) {
+			low, high := slices.MinFunc(part, byValue), slices.MaxFunc(part, byValue)
+			if low[0] > high[0] {
+				low, high = high, low
+			}
+			lines[i].Points = append(lines[i].Points, low, high)
+		}
+	}
+	return lines
+}
+
+// legend names the lines below y, unless there is only one, and returns where it ends.
+func (l Lines) legend(c *canvas, y float64) float64 {
+	if len(l.Lines) < 2 {
+		return y
+	}
+	const mark, gap = 18, 14
+	x := c.width
+	y += 4
+	for i, line := range l.Lines {
+		if x+mark+wide(line.Label) > c.width-margin {
+			x, y = margin, y+lineHeight
+		}
+		c.printf(`<rect x="%.1f" y="%.1f" width="13" height="4" rx="2" %s/>`, x, y-6, inks[i%len(inks)].fill())
+		c.text(x+mark, y, ink, "", line.Label)
+		x += mark + wide(line.Label) + gap
+	}
+	return y
+}
+
+func (b Band) draw(c *canvas, f frame) {
+	from, to := f.atX(b.From), f.atX(b.To)
+	if to-from < 2 {
+		return
+	}
+	c.printf(`<rect x="%.1f" y="%.1f" width="%.1f" height="%.1f" %s/>`+"\n", from, f.top, to-from-1, f.bottom-f.top, well.fill())
+	if wide(b.Label)*10/textSize < to-from {
+		c.text((from+to)/2, f.top-5, faint, centred+` font-size="10"`, b.Label)
+	}
+}
+
+// grid draws the ticks of both axes. It leaves out labels that would touch.
+func (f frame) grid(c *canvas) {
+	for i, t := range f.y.Ticks {
+		k := rule
+		if i == 0 {
+			k = muted
+		}
+		c.printf(`<path d="M%.1f %.1fH%.1f" %s/>`, f.left, math.Round(f.atY(t.At))+0.5, f.right, k.stroke())
+		c.text(f.left-8, f.atY(t.At)+4, faint, right, t.Label)
+	}
+	every := 1
+	for i := 1; i < len(f.x.Ticks); i++ {
+		a, b := f.x.Ticks[i-1], f.x.Ticks[i]
+		if (wide(a.Label)+wide(b.Label))/2+4 > f.atX(b.At)-f.atX(a.At) {
+			every = 2
+		}
+	}
+	for i, t := range f.x.Ticks {
+		c.printf(`<path d="M%.1f %.1fv4" %s/>`, f.atX(t.At), f.bottom+1, muted.stroke())
+		if i%every == 0 {
+			c.text(f.atX(t.At), f.bottom+lineHeight+1, faint, centred, t.Label)
+		}
+	}
+}
+
+func (l Line) draw(c *canvas, f frame, k colour, filled bool) {
+	if len(l.Points) == 0 {
+		return
+	}
+	var path []string
+	for _, p := range l.Points {
+		path = append(path, fmt.Sprintf("%.1f %.1f", f.atX(p[0]), f.atY(p[1])))
+	}
+	d, first, last := "M"+strings.Join(path, "L"), l.Points[0], l.Points[len(l.Points)-1]
+	if filled {
+		c.printf(`<path d="%sV%.1fH%.1fZ" fill-opacity=".09" %s/>`+"\n", d, f.bottom, f.atX(first[0]), k.fill())
+	}
+	c.printf(`<path d="%s" stroke-width="2" stroke-linejoin="round" stroke-linecap="round" %s/>`+"\n", d, k.stroke())
+	if first == last {
+		c.printf(`<circle cx="%.1f" cy="%.1f" r="3" %s/>`, f.atX(first[0]), f.atY(first[1]), k.fill())
+	}
+	if l.Named {
+		l.name(c, f, k)
+	}
+}
+
+// name writes the values at the ticks, above the line and to its left, where a rising line is not.
+func (l Line) name(c *canvas, f frame, k colour) {
+	free := f.left
+	for _, t := range f.x.Ticks {
+		i := slices.IndexFunc(l.Points, func(p [2]float64) bool { return math.Abs(p[0]-t.At) < 1e-9 })
+		if i < 0 {
+			continue
+		}
+		x, y, text := f.atX(t.At), f.atY(l.Points[i][1]), f.y.unit.Format(l.Points[i][1])
+		if x-wide(text) < free {
+			continue
+		}
+		free = x + 4
+		c.printf(`<circle cx="%.1f" cy="%.1f" r="3.5" %s/>`, x, y, k.fill())
+		c.text(x+2, y-9, k, right+bold, text)
+	}
+}

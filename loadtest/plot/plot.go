@@ -1,0 +1,132 @@
+// Package plot draws lines and bars as SVG, in Kith's look. Each picture stands alone: in a page, a README or a presentation.
+//
+// The light colours are attributes, which every program understands. A style sheet replaces them where the reader prefers dark. A picture
+// has its own background, because a README can be dark while its reader's system is light. A library for browsers does not do: its plots need
+// a script, and the comparison needs a file.
+package plot
+
+import (
+	"bytes"
+	"fmt"
+	"html"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// A Plot can be drawn at a width in pixels, from about 320 on. Its letters have the same size at each.
+type Plot interface {
+	SVG(width int) []byte
+}
+
+// A colour has a class in the style sheet, and its values.
+type colour struct{ class, light, dark string }
+
+var (
+	paper = colour{"paper", "#ffffff", "#151a19"}
+	well  = colour{"well", "#f1f4f3", "#1d2322"}
+	rule  = colour{"rule", "#e2e7e5", "#28302e"}
+	ink   = colour{"ink", "#15201d", "#e8eeec"}
+	faint = colour{"faint", "#616e6a", "#8d9a96"}
+	muted = colour{"muted", "#a9b5b1", "#56635f"}
+
+	// inks are those of lines, in their order. The first is Kith's.
+	inks = []colour{
+		{"teal", "#0b7268", "#4fc3b3"}, {"amber", "#c27400", "#e9b458"}, {"violet", "#7452c7", "#b3a0f2"},
+		{"rose", "#c2386b", "#f28bb0"}, {"blue", "#2272c3", "#7ab8f5"}, {"olive", "#6b7a16", "#bccb63"},
+	}
+)
+
+// The measures of all plots, in pixels.
+const (
+	margin     = 20.0
+	titleSize  = 15.0
+	textSize   = 12.0
+	lineHeight = 18.0
+)
+
+// A canvas is the inside of a picture that is being drawn.
+type canvas struct {
+	bytes.Buffer
+	width float64
+}
+
+func (c *canvas) printf(format string, args ...any) { fmt.Fprintf(c, format, args...) }
+
+// fill returns the attributes of a shape or a text in this colour.
+func (k colour) fill() string { return fmt.Sprintf(`class="f-%s" fill="%s"`, k.class, k.light) }
+
+// stroke returns those of a line.
+func (k colour) stroke() string {
+	return fmt.Sprintf(`class="s-%s" stroke="%s" fill="none"`, k.class, k.light)
+}
+
+// The attributes that a text may have besides its colour.
+const (
+	centred = ` text-anchor="middle"`
+	right   = ` text-anchor="end"`
+	bold    = ` font-weight="600"`
+)
+
+func (c *canvas) text(x, y float64, k colour, attributes, text string) {
+	c.printf(`<text x="%.1f" y="%.1f" %s%s>%s</text>`+"\n", x, y, k.fill(), attributes, escape(text))
+}
+
+// escape also drops the control characters, which no XML may have.
+func escape(text string) string {
+	return html.EscapeString(strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
+			return -1
+		}
+		return r
+	}, text))
+}
+
+// heading draws a title and the sentence below it, and returns where they end.
+func (c *canvas) heading(title, note string) (y float64) {
+	y = margin - 6
+	for _, line := range wrap(title, (c.width-2*margin)*textSize/titleSize) {
+		y += lineHeight + 2
+		c.text(margin, y, ink, fmt.Sprintf(`%s font-size="%g"`, bold, titleSize), line)
+	}
+	return c.paragraph(y+1, note)
+}
+
+// paragraph draws faint text below y, and returns where it ends.
+func (c *canvas) paragraph(y float64, text string) float64 {
+	for _, line := range wrap(text, c.width-2*margin) {
+		y += lineHeight
+		c.text(margin, y, faint, "", line)
+	}
+	return y
+}
+
+// wide guesses the width of a text. Only the reader knows the font, so this is for a wide one.
+func wide(text string) float64 { return 0.56 * textSize * float64(utf8.RuneCountInString(text)) }
+
+// wrap breaks a text into lines.
+func wrap(text string, width float64) (lines []string) {
+	for word := range strings.FieldsSeq(text) {
+		if last := len(lines) - 1; last >= 0 && wide(lines[last]+" "+word) <= width {
+			lines[last] += " " + word
+		} else {
+			lines = append(lines, word)
+		}
+	}
+	return lines
+}
+
+// picture returns the whole SVG.
+func (c *canvas) picture(title string, height float64) []byte {
+	var out canvas
+	out.printf(`<svg xmlns="http://www.w3.org/2000/svg" class="plot" width="%.0f" height="%.0f" viewBox="0 0 %.0[1]f %.0[2]f" role="img" aria-label="%s" `,
+		c.width, height, escape(title))
+	out.printf(`font-family="-apple-system, 'Segoe UI', Inter, Roboto, 'Noto Sans', Helvetica, Arial, sans-serif" font-size="%g">`+"\n", textSize)
+	out.printf("<style>@media screen and (prefers-color-scheme: dark){")
+	for _, k := range append([]colour{paper, well, rule, ink, faint, muted}, inks...) {
+		out.printf(".plot .f-%s{fill:%s}.plot .s-%[1]s{stroke:%[2]s}", k.class, k.dark)
+	}
+	out.printf("}</style>\n")
+	out.printf(`<rect width="%.0f" height="%.0f" rx="16" %s/>`+"\n%s</svg>\n", c.width, height, paper.fill(), c.Bytes())
+	return out.Bytes()
+}
