@@ -5,7 +5,8 @@
 // The load is a closed loop. Each sender has a fixed number of messages in flight. It
 // may send the next one when it has the acknowledgement and every other member has
 // received the message. So only delivered messages count, and a slow server gets fewer
-// requests.
+// requests. With a rate it is an open loop (schedule.go): messages are due on a schedule,
+// and their latency counts from then, so a stall is seen by all who would have waited.
 //
 // The clients share the machine with the server, so they must be cheap: all of them run
 // on one event loop, with one goroutine, no locks, and frames that are encoded only

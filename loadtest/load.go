@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -43,7 +44,8 @@ type Plan struct {
 	Pieces      int           // of a long answer of an assistant
 	Pace        time.Duration // between two of them, or two bursts of a steady load
 	Dialogs     int           // of each person who is notified
-	Rate        int           // receivers a second
+	Rate        int           // messages a second of an open loop, or 0 for a closed one; for notifications, receivers a second
+	Hasty       bool          // an open loop does not wait long for a server that is behind
 	Dir         string        // below which its store is; empty for the folder for temporary files
 	InMemory    bool          // its store's files are in memory
 	CacheBytes  int64         // of its store
@@ -72,8 +74,10 @@ type load struct {
 	fleet  *fleet
 	rules  *talk.Rules
 	all    []*talk.Conversation
+	beats  []beat // of an open loop that does more than let all senders write
 
 	through atomic.Uint64
+	drained bool
 	over    bool // used only on the event loop
 }
 
@@ -88,7 +92,7 @@ func newLoad(s *Server, p Plan, senders int) (*load, error) {
 		return nil, err
 	}
 	l.rules = &talk.Rules{
-		Codec: p.Codec, Run: fmt.Sprintf("%08x", rand.Uint32()), TextBytes: p.Size, InFlight: p.InFlight, Senders: senders,
+		Codec: p.Codec, Run: fmt.Sprintf("%08x", rand.Uint32()), TextBytes: p.Size, InFlight: p.InFlight, Senders: senders, Open: p.Rate > 0,
 		Seal: oracle.NewSeal(), Times: talk.NewTimes(), Now: l.fleet.now,
 		May: func() bool { return !l.over }, Through: func() { l.through.Add(1) },
 	}
@@ -276,6 +280,8 @@ type mark struct {
 	usage  Usage
 	counts oracle.Counts
 	times  *talk.Times // since the previous mark
+
+	schedule *ScheduleReport // only in the last mark of an open loop
 }
 
 // mark records the current state of the load.
@@ -305,13 +311,14 @@ func (l *load) run(ctx context.Context) (r *Report, err error) {
 		return nil, err
 	}
 	r = newReport(l.plan, before, after)
+	after.schedule.addTo(r)
 	if err := l.settle(ctx, r); err != nil {
 		return r, err
 	}
 	if r.Versions, err = versions(ctx, l.server.reachable(ctx)[0]); err != nil {
 		return r, err
 	}
-	return r, l.verdict(ctx, r)
+	return r, cmp.Or(l.verdict(ctx, r), r.Schedule.err())
 }
 
 func (l *load) people() (all []*talk.Person) {
@@ -340,6 +347,15 @@ func (l *load) connectAll(ctx context.Context) error {
 // drive starts the messages. It returns the marks at the beginning and at the end of
 // the measurement.
 func (l *load) drive(ctx context.Context) (before, after mark, err error) {
+	if l.rules.Open {
+		s := l.beginSchedule(ctx)
+		defer s.stop()
+		if before, after, err = l.measure(ctx, s.late.Reset); err != nil {
+			return before, after, err
+		}
+		err = l.endSchedule(ctx, s, &after)
+		return before, after, err
+	}
 	begin := func() {
 		for _, c := range l.all {
 			for _, p := range c.Senders() {
@@ -353,11 +369,19 @@ func (l *load) drive(ctx context.Context) (before, after mark, err error) {
 	if err = l.fleet.do(ctx, begin); err != nil {
 		return before, after, err
 	}
+	return l.measure(ctx, func() {})
+}
+
+// measure waits for the warm-up and the measurement. Between them it runs warm on the event loop.
+func (l *load) measure(ctx context.Context, warm func()) (before, after mark, err error) {
 	shown := l.plan.Progress.running("warming up", l.plan.Warmup, &l.through)
 	if err = l.wait(ctx, l.plan.Warmup, shown); err != nil {
 		return before, after, err
 	}
 	if before, err = l.mark(ctx); err != nil {
+		return before, after, err
+	}
+	if err = l.fleet.do(ctx, warm); err != nil {
 		return before, after, err
 	}
 	profiled := make(chan error, 1)
@@ -401,26 +425,36 @@ func (l *load) wait(ctx context.Context, d time.Duration, shown func()) error {
 	}
 }
 
-// settle stops sending and waits for the messages in flight. The oracle counts those
-// that are still missing then.
-func (l *load) settle(ctx context.Context, r *Report) error {
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
+// askEvery is how often await asks.
+const askEvery = 10 * time.Millisecond
+
+// await asks a function on the event loop until it says true, or until the patience is over.
+func (l *load) await(ctx context.Context, patience time.Duration, reached func() bool) (ok bool, err error) {
+	for deadline := time.Now().Add(patience); ; time.Sleep(askEvery) {
+		if err = l.fleet.do(ctx, func() { ok = reached() }); err != nil || ok || time.Now().After(deadline) {
+			return ok, err
+		}
+	}
+}
+
+// drain stops sending and waits for the messages in flight, unless it has done so before.
+func (l *load) drain(ctx context.Context) error {
+	if l.drained {
+		return nil
+	}
+	l.drained = true
 	l.plan.Progress.clear()
-	for deadline := time.Now().Add(stragglers); ; {
-		owed := int64(0)
-		if err := l.fleet.do(ctx, func() {
-			l.over = true
-			for _, c := range l.all {
-				owed += c.Account.Owed()
-			}
-		}); err != nil {
-			return err
-		}
-		if owed == 0 || time.Now().After(deadline) {
-			break
-		}
-		<-tick.C
+	_, err := l.await(ctx, stragglers, func() bool {
+		l.over = true
+		return !slices.ContainsFunc(l.all, func(c *talk.Conversation) bool { return c.Account.Owed() != 0 })
+	})
+	return err
+}
+
+// settle drains the load. The oracle counts the messages that are still missing then.
+func (l *load) settle(ctx context.Context, r *Report) error {
+	if err := l.drain(ctx); err != nil {
+		return err
 	}
 	return l.fleet.do(ctx, func() {
 		for _, c := range l.all {
@@ -438,8 +472,8 @@ func (l *load) verdict(ctx context.Context, r *Report) error {
 	if err := r.counts().Err(); err != nil {
 		return fmt.Errorf("%w\n  %s", err, strings.Join(r.faults[:min(len(r.faults), 10)], "\n  "))
 	}
-	if r.Moves != nil && r.Acked != r.Sent {
-		return fmt.Errorf("%d messages have no answer, although their senders have tried other nodes", r.Sent-r.Acked)
+	if r.Acked != r.Sent {
+		return exit.Errorf(exit.Server, "%d messages have no answer after %v", r.Sent-r.Acked, stragglers)
 	}
 	if l.server.URL == "" {
 		return nil

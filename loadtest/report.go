@@ -38,6 +38,8 @@ type Report struct {
 	BytesPerConnection *float64 `json:"bytes_per_connection"`
 	Fsyncs             *uint64  `json:"fsyncs"`
 
+	Schedule *ScheduleReport `json:"schedule,omitempty"` // only of an open loop
+
 	Moves *Moves `json:"moves,omitempty"` // only in a cluster, where CPU and memory are those of all nodes together
 
 	Files  *FilesReport  `json:"files,omitempty"`  // only of a load with files, which has none of the above

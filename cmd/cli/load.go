@@ -82,7 +82,8 @@ func (f nodeFlags) allow(c *loadFlags) error {
 
 // talkFlags are the flags of loads with messages.
 type talkFlags struct {
-	InFlight int           `name:"inflight" default:"8" help:"Largest number of unfinished messages of each sender."`
+	Rate     int           `placeholder:"N" help:"Open loop: N messages a second of all senders together are due, whatever the server does, and latency counts from then. Default: a closed loop."`
+	InFlight int           `name:"inflight" default:"8" help:"Largest number of unfinished messages of each sender; in an open loop, of those without an acknowledgement."`
 	Size     int           `default:"128" help:"Length of a message's text in bytes."`
 	Duration time.Duration `default:"10s" help:"Duration of the measurement."`
 	Warmup   time.Duration `default:"2s" help:"Duration of the load before the measurement."`
@@ -93,6 +94,8 @@ func (t talkFlags) plan(kind string) (loadtest.Plan, error) {
 	switch {
 	case t.InFlight < 1 || t.InFlight > loadtest.MaxInFlight:
 		return loadtest.Plan{}, usage(fmt.Sprintf("--inflight is %d; it must be from 1 to %d", t.InFlight, loadtest.MaxInFlight))
+	case t.Rate < 0 || t.Rate > loadtest.MaxRate:
+		return loadtest.Plan{}, usage(fmt.Sprintf("--rate is %d; it must be from 1 to %d, or 0 for a closed loop", t.Rate, loadtest.MaxRate))
 	case t.Duration < time.Second || t.Warmup < 0:
 		return loadtest.Plan{}, usage("--duration must be at least 1s, and --warmup not negative")
 	}
@@ -100,7 +103,7 @@ func (t talkFlags) plan(kind string) (loadtest.Plan, error) {
 	if t.Protocol == "json" {
 		codec.Dialect = wire.Dialect{Protocol: wire.JSON, Payload: wire.JSONPayload}
 	}
-	return loadtest.Plan{Kind: kind, InFlight: t.InFlight, Size: t.Size, Duration: t.Duration, Warmup: t.Warmup, Codec: codec}, nil
+	return loadtest.Plan{Kind: kind, Rate: t.Rate, InFlight: t.InFlight, Size: t.Size, Duration: t.Duration, Warmup: t.Warmup, Codec: codec}, nil
 }
 
 // LoadDirectCmd measures direct conversations.

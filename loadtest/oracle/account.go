@@ -131,6 +131,24 @@ func (a *Account) CanSend(sender int) bool {
 	return !s.flights[s.sent&uint64(len(s.flights)-1)].under
 }
 
+// maxFlights bounds the places of one sender. 65,536 take 2.5 MiB.
+const maxFlights = 1 << 16
+
+// MakeRoom is CanSend for a sender who does not wait for deliveries: it adds places if there is no free one.
+func (a *Account) MakeRoom(sender int) bool {
+	s := &a.senders[sender]
+	if !a.CanSend(sender) && len(s.flights) < maxFlights {
+		more := make([]flight, 2*len(s.flights))
+		for _, f := range s.flights {
+			if f.under {
+				more[f.n&uint64(len(more)-1)] = f
+			}
+		}
+		s.flights = more
+	}
+	return a.CanSend(sender)
+}
+
 // Send turns text into the sender's next message and returns its number.
 func (a *Account) Send(sender int, text []byte, now int64) (n uint64) {
 	s := &a.senders[sender]

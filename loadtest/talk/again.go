@@ -43,13 +43,12 @@ func (p *Person) Disconnected() {
 
 // repeat appends the messages that are not acknowledged to the output, in order and with their request ids.
 func (p *Person) repeat() {
-	if p.message == nil {
+	if p.Give(0); p.message == nil {
 		return
 	}
 	for n := range p.conversation.Account.Unacked(p.member, p.message.Text) {
 		p.out = append(p.out, p.message.Numbered(n)...)
 	}
-	p.Give(0)
 }
 
 // Placed implements Hearer.

@@ -10,17 +10,16 @@ import (
 )
 
 // Times is the latency of messages in microseconds, measured from before a message is
-// written until its acknowledgement (Acked) or until a member receives it (Delivered).
+// written, or in an open loop from when it was due, until its acknowledgement (Acked) or until a member receives it (Delivered).
 type Times struct {
 	Acked, Delivered *hdrhistogram.Histogram
 }
 
 // NewTimes returns empty histograms.
-func NewTimes() *Times {
-	// From 1 µs to a minute, with a precision of 0.1 %.
-	histogram := func() *hdrhistogram.Histogram { return hdrhistogram.New(1, 60_000_000, 3) }
-	return &Times{histogram(), histogram()}
-}
+func NewTimes() *Times { return &Times{NewHistogram(), NewHistogram()} }
+
+// NewHistogram returns one for latencies from 1 µs to a minute, with a precision of 0.1 %.
+func NewHistogram() *hdrhistogram.Histogram { return hdrhistogram.New(1, 60_000_000, 3) }
 
 // Take returns a copy of the histograms and resets them.
 func (t *Times) Take() *Times {
@@ -30,8 +29,8 @@ func (t *Times) Take() *Times {
 	return u
 }
 
-// record adds a latency in nanoseconds. More than a minute counts as a minute.
-func record(h *hdrhistogram.Histogram, nanos int64) {
+// Record adds a latency in nanoseconds. More than a minute counts as a minute.
+func Record(h *hdrhistogram.Histogram, nanos int64) {
 	if h.RecordValue(nanos/1000) != nil {
 		_ = h.RecordValue(h.HighestTrackableValue()) // The highest value always fits.
 	}
@@ -43,7 +42,8 @@ type Rules struct {
 	Run       string // eight characters, unique for each run
 	TextBytes int
 	InFlight  int
-	Senders   int // the first people of each conversation send
+	Open      bool // messages come from Person.Due, and none follows by itself
+	Senders   int  // the first people of each conversation send
 	Seal      *oracle.Seal
 	Times     *Times // nil if latency is not measured
 
@@ -78,7 +78,9 @@ func NewConversation(r *Rules, n int, names []string) *Conversation {
 	}
 	c.Account.Free = func(sender int) {
 		r.Through()
-		c.People[sender].Give(1)
+		if !r.Open {
+			c.People[sender].Give(1)
+		}
 	}
 	return c
 }
@@ -148,6 +150,8 @@ type Person struct {
 	waiting      bool     // in Conversation.free
 	out          []byte   // output for the server
 	now          int64
+	due          []int64 // of an open loop: when each message that is not sent yet was due
+	unacked      int     // of an open loop
 
 	first     map[string]Position // where each channel began
 	seq       uint64              // of the conversation's last event
@@ -216,11 +220,14 @@ func (p *Person) Give(slots int) {
 // Rest removes all slots.
 func (p *Person) Rest() { p.slots = 0 }
 
-// use sends a message for each free slot.
+// use sends the messages that are due, and one for each free slot.
 func (p *Person) use() error {
 	c := p.conversation
-	out, now := c.out[:0], c.rules.Now()
-	for ; p.slots > 0 && p.Ready() && c.Account.CanSend(p.member) && c.rules.May(); p.slots-- {
+	out, err := p.appendDue(c.out[:0])
+	if err != nil {
+		return err
+	}
+	for now := c.rules.Now(); p.slots > 0 && p.Ready() && c.Account.CanSend(p.member) && c.rules.May(); p.slots-- {
 		frame, err := p.Next(now)
 		if err != nil {
 			return err
@@ -304,10 +311,14 @@ func (p *Person) Refused(id, code uint32, sentence []byte) error {
 func (p *Person) Acked(id uint32, seq uint64) error {
 	at, ok := p.conversation.Account.Acked(p.member, uint64(id)-FirstID, seq)
 	if t := p.conversation.rules.Times; ok && t != nil {
-		record(t.Acked, p.now-at)
+		Record(t.Acked, p.now-at)
 	}
 	if acked := p.conversation.rules.Acked; ok && acked != nil {
 		acked(at)
+	}
+	if ok && p.conversation.rules.Open {
+		p.unacked--
+		p.Give(0)
 	}
 	return nil
 }
@@ -324,7 +335,7 @@ func (p *Person) Heard(channel []byte, seq uint64, text []byte) error {
 	}
 	at, ok := c.Account.Delivered(p.member, seq, text)
 	if t := c.rules.Times; ok && t != nil {
-		record(t.Delivered, p.now-at)
+		Record(t.Delivered, p.now-at)
 	}
 	return nil
 }

@@ -1,0 +1,103 @@
+package loadtest
+
+import (
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"kith/loadtest/exit"
+	"kith/loadtest/oracle"
+	"kith/loadtest/talk"
+)
+
+// stalling returns a server that does nothing for a time at the nth publication to somebody. It holds its lock meanwhile.
+func stalling(t *testing.T, at int, d time.Duration) *Server {
+	s, once := newFake(codecs["protobuf"]), sync.Once{}
+	s.tamper = func(_ string, n int, frame []byte) [][]byte {
+		if n == at {
+			once.Do(func() { time.Sleep(d) })
+		}
+		return [][]byte{frame}
+	}
+	return s.listen(t)
+}
+
+// The closed loop has two messages in flight during the stall. The open one has all that are due.
+func TestOnlyTheOpenLoopShowsAStall(t *testing.T) {
+	const stall = 400 * time.Millisecond
+	p := plan(2)
+	p.InFlight, p.Duration, p.Rate = 1, stall+stall/2, 1000
+	open, err := Direct(t.Context(), stalling(t, 100, stall), p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if *open.E2EP99Ms < 300 || *open.AckP99Ms < 300 || open.Sent < 500 || open.Delivered != open.Sent {
+		t.Errorf("open loop: p99 = %v ms, %d of %d delivered; want most of %v, and all of 600", *open.E2EP99Ms, open.Delivered, open.Sent, stall)
+	}
+	for p.Rate = 0; ; p.Duration *= 2 { // Until the machine has sent enough messages around the stall.
+		closed, err := Direct(t.Context(), stalling(t, 100, stall), p)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if closed.Sent < 1000 {
+			continue
+		}
+		if *closed.E2EP99Ms >= 300 {
+			t.Errorf("closed loop: p99 = %v ms, want it to hide the stall", *closed.E2EP99Ms)
+		}
+		return
+	}
+}
+
+func TestAStallAfterWhichNothingIsMeasuredIsSeen(t *testing.T) {
+	p := plan(2)
+	p.Rate = 1000
+	r, err := Direct(t.Context(), stalling(t, 0, 300*time.Millisecond), p)
+	if err != nil || r.E2EP99Ms == nil || *r.E2EP99Ms < 250 || r.Delivered != r.Sent {
+		t.Errorf("%+v, %v; want all messages, and a p99 of 300 ms", r, err)
+	}
+}
+
+func TestTheOpenLoopCountsDuplicates(t *testing.T) {
+	s := newFake(codecs["protobuf"])
+	s.tamper = func(_ string, n int, frame []byte) [][]byte {
+		if n == 0 {
+			return [][]byte{frame, frame}
+		}
+		return [][]byte{frame}
+	}
+	p := plan(2)
+	p.Rate = 1000
+	if r, err := Direct(t.Context(), s.listen(t), p); exit.Of(err) != exit.Wrong || r.Duplicated != 2 {
+		t.Errorf("%+v, %v; want 2 duplicates", r, err)
+	}
+}
+
+func TestALoadThatIsLateSaysSo(t *testing.T) {
+	p := plan(2)
+	p.Rate = 1000
+	l, err := newDirect(newFake(codecs["protobuf"]).listen(t), p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.beats = []beat{l.writing(1000, l.people()), {rate: 100, do: func(int64) { time.Sleep(2 * punctual) }}}
+	l.plan.Duration = 10 * punctual
+	r, err := l.run(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r.Schedule.Kept || !strings.Contains(strings.Join(r.Warnings, " "), "could not keep its schedule") {
+		t.Errorf("%+v, warnings = %q; want one", r.Schedule, r.Warnings)
+	}
+}
+
+func TestMessagesThatCouldNotBeSentCountAsSlow(t *testing.T) {
+	rules := &talk.Rules{Codec: codecs["raw"], Senders: 1, Open: true, Seal: oracle.NewSeal(), Times: talk.NewTimes(), Now: func() int64 { return 3e9 }}
+	p := talk.NewConversation(rules, 0, []string{"ann"}).People[0]
+	p.Due(1e9)
+	r := &ScheduleReport{Unsent: p.GiveUp()}
+	if got := rules.Times.Delivered.Max(); got < 2e6 || exit.Of(r.err()) != exit.Missed {
+		t.Errorf("latency = %d µs, err = %v; want 2 s, and a missed rate", got, r.err())
+	}
+}
