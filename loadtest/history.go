@@ -48,20 +48,25 @@ func (l *load) read(ctx context.Context, node *Server, c *talk.Conversation) err
 		return err
 	}
 	defer reader.Close()
+	return compareHistory(c, l.plan.readAll, func(req *pb.HistoryRequest) (*pb.HistoryResponse, error) {
+		page := &pb.HistoryResponse{}
+		return page, reader.Call(ctx, "Messages.History", req, page)
+	})
+}
+
+// compareHistory compares the last messages of a conversation, or all, with the pages of its history.
+func compareHistory(c *talk.Conversation, all bool, read func(*pb.HistoryRequest) (*pb.HistoryResponse, error)) error {
 	low, high := c.Account.Span()
 	if low == 0 {
 		return nil // There are no messages.
 	}
 	after, whole := low-1, true
-	if !l.plan.readAll && high > readEvents && high-readEvents > after {
+	if !all && high > readEvents && high-readEvents > after {
 		after, whole = high-readEvents, false
 	}
 	reading := c.Account.Reading(whole)
 	for more := true; more; {
-		page := &pb.HistoryResponse{}
-		err := reader.Call(ctx, "Messages.History", &pb.HistoryRequest{
-			ConversationId: c.ID(), Where: &pb.HistoryRequest_After{After: after}, Limit: readPage,
-		}, page)
+		page, err := read(&pb.HistoryRequest{ConversationId: c.ID(), Where: &pb.HistoryRequest_After{After: after}, Limit: readPage})
 		if err != nil {
 			return fmt.Errorf("read the history of conversation %d: %w", c.ID(), err)
 		}

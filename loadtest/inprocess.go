@@ -60,7 +60,7 @@ func (*skipping) Witness() host.Witness { return host.Witness{} }
 
 // measureInProcess runs a load on a server of its own, which fills in its part of the report.
 func measureInProcess(ctx context.Context, p Plan, version string, measure func(*inProcess, *Report) error) (report *Report, err error) {
-	server, err := startInProcess(p)
+	server, err := startInProcess(p, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +84,8 @@ func measureInProcess(ctx context.Context, p Plan, version string, measure func(
 	return report, err
 }
 
-func startInProcess(p Plan) (*inProcess, error) {
+// startInProcess starts a server. adjust, if it is not nil, changes its configuration.
+func startInProcess(p Plan, adjust func(*host.Config) error) (*inProcess, error) {
 	registry, err := entity.New(feature.All...)
 	if err != nil {
 		return nil, err
@@ -114,6 +115,9 @@ func startInProcess(p Plan) (*inProcess, error) {
 	if p.Searches > 0 {
 		s.index, err = storage.OpenScratch(storage.Config{Dir: filepath.Join(s.dir, "index"), FS: store.FS, Logger: log}, s.db)
 		cfg.Index, cfg.IndexHeld = s.index, s.indexHeld.Load
+	}
+	if err == nil && adjust != nil {
+		err = adjust(&cfg)
 	}
 	if err == nil {
 		s.host, err = host.Start(cfg)

@@ -31,7 +31,7 @@ func TestALoadOfPeopleNearbyMeasuresListsAndMoves(t *testing.T) {
 }
 
 func TestALoadOfPeopleNearbyFindsAServerThatDisagrees(t *testing.T) {
-	server, err := startInProcess(Plan{Users: 3, Stadium: 3, Finds: 20, InMemory: true, Dir: t.TempDir()})
+	server, err := startInProcess(Plan{Users: 3, Stadium: 3, Finds: 20, InMemory: true, Dir: t.TempDir()}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

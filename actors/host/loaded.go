@@ -8,6 +8,9 @@ const boxBytes = 6 << 10
 // maxBusyLooks bounds the busy entities of a shard that one search for an idle one passes, and so the time under its lock.
 const maxBusyLooks = 8
 
+// LoadedBytes returns about how much memory the loaded entities take.
+func (c *Core) LoadedBytes() int64 { return c.loaded.Load() }
+
 // weigh notes that an entity was used, and how much memory it takes. Its job is running, and s.mu is held.
 func (c *Core) weigh(s *shard, b *Box) {
 	s.byUse.MoveToBack(b.place)

@@ -30,6 +30,7 @@ type LoadCmd struct {
 	Files     LoadFilesCmd     `cmd:"" help:"Pairs of users who upload, send and fetch files, and two who exchange texts meanwhile."`
 	Nearby    LoadNearbyCmd    `cmd:"" help:"People in cities and in a stadium who show themselves, look who is nearby, and move."`
 	Tribe     LoadTribeCmd     `cmd:"" help:"A large tribe with many members online, who post, and all read one busy thread."`
+	Virtual   LoadVirtualCmd   `cmd:"" help:"A million users without sockets: how the cost of a message grows with senders, users and the store."`
 	Search    LoadSearchCmd    `cmd:"" help:"One person who searches a million messages, while and after they are indexed."`
 	Assistant LoadAssistantCmd `cmd:"" help:"People who ask an assistant, and whose answers all stream at once."`
 	Push      LoadPushCmd      `cmd:"" help:"People who are offline and get a notification of each message, at an ordinary rate."`
