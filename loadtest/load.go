@@ -15,6 +15,7 @@ import (
 	"kith/gateway/client"
 	"kith/loadtest/exit"
 	"kith/loadtest/oracle"
+	"kith/loadtest/slo"
 	"kith/loadtest/talk"
 )
 
@@ -52,8 +53,9 @@ type Plan struct {
 	Duration    time.Duration
 	Warmup      time.Duration // before the measurement
 	Codec       talk.Codec
-	Profile     string    // file for a profile of the server (CPU, or memory for an idle load); empty for none
-	Progress    *Progress // nil for no progress
+	Objective   slo.Objective // what must hold
+	Profile     string        // file for a profile of the server (CPU, or memory for an idle load); empty for none
+	Progress    *Progress     // nil for no progress
 
 	patience time.Duration // with a silent node of a cluster, at least; 0: the usual one
 	readAll  bool          // the whole history is read back
@@ -467,10 +469,13 @@ func (l *load) settle(ctx context.Context, r *Report) error {
 	})
 }
 
+// misdelivered is the error of the oracle. It is the result, whatever has happened to the server since.
+type misdelivered struct{ error }
+
 // verdict returns an error if messages were lost, duplicated or reordered.
 func (l *load) verdict(ctx context.Context, r *Report) error {
 	if err := r.counts().Err(); err != nil {
-		return fmt.Errorf("%w\n  %s", err, strings.Join(r.faults[:min(len(r.faults), 10)], "\n  "))
+		return fmt.Errorf("%w\n  %s", misdelivered{err}, strings.Join(r.faults[:min(len(r.faults), 10)], "\n  "))
 	}
 	if r.Acked != r.Sent {
 		return exit.Errorf(exit.Server, "%d messages have no answer after %v", r.Sent-r.Acked, stragglers)

@@ -8,10 +8,8 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"kith/cmd/node"
@@ -19,11 +17,16 @@ import (
 	"kith/gateway/wire"
 	"kith/loadtest"
 	"kith/loadtest/echo"
+	"kith/loadtest/exit"
 	"kith/loadtest/talk"
 )
 
 // LoadCmd is the load tool.
 type LoadCmd struct {
+	Scenario  LoadRunCmd       `cmd:"" name:"run" help:"Run a scenario: a file that describes a load, and what must hold."`
+	Scenarios LoadScenariosCmd `cmd:"" help:"List the built-in scenarios, or print one."`
+	Capacity  LoadCapacityCmd  `cmd:"" help:"Find the highest rate of a scenario at which its objective holds."`
+
 	Direct    LoadDirectCmd    `cmd:"" help:"Pairs of users who write to each other."`
 	Group     LoadGroupCmd     `cmd:"" help:"One group in which some members write and all receive."`
 	Idle      LoadIdleCmd      `cmd:"" help:"Connected users who do nothing: measures the server's memory for each."`
@@ -44,7 +47,9 @@ func (LoadCmd) Help() string {
 	return "A sender may send the next message when an earlier one was acknowledged and all others have received it. " +
 		"Every message has a keyed hash. Lost, duplicated, invented and reordered messages are counted and set the exit code to 1. " +
 		"At the end the history of some conversations is compared with what was sent.\n\n" +
-		"  kith load direct --spawn --inflight 8 --json direct.json"
+		"  kith load run direct --spawn\n  kith load direct --spawn --inflight 8 --json direct.json\n\n" +
+		"Other exit codes: 2 bad flags or scenario, 4 the server has refused a request, 6 too few descriptors or ports, 7 too slow for --slo or --rate, " +
+		"8 the server has died or cannot be reached, 9 a load process has failed or is late, 10 a result file cannot be read or written."
 }
 
 // loadFlags are the flags of every load.
@@ -57,12 +62,11 @@ type loadFlags struct {
 	DataDir  string   `name:"data-dir" placeholder:"DIR" help:"Data folder of the running server (data_dir; default: data)."`
 	Set      []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Any setting of the running server by its key. Can be repeated."`
 	Tenant   string   `placeholder:"NAME" help:"Tenant of the simulated users. Default: the only one of the configuration."`
-	JSON     string   `name:"json" placeholder:"FILE" help:"Also write the report as JSON; - is standard output."`
 	Profile  string   `placeholder:"FILE" help:"Save a profile of the server: of the CPU during the measurement, or of the memory for idle."`
 
-	Raw        bool `help:"Use protobuf over raw TCP instead of WebSockets. --addr is then the address for raw TCP; the address for WebSockets, which is needed to read the history, comes from the configuration."`
-	TLS        bool `name:"tls" help:"Connect with TLS. A server started by --spawn gets a certificate."`
-	NoProgress bool `name:"no-progress" help:"Show no progress. It is only shown on a terminal."`
+	Raw bool `help:"Use protobuf over raw TCP instead of WebSockets. --addr is then the address for raw TCP; the address for WebSockets, which is needed to read the history, comes from the configuration."`
+	TLS bool `name:"tls" help:"Connect with TLS. A server started by --spawn gets a certificate."`
+	reportFlags
 
 	nodes int // that --spawn starts; 0: the load is for a single server
 }
@@ -338,13 +342,12 @@ func (c *LoadSearchCmd) Run() error {
 
 // inProcessFlags are the flags of the loads whose server runs in the same process.
 type inProcessFlags struct {
-	Warmup     time.Duration `default:"2m" help:"Longest pause after each part, until the store has compacted. A shorter one counts that for the next part."`
-	Dir        string        `placeholder:"DIR" xor:"store" help:"Folder for the store, on the disk to measure. Default: the folder for temporary files."`
-	InMemory   bool          `name:"in-memory" xor:"store" help:"Keep the files of the store in memory, to measure without a disk."`
-	Cache      string        `default:"256MiB" help:"Size of the store's cache, like storage.cache_bytes."`
-	JSON       string        `name:"json" placeholder:"FILE" help:"Also write the report as JSON; - is standard output."`
-	Profile    string        `placeholder:"FILE" help:"Save a profile of the CPU during the main part: the lists and moves, the busy thread, or the index and the searches."`
-	NoProgress bool          `name:"no-progress" help:"Show no progress. It is only shown on a terminal."`
+	Warmup   time.Duration `default:"2m" help:"Longest pause after each part, until the store has compacted. A shorter one counts that for the next part."`
+	Dir      string        `placeholder:"DIR" xor:"store" help:"Folder for the store, on the disk to measure. Default: the folder for temporary files."`
+	InMemory bool          `name:"in-memory" xor:"store" help:"Keep the files of the store in memory, to measure without a disk."`
+	Cache    string        `default:"256MiB" help:"Size of the store's cache, like storage.cache_bytes."`
+	Profile  string        `placeholder:"FILE" help:"Save a profile of the CPU during the main part: the lists and moves, the busy thread, or the index and the searches."`
+	reportFlags
 }
 
 func (f inProcessFlags) run(plan loadtest.Plan, load func(context.Context, loadtest.Plan, string) (*loadtest.Report, error)) error {
@@ -357,8 +360,8 @@ func (f inProcessFlags) run(plan loadtest.Plan, load func(context.Context, loadt
 	}
 	plan.Warmup, plan.Dir, plan.InMemory, plan.CacheBytes = f.Warmup, f.Dir, f.InMemory, cache
 	node.TuneMemory(os.Getenv, os.DirFS("/"))
-	flags := loadFlags{JSON: f.JSON, Profile: f.Profile, NoProgress: f.NoProgress}
-	return flags.report(plan, func(ctx context.Context, p loadtest.Plan) (*loadtest.Report, error) {
+	plan.Profile = f.Profile
+	return f.report(plan, func(ctx context.Context, p loadtest.Plan) (*loadtest.Report, error) {
 		return load(ctx, p, node.Version)
 	})
 }
@@ -366,9 +369,8 @@ func (f inProcessFlags) run(plan loadtest.Plan, load func(context.Context, loadt
 // LoadEchoCmd measures a bare echo server.
 type LoadEchoCmd struct {
 	talkFlags
-	Users      int    `default:"400" help:"Number of users, who are in pairs."`
-	JSON       string `name:"json" placeholder:"FILE" help:"Also write the report as JSON; - is standard output."`
-	NoProgress bool   `name:"no-progress" help:"Show no progress. It is only shown on a terminal."`
+	Users int `default:"400" help:"Number of users, who are in pairs."`
+	reportFlags
 }
 
 // Help is what `kith load echo --help` says below its first line.
@@ -385,8 +387,7 @@ func (c *LoadEchoCmd) Run() error {
 		return err
 	}
 	plan.Users = c.Users
-	flags := loadFlags{JSON: c.JSON, NoProgress: c.NoProgress}
-	return flags.report(plan, func(ctx context.Context, p loadtest.Plan) (*loadtest.Report, error) { return echoLoad(ctx, p) })
+	return c.report(plan, echoLoad)
 }
 
 // echoLoad runs a direct load on an echo server that it starts.
@@ -401,7 +402,8 @@ func echoLoad(ctx context.Context, p loadtest.Plan) (report *loadtest.Report, er
 	}
 	defer func() { err = errors.Join(err, child.Stop()) }()
 	p.Kind, p.Codec, p.Profile = "echo", talk.Echo{}, ""
-	return loadtest.Direct(ctx, &child.Server, p)
+	report, err = loadtest.Direct(ctx, &child.Server, p)
+	return report, child.Blame(ctx, err)
 }
 
 // spareConnections are additional connections for creating a group and reading the history.
@@ -412,13 +414,17 @@ type loadRun func(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*lo
 
 // measure finds the server, or starts one with some settings, and measures it.
 func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, settings ...string) error {
+	if plan.Profile = c.Profile; c.Raw {
+		plan.Codec = talk.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}, Raw: true}
+	}
 	return c.report(plan, func(ctx context.Context, p loadtest.Plan) (report *loadtest.Report, err error) {
 		if !c.Spawn {
 			server, err := c.runningNodes()
 			if err != nil {
-				return nil, err
+				return nil, exit.With(exit.Usage, err)
 			}
-			return run(ctx, server, p)
+			report, err = run(ctx, server, p)
+			return report, server.Blame(ctx, err)
 		}
 		if c.Addr != "" || c.Internal != "" {
 			return nil, usage("--spawn starts a server, so it cannot be used with --addr and --internal")
@@ -438,60 +444,17 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 		}
 		child, err := spawn()
 		if err != nil {
-			return nil, err
+			return nil, exit.With(exit.Server, err)
 		}
-		defer func() { err = errors.Join(err, child.Stop()) }()
+		defer func() { err = errors.Join(err, exit.With(exit.Server, child.Stop())) }()
 		if c.nodes > 1 {
 			if err := child.Grow(ctx, c.nodes, spawn); err != nil {
-				return nil, err
+				return nil, exit.With(exit.Server, err)
 			}
 		}
-		return run(ctx, &child.Server, p)
+		report, err = run(ctx, &child.Server, p)
+		return report, child.Blame(ctx, err)
 	})
-}
-
-// report prints the plan, runs it, and prints the results.
-func (c *loadFlags) report(plan loadtest.Plan, run func(context.Context, loadtest.Plan) (*loadtest.Report, error)) error {
-	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer cancel()
-	out := os.Stdout
-	if c.JSON == "-" {
-		out = os.Stderr // Standard output is for the JSON.
-	}
-	if plan.Profile = c.Profile; c.Raw {
-		plan.Codec = talk.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}, Raw: true}
-	}
-	if !c.NoProgress && isTerminal(os.Stderr) {
-		plan.Progress = &loadtest.Progress{Out: os.Stderr}
-	}
-	if _, err := fmt.Fprintln(out, "kith load", plan); err != nil {
-		return err
-	}
-	report, err := run(ctx, plan)
-	if report == nil {
-		return err
-	}
-	return errors.Join(err, report.WriteTable(out, isTerminal(out) && os.Getenv("NO_COLOR") == ""), c.writeJSON(report))
-}
-
-// isTerminal reports whether a file is a terminal.
-func isTerminal(f *os.File) bool {
-	info, err := f.Stat()
-	return err == nil && info.Mode()&os.ModeCharDevice != 0
-}
-
-func (c *loadFlags) writeJSON(report *loadtest.Report) error {
-	switch c.JSON {
-	case "":
-		return nil
-	case "-":
-		return report.WriteJSON(os.Stdout)
-	}
-	f, err := os.Create(c.JSON)
-	if err != nil {
-		return fmt.Errorf("write the report: %w", err)
-	}
-	return errors.Join(report.WriteJSON(f), f.Close())
 }
 
 // runningNodes returns the running server, with the other nodes that the flags name.

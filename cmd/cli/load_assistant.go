@@ -14,13 +14,12 @@ import (
 
 // LoadAssistantCmd measures answers that stream.
 type LoadAssistantCmd struct {
-	Streams    int           `default:"1000" help:"Number of people, who all ask at once."`
-	Pieces     int           `default:"300" help:"Number of pieces of a long answer."`
-	Pace       time.Duration `default:"50ms" help:"Time between two pieces of the model."`
-	Dir        string        `placeholder:"DIR" help:"Folder for the store of the server, on the disk to measure. Default: the folder for temporary files."`
-	JSON       string        `name:"json" placeholder:"FILE" help:"Also write the report as JSON; - is standard output."`
-	Profile    string        `placeholder:"FILE" help:"Save a profile of the server's CPU during the long answers."`
-	NoProgress bool          `name:"no-progress" help:"Show no progress. It is only shown on a terminal."`
+	Streams int           `default:"1000" help:"Number of people, who all ask at once."`
+	Pieces  int           `default:"300" help:"Number of pieces of a long answer."`
+	Pace    time.Duration `default:"50ms" help:"Time between two pieces of the model."`
+	Dir     string        `placeholder:"DIR" help:"Folder for the store of the server, on the disk to measure. Default: the folder for temporary files."`
+	Profile string        `placeholder:"FILE" help:"Save a profile of the server's CPU during the long answers."`
+	reportFlags
 }
 
 // Help is what `kith load assistant --help` says below its first line.
@@ -57,7 +56,7 @@ func (c *LoadAssistantCmd) Run() error {
 	model := &standin.Server{Pace: c.Pace, Forgetful: true}
 	server := &http.Server{Handler: model, ReadHeaderTimeout: time.Minute}
 	go func() { _ = server.Serve(ln) }() // It ends with Close. If it fails before, so do the answers.
-	flags := loadFlags{Spawn: true, Dir: c.Dir, JSON: c.JSON, Profile: c.Profile, NoProgress: c.NoProgress}
+	flags := loadFlags{Spawn: true, Dir: c.Dir, Profile: c.Profile, reportFlags: c.reportFlags}
 	plan := loadtest.Plan{Kind: "assistant", Users: c.Streams, Pieces: c.Pieces, Pace: c.Pace}
 	err = flags.measure(plan, c.Streams, func(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*loadtest.Report, error) {
 		return loadtest.Assistant(ctx, s, p, model)

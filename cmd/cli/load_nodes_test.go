@@ -15,7 +15,7 @@ func TestALoadOnSeveralNodesOutlastsTheLossOfOne(t *testing.T) {
 	a, b, c := trio(t)
 	addrs := []string{a.webSocket(), b.webSocket(), c.webSocket()}
 	direct := LoadDirectCmd{
-		loadFlags: loadFlags{Addr: strings.Join(addrs, ","), DataDir: a.dir, JSON: filepath.Join(t.TempDir(), "report"), NoProgress: true},
+		loadFlags: loadFlags{Addr: strings.Join(addrs, ","), DataDir: a.dir, reportFlags: reportFlags{JSON: filepath.Join(t.TempDir(), "report"), NoProgress: true}},
 		talkFlags: talkFlags{InFlight: 4, Size: 128, Duration: time.Second, Protocol: "json"}, nodeFlags: nodeFlags{1}, Users: 2,
 	}
 	must(t, direct.Run())

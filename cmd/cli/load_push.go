@@ -9,15 +9,14 @@ import (
 
 // LoadPushCmd measures notifications.
 type LoadPushCmd struct {
-	Users      int           `default:"450" help:"Number of people with a token. As many have none."`
-	Dialogs    int           `default:"50" help:"Number of dialogs of each person with a token."`
-	Members    int           `placeholder:"N" help:"Write to groups of N of these people, instead of to each alone."`
-	Rate       int           `default:"200" help:"Number of receivers a second."`
-	Warmup     time.Duration `default:"12s" help:"Pause after the people have disconnected. A shorter one also counts that they go offline."`
-	Dir        string        `placeholder:"DIR" help:"Folder for the store of the server, on the disk to measure. Default: the folder for temporary files."`
-	JSON       string        `name:"json" placeholder:"FILE" help:"Also write the report as JSON; - is standard output."`
-	Profile    string        `placeholder:"FILE" help:"Save a profile of the server's CPU during the later pushes."`
-	NoProgress bool          `name:"no-progress" help:"Show no progress. It is only shown on a terminal."`
+	Users   int           `default:"450" help:"Number of people with a token. As many have none."`
+	Dialogs int           `default:"50" help:"Number of dialogs of each person with a token."`
+	Members int           `placeholder:"N" help:"Write to groups of N of these people, instead of to each alone."`
+	Rate    int           `default:"200" help:"Number of receivers a second."`
+	Warmup  time.Duration `default:"12s" help:"Pause after the people have disconnected. A shorter one also counts that they go offline."`
+	Dir     string        `placeholder:"DIR" help:"Folder for the store of the server, on the disk to measure. Default: the folder for temporary files."`
+	Profile string        `placeholder:"FILE" help:"Save a profile of the server's CPU during the later pushes."`
+	reportFlags
 }
 
 // Help is what `kith load push --help` says below its first line.
@@ -48,7 +47,7 @@ func (c *LoadPushCmd) Run() error {
 	case c.Members < 0 || c.Members > maxPushedMembers || c.Users%max(1, c.Members) != 0:
 		return usage(fmt.Sprintf("--members must be at most %d, and divide --users", maxPushedMembers))
 	}
-	flags := loadFlags{Spawn: true, Dir: c.Dir, JSON: c.JSON, Profile: c.Profile, NoProgress: c.NoProgress}
+	flags := loadFlags{Spawn: true, Dir: c.Dir, Profile: c.Profile, reportFlags: c.reportFlags}
 	plan := loadtest.Plan{Kind: "push", Users: c.Users, Dialogs: c.Dialogs, Members: c.Members, Rate: c.Rate, Warmup: c.Warmup}
 	return flags.measure(plan, 2*c.Users+c.Dialogs, loadtest.Push, loadtest.PushSettings()...)
 }

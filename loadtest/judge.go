@@ -1,0 +1,86 @@
+package loadtest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"syscall"
+
+	"kith/loadtest/exit"
+	"kith/loadtest/slo"
+	"kith/loadtest/talk"
+)
+
+// Judge says how a run has ended, from its report and its error. The error that it returns has the exit code. A report keeps its figures only
+// if the run was sound, which a slow one is. After a fault of the server it keeps the counts that show it. Otherwise there is none.
+func Judge(ctx context.Context, r *Report, err error, objective slo.Objective) (*Report, error) {
+	switch code := exit.Of(err); {
+	case err != nil && ctx.Err() != nil:
+		return nil, exit.Errorf(exit.Stopped, "the load was interrupted, so it has no result")
+	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE), errors.Is(err, syscall.EADDRNOTAVAIL):
+		return nil, exit.Errorf(exit.Machine, "this machine has too few file descriptors or local ports for this load: %w", err)
+	case code == exit.Wrong && errors.Is(err, talk.ErrRefused):
+		return nil, exit.With(exit.Refused, err)
+	case r == nil:
+		return nil, err
+	case code == exit.Wrong:
+		r.Failed = err.Error()
+		return r, exit.With(exit.Wrong, err)
+	case code == exit.Held:
+		return r, r.meets(objective)
+	case code == exit.Missed:
+		return r, r.excuse(err)
+	}
+	return nil, err
+}
+
+// meets checks an objective, and notes in the report that it has held.
+func (r *Report) meets(objective slo.Objective) error {
+	if err := objective.Check(r.Figures()); err != nil {
+		return r.excuse(err)
+	}
+	if objective != nil {
+		r.Checked = append(r.Checked, fmt.Sprintf("The objective holds: %v.", objective))
+	}
+	return nil
+}
+
+// excuse does not blame the server for a miss if the load itself is the cause of half of its latency. An objective that holds
+// needs no such care: a load that is late only makes latencies longer.
+func (r *Report) excuse(err error) error {
+	if s := r.Schedule; exit.Of(err) == exit.Missed && s != nil && !s.Kept && r.E2EP99Ms != nil && 2*s.LateP99Ms > *r.E2EP99Ms {
+		err = exit.Errorf(exit.Process, "%w; but the load process itself was %.0f ms late, so this says little about the server", err, s.LateP99Ms)
+	}
+	if err != nil {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("This run has not passed: %v.", err))
+	}
+	return err
+}
+
+// Blame finds out whether a load has failed because the server is gone. Then its error says so, and has the code exit.Server.
+// Call it before the server is stopped.
+func (s *Server) Blame(ctx context.Context, err error) error {
+	if exit.Of(err) != exit.Wrong && exit.Of(err) != exit.Server || ctx.Err() != nil || errors.As(err, new(misdelivered)) {
+		return err
+	}
+	broken := errors.Is(err, errRead) || errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) ||
+		errors.Is(err, talk.ErrTryAgain) && !errors.Is(err, talk.ErrRefused)
+	switch {
+	case !s.reachable(ctx)[0].answers(ctx):
+		return exit.Errorf(exit.Server, "the server at %s has died, hangs or cannot be reached, so there is no result: %w", s.Address, err)
+	case broken || exit.Of(err) == exit.Server:
+		return exit.Errorf(exit.Server, "the server at %s has stopped serving the load, so there is no result: %w", s.Address, err)
+	}
+	return err
+}
+
+// answers reports whether the server takes connections and, if it has an internal listener, answers there. The kernel takes
+// connections also for a process that hangs.
+func (s *Server) answers(ctx context.Context) bool {
+	conn, err := dialTCP(ctx, s.Address)
+	if err != nil || conn.Close() != nil {
+		return false
+	}
+	_, err = s.version(ctx)
+	return err == nil
+}

@@ -1,0 +1,122 @@
+// Package slo reads an objective, such as "p99<50ms,lost=0", and says whether the figures of a load meet it.
+package slo
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"kith/loadtest/exit"
+	"kith/loadtest/result"
+)
+
+// An Objective is what must hold: all of its terms. The zero value always holds.
+type Objective []Term
+
+// A Term bounds one figure.
+type Term struct {
+	Figure string
+
+	text     string
+	relation string
+	bound    float64 // in unit
+	unit     string  // as it was written
+}
+
+// A measure says what a unit measures, and how many of the smallest one it is.
+type measure struct {
+	of   result.Unit
+	size float64
+}
+
+// units has those of figures, and others that people write.
+var units = map[string]measure{
+	"us": {result.Seconds, 1}, "µs": {result.Seconds, 1}, "ms": {result.Seconds, 1e3}, "s": {result.Seconds, 1e6}, "m": {result.Seconds, 60e6},
+	"B": {result.Bytes, 1}, "KiB": {result.Bytes, 1 << 10}, "MiB": {result.Bytes, 1 << 20}, "GiB": {result.Bytes, 1 << 30},
+	"B/s": {result.BytesPerSecond, 1}, "KiB/s": {result.BytesPerSecond, 1 << 10}, "MiB/s": {result.BytesPerSecond, 1 << 20}, "GiB/s": {result.BytesPerSecond, 1 << 30},
+	"/s": {result.PerSecond, 1}, "cores": {result.Cores, 1}, "%": {result.Percent, 1}, "x": {result.Times, 1}, "×": {result.Times, 1},
+}
+
+var term = regexp.MustCompile(`^([a-z][a-z0-9_.]*)\s*(<=|>=|<|>|=)\s*([0-9]+(?:\.[0-9]+)?)\s*(\S*)$`)
+
+// Parse reads terms with commas between them. A text of only spaces has none.
+func Parse(text string) (o Objective, _ error) {
+	if strings.TrimSpace(text) == "" {
+		return nil, nil
+	}
+	for part := range strings.SplitSeq(text, ",") {
+		part = strings.TrimSpace(part)
+		m := term.FindStringSubmatch(part)
+		if m == nil {
+			return nil, exit.Errorf(exit.Usage, "%q is no part of an objective: write a figure, one of < <= = >= >, and a number with its unit, as in p99<50ms,lost=0", part)
+		}
+		if _, known := units[m[4]]; !known && m[4] != "" {
+			return nil, exit.Errorf(exit.Usage, "%q has an unknown unit: use one of %s", part, strings.Join(slices.Sorted(maps.Keys(units)), " "))
+		}
+		bound, err := strconv.ParseFloat(m[3], 64)
+		if err != nil {
+			return nil, exit.Errorf(exit.Usage, "the number in %.40q is too large", part)
+		}
+		o = append(o, Term{Figure: m[1], text: m[1] + m[2] + m[3] + m[4], relation: m[2], bound: bound, unit: m[4]})
+	}
+	return o, nil
+}
+
+// String returns what Parse reads.
+func (o Objective) String() string {
+	var terms []string
+	for _, t := range o {
+		terms = append(terms, t.text)
+	}
+	return strings.Join(terms, ",")
+}
+
+// Check returns nil if the objective holds, and an error with the code exit.Missed if it does not. A figure that was not measured
+// never holds: that error has the code exit.Usage, like that of a wrong unit.
+func (o Objective) Check(all result.Figures) error {
+	var missed []string
+	for _, t := range o {
+		f, found := all.Find(t.Figure)
+		if !found {
+			return exit.Errorf(exit.Usage, "the objective names %s, which this run has not measured; it has %s", t.Figure, names(all))
+		}
+		holds, err := t.holds(f)
+		if err != nil {
+			return err
+		}
+		if !holds {
+			missed = append(missed, fmt.Sprintf("%s is %s, not %s", f.Name, f.Text(), strings.TrimPrefix(t.text, f.Name)))
+		}
+	}
+	if missed != nil {
+		return exit.Errorf(exit.Missed, "the objective is missed: %s", strings.Join(missed, "; "))
+	}
+	return nil
+}
+
+func names(all result.Figures) string {
+	var names []string
+	for _, f := range all {
+		names = append(names, f.Name)
+	}
+	return strings.Join(names, ", ")
+}
+
+func (t Term) holds(f result.Figure) (bool, error) {
+	bound, own := t.bound, units[string(f.Unit)]
+	switch {
+	case t.unit == "" && t.bound != 0 && own.of == result.Seconds: // Nobody knows whether 50 is ms or µs.
+		return false, exit.Errorf(exit.Usage, "%s needs a unit, as in %s%s", t.text, t.text, f.Unit)
+	case t.unit != "" && units[t.unit].of != own.of:
+		return false, exit.Errorf(exit.Usage, "%s has the wrong unit: %s is %s", t.text, f.Name, f.Text())
+	case t.unit != "":
+		bound = bound * units[t.unit].size / own.size
+	}
+	if f.Value == bound {
+		return strings.Contains(t.relation, "="), nil
+	}
+	return f.Value < bound && t.relation[0] == '<' || f.Value > bound && t.relation[0] == '>', nil
+}
