@@ -1,7 +1,6 @@
 package loadtest
 
 import (
-	"encoding/json"
 	"io"
 	"slices"
 
@@ -25,7 +24,7 @@ func (r *Report) Figures() (all result.Figures) {
 	}
 	r.Moves.figures(&all)
 	if r.Failed != "" {
-		return all
+		return append(all, slices.DeleteFunc(slices.Clone(r.More), func(f result.Figure) bool { return !f.Fault })...)
 	}
 	if r.Rate != nil {
 		all.Row("rate", result.Gain("rate", "messages", *r.Rate, result.PerSecond).OnTop("messages"),
@@ -43,7 +42,7 @@ func (r *Report) Figures() (all result.Figures) {
 	}
 	r.usageFigures(&all)
 	r.echoFigures(&all)
-	return all
+	return append(all, r.around...)
 }
 
 func (r *Report) usageFigures(all *result.Figures) {
@@ -102,14 +101,12 @@ func (r *Report) checked() []string {
 func (r *Report) WriteJSON(out io.Writer) error {
 	shared, own := r.Result(), *r
 	own.Record = shared.Record
-	e := json.NewEncoder(out)
-	e.SetIndent("", "  ")
-	return e.Encode(struct {
-		Format int    `json:"format"`
-		Load   string `json:"load"`
-		*Report
+	return result.WriteJSON(out, struct {
+		Format  int            `json:"format"`
+		Load    string         `json:"load"`
 		Figures result.Figures `json:"figures"`
-	}{shared.Format, shared.Load, &own, shared.Figures})
+		*Report
+	}{shared.Format, shared.Load, shared.Figures, &own})
 }
 
 // WriteTable writes the report for people. If colour is set, faults are red.

@@ -46,6 +46,7 @@ type fleet struct {
 	epoch  time.Time
 	loop   gnet.EventLoop // set when the first user is connected
 
+	closing func()   // is called before the event loop ends; may be nil
 	roaming *roaming // nil: a connection that ends is an error
 }
 
@@ -240,6 +241,9 @@ func (f *fleet) do(ctx context.Context, what func()) error {
 
 // close ends all connections.
 func (f *fleet) close() error {
+	if f.closing != nil {
+		f.closing()
+	}
 	if f.roaming != nil {
 		f.roaming.stop()
 	}

@@ -15,6 +15,7 @@ import (
 	"kith/gateway/client"
 	"kith/loadtest/exit"
 	"kith/loadtest/oracle"
+	"kith/loadtest/result"
 	"kith/loadtest/slo"
 	"kith/loadtest/talk"
 )
@@ -343,6 +344,9 @@ func (l *load) connectAll(ctx context.Context) error {
 	if err == nil && l.server.Others != nil {
 		l.fleet.watch()
 	}
+	if err == nil {
+		l.plan.Progress.recorder().follow(l)
+	}
 	return err
 }
 
@@ -394,7 +398,7 @@ func (l *load) measure(ctx context.Context, warm func()) (before, after mark, er
 		}
 		profiled <- l.server.profileAll(ctx, l.plan.Profile, l.plan.Duration)
 	}()
-	shown = l.plan.Progress.running("measuring", l.plan.Duration, &l.through)
+	shown = l.plan.Progress.running(result.Measuring, l.plan.Duration, &l.through)
 	if err = l.wait(ctx, l.plan.Duration, shown); err != nil {
 		return before, after, err
 	}

@@ -1,6 +1,7 @@
 package loadtest
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"strings"
@@ -8,17 +9,21 @@ import (
 	"time"
 )
 
-// Progress shows the progress of a load on one line of a terminal. A nil Progress shows
-// nothing.
+// Progress shows the progress of a load on one line of a terminal, and tells its phases to a Recorder. A nil Progress does
+// neither.
 type Progress struct {
-	Out  io.Writer
-	last time.Time
+	Out      io.Writer // nil: it shows nothing
+	Recorder *Recorder // may be nil
+	last     time.Time
 }
 
 // barWidth is the length of the bar in characters.
 const barWidth = 30
 
 func (p *Progress) draw(what string, part float64, detail string) {
+	if p.Out == nil {
+		return
+	}
 	part = min(max(part, 0), 1)
 	full := int(part * barWidth)
 	p.last = time.Now()
@@ -27,6 +32,7 @@ func (p *Progress) draw(what string, part float64, detail string) {
 
 // stage returns a function that shows how many of n are done.
 func (p *Progress) stage(what string, n int) func(done int) {
+	p.recorder().begin(what)
 	return func(done int) {
 		if p == nil || done < n && time.Since(p.last) < showEvery {
 			return
@@ -38,6 +44,7 @@ func (p *Progress) stage(what string, n int) func(done int) {
 // running returns a function that shows how much of d has passed and, if through is not
 // nil, the rate of messages.
 func (p *Progress) running(what string, d time.Duration, through *atomic.Uint64) func() {
+	p.recorder().begin(what)
 	began, before := time.Now(), uint64(0)
 	if through != nil {
 		before = through.Load()
@@ -54,9 +61,27 @@ func (p *Progress) running(what string, d time.Duration, through *atomic.Uint64)
 	}
 }
 
-// clear erases the line.
+// Watch tells the Recorder the server of a plan.
+func (p Plan) Watch(ctx context.Context, s *Server) { p.Progress.recorder().Watch(ctx, s, p.Kind) }
+
+// Unrecorded returns a Progress that only shows, for a load beside the one that is reported.
+func (p *Progress) Unrecorded() *Progress {
+	if p == nil {
+		return nil
+	}
+	return &Progress{Out: p.Out}
+}
+
+func (p *Progress) recorder() *Recorder {
+	if p == nil {
+		return nil
+	}
+	return p.Recorder
+}
+
+// clear erases the line, and ends the phase.
 func (p *Progress) clear() {
-	if p != nil {
+	if p.recorder().begin(""); p != nil && p.Out != nil {
 		fmt.Fprint(p.Out, "\r\033[K")
 	}
 }

@@ -58,8 +58,9 @@ type Report struct {
 	More result.Figures `json:"-"`
 	result.Record
 
-	kernelPerMessage float64 // part of CPUPerMessage; 0 if unknown
-	deliveries       float64 // per second
+	around           result.Figures // from a Recorder
+	kernelPerMessage float64        // part of CPUPerMessage; 0 if unknown
+	deliveries       float64        // per second
 	unknown          uint64
 	faults           []string
 }
@@ -168,6 +169,9 @@ func versions(ctx context.Context, s *Server) (v Versions, err error) {
 		return v, err
 	}
 	v = Versions{Kith: said.Version, Commit: said.Commit, Go: said.Go, Cores: runtime.NumCPU()}
+	if said.Modified {
+		v.Commit += "+changes"
+	}
 	if v.Go == "" {
 		v.Go = runtime.Version()
 	}

@@ -159,8 +159,22 @@ func (s *Server) liveBytes(ctx context.Context) (live float64, rss uint64, _ err
 	return values[metricHeap] + values[metricStacks], uint64(values[metricRSS]), err
 }
 
-// metrics reads some metrics of a server.
+// metrics reads some metrics of a server, which must have them all.
 func (s *Server) metrics(ctx context.Context, making time.Duration, names ...string) (map[string]float64, error) {
+	values, err := s.someMetrics(ctx, making, names...)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		if _, ok := values[name]; !ok {
+			return nil, fmt.Errorf("%s has no metric %s: it is not the internal listener of a Kith server", s.Internal, name)
+		}
+	}
+	return values, nil
+}
+
+// someMetrics reads those of them that the server has.
+func (s *Server) someMetrics(ctx context.Context, making time.Duration, names ...string) (map[string]float64, error) {
 	text, err := s.page(ctx, "/metrics", making)
 	if err != nil {
 		return nil, err
@@ -171,11 +185,6 @@ func (s *Server) metrics(ctx context.Context, making time.Duration, names ...str
 			if values[name], err = strconv.ParseFloat(value, 64); err != nil {
 				return nil, fmt.Errorf("the metric %s of %s is %q, which is not a number", name, s.Internal, value)
 			}
-		}
-	}
-	for _, name := range names {
-		if _, ok := values[name]; !ok {
-			return nil, fmt.Errorf("%s has no metric %s: it is not the internal listener of a Kith server", s.Internal, name)
 		}
 	}
 	return values, nil
@@ -211,7 +220,7 @@ func process(pid int) (u Usage, err error) {
 }
 
 // version returns the version that the server reports.
-func (s *Server) version(ctx context.Context) (v struct{ Version, Go, Commit string }, err error) {
+func (s *Server) version(ctx context.Context) (v httpapi.Build, err error) {
 	if s.Internal == "" {
 		return v, nil
 	}

@@ -20,10 +20,41 @@ func (r *Result) WriteTable(out io.Writer, colour bool) error {
 	for _, sentence := range r.Checked {
 		fmt.Fprintf(t, "  checked\t%s\n", sentence)
 	}
-	return t.Flush()
+	writeSettings(t, "parameters", r.Settings)
+	writeSettings(t, "environment", r.Environment)
+	if err := t.Flush(); err != nil {
+		return err
+	}
+	return writeWarnings(out, r.Warnings, colour)
 }
 
-const red = 31
+// settingsWidth is the length of a line of settings, so that the table fits into 120 columns.
+const settingsWidth = 90
+
+func writeSettings(t io.Writer, row string, settings []Setting) {
+	line := ""
+	for i, s := range settings {
+		line += s.Name + " " + s.Value
+		if i+1 < len(settings) && len(line+settings[i+1].Name+settings[i+1].Value) < settingsWidth {
+			line += "; "
+			continue
+		}
+		fmt.Fprintf(t, "  %s\t%s\n", row, line)
+		row, line = "", ""
+	}
+}
+
+func writeWarnings(out io.Writer, warnings []string, colour bool) error {
+	for _, sentence := range warnings {
+		if _, err := fmt.Fprintln(out, paint("Warning:", yellow, colour), sentence); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// The colours of a terminal.
+const red, green, yellow = 31, 32, 33
 
 // paint returns a text in a colour of the terminal, if colours are wanted.
 func paint(text string, colour int, wanted bool) string {

@@ -13,17 +13,18 @@ import (
 // written, or in an open loop from when it was due, until its acknowledgement (Acked) or until a member receives it (Delivered).
 type Times struct {
 	Acked, Delivered *hdrhistogram.Histogram
+	Lately           *hdrhistogram.Histogram // like Delivered, but only its reader resets it; nil in what Take returns
 }
 
 // NewTimes returns empty histograms.
-func NewTimes() *Times { return &Times{NewHistogram(), NewHistogram()} }
+func NewTimes() *Times { return &Times{NewHistogram(), NewHistogram(), NewHistogram()} }
 
 // NewHistogram returns one for latencies from 1 µs to a minute, with a precision of 0.1 %.
 func NewHistogram() *hdrhistogram.Histogram { return hdrhistogram.New(1, 60_000_000, 3) }
 
 // Take returns a copy of the histograms and resets them.
 func (t *Times) Take() *Times {
-	u := &Times{t.Acked.Clone(), t.Delivered.Clone()}
+	u := &Times{Acked: t.Acked.Clone(), Delivered: t.Delivered.Clone()}
 	t.Acked.Reset()
 	t.Delivered.Reset()
 	return u
@@ -336,6 +337,7 @@ func (p *Person) Heard(channel []byte, seq uint64, text []byte) error {
 	at, ok := c.Account.Delivered(p.member, seq, text)
 	if t := c.rules.Times; ok && t != nil {
 		Record(t.Delivered, p.now-at)
+		Record(t.Lately, p.now-at)
 	}
 	return nil
 }

@@ -1,0 +1,122 @@
+// Package machine says on what a load has run, and who has used its processors meanwhile. It reads what Linux reports; on other systems
+// it says less.
+package machine
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/prometheus/procfs"
+
+	"kith/cmd/settings"
+	"kith/loadtest/result"
+)
+
+// Describe returns the machine and the limits of this process, which a server inherits if the load starts it.
+func Describe() []result.Setting {
+	all := describe(os.DirFS("/"), os.Environ())
+	var files syscall.Rlimit
+	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files) == nil {
+		all = append(all, result.Setting{Name: "descriptors", Value: result.Number(float64(files.Cur))})
+	}
+	return all
+}
+
+func describe(root fs.FS, environment []string) (all []result.Setting) {
+	add := func(name, value string) {
+		if value != "" {
+			all = append(all, result.Setting{Name: name, Value: value})
+		}
+	}
+	add("system", runtime.GOOS+"/"+runtime.GOARCH)
+	add("kernel", read(root, "proc/sys/kernel/osrelease"))
+	add("processor", field(read(root, "proc/cpuinfo"), "model name"))
+	add("cores", strconv.Itoa(runtime.NumCPU()))
+	add("governor", read(root, "sys/devices/system/cpu/cpu0/cpufreq/scaling_governor"))
+	if kib, err := strconv.ParseInt(strings.TrimSuffix(field(read(root, "proc/meminfo"), "MemTotal"), " kB"), 10, 64); err == nil {
+		add("memory", result.Bytes.Format(float64(kib<<10)))
+		limit := "none"
+		if least := settings.MemoryOf(root); least < kib<<10 {
+			limit = result.Bytes.Format(float64(least))
+		}
+		add("memory limit", limit)
+		add("CPU limit", quota(root))
+	}
+	add("local ports", strings.Join(strings.Fields(read(root, "proc/sys/net/ipv4/ip_local_port_range")), "–"))
+	add("somaxconn", read(root, "proc/sys/net/core/somaxconn"))
+	for _, variable := range slices.Sorted(slices.Values(environment)) {
+		switch name, value, _ := strings.Cut(variable, "="); {
+		case slices.Contains([]string{"GOGC", "GOMEMLIMIT", "GOMAXPROCS", "GODEBUG"}, name):
+			add(name, value)
+		case strings.HasPrefix(name, "KITH_"):
+			add(name, "is set") // It may be a secret, and people publish results.
+		}
+	}
+	return all
+}
+
+// read returns a file, or nothing if there is none.
+func read(root fs.FS, name string) string {
+	text, _ := fs.ReadFile(root, name) // Then the result does not state it.
+	return strings.TrimSpace(string(text))
+}
+
+// field returns the value in the first line "name: value" of a text.
+func field(text, name string) string {
+	for line := range strings.Lines(text) {
+		if key, value, _ := strings.Cut(line, ":"); strings.TrimSpace(key) == name {
+			return strings.Join(strings.Fields(value), " ")
+		}
+	}
+	return ""
+}
+
+// quota returns the lowest limit of CPU of this process's cgroup and its parents, in either version of cgroups.
+func quota(root fs.FS) string {
+	var limits []float64
+	for line := range strings.Lines(read(root, "proc/self/cgroup")) {
+		parts := strings.SplitN(strings.TrimSpace(line), ":", 3)
+		if len(parts) < 3 {
+			continue
+		}
+		for group := path.Join("/", parts[2]); ; group = path.Dir(group) {
+			dir := path.Join("sys/fs/cgroup", parts[1], group)
+			var allowed, period float64
+			text := read(root, dir+"/cpu.max") + read(root, dir+"/cpu.cfs_quota_us") + " " + read(root, dir+"/cpu.cfs_period_us")
+			if _, err := fmt.Sscan(text, &allowed, &period); err == nil && allowed > 0 && period > 0 {
+				limits = append(limits, allowed/period)
+			}
+			if group == "/" {
+				break
+			}
+		}
+	}
+	if limits == nil {
+		return "none"
+	}
+	return result.Cores.Format(slices.Min(limits))
+}
+
+// Disk returns the type of the file system that a folder is on, such as ext4, or nothing if it is not known.
+func Disk(dir string) (kind string) {
+	dir, _ = filepath.Abs(dir) // If it fails, no mount matches.
+	if real, err := filepath.EvalSymlinks(dir); err == nil {
+		dir = real
+	}
+	mounts, _ := procfs.GetMounts() // Only Linux has them.
+	longest := 0
+	for _, m := range mounts {
+		if at := strings.TrimSuffix(m.MountPoint, "/") + "/"; strings.HasPrefix(dir+"/", at) && len(at) >= longest {
+			kind, longest = m.FSType, len(at)
+		}
+	}
+	return kind
+}

@@ -1,0 +1,186 @@
+package result
+
+import (
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+// NoisePercent is the largest change that is neither better nor worse. Two runs of the same program on a quiet machine differ by about as much.
+const NoisePercent = 5
+
+// A Diff compares the run B with the run A.
+type Diff struct {
+	A, B         *Result
+	NameA, NameB string
+	Changes      []Change     // of all figures that either has
+	Settings     []Difference // only those that differ
+	Environment  []Difference // the same
+	Warnings     []string
+}
+
+// A Change is one figure in two runs. One of them may lack it.
+type Change struct {
+	A, B *Figure
+}
+
+// A Difference is a setting with two values.
+type Difference struct{ Name, A, B string }
+
+// absent stands for what a run does not have.
+const absent = "–"
+
+// Compare compares two runs. Their names are for people.
+func Compare(nameA string, a *Result, nameB string, b *Result) *Diff {
+	d := &Diff{A: a, B: b, NameA: nameA, NameB: nameB, Settings: differences(a.Settings, b.Settings), Environment: differences(a.Environment, b.Environment)}
+	for _, f := range a.Figures {
+		d.Changes = append(d.Changes, Change{A: &f})
+	}
+	for _, f := range b.Figures {
+		if i := slices.IndexFunc(a.Figures, func(g Figure) bool { return g.Name == f.Name && g.Unit == f.Unit }); i >= 0 {
+			d.Changes[i].B = &f
+		} else {
+			d.Changes = append(d.Changes, Change{B: &f})
+		}
+	}
+	if a.Load != b.Load {
+		d.Warnings = append(d.Warnings, fmt.Sprintf("A is the load %s and B is the load %s, so figures of the same name may mean different things.", a.Load, b.Load))
+	}
+	for _, sentence := range a.Warnings {
+		d.Warnings = append(d.Warnings, "A: "+sentence)
+	}
+	for _, sentence := range b.Warnings {
+		d.Warnings = append(d.Warnings, "B: "+sentence)
+	}
+	return d
+}
+
+func differences(a, b []Setting) (all []Difference) {
+	for _, s := range a {
+		all = append(all, Difference{s.Name, s.Value, absent})
+	}
+	for _, s := range b {
+		if i := slices.IndexFunc(all, func(d Difference) bool { return d.Name == s.Name }); i >= 0 {
+			all[i].B = s.Value
+		} else {
+			all = append(all, Difference{s.Name, absent, s.Value})
+		}
+	}
+	return slices.DeleteFunc(all, func(d Difference) bool { return d.A == d.B })
+}
+
+// Figure returns that of a run that has it.
+func (c Change) Figure() Figure {
+	if c.A != nil {
+		return *c.A
+	}
+	return *c.B
+}
+
+// Texts returns both values for people.
+func (c Change) Texts() [2]string {
+	texts := [2]string{absent, absent}
+	for i, f := range []*Figure{c.A, c.B} {
+		if f != nil {
+			texts[i] = f.Text()
+		}
+	}
+	return texts
+}
+
+// Size says by how much B differs from A. It is empty unless both have the figure.
+func (c Change) Size() string {
+	if c.A == nil || c.B == nil {
+		return ""
+	}
+	switch percent := c.percent(); {
+	case c.A.Value == c.B.Value:
+		return "0 %"
+	case c.A.Value == 0:
+		return "from 0"
+	case percent >= 100 && c.A.Value > 0:
+		return Times.Format(c.B.Value / c.A.Value)
+	default:
+		return fmt.Sprintf("%+.1f %%", percent)
+	}
+}
+
+func (c Change) percent() float64 { return 100 * (c.B.Value - c.A.Value) / math.Abs(c.A.Value) }
+
+// The verdicts.
+const (
+	Better = "better"
+	Worse  = "worse"
+)
+
+// Verdict says whether B is Better or Worse. It is empty if the figure has no direction, or has changed no more than noise.
+func (c Change) Verdict() string {
+	switch {
+	case c.A == nil || c.B == nil || c.A.Better != Lower && c.A.Better != Higher:
+		return ""
+	case c.A.Value == c.B.Value || !c.A.Fault && math.Abs(c.percent()) <= NoisePercent:
+		return ""
+	case (c.B.Value < c.A.Value) == (c.A.Better == Lower):
+		return Better
+	}
+	return Worse
+}
+
+// Summary counts the verdicts in a sentence.
+func (d *Diff) Summary() string {
+	counts := map[string]int{}
+	for _, c := range d.Changes {
+		counts[c.Verdict()]++
+	}
+	return fmt.Sprintf("B is better in %d and worse in %d of %d figures. A change of up to %d %% counts as neither.",
+		counts[Better], counts[Worse], len(d.Changes), NoisePercent)
+}
+
+// WriteTable writes the comparison for people.
+func (d *Diff) WriteTable(out io.Writer, colour bool) error {
+	var text strings.Builder
+	fmt.Fprintf(&text, "A: %s (%s)\nB: %s (%s)\n\n", d.NameA, d.A.Load, d.NameB, d.B.Load)
+	lines := [][]string{{"figure", "A", "B", "change", ""}}
+	for _, c := range d.Changes {
+		verdict := c.Verdict()
+		if verdict != "" {
+			verdict = paint(verdict, map[string]int{Better: green, Worse: red}[verdict], colour)
+		}
+		lines = append(lines, []string{c.Figure().Name, c.Texts()[0], c.Texts()[1], c.Size(), verdict})
+	}
+	align(&text, lines)
+	fmt.Fprintf(&text, "\n%s\n", d.Summary())
+	writeDifferences(&text, "The parameters differ:", "The parameters are the same.", d.Settings)
+	writeDifferences(&text, "The environment differs:", "The environment is the same.", d.Environment)
+	if _, err := io.WriteString(out, text.String()); err != nil {
+		return err
+	}
+	return writeWarnings(out, d.Warnings, colour)
+}
+
+// align writes the first column to the left, the numbers to the right, and the last one as it is. tabwriter has one direction for all.
+func align(text *strings.Builder, lines [][]string) {
+	widths := make([]int, len(lines[0]))
+	for _, cells := range lines {
+		for i, cell := range cells {
+			widths[i] = max(widths[i], utf8.RuneCountInString(cell))
+		}
+	}
+	for _, c := range lines {
+		line := fmt.Sprintf("  %-*s  %*s  %*s  %*s  %s", widths[0], c[0], widths[1], c[1], widths[2], c[2], widths[3], c[3], c[4])
+		fmt.Fprintln(text, strings.TrimRight(line, " "))
+	}
+}
+
+func writeDifferences(text *strings.Builder, differ, same string, all []Difference) {
+	if len(all) == 0 {
+		differ = same
+	}
+	fmt.Fprintln(text, differ)
+	for _, d := range all {
+		fmt.Fprintf(text, "  %s: %s → %s\n", d.Name, d.A, d.B)
+	}
+}

@@ -1,0 +1,243 @@
+package loadtest
+
+import (
+	"context"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/panjf2000/gnet/v2"
+
+	"kith/loadtest/machine"
+	"kith/loadtest/oracle"
+	"kith/loadtest/result"
+)
+
+// allSeries are the series that a Recorder can make, in the order of their plots.
+var allSeries = []result.Series{
+	{Name: "rate", Plot: "Messages a second", Label: "acknowledged", Unit: result.PerSecond},
+	{Name: "delivery_rate", Plot: "Messages a second", Label: "delivered", Unit: result.PerSecond},
+	{Name: "p50", Plot: "Time until delivery", Label: "p50", Unit: result.Milliseconds},
+	{Name: "p99", Plot: "Time until delivery", Label: "p99", Unit: result.Milliseconds},
+	{Name: "max", Plot: "Time until delivery", Label: "max", Unit: result.Milliseconds},
+	{Name: "server_cores", Plot: "Cores in use", Label: "server", Unit: result.Cores},
+	{Name: "load_cores", Plot: "Cores in use", Label: "load process", Unit: result.Cores},
+	{Name: "machine_cores", Plot: "Cores in use", Label: "whole machine", Unit: result.Cores},
+	{Name: "memory", Plot: "Memory of the server", Label: "resident", Unit: result.Bytes},
+	{Name: "heap", Plot: "Memory of the server", Label: "heap", Unit: result.Bytes},
+	{Name: "own_memory", Plot: "Memory of the server", Label: "with the load, in one process", Unit: result.Bytes},
+	{Name: "gc_rate", Plot: "Garbage collections a second", Label: "collections", Unit: result.PerSecond},
+	{Name: "gc_pause", Plot: "Pauses for garbage in each second", Label: "pauses", Unit: result.Milliseconds},
+	{Name: "fsync_rate", Plot: "Fsyncs a second", Label: "fsyncs", Unit: result.PerSecond},
+	{Name: "fsync_time", Plot: "Mean time of an fsync", Label: "fsync", Unit: result.Milliseconds},
+	{Name: "calls_waiting", Plot: "Queues of the server", Label: "calls"},
+	{Name: "tells_waiting", Plot: "Queues of the server", Label: "tells"},
+	{Name: "connections", Plot: "Connections", Label: "open"},
+}
+
+// The metrics that only a Recorder reads.
+const (
+	metricStart        = "process_start_time_seconds"
+	metricGCs          = "go_gc_duration_seconds_count"
+	metricGCSeconds    = "go_gc_duration_seconds_sum"
+	metricFsyncSeconds = "kith_storage_wal_fsync_seconds_sum"
+	metricCalls        = "kith_host_unreleased"
+	metricTells        = "kith_host_tells_pending"
+	metricConnections  = "kith_gateway_connections"
+)
+
+// A reading is some values at one moment, by the names of their series. Counters are what has added up since a process began.
+type reading struct {
+	at               time.Time
+	levels, counters map[string]float64
+}
+
+// sampler returns a function that takes a reading, and adds its levels and the growth of its counters each second. A reading may fail,
+// and a counter may fall after a restart: then there is no point.
+func (r *Recorder) sampler(read func(context.Context, []Server, bool) reading) func(context.Context) {
+	var before reading
+	return func(ctx context.Context) {
+		r.mu.Lock()
+		nodes, scrapes := r.nodes, r.scrapes
+		r.mu.Unlock()
+		now := read(ctx, nodes, scrapes)
+		seconds := now.at.Sub(before.at).Seconds()
+		if seconds < sampleEvery.Seconds()/2 { // A tick that has waited for a slow reading.
+			return
+		}
+		for name, level := range now.levels {
+			r.add(name, now.at, level)
+		}
+		for name, count := range now.counters {
+			earlier, ok := before.counters[name]
+			if !ok || count < earlier {
+				continue
+			}
+			per := seconds
+			if name == "fsync_time" {
+				per = now.counters["fsync_rate"] - before.counters["fsync_rate"]
+			}
+			r.add(name, now.at, (count-earlier)/per)
+		}
+		before = now
+	}
+}
+
+// readKernel reads what costs the server nothing.
+func (r *Recorder) readKernel(_ context.Context, nodes []Server, _ bool) reading {
+	now := reading{time.Now(), map[string]float64{}, map[string]float64{}}
+	if t, err := machine.ReadTimes(); err == nil {
+		now.counters["machine_cores"] = float64(t.Cores)*t.At.Sub(r.began).Seconds() - t.Idle - t.Stolen
+	}
+	own, err := ownUsage()
+	if err != nil {
+		return now
+	}
+	now.counters["load_cores"] = own.CPU.Seconds()
+	if nodes == nil {
+		now.levels["own_memory"] = float64(own.RSS)
+	}
+	var sum Usage
+	for _, n := range nodes {
+		if n.Internal = ""; n.PID == 0 && n.Peer == nil {
+			return now
+		}
+		u, err := n.usage(context.Background()) // Without Internal it does not wait.
+		if err != nil {
+			return now
+		}
+		sum.CPU, sum.RSS = sum.CPU+u.CPU, sum.RSS+u.RSS
+	}
+	if sum.RSS > 0 {
+		now.counters["server_cores"], now.levels["memory"] = sum.CPU.Seconds(), float64(sum.RSS)
+	}
+	return now
+}
+
+// readMetrics asks all nodes, and adds up what they say.
+func (r *Recorder) readMetrics(ctx context.Context, nodes []Server, scrapes bool) reading {
+	sum := map[string]float64{}
+	for _, n := range nodes {
+		if n.Internal == "" || !scrapes {
+			return reading{at: time.Now()}
+		}
+		values, err := n.someMetrics(ctx, 0, metricCPU, metricRSS, metricHeap, metricGCs, metricGCSeconds, metricFsyncs, metricFsyncSeconds,
+			metricCalls, metricTells, metricConnections)
+		if err != nil {
+			return reading{at: time.Now()}
+		}
+		for name, v := range values {
+			sum[name] += v
+		}
+	}
+	now := reading{time.Now(), map[string]float64{}, map[string]float64{}}
+	take := func(into map[string]float64, series, metric string, factor float64) {
+		if v, ok := sum[metric]; ok {
+			into[series] = v * factor
+		}
+	}
+	if slices.ContainsFunc(nodes, func(n Server) bool { return n.PID == 0 }) {
+		take(now.counters, "server_cores", metricCPU, 1)
+		take(now.levels, "memory", metricRSS, 1)
+	}
+	take(now.counters, "gc_rate", metricGCs, 1)
+	take(now.counters, "gc_pause", metricGCSeconds, 1e3)
+	if len(nodes) == 1 { // The log of a cluster does not count its fsyncs here.
+		take(now.counters, "fsync_rate", metricFsyncs, 1)
+		take(now.counters, "fsync_time", metricFsyncSeconds, 1e3)
+	}
+	take(now.levels, "heap", metricHeap, 1)
+	take(now.levels, "calls_waiting", metricCalls, 1)
+	take(now.levels, "tells_waiting", metricTells, 1)
+	take(now.levels, "connections", metricConnections, 1)
+	return now
+}
+
+// A traffic is the messages of a load whose users are connected.
+type traffic struct {
+	mu   sync.Mutex // guards load, and is held while its event loop is woken: a loop that is closed must not be
+	load *load      // nil when it has ended
+
+	// These are used only on the event loop.
+	at     time.Time
+	counts oracle.Counts
+}
+
+// follow records the messages of a load until its fleet closes. Somebody must be connected, and nothing be sent yet.
+func (r *Recorder) follow(l *load) {
+	if r == nil {
+		return
+	}
+	t := &traffic{load: l, at: time.Now()}
+	l.fleet.closing = func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.load = nil
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.traffic = t
+}
+
+// sampleTraffic does not use fleet.do, which would take the load's error from it.
+func (r *Recorder) sampleTraffic(ctx context.Context) {
+	r.mu.Lock()
+	t := r.traffic
+	r.mu.Unlock()
+	if t == nil {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if l := t.load; l != nil {
+		_ = l.fleet.loop.Execute(ctx, gnet.RunnableFunc(func(context.Context) error { // If it fails, the load does too.
+			t.sample(r, l)
+			return nil
+		}))
+	}
+}
+
+func (t *traffic) sample(r *Recorder, l *load) {
+	now, times := time.Now(), l.rules.Times
+	seconds := now.Sub(t.at).Seconds()
+	if l.over || seconds < sampleEvery.Seconds()/4 {
+		return
+	}
+	counts := l.counts()
+	r.add("rate", now, float64(counts.Acked-t.counts.Acked)/seconds)
+	r.add("delivery_rate", now, float64(counts.Delivered-t.counts.Delivered)/seconds)
+	if lately := (result.Histogram{Histogram: times.Lately}); lately.Count() > 0 {
+		r.add("p50", now, lately.Millis(50))
+		r.add("p99", now, lately.Millis(99))
+		r.add("max", now, lately.Millis(100))
+		lately.Reset()
+	}
+	t.at, t.counts = now, counts
+}
+
+// summary returns the figures that come from series, about the seconds that lie wholly in the measurement.
+func summary(r result.Record) (all result.Figures) {
+	of := func(name string) (mean, most float64) {
+		sum, n := 0.0, 0.0
+		most = math.Inf(-1)
+		for _, s := range r.Series {
+			for _, p := range s.Points {
+				if s.Name == name && slices.ContainsFunc(r.Phases, func(in result.Phase) bool {
+					return in.Name == result.Measuring && in.From <= p[0]-sampleEvery.Seconds() && p[0] <= in.To
+				}) {
+					sum, n, most = sum+p[1], n+1, max(most, p[1])
+				}
+			}
+		}
+		return sum / n, most
+	}
+	collections, _ := of("gc_rate")
+	pause, _ := of("gc_pause")
+	fsync, _ := of("fsync_time")
+	_, calls := of("calls_waiting")
+	all.Row("fsyncs", result.Fact("fsync_time", "each in", fsync, result.Milliseconds))
+	all.Row("garbage", result.Fact("gc_rate", "collections", collections, result.PerSecond), result.Fact("gc_pause", "pauses in a second", pause, result.Milliseconds))
+	all.Row("calls waiting", result.Fact("most_calls_waiting", "at most", calls, result.Things))
+	return all
+}

@@ -1,0 +1,72 @@
+package loadtest
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"kith/loadtest/machine"
+	"kith/loadtest/result"
+)
+
+// Fail removes all from a report that could be taken for a result. The counts stay, because they show what went wrong.
+func (r *Report) Fail(why error) {
+	*r = Report{
+		Sent: r.Sent, Acked: r.Acked, Delivered: r.Delivered, Lost: r.Lost, Duplicated: r.Duplicated, Reordered: r.Reordered, unknown: r.unknown,
+		Moves: r.Moves, More: r.More, Parameters: r.Parameters, Versions: r.Versions,
+		Record: result.Record{Failed: why.Error(), Began: r.Began, Settings: r.Settings, Environment: r.Environment},
+	}
+}
+
+// Empty returns the report of a plan that has found nothing.
+func (p Plan) Empty() *Report { return &Report{Parameters: p.parameters()} }
+
+// State adds what somebody needs to repeat the run: its parameters, then those flags that are none of them, the versions and the machine.
+// store is a folder on the disk of the server's store, or empty if that is not known or there is none.
+func (r *Report) State(flags []result.Setting, store string) {
+	r.Settings = slices.Concat(r.Parameters.settings(), r.Settings)
+	for _, f := range flags {
+		if !slices.ContainsFunc(r.Settings, func(s result.Setting) bool { return s.Name == f.Name }) {
+			r.Settings = append(r.Settings, f)
+		}
+	}
+	const unknown = "not known"
+	v := r.Versions
+	r.Environment = append([]result.Setting{
+		{Name: "kith", Value: cmp.Or(v.Kith, unknown)}, {Name: "commit", Value: cmp.Or(v.Commit, unknown)}, {Name: "Go", Value: cmp.Or(v.Go, unknown)},
+	}, machine.Describe()...)
+	if store == "" {
+		return
+	}
+	disk := machine.Disk(store)
+	r.Environment = append(r.Environment, result.Setting{Name: "store on", Value: cmp.Or(disk, unknown)})
+	if disk == "tmpfs" || disk == "ramfs" {
+		r.Warnings = append(r.Warnings, "The store is in memory ("+disk+"), where an fsync costs nothing. Name a folder on a disk with --dir.")
+	}
+}
+
+// settings returns the parameters in the order of their fields, and with the names of their flags. It reads their JSON, so that a new
+// one needs no code here.
+func (p Parameters) settings() (all []result.Setting) {
+	text, _ := json.Marshal(p) // It cannot fail.
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.UseNumber()
+	for _, err := d.Token(); err == nil && d.More(); {
+		key, _ := d.Token() // Likewise.
+		var value any
+		err = d.Decode(&value)
+		s := result.Setting{Name: fmt.Sprint(key), Value: fmt.Sprint(value)}
+		for suffix, unit := range map[string]string{"_s": " s", "_bytes": " B", "_a_minute": " a minute"} {
+			if name, ok := strings.CutSuffix(s.Name, suffix); ok {
+				s = result.Setting{Name: name, Value: s.Value + unit}
+			}
+		}
+		if s.Name = strings.ReplaceAll(s.Name, "_", "-"); s.Name != "load" {
+			all = append(all, s)
+		}
+	}
+	return all
+}
