@@ -194,7 +194,7 @@ func (d *DB) pebbleMetrics() *pebble.Metrics {
 	return d.db.Metrics()
 }
 
-// fsyncs converts Pebble's histogram, which has no name, to a metric of this package.
+// fsyncs converts Pebble's histogram, which has no name and counts nanoseconds, to a metric of this package.
 func fsyncs(h prometheus.Histogram) prometheus.Metric {
 	var m dto.Metric
 	if err := h.Write(&m); err != nil {
@@ -202,7 +202,7 @@ func fsyncs(h prometheus.Histogram) prometheus.Metric {
 	}
 	buckets := make(map[float64]uint64, len(m.GetHistogram().GetBucket()))
 	for _, b := range m.GetHistogram().GetBucket() {
-		buckets[b.GetUpperBound()] = b.GetCumulativeCount()
+		buckets[b.GetUpperBound()/float64(time.Second)] = b.GetCumulativeCount()
 	}
-	return prometheus.MustNewConstHistogram(fsyncDesc, m.GetHistogram().GetSampleCount(), m.GetHistogram().GetSampleSum(), buckets)
+	return prometheus.MustNewConstHistogram(fsyncDesc, m.GetHistogram().GetSampleCount(), m.GetHistogram().GetSampleSum()/float64(time.Second), buckets)
 }

@@ -3,6 +3,7 @@ package storage
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/prometheus/client_golang/prometheus"
@@ -73,4 +74,17 @@ func values(t *testing.T, d *DB) map[string]float64 {
 		got[f.GetName()] = m.GetGauge().GetValue() + m.GetCounter().GetValue() + float64(m.GetHistogram().GetSampleCount())
 	}
 	return got
+}
+
+// Pebble counts nanoseconds.
+func TestFsyncsAreInSeconds(t *testing.T) {
+	h := prometheus.NewHistogram(prometheus.HistogramOpts{Buckets: []float64{float64(5 * time.Millisecond)}})
+	h.Observe(float64(2 * time.Millisecond))
+	var m dto.Metric
+	if err := fsyncs(h).Write(&m); err != nil {
+		t.Fatal(err)
+	}
+	if got := m.GetHistogram(); got.GetSampleSum() != 0.002 || got.GetBucket()[0].GetUpperBound() != 0.005 {
+		t.Errorf("the histogram is %v, want 0.002 s below 0.005 s", got)
+	}
 }
