@@ -78,7 +78,7 @@ func (r *Report) Result() *result.Result {
 	return out
 }
 
-// checked says what those loads have proved that end at their first fault.
+// checked says what a load that did not fail has proved.
 func (r *Report) checked() []string {
 	switch {
 	case r.Files != nil:
@@ -93,6 +93,8 @@ func (r *Report) checked() []string {
 		return []string{"Each answer is one message, and each signal agrees with it."}
 	case r.Push != nil:
 		return []string{"Each receiver of each message got one push."}
+	case r.Sent > 0 && r.Acked == r.Sent && r.counts().Err() == nil:
+		return []string{"Each message has reached all its receivers, once and in order."}
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ func Judge(ctx context.Context, r *Report, err error, objective slo.Objective) (
 	case r == nil:
 		return nil, err
 	case code == exit.Wrong:
-		r.Failed = err.Error()
+		r.Fail(err)
 		return r, exit.With(exit.Wrong, err)
 	case code == exit.Held:
 		return r, r.meets(objective)

@@ -1,6 +1,7 @@
 package loadtest
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -17,17 +18,17 @@ type Recorder struct {
 	stop    context.CancelFunc
 	running sync.WaitGroup
 
-	mu      sync.Mutex // guards the fields below
-	server  *Server    // only the load's own goroutine reads it, because a restart changes it
-	nodes   []Server   // copies of it and its others, from when the phase began
-	scrapes bool       // the server's metrics are read
-	local   []int      // the processes of these nodes, if they are on this machine
-	traffic *traffic   // nil while no fleet is followed
-	series  map[string]*result.Series
-	phases  []result.Phase // the last one is open while its To is 0
-	first   *machine.Census
-	opened  *machine.Census // when the measuring has begun; nil outside it
-	use     machine.Use     // while it measured
+	mu          sync.Mutex // guards the fields below
+	server      *Server    // only the load's own goroutine reads it, because a restart changes it
+	nodes       []Server   // copies of it and its others, from when the phase began
+	scrapes     bool       // the server's metrics are read
+	local       []int      // the processes of these nodes, if they are on this machine
+	traffic     *traffic   // nil while no fleet is followed
+	series      map[string]*result.Series
+	phases      []result.Phase  // the last one is open while its To is 0
+	first, last *machine.Census // at the beginning, and when the load last said that it is done, while its server still ran
+	opened      *machine.Census // when the measuring has begun; nil outside it
+	use         machine.Use     // while it measured
 }
 
 const (
@@ -92,6 +93,14 @@ func (r *Recorder) copyNodes() {
 	}
 }
 
+// pids needs the lock.
+func (r *Recorder) pids() (all []int) {
+	for _, n := range r.nodes {
+		all = append(all, n.PID)
+	}
+	return all
+}
+
 // begin ends the open phase, and begins one with a name unless that is empty.
 func (r *Recorder) begin(name string) {
 	if r == nil {
@@ -108,7 +117,9 @@ func (r *Recorder) begin(name string) {
 		r.phases[last].To = now
 	}
 	if r.opened != nil {
-		r.use.Add(r.opened, machine.TakeCensus(), r.local)
+		r.use.Add(r.opened, machine.TakeCensus(), r.pids())
+	} else if name == "" && last >= 0 && r.phases[last].To == now {
+		r.last = machine.TakeCensus()
 	}
 	if r.opened = nil; name == result.Measuring {
 		r.opened = machine.TakeCensus()
@@ -132,15 +143,17 @@ func (r *Recorder) add(name string, at time.Time, value float64) {
 	}
 }
 
-// Finish stops recording, and adds the record to a report.
+// Finish stops recording, and adds the record to a report, unless that is nil.
 func (r *Recorder) Finish(report *Report) {
 	r.begin("")
 	r.stop()
-	r.running.Wait()
+	if r.running.Wait(); report == nil {
+		return
+	}
 	r.mu.Lock() // An event loop may still be adding a point.
 	defer r.mu.Unlock()
 	if !slices.ContainsFunc(r.phases, func(p result.Phase) bool { return p.Name == result.Measuring }) {
-		r.use.Add(r.first, machine.TakeCensus(), r.local)
+		r.use.Add(r.first, cmp.Or(r.last, machine.TakeCensus()), r.pids())
 	}
 	report.Began, report.Phases = r.began.UTC().Truncate(time.Second), r.phases
 	if r.server != nil {

@@ -36,7 +36,7 @@ func (r *Report) State(flags []result.Setting, store string) {
 	const unknown = "not known"
 	v := r.Versions
 	r.Environment = append([]result.Setting{
-		{Name: "kith", Value: cmp.Or(v.Kith, unknown)}, {Name: "commit", Value: cmp.Or(v.Commit, unknown)}, {Name: "Go", Value: cmp.Or(v.Go, unknown)},
+		{Name: "kith", Value: cmp.Or(v.Kith, unknown)}, {Name: "commit", Value: cmp.Or(v.Commit, unknown)}, {Name: "Go", Value: cmp.Or(strings.TrimPrefix(v.Go, "go"), unknown)},
 	}, machine.Describe()...)
 	if store == "" {
 		return

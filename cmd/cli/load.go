@@ -26,6 +26,8 @@ type LoadCmd struct {
 	Scenario  LoadRunCmd       `cmd:"" name:"run" help:"Run a scenario: a file that describes a load, and what must hold."`
 	Scenarios LoadScenariosCmd `cmd:"" help:"List the built-in scenarios, or print one."`
 	Capacity  LoadCapacityCmd  `cmd:"" help:"Find the highest rate of a scenario at which its objective holds."`
+	Diff      LoadDiffCmd      `cmd:"" help:"Compare two saved results."`
+	Show      LoadShowCmd      `cmd:"" help:"Show a saved result, or make its page or its CSV."`
 
 	Direct    LoadDirectCmd    `cmd:"" help:"Pairs of users who write to each other."`
 	Group     LoadGroupCmd     `cmd:"" help:"One group in which some members write and all receive."`
@@ -143,7 +145,9 @@ func (c *LoadDirectCmd) Run() error {
 		if !c.WithEcho {
 			return loadtest.Direct(ctx, s, p)
 		}
-		bare, err := echoLoad(ctx, p)
+		beside := p
+		beside.Progress = p.Progress.Unrecorded()
+		bare, err := echoLoad(ctx, beside)
 		if err != nil {
 			return nil, err
 		}
@@ -360,7 +364,9 @@ func (f inProcessFlags) run(plan loadtest.Plan, load func(context.Context, loadt
 	}
 	plan.Warmup, plan.Dir, plan.InMemory, plan.CacheBytes = f.Warmup, f.Dir, f.InMemory, cache
 	node.TuneMemory(os.Getenv, os.DirFS("/"))
-	plan.Profile = f.Profile
+	if plan.Profile = f.Profile; !f.InMemory {
+		f.store = cmp.Or(f.Dir, os.TempDir())
+	}
 	return f.report(plan, func(ctx context.Context, p loadtest.Plan) (*loadtest.Report, error) {
 		return load(ctx, p, node.Version)
 	})
@@ -402,6 +408,7 @@ func echoLoad(ctx context.Context, p loadtest.Plan) (report *loadtest.Report, er
 	}
 	defer func() { err = errors.Join(err, child.Stop()) }()
 	p.Kind, p.Codec, p.Profile = "echo", talk.Echo{}, ""
+	p.Watch(ctx, &child.Server)
 	report, err = loadtest.Direct(ctx, &child.Server, p)
 	return report, child.Blame(ctx, err)
 }
@@ -417,12 +424,16 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 	if plan.Profile = c.Profile; c.Raw {
 		plan.Codec = talk.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}, Raw: true}
 	}
+	if c.Spawn {
+		c.store = cmp.Or(c.Dir, os.TempDir())
+	}
 	return c.report(plan, func(ctx context.Context, p loadtest.Plan) (report *loadtest.Report, err error) {
 		if !c.Spawn {
 			server, err := c.runningNodes()
 			if err != nil {
 				return nil, exit.With(exit.Usage, err)
 			}
+			p.Watch(ctx, server)
 			report, err = run(ctx, server, p)
 			return report, server.Blame(ctx, err)
 		}
@@ -452,6 +463,7 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 				return nil, exit.With(exit.Server, err)
 			}
 		}
+		p.Watch(ctx, &child.Server)
 		report, err = run(ctx, &child.Server, p)
 		return report, child.Blame(ctx, err)
 	})

@@ -10,17 +10,20 @@ import (
 	"syscall"
 
 	"kith/loadtest"
-	"kith/loadtest/exit"
+	"kith/loadtest/result"
 	"kith/loadtest/slo"
 )
 
 // reportFlags say what must hold, and where the result goes. Every load has them.
 type reportFlags struct {
-	SLO        string `name:"slo" placeholder:"TERMS" help:"What must hold, or the exit code is 7, such as 'p99<50ms,lost=0'. It can name every figure that --json lists."`
-	JSON       string `name:"json" placeholder:"FILE" help:"Also write the report as JSON; - is standard output."`
-	NoProgress bool   `name:"no-progress" help:"Show no progress. It is only shown on a terminal."`
+	SLO  string `name:"slo" placeholder:"TERMS" help:"What must hold, or the exit code is 7, such as 'p99<50ms,lost=0'. It can name every figure that --json lists."`
+	JSON string `name:"json" placeholder:"FILE" help:"Also write the report as JSON; - is standard output."`
+	formFlags
+	NoProgress bool `name:"no-progress" help:"Show no progress. It is only shown on a terminal."`
 
-	instead runner // of running the plan once; may be nil
+	instead runner           // of running the plan once; may be nil
+	flags   []result.Setting // of the command, for its result
+	store   string           // a folder on the disk of the store, if the load makes one
 }
 
 // A planRun carries out a plan, from finding or starting the server to stopping it.
@@ -40,15 +43,12 @@ func (c *reportFlags) report(plan loadtest.Plan, run planRun) error {
 	}
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer cancel()
-	out := os.Stdout
-	if c.JSON == "-" {
-		out = os.Stderr // Standard output is for the JSON.
-	}
-	if !c.NoProgress && isTerminal(os.Stderr) {
-		plan.Progress = &loadtest.Progress{Out: os.Stderr}
+	out, err := prepareResults(nil, c.JSON, c.CSV, c.HTML)
+	if err != nil {
+		return err
 	}
 	judged := func(ctx context.Context, p loadtest.Plan) (*loadtest.Report, error) {
-		report, err := run(ctx, p)
+		report, err := c.recorded(ctx, p, run)
 		return loadtest.Judge(ctx, report, err, p.Objective)
 	}
 	once := c.instead
@@ -56,10 +56,16 @@ func (c *reportFlags) report(plan loadtest.Plan, run planRun) error {
 		once = runOnce
 	}
 	report, err := once(ctx, out, plan, judged)
-	if report == nil {
+	switch {
+	case report != nil:
+		return errors.Join(err, report.WriteTable(out, isColourful(out)), c.write(report))
+	case err == nil || exitCode(err) == exitUsage:
 		return err
 	}
-	return errors.Join(err, report.WriteTable(out, isTerminal(out) && os.Getenv("NO_COLOR") == ""), exit.With(exit.Result, c.writeJSON(report)))
+	report = plan.Empty() // Else a script would take the files of an earlier run for those of this one.
+	report.State(c.flags, "")
+	report.Fail(err)
+	return errors.Join(err, c.write(report))
 }
 
 func runOnce(ctx context.Context, out io.Writer, plan loadtest.Plan, run planRun) (*loadtest.Report, error) {
@@ -75,16 +81,20 @@ func isTerminal(f *os.File) bool {
 	return err == nil && info.Mode()&os.ModeCharDevice != 0
 }
 
-func (c *reportFlags) writeJSON(report *loadtest.Report) error {
-	switch c.JSON {
-	case "":
-		return nil
-	case "-":
-		return report.WriteJSON(os.Stdout)
+// recorded runs a plan once, and adds to its report what has happened meanwhile, the flags and the machine.
+func (c *reportFlags) recorded(ctx context.Context, p loadtest.Plan, run planRun) (*loadtest.Report, error) {
+	p.Progress = &loadtest.Progress{Recorder: loadtest.Record()}
+	if !c.NoProgress && isTerminal(os.Stderr) {
+		p.Progress.Out = os.Stderr
 	}
-	f, err := os.Create(c.JSON)
-	if err != nil {
-		return fmt.Errorf("write the report: %w", err)
+	report, err := run(ctx, p)
+	if p.Progress.Recorder.Finish(report); report != nil {
+		report.State(c.flags, c.store)
 	}
-	return errors.Join(report.WriteJSON(f), f.Close())
+	return report, err
+}
+
+// write writes the files that the flags ask for.
+func (c *reportFlags) write(report *loadtest.Report) error {
+	return errors.Join(writeResult(c.JSON, report.WriteJSON), c.formFlags.write(report.Result()))
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"kith/loadtest/exit"
+	"kith/loadtest/result"
 	"kith/loadtest/scenarios"
 )
 
@@ -51,7 +52,8 @@ func (c scenarioArgs) run(instead runner) error {
 	if err != nil {
 		return usage(fmt.Sprintf("%v; see kith load %s --help", err, s.Load))
 	}
-	reportingOf(parsed.Selected()).instead = instead
+	flags := reportingOf(parsed.Selected())
+	flags.instead, flags.flags = instead, append(flags.flags, result.Setting{Name: "scenario", Value: s.Name})
 	if err = parsed.Run(); exitCode(err) == exitUsage {
 		return fmt.Errorf("scenario %s: %w", s.Name, err)
 	}

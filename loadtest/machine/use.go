@@ -101,8 +101,8 @@ func StartedAt(seconds float64) (pid int) {
 // A Use says who has had the processors for some time, in seconds of CPU. The zero value is no time.
 type Use struct {
 	seconds, capacity float64 // that have passed; the same for all cores
-	load              float64 // this process
-	ours              float64 // the server, and all else that this process has started
+	load              float64 // this process, and those that it has started besides the server
+	server            float64
 	kernel            float64 // its threads, which mostly work for the server's disk and sockets
 	foreign, stolen   float64
 	byName            map[string]float64 // of foreign; without processes that have ended, or that this one cannot see
@@ -111,7 +111,7 @@ type Use struct {
 // kernelThread is PF_KTHREAD among the flags of a process.
 const kernelThread = 0x00200000
 
-// Add adds the time between two censuses. servers are processes that belong to the run although this one has not started them.
+// Add adds the time between two censuses. servers are the processes of the server, whoever has started them.
 func (u *Use) Add(before, after *Census, servers []int) {
 	if before == nil || after == nil {
 		return
@@ -127,16 +127,16 @@ func (u *Use) Add(before, after *Census, servers []int) {
 			used -= earlier.CPUTime()
 		}
 		switch {
-		case pid == after.self:
-			load = used
 		case p.Flags&kernelThread != 0:
 			kernel += used
 		case !after.belongs(pid, servers):
 			u.byName[p.Comm] += used
+		case !slices.Contains(servers, pid):
+			load += used
 		}
 	}
 	u.seconds, u.capacity = u.seconds+seconds, u.capacity+seconds*float64(after.times.Cores)
-	u.load, u.ours, u.kernel = u.load+load, u.ours+max(family-load, 0), u.kernel+kernel
+	u.load, u.server, u.kernel = u.load+load, u.server+max(family-load, 0), u.kernel+kernel
 	u.foreign += max(after.times.BusySince(before.times)-family-kernel, 0)
 	u.stolen += after.times.Stolen - before.times.Stolen
 }
@@ -182,11 +182,11 @@ func (u *Use) Figures() (all result.Figures) {
 		return result.Fact(name, label, math.Round(100*seconds/u.seconds)/100, result.Cores)
 	}
 	const row = "processors used by"
-	all.Row(row, share("load_cores", "this process", u.load))
-	if u.ours > 0 {
-		all.Row(row, share("server_cores", "the run's others", u.ours))
+	if u.server > 0 {
+		all.Row(row, share("server_cores", "the server", u.server))
 	}
-	all.Row(row, share("kernel_cores", "kernel threads", u.kernel), share("foreign_cores", "other programs", u.foreign), share("stolen_cores", "other machines", u.stolen))
+	all.Row(row, share("load_cores", "the load", u.load), share("kernel_cores", "kernel threads", u.kernel))
+	all.Row("and by others", share("foreign_cores", "programs", u.foreign), share("stolen_cores", "virtual machines", u.stolen))
 	return all
 }
 
@@ -202,8 +202,8 @@ func (u *Use) Warnings() (all []string) {
 	if u.stolen > spoiledAbove*u.capacity {
 		all = append(all, fmt.Sprintf("The host of this virtual machine gave %.0f %% of the processors to others.%s", 100*u.stolen/u.capacity, so))
 	}
-	if u.load > 0.9*u.seconds && u.ours > 0 && u.load > u.ours {
-		all = append(all, "The load process used a whole core, and more than the server. So the rate may be its limit, and not that of the server.")
+	if u.load > 0.9*u.seconds && u.server > 0 && u.load > u.server {
+		all = append(all, "The load used a whole core, and more than the server. So the rate may be its limit, and not that of the server.")
 	}
 	return all
 }

@@ -62,7 +62,7 @@ func (a Axis) part(v float64) float64 {
 
 const (
 	// logarithmicAbove is the ratio of the highest value to the lowest from which the lowest would lie on a linear axis.
-	logarithmicAbove = 40
+	logarithmicAbove = 100
 	// The values that an axis can show. Others lie on its ends.
 	leastValue, mostValue = 1e-3, 1e15
 )
@@ -72,7 +72,9 @@ func valueAxis(lines []Line, unit result.Unit, mayBeLogarithmic bool) Axis {
 	least, most := mostValue, 0.0
 	for _, l := range lines {
 		for _, p := range l.Points {
-			least, most = min(least, max(p[1], leastValue)), max(most, min(p[1], mostValue))
+			if most = max(most, min(p[1], mostValue)); p[1] > 0 {
+				least = min(least, max(p[1], leastValue))
+			}
 		}
 	}
 	a := Axis{unit: unit}

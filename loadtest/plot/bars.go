@@ -61,18 +61,9 @@ func (b Bars) SVG(width int) []byte {
 
 // draw draws the group below y, and returns where it ends.
 func (g Group) draw(c *canvas, x, y, width float64) float64 {
-	y += groupHead - 8
-	c.text(x, y, ink, bold+` font-size="13"`, g.Title)
-	if hint := string(g.Better) + " is better"; g.Better != "" {
-		if 1.1*wide(g.Title)+wide(hint) > width {
-			y += lineHeight
-			c.text(x, y, faint, "", hint)
-		} else {
-			c.text(x+width, y, faint, right, hint)
-		}
+	if g.Title != "" {
+		y = g.head(c, x, y, width)
 	}
-	y += 8
-	c.printf(`<path d="M%.1f %.1fh%.1f" %s/>`+"\n", x, y, width, rule.stroke())
 	most := math.SmallestNonzeroFloat64
 	for _, bar := range g.Bars {
 		if finite(bar.Value) {
@@ -88,6 +79,23 @@ func (g Group) draw(c *canvas, x, y, width float64) float64 {
 		y += barPitch
 	}
 	return y + 2
+}
+
+// head draws the group's title, and a rule below it.
+func (g Group) head(c *canvas, x, y, width float64) float64 {
+	y += groupHead - 8
+	c.text(x, y, ink, bold+` font-size="13"`, g.Title)
+	if hint := string(g.Better) + " is better"; g.Better != "" {
+		if 1.1*wide(g.Title)+wide(hint) > width {
+			y += lineHeight
+			c.text(x, y, faint, "", hint)
+		} else {
+			c.text(x+width, y, faint, right, hint)
+		}
+	}
+	y += 8
+	c.printf(`<path d="M%.1f %.1fh%.1f" %s/>`+"\n", x, y, width, rule.stroke())
+	return y
 }
 
 func (b Bar) spreads() bool {

@@ -27,10 +27,11 @@ type Line struct {
 	Named  bool         // its values are written at the ticks of the axis
 }
 
-// A Band is a stretch of the axis that is shaded, such as the warm-up.
+// A Band is a stretch of the axis with a name, such as the warm-up.
 type Band struct {
 	Label    string
 	From, To float64
+	Shaded   bool
 }
 
 // A frame is the rectangle in which lines are drawn, with its scales.
@@ -47,8 +48,8 @@ func (l Lines) SVG(width int) []byte {
 	c := &canvas{width: float64(width)}
 	l.Lines = drawable(l.Lines, width)
 	f := frame{x: l.X, y: valueAxis(l.Lines, l.Unit, l.Wide), right: c.width - margin - 8}
-	f.top = l.legend(c, c.heading(l.Title, l.Note)) + 22
-	f.bottom = f.top + min(max(c.width*0.3, 160), 290)
+	f.top = l.legend(c, c.heading(l.Title, l.Note)) + 28
+	f.bottom = f.top + min(max(c.width*0.32, 150), 280)
 	for _, t := range f.y.Ticks {
 		f.left = max(f.left, margin+wide(t.Label)+8)
 	}
@@ -58,6 +59,11 @@ func (l Lines) SVG(width int) []byte {
 	f.grid(c)
 	for i, line := range slices.Backward(l.Lines) { // The first lies on top.
 		line.draw(c, f, inks[i%len(inks)], len(l.Lines) == 1 || i == 0 && line.Named)
+	}
+	for i, line := range l.Lines {
+		if i > 0 && f.hides(l.Lines[0], line) {
+			c.printf(`<path d="%s" stroke-width="2" stroke-dasharray="4 7" %s/>`+"\n", f.path(line), inks[i%len(inks)].stroke())
+		}
 	}
 	return c.picture(l.Title, f.bottom+lineHeight+margin)
 }
@@ -83,11 +89,8 @@ func drawable(lines []Line, width int) []Line {
 	return lines
 }
 
-// legend names the lines below y, unless there is only one, and returns where it ends.
+// legend names the lines below y, and returns where it ends.
 func (l Lines) legend(c *canvas, y float64) float64 {
-	if len(l.Lines) < 2 {
-		return y
-	}
 	const mark, gap = 18, 14
 	x := c.width
 	y += 4
@@ -107,9 +110,11 @@ func (b Band) draw(c *canvas, f frame) {
 	if to-from < 2 {
 		return
 	}
-	c.printf(`<rect x="%.1f" y="%.1f" width="%.1f" height="%.1f" %s/>`+"\n", from, f.top, to-from-1, f.bottom-f.top, well.fill())
+	if b.Shaded {
+		c.printf(`<rect x="%.1f" y="%.1f" width="%.1f" height="%.1f" %s/>`+"\n", from, f.top, to-from-1, f.bottom-f.top, well.fill())
+	}
 	if wide(b.Label)*10/textSize < to-from {
-		c.text((from+to)/2, f.top-5, faint, centred+` font-size="10"`, b.Label)
+		c.text((from+to)/2, f.top-7, faint, centred+` font-size="10"`, b.Label)
 	}
 }
 
@@ -142,11 +147,7 @@ func (l Line) draw(c *canvas, f frame, k colour, filled bool) {
 	if len(l.Points) == 0 {
 		return
 	}
-	var path []string
-	for _, p := range l.Points {
-		path = append(path, fmt.Sprintf("%.1f %.1f", f.atX(p[0]), f.atY(p[1])))
-	}
-	d, first, last := "M"+strings.Join(path, "L"), l.Points[0], l.Points[len(l.Points)-1]
+	d, first, last := f.path(l), l.Points[0], l.Points[len(l.Points)-1]
 	if filled {
 		c.printf(`<path d="%sV%.1fH%.1fZ" fill-opacity=".09" %s/>`+"\n", d, f.bottom, f.atX(first[0]), k.fill())
 	}
@@ -157,6 +158,25 @@ func (l Line) draw(c *canvas, f frame, k colour, filled bool) {
 	if l.Named {
 		l.name(c, f, k)
 	}
+}
+
+func (f frame) path(l Line) string {
+	var path []string
+	for _, p := range l.Points {
+		path = append(path, fmt.Sprintf("%.1f %.1f", f.atX(p[0]), f.atY(p[1])))
+	}
+	return "M" + strings.Join(path, "L")
+}
+
+// hides reports whether one line covers nearly all of another, which would then seem to be missing.
+func (f frame) hides(above, below Line) bool {
+	covered := 0
+	for i, p := range below.Points[:min(len(above.Points), len(below.Points))] {
+		if q := above.Points[i]; math.Hypot(f.atX(p[0])-f.atX(q[0]), f.atY(p[1])-f.atY(q[1])) < 1 {
+			covered++
+		}
+	}
+	return covered > len(below.Points)*9/10
 }
 
 // name writes the values at the ticks, above the line and to its left, where a rising line is not.

@@ -18,7 +18,7 @@ func TestEveryPlotIsWellFormedWhateverItsValues(t *testing.T) {
 		for _, p := range []Plot{
 			Bars{}, Lines{},
 			Bars{hostile, hostile, []Group{{hostile, hostile, hostile, []Bar{{hostile, hostile, v, v / 2, v, true}}}}, hostile},
-			Lines{hostile, hostile, hostile, lines, Time(1), []Band{{hostile, 0, 1}}, true},
+			Lines{hostile, hostile, hostile, lines, Time(1), []Band{{hostile, 0, 1, true}}, true},
 			Lines{Lines: lines[1:], X: Time(1e9), Unit: result.Bytes},
 		} {
 			svg := p.SVG(400)

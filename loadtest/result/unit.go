@@ -62,6 +62,9 @@ func Number(value float64) string {
 	if value < 0 {
 		sign = "-"
 	}
+	if strings.HasPrefix(text, "0.") {
+		text = strings.TrimSuffix(strings.TrimRight(text, "0"), ".")
+	}
 	whole, _, _ := strings.Cut(text, ".")
 	for i := len(whole) - 3; i > 0; i -= 3 {
 		text = text[:i] + "," + text[i:]

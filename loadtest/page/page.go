@@ -1,0 +1,131 @@
+// Package page shows a result, or two of them side by side, as one HTML file. The file has no script and loads nothing, so people can mail it.
+package page
+
+import (
+	"cmp"
+	"embed"
+	"fmt"
+	"html/template"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+
+	"kith/loadtest/result"
+)
+
+//go:embed page.html page.css
+var files embed.FS
+
+// templates are parsed when they are needed, because every command of kith imports this package.
+var templates = sync.OnceValue(func() *template.Template { return template.Must(template.ParseFS(files, "page.html", "page.css")) })
+
+// A view is what the template shows.
+type view struct {
+	Title    string
+	About    []string // lines below the title
+	Warnings []string
+	Tiles    []tile
+	Pictures []picture
+	Run      *result.Result // one of these two is nil
+	Diff     *result.Diff
+}
+
+// A tile is a figure at the top.
+type tile struct {
+	Title, Number, Unit string
+	Below               string
+	Verdict, Change     string // only in a comparison
+}
+
+// mostTiles fill two lines of a page.
+const mostTiles = 8
+
+// Write writes the page of a run.
+func Write(out io.Writer, r *result.Result) error {
+	v := view{Title: "kith load " + r.Load, About: []string{about(r), made(r)}, Warnings: r.Warnings, Run: r}
+	if r.Failed == "" {
+		for _, f := range headlines(r.Figures) {
+			t := newTile(f)
+			t.Below = beside(f, r.Figures)
+			v.Tiles = append(v.Tiles, t)
+		}
+		v.Pictures = pictures(plotsOfRun(r), fmt.Sprintf("%s: %s", v.Title, about(r)))
+	}
+	return templates().Execute(out, v)
+}
+
+// WriteDiff writes the page of a comparison.
+func WriteDiff(out io.Writer, d *result.Diff) error {
+	v := view{Title: "Two runs compared", Warnings: d.Warnings, Diff: d, About: []string{
+		fmt.Sprintf("A is %s: %s · %s", d.NameA, d.A.Load, made(d.A)), fmt.Sprintf("B is %s: %s · %s", d.NameB, d.B.Load, made(d.B)),
+	}}
+	for _, f := range headlines(d.B.Figures) {
+		for _, c := range d.Changes {
+			if c.A != nil && c.B != nil && c.B.Name == f.Name {
+				t := newTile(f)
+				t.Below, t.Verdict, t.Change = "A: "+c.A.Text(), c.Verdict(), c.Size()
+				v.Tiles = append(v.Tiles, t)
+			}
+		}
+	}
+	v.Pictures = pictures(plotsOfDiff(d), fmt.Sprintf("A is %s, B is %s", d.NameA, d.NameB))
+	return templates().Execute(out, v)
+}
+
+func newTile(f result.Figure) tile {
+	t := tile{Title: cmp.Or(f.Headline, f.Title())}
+	if t.Number, t.Unit = f.Unit.Split(f.Value); f.Unit == result.PerSecond {
+		t.Unit = "a second"
+	}
+	return t
+}
+
+// headlines returns the figures for the tiles. For a load that names none, these are the first that have a direction.
+func headlines(all result.Figures) result.Figures {
+	top := slices.DeleteFunc(slices.Clone(all), func(f result.Figure) bool { return f.Headline == "" })
+	if len(top) == 0 {
+		top = slices.DeleteFunc(slices.Clone(all), func(f result.Figure) bool { return f.Better == "" || f.Fault })
+	}
+	return top[:min(len(top), mostTiles)]
+}
+
+// beside returns the line below a figure in its tile: its goal, or the first other figure of its row.
+func beside(f result.Figure, all result.Figures) string {
+	if f.Goal != 0 {
+		return "goal: " + f.Unit.Format(f.Goal)
+	}
+	for _, other := range all {
+		if other.Row == f.Row && other.Name != f.Name && other.Label != "" && other.Headline == "" {
+			return other.Label + " " + other.Text()
+		}
+	}
+	return ""
+}
+
+// mostInAbout is how many parameters describe a run in one line. Its size and rate come first.
+const mostInAbout = 6
+
+func about(r *result.Result) string {
+	var parts []string
+	for _, s := range r.Settings {
+		if len(parts) < mostInAbout && s.Value != "no" {
+			parts = append(parts, s.Name+" "+s.Value)
+		}
+	}
+	return strings.Join(parts, " · ")
+}
+
+// made says when and with what a run was made.
+func made(r *result.Result) string {
+	var parts []string
+	if !r.Began.IsZero() {
+		parts = append(parts, r.Began.UTC().Format("2 January 2006, 15:04 UTC"))
+	}
+	for _, s := range r.Environment {
+		if format, ok := map[string]string{"kith": "Kith %s", "processor": "%s", "cores": "%s cores"}[s.Name]; ok {
+			parts = append(parts, fmt.Sprintf(format, s.Value))
+		}
+	}
+	return strings.Join(parts, " · ")
+}

@@ -1,0 +1,211 @@
+package page
+
+import (
+	"encoding/base64"
+	"html/template"
+	"math"
+	"slices"
+	"strings"
+	"unicode"
+
+	"kith/loadtest/plot"
+	"kith/loadtest/result"
+)
+
+// A picture is a plot in a page.
+type picture struct {
+	Title string
+	Full  bool                  // it takes a whole line
+	Sizes map[int]template.HTML // by width; the style sheet shows the one that fits, so letters keep their size without a script
+	File  string
+	Saved template.URL
+}
+
+// savedWidth is that of a saved plot, which fills a slide.
+const savedWidth = 880
+
+// pictures draws plots. A saved one has a caption, since it leaves the page that explains it.
+func pictures(plots []plot.Plot, caption string) (all []picture) {
+	for i, p := range plots {
+		one, saved := picture{Full: i == 0 && len(plots)%2 == 1, Sizes: map[int]template.HTML{}}, p
+		switch p := p.(type) {
+		case plot.Lines:
+			p.Note = caption
+			one.Title, saved = p.Title, p
+		case plot.Bars:
+			p.Note = caption
+			one.Title, saved = p.Title, p
+		}
+		widths := []int{360, 552}
+		if one.Full {
+			widths = append(widths, 760, 1120)
+		}
+		for _, width := range widths {
+			one.Sizes[width] = template.HTML(p.SVG(width)) // Package plot escapes all texts.
+		}
+		words := strings.FieldsFunc(strings.ToLower(one.Title), func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) })
+		one.File = strings.Join(words, "-") + ".svg"
+		one.Saved = template.URL("data:image/svg+xml;base64," + base64.StdEncoding.EncodeToString(saved.SVG(savedWidth)))
+		all = append(all, one)
+	}
+	return all
+}
+
+func plotsOfRun(r *result.Result) (all []plot.Plot) {
+	latencies := slices.Clone(r.Latencies)
+	slices.SortStableFunc(latencies, func(a, b result.Latency) int { return min(len(a.Prefix), 1) - min(len(b.Prefix), 1) })
+	if p := percentiles(latencies); p.Lines != nil {
+		p.Lines[0].Named = true
+		all = append(all, p)
+	} else if p := costs(r.Figures); p.Groups != nil {
+		all = append(all, p)
+	}
+	end := 0.0
+	for _, s := range r.Series {
+		end = max(end, last(s.Points))
+	}
+	for _, p := range r.Phases {
+		if p.Name == result.Measuring { // What follows is only checks.
+			end = p.To
+		}
+	}
+	for _, group := range byPlot(r.Series) {
+		p := overTime(group[0], end)
+		for _, s := range group {
+			if points := slices.DeleteFunc(slices.Clone(s.Points), func(p [2]float64) bool { return p[0] > end }); len(points) > 0 {
+				p.Lines = append(p.Lines, plot.Line{Label: s.Label, Points: points})
+			}
+		}
+		if p.Bands, p.Wide = bands(r.Phases), len(p.Lines) > 1 && (p.Unit == result.Milliseconds || p.Unit == result.PerSecond); p.Lines != nil {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+// plotsOfDiff has one line of each run in each plot. Their times count from when they began to measure.
+func plotsOfDiff(d *result.Diff) (all []plot.Plot) {
+	var latencies []result.Latency
+	for i, r := range []*result.Result{d.A, d.B} {
+		if at := slices.IndexFunc(r.Latencies, func(l result.Latency) bool { return l.Prefix == "" }); at >= 0 {
+			l := r.Latencies[at]
+			l.Row = "AB"[i:i+1] + ": " + l.Row
+			latencies = append(latencies, l)
+		}
+	}
+	if p := percentiles(latencies); len(p.Lines) == 2 {
+		all = append(all, p)
+	}
+	for _, group := range byPlot(d.A.Series) {
+		a := group[max(slices.IndexFunc(group, func(s result.Series) bool { f, _ := d.A.Figures.Find(s.Name); return f.Headline != "" }), 0)]
+		at := slices.IndexFunc(d.B.Series, func(s result.Series) bool { return s.Name == a.Name && s.Unit == a.Unit })
+		if at < 0 {
+			continue
+		}
+		b := d.B.Series[at]
+		lines := []plot.Line{{Label: "A: " + a.Label, Points: measured(a, d.A.Phases)}, {Label: "B: " + b.Label, Points: measured(b, d.B.Phases)}}
+		p := overTime(a, max(last(lines[0].Points), last(lines[1].Points)))
+		if p.Lines = lines; lines[0].Points != nil && lines[1].Points != nil {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+func overTime(s result.Series, end float64) plot.Lines {
+	return plot.Lines{Title: s.Plot, Unit: s.Unit, X: plot.Time(end)}
+}
+
+func last(points [][2]float64) float64 {
+	if len(points) == 0 {
+		return 0
+	}
+	return points[len(points)-1][0]
+}
+
+func byPlot(all []result.Series) (groups [][]result.Series) {
+	for _, s := range all {
+		i := slices.IndexFunc(groups, func(g []result.Series) bool { return g[0].Plot == s.Plot })
+		if i < 0 {
+			i, groups = len(groups), append(groups, nil)
+		}
+		groups[i] = append(groups[i], s)
+	}
+	return groups
+}
+
+// mostBands bounds the phases that are drawn; more could not be told apart.
+const mostBands = 100
+
+// bands names the phases, and shades those that are not measured.
+func bands(phases []result.Phase) (all []plot.Band) {
+	for _, p := range phases[:min(len(phases), mostBands)] {
+		all = append(all, plot.Band{Label: p.Name, From: p.From, To: p.To, Shaded: p.Name != result.Measuring})
+	}
+	return all
+}
+
+// measured returns the points of the measurement, in seconds from its beginning, or all if the run has none.
+func measured(s result.Series, phases []result.Phase) (points [][2]float64) {
+	i := slices.IndexFunc(phases, func(p result.Phase) bool { return p.Name == result.Measuring })
+	if i < 0 {
+		return s.Points
+	}
+	for _, p := range s.Points {
+		if phases[i].From < p[0] && p[0] <= phases[i].To {
+			points = append(points, [2]float64{p[0] - phases[i].From, p[1]})
+		}
+	}
+	return points
+}
+
+// percentiles plots latencies as HdrHistogram does: each further nine gets the same width, so the slowest few are seen. A line ends with
+// the percentile that only its slowest time is in.
+func percentiles(latencies []result.Latency) plot.Lines {
+	const mostNines, stepsOfANine = 6, 24
+	p := plot.Lines{Title: "Latency by percentile", Unit: result.Milliseconds, Wide: true}
+	for _, l := range latencies {
+		if l.Histogram.Count() == 0 {
+			continue
+		}
+		nines := min(max(math.Log10(float64(l.Histogram.Count())), 1), mostNines)
+		along := []float64{math.Log10(2), nines}
+		for step := 1.0; step < nines*stepsOfANine; step++ {
+			along = append(along, step/stepsOfANine)
+		}
+		slices.Sort(along)
+		line := plot.Line{Label: l.Row}
+		for _, x := range along {
+			percentile := math.Round(1e9*(1-math.Pow(10, -x))) / 1e7 // So that 99 is exactly that of the figures.
+			if x == nines {
+				percentile = 100
+			}
+			line.Points = append(line.Points, [2]float64{x, l.Histogram.Millis(percentile)})
+		}
+		p.Lines, p.X.To = append(p.Lines, line), max(p.X.To, nines)
+	}
+	for i, label := range []string{"p50", "p90", "p99", "p99.9", "p99.99", "p99.999"} {
+		if at := max(float64(i), math.Log10(2)); at < p.X.To-0.4 {
+			p.X.Ticks = append(p.X.Ticks, plot.Tick{At: at, Label: label})
+		}
+	}
+	p.X.Ticks = append(p.X.Ticks, plot.Tick{At: p.X.To, Label: "max"})
+	return p
+}
+
+// mostBars bounds the bars of a plot.
+const mostBars = 24
+
+// costs plots the figures in microseconds, for a load without histograms: these are what it compares.
+func costs(all result.Figures) plot.Bars {
+	g := plot.Group{Unit: result.Microseconds}
+	for _, f := range all {
+		if f.Unit == result.Microseconds && f.Better == result.Lower && len(g.Bars) < mostBars {
+			g.Bars = append(g.Bars, plot.Bar{Label: f.Row, Note: f.Label, Value: f.Value, Strong: f.Headline != ""})
+		}
+	}
+	if len(g.Bars) < 2 {
+		return plot.Bars{}
+	}
+	return plot.Bars{Title: "What each thing costs", Groups: []plot.Group{g}}
+}
