@@ -66,6 +66,9 @@ func (ts *Terms) Split(text string) {
 			ts.extend(r, class, at)
 			last = class
 		}
+		if last == letter {
+			i = ts.extendByASCII(text, i)
+		}
 	}
 	ts.plain = len(ts.all)
 }
@@ -109,6 +112,22 @@ func (ts *Terms) extend(r rune, class class, at Span) {
 	t.end, t.To = len(ts.bytes), at.To
 }
 
+// extendByASCII is a quick way to add the letters and digits from text[i] on to the last term. It returns where it has stopped.
+func (ts *Terms) extendByASCII(text string, i int) int {
+	t, from := &ts.all[len(ts.all)-1], i
+	for ; i < len(text) && isASCIILetter(text[i]); i++ {
+		if len(ts.bytes)-t.begin < maxTermBytes {
+			ts.bytes = append(ts.bytes, text[i]|0x20) // Digits have this bit already.
+		}
+	}
+	if i > from {
+		t.end, t.To = len(ts.bytes), i
+	}
+	return i
+}
+
+func isASCIILetter(b byte) bool { return (b|0x20)-'a' < 26 || b-'0' < 10 }
+
 // A class says what a character does in a text.
 type class int8
 
@@ -123,7 +142,7 @@ const (
 func classOf(r rune) class {
 	switch {
 	case r < utf8.RuneSelf:
-		if 'a' <= r|0x20 && r|0x20 <= 'z' || '0' <= r && r <= '9' {
+		if isASCIILetter(byte(r)) {
 			return letter
 		}
 		return between
