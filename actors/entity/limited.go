@@ -85,6 +85,9 @@ func (l *limited) ends(tx *Tx, key Key, row proto.Message) time.Time {
 // limitedUntil returns when the first of the limited rows ends that this Step has written, or
 // zero.
 func (tx *Tx) limitedUntil() (first time.Time) {
+	if len(tx.touched) == 0 {
+		return first
+	}
 	for i := range tx.reg.limited {
 		l := &tx.reg.limited[i]
 		if !slices.Contains(tx.touched, l.number) {

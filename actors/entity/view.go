@@ -55,6 +55,9 @@ func (v *View) Caller() Caller { return v.caller }
 
 // Person returns the user with an id in the tenant of this entity, who need not exist.
 func (v *View) Person(userID string) Caller {
+	if c := v.caller; userID != "" && c.User == userID && c.Tenant == v.ref.Tenant { // It saves the hash.
+		return Caller{Tenant: c.Tenant, User: userID, Number: c.Number}
+	}
 	return Caller{Tenant: v.ref.Tenant, User: userID, Number: UserNumber(v.ref.Tenant, userID)}
 }
 
