@@ -167,6 +167,7 @@ func New(config settings.Config, log *slog.Logger, clockRight bool) (n *Node, er
 	hub, err := session.NewHub(session.Config{
 		Registry: registry, Version: Version, Log: n.Log, Metrics: n.Metrics,
 		Requests: n.requests, AuthTimeout: config.AuthTimeout(), Now: steady,
+		After: func(d time.Duration, f func()) { time.AfterFunc(d, f) },
 	})
 	if err != nil {
 		return nil, err

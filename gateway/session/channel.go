@@ -200,11 +200,11 @@ const maxHeld = 1000
 
 // deliver handles an event or signal that was just published. named means that it names
 // this user, and does not only go to sessions that have the channel. f is its frame,
-// shared with all other sessions. deliver reports whether f was queued.
-func (s *Session) deliver(e *entity.Event, f *wire.Frame, named bool) bool {
+// shared with all other sessions. deliver reports whether f was queued. With crowded it may wait there: see held.go.
+func (s *Session) deliver(e *entity.Event, f *wire.Frame, named, crowded bool) bool {
 	defer s.caught()
 	s.mu.Lock()
-	defer s.unlock()
+	defer s.delivered(crowded, s.out.buf == nil)
 	switch {
 	case s.state != connecting && s.state != connected:
 		return false

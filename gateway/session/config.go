@@ -64,6 +64,9 @@ type Config struct {
 	Log     *slog.Logger
 	Metrics prometheus.Registerer
 
+	// After runs a function later, on any goroutine. Without it, events for a crowd are written as soon as all others.
+	After func(time.Duration, func())
+
 	// Requests limits the request rates of users. By default the hub creates its own. The
 	// HTTP API uses the same one, so that a user has one budget for both.
 	Requests *limit.Requests

@@ -21,6 +21,7 @@ type Hub struct {
 
 	users     [userShards]userShard
 	holders   holders
+	held      held
 	rooms     rooms
 	presence  presence
 	people    people
@@ -151,7 +152,7 @@ func (p *publication) tell(s *Session, named bool) {
 		p.framed = true
 		p.hub.frame.Reset(p.hub.channelOf(p.event), p.event)
 	}
-	if s.deliver(p.event, &p.hub.frame, named) {
+	if s.deliver(p.event, &p.hub.frame, named, p.heard >= heldFrom && p.hub.After != nil) {
 		p.heard++
 	}
 }

@@ -16,7 +16,9 @@ const (
 	// enough for a refusal or a ping, and for the reply to connect.
 	unauthenticatedBytes = 64 << 10
 
-	firstBufferBytes = 4 << 10
+	// firstBufferBytes is a size of Go's allocator, and no power of two: else the beginnings of all
+	// buffers would compete for the same few places in the processor's caches.
+	firstBufferBytes = 3456
 	// keptBufferBytes bounds the buffers that are returned to the pool, so that a burst
 	// does not use memory forever.
 	keptBufferBytes = 64 << 10
