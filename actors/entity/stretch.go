@@ -1,6 +1,9 @@
 package entity
 
-import "bytes"
+import (
+	"bytes"
+	"sync"
+)
 
 // A stretch has all rows of an entity in [from, to), for a query. Finding a row takes about
 // as long as reading the ten that follow it, and a conversation of two people has hardly
@@ -27,25 +30,33 @@ const (
 	maxNearBytes = 1 << 10
 )
 
+// A gathering has the rows of a stretch while it is read. Most stretches are much smaller than their limits, and get only the memory that they need.
+type gathering struct {
+	room  []byte   // keys and values
+	sizes [][2]int // of each key and its value
+}
+
+var gatherings = sync.Pool{New: func() any { return new(gathering) }}
+
 // readStretch reads a stretch from a key on.
 func readStretch(r Reader, from []byte) stretch {
-	s := stretch{from: bytes.Clone(from), to: after(from[:refBytes]), rows: make([]nearRow, 0, maxNear)}
-	room := make([]byte, 0, maxNearBytes)
+	g := gatherings.Get().(*gathering)
+	defer gatherings.Put(g)
+	g.room, g.sizes = g.room[:0], g.sizes[:0]
+	s := stretch{from: bytes.Clone(from), to: after(from[:refBytes])}
 	alike, table := 0, byte(0)
 	err := r.Scan(s.from, s.to, false, func(key, val []byte) bool {
 		if key[refBytes] != table {
 			alike, table = 0, key[refBytes]
 		}
-		if alike++; alike > maxAlike || len(s.rows) == maxNear || len(room)+len(key)+len(val) > maxNearBytes {
+		if alike++; alike > maxAlike || len(g.sizes) == maxNear || len(g.room)+len(key)+len(val) > maxNearBytes {
 			s.to = bytes.Clone(key)
 			return false
 		}
-		start := len(room)
-		room = append(append(room, key...), val...)
-		row := room[start:len(room):len(room)]
-		s.rows = append(s.rows, nearRow{row[:len(key)], slot{val: row[len(key):]}})
+		g.room, g.sizes = append(append(g.room, key...), val...), append(g.sizes, [2]int{len(key), len(val)})
 		return true
 	})
+	s.rows = g.rows()
 	if err != nil { // It ends before the damaged part; reading that directly returns the error.
 		s.to = s.from
 		if n := len(s.rows); n > 0 {
@@ -53,6 +64,16 @@ func readStretch(r Reader, from []byte) stretch {
 		}
 	}
 	return s
+}
+
+// rows returns a copy of what was gathered.
+func (g *gathering) rows() []nearRow {
+	rows, room := make([]nearRow, len(g.sizes)), bytes.Clone(g.room)
+	for i, size := range g.sizes {
+		key, end := size[0], size[0]+size[1]
+		rows[i], room = nearRow{room[:key:key], slot{val: room[key:end:end]}}, room[end:]
+	}
+	return rows
 }
 
 // has reports whether a key is in the range of the stretch.
