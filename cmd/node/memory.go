@@ -31,9 +31,9 @@ const (
 	// moment are unloaded again.
 	calmEvery = 2500 * time.Millisecond
 	calmTicks = 2
-	// calmBytes is the most that an idle server allocates between two checks. 2 MiB: the pings
-	// of 10,000 silent clients, or some hundred messages.
-	calmBytes = 2 << 20
+	// calmBytes is the most that an idle server allocates between two checks. 5 MiB: a look at the metrics,
+	// which takes half of it, and the pings of 10,000 silent clients.
+	calmBytes = 5 << 20
 	// busyBytes is how much must have been allocated since the last collection to make another
 	// one useful: 16 MiB.
 	busyBytes = 16 << 20
