@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/HdrHistogram/hdrhistogram-go"
 	"github.com/panjf2000/gnet/v2"
 
 	"kith/gateway/client"
@@ -46,8 +47,10 @@ type fleet struct {
 	epoch  time.Time
 	loop   gnet.EventLoop // set when the first user is connected
 
-	closing func()   // is called before the event loop ends; may be nil
-	roaming *roaming // nil: a connection that ends is an error
+	closing func()                  // is called before the event loop ends; may be nil
+	roaming *roaming                // nil: a connection that ends is an error
+	comings *comings                // nil: nobody leaves and comes back
+	logins  *hdrhistogram.Histogram // of those who join, from before they connect; nil if that is not measured
 }
 
 // A link is the connection of one user.
@@ -57,6 +60,11 @@ type link struct {
 	joined bool
 	tls    *tlsloop.Conn // nil without TLS
 	left   []byte        // decrypted bytes of an incomplete message
+	dialed int64         // when its user began to join
+
+	// These are for a fleet whose people come and go.
+	gone  bool   // its user has left
+	visit *visit // nil unless its user is coming back
 
 	// These are for a fleet that roams.
 	node     int
@@ -76,7 +84,7 @@ func (l *link) Write(b []byte) (err error) {
 	} else {
 		_, err = l.conn.Write(b)
 	}
-	if err != nil && l.roams {
+	if err != nil && (l.roams || l.visit != nil) {
 		l.hangUp(nil)
 		return nil
 	}
@@ -175,7 +183,7 @@ func (f *fleet) join(ctx context.Context, s *Server, people []*talk.Person, show
 				return err
 			}
 		}
-		if err := f.enroll(ctx, nodes[i%len(nodes)], &link{person: p, node: i % len(nodes)}); err != nil {
+		if err := f.enroll(ctx, nodes[i%len(nodes)], &link{person: p, node: i % len(nodes), dialed: f.now()}); err != nil {
 			return fmt.Errorf("connect %s: %w", p.Name, err)
 		}
 		joining++
@@ -247,6 +255,9 @@ func (f *fleet) close() error {
 	if f.roaming != nil {
 		f.roaming.stop()
 	}
+	if f.comings != nil {
+		f.comings.stop()
+	}
 	return f.client.Stop()
 }
 
@@ -274,6 +285,9 @@ func (f *fleet) OnOpen(c gnet.Conn) (out []byte, action gnet.Action) {
 	if l.roams = f.roaming != nil; l.roams {
 		f.roaming.add(l, f.now())
 	}
+	if f.comings != nil {
+		f.comings.links[l.person] = l
+	}
 	if err := l.person.Begin(); err != nil {
 		return nil, f.fail(fmt.Errorf("%s: %w", l.person.Name, err))
 	}
@@ -289,7 +303,7 @@ func (f *fleet) OnTraffic(c gnet.Conn) gnet.Action {
 	if l.roams {
 		l.heard = f.now()
 	}
-	if err := l.read(); err != nil && f.roaming.survives(l, err) {
+	if err := l.read(); err != nil && (f.roaming.survives(l, err) || l.turnedAway(err)) {
 		return gnet.Close
 	} else if err != nil {
 		return f.fail(err)
@@ -300,13 +314,18 @@ func (f *fleet) OnTraffic(c gnet.Conn) gnet.Action {
 		}
 	}
 	if !l.joined && l.person.Ready() {
-		l.joined = true
+		if l.joined = true; f.logins != nil {
+			talk.Record(f.logins, f.now()-l.dialed)
+		}
 		f.joined <- struct{}{} // The channel has space for all users.
 		if f.leave {
 			return gnet.Close
 		}
 	}
-	if err := l.person.Conversation().Send(); err != nil {
+	if l.visit != nil {
+		f.comings.heard(l)
+	}
+	if err := l.person.Send(); err != nil {
 		return f.fail(err)
 	}
 	return gnet.None
@@ -315,7 +334,11 @@ func (f *fleet) OnTraffic(c gnet.Conn) gnet.Action {
 // OnClose implements gnet.EventHandler.
 func (f *fleet) OnClose(c gnet.Conn, err error) gnet.Action {
 	l := c.Context().(*link)
-	if f.leave && l.joined {
+	if f.leave && l.joined || l.gone {
+		return gnet.None
+	}
+	if l.visit != nil {
+		f.comings.retry(l)
 		return gnet.None
 	}
 	if l.roams && l.joined {

@@ -45,9 +45,16 @@ type Plan struct {
 	Searches    int           // of each kind
 	Pieces      int           // of a long answer of an assistant
 	Pace        time.Duration // between two of them, or two bursts of a steady load
-	Dialogs     int           // of each person who is notified
+	Dialogs     int           // of each person who is notified, or who returns
 	Rate        int           // messages a second of an open loop, or 0 for a closed one; for notifications, receivers a second
 	Hasty       bool          // an open loop does not wait long for a server that is behind
+	Churn       int           // people who leave each second
+	Away        time.Duration // how long they stay away, or are cut off
+	Bystanders  int           // of a storm
+	Rounds      int           // of logins
+	Reads       float64       // for each message of a day
+	Typing      float64       // the same
+	History     float64       // the same
 	Dir         string        // below which its store is; empty for the folder for temporary files
 	InMemory    bool          // its store's files are in memory
 	CacheBytes  int64         // of its store
@@ -72,12 +79,13 @@ const (
 
 // A load is a Plan in progress.
 type load struct {
-	plan   Plan
-	server *Server
-	fleet  *fleet
-	rules  *talk.Rules
-	all    []*talk.Conversation
-	beats  []beat // of an open loop that does more than let all senders write
+	plan    Plan
+	server  *Server
+	fleet   *fleet
+	rules   *talk.Rules
+	all     []*talk.Conversation
+	beats   []beat   // of an open loop that does more than let all senders write
+	society *society // nil if each person has one conversation, and stays
 
 	through atomic.Uint64
 	drained bool
@@ -315,6 +323,9 @@ func (l *load) run(ctx context.Context) (r *Report, err error) {
 	}
 	r = newReport(l.plan, before, after)
 	after.schedule.addTo(r)
+	if err := l.society.addTo(ctx, r); err != nil {
+		return nil, err
+	}
 	if err := l.settle(ctx, r); err != nil {
 		return r, err
 	}
@@ -333,6 +344,9 @@ func (l *load) people() (all []*talk.Person) {
 
 // connectAll connects all users. In a cluster they stay connected to some node from then on.
 func (l *load) connectAll(ctx context.Context) error {
+	if l.society != nil {
+		return l.society.connect(ctx)
+	}
 	if l.server.Others != nil {
 		l.fleet.roam(l.server.nodes(), cmp.Or(l.plan.patience, usualPatience))
 	}
@@ -356,7 +370,7 @@ func (l *load) drive(ctx context.Context) (before, after mark, err error) {
 	if l.rules.Open {
 		s := l.beginSchedule(ctx)
 		defer s.stop()
-		if before, after, err = l.measure(ctx, s.late.Reset); err != nil {
+		if before, after, err = l.measure(ctx, func() { s.late.Reset(); l.society.warm() }); err != nil {
 			return before, after, err
 		}
 		err = l.endSchedule(ctx, s, &after)
@@ -399,7 +413,13 @@ func (l *load) measure(ctx context.Context, warm func()) (before, after mark, er
 		profiled <- l.server.profileAll(ctx, l.plan.Profile, l.plan.Duration)
 	}()
 	shown = l.plan.Progress.running(result.Measuring, l.plan.Duration, &l.through)
-	if err = l.wait(ctx, l.plan.Duration, shown); err != nil {
+	end := time.Now().Add(l.plan.Duration)
+	if l.society != nil && l.society.during != nil {
+		if err = l.society.during(ctx); err != nil {
+			return before, after, err
+		}
+	}
+	if err = l.wait(ctx, time.Until(end), shown); err != nil {
 		return before, after, err
 	}
 	if after, err = l.mark(ctx); err != nil {

@@ -90,6 +90,13 @@ type Parameters struct {
 	Pieces      int     `json:"pieces,omitempty"`
 	Dialogs     int     `json:"dialogs,omitempty"`
 	Rate        int     `json:"rate,omitempty"`
+	Churn       int     `json:"churn,omitempty"`
+	AwayS       float64 `json:"away_s,omitempty"`
+	Bystanders  int     `json:"bystanders,omitempty"`
+	Rounds      int     `json:"rounds,omitempty"`
+	Reads       float64 `json:"reads,omitempty"`
+	Typing      float64 `json:"typing,omitempty"`
+	History     float64 `json:"history,omitempty"`
 	PaceS       float64 `json:"pace_s,omitempty"`
 	InMemory    bool    `json:"in_memory,omitempty"`
 	DurationS   float64 `json:"duration_s,omitempty"`
@@ -110,6 +117,7 @@ func (p Plan) parameters() Parameters {
 	out := Parameters{
 		Load: p.Kind, Users: p.Users, Members: p.Members, Senders: p.Senders, Connections: p.Connections, Online: p.Online, Posts: p.Posts, Comments: p.Comments,
 		Messages: p.Messages, Chats: p.Chats, Searches: p.Searches, Pieces: p.Pieces, PaceS: p.Pace.Seconds(), Dialogs: p.Dialogs, Rate: p.Rate,
+		Churn: p.Churn, AwayS: p.Away.Seconds(), Bystanders: p.Bystanders, Rounds: p.Rounds, Reads: p.Reads, Typing: p.Typing, History: p.History,
 		Stored: p.Stored, Cities: p.Cities, Stadium: p.Stadium, Finds: p.Finds, Moves: p.Moves, InMemory: p.InMemory, WarmupS: p.Warmup.Seconds(),
 	}
 	if p.Connections == 0 {
@@ -148,6 +156,15 @@ func (p Plan) String() string {
 	add("pieces", q.Pieces)
 	add("dialogs", q.Dialogs)
 	add("rate", q.Rate)
+	add("churn", q.Churn)
+	add("bystanders", q.Bystanders)
+	add("rounds", q.Rounds)
+	if q.Reads+q.Typing+q.History != 0 {
+		parts = append(parts, fmt.Sprintf("reads=%v typing=%v history=%v", q.Reads, q.Typing, q.History))
+	}
+	if p.Away != 0 {
+		parts = append(parts, fmt.Sprint("away=", p.Away))
+	}
 	if q.InMemory {
 		parts = append(parts, "in-memory")
 	}

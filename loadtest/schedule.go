@@ -172,6 +172,9 @@ func (s *schedule) stop() {
 // at the end would not be seen.
 func (l *load) endSchedule(ctx context.Context, s *schedule, last *mark) error {
 	s.stop()
+	if err := l.society.gather(ctx); err != nil {
+		return err
+	}
 	people, r := l.people(), &ScheduleReport{}
 	patience := catchUp
 	if l.plan.Hasty {

@@ -31,6 +31,10 @@ type LoadCmd struct {
 
 	Direct    LoadDirectCmd    `cmd:"" help:"Pairs of users who write to each other."`
 	Group     LoadGroupCmd     `cmd:"" help:"One group in which some members write and all receive."`
+	Churn     LoadChurnCmd     `cmd:"" set:"rate=2000" set:"churn=200" help:"Pairs of users who write to each other while people come and go."`
+	Day       LoadDayCmd       `cmd:"" set:"rate=500" set:"churn=20" help:"A town: direct conversations and groups, reads, typing, history, coming and going."`
+	Storm     LoadStormCmd     `cmd:"" set:"rate=2000" help:"People who are cut off at once, and all come back at once, while others go on writing."`
+	Connect   LoadConnectCmd   `cmd:"" help:"Logins of known devices, without conversations and with the positions of many."`
 	Idle      LoadIdleCmd      `cmd:"" help:"Connected users who do nothing: measures the server's memory for each."`
 	Files     LoadFilesCmd     `cmd:"" help:"Pairs of users who upload, send and fetch files, and two who exchange texts meanwhile."`
 	Nearby    LoadNearbyCmd    `cmd:"" help:"People in cities and in a stadium who show themselves, look who is nearby, and move."`
@@ -89,12 +93,23 @@ func (f nodeFlags) allow(c *loadFlags) error {
 
 // talkFlags are the flags of loads with messages.
 type talkFlags struct {
-	Rate     int           `placeholder:"N" help:"Open loop: N messages a second of all senders together are due, whatever the server does, and latency counts from then. Default: a closed loop."`
+	Rate     int           `default:"${rate=0}" help:"Messages a second of all senders together. They are due whatever the server does, and latency counts from then: an open loop. 0 is a closed loop."`
 	InFlight int           `name:"inflight" default:"8" help:"Largest number of unfinished messages of each sender; in an open loop, of those without an acknowledgement."`
 	Size     int           `default:"128" help:"Length of a message's text in bytes."`
 	Duration time.Duration `default:"10s" help:"Duration of the measurement."`
 	Warmup   time.Duration `default:"2s" help:"Duration of the load before the measurement."`
-	Protocol string        `default:"protobuf" enum:"protobuf,json" help:"Protocol of the clients: protobuf or json."`
+	protocolFlag
+}
+
+type protocolFlag struct {
+	Protocol string `default:"protobuf" enum:"protobuf,json" help:"Protocol of the clients: protobuf or json."`
+}
+
+func (f protocolFlag) codec() talk.Centrifuge {
+	if f.Protocol == "json" {
+		return talk.Centrifuge{Dialect: wire.Dialect{Protocol: wire.JSON, Payload: wire.JSONPayload}}
+	}
+	return talk.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}}
 }
 
 func (t talkFlags) plan(kind string) (loadtest.Plan, error) {
@@ -106,11 +121,7 @@ func (t talkFlags) plan(kind string) (loadtest.Plan, error) {
 	case t.Duration < time.Second || t.Warmup < 0:
 		return loadtest.Plan{}, usage("--duration must be at least 1s, and --warmup not negative")
 	}
-	codec := talk.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}}
-	if t.Protocol == "json" {
-		codec.Dialect = wire.Dialect{Protocol: wire.JSON, Payload: wire.JSONPayload}
-	}
-	return loadtest.Plan{Kind: kind, Rate: t.Rate, InFlight: t.InFlight, Size: t.Size, Duration: t.Duration, Warmup: t.Warmup, Codec: codec}, nil
+	return loadtest.Plan{Kind: kind, Rate: t.Rate, InFlight: t.InFlight, Size: t.Size, Duration: t.Duration, Warmup: t.Warmup, Codec: t.codec()}, nil
 }
 
 // LoadDirectCmd measures direct conversations.

@@ -16,7 +16,7 @@ func TestALoadOnSeveralNodesOutlastsTheLossOfOne(t *testing.T) {
 	addrs := []string{a.webSocket(), b.webSocket(), c.webSocket()}
 	direct := LoadDirectCmd{
 		loadFlags: loadFlags{Addr: strings.Join(addrs, ","), DataDir: a.dir, reportFlags: reportFlags{JSON: filepath.Join(t.TempDir(), "report"), NoProgress: true}},
-		talkFlags: talkFlags{InFlight: 4, Size: 128, Duration: time.Second, Protocol: "json"}, nodeFlags: nodeFlags{1}, Users: 2,
+		talkFlags: talkFlags{InFlight: 4, Size: 128, Duration: time.Second, protocolFlag: protocolFlag{"json"}}, nodeFlags: nodeFlags{1}, Users: 2,
 	}
 	must(t, direct.Run())
 	text, err := os.ReadFile(direct.JSON)

@@ -24,7 +24,7 @@ type Position struct {
 
 // Position returns how far the person has received their conversation, or nil if they have never had it.
 func (p *Person) Position() *Position {
-	at, known := p.first[p.conversation.channel]
+	at, known := p.Host().first[p.conversation.channel]
 	if !known {
 		return nil
 	}
@@ -38,7 +38,10 @@ func (p *Person) Recovered() bool { return p.recovered }
 // Disconnected makes the person wait for the next Begin. After their script they repeat the messages that have no answer.
 func (p *Person) Disconnected() {
 	p.Script = slices.DeleteFunc(p.Script, func(s Step) bool { return s.Once })
-	p.greeted, p.answered, p.recovered, p.out = false, 0, false, p.out[:0]
+	p.greeted, p.answered, p.out = false, 0, p.out[:0]
+	for _, seat := range p.Seats() {
+		seat.recovered = false
+	}
 }
 
 // repeat appends the messages that are not acknowledged to the output, in order and with their request ids.
@@ -47,15 +50,15 @@ func (p *Person) repeat() {
 		return
 	}
 	for n := range p.conversation.Account.Unacked(p.member, p.message.Text) {
-		p.out = append(p.out, p.message.Numbered(n)...)
+		p.Host().out = append(p.Host().out, p.message.Numbered(n)...)
 	}
 }
 
 // Placed implements Hearer.
 func (p *Person) Placed(at Position, result *protocol.SubscribeResult) error {
-	own := at.Channel == p.conversation.channel
-	if own && result.GetWasRecovering() && !result.Recovered {
-		return fmt.Errorf("cannot recover from %+v: the server goes on at %+v", p.Position(), at)
+	seat := p.seatOf([]byte(at.Channel))
+	if seat != nil && result.GetWasRecovering() && !result.Recovered {
+		return fmt.Errorf("cannot recover from %+v: the server goes on at %+v", seat.Position(), at)
 	}
 	if _, known := p.first[at.Channel]; !known {
 		if p.first == nil {
@@ -63,7 +66,9 @@ func (p *Person) Placed(at Position, result *protocol.SubscribeResult) error {
 		}
 		p.first[at.Channel] = at
 	}
-	p.recovered = p.recovered || own && result.GetRecovered()
+	if seat != nil && result.GetRecovered() {
+		seat.recovered = true
+	}
 	return nil
 }
 

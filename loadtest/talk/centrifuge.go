@@ -39,11 +39,14 @@ func (c Centrifuge) Hello(*Person) []byte {
 }
 
 // Connect implements Codec.
-func (c Centrifuge) Connect(id uint32, token string, from *Position) ([]byte, error) {
+func (c Centrifuge) Connect(id uint32, token string, from ...*Position) ([]byte, error) {
 	payload := fmt.Sprintf(`{"payload":%q,"app":"kith load"}`, c.Dialect.Payload)
 	req := &protocol.ConnectRequest{Token: token, Data: []byte(payload)}
-	if from != nil {
-		req.Subs = map[string]*protocol.SubscribeRequest{from.Channel: from.request("")}
+	req.Subs = map[string]*protocol.SubscribeRequest{}
+	for _, at := range from {
+		if at != nil {
+			req.Subs[at.Channel] = at.request("")
+		}
 	}
 	return c.frame(&protocol.Command{Id: id, Connect: req})
 }

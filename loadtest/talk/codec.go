@@ -18,8 +18,8 @@ type Codec interface {
 	// Hello returns what a user writes before any command. The server's answer calls
 	// Hearer.Greeted. If Hello returns nil, there is no answer.
 	Hello(p *Person) []byte
-	// Connect, Call and Subscribe return the frames of commands. A position, if there is one, asks for all after it.
-	Connect(id uint32, token string, from *Position) ([]byte, error)
+	// Connect, Call and Subscribe return the frames of commands. A position, unless it is nil, asks for all after it.
+	Connect(id uint32, token string, from ...*Position) ([]byte, error)
 	Call(id uint32, method string, req entity.Message) ([]byte, error)
 	Subscribe(id uint32, channel string, from *Position) ([]byte, error)
 	// Pong returns the answer to a ping.
@@ -67,6 +67,8 @@ type Message struct {
 	request []byte // the digits at the end of the request id
 	put     func(b []byte, id uint64)
 	foreign Foreign // if it is set, it makes each frame anew
+
+	others, seat uint64 // The conversations of one connection take turns with the ids.
 }
 
 // Numbered returns the frame of the nth message. It is valid until the next call.
@@ -75,7 +77,7 @@ func (m *Message) Numbered(n uint64) []byte {
 		m.frame = m.foreign.AppendMessage(m.frame[:0], n, m.Text)
 		return m.frame
 	}
-	m.put(m.id, FirstID+n)
+	m.put(m.id, FirstID+n*(1+m.others)+m.seat)
 	for i := len(m.request) - 1; i >= 0; i, n = i-1, n>>4 {
 		m.request[i] = "0123456789abcdef"[n&15]
 	}

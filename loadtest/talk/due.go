@@ -18,8 +18,10 @@ func (p *Person) GiveUp() (unsent int) {
 	r := p.conversation.rules
 	now := r.Now()
 	for _, at := range p.due {
-		Record(r.Times.Acked, now-at)
-		Record(r.Times.Delivered, now-at)
+		if r.Times != nil {
+			Record(r.Times.Acked, now-at)
+			Record(r.Times.Delivered, now-at)
+		}
 	}
 	unsent, p.due = len(p.due), nil
 	return unsent

@@ -20,7 +20,7 @@ func (Echo) Hello(p *Person) []byte {
 }
 
 // Connect implements Codec.
-func (Echo) Connect(uint32, string, *Position) ([]byte, error) { return nil, errNoCommands }
+func (Echo) Connect(uint32, string, ...*Position) ([]byte, error) { return nil, errNoCommands }
 
 // Call implements Codec.
 func (Echo) Call(uint32, string, entity.Message) ([]byte, error) { return nil, errNoCommands }

@@ -2,6 +2,7 @@ package talk
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
@@ -70,9 +71,12 @@ type Conversation struct {
 
 // NewConversation returns the nth conversation of a run, with people of these names.
 func NewConversation(r *Rules, n int, names []string) *Conversation {
-	c := &Conversation{rules: r, number: n}
+	c, places := &Conversation{rules: r, number: n}, r.InFlight
+	if r.Open {
+		places = 1 // The account makes room as it is needed.
+	}
 	c.Account = oracle.NewAccount(r.Seal, oracle.Rules{
-		Number: n, Members: len(names), Senders: r.Senders, InFlight: r.InFlight, HearOwn: r.Codec.Echoes(),
+		Number: n, Members: len(names), Senders: r.Senders, InFlight: places, HearOwn: r.Codec.Echoes(),
 	})
 	for i, name := range names {
 		c.People = append(c.People, &Person{Name: name, conversation: c, member: i})
@@ -157,6 +161,15 @@ type Person struct {
 	first     map[string]Position // where each channel began
 	seq       uint64              // of the conversation's last event
 	recovered bool
+
+	// These are for seats.go.
+	host   *Person         // whose connection they use; nil if they have their own
+	seats  []*Person       // all who use theirs, and they first; nil if nobody else does
+	calls  map[uint32]call // by the id of the command
+	called uint32
+	away   bool   // they have left, and are not ready again
+	since  int64  // when they last came back
+	missed uint64 // the conversation's last seq at that time
 }
 
 // Codec returns the codec that the person uses.
@@ -178,7 +191,10 @@ func (p *Person) Channel() string { return p.conversation.channel }
 func (p *Person) Member() int { return p.member }
 
 // Ready reports whether the person's script is done.
-func (p *Person) Ready() bool { return p.greeted && p.answered == len(p.Script) }
+func (p *Person) Ready() bool {
+	p = p.Host()
+	return p.greeted && p.answered == len(p.Script)
+}
 
 // Begin starts the connection. Call Take afterwards for the output.
 func (p *Person) Begin() error {
@@ -205,7 +221,7 @@ func (p *Person) step() error {
 			return err
 		}
 	}
-	p.repeat()
+	p.resume()
 	return nil
 }
 
@@ -239,7 +255,7 @@ func (p *Person) use() error {
 	if len(out) == 0 {
 		return nil
 	}
-	if err := p.Link.Write(out); err != nil {
+	if err := p.Host().Link.Write(out); err != nil {
 		return fmt.Errorf("%s: send: %w", p.Name, err)
 	}
 	return nil
@@ -253,6 +269,9 @@ func (p *Person) Next(now int64) ([]byte, error) {
 		var err error
 		if p.message, err = p.Codec().Message(c.rules.Run, c.id, c.rules.TextBytes); err != nil {
 			return nil, fmt.Errorf("%s: %w", p.Name, err)
+		}
+		if seats := p.Host().seats; seats != nil {
+			p.message.others, p.message.seat = uint64(len(seats)-1), uint64(slices.Index(seats, p))
 		}
 	}
 	n := c.Account.Send(p.member, p.message.Text, now)
@@ -287,6 +306,11 @@ func (p *Person) Pinged() { p.out = append(p.out, p.Codec().Pong()...) }
 
 // Replied implements Hearer.
 func (p *Person) Replied(id uint32, data []byte) error {
+	if c, called := p.calls[id]; called {
+		delete(p.calls, id)
+		Record(c.times, p.now-c.due)
+		return nil
+	}
 	if int(id) != p.answered+1 || p.answered == len(p.Script) {
 		return fmt.Errorf("received a reply to command %d instead of %d", id, p.answered+1)
 	}
@@ -310,9 +334,13 @@ func (p *Person) Refused(id, code uint32, sentence []byte) error {
 
 // Acked implements Hearer.
 func (p *Person) Acked(id uint32, seq uint64) error {
-	at, ok := p.conversation.Account.Acked(p.member, uint64(id)-FirstID, seq)
+	n, now := uint64(id)-FirstID, p.now
+	if seats := uint64(len(p.seats)); seats > 0 {
+		p, n = p.seats[n%seats], n/seats
+	}
+	at, ok := p.conversation.Account.Acked(p.member, n, seq)
 	if t := p.conversation.rules.Times; ok && t != nil {
-		Record(t.Acked, p.now-at)
+		Record(t.Acked, now-at)
 	}
 	if acked := p.conversation.rules.Acked; ok && acked != nil {
 		acked(at)
@@ -326,18 +354,24 @@ func (p *Person) Acked(id uint32, seq uint64) error {
 
 // Heard implements Hearer.
 func (p *Person) Heard(channel []byte, seq uint64, text []byte) error {
-	c := p.conversation
-	if string(channel) != c.channel {
-		return nil // The person's own log.
-	}
-	if p.seq = seq; text == nil {
-		c.Account.Passed(p.member, seq)
-		return nil
-	}
-	at, ok := c.Account.Delivered(p.member, seq, text)
-	if t := c.rules.Times; ok && t != nil {
-		Record(t.Delivered, p.now-at)
-		Record(t.Lately, p.now-at)
+	if seat := p.seatOf(channel); seat != nil {
+		seat.heard(seq, text, p.now)
+	} else if at, known := p.first[string(channel)]; known { // The person's own log.
+		at.Seq = seq
+		p.first[at.Channel] = at
 	}
 	return nil
+}
+
+func (p *Person) heard(seq uint64, text []byte, now int64) {
+	c := p.conversation
+	if p.seq = seq; text == nil {
+		c.Account.Passed(p.member, seq)
+		return
+	}
+	at, ok := c.Account.Delivered(p.member, seq, text)
+	if t := c.rules.Times; ok && t != nil && at >= p.since {
+		Record(t.Delivered, now-at)
+		Record(t.Lately, now-at)
+	}
 }

@@ -1,0 +1,153 @@
+package loadtest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/HdrHistogram/hdrhistogram-go"
+
+	"kith/loadtest/exit"
+	"kith/loadtest/result"
+	"kith/loadtest/talk"
+)
+
+const (
+	// MaxDialogs bounds the conversations of somebody who returns: a connection gets no more by itself (max_channels).
+	MaxDialogs = 200
+	// loginGoal and returnGoal are the server's CPU time in µs that a login should take, without conversations and with goalDialogs.
+	loginGoal, returnGoal, goalDialogs = 150, 500, 50
+)
+
+// logins is what one kind of login has cost.
+type logins struct {
+	count int
+	cpu   time.Duration
+	times *hdrhistogram.Histogram
+}
+
+// Connect measures the server's CPU time for a login: of a known device without conversations, and of somebody who returns with the
+// positions of many. People and conversations are made before. Each round begins with a restart, if the load has started the server, so
+// that it has nobody in memory. Everybody logs in, is cut off, and logs in again.
+func Connect(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
+	if p.Dialogs < 2 || p.Dialogs > MaxDialogs || p.Dialogs%2 != 0 || p.Users <= p.Dialogs {
+		return nil, exit.Errorf(exit.Usage, "each user needs an even number of dialogs from 2 to %d, and there must be more users than that", MaxDialogs)
+	}
+	withSize := p
+	withSize.Size = MaxSize // Nobody writes, but a load needs one.
+	c, err := newSociety(s, withSize, 2*p.Users)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, c.fleet.close()) }()
+	silent := func(r *talk.Rules) { r.Senders = 0 }
+	for _, pair := range ring(p.Users, p.Dialogs) {
+		c.meet(pair, silent)
+	}
+	for n := p.Users; n < 2*p.Users; n++ {
+		c.meet([]int{n}, silent)
+	}
+	if err := c.found(ctx); err != nil {
+		return nil, err
+	}
+	if err := c.connect(ctx); err != nil {
+		return nil, err
+	}
+	var first, again [2]logins // of those who return, and of those without conversations
+	for range p.Rounds {
+		if err := c.logAllIn(ctx, &first, s.Restart); err != nil {
+			return nil, err
+		}
+		if err := c.logAllIn(ctx, &again, nil); err != nil {
+			return nil, err
+		}
+	}
+	p.Progress.clear()
+	r = &Report{Parameters: p.parameters()}
+	r.Checked = []string{"Whoever returned has recovered each conversation from their position."}
+	if s.Restart == nil {
+		r.Warnings = append(r.Warnings, "The server was not restarted, so it may have had everybody in memory at the first logins, too.")
+	}
+	first[1].addTo(r, "login", "login of a known device", again[1], loginGoal)
+	goal := 0.0
+	if p.Dialogs == goalDialogs {
+		goal = returnGoal
+	}
+	first[0].addTo(r, "return", fmt.Sprintf("return with %d conversations", p.Dialogs), again[0], goal)
+	r.Versions, err = versions(ctx, s)
+	return r, err
+}
+
+// logAllIn cuts everybody off, restarts the server unless that is nil, and measures the logins of each half of the people.
+func (c *society) logAllIn(ctx context.Context, halves *[2]logins, restart func(context.Context) error) error {
+	if err := c.fleet.do(ctx, func() {
+		for _, p := range c.hosts {
+			c.fleet.comings.leave(p)
+		}
+	}); err != nil {
+		return err
+	}
+	if restart != nil {
+		if err := restart(ctx); err != nil {
+			return exit.Errorf(exit.Server, "restart the server: %w", err)
+		}
+	}
+	before, err := c.rested(ctx)
+	if err != nil {
+		return err
+	}
+	for _, i := range []int{1, 0} {
+		half, people := &halves[i], c.hosts[i*c.plan.Users:][:c.plan.Users]
+		if half.times == nil {
+			half.times = talk.NewHistogram()
+		}
+		if err := c.logIn(ctx, people, half.times); err != nil {
+			return err
+		}
+		after, err := c.rested(ctx)
+		if err != nil {
+			return err
+		}
+		half.count, half.cpu, before = half.count+len(people), half.cpu+after.CPU-before.CPU, after
+	}
+	return nil
+}
+
+// rested returns the server's usage after a pause, in which it finishes what it does after a reply.
+func (c *society) rested(ctx context.Context) (Usage, error) {
+	if err := c.wait(ctx, c.plan.Warmup, c.plan.Progress.running("waiting", c.plan.Warmup, nil)); err != nil {
+		return Usage{}, err
+	}
+	return c.server.usage(ctx)
+}
+
+// logIn connects people, and returns an error unless they have recovered all their conversations.
+func (c *society) logIn(ctx context.Context, people []*talk.Person, times *hdrhistogram.Histogram) error {
+	if err := c.fleet.do(ctx, func() { c.fleet.logins = times }); err != nil {
+		return err
+	}
+	if err := c.fleet.join(ctx, c.server, people, c.plan.Progress.stage("logging in", len(people))); err != nil {
+		return err
+	}
+	var wrong error
+	err := c.fleet.do(ctx, func() {
+		for _, p := range people {
+			if slices.ContainsFunc(p.Seats(), func(s *talk.Person) bool { return s.Channel() != "" && !s.Recovered() }) {
+				wrong = fmt.Errorf("%s has sent a position for each conversation, but has not recovered all", p.Name)
+			}
+		}
+	})
+	return errors.Join(err, wrong)
+}
+
+// addTo adds the figures of the first logins of one kind, and the cost of those that followed soon.
+func (l logins) addTo(r *Report, name, row string, again logins, goal float64) {
+	if l.cpu > 0 { // Without the internal listener it is not known.
+		r.More.Row(row, cpu("cpu_per_"+name, "server CPU", micros(l.cpu)/float64(l.count)).WithGoal(goal).OnTop("server CPU per "+name),
+			cpu("cpu_per_"+name+"_again", "soon again", micros(again.cpu)/float64(again.count)))
+	}
+	r.More.Row(row, result.Count(name+"s", "measured", l.count))
+	r.Time(name+"_", fmt.Sprintf("%s, %d at once", name, maxJoining), l.times)
+}

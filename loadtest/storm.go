@@ -1,0 +1,101 @@
+package loadtest
+
+import (
+	"context"
+	"slices"
+
+	"kith/loadtest/exit"
+	"kith/loadtest/result"
+	"kith/loadtest/talk"
+)
+
+const (
+	// stormGroup is how many of those who are cut off share a group, with one more who stays and writes. With one writer for each,
+	// 10,000 would need more descriptors than a process usually has.
+	stormGroup = 4
+	// stormGoalSeconds is the time in which 10,000 people should be back.
+	stormGoalSeconds = 10
+)
+
+// StormConnections returns how many connections a storm needs.
+func StormConnections(p Plan) int { return p.Users + (p.Users+stormGroup-1)/stormGroup + p.Bystanders }
+
+// Storm cuts people off at once, when the measurement begins, and lets them all come back at once. Half of the messages go to their
+// groups, also while they are away. The other half are those of bystanders in pairs, and only these have latencies.
+func Storm(ctx context.Context, s *Server, p Plan) (*Report, error) {
+	if p.Users < 1 || p.Bystanders < 2 || p.Bystanders%2 != 0 {
+		return nil, exit.Errorf(exit.Usage, "a storm needs at least one user, and an even number of bystanders, at least 2")
+	}
+	c, err := newSociety(s, p, StormConnections(p))
+	if err != nil {
+		return nil, err
+	}
+	var writers, bystanders []*talk.Person
+	next := p.Users
+	for members := range slices.Chunk(span(0, p.Users), stormGroup) {
+		group := c.meet(append([]int{next}, members...), func(r *talk.Rules) { r.Senders, r.Times = 1, nil })
+		writers, next = append(writers, group.People[0]), next+1
+	}
+	for ; next < len(c.hosts); next += 2 {
+		bystanders = append(bystanders, c.meet(span(next, next+2), nil).People...)
+	}
+	c.beats = []beat{c.writing(float64(p.Rate)/2, writers), c.writing(float64(p.Rate)/2, bystanders)}
+	w := &storm{society: c}
+	c.during = w.blow
+	r, err := c.run(ctx)
+	if r != nil {
+		w.addTo(r)
+	}
+	return r, err
+}
+
+// A storm is a society whose first people are cut off.
+type storm struct {
+	*society
+	missed int64 // deliveries that were owed when they came back
+}
+
+// blow cuts people off, and returns when all are back.
+func (w *storm) blow(ctx context.Context) error {
+	// In parts, so that the load reads for the bystanders in between.
+	for some := range slices.Chunk(w.hosts[:w.plan.Users], maxJoining) {
+		if err := w.fleet.do(ctx, func() {
+			for _, p := range some {
+				w.fleet.comings.leave(p)
+			}
+			w.away = append(w.away, some...)
+		}); err != nil {
+			return err
+		}
+	}
+	if err := w.wait(ctx, w.plan.Away, w.plan.Progress.running("cut off", w.plan.Away, &w.through)); err != nil {
+		return err
+	}
+	if err := w.fleet.do(ctx, func() {
+		for _, p := range w.away {
+			_, high := p.Conversation().Account.Span()
+			w.missed += int64(high - min(high, p.Seq()))
+		}
+		w.recall()
+	}); err != nil {
+		return err
+	}
+	shown := w.plan.Progress.stage("coming back", w.plan.Users)
+	return w.expect(ctx, "who were cut off are not back with what they have missed", func() int {
+		shown(w.plan.Users - w.fleet.comings.missing)
+		return w.fleet.comings.missing
+	})
+}
+
+func (w *storm) addTo(r *Report) {
+	for i, l := range r.Latencies {
+		switch l.Prefix {
+		case "", "ack_":
+			r.Latencies[i].Row = "bystanders: " + l.Row
+		case "back_":
+			all := result.Cost("all_back", "all back and recovered after", l.Histogram.Millis(100)/1e3, result.Seconds)
+			r.More.Row("storm", all.WithGoal(stormGoalSeconds).OnTop("all back and recovered"), result.Count("missed", "messages that waited for them", w.missed))
+		}
+	}
+	r.CPUPerMessage, r.CPUPerDelivery = nil, nil // Most of it was for logins.
+}
