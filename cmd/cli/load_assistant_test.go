@@ -24,6 +24,7 @@ func loadOfAnswers(t *testing.T, model *standin.Server) (*loadtest.Report, error
 func TestALoadOfAnswersMeasuresStreamsAndPieces(t *testing.T) {
 	report, err := loadOfAnswers(t, standin.New())
 	must(t, err)
+	hasFiguresOf(t, "assistant", report)
 	var table bytes.Buffer
 	must(t, report.WriteTable(&table, false))
 	if r := report.Assistant; r.Signals < 1 || r.FirstP50Ms == nil || r.RSS == 0 || !strings.Contains(table.String(), "stopped, short and long 5") {

@@ -30,6 +30,7 @@ func TestALoadOfFilesMeasuresDocumentsAndPictures(t *testing.T) {
 		plan := loadtest.Plan{Kind: "files", Users: 4, Size: 100_000, Pictures: pictures, Width: 400, Stored: 40, Duration: 200 * time.Millisecond}
 		report, err := loadtest.Files(t.Context(), server, plan)
 		must(t, err)
+		hasFiguresOf(t, "files", report)
 		var table bytes.Buffer
 		must(t, report.WriteTable(&table, false))
 		if r := report.Files; r.Files == 0 || r.TextP50Ms == nil || r.PeakRSS == nil || !strings.Contains(table.String(), "was fetched and compared") {

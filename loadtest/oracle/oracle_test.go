@@ -422,3 +422,20 @@ func TestWithoutSeqsOnlyTheOrderOfEachSenderCounts(t *testing.T) {
 		}
 	}
 }
+
+func TestASenderWhoMakesRoomGoesOnForSomebodyWhoIsAway(t *testing.T) {
+	a, texts := NewAccount(NewSeal(), Rules{Members: 2, Senders: 1, InFlight: 1}), [][]byte{}
+	for seq := uint64(1); seq <= 100 && a.MakeRoom(0); seq++ {
+		text := make([]byte, MinTextBytes)
+		a.Acked(0, a.Send(0, text, int64(seq)), seq)
+		texts = append(texts, text)
+	}
+	for i, text := range texts[:len(texts)-1] {
+		if at, ok := a.Delivered(1, uint64(i+1), text); !ok || at != int64(i+1) {
+			t.Fatalf("message %d was sent at %d, %v; want %d", i, at, ok, i+1)
+		}
+	}
+	if got, want := a.Finish(), (Counts{Sent: 100, Acked: 100, Delivered: 99, Lost: 1}); got != want {
+		t.Errorf("%+v, want %+v", got, want)
+	}
+}
