@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
+	"golang.org/x/sync/errgroup"
 
 	"kith/loadtest/exit"
 	"kith/loadtest/result"
@@ -23,9 +24,11 @@ const (
 
 // logins is what one kind of login has cost.
 type logins struct {
-	count int
-	cpu   time.Duration
-	times *hdrhistogram.Histogram
+	count   int
+	cpu     time.Duration
+	times   *hdrhistogram.Histogram
+	took    time.Duration // of the last round, with its pause
+	profile string        // the file for a profile of the next round; empty for none
 }
 
 // Connect measures the server's CPU time for a login: of a known device without conversations, and of somebody who returns with the
@@ -61,6 +64,12 @@ func Connect(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 			return nil, err
 		}
 		if err := c.logAllIn(ctx, &again, nil); err != nil {
+			return nil, err
+		}
+	}
+	if p.Profile != "" { // In a round of its own, because a profile costs CPU, and its length must be known before.
+		extra := [2]logins{{took: first[0].took, profile: p.Profile + ".return"}, {took: first[1].took, profile: p.Profile + ".login"}}
+		if err := c.logAllIn(ctx, &extra, s.Restart); err != nil {
 			return nil, err
 		}
 	}
@@ -103,13 +112,18 @@ func (c *society) logAllIn(ctx context.Context, halves *[2]logins, restart func(
 		if half.times == nil {
 			half.times = talk.NewHistogram()
 		}
-		if err := c.logIn(ctx, people, half.times); err != nil {
+		var after Usage
+		began, work := time.Now(), errgroup.Group{}
+		if half.profile != "" {
+			work.Go(func() error { return c.server.profile(ctx, half.profile, half.took+time.Second) }) // It is waited for below.
+		}
+		if err = c.logIn(ctx, people, half.times); err == nil {
+			after, err = c.rested(ctx)
+		}
+		if err := errors.Join(err, work.Wait()); err != nil {
 			return err
 		}
-		after, err := c.rested(ctx)
-		if err != nil {
-			return err
-		}
+		half.took = time.Since(began)
 		half.count, half.cpu, before = half.count+len(people), half.cpu+after.CPU-before.CPU, after
 	}
 	return nil

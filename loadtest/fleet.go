@@ -145,6 +145,8 @@ func Fits(connections int) error {
 		return fmt.Errorf("read the limit of open files: %w", err)
 	}
 	switch {
+	case connections < 0:
+		return exit.Errorf(exit.Usage, "a load cannot have %d connections", connections)
 	case connections > MaxConnections:
 		return exit.Errorf(exit.Machine, "%d connections are too many for one process, which can make %d: it would run out of file descriptors and local ports; "+
 			"run several processes against one server with --addr", connections, MaxConnections)

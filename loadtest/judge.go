@@ -57,6 +57,9 @@ func (r *Report) excuse(err error) error {
 	return err
 }
 
+// ErrStoppedServing is in the error of a load whose server still answers, but has ended connections or left messages without an answer.
+var ErrStoppedServing = errors.New("has stopped serving the load")
+
 // Blame finds out whether a load has failed because the server is gone. Then its error says so, and has the code exit.Server.
 // Call it before the server is stopped.
 func (s *Server) Blame(ctx context.Context, err error) error {
@@ -69,7 +72,7 @@ func (s *Server) Blame(ctx context.Context, err error) error {
 	case !s.reachable(ctx)[0].answers(ctx):
 		return exit.Errorf(exit.Server, "the server at %s has died, hangs or cannot be reached, so there is no result: %w", s.Address, err)
 	case broken || exit.Of(err) == exit.Server:
-		return exit.Errorf(exit.Server, "the server at %s has stopped serving the load, so there is no result: %w", s.Address, err)
+		return exit.Errorf(exit.Server, "the server at %s %w, so there is no result: %w", s.Address, ErrStoppedServing, err)
 	}
 	return err
 }

@@ -345,7 +345,11 @@ func (l *load) people() (all []*talk.Person) {
 // connectAll connects all users. In a cluster they stay connected to some node from then on.
 func (l *load) connectAll(ctx context.Context) error {
 	if l.society != nil {
-		return l.society.connect(ctx)
+		if err := l.society.connect(ctx); err != nil {
+			return err
+		}
+		l.plan.Progress.recorder().follow(l)
+		return nil
 	}
 	if l.server.Others != nil {
 		l.fleet.roam(l.server.nodes(), cmp.Or(l.plan.patience, usualPatience))

@@ -61,7 +61,7 @@ func Record() *Recorder {
 
 // undisturbed are the loads whose server is not asked for its metrics each second. An answer costs it some milliseconds and leaves
 // garbage, which is much beside a silent connection or a few hundred messages.
-var undisturbed = []string{"idle", "push", "assistant"}
+var undisturbed = []string{"idle", "connect", "push", "assistant"}
 
 // Watch names the server of a load. Without one, the server is in this process.
 func (r *Recorder) Watch(ctx context.Context, s *Server, load string) {

@@ -172,6 +172,7 @@ func (s *schedule) stop() {
 // at the end would not be seen.
 func (l *load) endSchedule(ctx context.Context, s *schedule, last *mark) error {
 	s.stop()
+	l.plan.Progress.clear()
 	if err := l.society.gather(ctx); err != nil {
 		return err
 	}

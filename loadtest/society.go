@@ -1,6 +1,7 @@
 package loadtest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -180,12 +181,14 @@ func (c *society) connect(ctx context.Context) error {
 	})
 }
 
+var errNotAll = errors.New("the server has not served all")
+
 // expect waits until a function on the event loop counts nobody any more. Its error says what those whom it counts do.
 func (c *society) expect(ctx context.Context, what string, count func() int) error {
 	n := 0
 	ok, err := c.await(ctx, returnTimeout, func() bool { n = count(); return n == 0 })
 	if err == nil && !ok {
-		return exit.Errorf(exit.Server, "after %v, %d people %s", returnTimeout, n, what)
+		return exit.Errorf(exit.Server, "%w: after %v, %d people %s", errNotAll, returnTimeout, n, what)
 	}
 	return err
 }
@@ -216,8 +219,7 @@ func (c *society) gather(ctx context.Context) error {
 		return nil
 	}
 	comings := c.fleet.comings
-	const late = "who came back have not got what they had missed"
-	if err := c.expect(ctx, late, func() int { return comings.missing - len(c.away) }); err != nil {
+	if err := c.awaitBack(ctx, func(int) {}); err != nil {
 		return err
 	}
 	if err := c.fleet.do(ctx, func() {
@@ -227,7 +229,31 @@ func (c *society) gather(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	return c.expect(ctx, late, func() int { return comings.missing })
+	return c.awaitBack(ctx, func(int) {})
+}
+
+// awaitBack waits until all who are on their way back have caught up, and shows their number meanwhile. Whoever is connected in the end,
+// but has not caught up, has lost messages.
+func (c *society) awaitBack(ctx context.Context, shown func(missing int)) error {
+	comings := c.fleet.comings
+	late := c.expect(ctx, "could not connect again", func() int {
+		shown(comings.missing - len(c.away))
+		return comings.missing - len(c.away)
+	})
+	if !errors.Is(late, errNotAll) {
+		return late
+	}
+	behind := 0
+	if err := c.fleet.do(ctx, func() {
+		for p, l := range comings.links {
+			if l.visit != nil && p.Ready() {
+				behind++
+			}
+		}
+	}); err != nil || behind == 0 {
+		return cmp.Or(err, late)
+	}
+	return exit.Errorf(exit.Wrong, "%d people are back, but after %v they still lack messages that were written while they were away", behind, returnTimeout)
 }
 
 // recall lets all come back who are away.

@@ -68,7 +68,8 @@ func (w *storm) blow(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := w.wait(ctx, w.plan.Away, w.plan.Progress.running("cut off", w.plan.Away, &w.through)); err != nil {
+	progress := w.plan.Progress.Unrecorded() // All of this is the measurement.
+	if err := w.wait(ctx, w.plan.Away, progress.running("cut off", w.plan.Away, &w.through)); err != nil {
 		return err
 	}
 	if err := w.fleet.do(ctx, func() {
@@ -80,11 +81,8 @@ func (w *storm) blow(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	shown := w.plan.Progress.stage("coming back", w.plan.Users)
-	return w.expect(ctx, "who were cut off are not back with what they have missed", func() int {
-		shown(w.plan.Users - w.fleet.comings.missing)
-		return w.fleet.comings.missing
-	})
+	shown := progress.stage("coming back", w.plan.Users)
+	return w.awaitBack(ctx, func(missing int) { shown(w.plan.Users - missing) })
 }
 
 func (w *storm) addTo(r *Report) {

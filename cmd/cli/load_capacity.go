@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -48,11 +49,11 @@ func findCapacity(ctx context.Context, out io.Writer, plan loadtest.Plan, run pl
 	held, missed, err := slo.Highest(plan.Rate, loadtest.MaxRate, func(rate int) (bool, error) {
 		plan.Rate = rate
 		report, err := run(ctx, plan)
-		switch exit.Of(err) {
-		case exit.Held:
+		switch code := exit.Of(err); {
+		case code == exit.Held:
 			best = report
-		case exit.Missed, exit.Process, exit.Refused: // A server may refuse what is too much for it.
-			limit = err
+		case code == exit.Missed, code == exit.Process, code == exit.Refused, errors.Is(err, loadtest.ErrStoppedServing):
+			limit = err // A server may refuse what is too much for it, or end connections.
 		default:
 			return false, fmt.Errorf("at %d messages a second: %w", rate, err)
 		}

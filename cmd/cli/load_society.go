@@ -25,7 +25,8 @@ func (LoadConnectCmd) Help() string {
   kith load connect --spawn --tls --dialogs 200
 
 People and conversations are made first, and are not measured. A login includes the connection, the token, and the reply with
-all positions. With --spawn each round begins with a restart. A conversation that is not recovered sets the exit code to 1.`
+all positions. With --spawn each round begins with a restart. A conversation that is not recovered sets the exit code to 1.
+--profile FILE adds a round, and writes FILE.login and FILE.return.`
 }
 
 // Run measures.
