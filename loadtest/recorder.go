@@ -43,7 +43,7 @@ func Record() *Recorder {
 	ctx, stop := context.WithCancel(context.Background())
 	r := &Recorder{began: time.Now(), stop: stop, series: map[string]*result.Series{}, first: machine.TakeCensus()}
 	// Each has a goroutine, so that a server that hangs does not hide from the others what it does. They end with ctx.
-	for _, sample := range []func(context.Context){r.sampleTraffic, r.sampler(r.readKernel), r.sampler(r.readMetrics)} {
+	for _, sample := range []func(context.Context){r.sampleTraffic, r.sampler(r.readKernel), r.sampler(readMetrics)} {
 		r.running.Go(func() {
 			tick := time.NewTicker(sampleEvery)
 			defer tick.Stop()
@@ -125,7 +125,7 @@ func (r *Recorder) begin(name string) {
 		r.opened = machine.TakeCensus()
 	}
 	if name != "" && len(r.phases) < mostPoints {
-		r.phases = append(r.phases, result.Phase{Name: name, From: now})
+		r.phases, r.last = append(r.phases, result.Phase{Name: name, From: now}), nil
 	}
 }
 

@@ -17,19 +17,19 @@ import (
 // allSeries are the series that a Recorder can make, in the order of their plots.
 var allSeries = []result.Series{
 	{Name: "rate", Plot: "Messages a second", Label: "acknowledged", Unit: result.PerSecond},
-	{Name: "delivery_rate", Plot: "Messages a second", Label: "delivered", Unit: result.PerSecond},
 	{Name: "p50", Plot: "Time until delivery", Label: "p50", Unit: result.Milliseconds},
 	{Name: "p99", Plot: "Time until delivery", Label: "p99", Unit: result.Milliseconds},
 	{Name: "max", Plot: "Time until delivery", Label: "max", Unit: result.Milliseconds},
+	{Name: "delivery_rate", Plot: "Deliveries a second", Label: "to all but the sender", Unit: result.PerSecond},
 	{Name: "server_cores", Plot: "Cores in use", Label: "server", Unit: result.Cores},
 	{Name: "load_cores", Plot: "Cores in use", Label: "load process", Unit: result.Cores},
 	{Name: "machine_cores", Plot: "Cores in use", Label: "whole machine", Unit: result.Cores},
 	{Name: "memory", Plot: "Memory of the server", Label: "resident", Unit: result.Bytes},
 	{Name: "heap", Plot: "Memory of the server", Label: "heap", Unit: result.Bytes},
 	{Name: "own_memory", Plot: "Memory of the server", Label: "with the load, in one process", Unit: result.Bytes},
-	{Name: "gc_rate", Plot: "Garbage collections a second", Label: "of the server", Unit: result.PerSecond},
-	{Name: "gc_pause", Plot: "Pauses to collect garbage", Label: "in each second", Unit: result.Milliseconds},
-	{Name: "fsync_rate", Plot: "Fsyncs a second", Label: "of the store's log", Unit: result.PerSecond},
+	{Name: "gc_rate", Plot: "Garbage collections a second", Label: "collections", Unit: result.PerSecond},
+	{Name: "gc_pause", Plot: "Pauses to collect garbage", Label: "pauses in each second", Unit: result.Milliseconds},
+	{Name: "fsync_rate", Plot: "Fsyncs a second", Label: "fsyncs", Unit: result.PerSecond},
 	{Name: "fsync_time", Plot: "Time of an fsync", Label: "mean", Unit: result.Milliseconds},
 	{Name: "calls_waiting", Plot: "Queues of the server", Label: "calls"},
 	{Name: "tells_waiting", Plot: "Queues of the server", Label: "tells"},
@@ -116,7 +116,7 @@ func (r *Recorder) readKernel(_ context.Context, nodes []Server, _ bool) reading
 }
 
 // readMetrics asks all nodes, and adds up what they say.
-func (r *Recorder) readMetrics(ctx context.Context, nodes []Server, scrapes bool) reading {
+func readMetrics(ctx context.Context, nodes []Server, scrapes bool) reading {
 	sum := map[string]float64{}
 	for _, n := range nodes {
 		if n.Internal == "" || !scrapes {
@@ -216,28 +216,34 @@ func (t *traffic) sample(r *Recorder, l *load) {
 	t.at, t.counts = now, counts
 }
 
-// summary returns the figures that come from series, about the seconds that lie wholly in the measurement.
+// summary returns the figures that come from series, about the time between those of their points that lie in the measurement.
 func summary(r result.Record) (all result.Figures) {
-	of := func(name string) (mean, most float64) {
-		sum, n := 0.0, 0.0
-		most = math.Inf(-1)
-		for _, s := range r.Series {
-			for _, p := range s.Points {
-				if s.Name == name && slices.ContainsFunc(r.Phases, func(in result.Phase) bool {
-					return in.Name == result.Measuring && in.From <= p[0]-sampleEvery.Seconds() && p[0] <= in.To
-				}) {
-					sum, n, most = sum+p[1], n+1, max(most, p[1])
-				}
-			}
-		}
-		return sum / n, most
+	measured := func(from, to float64) bool {
+		return slices.ContainsFunc(r.Phases, func(p result.Phase) bool { return p.Name == result.Measuring && p.From <= from && to <= p.To })
 	}
-	collections, _ := of("gc_rate")
-	pause, _ := of("gc_pause")
-	fsync, _ := of("fsync_time")
-	_, calls := of("calls_waiting")
-	all.Row("fsyncs", result.Fact("fsync_time", "each in", fsync, result.Milliseconds))
-	all.Row("garbage", result.Fact("gc_rate", "collections", collections, result.PerSecond), result.Fact("gc_pause", "pauses in a second", pause, result.Milliseconds))
-	all.Row("calls waiting", result.Fact("most_calls_waiting", "at most", calls, result.Things))
+	sums, weights, most, fsyncsAt := map[string]float64{}, map[string]float64{}, math.Inf(-1), map[float64]float64{}
+	for _, s := range r.Series { // The fsyncs come before their time.
+		for i, p := range s.Points {
+			if i == 0 || !measured(s.Points[i-1][0], p[0]) {
+				continue
+			}
+			weight := p[0] - s.Points[i-1][0]
+			switch s.Name {
+			case "fsync_rate":
+				fsyncsAt[p[0]] = p[1] * weight
+			case "fsync_time":
+				weight = fsyncsAt[p[0]]
+			case "calls_waiting":
+				most = max(most, p[1])
+			}
+			sums[s.Name], weights[s.Name] = sums[s.Name]+p[1]*weight, weights[s.Name]+weight
+		}
+	}
+	mean := func(name, label string, unit result.Unit) result.Figure {
+		return result.Fact(name, label, sums[name]/weights[name], unit)
+	}
+	all.Row("fsyncs", mean("fsync_time", "mean time", result.Milliseconds))
+	all.Row("garbage", mean("gc_rate", "collections", result.PerSecond), mean("gc_pause", "pauses in a second", result.Milliseconds))
+	all.Row("calls waiting", result.Fact("most_calls_waiting", "at most", most, result.Things))
 	return all
 }

@@ -27,7 +27,7 @@ const savedWidth = 880
 // pictures draws plots. A saved one has a caption, since it leaves the page that explains it.
 func pictures(plots []plot.Plot, caption string) (all []picture) {
 	for i, p := range plots {
-		one, saved := picture{Full: i == 0 && len(plots)%2 == 1, Sizes: map[int]template.HTML{}}, p
+		one, saved := picture{Full: i == 0 || i == len(plots)-1 && i%2 == 1, Sizes: map[int]template.HTML{}}, p
 		switch p := p.(type) {
 		case plot.Lines:
 			p.Note = caption
@@ -76,7 +76,7 @@ func plotsOfRun(r *result.Result) (all []plot.Plot) {
 				p.Lines = append(p.Lines, plot.Line{Label: s.Label, Points: points})
 			}
 		}
-		if p.Bands, p.Wide = bands(r.Phases), len(p.Lines) > 1 && (p.Unit == result.Milliseconds || p.Unit == result.PerSecond); p.Lines != nil {
+		if p.Bands, p.Wide = bands(r.Phases), len(p.Lines) > 1 && p.Unit == result.Milliseconds; p.Lines != nil {
 			all = append(all, p)
 		}
 	}
@@ -159,8 +159,8 @@ func measured(s result.Series, phases []result.Phase) (points [][2]float64) {
 	return points
 }
 
-// percentiles plots latencies as HdrHistogram does: each further nine gets the same width, so the slowest few are seen. A line ends with
-// the percentile that only its slowest time is in.
+// percentiles plots latencies as HdrHistogram does: each further nine gets the same width, so the slowest few are seen. The axis ends with
+// the percentile that only the slowest time is in.
 func percentiles(latencies []result.Latency) plot.Lines {
 	const mostNines, stepsOfANine = 6, 24
 	p := plot.Lines{Title: "Latency by percentile", Unit: result.Milliseconds, Wide: true}
@@ -183,6 +183,9 @@ func percentiles(latencies []result.Latency) plot.Lines {
 			line.Points = append(line.Points, [2]float64{x, l.Histogram.Millis(percentile)})
 		}
 		p.Lines, p.X.To = append(p.Lines, line), max(p.X.To, nines)
+	}
+	for i, l := range p.Lines {
+		p.Lines[i].Points = append(l.Points, [2]float64{p.X.To, l.Points[len(l.Points)-1][1]})
 	}
 	for i, label := range []string{"p50", "p90", "p99", "p99.9", "p99.99", "p99.999"} {
 		if at := max(float64(i), math.Log10(2)); at < p.X.To-0.4 {

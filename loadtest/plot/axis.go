@@ -25,7 +25,7 @@ type Tick struct {
 }
 
 // mostTicks bounds the ticks of an axis, so that their labels fit on a phone.
-const mostTicks = 8
+const mostTicks = 7
 
 // Time returns an axis of seconds from 0 on.
 func Time(seconds float64) Axis {
@@ -80,7 +80,7 @@ func valueAxis(lines []Line, unit result.Unit, mayBeLogarithmic bool) Axis {
 	a := Axis{unit: unit}
 	if mayBeLogarithmic && most > logarithmicAbove*least {
 		for e := math.Floor(math.Log10(least)); a.To < most; e++ {
-			a.To = math.Pow(10, e)
+			a.To = min(math.Pow(10, e), round(most))
 			a.Ticks = append(a.Ticks, Tick{a.To, label(a.To, string(unit))})
 		}
 		a.From, a.logarithmic = a.Ticks[0].At, true

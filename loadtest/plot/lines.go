@@ -49,7 +49,7 @@ func (l Lines) SVG(width int) []byte {
 	l.Lines = drawable(l.Lines, width)
 	f := frame{x: l.X, y: valueAxis(l.Lines, l.Unit, l.Wide), right: c.width - margin - 8}
 	f.top = l.legend(c, c.heading(l.Title, l.Note)) + 28
-	f.bottom = f.top + min(max(c.width*0.32, 150), 280)
+	f.bottom = f.top + min(max(c.width*0.32, 130), 280)
 	for _, t := range f.y.Ticks {
 		f.left = max(f.left, margin+wide(t.Label)+8)
 	}
@@ -128,17 +128,13 @@ func (f frame) grid(c *canvas) {
 		c.printf(`<path d="M%.1f %.1fH%.1f" %s/>`, f.left, math.Round(f.atY(t.At))+0.5, f.right, k.stroke())
 		c.text(f.left-8, f.atY(t.At)+4, faint, right, t.Label)
 	}
-	every := 1
-	for i := 1; i < len(f.x.Ticks); i++ {
-		a, b := f.x.Ticks[i-1], f.x.Ticks[i]
-		if (wide(a.Label)+wide(b.Label))/2+4 > f.atX(b.At)-f.atX(a.At) {
-			every = 2
-		}
-	}
-	for i, t := range f.x.Ticks {
-		c.printf(`<path d="M%.1f %.1fv4" %s/>`, f.atX(t.At), f.bottom+1, muted.stroke())
-		if i%every == 0 {
-			c.text(f.atX(t.At), f.bottom+lineHeight+1, faint, centred, t.Label)
+	taken := math.Inf(1)
+	for _, t := range slices.Backward(f.x.Ticks) {
+		x := f.atX(t.At)
+		c.printf(`<path d="M%.1f %.1fv4" %s/>`, x, f.bottom+1, muted.stroke())
+		if x+wide(t.Label)/2+5 < taken {
+			c.text(x, f.bottom+lineHeight+1, faint, centred, t.Label)
+			taken = x - wide(t.Label)/2
 		}
 	}
 }

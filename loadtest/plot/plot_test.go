@@ -55,10 +55,10 @@ func TestAnAxisHasRoundLabelsUpToItsHighestValue(t *testing.T) {
 		return valueAxis([]Line{{Points: [][2]float64{{0, low}, {1, high}}}}, unit, true)
 	}
 	for want, a := range map[string]Axis{
-		"0, 0.1 ms, 0.2 ms, 0.3 ms, 0.4 ms":     of(result.Milliseconds, 0.2, 0.31),
-		"0.1 ms, 1 ms, 10 ms, 100 ms, 1,000 ms": of(result.Milliseconds, 0.2, 300),
-		"0, 50 MiB, 100 MiB, 150 MiB":           of(result.Bytes, 90<<20, 130<<20),
-		"0 min, 1 min, 2 min, 3 min, 4 min":     Time(250),
+		"0, 0.1 ms, 0.2 ms, 0.3 ms, 0.4 ms":   of(result.Milliseconds, 0.2, 0.31),
+		"0.1 ms, 1 ms, 10 ms, 100 ms, 500 ms": of(result.Milliseconds, 0.2, 300),
+		"0, 50 MiB, 100 MiB, 150 MiB":         of(result.Bytes, 90<<20, 130<<20),
+		"0 min, 1 min, 2 min, 3 min, 4 min":   Time(250),
 	} {
 		var labels []string
 		for _, tick := range a.Ticks {

@@ -50,10 +50,16 @@ func Compare(nameA string, a *Result, nameB string, b *Result) *Diff {
 		d.Warnings = append(d.Warnings, fmt.Sprintf("A is the load %s and B is the load %s, so figures of the same name may mean different things.", a.Load, b.Load))
 	}
 	for _, sentence := range a.Warnings {
-		d.Warnings = append(d.Warnings, "A: "+sentence)
+		whose := "A: "
+		if slices.Contains(b.Warnings, sentence) {
+			whose = "A and B: "
+		}
+		d.Warnings = append(d.Warnings, whose+sentence)
 	}
 	for _, sentence := range b.Warnings {
-		d.Warnings = append(d.Warnings, "B: "+sentence)
+		if !slices.Contains(a.Warnings, sentence) {
+			d.Warnings = append(d.Warnings, "B: "+sentence)
+		}
 	}
 	return d
 }
