@@ -149,7 +149,7 @@ func Fits(connections int) error {
 		return exit.Errorf(exit.Usage, "a load cannot have %d connections", connections)
 	case connections > MaxConnections:
 		return exit.Errorf(exit.Machine, "%d connections are too many for one process, which can make %d: it would run out of file descriptors and local ports; "+
-			"run several processes against one server with --addr", connections, MaxConnections)
+			"direct and idle can use several, with --processes", connections, MaxConnections)
 	case uint64(connections)+spareFiles > limit.Cur:
 		return exit.Errorf(exit.Machine, "%d connections and %d other files are too many for this process, which may open %d: raise the limit (ulimit -n)",
 			connections, spareFiles, limit.Cur)
@@ -200,7 +200,11 @@ func (f *fleet) join(ctx context.Context, s *Server, people []*talk.Person, show
 
 // enroll connects a link to a node, and passes it to the event loop.
 func (f *fleet) enroll(ctx context.Context, node *Server, l *link) error {
-	conn, err := dialTCP(ctx, node.Address)
+	dial := node.dial
+	if dial == nil {
+		dial = dialTCP
+	}
+	conn, err := dial(ctx, node.Address)
 	if err != nil {
 		return err
 	}

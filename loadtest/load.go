@@ -65,8 +65,9 @@ type Plan struct {
 	Profile     string        // file for a profile of the server (CPU, or memory for an idle load); empty for none
 	Progress    *Progress     // nil for no progress
 
-	patience time.Duration // with a silent node of a cluster, at least; 0: the usual one
-	readAll  bool          // the whole history is read back
+	patience  time.Duration // with a silent node of a cluster, at least; 0: the usual one
+	firstUser int           // the number of the first user of this process
+	readAll   bool          // the whole history is read back
 }
 
 const (
@@ -139,7 +140,7 @@ func newDirect(s *Server, p Plan) (*load, error) {
 		return nil, err
 	}
 	for i := range p.Users / 2 {
-		l.all = append(l.all, talk.NewConversation(l.rules, i, []string{userName(2 * i), userName(2*i + 1)}))
+		l.all = append(l.all, talk.NewConversation(l.rules, p.firstUser/2+i, []string{userName(p.firstUser + 2*i), userName(p.firstUser + 2*i + 1)}))
 	}
 	if s.Token != nil { // An echo server has no users and needs no scripts.
 		for _, c := range l.all {
@@ -500,16 +501,21 @@ func (l *load) settle(ctx context.Context, r *Report) error {
 // misdelivered is the error of the oracle. It is the result, whatever has happened to the server since.
 type misdelivered struct{ error }
 
-// verdict returns an error if messages were lost, duplicated or reordered.
-func (l *load) verdict(ctx context.Context, r *Report) error {
+// verdict returns an error if messages were lost, duplicated or reordered, or have no answer.
+func (r *Report) verdict() error {
 	if err := r.counts().Err(); err != nil {
 		return fmt.Errorf("%w\n  %s", misdelivered{err}, strings.Join(r.faults[:min(len(r.faults), 10)], "\n  "))
 	}
 	if r.Acked != r.Sent {
 		return exit.Errorf(exit.Server, "%d messages have no answer after %v", r.Sent-r.Acked, stragglers)
 	}
-	if l.server.URL == "" {
-		return nil
+	return nil
+}
+
+// verdict is that of the report, and of the history.
+func (l *load) verdict(ctx context.Context, r *Report) error {
+	if err := r.verdict(); err != nil || l.server.URL == "" {
+		return err
 	}
 	if err := l.readBack(ctx); err != nil {
 		return fmt.Errorf("the history is not what was sent: %w", err)

@@ -15,10 +15,12 @@ import (
 )
 
 const (
-	// MaxNodes bounds the nodes of a cluster that this package starts: as many as can vote.
+	// MaxNodes bounds the nodes of a cluster for a load with messages: as many as can vote.
 	MaxNodes = 5
+	// MaxFleet bounds the nodes that only hold sockets: as many as a cluster can have.
+	MaxFleet = 16
 	// growTimeout bounds the wait until all of them serve.
-	growTimeout = time.Minute
+	growTimeout = 3 * time.Minute
 )
 
 // nodes returns all nodes of the server's cluster, or the single server.
@@ -81,7 +83,7 @@ func (s *Server) Cluster(ctx context.Context, what httpapi.ClusterRequest, answe
 
 // Whole reports whether a node's cluster has a leader and a number of nodes, which all serve. Of an even number, one has no vote.
 func Whole(s cluster.Status, nodes int) bool {
-	return s.Leader != "" && len(s.Nodes) == nodes && s.Spare >= (nodes-1)/2 &&
+	return s.Leader != "" && len(s.Nodes) == nodes && s.Spare >= (min(nodes, MaxNodes)-1)/2 &&
 		!slices.ContainsFunc(s.Nodes, func(n cluster.NodeStatus) bool { return !n.Ready })
 }
 

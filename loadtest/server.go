@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"slices"
@@ -44,6 +45,8 @@ type Server struct {
 	Others []*Server
 	// Peer is nil for Kith. A server that has one needs only Address besides it.
 	Peer Peer
+
+	dial func(ctx context.Context, address string) (net.Conn, error) // for users; nil: dialTCP
 }
 
 // Usage is what a server has used since it was started.

@@ -90,20 +90,23 @@ func Spawn(ctx context.Context, program, dir string, connections int, raw, secur
 	return c, nil
 }
 
+// SpawnedSettings returns the settings of every server that Spawn starts, besides its addresses and its number of connections.
+func SpawnedSettings() []string {
+	return []string{"tenants." + tenant + ".profile=bench", fmt.Sprint("http.max_conns=", otherFiles)}
+}
+
 // serve starts the server on its store.
 func (c *Child) serve(ctx context.Context, program string, connections int, raw bool) error {
 	data := filepath.Join(c.dir, "data")
 	var ready struct{ WebSocket, HTTP, TCP, Internal string }
 	args := []string{"serve", "--json", "--data-dir", data, "--log-level", "error",
-		"--listen-ws", "127.0.0.1:0", "--listen-http", "127.0.0.1:0", "--listen-internal", "127.0.0.1:0",
-		"--set", "tenants." + tenant + ".profile=bench",
-		"--set", fmt.Sprint("max_connections=", connections), "--set", fmt.Sprint("max_unauthenticated=", connections),
-		"--set", fmt.Sprint("http.max_conns=", otherFiles)}
-	for _, setting := range c.settings {
-		args = append(args, "--set", setting)
-	}
+		"--listen-http", "127.0.0.1:0", "--listen-internal", "127.0.0.1:0", "--set", "listen.ws=127.0.0.1:0",
+		"--set", fmt.Sprint("max_connections=", connections), "--set", fmt.Sprint("max_unauthenticated=", connections)}
 	if raw {
-		args = append(args, "--listen-tcp", "127.0.0.1:0")
+		args = append(args, "--set", "listen.tcp=127.0.0.1:0")
+	}
+	for _, setting := range append(SpawnedSettings(), c.settings...) {
+		args = append(args, "--set", setting)
 	}
 	if c.TLS {
 		files, err := c.certify()

@@ -36,6 +36,7 @@ type LoadCmd struct {
 	Storm     LoadStormCmd     `cmd:"" set:"rate=2000" help:"People who are cut off at once, and all come back at once, while others go on writing."`
 	Connect   LoadConnectCmd   `cmd:"" help:"Logins of known devices, without conversations and with the positions of many."`
 	Idle      LoadIdleCmd      `cmd:"" help:"Connected users who do nothing: measures the server's memory for each."`
+	Sockets   LoadSocketsCmd   `cmd:"" help:"As many silent users as this machine allows, in one server or several behind one address, and what a million need."`
 	Files     LoadFilesCmd     `cmd:"" help:"Pairs of users who upload, send and fetch files, and two who exchange texts meanwhile."`
 	Nearby    LoadNearbyCmd    `cmd:"" help:"People in cities and in a stadium who show themselves, look who is nearby, and move."`
 	Tribe     LoadTribeCmd     `cmd:"" help:"A large tribe with many members online, who post, and all read one busy thread."`
@@ -45,6 +46,7 @@ type LoadCmd struct {
 	Push      LoadPushCmd      `cmd:"" help:"People who are offline and get a notification of each message, at an ordinary rate."`
 	Echo      LoadEchoCmd      `cmd:"" help:"Like direct, but with a bare echo server, to measure the machine's sockets."`
 
+	Worker     LoadWorkerCmd `cmd:"" hidden:"" help:"Be one of several load processes until standard input ends."`
 	EchoServer EchoServerCmd `cmd:"" name:"echo-server" hidden:"" help:"Run the echo server until standard input ends."`
 }
 
@@ -74,7 +76,9 @@ type loadFlags struct {
 	TLS bool `name:"tls" help:"Connect with TLS. A server started by --spawn gets a certificate."`
 	reportFlags
 
-	nodes int // that --spawn starts; 0: the load is for a single server
+	together   bool // several processes carry it out
+	oneAddress bool // all nodes listen at the first one's
+	nodes      int  // that --spawn starts; 0: the load is for a single server
 }
 
 // nodeFlags are the flags of the loads that can use a cluster.
@@ -129,6 +133,7 @@ type LoadDirectCmd struct {
 	loadFlags
 	talkFlags
 	nodeFlags
+	processFlags
 	Users    int  `default:"400" help:"Number of users, who are in pairs."`
 	WithEcho bool `name:"echo" help:"Run the same load on a bare echo server first, and compare the latencies."`
 }
@@ -152,6 +157,15 @@ func (c *LoadDirectCmd) Run() error {
 		return err
 	}
 	plan.Users = c.Users
+	all, err := c.processes(&c.loadFlags)
+	switch {
+	case err != nil:
+		return err
+	case all != nil && c.WithEcho:
+		return usage("--echo needs a single load process")
+	case all != nil:
+		return c.measure(plan, c.Users, all.Direct)
+	}
 	return c.measure(plan, c.Users, func(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*loadtest.Report, error) {
 		if !c.WithEcho {
 			return loadtest.Direct(ctx, s, p)
@@ -199,6 +213,7 @@ func (c *LoadGroupCmd) Run() error {
 // LoadIdleCmd measures idle connections.
 type LoadIdleCmd struct {
 	loadFlags
+	processFlags
 	Connections int           `default:"15000" help:"Number of connections, each of another user. The memory of one is measured from the growth after the first third."`
 	Warmup      time.Duration `default:"8s" help:"Pause before the memory is read, after the first third and after all. A shorter one also counts the garbage of the logins."`
 }
@@ -214,6 +229,14 @@ func (LoadIdleCmd) Help() string {
 func (c *LoadIdleCmd) Run() error {
 	codec := talk.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}}
 	plan := loadtest.Plan{Kind: "idle", Connections: c.Connections, Warmup: c.Warmup, Codec: codec, Size: loadtest.MaxSize}
+	all, err := c.processes(&c.loadFlags)
+	if err != nil {
+		return err
+	}
+	if all != nil {
+		plan.Duration = c.Warmup
+		return c.measure(plan, c.Connections, all.Hold)
+	}
 	return c.measure(plan, c.Connections, loadtest.Idle)
 }
 
@@ -451,15 +474,15 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 		if c.Addr != "" || c.Internal != "" {
 			return nil, usage("--spawn starts a server, so it cannot be used with --addr and --internal")
 		}
-		if err := loadtest.Fits(connections); err != nil {
+		if err := c.fits(connections); err != nil {
 			return nil, err
 		}
 		program, err := os.Executable()
 		if err != nil {
 			return nil, fmt.Errorf("find this program: %w", err)
 		}
-		if c.nodes == loadtest.MaxNodes {
-			settings = append(settings, fmt.Sprint("cluster.voters=", c.nodes))
+		if c.nodes >= loadtest.MaxNodes {
+			settings = append(settings, fmt.Sprint("cluster.voters=", loadtest.MaxNodes))
 		}
 		spawn := func(more ...string) (*loadtest.Child, error) {
 			return loadtest.Spawn(ctx, program, c.Dir, connections+spareConnections, c.Raw, c.TLS, slices.Concat(settings, more)...)
@@ -469,6 +492,9 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 			return nil, exit.With(exit.Server, err)
 		}
 		defer func() { err = errors.Join(err, exit.With(exit.Server, child.Stop())) }()
+		if c.oneAddress {
+			settings = append(settings, map[bool]string{false: "listen.ws=", true: "listen.tcp="}[c.Raw]+child.Address)
+		}
 		if c.nodes > 1 {
 			if err := child.Grow(ctx, c.nodes, spawn); err != nil {
 				return nil, exit.With(exit.Server, err)

@@ -1,6 +1,9 @@
 package node
 
 import (
+	"fmt"
+	"syscall"
+
 	"kith/cluster"
 	"kith/cmd/settings"
 	"kith/gateway/files"
@@ -14,6 +17,15 @@ import (
 // spareFiles is the number of file descriptors that are not counted one by one: for logs of
 // the store, files that it is writing, listeners, and Go itself.
 const spareFiles = 500
+
+// MostConnections returns the highest max_connections with which a server starts, under this process's limit of open files.
+func MostConnections(c settings.Config) (int, error) {
+	var limit syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
+		return 0, fmt.Errorf("read the limit of open files: %w", err)
+	}
+	return min(int(min(limit.Cur, 1<<30))-otherFiles(c), settings.MostConnections), nil
+}
 
 // otherFiles returns how many file descriptors everything except the sockets may need, so
 // that connections of clients can never use these.

@@ -283,7 +283,7 @@ func (n *Node) wire(registry *entity.Registry, hub *session.Hub) error {
 	}
 	n.Socket, err = socket.New(socket.Config{
 		Hub: hub, Listen: n.Config.Listen.Listeners(), Origins: n.Config.Origins,
-		TLS: n.certs.Config(), Insecure: n.Config.Listen.Insecure,
+		TLS: n.certs.Config(), Insecure: n.Config.Listen.Insecure, Shared: n.Config.Listen.Shared,
 		MaxConnections: n.Config.MaxConnections, FileReserve: otherFiles(n.Config),
 		MaxPerAddress: n.Config.MaxConnectionsPerAddress, MaxUnauthenticated: n.Config.MaxUnauthenticated, Proxies: proxies,
 		Now: steady, Log: n.Log, Metrics: n.Metrics,

@@ -8,6 +8,9 @@ import (
 	"kith/gateway/socket"
 )
 
+// MostConnections bounds max_connections. Linux allows a process 1,048,576 open files, unless fs.nr_open is raised.
+const MostConnections = 1_000_000
+
 // PublicDoor returns the first address for clients that other machines can reach, or "".
 func (c Config) PublicDoor() string {
 	doors := []struct{ key, address string }{{"listen.ws", c.Listen.WS}, {"listen.tcp", c.Listen.TCP}, {"listen.http", c.Listen.ForHTTP()}}

@@ -111,6 +111,11 @@ type Listen struct {
 	// trusted proxy. Anybody on the network path can then read the tokens and act as those
 	// users. Default false.
 	Insecure bool `koanf:"insecure"`
+	// Shared lets several nodes of one cluster on one machine listen at the same ws, tcp and
+	// http, for more connections than one process may have. Linux spreads new connections
+	// over them (SO_REUSEPORT). All must run as the same user. Default false: a server whose
+	// address is taken does not start.
+	Shared bool `koanf:"shared"`
 }
 
 // Operator has settings for those who run the server. Only they have access to backups, dead

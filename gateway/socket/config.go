@@ -23,6 +23,9 @@ type Config struct {
 
 	// Listen are the addresses to listen on; default 127.0.0.1:8000, for WebSockets.
 	Listen []Listener
+	// Shared allows other servers of the same user at these addresses. The kernel spreads
+	// new connections over all of them.
+	Shared bool
 	// TLS is used at all of these addresses; nil: no TLS. Its GetCertificate must not
 	// block.
 	TLS *tls.Config

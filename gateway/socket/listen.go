@@ -20,9 +20,9 @@ type place struct {
 	addr *net.TCPAddr
 }
 
-// reserve binds an address. It fails if another process listens there, or if the address
-// does not belong to this machine.
-func reserve(listen string) (p place, err error) {
+// reserve binds an address. It fails if another process listens there, unless it is
+// shared, or if the address does not belong to this machine.
+func reserve(listen string, shared bool) (p place, err error) {
 	at, err := net.ResolveTCPAddr("tcp", listen)
 	if err != nil {
 		return p, err
@@ -44,10 +44,15 @@ func reserve(listen string) (p place, err error) {
 	if err := gnetsocket.SetReuseAddr(p.fd, 1); err != nil {
 		return p, err
 	}
+	if shared && at.Port != 0 { // A port that the system chooses must be a free one.
+		if err := gnetsocket.SetReuseport(p.fd, 1); err != nil {
+			return p, err
+		}
+	}
 	if err := syscall.Bind(p.fd, sa); err != nil {
 		return p, os.NewSyscallError("bind", err)
 	}
-	// Only after bind: with this option, bind succeeds beside another server that uses it
+	// Otherwise only after bind: with this option, bind succeeds beside another server that uses it
 	// too.
 	if err := gnetsocket.SetReuseport(p.fd, 1); err != nil {
 		return p, err
@@ -107,7 +112,7 @@ func (s *Server) reserve() (addrs []string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, l := range s.cfg.Listen {
-		p, err := reserve(l.Addr)
+		p, err := reserve(l.Addr, s.cfg.Shared)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", l.Addr, err)
 		}

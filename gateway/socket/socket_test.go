@@ -271,6 +271,18 @@ func TestRun(t *testing.T) {
 		}
 		w.hub.FlushBy(w.server)
 	})
+	t.Run("servers that share an address both get connections", func(t *testing.T) {
+		a := newWorld(t, func(c *Config) { c.Shared = true })
+		b := newWorld(t, func(c *Config) { c.Listen, c.Shared = []Listener{{a.addr(), WebSocket}}, true })
+		until(t, "a connection at each", func() bool {
+			conn, err := net.Dial("tcp", a.addr())
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { _ = conn.Close() }) // Nothing was sent.
+			return a.server.Connections() > 0 && b.server.Connections() > 0
+		})
+	})
 	t.Run("two addresses are two listeners", func(t *testing.T) {
 		w := newWorld(t, func(c *Config) { c.Listen = []Listener{{"127.0.0.1:0", WebSocket}, {"127.0.0.2:0", HTTP}} })
 		c, err := net.Dial("tcp", w.server.Addr(HTTP).String())

@@ -1,0 +1,209 @@
+package loadtest
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"os"
+	"regexp"
+	"strconv"
+	"time"
+
+	"kith/loadtest/exit"
+	"kith/loadtest/oracle"
+	"kith/loadtest/result"
+)
+
+const (
+	// million is the number of sockets for which a report says what a machine needs.
+	million = 1_000_000
+	// fewestToCompute is how many sockets a node must hold for that. With fewer, the growth of its memory is mostly chance.
+	fewestToCompute = 5000
+	// connectedAtOnce is how many users each process connects for one order, after which the progress is shown.
+	connectedAtOnce = 1000
+	// metricSessions counts the sessions of a node.
+	metricSessions = "kith_gateway_sessions"
+)
+
+// A holding is the state of a server and its machine while sockets are held.
+type holding struct {
+	mark
+	sockets int
+	kernel  kernelUsage // zero if the server is not known to be on this machine
+}
+
+// Hold is Idle for several processes, and for several nodes behind the first one's address. It also measures the kernel's memory, and for
+// the plan's duration the CPU time of silence. Then a sample of the users proves that their sockets still get messages.
+func (all Processes) Hold(ctx context.Context, s *Server, p Plan) (*Report, error) {
+	if p.Connections < firstPart*len(all) {
+		return nil, exit.Errorf(exit.Usage, "%d connections are too few for %d processes", p.Connections, len(all))
+	}
+	if err := all.fit(p.Connections); err != nil {
+		return nil, err
+	}
+	p.Size, p.InFlight = oracle.MinTextBytes, 1
+	defer p.Progress.clear()
+	if s.Restart != nil && s.Others == nil {
+		if err := all.introduce(ctx, s, p); err != nil {
+			return nil, err
+		}
+	}
+	c, err := all.start(ctx, s, p, []*Server{s})
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	r, err := c.hold(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.tell(ctx, order{Probe: true}); err != nil {
+		return nil, err
+	}
+	if err := c.conclude(ctx, r); err != nil {
+		return r, err
+	}
+	r.Checked = append(r.Checked, fmt.Sprintf("No connection ended. In the end %d of them, from the oldest to the newest, each sent and got a message.", r.Delivered))
+	if p.Profile != "" {
+		err = s.profile(ctx, p.Profile, 0)
+	}
+	return r, err
+}
+
+// introduce connects all users once, disconnects them and restarts the server.
+func (all Processes) introduce(ctx context.Context, s *Server, p Plan) error {
+	c, err := all.start(ctx, s, p, []*Server{s})
+	if err != nil {
+		return err
+	}
+	_, err = c.connect(ctx, "introducing", 0, math.MaxInt)
+	if c.Close(); err != nil {
+		return err
+	}
+	return s.Restart(ctx)
+}
+
+// connect has each process connect its users with numbers in a range, as far as it has them. It returns how many are then connected in all.
+func (c *crew) connect(ctx context.Context, what string, from, to int) (connected int, err error) {
+	total, n := c.plan.Connections, c.Size()
+	has := func(i, upTo int) int { return min(upTo, part(total, i+1, n)-part(total, i, n)) }
+	shown := c.plan.Progress.stage(what, total)
+	for ; from < to && connected < total; from += connectedAtOnce {
+		upTo := min(to, from+connectedAtOnce)
+		if _, err := c.ask(ctx, func(i int) order { return order{Connect: has(i, upTo) - has(i, from)} }); err != nil {
+			return 0, err
+		}
+		connected = 0
+		for i := range n {
+			connected += has(i, upTo)
+		}
+		shown(connected)
+	}
+	return connected, nil
+}
+
+// hold connects all users and measures.
+func (c *crew) hold(ctx context.Context) (*Report, error) {
+	first := c.plan.Connections / c.Size() / firstPart
+	var at [3]holding // after the first part, after all, and after the silence
+	for i, step := range []struct {
+		from, to int
+		wait     time.Duration
+	}{{0, first, c.plan.Warmup}, {first, math.MaxInt, c.plan.Warmup}, {0, 0, c.plan.Duration}} {
+		connected, err := c.connect(ctx, "connecting", step.from, step.to)
+		if err != nil {
+			return nil, err
+		}
+		if err := c.tell(ctx, order{Wait: step.wait}); err != nil {
+			return nil, err
+		}
+		if at[i].mark, err = c.markAt(ctx, "", time.Time{}); err != nil {
+			return nil, err
+		}
+		if at[i].sockets = connected; c.server.PID != 0 {
+			at[i].kernel = readKernel()
+		}
+	}
+	r := newReport(c.plan, at[0].mark, at[1].mark)
+	if err := c.countSessions(ctx, r); err != nil {
+		return nil, err
+	}
+	r.More.Row("load processes", result.Count("processes", "", c.Size()))
+	r.held(at[0], at[1], at[2], len(c.server.nodes()))
+	return r, nil
+}
+
+// countSessions adds what the nodes themselves say that they hold.
+func (c *crew) countSessions(ctx context.Context, r *Report) error {
+	r.More.Row("sockets", result.Gain("sockets", "signed in", float64(c.plan.Connections), result.Things).OnTop("sockets"))
+	if c.server.Internal == "" {
+		return nil
+	}
+	sum, fewest, most := 0.0, math.Inf(1), 0.0
+	for _, node := range c.server.nodes() {
+		values, err := node.metrics(ctx, 0, metricSessions)
+		if err != nil {
+			return exit.With(exit.Server, err)
+		}
+		n := values[metricSessions]
+		sum, fewest, most = sum+n, min(fewest, n), max(most, n)
+	}
+	r.More.Row("sockets", result.Fact("sessions", "by the server's count", sum, result.Things))
+	if c.server.Others != nil {
+		r.Parameters.Nodes = len(c.server.nodes())
+		r.More.Row("on each node", result.Fact("fewest_sessions", "from", fewest, result.Things), result.Fact("most_sessions", "to", most, result.Things))
+	}
+	return nil
+}
+
+// held adds the cost of a socket, and computes that of a million on as many nodes.
+func (r *Report) held(few, all, later holding, nodes int) {
+	if all.usage.RSS == 0 {
+		return
+	}
+	more, lacking := float64(all.sockets-few.sockets), float64(million-all.sockets)
+	each := (float64(all.usage.RSS) - float64(few.usage.RSS)) / more
+	login := micros(all.usage.CPU-few.usage.CPU) / more
+	r.BytesPerConnection, r.CPUPerLogin = &each, &login
+	// Both ends of a connection may be on this machine, so the growth is divided by the kernel's own count.
+	kernel := math.NaN()
+	if ends := all.kernel.sockets - few.kernel.sockets; ends >= more/2 && all.kernel.bytes > few.kernel.bytes {
+		kernel = (all.kernel.bytes - few.kernel.bytes) / ends
+	}
+	cores := (later.usage.CPU - all.usage.CPU).Seconds() / later.at.Sub(all.at).Seconds()
+	r.More.Row("a silent socket", result.Cost("kernel_memory_per_connection", "the kernel's memory", kernel, result.Bytes).OnTop("kernel memory per socket"))
+	r.More.Row("all of them", result.Cost("silent_cpu", "server CPU", cores, result.Cores))
+	if all.sockets < fewestToCompute*nodes || each <= 0 {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("The memory of a socket is uncertain, so that of a million is not computed. It needs %d on each node, and a warm-up.", fewestToCompute))
+		return
+	}
+	server := float64(all.usage.RSS) + lacking*each
+	const row = "a million, computed"
+	r.More.Row(row, result.Cost("million_server_memory", "server", server, result.Bytes), result.Cost("million_kernel_memory", "kernel", million*kernel, result.Bytes),
+		result.Cost("million_memory", "together", server+million*kernel, result.Bytes).OnTop("memory for a million, computed"),
+		result.Cost("million_cpu", "CPU at most", cores*million/float64(all.sockets), result.Cores),
+		result.Fact("million_sockets_per_node", "sockets per process", math.Ceil(million/float64(nodes)), result.Things))
+}
+
+// kernelUsage is what the kernel of this machine uses, for all processes.
+type kernelUsage struct {
+	bytes   float64 // of its own objects, and of the buffers of TCP
+	sockets float64
+}
+
+// readKernel returns zero unless this is Linux.
+func readKernel() kernelUsage {
+	find := func(file, pattern string) float64 {
+		text, _ := os.ReadFile(file) // Without it nothing is found.
+		found := regexp.MustCompile(pattern).FindSubmatch(text)
+		if found == nil {
+			return 0
+		}
+		n, _ := strconv.ParseFloat(string(found[1]), 64) // They are digits.
+		return n
+	}
+	return kernelUsage{
+		bytes:   1024*find("/proc/meminfo", `Slab: +(\d+) kB`) + float64(os.Getpagesize())*find("/proc/net/sockstat", `TCP: .* mem (\d+)`),
+		sockets: find("/proc/net/sockstat", `sockets: used (\d+)`),
+	}
+}

@@ -1,0 +1,208 @@
+// Package team lets one process direct several others, which carry out one load together. It asks all of them at once, and notices
+// when one dies, hangs, or has another clock.
+//
+// They talk in lines of JSON over standard input and output. So nothing listens on a port, a worker on another machine is just a
+// command that begins with ssh, and a worker ends when its leader does.
+package team
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"sync"
+	"syscall"
+	"time"
+
+	"kith/loadtest/exit"
+)
+
+const (
+	// protocol changes whenever the questions or answers of a load do.
+	protocol = 1
+	// maxLineBytes bounds a question or an answer. The largest has 19,000 tokens of some hundred bytes.
+	maxLineBytes = 64 << 20
+	// pulseEvery is how often a worker says that it is alive.
+	pulseEvery = time.Second
+	// usualPatience is how long a worker may be silent. It is long, because a load may starve its machine.
+	usualPatience = 30 * time.Second
+	// MaxSkew is by how much the clocks may differ. The workers begin at a time of their own clock, so with 100 ms the
+	// ends of a measurement of 10 s are uncertain by 1 %.
+	MaxSkew = 100 * time.Millisecond
+	// endTimeout is how long a worker may take to end before it is killed.
+	endTimeout = 5 * time.Second
+)
+
+// A line is what a worker says.
+type line struct {
+	Protocol int             `json:"protocol"`
+	Pulse    bool            `json:"pulse,omitempty"` // it answers nothing
+	Now      time.Time       `json:"now"`
+	Answer   json.RawMessage `json:"answer,omitempty"`
+	Code     exit.Code       `json:"code,omitempty"`
+	Error    string          `json:"error,omitempty"`
+}
+
+// A Team is running workers. Close ends them.
+type Team struct {
+	workers  []*worker
+	patience time.Duration
+}
+
+type worker struct {
+	name    string
+	process *exec.Cmd
+	input   io.WriteCloser
+	lines   chan line // closed when its output ends
+	broken  error     // why; set before lines is closed
+}
+
+// Start starts a worker with each command, and compares their clocks with this one.
+func Start(ctx context.Context, commands [][]string) (*Team, error) {
+	t := &Team{patience: usualPatience}
+	for i, command := range commands {
+		w, err := start(fmt.Sprintf("load process %d of %d", i+1, len(commands)), command)
+		if err != nil {
+			t.Close()
+			return nil, exit.Errorf(exit.Process, "start %s: %w", w.name, err)
+		}
+		t.workers = append(t.workers, w)
+	}
+	// The first answers take as long as the start, which would hide a clock that is behind.
+	for range 2 {
+		if err := t.CompareClocks(ctx); err != nil {
+			t.Close()
+			return nil, err
+		}
+	}
+	return t, nil
+}
+
+func start(name string, command []string) (w *worker, err error) {
+	w = &worker{name: name, process: exec.Command(command[0], command[1:]...), lines: make(chan line)}
+	w.process.Stderr = os.Stderr
+	w.process.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C must not reach it directly; Close ends it.
+	if w.input, err = w.process.StdinPipe(); err != nil {
+		return w, err
+	}
+	out, err := w.process.StdoutPipe()
+	if err != nil {
+		return w, err
+	}
+	if err := w.process.Start(); err != nil {
+		return w, err
+	}
+	go w.read(out) // It ends with the output; Close waits for that.
+	return w, nil
+}
+
+func (w *worker) read(out io.Reader) {
+	defer close(w.lines)
+	for lines := scan(out); lines.Scan(); {
+		var l line
+		if json.Unmarshal(lines.Bytes(), &l) != nil || l.Protocol != protocol {
+			w.broken = fmt.Errorf("is not of this version of Kith: it says %.80q", lines.Bytes())
+			return
+		}
+		w.lines <- l
+	}
+	w.broken = errors.New("has died")
+}
+
+func scan(from io.Reader) *bufio.Scanner {
+	lines := bufio.NewScanner(from)
+	lines.Buffer(nil, maxLineBytes)
+	return lines
+}
+
+// Size returns the number of workers.
+func (t *Team) Size() int { return len(t.workers) }
+
+// CompareClocks returns an error if a worker's clock is certain to differ from this one by more than MaxSkew. A slow answer is no such proof.
+func (t *Team) CompareClocks(ctx context.Context) error {
+	return t.each(ctx, func(ctx context.Context, _ int, w *worker) error {
+		asked := time.Now()
+		l, err := w.ask(ctx, nil, t.patience)
+		if err != nil {
+			return err
+		}
+		if off := max(asked.Sub(l.Now), time.Until(l.Now)); off > MaxSkew {
+			return exit.Errorf(exit.Process, "the clock of %s differs from this one by at least %v, so there is no result: they must agree within %v",
+				w.name, off.Round(time.Millisecond), MaxSkew)
+		}
+		return nil
+	})
+}
+
+// Ask asks each worker a question, which must not be nil, and returns all answers. After an error only Close may be called.
+func Ask[Q, A any](ctx context.Context, t *Team, question func(worker int) Q) ([]A, error) {
+	answers := make([]A, len(t.workers))
+	return answers, t.each(ctx, func(ctx context.Context, i int, w *worker) error {
+		l, err := w.ask(ctx, question(i), t.patience)
+		if err == nil && json.Unmarshal(l.Answer, &answers[i]) != nil {
+			return exit.Errorf(exit.Process, "the answer of %s cannot be read", w.name)
+		}
+		return err
+	})
+}
+
+// each does something with all workers at once. The first error ends it.
+func (t *Team) each(ctx context.Context, do func(context.Context, int, *worker) error) error {
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	var all sync.WaitGroup
+	for i, w := range t.workers {
+		all.Go(func() {
+			if err := do(ctx, i, w); err != nil {
+				fail(err)
+			}
+		})
+	}
+	all.Wait()
+	return context.Cause(ctx)
+}
+
+func (w *worker) ask(ctx context.Context, question any, patience time.Duration) (line, error) {
+	// It ends when the worker has read, or with Close. If it fails, the worker has died or is silent.
+	go func() { _ = json.NewEncoder(w.input).Encode(question) }()
+	for {
+		select {
+		case <-ctx.Done():
+			return line{}, context.Cause(ctx)
+		case <-time.After(patience):
+			return line{}, exit.Errorf(exit.Process, "%s has said nothing for %v, so there is no result", w.name, patience)
+		case l, alive := <-w.lines:
+			switch {
+			case !alive:
+				return l, exit.Errorf(exit.Process, "%s %w, so there is no result", w.name, w.broken)
+			case l.Error != "":
+				return l, exit.Errorf(max(l.Code, exit.Wrong), "%s: %s", w.name, l.Error)
+			case !l.Pulse:
+				return l, nil
+			}
+		}
+	}
+}
+
+// Close ends the workers and waits for them. How they end no longer matters: all that they have found is in their answers.
+func (t *Team) Close() {
+	var all sync.WaitGroup
+	for _, w := range t.workers {
+		all.Go(func() {
+			killer := time.AfterFunc(min(endTimeout, t.patience), func() {
+				_ = syscall.Kill(-w.process.Process.Pid, syscall.SIGKILL) // With all that it has started. They may have ended.
+			})
+			defer killer.Stop()
+			_ = w.input.Close() // See above.
+			for range w.lines {
+			}
+			_ = w.process.Wait() // See above.
+		})
+	}
+	all.Wait()
+	t.workers = nil
+}

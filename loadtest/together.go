@@ -1,0 +1,218 @@
+package loadtest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"kith/loadtest/exit"
+	"kith/loadtest/result"
+	"kith/loadtest/talk"
+	"kith/loadtest/team"
+)
+
+const (
+	// MaxProcesses bounds the processes of one load. Each has addresses of its own in 127.1.0.0/16. 256 can hold four million sockets.
+	MaxProcesses = 256
+	// startIn is how long after its order the common start is, so that all have got it.
+	startIn = 300 * time.Millisecond
+)
+
+// Processes are the commands that start the processes of a load. Each must run Work.
+type Processes [][]string
+
+// A crew is the processes of a load, as their leader sees them. The leader has no users, and alone measures the server.
+type crew struct {
+	*team.Team
+	server *Server
+	plan   Plan
+}
+
+// part returns where the part of the ith of n processes begins, of a total.
+func part(total, i, n int) int { return total * i / n }
+
+// start starts the processes and gives each its share of the plan's users, who are in pairs, or of its silent connections.
+func (all Processes) start(ctx context.Context, s *Server, p Plan, doors []*Server) (*crew, error) {
+	shares, n := make([]*share, len(all)), len(all)
+	codec, _ := p.Codec.(talk.Centrifuge) // Only Kith is measured this way.
+	for i := range shares {
+		one := &share{Worker: i, Tokens: map[string]string{}, InFlight: p.InFlight, Size: p.Size, Hasty: p.Hasty, Warmup: p.Warmup, Duration: p.Duration, Codec: codec}
+		one.First = 2*part(p.Users/2, i, n) + part(p.Connections, i, n)
+		one.Users = 2 * (part(p.Users/2, i+1, n) - part(p.Users/2, i, n))
+		one.Silent = part(p.Connections, i+1, n) - part(p.Connections, i, n)
+		one.Rate = part(p.Rate, i+1, n) - part(p.Rate, i, n)
+		for _, node := range doors {
+			one.Nodes = append(one.Nodes, door{node.Address, node.URL, node.TLS})
+		}
+		for user := one.First; user < one.First+one.Users+one.Silent; user++ {
+			token, err := s.Token(userName(user))
+			if err != nil {
+				return nil, fmt.Errorf("issue a token: %w", err)
+			}
+			one.Tokens[userName(user)] = token
+		}
+		shares[i] = one
+	}
+	t, err := team.Start(ctx, all)
+	if err != nil {
+		return nil, err
+	}
+	c := &crew{Team: t, server: s, plan: p}
+	if _, err := c.ask(ctx, func(i int) order { return order{Share: shares[i]} }); err != nil {
+		c.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+// fit returns an error if there are too few processes for so many connections.
+func (all Processes) fit(connections int) error {
+	if need := (connections + MaxConnections - 1) / MaxConnections; need > len(all) {
+		return exit.Errorf(exit.Machine, "%d connections need at least %d load processes, each of which can make %d", connections, need, MaxConnections)
+	}
+	return nil
+}
+
+func (c *crew) ask(ctx context.Context, what func(worker int) order) ([]outcome, error) {
+	return team.Ask[order, outcome](ctx, c.Team, what)
+}
+
+// tell gives all the same order.
+func (c *crew) tell(ctx context.Context, o order) error {
+	_, err := c.ask(ctx, func(int) order { return o })
+	return err
+}
+
+// Direct is the function Direct for several processes. Each has whole pairs, so that its oracle sees both ends of a message, and
+// each latency is taken on one clock.
+func (all Processes) Direct(ctx context.Context, s *Server, p Plan) (*Report, error) {
+	if p.Users%2 != 0 || p.Users/2 < len(all) || p.Rate > 0 && p.Rate < len(all) {
+		return nil, exit.Errorf(exit.Usage, "each of %d processes needs a pair of users, and in an open loop a message a second; the number of users must be even", len(all))
+	}
+	if err := all.fit(p.Users); err != nil {
+		return nil, err
+	}
+	c, err := all.start(ctx, s, p, s.nodes())
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	defer p.Progress.clear()
+	r, err := c.drive(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return r, cmp.Or(c.conclude(ctx, r), r.Schedule.err())
+}
+
+// drive lets all begin at the same time, and measures the server meanwhile.
+func (c *crew) drive(ctx context.Context) (*Report, error) {
+	start := time.Now().Add(startIn)
+	watching, stop := context.WithCancel(ctx)
+	defer stop()
+	var before, after mark
+	watched := make(chan error, 1)
+	go func() { // It is waited for below.
+		var err error
+		before, after, err = c.watch(watching, start)
+		watched <- err
+	}()
+	parts, err := c.ask(ctx, func(i int) order {
+		if c.plan.Rate == 0 {
+			return order{Drive: start}
+		}
+		return order{Drive: start.Add(time.Duration(i) * time.Second / time.Duration(c.plan.Rate))} // Or their messages would come in bursts.
+	})
+	if err != nil {
+		stop()
+	}
+	if err = cmp.Or(err, <-watched); err != nil {
+		return nil, err
+	}
+	sum, seconds := merge(parts), after.at.Sub(before.at).Seconds()
+	after.counts.Acked, after.counts.Delivered = uint64(sum.Rate*seconds+0.5), uint64(sum.DeliveryRate*seconds+0.5)
+	after.times = &talk.Times{Acked: sum.Acked.Histogram, Delivered: sum.Delivered.Histogram}
+	r := newReport(c.plan, before, after)
+	sum.Schedule.addTo(r)
+	r.More.Row("load processes", result.Count("processes", "", c.Size()), result.Fact("start_late", "the last began late by", micros(sum.Late)/1e3, result.Milliseconds))
+	return r, nil
+}
+
+// watch returns the server's usage at the two ends of the measurement.
+func (c *crew) watch(ctx context.Context, start time.Time) (before, after mark, err error) {
+	p := c.plan
+	if before, err = c.markAt(ctx, "warming up", start.Add(p.Warmup)); err != nil {
+		return before, after, err
+	}
+	profiled := make(chan error, 1)
+	go func() { // Until the profile is complete, which is waited for below.
+		if p.Profile == "" {
+			profiled <- nil
+			return
+		}
+		profiled <- c.server.profileAll(ctx, p.Profile, p.Duration)
+	}()
+	after, err = c.markAt(ctx, "measuring", start.Add(p.Warmup+p.Duration))
+	return before, after, errors.Join(err, <-profiled)
+}
+
+// markAt waits for a time, and returns the server's usage.
+func (c *crew) markAt(ctx context.Context, what string, at time.Time) (m mark, err error) {
+	for shown := c.plan.Progress.running(what, time.Until(at), nil); time.Now().Before(at); shown() {
+		if err := sleep(ctx, min(showEvery, time.Until(at))); err != nil {
+			return m, err
+		}
+	}
+	m.usage, err = c.server.usageOfAll(ctx)
+	m.at = time.Now()
+	return m, err
+}
+
+// merge adds up the outcomes of all processes. Their lateness is that of the worst one.
+func merge(parts []outcome) (sum outcome) {
+	for _, p := range parts {
+		sum.Rate, sum.DeliveryRate = sum.Rate+p.Rate, sum.DeliveryRate+p.DeliveryRate
+		sum.Acked, sum.Delivered = sum.Acked.Plus(p.Acked), sum.Delivered.Plus(p.Delivered)
+		sum.Counts, sum.Faults = sum.Counts.Plus(p.Counts), append(sum.Faults, p.Faults...)
+		sum.Late = max(sum.Late, p.Late)
+		if s := p.Schedule; s != nil {
+			t := cmp.Or(sum.Schedule, &ScheduleReport{Kept: true})
+			sum.Schedule = &ScheduleReport{
+				Unsent: t.Unsent + s.Unsent, LateP99Ms: max(t.LateP99Ms, s.LateP99Ms), LateMaxMs: max(t.LateMaxMs, s.LateMaxMs), Kept: t.Kept && s.Kept,
+			}
+		}
+		if m := p.Moves; m != nil {
+			t := cmp.Or(sum.Moves, &Moves{})
+			sum.Moves = &Moves{Ended: t.Ended + m.Ended, Refused: t.Refused + m.Refused, Silent: t.Silent + m.Silent, Freely: t.Freely + m.Freely}
+		}
+	}
+	return sum
+}
+
+// conclude adds what the oracles of all processes have counted, and gives one verdict.
+func (c *crew) conclude(ctx context.Context, r *Report) (err error) {
+	parts, err := c.ask(ctx, func(int) order { return order{Settle: true} })
+	if err != nil {
+		return err
+	}
+	if err := c.CompareClocks(ctx); err != nil { // One may have jumped.
+		return err
+	}
+	sum := merge(parts)
+	r.count(sum.Counts)
+	if r.faults = sum.Faults; sum.Moves != nil {
+		r.moved(len(c.server.nodes()), *sum.Moves)
+	}
+	if r.Versions, err = versions(ctx, c.server.reachable(ctx)[0]); err != nil {
+		return err
+	}
+	if err := r.verdict(); err != nil || c.server.URL == "" {
+		return err
+	}
+	if err := c.tell(ctx, order{Read: true}); err != nil {
+		return fmt.Errorf("compare the history with what was sent: %w", err)
+	}
+	return nil
+}

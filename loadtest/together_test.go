@@ -1,0 +1,137 @@
+package loadtest
+
+import (
+	"context"
+	"net"
+	"os"
+	"slices"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"kith/loadtest/exit"
+	"kith/loadtest/result"
+)
+
+// TestMain makes this program a load process if it is asked to.
+func TestMain(m *testing.M) {
+	if !slices.Equal(os.Args[1:], []string{"worker"}) {
+		m.Run()
+		return
+	}
+	if err := Work(context.Background(), os.Stdin, os.Stdout, time.Now); err != nil {
+		panic(err)
+	}
+	syscall.Exit(0) // os.Exit waits for a second under the race detector.
+}
+
+var twoProcesses = Processes{{os.Args[0], "worker"}, {os.Args[0], "worker"}}
+
+func figure(r *Report, name string) float64 {
+	f, _ := r.Figures().Find(name)
+	return f.Value
+}
+
+func TestSeveralProcessesMakeOneReport(t *testing.T) {
+	s, p := newFake(codecs["protobuf"]), plan(10)
+	var published atomic.Uint64
+	s.tamper = func(_ string, _ int, frame []byte) [][]byte {
+		published.Add(1)
+		return [][]byte{frame}
+	}
+	p.Rate = 1001
+	r, err := twoProcesses.Direct(t.Context(), s.listen(t), p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if r.Sent == 0 || 2*r.Sent != published.Load() || r.Delivered != r.Sent || len(s.seats) != 10 || r.Schedule == nil || figure(r, "processes") != 2 {
+		t.Errorf("the report is %+v, after %d publications to %d users", r, published.Load(), len(s.seats))
+	}
+}
+
+func TestTheOutcomesOfProcessesAreAddedUp(t *testing.T) {
+	took := func(micros, times int64) result.Histogram {
+		h := result.Histogram{}.Plus(result.Histogram{})
+		if err := h.RecordValues(micros, times); err != nil {
+			t.Fatal(err)
+		}
+		return h
+	}
+	sum := merge([]outcome{
+		{Rate: 3, Delivered: took(1000, 90), Schedule: &ScheduleReport{Unsent: 1, LateP99Ms: 20}},
+		{Rate: 4, Delivered: took(2000, 10), Schedule: &ScheduleReport{Unsent: 2, LateP99Ms: 1, Kept: true}},
+	})
+	if sum.Rate != 7 || sum.Delivered.Millis(50) != 1 || sum.Delivered.Millis(99) != 2 || *sum.Schedule != (ScheduleReport{Unsent: 3, LateP99Ms: 20}) {
+		t.Errorf("the sum is %+v with %+v", sum, sum.Schedule)
+	}
+}
+
+// doubling returns a server that sends the first message for one user twice.
+func doubling(t *testing.T, user int) *Server {
+	s := newFake(codecs["protobuf"])
+	s.tamper = func(to string, n int, frame []byte) [][]byte {
+		if to == userName(user) && n == 0 {
+			return [][]byte{frame, frame}
+		}
+		return [][]byte{frame}
+	}
+	return s.listen(t)
+}
+
+func TestAFaultInOneProcessIsTheVerdictOfAll(t *testing.T) {
+	r, err := twoProcesses.Direct(t.Context(), doubling(t, 9), plan(10))
+	if exit.Of(err) != exit.Wrong || r == nil || r.Duplicated != 1 {
+		t.Errorf("the report is %+v, %v; want one duplicate", r, err)
+	}
+}
+
+func TestHeldSocketsAreProbedFromTheOldestToTheNewest(t *testing.T) {
+	p := Plan{Kind: "sockets", Connections: 101, Codec: codecs["protobuf"]}
+	r, err := twoProcesses.Hold(t.Context(), newFake(codecs["protobuf"]).listen(t), p)
+	if err != nil || r.Delivered != 4*probedPairs || figure(r, "sockets") != 101 {
+		t.Errorf("the report is %+v, %v", r, err)
+	}
+	if r, err = twoProcesses.Hold(t.Context(), doubling(t, 100), p); exit.Of(err) != exit.Wrong || r == nil || r.Duplicated != 1 {
+		t.Errorf("the report is %+v, %v; want one duplicate", r, err)
+	}
+}
+
+func TestTheNeedsOfAMillionAreComputedFromTheGrowth(t *testing.T) {
+	at := func(sockets int, cpu time.Duration) holding {
+		h := holding{sockets: sockets, kernel: kernelUsage{bytes: 5e8 + 2*4000*float64(sockets), sockets: 70 + 2*float64(sockets)}}
+		h.usage, h.at = Usage{RSS: 1e8 + 2000*uint64(sockets), CPU: cpu}, time.Time{}.Add(100*cpu)
+		return h
+	}
+	r := &Report{}
+	r.held(at(4000, 0), at(10_000, time.Second), at(10_000, 2*time.Second), 2)
+	for name, want := range map[string]float64{"memory_per_connection": 2000, "million_memory": 6.1e9, "million_cpu": 1, "million_sockets_per_node": 500_000} {
+		if got := figure(r, name); got != want {
+			t.Errorf("%s = %v, want %v", name, got, want)
+		}
+	}
+	r = &Report{}
+	if r.held(at(40, 0), at(100, time.Second), at(100, 2*time.Second), 1); figure(r, "million_memory") != 0 {
+		t.Error("a million is computed from a hundred")
+	}
+}
+
+func TestEachProcessConnectsFromAddressesOfItsOwn(t *testing.T) {
+	s, seen := newFake(codecs["protobuf"]).listen(t), map[string]bool{}
+	for worker := range 2 {
+		dial := sourcesOf(worker, s.Address)
+		for range sources {
+			conn, err := dial(t.Context(), s.Address)
+			if err != nil {
+				t.Fatal(err)
+			}
+			seen[conn.LocalAddr().(*net.TCPAddr).IP.String()] = true
+			_ = conn.Close() // Nothing was sent.
+		}
+	}
+	if len(seen) != 2*sources || sourcesOf(0, "10.0.0.1:8000") != nil {
+		t.Errorf("the addresses are %v, want %d, and only for loopback", seen, 2*sources)
+	}
+}

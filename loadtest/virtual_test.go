@@ -1,0 +1,88 @@
+package loadtest
+
+import (
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/host"
+	"kith/gateway/session"
+	"kith/loadtest/exit"
+	"kith/loadtest/virtual"
+)
+
+func TestAVirtualLoadComparesEachLargeServerWithTheSmallOne(t *testing.T) {
+	p := VirtualPlan{
+		Plan:     Plan{Kind: "virtual", Users: 60, Senders: 8, Stored: 100, Messages: 40, InFlight: 2, Size: 64, InMemory: true, Dir: t.TempDir()},
+		FewUsers: 6, FewSenders: 4, FewStored: 10, EntityBytes: 1 << 30,
+	}
+	r, err := Virtual(t.Context(), p, "dev")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"senders_ratio", "users_ratio", "wandering_ratio", "store_ratio", "entities_most", "entities_estimate"} {
+		if figure(r, name) <= 0 {
+			t.Errorf("%s = %v", name, figure(r, name))
+		}
+	}
+	// Three times the small server with 80 + 40 and the busy one with 80, then the many users, and the large store.
+	if want := uint64(3*(120+80) + (60 + 10 + 2*120) + (100 + 120)); r.Sent != want || r.Delivered != want {
+		t.Errorf("%d were sent and %d delivered, want %d", r.Sent, r.Delivered, want)
+	}
+}
+
+func TestTheBoundOnEntitiesIsJudgedByTheEstimateAndByTheHeap(t *testing.T) {
+	for _, c := range []struct {
+		loaded, heap int64
+		code         exit.Code
+		says         string
+	}{{1100, 900, exit.Held, "reached"}, {300, 300, exit.Held, "not tested"}, {2000, 900, exit.Missed, ""}, {1000, 2000, exit.Missed, ""}} {
+		r := &Report{}
+		err := (&virtualCosts{plan: VirtualPlan{EntityBytes: 1000}, mostLoaded: c.loaded, entitiesHeap: c.heap}).judgeBound(r)
+		if said := strings.Join(append(r.Checked, r.Warnings...), " "); exit.Of(err) != c.code || !strings.Contains(said, c.says) {
+			t.Errorf("%+v: %q, %v", c, said, err)
+		}
+	}
+}
+
+// A forgetful is a hub that, once told to, hears of no more events.
+type forgetful struct {
+	*session.Hub
+	deaf atomic.Bool
+}
+
+func (f *forgetful) Published(e *entity.Event) {
+	if !f.deaf.Load() {
+		f.Hub.Published(e)
+	}
+}
+
+func TestAVirtualCrowdNoticesMessagesThatDoNotArrive(t *testing.T) {
+	hub := &forgetful{}
+	server, err := startInProcess(Plan{InMemory: true, Dir: t.TempDir()}, func(cfg *host.Config) (err error) {
+		hub.Hub, err = session.NewHub(session.Config{Registry: cfg.Registry})
+		cfg.Listener = hub
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = server.stop() }() // It is not what is tested.
+	crowd := &virtual.Crowd{Hub: hub.Hub, Tenant: server.tenant, TextBytes: 64, InFlight: 1}
+	crowd.Serve(server.host)
+	round := virtual.Round{Tables: 1, Visits: 1, Messages: 2, Pair: func(int) int { return 0 }, Tick: func(int) {}}
+	if err := crowd.Talk(t.Context(), round); err != nil {
+		t.Fatal(err)
+	}
+	hub.deaf.Store(true)
+	round.Tick = func(int) {
+		if server.host.Idle() {
+			crowd.Patience = time.Millisecond
+		}
+	}
+	if err := crowd.Talk(t.Context(), round); exit.Of(err) != exit.Wrong || crowd.Counts().Lost == 0 {
+		t.Errorf("the counts are %+v, %v; want lost messages", crowd.Counts(), err)
+	}
+}

@@ -1,0 +1,226 @@
+package loadtest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/netip"
+	"runtime"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"kith/loadtest/exit"
+	"kith/loadtest/oracle"
+	"kith/loadtest/result"
+	"kith/loadtest/talk"
+	"kith/loadtest/team"
+)
+
+// An order is what the leader of several load processes asks of one. Exactly one field is set.
+type order struct {
+	Share   *share        `json:",omitempty"` // the first order
+	Connect int           `json:",omitempty"` // so many more silent users
+	Wait    time.Duration `json:",omitempty"` // and notice if a connection ends
+	Drive   time.Time     `json:",omitzero"`  // send, from then on, for the warm-up and the measurement
+	Probe   bool          `json:",omitempty"` // a sample of the silent users writes to each other
+	Settle  bool          `json:",omitempty"`
+	Read    bool          `json:",omitempty"` // compare histories
+}
+
+// A share is one process's part of a load. It has tokens for its users, but not the key that makes them.
+type share struct {
+	Worker           int
+	Nodes            []door
+	Tokens           map[string]string // by user
+	First            int               // the number of its first user
+	Users            int               // in pairs, who connect at once
+	Silent           int               // who connect when they are told to
+	InFlight, Size   int
+	Rate             int
+	Hasty            bool
+	Warmup, Duration time.Duration
+	Codec            talk.Centrifuge
+}
+
+// A door is where users reach a node.
+type door struct {
+	Address, URL string
+	TLS          bool
+}
+
+// An outcome is the answer to an order.
+type outcome struct {
+	// Of Drive, for the measured part.
+	Rate, DeliveryRate float64
+	Acked, Delivered   result.Histogram
+	Schedule           *ScheduleReport
+	Late               time.Duration // of its start
+
+	// Of Settle, for the whole run.
+	Counts oracle.Counts
+	Faults []string
+	Moves  *Moves
+}
+
+// A worker is a load process that follows orders.
+type worker struct {
+	*load
+	now     func() time.Time
+	waiting []*talk.Person // silent users who are not connected yet
+}
+
+// Work makes this process one of several that carry out a load, until its input ends.
+func Work(ctx context.Context, in io.Reader, out io.Writer, now func() time.Time) error {
+	w := &worker{now: now}
+	return team.Serve(ctx, in, out, now, func(ctx context.Context, o order) (outcome, error) {
+		done, err := w.follow(ctx, o)
+		if err != nil && w.load != nil && !o.Read {
+			err = w.server.Blame(ctx, err)
+		}
+		if _, err = Judge(ctx, nil, err, nil); exit.Of(err) == exit.Wrong && !o.Read { // The oracle's verdict is the leader's.
+			err = exit.With(exit.Process, err)
+		}
+		return done, err
+	})
+}
+
+func (w *worker) follow(ctx context.Context, o order) (done outcome, err error) {
+	switch {
+	case o.Share != nil:
+		return done, w.begin(ctx, o.Share)
+	case w.load == nil || o.Connect > len(w.waiting):
+		return done, errors.New("it was told to do something with users that it does not have")
+	case o.Connect > 0:
+		people := w.waiting[:o.Connect]
+		w.waiting = w.waiting[o.Connect:]
+		return done, w.fleet.join(ctx, w.server, people, func(int) {})
+	case !o.Drive.IsZero():
+		return w.driveFrom(ctx, o.Drive)
+	case o.Probe:
+		return done, w.probe(ctx)
+	case o.Settle:
+		r := &Report{}
+		err = w.settle(ctx, r)
+		done.Counts, done.Faults, done.Moves = r.counts(), r.faults, r.Moves
+		done.Counts.Acked, done.Counts.Delivered, done.Counts.Unknown = r.Acked, r.Delivered, r.unknown
+		return done, err
+	case o.Read:
+		return done, w.readBack(ctx)
+	}
+	return done, w.wait(ctx, o.Wait, func() {})
+}
+
+func (w *worker) begin(ctx context.Context, s *share) (err error) {
+	var nodes []*Server
+	for _, d := range s.Nodes {
+		nodes = append(nodes, &Server{Address: d.Address, URL: d.URL, TLS: d.TLS, dial: sourcesOf(s.Worker, d.Address),
+			Token: func(user string) (string, error) { return s.Tokens[user], nil }})
+	}
+	if len(nodes) > 1 {
+		nodes[0].Others = nodes[1:]
+	}
+	p := Plan{Users: s.Users, InFlight: s.InFlight, Size: s.Size, Rate: s.Rate, Hasty: s.Hasty, Warmup: s.Warmup, Duration: s.Duration, Codec: s.Codec, firstUser: s.First}
+	if s.Users > 0 {
+		if w.load, err = newDirect(nodes[0], p); err != nil {
+			return err
+		}
+		return w.connectAll(ctx)
+	}
+	if err := Fits(s.Silent); err != nil {
+		return err
+	}
+	if w.load, err = newLoad(nodes[0], p, 2); err == nil {
+		w.seat(s.Silent)
+	}
+	return err
+}
+
+// probedPairs is how many pairs of a process's silent users write in the end. Few, because their conversations take the server's memory.
+const probedPairs = 16
+
+// seat makes silent users. The pairs that will write are spread evenly from the first who connect to the last.
+func (w *worker) seat(users int) {
+	silent := *w.rules
+	silent.Senders = 0
+	for i := 0; i < users; i++ {
+		first := w.plan.firstUser + i
+		if i+1 == users || i < len(w.all)*(users-2)/(probedPairs-1) {
+			alone := talk.NewConversation(&silent, first, []string{userName(first)}).People[0]
+			alone.Script = []talk.Step{w.connect()}
+			w.waiting = append(w.waiting, alone)
+			continue
+		}
+		pair := talk.NewConversation(w.rules, first, []string{userName(first), userName(first + 1)})
+		for _, p := range pair.People {
+			p.Script = []talk.Step{w.connect(), openDirect}
+		}
+		w.all, w.waiting = append(w.all, pair), append(w.waiting, pair.People...)
+		i++
+	}
+}
+
+// probe lets each of the sample send one message.
+func (w *worker) probe(ctx context.Context) error {
+	return w.fleet.do(ctx, func() {
+		for _, c := range w.all {
+			for _, p := range c.People {
+				p.Give(1)
+			}
+			if err := c.Send(); err != nil {
+				w.fleet.fail(err)
+			}
+		}
+		w.over = true
+	})
+}
+
+// driveFrom waits for the common start, and measures.
+func (w *worker) driveFrom(ctx context.Context, start time.Time) (done outcome, err error) {
+	if err := w.wait(ctx, start.Sub(w.now()), func() {}); err != nil {
+		return done, err
+	}
+	late := w.now().Sub(start)
+	if late > hopeless {
+		return done, exit.Errorf(exit.Process, "it began %v after the others, so there is no result", late.Round(time.Millisecond))
+	}
+	before, after, err := w.drive(ctx)
+	if err != nil {
+		return done, err
+	}
+	seconds := after.at.Sub(before.at).Seconds()
+	return outcome{
+		Rate: float64(after.counts.Acked-before.counts.Acked) / seconds, DeliveryRate: float64(after.counts.Delivered-before.counts.Delivered) / seconds,
+		Acked: result.Histogram{Histogram: after.times.Acked}, Delivered: result.Histogram{Histogram: after.times.Delivered}, Schedule: after.schedule,
+		Late: late,
+	}, nil
+}
+
+const (
+	// sources is how many addresses of loopback a process connects from. One has 28,000 ports, but the kernel searches long for a free
+	// one when half of them are taken.
+	sources = 4
+	// bindNoPort is Linux's IP_BIND_ADDRESS_NO_PORT: the port is chosen when the server's address is known.
+	bindNoPort = 24
+)
+
+// sourcesOf returns how a process connects to a server on loopback from addresses of its own, or nil for any other server. Only
+// Linux has all of 127.0.0.0/8 without configuration.
+func sourcesOf(worker int, address string) func(context.Context, string) (net.Conn, error) {
+	if to, err := netip.ParseAddrPort(address); err != nil || !to.Addr().Is4() || !to.Addr().IsLoopback() || runtime.GOOS != "linux" {
+		return nil
+	}
+	var dialed atomic.Uint32
+	return func(ctx context.Context, address string) (net.Conn, error) {
+		from := &net.TCPAddr{IP: net.IPv4(127, 1, byte(worker), byte(1+dialed.Add(1)%sources))}
+		d := net.Dialer{Timeout: dialTimeout, LocalAddr: from, Control: func(_, _ string, c syscall.RawConn) (err error) {
+			if closed := c.Control(func(fd uintptr) { err = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_IP, bindNoPort, 1) }); closed != nil {
+				return fmt.Errorf("choose a local address: %w", closed)
+			}
+			return err
+		}}
+		return d.DialContext(ctx, "tcp", address)
+	}
+}
