@@ -59,7 +59,7 @@ func Record() *Recorder {
 	return r
 }
 
-// undisturbed are the loads whose server is not asked for its metrics each second. An answer costs it some milliseconds and leaves
+// undisturbed are the loads whose server is not asked for its metrics each second. An answer costs it 2 ms and leaves
 // garbage, which is much beside a silent connection or a few hundred messages.
 var undisturbed = []string{"idle", "connect", "push", "assistant"}
 

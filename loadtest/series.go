@@ -122,7 +122,7 @@ func readMetrics(ctx context.Context, nodes []Server, scrapes bool) reading {
 		if n.Internal == "" || !scrapes {
 			return reading{at: time.Now()}
 		}
-		values, err := n.someMetrics(ctx, 0, metricCPU, metricRSS, metricHeap, metricGCs, metricGCSeconds, metricFsyncs, metricFsyncSeconds,
+		values, err := n.someMetrics(ctx, briefMetrics, 0, metricCPU, metricRSS, metricHeap, metricGCs, metricGCSeconds, metricFsyncs, metricFsyncSeconds,
 			metricCalls, metricTells, metricConnections)
 		if err != nil {
 			return reading{at: time.Now()}

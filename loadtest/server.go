@@ -79,8 +79,8 @@ func (s *Server) usage(ctx context.Context) (u Usage, err error) {
 }
 
 const (
-	// maxPageBytes bounds a response of the internal listener. 64 MiB: metrics have 50
-	// KB, profiles some MB.
+	// maxPageBytes bounds a response of the internal listener. 64 MiB: all metrics have 1
+	// MB, profiles some MB.
 	maxPageBytes = 64 << 20
 	// askTimeout bounds a request to the internal listener, in addition to the time
 	// that the response takes to produce.
@@ -143,6 +143,9 @@ const (
 	metricFsyncs = "kith_storage_wal_fsync_seconds_count"
 )
 
+// briefMetrics has those of the process, the sockets, the host and the store, for a tenth of the CPU that all take.
+const briefMetrics = "/metrics?brief"
+
 // scrape reads the usage of a server from its metrics.
 func (s *Server) scrape(ctx context.Context) (u Usage, err error) {
 	values, err := s.metrics(ctx, 0, metricCPU, metricRSS, metricFsyncs)
@@ -164,7 +167,10 @@ func (s *Server) liveBytes(ctx context.Context) (live float64, rss uint64, _ err
 
 // metrics reads some metrics of a server, which must have them all.
 func (s *Server) metrics(ctx context.Context, making time.Duration, names ...string) (map[string]float64, error) {
-	values, err := s.someMetrics(ctx, making, names...)
+	values, err := s.someMetrics(ctx, briefMetrics, making, names...)
+	if err == nil && len(values) < len(names) {
+		values, err = s.someMetrics(ctx, "/metrics", making, names...)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -176,9 +182,9 @@ func (s *Server) metrics(ctx context.Context, making time.Duration, names ...str
 	return values, nil
 }
 
-// someMetrics reads those of them that the server has.
-func (s *Server) someMetrics(ctx context.Context, making time.Duration, names ...string) (map[string]float64, error) {
-	text, err := s.page(ctx, "/metrics", making)
+// someMetrics reads those of them that a page has.
+func (s *Server) someMetrics(ctx context.Context, page string, making time.Duration, names ...string) (map[string]float64, error) {
+	text, err := s.page(ctx, page, making)
 	if err != nil {
 		return nil, err
 	}

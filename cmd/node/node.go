@@ -69,6 +69,7 @@ type Node struct {
 	Config  settings.Config // as it was at the start
 	Log     *slog.Logger
 	Metrics *prometheus.Registry
+	brief   *prometheus.Registry // those of the process, the sockets, the host and the store
 
 	// What is stored, and who runs the entities.
 	DB    *storage.DB
@@ -134,14 +135,14 @@ func New(config settings.Config, log *slog.Logger, clockRight bool) (n *Node, er
 	keepFilesPrivate()
 	log, logged := keeping(log)
 	n = &Node{
-		Config: config, Log: log, logged: logged, Metrics: prometheus.NewRegistry(),
+		Config: config, Log: log, logged: logged, Metrics: prometheus.NewRegistry(), brief: prometheus.NewRegistry(),
 		Draining: make(chan struct{}), Failed: make(chan error, 8), met: make(chan struct{}, 1),
 		Reread: func() (settings.Config, error) { return config, nil }, latest: config, inForce: inForce{config: config},
 	}
 	n.pause = n.linger
 	n.hangups.listen()             // First, because until then the signal would end the process.
 	signal.Ignore(syscall.SIGPIPE) // The reader of the log may go away.
-	n.Metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), monitor.Machine())
+	n.alsoBrief().MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), monitor.Machine())
 	registry, err := NewRegistry()
 	if err != nil {
 		return nil, err
@@ -286,7 +287,7 @@ func (n *Node) wire(registry *entity.Registry, hub *session.Hub) error {
 		TLS: n.certs.Config(), Insecure: n.Config.Listen.Insecure, Shared: n.Config.Listen.Shared,
 		MaxConnections: n.Config.MaxConnections, FileReserve: otherFiles(n.Config),
 		MaxPerAddress: n.Config.MaxConnectionsPerAddress, MaxUnauthenticated: n.Config.MaxUnauthenticated, Proxies: proxies,
-		Now: steady, Log: n.Log, Metrics: n.Metrics,
+		Now: steady, Log: n.Log, Metrics: n.alsoBrief(),
 	})
 	if err != nil {
 		return fmt.Errorf("the listener for sockets: %w", err)
@@ -316,15 +317,16 @@ func (n *Node) wire(registry *entity.Registry, hub *session.Hub) error {
 	if err := n.Webhooks.Serve(here{n.Host}); err != nil {
 		return fmt.Errorf("webhooks: %w", err)
 	}
-	n.Host.Register(n.Metrics)
-	n.Metrics.MustRegister(n.DB.Collector(), n.Host.Collector(), n.purger.collector(), n.storedFiles())
+	n.Host.Register(n.alsoBrief())
+	n.alsoBrief().MustRegister(n.DB.Collector())
+	n.Metrics.MustRegister(n.Host.Collector(), n.purger.collector(), n.storedFiles())
 	n.Metrics.MustRegister(n.waitingReports()...)
 	socket, err := n.Config.OperatorSocket()
 	if err != nil {
 		return err
 	}
 	n.internal, err = httpapi.NewInternal(httpapi.InternalDeps{
-		Checks: n.checks(), Metrics: n.Metrics, Admin: Operator{n}, Console: n.openConsole(socket), Version: Version, Log: n.Log,
+		Checks: n.checks(), Metrics: n.Metrics, Brief: n.brief, Admin: Operator{n}, Console: n.openConsole(socket), Version: Version, Log: n.Log,
 		Socket: socket, Names: n.Config.Operator.Names, MetricsTokenFile: n.Config.Operator.MetricsTokenFile,
 	})
 	return err

@@ -51,6 +51,7 @@ type InternalDeps struct {
 		prometheus.Registerer
 		prometheus.Gatherer
 	}
+	Brief   prometheus.Gatherer // those of them that /metrics?brief has; nil: all
 	Admin   Admin
 	Console Console
 	Version string // of the product, as released
@@ -92,12 +93,10 @@ func NewInternal(deps InternalDeps) (*Internal, error) {
 	i := &Internal{deps: deps, profile: fasthttpadaptor.NewFastHTTPHandlerFunc(pprof.Index)}
 	version := page(ThisBuild(deps.Version))
 	i.pages = map[string]fasthttp.RequestHandler{
-		"/healthz": i.healthz,
-		"/readyz":  i.readyz,
-		"/version": func(ctx *fasthttp.RequestCtx) { sendJSON(ctx, version) },
-		"/metrics": fasthttpadaptor.NewFastHTTPHandler(promhttp.HandlerFor(deps.Metrics, promhttp.HandlerOpts{
-			DisableCompression: true, // It is read on this machine.
-		})),
+		"/healthz":           i.healthz,
+		"/readyz":            i.readyz,
+		"/version":           func(ctx *fasthttp.RequestCtx) { sendJSON(ctx, version) },
+		"/metrics":           metricsPage(deps.Metrics, deps.Brief),
 		profiles + "cmdline": fasthttpadaptor.NewFastHTTPHandlerFunc(pprof.Cmdline),
 		profiles + "profile": fasthttpadaptor.NewFastHTTPHandlerFunc(pprof.Profile),
 		profiles + "symbol":  fasthttpadaptor.NewFastHTTPHandlerFunc(pprof.Symbol),
@@ -115,6 +114,24 @@ func NewInternal(deps InternalDeps) (*Internal, error) {
 	}
 	i.address, i.socket = door(InternalConns-operatorConns, false), door(operatorConns, true)
 	return i, nil
+}
+
+// metricsPage serves the metrics. All of them take 16 ms of CPU, mostly for the histograms of each method, which is too much for a
+// load that looks each second. The library's filter name[] gathers them too, and takes 7 ms.
+func metricsPage(all, brief prometheus.Gatherer) fasthttp.RequestHandler {
+	handler := func(g prometheus.Gatherer) fasthttp.RequestHandler {
+		return fasthttpadaptor.NewFastHTTPHandler(promhttp.HandlerFor(g, promhttp.HandlerOpts{
+			DisableCompression: true, // It is read on this machine.
+		}))
+	}
+	long, short := handler(all), handler(brief)
+	return func(ctx *fasthttp.RequestCtx) {
+		if brief != nil && ctx.QueryArgs().Has("brief") {
+			short(ctx)
+		} else {
+			long(ctx)
+		}
+	}
 }
 
 // Serve serves the connections of ln, which may come from anybody, until Shutdown.
