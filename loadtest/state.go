@@ -21,8 +21,13 @@ func (r *Report) Fail(why error) {
 	}
 }
 
-// Empty returns the report of a plan that has found nothing.
-func (p Plan) Empty() *Report { return &Report{Parameters: p.parameters()} }
+// Failure returns the result of a plan that has ended without a report. It has none of a report's keys: a "lost" of 0 would mislead.
+func (p Plan) Failure(why error, flags []result.Setting) *result.Result {
+	r := &Report{Parameters: p.parameters()}
+	r.State(flags, "")
+	r.Fail(why)
+	return r.Result()
+}
 
 // State adds what somebody needs to repeat the run: its parameters, then those flags that are none of them, the versions and the machine.
 // store is a folder on the disk of the server's store, or empty if that is not known or there is none.
@@ -59,6 +64,9 @@ func (p Parameters) settings() (all []result.Setting) {
 		var value any
 		err = d.Decode(&value)
 		s := result.Setting{Name: fmt.Sprint(key), Value: fmt.Sprint(value)}
+		if value == true {
+			s.Value = "yes" // Like a flag.
+		}
 		for suffix, unit := range map[string]string{"_s": " s", "_bytes": " B", "_a_minute": " a minute"} {
 			if name, ok := strings.CutSuffix(s.Name, suffix); ok {
 				s = result.Setting{Name: name, Value: s.Value + unit}

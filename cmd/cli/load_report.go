@@ -62,10 +62,8 @@ func (c *reportFlags) report(plan loadtest.Plan, run planRun) error {
 	case err == nil || exitCode(err) == exitUsage:
 		return err
 	}
-	report = plan.Empty() // Else a script would take the files of an earlier run for those of this one.
-	report.State(c.flags, "")
-	report.Fail(err)
-	return errors.Join(err, c.write(report))
+	failure := plan.Failure(err, c.flags) // Else a script would take the files of an earlier run for those of this one.
+	return errors.Join(err, writeResult(c.JSON, func(out io.Writer) error { return result.WriteJSON(out, failure) }), c.formFlags.write(failure))
 }
 
 func runOnce(ctx context.Context, out io.Writer, plan loadtest.Plan, run planRun) (*loadtest.Report, error) {

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"encoding/base64"
 	"html/template"
 	"math"
@@ -60,23 +61,15 @@ func plotsOfRun(r *result.Result) (all []plot.Plot) {
 	} else if p := costs(r.Figures); p.Groups != nil {
 		all = append(all, p)
 	}
-	end := 0.0
-	for _, s := range r.Series {
-		end = max(end, last(s.Points))
-	}
-	for _, p := range r.Phases {
-		if p.Name == result.Measuring { // What follows is only checks.
-			end = p.To
-		}
-	}
+	begin, end := shown(r)
 	for _, group := range byPlot(r.Series) {
-		p := overTime(group[0], end)
+		p := overTime(group[0], begin, end)
 		for _, s := range group {
-			if points := slices.DeleteFunc(slices.Clone(s.Points), func(p [2]float64) bool { return p[0] > end }); len(points) > 0 {
+			if points := slices.DeleteFunc(slices.Clone(s.Points), func(p [2]float64) bool { return p[0] < begin || p[0] > end }); len(points) > 0 {
 				p.Lines = append(p.Lines, plot.Line{Label: s.Label, Points: points})
 			}
 		}
-		if p.Bands, p.Wide = bands(r.Phases), len(p.Lines) > 1 && p.Unit == result.Milliseconds; p.Lines != nil {
+		if p.Bands, p.Wide = bands(r.Phases, end-begin), len(p.Lines) > 1 && p.Unit == result.Milliseconds; p.Lines != nil {
 			all = append(all, p)
 		}
 	}
@@ -104,7 +97,7 @@ func plotsOfDiff(d *result.Diff) (all []plot.Plot) {
 		}
 		b := d.B.Series[at]
 		lines := []plot.Line{{Label: "A: " + a.Label, Points: measured(a, d.A.Phases)}, {Label: "B: " + b.Label, Points: measured(b, d.B.Phases)}}
-		p := overTime(a, max(last(lines[0].Points), last(lines[1].Points)))
+		p := overTime(a, 0, max(last(lines[0].Points), last(lines[1].Points)))
 		if p.Lines = lines; lines[0].Points != nil && lines[1].Points != nil {
 			all = append(all, p)
 		}
@@ -112,8 +105,8 @@ func plotsOfDiff(d *result.Diff) (all []plot.Plot) {
 	return all
 }
 
-func overTime(s result.Series, end float64) plot.Lines {
-	return plot.Lines{Title: s.Plot, Unit: s.Unit, X: plot.Time(end)}
+func overTime(s result.Series, begin, end float64) plot.Lines {
+	return plot.Lines{Title: s.Plot, Unit: s.Unit, X: plot.Time(begin, end)}
 }
 
 func last(points [][2]float64) float64 {
@@ -134,20 +127,40 @@ func byPlot(all []result.Series) (groups [][]result.Series) {
 	return groups
 }
 
-// mostBands bounds the phases that are drawn; more could not be told apart.
-const mostBands = 100
-
-// bands names the phases, and shades those that are not measured.
-func bands(phases []result.Phase) (all []plot.Band) {
-	for _, p := range phases[:min(len(phases), mostBands)] {
-		all = append(all, plot.Band{Label: p.Name, From: p.From, To: p.To, Shaded: p.Name != result.Measuring})
+// bands names the phases that take a fiftieth of the plot or more. It shades the warm-up, or every other phase if all are measured.
+func bands(phases []result.Phase, seconds float64) (all []plot.Band) {
+	const mostBands = 50
+	measures := slices.ContainsFunc(phases, isMeasuring)
+	for _, p := range phases {
+		if p.To-p.From >= seconds/mostBands && len(all) < mostBands {
+			all = append(all, plot.Band{Label: p.Name, From: p.From, To: p.To, Shaded: measures && !isMeasuring(p) || !measures && len(all)%2 == 0})
+		}
 	}
 	return all
 }
 
+func isMeasuring(p result.Phase) bool { return p.Name == result.Measuring }
+
+// shown returns the seconds that are plotted: from the phase before the measurement to its end. Signing up a crowd can take far longer.
+func shown(r *result.Result) (begin, end float64) {
+	first := slices.IndexFunc(r.Phases, isMeasuring)
+	if first < 0 {
+		for _, s := range r.Series {
+			end = max(end, last(s.Points))
+		}
+		return 0, end
+	}
+	for _, p := range r.Phases {
+		if isMeasuring(p) {
+			end = p.To
+		}
+	}
+	return r.Phases[max(first-1, 0)].From, end
+}
+
 // measured returns the points of the measurement, in seconds from its beginning, or all if the run has none.
 func measured(s result.Series, phases []result.Phase) (points [][2]float64) {
-	i := slices.IndexFunc(phases, func(p result.Phase) bool { return p.Name == result.Measuring })
+	i := slices.IndexFunc(phases, isMeasuring)
 	if i < 0 {
 		return s.Points
 	}
@@ -199,16 +212,23 @@ func percentiles(latencies []result.Latency) plot.Lines {
 // mostBars bounds the bars of a plot.
 const mostBars = 24
 
-// costs plots the figures in microseconds, for a load without histograms: these are what it compares.
+// costs plots the figures in microseconds, for a load without histograms: these are what it compares. The cheaper half has a scale of its own.
 func costs(all result.Figures) plot.Bars {
-	g := plot.Group{Unit: result.Microseconds}
+	var bars []plot.Bar
 	for _, f := range all {
-		if f.Unit == result.Microseconds && f.Better == result.Lower && len(g.Bars) < mostBars {
-			g.Bars = append(g.Bars, plot.Bar{Label: f.Row, Note: f.Label, Value: f.Value, Strong: f.Headline != ""})
+		if f.Unit == result.Microseconds && f.Better == result.Lower && len(bars) < mostBars {
+			bars = append(bars, plot.Bar{Label: f.Row, Note: f.Label, Value: f.Value, Strong: f.Headline != ""})
 		}
 	}
-	if len(g.Bars) < 2 {
-		return plot.Bars{}
+	slices.SortStableFunc(bars, func(a, b plot.Bar) int { return cmp.Compare(a.Value, b.Value) })
+	p := plot.Bars{Title: "What each thing costs"}
+	if len(bars) < 2 {
+		return p
 	}
-	return plot.Bars{Title: "What each thing costs", Groups: []plot.Group{g}}
+	const mostInOne = 4
+	for part := range slices.Chunk(bars, max((len(bars)+1)/2, mostInOne)) {
+		title := "Up to " + result.Microseconds.Format(part[len(part)-1].Value)
+		p.Groups = append(p.Groups, plot.Group{Title: title, Unit: result.Microseconds, Better: result.Lower, Bars: part})
+	}
+	return p
 }

@@ -27,12 +27,14 @@ type Tick struct {
 // mostTicks bounds the ticks of an axis, so that their labels fit on a phone.
 const mostTicks = 7
 
-// Time returns an axis of seconds from 0 on.
-func Time(seconds float64) Axis {
-	a := Axis{To: max(seconds, 1)}
-	step := 3600 * round(a.To/3600/mostTicks)
+// Time returns an axis of seconds.
+func Time(from, to float64) Axis {
+	const longest = 1e9 // Thirty years. With far more, a second would be lost in rounding.
+	a := Axis{From: min(max(from, 0), longest)}
+	a.To = max(min(to, longest), a.From+1)
+	step := 3600 * round((a.To-a.From)/3600/mostTicks)
 	for _, s := range slices.Backward([]float64{1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600}) {
-		if a.To/s <= mostTicks {
+		if (a.To-a.From)/s <= mostTicks {
 			step = s
 		}
 	}
@@ -42,7 +44,7 @@ func Time(seconds float64) Axis {
 	} else if step >= 60 {
 		per, unit = 60, "min"
 	}
-	for i := 0.0; i*step <= a.To; i++ {
+	for i := math.Ceil(a.From / step); i*step <= a.To; i++ {
 		a.Ticks = append(a.Ticks, Tick{i * step, fmt.Sprintf("%g %s", i*step/per, unit)})
 	}
 	return a

@@ -61,9 +61,7 @@ func (b Bars) SVG(width int) []byte {
 
 // draw draws the group below y, and returns where it ends.
 func (g Group) draw(c *canvas, x, y, width float64) float64 {
-	if g.Title != "" {
-		y = g.head(c, x, y, width)
-	}
+	y = g.head(c, x, y, width)
 	most := math.SmallestNonzeroFloat64
 	for _, bar := range g.Bars {
 		if finite(bar.Value) {
@@ -102,11 +100,15 @@ func (b Bar) spreads() bool {
 	return finite(b.Value) && finite(b.Low) && finite(b.High) && b.High > b.Low
 }
 
-// label writes the bar's name and its value. Where the line is too short, it drops the numbers of the spread, which is drawn anyway.
+// label writes the bar's name and its value. Where the line is too short, it drops the numbers of the spread, which is drawn anyway,
+// and then the note.
 func (b Bar) label(c *canvas, x, y, width float64, unit result.Unit) {
 	weight := ""
 	if b.Strong {
 		weight = bold
+	}
+	if 1.1*wide(b.Label+unit.Format(b.Value))+0.9*wide(b.Note) > width {
+		b.Note = ""
 	}
 	c.printf(`<text x="%.1f" y="%.1f"><tspan %s%s font-size="13">%s</tspan><tspan dx="6" %s>%s</tspan></text>`+"\n",
 		x, y, ink.fill(), weight, escape(b.Label), faint.fill(), escape(b.Note))
@@ -121,8 +123,9 @@ func (b Bar) label(c *canvas, x, y, width float64, unit result.Unit) {
 	if 1.1*wide(b.Label+value)+wide(b.Note+spread) > width {
 		spread = ""
 	}
-	c.printf(`<text x="%.1f" y="%.1f"%s><tspan %s>%s</tspan><tspan dx="8" %s%s font-size="13">%s</tspan></text>`+"\n",
-		x+width, y, right, faint.fill(), spread, ink.fill(), bold, escape(value))
+	const gap = "\u00a0\u00a0" // A dx would move the value past the end, where there is no spread.
+	c.printf(`<text x="%.1f" y="%.1f"%s><tspan %s>%s</tspan><tspan %s%s font-size="13">%s</tspan></text>`+"\n",
+		x+width, y, right, faint.fill(), spread+gap, ink.fill(), bold, escape(value))
 }
 
 func (b Bar) draw(c *canvas, x, y float64, length func(float64) float64) {

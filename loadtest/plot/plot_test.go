@@ -18,8 +18,8 @@ func TestEveryPlotIsWellFormedWhateverItsValues(t *testing.T) {
 		for _, p := range []Plot{
 			Bars{}, Lines{},
 			Bars{hostile, hostile, []Group{{hostile, hostile, hostile, []Bar{{hostile, hostile, v, v / 2, v, true}}}}, hostile},
-			Lines{hostile, hostile, hostile, lines, Time(1), []Band{{hostile, 0, 1, true}}, true},
-			Lines{Lines: lines[1:], X: Time(1e9), Unit: result.Bytes},
+			Lines{hostile, hostile, hostile, lines, Time(0, 1), []Band{{hostile, 0, 1, true}}, true},
+			Lines{Lines: lines[1:], X: Time(1e300, 1e300), Unit: result.Bytes},
 		} {
 			svg := p.SVG(400)
 			if err := xml.Unmarshal(svg, new(struct{})); err != nil || regexp.MustCompile(`NaN|Inf|<script`).Match(svg) {
@@ -58,7 +58,7 @@ func TestAnAxisHasRoundLabelsUpToItsHighestValue(t *testing.T) {
 		"0, 0.1 ms, 0.2 ms, 0.3 ms, 0.4 ms":   of(result.Milliseconds, 0.2, 0.31),
 		"0.1 ms, 1 ms, 10 ms, 100 ms, 500 ms": of(result.Milliseconds, 0.2, 300),
 		"0, 50 MiB, 100 MiB, 150 MiB":         of(result.Bytes, 90<<20, 130<<20),
-		"0 min, 1 min, 2 min, 3 min, 4 min":   Time(250),
+		"1 min, 2 min, 3 min, 4 min":          Time(10, 250),
 	} {
 		var labels []string
 		for _, tick := range a.Ticks {

@@ -16,7 +16,7 @@ const Format = 1
 type Result struct {
 	Format  int     `json:"format"`
 	Load    string  `json:"load"` // such as "direct"
-	Figures Figures `json:"figures"`
+	Figures Figures `json:"figures,omitempty"`
 	Record
 }
 
