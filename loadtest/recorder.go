@@ -18,17 +18,17 @@ type Recorder struct {
 	stop    context.CancelFunc
 	running sync.WaitGroup
 
-	mu          sync.Mutex // guards the fields below
-	server      *Server    // only the load's own goroutine reads it, because a restart changes it
-	nodes       []Server   // copies of it and its others, from when the phase began
-	scrapes     bool       // the server's metrics are read
-	local       []int      // the processes of these nodes, if they are on this machine
-	traffic     *traffic   // nil while no fleet is followed
-	series      map[string]*result.Series
-	phases      []result.Phase  // the last one is open while its To is 0
-	first, last *machine.Census // at the beginning, and when the load last said that it is done, while its server still ran
-	opened      *machine.Census // when the measuring has begun; nil outside it
-	use         machine.Use     // while it measured
+	mu          sync.Mutex                // guards the fields below
+	server      *Server                   // only the load's own goroutine reads it, because a restart changes it
+	nodes       []Server                  // copies of it and its others, from when the phase began
+	scrapes     bool                      // the server's metrics are read
+	local       []int                     // the processes of these nodes, if they are on this machine
+	traffic     *traffic                  // nil while no fleet is followed
+	series      map[string]*result.Series // by name; a Label is added to that in allSeries
+	phases      []result.Phase            // the last one is open while its To is 0
+	first, last *machine.Census           // at the beginning, and when the load last said that it is done, while its server still ran
+	opened      *machine.Census           // when the measuring has begun; nil outside it
+	use         machine.Use               // while it measured
 }
 
 const (
@@ -40,10 +40,17 @@ const (
 
 // Record begins to record. Finish must be called.
 func Record() *Recorder {
+	r := &Recorder{first: machine.TakeCensus()}
+	r.start(r.sampleTraffic, r.sampler(r.readKernel), r.sampler(readMetrics))
+	return r
+}
+
+// start calls some functions each second. Each has a goroutine, so that a server that hangs does not hide from the others what it does.
+// They end with end.
+func (r *Recorder) start(samplers ...func(context.Context)) {
 	ctx, stop := context.WithCancel(context.Background())
-	r := &Recorder{began: time.Now(), stop: stop, series: map[string]*result.Series{}, first: machine.TakeCensus()}
-	// Each has a goroutine, so that a server that hangs does not hide from the others what it does. They end with ctx.
-	for _, sample := range []func(context.Context){r.sampleTraffic, r.sampler(r.readKernel), r.sampler(readMetrics)} {
+	r.began, r.stop, r.series = time.Now(), stop, map[string]*result.Series{}
+	for _, sample := range samplers {
 		r.running.Go(func() {
 			tick := time.NewTicker(sampleEvery)
 			defer tick.Stop()
@@ -56,12 +63,11 @@ func Record() *Recorder {
 			}
 		})
 	}
-	return r
 }
 
 // undisturbed are the loads whose server is not asked for its metrics each second. An answer costs it 2 ms and leaves
 // garbage, which is much beside a silent connection or a few hundred messages.
-var undisturbed = []string{"idle", "connect", "push", "assistant"}
+var undisturbed = []string{"idle", "sockets", "connect", "push", "assistant"}
 
 // Watch names the server of a load. Without one, the server is in this process.
 func (r *Recorder) Watch(ctx context.Context, s *Server, load string) {
@@ -146,25 +152,34 @@ func (r *Recorder) add(name string, at time.Time, value float64) {
 // Finish stops recording, and adds the record to a report, unless that is nil.
 func (r *Recorder) Finish(report *Report) {
 	r.begin("")
-	r.stop()
-	if r.running.Wait(); report == nil {
+	series := r.end()
+	if report == nil {
 		return
 	}
-	r.mu.Lock() // An event loop may still be adding a point.
+	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !slices.ContainsFunc(r.phases, func(p result.Phase) bool { return p.Name == result.Measuring }) {
 		r.use.Add(r.first, cmp.Or(r.last, machine.TakeCensus()), r.pids())
 	}
-	report.Began, report.Phases = r.began.UTC().Truncate(time.Second), r.phases
+	report.Began, report.Phases, report.Series = r.began.UTC().Truncate(time.Second), r.phases, series
+	report.around = append(summary(report.Record), r.use.Figures()...)
+	report.Warnings = append(report.Warnings, r.use.Warnings()...)
+}
+
+// end stops recording, and returns the series that have points.
+func (r *Recorder) end() (all []result.Series) {
+	r.stop()
+	r.running.Wait()
+	r.mu.Lock() // An event loop may still be adding a point.
+	defer r.mu.Unlock()
 	if r.server != nil {
 		delete(r.series, "own_memory") // It is from before the server was known.
 	}
 	for _, s := range allSeries {
 		if got := r.series[s.Name]; got != nil && len(got.Points) > 0 {
-			s.Points = slices.Clone(got.Points)
-			report.Series = append(report.Series, s)
+			s.Points, s.Label = slices.Clone(got.Points), s.Label+got.Label
+			all = append(all, s)
 		}
 	}
-	report.around = append(summary(report.Record), r.use.Figures()...)
-	report.Warnings = append(report.Warnings, r.use.Warnings()...)
+	return all
 }

@@ -82,3 +82,16 @@ func TestTheFiguresOfEachLoadHaveNamesOfTheirOwn(t *testing.T) {
 		}
 	}
 }
+
+func TestTheSecondsOfSeveralProcessesAreJoined(t *testing.T) {
+	r := &Recorder{}
+	r.start()
+	r.join(r.began.Add(10*time.Second), [][]result.Series{
+		{{Name: "rate", Points: [][2]float64{{1, 30}, {2, 40}}}, {Name: "p99", Points: [][2]float64{{1, 7}, {2, 8}}}},
+		{{Name: "rate", Points: [][2]float64{{1.1, 5}}}, {Name: "p99", Points: [][2]float64{{1.1, 9}}}},
+	})
+	all := r.end()
+	if got, want := fmt.Sprint(all[0].Points, all[1].Points, all[1].Label), "[[11 35]] [[11 9]]p99 of the slowest process"; got != want {
+		t.Errorf("the rate and the p99 are %s, want %s", got, want)
+	}
+}

@@ -2,8 +2,10 @@ package loadtest
 
 import (
 	"context"
+	"maps"
 	"math"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -214,6 +216,52 @@ func (t *traffic) sample(r *Recorder, l *load) {
 		lately.Reset()
 	}
 	t.at, t.counts = now, counts
+}
+
+// followAlone records only the messages of a load, for a process that is one of several. The function that it returns ends that.
+func (l *load) followAlone() (end func() []result.Series) {
+	r := &Recorder{}
+	r.follow(l)
+	r.start(r.sampleTraffic)
+	return r.end
+}
+
+// join adds the series of several processes that have begun at the same time, for the seconds that all have seen. Rates add up.
+// Percentiles do not, so they are those of the slowest process; a histogram for each second and process would be megabytes a minute.
+func (r *Recorder) join(began time.Time, parts [][]result.Series) {
+	if r == nil {
+		return
+	}
+	values := map[string]map[float64][]float64{}
+	for _, s := range slices.Concat(parts...) {
+		if values[s.Name] == nil {
+			values[s.Name] = map[float64][]float64{}
+		}
+		for _, p := range s.Points {
+			second := math.Round(p[0])
+			values[s.Name][second] = append(values[s.Name][second], p[1])
+		}
+	}
+	for name, seconds := range values {
+		isRate := strings.HasSuffix(name, "rate")
+		for _, second := range slices.Sorted(maps.Keys(seconds)) {
+			value := 0.0
+			for _, v := range seconds[second] {
+				value += v
+			}
+			if !isRate {
+				value = slices.Max(seconds[second])
+			}
+			if len(values["rate"][second]) == len(parts) {
+				r.add(name, began.Add(time.Duration(second)*time.Second), value)
+			}
+		}
+		r.mu.Lock()
+		if s := r.series[name]; s != nil && !isRate && name != "max" {
+			s.Label = " of the slowest process"
+		}
+		r.mu.Unlock()
+	}
 }
 
 // summary returns the figures that come from series, about the time between those of their points that lie in the measurement.

@@ -131,6 +131,11 @@ func (c *crew) drive(ctx context.Context) (*Report, error) {
 	if err = cmp.Or(err, <-watched); err != nil {
 		return nil, err
 	}
+	var series [][]result.Series
+	for _, p := range parts {
+		series = append(series, p.Series)
+	}
+	c.plan.Progress.recorder().join(start, series)
 	sum, seconds := merge(parts), after.at.Sub(before.at).Seconds()
 	after.counts.Acked, after.counts.Delivered = uint64(sum.Rate*seconds+0.5), uint64(sum.DeliveryRate*seconds+0.5)
 	after.times = &talk.Times{Acked: sum.Acked.Histogram, Delivered: sum.Delivered.Histogram}
@@ -155,6 +160,7 @@ func (c *crew) watch(ctx context.Context, start time.Time) (before, after mark, 
 		profiled <- c.server.profileAll(ctx, p.Profile, p.Duration)
 	}()
 	after, err = c.markAt(ctx, "measuring", start.Add(p.Warmup+p.Duration))
+	p.Progress.clear()
 	return before, after, errors.Join(err, <-profiled)
 }
 

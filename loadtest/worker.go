@@ -57,7 +57,8 @@ type outcome struct {
 	Rate, DeliveryRate float64
 	Acked, Delivered   result.Histogram
 	Schedule           *ScheduleReport
-	Late               time.Duration // of its start
+	Late               time.Duration   // of its start
+	Series             []result.Series // from its start on
 
 	// Of Settle, for the whole run.
 	Counts oracle.Counts
@@ -186,7 +187,9 @@ func (w *worker) driveFrom(ctx context.Context, start time.Time) (done outcome, 
 	if late > hopeless {
 		return done, exit.Errorf(exit.Process, "it began %v after the others, so there is no result", late.Round(time.Millisecond))
 	}
+	end := w.followAlone()
 	before, after, err := w.drive(ctx)
+	series := end()
 	if err != nil {
 		return done, err
 	}
@@ -194,7 +197,7 @@ func (w *worker) driveFrom(ctx context.Context, start time.Time) (done outcome, 
 	return outcome{
 		Rate: float64(after.counts.Acked-before.counts.Acked) / seconds, DeliveryRate: float64(after.counts.Delivered-before.counts.Delivered) / seconds,
 		Acked: result.Histogram{Histogram: after.times.Acked}, Delivered: result.Histogram{Histogram: after.times.Delivered}, Schedule: after.schedule,
-		Late: late,
+		Late: late, Series: series,
 	}, nil
 }
 
