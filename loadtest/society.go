@@ -181,7 +181,7 @@ func (c *society) connect(ctx context.Context) error {
 	})
 }
 
-var errNotAll = errors.New("the server has not served all")
+var errNotAll = errors.New("it is too slow, or hangs")
 
 // expect waits until a function on the event loop counts nobody any more. Its error says what those whom it counts do.
 func (c *society) expect(ctx context.Context, what string, count func() int) error {
@@ -245,6 +245,7 @@ func (c *society) awaitBack(ctx context.Context, shown func(missing int)) error 
 	}
 	behind := 0
 	if err := c.fleet.do(ctx, func() {
+		late = fmt.Errorf("%w; it has turned somebody away %d times", late, comings.retries)
 		for p, l := range comings.links {
 			if l.visit != nil && p.Ready() {
 				behind++
