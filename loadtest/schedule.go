@@ -78,7 +78,7 @@ func (s *ScheduleReport) err() error {
 	if s == nil || s.Unsent == 0 {
 		return nil
 	}
-	return exit.Errorf(exit.Missed, "the server is too slow for this rate: %d messages that were due could not even be sent", s.Unsent)
+	return exit.Errorf(exit.Missed, "the server is too slow for this rate: %d messages that were due never got one of the places of --inflight", s.Unsent)
 }
 
 // writing returns the beat of messages from some people. They take turns, in an order in which neighbours do not follow each other.

@@ -25,14 +25,19 @@ func (LoadCapacityCmd) Help() string {
   kith load capacity mine.toml --spawn
 
 It runs the scenario as an open loop, first at its rate, then at others, until a rate that holds is within 5 % of one that
-does not. A rate has to miss twice. With --spawn each run has a new server. The report is that of the highest rate that has held.`
+does not. A rate also misses if the server takes less than 95 % of it, and it has to miss twice. With --spawn each run has a
+new server. The report is that of the highest rate that has held.`
 }
 
 // Run measures.
 func (c *LoadCapacityCmd) Run() error { return c.run(findCapacity) }
 
-// firstRate is where a search begins for a scenario that has no rate.
-const firstRate = 1000
+const (
+	// firstRate is where a search begins for a scenario that has no rate.
+	firstRate = 1000
+	// sustained is the part of a rate that the server must keep up with. A short run with a generous objective holds also while a queue grows.
+	sustained = 0.95
+)
 
 // findCapacity is a runner.
 func findCapacity(ctx context.Context, out io.Writer, plan loadtest.Plan, run planRun) (*loadtest.Report, error) {
@@ -49,6 +54,9 @@ func findCapacity(ctx context.Context, out io.Writer, plan loadtest.Plan, run pl
 	held, missed, err := slo.Highest(plan.Rate, loadtest.MaxRate, func(rate int) (bool, error) {
 		plan.Rate = rate
 		report, err := run(ctx, plan)
+		if err == nil && *report.Rate < sustained*float64(rate)-1 { // The measurement may end before the last message.
+			err = exit.Errorf(exit.Missed, "the server has taken only %s messages a second", result.Number(*report.Rate))
+		}
 		switch code := exit.Of(err); {
 		case code == exit.Held:
 			best = report

@@ -94,10 +94,11 @@ func TestABadScenarioEndsWithASentenceAndItsCode(t *testing.T) {
 func TestTheCapacityIsTheHighestRateThatHolds(t *testing.T) {
 	plan, err := planOf("direct")
 	must(t, err)
-	for limit, warnings := range map[exit.Code]int{exit.Missed: 0, exit.Process: 1, exit.Server: -1, exit.Wrong: -1} {
+	for limit, warnings := range map[exit.Code]int{exit.Held: 0, exit.Missed: 0, exit.Process: 1, exit.Server: -1, exit.Wrong: -1} {
 		r, err := findCapacity(t.Context(), io.Discard, plan, func(_ context.Context, p loadtest.Plan) (*loadtest.Report, error) {
-			r := &loadtest.Report{More: result.Figures{result.Count("tried", "", p.Rate)}}
-			if p.Rate > 12_000 {
+			taken := min(float64(p.Rate), 12_000*sustained-1)
+			r := &loadtest.Report{Rate: &taken, More: result.Figures{result.Count("tried", "", p.Rate)}}
+			if p.Rate > 12_000 && limit != exit.Held {
 				return r, exit.Errorf(limit, "too much")
 			}
 			return r, nil
