@@ -67,6 +67,10 @@ func Connect(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 			return nil, err
 		}
 	}
+	rest, err := c.restingCores(ctx)
+	if err != nil {
+		return nil, err
+	}
 	if p.Profile != "" { // In a round of its own, because a profile costs CPU, and its length must be known before.
 		extra := [2]logins{{took: first[0].took, profile: p.Profile + ".return"}, {took: first[1].took, profile: p.Profile + ".login"}}
 		if err := c.logAllIn(ctx, &extra, s.Restart); err != nil {
@@ -79,12 +83,12 @@ func Connect(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 	if s.Restart == nil {
 		r.Warnings = append(r.Warnings, "The server was not restarted, so it may have had everybody in memory at the first logins, too.")
 	}
-	first[1].addTo(r, "login", "login of a known device", again[1], loginGoal)
+	first[1].addTo(r, "login", "login of a known device", again[1], rest, loginGoal)
 	goal := 0.0
 	if p.Dialogs == goalDialogs {
 		goal = returnGoal
 	}
-	first[0].addTo(r, "return", fmt.Sprintf("return with %d conversations", p.Dialogs), again[0], goal)
+	first[0].addTo(r, "return", fmt.Sprintf("return with %d conversations", p.Dialogs), again[0], rest, goal)
 	r.Versions, err = versions(ctx, s)
 	return r, err
 }
@@ -137,6 +141,21 @@ func (c *society) rested(ctx context.Context) (Usage, error) {
 	return c.server.usage(ctx)
 }
 
+// restingCores returns how much CPU the server uses while nobody does anything.
+func (c *society) restingCores(ctx context.Context) (float64, error) {
+	before, err := c.server.usage(ctx)
+	if err != nil {
+		return 0, err
+	}
+	began, after := time.Now(), before
+	for range c.plan.Rounds {
+		if after, err = c.rested(ctx); err != nil {
+			return 0, err
+		}
+	}
+	return float64(after.CPU-before.CPU) / float64(time.Since(began)), nil
+}
+
 // logIn connects people, and returns an error unless they have recovered all their conversations.
 func (c *society) logIn(ctx context.Context, people []*talk.Person, times *hdrhistogram.Histogram) error {
 	if err := c.fleet.do(ctx, func() { c.fleet.logins = times }); err != nil {
@@ -156,10 +175,12 @@ func (c *society) logIn(ctx context.Context, people []*talk.Person, times *hdrhi
 	return errors.Join(err, wrong)
 }
 
-// addTo adds the figures of the first logins of one kind, and the cost of those that followed soon.
-func (l logins) addTo(r *Report, name, row string, again logins, goal float64) {
+// addTo adds the figures of the first logins of one kind, and the cost of those that followed soon. What the server uses anyway is shown, and
+// not subtracted: it is known too roughly.
+func (l logins) addTo(r *Report, name, row string, again logins, restingCores, goal float64) {
 	if l.cpu > 0 { // Without the internal listener it is not known.
 		r.More.Row(row, cpu("cpu_per_"+name, "server CPU", micros(l.cpu)/float64(l.count)).WithGoal(goal).OnTop("server CPU per "+name),
+			result.Fact("resting_cpu_per_"+name, "of it also at rest", restingCores*micros(l.took)/float64(r.Parameters.Users), result.Microseconds),
 			cpu("cpu_per_"+name+"_again", "soon again", micros(again.cpu)/float64(again.count)))
 	}
 	r.More.Row(row, result.Count(name+"s", "measured", l.count))
