@@ -1,5 +1,5 @@
 # One line per target; CI calls the same targets a person does. `make help` lists them.
-.PHONY: help run cluster build test check lint feature unit race sim cluster-sim cluster-faults soak attack clients browsers docs pictures fuzz bench generate fresh web tools nightly clean
+.PHONY: help run cluster build test check lint feature unit race sim cluster-sim cluster-faults soak attack clients browsers docs pictures fuzz bench compare generate fresh web tools nightly clean
 SHELL := /bin/bash
 GO ?= go
 STATICCHECK := $(GO) run -modfile tools/go.mod honnef.co/go/tools/cmd/staticcheck
@@ -81,6 +81,10 @@ bench:    ## where each microsecond of a message goes
 	bin/kith load direct --spawn --inflight 1 --echo
 	node web/test/bench.mjs
 	$(GO) test ./gateway/... ./actors/... ./storage/... -run '^$$' -bench . -benchmem
+
+compare:  build ## Kith and its peers side by side, in about ten minutes; FLAGS="--servers kith,nats" for less; see bench/peers
+	cd bench/peers && $(GO) build -trimpath -o ../../bin/kith-compare .
+	bin/kith load compare --out bin/compare $(FLAGS)
 
 generate: ## generated code, from the .proto files; and what /docs says of each method, from its handler
 	cd tools && $(GO) run ./generate -root ..

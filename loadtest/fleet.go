@@ -43,6 +43,7 @@ type fleet struct {
 	client *gnet.Client
 	leave  bool          // users disconnect when their scripts are done
 	joined chan struct{} // one value for each user whose script is done
+	again  chan *link    // those whose login a peer has dropped
 	failed chan error    // the first error
 	epoch  time.Time
 	loop   gnet.EventLoop // set when the first user is connected
@@ -61,6 +62,7 @@ type link struct {
 	tls    *tlsloop.Conn // nil without TLS
 	left   []byte        // decrypted bytes of an incomplete message
 	dialed int64         // when its user began to join
+	tries  int           // how often its user may still connect again if the login is dropped
 
 	// These are for a fleet whose people come and go.
 	gone  bool   // its user has left
@@ -132,7 +134,7 @@ func (l *link) decrypt() error {
 
 // newFleet starts an event loop without users.
 func newFleet() (*fleet, error) {
-	f := &fleet{joined: make(chan struct{}, MaxConnections), failed: make(chan error, 1), epoch: time.Now()}
+	f := &fleet{joined: make(chan struct{}, MaxConnections), again: make(chan *link, maxJoining), failed: make(chan error, 1), epoch: time.Now()}
 	var err error
 	f.client, err = echo.Loop(f)
 	return f, err
@@ -171,6 +173,8 @@ func (f *fleet) join(ctx context.Context, s *Server, people []*talk.Person, show
 			joining, done = joining-1, done+1
 			shown(done)
 			return nil
+		case l := <-f.again:
+			return f.enroll(ctx, s, &link{person: l.person, dialed: l.dialed, tries: l.tries - 1})
 		case err := <-f.failed:
 			return err
 		case <-ctx.Done():
@@ -180,12 +184,12 @@ func (f *fleet) join(ctx context.Context, s *Server, people []*talk.Person, show
 		}
 	}
 	for i, p := range people {
-		if joining == maxJoining {
+		for joining == maxJoining {
 			if err := await(); err != nil {
 				return err
 			}
 		}
-		if err := f.enroll(ctx, nodes[i%len(nodes)], &link{person: p, node: i % len(nodes), dialed: f.now()}); err != nil {
+		if err := f.enroll(ctx, nodes[i%len(nodes)], &link{person: p, node: i % len(nodes), dialed: f.now(), tries: s.moreLogins()}); err != nil {
 			return fmt.Errorf("connect %s: %w", p.Name, err)
 		}
 		joining++
@@ -345,6 +349,11 @@ func (f *fleet) OnClose(c gnet.Conn, err error) gnet.Action {
 	}
 	if l.visit != nil {
 		f.comings.retry(l)
+		return gnet.None
+	}
+	if !l.joined && l.tries > 0 {
+		l.person.Disconnected()
+		f.again <- l // The channel has space for all who are joining.
 		return gnet.None
 	}
 	if l.roams && l.joined {

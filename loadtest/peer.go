@@ -25,3 +25,14 @@ func (s *Server) prepare(ctx context.Context, people []*talk.Person) error {
 	}
 	return nil
 }
+
+// peerRetries is how often somebody connects again if a peer drops their login, as its own clients would. WuKongIM drops some of each
+// burst. Kith has to take all at the first try.
+const peerRetries = 5
+
+func (s *Server) moreLogins() int {
+	if s.Peer == nil {
+		return 0
+	}
+	return peerRetries
+}

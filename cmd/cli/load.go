@@ -25,6 +25,7 @@ import (
 type LoadCmd struct {
 	Scenario  LoadRunCmd       `cmd:"" name:"run" help:"Run a scenario: a file that describes a load, and what must hold."`
 	Scenarios LoadScenariosCmd `cmd:"" help:"List the built-in scenarios, or print one."`
+	Compare   LoadCompareCmd   `cmd:"" passthrough:"" help:"Measure Kith and other servers side by side; see kith load compare --help."`
 	Capacity  LoadCapacityCmd  `cmd:"" help:"Find the highest rate of a scenario at which its objective holds."`
 	Diff      LoadDiffCmd      `cmd:"" help:"Compare two saved results."`
 	Show      LoadShowCmd      `cmd:"" help:"Show a saved result, or make its page or its CSV."`

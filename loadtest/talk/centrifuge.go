@@ -175,7 +175,7 @@ func (c Centrifuge) Read(b []byte, h Hearer) (n int, err error) {
 	if bytes.HasPrefix(b, []byte(switching)) {
 		return greeting(b, h)
 	}
-	op, payload, n := serverFrame(b)
+	op, payload, n := ServerFrame(b)
 	switch {
 	case n == 0:
 		return 0, nil
@@ -203,8 +203,8 @@ func greeting(b []byte, h Hearer) (n int, err error) {
 	return end + len("\r\n\r\n"), h.Greeted()
 }
 
-// serverFrame splits the first frame off b. The server does not fragment messages.
-func serverFrame(b []byte) (op wire.Opcode, payload []byte, size int) {
+// ServerFrame splits the first frame off b. The server does not fragment messages.
+func ServerFrame(b []byte) (op wire.Opcode, payload []byte, size int) {
 	const opBits, len16, len64 = 0x0F, 126, 127
 	if len(b) < 2 {
 		return 0, nil, 0

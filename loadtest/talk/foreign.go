@@ -2,7 +2,7 @@ package talk
 
 // A Foreign is the client's side of one connection to a server that is not Kith. bench/peers has them.
 type Foreign interface {
-	// Hello returns what the client writes first.
+	// Hello returns what the client writes first. It is called again if the server has dropped the login.
 	Hello() []byte
 	// AppendMessage appends the frame of the person's nth message. They are numbered from 0.
 	AppendMessage(dst []byte, n uint64, text []byte) []byte

@@ -1,0 +1,192 @@
+// Package compare runs the same loads on several servers in turn, and shows the medians of the rounds side by side.
+package compare
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"time"
+
+	"kith/bench/peers/servers"
+	"kith/loadtest"
+	"kith/loadtest/exit"
+	"kith/loadtest/machine"
+	"kith/loadtest/result"
+)
+
+// Format is the version of the JSON of a comparison.
+const Format = 1
+
+// A Comparison is the loads, the servers, and what each has achieved.
+type Comparison struct {
+	Format  int              `json:"comparison_format"`
+	Began   time.Time        `json:"began"`
+	Machine []result.Setting `json:"machine"`
+	Loads   []Load           `json:"loads"`
+	Entries []*Entry         `json:"servers"`
+	Skipped []Skipped        `json:"skipped,omitempty"`
+}
+
+// An Entry is a server that takes part.
+type Entry struct {
+	servers.Kind
+	Version  string              `json:"version"`
+	Outcomes map[string]*Outcome `json:"loads"` // by the key of a load; none for one that it cannot serve
+}
+
+// Skipped is a server that is not installed.
+type Skipped struct {
+	Name string `json:"name"`
+	Why  string `json:"why"`
+}
+
+// An Outcome is all rounds of one load on one server. It ends with the first round that fails, and then has no figures at all: those of
+// its other rounds would pass for a result.
+type Outcome struct {
+	Failed   string           `json:"failed,omitempty"`
+	Medians  []Spread         `json:"medians,omitempty"`
+	Rounds   []result.Figures `json:"rounds,omitempty"`
+	Warnings []string         `json:"warnings,omitempty"` // who else has used the processors
+
+	err error
+}
+
+// A Spread is one figure of all rounds.
+type Spread struct {
+	Name   string      `json:"name"`
+	Unit   result.Unit `json:"unit"`
+	Median float64     `json:"median"`
+	Low    float64     `json:"low"`
+	High   float64     `json:"high"`
+}
+
+// patience is how much longer than its plan a round may take: to start a server, to connect, and to wait for what is lost.
+const patience = 4 * time.Minute
+
+// Run compares those of the servers that are installed. Their stores are below dir, and progress gets a line for each run. It fails only if
+// it is interrupted, or if there is nobody to compare.
+//
+// Each run has a new server, which is alone. The servers take turns within each load and round, each round from another one on, so that a
+// machine that is slower for a while is so for all.
+func Run(ctx context.Context, kinds []servers.Kind, loads []Load, dir string, progress io.Writer) (*Comparison, error) {
+	c := &Comparison{Format: Format, Began: time.Now().UTC().Truncate(time.Second), Machine: machine.Describe(), Loads: loads}
+	c.Machine = append(c.Machine, result.Setting{Name: "file system", Value: machine.Disk(cmp.Or(dir, os.TempDir()))})
+	for _, k := range kinds {
+		if version, err := k.Version(ctx); err != nil {
+			c.Skipped = append(c.Skipped, Skipped{k.Name, err.Error()})
+			fmt.Fprintf(progress, "%s is skipped: %v\n", k.Name, err)
+		} else {
+			c.Entries = append(c.Entries, &Entry{k, version, map[string]*Outcome{}})
+		}
+	}
+	if len(c.Entries) == 0 {
+		return nil, exit.Errorf(exit.Usage, "none of these servers is installed; bench/peers/README.md says how to get them")
+	}
+	for _, l := range loads {
+		for round := range l.Rounds {
+			first := round * len(c.Entries) / l.Rounds
+			for _, e := range slices.Concat(c.Entries[first:], c.Entries[:first]) {
+				said := e.round(ctx, l, dir)
+				if ctx.Err() != nil {
+					return nil, exit.Errorf(exit.Stopped, "the comparison was interrupted, so it has no result")
+				}
+				if said != "" {
+					fmt.Fprintf(progress, "%s, round %d of %d, %s: %s\n", l.Key, round+1, l.Rounds, e.Name, said)
+				}
+			}
+		}
+	}
+	return c, nil
+}
+
+// Err returns the first failure of Kith. That of another server is a result.
+func (c *Comparison) Err() error {
+	for _, e := range c.Entries {
+		for _, l := range c.Loads {
+			if o := e.Outcomes[l.Key]; e.Key == servers.KithKey && o != nil && o.err != nil {
+				return fmt.Errorf("%s: %w", l.Key, o.err)
+			}
+		}
+	}
+	return nil
+}
+
+// round runs a load once more, and says in a few words how it went. It says nothing if there is nothing to run.
+func (e *Entry) round(ctx context.Context, l Load, dir string) string {
+	if e.OnlyPairs && l.plan.Users == 0 {
+		return ""
+	}
+	o := cmp.Or(e.Outcomes[l.Key], &Outcome{})
+	if e.Outcomes[l.Key] = o; o.err != nil {
+		return ""
+	}
+	began, before := time.Now(), machine.TakeCensus()
+	report, err := e.measure(ctx, l, dir)
+	if err != nil {
+		*o = Outcome{Failed: fmt.Sprintf("round %d: %s", len(o.Rounds)+1, oneLine(err)), err: err}
+		return "failed: " + oneLine(err)
+	}
+	var use machine.Use
+	use.Add(before, machine.TakeCensus(), nil)
+	figures := report.Figures()
+	o.Rounds, o.Warnings = append(o.Rounds, figures), append(o.Warnings, use.Warnings()...)
+	o.Medians = medians(o.Rounds)
+	said := ""
+	for _, column := range l.columns {
+		if f, ok := figures.Find(column.figure); ok {
+			said += fmt.Sprintf("%s %s; ", column.title, f.Text())
+		}
+	}
+	return fmt.Sprintf("%stook %.0f s", said, time.Since(began).Seconds())
+}
+
+func (e *Entry) measure(ctx context.Context, l Load, dir string) (report *loadtest.Report, err error) {
+	plan := l.plan
+	ctx, cancel := context.WithTimeoutCause(ctx, plan.Duration+2*plan.Warmup+patience, exit.Errorf(exit.Server, "the run has not ended in time"))
+	defer cancel()
+	running, err := e.Start(ctx, servers.Needs{Dir: dir, Connections: l.people(), Idle: plan.Connections > 0})
+	if err != nil {
+		return nil, exit.With(exit.Server, err)
+	}
+	plan.Codec = running.Codec
+	report, err = l.run(ctx, running.Server, plan)
+	if err == nil && plan.Connections == 0 && (report.Acked != report.Sent || report.E2EP50Ms == nil) {
+		err = exit.Errorf(exit.Server, "the server has stalled: it has acknowledged %d of %d messages, and maybe none in time", report.Acked, report.Sent)
+	}
+	return report, errors.Join(running.Server.Blame(ctx, err), running.Stop())
+}
+
+// medians returns the spread of each figure that all rounds have.
+func medians(rounds []result.Figures) (all []Spread) {
+	for _, f := range rounds[0] {
+		var values []float64
+		for _, round := range rounds {
+			if same, ok := round.Find(f.Name); ok {
+				values = append(values, same.Value)
+			}
+		}
+		if n := len(values); n == len(rounds) {
+			slices.Sort(values)
+			all = append(all, Spread{f.Name, f.Unit, (values[(n-1)/2] + values[n/2]) / 2, values[0], values[n-1]})
+		}
+	}
+	return all
+}
+
+// spread returns a figure of a load, if the server has it.
+func (e *Entry) spread(l Load, figure string) (Spread, bool) {
+	if o := e.Outcomes[l.Key]; o != nil {
+		if i := slices.IndexFunc(o.Medians, func(s Spread) bool { return s.Name == figure }); i >= 0 {
+			return o.Medians[i], true
+		}
+	}
+	return Spread{}, false
+}
+
+func (e *Entry) failed(l Load) bool {
+	return e.Outcomes[l.Key] != nil && e.Outcomes[l.Key].Failed != ""
+}

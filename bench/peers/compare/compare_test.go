@@ -1,0 +1,84 @@
+package compare
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+
+	"kith/bench/peers/servers"
+	"kith/loadtest"
+	"kith/loadtest/exit"
+)
+
+// scripted compares servers whose rounds cost what the script says, in µs a message. A round that costs 0 loses a message.
+func scripted(t *testing.T, script map[string][]float64, keys ...string) (c *Comparison, order []string) {
+	var kinds []servers.Kind
+	for _, key := range keys {
+		kinds = append(kinds, servers.Kind{
+			Key: key, Name: key,
+			Version: func(context.Context) (string, error) {
+				if script[key] == nil {
+					return "", errors.New("it is not in PATH")
+				}
+				return "1.0", nil
+			},
+			Start: func(context.Context, servers.Needs) (*servers.Running, error) {
+				order = append(order, key)
+				return &servers.Running{Server: &loadtest.Server{}, Stop: func() error { return nil }}, nil
+			},
+		})
+	}
+	load := Sizes{Rounds: 3, Users: 2}.direct(loadtest.Plan{}, 1)
+	load.run = func(context.Context, *loadtest.Server, loadtest.Plan) (*loadtest.Report, error) {
+		key := order[len(order)-1]
+		cost := script[key][0]
+		report := &loadtest.Report{CPUPerMessage: &cost, E2EP50Ms: &cost}
+		if script[key] = script[key][1:]; cost == 0 {
+			return report, exit.Errorf(exit.Refused, "one was lost")
+		}
+		return report, nil
+	}
+	c, err := Run(t.Context(), kinds, []Load{load}, "", io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c, order
+}
+
+func TestServersTakeTurnsAndShowMediansWithTheirSpread(t *testing.T) {
+	c, order := scripted(t, map[string][]float64{"a": {90, 20, 30}, "b": {1, 1, 1}, "c": {1, 1, 1}}, "a", "b", "c")
+	if want := strings.Fields("a b c  b c a  c a b"); !slices.Equal(order, want) {
+		t.Errorf("order = %v, want %v", order, want)
+	}
+	if text := c.Text(); !bytes.Contains(text, []byte("30 µs (20–90)")) {
+		t.Errorf("Text =\n%s\nwant 30 µs (20–90)", text)
+	}
+}
+
+func TestAPeerThatFailsHasNoFiguresAndTheOthersGoOn(t *testing.T) {
+	c, _ := scripted(t, map[string][]float64{"kith": {4444, 4444, 4444}, "lossy": {7777, 0, 7777}}, "lossy", "absent", "kith")
+	for name, shown := range map[string][]byte{"Text": c.Text(), "Markdown": c.Markdown(), "SVG": c.SVG()} {
+		if s := string(shown); !strings.Contains(s, "4,444 µs") || strings.Contains(s, "7,777") || !strings.Contains(s, "failed") {
+			t.Errorf("%s =\n%s\nwant the figures of Kith, and for the peer only that it has failed", name, s)
+		}
+	}
+	for _, want := range []string{"lossy has failed direct-1 in round 2: one was lost", "absent was skipped: it is not in PATH."} {
+		if !slices.Contains(c.notes(), want) {
+			t.Errorf("notes = %q, want %q among them", c.notes(), want)
+		}
+	}
+	if err := c.Err(); err != nil {
+		t.Errorf("Err = %v, want none for the failure of a peer", err)
+	}
+}
+
+func TestAFailureOfKithSetsTheExitCode(t *testing.T) {
+	c, _ := scripted(t, map[string][]float64{"kith": {0}}, "kith")
+	if got := exit.Of(c.Err()); got != exit.Refused {
+		t.Errorf("exit code = %d, want %d", got, exit.Refused)
+	}
+}

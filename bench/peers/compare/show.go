@@ -1,0 +1,196 @@
+package compare
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"kith/bench/peers/servers"
+	"kith/loadtest/plot"
+	"kith/loadtest/result"
+)
+
+// A table has a title, and its first row has those of the columns.
+type table struct {
+	title string
+	rows  [][]string
+}
+
+// Text returns the comparison for a terminal.
+func (c *Comparison) Text() []byte {
+	var out bytes.Buffer
+	for _, l := range c.Loads {
+		t := c.details(l)
+		fmt.Fprintf(&out, "%s\n", t.title)
+		columns := tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0)
+		for _, row := range t.rows {
+			fmt.Fprintf(columns, "  %s\n", strings.Join(row, "\t"))
+		}
+		_ = columns.Flush() // A buffer does not fail.
+		out.WriteByte('\n')
+	}
+	fmt.Fprintf(&out, "%s\n\n%s\n", strings.Join(c.notes(), "\n"), c.conditions())
+	return out.Bytes()
+}
+
+// Markdown returns a summary of the medians, and then all that Text has.
+func (c *Comparison) Markdown() []byte {
+	var out bytes.Buffer
+	tables := []table{c.summary()}
+	for _, l := range c.Loads {
+		tables = append(tables, c.details(l))
+	}
+	fmt.Fprintf(&out, "# Side by side\n\n%s\n\n", c.conditions())
+	for _, t := range tables {
+		fmt.Fprintf(&out, "## %s\n\n", t.title)
+		rule := append([]string{"---", "---"}, slices.Repeat([]string{"---:"}, len(t.rows[0])-2)...)
+		for _, row := range slices.Insert(t.rows, 1, rule) {
+			fmt.Fprintf(&out, "| %s |\n", strings.Join(row, " | "))
+		}
+		out.WriteByte('\n')
+	}
+	fmt.Fprintf(&out, "## The servers\n\n- %s\n", strings.ReplaceAll(strings.Join(c.notes(), "\n- "), "<", "&lt;"))
+	return out.Bytes()
+}
+
+// plotWidth is that of a README on most screens, in pixels. It has room for two groups of bars.
+const plotWidth = 880
+
+// SVG returns the figures of the summary as bars, the best one first.
+func (c *Comparison) SVG() []byte {
+	bars := plot.Bars{Title: "Side by side", Note: "The same people and messages for each server. A message is done when it is acknowledged and delivered.",
+		Footer: c.conditions()}
+	for _, l := range c.Loads {
+		for _, column := range l.columns {
+			if column.headline != "" {
+				bars.Groups = append(bars.Groups, c.bars(l, column))
+			}
+		}
+	}
+	return bars.SVG(plotWidth)
+}
+
+func (c *Comparison) bars(l Load, col column) plot.Group {
+	g := plot.Group{Title: col.headline, Better: col.better}
+	var failed []plot.Bar
+	for _, e := range c.Entries {
+		bar := plot.Bar{Label: e.Name, Strong: e.Key == servers.KithKey}
+		if s, ok := e.spread(l, col.figure); ok {
+			if !e.Durable && l.plan.Connections == 0 {
+				bar.Note = "no fsync"
+			}
+			g.Unit, bar.Value, bar.Low, bar.High = s.Unit, s.Median, s.Low, s.High
+			g.Bars = append(g.Bars, bar)
+		} else if e.failed(l) {
+			bar.Note, bar.Value = "failed", math.NaN()
+			failed = append(failed, bar)
+		}
+	}
+	slices.SortStableFunc(g.Bars, func(a, b plot.Bar) int { return cmp.Compare(a.Value, b.Value) })
+	if col.better == result.Higher {
+		slices.Reverse(g.Bars)
+	}
+	g.Bars = append(g.Bars, failed...)
+	return g
+}
+
+// newTable returns a table with the columns that say who is who.
+func (c *Comparison) newTable(title string) table {
+	t := table{title, [][]string{{"Server", "Synced"}}}
+	for _, e := range c.Entries {
+		t.rows = append(t.rows, []string{e.Name, map[bool]string{true: "yes", false: "no"}[e.Durable]})
+	}
+	return t
+}
+
+func (c *Comparison) summary() table {
+	t := c.newTable("Medians")
+	for _, l := range c.Loads {
+		for _, column := range l.columns {
+			if column.headline != "" {
+				c.addColumn(t, column.headline, l, column.figure, func(s Spread) string { return s.Unit.Format(s.Median) })
+			}
+		}
+	}
+	return t
+}
+
+func (c *Comparison) details(l Load) table {
+	rounds := fmt.Sprintf("median (lowest–highest) of %d rounds", l.Rounds)
+	if l.Rounds == 1 {
+		rounds = "one round"
+	}
+	t := c.newTable(l.Title + ": " + rounds)
+	for _, column := range l.columns {
+		c.addColumn(t, column.title, l, column.figure, func(s Spread) string {
+			if l.Rounds == 1 {
+				return s.Unit.Format(s.Median)
+			}
+			factor, _ := s.Unit.Scale(s.Median)
+			return fmt.Sprintf("%s (%s–%s)", s.Unit.Format(s.Median), result.Number(s.Low/factor), result.Number(s.High/factor))
+		})
+	}
+	return t
+}
+
+func (c *Comparison) addColumn(t table, title string, l Load, figure string, text func(Spread) string) {
+	t.rows[0] = append(t.rows[0], title)
+	for i, e := range c.Entries {
+		cell := "–"
+		if s, ok := e.spread(l, figure); ok {
+			cell = text(s)
+		} else if e.failed(l) {
+			cell = "failed"
+		}
+		t.rows[i+1] = append(t.rows[i+1], cell)
+	}
+}
+
+// notes returns sentences about each server: how it is set up, and what went wrong.
+func (c *Comparison) notes() (all []string) {
+	for _, e := range c.Entries {
+		all = append(all, fmt.Sprintf("%s (%s): %s", e.Name, e.Version, e.SetUp))
+	}
+	for _, e := range c.Entries {
+		spoiled, warning := []string(nil), ""
+		for _, l := range c.Loads {
+			if o := e.Outcomes[l.Key]; e.failed(l) {
+				all = append(all, fmt.Sprintf("%s has failed %s in %s", e.Name, l.Key, o.Failed))
+			} else if o != nil && len(o.Warnings) > 0 {
+				spoiled, warning = append(spoiled, l.Key), o.Warnings[0]
+			}
+		}
+		if spoiled != nil {
+			all = append(all, fmt.Sprintf("%s has warnings for %s, such as: %s", e.Name, strings.Join(spoiled, ", "), warning))
+		}
+	}
+	for _, s := range c.Skipped {
+		all = append(all, fmt.Sprintf("%s was skipped: %s.", s.Name, s.Why))
+	}
+	return all
+}
+
+func (c *Comparison) conditions() string {
+	m := map[string]string{}
+	for _, s := range c.Machine {
+		m[s.Name] = s.Value
+	}
+	text := fmt.Sprintf("Measured on %s with Linux %s, %s, and %s cores (%s), which a server shares with the load. CPU and memory are those of all "+
+		"its processes.", c.Began.Format(time.DateOnly), m["kernel"], m["file system"], m["cores"], m["processor"])
+	if p := c.Loads[0].plan; p.Connections == 0 {
+		text += fmt.Sprintf(" Texts have %d bytes, and a round measures for %v after %v.", p.Size, p.Duration, p.Warmup)
+	}
+	return text + " A server that is synced has a message on the disk before it acknowledges it."
+}
+
+// maxFailureRunes is how much of an error a table shows. The oracle's verdict and its first example fit.
+const maxFailureRunes = 500
+
+func oneLine(err error) string {
+	return fmt.Sprintf("%.*s", maxFailureRunes, strings.Join(strings.Fields(strings.ReplaceAll(err.Error(), "\n", "; ")), " "))
+}

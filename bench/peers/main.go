@@ -1,0 +1,106 @@
+// Kith-compare is the program behind `kith load compare`: it measures Kith and other servers side by side. README.md says how.
+//
+// It is a module and a program of its own, so that the server has nothing in it that only a comparison needs. It runs on Linux.
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/alecthomas/kong"
+
+	"kith/bench/peers/compare"
+	"kith/bench/peers/servers"
+	"kith/loadtest/exit"
+)
+
+// commandLine has the flags of the program.
+type commandLine struct {
+	Out     string   `placeholder:"NAME" help:"Also write NAME.md, NAME.json and NAME.svg."`
+	Servers []string `placeholder:"KEY" help:"Only these: ${servers}. Default: all that are installed."`
+	Loads   []string `placeholder:"KEY" help:"Only these: direct-1, direct-8, group, idle."`
+	Dir     string   `type:"existingdir" placeholder:"DIR" help:"Folder for the stores, on the disk to measure. Default: the folder for temporary files."`
+	Kith    string   `default:"kith" placeholder:"PROGRAM" help:"The Kith to measure. Default: the one that has started this."`
+	compare.Sizes
+}
+
+const description = `Run the same loads on Kith and on each of its peers that is installed, in turn, and show the medians of the rounds.
+A peer that fails is reported as such. Only a failure of Kith sets the exit code. bench/peers/README.md says how to install the peers.
+
+Examples:
+
+  kith load compare --out compare
+  kith load compare --servers kith,nats,echo --loads direct-8 --rounds 1`
+
+func main() {
+	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	err := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
+	if cancel(); err != nil {
+		fmt.Fprintln(os.Stderr, "kith load compare:", err)
+		os.Exit(int(exit.Of(err)))
+	}
+}
+
+func run(ctx context.Context, args []string, out, progress io.Writer) error {
+	var c commandLine
+	serverKey := func(k servers.Kind) string { return k.Key }
+	parser := kong.Must(&c, kong.Name("kith load compare"), kong.Description(description), kong.Vars{"servers": keys(servers.All(""), serverKey)})
+	if _, err := parser.Parse(args); err != nil {
+		return exit.With(exit.Usage, err)
+	}
+	loads, err := c.Sizes.Loads()
+	if err != nil {
+		return err
+	}
+	loads, noLoad := choose("--loads", c.Loads, loads, func(l compare.Load) string { return l.Key })
+	kinds, noServer := choose("--servers", c.Servers, servers.All(c.Kith), serverKey)
+	if err := errors.Join(noLoad, noServer); err != nil {
+		return err
+	}
+	const writable = 2                                                                   // for access(2)
+	if err := syscall.Access(filepath.Dir(c.Out), writable); c.Out != "" && err != nil { // Now, and not after ten minutes.
+		return exit.Errorf(exit.Result, "cannot write into %s: %w", filepath.Dir(c.Out), err)
+	}
+	comparison, err := compare.Run(ctx, kinds, loads, c.Dir, progress)
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(out, "\n%s", comparison.Text())
+	return errors.Join(comparison.Err(), exit.With(exit.Result, errors.Join(err, save(c.Out, comparison))))
+}
+
+// choose returns the things whose keys are wanted, or all if none is.
+func choose[T any](flag string, wanted []string, all []T, key func(T) string) ([]T, error) {
+	for _, w := range wanted {
+		if !slices.ContainsFunc(all, func(t T) bool { return key(t) == w }) {
+			return nil, exit.Errorf(exit.Usage, "%s has %q, which is none of %s", flag, w, keys(all, key))
+		}
+	}
+	return slices.DeleteFunc(all, func(t T) bool { return len(wanted) > 0 && !slices.Contains(wanted, key(t)) }), nil
+}
+
+func keys[T any](all []T, key func(T) string) string {
+	var list []string
+	for _, t := range all {
+		list = append(list, key(t))
+	}
+	return strings.Join(list, ", ")
+}
+
+func save(name string, c *compare.Comparison) error {
+	if name == "" {
+		return nil
+	}
+	text, err := json.MarshalIndent(c, "", "  ")
+	return errors.Join(err, os.WriteFile(name+".json", append(text, '\n'), 0o644),
+		os.WriteFile(name+".md", c.Markdown(), 0o644), os.WriteFile(name+".svg", c.SVG(), 0o644))
+}

@@ -1,0 +1,113 @@
+package protocols
+
+import (
+	"encoding/binary"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"kith/gateway/wire"
+	"kith/loadtest/talk"
+)
+
+// Centrifugo is a client of Centrifugo, with protobuf on a WebSocket. Its token subscribes it to the channel, and it publishes there
+// itself, without a back end. It receives its own messages.
+type Centrifugo struct {
+	Token, Channel string
+
+	request, command []byte // reused
+}
+
+// Field numbers of github.com/centrifugal/protocol, client.proto.
+const (
+	commandID, commandConnect, commandPublish = 1, 4, 7
+	connectToken                              = 1
+	publishChannel, publishData               = 1, 2
+	replyID, replyError, replyPush            = 1, 2, 4
+	pushPublication, publicationData          = 4, 4
+)
+
+// connectID is the id of the first command. Those of the messages follow it.
+const connectID = 1
+
+// Hello implements talk.Foreign.
+func (c *Centrifugo) Hello() []byte {
+	return upgrade("/connection/websocket", "Sec-WebSocket-Protocol: centrifuge-protobuf\r\n")
+}
+
+// AppendMessage implements talk.Foreign.
+func (c *Centrifugo) AppendMessage(dst []byte, n uint64, text []byte) []byte {
+	c.request = protowire.AppendString(protowire.AppendTag(c.request[:0], publishChannel, protowire.BytesType), c.Channel)
+	c.request = protowire.AppendBytes(protowire.AppendTag(c.request, publishData, protowire.BytesType), text)
+	return c.appendCommand(dst, connectID+1+n, commandPublish)
+}
+
+// Read implements talk.Foreign.
+func (c *Centrifugo) Read(b []byte, e talk.Ear) (int, error) { return readSocket(c, b, e) }
+
+// appendCommand appends the frame of a command with c.request.
+func (c *Centrifugo) appendCommand(dst []byte, id uint64, kind protowire.Number) []byte {
+	const tags = 2 // bytes
+	b := binary.AppendUvarint(c.command[:0], uint64(tags+protowire.SizeVarint(id)+protowire.SizeBytes(len(c.request))))
+	b = protowire.AppendVarint(protowire.AppendTag(b, commandID, protowire.VarintType), id)
+	c.command = protowire.AppendBytes(protowire.AppendTag(b, kind, protowire.BytesType), c.request)
+	return appendSocketFrame(dst, wire.Binary, c.command)
+}
+
+func (c *Centrifugo) opened(e talk.Ear) {
+	c.request = protowire.AppendString(protowire.AppendTag(nil, connectToken, protowire.BytesType), c.Token)
+	e.Say(c.appendCommand(nil, connectID, commandConnect))
+}
+
+func (c *Centrifugo) message(replies []byte, e talk.Ear) error {
+	for len(replies) > 0 {
+		reply, size := protowire.ConsumeBytes(replies)
+		if size < 0 {
+			return unexpected(replies)
+		}
+		if err := c.reply(reply, e); err != nil {
+			return err
+		}
+		replies = replies[size:]
+	}
+	return nil
+}
+
+func (c *Centrifugo) reply(b []byte, e talk.Ear) error {
+	if len(b) == 0 { // A ping, whose answer is an empty command.
+		e.Say(appendSocketFrame(nil, wire.Binary, []byte{0}))
+		return nil
+	}
+	if text := field(field(field(b, replyPush), pushPublication), publicationData); text != nil {
+		return e.Heard(text)
+	}
+	switch id, _ := binary.Uvarint(field(b, replyID)); {
+	case id == 0 || field(b, replyError) != nil:
+		return unexpected(b)
+	case id == connectID:
+		return e.Ready()
+	default:
+		return e.Acked(id - connectID - 1)
+	}
+}
+
+// field returns the bytes of a field of a protobuf message, or nil if it has none.
+func field(b []byte, want protowire.Number) []byte {
+	for len(b) > 0 {
+		got, kind, tag := protowire.ConsumeTag(b)
+		if tag < 0 {
+			return nil
+		}
+		size := protowire.ConsumeFieldValue(got, kind, b[tag:])
+		switch {
+		case size < 0:
+			return nil
+		case got == want && kind == protowire.BytesType:
+			value, _ := protowire.ConsumeBytes(b[tag:])
+			return value
+		case got == want:
+			return b[tag : tag+size]
+		}
+		b = b[tag+size:]
+	}
+	return nil
+}

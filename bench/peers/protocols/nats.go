@@ -1,0 +1,78 @@
+package protocols
+
+import (
+	"bytes"
+	"fmt"
+	"strconv"
+
+	"kith/loadtest/talk"
+)
+
+// NATS is a client of NATS. It publishes to its conversation's subject, which a stream stores and acknowledges, and subscribes to the
+// same subject. That is cheaper than a consumer, and a message can arrive before it is stored. It does not receive its own messages.
+//
+// All acknowledgements come to one subject, and in order, because they come from one stream. A subject for each message, as the usual
+// clients have it, would miss the server's cache of subjects each time.
+type NATS struct {
+	Name, Token, Subject string
+
+	acked uint64
+}
+
+// The ids of its subscriptions.
+const (
+	natsMessages = '1'
+	natsAnswers  = '2'
+)
+
+var lineEnd = []byte("\r\n")
+
+// Hello implements talk.Foreign.
+func (c *NATS) Hello() []byte {
+	return fmt.Appendf(nil, `CONNECT {"verbose":false,"pedantic":false,"protocol":1,"echo":false,"auth_token":%q}`+
+		"\r\nSUB %s %c\r\nSUB r.%s %c\r\nPING\r\n", c.Token, c.Subject, natsMessages, c.Name, natsAnswers)
+}
+
+// AppendMessage implements talk.Foreign.
+func (c *NATS) AppendMessage(dst []byte, _ uint64, text []byte) []byte {
+	dst = append(append(append(append(dst, "PUB "...), c.Subject...), " r."...), c.Name...)
+	dst = append(strconv.AppendInt(append(dst, ' '), int64(len(text)), 10), lineEnd...)
+	return append(append(dst, text...), lineEnd...)
+}
+
+// Read implements talk.Foreign.
+func (c *NATS) Read(b []byte, e talk.Ear) (int, error) {
+	line, rest, whole := bytes.Cut(b, lineEnd)
+	if !whole {
+		return 0, nil
+	}
+	n := len(line) + len(lineEnd)
+	switch verb, args, _ := bytes.Cut(line, []byte{' '}); string(verb) {
+	case "MSG": // subject, subscription, perhaps a subject for replies, size
+		size := number(args[bytes.LastIndexByte(args, ' ')+1:])
+		if uint64(len(rest)) < size+uint64(len(lineEnd)) {
+			return 0, nil
+		}
+		_, subscription, _ := bytes.Cut(args, []byte{' '})
+		return n + int(size) + len(lineEnd), c.message(subscription, rest[:size], e)
+	case "PING":
+		e.Say([]byte("PONG\r\n"))
+		return n, nil
+	case "PONG":
+		return n, e.Ready()
+	case "INFO":
+		return n, nil
+	}
+	return n, unexpected(line)
+}
+
+func (c *NATS) message(subscription, payload []byte, e talk.Ear) error {
+	if len(subscription) > 0 && subscription[0] == natsMessages {
+		return e.Heard(payload)
+	}
+	if !bytes.HasPrefix(payload, []byte(`{"stream":`)) { // A refusal begins with its error.
+		return unexpected(payload)
+	}
+	c.acked++
+	return e.Acked(c.acked - 1)
+}

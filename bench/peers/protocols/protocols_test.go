@@ -1,0 +1,120 @@
+package protocols
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"testing"
+
+	"kith/loadtest/talk"
+)
+
+// A log writes down what a client does, like the files in testdata.
+type log struct{ lines []string }
+
+func (l *log) add(format string, args ...any) error {
+	l.lines = append(l.lines, fmt.Sprintf(format, args...))
+	return nil
+}
+
+func (l *log) Say(b []byte)            { _ = l.add("client %q", b) } // It never fails.
+func (l *log) Ready() error            { return l.add("ready") }
+func (l *log) Acked(n uint64) error    { return l.add("acked %d", n) }
+func (l *log) Heard(text []byte) error { return l.add("heard %q", text) }
+
+// Each file is the beginning of a connection to the real server, in the version that README.md names. Its first line has the client's
+// fields. The test plays the lines "server" and "send", and the client has to produce all others.
+func TestClientsTalkAsTheyDidWithTheRealServers(t *testing.T) {
+	for name, client := range map[string]talk.Foreign{
+		"centrifugo": &Centrifugo{}, "ejabberd": &XMPP{}, "ejabberd-room": &XMPP{}, "mosquitto": &MQTT{}, "nats": &NATS{},
+		"tinode": &Tinode{}, "wukongim": &WuKong{}, "wukongim-group": &WuKong{},
+	} {
+		t.Run(name, func(t *testing.T) {
+			text, err := os.ReadFile("testdata/" + name + ".txt")
+			if err != nil {
+				t.Fatal(err)
+			}
+			fields, want, _ := strings.Cut(strings.TrimSpace(string(text)), "\n")
+			if err := json.Unmarshal([]byte(fields), client); err != nil {
+				t.Fatal(err)
+			}
+			if got := play(t, client, want); got != want {
+				t.Errorf("the connection is\n%s\nwant\n%s", got, want)
+			}
+		})
+	}
+}
+
+// play gives the client each frame of the server byte by byte, as a slow network would.
+func play(t *testing.T, client talk.Foreign, recording string) string {
+	l, sent := &log{}, uint64(0)
+	l.Say(client.Hello())
+	for line := range strings.SplitSeq(recording, "\n") {
+		verb, quoted, _ := strings.Cut(line, " ")
+		if verb != "send" && verb != "server" {
+			continue
+		}
+		b, err := strconv.Unquote(quoted)
+		if err != nil {
+			t.Fatalf("%s: %v", line, err)
+		}
+		if l.lines = append(l.lines, line); verb == "send" {
+			l.Say(client.AppendMessage(nil, sent, []byte(b)))
+			sent++
+			continue
+		}
+		for size := range len(b) {
+			if n, err := client.Read([]byte(b[:size]), l); n != 0 || err != nil {
+				t.Fatalf("Read(%q) = %d, %v, want it to wait for the rest", b[:size], n, err)
+			}
+		}
+		if n, err := client.Read([]byte(b+b), l); n != len(b) || err != nil {
+			t.Fatalf("Read(%q) and more = %d, %v, want %d", b, n, err, len(b))
+		}
+	}
+	return strings.Join(l.lines, "\n")
+}
+
+func TestARefusalIsNoAcknowledgement(t *testing.T) {
+	socket := func(op byte, payload string) string { return string([]byte{0x80 | op, byte(len(payload))}) + payload }
+	for name, c := range map[string]struct {
+		client talk.Foreign
+		frame  string
+	}{
+		"NATS, a full stream":     {&NATS{}, "MSG r.a 2 22\r\n{\"error\":{\"code\":503}}\r\n"},
+		"NATS, a wrong token":     {&NATS{}, "-ERR 'Authorization Violation'\r\n"},
+		"MQTT, over the quota":    {&MQTT{}, "\x40\x03\x00\x01\x97"},
+		"MQTT, another message":   {&MQTT{}, "\x40\x02\x00\x02"},
+		"MQTT, at most once":      {&MQTT{}, "\x90\x04\x00\x01\x00\x00"},
+		"MQTT, a cut message":     {&MQTT{}, "\x32\x03\x00\x09a"},
+		"WuKongIM, not a member":  {&WuKong{}, "\x40\x11" + strings.Repeat("\x00", 16) + "\x03"},
+		"WuKongIM, a wrong token": {&WuKong{}, "\x21\x0a\x05" + strings.Repeat("\x00", 8) + "\x02"},
+		"Centrifugo, no right":    {&Centrifugo{}, socket(2, "\x06\x08\x02\x12\x02\x08\x67")},
+		"Centrifugo, closed":      {&Centrifugo{}, socket(8, "\x0d\xacinvalid token")},
+		"Tinode, not attached":    {&Tinode{}, socket(1, `{"ctrl":{"id":"0","code":409,"text":"must attach first"}}`)},
+		"Tinode, a wrong key":     {&Tinode{}, "HTTP/1.1 403 Forbidden\r\n\r\n"},
+		"XMPP, not in the room":   {&XMPP{Room: true}, "<message type='error'><body>a</body><error code='406'/></message>"},
+		"XMPP, a wrong password":  {&XMPP{}, "<failure xmlns='urn:ietf:params:xml:ns:xmpp-sasl'><not-authorized/></failure>"},
+		"XMPP, the end of it all": {&XMPP{}, "</stream:stream>"},
+	} {
+		l := &log{}
+		if _, err := c.client.Read([]byte(c.frame), l); err == nil || l.lines != nil {
+			t.Errorf("%s: Read = %v and did %q, want only an error", name, err, l.lines)
+		}
+	}
+}
+
+func TestWuKongsMessagesAreSortedAndNoneIsHidden(t *testing.T) {
+	w, l := &WuKong{}, &log{}
+	w.Hello()
+	for _, text := range strings.Fields("a2 a1 b0 a2 a0 a1") {
+		if err := w.inOrder([]byte(text[:1]), number([]byte(text[1:])), []byte(text), l); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got, want := strings.Join(l.lines, " "), `heard "b0" heard "a2" heard "a0" heard "a1" heard "a2" heard "a1"`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

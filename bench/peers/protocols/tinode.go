@@ -1,0 +1,78 @@
+package protocols
+
+import (
+	"bytes"
+	"fmt"
+	"strconv"
+
+	"kith/gateway/wire"
+	"kith/loadtest/talk"
+)
+
+// Tinode is a client of Tinode, with JSON on a WebSocket. It attaches to one topic. It does not receive its own messages, and sends no
+// receipts.
+type Tinode struct {
+	APIKey, Token, Topic string
+
+	scratch []byte
+}
+
+// TinodeHi is the first request on each connection.
+const TinodeHi = `{"hi":{"id":"hi","ver":"0.25"}}`
+
+// Hello implements talk.Foreign.
+func (t *Tinode) Hello() []byte { return upgrade("/v0/channels?apikey="+t.APIKey, "") }
+
+// AppendMessage implements talk.Foreign. A sealed text has nothing that must be escaped.
+func (t *Tinode) AppendMessage(dst []byte, n uint64, text []byte) []byte {
+	b := strconv.AppendUint(append(t.scratch[:0], `{"pub":{"id":"`...), n, 10)
+	b = append(append(append(b, `","topic":"`...), t.Topic...), `","noecho":true,"content":"`...)
+	t.scratch = append(append(b, text...), `"}}`...)
+	return appendSocketFrame(dst, wire.Text, t.scratch)
+}
+
+// Read implements talk.Foreign.
+func (t *Tinode) Read(b []byte, e talk.Ear) (int, error) { return readSocket(t, b, e) }
+
+func (t *Tinode) opened(e talk.Ear) {
+	e.Say(appendSocketFrame(nil, wire.Text, []byte(TinodeHi)))
+	e.Say(appendSocketFrame(nil, wire.Text, fmt.Appendf(nil, `{"login":{"id":"login","scheme":"token","secret":%q}}`, t.Token)))
+	t.attach(e)
+}
+
+func (t *Tinode) attach(e talk.Ear) {
+	e.Say(appendSocketFrame(nil, wire.Text, fmt.Appendf(nil, `{"sub":{"id":"sub","topic":%q}}`, t.Topic)))
+}
+
+// message relies on the order in which the server writes the members of an object.
+func (t *Tinode) message(b []byte, e talk.Ear) error {
+	if bytes.HasPrefix(b, []byte(`{"data":`)) {
+		return e.Heard(between(b, `"content":"`, `"`))
+	}
+	if bytes.HasPrefix(b, []byte(`{"pres":`)) {
+		return nil
+	}
+	const accepted, firstRefusal, stillLoading = 202, 300, 503
+	id, code := between(b, `{"ctrl":{"id":"`, `"`), number(between(b, `"code":`, `,`))
+	switch {
+	case string(id) == "sub" && code == stillLoading: // Somebody else has just attached to the topic.
+		t.attach(e)
+		return nil
+	case code == 0 || code >= firstRefusal:
+		return unexpected(b)
+	case string(id) == "sub":
+		return e.Ready()
+	case code == accepted:
+		return e.Acked(number(id))
+	}
+	return nil
+}
+
+// between returns what b has between the first begin and the next end, or nil.
+func between(b []byte, begin, end string) []byte {
+	_, b, _ = bytes.Cut(b, []byte(begin))
+	if b, _, found := bytes.Cut(b, []byte(end)); found {
+		return b
+	}
+	return nil
+}

@@ -1,0 +1,59 @@
+package protocols
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+
+	"kith/gateway/wire"
+	"kith/loadtest/talk"
+)
+
+// upgrade returns the request for a WebSocket. Each header ends with its line.
+func upgrade(path, headers string) []byte {
+	return fmt.Appendf(nil, "GET %s HTTP/1.1\r\nHost: load\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"+
+		"Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\n%s\r\n", path, headers)
+}
+
+// appendSocketFrame appends a client's frame. Its masking key is zero, as in the load on Kith.
+func appendSocketFrame(dst []byte, op wire.Opcode, payload []byte) []byte {
+	const final, masked, len16 = 0x80, 0x80, 126
+	if len(payload) < len16 {
+		dst = append(dst, final|byte(op), masked|byte(len(payload)))
+	} else { // loadtest.MaxSize keeps it below 64 KiB.
+		dst = binary.BigEndian.AppendUint16(append(dst, final|byte(op), masked|len16), uint16(len(payload)))
+	}
+	return append(append(dst, 0, 0, 0, 0), payload...)
+}
+
+// A socket is a protocol on a WebSocket.
+type socket interface {
+	opened(e talk.Ear)
+	message(payload []byte, e talk.Ear) error
+}
+
+// readSocket is talk.Foreign's Read for such a protocol.
+func readSocket(s socket, b []byte, e talk.Ear) (int, error) {
+	if bytes.HasPrefix(b, []byte("H")) { // No frame begins like that.
+		head, _, whole := bytes.Cut(b, []byte("\r\n\r\n"))
+		if !whole {
+			return 0, nil
+		}
+		if !bytes.HasPrefix(head, []byte("HTTP/1.1 101 ")) {
+			return 0, unexpected(head)
+		}
+		s.opened(e)
+		return len(head) + len("\r\n\r\n"), nil
+	}
+	op, payload, n := talk.ServerFrame(b)
+	switch {
+	case n == 0:
+		return 0, nil
+	case op == wire.Ping:
+		e.Say(appendSocketFrame(nil, wire.Pong, payload))
+		return n, nil
+	case op == wire.Text || op == wire.Binary:
+		return n, s.message(payload, e)
+	}
+	return n, unexpected(b[:n])
+}

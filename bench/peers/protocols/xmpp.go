@@ -1,0 +1,131 @@
+package protocols
+
+import (
+	"bytes"
+	"encoding/base64"
+	"fmt"
+
+	"kith/loadtest/talk"
+)
+
+// XMPP is a client of ejabberd. In a room, a message is acknowledged when the room returns it. Otherwise it is acknowledged by stream
+// management (XEP-0198), which also makes the client confirm what it receives. It sends no presence to contacts, and asks for none.
+//
+// It is no parser of XML: it relies on how ejabberd writes.
+type XMPP struct {
+	Name, Password string
+	To             string // the address of the other person's connection, or of the room
+	Room           bool
+
+	signedIn        bool
+	own             []byte // how the room marks its messages
+	acked, received uint64
+}
+
+const (
+	// XMPPDomain is the domain of all people, and XMPPResource names the connection of each.
+	XMPPDomain, XMPPResource = "localhost", "load"
+
+	xmppStream = `<stream:stream to='` + XMPPDomain + `' version='1.0' xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams'>`
+)
+
+// Hello implements talk.Foreign.
+func (x *XMPP) Hello() []byte {
+	x.signedIn, x.own = false, fmt.Appendf(nil, "from='%s/%s'", x.To, x.Name)
+	return []byte(xmppStream)
+}
+
+// AppendMessage implements talk.Foreign. A sealed text has nothing that must be escaped.
+func (x *XMPP) AppendMessage(dst []byte, _ uint64, text []byte) []byte {
+	dst = append(append(dst, `<message to='`...), x.To...)
+	if x.Room {
+		return append(append(append(dst, `' type='groupchat'><body>`...), text...), `</body></message>`...)
+	}
+	return append(append(append(dst, `' type='chat'><body>`...), text...), `</body></message><r xmlns='urn:xmpp:sm:3'/>`...)
+}
+
+// Read implements talk.Foreign.
+func (x *XMPP) Read(b []byte, e talk.Ear) (int, error) {
+	name, tag, n := nextElement(b)
+	if n == 0 {
+		return 0, nil
+	}
+	element := b[:n]
+	if bytes.Contains(tag, []byte("type='error'")) {
+		return n, unexpected(element)
+	}
+	switch string(name) {
+	case "message":
+		return n, x.message(tag, between(element, "<body>", "</body>"), e)
+	case "a":
+		return n, x.ackUpTo(number(between(tag, "h='", "'")), e)
+	case "r":
+		e.Say(fmt.Appendf(nil, `<a xmlns='urn:xmpp:sm:3' h='%d'/>`, x.received))
+		return n, nil
+	}
+	return n, x.signIn(string(name), element, e)
+}
+
+// nextElement finds the end of the first element of b. The stream's own tag counts as a whole element. n is 0 if there is no whole one.
+func nextElement(b []byte) (name, tag []byte, n int) {
+	n = bytes.IndexByte(b, '>') + 1
+	if n < len("<>") {
+		return nil, nil, n
+	}
+	tag = b[:n]
+	name = tag[1:][:bytes.IndexAny(tag[1:], " />")]
+	if len(name) == 0 || tag[n-2] == '/' || tag[n-2] == '?' || string(name) == "stream:stream" {
+		return name, tag, n
+	}
+	var buffer [32]byte
+	closing := append(append(append(buffer[:0], "</"...), name...), '>')
+	at := bytes.Index(b, closing)
+	if at < 0 {
+		return nil, nil, 0
+	}
+	return name, tag, at + len(closing)
+}
+
+func (x *XMPP) message(tag, text []byte, e talk.Ear) error {
+	x.received++
+	switch {
+	case text == nil: // The subject of a room.
+		return nil
+	case x.Room && bytes.Contains(tag, x.own):
+		return x.ackUpTo(x.acked+1, e)
+	}
+	return e.Heard(text)
+}
+
+func (x *XMPP) ackUpTo(count uint64, e talk.Ear) error {
+	for ; x.acked < count; x.acked++ {
+		if err := e.Acked(x.acked); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// signIn takes the next step towards the conversation.
+func (x *XMPP) signIn(name string, element []byte, e talk.Ear) error {
+	switch {
+	case name == "?xml" || name == "stream:stream":
+	case name == "stream:features" && !x.signedIn:
+		secret := base64.StdEncoding.EncodeToString([]byte("\x00" + x.Name + "\x00" + x.Password))
+		e.Say(fmt.Appendf(nil, `<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='PLAIN'>%s</auth>`, secret))
+	case name == "success":
+		x.signedIn = true
+		e.Say([]byte(xmppStream))
+	case name == "stream:features":
+		e.Say([]byte(`<iq type='set' id='bind'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>` + XMPPResource + `</resource></bind></iq>`))
+	case name == "iq" && x.Room:
+		e.Say(fmt.Appendf(nil, `<presence to='%s/%s'><x xmlns='http://jabber.org/protocol/muc'/></presence>`, x.To, x.Name))
+	case name == "iq":
+		e.Say([]byte(`<enable xmlns='urn:xmpp:sm:3'/>`))
+	case name == "enabled", name == "presence" && bytes.Contains(element, []byte("code='110'")): // The code marks one's own.
+		return e.Ready()
+	case name != "presence":
+		return unexpected(element)
+	}
+	return nil
+}

@@ -1,0 +1,54 @@
+package servers
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
+	"fmt"
+
+	"kith/bench/peers/protocols"
+	"kith/loadtest/talk"
+)
+
+func centrifugo() Kind {
+	return Kind{
+		Key: "centrifugo", Name: "Centrifugo", Version: versionOf("centrifugo", "version"), Start: onSite(startCentrifugo),
+		SetUp: "Protobuf on WebSockets. Clients publish without a back end, and the memory engine keeps the last 100 messages of a channel. " +
+			"A token with HMAC signs in and subscribes. Senders also receive their own messages.",
+	}
+}
+
+// centrifugoConfig has small and shared buffers: 61 → 44 KiB for a connection, and no more CPU for a message.
+const centrifugoConfig = `{
+	"http_server": {"address": "127.0.0.1", "port": %d},
+	"log": {"level": "error"},
+	"usage_stats": {"disabled": true},
+	"client": {"token": {"hmac_secret_key": %q}},
+	"websocket": {"use_write_buffer_pool": true, "read_buffer_size": 1024},
+	"channel": {"without_namespace": {"allow_publish_for_subscriber": true, "history_size": 100, "history_ttl": "300s"}}
+}`
+
+func startCentrifugo(_ context.Context, s *site) (speech, error) {
+	ports, err := freePorts(1)
+	if err != nil {
+		return speech{}, err
+	}
+	secret := rand.Text()
+	if err = s.write("config.json", centrifugoConfig, ports[0], secret); err == nil {
+		err = s.launch(s.command("centrifugo", "--config", "config.json"))
+	}
+	return speech{address: loopback(ports[0]), hearOwn: true, speak: func(p *talk.Person) talk.Foreign {
+		channel := conversationOf(p)
+		return &protocols.Centrifugo{Channel: channel, Token: jwt(secret, fmt.Sprintf(`{"sub":%q,"channels":[%q]}`, p.Name, channel))}
+	}}, err
+}
+
+func jwt(secret, claims string) string {
+	encode := base64.RawURLEncoding.EncodeToString
+	signed := encode([]byte(`{"alg":"HS256","typ":"JWT"}`)) + "." + encode([]byte(claims))
+	mac := hmac.New(sha256.New, []byte(secret))
+	mac.Write([]byte(signed))
+	return signed + "." + encode(mac.Sum(nil))
+}

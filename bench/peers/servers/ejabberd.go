@@ -1,0 +1,105 @@
+package servers
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"kith/bench/peers/protocols"
+	"kith/loadtest/talk"
+)
+
+func ejabberd() Kind {
+	return Kind{
+		Key: "ejabberd", Name: "ejabberd", Durable: true, Version: withPostgres(ejabberdVersion), Start: onSite(startEjabberd),
+		SetUp: "XMPP on TCP, with its archive in PostgreSQL, as its makers recommend. It compares a password that is stored as it is. " +
+			"It has no rosters, no presence and no limits of traffic, and its schedulers do not spin.",
+	}
+}
+
+// Where Debian has ejabberd.
+const (
+	ejabberdApp    = "/usr/lib/*/ejabberd-*/ebin/ejabberd.app"
+	ejabberdSchema = "/usr/share/ejabberd/sql/pg.sql"
+	ejabberdDriver = "/usr/lib/erlang/lib/p1_pgsql-*"
+)
+
+// ejabberdHome returns the folder of its code, whose name ends with its version.
+func ejabberdHome() (string, error) {
+	apps, _ := filepath.Glob(ejabberdApp)       // The pattern is valid.
+	drivers, _ := filepath.Glob(ejabberdDriver) // Likewise.
+	if len(apps) == 0 || len(drivers) == 0 {
+		return "", errors.New("the packages ejabberd and erlang-p1-pgsql are not both installed")
+	}
+	return filepath.Dir(filepath.Dir(apps[0])), installed("erl")
+}
+
+func ejabberdVersion(context.Context) (string, error) {
+	home, err := ejabberdHome()
+	return strings.TrimPrefix(filepath.Base(home), "ejabberd-"), err
+}
+
+const ejabberdConfig = `hosts: [localhost]
+loglevel: error
+acme: {auto: false}
+listen:
+  - {module: ejabberd_c2s, ip: 127.0.0.1, port: %d, backlog: 1024}
+sql_type: pgsql
+sql_server: 127.0.0.1
+sql_port: %d
+sql_database: postgres
+sql_username: postgres
+sql_password: ""
+auth_method: sql
+auth_password_format: plain
+modules:
+  mod_mam: {db_type: sql, default: always}
+  mod_stream_mgmt: {}
+  mod_muc:
+    history_size: 0
+    max_users: %d
+    default_room_options: {mam: true, max_users: %[3]d, presence_broadcast: []}
+`
+
+// startEjabberd starts Erlang as ejabberdctl does, but without a name, so that it opens no ports for other nodes.
+func startEjabberd(ctx context.Context, s *site) (speech, error) {
+	home, err := ejabberdHome()
+	if err != nil {
+		return speech{}, err
+	}
+	db, err := s.startPostgres(ctx)
+	if err != nil {
+		return speech{}, err
+	}
+	ports, err := freePorts(1)
+	if err != nil {
+		return speech{}, err
+	}
+	erlang := s.command("erl", "-noinput", "+sbwt", "none", "+sbwtdcpu", "none", "+sbwtdio", "none", "-mnesia", "dir", `"mnesia"`, "-s", "ejabberd")
+	erlang.Env = append(erlang.Env, "HOME="+s.dir, "ERL_LIBS="+filepath.Dir(home), "EJABBERD_CONFIG_PATH=ejabberd.yml", "EJABBERD_LOG_PATH=ejabberd.log")
+	if err = finish(s.psql(db, "--single-transaction", "--file", ejabberdSchema)); err == nil {
+		err = s.write("ejabberd.yml", ejabberdConfig, ports[0], db.port, s.Connections)
+	}
+	if err == nil {
+		err = s.launch(erlang)
+	}
+	password := rand.Text()
+	accounts := func(_ context.Context, people []*talk.Person) error {
+		var rows strings.Builder
+		for _, p := range people {
+			fmt.Fprintf(&rows, "%s\t%s\n", p.Name, password)
+		}
+		insert := s.psql(db, "--command", "copy users (username, password) from stdin")
+		insert.Stdin = strings.NewReader(rows.String())
+		return finish(insert)
+	}
+	return speech{address: loopback(ports[0]), accounts: accounts, speak: func(p *talk.Person) talk.Foreign {
+		if inGroup(p) {
+			return &protocols.XMPP{Name: p.Name, Password: password, To: "group@conference." + protocols.XMPPDomain, Room: true}
+		}
+		return &protocols.XMPP{Name: p.Name, Password: password, To: other(p).Name + "@" + protocols.XMPPDomain + "/" + protocols.XMPPResource}
+	}}, err
+}

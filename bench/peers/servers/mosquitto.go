@@ -1,0 +1,45 @@
+package servers
+
+import (
+	"context"
+	"os/user"
+
+	"kith/bench/peers/protocols"
+	"kith/loadtest/talk"
+)
+
+func mosquitto() Kind {
+	return Kind{
+		Key: "mosquitto", Name: "mosquitto", Version: versionOf("mosquitto", "--help"), Start: onSite(startMosquitto),
+		SetUp: "MQTT 5, at least once in both directions. It stores nothing, and lets everybody in without a password.",
+	}
+}
+
+// mosquittoConfig lifts the limits, beyond which it would hold back or drop messages.
+const mosquittoConfig = `listener %d 127.0.0.1
+user %s
+allow_anonymous true
+persistence false
+set_tcp_nodelay true
+max_inflight_messages 0
+max_queued_messages 0
+sys_interval 0
+log_type error
+`
+
+func startMosquitto(_ context.Context, s *site) (speech, error) {
+	ports, err := freePorts(1)
+	if err != nil {
+		return speech{}, err
+	}
+	me, err := user.Current() // If it changed its user, it would outlive this program.
+	if err == nil {
+		err = s.write("mosquitto.conf", mosquittoConfig, ports[0], me.Username)
+	}
+	if err == nil {
+		err = s.launch(s.command("mosquitto", "--config-file", "mosquitto.conf"))
+	}
+	return speech{address: loopback(ports[0]), speak: func(p *talk.Person) talk.Foreign {
+		return &protocols.MQTT{Name: p.Name, Topic: conversationOf(p)}
+	}}, err
+}

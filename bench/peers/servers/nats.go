@@ -1,0 +1,82 @@
+package servers
+
+import (
+	"bufio"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"net"
+	"strings"
+	"time"
+
+	"kith/bench/peers/protocols"
+	"kith/loadtest/talk"
+)
+
+func nats(synced bool) Kind {
+	const common = " Receivers subscribe to the subject and have no consumer, so a message can arrive before it is stored. All share one token."
+	k := Kind{
+		Key: "nats", Name: "NATS JetStream", Version: versionOf("nats-server", "--version"),
+		SetUp: "One stream in files, which is synced every two minutes, as by default." + common,
+		Start: onSite(func(ctx context.Context, s *site) (speech, error) { return startNATS(ctx, s, "2m", 1) }),
+	}
+	if synced {
+		k.Key, k.Name, k.Durable = "nats-sync", "NATS JetStream, synced", true
+		k.SetUp = fmt.Sprintf("%d streams in files, with `sync_interval: always`.", syncedStreams) + common
+		k.Start = onSite(func(ctx context.Context, s *site) (speech, error) {
+			return startNATS(ctx, s, "always", syncedStreams)
+		})
+	}
+	return k
+}
+
+// syncedStreams is how many streams share the conversations if each message is synced. A stream waits for one fsync at a time, so 4 were
+// faster and cheaper than 1, and 32 were not cheaper than 4. Without syncs 1 was the cheapest.
+const syncedStreams = 4
+
+func startNATS(ctx context.Context, s *site, sync string, streams int) (speech, error) {
+	ports, err := freePorts(1)
+	if err != nil {
+		return speech{}, err
+	}
+	address, token := loopback(ports[0]), rand.Text()
+	err = s.write("nats.conf", "listen: %q\nauthorization { token: %q }\njetstream { store_dir: %q, sync_interval: %q }\n", address, token, s.dir, sync)
+	if err == nil {
+		err = s.launch(s.command("nats-server", "--config", "nats.conf"))
+	}
+	for stream := 0; stream < streams && err == nil; stream++ {
+		err = s.await(ctx, func(context.Context) error { return createStream(address, token, stream) })
+	}
+	return speech{address: address, speak: func(p *talk.Person) talk.Foreign {
+		name := conversationOf(p)
+		subject := fmt.Sprintf("c%d.%s", crc32.ChecksumIEEE([]byte(name))%uint32(streams), name)
+		return &protocols.NATS{Name: p.Name, Token: token, Subject: subject}
+	}}, err
+}
+
+// streamTimeout bounds one try to create a stream. A server whose JetStream is not ready does not answer.
+const streamTimeout = 2 * time.Second
+
+func createStream(address, token string, stream int) (err error) {
+	conn, err := net.DialTimeout("tcp", address, streamTimeout)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, conn.Close()) }()
+	config := fmt.Sprintf(`{"name":"c%d","subjects":["c%[1]d.*"],"storage":"file"}`, stream)
+	_, err = fmt.Fprintf(conn, "CONNECT {\"verbose\":false,\"auth_token\":%q}\r\nSUB made 1\r\nPUB $JS.API.STREAM.CREATE.c%d made %d\r\n%s\r\n",
+		token, stream, len(config), config)
+	if err := errors.Join(err, conn.SetDeadline(time.Now().Add(streamTimeout))); err != nil {
+		return err
+	}
+	for lines := bufio.NewScanner(conn); lines.Scan(); {
+		if line := lines.Text(); strings.Contains(line, `"error":`) {
+			return fmt.Errorf("create a stream: %s", line)
+		} else if strings.HasPrefix(line, "{") {
+			return nil
+		}
+	}
+	return errors.New("create a stream: no answer")
+}

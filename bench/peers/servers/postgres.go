@@ -1,0 +1,86 @@
+package servers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"os/user"
+	"path/filepath"
+	"strconv"
+	"syscall"
+)
+
+// postgresProgram returns the path of a program of PostgreSQL. Debian keeps those of the server out of PATH.
+func postgresProgram(name string) string {
+	if found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/" + name); installed("initdb") != nil && len(found) > 0 { // The pattern is valid.
+		return found[len(found)-1]
+	}
+	return name
+}
+
+// withPostgres adds the version of PostgreSQL to a Version.
+func withPostgres(own func(context.Context) (string, error)) func(context.Context) (string, error) {
+	return func(ctx context.Context) (string, error) {
+		version, err := own(ctx)
+		if err != nil {
+			return "", err
+		}
+		database, err := versionOf(postgresProgram("postgres"), "--version")(ctx)
+		return version + ", PostgreSQL " + database, err
+	}
+}
+
+// A database is a server of PostgreSQL, which lets the user postgres in without a password.
+type database struct {
+	port int
+	dir  string // of its files and its socket
+}
+
+// startPostgres starts one that syncs each commit, as by default. It writes nothing for replicas.
+func (s *site) startPostgres(ctx context.Context) (db database, err error) {
+	ports, err := freePorts(1)
+	if err != nil {
+		return db, err
+	}
+	db = database{ports[0], filepath.Join(s.dir, "postgres")}
+	owner, err := s.folderOfPostgres(db.dir)
+	if err != nil {
+		return db, fmt.Errorf("make a folder for PostgreSQL: %w", err)
+	}
+	create := s.command(postgresProgram("initdb"), "--no-sync", "--auth=trust", "--username=postgres", "--encoding=UTF8", "--locale=C", db.dir)
+	create.SysProcAttr.Credential = owner
+	if err := finish(create); err != nil {
+		return db, err
+	}
+	serve := s.command(postgresProgram("postgres"), "-D", db.dir, "-k", db.dir, "-h", "127.0.0.1", "-p", fmt.Sprint(db.port),
+		"-c", "shared_buffers=256MB", "-c", "wal_level=minimal", "-c", "max_wal_senders=0")
+	serve.SysProcAttr.Credential, serve.SysProcAttr.Pdeathsig = owner, syscall.SIGQUIT // At once, with its children and its shared memory.
+	if err := s.launch(serve); err != nil {
+		return db, err
+	}
+	return db, s.await(ctx, func(context.Context) error { return finish(s.psql(db, "--command", "select 1")) })
+}
+
+// folderOfPostgres makes a folder and returns its owner, or nil for this user. PostgreSQL refuses to run as root.
+func (s *site) folderOfPostgres(dir string) (*syscall.Credential, error) {
+	if err := os.Mkdir(dir, 0o700); err != nil || os.Getuid() != 0 {
+		return nil, err
+	}
+	nobody, err := user.Lookup("nobody")
+	if err != nil {
+		return nil, err
+	}
+	uid, noUID := strconv.Atoi(nobody.Uid)
+	gid, noGID := strconv.Atoi(nobody.Gid)
+	if err := errors.Join(noUID, noGID); err != nil {
+		return nil, err
+	}
+	return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, errors.Join(os.Chmod(s.dir, 0o711), os.Chown(dir, uid, gid))
+}
+
+func (s *site) psql(db database, args ...string) *exec.Cmd {
+	connect := []string{"--no-psqlrc", "--set", "ON_ERROR_STOP=1", "--host", db.dir, "--port", fmt.Sprint(db.port), "--username", "postgres"}
+	return s.command(postgresProgram("psql"), append(connect, args...)...)
+}

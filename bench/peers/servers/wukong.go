@@ -1,0 +1,86 @@
+package servers
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"os"
+
+	"kith/bench/peers/protocols"
+	"kith/loadtest/talk"
+)
+
+func wukong() Kind {
+	return Kind{
+		Key: "wukongim", Name: "WuKongIM", Durable: true, Version: wukongVersion, Start: onSite(startWuKong),
+		SetUp: "Its binary protocol on TCP, without its encryption, and without a check of tokens, as by default. It has one shard for messages, " +
+			"and keeps no lists of conversations. When it is busy it delivers out of order, so the load sorts its messages.",
+	}
+}
+
+// wukongVersion starts a server, because only that says its version.
+func wukongVersion(ctx context.Context) (string, error) {
+	if err := installed("wukongim"); err != nil {
+		return "", err
+	}
+	running, err := onSite(startWuKong)(ctx, Needs{})
+	if err != nil {
+		return "", err
+	}
+	out, err := os.ReadFile(running.Server.Peer.(peer).processes[0].log)
+	_, out, _ = bytes.Cut(out, []byte("Version:"))
+	out, _, _ = bytes.Cut(out, []byte("\n"))
+	return versionIn(out), errors.Join(err, running.Stop())
+}
+
+// wukongConfig has one shard instead of eight, so that more messages share an fsync.
+const wukongConfig = `mode: release
+rootDir: %q
+addr: tcp://%s
+httpAddr: %s
+wsAddr: ws://%s
+cluster: {addr: "tcp://%s"}
+external: {ip: 127.0.0.1, autoGetExternalIP: false}
+manager: {"on": false}
+demo: {"on": false}
+logger: {level: 4}
+disableEncryption: true
+conversation: {"on": false}
+db: {shardNum: 1}
+plugin: {socketPath: plugin.sock}
+`
+
+func startWuKong(ctx context.Context, s *site) (speech, error) {
+	ports, err := freePorts(4)
+	if err != nil {
+		return speech{}, err
+	}
+	address, api := loopback(ports[0]), loopback(ports[1])
+	if err = s.write("wk.yaml", wukongConfig, s.dir, address, api, loopback(ports[2]), loopback(ports[3])); err == nil {
+		err = s.launch(s.command("wukongim", "--config", "wk.yaml"))
+	}
+	if err == nil { // It listens before it can store.
+		err = s.await(ctx, func(ctx context.Context) error { return wukongGroup(ctx, api, "ready", []string{"ready"}) })
+	}
+	accounts := func(ctx context.Context, people []*talk.Person) error {
+		if !inGroup(people[0]) {
+			return nil
+		}
+		var names []string
+		for _, p := range people {
+			names = append(names, p.Name)
+		}
+		return wukongGroup(ctx, api, "group", names)
+	}
+	return speech{address: address, accounts: accounts, speak: func(p *talk.Person) talk.Foreign {
+		if inGroup(p) {
+			return &protocols.WuKong{Name: p.Name, Channel: "group", Group: true}
+		}
+		return &protocols.WuKong{Name: p.Name, Channel: other(p).Name}
+	}}, err
+}
+
+func wukongGroup(ctx context.Context, api, name string, members []string) error {
+	const group = 2
+	return post(ctx, "http://"+api+"/channel", map[string]any{"channel_id": name, "channel_type": group, "subscribers": members})
+}
