@@ -123,6 +123,9 @@ func (p Plan) parameters() Parameters {
 	if p.Connections == 0 {
 		out.InFlight, out.SizeBytes, out.DurationS = p.InFlight, p.Size, p.Duration.Seconds()
 	}
+	if p.Kind == "sockets" {
+		out.DurationS = p.Duration.Seconds()
+	}
 	if p.Pictures {
 		out.SizeBytes, out.Width = 0, p.Width
 	}

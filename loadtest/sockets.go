@@ -4,12 +4,10 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"os"
-	"regexp"
-	"strconv"
 	"time"
 
 	"kith/loadtest/exit"
+	"kith/loadtest/machine"
 	"kith/loadtest/oracle"
 	"kith/loadtest/result"
 )
@@ -29,7 +27,6 @@ const (
 type holding struct {
 	mark
 	sockets int
-	kernel  kernelUsage // zero if the server is not known to be on this machine
 }
 
 // Hold is Idle for several processes, and for several nodes behind the first one's address. It also measures the kernel's memory, and for
@@ -84,20 +81,24 @@ func (all Processes) introduce(ctx context.Context, s *Server, p Plan) error {
 }
 
 // connect has each process connect its users with numbers in a range, as far as it has them. It returns how many are then connected in all.
+// They take turns: many processes at once would be a storm, which is another load.
 func (c *crew) connect(ctx context.Context, what string, from, to int) (connected int, err error) {
 	total, n := c.plan.Connections, c.Size()
 	has := func(i, upTo int) int { return min(upTo, part(total, i+1, n)-part(total, i, n)) }
+	for i := range n {
+		connected += has(i, from)
+	}
 	shown := c.plan.Progress.stage(what, total)
 	for ; from < to && connected < total; from += connectedAtOnce {
-		upTo := min(to, from+connectedAtOnce)
-		if _, err := c.ask(ctx, func(i int) order { return order{Connect: has(i, upTo) - has(i, from)} }); err != nil {
-			return 0, err
+		for turn := range n {
+			orders := make([]order, n)
+			orders[turn].Connect = has(turn, min(to, from+connectedAtOnce)) - has(turn, from)
+			if _, err := c.ask(ctx, func(i int) order { return orders[i] }); err != nil {
+				return 0, err
+			}
+			connected += orders[turn].Connect
+			shown(connected)
 		}
-		connected = 0
-		for i := range n {
-			connected += has(i, upTo)
-		}
-		shown(connected)
 	}
 	return connected, nil
 }
@@ -105,32 +106,49 @@ func (c *crew) connect(ctx context.Context, what string, from, to int) (connecte
 // hold connects all users and measures.
 func (c *crew) hold(ctx context.Context) (*Report, error) {
 	first := c.plan.Connections / c.Size() / firstPart
-	var at [3]holding // after the first part, after all, and after the silence
-	for i, step := range []struct {
-		from, to int
-		wait     time.Duration
-	}{{0, first, c.plan.Warmup}, {first, math.MaxInt, c.plan.Warmup}, {0, 0, c.plan.Duration}} {
-		connected, err := c.connect(ctx, "connecting", step.from, step.to)
-		if err != nil {
-			return nil, err
-		}
-		if err := c.tell(ctx, order{Wait: step.wait}); err != nil {
-			return nil, err
-		}
-		if at[i].mark, err = c.markAt(ctx, "", time.Time{}); err != nil {
-			return nil, err
-		}
-		if at[i].sockets = connected; c.server.PID != 0 {
-			at[i].kernel = readKernel()
-		}
+	few, err := c.gather(ctx, 0, first)
+	if err != nil {
+		return nil, err
 	}
-	r := newReport(c.plan, at[0].mark, at[1].mark)
+	all, err := c.gather(ctx, first, math.MaxInt)
+	if err != nil {
+		return nil, err
+	}
+	later, err := c.stay(ctx, result.Measuring, c.plan.Duration)
+	if err != nil {
+		return nil, err
+	}
+	c.plan.Progress.clear()
+	r := newReport(c.plan, few.mark, all.mark)
 	if err := c.countSessions(ctx, r); err != nil {
 		return nil, err
 	}
 	r.More.Row("load processes", result.Count("processes", "", c.Size()))
-	r.held(at[0], at[1], at[2], len(c.server.nodes()))
+	kernel := math.NaN()
+	if c.server.PID != 0 {
+		kernel = machine.SocketBytes()
+	}
+	r.held(few, all, later, len(c.server.nodes()), kernel)
 	return r, nil
+}
+
+// gather connects users, waits until the server is idle, and measures.
+func (c *crew) gather(ctx context.Context, from, to int) (h holding, err error) {
+	if h.sockets, err = c.connect(ctx, "connecting", from, to); err == nil {
+		h.mark, err = c.stay(ctx, "waiting", c.plan.Warmup)
+	}
+	return h, err
+}
+
+// stay keeps the connections for a while, and returns the server's usage.
+func (c *crew) stay(ctx context.Context, what string, d time.Duration) (mark, error) {
+	shown := c.plan.Progress.running(what, d, nil)
+	for end := time.Now().Add(d); time.Now().Before(end); shown() {
+		if err := c.tell(ctx, order{Wait: min(time.Second, time.Until(end))}); err != nil {
+			return mark{}, err
+		}
+	}
+	return c.markAt(ctx, what, time.Time{})
 }
 
 // countSessions adds what the nodes themselves say that they hold.
@@ -156,8 +174,8 @@ func (c *crew) countSessions(ctx context.Context, r *Report) error {
 	return nil
 }
 
-// held adds the cost of a socket, and computes that of a million on as many nodes.
-func (r *Report) held(few, all, later holding, nodes int) {
+// held adds the cost of a socket, and computes that of a million on as many nodes. kernel is its bytes for one, or NaN.
+func (r *Report) held(few, all holding, later mark, nodes int, kernel float64) {
 	if all.usage.RSS == 0 {
 		return
 	}
@@ -165,11 +183,6 @@ func (r *Report) held(few, all, later holding, nodes int) {
 	each := (float64(all.usage.RSS) - float64(few.usage.RSS)) / more
 	login := micros(all.usage.CPU-few.usage.CPU) / more
 	r.BytesPerConnection, r.CPUPerLogin = &each, &login
-	// Both ends of a connection may be on this machine, so the growth is divided by the kernel's own count.
-	kernel := math.NaN()
-	if ends := all.kernel.sockets - few.kernel.sockets; ends >= more/2 && all.kernel.bytes > few.kernel.bytes {
-		kernel = (all.kernel.bytes - few.kernel.bytes) / ends
-	}
 	cores := (later.usage.CPU - all.usage.CPU).Seconds() / later.at.Sub(all.at).Seconds()
 	r.More.Row("a silent socket", result.Cost("kernel_memory_per_connection", "the kernel's memory", kernel, result.Bytes).OnTop("kernel memory per socket"))
 	r.More.Row("all of them", result.Cost("silent_cpu", "server CPU", cores, result.Cores))
@@ -177,33 +190,13 @@ func (r *Report) held(few, all, later holding, nodes int) {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("The memory of a socket is uncertain, so that of a million is not computed. It needs %d on each node, and a warm-up.", fewestToCompute))
 		return
 	}
+	if math.IsNaN(kernel) {
+		r.Warnings = append(r.Warnings, "The kernel's memory is not counted: that needs --spawn, and root. It is about 4 KiB for each socket.")
+	}
 	server := float64(all.usage.RSS) + lacking*each
 	const row = "a million, computed"
 	r.More.Row(row, result.Cost("million_server_memory", "server", server, result.Bytes), result.Cost("million_kernel_memory", "kernel", million*kernel, result.Bytes),
 		result.Cost("million_memory", "together", server+million*kernel, result.Bytes).OnTop("memory for a million, computed"),
 		result.Cost("million_cpu", "CPU at most", cores*million/float64(all.sockets), result.Cores),
 		result.Fact("million_sockets_per_node", "sockets per process", math.Ceil(million/float64(nodes)), result.Things))
-}
-
-// kernelUsage is what the kernel of this machine uses, for all processes.
-type kernelUsage struct {
-	bytes   float64 // of its own objects, and of the buffers of TCP
-	sockets float64
-}
-
-// readKernel returns zero unless this is Linux.
-func readKernel() kernelUsage {
-	find := func(file, pattern string) float64 {
-		text, _ := os.ReadFile(file) // Without it nothing is found.
-		found := regexp.MustCompile(pattern).FindSubmatch(text)
-		if found == nil {
-			return 0
-		}
-		n, _ := strconv.ParseFloat(string(found[1]), 64) // They are digits.
-		return n
-	}
-	return kernelUsage{
-		bytes:   1024*find("/proc/meminfo", `Slab: +(\d+) kB`) + float64(os.Getpagesize())*find("/proc/net/sockstat", `TCP: .* mem (\d+)`),
-		sockets: find("/proc/net/sockstat", `sockets: used (\d+)`),
-	}
 }

@@ -159,7 +159,7 @@ func (c *crew) watch(ctx context.Context, start time.Time) (before, after mark, 
 		}
 		profiled <- c.server.profileAll(ctx, p.Profile, p.Duration)
 	}()
-	after, err = c.markAt(ctx, "measuring", start.Add(p.Warmup+p.Duration))
+	after, err = c.markAt(ctx, result.Measuring, start.Add(p.Warmup+p.Duration))
 	p.Progress.clear()
 	return before, after, errors.Join(err, <-profiled)
 }

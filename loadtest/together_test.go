@@ -101,19 +101,19 @@ func TestHeldSocketsAreProbedFromTheOldestToTheNewest(t *testing.T) {
 
 func TestTheNeedsOfAMillionAreComputedFromTheGrowth(t *testing.T) {
 	at := func(sockets int, cpu time.Duration) holding {
-		h := holding{sockets: sockets, kernel: kernelUsage{bytes: 5e8 + 2*4000*float64(sockets), sockets: 70 + 2*float64(sockets)}}
+		h := holding{sockets: sockets}
 		h.usage, h.at = Usage{RSS: 1e8 + 2000*uint64(sockets), CPU: cpu}, time.Time{}.Add(100*cpu)
 		return h
 	}
 	r := &Report{}
-	r.held(at(4000, 0), at(10_000, time.Second), at(10_000, 2*time.Second), 2)
+	r.held(at(4000, 0), at(10_000, time.Second), at(10_000, 2*time.Second).mark, 2, 4000)
 	for name, want := range map[string]float64{"memory_per_connection": 2000, "million_memory": 6.1e9, "million_cpu": 1, "million_sockets_per_node": 500_000} {
 		if got := figure(r, name); got != want {
 			t.Errorf("%s = %v, want %v", name, got, want)
 		}
 	}
 	r = &Report{}
-	if r.held(at(40, 0), at(100, time.Second), at(100, 2*time.Second), 1); figure(r, "million_memory") != 0 {
+	if r.held(at(40, 0), at(100, time.Second), at(100, 2*time.Second).mark, 1, 4000); figure(r, "million_memory") != 0 {
 		t.Error("a million is computed from a hundred")
 	}
 }

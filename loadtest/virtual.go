@@ -14,6 +14,7 @@ import (
 	"kith/actors/pb"
 	"kith/gateway/session"
 	"kith/loadtest/exit"
+	"kith/loadtest/result"
 	"kith/loadtest/virtual"
 )
 
@@ -198,7 +199,7 @@ func (s *stage) measure(ctx context.Context, name string, costs *[]float64, r vi
 	if err != nil {
 		return err
 	}
-	used, err := s.cpuOf(ctx, func() error { return s.talk(ctx, name, r) })
+	used, err := s.cpuOf(ctx, func() error { return s.talk(ctx, result.Measuring, r) })
 	if err = errors.Join(err, stop()); err != nil {
 		return err
 	}
