@@ -13,5 +13,6 @@
 // once. Package talk simulates the users, package oracle checks their messages, and
 // package echo measures the lower bound of the cost. The load with files (files.go) is
 // simpler, because there the bytes cost much more than the clients. That of people
-// nearby (nearby.go) and that of a tribe (tribe.go) have no sockets: their server runs in the same process.
+// nearby (nearby.go), that of a tribe (tribe.go) and the virtual one (virtual.go) have no sockets: their server runs in the same process.
+// For more sockets than one process may have, a leader (together.go, sockets.go) directs several workers (worker.go) through package team.
 package loadtest

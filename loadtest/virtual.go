@@ -64,7 +64,6 @@ func Virtual(ctx context.Context, p VirtualPlan, version string) (r *Report, err
 			continue
 		}
 		if err := p.onStage(ctx, s.users, found, r, s.play); err != nil {
-			r.Failed = err.Error()
 			return r, err
 		}
 	}
