@@ -475,7 +475,8 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 		if c.Addr != "" || c.Internal != "" {
 			return nil, usage("--spawn starts a server, so it cannot be used with --addr and --internal")
 		}
-		if err := c.fits(connections); err != nil {
+		perNode, err := c.perNode(connections)
+		if err != nil {
 			return nil, err
 		}
 		program, err := os.Executable()
@@ -486,7 +487,7 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 			settings = append(settings, fmt.Sprint("cluster.voters=", loadtest.MaxNodes))
 		}
 		spawn := func(more ...string) (*loadtest.Child, error) {
-			return loadtest.Spawn(ctx, program, c.Dir, connections+spareConnections, c.Raw, c.TLS, slices.Concat(settings, more)...)
+			return loadtest.Spawn(ctx, program, c.Dir, perNode+spareConnections, c.Raw, c.TLS, slices.Concat(settings, more)...)
 		}
 		child, err := spawn()
 		if err != nil {

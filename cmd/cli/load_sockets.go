@@ -139,14 +139,14 @@ func roomOfNode(nodes int) (int, error) {
 	return room, err
 }
 
-// fits returns an error if this process, or a server that it starts for several, cannot have so many connections.
-func (c *loadFlags) fits(connections int) error {
+// perNode returns how many of a load's connections each node that --spawn starts must take: all, if it can, because users change nodes.
+func (c *loadFlags) perNode(connections int) (int, error) {
 	if !c.together {
-		return loadtest.Fits(connections)
+		return connections, loadtest.Fits(connections)
 	}
 	room, err := roomOfNode(c.nodes)
-	if err == nil && connections > room {
-		return exit.Errorf(exit.Machine, "the limit of open files allows a server %d connections, not %d: raise it (ulimit -n)", room, connections)
+	if err == nil && connections > room*max(c.nodes, 1) {
+		return 0, exit.Errorf(exit.Machine, "the limit of open files allows each server process %d connections, which is too few for %d: raise it (ulimit -n), or use more nodes", room, connections)
 	}
-	return err
+	return min(connections, room), err
 }

@@ -1,0 +1,19 @@
+package cli
+
+import (
+	"testing"
+
+	"kith/loadtest/exit"
+)
+
+func TestSeveralProcessesCanHaveAsManyUsersAsTheirNodesTake(t *testing.T) {
+	room, err := roomOfNode(3)
+	must(t, err)
+	flags := loadFlags{together: true, nodes: 3}
+	if got, err := flags.perNode(3 * room); err != nil || got != room {
+		t.Errorf("each node takes %d, %v; want %d", got, err, room)
+	}
+	if _, err := flags.perNode(3*room + 1); exit.Of(err) != exit.Machine {
+		t.Errorf("one more gives %v, want the code %d", err, exit.Machine)
+	}
+}
