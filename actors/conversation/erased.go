@@ -68,6 +68,10 @@ func Deserted(tx *entity.Tx) bool {
 	return true
 }
 
+// RevokedAtOnce is the number of messages that one Step revokes. Each takes about ten rows and one for each
+// mention, and twenty tells at most.
+const RevokedAtOnce = 20
+
 // TakeBack revokes a message for the server, unless it does not exist any more.
 func TakeBack(tx *entity.Tx, seq uint64) {
 	if Stands(tx, seq) {

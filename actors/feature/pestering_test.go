@@ -358,3 +358,47 @@ func TestNoLimitOfInvitationsTellsWhoSubscribes(t *testing.T) {
 		}
 	}
 }
+
+func TestOpenInvitationsDoNotTellWhoSubscribes(t *testing.T) {
+	gets := func(subscribes bool) bool {
+		s := newServer(t)
+		s.limits(map[string]any{"max_invitations": 2, "invitation_window": 24 * time.Hour})
+		ann, bob, eve, puppet := s.signUp("ann"), s.signUp("bob"), s.signUp("eve"), s.signUp("puppet")
+		s.signUp("dan")
+		channel := s.openChannel(ann)
+		do[*pb.ChangeGroupResponse](s, ann, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: channel, Permissions: &pb.Permissions{Invite: pb.Role_MEMBER}})
+		if s.enter(eve, channel); subscribes {
+			s.enter(bob, channel)
+		}
+		s.invite(eve, channel, "dan")
+		s.invite(eve, channel, "bob", "puppet")
+		if _, err := s.try(eve, "Groups.Invite", &pb.InviteRequest{ConversationId: channel, UserIds: []string{"ann"}}); err == nil {
+			t.Error("subscribers can invite without end")
+		}
+		return s.invitations(puppet) > 0
+	}
+	if gets(true) != gets(false) {
+		t.Error("whether the puppet is invited tells whether bob subscribes")
+	}
+}
+
+func TestForwardsAreRationedAndTakenBackInBulk(t *testing.T) {
+	s := newServer(t)
+	s.limit("max_forwards_per_day", 300)
+	ann, mal := s.signUp("ann"), s.signUp("mal")
+	group, own := s.openGroup(ann), s.openGroup(mal)
+	s.enter(mal, group)
+	seq := s.send(ann, group, "a secret")
+	seqs := slices.Repeat([]uint64{s.send(ann, group, "another secret")}, 100)
+	s.forwardTo(mal, group, own, seqs...)
+	s.forwardTo(mal, group, own, slices.Repeat([]uint64{seq}, 100)...)
+	s.forwardTo(mal, group, own, slices.Repeat([]uint64{s.send(mal, group, "his own")}, 100)...)
+	if s.forwards(mal, group, s.send(ann, group, "one too many")) {
+		t.Error("he forwards more than his ration")
+	}
+	page, err := s.Call(&entity.Call{Method: s.reg.ByName("Messages.TakeBackPage"), To: entity.Conversation(ann.Tenant, group), Caller: ann,
+		Req: &pb.TakeBackPageRequest{From: seq, Through: seq + 1}})
+	if err != nil || len(page.Tells) != 10 {
+		t.Errorf("200 copies in one conversation take %d tells: %v", len(page.Tells), err)
+	}
+}

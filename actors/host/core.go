@@ -111,6 +111,8 @@ type Config struct {
 	// MaxMailbox is how many client calls may wait for one entity; default 1024.
 	// Tells wait in their rows and are not counted.
 	MaxMailbox int
+	// MaxTellsOfOne is how many tells of one caller may run at a time; default 256.
+	MaxTellsOfOne int
 	// MaxUnreleased is how many outcomes may wait to become durable before
 	// client calls are refused; default 65,536.
 	MaxUnreleased int
@@ -275,7 +277,7 @@ func (c *Core) command(j *Job) (r entity.Result, now bool) {
 		r = c.overloaded("the disk is nearly full; reading and deleting go on")
 	case c.unreleased.Load() >= int64(c.MaxUnreleased) || c.bytes.Load() >= c.MaxUnreleasedBytes:
 		r = c.overloaded("the server is overloaded; try again with the same request_id")
-	case !c.post(call.To, j, c.MaxMailbox):
+	case call.Method.Yields && c.outbox.behind(call.To), !c.post(call.To, j, c.MaxMailbox):
 		r = c.overloaded("too many requests wait there; try again with the same request_id")
 	default:
 		return r, false

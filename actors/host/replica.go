@@ -35,6 +35,7 @@ type Replica struct {
 
 // NewReplica opens a store. It numbers new tenants; in a cluster, the leader must have done that.
 func NewReplica(cfg Config) (*Replica, error) {
+	cfg.MaxTellsOfOne = cmp.Or(cfg.MaxTellsOfOne, defaultMaxTellsOfOne)
 	cfg.MaxMailbox = cmp.Or(cfg.MaxMailbox, defaultMaxMailbox)
 	cfg.MaxUnreleased = cmp.Or(cfg.MaxUnreleased, defaultMaxUnreleased)
 	cfg.MaxChores = cmp.Or(cfg.MaxChores, defaultMaxChores)

@@ -27,6 +27,9 @@ type outbox struct {
 	pairs map[pair]*pairQueue
 	to    map[entity.Ref]int // by receiver: how many entities have tells for it
 	deaf  map[entity.Ref]int // of these, those whose first tell has a method that this server does not know
+
+	long   map[entity.Ref]int    // by sender: the pairs with more tells than are in memory
+	floods map[entity.Ref]*flood // by caller
 }
 
 type pair struct{ from, to entity.Ref }
@@ -41,6 +44,10 @@ type pairQueue struct {
 	panics  int            // how often the first one has panicked
 	waits   int            // how often the first one has waited
 	waiting bool           // the first one is waiting now
+
+	running bool   // the first one counts in the flood of its caller
+	heldBy  *flood // or waits for its turn there
+	shared  bool   // it has had tells of several callers
 }
 
 const (
@@ -88,10 +95,14 @@ func (c *Core) resume(view entity.Reader) error {
 func (o *outbox) add(t *entity.Tell) {
 	o.mu.Lock()
 	q := o.pair(t)
-	queued := q.queue(t)
-	first := queued && len(q.tells) == 1
+	freed, more := o.share(q, t), q.more
+	first := q.queue(t) && len(q.tells) == 1
+	o.countLong(pairOf(t), more, q.more)
 	o.mu.Unlock()
 	o.core.metrics.tells.Inc()
+	if freed != nil {
+		o.post(freed)
+	}
 	if first {
 		o.deliver(t)
 	}
@@ -101,6 +112,7 @@ func (o *outbox) add(t *entity.Tell) {
 func (o *outbox) pair(t *entity.Tell) *pairQueue {
 	if o.pairs == nil {
 		o.pairs, o.to = map[pair]*pairQueue{}, map[entity.Ref]int{}
+		o.long, o.floods = map[entity.Ref]int{}, map[entity.Ref]*flood{}
 	}
 	q := o.pairs[pairOf(t)]
 	if q == nil {
@@ -141,7 +153,7 @@ func (o *outbox) deliver(t *entity.Tell) {
 	case t.Call.To.Outside():
 		o.follow(t)
 	default:
-		o.core.post(t.Call.To, &Job{tell: t}, 0)
+		o.run(t)
 	}
 }
 
@@ -246,6 +258,9 @@ func (o *outbox) holds(t *entity.Tell) bool {
 func (o *outbox) released(it *item) {
 	for _, t := range it.out.Tells {
 		o.add(t)
+	}
+	if it.job != nil && it.job.IsTell() {
+		o.ran(it.job.tell)
 	}
 	switch {
 	case it.gone != nil:
@@ -352,18 +367,20 @@ func (c *Core) push(shardOf uint16, it item) {
 // next delivers the next tell of a pair after one has durably left the outbox. If there is
 // none, the receiver is told to forget the number of the last one.
 func (o *outbox) next(gone *entity.Tell) {
+	o.ran(gone) // A copy of it may have been running.
 	o.mu.Lock()
 	q := o.pairs[pairOf(gone)]
 	if q == nil || q.tells[0].Number != gone.Number {
 		o.mu.Unlock()
 		return
 	}
-	q.tells, q.panics, q.waits, q.waiting = q.tells[1:], 0, 0, false
+	q.tells, q.panics, q.waits, q.waiting, q.heldBy = q.tells[1:], 0, 0, false, nil
 	if !gone.Again {
 		q.fresh--
 	}
 	if q.more && q.fresh == 0 {
 		o.refill(q)
+		o.countLong(pairOf(gone), true, q.more)
 	}
 	var following *entity.Tell
 	if len(q.tells) > 0 {

@@ -446,7 +446,7 @@ func TestNoCrashLeavesTheNoteThatATellWasHeard(t *testing.T) {
 }
 
 func TestNotesOfTellsAreSweptAFewAtATime(t *testing.T) {
-	n := newNode(t)
+	n := newNode(t, func(c *Config) { c.MaxTellsOfOne = 1000 })
 	for i := range uint64(seeksPerTick) {
 		n.submit("teller", 1, To(2+i, Say("told")))
 	}

@@ -2755,166 +2755,6 @@ func (x *VouchResponse) GetAcquainted() []string {
 	return nil
 }
 
-type MayInviteRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *MayInviteRequest) Reset() {
-	*x = MayInviteRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *MayInviteRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*MayInviteRequest) ProtoMessage() {}
-
-func (x *MayInviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use MayInviteRequest.ProtoReflect.Descriptor instead.
-func (*MayInviteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{48}
-}
-
-type MayInviteResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *MayInviteResponse) Reset() {
-	*x = MayInviteResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *MayInviteResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*MayInviteResponse) ProtoMessage() {}
-
-func (x *MayInviteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use MayInviteResponse.ProtoReflect.Descriptor instead.
-func (*MayInviteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{49}
-}
-
-func (x *MayInviteResponse) GetYes() bool {
-	if x != nil {
-		return x.Yes
-	}
-	return false
-}
-
-type CountInvitationsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Count         uint32                 `protobuf:"varint,1,opt,name=count,proto3" json:"count,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *CountInvitationsRequest) Reset() {
-	*x = CountInvitationsRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *CountInvitationsRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*CountInvitationsRequest) ProtoMessage() {}
-
-func (x *CountInvitationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use CountInvitationsRequest.ProtoReflect.Descriptor instead.
-func (*CountInvitationsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{50}
-}
-
-func (x *CountInvitationsRequest) GetCount() uint32 {
-	if x != nil {
-		return x.Count
-	}
-	return 0
-}
-
-type CountInvitationsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *CountInvitationsResponse) Reset() {
-	*x = CountInvitationsResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *CountInvitationsResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*CountInvitationsResponse) ProtoMessage() {}
-
-func (x *CountInvitationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use CountInvitationsResponse.ProtoReflect.Descriptor instead.
-func (*CountInvitationsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{51}
-}
-
 type ReviewJoinedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
@@ -2924,7 +2764,7 @@ type ReviewJoinedRequest struct {
 
 func (x *ReviewJoinedRequest) Reset() {
 	*x = ReviewJoinedRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2936,7 +2776,7 @@ func (x *ReviewJoinedRequest) String() string {
 func (*ReviewJoinedRequest) ProtoMessage() {}
 
 func (x *ReviewJoinedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2949,7 +2789,7 @@ func (x *ReviewJoinedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewJoinedRequest.ProtoReflect.Descriptor instead.
 func (*ReviewJoinedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ReviewJoinedRequest) GetCursor() string {
@@ -2967,7 +2807,7 @@ type ReviewJoinedResponse struct {
 
 func (x *ReviewJoinedResponse) Reset() {
 	*x = ReviewJoinedResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2979,7 +2819,7 @@ func (x *ReviewJoinedResponse) String() string {
 func (*ReviewJoinedResponse) ProtoMessage() {}
 
 func (x *ReviewJoinedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2992,7 +2832,7 @@ func (x *ReviewJoinedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewJoinedResponse.ProtoReflect.Descriptor instead.
 func (*ReviewJoinedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{49}
 }
 
 type ReviewAddedRequest struct {
@@ -3007,7 +2847,7 @@ type ReviewAddedRequest struct {
 
 func (x *ReviewAddedRequest) Reset() {
 	*x = ReviewAddedRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3019,7 +2859,7 @@ func (x *ReviewAddedRequest) String() string {
 func (*ReviewAddedRequest) ProtoMessage() {}
 
 func (x *ReviewAddedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3032,7 +2872,7 @@ func (x *ReviewAddedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewAddedRequest.ProtoReflect.Descriptor instead.
 func (*ReviewAddedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ReviewAddedRequest) GetUserId() string {
@@ -3071,7 +2911,7 @@ type ReviewAddedResponse struct {
 
 func (x *ReviewAddedResponse) Reset() {
 	*x = ReviewAddedResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3083,7 +2923,7 @@ func (x *ReviewAddedResponse) String() string {
 func (*ReviewAddedResponse) ProtoMessage() {}
 
 func (x *ReviewAddedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3096,7 +2936,7 @@ func (x *ReviewAddedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewAddedResponse.ProtoReflect.Descriptor instead.
 func (*ReviewAddedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{51}
 }
 
 type UndoAddingRequest struct {
@@ -3109,7 +2949,7 @@ type UndoAddingRequest struct {
 
 func (x *UndoAddingRequest) Reset() {
 	*x = UndoAddingRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3121,7 +2961,7 @@ func (x *UndoAddingRequest) String() string {
 func (*UndoAddingRequest) ProtoMessage() {}
 
 func (x *UndoAddingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3134,7 +2974,7 @@ func (x *UndoAddingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoAddingRequest.ProtoReflect.Descriptor instead.
 func (*UndoAddingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *UndoAddingRequest) GetUserId() string {
@@ -3159,7 +2999,7 @@ type UndoAddingResponse struct {
 
 func (x *UndoAddingResponse) Reset() {
 	*x = UndoAddingResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3171,7 +3011,7 @@ func (x *UndoAddingResponse) String() string {
 func (*UndoAddingResponse) ProtoMessage() {}
 
 func (x *UndoAddingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3184,7 +3024,7 @@ func (x *UndoAddingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoAddingResponse.ProtoReflect.Descriptor instead.
 func (*UndoAddingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{53}
 }
 
 type WithdrawMinorRequest struct {
@@ -3196,7 +3036,7 @@ type WithdrawMinorRequest struct {
 
 func (x *WithdrawMinorRequest) Reset() {
 	*x = WithdrawMinorRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3208,7 +3048,7 @@ func (x *WithdrawMinorRequest) String() string {
 func (*WithdrawMinorRequest) ProtoMessage() {}
 
 func (x *WithdrawMinorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3221,7 +3061,7 @@ func (x *WithdrawMinorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawMinorRequest.ProtoReflect.Descriptor instead.
 func (*WithdrawMinorRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *WithdrawMinorRequest) GetUserId() string {
@@ -3239,7 +3079,7 @@ type WithdrawMinorResponse struct {
 
 func (x *WithdrawMinorResponse) Reset() {
 	*x = WithdrawMinorResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3251,7 +3091,7 @@ func (x *WithdrawMinorResponse) String() string {
 func (*WithdrawMinorResponse) ProtoMessage() {}
 
 func (x *WithdrawMinorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3264,7 +3104,7 @@ func (x *WithdrawMinorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawMinorResponse.ProtoReflect.Descriptor instead.
 func (*WithdrawMinorResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{55}
 }
 
 type TakeOutRequest struct {
@@ -3277,7 +3117,7 @@ type TakeOutRequest struct {
 
 func (x *TakeOutRequest) Reset() {
 	*x = TakeOutRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3289,7 +3129,7 @@ func (x *TakeOutRequest) String() string {
 func (*TakeOutRequest) ProtoMessage() {}
 
 func (x *TakeOutRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3302,7 +3142,7 @@ func (x *TakeOutRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOutRequest.ProtoReflect.Descriptor instead.
 func (*TakeOutRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *TakeOutRequest) GetUser() uint64 {
@@ -3327,7 +3167,7 @@ type TakeOutResponse struct {
 
 func (x *TakeOutResponse) Reset() {
 	*x = TakeOutResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3339,7 +3179,7 @@ func (x *TakeOutResponse) String() string {
 func (*TakeOutResponse) ProtoMessage() {}
 
 func (x *TakeOutResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3352,7 +3192,7 @@ func (x *TakeOutResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOutResponse.ProtoReflect.Descriptor instead.
 func (*TakeOutResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{57}
 }
 
 type DisbandRequest struct {
@@ -3363,7 +3203,7 @@ type DisbandRequest struct {
 
 func (x *DisbandRequest) Reset() {
 	*x = DisbandRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3375,7 +3215,7 @@ func (x *DisbandRequest) String() string {
 func (*DisbandRequest) ProtoMessage() {}
 
 func (x *DisbandRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3388,7 +3228,7 @@ func (x *DisbandRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DisbandRequest.ProtoReflect.Descriptor instead.
 func (*DisbandRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{58}
 }
 
 type DisbandResponse struct {
@@ -3399,7 +3239,7 @@ type DisbandResponse struct {
 
 func (x *DisbandResponse) Reset() {
 	*x = DisbandResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3411,7 +3251,7 @@ func (x *DisbandResponse) String() string {
 func (*DisbandResponse) ProtoMessage() {}
 
 func (x *DisbandResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3424,7 +3264,7 @@ func (x *DisbandResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DisbandResponse.ProtoReflect.Descriptor instead.
 func (*DisbandResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{59}
 }
 
 type DissolvePageRequest struct {
@@ -3436,7 +3276,7 @@ type DissolvePageRequest struct {
 
 func (x *DissolvePageRequest) Reset() {
 	*x = DissolvePageRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3448,7 +3288,7 @@ func (x *DissolvePageRequest) String() string {
 func (*DissolvePageRequest) ProtoMessage() {}
 
 func (x *DissolvePageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3461,7 +3301,7 @@ func (x *DissolvePageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolvePageRequest.ProtoReflect.Descriptor instead.
 func (*DissolvePageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *DissolvePageRequest) GetAfter() uint64 {
@@ -3479,7 +3319,7 @@ type DissolvePageResponse struct {
 
 func (x *DissolvePageResponse) Reset() {
 	*x = DissolvePageResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3491,7 +3331,7 @@ func (x *DissolvePageResponse) String() string {
 func (*DissolvePageResponse) ProtoMessage() {}
 
 func (x *DissolvePageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3504,7 +3344,7 @@ func (x *DissolvePageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolvePageResponse.ProtoReflect.Descriptor instead.
 func (*DissolvePageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{61}
 }
 
 // GroupCreated is the first event of a group.
@@ -3517,7 +3357,7 @@ type GroupCreated struct {
 
 func (x *GroupCreated) Reset() {
 	*x = GroupCreated{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3529,7 +3369,7 @@ func (x *GroupCreated) String() string {
 func (*GroupCreated) ProtoMessage() {}
 
 func (x *GroupCreated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3542,7 +3382,7 @@ func (x *GroupCreated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupCreated.ProtoReflect.Descriptor instead.
 func (*GroupCreated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *GroupCreated) GetName() string {
@@ -3564,7 +3404,7 @@ type MemberJoined struct {
 
 func (x *MemberJoined) Reset() {
 	*x = MemberJoined{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3576,7 +3416,7 @@ func (x *MemberJoined) String() string {
 func (*MemberJoined) ProtoMessage() {}
 
 func (x *MemberJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3589,7 +3429,7 @@ func (x *MemberJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberJoined.ProtoReflect.Descriptor instead.
 func (*MemberJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *MemberJoined) GetUserId() string {
@@ -3609,7 +3449,7 @@ type MemberLeft struct {
 
 func (x *MemberLeft) Reset() {
 	*x = MemberLeft{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3621,7 +3461,7 @@ func (x *MemberLeft) String() string {
 func (*MemberLeft) ProtoMessage() {}
 
 func (x *MemberLeft) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3634,7 +3474,7 @@ func (x *MemberLeft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberLeft.ProtoReflect.Descriptor instead.
 func (*MemberLeft) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *MemberLeft) GetUserId() string {
@@ -3654,7 +3494,7 @@ type MemberRemoved struct {
 
 func (x *MemberRemoved) Reset() {
 	*x = MemberRemoved{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3666,7 +3506,7 @@ func (x *MemberRemoved) String() string {
 func (*MemberRemoved) ProtoMessage() {}
 
 func (x *MemberRemoved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3679,7 +3519,7 @@ func (x *MemberRemoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberRemoved.ProtoReflect.Descriptor instead.
 func (*MemberRemoved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *MemberRemoved) GetUserId() string {
@@ -3700,7 +3540,7 @@ type RoleChanged struct {
 
 func (x *RoleChanged) Reset() {
 	*x = RoleChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3712,7 +3552,7 @@ func (x *RoleChanged) String() string {
 func (*RoleChanged) ProtoMessage() {}
 
 func (x *RoleChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3725,7 +3565,7 @@ func (x *RoleChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleChanged.ProtoReflect.Descriptor instead.
 func (*RoleChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{70}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *RoleChanged) GetUserId() string {
@@ -3756,7 +3596,7 @@ type GroupChanged struct {
 
 func (x *GroupChanged) Reset() {
 	*x = GroupChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3768,7 +3608,7 @@ func (x *GroupChanged) String() string {
 func (*GroupChanged) ProtoMessage() {}
 
 func (x *GroupChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3781,7 +3621,7 @@ func (x *GroupChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupChanged.ProtoReflect.Descriptor instead.
 func (*GroupChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{71}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *GroupChanged) GetName() string {
@@ -3828,7 +3668,7 @@ type GroupDissolved struct {
 
 func (x *GroupDissolved) Reset() {
 	*x = GroupDissolved{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3840,7 +3680,7 @@ func (x *GroupDissolved) String() string {
 func (*GroupDissolved) ProtoMessage() {}
 
 func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3853,7 +3693,7 @@ func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupDissolved.ProtoReflect.Descriptor instead.
 func (*GroupDissolved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{72}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{68}
 }
 
 // MembersJoined is sent instead of MemberJoined when several people join at once.
@@ -3866,7 +3706,7 @@ type MembersJoined struct {
 
 func (x *MembersJoined) Reset() {
 	*x = MembersJoined{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3878,7 +3718,7 @@ func (x *MembersJoined) String() string {
 func (*MembersJoined) ProtoMessage() {}
 
 func (x *MembersJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3891,7 +3731,7 @@ func (x *MembersJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersJoined.ProtoReflect.Descriptor instead.
 func (*MembersJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{73}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *MembersJoined) GetUserIds() []string {
@@ -3912,7 +3752,7 @@ type InvitationReceived struct {
 
 func (x *InvitationReceived) Reset() {
 	*x = InvitationReceived{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3924,7 +3764,7 @@ func (x *InvitationReceived) String() string {
 func (*InvitationReceived) ProtoMessage() {}
 
 func (x *InvitationReceived) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3937,7 +3777,7 @@ func (x *InvitationReceived) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationReceived.ProtoReflect.Descriptor instead.
 func (*InvitationReceived) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{74}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *InvitationReceived) GetInvitation() *Invitation {
@@ -3957,7 +3797,7 @@ type InvitationEnded struct {
 
 func (x *InvitationEnded) Reset() {
 	*x = InvitationEnded{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3969,7 +3809,7 @@ func (x *InvitationEnded) String() string {
 func (*InvitationEnded) ProtoMessage() {}
 
 func (x *InvitationEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3982,7 +3822,7 @@ func (x *InvitationEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationEnded.ProtoReflect.Descriptor instead.
 func (*InvitationEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{75}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *InvitationEnded) GetConversationId() uint64 {
@@ -4005,7 +3845,7 @@ type Ban struct {
 
 func (x *Ban) Reset() {
 	*x = Ban{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4017,7 +3857,7 @@ func (x *Ban) String() string {
 func (*Ban) ProtoMessage() {}
 
 func (x *Ban) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4030,7 +3870,7 @@ func (x *Ban) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ban.ProtoReflect.Descriptor instead.
 func (*Ban) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{76}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Ban) GetUserId() string {
@@ -4074,7 +3914,7 @@ type InvitedPerson struct {
 
 func (x *InvitedPerson) Reset() {
 	*x = InvitedPerson{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4086,7 +3926,7 @@ func (x *InvitedPerson) String() string {
 func (*InvitedPerson) ProtoMessage() {}
 
 func (x *InvitedPerson) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4099,7 +3939,7 @@ func (x *InvitedPerson) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitedPerson.ProtoReflect.Descriptor instead.
 func (*InvitedPerson) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{77}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *InvitedPerson) GetUserId() string {
@@ -4142,7 +3982,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[78]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4154,7 +3994,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[78]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4167,7 +4007,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{78}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Invitation) GetConversationId() uint64 {
@@ -4202,7 +4042,7 @@ type Adder struct {
 
 func (x *Adder) Reset() {
 	*x = Adder{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[79]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4214,7 +4054,7 @@ func (x *Adder) String() string {
 func (*Adder) ProtoMessage() {}
 
 func (x *Adder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[79]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4227,7 +4067,7 @@ func (x *Adder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adder.ProtoReflect.Descriptor instead.
 func (*Adder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{79}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Adder) GetConversationIds() []uint64 {
@@ -4244,10 +4084,9 @@ func (x *Adder) GetCountsUntil() int64 {
 	return 0
 }
 
-// GroupRations have the times of two rations: see user.Ration.
+// GroupRations has the time of the ration of all whom the user has not chosen: see user.Ration.
 type GroupRations struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	InvitedUntil  int64                  `protobuf:"varint,1,opt,name=invited_until,json=invitedUntil,proto3" json:"invited_until,omitempty"`
 	AddedUntil    int64                  `protobuf:"varint,2,opt,name=added_until,json=addedUntil,proto3" json:"added_until,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4255,7 +4094,7 @@ type GroupRations struct {
 
 func (x *GroupRations) Reset() {
 	*x = GroupRations{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[80]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4267,7 +4106,7 @@ func (x *GroupRations) String() string {
 func (*GroupRations) ProtoMessage() {}
 
 func (x *GroupRations) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[80]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4280,19 +4119,57 @@ func (x *GroupRations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupRations.ProtoReflect.Descriptor instead.
 func (*GroupRations) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{80}
-}
-
-func (x *GroupRations) GetInvitedUntil() int64 {
-	if x != nil {
-		return x.InvitedUntil
-	}
-	return 0
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *GroupRations) GetAddedUntil() int64 {
 	if x != nil {
 		return x.AddedUntil
+	}
+	return 0
+}
+
+// ChannelRation counts the invitations to a channel, and limits those who may not see its members: see user.Ration.
+type ChannelRation struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChannelRation) Reset() {
+	*x = ChannelRation{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChannelRation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChannelRation) ProtoMessage() {}
+
+func (x *ChannelRation) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChannelRation.ProtoReflect.Descriptor instead.
+func (*ChannelRation) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{77}
+}
+
+func (x *ChannelRation) GetCountsUntil() int64 {
+	if x != nil {
+		return x.CountsUntil
 	}
 	return 0
 }
@@ -4497,13 +4374,7 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x1e\n" +
 	"\n" +
 	"acquainted\x18\x03 \x03(\tR\n" +
-	"acquainted\"\x12\n" +
-	"\x10MayInviteRequest\"%\n" +
-	"\x11MayInviteResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\"/\n" +
-	"\x17CountInvitationsRequest\x12\x14\n" +
-	"\x05count\x18\x01 \x01(\rR\x05count\"\x1a\n" +
-	"\x18CountInvitationsResponse\"-\n" +
+	"acquainted\"-\n" +
 	"\x13ReviewJoinedRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"\x16\n" +
 	"\x14ReviewJoinedResponse\"u\n" +
@@ -4583,11 +4454,12 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x02at\x18\x03 \x01(\x03R\x02at:Q\x9a\xb5\x18M\b4\x1a3to show the user who has invited them, and where to*\vinvitations0\x01@\x01J\x01\x04X\x01\"\xc0\x01\n" +
 	"\x05Adder\x12)\n" +
 	"\x10conversation_ids\x18\x01 \x03(\x04R\x0fconversationIds\x12!\n" +
-	"\fcounts_until\x18\x02 \x01(\x03R\vcountsUntil:i\x9a\xb5\x18e\b5\x1aOto limit how often somebody adds the user to groups, and to leave these at once*\adialogs0\x01@\x01J\x01\x03X\x01\"\xb6\x01\n" +
-	"\fGroupRations\x12#\n" +
-	"\rinvited_until\x18\x01 \x01(\x03R\finvitedUntil\x12\x1f\n" +
+	"\fcounts_until\x18\x02 \x01(\x03R\vcountsUntil:i\x9a\xb5\x18e\b5\x1aOto limit how often somebody adds the user to groups, and to leave these at once*\adialogs0\x01@\x01J\x01\x03X\x01\"u\n" +
+	"\fGroupRations\x12\x1f\n" +
 	"\vadded_until\x18\x02 \x01(\x03R\n" +
-	"addedUntil:`\x9a\xb5\x18\\\b6\x1aRto limit how many people the user invites, and how often others add them to groups0\x01@\x01X\x012\xea&\n" +
+	"addedUntil:>\x9a\xb5\x18:\b6\x1a0to limit how often others add the user to groups0\x01@\x01X\x01J\x04\b\x01\x10\x02\"~\n" +
+	"\rChannelRation\x12!\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:J\x9a\xb5\x18F\b7\x1a<to limit how many people the subscribers of a channel invite0\x03@\x01X\x012\xb2%\n" +
 	"\x06Groups\x12O\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateGroupRequest\x1a\x1c.kith.v1.CreateGroupResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02\x18\x01@\x01\x12Z\n" +
@@ -4635,10 +4507,7 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\bAdminLog\x12\x18.kith.v1.AdminLogRequest\x1a\x19.kith.v1.AdminLogResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12W\n" +
 	"\bPurgeLog\x12\x1d.kith.v1.PurgeAdminLogRequest\x1a\x1e.kith.v1.PurgeAdminLogResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12V\n" +
 	"\x05Vouch\x12\x15.kith.v1.VouchRequest\x1a\x16.kith.v1.VouchResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12Q\n" +
-	"\x06MayAdd\x12\x16.kith.v1.MayAddRequest\x1a\x17.kith.v1.MayAddResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12Q\n" +
-	"\tMayInvite\x12\x19.kith.v1.MayInviteRequest\x1a\x1a.kith.v1.MayInviteResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12c\n" +
-	"\x10CountInvitations\x12 .kith.v1.CountInvitationsRequest\x1a!.kith.v1.CountInvitationsResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12H\n" +
+	"\x06MayAdd\x12\x16.kith.v1.MayAddRequest\x1a\x17.kith.v1.MayAddResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12H\n" +
 	"\aInvited\x12\x17.kith.v1.InvitedRequest\x1a\x18.kith.v1.InvitedResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12P\n" +
 	"\tUninvited\x12\x19.kith.v1.UninvitedRequest\x1a\x1a.kith.v1.UninvitedResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12_\n" +
@@ -4667,7 +4536,7 @@ func file_actors_feature_groups_groups_proto_rawDescGZIP() []byte {
 	return file_actors_feature_groups_groups_proto_rawDescData
 }
 
-var file_actors_feature_groups_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 81)
+var file_actors_feature_groups_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 78)
 var file_actors_feature_groups_groups_proto_goTypes = []any{
 	(*CreateGroupRequest)(nil),          // 0: kith.v1.CreateGroupRequest
 	(*CreateGroupResponse)(nil),         // 1: kith.v1.CreateGroupResponse
@@ -4717,114 +4586,111 @@ var file_actors_feature_groups_groups_proto_goTypes = []any{
 	(*DissolveResponse)(nil),            // 45: kith.v1.DissolveResponse
 	(*VouchRequest)(nil),                // 46: kith.v1.VouchRequest
 	(*VouchResponse)(nil),               // 47: kith.v1.VouchResponse
-	(*MayInviteRequest)(nil),            // 48: kith.v1.MayInviteRequest
-	(*MayInviteResponse)(nil),           // 49: kith.v1.MayInviteResponse
-	(*CountInvitationsRequest)(nil),     // 50: kith.v1.CountInvitationsRequest
-	(*CountInvitationsResponse)(nil),    // 51: kith.v1.CountInvitationsResponse
-	(*ReviewJoinedRequest)(nil),         // 52: kith.v1.ReviewJoinedRequest
-	(*ReviewJoinedResponse)(nil),        // 53: kith.v1.ReviewJoinedResponse
-	(*ReviewAddedRequest)(nil),          // 54: kith.v1.ReviewAddedRequest
-	(*ReviewAddedResponse)(nil),         // 55: kith.v1.ReviewAddedResponse
-	(*UndoAddingRequest)(nil),           // 56: kith.v1.UndoAddingRequest
-	(*UndoAddingResponse)(nil),          // 57: kith.v1.UndoAddingResponse
-	(*WithdrawMinorRequest)(nil),        // 58: kith.v1.WithdrawMinorRequest
-	(*WithdrawMinorResponse)(nil),       // 59: kith.v1.WithdrawMinorResponse
-	(*TakeOutRequest)(nil),              // 60: kith.v1.TakeOutRequest
-	(*TakeOutResponse)(nil),             // 61: kith.v1.TakeOutResponse
-	(*DisbandRequest)(nil),              // 62: kith.v1.DisbandRequest
-	(*DisbandResponse)(nil),             // 63: kith.v1.DisbandResponse
-	(*DissolvePageRequest)(nil),         // 64: kith.v1.DissolvePageRequest
-	(*DissolvePageResponse)(nil),        // 65: kith.v1.DissolvePageResponse
-	(*GroupCreated)(nil),                // 66: kith.v1.GroupCreated
-	(*MemberJoined)(nil),                // 67: kith.v1.MemberJoined
-	(*MemberLeft)(nil),                  // 68: kith.v1.MemberLeft
-	(*MemberRemoved)(nil),               // 69: kith.v1.MemberRemoved
-	(*RoleChanged)(nil),                 // 70: kith.v1.RoleChanged
-	(*GroupChanged)(nil),                // 71: kith.v1.GroupChanged
-	(*GroupDissolved)(nil),              // 72: kith.v1.GroupDissolved
-	(*MembersJoined)(nil),               // 73: kith.v1.MembersJoined
-	(*InvitationReceived)(nil),          // 74: kith.v1.InvitationReceived
-	(*InvitationEnded)(nil),             // 75: kith.v1.InvitationEnded
-	(*Ban)(nil),                         // 76: kith.v1.Ban
-	(*InvitedPerson)(nil),               // 77: kith.v1.InvitedPerson
-	(*Invitation)(nil),                  // 78: kith.v1.Invitation
-	(*Adder)(nil),                       // 79: kith.v1.Adder
-	(*GroupRations)(nil),                // 80: kith.v1.GroupRations
-	(*Permissions)(nil),                 // 81: kith.v1.Permissions
-	(JoinRule)(0),                       // 82: kith.v1.JoinRule
-	(Role)(0),                           // 83: kith.v1.Role
-	(Conversation_Type)(0),              // 84: kith.v1.Conversation.Type
-	(Right_Kind)(0),                     // 85: kith.v1.Right.Kind
-	(*CustomRole)(nil),                  // 86: kith.v1.CustomRole
-	(*Restriction)(nil),                 // 87: kith.v1.Restriction
-	(Admission_How)(0),                  // 88: kith.v1.Admission.How
-	(*MemberAttribute)(nil),             // 89: kith.v1.MemberAttribute
-	(*CreateCustomRoleRequest)(nil),     // 90: kith.v1.CreateCustomRoleRequest
-	(*ChangeCustomRoleRequest)(nil),     // 91: kith.v1.ChangeCustomRoleRequest
-	(*DeleteCustomRoleRequest)(nil),     // 92: kith.v1.DeleteCustomRoleRequest
-	(*AssignRolesRequest)(nil),          // 93: kith.v1.AssignRolesRequest
-	(*SetMemberTitleRequest)(nil),       // 94: kith.v1.SetMemberTitleRequest
-	(*SetMemberAttributesRequest)(nil),  // 95: kith.v1.SetMemberAttributesRequest
-	(*RestrictMemberRequest)(nil),       // 96: kith.v1.RestrictMemberRequest
-	(*SanctionEndsRequest)(nil),         // 97: kith.v1.SanctionEndsRequest
-	(*AskToJoinRequest)(nil),            // 98: kith.v1.AskToJoinRequest
-	(*WithdrawJoinRequestRequest)(nil),  // 99: kith.v1.WithdrawJoinRequestRequest
-	(*ListJoinRequestsRequest)(nil),     // 100: kith.v1.ListJoinRequestsRequest
-	(*DecideJoinRequestRequest)(nil),    // 101: kith.v1.DecideJoinRequestRequest
-	(*OwnJoinRequestsRequest)(nil),      // 102: kith.v1.OwnJoinRequestsRequest
-	(*NoteJoinRequestRequest)(nil),      // 103: kith.v1.NoteJoinRequestRequest
-	(*EndJoinRequestsRequest)(nil),      // 104: kith.v1.EndJoinRequestsRequest
-	(*CreateInviteLinkRequest)(nil),     // 105: kith.v1.CreateInviteLinkRequest
-	(*ListInviteLinksRequest)(nil),      // 106: kith.v1.ListInviteLinksRequest
-	(*RevokeInviteLinkRequest)(nil),     // 107: kith.v1.RevokeInviteLinkRequest
-	(*AdminLogRequest)(nil),             // 108: kith.v1.AdminLogRequest
-	(*PurgeAdminLogRequest)(nil),        // 109: kith.v1.PurgeAdminLogRequest
-	(*CreateCustomRoleResponse)(nil),    // 110: kith.v1.CreateCustomRoleResponse
-	(*ChangeCustomRoleResponse)(nil),    // 111: kith.v1.ChangeCustomRoleResponse
-	(*DeleteCustomRoleResponse)(nil),    // 112: kith.v1.DeleteCustomRoleResponse
-	(*AssignRolesResponse)(nil),         // 113: kith.v1.AssignRolesResponse
-	(*SetMemberTitleResponse)(nil),      // 114: kith.v1.SetMemberTitleResponse
-	(*SetMemberAttributesResponse)(nil), // 115: kith.v1.SetMemberAttributesResponse
-	(*RestrictMemberResponse)(nil),      // 116: kith.v1.RestrictMemberResponse
-	(*SanctionEndsResponse)(nil),        // 117: kith.v1.SanctionEndsResponse
-	(*AskToJoinResponse)(nil),           // 118: kith.v1.AskToJoinResponse
-	(*WithdrawJoinRequestResponse)(nil), // 119: kith.v1.WithdrawJoinRequestResponse
-	(*ListJoinRequestsResponse)(nil),    // 120: kith.v1.ListJoinRequestsResponse
-	(*DecideJoinRequestResponse)(nil),   // 121: kith.v1.DecideJoinRequestResponse
-	(*OwnJoinRequestsResponse)(nil),     // 122: kith.v1.OwnJoinRequestsResponse
-	(*NoteJoinRequestResponse)(nil),     // 123: kith.v1.NoteJoinRequestResponse
-	(*EndJoinRequestsResponse)(nil),     // 124: kith.v1.EndJoinRequestsResponse
-	(*CreateInviteLinkResponse)(nil),    // 125: kith.v1.CreateInviteLinkResponse
-	(*ListInviteLinksResponse)(nil),     // 126: kith.v1.ListInviteLinksResponse
-	(*RevokeInviteLinkResponse)(nil),    // 127: kith.v1.RevokeInviteLinkResponse
-	(*AdminLogResponse)(nil),            // 128: kith.v1.AdminLogResponse
-	(*PurgeAdminLogResponse)(nil),       // 129: kith.v1.PurgeAdminLogResponse
+	(*ReviewJoinedRequest)(nil),         // 48: kith.v1.ReviewJoinedRequest
+	(*ReviewJoinedResponse)(nil),        // 49: kith.v1.ReviewJoinedResponse
+	(*ReviewAddedRequest)(nil),          // 50: kith.v1.ReviewAddedRequest
+	(*ReviewAddedResponse)(nil),         // 51: kith.v1.ReviewAddedResponse
+	(*UndoAddingRequest)(nil),           // 52: kith.v1.UndoAddingRequest
+	(*UndoAddingResponse)(nil),          // 53: kith.v1.UndoAddingResponse
+	(*WithdrawMinorRequest)(nil),        // 54: kith.v1.WithdrawMinorRequest
+	(*WithdrawMinorResponse)(nil),       // 55: kith.v1.WithdrawMinorResponse
+	(*TakeOutRequest)(nil),              // 56: kith.v1.TakeOutRequest
+	(*TakeOutResponse)(nil),             // 57: kith.v1.TakeOutResponse
+	(*DisbandRequest)(nil),              // 58: kith.v1.DisbandRequest
+	(*DisbandResponse)(nil),             // 59: kith.v1.DisbandResponse
+	(*DissolvePageRequest)(nil),         // 60: kith.v1.DissolvePageRequest
+	(*DissolvePageResponse)(nil),        // 61: kith.v1.DissolvePageResponse
+	(*GroupCreated)(nil),                // 62: kith.v1.GroupCreated
+	(*MemberJoined)(nil),                // 63: kith.v1.MemberJoined
+	(*MemberLeft)(nil),                  // 64: kith.v1.MemberLeft
+	(*MemberRemoved)(nil),               // 65: kith.v1.MemberRemoved
+	(*RoleChanged)(nil),                 // 66: kith.v1.RoleChanged
+	(*GroupChanged)(nil),                // 67: kith.v1.GroupChanged
+	(*GroupDissolved)(nil),              // 68: kith.v1.GroupDissolved
+	(*MembersJoined)(nil),               // 69: kith.v1.MembersJoined
+	(*InvitationReceived)(nil),          // 70: kith.v1.InvitationReceived
+	(*InvitationEnded)(nil),             // 71: kith.v1.InvitationEnded
+	(*Ban)(nil),                         // 72: kith.v1.Ban
+	(*InvitedPerson)(nil),               // 73: kith.v1.InvitedPerson
+	(*Invitation)(nil),                  // 74: kith.v1.Invitation
+	(*Adder)(nil),                       // 75: kith.v1.Adder
+	(*GroupRations)(nil),                // 76: kith.v1.GroupRations
+	(*ChannelRation)(nil),               // 77: kith.v1.ChannelRation
+	(*Permissions)(nil),                 // 78: kith.v1.Permissions
+	(JoinRule)(0),                       // 79: kith.v1.JoinRule
+	(Role)(0),                           // 80: kith.v1.Role
+	(Conversation_Type)(0),              // 81: kith.v1.Conversation.Type
+	(Right_Kind)(0),                     // 82: kith.v1.Right.Kind
+	(*CustomRole)(nil),                  // 83: kith.v1.CustomRole
+	(*Restriction)(nil),                 // 84: kith.v1.Restriction
+	(Admission_How)(0),                  // 85: kith.v1.Admission.How
+	(*MemberAttribute)(nil),             // 86: kith.v1.MemberAttribute
+	(*CreateCustomRoleRequest)(nil),     // 87: kith.v1.CreateCustomRoleRequest
+	(*ChangeCustomRoleRequest)(nil),     // 88: kith.v1.ChangeCustomRoleRequest
+	(*DeleteCustomRoleRequest)(nil),     // 89: kith.v1.DeleteCustomRoleRequest
+	(*AssignRolesRequest)(nil),          // 90: kith.v1.AssignRolesRequest
+	(*SetMemberTitleRequest)(nil),       // 91: kith.v1.SetMemberTitleRequest
+	(*SetMemberAttributesRequest)(nil),  // 92: kith.v1.SetMemberAttributesRequest
+	(*RestrictMemberRequest)(nil),       // 93: kith.v1.RestrictMemberRequest
+	(*SanctionEndsRequest)(nil),         // 94: kith.v1.SanctionEndsRequest
+	(*AskToJoinRequest)(nil),            // 95: kith.v1.AskToJoinRequest
+	(*WithdrawJoinRequestRequest)(nil),  // 96: kith.v1.WithdrawJoinRequestRequest
+	(*ListJoinRequestsRequest)(nil),     // 97: kith.v1.ListJoinRequestsRequest
+	(*DecideJoinRequestRequest)(nil),    // 98: kith.v1.DecideJoinRequestRequest
+	(*OwnJoinRequestsRequest)(nil),      // 99: kith.v1.OwnJoinRequestsRequest
+	(*NoteJoinRequestRequest)(nil),      // 100: kith.v1.NoteJoinRequestRequest
+	(*EndJoinRequestsRequest)(nil),      // 101: kith.v1.EndJoinRequestsRequest
+	(*CreateInviteLinkRequest)(nil),     // 102: kith.v1.CreateInviteLinkRequest
+	(*ListInviteLinksRequest)(nil),      // 103: kith.v1.ListInviteLinksRequest
+	(*RevokeInviteLinkRequest)(nil),     // 104: kith.v1.RevokeInviteLinkRequest
+	(*AdminLogRequest)(nil),             // 105: kith.v1.AdminLogRequest
+	(*PurgeAdminLogRequest)(nil),        // 106: kith.v1.PurgeAdminLogRequest
+	(*CreateCustomRoleResponse)(nil),    // 107: kith.v1.CreateCustomRoleResponse
+	(*ChangeCustomRoleResponse)(nil),    // 108: kith.v1.ChangeCustomRoleResponse
+	(*DeleteCustomRoleResponse)(nil),    // 109: kith.v1.DeleteCustomRoleResponse
+	(*AssignRolesResponse)(nil),         // 110: kith.v1.AssignRolesResponse
+	(*SetMemberTitleResponse)(nil),      // 111: kith.v1.SetMemberTitleResponse
+	(*SetMemberAttributesResponse)(nil), // 112: kith.v1.SetMemberAttributesResponse
+	(*RestrictMemberResponse)(nil),      // 113: kith.v1.RestrictMemberResponse
+	(*SanctionEndsResponse)(nil),        // 114: kith.v1.SanctionEndsResponse
+	(*AskToJoinResponse)(nil),           // 115: kith.v1.AskToJoinResponse
+	(*WithdrawJoinRequestResponse)(nil), // 116: kith.v1.WithdrawJoinRequestResponse
+	(*ListJoinRequestsResponse)(nil),    // 117: kith.v1.ListJoinRequestsResponse
+	(*DecideJoinRequestResponse)(nil),   // 118: kith.v1.DecideJoinRequestResponse
+	(*OwnJoinRequestsResponse)(nil),     // 119: kith.v1.OwnJoinRequestsResponse
+	(*NoteJoinRequestResponse)(nil),     // 120: kith.v1.NoteJoinRequestResponse
+	(*EndJoinRequestsResponse)(nil),     // 121: kith.v1.EndJoinRequestsResponse
+	(*CreateInviteLinkResponse)(nil),    // 122: kith.v1.CreateInviteLinkResponse
+	(*ListInviteLinksResponse)(nil),     // 123: kith.v1.ListInviteLinksResponse
+	(*RevokeInviteLinkResponse)(nil),    // 124: kith.v1.RevokeInviteLinkResponse
+	(*AdminLogResponse)(nil),            // 125: kith.v1.AdminLogResponse
+	(*PurgeAdminLogResponse)(nil),       // 126: kith.v1.PurgeAdminLogResponse
 }
 var file_actors_feature_groups_groups_proto_depIdxs = []int32{
-	81,  // 0: kith.v1.CreateGroupRequest.permissions:type_name -> kith.v1.Permissions
-	82,  // 1: kith.v1.CreateGroupRequest.join_rule:type_name -> kith.v1.JoinRule
-	81,  // 2: kith.v1.GetGroupResponse.permissions:type_name -> kith.v1.Permissions
-	82,  // 3: kith.v1.GetGroupResponse.join_rule:type_name -> kith.v1.JoinRule
-	83,  // 4: kith.v1.GetGroupResponse.role:type_name -> kith.v1.Role
-	84,  // 5: kith.v1.GetGroupResponse.type:type_name -> kith.v1.Conversation.Type
-	85,  // 6: kith.v1.GetGroupResponse.rights:type_name -> kith.v1.Right.Kind
-	86,  // 7: kith.v1.GetGroupResponse.roles:type_name -> kith.v1.CustomRole
+	78,  // 0: kith.v1.CreateGroupRequest.permissions:type_name -> kith.v1.Permissions
+	79,  // 1: kith.v1.CreateGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	78,  // 2: kith.v1.GetGroupResponse.permissions:type_name -> kith.v1.Permissions
+	79,  // 3: kith.v1.GetGroupResponse.join_rule:type_name -> kith.v1.JoinRule
+	80,  // 4: kith.v1.GetGroupResponse.role:type_name -> kith.v1.Role
+	81,  // 5: kith.v1.GetGroupResponse.type:type_name -> kith.v1.Conversation.Type
+	82,  // 6: kith.v1.GetGroupResponse.rights:type_name -> kith.v1.Right.Kind
+	83,  // 7: kith.v1.GetGroupResponse.roles:type_name -> kith.v1.CustomRole
 	6,   // 8: kith.v1.GetGroupResponse.me:type_name -> kith.v1.GroupMember
 	6,   // 9: kith.v1.GroupMembersResponse.members:type_name -> kith.v1.GroupMember
-	83,  // 10: kith.v1.GroupMember.role:type_name -> kith.v1.Role
-	87,  // 11: kith.v1.GroupMember.restriction:type_name -> kith.v1.Restriction
-	88,  // 12: kith.v1.GroupMember.how:type_name -> kith.v1.Admission.How
-	89,  // 13: kith.v1.GroupMember.attributes:type_name -> kith.v1.MemberAttribute
+	80,  // 10: kith.v1.GroupMember.role:type_name -> kith.v1.Role
+	84,  // 11: kith.v1.GroupMember.restriction:type_name -> kith.v1.Restriction
+	85,  // 12: kith.v1.GroupMember.how:type_name -> kith.v1.Admission.How
+	86,  // 13: kith.v1.GroupMember.attributes:type_name -> kith.v1.MemberAttribute
 	6,   // 14: kith.v1.GetGroupMembersResponse.members:type_name -> kith.v1.GroupMember
-	78,  // 15: kith.v1.InvitationsResponse.invitations:type_name -> kith.v1.Invitation
+	74,  // 15: kith.v1.InvitationsResponse.invitations:type_name -> kith.v1.Invitation
 	37,  // 16: kith.v1.BansResponse.users:type_name -> kith.v1.BannedUser
-	83,  // 17: kith.v1.SetRoleRequest.role:type_name -> kith.v1.Role
-	81,  // 18: kith.v1.ChangeGroupRequest.permissions:type_name -> kith.v1.Permissions
-	82,  // 19: kith.v1.ChangeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
-	83,  // 20: kith.v1.RoleChanged.role:type_name -> kith.v1.Role
-	81,  // 21: kith.v1.GroupChanged.permissions:type_name -> kith.v1.Permissions
-	82,  // 22: kith.v1.GroupChanged.join_rule:type_name -> kith.v1.JoinRule
-	78,  // 23: kith.v1.InvitationReceived.invitation:type_name -> kith.v1.Invitation
+	80,  // 17: kith.v1.SetRoleRequest.role:type_name -> kith.v1.Role
+	78,  // 18: kith.v1.ChangeGroupRequest.permissions:type_name -> kith.v1.Permissions
+	79,  // 19: kith.v1.ChangeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	80,  // 20: kith.v1.RoleChanged.role:type_name -> kith.v1.Role
+	78,  // 21: kith.v1.GroupChanged.permissions:type_name -> kith.v1.Permissions
+	79,  // 22: kith.v1.GroupChanged.join_rule:type_name -> kith.v1.JoinRule
+	74,  // 23: kith.v1.InvitationReceived.invitation:type_name -> kith.v1.Invitation
 	0,   // 24: kith.v1.Groups.Create:input_type -> kith.v1.CreateGroupRequest
 	2,   // 25: kith.v1.Groups.Get:input_type -> kith.v1.GetGroupRequest
 	4,   // 26: kith.v1.Groups.Members:input_type -> kith.v1.GroupMembersRequest
@@ -4843,94 +4709,90 @@ var file_actors_feature_groups_groups_proto_depIdxs = []int32{
 	42,  // 39: kith.v1.Groups.Change:input_type -> kith.v1.ChangeGroupRequest
 	44,  // 40: kith.v1.Groups.Dissolve:input_type -> kith.v1.DissolveRequest
 	7,   // 41: kith.v1.Groups.GetMembers:input_type -> kith.v1.GetGroupMembersRequest
-	90,  // 42: kith.v1.Groups.CreateRole:input_type -> kith.v1.CreateCustomRoleRequest
-	91,  // 43: kith.v1.Groups.ChangeRole:input_type -> kith.v1.ChangeCustomRoleRequest
-	92,  // 44: kith.v1.Groups.DeleteRole:input_type -> kith.v1.DeleteCustomRoleRequest
-	93,  // 45: kith.v1.Groups.AssignRoles:input_type -> kith.v1.AssignRolesRequest
-	94,  // 46: kith.v1.Groups.SetTitle:input_type -> kith.v1.SetMemberTitleRequest
-	95,  // 47: kith.v1.Groups.SetAttributes:input_type -> kith.v1.SetMemberAttributesRequest
-	96,  // 48: kith.v1.Groups.Restrict:input_type -> kith.v1.RestrictMemberRequest
-	97,  // 49: kith.v1.Groups.SanctionEnds:input_type -> kith.v1.SanctionEndsRequest
-	98,  // 50: kith.v1.Groups.AskToJoin:input_type -> kith.v1.AskToJoinRequest
-	99,  // 51: kith.v1.Groups.WithdrawRequest:input_type -> kith.v1.WithdrawJoinRequestRequest
-	100, // 52: kith.v1.Groups.Requests:input_type -> kith.v1.ListJoinRequestsRequest
-	101, // 53: kith.v1.Groups.Decide:input_type -> kith.v1.DecideJoinRequestRequest
-	102, // 54: kith.v1.Groups.OwnRequests:input_type -> kith.v1.OwnJoinRequestsRequest
-	103, // 55: kith.v1.Groups.NoteRequest:input_type -> kith.v1.NoteJoinRequestRequest
-	104, // 56: kith.v1.Groups.EndRequests:input_type -> kith.v1.EndJoinRequestsRequest
-	105, // 57: kith.v1.Groups.CreateLink:input_type -> kith.v1.CreateInviteLinkRequest
-	106, // 58: kith.v1.Groups.Links:input_type -> kith.v1.ListInviteLinksRequest
-	107, // 59: kith.v1.Groups.RevokeLink:input_type -> kith.v1.RevokeInviteLinkRequest
-	108, // 60: kith.v1.Groups.AdminLog:input_type -> kith.v1.AdminLogRequest
-	109, // 61: kith.v1.Groups.PurgeLog:input_type -> kith.v1.PurgeAdminLogRequest
+	87,  // 42: kith.v1.Groups.CreateRole:input_type -> kith.v1.CreateCustomRoleRequest
+	88,  // 43: kith.v1.Groups.ChangeRole:input_type -> kith.v1.ChangeCustomRoleRequest
+	89,  // 44: kith.v1.Groups.DeleteRole:input_type -> kith.v1.DeleteCustomRoleRequest
+	90,  // 45: kith.v1.Groups.AssignRoles:input_type -> kith.v1.AssignRolesRequest
+	91,  // 46: kith.v1.Groups.SetTitle:input_type -> kith.v1.SetMemberTitleRequest
+	92,  // 47: kith.v1.Groups.SetAttributes:input_type -> kith.v1.SetMemberAttributesRequest
+	93,  // 48: kith.v1.Groups.Restrict:input_type -> kith.v1.RestrictMemberRequest
+	94,  // 49: kith.v1.Groups.SanctionEnds:input_type -> kith.v1.SanctionEndsRequest
+	95,  // 50: kith.v1.Groups.AskToJoin:input_type -> kith.v1.AskToJoinRequest
+	96,  // 51: kith.v1.Groups.WithdrawRequest:input_type -> kith.v1.WithdrawJoinRequestRequest
+	97,  // 52: kith.v1.Groups.Requests:input_type -> kith.v1.ListJoinRequestsRequest
+	98,  // 53: kith.v1.Groups.Decide:input_type -> kith.v1.DecideJoinRequestRequest
+	99,  // 54: kith.v1.Groups.OwnRequests:input_type -> kith.v1.OwnJoinRequestsRequest
+	100, // 55: kith.v1.Groups.NoteRequest:input_type -> kith.v1.NoteJoinRequestRequest
+	101, // 56: kith.v1.Groups.EndRequests:input_type -> kith.v1.EndJoinRequestsRequest
+	102, // 57: kith.v1.Groups.CreateLink:input_type -> kith.v1.CreateInviteLinkRequest
+	103, // 58: kith.v1.Groups.Links:input_type -> kith.v1.ListInviteLinksRequest
+	104, // 59: kith.v1.Groups.RevokeLink:input_type -> kith.v1.RevokeInviteLinkRequest
+	105, // 60: kith.v1.Groups.AdminLog:input_type -> kith.v1.AdminLogRequest
+	106, // 61: kith.v1.Groups.PurgeLog:input_type -> kith.v1.PurgeAdminLogRequest
 	46,  // 62: kith.v1.Groups.Vouch:input_type -> kith.v1.VouchRequest
 	21,  // 63: kith.v1.Groups.MayAdd:input_type -> kith.v1.MayAddRequest
-	48,  // 64: kith.v1.Groups.MayInvite:input_type -> kith.v1.MayInviteRequest
-	50,  // 65: kith.v1.Groups.CountInvitations:input_type -> kith.v1.CountInvitationsRequest
-	23,  // 66: kith.v1.Groups.Invited:input_type -> kith.v1.InvitedRequest
-	25,  // 67: kith.v1.Groups.Uninvited:input_type -> kith.v1.UninvitedRequest
-	27,  // 68: kith.v1.Groups.InvitationEnds:input_type -> kith.v1.InvitationEndsRequest
-	52,  // 69: kith.v1.Groups.ReviewJoined:input_type -> kith.v1.ReviewJoinedRequest
-	54,  // 70: kith.v1.Groups.ReviewAdded:input_type -> kith.v1.ReviewAddedRequest
-	56,  // 71: kith.v1.Groups.UndoAdding:input_type -> kith.v1.UndoAddingRequest
-	58,  // 72: kith.v1.Groups.Withdraw:input_type -> kith.v1.WithdrawMinorRequest
-	60,  // 73: kith.v1.Groups.TakeOut:input_type -> kith.v1.TakeOutRequest
-	62,  // 74: kith.v1.Groups.Disband:input_type -> kith.v1.DisbandRequest
-	64,  // 75: kith.v1.Groups.DissolvePage:input_type -> kith.v1.DissolvePageRequest
-	1,   // 76: kith.v1.Groups.Create:output_type -> kith.v1.CreateGroupResponse
-	3,   // 77: kith.v1.Groups.Get:output_type -> kith.v1.GetGroupResponse
-	5,   // 78: kith.v1.Groups.Members:output_type -> kith.v1.GroupMembersResponse
-	10,  // 79: kith.v1.Groups.Invite:output_type -> kith.v1.InviteResponse
-	12,  // 80: kith.v1.Groups.InviteAll:output_type -> kith.v1.InviteAllResponse
-	30,  // 81: kith.v1.Groups.Join:output_type -> kith.v1.JoinResponse
-	14,  // 82: kith.v1.Groups.AddedBy:output_type -> kith.v1.AddedByResponse
-	16,  // 83: kith.v1.Groups.Void:output_type -> kith.v1.VoidInvitationsResponse
-	18,  // 84: kith.v1.Groups.Invitations:output_type -> kith.v1.InvitationsResponse
-	20,  // 85: kith.v1.Groups.Decline:output_type -> kith.v1.DeclineInvitationResponse
-	32,  // 86: kith.v1.Groups.Leave:output_type -> kith.v1.LeaveResponse
-	34,  // 87: kith.v1.Groups.Remove:output_type -> kith.v1.RemoveResponse
-	36,  // 88: kith.v1.Groups.Bans:output_type -> kith.v1.BansResponse
-	39,  // 89: kith.v1.Groups.Unban:output_type -> kith.v1.UnbanResponse
-	41,  // 90: kith.v1.Groups.SetRole:output_type -> kith.v1.SetRoleResponse
-	43,  // 91: kith.v1.Groups.Change:output_type -> kith.v1.ChangeGroupResponse
-	45,  // 92: kith.v1.Groups.Dissolve:output_type -> kith.v1.DissolveResponse
-	8,   // 93: kith.v1.Groups.GetMembers:output_type -> kith.v1.GetGroupMembersResponse
-	110, // 94: kith.v1.Groups.CreateRole:output_type -> kith.v1.CreateCustomRoleResponse
-	111, // 95: kith.v1.Groups.ChangeRole:output_type -> kith.v1.ChangeCustomRoleResponse
-	112, // 96: kith.v1.Groups.DeleteRole:output_type -> kith.v1.DeleteCustomRoleResponse
-	113, // 97: kith.v1.Groups.AssignRoles:output_type -> kith.v1.AssignRolesResponse
-	114, // 98: kith.v1.Groups.SetTitle:output_type -> kith.v1.SetMemberTitleResponse
-	115, // 99: kith.v1.Groups.SetAttributes:output_type -> kith.v1.SetMemberAttributesResponse
-	116, // 100: kith.v1.Groups.Restrict:output_type -> kith.v1.RestrictMemberResponse
-	117, // 101: kith.v1.Groups.SanctionEnds:output_type -> kith.v1.SanctionEndsResponse
-	118, // 102: kith.v1.Groups.AskToJoin:output_type -> kith.v1.AskToJoinResponse
-	119, // 103: kith.v1.Groups.WithdrawRequest:output_type -> kith.v1.WithdrawJoinRequestResponse
-	120, // 104: kith.v1.Groups.Requests:output_type -> kith.v1.ListJoinRequestsResponse
-	121, // 105: kith.v1.Groups.Decide:output_type -> kith.v1.DecideJoinRequestResponse
-	122, // 106: kith.v1.Groups.OwnRequests:output_type -> kith.v1.OwnJoinRequestsResponse
-	123, // 107: kith.v1.Groups.NoteRequest:output_type -> kith.v1.NoteJoinRequestResponse
-	124, // 108: kith.v1.Groups.EndRequests:output_type -> kith.v1.EndJoinRequestsResponse
-	125, // 109: kith.v1.Groups.CreateLink:output_type -> kith.v1.CreateInviteLinkResponse
-	126, // 110: kith.v1.Groups.Links:output_type -> kith.v1.ListInviteLinksResponse
-	127, // 111: kith.v1.Groups.RevokeLink:output_type -> kith.v1.RevokeInviteLinkResponse
-	128, // 112: kith.v1.Groups.AdminLog:output_type -> kith.v1.AdminLogResponse
-	129, // 113: kith.v1.Groups.PurgeLog:output_type -> kith.v1.PurgeAdminLogResponse
-	47,  // 114: kith.v1.Groups.Vouch:output_type -> kith.v1.VouchResponse
-	22,  // 115: kith.v1.Groups.MayAdd:output_type -> kith.v1.MayAddResponse
-	49,  // 116: kith.v1.Groups.MayInvite:output_type -> kith.v1.MayInviteResponse
-	51,  // 117: kith.v1.Groups.CountInvitations:output_type -> kith.v1.CountInvitationsResponse
-	24,  // 118: kith.v1.Groups.Invited:output_type -> kith.v1.InvitedResponse
-	26,  // 119: kith.v1.Groups.Uninvited:output_type -> kith.v1.UninvitedResponse
-	28,  // 120: kith.v1.Groups.InvitationEnds:output_type -> kith.v1.InvitationEndsResponse
-	53,  // 121: kith.v1.Groups.ReviewJoined:output_type -> kith.v1.ReviewJoinedResponse
-	55,  // 122: kith.v1.Groups.ReviewAdded:output_type -> kith.v1.ReviewAddedResponse
-	57,  // 123: kith.v1.Groups.UndoAdding:output_type -> kith.v1.UndoAddingResponse
-	59,  // 124: kith.v1.Groups.Withdraw:output_type -> kith.v1.WithdrawMinorResponse
-	61,  // 125: kith.v1.Groups.TakeOut:output_type -> kith.v1.TakeOutResponse
-	63,  // 126: kith.v1.Groups.Disband:output_type -> kith.v1.DisbandResponse
-	65,  // 127: kith.v1.Groups.DissolvePage:output_type -> kith.v1.DissolvePageResponse
-	76,  // [76:128] is the sub-list for method output_type
-	24,  // [24:76] is the sub-list for method input_type
+	23,  // 64: kith.v1.Groups.Invited:input_type -> kith.v1.InvitedRequest
+	25,  // 65: kith.v1.Groups.Uninvited:input_type -> kith.v1.UninvitedRequest
+	27,  // 66: kith.v1.Groups.InvitationEnds:input_type -> kith.v1.InvitationEndsRequest
+	48,  // 67: kith.v1.Groups.ReviewJoined:input_type -> kith.v1.ReviewJoinedRequest
+	50,  // 68: kith.v1.Groups.ReviewAdded:input_type -> kith.v1.ReviewAddedRequest
+	52,  // 69: kith.v1.Groups.UndoAdding:input_type -> kith.v1.UndoAddingRequest
+	54,  // 70: kith.v1.Groups.Withdraw:input_type -> kith.v1.WithdrawMinorRequest
+	56,  // 71: kith.v1.Groups.TakeOut:input_type -> kith.v1.TakeOutRequest
+	58,  // 72: kith.v1.Groups.Disband:input_type -> kith.v1.DisbandRequest
+	60,  // 73: kith.v1.Groups.DissolvePage:input_type -> kith.v1.DissolvePageRequest
+	1,   // 74: kith.v1.Groups.Create:output_type -> kith.v1.CreateGroupResponse
+	3,   // 75: kith.v1.Groups.Get:output_type -> kith.v1.GetGroupResponse
+	5,   // 76: kith.v1.Groups.Members:output_type -> kith.v1.GroupMembersResponse
+	10,  // 77: kith.v1.Groups.Invite:output_type -> kith.v1.InviteResponse
+	12,  // 78: kith.v1.Groups.InviteAll:output_type -> kith.v1.InviteAllResponse
+	30,  // 79: kith.v1.Groups.Join:output_type -> kith.v1.JoinResponse
+	14,  // 80: kith.v1.Groups.AddedBy:output_type -> kith.v1.AddedByResponse
+	16,  // 81: kith.v1.Groups.Void:output_type -> kith.v1.VoidInvitationsResponse
+	18,  // 82: kith.v1.Groups.Invitations:output_type -> kith.v1.InvitationsResponse
+	20,  // 83: kith.v1.Groups.Decline:output_type -> kith.v1.DeclineInvitationResponse
+	32,  // 84: kith.v1.Groups.Leave:output_type -> kith.v1.LeaveResponse
+	34,  // 85: kith.v1.Groups.Remove:output_type -> kith.v1.RemoveResponse
+	36,  // 86: kith.v1.Groups.Bans:output_type -> kith.v1.BansResponse
+	39,  // 87: kith.v1.Groups.Unban:output_type -> kith.v1.UnbanResponse
+	41,  // 88: kith.v1.Groups.SetRole:output_type -> kith.v1.SetRoleResponse
+	43,  // 89: kith.v1.Groups.Change:output_type -> kith.v1.ChangeGroupResponse
+	45,  // 90: kith.v1.Groups.Dissolve:output_type -> kith.v1.DissolveResponse
+	8,   // 91: kith.v1.Groups.GetMembers:output_type -> kith.v1.GetGroupMembersResponse
+	107, // 92: kith.v1.Groups.CreateRole:output_type -> kith.v1.CreateCustomRoleResponse
+	108, // 93: kith.v1.Groups.ChangeRole:output_type -> kith.v1.ChangeCustomRoleResponse
+	109, // 94: kith.v1.Groups.DeleteRole:output_type -> kith.v1.DeleteCustomRoleResponse
+	110, // 95: kith.v1.Groups.AssignRoles:output_type -> kith.v1.AssignRolesResponse
+	111, // 96: kith.v1.Groups.SetTitle:output_type -> kith.v1.SetMemberTitleResponse
+	112, // 97: kith.v1.Groups.SetAttributes:output_type -> kith.v1.SetMemberAttributesResponse
+	113, // 98: kith.v1.Groups.Restrict:output_type -> kith.v1.RestrictMemberResponse
+	114, // 99: kith.v1.Groups.SanctionEnds:output_type -> kith.v1.SanctionEndsResponse
+	115, // 100: kith.v1.Groups.AskToJoin:output_type -> kith.v1.AskToJoinResponse
+	116, // 101: kith.v1.Groups.WithdrawRequest:output_type -> kith.v1.WithdrawJoinRequestResponse
+	117, // 102: kith.v1.Groups.Requests:output_type -> kith.v1.ListJoinRequestsResponse
+	118, // 103: kith.v1.Groups.Decide:output_type -> kith.v1.DecideJoinRequestResponse
+	119, // 104: kith.v1.Groups.OwnRequests:output_type -> kith.v1.OwnJoinRequestsResponse
+	120, // 105: kith.v1.Groups.NoteRequest:output_type -> kith.v1.NoteJoinRequestResponse
+	121, // 106: kith.v1.Groups.EndRequests:output_type -> kith.v1.EndJoinRequestsResponse
+	122, // 107: kith.v1.Groups.CreateLink:output_type -> kith.v1.CreateInviteLinkResponse
+	123, // 108: kith.v1.Groups.Links:output_type -> kith.v1.ListInviteLinksResponse
+	124, // 109: kith.v1.Groups.RevokeLink:output_type -> kith.v1.RevokeInviteLinkResponse
+	125, // 110: kith.v1.Groups.AdminLog:output_type -> kith.v1.AdminLogResponse
+	126, // 111: kith.v1.Groups.PurgeLog:output_type -> kith.v1.PurgeAdminLogResponse
+	47,  // 112: kith.v1.Groups.Vouch:output_type -> kith.v1.VouchResponse
+	22,  // 113: kith.v1.Groups.MayAdd:output_type -> kith.v1.MayAddResponse
+	24,  // 114: kith.v1.Groups.Invited:output_type -> kith.v1.InvitedResponse
+	26,  // 115: kith.v1.Groups.Uninvited:output_type -> kith.v1.UninvitedResponse
+	28,  // 116: kith.v1.Groups.InvitationEnds:output_type -> kith.v1.InvitationEndsResponse
+	49,  // 117: kith.v1.Groups.ReviewJoined:output_type -> kith.v1.ReviewJoinedResponse
+	51,  // 118: kith.v1.Groups.ReviewAdded:output_type -> kith.v1.ReviewAddedResponse
+	53,  // 119: kith.v1.Groups.UndoAdding:output_type -> kith.v1.UndoAddingResponse
+	55,  // 120: kith.v1.Groups.Withdraw:output_type -> kith.v1.WithdrawMinorResponse
+	57,  // 121: kith.v1.Groups.TakeOut:output_type -> kith.v1.TakeOutResponse
+	59,  // 122: kith.v1.Groups.Disband:output_type -> kith.v1.DisbandResponse
+	61,  // 123: kith.v1.Groups.DissolvePage:output_type -> kith.v1.DissolvePageResponse
+	74,  // [74:124] is the sub-list for method output_type
+	24,  // [24:74] is the sub-list for method input_type
 	24,  // [24:24] is the sub-list for extension type_name
 	24,  // [24:24] is the sub-list for extension extendee
 	0,   // [0:24] is the sub-list for field type_name
@@ -4951,7 +4813,7 @@ func file_actors_feature_groups_groups_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_groups_groups_proto_rawDesc), len(file_actors_feature_groups_groups_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   81,
+			NumMessages:   78,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

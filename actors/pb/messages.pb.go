@@ -900,8 +900,8 @@ func (x *MayNameResponse) GetYes() bool {
 
 type ForwardTakenRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the original.
-	Copy          *ForwardedCopy         `protobuf:"bytes,2,opt,name=copy,proto3" json:"copy,omitempty"`
+	Seqs          []uint64               `protobuf:"varint,1,rep,packed,name=seqs,proto3" json:"seqs,omitempty"` // Of the originals.
+	Copies        []*ForwardedCopy       `protobuf:"bytes,2,rep,name=copies,proto3" json:"copies,omitempty"`     // One for each.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -936,16 +936,16 @@ func (*ForwardTakenRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{13}
 }
 
-func (x *ForwardTakenRequest) GetSeq() uint64 {
+func (x *ForwardTakenRequest) GetSeqs() []uint64 {
 	if x != nil {
-		return x.Seq
+		return x.Seqs
 	}
-	return 0
+	return nil
 }
 
-func (x *ForwardTakenRequest) GetCopy() *ForwardedCopy {
+func (x *ForwardTakenRequest) GetCopies() []*ForwardedCopy {
 	if x != nil {
-		return x.Copy
+		return x.Copies
 	}
 	return nil
 }
@@ -988,8 +988,8 @@ func (*ForwardTakenResponse) Descriptor() ([]byte, []int) {
 
 type TakeBackRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
-	OnlyName      bool                   `protobuf:"varint,2,opt,name=only_name,json=onlyName,proto3" json:"only_name,omitempty"` // The copy stays, without the name of its author.
+	Seqs          []uint64               `protobuf:"varint,1,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`
+	OnlyName      bool                   `protobuf:"varint,2,opt,name=only_name,json=onlyName,proto3" json:"only_name,omitempty"` // The copies stay, without the name of their author.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1024,11 +1024,11 @@ func (*TakeBackRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{15}
 }
 
-func (x *TakeBackRequest) GetSeq() uint64 {
+func (x *TakeBackRequest) GetSeqs() []uint64 {
 	if x != nil {
-		return x.Seq
+		return x.Seqs
 	}
-	return 0
+	return nil
 }
 
 func (x *TakeBackRequest) GetOnlyName() bool {
@@ -3996,13 +3996,13 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x0eMayNameRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\"#\n" +
 	"\x0fMayNameResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\"S\n" +
-	"\x13ForwardTakenRequest\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12*\n" +
-	"\x04copy\x18\x02 \x01(\v2\x16.kith.v1.ForwardedCopyR\x04copy\"\x16\n" +
-	"\x14ForwardTakenResponse\"@\n" +
-	"\x0fTakeBackRequest\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x1b\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"Y\n" +
+	"\x13ForwardTakenRequest\x12\x12\n" +
+	"\x04seqs\x18\x01 \x03(\x04R\x04seqs\x12.\n" +
+	"\x06copies\x18\x02 \x03(\v2\x16.kith.v1.ForwardedCopyR\x06copies\"\x16\n" +
+	"\x14ForwardTakenResponse\"B\n" +
+	"\x0fTakeBackRequest\x12\x12\n" +
+	"\x04seqs\x18\x01 \x03(\x04R\x04seqs\x12\x1b\n" +
 	"\tonly_name\x18\x02 \x01(\bR\bonlyName\"\x12\n" +
 	"\x10TakeBackResponse\"C\n" +
 	"\x13TakeBackPageRequest\x12\x12\n" +
@@ -4228,13 +4228,13 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x0fMessagesExpired\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough:\n" +
-	"\x92\xb5\x18\x06\b\x13\x10\x02\x18\x012\xcd\t\n" +
+	"\x92\xb5\x18\x06\b\x13\x10\x02\x18\x012\xd0\t\n" +
 	"\bMessages\x12P\n" +
 	"\x04Send\x12\x14.kith.v1.SendRequest\x1a\x15.kith.v1.SendResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x04\x12N\n" +
 	"\x04Edit\x12\x14.kith.v1.EditRequest\x1a\x15.kith.v1.EditResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12X\n" +
 	"\x06Revoke\x12\x16.kith.v1.RevokeRequest\x1a\x17.kith.v1.RevokeResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12V\n" +
-	"\x06Delete\x12\x16.kith.v1.DeleteRequest\x1a\x17.kith.v1.DeleteResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12^\n" +
-	"\aForward\x12\x17.kith.v1.ForwardRequest\x1a\x18.kith.v1.ForwardResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x12to_conversation_id@\x01\x80\x01\x80\x02\x12S\n" +
+	"\x06Delete\x12\x16.kith.v1.DeleteRequest\x1a\x17.kith.v1.DeleteResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12a\n" +
+	"\aForward\x12\x17.kith.v1.ForwardRequest\x1a\x18.kith.v1.ForwardResponse\"#\x8a\xb5\x18\x1f\b\x02\x12\x12to_conversation_id@\x01\x80\x01\x80\x02\xa0\x01\x01\x12S\n" +
 	"\x04Lend\x12\x14.kith.v1.LendRequest\x1a\x15.kith.v1.LendResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12V\n" +
 	"\x05Bound\x12\x15.kith.v1.BoundRequest\x1a\x16.kith.v1.BoundResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12T\n" +
 	"\aMayName\x12\x17.kith.v1.MayNameRequest\x1a\x18.kith.v1.MayNameResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12Y\n" +
@@ -4333,7 +4333,7 @@ var file_actors_feature_messages_messages_proto_depIdxs = []int32{
 	33, // 5: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
 	50, // 6: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
 	52, // 7: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
-	54, // 8: kith.v1.ForwardTakenRequest.copy:type_name -> kith.v1.ForwardedCopy
+	54, // 8: kith.v1.ForwardTakenRequest.copies:type_name -> kith.v1.ForwardedCopy
 	33, // 9: kith.v1.EditRequest.content:type_name -> kith.v1.Content
 	61, // 10: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
 	34, // 11: kith.v1.Content.text:type_name -> kith.v1.Text

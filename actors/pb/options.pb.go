@@ -441,7 +441,10 @@ type Op struct {
 	Thread bool `protobuf:"varint,18,opt,name=thread,proto3" json:"thread,omitempty"`
 	// The field of the request with a text that may be a username, where the reply shows whether somebody has it. Such
 	// requests have a limit of their own. Those with a cursor do not count, so they must not show it.
-	Guesses       string `protobuf:"bytes,19,opt,name=guesses,proto3" json:"guesses,omitempty"`
+	Guesses string `protobuf:"bytes,19,opt,name=guesses,proto3" json:"guesses,omitempty"`
+	// The method is refused as overloaded while many tells of its entity wait for one receiver. It is for methods with which
+	// any member adds to these, so that a ban does not wait behind them.
+	Yields        bool `protobuf:"varint,20,opt,name=yields,proto3" json:"yields,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -607,6 +610,13 @@ func (x *Op) GetGuesses() string {
 		return x.Guesses
 	}
 	return ""
+}
+
+func (x *Op) GetYields() bool {
+	if x != nil {
+		return x.Yields
+	}
+	return false
 }
 
 type EventType struct {
@@ -917,7 +927,7 @@ var File_actors_pb_options_proto protoreflect.FileDescriptor
 
 const file_actors_pb_options_proto_rawDesc = "" +
 	"\n" +
-	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xe4\x04\n" +
+	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xfc\x04\n" +
 	"\x02Op\x12\x1d\n" +
 	"\x02on\x18\x01 \x01(\x0e2\r.kith.v1.KindR\x02on\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x18\n" +
@@ -939,7 +949,8 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"borrowsKib\x12\x18\n" +
 	"\aunnoted\x18\x11 \x01(\bR\aunnoted\x12\x16\n" +
 	"\x06thread\x18\x12 \x01(\bR\x06thread\x12\x18\n" +
-	"\aguesses\x18\x13 \x01(\tR\aguesses\"e\n" +
+	"\aguesses\x18\x13 \x01(\tR\aguesses\x12\x16\n" +
+	"\x06yields\x18\x14 \x01(\bR\x06yields\"e\n" +
 	"\x05Scope\x12\x15\n" +
 	"\x11SCOPE_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04READ\x10\x01\x12\t\n" +

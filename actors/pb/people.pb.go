@@ -948,6 +948,235 @@ func (x *PersonStandingResponse) GetTakenBackBy() string {
 	return ""
 }
 
+type SpentRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SpentRequest) Reset() {
+	*x = SpentRequest{}
+	mi := &file_actors_feature_people_people_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SpentRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SpentRequest) ProtoMessage() {}
+
+func (x *SpentRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_people_people_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SpentRequest.ProtoReflect.Descriptor instead.
+func (*SpentRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *SpentRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+type SpentResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SpentResponse) Reset() {
+	*x = SpentResponse{}
+	mi := &file_actors_feature_people_people_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SpentResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SpentResponse) ProtoMessage() {}
+
+func (x *SpentResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_people_people_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SpentResponse.ProtoReflect.Descriptor instead.
+func (*SpentResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *SpentResponse) GetCountsUntil() int64 {
+	if x != nil {
+		return x.CountsUntil
+	}
+	return 0
+}
+
+type SpendRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	PerDay        uint32                 `protobuf:"varint,2,opt,name=per_day,json=perDay,proto3" json:"per_day,omitempty"`
+	Count         uint32                 `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SpendRequest) Reset() {
+	*x = SpendRequest{}
+	mi := &file_actors_feature_people_people_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SpendRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SpendRequest) ProtoMessage() {}
+
+func (x *SpendRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_people_people_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SpendRequest.ProtoReflect.Descriptor instead.
+func (*SpendRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *SpendRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SpendRequest) GetPerDay() uint32 {
+	if x != nil {
+		return x.PerDay
+	}
+	return 0
+}
+
+func (x *SpendRequest) GetCount() uint32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+type SpendResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SpendResponse) Reset() {
+	*x = SpendResponse{}
+	mi := &file_actors_feature_people_people_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SpendResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SpendResponse) ProtoMessage() {}
+
+func (x *SpendResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_people_people_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SpendResponse.ProtoReflect.Descriptor instead.
+func (*SpendResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{16}
+}
+
+// A SpentRation is a daily ration of something that the user does in conversations: see user.Ration.
+type SpentRation struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SpentRation) Reset() {
+	*x = SpentRation{}
+	mi := &file_actors_feature_people_people_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SpentRation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SpentRation) ProtoMessage() {}
+
+func (x *SpentRation) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_people_people_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SpentRation.ProtoReflect.Descriptor instead.
+func (*SpentRation) Descriptor() ([]byte, []int) {
+	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *SpentRation) GetCountsUntil() int64 {
+	if x != nil {
+		return x.CountsUntil
+	}
+	return 0
+}
+
 var File_actors_feature_people_people_proto protoreflect.FileDescriptor
 
 const file_actors_feature_people_people_proto_rawDesc = "" +
@@ -1021,17 +1250,32 @@ const file_actors_feature_people_people_proto_rawDesc = "" +
 	"\x05minor\x18\x03 \x01(\bR\x05minor\x12\x14\n" +
 	"\x05knows\x18\x04 \x01(\bR\x05knows\x12\"\n" +
 	"\rtaken_back_at\x18\x05 \x01(\x03R\vtakenBackAt\x12\"\n" +
-	"\rtaken_back_by\x18\x06 \x01(\tR\vtakenBackBy*a\n" +
+	"\rtaken_back_by\x18\x06 \x01(\tR\vtakenBackBy\"\"\n" +
+	"\fSpentRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"2\n" +
+	"\rSpentResponse\x12!\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil\"Q\n" +
+	"\fSpendRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x17\n" +
+	"\aper_day\x18\x02 \x01(\rR\x06perDay\x12\x14\n" +
+	"\x05count\x18\x03 \x01(\rR\x05count\"\x0f\n" +
+	"\rSpendResponse\"\xb6\x01\n" +
+	"\vSpentRation\x12!\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:\x83\x01\x9a\xb5\x18\x7f\b\xb0\x04\x1aMto limit how many people the user invites, and how many messages they forward0\x01@\x01J\x01\n" +
+	"R\x04nameX\x01b\x0erequest_windowr\fcounts_until*a\n" +
 	"\aRoughly\x12\x17\n" +
 	"\x13ROUGHLY_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bRECENTLY\x10\x01\x12\x0f\n" +
 	"\vWITHIN_WEEK\x10\x02\x12\x10\n" +
 	"\fWITHIN_MONTH\x10\x03\x12\f\n" +
-	"\bLONG_AGO\x10\x042\xae\x03\n" +
+	"\bLONG_AGO\x10\x042\xb9\x04\n" +
 	"\x06People\x12I\n" +
 	"\x03Get\x12\x19.kith.v1.GetPeopleRequest\x1a\x1a.kith.v1.GetPeopleResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12@\n" +
 	"\x04Look\x12\x14.kith.v1.LookRequest\x1a\x15.kith.v1.LookResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12c\n" +
-	"\bStanding\x12\x1e.kith.v1.PersonStandingRequest\x1a\x1f.kith.v1.PersonStandingResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12K\n" +
+	"\bStanding\x12\x1e.kith.v1.PersonStandingRequest\x1a\x1f.kith.v1.PersonStandingResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12E\n" +
+	"\x05Spent\x12\x15.kith.v1.SpentRequest\x1a\x16.kith.v1.SpentResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12B\n" +
+	"\x05Spend\x12\x15.kith.v1.SpendRequest\x1a\x16.kith.v1.SpendResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12K\n" +
 	"\x04Card\x12\x14.kith.v1.CardRequest\x1a\x15.kith.v1.CardResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12e\n" +
 	"\n" +
 	"Acquainted\x12\x1a.kith.v1.AcquaintedRequest\x1a\x1b.kith.v1.AcquaintedResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
@@ -1049,7 +1293,7 @@ func file_actors_feature_people_people_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_people_people_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_people_people_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_actors_feature_people_people_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_actors_feature_people_people_proto_goTypes = []any{
 	(Roughly)(0),                   // 0: kith.v1.Roughly
 	(*GetPeopleRequest)(nil),       // 1: kith.v1.GetPeopleRequest
@@ -1065,30 +1309,39 @@ var file_actors_feature_people_people_proto_goTypes = []any{
 	(*AcquaintedResponse)(nil),     // 11: kith.v1.AcquaintedResponse
 	(*PersonStandingRequest)(nil),  // 12: kith.v1.PersonStandingRequest
 	(*PersonStandingResponse)(nil), // 13: kith.v1.PersonStandingResponse
-	(Mark)(0),                      // 14: kith.v1.Mark
-	(Audience)(0),                  // 15: kith.v1.Audience
+	(*SpentRequest)(nil),           // 14: kith.v1.SpentRequest
+	(*SpentResponse)(nil),          // 15: kith.v1.SpentResponse
+	(*SpendRequest)(nil),           // 16: kith.v1.SpendRequest
+	(*SpendResponse)(nil),          // 17: kith.v1.SpendResponse
+	(*SpentRation)(nil),            // 18: kith.v1.SpentRation
+	(Mark)(0),                      // 19: kith.v1.Mark
+	(Audience)(0),                  // 20: kith.v1.Audience
 }
 var file_actors_feature_people_people_proto_depIdxs = []int32{
 	3,  // 0: kith.v1.GetPeopleResponse.people:type_name -> kith.v1.PersonItem
 	4,  // 1: kith.v1.PersonItem.presence:type_name -> kith.v1.PersonPresence
 	5,  // 2: kith.v1.PersonItem.named:type_name -> kith.v1.PersonNamed
-	14, // 3: kith.v1.PersonItem.mark:type_name -> kith.v1.Mark
+	19, // 3: kith.v1.PersonItem.mark:type_name -> kith.v1.Mark
 	0,  // 4: kith.v1.PersonPresence.roughly:type_name -> kith.v1.Roughly
-	15, // 5: kith.v1.LookRequest.as:type_name -> kith.v1.Audience
+	20, // 5: kith.v1.LookRequest.as:type_name -> kith.v1.Audience
 	3,  // 6: kith.v1.LookResponse.person:type_name -> kith.v1.PersonItem
 	3,  // 7: kith.v1.CardResponse.person:type_name -> kith.v1.PersonItem
 	1,  // 8: kith.v1.People.Get:input_type -> kith.v1.GetPeopleRequest
 	6,  // 9: kith.v1.People.Look:input_type -> kith.v1.LookRequest
 	12, // 10: kith.v1.People.Standing:input_type -> kith.v1.PersonStandingRequest
-	8,  // 11: kith.v1.People.Card:input_type -> kith.v1.CardRequest
-	10, // 12: kith.v1.People.Acquainted:input_type -> kith.v1.AcquaintedRequest
-	2,  // 13: kith.v1.People.Get:output_type -> kith.v1.GetPeopleResponse
-	7,  // 14: kith.v1.People.Look:output_type -> kith.v1.LookResponse
-	13, // 15: kith.v1.People.Standing:output_type -> kith.v1.PersonStandingResponse
-	9,  // 16: kith.v1.People.Card:output_type -> kith.v1.CardResponse
-	11, // 17: kith.v1.People.Acquainted:output_type -> kith.v1.AcquaintedResponse
-	13, // [13:18] is the sub-list for method output_type
-	8,  // [8:13] is the sub-list for method input_type
+	14, // 11: kith.v1.People.Spent:input_type -> kith.v1.SpentRequest
+	16, // 12: kith.v1.People.Spend:input_type -> kith.v1.SpendRequest
+	8,  // 13: kith.v1.People.Card:input_type -> kith.v1.CardRequest
+	10, // 14: kith.v1.People.Acquainted:input_type -> kith.v1.AcquaintedRequest
+	2,  // 15: kith.v1.People.Get:output_type -> kith.v1.GetPeopleResponse
+	7,  // 16: kith.v1.People.Look:output_type -> kith.v1.LookResponse
+	13, // 17: kith.v1.People.Standing:output_type -> kith.v1.PersonStandingResponse
+	15, // 18: kith.v1.People.Spent:output_type -> kith.v1.SpentResponse
+	17, // 19: kith.v1.People.Spend:output_type -> kith.v1.SpendResponse
+	9,  // 20: kith.v1.People.Card:output_type -> kith.v1.CardResponse
+	11, // 21: kith.v1.People.Acquainted:output_type -> kith.v1.AcquaintedResponse
+	15, // [15:22] is the sub-list for method output_type
+	8,  // [8:15] is the sub-list for method input_type
 	8,  // [8:8] is the sub-list for extension type_name
 	8,  // [8:8] is the sub-list for extension extendee
 	0,  // [0:8] is the sub-list for field type_name
@@ -1108,7 +1361,7 @@ func file_actors_feature_people_people_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_people_people_proto_rawDesc), len(file_actors_feature_people_people_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   13,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -134,7 +134,9 @@ func (o *oracle) forwarded(j *host.Job, out *entity.Outcome) func() {
 		}
 		for _, tell := range out.Tells {
 			if of, ok := tell.Call.Req.(*pb.ForwardTakenRequest); ok { // The other tells are about mentions.
-				o.talk(tell.From).copies[of.Copy.Seq] = original{tell.Call.To, of.Seq}
+				for i, made := range of.Copies {
+					o.talk(tell.From).copies[made.Seq] = original{tell.Call.To, of.Seqs[i]}
+				}
 			}
 		}
 	}

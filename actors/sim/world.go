@@ -134,6 +134,7 @@ func (w *world) config(db *storage.DB) host.Config {
 		Registry: w.reg, Storage: db, Clock: w, Scheduler: w,
 		Log: slog.New(slog.DiscardHandler), Tenants: w.policies, Fatal: w.fatal,
 		IdleAfter: time.Minute, Planted: w.bug, Adviser: w, Guests: roomers, Followers: w.hire(),
+		MaxTellsOfOne: 3, // So that it is reached.
 	}
 	if w.check != nil {
 		config.Listener, config.Observe, config.Answered = w.check, w.check.observe, w.check.answers

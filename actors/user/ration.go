@@ -1,6 +1,11 @@
 package user
 
-import "time"
+import (
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
 
 // A Ration is how often somebody may do something in a day. A row needs only one time for it, in Unix
 // milliseconds: until when what they have done counts.
@@ -33,4 +38,18 @@ func (r Ration) UseMany(now time.Time, until int64, n int) int64 {
 		until = now.UnixMilli()
 	}
 	return min(until+day.Milliseconds()*int64(n)/int64(r), latest)
+}
+
+// Spend runs on a conversation. It takes n from the caller's daily ration of some name, unless that is used up; the
+// call that exceeds it is the last one. An app does what it likes.
+func Spend(tx *entity.Tx, name string, r Ration, n int) (ok bool, err error) {
+	if n == 0 || tx.Caller().Key() != "" {
+		return true, nil
+	}
+	spent, err := entity.Ask[*pb.SpentResponse](tx, &pb.SpentRequest{Name: name})
+	if err != nil || r.UsedUp(tx.Now(), spent.CountsUntil) {
+		return false, err
+	}
+	tx.Tell(tx.Caller().Ref(), &pb.SpendRequest{Name: name, PerDay: uint32(r), Count: uint32(n)})
+	return true, nil
 }

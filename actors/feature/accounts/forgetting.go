@@ -11,9 +11,6 @@ const (
 	// messagesAtOnce is the number of events that one Step looks at for messages of an erased person.
 	// Even the smallest policy allows it.
 	messagesAtOnce = 1000
-	// revokedAtOnce is the number of messages that one Step deletes. Each takes up to ten rows, and one
-	// for each mention.
-	revokedAtOnce = 20
 	// unnamedAtOnce is the number of events that one Step decodes to find names in them.
 	unnamedAtOnce = 250
 )
@@ -68,10 +65,10 @@ func unname(tx *entity.Tx, from, through uint64) uint64 {
 		if body := withoutName(e); body != nil {
 			seqs, bodies = append(seqs, e.Seq), append(bodies, body)
 		}
-		if len(seqs) == revokedAtOnce {
+		if len(seqs) == conversation.RevokedAtOnce {
 			through = e.Seq
 		}
-		return len(seqs) < revokedAtOnce
+		return len(seqs) < conversation.RevokedAtOnce
 	})
 	for i, seq := range seqs {
 		tx.Rewrite(seq, bodies[i])
@@ -96,7 +93,7 @@ func withoutName(e *entity.Event) entity.Message {
 func revoke(tx *entity.Tx, req *pb.ForgetMessagesRequest, through uint64) uint64 {
 	var theirs []uint64
 	tx.Authored(req.Member, req.From, through, func(seq uint64) bool {
-		if len(theirs) == revokedAtOnce {
+		if len(theirs) == conversation.RevokedAtOnce {
 			through = seq - 1
 			return false
 		}

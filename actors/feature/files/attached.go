@@ -17,8 +17,6 @@ const (
 	sharedPage = 50
 	// lookedAtOnce is the number of messages with files that one Step or query looks at.
 	lookedAtOnce = 500
-	// revokedAtOnce is the number of them that one Step revokes. Each takes about ten rows, and twenty tells at most.
-	revokedAtOnce = 20
 )
 
 var (
@@ -165,7 +163,7 @@ func forgetPage(tx *entity.Tx, req *pb.ForgetFilesPageRequest) (*pb.ForgetFilesP
 		if ownedBy(tx, row, req.User) {
 			theirs = append(theirs, key.Seq)
 		}
-		if looked++; looked == lookedAtOnce || len(theirs) == revokedAtOnce {
+		if looked++; looked == lookedAtOnce || len(theirs) == conversation.RevokedAtOnce {
 			tx.Continue(&pb.ForgetFilesPageRequest{User: req.User, After: key.Seq})
 			break
 		}

@@ -61,35 +61,10 @@ func added(tx *entity.Tx, said *pb.DialogJoined) error {
 
 // spend runs on the conversation. It takes invitations from the caller's ration.
 func spend(tx *entity.Tx, n int) error {
-	if n == 0 || tx.Caller().Key() != "" {
-		return nil
-	}
-	may, err := entity.Ask[*pb.MayInviteResponse](tx, &pb.MayInviteRequest{})
-	switch {
-	case err != nil:
+	if ok, err := user.Spend(tx, "invitations", user.Ration(maxInvited.Of(tx)), n); ok || err != nil {
 		return err
-	case !may.Yes:
-		return entity.Errorf(entity.TooLarge, "you have invited many people who do not know you; try again tomorrow")
 	}
-	tx.Tell(tx.Caller().Ref(), &pb.CountInvitationsRequest{Count: uint32(n)})
-	return nil
-}
-
-func mayInvite(v *entity.View, _ *pb.MayInviteRequest) (*pb.MayInviteResponse, error) {
-	all, _ := rations.Get(v)
-	return &pb.MayInviteResponse{Yes: !user.Ration(maxInvited.Of(v)).UsedUp(v.Now(), all.GetInvitedUntil())}, nil
-}
-
-func countInvitations(tx *entity.Tx, req *pb.CountInvitationsRequest) (*pb.CountInvitationsResponse, error) {
-	if err := user.Claim(tx, tx.Caller().User); err != nil {
-		return nil, err
-	}
-	all := rations.Edit(tx)
-	for range req.Count {
-		all.InvitedUntil = user.Ration(maxInvited.Of(tx)).Use(tx.Now(), all.InvitedUntil)
-	}
-	rations.Put(tx, all)
-	return &pb.CountInvitationsResponse{}, nil
+	return entity.Errorf(entity.TooLarge, "you have invited many people who do not know you; try again tomorrow")
 }
 
 func addedBy(v *entity.View, req *pb.AddedByRequest) (*pb.AddedByResponse, error) {

@@ -43,8 +43,6 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 	entity.Command(undoAdding),
 	entity.Command(withdraw),
 	entity.After(added),
-	entity.Query(mayInvite),
-	entity.Command(countInvitations),
 	entity.Query(addedBy),
 
 	entity.Query(members),

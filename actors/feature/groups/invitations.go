@@ -23,7 +23,10 @@ var (
 		About: "bounds the invitations that one person can have. More of them do not arrive. 100: nobody reads longer lists."})
 )
 
-var invitedPeople = entity.TableBy[pb.InvitedPersonKey]()
+var (
+	invitedPeople  = entity.TableBy[pb.InvitedPersonKey]()
+	channelRations = entity.OneRow[pb.ChannelRation]()
+)
 
 func invitedKey(v entity.Viewer, user string) pb.InvitedPersonKey {
 	return pb.InvitedPersonKey{User: entity.UserNumber(v.Self().Tenant, user)}
@@ -38,7 +41,8 @@ const (
 	reviewedAtOnce = 50
 )
 
-func requireInvitationRoom(tx *entity.Tx, users []string) error {
+// payInvitations checks that the conversation has room for invitations, and takes them from the caller's ration.
+func payInvitations(tx *entity.Tx, users []string) error {
 	n, most := 0, maxInvitations.Of(tx)
 	for _, user := range users {
 		if !invitedPeople.Has(tx, invitedKey(tx, user)) {
@@ -51,7 +55,30 @@ func requireInvitationRoom(tx *entity.Tx, users []string) error {
 	if n > most {
 		return entity.Errorf(entity.TooLarge, "at most %d people can have an open invitation to a %s", most, conversation.Noun(conversation.Of(tx)))
 	}
-	return nil
+	if len(users) > 0 && conversation.HidesMembers(tx) {
+		useChannelRation(tx, len(users))
+	}
+	return spend(tx, len(users))
+}
+
+// payBlindly is payInvitations for somebody who may not see the members. The number of open invitations would tell them who is
+// one. So everybody whom they name counts, towards a ration that allows max_invitations in the time that an invitation lasts.
+func payBlindly(tx *entity.Tx, named int) error {
+	if row, _ := channelRations.Get(tx); maxInvitations.Of(tx) == 0 || channelRation(tx).UsedUp(tx.Now(), row.GetCountsUntil()) {
+		return entity.Errorf(entity.TooLarge, "many people have been invited here today; try again tomorrow")
+	}
+	useChannelRation(tx, named)
+	return spend(tx, named)
+}
+
+func channelRation(tx *entity.Tx) user.Ration {
+	return user.Ration(max(1, time.Duration(maxInvitations.Of(tx))*24*time.Hour/invitationWindow.Of(tx)))
+}
+
+func useChannelRation(tx *entity.Tx, n int) {
+	row := channelRations.Edit(tx)
+	row.CountsUntil = channelRation(tx).UseMany(tx.Now(), row.CountsUntil, n)
+	channelRations.Put(tx, row)
 }
 
 // sendInvitation runs on the conversation. For somebody who was banned it lifts the ban: the caller has

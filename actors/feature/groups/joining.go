@@ -139,17 +139,12 @@ func admitAll(tx *entity.Tx, users, willing []string, amnesty bool) (*pb.InviteR
 			resp.Invited = append(resp.Invited, user)
 		}
 	}
-	cost, full := len(asked), requireInvitationRoom(tx, asked)
-	switch {
-	case !sees: // Neither limit may tell them who is a member.
-		cost = len(resp.UserIds) + len(resp.Invited)
-		if full != nil {
-			asked = nil
-		}
-	case full != nil:
-		return nil, full
+	if sees {
+		err = payInvitations(tx, asked)
+	} else {
+		err = payBlindly(tx, len(resp.UserIds)+len(resp.Invited))
 	}
-	if err := spend(tx, cost); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	for _, user := range asked {

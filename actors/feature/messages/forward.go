@@ -2,6 +2,7 @@ package messages
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"kith/actors/conversation"
@@ -12,6 +13,10 @@ import (
 
 var maxForwards = entity.NewCount("max_forwards", 100, entity.Setting[int]{Unit: "messages", Least: 1, Most: 100,
 	About: "bounds the number of messages that one request can forward. 100, as in Telegram."})
+
+var maxForwarded = entity.NewCount("max_forwards_per_day", 2000, entity.Setting[int]{Unit: "messages", Least: 1, Most: 1_000_000,
+	In:    map[string]int{"bench": 1_000_000},
+	About: "bounds the copies that somebody makes in a day by forwarding; the call that exceeds it is the last one. They can all have to be revoked at once. 2,000: a hundred messages to twenty chats."})
 
 // A forwarded message is a copy of what the sender sees, with the author and time of the
 // original. The readers of the copy may not be members of the conversation of the original.
@@ -25,18 +30,18 @@ var maxForwards = entity.NewCount("max_forwards", 100, entity.Setting[int]{Unit:
 
 const (
 	// maxCopies is how often one person can forward a message, including copies of it. When
-	// the message is revoked, each copy costs a tell, and a Step in its conversation.
+	// the message is revoked, each copy may cost a tell, and a Step in its conversation.
 	maxCopies = 100
 
 	// maxForwardBytes is the maximum size of all messages in one request, which are in
 	// memory twice while they are forwarded. It is enough for 100 messages of 2.5 KiB.
 	maxForwardBytes = 256 << 10
 
-	// backAtOnce is the number of people whose copies one Step revokes. With maxCopies for
-	// each of them, and one to continue, this needs 901 tells, which every policy allows.
-	backAtOnce = 9
+	// backAtOnce is the number of copies after which a Step looks for no more to revoke. With maxCopies
+	// more, and one to continue, this needs 900 tells at most, which every policy allows.
+	backAtOnce = 800
 
-	// lookedAtOnce is the number of rows with copies whose author one Step looks up.
+	// lookedAtOnce is the number of rows with copies that one Step looks at.
 	lookedAtOnce = 200
 )
 
@@ -54,7 +59,11 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 	if err != nil {
 		return nil, err
 	}
+	if ok, err := user.Spend(tx, "forwards", user.Ration(maxForwarded.Of(tx)), len(lent.Messages)); !ok {
+		return nil, cmp.Or[error](err, entity.Errorf(entity.TooLarge, "you have forwarded many messages today; try again tomorrow"))
+	}
 	resp, named := &pb.ForwardResponse{}, nameable(tx, lent.Messages)
+	taken := map[uint64]*pb.ForwardTakenRequest{}
 	for _, m := range lent.Messages {
 		content, err := conversation.Copy(tx, m.Content)
 		if err != nil {
@@ -66,8 +75,12 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 		}
 		seq := conversation.Send(tx, &pb.MessageSent{Content: content, Forwarded: whose, Generated: m.Generated})
 		copiedFrom.Put(tx, pb.ForwardedFromKey{Seq: seq}, &pb.ForwardedFrom{ConversationId: m.ConversationId, Seq: m.Seq})
-		pass(tx, m.ConversationId, &pb.ForwardTakenRequest{Seq: m.Seq, Copy: &pb.ForwardedCopy{ConversationId: tx.Self().ID, Seq: seq}})
-		resp.Seqs = append(resp.Seqs, seq)
+		of := cmp.Or(taken[m.ConversationId], &pb.ForwardTakenRequest{})
+		of.Seqs, of.Copies = append(of.Seqs, m.Seq), append(of.Copies, &pb.ForwardedCopy{ConversationId: tx.Self().ID, Seq: seq})
+		taken[m.ConversationId], resp.Seqs = of, append(resp.Seqs, seq)
+	}
+	for _, id := range slices.Sorted(maps.Keys(taken)) {
+		pass(tx, id, taken[id])
 	}
 	return resp, nil
 }
@@ -194,18 +207,34 @@ func pass(tx *entity.Tx, conversationID uint64, req entity.Message) {
 	}
 }
 
-// forwardTaken runs in the conversation of the original, and stores where the new copy is. The
-// caller is the person who made the copy, who may not be a member here. If the original no
-// longer exists, or the caller has forwarded it too often, the copy is revoked.
+// forwardTaken runs in the conversation of the originals, and stores where the new copies are. The
+// caller is the person who made them, who may not be a member here. If an original no
+// longer exists, or the caller has forwarded it too often, its copy is revoked.
 func forwardTaken(tx *entity.Tx, req *pb.ForwardTakenRequest) (*pb.ForwardTakenResponse, error) {
-	row := copies.Edit(tx, copiesKey(tx, req.Seq))
-	if !lends(tx, req.Seq) || len(row.Copies) >= maxCopies {
-		pass(tx, req.Copy.ConversationId, &pb.TakeBackRequest{Seq: req.Copy.Seq})
-		return &pb.ForwardTakenResponse{}, nil
+	var refused []*pb.ForwardedCopy
+	for i, seq := range req.Seqs {
+		if row := copies.Edit(tx, copiesKey(tx, seq)); !lends(tx, seq) || len(row.Copies) >= maxCopies {
+			refused = append(refused, req.Copies[i])
+		} else {
+			row.Copies = append(row.Copies, req.Copies[i])
+			copies.Put(tx, copiesKey(tx, seq), row)
+		}
 	}
-	row.Copies = append(row.Copies, req.Copy)
-	copies.Put(tx, copiesKey(tx, req.Seq), row)
+	recall(tx, refused, false)
 	return &pb.ForwardTakenResponse{}, nil
+}
+
+// recall has copies taken back, with as few tells as possible: those for one conversation go one at a time.
+func recall(tx *entity.Tx, all []*pb.ForwardedCopy, onlyName bool) {
+	in := map[uint64][]uint64{}
+	for _, made := range all {
+		in[made.ConversationId] = append(in[made.ConversationId], made.Seq)
+	}
+	for _, id := range slices.Sorted(maps.Keys(in)) {
+		for seqs := range slices.Chunk(in[id], conversation.RevokedAtOnce) {
+			pass(tx, id, &pb.TakeBackRequest{Seqs: seqs, OnlyName: onlyName})
+		}
+	}
 }
 
 // lends reports whether a message may have copies, which is true until it is revoked or
@@ -223,16 +252,18 @@ func wasCleared(v entity.Viewer, seq uint64) bool {
 	return ok && row.From <= seq && seq <= row.Through
 }
 
-// takeBack runs in the conversation of a copy, and revokes the copy. The event does not name
+// takeBack runs in the conversation of some copies, and revokes them. The events do not name
 // the person who revoked the original, because they may not be a member here.
 func takeBack(tx *entity.Tx, req *pb.TakeBackRequest) (*pb.TakeBackResponse, error) {
-	switch {
-	case !req.OnlyName:
-		conversation.TakeBack(tx, req.Seq)
-	case conversation.Stands(tx, req.Seq):
-		sent := tx.Event(req.Seq).Body.(*pb.MessageSent).CloneVT()
-		sent.Forwarded.By = ""
-		tx.Rewrite(req.Seq, sent)
+	for _, seq := range req.Seqs {
+		switch {
+		case !req.OnlyName:
+			conversation.TakeBack(tx, seq)
+		case conversation.Stands(tx, seq):
+			sent := tx.Event(seq).Body.(*pb.MessageSent).CloneVT()
+			sent.Forwarded.By = ""
+			tx.Rewrite(seq, sent)
+		}
 	}
 	return &pb.TakeBackResponse{}, nil
 }
@@ -276,18 +307,17 @@ func takeBackAll(tx *entity.Tx, from, through uint64) {
 }
 
 func takeBackPage(tx *entity.Tx, req *pb.TakeBackPageRequest) (*pb.TakeBackPageResponse, error) {
-	left := backAtOnce
+	var found []*pb.ForwardedCopy
+	looked := 0
 	for key, row := range copies.ScanRange(tx, pb.ForwardedCopiesKey{Seq: req.From}, pb.ForwardedCopiesKey{Seq: req.Through + 1}) {
-		if left == 0 {
+		if looked++; looked > lookedAtOnce || len(found) >= backAtOnce {
 			tx.Continue(&pb.TakeBackPageRequest{From: key.Seq, Through: req.Through})
 			break
 		}
-		left--
 		copies.Delete(tx, key)
-		for _, made := range row.Copies {
-			pass(tx, made.ConversationId, &pb.TakeBackRequest{Seq: made.Seq})
-		}
+		found = append(found, row.Copies...)
 	}
+	recall(tx, found, false)
 	return &pb.TakeBackPageResponse{}, nil
 }
 
@@ -303,22 +333,21 @@ func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 }
 
 func disownPage(tx *entity.Tx, req *pb.DisownPageRequest) (*pb.DisownPageResponse, error) {
-	looked, found := 0, 0
+	var found []*pb.ForwardedCopy
+	looked := 0
 	for key, row := range copies.ScanAfter(tx, nil, pb.ForwardedCopiesKey{Seq: req.Seq, User: req.User}) {
 		tx.Authored(req.Member, key.Seq, key.Seq, func(uint64) bool {
-			found++
+			found = append(found, row.Copies...)
 			if conversation.EraseMessages.Of(tx) {
 				copies.Delete(tx, key) // Otherwise revoking the message would take them back again.
 			}
-			for _, made := range row.Copies {
-				pass(tx, made.ConversationId, &pb.TakeBackRequest{Seq: made.Seq, OnlyName: !conversation.EraseMessages.Of(tx)})
-			}
 			return false
 		})
-		if looked++; looked == lookedAtOnce || found == backAtOnce {
+		if looked++; looked == lookedAtOnce || len(found) >= backAtOnce {
 			tx.Continue(&pb.DisownPageRequest{Member: req.Member, Seq: key.Seq, User: key.User})
 			break
 		}
 	}
+	recall(tx, found, !conversation.EraseMessages.Of(tx))
 	return &pb.DisownPageResponse{}, nil
 }

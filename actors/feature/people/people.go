@@ -19,6 +19,8 @@ var Feature = entity.Feature{Name: "people", Parts: []entity.Part{
 	entity.Query(card),
 	entity.Query(standing),
 	entity.Query(acquainted),
+	entity.Query(spent),
+	entity.Command(spend),
 }, Trial: entity.Trial{
 	Values: map[string][]string{"as": {"AUDIENCE_UNSPECIFIED"}}, // It excludes user_id.
 }}

@@ -1,1 +1,0 @@
-export{t as Person}from"./k2rzL3a4.js";

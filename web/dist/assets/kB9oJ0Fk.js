@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kB1kR-fd.js","assets/first-Vgk6tCuR.js","assets/first-RcuPxmFR.css","assets/k1cxCTsy.js","assets/kvwH4t7d.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./k_j2Zypi.js";import{di as n}from"./first-Vgk6tCuR.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kB1kR-fd.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./k1cxCTsy.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kvwH4t7d.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{t as say}from"./kD2n2BuN.js";

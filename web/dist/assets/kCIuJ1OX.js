@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kLEDZi0V.js","assets/first-Vgk6tCuR.js","assets/first-RcuPxmFR.css","assets/kBFc5lDQ.js","assets/kDl4Wl5i.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./k_j2Zypi.js";import{di as n}from"./first-Vgk6tCuR.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kLEDZi0V.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kBFc5lDQ.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDl4Wl5i.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

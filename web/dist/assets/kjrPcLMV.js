@@ -1,0 +1,1 @@
+export{t as Crowd}from"./kD11_oaz.js";
