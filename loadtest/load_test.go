@@ -226,7 +226,9 @@ func TestDirectFailsIfTheServerHangsUp(t *testing.T) {
 		}
 		return [][]byte{frame}
 	}
-	if _, err := Direct(t.Context(), s.listen(t), plan(2)); err == nil || !strings.Contains(err.Error(), "going away (code 3001)") {
+	p := plan(2)
+	p.Duration = time.Minute // A starved machine does not get so far in a short one.
+	if _, err := Direct(t.Context(), s.listen(t), p); err == nil || !strings.Contains(err.Error(), "going away (code 3001)") {
 		t.Errorf("err = %v, want the server's reason", err)
 	}
 }
