@@ -173,6 +173,9 @@ func (s *schedule) stop() {
 func (l *load) endSchedule(ctx context.Context, s *schedule, last *mark) error {
 	s.stop()
 	l.plan.Progress.clear()
+	if err := l.fleet.do(ctx, func() { s.turn() }); err != nil { // For what has become due since the last one.
+		return err
+	}
 	if err := l.society.gather(ctx); err != nil {
 		return err
 	}

@@ -32,7 +32,7 @@ func TestOnlyTheOpenLoopShowsAStall(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if *open.E2EP99Ms < 300 || *open.AckP99Ms < 300 || open.Sent < 500 || open.Delivered != open.Sent {
+	if *open.E2EP99Ms < 300 || *open.AckP99Ms < 300 || open.Sent < 600 || open.Delivered != open.Sent {
 		t.Errorf("open loop: p99 = %v ms, %d of %d delivered; want most of %v, and all of 600", *open.E2EP99Ms, open.Delivered, open.Sent, stall)
 	}
 	for p.Rate = 0; ; p.Duration *= 2 { // Until the machine has sent enough messages around the stall.
@@ -81,8 +81,8 @@ func TestALoadThatIsLateSaysSo(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l.beats = []beat{l.writing(1000, l.people()), {rate: 100, do: func(int64) { time.Sleep(2 * punctual) }}}
-	l.plan.Duration = 10 * punctual
+	l.beats = []beat{l.writing(1000, l.people()), {rate: 10, do: func(int64) { time.Sleep(3 * punctual) }}}
+	l.plan.Duration = 25 * punctual
 	r, err := l.run(t.Context())
 	if err != nil {
 		t.Fatal(err)

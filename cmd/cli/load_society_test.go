@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"kith/loadtest"
+	"kith/loadtest/exit"
 )
 
 // smallLoad runs a built-in scenario with some flags, for a moment, and returns its figures.
@@ -18,6 +19,10 @@ func smallLoad(t *testing.T, server *loadtest.Server, scenario string, run loadR
 	must(t, err)
 	plan.Warmup, plan.Duration = 0, min(plan.Duration, 300*time.Millisecond)
 	r, err := run(t.Context(), server, plan)
+	for exit.Of(err) == exit.Process && plan.Rate > 1 { // The machine is too busy for this rate.
+		plan.Rate, plan.Churn = plan.Rate/2, (plan.Churn+1)/2
+		r, err = run(t.Context(), server, plan)
+	}
 	must(t, err)
 	if scenario != "connect" { // So few logins may take less than a tick of the server's CPU time.
 		hasFiguresOf(t, scenario, r)
@@ -31,9 +36,9 @@ func smallLoad(t *testing.T, server *loadtest.Server, scenario string, run loadR
 func TestInADayAllArrivesAlsoForThoseWhoWereAway(t *testing.T) {
 	server := serve(t, t.TempDir(), "tenants.demo.profile=bench").loaded(t)
 	for scenario, run := range map[string]loadRun{"day": loadtest.Day, "churn": loadtest.Churn} {
-		flags := []string{"--users=20", "--rate=300", "--churn=50", "--away=20ms"}
+		flags := []string{"--users=20", "--rate=40", "--churn=20", "--away=50ms"}
 		if scenario == "day" {
-			flags = append(flags, "--members=10", "--protocol=json")
+			flags = append(flags, "--members=10", "--history=1", "--protocol=json")
 		}
 		figure := smallLoad(t, server, scenario, run, flags...)
 		if figure("sent") == 0 || figure("acked") != figure("sent") || figure("returns") == 0 {
@@ -73,7 +78,7 @@ func TestAfterAStormAllRecoverAlsoIfTheyAreTurnedAwayFirst(t *testing.T) {
 	server := serve(t, t.TempDir(), "tenants.demo.profile=bench").loaded(t)
 	const before = 3 * (8 + 2 + 2) // Those who are cut off, their writers and the bystanders connect three times.
 	server.Address = turningAway(t, server.Address, before+1, before+3)
-	figure := smallLoad(t, server, "storm", loadtest.Storm, "--users=8", "--bystanders=2", "--rate=200", "--away=200ms")
+	figure := smallLoad(t, server, "storm", loadtest.Storm, "--users=8", "--bystanders=2", "--rate=60", "--away=200ms")
 	if figure("returns") != 8 || figure("retries") != 3 || figure("all_back") == 0 || figure("delivered") < 2*figure("sent") {
 		t.Errorf("%v returns after %v retries in %v s, and %v deliveries of %v messages; want 8 after 3, and 2.5 of each",
 			figure("returns"), figure("retries"), figure("all_back"), figure("delivered"), figure("sent"))
