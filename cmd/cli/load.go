@@ -32,8 +32,8 @@ type LoadCmd struct {
 
 	Direct    LoadDirectCmd    `cmd:"" help:"Pairs of users who write to each other."`
 	Group     LoadGroupCmd     `cmd:"" help:"One group in which some members write and all receive."`
-	Churn     LoadChurnCmd     `cmd:"" set:"rate=2000" set:"churn=200" help:"Pairs of users who write to each other while people come and go."`
-	Day       LoadDayCmd       `cmd:"" set:"rate=500" set:"churn=20" help:"A town: direct conversations and groups, reads, typing, history, coming and going."`
+	Churn     LoadChurnCmd     `cmd:"" set:"rate=2000" help:"Pairs of users who write to each other while people come and go."`
+	Day       LoadDayCmd       `cmd:"" set:"rate=500" help:"A town: direct conversations and groups, reads, typing, history, coming and going."`
 	Storm     LoadStormCmd     `cmd:"" set:"rate=2000" help:"People who are cut off at once, and all come back at once, while others go on writing."`
 	Connect   LoadConnectCmd   `cmd:"" help:"Logins of known devices, without conversations and with the positions of many."`
 	Idle      LoadIdleCmd      `cmd:"" help:"Connected users who do nothing: measures the server's memory for each."`

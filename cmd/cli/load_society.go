@@ -81,7 +81,7 @@ type lifeFlags struct {
 	loadFlags
 	talkFlags
 	Users int           `default:"2000" help:"Number of users."`
-	Churn int           `default:"${churn}" help:"Number of people who leave each second. As many come back."`
+	Churn int           `default:"100" help:"Number of people who leave each second. As many come back."`
 	Away  time.Duration `default:"2s" help:"How long each stays away."`
 }
 

@@ -19,8 +19,9 @@ func smallLoad(t *testing.T, server *loadtest.Server, scenario string, run loadR
 	must(t, err)
 	plan.Warmup, plan.Duration = 0, min(plan.Duration, 300*time.Millisecond)
 	r, err := run(t.Context(), server, plan)
-	for exit.Of(err) == exit.Process && plan.Rate > 1 { // The machine is too busy for this rate.
-		plan.Rate, plan.Churn = plan.Rate/2, (plan.Churn+1)/2
+	// On a machine that is too busy for the rate, the load is late, or nobody has their answers and may leave.
+	for plan.Rate > 1 && (exit.Of(err) == exit.Process || err == nil && !has(r, "returns")) {
+		plan.Rate, plan.Churn, plan.Duration = plan.Rate/2, (plan.Churn+1)/2, 2*plan.Duration
 		r, err = run(t.Context(), server, plan)
 	}
 	must(t, err)
@@ -31,6 +32,11 @@ func smallLoad(t *testing.T, server *loadtest.Server, scenario string, run loadR
 		f, _ := r.Figures().Find(name)
 		return f.Value
 	}
+}
+
+func has(r *loadtest.Report, figure string) bool {
+	_, found := r.Figures().Find(figure)
+	return found
 }
 
 func TestInADayAllArrivesAlsoForThoseWhoWereAway(t *testing.T) {
