@@ -218,6 +218,14 @@ func (f *fleet) enroll(ctx context.Context, node *Server, l *link) error {
 			return errors.Join(fmt.Errorf("start TLS: %w", err), conn.Close())
 		}
 	}
+	if node.HelloAfter > 0 {
+		time.AfterFunc(node.HelloAfter, func() { // Others connect meanwhile.
+			if _, err := f.client.EnrollContext(conn, l); err != nil {
+				f.fail(err)
+			}
+		})
+		return nil
+	}
 	_, err = f.client.EnrollContext(conn, l)
 	return err
 }

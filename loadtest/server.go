@@ -45,6 +45,8 @@ type Server struct {
 	Others []*Server
 	// Peer is nil for Kith. A server that has one needs only Address besides it.
 	Peer Peer
+	// HelloAfter is how long people are silent after they have connected. Only a peer needs that.
+	HelloAfter time.Duration
 
 	dial func(ctx context.Context, address string) (net.Conn, error) // for users; nil: dialTCP
 }

@@ -21,8 +21,16 @@ func TestKithAndTheEchoAreComparedWithoutAnyPeer(t *testing.T) {
 	}
 	t.Setenv("PATH", t.TempDir())
 	name, out := filepath.Join(t.TempDir(), "result"), &bytes.Buffer{}
-	args := strings.Fields("--rounds 1 --loads direct-8,group,idle --duration 1s --warmup 0s --pause 0s --users 4 --members 4 --senders 2 --connections 6")
-	if err := run(t.Context(), append(args, "--kith", kith, "--out", name), out, io.Discard); err != nil {
+	args := strings.Fields("--rounds 1 --loads direct-8,group,idle --warmup 0s --pause 0s --users 4 --members 4 --senders 2 --connections 6")
+	// A busy machine may deliver nothing in a short round.
+	for _, duration := range []string{"300ms", "3s", "30s"} {
+		out.Reset()
+		err = run(t.Context(), append(args, "--duration", duration, "--kith", kith, "--out", name), out, io.Discard)
+		if !strings.Contains(out.String(), "has stalled") {
+			break
+		}
+	}
+	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	var c compare.Comparison

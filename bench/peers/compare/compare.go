@@ -35,7 +35,8 @@ type Comparison struct {
 type Entry struct {
 	servers.Kind
 	Version  string              `json:"version"`
-	Outcomes map[string]*Outcome `json:"loads"` // by the key of a load; none for one that it cannot serve
+	Commit   string              `json:"commit,omitempty"` // of Kith, if its build knows it
+	Outcomes map[string]*Outcome `json:"loads"`            // by the key of a load; none for one that it cannot serve
 }
 
 // Skipped is a server that is not installed.
@@ -80,7 +81,7 @@ func Run(ctx context.Context, kinds []servers.Kind, loads []Load, dir string, pr
 			c.Skipped = append(c.Skipped, Skipped{k.Name, err.Error()})
 			fmt.Fprintf(progress, "%s is skipped: %v\n", k.Name, err)
 		} else {
-			c.Entries = append(c.Entries, &Entry{k, version, map[string]*Outcome{}})
+			c.Entries = append(c.Entries, &Entry{Kind: k, Version: version, Outcomes: map[string]*Outcome{}})
 		}
 	}
 	if len(c.Entries) == 0 {
@@ -134,7 +135,7 @@ func (e *Entry) round(ctx context.Context, l Load, dir string) string {
 	use.Add(before, machine.TakeCensus(), nil)
 	figures := report.Figures()
 	o.Rounds, o.Warnings = append(o.Rounds, figures), append(o.Warnings, use.Warnings()...)
-	o.Medians = medians(o.Rounds)
+	o.Medians, e.Commit = medians(o.Rounds), report.Versions.Commit
 	said := ""
 	for _, column := range l.columns {
 		if f, ok := figures.Find(column.figure); ok {

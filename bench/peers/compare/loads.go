@@ -58,6 +58,7 @@ func (s Sizes) Loads() ([]Load, error) {
 		plan: group, run: loadtest.Group, columns: []column{
 			{"cpu_per_delivery", "CPU per delivery", result.Lower, "CPU per delivery, group of " + members},
 			{"delivery_rate", "deliveries", result.Higher, ""}, {"p50", "p50", result.Lower, ""}, {"p99", "p99", result.Lower, ""},
+			{"ack_p99", "acknowledged, p99", result.Lower, ""},
 		},
 	}, {
 		Key: "idle", Title: result.Number(float64(s.Connections)) + " people who sign in and are silent", Plan: idle.String(), Rounds: s.IdleRounds,

@@ -154,7 +154,7 @@ func (c *Comparison) addColumn(t table, title string, l Load, figure string, tex
 // notes returns sentences about each server: how it is set up, and what went wrong.
 func (c *Comparison) notes() (all []string) {
 	for _, e := range c.Entries {
-		all = append(all, fmt.Sprintf("%s (%s): %s", e.Name, e.Version, e.SetUp))
+		all = append(all, fmt.Sprintf("%s (%s): %s", e.Name, strings.TrimSpace(fmt.Sprintf("%s %.8s", e.Version, e.Commit)), e.SetUp))
 	}
 	for _, e := range c.Entries {
 		spoiled, warning := []string(nil), ""

@@ -5,8 +5,10 @@ import (
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
+	"debug/buildinfo"
 	"encoding/base64"
 	"fmt"
+	"os/exec"
 
 	"kith/bench/peers/protocols"
 	"kith/loadtest/talk"
@@ -14,10 +16,19 @@ import (
 
 func centrifugo() Kind {
 	return Kind{
-		Key: "centrifugo", Name: "Centrifugo", Version: versionOf("centrifugo", "version"), Start: onSite(startCentrifugo),
+		Key: "centrifugo", Name: "Centrifugo", Version: centrifugoVersion, Start: onSite(startCentrifugo),
 		SetUp: "Protobuf on WebSockets. Clients publish without a back end, and the memory engine keeps the last 100 messages of a channel. " +
 			"A token with HMAC signs in and subscribes. Senders also receive their own messages.",
 	}
+}
+
+// centrifugoVersion prefers the version of its module, because a Centrifugo from `go install` says that it is 0.0.0.
+func centrifugoVersion(ctx context.Context) (string, error) {
+	path, _ := exec.LookPath("centrifugo") // If it is missing, versionOf says so.
+	if built, err := buildinfo.ReadFile(path); err == nil && built.Main.Sum != "" {
+		return versionIn([]byte(built.Main.Version)), nil
+	}
+	return versionOf("centrifugo", "version")(ctx)
 }
 
 // centrifugoConfig has small and shared buffers: 61 → 44 KiB for a connection, and no more CPU for a message.

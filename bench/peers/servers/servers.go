@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"time"
 
 	"kith/gateway/wire"
 	"kith/loadtest"
@@ -93,9 +94,10 @@ func echo(program string) Kind {
 type speech struct {
 	address string
 	// accounts makes what people need before they connect. It is nil if they need nothing.
-	accounts func(context.Context, []*talk.Person) error
-	speak    func(*talk.Person) talk.Foreign
-	hearOwn  bool // senders also receive their own messages
+	accounts   func(context.Context, []*talk.Person) error
+	speak      func(*talk.Person) talk.Foreign
+	helloAfter time.Duration
+	hearOwn    bool // senders also receive their own messages
 }
 
 // A peer is a loadtest.Peer.
@@ -132,7 +134,8 @@ func onSite(start func(context.Context, *site) (speech, error)) func(context.Con
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("start the server: %w", err), s.stop())
 		}
-		return &Running{&loadtest.Server{Address: speech.address, Peer: peer{s, speech}}, talk.Echo{}, s.stop}, nil
+		server := &loadtest.Server{Address: speech.address, Peer: peer{s, speech}, HelloAfter: speech.helloAfter}
+		return &Running{server, talk.Echo{}, s.stop}, nil
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"time"
 
 	"kith/bench/peers/protocols"
 	"kith/loadtest/talk"
@@ -50,6 +51,9 @@ db: {shardNum: 1}
 plugin: {socketPath: plugin.sock}
 `
 
+// wukongPause lets the server register a connection before its login comes. Otherwise it drops some, also seconds after it has let them in.
+const wukongPause = 50 * time.Millisecond
+
 func startWuKong(ctx context.Context, s *site) (speech, error) {
 	ports, err := freePorts(4)
 	if err != nil {
@@ -72,7 +76,7 @@ func startWuKong(ctx context.Context, s *site) (speech, error) {
 		}
 		return wukongGroup(ctx, api, "group", names)
 	}
-	return speech{address: address, accounts: accounts, speak: func(p *talk.Person) talk.Foreign {
+	return speech{address: address, accounts: accounts, helloAfter: wukongPause, speak: func(p *talk.Person) talk.Foreign {
 		if inGroup(p) {
 			return &protocols.WuKong{Name: p.Name, Channel: "group", Group: true}
 		}
