@@ -37,13 +37,13 @@ const (
 )
 
 // NewTransport returns a transport that follows no redirects, uses no proxy and decompresses nothing. Unless private
-// is set, it dials only public addresses.
+// is set, it dials only public addresses, and follows only short chains of certificates.
 func NewTransport(private bool) *http.Transport {
 	dialer := &net.Dialer{Timeout: connectTimeout}
 	if !private {
 		dialer.Control = onlyPublic
 	}
-	return &http.Transport{
+	t := &http.Transport{
 		DialContext:            dialer.DialContext,
 		TLSClientConfig:        &tls.Config{MinVersion: tls.VersionTLS12},
 		TLSHandshakeTimeout:    connectTimeout,
@@ -54,6 +54,10 @@ func NewTransport(private bool) *http.Transport {
 		IdleConnTimeout:        idleTimeout,
 		DisableCompression:     true,
 	}
+	if !private {
+		t.DialTLSContext = dialStranger(t)
+	}
+	return t
 }
 
 // Why a request has got no response. These are labels of metrics.

@@ -87,6 +87,7 @@ type network struct {
 func newNetwork(deps Deps) *network {
 	n := &network{outbound.NewTransport(false), outbound.NewTransport(true), "kith/" + deps.Version, deps.Now}
 	n.public.MaxIdleConnsPerHost, n.any.MaxIdleConnsPerHost = maxPerLane, maxPerLane
+	n.public.DialContext = dialer(n.public.DialContext).paced(time.Now)
 	// Only the operator's providers get HTTP/2. A transport does not bound its idle connections, and users can name any number of hosts.
 	n.any.ForceAttemptHTTP2 = true
 	// Without pings, requests would go on waiting at a connection that has died unnoticed.

@@ -75,6 +75,9 @@ func (w *webPush) send(ctx context.Context, p *parcel) answer {
 	if err := processors.WebPush.Admit(header); err != nil {
 		return failed(err)
 	}
+	if !laneOf(0, &pb.PushTarget{Provider: pb.PushAddress_WEB_PUSH, Service: endpoint.Host}).isKnown() {
+		ctx = context.WithValue(ctx, unknownService{}, true)
+	}
 	a := w.net.post(ctx, w.private, p.Address.Token, header, body)
 	switch {
 	case a.status == http.StatusNotFound, a.status == http.StatusGone:

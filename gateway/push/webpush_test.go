@@ -2,6 +2,7 @@ package push
 
 import (
 	"bytes"
+	"context"
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/ecdh"
@@ -166,4 +167,22 @@ func TestEndpointsThatUsersChooseGetNoConnectionsOfHTTP2(t *testing.T) {
 	if r := s.next().reply(201, ""); r.ProtoMajor != 1 {
 		t.Errorf("the request is %s, want HTTP/1.1", r.Proto)
 	}
+}
+
+func TestUnknownServicesGetFewNewConnections(t *testing.T) {
+	s, still := newService(t, true), time.Now()
+	w := newWorld(t, Config{}, func(w *Worker) {
+		s.trusted(w)
+		dial := dialer(w.net.any.DialContext).paced(func() time.Time { return still })
+		w.net.public.DialContext, w.net.public.TLSClientConfig.RootCAs = dial, w.net.any.TLSClientConfig.RootCAs
+		for range dialsAtOnce - 1 {
+			_, _ = dial(context.WithValue(t.Context(), unknownService{}, true), "no network", "") // It only counts.
+		}
+	})
+	w.register("bob", subscription(s.URL+"/bob"))
+	w.say(w.direct("bob"), "hello")
+	s.next().reply(201, "")
+	w.register("cy", subscription(newService(t, true).URL+"/cy"))
+	w.say(w.direct("cy"), "hello")
+	w.counted("web_push", "unreachable", 1)
 }

@@ -1,0 +1,44 @@
+package push
+
+import (
+	"context"
+	"errors"
+	"net"
+	"sync"
+	"time"
+)
+
+// A handshake takes milliseconds of CPU time, and a service that a user has made up can ask for one with each
+// notification. So new connections to all services that are not known share a rate. Real ones keep their connections.
+const (
+	dialEvery   = 50 * time.Millisecond
+	dialsAtOnce = 200
+)
+
+// unknownService marks the context of a request to such a service.
+type unknownService struct{}
+
+type dialer func(ctx context.Context, network, address string) (net.Conn, error)
+
+// paced returns a dialer that keeps that rate.
+func (dial dialer) paced(now func() time.Time) dialer {
+	var mu sync.Mutex
+	var countsUntil time.Time
+	allowed := func() bool {
+		mu.Lock()
+		defer mu.Unlock()
+		at := now()
+		owed := max(0, countsUntil.Sub(at)) + dialEvery
+		if owed > dialsAtOnce*dialEvery {
+			return false
+		}
+		countsUntil = at.Add(owed)
+		return true
+	}
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		if ctx.Value(unknownService{}) != nil && !allowed() {
+			return nil, &net.OpError{Op: "dial", Err: errors.New("too many connections are made to services that are not known")}
+		}
+		return dial(ctx, network, address)
+	}
+}
