@@ -90,7 +90,19 @@ func (c *Course) Read(req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse, er
 	}
 	// To refuse the question instead would let one message silence the assistant for a chat.
 	leaveOut(read, func(p *pb.Passage) bool { return c.Reviewer.Forbids(p.Text, c.Strict) })
+	read.Name = c.unlessForbidden(read.Name)
+	for _, p := range read.Passages {
+		p.From = c.unlessForbidden(p.From)
+	}
 	return read, nil
+}
+
+// unlessForbidden returns a name, or nothing if the rules would block it as a question.
+func (c *Course) unlessForbidden(name string) string {
+	if c.Reviewer.Forbids(name, c.Strict) {
+		return ""
+	}
+	return name
 }
 
 func (c *Course) addComments(req *pb.ReadPassagesRequest, posts *pb.ReadPassagesResponse) error {
