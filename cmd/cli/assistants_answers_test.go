@@ -121,3 +121,14 @@ func TestAReceiptDoesNotShowOtherMembersWhoseMessagesWereLeftOut(t *testing.T) {
 	wantIn(t, "the receipt for the asker", receipt("ann"), source(other))
 	wantIn(t, "the receipt for another member", receipt("bob"), "["+source(own)+","+source(cited)+",{}")
 }
+
+func TestNamesThatTheRulesForbidDoNotLeave(t *testing.T) {
+	a := startAsking(t, standin.New(), "tenants.demo.review.rules.weapons.words=paddlers,cem")
+	group := a.group(t, "bob", "cem")
+	a.must(t, "ann", "Groups.Invite", `{"conversation_id":%s,"user_ids":[%q]}`, group, askID)
+	a.say(t, "bob", group, "the ferry")
+	a.say(t, "cem", group, "at nine")
+	a.grant(t, group)
+	a.mention(t, "ann", group, 0, "when?")
+	wantIn(t, "what has left", a.left(), "Bob", "at nine", "!Paddlers", "!Cem")
+}
