@@ -446,8 +446,8 @@ func TestNothingIsLostOrKeptWhenS3IsAway(t *testing.T) {
 		ann.patches(unfinished, 0, noise(4)).want(t, 204, "")
 		ann.calls("Files.Delete", `{"ref":%q}`, unfinished)
 	}
-	s.hasFiles(t, 1)
-	s.end(t) // The deletion outlasts the server, too.
+	s.hasFiles(t, 2) // The upload that waits, and the note of how much of it counts.
+	s.end(t)         // The deletion outlasts the server, too.
 
 	s3.Start()
 	s = serve(t, dir, settings...)
