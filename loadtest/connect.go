@@ -77,7 +77,7 @@ func Connect(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 			return nil, err
 		}
 	}
-	p.Progress.clear()
+	p.Progress.Clear()
 	r = &Report{Parameters: p.parameters()}
 	r.Checked = []string{"Whoever returned has recovered each conversation from their position."}
 	if s.Restart == nil {
@@ -119,7 +119,7 @@ func (c *society) logAllIn(ctx context.Context, halves *[2]logins, restart func(
 		var after Usage
 		began, work := time.Now(), errgroup.Group{}
 		if half.profile != "" {
-			work.Go(func() error { return c.server.profile(ctx, half.profile, half.took+time.Second) }) // It is waited for below.
+			work.Go(func() error { return c.server.Profile(ctx, half.profile, half.took+time.Second) }) // It is waited for below.
 		}
 		if err = c.logIn(ctx, people, half.times); err == nil {
 			after, err = c.rested(ctx)
@@ -135,15 +135,15 @@ func (c *society) logAllIn(ctx context.Context, halves *[2]logins, restart func(
 
 // rested returns the server's usage after a pause, in which it finishes what it does after a reply.
 func (c *society) rested(ctx context.Context) (Usage, error) {
-	if err := c.wait(ctx, c.plan.Warmup, c.plan.Progress.running("waiting", c.plan.Warmup, nil)); err != nil {
+	if err := c.wait(ctx, c.plan.Warmup, c.plan.Progress.Running("waiting", c.plan.Warmup, nil)); err != nil {
 		return Usage{}, err
 	}
-	return c.server.usage(ctx)
+	return c.server.Usage(ctx)
 }
 
 // restingCores returns how much CPU the server uses while nobody does anything.
 func (c *society) restingCores(ctx context.Context) (float64, error) {
-	before, err := c.server.usage(ctx)
+	before, err := c.server.Usage(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -161,7 +161,7 @@ func (c *society) logIn(ctx context.Context, people []*talk.Person, times *hdrhi
 	if err := c.fleet.do(ctx, func() { c.fleet.logins = times }); err != nil {
 		return err
 	}
-	if err := c.fleet.join(ctx, c.server, people, c.plan.Progress.stage("logging in", len(people))); err != nil {
+	if err := c.fleet.join(ctx, c.server, people, c.plan.Progress.Stage("logging in", len(people))); err != nil {
 		return err
 	}
 	var wrong error
@@ -179,9 +179,9 @@ func (c *society) logIn(ctx context.Context, people []*talk.Person, times *hdrhi
 // not subtracted: it is known too roughly.
 func (l logins) addTo(r *Report, name, row string, again logins, restingCores, goal float64) {
 	if l.cpu > 0 { // Without the internal listener it is not known.
-		r.More.Row(row, cpu("cpu_per_"+name, "server CPU", micros(l.cpu)/float64(l.count)).WithGoal(goal).OnTop("server CPU per "+name),
-			result.Fact("resting_cpu_per_"+name, "of it also at rest", restingCores*micros(l.took)/float64(r.Parameters.Users), result.Microseconds),
-			cpu("cpu_per_"+name+"_again", "soon again", micros(again.cpu)/float64(again.count)))
+		r.More.Row(row, result.CPU("cpu_per_"+name, "server CPU", Micros(l.cpu)/float64(l.count)).WithGoal(goal).OnTop("server CPU per "+name),
+			result.Fact("resting_cpu_per_"+name, "of it also at rest", restingCores*Micros(l.took)/float64(r.Parameters.Users), result.Microseconds),
+			result.CPU("cpu_per_"+name+"_again", "soon again", Micros(again.cpu)/float64(again.count)))
 	}
 	r.More.Row(row, result.Count(name+"s", "measured", l.count))
 	r.Time(name+"_", fmt.Sprintf("%s, %d at once", name, maxJoining), l.times)

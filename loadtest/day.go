@@ -50,8 +50,8 @@ func Churn(ctx context.Context, s *Server, p Plan) (*Report, error) {
 // Day measures a town. Everybody has some direct conversations and three groups of different sizes. People write, read, type, scroll
 // up, and come and go.
 func Day(ctx context.Context, s *Server, p Plan) (*Report, error) {
-	if p.Members <= 2 || p.Members > min(p.Users, watchedAbove) || p.Users <= friends {
-		return nil, exit.Errorf(exit.Usage, "a town needs more than %d users, and its largest groups from 3 to %d members, but not more than there are users", friends, watchedAbove)
+	if p.Members <= 2 || p.Members > min(p.Users, WatchedAbove) || p.Users <= friends {
+		return nil, exit.Errorf(exit.Usage, "a town needs more than %d users, and its largest groups from 3 to %d members, but not more than there are users", friends, WatchedAbove)
 	}
 	l, err := newLife(s, p)
 	if err != nil {

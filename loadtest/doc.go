@@ -11,8 +11,16 @@
 // The clients share the machine with the server, so they must be cheap: all of them run
 // on one event loop, with one goroutine, no locks, and frames that are encoded only
 // once. Package talk simulates the users, package oracle checks their messages, and
-// package echo measures the lower bound of the cost. The load with files (files.go) is
-// simpler, because there the bytes cost much more than the clients. That of people
-// nearby (nearby.go), that of a tribe (tribe.go) and the virtual one (virtual.go) have no sockets: their server runs in the same process.
+// package echo measures the lower bound of the cost.
 // For more sockets than one process may have, a leader (together.go, sockets.go) directs several workers (worker.go) through package team.
+//
+// This package has the loads of messages and connections, and what all loads share: a Plan, a Server, and a Report. Below it are
+//
+//	features                  the loads of files, notifications and assistants
+//	inprocess                 the loads without sockets
+//	scenarios, slo, exit      what people ask for, and how a run ends
+//	result, page, plot        what they get
+//	machine                   what the machine is, and who else uses it
+//	faults                    the rig that breaks a cluster
+//	town, replay, irc         the people whom visitors meet
 package loadtest

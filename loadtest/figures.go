@@ -30,12 +30,9 @@ func (r *Report) Figures() (all result.Figures) {
 		all.Row("rate", result.Gain("rate", "messages", *r.Rate, result.PerSecond).OnTop("messages"),
 			result.Gain("delivery_rate", "deliveries", r.deliveries, result.PerSecond))
 	}
-	r.Files.figures(&all)
-	r.Nearby.figures(&all)
-	r.Search.figures(&all)
-	r.Tribe.figures(&all)
-	r.Assistant.figures(&all)
-	r.Push.figures(&all)
+	if r.Details != nil {
+		r.Details.Figures(&all)
+	}
 	all = append(all, r.More...)
 	for _, l := range r.Latencies {
 		all.Latency(l)
@@ -81,18 +78,8 @@ func (r *Report) Result() *result.Result {
 // checked says what a load that did not fail has proved.
 func (r *Report) checked() []string {
 	switch {
-	case r.Files != nil:
-		return []string{"Each file was fetched and compared."}
-	case r.Nearby != nil:
-		return []string{"Each list is right, and each move was found in its new area after its tick."}
-	case r.Search != nil:
-		return []string{"All pages of a word have all its messages, each once and in order."}
-	case r.Tribe != nil:
-		return []string{"No reader missed a post, or kept the thread after a ban, a block or leaving."}
-	case r.Assistant != nil:
-		return []string{"Each answer is one message, and each signal agrees with it."}
-	case r.Push != nil:
-		return []string{"Each receiver of each message got one push."}
+	case r.Details != nil:
+		return []string{r.Details.Checked()}
 	case r.Sent > 0 && r.Acked == r.Sent && r.counts().Err() == nil:
 		return []string{"Each message has reached all its receivers, once and in order."}
 	}
@@ -114,14 +101,4 @@ func (r *Report) WriteJSON(out io.Writer) error {
 // WriteTable writes the report for people. If colour is set, faults are red.
 func (r *Report) WriteTable(out io.Writer, colour bool) error {
 	return r.Result().WriteTable(out, colour)
-}
-
-// cpu returns a figure of CPU time.
-func cpu(name, label string, micros float64) result.Figure {
-	return result.Cost(name, label, micros, result.Microseconds)
-}
-
-// ratio returns a figure that says how many times one cost is another.
-func ratio(name, label string, cost, other float64) result.Figure {
-	return result.Cost(name, label, cost/other, result.Times)
 }

@@ -33,8 +33,8 @@ const (
 	maxJoining = 128
 	// dialTimeout bounds connecting one user.
 	dialTimeout = 10 * time.Second
-	// joinTimeout bounds the script of one user.
-	joinTimeout = 30 * time.Second
+	// JoinTimeout bounds the script of one user.
+	JoinTimeout = 30 * time.Second
 )
 
 // A fleet is a number of users with one connection each, all on one event loop.
@@ -166,7 +166,7 @@ func (f *fleet) join(ctx context.Context, s *Server, people []*talk.Person, show
 	nodes := s.nodes()
 	joining, done := 0, 0
 	await := func() error {
-		timeout := time.NewTimer(joinTimeout)
+		timeout := time.NewTimer(JoinTimeout)
 		defer timeout.Stop()
 		select {
 		case <-f.joined:
@@ -180,7 +180,7 @@ func (f *fleet) join(ctx context.Context, s *Server, people []*talk.Person, show
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-timeout.C:
-			return exit.Errorf(exit.Server, "no user could connect for %v; %d of %d are connected", joinTimeout, done, len(people))
+			return exit.Errorf(exit.Server, "no user could connect for %v; %d of %d are connected", JoinTimeout, done, len(people))
 		}
 	}
 	for i, p := range people {

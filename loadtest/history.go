@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	// readConversations is how many conversations are read back. 8, spread evenly: a
+	// ReadConversations is how many conversations are read back. 8, spread evenly: a
 	// fault in the log would affect many conversations.
-	readConversations = 8
+	ReadConversations = 8
 	// readEvents is how many events of each conversation are read at most: the last
 	// ones.
 	readEvents = 5_000
@@ -24,8 +24,8 @@ const (
 
 // readBack compares the history of some conversations with what was sent, on each node that is running.
 func (l *load) readBack(ctx context.Context) error {
-	step := max(1, len(l.all)/readConversations)
-	shown := l.plan.Progress.stage("reading back", len(l.all)/step)
+	step := max(1, len(l.all)/ReadConversations)
+	shown := l.plan.Progress.Stage("reading back", len(l.all)/step)
 	nodes := l.server.reachable(ctx)
 	for i := 0; i < len(l.all); i += step {
 		for _, node := range nodes {
@@ -35,7 +35,7 @@ func (l *load) readBack(ctx context.Context) error {
 		}
 		shown(i/step + 1)
 	}
-	l.plan.Progress.clear()
+	l.plan.Progress.Clear()
 	return nil
 }
 
@@ -43,19 +43,19 @@ func (l *load) readBack(ctx context.Context) error {
 func (l *load) read(ctx context.Context, node *Server, c *talk.Conversation) error {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	reader, err := dial(ctx, node, c.People[0].Name)
+	reader, err := Dial(ctx, node, c.People[0].Name)
 	if err != nil {
 		return err
 	}
 	defer reader.Close()
-	return compareHistory(c, l.plan.readAll, func(req *pb.HistoryRequest) (*pb.HistoryResponse, error) {
+	return CompareHistory(c, l.plan.readAll, func(req *pb.HistoryRequest) (*pb.HistoryResponse, error) {
 		page := &pb.HistoryResponse{}
 		return page, reader.Call(ctx, "Messages.History", req, page)
 	})
 }
 
-// compareHistory compares the last messages of a conversation, or all, with the pages of its history.
-func compareHistory(c *talk.Conversation, all bool, read func(*pb.HistoryRequest) (*pb.HistoryResponse, error)) error {
+// CompareHistory compares the last messages of a conversation, or all, with the pages of its history.
+func CompareHistory(c *talk.Conversation, all bool, read func(*pb.HistoryRequest) (*pb.HistoryResponse, error)) error {
 	low, high := c.Account.Span()
 	if low == 0 {
 		return nil // There are no messages.

@@ -48,7 +48,7 @@ func Idle(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 	if err != nil {
 		return nil, err
 	}
-	p.Progress.clear()
+	p.Progress.Clear()
 	r = newReport(p, few, all)
 	each := (float64(all.usage.RSS) - float64(few.usage.RSS)) / float64(p.Connections-first)
 	r.BytesPerConnection = &each
@@ -57,7 +57,7 @@ func Idle(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 		r.CPUPerLogin = &login
 	}
 	if p.Profile != "" {
-		if err := s.profile(ctx, p.Profile, 0); err != nil {
+		if err := s.Profile(ctx, p.Profile, 0); err != nil {
 			return r, err
 		}
 	}
@@ -72,7 +72,7 @@ func introduce(ctx context.Context, s *Server, p Plan) error {
 		return err
 	}
 	people := l.silent()
-	err = l.fleet.join(ctx, s, people, p.Progress.stage("introducing", len(people)))
+	err = l.fleet.join(ctx, s, people, p.Progress.Stage("introducing", len(people)))
 	if err := errors.Join(err, l.fleet.close()); err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func introduce(ctx context.Context, s *Server, p Plan) error {
 // silent returns all users. Their scripts only connect.
 func (l *load) silent() (people []*talk.Person) {
 	for i := range l.plan.Connections {
-		alone := talk.NewConversation(l.rules, i, []string{userName(i)}).People[0]
+		alone := talk.NewConversation(l.rules, i, []string{UserName(i)}).People[0]
 		alone.Script = []talk.Step{l.connect()}
 		people = append(people, alone)
 	}
@@ -91,10 +91,10 @@ func (l *load) silent() (people []*talk.Person) {
 
 // gatherIdle connects users, waits until the server is idle, and measures.
 func (l *load) gatherIdle(ctx context.Context, people []*talk.Person) (m mark, err error) {
-	if err := l.fleet.join(ctx, l.server, people, l.plan.Progress.stage("connecting", len(people))); err != nil {
+	if err := l.fleet.join(ctx, l.server, people, l.plan.Progress.Stage("connecting", len(people))); err != nil {
 		return m, err
 	}
-	if err := l.wait(ctx, l.plan.Warmup, l.plan.Progress.running("waiting", l.plan.Warmup, nil)); err != nil {
+	if err := l.wait(ctx, l.plan.Warmup, l.plan.Progress.Running("waiting", l.plan.Warmup, nil)); err != nil {
 		return m, err
 	}
 	return l.mark(ctx)

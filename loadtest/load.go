@@ -16,66 +16,15 @@ import (
 	"kith/loadtest/exit"
 	"kith/loadtest/oracle"
 	"kith/loadtest/result"
-	"kith/loadtest/slo"
 	"kith/loadtest/talk"
 )
 
-// A Plan describes a load.
-type Plan struct {
-	Kind        string        // as the report names it
-	Users       int           // for a direct load; there are half as many pairs. For one of people nearby: all who are shown
-	Members     int           // of the group, all online; or of the tribe
-	Online      int           // of the tribe's members
-	Posts       int           // whose cost is measured, and as many messages and comments
-	Comments    int           // a minute, in the busy thread
-	Senders     int           // members who send
-	Connections int           // for an idle load
-	InFlight    int           // per sender
-	Size        int           // bytes of text, or of a document
-	Pictures    bool          // for a load with files: they are pictures, not documents
-	Width       int           // of these, in pixels
-	Stored      int           // files that are uploaded first
-	Cities      int           // for a load of people nearby
-	Stadium     int           // of its users, those who are in one cell
-	Finds       int           // lists that it asks for, of each kind
-	Moves       int           // people who move
-	Messages    int           // for a load of search
-	Chats       int           // in which they are
-	Logs        []string      // files of IRC with their texts
-	Searches    int           // of each kind
-	Pieces      int           // of a long answer of an assistant
-	Pace        time.Duration // between two of them, or two bursts of a steady load
-	Dialogs     int           // of each person who is notified, or who returns
-	Rate        int           // messages a second of an open loop, or 0 for a closed one; for notifications, receivers a second
-	Hasty       bool          // an open loop does not wait long for a server that is behind
-	Churn       int           // people who leave each second
-	Away        time.Duration // how long they stay away, or are cut off
-	Bystanders  int           // of a storm
-	Rounds      int           // of logins
-	Reads       float64       // for each message of a day
-	Typing      float64       // the same
-	History     float64       // the same
-	Dir         string        // below which its store is; empty for the folder for temporary files
-	InMemory    bool          // its store's files are in memory
-	CacheBytes  int64         // of its store
-	Duration    time.Duration
-	Warmup      time.Duration // before the measurement
-	Codec       talk.Codec
-	Objective   slo.Objective // what must hold
-	Profile     string        // file for a profile of the server (CPU, or memory for an idle load); empty for none
-	Progress    *Progress     // nil for no progress
-
-	patience  time.Duration // with a silent node of a cluster, at least; 0: the usual one
-	firstUser int           // the number of the first user of this process
-	readAll   bool          // the whole history is read back
-}
-
 const (
-	// stragglers is how long to wait for the last messages.
-	stragglers = 30 * time.Second
-	// watchedAbove is the largest group whose members receive its events without a
+	// Stragglers is how long to wait for the last messages.
+	Stragglers = 30 * time.Second
+	// WatchedAbove is the largest group whose members receive its events without a
 	// subscription.
-	watchedAbove = 500
+	WatchedAbove = 500
 )
 
 // A load is a Plan in progress.
@@ -140,7 +89,7 @@ func newDirect(s *Server, p Plan) (*load, error) {
 		return nil, err
 	}
 	for i := range p.Users / 2 {
-		l.all = append(l.all, talk.NewConversation(l.rules, p.firstUser/2+i, []string{userName(p.firstUser + 2*i), userName(p.firstUser + 2*i + 1)}))
+		l.all = append(l.all, talk.NewConversation(l.rules, p.firstUser/2+i, []string{UserName(p.firstUser + 2*i), UserName(p.firstUser + 2*i + 1)}))
 	}
 	if s.Token != nil { // An echo server has no users and needs no scripts.
 		for _, c := range l.all {
@@ -152,10 +101,11 @@ func newDirect(s *Server, p Plan) (*load, error) {
 	return l, nil
 }
 
-// userName returns the name of the nth user.
-func userName(n int) string { return fmt.Sprintf("%s%05d", userPrefix, n) }
+// UserName returns the name of the nth user.
+func UserName(n int) string { return fmt.Sprintf("%s%05d", UserPrefix, n) }
 
-const userPrefix = "load-"
+// UserPrefix begins the name of each user.
+const UserPrefix = "load-"
 
 // connect is the step that connects with a token.
 func (l *load) connect() talk.Step {
@@ -196,7 +146,7 @@ func Group(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	}
 	names := make([]string, p.Members)
 	for i := range names {
-		names[i] = userName(i)
+		names[i] = UserName(i)
 	}
 	id, err := gather(ctx, s, p, names)
 	if err != nil {
@@ -210,7 +160,7 @@ func Group(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	c.Is(id)
 	for _, person := range c.People {
 		person.Script = []talk.Step{l.connect()}
-		if p.Members > watchedAbove {
+		if p.Members > WatchedAbove {
 			person.Script = append(person.Script, subscribe)
 		}
 	}
@@ -254,7 +204,7 @@ func gather(ctx context.Context, s *Server, p Plan, names []string) (group uint6
 	for _, person := range c.People[1:] {
 		person.Script = []talk.Step{l.connect(), joinGroup}
 	}
-	return group, l.fleet.join(ctx, s, c.People[1:], p.Progress.stage("joining the group", len(names)-1))
+	return group, l.fleet.join(ctx, s, c.People[1:], p.Progress.Stage("joining the group", len(names)-1))
 }
 
 var joinGroup = talk.Step{Frame: func(p *talk.Person, id uint32) ([]byte, error) {
@@ -263,7 +213,7 @@ var joinGroup = talk.Step{Frame: func(p *talk.Person, id uint32) ([]byte, error)
 
 // create creates a group that everybody may join.
 func create(ctx context.Context, s *Server, owner, run string) (group uint64, err error) {
-	c, err := dial(ctx, s, owner)
+	c, err := Dial(ctx, s, owner)
 	if err != nil {
 		return 0, err
 	}
@@ -275,8 +225,8 @@ func create(ctx context.Context, s *Server, owner, run string) (group uint64, er
 	return resp.ConversationId, err
 }
 
-// dial connects with the SDK, for calls that are not measured.
-func dial(ctx context.Context, s *Server, user string) (*client.Client, error) {
+// Dial connects with the SDK, for calls that are not measured.
+func Dial(ctx context.Context, s *Server, user string) (*client.Client, error) {
 	token, err := s.Token(user)
 	if err != nil {
 		return nil, err
@@ -359,7 +309,7 @@ func (l *load) connectAll(ctx context.Context) error {
 	if err := l.server.prepare(ctx, people); err != nil {
 		return err
 	}
-	err := l.fleet.join(ctx, l.server, people, l.plan.Progress.stage("connecting", len(people)))
+	err := l.fleet.join(ctx, l.server, people, l.plan.Progress.Stage("connecting", len(people)))
 	if err == nil && l.server.Others != nil {
 		l.fleet.watch()
 	}
@@ -399,7 +349,7 @@ func (l *load) drive(ctx context.Context) (before, after mark, err error) {
 
 // measure waits for the warm-up and the measurement. Between them it runs warm on the event loop.
 func (l *load) measure(ctx context.Context, warm func()) (before, after mark, err error) {
-	shown := l.plan.Progress.running("warming up", l.plan.Warmup, &l.through)
+	shown := l.plan.Progress.Running("warming up", l.plan.Warmup, &l.through)
 	if err = l.wait(ctx, l.plan.Warmup, shown); err != nil {
 		return before, after, err
 	}
@@ -417,7 +367,7 @@ func (l *load) measure(ctx context.Context, warm func()) (before, after mark, er
 		}
 		profiled <- l.server.profileAll(ctx, l.plan.Profile, l.plan.Duration)
 	}()
-	shown = l.plan.Progress.running(result.Measuring, l.plan.Duration, &l.through)
+	shown = l.plan.Progress.Running(result.Measuring, l.plan.Duration, &l.through)
 	end := time.Now().Add(l.plan.Duration)
 	if l.society != nil && l.society.during != nil {
 		if err = l.society.during(ctx); err != nil {
@@ -433,14 +383,14 @@ func (l *load) measure(ctx context.Context, warm func()) (before, after mark, er
 	return before, after, <-profiled
 }
 
-// showEvery is how often the progress is updated.
-const showEvery = 200 * time.Millisecond
+// ShowEvery is how often the progress is updated.
+const ShowEvery = 200 * time.Millisecond
 
 // wait lets the load run for a while.
 func (l *load) wait(ctx context.Context, d time.Duration, shown func()) error {
 	over := time.NewTimer(d)
 	defer over.Stop()
-	tick := time.NewTicker(showEvery)
+	tick := time.NewTicker(ShowEvery)
 	defer tick.Stop()
 	for {
 		select {
@@ -474,8 +424,8 @@ func (l *load) drain(ctx context.Context) error {
 		return nil
 	}
 	l.drained = true
-	l.plan.Progress.clear()
-	_, err := l.await(ctx, stragglers, func() bool {
+	l.plan.Progress.Clear()
+	_, err := l.await(ctx, Stragglers, func() bool {
 		l.over = true
 		return !slices.ContainsFunc(l.all, func(c *talk.Conversation) bool { return c.Account.Owed() != 0 })
 	})
@@ -489,7 +439,7 @@ func (l *load) settle(ctx context.Context, r *Report) error {
 	}
 	return l.fleet.do(ctx, func() {
 		for _, c := range l.all {
-			r.count(c.Account.Finish())
+			r.Count(c.Account.Finish())
 			r.faults = append(r.faults, c.Account.Faults()...)
 		}
 		if roaming := l.fleet.roaming; roaming != nil {
@@ -507,7 +457,7 @@ func (r *Report) verdict() error {
 		return fmt.Errorf("%w\n  %s", misdelivered{err}, strings.Join(r.faults[:min(len(r.faults), 10)], "\n  "))
 	}
 	if r.Acked != r.Sent {
-		return exit.Errorf(exit.Server, "%d messages have no answer after %v", r.Sent-r.Acked, stragglers)
+		return exit.Errorf(exit.Server, "%d messages have no answer after %v", r.Sent-r.Acked, Stragglers)
 	}
 	return nil
 }

@@ -339,7 +339,7 @@ func TestTheReportShowsFaultsInRed(t *testing.T) {
 }
 
 func TestScrapeRefusesOtherServers(t *testing.T) {
-	if _, err := (&Server{Internal: "http://127.0.0.1:1"}).usage(t.Context()); err == nil {
+	if _, err := (&Server{Internal: "http://127.0.0.1:1"}).Usage(t.Context()); err == nil {
 		t.Error("there is a usage of a server that does not answer")
 	}
 }

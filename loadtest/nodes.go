@@ -46,7 +46,7 @@ func (s *Server) reachable(ctx context.Context) []*Server {
 // usageOfAll adds up what all nodes have used. It is zero if one of several does not say.
 func (s *Server) usageOfAll(ctx context.Context) (sum Usage, err error) {
 	for _, n := range s.nodes() {
-		u, err := n.usage(ctx)
+		u, err := n.Usage(ctx)
 		if err != nil && s.Others == nil {
 			return sum, err
 		}
@@ -62,9 +62,9 @@ func (s *Server) usageOfAll(ctx context.Context) (sum Usage, err error) {
 func (s *Server) profileAll(ctx context.Context, file string, d time.Duration) error {
 	results := make(chan error, len(s.Others))
 	for i, n := range s.Others {
-		go func() { results <- n.profile(ctx, fmt.Sprint(file, ".", i+2), d) }() // It is waited for below.
+		go func() { results <- n.Profile(ctx, fmt.Sprint(file, ".", i+2), d) }() // It is waited for below.
 	}
-	err := s.profile(ctx, file, d)
+	err := s.Profile(ctx, file, d)
 	for range s.Others {
 		err = errors.Join(err, <-results)
 	}
@@ -103,7 +103,7 @@ func (c *Child) Grow(ctx context.Context, nodes int, spawn func(settings ...stri
 		}
 		c.grown, c.Others = append(c.grown, other), append(c.Others, &other.Server)
 	}
-	for s := (cluster.Status{}); !Whole(s, nodes); time.Sleep(showEvery) {
+	for s := (cluster.Status{}); !Whole(s, nodes); time.Sleep(ShowEvery) {
 		if err := c.Cluster(ctx, httpapi.ClusterRequest{}, &s); err != nil {
 			return fmt.Errorf("wait until %d nodes serve: %w", nodes, err)
 		}

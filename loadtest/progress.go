@@ -30,20 +30,20 @@ func (p *Progress) draw(what string, part float64, detail string) {
 	fmt.Fprintf(p.Out, "\r\033[K%-18s [%s%s] %3.0f%%  %s", what, strings.Repeat("=", full), strings.Repeat(" ", barWidth-full), 100*part, detail)
 }
 
-// stage returns a function that shows how many of n are done.
-func (p *Progress) stage(what string, n int) func(done int) {
+// Stage returns a function that shows how many of n are done.
+func (p *Progress) Stage(what string, n int) func(done int) {
 	p.recorder().begin(what)
 	return func(done int) {
-		if p == nil || done < n && time.Since(p.last) < showEvery {
+		if p == nil || done < n && time.Since(p.last) < ShowEvery {
 			return
 		}
 		p.draw(what, float64(done)/float64(n), fmt.Sprintf("%d of %d", done, n))
 	}
 }
 
-// running returns a function that shows how much of d has passed and, if through is not
+// Running returns a function that shows how much of d has passed and, if through is not
 // nil, the rate of messages.
-func (p *Progress) running(what string, d time.Duration, through *atomic.Uint64) func() {
+func (p *Progress) Running(what string, d time.Duration, through *atomic.Uint64) func() {
 	p.recorder().begin(what)
 	began, before := time.Now(), uint64(0)
 	if through != nil {
@@ -79,8 +79,8 @@ func (p *Progress) recorder() *Recorder {
 	return p.Recorder
 }
 
-// clear erases the line, and ends the phase.
-func (p *Progress) clear() {
+// Clear erases the line, and ends the phase.
+func (p *Progress) Clear() {
 	if p.recorder().begin(""); p != nil && p.Out != nil {
 		fmt.Fprint(p.Out, "\r\033[K")
 	}

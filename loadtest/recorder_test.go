@@ -67,22 +67,6 @@ func TestARunThatFailedKeepsOnlyItsCounts(t *testing.T) {
 	}
 }
 
-func TestTheFiguresOfEachLoadHaveNamesOfTheirOwn(t *testing.T) {
-	one, bytes := new(1.0), new(uint64(1))
-	for _, r := range []*Report{
-		{Rate: one, RSS: bytes, CPUPerMessage: one, CPUPerDelivery: one, CPUPerLogin: one, Fsyncs: bytes, BytesPerConnection: one, Moves: &Moves{}},
-		{Files: &FilesReport{CPUPerFile: one, QuietRSS: bytes, PeakRSS: bytes}}, {Assistant: &AssistantReport{}}, {Push: &PushReport{}},
-		{Nearby: &NearbyReport{}, RSS: bytes}, {Tribe: &TribeReport{}, RSS: bytes}, {Search: &SearchReport{}, RSS: bytes},
-	} {
-		all := r.Figures()
-		for _, f := range all {
-			if first, _ := all.Find(f.Name); first != f {
-				t.Errorf("%q and %q are both named %s", first.Title(), f.Title(), f.Name)
-			}
-		}
-	}
-}
-
 func TestTheSecondsOfSeveralProcessesAreJoined(t *testing.T) {
 	r := &Recorder{}
 	r.start()

@@ -2,7 +2,6 @@ package loadtest
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"runtime"
 	"strings"
@@ -42,13 +41,7 @@ type Report struct {
 
 	Moves *Moves `json:"moves,omitempty"` // only in a cluster, where CPU and memory are those of all nodes together
 
-	Files  *FilesReport  `json:"files,omitempty"`  // only of a load with files, which has none of the above
-	Nearby *NearbyReport `json:"nearby,omitempty"` // only of a load of people nearby, which has of the above only the memory
-	Search *SearchReport `json:"search,omitempty"` // the same for a load of search
-	Tribe  *TribeReport  `json:"tribe,omitempty"`  // the same for a load of a tribe
-
-	Assistant *AssistantReport `json:"assistant,omitempty"` // only of a load of answers, which has none of the above
-	Push      *PushReport      `json:"push,omitempty"`      // the same for a load of notifications
+	Details Details `json:"details,omitempty"` // of a load that is not about messages; it has of the above at most the memory
 
 	Parameters Parameters `json:"parameters"`
 	Versions   Versions   `json:"versions"`
@@ -65,42 +58,12 @@ type Report struct {
 	faults           []string
 }
 
-// Parameters are the settings of the load.
-type Parameters struct {
-	Load        string  `json:"load"`
-	Nodes       int     `json:"nodes,omitempty"`
-	Users       int     `json:"users,omitempty"`
-	Members     int     `json:"members,omitempty"`
-	Online      int     `json:"online,omitempty"`
-	Posts       int     `json:"posts,omitempty"`
-	Comments    int     `json:"comments_a_minute,omitempty"`
-	Senders     int     `json:"senders,omitempty"`
-	Connections int     `json:"connections,omitempty"`
-	InFlight    int     `json:"inflight,omitempty"`
-	SizeBytes   int     `json:"size_bytes,omitempty"`
-	Width       int     `json:"width,omitempty"` // of pictures
-	Stored      int     `json:"stored,omitempty"`
-	Cities      int     `json:"cities,omitempty"`
-	Stadium     int     `json:"stadium,omitempty"`
-	Finds       int     `json:"finds,omitempty"`
-	Moves       int     `json:"moves,omitempty"`
-	Messages    int     `json:"messages,omitempty"`
-	Chats       int     `json:"chats,omitempty"`
-	Searches    int     `json:"searches,omitempty"`
-	Pieces      int     `json:"pieces,omitempty"`
-	Dialogs     int     `json:"dialogs,omitempty"`
-	Rate        int     `json:"rate,omitempty"`
-	Churn       int     `json:"churn,omitempty"`
-	AwayS       float64 `json:"away_s,omitempty"`
-	Bystanders  int     `json:"bystanders,omitempty"`
-	Rounds      int     `json:"rounds,omitempty"`
-	Reads       float64 `json:"reads,omitempty"`
-	Typing      float64 `json:"typing,omitempty"`
-	History     float64 `json:"history,omitempty"`
-	PaceS       float64 `json:"pace_s,omitempty"`
-	InMemory    bool    `json:"in_memory,omitempty"`
-	DurationS   float64 `json:"duration_s,omitempty"`
-	WarmupS     float64 `json:"warmup_s"`
+// Details are what only one kind of load finds.
+type Details interface {
+	// Figures adds its figures.
+	Figures(all *result.Figures)
+	// Checked says what a run that has not failed has proved.
+	Checked() string
 }
 
 // Versions describes the server and the machine.
@@ -110,76 +73,6 @@ type Versions struct {
 	Go     string `json:"go"`
 	Kernel string `json:"kernel"`
 	Cores  int    `json:"cores"`
-}
-
-// parameters returns the settings of a plan.
-func (p Plan) parameters() Parameters {
-	out := Parameters{
-		Load: p.Kind, Users: p.Users, Members: p.Members, Senders: p.Senders, Connections: p.Connections, Online: p.Online, Posts: p.Posts, Comments: p.Comments,
-		Messages: p.Messages, Chats: p.Chats, Searches: p.Searches, Pieces: p.Pieces, PaceS: p.Pace.Seconds(), Dialogs: p.Dialogs, Rate: p.Rate,
-		Churn: p.Churn, AwayS: p.Away.Seconds(), Bystanders: p.Bystanders, Rounds: p.Rounds, Reads: p.Reads, Typing: p.Typing, History: p.History,
-		Stored: p.Stored, Cities: p.Cities, Stadium: p.Stadium, Finds: p.Finds, Moves: p.Moves, InMemory: p.InMemory, WarmupS: p.Warmup.Seconds(),
-	}
-	if p.Connections == 0 {
-		out.InFlight, out.SizeBytes, out.DurationS = p.InFlight, p.Size, p.Duration.Seconds()
-	}
-	if p.Kind == "sockets" {
-		out.DurationS = p.Duration.Seconds()
-	}
-	if p.Pictures {
-		out.SizeBytes, out.Width = 0, p.Width
-	}
-	return out
-}
-
-// String returns the first line of a load's output.
-func (p Plan) String() string {
-	q := p.parameters()
-	var parts []string
-	add := func(name string, v int) {
-		if v != 0 {
-			parts = append(parts, fmt.Sprintf("%s=%d", name, v))
-		}
-	}
-	add("users", q.Users)
-	add("members", q.Members)
-	add("online", q.Online)
-	add("posts", q.Posts)
-	add("comments", q.Comments)
-	add("senders", q.Senders)
-	add("connections", q.Connections)
-	add("inflight", q.InFlight)
-	add("size", q.SizeBytes)
-	add("width", q.Width)
-	add("stored", q.Stored)
-	add("cities", q.Cities)
-	add("stadium", q.Stadium)
-	add("finds", q.Finds)
-	add("moves", q.Moves)
-	add("pieces", q.Pieces)
-	add("dialogs", q.Dialogs)
-	add("rate", q.Rate)
-	add("churn", q.Churn)
-	add("bystanders", q.Bystanders)
-	add("rounds", q.Rounds)
-	if q.Reads+q.Typing+q.History != 0 {
-		parts = append(parts, fmt.Sprintf("reads=%v typing=%v history=%v", q.Reads, q.Typing, q.History))
-	}
-	if p.Away != 0 {
-		parts = append(parts, fmt.Sprint("away=", p.Away))
-	}
-	if q.InMemory {
-		parts = append(parts, "in-memory")
-	}
-	if q.DurationS != 0 {
-		parts = append(parts, fmt.Sprint("duration=", p.Duration))
-	}
-	if p.Pace != 0 {
-		parts = append(parts, fmt.Sprint("pace=", p.Pace))
-	} else {
-		parts = append(parts, fmt.Sprint("warmup=", p.Warmup))
-	}
-	return fmt.Sprintf("%s [%s]", p.Kind, strings.Join(parts, " "))
 }
 
 // versions collects the versions of the server and the machine.
@@ -201,6 +94,13 @@ func versions(ctx context.Context, s *Server) (v Versions, err error) {
 	return v, nil
 }
 
+// Report returns a report of the plan on a server, which has no figures but those of its details. These may be nil.
+func (p Plan) Report(ctx context.Context, s *Server, details Details) (r *Report, err error) {
+	r = &Report{Parameters: p.parameters(), Details: details}
+	r.Versions, err = versions(ctx, s)
+	return r, err
+}
+
 // newReport calculates the results between two marks.
 func newReport(p Plan, before, after mark) *Report {
 	r := &Report{Parameters: p.parameters()}
@@ -215,17 +115,17 @@ func newReport(p Plan, before, after mark) *Report {
 	}
 	rate := messages / seconds
 	r.Rate, r.deliveries = &rate, deliveries/seconds
-	r.AckP50Ms, r.AckP99Ms = quantiles(after.times.Acked)
-	r.E2EP50Ms, r.E2EP99Ms = quantiles(after.times.Delivered)
+	r.AckP50Ms, r.AckP99Ms = Quantiles(after.times.Acked)
+	r.E2EP50Ms, r.E2EP99Ms = Quantiles(after.times.Delivered)
 	r.Time("ack_", "acknowledged after", after.times.Acked)
 	r.Time("", "delivered after", after.times.Delivered)
 	if before.usage.RSS == 0 || after.usage.CPU == 0 || messages == 0 || deliveries == 0 {
 		return r
 	}
 	used := after.usage.CPU - before.usage.CPU
-	perMessage, perDelivery := micros(used)/messages, micros(used)/deliveries
+	perMessage, perDelivery := Micros(used)/messages, Micros(used)/deliveries
 	r.CPUPerMessage, r.CPUPerDelivery = &perMessage, &perDelivery
-	r.kernelPerMessage = micros(after.usage.System-before.usage.System) / messages
+	r.kernelPerMessage = Micros(after.usage.System-before.usage.System) / messages
 	if after.usage.Fsyncs > 0 {
 		fsyncs := after.usage.Fsyncs - before.usage.Fsyncs
 		r.Fsyncs = &fsyncs
@@ -233,10 +133,11 @@ func newReport(p Plan, before, after mark) *Report {
 	return r
 }
 
-func micros(d time.Duration) float64 { return float64(d.Nanoseconds()) / 1e3 }
+// Micros returns a time in µs.
+func Micros(d time.Duration) float64 { return float64(d.Nanoseconds()) / 1e3 }
 
-// quantiles returns the median and the 99th percentile in milliseconds.
-func quantiles(h *hdrhistogram.Histogram) (p50, p99 *float64) {
+// Quantiles returns the median and the 99th percentile in milliseconds.
+func Quantiles(h *hdrhistogram.Histogram) (p50, p99 *float64) {
 	if h.TotalCount() == 0 {
 		return nil, nil
 	}
@@ -247,8 +148,8 @@ func quantiles(h *hdrhistogram.Histogram) (p50, p99 *float64) {
 	return at(50), at(99)
 }
 
-// count adds the counts of a conversation.
-func (r *Report) count(c oracle.Counts) {
+// Count adds the counts of a conversation.
+func (r *Report) Count(c oracle.Counts) {
 	r.Sent += c.Sent
 	r.Acked += c.Acked
 	r.Delivered += c.Delivered

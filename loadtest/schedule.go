@@ -172,7 +172,7 @@ func (s *schedule) stop() {
 // at the end would not be seen.
 func (l *load) endSchedule(ctx context.Context, s *schedule, last *mark) error {
 	s.stop()
-	l.plan.Progress.clear()
+	l.plan.Progress.Clear()
 	if err := l.fleet.do(ctx, func() { s.turn() }); err != nil { // For what has become due since the last one.
 		return err
 	}

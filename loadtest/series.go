@@ -92,7 +92,7 @@ func (r *Recorder) readKernel(_ context.Context, nodes []Server, _ bool) reading
 	if t, err := machine.ReadTimes(); err == nil {
 		now.counters["machine_cores"] = float64(t.Cores)*t.At.Sub(r.began).Seconds() - t.Idle - t.Stolen
 	}
-	own, err := ownUsage()
+	own, err := OwnUsage()
 	if err != nil {
 		return now
 	}
@@ -105,7 +105,7 @@ func (r *Recorder) readKernel(_ context.Context, nodes []Server, _ bool) reading
 		if n.Internal = ""; n.PID == 0 && n.Peer == nil {
 			return now
 		}
-		u, err := n.usage(context.Background()) // Without Internal it does not wait.
+		u, err := n.Usage(context.Background()) // Without Internal it does not wait.
 		if err != nil {
 			return now
 		}

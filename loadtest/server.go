@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"kith/gateway/httpapi"
@@ -59,9 +60,9 @@ type Usage struct {
 	Fsyncs uint64        // of its log
 }
 
-// usage measures the server. If both are available, fsyncs come from the server itself
+// Usage measures the server. If both are available, fsyncs come from the server itself
 // and everything else from the kernel.
-func (s *Server) usage(ctx context.Context) (u Usage, err error) {
+func (s *Server) Usage(ctx context.Context) (u Usage, err error) {
 	if s.Peer != nil {
 		return s.Peer.Usage()
 	}
@@ -89,9 +90,9 @@ const (
 	askTimeout = 10 * time.Second
 )
 
-// profile takes a profile of the server, of CPU for the given time or, if that is 0, of
+// Profile takes a profile of the server, of CPU for the given time or, if that is 0, of
 // memory, and saves it to a file.
-func (s *Server) profile(ctx context.Context, file string, d time.Duration) error {
+func (s *Server) Profile(ctx context.Context, file string, d time.Duration) error {
 	if s.Internal == "" {
 		return errors.New("a profile needs the server's internal listener, whose address is not known")
 	}
@@ -157,9 +158,9 @@ func (s *Server) scrape(ctx context.Context) (u Usage, err error) {
 	}, err
 }
 
-// liveBytes returns the size of the server's heap and stacks right after a collection, which a profile of the heap causes,
+// LiveBytes returns the size of the server's heap and stacks right after a collection, which a profile of the heap causes,
 // and all its memory. The server may be very busy.
-func (s *Server) liveBytes(ctx context.Context) (live float64, rss uint64, _ error) {
+func (s *Server) LiveBytes(ctx context.Context) (live float64, rss uint64, _ error) {
 	if _, err := s.page(ctx, "/debug/pprof/heap?gc=1", maxProfile); err != nil {
 		return 0, 0, fmt.Errorf("make the server collect its garbage: %w", err)
 	}
@@ -243,4 +244,13 @@ func (s *Server) version(ctx context.Context) (v httpapi.Build, err error) {
 		return v, fmt.Errorf("read the server's version: %w", err)
 	}
 	return v, nil
+}
+
+// OwnUsage returns the usage of this process. Its CPU time is more exact than that in /proc.
+func OwnUsage() (Usage, error) {
+	var exact syscall.Rusage
+	u, err := process(os.Getpid())
+	err = errors.Join(err, syscall.Getrusage(syscall.RUSAGE_SELF, &exact))
+	u.CPU = time.Duration(exact.Utime.Nano() + exact.Stime.Nano())
+	return u, err
 }

@@ -69,7 +69,7 @@ func (c *society) meet(members []int, change func(*talk.Rules)) *talk.Conversati
 	return one
 }
 
-func (c *society) name(n int) string { return fmt.Sprintf("%s%s-%05d", userPrefix, c.rules.Run, n) }
+func (c *society) name(n int) string { return fmt.Sprintf("%s%s-%05d", UserPrefix, c.rules.Run, n) }
 
 // span returns the numbers from one up to, and without, another.
 func span(from, to int) (numbers []int) {
@@ -122,7 +122,7 @@ func (c *society) errands(ctx context.Context, stage string, steps func(seat *ta
 		}
 		people = append(people, p)
 	}
-	return errors.Join(l.fleet.join(ctx, c.server, people, c.plan.Progress.stage(stage, len(people))), l.fleet.close())
+	return errors.Join(l.fleet.join(ctx, c.server, people, c.plan.Progress.Stage(stage, len(people))), l.fleet.close())
 }
 
 func (c *society) beginning(seat *talk.Person) []talk.Step {
@@ -171,7 +171,7 @@ func as(p *talk.Person, s talk.Step) talk.Step {
 // connect connects everybody, and waits until they have a position in each conversation: a list of chats learns of one a moment
 // after its reply, and without a position nobody could recover.
 func (c *society) connect(ctx context.Context) error {
-	if err := c.fleet.join(ctx, c.server, c.hosts, c.plan.Progress.stage("connecting", len(c.hosts))); err != nil {
+	if err := c.fleet.join(ctx, c.server, c.hosts, c.plan.Progress.Stage("connecting", len(c.hosts))); err != nil {
 		return err
 	}
 	people := slices.DeleteFunc(c.people(), func(p *talk.Person) bool { return p.Channel() == "" })

@@ -39,7 +39,7 @@ func (all Processes) Hold(ctx context.Context, s *Server, p Plan) (*Report, erro
 		return nil, err
 	}
 	p.Size, p.InFlight = oracle.MinTextBytes, 1
-	defer p.Progress.clear()
+	defer p.Progress.Clear()
 	if s.Restart != nil && s.Others == nil {
 		if err := all.introduce(ctx, s, p); err != nil {
 			return nil, err
@@ -62,7 +62,7 @@ func (all Processes) Hold(ctx context.Context, s *Server, p Plan) (*Report, erro
 	}
 	r.Checked = append(r.Checked, fmt.Sprintf("No connection ended. In the end %d of them, from the oldest to the newest, each sent and got a message.", r.Delivered))
 	if p.Profile != "" {
-		err = s.profile(ctx, p.Profile, 0)
+		err = s.Profile(ctx, p.Profile, 0)
 	}
 	return r, err
 }
@@ -88,7 +88,7 @@ func (c *crew) connect(ctx context.Context, what string, from, to int) (connecte
 	for i := range n {
 		connected += has(i, from)
 	}
-	shown := c.plan.Progress.stage(what, total)
+	shown := c.plan.Progress.Stage(what, total)
 	for ; from < to && connected < total; from += connectedAtOnce {
 		for turn := range n {
 			orders := make([]order, n)
@@ -118,7 +118,7 @@ func (c *crew) hold(ctx context.Context) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.plan.Progress.clear()
+	c.plan.Progress.Clear()
 	r := newReport(c.plan, few.mark, all.mark)
 	if err := c.countSessions(ctx, r); err != nil {
 		return nil, err
@@ -142,7 +142,7 @@ func (c *crew) gather(ctx context.Context, from, to int) (h holding, err error) 
 
 // stay keeps the connections for a while, and returns the server's usage.
 func (c *crew) stay(ctx context.Context, what string, d time.Duration) (mark, error) {
-	shown := c.plan.Progress.running(what, d, nil)
+	shown := c.plan.Progress.Running(what, d, nil)
 	for end := time.Now().Add(d); time.Now().Before(end); shown() {
 		if err := c.tell(ctx, order{Wait: min(time.Second, time.Until(end))}); err != nil {
 			return mark{}, err
@@ -181,7 +181,7 @@ func (r *Report) held(few, all holding, later mark, nodes int, kernel float64) {
 	}
 	more, lacking := float64(all.sockets-few.sockets), float64(million-all.sockets)
 	each := (float64(all.usage.RSS) - float64(few.usage.RSS)) / more
-	login := micros(all.usage.CPU-few.usage.CPU) / more
+	login := Micros(all.usage.CPU-few.usage.CPU) / more
 	r.BytesPerConnection, r.CPUPerLogin = &each, &login
 	cores := (later.usage.CPU - all.usage.CPU).Seconds() / later.at.Sub(all.at).Seconds()
 	r.More.Row("a silent socket", result.Cost("kernel_memory_per_connection", "the kernel's memory", kernel, result.Bytes).OnTop("kernel memory per socket"))

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// tenant is the only tenant of a server that this package starts.
-	tenant = "bench"
+	// Tenant is the only tenant of a server that this package starts.
+	Tenant = "bench"
 	// tokenLife is longer than any run.
 	tokenLife = 24 * time.Hour
 	// stopTimeout is how long a child process may take to end before it is killed.
@@ -92,7 +92,7 @@ func Spawn(ctx context.Context, program, dir string, connections int, raw, secur
 
 // SpawnedSettings returns the settings of every server that Spawn starts, besides its addresses and its number of connections.
 func SpawnedSettings() []string {
-	return []string{"tenants." + tenant + ".profile=bench", fmt.Sprint("http.max_conns=", otherFiles)}
+	return []string{"tenants." + Tenant + ".profile=bench", fmt.Sprint("http.max_conns=", otherFiles)}
 }
 
 // serve starts the server on its store.
@@ -160,14 +160,14 @@ func (c *Child) reach(where, data string) error {
 
 // Tokens returns a Server's Token for the tenant "bench" of a data folder.
 func Tokens(data string) (func(user string) (string, error), error) {
-	key, err := auth.ReadOwnKey(auth.OwnKeyPath(data, tenant))
+	key, err := auth.ReadOwnKey(auth.OwnKeyPath(data, Tenant))
 	if err != nil {
 		return nil, err
 	}
 	return func(user string) (string, error) {
 		now := time.Now()
 		return auth.Mint(key, auth.Claims{
-			User: user, Tenant: tenant, Device: "load", IssuedAt: now.Unix(), Expires: now.Add(tokenLife).Unix(),
+			User: user, Tenant: Tenant, Device: "load", IssuedAt: now.Unix(), Expires: now.Add(tokenLife).Unix(),
 		})
 	}, nil
 }

@@ -1,10 +1,7 @@
 package loadtest
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -51,30 +48,4 @@ func (r *Report) State(flags []result.Setting, store string) {
 	if disk == "tmpfs" || disk == "ramfs" {
 		r.Warnings = append(r.Warnings, "The store is in memory ("+disk+"), where an fsync costs nothing. Name a folder on a disk with --dir.")
 	}
-}
-
-// settings returns the parameters in the order of their fields, and with the names of their flags. It reads their JSON, so that a new
-// one needs no code here.
-func (p Parameters) settings() (all []result.Setting) {
-	text, _ := json.Marshal(p) // It cannot fail.
-	d := json.NewDecoder(bytes.NewReader(text))
-	d.UseNumber()
-	for _, err := d.Token(); err == nil && d.More(); {
-		key, _ := d.Token() // Likewise.
-		var value any
-		err = d.Decode(&value)
-		s := result.Setting{Name: fmt.Sprint(key), Value: fmt.Sprint(value)}
-		if value == true {
-			s.Value = "yes" // Like a flag.
-		}
-		for suffix, unit := range map[string]string{"_s": " s", "_bytes": " B", "_a_minute": " a minute"} {
-			if name, ok := strings.CutSuffix(s.Name, suffix); ok {
-				s = result.Setting{Name: name, Value: s.Value + unit}
-			}
-		}
-		if s.Name = strings.ReplaceAll(s.Name, "_", "-"); s.Name != "load" {
-			all = append(all, s)
-		}
-	}
-	return all
 }

@@ -14,7 +14,7 @@ import (
 
 const (
 	// steadyPairs is the number of conversations of a steady load. All of them are read back.
-	steadyPairs = readConversations
+	steadyPairs = ReadConversations
 	// steadyBurst is the most messages that one sender writes at once, so that a fault can come between them.
 	steadyBurst = 3
 	// moveEvery is after how many bursts somebody goes to another node for no reason. So no node stays without users.
@@ -114,8 +114,8 @@ func (y *Steady) Mark() error {
 // Silence waits until a message that is written from now on is acknowledged. It returns the longest time since Mark in which none was.
 func (y *Steady) Silence() (longest time.Duration, err error) {
 	for since, answered := y.fleet.now(), false; err == nil && !answered; time.Sleep(y.plan.Pace) {
-		if time.Duration(y.fleet.now()-since) > stragglers {
-			return 0, fmt.Errorf("no new message was acknowledged for %v", stragglers)
+		if time.Duration(y.fleet.now()-since) > Stragglers {
+			return 0, fmt.Errorf("no new message was acknowledged for %v", Stragglers)
 		}
 		err = y.on(func() { answered, longest = y.newest >= since, time.Duration(y.silence) })
 	}
@@ -135,7 +135,7 @@ func (y *Steady) Settle() (err error) {
 		}
 		y.over = owed > 0
 	}
-	for end := time.Now().Add(stragglers); ; time.Sleep(y.plan.Pace) {
+	for end := time.Now().Add(Stragglers); ; time.Sleep(y.plan.Pace) {
 		switch err := y.on(look); {
 		case err != nil:
 			return err
@@ -144,7 +144,7 @@ func (y *Steady) Settle() (err error) {
 		case owed == 0:
 			return nil
 		case time.Now().After(end):
-			return fmt.Errorf("%d acknowledgements and deliveries have not come in %v", owed, stragglers)
+			return fmt.Errorf("%d acknowledgements and deliveries have not come in %v", owed, Stragglers)
 		}
 	}
 }

@@ -69,7 +69,7 @@ func (w *storm) blow(ctx context.Context) error {
 		}
 	}
 	progress := w.plan.Progress.Unrecorded() // All of this is the measurement.
-	if err := w.wait(ctx, w.plan.Away, progress.running("cut off", w.plan.Away, &w.through)); err != nil {
+	if err := w.wait(ctx, w.plan.Away, progress.Running("cut off", w.plan.Away, &w.through)); err != nil {
 		return err
 	}
 	if err := w.fleet.do(ctx, func() {
@@ -81,7 +81,7 @@ func (w *storm) blow(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	shown := progress.stage("coming back", w.plan.Users)
+	shown := progress.Stage("coming back", w.plan.Users)
 	return w.awaitBack(ctx, func(missing int) { shown(w.plan.Users - missing) })
 }
 

@@ -47,11 +47,11 @@ func (all Processes) start(ctx context.Context, s *Server, p Plan, doors []*Serv
 			one.Nodes = append(one.Nodes, door{node.Address, node.URL, node.TLS})
 		}
 		for user := one.First; user < one.First+one.Users+one.Silent; user++ {
-			token, err := s.Token(userName(user))
+			token, err := s.Token(UserName(user))
 			if err != nil {
 				return nil, fmt.Errorf("issue a token: %w", err)
 			}
-			one.Tokens[userName(user)] = token
+			one.Tokens[UserName(user)] = token
 		}
 		shares[i] = one
 	}
@@ -99,7 +99,7 @@ func (all Processes) Direct(ctx context.Context, s *Server, p Plan) (*Report, er
 		return nil, err
 	}
 	defer c.Close()
-	defer p.Progress.clear()
+	defer p.Progress.Clear()
 	r, err := c.drive(ctx)
 	if err != nil {
 		return nil, err
@@ -141,7 +141,7 @@ func (c *crew) drive(ctx context.Context) (*Report, error) {
 	after.times = &talk.Times{Acked: sum.Acked.Histogram, Delivered: sum.Delivered.Histogram}
 	r := newReport(c.plan, before, after)
 	sum.Schedule.addTo(r)
-	r.More.Row("load processes", result.Count("processes", "", c.Size()), result.Fact("start_late", "the last began late by", micros(sum.Late)/1e3, result.Milliseconds))
+	r.More.Row("load processes", result.Count("processes", "", c.Size()), result.Fact("start_late", "the last began late by", Micros(sum.Late)/1e3, result.Milliseconds))
 	return r, nil
 }
 
@@ -160,14 +160,14 @@ func (c *crew) watch(ctx context.Context, start time.Time) (before, after mark, 
 		profiled <- c.server.profileAll(ctx, p.Profile, p.Duration)
 	}()
 	after, err = c.markAt(ctx, result.Measuring, start.Add(p.Warmup+p.Duration))
-	p.Progress.clear()
+	p.Progress.Clear()
 	return before, after, errors.Join(err, <-profiled)
 }
 
 // markAt waits for a time, and returns the server's usage.
 func (c *crew) markAt(ctx context.Context, what string, at time.Time) (m mark, err error) {
-	for shown := c.plan.Progress.running(what, time.Until(at), nil); time.Now().Before(at); shown() {
-		if err := sleep(ctx, min(showEvery, time.Until(at))); err != nil {
+	for shown := c.plan.Progress.Running(what, time.Until(at), nil); time.Now().Before(at); shown() {
+		if err := Sleep(ctx, min(ShowEvery, time.Until(at))); err != nil {
 			return m, err
 		}
 	}
@@ -207,7 +207,7 @@ func (c *crew) conclude(ctx context.Context, r *Report) (err error) {
 		return err
 	}
 	sum := merge(parts)
-	r.count(sum.Counts)
+	r.Count(sum.Counts)
 	if r.faults = sum.Faults; sum.Moves != nil {
 		r.moved(len(c.server.nodes()), *sum.Moves)
 	}

@@ -73,7 +73,7 @@ func TestTheOutcomesOfProcessesAreAddedUp(t *testing.T) {
 func doubling(t *testing.T, user int) *Server {
 	s := newFake(codecs["protobuf"])
 	s.tamper = func(to string, n int, frame []byte) [][]byte {
-		if to == userName(user) && n == 0 {
+		if to == UserName(user) && n == 0 {
 			return [][]byte{frame, frame}
 		}
 		return [][]byte{frame}

@@ -149,12 +149,12 @@ func (w *worker) seat(users int) {
 	for i := 0; i < users; i++ {
 		first := w.plan.firstUser + i
 		if i+1 == users || i < len(w.all)*(users-2)/(probedPairs-1) {
-			alone := talk.NewConversation(&silent, first, []string{userName(first)}).People[0]
+			alone := talk.NewConversation(&silent, first, []string{UserName(first)}).People[0]
 			alone.Script = []talk.Step{w.connect()}
 			w.waiting = append(w.waiting, alone)
 			continue
 		}
-		pair := talk.NewConversation(w.rules, first, []string{userName(first), userName(first + 1)})
+		pair := talk.NewConversation(w.rules, first, []string{UserName(first), UserName(first + 1)})
 		for _, p := range pair.People {
 			p.Script = []talk.Step{w.connect(), openDirect}
 		}

@@ -18,6 +18,8 @@ import (
 	"kith/loadtest"
 	"kith/loadtest/echo"
 	"kith/loadtest/exit"
+	"kith/loadtest/features"
+	"kith/loadtest/inprocess"
 	"kith/loadtest/talk"
 )
 
@@ -278,8 +280,8 @@ func (c *LoadFilesCmd) Run() error {
 	}
 	plan := loadtest.Plan{Kind: "files", Users: c.Users, Size: int(size), Pictures: c.Pictures, Width: c.Width, Stored: c.Stored, Duration: c.Duration, Warmup: c.Warmup}
 	// Transfers may take half of the connections, and half of these without a lower limit for each person.
-	conns := 4 * (c.Users + loadtest.FileConnections)
-	return c.measure(plan, c.Users, loadtest.Files, fmt.Sprint("http.max_conns=", conns), fmt.Sprint("http.max_conns_per_ip=", conns))
+	conns := 4 * (c.Users + features.FileConnections)
+	return c.measure(plan, c.Users, features.Files, fmt.Sprint("http.max_conns=", conns), fmt.Sprint("http.max_conns_per_ip=", conns))
 }
 
 // LoadNearbyCmd measures people nearby.
@@ -306,14 +308,14 @@ people are compared with lists among the first 1,000. A wrong list, or a move th
 // Run measures.
 func (c *LoadNearbyCmd) Run() error {
 	switch {
-	case c.Cities < 1 || c.Cities > loadtest.MaxCities:
-		return usage(fmt.Sprintf("--cities must be from 1 to %d", loadtest.MaxCities))
-	case c.Stadium < 1 || c.Users-c.Stadium < loadtest.FewSharers:
-		return usage(fmt.Sprintf("--stadium must be at least 1, and --users at least %d more", loadtest.FewSharers))
+	case c.Cities < 1 || c.Cities > inprocess.MaxCities:
+		return usage(fmt.Sprintf("--cities must be from 1 to %d", inprocess.MaxCities))
+	case c.Stadium < 1 || c.Users-c.Stadium < inprocess.FewSharers:
+		return usage(fmt.Sprintf("--stadium must be at least 1, and --users at least %d more", inprocess.FewSharers))
 	case c.Finds < 1 || c.Moves < 1:
 		return usage("--finds and --moves must be at least 1")
 	}
-	return c.run(loadtest.Plan{Kind: "nearby", Users: c.Users, Cities: c.Cities, Stadium: c.Stadium, Finds: c.Finds, Moves: c.Moves}, loadtest.Nearby)
+	return c.run(loadtest.Plan{Kind: "nearby", Users: c.Users, Cities: c.Cities, Stadium: c.Stadium, Finds: c.Finds, Moves: c.Moves}, inprocess.Nearby)
 }
 
 // LoadTribeCmd measures a tribe.
@@ -341,14 +343,14 @@ messages in a group. A missing frame, more than one a second from the thread, or
 // Run measures.
 func (c *LoadTribeCmd) Run() error {
 	switch {
-	case c.Online < loadtest.FewestOnline || c.Members < c.Online || c.Members > 100_000:
-		return usage(fmt.Sprintf("--online must be at least %d, and --members from that to 100000", loadtest.FewestOnline))
+	case c.Online < inprocess.FewestOnline || c.Members < c.Online || c.Members > 100_000:
+		return usage(fmt.Sprintf("--online must be at least %d, and --members from that to 100000", inprocess.FewestOnline))
 	case c.Posts < 10 || c.Comments < 1 || c.Duration < time.Second:
 		return usage("--posts must be at least 10, --comments at least 1, and --duration at least 1s")
 	case c.Size < 1 || c.Size > 1000:
 		return usage("--size must be from 1 to 1000, which is the longest comment")
 	}
-	return c.run(loadtest.Plan{Kind: "tribe", Members: c.Members, Online: c.Online, Posts: c.Posts, Comments: c.Comments, Size: c.Size, Duration: c.Duration}, loadtest.Tribe)
+	return c.run(loadtest.Plan{Kind: "tribe", Members: c.Members, Online: c.Online, Posts: c.Posts, Comments: c.Comments, Size: c.Size, Duration: c.Duration}, inprocess.Tribe)
 }
 
 // LoadSearchCmd measures search and its index.
@@ -376,7 +378,7 @@ func (c *LoadSearchCmd) Run() error {
 	if c.Messages < 1000 || c.Chats < 1 || c.Chats > 1000 || c.Searches < 1 {
 		return usage("--messages must be at least 1000, --chats from 1 to 1000, and --searches at least 1")
 	}
-	return c.run(loadtest.Plan{Kind: "search", Logs: c.Logs, Messages: c.Messages, Chats: c.Chats, Searches: c.Searches}, loadtest.Search)
+	return c.run(loadtest.Plan{Kind: "search", Logs: c.Logs, Messages: c.Messages, Chats: c.Chats, Searches: c.Searches}, inprocess.Search)
 }
 
 // inProcessFlags are the flags of the loads whose server runs in the same process.

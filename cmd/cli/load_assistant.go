@@ -10,6 +10,7 @@ import (
 
 	"kith/gateway/models/standin"
 	"kith/loadtest"
+	"kith/loadtest/features"
 )
 
 // LoadAssistantCmd measures answers that stream.
@@ -41,8 +42,8 @@ const maxLoadPace = 200 * time.Millisecond
 // Run measures.
 func (c *LoadAssistantCmd) Run() error {
 	switch {
-	case c.Streams < 1 || c.Pieces < 1 || c.Pieces > loadtest.MaxPieces:
-		return usage(fmt.Sprintf("--streams must be at least 1, and --pieces from 1 to %d", loadtest.MaxPieces))
+	case c.Streams < 1 || c.Pieces < 1 || c.Pieces > features.MaxPieces:
+		return usage(fmt.Sprintf("--streams must be at least 1, and --pieces from 1 to %d", features.MaxPieces))
 	case c.Pace < time.Millisecond || c.Pace > maxLoadPace:
 		return usage(fmt.Sprintf("--pace must be from 1ms to %v", maxLoadPace))
 	}
@@ -59,13 +60,13 @@ func (c *LoadAssistantCmd) Run() error {
 	flags := loadFlags{Spawn: true, Dir: c.Dir, Profile: c.Profile, reportFlags: c.reportFlags}
 	plan := loadtest.Plan{Kind: "assistant", Users: c.Streams, Pieces: c.Pieces, Pace: c.Pace}
 	err = flags.measure(plan, c.Streams, func(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*loadtest.Report, error) {
-		return loadtest.Assistant(ctx, s, p, model)
+		return features.Assistant(ctx, s, p, model)
 	}, loadAssistant("http://"+ln.Addr().String(), c.Streams)...)
 	return errors.Join(err, server.Close())
 }
 
 // loadAssistant returns the settings of the assistant that a load asks.
 func loadAssistant(url string, streams int) []string {
-	const at = "assistants." + loadtest.AssistantName
+	const at = "assistants." + features.AssistantName
 	return []string{at + ".url=" + url + "/v1", at + ".model=" + standin.Model, fmt.Sprint(at, ".max_streams=", streams)}
 }

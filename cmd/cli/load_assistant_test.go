@@ -11,6 +11,7 @@ import (
 
 	"kith/gateway/models/standin"
 	"kith/loadtest"
+	"kith/loadtest/features"
 )
 
 func loadOfAnswers(t *testing.T, model *standin.Server) (*loadtest.Report, error) {
@@ -18,7 +19,7 @@ func loadOfAnswers(t *testing.T, model *standin.Server) (*loadtest.Report, error
 	provider := httptest.NewServer(model)
 	t.Cleanup(provider.Close)
 	plan := loadtest.Plan{Kind: "assistant", Users: 5, Pieces: 200, Pace: model.Pace}
-	return loadtest.Assistant(t.Context(), serve(t, t.TempDir(), loadAssistant(provider.URL, plan.Users)...).loaded(t), plan, model)
+	return features.Assistant(t.Context(), serve(t, t.TempDir(), loadAssistant(provider.URL, plan.Users)...).loaded(t), plan, model)
 }
 
 func TestALoadOfAnswersMeasuresStreamsAndPieces(t *testing.T) {
@@ -27,7 +28,7 @@ func TestALoadOfAnswersMeasuresStreamsAndPieces(t *testing.T) {
 	hasFiguresOf(t, "assistant", report)
 	var table bytes.Buffer
 	must(t, report.WriteTable(&table, false))
-	if r := report.Assistant; r.Signals < 1 || r.FirstP50Ms == nil || r.RSS == 0 || !strings.Contains(table.String(), "stopped, short and long 5") {
+	if r := report.Details.(*features.AssistantReport); r.Signals < 1 || r.FirstP50Ms == nil || r.RSS == 0 || !strings.Contains(table.String(), "stopped, short and long 5") {
 		t.Errorf("the report is\n%s", table.String())
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"kith/loadtest"
+	"kith/loadtest/features"
 )
 
 func (s *served) loaded(t *testing.T) *loadtest.Server {
@@ -28,17 +29,17 @@ func TestALoadOfFilesMeasuresDocumentsAndPictures(t *testing.T) {
 		server := s.loaded(t)
 		server.HTTP = s.HTTPURL()
 		plan := loadtest.Plan{Kind: "files", Users: 4, Size: 100_000, Pictures: pictures, Width: 400, Stored: 40, Duration: 200 * time.Millisecond}
-		report, err := loadtest.Files(t.Context(), server, plan)
+		report, err := features.Files(t.Context(), server, plan)
 		must(t, err)
 		hasFiguresOf(t, "files", report)
 		var table bytes.Buffer
 		must(t, report.WriteTable(&table, false))
-		if r := report.Files; r.Files == 0 || r.TextP50Ms == nil || r.PeakRSS == nil || !strings.Contains(table.String(), "was fetched and compared") {
+		if r := report.Details.(*features.FilesReport); r.Files == 0 || r.TextP50Ms == nil || r.PeakRSS == nil || !strings.Contains(table.String(), "was fetched and compared") {
 			t.Errorf("the report is\n%s", table.String())
 		}
 		s.settled()
-		if done, err := s.checkFiles(t, false); err != nil || done.Young > 0 || done.Objects != report.Files.Files+40 {
-			t.Errorf("after %d files and 40 more the server has %+v, want each to differ from all others", report.Files.Files, done)
+		if done, err := s.checkFiles(t, false); err != nil || done.Young > 0 || done.Objects != report.Details.(*features.FilesReport).Files+40 {
+			t.Errorf("after %d files and 40 more the server has %+v, want each to differ from all others", report.Details.(*features.FilesReport).Files, done)
 		}
 	}
 }
@@ -60,7 +61,7 @@ func TestALoadOfFilesFindsOneWrongByte(t *testing.T) {
 	defer between.Close()
 	server := s.loaded(t)
 	server.HTTP = between.URL
-	if _, err := loadtest.Files(t.Context(), server, loadtest.Plan{Users: 2, Size: 100_000, Duration: time.Second}); err == nil || !strings.Contains(err.Error(), "is not what was uploaded") {
+	if _, err := features.Files(t.Context(), server, loadtest.Plan{Users: 2, Size: 100_000, Duration: time.Second}); err == nil || !strings.Contains(err.Error(), "is not what was uploaded") {
 		t.Errorf("the error is %v, want the wrong byte", err)
 	}
 }

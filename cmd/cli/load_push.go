@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"kith/loadtest"
+	"kith/loadtest/features"
 )
 
 // LoadPushCmd measures notifications.
@@ -49,5 +50,5 @@ func (c *LoadPushCmd) Run() error {
 	}
 	flags := loadFlags{Spawn: true, Dir: c.Dir, Profile: c.Profile, reportFlags: c.reportFlags}
 	plan := loadtest.Plan{Kind: "push", Users: c.Users, Dialogs: c.Dialogs, Members: c.Members, Rate: c.Rate, Warmup: c.Warmup}
-	return flags.measure(plan, 2*c.Users+c.Dialogs, loadtest.Push, loadtest.PushSettings()...)
+	return flags.measure(plan, 2*c.Users+c.Dialogs, features.Push, features.PushSettings()...)
 }

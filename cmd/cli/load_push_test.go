@@ -7,17 +7,18 @@ import (
 	"time"
 
 	"kith/loadtest"
+	"kith/loadtest/features"
 )
 
 // The load checks by itself that each receiver gets one push for each message.
 func TestALoadOfNotificationsMeasuresDirectsAndGroups(t *testing.T) {
 	for _, members := range []int{0, 2} {
 		server := serve(t, t.TempDir(), "tenants.demo.push.insecure_endpoints=true", "tenants.demo.push.wait=1ms").loaded(t)
-		report, err := loadtest.Push(t.Context(), server, loadtest.Plan{Kind: "push", Users: 4, Dialogs: 1, Members: members, Rate: 1000, Warmup: time.Millisecond})
+		report, err := features.Push(t.Context(), server, loadtest.Plan{Kind: "push", Users: 4, Dialogs: 1, Members: members, Rate: 1000, Warmup: time.Millisecond})
 		must(t, err)
 		var table bytes.Buffer
 		must(t, report.WriteTable(&table, false))
-		if report.Push.Later.Fsyncs == 0 || report.Push.Pushes != 16 || !strings.Contains(table.String(), "got one push") {
+		if report.Details.(*features.PushReport).Later.Fsyncs == 0 || report.Details.(*features.PushReport).Pushes != 16 || !strings.Contains(table.String(), "got one push") {
 			t.Errorf("the report is\n%s", table.String())
 		}
 	}

@@ -34,6 +34,14 @@ func Cost(name, label string, value float64, unit Unit) Figure {
 	return Figure{Name: name, Label: label, Value: value, Unit: unit, Better: Lower}
 }
 
+// CPU returns a figure of CPU time.
+func CPU(name, label string, micros float64) Figure { return Cost(name, label, micros, Microseconds) }
+
+// Ratio returns a figure that says how many times one cost is another.
+func Ratio(name, label string, cost, other float64) Figure {
+	return Cost(name, label, cost/other, Times)
+}
+
 // Gain returns a figure of which more is better.
 func Gain(name, label string, value float64, unit Unit) Figure {
 	return Figure{Name: name, Label: label, Value: value, Unit: unit, Better: Higher}

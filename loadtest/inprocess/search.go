@@ -1,4 +1,4 @@
-package loadtest
+package inprocess
 
 import (
 	"cmp"
@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/pb"
+	"kith/loadtest"
 	"kith/loadtest/irc"
 )
 
@@ -33,7 +34,7 @@ const (
 
 // A search is a load of search in progress.
 type search struct {
-	*inProcess
+	*server
 	texts  []string
 	chats  []uint64
 	words  []string // as ranked returns them
@@ -43,14 +44,14 @@ type search struct {
 }
 
 // Search measures the index of messages and searches in it. Its server runs in this process.
-func Search(ctx context.Context, p Plan, version string) (*Report, error) {
+func Search(ctx context.Context, p loadtest.Plan, version string) (*loadtest.Report, error) {
 	texts, err := ReadTexts(p.Logs)
 	if err != nil {
 		return nil, err
 	}
-	return measureInProcess(ctx, p, version, func(server *inProcess, report *Report) (err error) {
-		r, s := &SearchReport{}, &search{inProcess: server, texts: texts}
-		report.Search = r
+	return onServer(ctx, p, version, func(server *server, report *loadtest.Report) (err error) {
+		r, s := &SearchReport{}, &search{server: server, texts: texts}
+		report.Details = r
 		if err := errors.Join(s.found(ctx), s.skip(ctx, threeYears), s.rush(ctx, r)); err != nil {
 			return err
 		}
@@ -93,10 +94,10 @@ func ReadTexts(logs []string) (texts []string, err error) {
 func (s *search) found(ctx context.Context) error {
 	s.chats = make([]uint64, s.plan.Chats)
 	err := s.each(ctx, "founding", callers, len(s.chats), func(n int) error {
-		created, err := s.callAs(userName(0), &pb.CreateGroupRequest{RequestId: fmt.Sprint("chat ", n), Name: fmt.Sprint("Chat ", n), JoinRule: pb.JoinRule_OPEN})
+		created, err := s.callAs(loadtest.UserName(0), &pb.CreateGroupRequest{RequestId: fmt.Sprint("chat ", n), Name: fmt.Sprint("Chat ", n), JoinRule: pb.JoinRule_OPEN})
 		for member := 1; member < writers && err == nil; member++ {
 			s.chats[n] = created.(*pb.CreateGroupResponse).ConversationId
-			_, err = s.callAs(userName(member), &pb.JoinRequest{ConversationId: s.chats[n]})
+			_, err = s.callAs(loadtest.UserName(member), &pb.JoinRequest{ConversationId: s.chats[n]})
 		}
 		return err
 	})
@@ -110,7 +111,7 @@ func (s *search) found(ctx context.Context) error {
 }
 
 func (s *search) say(member, chat int, text string) (seq uint64, err error) {
-	sent, err := s.callAs(userName(member), &pb.SendRequest{ConversationId: s.chats[chat], Content: pb.TextContent(text)})
+	sent, err := s.callAs(loadtest.UserName(member), &pb.SendRequest{ConversationId: s.chats[chat], Content: pb.TextContent(text)})
 	if err != nil {
 		return 0, err
 	}
@@ -140,10 +141,10 @@ func (s *search) write(ctx context.Context, count int, each func()) error {
 
 // indexed waits until the index has everything.
 func (s *search) indexed(ctx context.Context) error {
-	for shown := s.plan.Progress.stage("indexing", 100); ; {
+	for shown := s.plan.Progress.Stage("indexing", 100); ; {
 		status, _ := s.host.IndexStatus()
 		shown(int(100 * status.Built))
-		if err := sleep(ctx, settlePoll); err != nil || status.Built == 1 && status.Behind == 0 {
+		if err := loadtest.Sleep(ctx, settlePoll); err != nil || status.Built == 1 && status.Behind == 0 {
 			return err
 		}
 	}
@@ -160,7 +161,7 @@ func (s *search) rush(ctx context.Context, r *SearchReport) error {
 			behind.Store(max(behind.Load(), status.Behind.Milliseconds()))
 		}), s.indexed(ctx))
 	})
-	r.CPUPerMessage, r.MostBehindMs = micros(used)/float64(s.plan.Messages), behind.Load()
+	r.CPUPerMessage, r.MostBehindMs = loadtest.Micros(used)/float64(s.plan.Messages), behind.Load()
 	return err
 }
 
@@ -170,14 +171,14 @@ func (s *search) trickle(ctx context.Context, r *SearchReport) error {
 	for range trickles {
 		s.indexHeld.Store(true)
 		err := s.write(ctx, trickle*len(s.chats), func() {})
-		before, unknown := ownUsage()
+		before, unknown := loadtest.OwnUsage()
 		s.indexHeld.Store(false)
 		err = errors.Join(err, unknown, s.indexed(ctx))
-		after, unknown := ownUsage()
+		after, unknown := loadtest.OwnUsage()
 		if err = errors.Join(err, unknown); err != nil {
 			return err
 		}
-		r.CPUPerIndexed += micros(after.CPU-before.CPU) / float64(trickles*trickle*len(s.chats))
+		r.CPUPerIndexed += loadtest.Micros(after.CPU-before.CPU) / float64(trickles*trickle*len(s.chats))
 	}
 	return s.rest(ctx)
 }
@@ -191,11 +192,11 @@ func (s *search) rebuild(ctx context.Context, r *SearchReport) error {
 	if err = errors.Join(err, s.index.Purge(ctx)); err != nil { // Then it has no logs that wait to be deleted.
 		return err
 	}
-	r.CPUPerRebuilt, r.BytesPer = micros(used)/float64(s.sent), float64(s.index.Bytes())/float64(s.sent)
+	r.CPUPerRebuilt, r.BytesPer = loadtest.Micros(used)/float64(s.sent), float64(s.index.Bytes())/float64(s.sent)
 	if err := s.write(ctx, (trickle-1)*len(s.chats), func() {}); err != nil { // As many as can be are not in the index.
 		return err
 	}
-	_, err = s.callAs(userName(0), &pb.RevokeRequest{ConversationId: s.chats[0], Seq: s.gone})
+	_, err = s.callAs(loadtest.UserName(0), &pb.RevokeRequest{ConversationId: s.chats[0], Seq: s.gone})
 	return err
 }
 
@@ -236,7 +237,7 @@ func (s *search) seek(ctx context.Context, r *SearchReport) error {
 		{"one letter", &pb.Sought{Words: "a"}, anyNumber},
 		{"four words", &pb.Sought{Words: strings.Join(words[:4], " ")}, anyNumber},
 		{"a phrase", &pb.Sought{Words: `"` + words[1] + " " + words[0] + `"`}, anyNumber},
-		{"a word from somebody", &pb.Sought{Words: words[len(words)/50], From: userName(7)}, anyNumber},
+		{"a word from somebody", &pb.Sought{Words: words[len(words)/50], From: loadtest.UserName(7)}, anyNumber},
 		{"a word before a time", &pb.Sought{Words: words[0], Before: s.host.Now().Add(-threeYears / 2).UnixMilli()}, 0},
 		{"links", &pb.Sought{Kind: pb.Sought_LINK}, anyNumber},
 	} {
@@ -262,7 +263,7 @@ func (s *search) count(_ context.Context, r *SearchReport) error {
 	req := &pb.SearchMessagesRequest{Sought: &pb.Sought{Words: `"` + word + `"`}, Limit: 50}
 	seen, last := map[[2]uint64]bool{}, s.host.Now().UnixMilli()
 	for more := true; more; more = req.Cursor != "" {
-		reply, err := s.callAs(userName(0), req)
+		reply, err := s.callAs(loadtest.UserName(0), req)
 		if err != nil {
 			return err
 		}

@@ -1,4 +1,4 @@
-package loadtest
+package inprocess
 
 import (
 	"context"
@@ -16,6 +16,7 @@ import (
 
 	"kith/actors/pb"
 	"kith/geo"
+	"kith/loadtest"
 )
 
 const (
@@ -42,7 +43,7 @@ var cities = [...][2]float64{
 
 // A crowd is the people of a load of people nearby. Each is known by their index.
 type crowd struct {
-	*inProcess
+	*server
 	rand  *rand.Rand
 	cells []geo.Area // in which they are
 }
@@ -50,11 +51,12 @@ type crowd struct {
 // Nearby measures lists and moves of people nearby. Its server runs in this process, because no machine has sockets
 // for a million people, and because ticks would take too long on the real clock. The first FewSharers people are in one
 // city, and the last ones in a stadium there.
-func Nearby(ctx context.Context, p Plan, version string) (*Report, error) {
-	return measureInProcess(ctx, p, version, func(server *inProcess, report *Report) error {
-		report.Nearby = &NearbyReport{}
-		c := &crowd{inProcess: server, rand: rand.New(rand.NewPCG(1, 1))}
-		return c.measure(ctx, report.Nearby)
+func Nearby(ctx context.Context, p loadtest.Plan, version string) (*loadtest.Report, error) {
+	return onServer(ctx, p, version, func(server *server, report *loadtest.Report) error {
+		r := &NearbyReport{}
+		report.Details = r
+		c := &crowd{server: server, rand: rand.New(rand.NewPCG(1, 1))}
+		return c.measure(ctx, r)
 	})
 }
 
@@ -107,7 +109,7 @@ func (c *crowd) fill(ctx context.Context, people int) (float64, error) {
 			return err
 		})
 	})
-	return micros(used) / float64(people-had), err
+	return loadtest.Micros(used) / float64(people-had), err
 }
 
 // find asks for first pages, one at a time, as people of a range who are drawn by chance. It checks them afterwards, so
@@ -116,8 +118,8 @@ func (c *crowd) find(ctx context.Context, what string, from, to int) (r FindRepo
 	var viewers []int
 	var pages [][]byte
 	times := hdrhistogram.New(1, time.Minute.Microseconds(), 3)
-	shown := c.plan.Progress.stage(what, c.plan.Finds)
-	before, err := ownUsage()
+	shown := c.plan.Progress.Stage(what, c.plan.Finds)
+	before, err := loadtest.OwnUsage()
 	for len(pages) < c.plan.Finds && err == nil && ctx.Err() == nil {
 		viewer, began := from+c.rand.IntN(to-from), time.Now()
 		reply, refused := c.call(viewer, &pb.FindNearbyRequest{})
@@ -130,7 +132,7 @@ func (c *crowd) find(ctx context.Context, what string, from, to int) (r FindRepo
 		viewers, pages = append(viewers, viewer), append(pages, page)
 		shown(len(pages))
 	}
-	after, unknown := ownUsage()
+	after, unknown := loadtest.OwnUsage()
 	if err = errors.Join(err, unknown, ctx.Err()); err != nil {
 		return r, err
 	}
@@ -145,8 +147,8 @@ func (c *crowd) find(ctx context.Context, what string, from, to int) (r FindRepo
 		r.People += float64(len(page.People))
 	}
 	r.People /= float64(len(pages))
-	p50, p99 := quantiles(times)
-	r.CPU, r.P50Ms, r.P99Ms = micros(after.CPU-before.CPU)/float64(len(pages)), *p50, *p99
+	p50, p99 := loadtest.Quantiles(times)
+	r.CPU, r.P50Ms, r.P99Ms = loadtest.Micros(after.CPU-before.CPU)/float64(len(pages)), *p50, *p99
 	return r, nil
 }
 
@@ -156,12 +158,12 @@ func (c *crowd) area(person int) geo.Area { return geo.World().Shown(c.cells[per
 func (c *crowd) check(viewer int, page []*pb.NearbyPerson) error {
 	seen, from := map[int]bool{viewer: true}, c.area(viewer)
 	for _, p := range page {
-		other, err := strconv.Atoi(strings.TrimPrefix(p.UserId, userPrefix))
+		other, err := strconv.Atoi(strings.TrimPrefix(p.UserId, loadtest.UserPrefix))
 		if err != nil || other < 0 || other >= len(c.cells) || seen[other] {
-			return fmt.Errorf("the list of %s has %s, who does not exist, or is in it twice", userName(viewer), p.UserId)
+			return fmt.Errorf("the list of %s has %s, who does not exist, or is in it twice", loadtest.UserName(viewer), p.UserId)
 		}
 		if km, _ := geo.Within(from, c.area(other)); km != p.WithinKm {
-			return fmt.Errorf("the list of %s has %s within %d km, and not %d", userName(viewer), p.UserId, p.WithinKm, km)
+			return fmt.Errorf("the list of %s has %s within %d km, and not %d", loadtest.UserName(viewer), p.UserId, p.WithinKm, km)
 		}
 		seen[other] = true
 	}
@@ -172,7 +174,7 @@ func (c *crowd) check(viewer int, page []*pb.NearbyPerson) error {
 	for other, cell := range c.cells {
 		if slices.Contains(districts, cell.In(geo.Coarsest)) && !seen[other] {
 			if _, near := geo.Within(from, c.area(other)); near {
-				return fmt.Errorf("the list of %s has room, and lacks %s", userName(viewer), userName(other))
+				return fmt.Errorf("the list of %s has room, and lacks %s", loadtest.UserName(viewer), loadtest.UserName(other))
 			}
 		}
 	}
@@ -210,7 +212,7 @@ func (c *crowd) move(ctx context.Context, r *NearbyReport) error {
 	if err != nil {
 		return err
 	}
-	r.CPUPerIdleMove, r.CPUPerMove, r.CPUPerTick = micros(still)/float64(r.Moves), micros(moved)/float64(r.Moves), micros(ticked)/float64(r.Moves)
+	r.CPUPerIdleMove, r.CPUPerMove, r.CPUPerTick = loadtest.Micros(still)/float64(r.Moves), loadtest.Micros(moved)/float64(r.Moves), loadtest.Micros(ticked)/float64(r.Moves)
 	return c.each(ctx, "checking moves", 1, len(movers), func(n int) error { return c.stands(movers[n]) })
 }
 
@@ -232,12 +234,12 @@ func (c *crowd) movers() (movers []int, next []geo.Area) {
 func (c *crowd) stands(person int) error {
 	area := c.area(person)
 	reply, err := c.call(person, &pb.AroundRequest{District: area.District(), Area: uint64(area), Limit: 1})
-	if err == nil && !slices.Equal(reply.(*pb.AroundResponse).UserIds, []string{userName(person)}) {
-		return fmt.Errorf("after their tick %s is not in the area to which they have moved", userName(person))
+	if err == nil && !slices.Equal(reply.(*pb.AroundResponse).UserIds, []string{loadtest.UserName(person)}) {
+		return fmt.Errorf("after their tick %s is not in the area to which they have moved", loadtest.UserName(person))
 	}
 	return err
 }
 
 func (c *crowd) call(person int, req proto.Message) (proto.Message, error) {
-	return c.callAs(userName(person), req)
+	return c.callAs(loadtest.UserName(person), req)
 }

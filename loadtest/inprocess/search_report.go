@@ -1,4 +1,4 @@
-package loadtest
+package inprocess
 
 import (
 	"strings"
@@ -34,15 +34,17 @@ type OneSearchReport struct {
 	PageReport
 }
 
-// figures adds its figures, unless it is nil.
-func (r *SearchReport) figures(all *result.Figures) {
-	if r == nil {
-		return
-	}
-	all.Row("rush", cpu("cpu_per_message", "CPU to send and index a message", r.CPUPerMessage).OnTop("CPU to send and index"),
+// Checked implements loadtest.Details.
+func (*SearchReport) Checked() string {
+	return "All pages of a word have all its messages, each once and in order."
+}
+
+// Figures implements loadtest.Details.
+func (r *SearchReport) Figures(all *result.Figures) {
+	all.Row("rush", result.CPU("cpu_per_message", "CPU to send and index a message", r.CPUPerMessage).OnTop("CPU to send and index"),
 		result.Cost("most_behind", "the index behind by at most", float64(r.MostBehindMs), result.Milliseconds))
-	all.Row("indexing a trickle", cpu("cpu_per_indexed", "CPU per message", r.CPUPerIndexed).WithGoal(indexGoalMicros).OnTop("CPU to index a message"))
-	all.Row("rebuilding", cpu("cpu_per_rebuilt", "CPU per message", r.CPUPerRebuilt), result.Cost("rebuild", "in", r.RebuildS, result.Seconds))
+	all.Row("indexing a trickle", result.CPU("cpu_per_indexed", "CPU per message", r.CPUPerIndexed).WithGoal(indexGoalMicros).OnTop("CPU to index a message"))
+	all.Row("rebuilding", result.CPU("cpu_per_rebuilt", "CPU per message", r.CPUPerRebuilt), result.Cost("rebuild", "in", r.RebuildS, result.Seconds))
 	all.Row("index", result.Cost("index_per_message", "per message", r.BytesPer, result.Bytes).OnTop("index per message"))
 	for _, s := range r.Searches {
 		name := strings.Join(strings.FieldsFunc(s.Name, func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) }), "_")

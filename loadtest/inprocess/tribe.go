@@ -1,4 +1,4 @@
-package loadtest
+package inprocess
 
 import (
 	"context"
@@ -10,12 +10,13 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/pb"
+	"kith/loadtest"
 )
 
 const (
 	// FewestOnline is the smallest number of members who are online in a load of a tribe. With fewer, the group
 	// that it is compared with would not be large.
-	FewestOnline = watchedAbove + 1
+	FewestOnline = loadtest.WatchedAbove + 1
 	// rounds is how often messages and posts take turns, so that a noisy machine slows down both.
 	rounds = 3
 	// heardInRound is the number of messages or posts that go to everybody who is online in each round.
@@ -27,19 +28,20 @@ const (
 // A tribe is a load of a tribe in progress. Member 0 owns it, and the first members are online. These are also in
 // a group, with whose messages posts are compared.
 type tribe struct {
-	*inProcess
+	*server
 	id, group    uint64
 	post, thread uint64 // the post that everybody discusses; member 1 has written it
 	plugs        []*plug
 }
 
 // Tribe measures a large tribe with a busy thread. Its server runs in this process, with simulated sessions.
-func Tribe(ctx context.Context, p Plan, version string) (*Report, error) {
-	return measureInProcess(ctx, p, version, func(server *inProcess, report *Report) error {
-		report.Tribe = &TribeReport{}
-		t := &tribe{inProcess: server}
+func Tribe(ctx context.Context, p loadtest.Plan, version string) (*loadtest.Report, error) {
+	return onServer(ctx, p, version, func(server *server, report *loadtest.Report) error {
+		r := &TribeReport{}
+		report.Details = r
+		t := &tribe{server: server}
 		for _, part := range []func(context.Context, *TribeReport) error{t.found, t.write, t.connect, t.publish, t.discuss, t.read, t.exclude, t.feed} {
-			if err := part(ctx, report.Tribe); err != nil {
+			if err := part(ctx, r); err != nil {
 				return err
 			}
 		}
@@ -48,7 +50,7 @@ func Tribe(ctx context.Context, p Plan, version string) (*Report, error) {
 }
 
 func (t *tribe) call(member int, req proto.Message) (proto.Message, error) {
-	return t.callAs(userName(member), req)
+	return t.callAs(loadtest.UserName(member), req)
 }
 
 func (t *tribe) found(ctx context.Context, r *TribeReport) error {
@@ -70,7 +72,7 @@ func (t *tribe) found(ctx context.Context, r *TribeReport) error {
 		}
 	}
 	used, err := t.cpuOf(ctx, join(t.id, t.plan.Members))
-	if r.CPUPerJoin = micros(used) / float64(t.plan.Members); err != nil {
+	if r.CPUPerJoin = loadtest.Micros(used) / float64(t.plan.Members); err != nil {
 		return err
 	}
 	_, err = t.cpuOf(ctx, join(t.group, t.plan.Online))
@@ -83,7 +85,7 @@ func (t *tribe) say(ctx context.Context, what string, to uint64, n int, done fun
 	used, err := t.cpuOf(ctx, func() error {
 		return errors.Join(t.each(ctx, what, callers, n, func(i int) error { return t.send(i%FewestOnline, to) }), done())
 	})
-	return micros(used) / float64(n), err
+	return loadtest.Micros(used) / float64(n), err
 }
 
 func (t *tribe) send(member int, to uint64) error {
@@ -134,13 +136,13 @@ func (t *tribe) connect(ctx context.Context, r *TribeReport) error {
 	t.plugs = make([]*plug, t.plan.Online)
 	used, err := t.cpuOf(ctx, func() error {
 		return t.each(ctx, "connecting", callers/4, len(t.plugs), func(n int) (err error) {
-			if t.plugs[n], err = t.board.connect(ctx, userName(n)); err != nil {
+			if t.plugs[n], err = t.board.connect(ctx, loadtest.UserName(n)); err != nil {
 				return err
 			}
 			return errors.Join(t.plugs[n].subscribe(ctx, t.id), t.plugs[n].subscribe(ctx, t.thread), t.plugs[n].subscribe(ctx, t.group))
 		})
 	})
-	r.CPUPerSession = micros(used) / float64(len(t.plugs))
+	r.CPUPerSession = loadtest.Micros(used) / float64(len(t.plugs))
 	return err
 }
 
@@ -166,7 +168,7 @@ func (t *tribe) publish(ctx context.Context, r *TribeReport) error {
 
 func (t *tribe) everyPlug(ctx context.Context, what string, has func(*plug) bool) error {
 	for n, p := range t.plugs {
-		if err := until(ctx, what+" at "+userName(n), func() bool { return has(p) }); err != nil {
+		if err := loadtest.Until(ctx, what+" at "+loadtest.UserName(n), func() bool { return has(p) }); err != nil {
 			return err
 		}
 	}
@@ -186,9 +188,9 @@ func (t *tribe) discuss(ctx context.Context, r *TribeReport) (err error) {
 		defer func() { ended = time.Now() }()
 		written := t.each(ctx, "commenting", callers, r.Comments, func(n int) error {
 			due := began.Add(t.plan.Duration * time.Duration(n) / time.Duration(r.Comments))
-			return errors.Join(sleep(ctx, time.Until(due)), t.send(t.plan.Members-1-n%t.plan.Members, t.thread))
+			return errors.Join(loadtest.Sleep(ctx, time.Until(due)), t.send(t.plan.Members-1-n%t.plan.Members, t.thread))
 		})
-		return errors.Join(written, t.everyPlug(ctx, "a signal", func(p *plug) bool { return p.commented.Load() > 0 }), sleep(ctx, time.Second))
+		return errors.Join(written, t.everyPlug(ctx, "a signal", func(p *plug) bool { return p.commented.Load() > 0 }), loadtest.Sleep(ctx, time.Second))
 	})
 	r.Seconds = ended.Sub(began).Seconds()
 	r.Cores = used.Seconds() / r.Seconds
@@ -226,18 +228,18 @@ func (t *tribe) exclude(ctx context.Context, r *TribeReport) error {
 		channels int64 // that end
 		took     *float64
 	}{
-		{0, 2, &pb.RemoveRequest{ConversationId: t.id, UserId: userName(2)}, 2, &r.BanMs},
+		{0, 2, &pb.RemoveRequest{ConversationId: t.id, UserId: loadtest.UserName(2)}, 2, &r.BanMs},
 		{3, 3, &pb.LeaveRequest{ConversationId: t.id}, 2, &r.LeaveMs},
-		{1, 4, &pb.BlockRequest{UserId: userName(4)}, 1, &r.BlockMs},
+		{1, 4, &pb.BlockRequest{UserId: loadtest.UserName(4)}, 1, &r.BlockMs},
 	} {
 		began := time.Now()
 		if _, err := t.call(one.by, one.req); err != nil {
 			return err
 		}
 		if _, err := t.call(one.who, &pb.ListCommentsRequest{ConversationId: t.id, Seq: t.post}); err == nil || t.send(one.who, t.thread) == nil {
-			return fmt.Errorf("%s can still read or write comments after %T", userName(one.who), one.req)
+			return fmt.Errorf("%s can still read or write comments after %T", loadtest.UserName(one.who), one.req)
 		}
-		if err := until(ctx, "the end of the channels of "+userName(one.who), func() bool { return t.plugs[one.who].ended.Load() == one.channels }); err != nil {
+		if err := loadtest.Until(ctx, "the end of the channels of "+loadtest.UserName(one.who), func() bool { return t.plugs[one.who].ended.Load() == one.channels }); err != nil {
 			return err
 		}
 		*one.took = float64(time.Since(began).Microseconds()) / 1000

@@ -1,4 +1,4 @@
-package loadtest
+package inprocess
 
 import (
 	"context"
@@ -13,18 +13,19 @@ import (
 	"kith/actors/host"
 	"kith/actors/pb"
 	"kith/gateway/session"
+	"kith/loadtest"
 	"kith/loadtest/exit"
+	"kith/loadtest/inprocess/virtual"
 	"kith/loadtest/result"
-	"kith/loadtest/virtual"
 )
 
 // A VirtualPlan describes a load without sockets. It measures a message on a small server, and on servers that are large in one way each.
 type VirtualPlan struct {
-	Plan              // Users, Senders and Stored are those of the large servers; 0 leaves one out. Messages are those of one measurement.
-	FewUsers    int   // of the small server
-	FewSenders  int   // who are active, wherever the senders are not what is compared
-	FewStored   int   // messages in its store, when the first measurement begins
-	EntityBytes int64 // the bound on the memory of loaded entities
+	loadtest.Plan       // Users, Senders and Stored are those of the large servers; 0 leaves one out. Messages are those of one measurement.
+	FewUsers      int   // of the small server
+	FewSenders    int   // who are active, wherever the senders are not what is compared
+	FewStored     int   // messages in its store, when the first measurement begins
+	EntityBytes   int64 // the bound on the memory of loaded entities
 }
 
 const (
@@ -36,7 +37,7 @@ const (
 
 // A stage is a server in this process with its users.
 type stage struct {
-	*inProcess
+	*server
 	plan   VirtualPlan
 	crowd  *virtual.Crowd
 	pairs  int
@@ -46,10 +47,9 @@ type stage struct {
 
 // Virtual measures how the cost of a message grows with senders, with users and with the store. Only one server runs at a time,
 // because they would share a heap. The small one is measured before, between and after the large ones, so that a change of the machine shows.
-func Virtual(ctx context.Context, p VirtualPlan, version string) (r *Report, err error) {
-	defer p.Progress.clear()
-	r = &Report{Parameters: p.parameters()}
-	if r.Versions, err = versions(ctx, &Server{}); err != nil {
+func Virtual(ctx context.Context, p VirtualPlan, version string) (r *loadtest.Report, err error) {
+	defer p.Progress.Clear()
+	if r, err = p.Report(ctx, &loadtest.Server{}, nil); err != nil {
 		return nil, err
 	}
 	r.Versions.Kith = version
@@ -71,10 +71,10 @@ func Virtual(ctx context.Context, p VirtualPlan, version string) (r *Report, err
 }
 
 // onStage starts a server, signs users in, and lets them play.
-func (p VirtualPlan) onStage(ctx context.Context, users int, found *virtualCosts, r *Report, play func(*stage, context.Context) error) (err error) {
+func (p VirtualPlan) onStage(ctx context.Context, users int, found *virtualCosts, r *loadtest.Report, play func(*stage, context.Context) error) (err error) {
 	debug.FreeOSMemory() // Of the server before.
 	s := &stage{plan: p, pairs: users / 2, found: found, crowd: &virtual.Crowd{TextBytes: p.Size, InFlight: p.InFlight}}
-	s.inProcess, err = startInProcess(p.Plan, func(cfg *host.Config) (err error) {
+	s.server, err = startServer(p.Plan, func(cfg *host.Config) (err error) {
 		s.crowd.Hub, err = session.NewHub(session.Config{Registry: cfg.Registry, Log: cfg.Log})
 		cfg.Listener, cfg.Online, cfg.MaxLoadedBytes = s.crowd.Hub, s.crowd.Hub.Online, p.EntityBytes
 		return err
@@ -83,7 +83,7 @@ func (p VirtualPlan) onStage(ctx context.Context, users int, found *virtualCosts
 		return err
 	}
 	defer func() {
-		r.count(s.crowd.Counts())
+		r.Count(s.crowd.Counts())
 		err = errors.Join(err, s.stop())
 	}()
 	s.crowd.Tenant = s.tenant
@@ -174,7 +174,7 @@ func (s *stage) wandering(messages int) virtual.Round {
 
 // talk runs a round, and watches the memory of the entities meanwhile.
 func (s *stage) talk(ctx context.Context, what string, r virtual.Round) error {
-	shown := s.plan.Progress.stage(what, r.Visits*r.Messages)
+	shown := s.plan.Progress.Stage(what, r.Visits*r.Messages)
 	r.Tick = func(messages int) {
 		s.found.mostLoaded = max(s.found.mostLoaded, s.host.LoadedBytes())
 		shown(messages)
@@ -206,7 +206,7 @@ func (s *stage) measure(ctx context.Context, name string, costs *[]float64, r vi
 	if err != nil {
 		return err
 	}
-	*costs = append(*costs, micros(used+owed)/float64(r.Visits*r.Messages))
+	*costs = append(*costs, loadtest.Micros(used+owed)/float64(r.Visits*r.Messages))
 	return s.readBack()
 }
 
@@ -216,9 +216,9 @@ func owedToCollector() (time.Duration, error) {
 	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}, {Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/goal:bytes"}}
 	metrics.Read(heap)
 	now, live, goal := float64(heap[0].Value.Uint64()), float64(heap[1].Value.Uint64()), float64(heap[2].Value.Uint64())
-	before, unknown := ownUsage()
+	before, unknown := loadtest.OwnUsage()
 	runtime.GC()
-	after, err := ownUsage()
+	after, err := loadtest.OwnUsage()
 	part := min(max(now-live, 0)/max(goal-live, 1), 1)
 	return time.Duration(part * float64(after.CPU-before.CPU)), errors.Join(unknown, err)
 }
@@ -235,8 +235,8 @@ func liveHeap() int64 {
 // readBack compares the history of some of the last visits with what was sent.
 func (s *stage) readBack() error {
 	last := s.crowd.Last()
-	for i := 0; i < len(last); i += max(1, len(last)/readConversations) {
-		err := compareHistory(last[i], false, func(req *pb.HistoryRequest) (*pb.HistoryResponse, error) {
+	for i := 0; i < len(last); i += max(1, len(last)/loadtest.ReadConversations) {
+		err := loadtest.CompareHistory(last[i], false, func(req *pb.HistoryRequest) (*pb.HistoryResponse, error) {
 			page, err := s.callAs(last[i].People[0].Name, req)
 			if err != nil {
 				return nil, err

@@ -1,4 +1,4 @@
-package loadtest
+package inprocess
 
 import "kith/loadtest/result"
 
@@ -48,17 +48,19 @@ type PageReport struct {
 
 // costs adds what a page costs.
 func (p PageReport) costs(all *result.Figures, name, row string) {
-	all.Row(row, cpu(name+"_cpu", "CPU", p.CPU), result.Cost(name+"_p50", "p50", p.P50Ms, result.Milliseconds), result.Cost(name+"_p99", "p99", p.P99Ms, result.Milliseconds))
+	all.Row(row, result.CPU(name+"_cpu", "CPU", p.CPU), result.Cost(name+"_p50", "p50", p.P50Ms, result.Milliseconds), result.Cost(name+"_p99", "p99", p.P99Ms, result.Milliseconds))
 }
 
 // outGoalMillis is how long somebody may keep a thread that is no longer theirs.
 const outGoalMillis = 1000
 
-// figures adds its figures, unless it is nil.
-func (r *TribeReport) figures(all *result.Figures) {
-	if r == nil {
-		return
-	}
+// Checked implements loadtest.Details.
+func (*TribeReport) Checked() string {
+	return "No reader missed a post, or kept the thread after a ban, a block or leaving."
+}
+
+// Figures implements loadtest.Details.
+func (r *TribeReport) Figures(all *result.Figures) {
 	page := func(name, row string, p PageReport) {
 		p.costs(all, name, row)
 		all.Row(row, result.Count(name+"_items", "items", p.Items))
@@ -66,13 +68,13 @@ func (r *TribeReport) figures(all *result.Figures) {
 	out := func(name, label string, ms float64) result.Figure {
 		return result.Cost(name, label, ms, result.Milliseconds).WithGoal(outGoalMillis)
 	}
-	all.Row("joining", cpu("cpu_per_join", "CPU per person", r.CPUPerJoin))
-	all.Row("coming online", cpu("cpu_per_session", "CPU per person, with three subscriptions", r.CPUPerSession))
-	all.Row("message in a group", cpu("cpu_per_message", "CPU", r.Message.CPU), cpu("cpu_per_delivery", "for each receiver", r.Message.CPUPerReceiver))
-	all.Row("post", cpu("cpu_per_post", "CPU", r.Post.CPU).OnTop("CPU per post"), cpu("cpu_per_post_receiver", "for each receiver", r.Post.CPUPerReceiver).OnTop("CPU per receiver"))
-	all.Row("times the message", ratio("post_to_message", "", r.Post.CPU, r.Message.CPU),
-		ratio("post_receiver_to_message", "for each receiver", r.Post.CPUPerReceiver, r.Message.CPUPerReceiver).WithGoal(1))
-	all.Row("comment", cpu("cpu_per_comment", "CPU", r.CPUPerComment).OnTop("CPU per comment"))
+	all.Row("joining", result.CPU("cpu_per_join", "CPU per person", r.CPUPerJoin))
+	all.Row("coming online", result.CPU("cpu_per_session", "CPU per person, with three subscriptions", r.CPUPerSession))
+	all.Row("message in a group", result.CPU("cpu_per_message", "CPU", r.Message.CPU), result.CPU("cpu_per_delivery", "for each receiver", r.Message.CPUPerReceiver))
+	all.Row("post", result.CPU("cpu_per_post", "CPU", r.Post.CPU).OnTop("CPU per post"), result.CPU("cpu_per_post_receiver", "for each receiver", r.Post.CPUPerReceiver).OnTop("CPU per receiver"))
+	all.Row("times the message", result.Ratio("post_to_message", "", r.Post.CPU, r.Message.CPU),
+		result.Ratio("post_receiver_to_message", "for each receiver", r.Post.CPUPerReceiver, r.Message.CPUPerReceiver).WithGoal(1))
+	all.Row("comment", result.CPU("cpu_per_comment", "CPU", r.CPUPerComment).OnTop("CPU per comment"))
 	all.Row("busy thread", result.Count("comments", "comments", r.Comments), result.Fact("thread_time", "in", r.Seconds, result.Seconds),
 		result.Cost("thread_cpu", "CPU", r.Cores, result.Cores))
 	all.Row("frames for each reader", result.Count("fewest_frames", "from", r.FewestFrames), result.Count("most_frames", "to", r.MostFrames),

@@ -1,4 +1,4 @@
-package loadtest
+package features
 
 import (
 	"bytes"
@@ -9,6 +9,8 @@ import (
 	"image/jpeg"
 	"io"
 	"math/rand/v2"
+
+	"kith/loadtest"
 )
 
 // The widths of the pictures of a load, in pixels. The largest has 48 million, as the best phones make them.
@@ -22,7 +24,7 @@ type samples struct {
 	table   int    // where the picture's table of quantization ends
 }
 
-func newSamples(p Plan) (*samples, error) {
+func newSamples(p loadtest.Plan) (*samples, error) {
 	switch {
 	case !p.Pictures && p.Size < 1:
 		return nil, errors.New("a file needs at least one byte")

@@ -1,4 +1,4 @@
-package loadtest
+package inprocess
 
 import (
 	"context"
@@ -10,7 +10,6 @@ import (
 	"runtime/pprof"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
@@ -21,6 +20,7 @@ import (
 	"kith/actors/feature"
 	"kith/actors/host"
 	"kith/gateway/session"
+	"kith/loadtest"
 	"kith/storage"
 )
 
@@ -33,8 +33,8 @@ const (
 	settlePoll = 50 * time.Millisecond
 )
 
-// An inProcess is a server without sockets: the real host on a real store, with a clock that can skip.
-type inProcess struct {
+// A server has no sockets: the real host on a real store, with a clock that can skip.
+type server struct {
 	host      *host.Host
 	db        *storage.DB
 	index     *storage.Scratch // nil unless the plan has searches
@@ -42,7 +42,7 @@ type inProcess struct {
 	dir       string
 	tenant    entity.Tenant
 	clock     *skipping
-	plan      Plan
+	plan      loadtest.Plan
 	board     *switchboard // nil unless the plan has people who are online
 }
 
@@ -58,39 +58,38 @@ func (s *skipping) Elapsed() time.Duration {
 }
 func (*skipping) Witness() host.Witness { return host.Witness{} }
 
-// measureInProcess runs a load on a server of its own, which fills in its part of the report.
-func measureInProcess(ctx context.Context, p Plan, version string, measure func(*inProcess, *Report) error) (report *Report, err error) {
-	server, err := startInProcess(p, nil)
+// onServer runs a load on a server of its own, which fills in its part of the report.
+func onServer(ctx context.Context, p loadtest.Plan, version string, measure func(*server, *loadtest.Report) error) (report *loadtest.Report, err error) {
+	server, err := startServer(p, nil)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, server.stop()) }()
-	defer p.Progress.clear()
+	defer p.Progress.Clear()
 	if server.board != nil {
 		writing, stop := context.WithCancel(ctx)
 		defer stop()
 		go server.board.write(writing) // It ends with the load.
 	}
-	report = &Report{Parameters: p.parameters()}
-	if report.Versions, err = versions(ctx, &Server{}); err != nil {
+	if report, err = p.Report(ctx, &loadtest.Server{}, nil); err != nil {
 		return nil, err
 	}
 	report.Versions.Kith = version
 	if err := measure(server, report); err != nil {
 		return nil, err
 	}
-	usage, err := ownUsage()
+	usage, err := loadtest.OwnUsage()
 	report.RSS = &usage.RSS
 	return report, err
 }
 
-// startInProcess starts a server. adjust, if it is not nil, changes its configuration.
-func startInProcess(p Plan, adjust func(*host.Config) error) (*inProcess, error) {
+// startServer starts a server. adjust, if it is not nil, changes its configuration.
+func startServer(p loadtest.Plan, adjust func(*host.Config) error) (*server, error) {
 	registry, err := entity.New(feature.All...)
 	if err != nil {
 		return nil, err
 	}
-	s := &inProcess{clock: &skipping{began: time.Now()}, plan: p}
+	s := &server{clock: &skipping{began: time.Now()}, plan: p}
 	if s.dir, err = os.MkdirTemp(p.Dir, "kith-load-"); err != nil {
 		return nil, fmt.Errorf("make a folder for the server's store: %w", err)
 	}
@@ -102,10 +101,10 @@ func startInProcess(p Plan, adjust func(*host.Config) error) (*inProcess, error)
 	if s.db, err = storage.Open(store); err != nil {
 		return nil, errors.Join(err, os.RemoveAll(s.dir))
 	}
-	policy, _ := entity.Profile(tenant)
+	policy, _ := entity.Profile(loadtest.Tenant)
 	cfg := host.Config{
 		Registry: registry, Storage: s.db, Clock: s.clock, Log: log, Brief: registry.Brief,
-		Tenants: map[string]*entity.Policy{tenant: &policy}, Fatal: func(err error) { panic(err) },
+		Tenants: map[string]*entity.Policy{loadtest.Tenant: &policy}, Fatal: func(err error) { panic(err) },
 	}
 	if p.Online > 0 {
 		s.board = &switchboard{wake: make(chan struct{}, 1)}
@@ -125,7 +124,7 @@ func startInProcess(p Plan, adjust func(*host.Config) error) (*inProcess, error)
 	if err != nil {
 		return nil, errors.Join(err, s.db.Close(), os.RemoveAll(s.dir))
 	}
-	s.tenant, _ = s.host.Tenant(tenant)
+	s.tenant, _ = s.host.Tenant(loadtest.Tenant)
 	if s.board != nil {
 		s.board.tenant = s.tenant
 		s.board.hub.Serve(s.host, s.board)
@@ -135,8 +134,8 @@ func startInProcess(p Plan, adjust func(*host.Config) error) (*inProcess, error)
 }
 
 // stop ends the server and deletes its store.
-func (s *inProcess) stop() error {
-	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
+func (s *server) stop() error {
+	ctx, cancel := context.WithTimeout(context.Background(), loadtest.Stragglers)
 	defer cancel()
 	err := s.host.Stop(ctx)
 	if s.index != nil {
@@ -146,7 +145,7 @@ func (s *inProcess) stop() error {
 }
 
 // callAs makes a call for a user, and waits for its reply. The method may be internal.
-func (s *inProcess) callAs(user string, req proto.Message) (proto.Message, error) {
+func (s *server) callAs(user string, req proto.Message) (proto.Message, error) {
 	call, refused := s.host.Registry.OwnCall(entity.UserCaller(s.tenant, user, "load"), req)
 	if refused != nil {
 		return nil, refused
@@ -159,11 +158,11 @@ func (s *inProcess) callAs(user string, req proto.Message) (proto.Message, error
 }
 
 // each calls do with the numbers below n, from so many goroutines, which have ended when it returns. The first error ends it.
-func (s *inProcess) each(ctx context.Context, what string, goroutines, n int, do func(n int) error) error {
+func (s *server) each(ctx context.Context, what string, goroutines, n int, do func(n int) error) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	var all sync.WaitGroup
-	work, shown := make(chan int), s.plan.Progress.stage(what, n)
+	work, shown := make(chan int), s.plan.Progress.Stage(what, n)
 	for range goroutines {
 		all.Go(func() {
 			for i := range work {
@@ -183,12 +182,12 @@ func (s *inProcess) each(ctx context.Context, what string, goroutines, n int, do
 }
 
 // pages makes the same request so many times, as users with numbers below people, and checks each reply.
-func (s *inProcess) pages(ctx context.Context, count, people int, req proto.Message, check func(proto.Message) (items int, right bool)) (r PageReport, err error) {
+func (s *server) pages(ctx context.Context, count, people int, req proto.Message, check func(proto.Message) (items int, right bool)) (r PageReport, err error) {
 	times := hdrhistogram.New(1, time.Minute.Microseconds(), 3)
-	before, unknown := ownUsage()
+	before, unknown := loadtest.OwnUsage()
 	err = s.each(ctx, "reading", 1, count, func(n int) error {
 		began, right := time.Now(), false
-		reply, err := s.callAs(userName(n*people/count), req)
+		reply, err := s.callAs(loadtest.UserName(n*people/count), req)
 		if err != nil {
 			return err
 		}
@@ -198,20 +197,20 @@ func (s *inProcess) pages(ctx context.Context, count, people int, req proto.Mess
 		}
 		return nil
 	})
-	after, lost := ownUsage()
+	after, lost := loadtest.OwnUsage()
 	if err = errors.Join(err, unknown, lost); err != nil {
 		return r, err
 	}
-	p50, p99 := quantiles(times)
-	r.CPU, r.P50Ms, r.P99Ms = micros(after.CPU-before.CPU)/float64(count), *p50, *p99
+	p50, p99 := loadtest.Quantiles(times)
+	r.CPU, r.P50Ms, r.P99Ms = loadtest.Micros(after.CPU-before.CPU)/float64(count), *p50, *p99
 	return r, nil
 }
 
 // skip lets time pass, and waits for the timers that are then due.
-func (s *inProcess) skip(ctx context.Context, d time.Duration) error {
+func (s *server) skip(ctx context.Context, d time.Duration) error {
 	s.clock.skipped.Add(int64(d))
 	for now := s.host.Now(); s.host.FireOverdue(now); {
-		if err := sleep(ctx, settlePoll); err != nil {
+		if err := loadtest.Sleep(ctx, settlePoll); err != nil {
 			return err
 		}
 	}
@@ -219,54 +218,37 @@ func (s *inProcess) skip(ctx context.Context, d time.Duration) error {
 }
 
 // cpuOf returns the CPU time of some work, with all that the server does because of it afterwards.
-func (s *inProcess) cpuOf(ctx context.Context, work func() error) (time.Duration, error) {
-	before, err := ownUsage()
+func (s *server) cpuOf(ctx context.Context, work func() error) (time.Duration, error) {
+	before, err := loadtest.OwnUsage()
 	if err = errors.Join(err, work()); err != nil {
 		return 0, err
 	}
 	if err := s.rest(ctx); err != nil {
 		return 0, err
 	}
-	after, err := ownUsage()
+	after, err := loadtest.OwnUsage()
 	return after.CPU - before.CPU, err
 }
 
 // rest waits until all tells are delivered. Then it waits until the process uses less than a twentieth of a core, or the
 // plan's warm-up is over: compactions would count for what is measured next.
-func (s *inProcess) rest(ctx context.Context) error {
+func (s *server) rest(ctx context.Context) error {
 	for !s.host.Settled() {
-		if err := sleep(ctx, settlePoll); err != nil {
+		if err := loadtest.Sleep(ctx, settlePoll); err != nil {
 			return err
 		}
 	}
-	shown := s.plan.Progress.running("waiting", s.plan.Warmup, nil)
+	shown := s.plan.Progress.Running("waiting", s.plan.Warmup, nil)
 	for waited := time.Duration(0); waited < s.plan.Warmup; waited += restFor {
-		before, unknown := ownUsage()
-		ended := sleep(ctx, restFor)
-		after, err := ownUsage()
+		before, unknown := loadtest.OwnUsage()
+		ended := loadtest.Sleep(ctx, restFor)
+		after, err := loadtest.OwnUsage()
 		if err = errors.Join(unknown, ended, err); err != nil || after.CPU-before.CPU < restFor/20 {
 			return err
 		}
 		shown()
 	}
 	return nil
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err()
-}
-
-// ownUsage returns the usage of this process. Its CPU time is more exact than that in /proc.
-func ownUsage() (Usage, error) {
-	var exact syscall.Rusage
-	u, err := process(os.Getpid())
-	err = errors.Join(err, syscall.Getrusage(syscall.RUSAGE_SELF, &exact))
-	u.CPU = time.Duration(exact.Utime.Nano() + exact.Stime.Nano())
-	return u, err
 }
 
 // profileSelf writes a profile of this process's CPU until stop is called. Without a file it does nothing.

@@ -1,4 +1,4 @@
-package loadtest
+package inprocess
 
 import (
 	"bytes"
@@ -9,10 +9,11 @@ import (
 
 	"kith/actors/pb"
 	"kith/geo"
+	"kith/loadtest"
 )
 
 func TestALoadOfPeopleNearbyMeasuresListsAndMoves(t *testing.T) {
-	plan := Plan{Kind: "nearby", Users: FewSharers + 300, Cities: MaxCities, Stadium: 100, Finds: 30, Moves: 100, Dir: t.TempDir()}
+	plan := loadtest.Plan{Kind: "nearby", Users: FewSharers + 300, Cities: MaxCities, Stadium: 100, Finds: 30, Moves: 100, Dir: t.TempDir()}
 	report, err := Nearby(t.Context(), plan, "dev")
 	if err != nil {
 		t.Fatal(err)
@@ -21,7 +22,7 @@ func TestALoadOfPeopleNearbyMeasuresListsAndMoves(t *testing.T) {
 	if err := report.WriteTable(&table, false); err != nil {
 		t.Fatal(err)
 	}
-	r := report.Nearby
+	r := report.Details.(*NearbyReport)
 	if r.FindInStadium.People != nearbyPage || r.FindInCities.People == nearbyPage || r.Moves != 100 || r.CPUPerTick == 0 || !strings.Contains(table.String(), "(goal: 6×)") {
 		t.Errorf("the report is\n%s", table.String())
 	}
@@ -31,12 +32,12 @@ func TestALoadOfPeopleNearbyMeasuresListsAndMoves(t *testing.T) {
 }
 
 func TestALoadOfPeopleNearbyFindsAServerThatDisagrees(t *testing.T) {
-	server, err := startInProcess(Plan{Users: 3, Stadium: 3, Finds: 20, InMemory: true, Dir: t.TempDir()}, nil)
+	server, err := startServer(loadtest.Plan{Users: 3, Stadium: 3, Finds: 20, InMemory: true, Dir: t.TempDir()}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer server.stop()
-	c := &crowd{inProcess: server, rand: rand.New(rand.NewPCG(1, 1))}
+	c := &crowd{server: server, rand: rand.New(rand.NewPCG(1, 1))}
 	if _, err := c.fill(t.Context(), 3); err != nil {
 		t.Fatal(err)
 	}

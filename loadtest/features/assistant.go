@@ -1,4 +1,4 @@
-package loadtest
+package features
 
 import (
 	"context"
@@ -18,6 +18,7 @@ import (
 	"kith/actors/pb"
 	"kith/gateway/client"
 	"kith/gateway/models/standin"
+	"kith/loadtest"
 )
 
 const (
@@ -34,8 +35,8 @@ const (
 
 // An assistantLoad is a load of answers in progress. Each person has a goroutine: the server does much more for a piece than they do.
 type assistantLoad struct {
-	plan   Plan
-	server *Server
+	plan   loadtest.Plan
+	server *loadtest.Server
 	model  *standin.Server
 	askers []*asker
 	run    uint32
@@ -75,10 +76,10 @@ type volley struct {
 // Assistant measures answers that stream at once, each in a direct conversation. Everybody asks three times: for an endless
 // answer, which is stopped when the memory was read; for a short one; and for a long one. The difference between the
 // last two is the cost of the pieces.
-func Assistant(ctx context.Context, s *Server, p Plan, model *standin.Server) (*Report, error) {
+func Assistant(ctx context.Context, s *loadtest.Server, p loadtest.Plan, model *standin.Server) (*loadtest.Report, error) {
 	l := &assistantLoad{plan: p, server: s, model: model, run: rand.Uint32(), askers: make([]*asker, p.Users)}
 	defer l.close()
-	shown := p.Progress.running("connecting", joinTimeout, nil)
+	shown := p.Progress.Running("connecting", loadtest.JoinTimeout, nil)
 	if err := l.all(ctx, dialers, shown, l.meet); err != nil {
 		return nil, err
 	}
@@ -99,14 +100,13 @@ func Assistant(ctx context.Context, s *Server, p Plan, model *standin.Server) (*
 	if err := l.all(ctx, dialers, func() {}, l.reread); err != nil {
 		return nil, err
 	}
-	p.Progress.clear()
+	p.Progress.Clear()
 	for _, a := range l.askers {
 		r.Gaps += a.gaps
 	}
 	r.compare(short, long)
-	report := &Report{Parameters: p.parameters(), Assistant: r}
+	report, err := p.Report(ctx, s, r)
 	report.Time("", "first signal after", long.first) // With the time until the review lets the first characters go.
-	report.Versions, err = versions(ctx, s)
 	return report, err
 }
 
@@ -119,7 +119,7 @@ func (l *assistantLoad) all(ctx context.Context, atOnce int, look func(), do fun
 		for n := 0; n < len(l.askers) && ctx.Err() == nil; n++ {
 			group.Go(func() error {
 				if err := do(ctx, n); err != nil {
-					return fmt.Errorf("%s: %w", userName(n), err)
+					return fmt.Errorf("%s: %w", loadtest.UserName(n), err)
 				}
 				return nil
 			})
@@ -130,7 +130,7 @@ func (l *assistantLoad) all(ctx context.Context, atOnce int, look func(), do fun
 		select {
 		case err := <-done:
 			return err
-		case <-time.After(showEvery):
+		case <-time.After(loadtest.ShowEvery):
 			look()
 		}
 	}
@@ -138,12 +138,12 @@ func (l *assistantLoad) all(ctx context.Context, atOnce int, look func(), do fun
 
 // meet connects a person, who agrees and opens the conversation.
 func (l *assistantLoad) meet(ctx context.Context, n int) error {
-	a := &asker{name: userName(n), hearing: &hearing{ended: make(chan struct{})}}
+	a := &asker{name: loadtest.UserName(n), hearing: &hearing{ended: make(chan struct{})}}
 	token, err := l.server.Token(a.name)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
+	ctx, cancel := context.WithTimeout(ctx, loadtest.JoinTimeout)
 	defer cancel()
 	if a.Client, err = client.Dial(ctx, client.Config{
 		URL: l.server.URL, Token: token, App: "kith load", Signal: a.hear, Event: func(_ string, e *pb.Event) { a.hear(e) },
@@ -161,21 +161,21 @@ func (l *assistantLoad) meet(ctx context.Context, n int) error {
 
 // weigh measures the memory of endless answers while all of them stream, and stops them.
 func (l *assistantLoad) weigh(ctx context.Context, r *AssistantReport) error {
-	before, _, err := l.server.liveBytes(ctx)
+	before, _, err := l.server.LiveBytes(ctx)
 	if err != nil {
 		return err
 	}
-	shown := l.plan.Progress.running("endless answers", stragglers, nil)
+	shown := l.plan.Progress.Running("endless answers", loadtest.Stragglers, nil)
 	if err := l.all(ctx, len(l.askers), shown, func(ctx context.Context, n int) error {
 		a := l.askers[n]
 		if err := a.ask(ctx, l.run, "never stop"); err != nil {
 			return err
 		}
-		return until(ctx, "the first piece", func() bool { h := a.heard(); return len(h.pieces) > 0 || h.ends > 0 })
+		return loadtest.Until(ctx, "the first piece", func() bool { h := a.heard(); return len(h.pieces) > 0 || h.ends > 0 })
 	}); err != nil {
 		return err
 	}
-	during, rss, err := l.server.liveBytes(ctx)
+	during, rss, err := l.server.LiveBytes(ctx)
 	if err != nil {
 		return err
 	}
@@ -189,30 +189,30 @@ func (l *assistantLoad) weigh(ctx context.Context, r *AssistantReport) error {
 		if err := a.Call(ctx, "Assistants.Stop", stop, &pb.StopAnswerResponse{}); err != nil {
 			return err
 		}
-		return a.await(ctx, stragglers, pb.Generated_STOPPED, func(text string) bool { return strings.HasPrefix(counted(len(text)), text) })
+		return a.await(ctx, loadtest.Stragglers, pb.Generated_STOPPED, func(text string) bool { return strings.HasPrefix(counted(len(text)), text) })
 	}); err != nil {
 		return err
 	}
-	return until(ctx, "the end of the stopped requests at the model", func() bool { return l.model.Open() == 0 })
+	return loadtest.Until(ctx, "the end of the stopped requests at the model", func() bool { return l.model.Open() == 0 })
 }
 
 // volley lets everybody ask for an answer of so many pieces after the first.
 func (l *assistantLoad) volley(ctx context.Context, what string, pieces int) (v volley, err error) {
-	before, err := l.server.usage(ctx)
+	before, err := l.server.Usage(ctx)
 	if err != nil {
 		return v, err
 	}
 	takes, want := time.Duration(pieces+1)*l.plan.Pace, counted(pieces)
-	shown := l.plan.Progress.running(what, takes, nil)
+	shown := l.plan.Progress.Running(what, takes, nil)
 	if err := l.all(ctx, len(l.askers), func() { shown(); v.most = max(v.most, l.model.Open()) }, func(ctx context.Context, n int) error {
 		if err := l.askers[n].ask(ctx, l.run, fmt.Sprint("count to ", pieces)); err != nil {
 			return err
 		}
-		return l.askers[n].await(ctx, 4*takes+stragglers, pb.Generated_COMPLETE, func(text string) bool { return text == want })
+		return l.askers[n].await(ctx, 4*takes+loadtest.Stragglers, pb.Generated_COMPLETE, func(text string) bool { return text == want })
 	}); err != nil {
 		return v, err
 	}
-	after, err := l.server.usage(ctx)
+	after, err := l.server.Usage(ctx)
 	v.cpu, v.first = after.CPU-before.CPU, hdrhistogram.New(1, time.Hour.Microseconds(), 3)
 	for _, a := range l.askers {
 		if h := a.heard(); len(h.pieces) > 0 {
@@ -227,7 +227,7 @@ func (l *assistantLoad) profile(ctx context.Context) error {
 	if l.plan.Profile == "" {
 		return nil
 	}
-	return l.server.profile(ctx, l.plan.Profile, max(time.Second, time.Duration(l.plan.Pieces)*l.plan.Pace))
+	return l.server.Profile(ctx, l.plan.Profile, max(time.Second, time.Duration(l.plan.Pieces)*l.plan.Pace))
 }
 
 // reread checks that the history has one answer to each question: the one that the person has received.
@@ -269,7 +269,7 @@ func (a *asker) ask(ctx context.Context, run uint32, text string) error {
 	a.mu.Lock()
 	a.hearing = &hearing{asked: time.Now(), ended: make(chan struct{})}
 	a.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, stragglers)
+	ctx, cancel := context.WithTimeout(ctx, loadtest.Stragglers)
 	defer cancel()
 	sent := &pb.SendResponse{}
 	err := a.Call(ctx, "Messages.Send", &pb.SendRequest{

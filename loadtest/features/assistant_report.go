@@ -1,6 +1,9 @@
-package loadtest
+package features
 
-import "kith/loadtest/result"
+import (
+	"kith/loadtest"
+	"kith/loadtest/result"
+)
 
 // An AssistantReport is the result of a load of answers. Each answer was checked: any fault ends the load.
 type AssistantReport struct {
@@ -24,20 +27,22 @@ type AssistantReport struct {
 func (r *AssistantReport) compare(short, long volley) {
 	n := float64(r.Streams)
 	r.AtOnce, r.Signals = long.most, float64(long.signals)/n
-	r.CPUPerShort, r.CPUPerLong = micros(short.cpu)/n, micros(long.cpu)/n
+	r.CPUPerShort, r.CPUPerLong = loadtest.Micros(short.cpu)/n, loadtest.Micros(long.cpu)/n
 	r.CPUPerPiece = (r.CPUPerLong - r.CPUPerShort) / float64(r.Pieces)
-	r.FirstP50Ms, r.FirstP99Ms = quantiles(long.first)
+	r.FirstP50Ms, r.FirstP99Ms = loadtest.Quantiles(long.first)
 }
 
-// figures adds its figures, unless it is nil.
-func (r *AssistantReport) figures(all *result.Figures) {
-	if r == nil {
-		return
-	}
+// Checked implements loadtest.Details.
+func (*AssistantReport) Checked() string {
+	return "Each answer is one message, and each signal agrees with it."
+}
+
+// Figures implements loadtest.Details.
+func (r *AssistantReport) Figures(all *result.Figures) {
 	all.Row("answers", result.Count("streams", "each of stopped, short and long", r.Streams), result.Count("at_once", "at once", r.AtOnce))
 	all.Row("signals", result.Fact("signals_per_answer", "per long answer", r.Signals, result.Things), result.Cost("gaps", "gaps", float64(r.Gaps), result.Things))
-	all.Row("server CPU", cpu("cpu_per_short_answer", "per short answer", r.CPUPerShort).OnTop("server CPU per short answer"),
-		cpu("cpu_per_long_answer", "per long answer", r.CPUPerLong), cpu("cpu_per_piece", "per piece", r.CPUPerPiece).OnTop("server CPU per piece"))
+	all.Row("server CPU", result.CPU("cpu_per_short_answer", "per short answer", r.CPUPerShort).OnTop("server CPU per short answer"),
+		result.CPU("cpu_per_long_answer", "per long answer", r.CPUPerLong), result.CPU("cpu_per_piece", "per piece", r.CPUPerPiece).OnTop("server CPU per piece"))
 	all.Row("server memory", result.Cost("memory", "while all stream", float64(r.RSS), result.Bytes),
 		result.Cost("memory_per_stream", "heap and stacks per stream", r.BytesPerStream, result.Bytes).OnTop("memory per stream"))
 }

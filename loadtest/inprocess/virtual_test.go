@@ -1,4 +1,4 @@
-package loadtest
+package inprocess
 
 import (
 	"strings"
@@ -9,13 +9,14 @@ import (
 	"kith/actors/entity"
 	"kith/actors/host"
 	"kith/gateway/session"
+	"kith/loadtest"
 	"kith/loadtest/exit"
-	"kith/loadtest/virtual"
+	"kith/loadtest/inprocess/virtual"
 )
 
 func TestAVirtualLoadComparesEachLargeServerWithTheSmallOne(t *testing.T) {
 	p := VirtualPlan{
-		Plan:     Plan{Kind: "virtual", Users: 60, Senders: 8, Stored: 100, Messages: 40, InFlight: 2, Size: 64, InMemory: true, Dir: t.TempDir()},
+		Plan:     loadtest.Plan{Kind: "virtual", Users: 60, Senders: 8, Stored: 100, Messages: 40, InFlight: 2, Size: 64, InMemory: true, Dir: t.TempDir()},
 		FewUsers: 6, FewSenders: 4, FewStored: 10, EntityBytes: 1 << 30,
 	}
 	r, err := Virtual(t.Context(), p, "dev")
@@ -23,8 +24,8 @@ func TestAVirtualLoadComparesEachLargeServerWithTheSmallOne(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"senders_ratio", "users_ratio", "wandering_ratio", "store_ratio", "entities_most", "entities_estimate"} {
-		if figure(r, name) <= 0 {
-			t.Errorf("%s = %v", name, figure(r, name))
+		if f, _ := r.Figures().Find(name); f.Value <= 0 {
+			t.Errorf("%s = %v", name, f.Value)
 		}
 	}
 	// Three times the small server with 80 + 40 and the busy one with 80, then the many users, and the large store.
@@ -39,7 +40,7 @@ func TestTheBoundOnEntitiesIsJudgedByTheEstimateAndByTheHeap(t *testing.T) {
 		code         exit.Code
 		says         string
 	}{{1100, 900, exit.Held, "reached"}, {300, 300, exit.Held, "not tested"}, {2000, 900, exit.Missed, ""}, {1000, 2000, exit.Missed, ""}} {
-		r := &Report{}
+		r := &loadtest.Report{}
 		err := (&virtualCosts{plan: VirtualPlan{EntityBytes: 1000}, mostLoaded: c.loaded, entitiesHeap: c.heap}).judgeBound(r)
 		if said := strings.Join(append(r.Checked, r.Warnings...), " "); exit.Of(err) != c.code || !strings.Contains(said, c.says) {
 			t.Errorf("%+v: %q, %v", c, said, err)
@@ -61,7 +62,7 @@ func (f *forgetful) Published(e *entity.Event) {
 
 func TestAVirtualCrowdNoticesMessagesThatDoNotArrive(t *testing.T) {
 	hub := &forgetful{}
-	server, err := startInProcess(Plan{InMemory: true, Dir: t.TempDir()}, func(cfg *host.Config) (err error) {
+	server, err := startServer(loadtest.Plan{InMemory: true, Dir: t.TempDir()}, func(cfg *host.Config) (err error) {
 		hub.Hub, err = session.NewHub(session.Config{Registry: cfg.Registry})
 		cfg.Listener = hub
 		return err

@@ -1,4 +1,4 @@
-package loadtest
+package inprocess
 
 import (
 	"bytes"
@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"kith/loadtest"
 )
 
 // The load checks by itself that an old word is found, that a revoked one is not, and that the pages of a word have all its messages.
@@ -16,7 +18,7 @@ func TestALoadOfSearchMeasuresTheIndexAndSearches(t *testing.T) {
 	for i := range runOfLines {
 		fmt.Fprintf(&log, "[12:00] <ann> a %s for %s\n", words[i%len(words)], words[i/7%len(words)])
 	}
-	plan := Plan{Kind: "search", Logs: []string{filepath.Join(t.TempDir(), "day.txt")}, Messages: 1000, Chats: 2, Searches: 1, InMemory: true, Dir: t.TempDir()}
+	plan := loadtest.Plan{Kind: "search", Logs: []string{filepath.Join(t.TempDir(), "day.txt")}, Messages: 1000, Chats: 2, Searches: 1, InMemory: true, Dir: t.TempDir()}
 	if err := os.WriteFile(plan.Logs[0], log.Bytes(), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -28,7 +30,7 @@ func TestALoadOfSearchMeasuresTheIndexAndSearches(t *testing.T) {
 	if err := report.WriteTable(&table, false); err != nil {
 		t.Fatal(err)
 	}
-	if r := report.Search; r.Counted < 100 || r.BytesPer == 0 || r.CPUPerIndexed == 0 || !strings.Contains(table.String(), "three years ago") {
+	if r := report.Details.(*SearchReport); r.Counted < 100 || r.BytesPer == 0 || r.CPUPerIndexed == 0 || !strings.Contains(table.String(), "three years ago") {
 		t.Errorf("the report is\n%s", table.String())
 	}
 }

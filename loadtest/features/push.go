@@ -1,4 +1,4 @@
-package loadtest
+package features
 
 import (
 	"context"
@@ -18,6 +18,7 @@ import (
 
 	"kith/actors/pb"
 	"kith/gateway/client"
+	"kith/loadtest"
 	"kith/loadtest/result"
 )
 
@@ -32,7 +33,7 @@ const (
 
 // PushSettings are the settings that the server of a load of notifications needs.
 func PushSettings() []string {
-	const at = "tenants." + tenant + ".push."
+	const at = "tenants." + loadtest.Tenant + ".push."
 	return []string{at + "insecure_endpoints=true", fmt.Sprint(at, "wait=", pushWait)}
 }
 
@@ -53,8 +54,8 @@ type PushRound struct {
 // A pushLoad is a load of notifications in progress. The first plan.Users people have tokens, as many others have none, and
 // then come those who write: one for each dialog.
 type pushLoad struct {
-	plan      Plan
-	server    *Server
+	plan      loadtest.Plan
+	server    *loadtest.Server
 	people    []*client.Client
 	writesTo  []uint64 // for each receiver, the conversation in which the first writer reaches them
 	pushes    []atomic.Int64
@@ -62,7 +63,7 @@ type pushLoad struct {
 }
 
 // Push measures messages to people who are offline, at a fixed rate. In each round, everybody gets one message.
-func Push(ctx context.Context, s *Server, p Plan) (*Report, error) {
+func Push(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*loadtest.Report, error) {
 	l := &pushLoad{
 		plan: p, server: s, people: make([]*client.Client, 2*p.Users+p.Dialogs), writesTo: make([]uint64, 2*p.Users), pushes: make([]atomic.Int64, p.Users),
 	}
@@ -76,14 +77,13 @@ func Push(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	if err := errors.Join(l.measure(ctx, &r.Without, p.Users, 1), l.measure(ctx, &r.First, 0, 1), l.measure(ctx, &r.Later, 0, laterRounds)); err != nil {
 		return nil, err
 	}
-	p.Progress.clear()
+	p.Progress.Clear()
 	for n := range l.pushes {
 		if got := l.pushes[n].Load(); got != 1+laterRounds {
-			return nil, fmt.Errorf("%s got %d pushes for %d messages", userName(n), got, 1+laterRounds)
+			return nil, fmt.Errorf("%s got %d pushes for %d messages", loadtest.UserName(n), got, 1+laterRounds)
 		}
 	}
-	said, err := versions(ctx, s)
-	return &Report{Parameters: p.parameters(), Push: r, Versions: said}, err
+	return p.Report(ctx, s, r)
 }
 
 // ServeHTTP is the service of Web Push. The path is the number of a person.
@@ -111,7 +111,7 @@ func (l *pushLoad) prepare(ctx context.Context, service string) error {
 		do    func(n int) error
 	}{
 		{"connecting", len(l.people), func(n int) (err error) {
-			l.people[n], err = dial(ctx, l.server, userName(n))
+			l.people[n], err = loadtest.Dial(ctx, l.server, loadtest.UserName(n))
 			return err
 		}},
 		{"opening dialogs", users * (l.plan.Dialogs - 1), func(n int) error {
@@ -134,19 +134,19 @@ func (l *pushLoad) prepare(ctx context.Context, service string) error {
 		}
 	}
 	l.disconnect(2 * users)
-	return sleep(ctx, l.plan.Warmup)
+	return loadtest.Sleep(ctx, l.plan.Warmup)
 }
 
 // each calls do with the numbers below count, one after each pause, and for some at once.
 func (l *pushLoad) each(ctx context.Context, stage string, count int, pause time.Duration, do func(n int) error) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(dialers)
-	shown, began := l.plan.Progress.stage(stage, count), time.Now()
+	shown, began := l.plan.Progress.Stage(stage, count), time.Now()
 	var err error
 	for n := 0; n < count && err == nil; n++ {
 		group.Go(func() error { return do(n) })
 		shown(n)
-		err = errors.Join(ctx.Err(), sleep(ctx, time.Until(began.Add(pause*time.Duration(n+1)))))
+		err = errors.Join(ctx.Err(), loadtest.Sleep(ctx, time.Until(began.Add(pause*time.Duration(n+1)))))
 	}
 	if err = errors.Join(group.Wait(), err); err != nil {
 		return fmt.Errorf("%s: %w", stage, err)
@@ -161,8 +161,8 @@ func (l *pushLoad) perMessage() int { return max(1, l.plan.Members) }
 func (l *pushLoad) open(ctx context.Context, a, b int) (uint64, error) {
 	opened := &pb.OpenDirectResponse{}
 	err := errors.Join(
-		l.people[a].Call(ctx, "Directs.Open", &pb.OpenDirectRequest{UserId: userName(b)}, opened),
-		l.people[b].Call(ctx, "Directs.Open", &pb.OpenDirectRequest{UserId: userName(a)}, opened))
+		l.people[a].Call(ctx, "Directs.Open", &pb.OpenDirectRequest{UserId: loadtest.UserName(b)}, opened),
+		l.people[b].Call(ctx, "Directs.Open", &pb.OpenDirectRequest{UserId: loadtest.UserName(a)}, opened))
 	return opened.ConversationId, err
 }
 
@@ -199,7 +199,7 @@ func (l *pushLoad) disconnect(people int) {
 
 // measure runs rounds for plan.Users receivers from the first on.
 func (l *pushLoad) measure(ctx context.Context, r *PushRound, first, rounds int) (err error) {
-	before, err := l.server.usage(ctx)
+	before, err := l.server.Usage(ctx)
 	if err != nil {
 		return err
 	}
@@ -207,7 +207,7 @@ func (l *pushLoad) measure(ctx context.Context, r *PushRound, first, rounds int)
 	if rounds > 1 && l.plan.Profile != "" {
 		profiled := make(chan error, 1)
 		go func() { // It ends with the profile.
-			profiled <- l.server.profile(ctx, l.plan.Profile, time.Duration(rounds*(users/l.plan.Rate+1))*time.Second)
+			profiled <- l.server.Profile(ctx, l.plan.Profile, time.Duration(rounds*(users/l.plan.Rate+1))*time.Second)
 		}()
 		defer func() { err = errors.Join(err, <-profiled) }()
 	}
@@ -218,22 +218,24 @@ func (l *pushLoad) measure(ctx context.Context, r *PushRound, first, rounds int)
 		}); err != nil {
 			return err
 		}
-		if err := errors.Join(until(ctx, "a push for everybody", func() bool { return l.allPushes.Load() >= owed }), sleep(ctx, afterRound)); err != nil {
+		if err := errors.Join(loadtest.Until(ctx, "a push for everybody", func() bool { return l.allPushes.Load() >= owed }), loadtest.Sleep(ctx, afterRound)); err != nil {
 			return err
 		}
 	}
-	after, err := l.server.usage(ctx)
-	r.CPU, r.Fsyncs = micros(after.CPU-before.CPU)/float64(rounds*users), float64(after.Fsyncs-before.Fsyncs)/float64(rounds*users)
+	after, err := l.server.Usage(ctx)
+	r.CPU, r.Fsyncs = loadtest.Micros(after.CPU-before.CPU)/float64(rounds*users), float64(after.Fsyncs-before.Fsyncs)/float64(rounds*users)
 	return err
 }
 
-// figures adds its figures, unless it is nil.
-func (r *PushReport) figures(all *result.Figures) {
-	if r == nil {
-		return
-	}
+// Checked implements loadtest.Details.
+func (*PushReport) Checked() string {
+	return "Each receiver of each message got one push."
+}
+
+// Figures implements loadtest.Details.
+func (r *PushReport) Figures(all *result.Figures) {
 	round := func(name, row string, of PushRound) {
-		all.Row(row, cpu("cpu_"+name, "CPU per receiver", of.CPU).OnTop("CPU: "+row), result.Cost("fsyncs_"+name, "fsyncs", of.Fsyncs, result.Things))
+		all.Row(row, result.CPU("cpu_"+name, "CPU per receiver", of.CPU).OnTop("CPU: "+row), result.Cost("fsyncs_"+name, "fsyncs", of.Fsyncs, result.Things))
 	}
 	all.Row("pushes", result.Count("pushes", "", r.Pushes))
 	round("without_token", "without a token", r.Without)

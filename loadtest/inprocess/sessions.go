@@ -1,4 +1,4 @@
-package loadtest
+package inprocess
 
 import (
 	"bytes"
@@ -12,9 +12,10 @@ import (
 	"kith/gateway/auth"
 	"kith/gateway/session"
 	"kith/gateway/wire"
+	"kith/loadtest"
 )
 
-// A switchboard stands in for the sockets of an inProcess server: its sessions are real, but their bytes are only counted.
+// A switchboard stands in for the sockets of a server: its sessions are real, but their bytes are only counted.
 // So it needs no file descriptors, and its CPU time lacks one system call for each frame.
 type switchboard struct {
 	hub    *session.Hub
@@ -84,7 +85,7 @@ func (p *plug) command(ctx context.Context, body string) error {
 	p.commands++
 	p.session.Receive(fmt.Appendf(nil, `{"id":%d,%s}`, p.commands, body))
 	p.board.Flush()
-	if err := until(ctx, "a reply to "+body, func() bool { return p.replies.Load() == p.commands }); err != nil {
+	if err := loadtest.Until(ctx, "a reply to "+body, func() bool { return p.replies.Load() == p.commands }); err != nil {
 		return err
 	}
 	if p.refusals.Swap(0) > 0 {
@@ -109,17 +110,4 @@ func (p *plug) Write(b []byte) (unsent int) {
 	p.refusals.Add(count(`"error"`))
 	p.replies.Add(count(`{"id":`))
 	return 0
-}
-
-// until waits for something that must happen soon.
-func until(ctx context.Context, what string, done func() bool) error {
-	for began, pause := time.Now(), time.Millisecond; !done(); pause = min(2*pause, 10*time.Millisecond) {
-		if time.Since(began) > stragglers {
-			return fmt.Errorf("waited in vain for %s", what)
-		}
-		if err := sleep(ctx, pause); err != nil {
-			return err
-		}
-	}
-	return nil
 }

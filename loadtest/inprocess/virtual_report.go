@@ -1,9 +1,10 @@
-package loadtest
+package inprocess
 
 import (
 	"fmt"
 	"slices"
 
+	"kith/loadtest"
 	"kith/loadtest/exit"
 	"kith/loadtest/result"
 )
@@ -32,15 +33,15 @@ type virtualCosts struct {
 }
 
 // report adds the figures. It returns an error if the bound on the entities has not held.
-func (c *virtualCosts) report(r *Report) error {
+func (c *virtualCosts) report(r *loadtest.Report) error {
 	p, number := c.plan, func(n int) string { return result.Number(float64(n)) }
 	compare := func(name, row, few string, small, large []float64) {
 		if len(large) > 0 {
-			r.More.Row(row, cpu(name+"_cpu", "CPU per message", mean(large)), cpu(name+"_base_cpu", "with "+few, mean(small)),
-				ratio(name+"_ratio", "ratio", mean(large), mean(small)).WithGoal(growthGoal).OnTop(row))
+			r.More.Row(row, result.CPU(name+"_cpu", "CPU per message", mean(large)), result.CPU(name+"_base_cpu", "with "+few, mean(small)),
+				result.Ratio(name+"_ratio", "ratio", mean(large), mean(small)).WithGoal(growthGoal).OnTop(row))
 		}
 	}
-	r.More.Row("small server", cpu("cpu_per_message", "CPU per message", mean(c.few)),
+	r.More.Row("small server", result.CPU("cpu_per_message", "CPU per message", mean(c.few)),
 		result.Fact("small_spread", "highest to lowest", slices.Max(c.few)/slices.Min(c.few), result.Times))
 	compare("senders", number(p.Senders)+" active senders", number(p.FewSenders), c.few, c.busy)
 	compare("users", number(p.Users)+" users, the same "+number(p.FewSenders)+" active", number(p.FewUsers), c.few, c.many)
@@ -60,7 +61,7 @@ func (c *virtualCosts) report(r *Report) error {
 	return c.judgeBound(r)
 }
 
-func (c *virtualCosts) judgeBound(r *Report) error {
+func (c *virtualCosts) judgeBound(r *loadtest.Report) error {
 	bound, most := float64(c.plan.EntityBytes), float64(max(c.mostLoaded, c.entitiesHeap))
 	switch {
 	case most > busyAllowance*bound:

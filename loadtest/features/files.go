@@ -1,4 +1,4 @@
-package loadtest
+package features
 
 import (
 	"bytes"
@@ -15,6 +15,7 @@ import (
 
 	"kith/actors/pb"
 	"kith/gateway/client"
+	"kith/loadtest"
 	"kith/loadtest/exit"
 )
 
@@ -38,8 +39,8 @@ const (
 // A filesLoad is a load with files in progress. Unlike the others it has a goroutine for each user: the
 // bytes cost much more than that.
 type filesLoad struct {
-	plan    Plan
-	server  *Server
+	plan    loadtest.Plan
+	server  *loadtest.Server
 	samples *samples
 	couples []*couple
 	probe   *couple // sends only texts
@@ -60,13 +61,13 @@ type round struct {
 	mu                     sync.Mutex // guards the histograms
 	upload, download, text *hdrhistogram.Histogram
 	took                   time.Duration
-	before, after          Usage
+	before, after          loadtest.Usage
 	peakRSS                uint64
 }
 
 // Files measures users who upload files and send them to others, who fetch them and compare every byte.
 // Two more exchange texts: first alone, for as long as the warm-up, then among the files.
-func Files(ctx context.Context, s *Server, p Plan) (*Report, error) {
+func Files(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*loadtest.Report, error) {
 	if p.Users < 2 || p.Users%2 != 0 || p.Users > MaxFileUsers {
 		return nil, exit.Errorf(exit.Usage, "%d users cannot form pairs: the number must be even and from 2 to %d", p.Users, MaxFileUsers)
 	}
@@ -96,13 +97,12 @@ func Files(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.Progress.clear()
-	r := &Report{Parameters: p.parameters(), Files: newFilesReport(quiet, busy, l.samples.bytes)}
+	p.Progress.Clear()
+	r, err := p.Report(ctx, s, newFilesReport(quiet, busy, l.samples.bytes))
 	r.Time("upload_", "uploaded after", busy.upload)
 	r.Time("download_", "fetched after", busy.download)
 	r.Time("quiet_", "texts without files", quiet.text)
 	r.Time("", "texts among files", busy.text)
-	r.Versions, err = versions(ctx, s)
 	return r, err
 }
 
@@ -110,8 +110,8 @@ func Files(ctx context.Context, s *Server, p Plan) (*Report, error) {
 func (l *filesLoad) meet(ctx context.Context, n int) (err error) {
 	c := &couple{arrived: make(chan *pb.Event, 1)}
 	l.couples = append(l.couples, c)
-	names := [2]string{userName(2 * n), userName(2*n + 1)}
-	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
+	names := [2]string{loadtest.UserName(2 * n), loadtest.UserName(2*n + 1)}
+	ctx, cancel := context.WithTimeout(ctx, loadtest.JoinTimeout)
 	defer cancel()
 	for i, name := range names {
 		if c.tokens[i], err = l.server.Token(name); err != nil {
@@ -151,7 +151,7 @@ func (l *filesLoad) close() {
 // fill uploads small files that are never sent.
 func (l *filesLoad) fill(ctx context.Context) error {
 	var begun atomic.Int64
-	shown := l.plan.Progress.stage("filling", l.plan.Stored)
+	shown := l.plan.Progress.Stage("filling", l.plan.Stored)
 	return together(ctx, fillers, func(ctx context.Context, i int) (err error) {
 		token := ""
 		for own, n := 0, begun.Add(1); err == nil && n <= int64(l.plan.Stored); own, n = own+1, begun.Add(1) {
@@ -176,10 +176,10 @@ func (l *filesLoad) number() uint64 { return uint64(l.run)<<32 + l.next.Add(1) }
 func (l *filesLoad) round(ctx context.Context, what string, d time.Duration, couples []*couple) (r *round, err error) {
 	histogram := func() *hdrhistogram.Histogram { return hdrhistogram.New(1, longestTransfer.Microseconds(), 3) }
 	r = &round{upload: histogram(), download: histogram(), text: histogram()}
-	if r.before, err = l.server.usage(ctx); err != nil {
+	if r.before, err = l.server.Usage(ctx); err != nil {
 		return nil, err
 	}
-	began, shown := time.Now(), l.plan.Progress.running(what, d, nil)
+	began, shown := time.Now(), l.plan.Progress.Running(what, d, nil)
 	var working atomic.Int64
 	working.Store(int64(len(couples)))
 	going := func() bool { return time.Since(began) < d || working.Load() > 0 }
@@ -197,7 +197,7 @@ func (l *filesLoad) round(ctx context.Context, what string, d time.Duration, cou
 		return err
 	})
 	if r.took = time.Since(began); err == nil {
-		r.after, err = l.server.usage(ctx)
+		r.after, err = l.server.Usage(ctx)
 	}
 	return r, err
 }
@@ -220,8 +220,8 @@ func (l *filesLoad) watch(ctx context.Context, r *round, going func() bool, show
 	if s.PID != 0 {
 		s.Internal = "" // The kernel's answer costs the server nothing.
 	}
-	for ; going(); time.Sleep(showEvery) {
-		u, err := s.usage(ctx)
+	for ; going(); time.Sleep(loadtest.ShowEvery) {
+		u, err := s.Usage(ctx)
 		if err != nil {
 			return err
 		}
@@ -282,7 +282,7 @@ func (l *filesLoad) thumbnail(ctx context.Context, c *couple, place string) erro
 
 // send sends a message, and returns it when the recipient has it.
 func (c *couple) send(ctx context.Context, content *pb.Content) (*pb.Event, error) {
-	ctx, cancel := context.WithTimeout(ctx, stragglers)
+	ctx, cancel := context.WithTimeout(ctx, loadtest.Stragglers)
 	defer cancel()
 	sent := &pb.SendResponse{}
 	if err := c.clients[0].Call(ctx, "Messages.Send", &pb.SendRequest{ConversationId: c.conversation, Content: content}, sent); err != nil {

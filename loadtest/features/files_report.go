@@ -1,6 +1,9 @@
-package loadtest
+package features
 
-import "kith/loadtest/result"
+import (
+	"kith/loadtest"
+	"kith/loadtest/result"
+)
 
 // A FilesReport is the result of a load with files. Each file was uploaded, sent, fetched and compared: any
 // fault ends the load. The server's usage includes that of the texts. Values that were not measured are null.
@@ -28,22 +31,24 @@ func newFilesReport(quiet, busy *round, fileBytes int64) *FilesReport {
 	r := &FilesReport{Files: busy.download.TotalCount(), FileBytes: fileBytes}
 	r.Rate = float64(r.Files) / busy.took.Seconds()
 	r.BytesPerSecond = r.Rate * float64(fileBytes)
-	r.UploadP50Ms, r.UploadP99Ms = quantiles(busy.upload)
-	r.DownloadP50Ms, r.DownloadP99Ms = quantiles(busy.download)
-	r.TextP50Ms, r.TextP99Ms = quantiles(busy.text)
-	r.QuietTextP50Ms, r.QuietTextP99Ms = quantiles(quiet.text)
+	r.UploadP50Ms, r.UploadP99Ms = loadtest.Quantiles(busy.upload)
+	r.DownloadP50Ms, r.DownloadP99Ms = loadtest.Quantiles(busy.download)
+	r.TextP50Ms, r.TextP99Ms = loadtest.Quantiles(busy.text)
+	r.QuietTextP50Ms, r.QuietTextP99Ms = loadtest.Quantiles(quiet.text)
 	if busy.after.CPU > 0 && r.Files > 0 {
-		r.CPUPerFile = new(micros(busy.after.CPU-busy.before.CPU) / 1e3 / float64(r.Files))
+		r.CPUPerFile = new(loadtest.Micros(busy.after.CPU-busy.before.CPU) / 1e3 / float64(r.Files))
 		r.QuietRSS, r.PeakRSS = new(busy.before.RSS), new(max(busy.peakRSS, busy.after.RSS))
 	}
 	return r
 }
 
-// figures adds its figures, unless it is nil.
-func (r *FilesReport) figures(all *result.Figures) {
-	if r == nil {
-		return
-	}
+// Checked implements loadtest.Details.
+func (*FilesReport) Checked() string {
+	return "Each file was fetched and compared."
+}
+
+// Figures implements loadtest.Details.
+func (r *FilesReport) Figures(all *result.Figures) {
 	all.Row("files", result.Count("files", "", r.Files), result.Fact("file_size", "each of", float64(r.FileBytes), result.Bytes))
 	all.Row("rate", result.Gain("rate", "files", r.Rate, result.PerSecond).OnTop("files"),
 		result.Gain("throughput", "in each direction", r.BytesPerSecond, result.BytesPerSecond).OnTop("in each direction"))

@@ -1,4 +1,4 @@
-package loadtest
+package inprocess
 
 import "kith/loadtest/result"
 
@@ -33,23 +33,25 @@ type FindReport struct {
 	P99Ms  float64 `json:"p99_ms"`
 }
 
-// figures adds its figures, unless it is nil.
-func (r *NearbyReport) figures(all *result.Figures) {
-	if r == nil {
-		return
-	}
+// Checked implements loadtest.Details.
+func (*NearbyReport) Checked() string {
+	return "Each list is right, and each move was found in its new area after its tick."
+}
+
+// Figures implements loadtest.Details.
+func (r *NearbyReport) Figures(all *result.Figures) {
 	find := func(name, row string, f FindReport) {
 		PageReport{CPU: f.CPU, P50Ms: f.P50Ms, P99Ms: f.P99Ms}.costs(all, name, row)
 		all.Row(row, result.Fact(name+"_people", "people", f.People, result.Things))
 	}
-	all.Row("shown, with consent", cpu("cpu_per_show", "CPU per person", r.CPUPerShow).OnTop("CPU to show a person"))
+	all.Row("shown, with consent", result.CPU("cpu_per_show", "CPU per person", r.CPUPerShow).OnTop("CPU to show a person"))
 	find("few", "list among few", r.FindAmongFew)
 	find("city", "list in a city", r.FindInCities)
 	find("stadium", "list in the stadium", r.FindInStadium)
-	all.Row("times that among few", ratio("city_to_few", "in a city", r.FindInCities.CPU, r.FindAmongFew.CPU).WithGoal(findGoal).OnTop("a city against few"),
-		ratio("stadium_to_few", "in the stadium", r.FindInStadium.CPU, r.FindAmongFew.CPU).WithGoal(findGoal).OnTop("the stadium against few"))
+	all.Row("times that among few", result.Ratio("city_to_few", "in a city", r.FindInCities.CPU, r.FindAmongFew.CPU).WithGoal(findGoal).OnTop("a city against few"),
+		result.Ratio("stadium_to_few", "in the stadium", r.FindInStadium.CPU, r.FindAmongFew.CPU).WithGoal(findGoal).OnTop("the stadium against few"))
 	all.Row("moves", result.Count("moves", "", r.Moves))
-	all.Row("move that changes nothing", cpu("cpu_per_idle_move", "CPU", r.CPUPerIdleMove))
-	all.Row("move to another area", cpu("cpu_per_move", "CPU", r.CPUPerMove), cpu("cpu_per_tick", "at its tick", r.CPUPerTick))
-	all.Row("times the one that does not", ratio("move_to_idle", "", r.CPUPerMove+r.CPUPerTick, r.CPUPerIdleMove).WithGoal(moveGoal))
+	all.Row("move that changes nothing", result.CPU("cpu_per_idle_move", "CPU", r.CPUPerIdleMove))
+	all.Row("move to another area", result.CPU("cpu_per_move", "CPU", r.CPUPerMove), result.CPU("cpu_per_tick", "at its tick", r.CPUPerTick))
+	all.Row("times the one that does not", result.Ratio("move_to_idle", "", r.CPUPerMove+r.CPUPerTick, r.CPUPerIdleMove).WithGoal(moveGoal))
 }

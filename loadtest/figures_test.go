@@ -1,0 +1,25 @@
+package loadtest_test
+
+import (
+	"testing"
+
+	"kith/loadtest"
+	"kith/loadtest/features"
+	"kith/loadtest/inprocess"
+)
+
+func TestTheFiguresOfEachLoadHaveNamesOfTheirOwn(t *testing.T) {
+	one, bytes := new(1.0), new(uint64(1))
+	for _, r := range []*loadtest.Report{
+		{Rate: one, RSS: bytes, CPUPerMessage: one, CPUPerDelivery: one, CPUPerLogin: one, Fsyncs: bytes, BytesPerConnection: one, Moves: &loadtest.Moves{}},
+		{Details: &features.FilesReport{CPUPerFile: one, QuietRSS: bytes, PeakRSS: bytes}}, {Details: &features.AssistantReport{}}, {Details: &features.PushReport{}},
+		{Details: &inprocess.NearbyReport{}, RSS: bytes}, {Details: &inprocess.TribeReport{}, RSS: bytes}, {Details: &inprocess.SearchReport{}, RSS: bytes},
+	} {
+		all := r.Figures()
+		for _, f := range all {
+			if first, _ := all.Find(f.Name); first != f {
+				t.Errorf("%q and %q are both named %s", first.Title(), f.Title(), f.Name)
+			}
+		}
+	}
+}
