@@ -118,6 +118,7 @@ func (c *Client) Chat(ctx context.Context, req Request, write func(text string) 
 	if err != nil {
 		return Result{}, errors.New("the request to the model cannot be encoded") // The original error may quote it.
 	}
+	body = visible(body)
 	ctx, stop := context.WithTimeoutCause(ctx, c.limits.Total, ErrTooLong)
 	defer stop()
 	ctx, cancel := context.WithCancelCause(ctx)

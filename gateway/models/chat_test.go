@@ -299,3 +299,17 @@ func TestAThousandAnswersStreamAtOnce(t *testing.T) {
 	}
 	wg.Wait()
 }
+
+func TestAModelReadsNoLettersThatPeopleAndRulesCannotSee(t *testing.T) {
+	bodies := make(chan string, 1)
+	c := connect(t, scripted(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body) // A part fails the test.
+		bodies <- string(body)
+	}), models.Limits{})
+	req := question("he\U000E0062\U000E0061\U000E0064\U000E0100llo ❤️ \\udb40\\udc62")
+	req.ResponseFormat = json.RawMessage(`{"title":"fo\uDB40\udc62rm"}`)
+	_, _, _ = chat(t, c, req) // The server gives no answer.
+	if got := <-bodies; !strings.Contains(got, `"hello ❤️ \\udb40\\udc62"`) || !strings.Contains(got, `"form"`) {
+		t.Errorf("the model got %+q, want only what can be seen", got)
+	}
+}

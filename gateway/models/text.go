@@ -1,7 +1,9 @@
 package models
 
 import (
+	"bytes"
 	"errors"
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf16"
@@ -101,4 +103,19 @@ func (m *mender) rest() string {
 	}
 	*m = mender{}
 	return replacement
+}
+
+// hidden matches the characters of Unicode's plane 14 in JSON, as they are or escaped. It also matches an escaped backslash,
+// which begins no escape.
+var hidden = regexp.MustCompile(`(\\\\)|[\x{E0000}-\x{E0FFF}]|(?i:\\udb4[0-3]\\ud[c-f]..)`)
+
+// visible removes Unicode's tags and rare variation selectors from JSON. They can spell any text, which a model reads,
+// but neither people nor the rules of the review do.
+func visible(body []byte) []byte {
+	for _, sign := range []string{"\xf3\xa0", `\ud`, `\uD`} { // The expression is slow, and rarely needed.
+		if bytes.Contains(body, []byte(sign)) {
+			return hidden.ReplaceAll(body, []byte("$1"))
+		}
+	}
+	return body
 }
