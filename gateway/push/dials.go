@@ -4,8 +4,9 @@ import (
 	"context"
 	"errors"
 	"net"
-	"sync"
 	"time"
+
+	"kith/gateway/limit"
 )
 
 // A handshake takes milliseconds of CPU time, and a service that a user has made up can ask for one with each
@@ -22,21 +23,9 @@ type dialer func(ctx context.Context, network, address string) (net.Conn, error)
 
 // paced returns a dialer that keeps that rate.
 func (dial dialer) paced(now func() time.Time) dialer {
-	var mu sync.Mutex
-	var countsUntil time.Time
-	allowed := func() bool {
-		mu.Lock()
-		defer mu.Unlock()
-		at := now()
-		owed := max(0, countsUntil.Sub(at)) + dialEvery
-		if owed > dialsAtOnce*dialEvery {
-			return false
-		}
-		countsUntil = at.Add(owed)
-		return true
-	}
+	dials, rate := limit.NewBuckets[unknownService](), limit.Rate{Each: dialEvery, Burst: dialsAtOnce}
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		if ctx.Value(unknownService{}) != nil && !allowed() {
+		if ctx.Value(unknownService{}) != nil && dials.Take(unknownService{}, rate, now()) > 0 {
 			return nil, &net.OpError{Op: "dial", Err: errors.New("too many connections are made to services that are not known")}
 		}
 		return dial(ctx, network, address)

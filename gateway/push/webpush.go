@@ -75,7 +75,7 @@ func (w *webPush) send(ctx context.Context, p *parcel) answer {
 	if err := processors.WebPush.Admit(header); err != nil {
 		return failed(err)
 	}
-	if !laneOf(0, &pb.PushTarget{Provider: pb.PushAddress_WEB_PUSH, Service: endpoint.Host}).isKnown() {
+	if !laneOf(0, &pb.PushTarget{Provider: pb.PushAddress_WEB_PUSH, Service: strings.ToLower(endpoint.Host)}).isKnown() {
 		ctx = context.WithValue(ctx, unknownService{}, true)
 	}
 	a := w.net.post(ctx, w.private, p.Address.Token, header, body)
