@@ -48,6 +48,7 @@
 //     name: the caller is then an owner without a member number (see Messages.Send).
 //   - The request of a command has a string request_id, with which the kernel recognises
 //     retries, unless it is unnoted (see nearby.proto). A query has none, and has option idempotency_level = NO_SIDE_EFFECTS.
+//   - If any member can cause many tells with a method, give it yields: true. It is then refused while tells pile up.
 //   - An event contains what a client needs to update its screen. Use HISTORY for messages,
 //     CHANGE for changes that rows also contain, and SIGNAL for events that may be lost.
 //   - Rows that are not needed for ever name the field with their time and the policy key with how
@@ -117,6 +118,7 @@
 //	tx.Signal(event), tx.SignalTo(users, event)               sends an event that may be lost; tx.SignalUnsigned leaves out its author
 //	tx.EmitLast(event, user), tx.EmitUnsigned(event)          emits the last event that a user receives; emits an event without its author
 //	tx.Spend(quota)                                           limits the rate of a command that only signals (see rooms)
+//	user.Spend(tx, name, ration, n)                           limits what one person does in a day, in all conversations together
 //	tx.DropMessages(from, through)                            deletes messages from the log; also emit an event about it
 //	table.DeleteAll(tx, prefix), table.DeleteRange(…)         deletes many rows with one write
 //	entity.Ask, entity.AskAll                                 queries other entities; hooks and queries can do this, too
