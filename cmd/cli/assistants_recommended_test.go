@@ -38,6 +38,24 @@ func TestAModelSeesRecommendationsOnlyAsTheirAuthorsAndTheAskerAllow(t *testing.
 	wantIn(t, "what has left of chosen posts", a.left(), "open day", "!for members")
 }
 
+func TestInterestsAndTribesThatTheRulesForbidDoNotLeave(t *testing.T) {
+	a := startAsking(t, standin.New(), "tenants.demo.review.rules.weapons.words=bomb*")
+	a.agree(t, "ann", "recommendations")
+	a.agree(t, "ann", "interests")
+	a.must(t, "ann", "Interests.Set", `{"tags":["kayak","bombs"]}`)
+	a.conversation(t, "bob", "Tribes.Create", `{"name":"Harbour Paddlers","visibility":"PUBLIC","tags":["kayak"]}`)
+	a.conversation(t, "cat", "Tribes.Create", `{"name":"Bomb Builders","visibility":"PUBLIC","tags":["kayak"]}`)
+	a.await(t, "both were recommended", func() bool {
+		all := a.must(t, "ann", "Discovery.Recommend", "{}")
+		return strings.Contains(all, "Paddlers") && strings.Contains(all, "Builders")
+	})
+	for _, scope := range []string{"RECOMMENDATIONS", "TAGS"} {
+		a.must(t, "ann", "Assistants.Grant", `{"assistant":%q,"scope":%q}`, askID, scope)
+	}
+	a.ask(t, "what suits me?")
+	wantIn(t, "what has left", a.left(), "Harbour Paddlers", "interests_of_the_asker", "!Builders", "!bombs")
+}
+
 func TestDevHasAnAssistantUnlessOneIsConfigured(t *testing.T) {
 	model, err := startStandIn()
 	must(t, err)

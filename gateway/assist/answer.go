@@ -188,7 +188,7 @@ func (a *answer) reviewQuestion(ctx context.Context) (pb.Generated_Ending, error
 		return 0, err
 	}
 	text := written(a.asked)
-	if names := a.Receipt.Reviewers; len(names) > 0 && a.begun.Attempt == 1 && !a.Reviewer.Forbids(text, a.Strict) {
+	if names := a.Receipt.Reviewers; len(names) > 0 && a.begun.Attempt == 1 && !a.forbids(text) {
 		// They get the question also if the model never does.
 		if err := a.tell(ctx, &pb.WriteAnswerRequest{Receipt: &pb.AnswerReceipt{Reviewers: names}}); err != nil {
 			return 0, err

@@ -75,8 +75,8 @@ func (p *prompt) describe(g *pb.Grant) error {
 	switch g.Scope {
 	case pb.Grant_TAGS:
 		own, err := Call[*pb.GetInterestsResponse](p.As, &pb.GetInterestsRequest{})
-		if len(own.GetTags()) > 0 {
-			p.add(pb.AnswerReceipt_TAGS, map[string]any{"interests_of_the_asker": own.Tags})
+		if tags := slices.DeleteFunc(slices.Clone(own.GetTags()), p.forbids); len(tags) > 0 {
+			p.add(pb.AnswerReceipt_TAGS, map[string]any{"interests_of_the_asker": tags})
 		}
 		return err
 	case pb.Grant_RECOMMENDATIONS:

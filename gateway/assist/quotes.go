@@ -89,7 +89,7 @@ func (c *Course) Read(req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse, er
 		return nil, err
 	}
 	// To refuse the question instead would let one message silence the assistant for a chat.
-	leaveOut(read, func(p *pb.Passage) bool { return c.Reviewer.Forbids(p.Text, c.Strict) })
+	leaveOut(read, func(p *pb.Passage) bool { return c.forbids(p.Text) })
 	read.Name = c.unlessForbidden(read.Name)
 	for _, p := range read.Passages {
 		p.From = c.unlessForbidden(p.From)
@@ -97,9 +97,12 @@ func (c *Course) Read(req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse, er
 	return read, nil
 }
 
-// unlessForbidden returns a name, or nothing if the rules would block it as a question.
+// forbids reports whether the rules would block a text as a question.
+func (c *Course) forbids(text string) bool { return c.Reviewer.Forbids(text, c.Strict) }
+
+// unlessForbidden returns a name, or nothing if the rules forbid it.
 func (c *Course) unlessForbidden(name string) string {
-	if c.Reviewer.Forbids(name, c.Strict) {
+	if c.forbids(name) {
 		return ""
 	}
 	return name

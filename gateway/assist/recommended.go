@@ -1,6 +1,10 @@
 package assist
 
-import "kith/actors/pb"
+import (
+	"slices"
+
+	"kith/actors/pb"
+)
 
 // A recommendedTribe is the public card of a tribe as a line of the data.
 type recommendedTribe struct {
@@ -27,6 +31,9 @@ func (p *prompt) recommend() (err error) {
 	for _, r := range p.picks.GetRecommended() {
 		switch it := r.What; it.GetKind() {
 		case pb.Discovered_TRIBE:
+			if p.forbids(it.Name) || p.forbids(it.Description) || slices.ContainsFunc(it.Tags, p.forbids) {
+				continue
+			}
 			p.add(pb.AnswerReceipt_RECOMMENDATIONS, recommendedTribe{it.Name, it.Description, it.Tags, it.Members, reasons[r.Reason]})
 		case pb.Discovered_POST, pb.Discovered_GATHERING:
 			post := recommendedSource{Why: reasons[r.Reason], where: &pb.AnswerSource{ConversationId: it.ConversationId, Seq: it.Seq}}
