@@ -153,7 +153,7 @@ func enroll(tx *entity.Tx, info *pb.Conversation, user string) (pb.MemberKey, *p
 	m := Members.Edit(tx, key)
 	if m.Number == 0 {
 		info.NextNumber = max(1, info.NextNumber)
-		m.Number, m.UserId = info.NextNumber, user
+		m.Number, m.UserId, m.Cleared = info.NextNumber, user, tx.Head().Seq
 		info.NextNumber++
 		Numbers.Put(tx, pb.MemberNumberKey{Member: m.Number}, &pb.MemberNumber{UserId: user, UserNumber: key.User})
 	}
@@ -206,6 +206,16 @@ func Expel(tx *entity.Tx, user string) {
 	key := memberKey(tx, user)
 	if m := Members.Edit(tx, key); m.Number != 0 && !m.Expelled {
 		m.Expelled = true
+		putMember(tx, key, m)
+	}
+}
+
+// ClearMessages has all messages of somebody revoked. However often that is asked for, each event is looked at only once.
+func ClearMessages(tx *entity.Tx, user uint64) {
+	key := pb.MemberKey{User: user}
+	if m := Members.Edit(tx, key); m.Number != 0 && m.Cleared < tx.Head().Seq {
+		tx.Continue(&pb.ForgetMessagesRequest{Member: m.Number, From: m.Cleared + 1, Through: tx.Head().Seq})
+		m.Cleared = tx.Head().Seq
 		putMember(tx, key, m)
 	}
 }

@@ -170,12 +170,23 @@ func (v *View) walk(from, through uint64, yield func(seq uint64, h *header) bool
 	})
 }
 
-// Authored yields the seqs of the messages in [from, through] that have an author, oldest first,
-// until yield returns false. It reads no bodies.
-func (v *View) Authored(author uint32, from, through uint64, yield func(seq uint64) bool) {
-	v.walk(from, through, func(seq uint64, h *header) bool {
-		return h.by != author || h.class != pb.Class_HISTORY || yield(seq)
+// maxAuthoredBytes is after how much of the log Authored stops. 1 MiB takes about a millisecond.
+const maxAuthoredBytes = 1 << 20
+
+// Authored returns the seqs of an author's messages in [from, through], oldest first, and up to where it has looked.
+// It stops when it has found most, or has passed many bytes. It decodes no bodies.
+func (v *View) Authored(author uint32, from, through uint64, most int) (seqs []uint64, reached uint64) {
+	bytes, reached := 0, through
+	v.eventRows(from, through, false, func(row loggedRow) bool {
+		if h := v.header(row); h.by == author && h.class == pb.Class_HISTORY {
+			seqs = append(seqs, row.seq)
+		}
+		if bytes += len(row.val); len(seqs) == most || bytes >= maxAuthoredBytes {
+			reached = row.seq
+		}
+		return row.seq < reached
 	})
+	return seqs, reached
 }
 
 func (v *View) header(row loggedRow) header {

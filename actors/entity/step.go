@@ -41,6 +41,9 @@ type Turn struct {
 	// can skip it. nil: unknown.
 	Written func(Ref) uint64
 
+	// Backlogged says that too much of what the caller has set off is still waiting. Then a Step that would tell is refused.
+	Backlogged bool
+
 	// Answers has the answers to the questions that earlier runs of this Step have asked.
 	Answers Answers
 }
@@ -121,6 +124,9 @@ func (m *Memory) step(r *Registry, c *Call, turn Turn, first func(*Tx)) Outcome 
 	reply, err := r.run(tx, c)
 	if err != nil {
 		return Outcome{Err: err}
+	}
+	if turn.Backlogged && len(tx.tells) > 0 {
+		return Outcome{Err: Errorf(Overloaded, "your earlier requests are still being carried out; try again with the same request_id")}
 	}
 	if tx.dropped > 0 && tx.dropped == tx.head.Seq {
 		panic("entity: a command dropped the last event of its log")

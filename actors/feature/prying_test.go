@@ -3,6 +3,7 @@ package feature_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -223,21 +224,48 @@ func TestRepeatedBansGoThroughTheThreadsOnce(t *testing.T) {
 		d.publish(say("hello"))
 		d.send(d.people[1], d.thread, "canary")
 	}
-	tells := func() (n uint64) {
-		if err := d.reg.Show(d.Rows(), entity.Conversation(1, d.tribe), "OutboxHead", nil, func(row entity.ShownRow) bool {
-			n = row.Row.(*pb.OutboxHead).Number
-			return false
-		}); err != nil {
-			t.Fatal(err)
-		}
-		return n
-	}
-	before := tells()
+	before := d.told(d.tribe)
 	for range 10 {
 		do[*pb.RemoveResponse](d.server, d.people[0], "Groups.Remove", &pb.RemoveRequest{ConversationId: d.tribe, UserId: d.people[1].User, DeleteMessages: true})
 	}
 	d.after(time.Second)
-	if n := tells() - before; n > 3*threads || d.rowsWith("canary") > 0 { // Each comment also takes a notice back.
+	if n := d.told(d.tribe) - before; n > 3*threads || d.rowsWith("canary") > 0 { // Each comment also takes a notice back.
 		t.Errorf("the tribe has sent %d tells for %d threads, and %d comments are left", n, threads, d.rowsWith("canary"))
+	}
+}
+
+// told counts all tells that a conversation has ever sent.
+func (s *server) told(conversation uint64) (n uint64) {
+	if err := s.reg.Show(s.Rows(), entity.Conversation(1, conversation), "OutboxHead", nil, func(row entity.ShownRow) bool {
+		n = row.Row.(*pb.OutboxHead).Number
+		return false
+	}); err != nil {
+		s.t.Fatal(err)
+	}
+	return n
+}
+
+func TestBansLookAtEachMessageOnceAndAtFewBytesInAStep(t *testing.T) {
+	s := newServer(t)
+	team, all := s.joined(2)
+	owner, early, late := all[0], all[1], s.signUp("late")
+	s.send(early, team, "canary")
+	for range 800 { // 9 MiB
+		s.send(owner, team, strings.Repeat("港", 4000))
+	}
+	s.enter(late, team)
+	s.send(late, team, "canary")
+	tellsOfBan := func(of entity.Caller) uint64 {
+		before := s.told(team)
+		do[*pb.RemoveResponse](s, owner, "Groups.Remove", &pb.RemoveRequest{ConversationId: team, UserId: of.User, DeleteMessages: true})
+		return s.told(team) - before
+	}
+	first, newcomer, repeated := tellsOfBan(early), tellsOfBan(late), tellsOfBan(early)
+	do[*pb.UnbanResponse](s, owner, "Groups.Unban", &pb.UnbanRequest{ConversationId: team, UserId: early.User})
+	s.enter(early, team)
+	s.send(early, team, "canary")
+	if returned := tellsOfBan(early); first < 9 || max(newcomer, repeated, returned) > 3 || s.rowsWith("canary") > 0 {
+		t.Errorf("a first ban took %d tells, one of a newcomer %d, a repeated one %d, one after a return %d; %d messages are left",
+			first, newcomer, repeated, returned, s.rowsWith("canary"))
 	}
 }

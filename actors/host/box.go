@@ -143,6 +143,7 @@ func (b *Box) run(j *Job) bool {
 	case j.tell != nil:
 		out = b.memory.Hear(c.Registry, j.tell, turn)
 	default:
+		turn.Backlogged = c.outbox.backlogged(j.call)
 		out = b.memory.Step(c.Registry, j.call, turn)
 	}
 	c.note(j.method(), &out)

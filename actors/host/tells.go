@@ -22,6 +22,7 @@ type outbox struct {
 	core *Core
 
 	replaying atomic.Int64 // replayed dead letters that are still in the outbox
+	debtors   atomic.Int64 // callers who owe too much
 
 	mu    sync.Mutex // guards what is below
 	pairs map[pair]*pairQueue
@@ -30,6 +31,7 @@ type outbox struct {
 
 	long   map[entity.Ref]int    // by sender: the pairs with more tells than are in memory
 	floods map[entity.Ref]*flood // by caller
+	owed   map[entity.Ref]owing  // by caller
 }
 
 type pair struct{ from, to entity.Ref }
@@ -98,6 +100,7 @@ func (o *outbox) add(t *entity.Tell) {
 	freed, more := o.share(q, t), q.more
 	first := q.queue(t) && len(q.tells) == 1
 	o.countLong(pairOf(t), more, q.more)
+	o.owe(t, 1)
 	o.mu.Unlock()
 	o.core.metrics.tells.Inc()
 	if freed != nil {
@@ -112,7 +115,7 @@ func (o *outbox) add(t *entity.Tell) {
 func (o *outbox) pair(t *entity.Tell) *pairQueue {
 	if o.pairs == nil {
 		o.pairs, o.to = map[pair]*pairQueue{}, map[entity.Ref]int{}
-		o.long, o.floods = map[entity.Ref]int{}, map[entity.Ref]*flood{}
+		o.long, o.floods, o.owed = map[entity.Ref]int{}, map[entity.Ref]*flood{}, map[entity.Ref]owing{}
 	}
 	q := o.pairs[pairOf(t)]
 	if q == nil {
@@ -375,6 +378,7 @@ func (o *outbox) next(gone *entity.Tell) {
 		return
 	}
 	q.tells, q.panics, q.waits, q.waiting, q.heldBy = q.tells[1:], 0, 0, false, nil
+	o.owe(gone, -1)
 	if !gone.Again {
 		q.fresh--
 	}

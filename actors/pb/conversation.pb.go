@@ -875,9 +875,11 @@ type Member struct {
 	Restriction   *Restriction  `protobuf:"bytes,12,opt,name=restriction,proto3" json:"restriction,omitempty"`             // It may have come after they left.
 	How           Admission_How `protobuf:"varint,13,opt,name=how,proto3,enum=kith.v1.Admission_How" json:"how,omitempty"` // The latest time they joined.
 	// Ids of the custom roles that denied them something when they left. Only the denials of these count.
-	LapsedRoles   []uint32 `protobuf:"varint,14,rep,packed,name=lapsed_roles,json=lapsedRoles,proto3" json:"lapsed_roles,omitempty"`
-	Title         string   `protobuf:"bytes,15,opt,name=title,proto3" json:"title,omitempty"` // It ends when they leave.
-	Link          uint32   `protobuf:"varint,16,opt,name=link,proto3" json:"link,omitempty"`  // Id of the last link that has counted them.
+	LapsedRoles []uint32 `protobuf:"varint,14,rep,packed,name=lapsed_roles,json=lapsedRoles,proto3" json:"lapsed_roles,omitempty"`
+	Title       string   `protobuf:"bytes,15,opt,name=title,proto3" json:"title,omitempty"` // It ends when they leave.
+	Link        uint32   `protobuf:"varint,16,opt,name=link,proto3" json:"link,omitempty"`  // Id of the last link that has counted them.
+	// A ban need not look for messages of theirs up to this seq: they came later, or an earlier ban deletes these.
+	Cleared       uint64 `protobuf:"varint,17,opt,name=cleared,proto3" json:"cleared,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1020,6 +1022,13 @@ func (x *Member) GetTitle() string {
 func (x *Member) GetLink() uint32 {
 	if x != nil {
 		return x.Link
+	}
+	return 0
+}
+
+func (x *Member) GetCleared() uint64 {
+	if x != nil {
+		return x.Cleared
 	}
 	return 0
 }
@@ -1867,7 +1876,7 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x92\xb5\x18\x06\b(\x10\x02\x18\x01\"8\n" +
 	"\bInterval\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x04R\athrough\"\x88\x05\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough\"\xa8\x05\n" +
 	"\x06Member\x12\x1c\n" +
 	"\x06number\x18\x01 \x01(\rB\x04\xb0\xb5\x18\x01R\x06number\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\x12!\n" +
@@ -1885,7 +1894,8 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x03how\x18\r \x01(\x0e2\x16.kith.v1.Admission.HowR\x03how\x12'\n" +
 	"\flapsed_roles\x18\x0e \x03(\rB\x04\xb0\xb5\x18\x01R\vlapsedRoles\x12\x14\n" +
 	"\x05title\x18\x0f \x01(\tR\x05title\x12\x18\n" +
-	"\x04link\x18\x10 \x01(\rB\x04\xb0\xb5\x18\x01R\x04link:e\x9a\xb5\x18a\b\x10\x1a5to decide who may read and write, and to name authors*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"i\n" +
+	"\x04link\x18\x10 \x01(\rB\x04\xb0\xb5\x18\x01R\x04link\x12\x1e\n" +
+	"\acleared\x18\x11 \x01(\x04B\x04\xb0\xb5\x18\x01R\acleared:e\x9a\xb5\x18a\b\x10\x1a5to decide who may read and write, and to name authors*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"i\n" +
 	"\aPresent\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from:J\x9a\xb5\x18F\b\x14\x1a\x1ato know who hears an event*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"Y\n" +
 	"\x05Staff:P\x9a\xb5\x18L\b\x1c\x1a to list the admins and the owner*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\x98\x01\n" +

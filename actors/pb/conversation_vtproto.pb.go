@@ -193,6 +193,7 @@ func (m *Member) CloneVT() *Member {
 	r.How = m.How
 	r.Title = m.Title
 	r.Link = m.Link
+	r.Cleared = m.Cleared
 	if rhs := m.Readable; rhs != nil {
 		tmpContainer := make([]*Interval, len(rhs))
 		for k, v := range rhs {
@@ -883,6 +884,13 @@ func (m *Member) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Cleared != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Cleared))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0x88
 	}
 	if m.Link != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Link))
@@ -1955,6 +1963,9 @@ func (m *Member) SizeVT() (n int) {
 	}
 	if m.Link != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.Link))
+	}
+	if m.Cleared != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.Cleared))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -3585,6 +3596,25 @@ func (m *Member) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.Link |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 17:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Cleared", wireType)
+			}
+			m.Cleared = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Cleared |= uint64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

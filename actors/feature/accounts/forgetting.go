@@ -91,15 +91,7 @@ func withoutName(e *entity.Event) entity.Message {
 
 // revoke revokes the messages of a member in a range, and returns how far it has come.
 func revoke(tx *entity.Tx, req *pb.ForgetMessagesRequest, through uint64) uint64 {
-	var theirs []uint64
-	tx.Authored(req.Member, req.From, through, func(seq uint64) bool {
-		if len(theirs) == conversation.RevokedAtOnce {
-			through = seq - 1
-			return false
-		}
-		theirs = append(theirs, seq)
-		return true
-	})
+	theirs, through := tx.Authored(req.Member, req.From, through, conversation.RevokedAtOnce)
 	for _, seq := range theirs {
 		if !req.OnlyForFewer || conversation.ForFewer(tx, seq) {
 			conversation.TakeBack(tx, seq)

@@ -177,9 +177,7 @@ func clearPage(tx *entity.Tx, req *pb.ClearThreadsRequest) (*pb.ClearThreadsResp
 
 // clearComments also runs on the groups of a tribe, for their messages.
 func clearComments(tx *entity.Tx, req *pb.ClearCommentsRequest) (*pb.ClearCommentsResponse, error) {
-	if m, ok := conversation.Members.Get(tx, pb.MemberKey{User: req.User}); ok {
-		tx.Continue(&pb.ForgetMessagesRequest{Member: m.Number, From: 1, Through: tx.Head().Seq})
-	}
+	conversation.ClearMessages(tx, req.User)
 	return &pb.ClearCommentsResponse{}, nil
 }
 

@@ -66,7 +66,7 @@ func remove(tx *entity.Tx, req *pb.RemoveRequest) (*pb.RemoveResponse, error) {
 	conversation.Expel(tx, req.UserId)
 	if req.DeleteMessages && them != nil {
 		conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_ALL_DELETED, UserId: req.UserId})
-		tx.Continue(&pb.ForgetMessagesRequest{Member: them.Number, From: them.Readable[0].From, Through: tx.Head().Seq})
+		conversation.ClearMessages(tx, banKey(tx, req.UserId).User)
 	}
 	return &pb.RemoveResponse{}, nil
 }

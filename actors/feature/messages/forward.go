@@ -336,13 +336,12 @@ func disownPage(tx *entity.Tx, req *pb.DisownPageRequest) (*pb.DisownPageRespons
 	var found []*pb.ForwardedCopy
 	looked := 0
 	for key, row := range copies.ScanAfter(tx, nil, pb.ForwardedCopiesKey{Seq: req.Seq, User: req.User}) {
-		tx.Authored(req.Member, key.Seq, key.Seq, func(uint64) bool {
+		if theirs, _ := tx.Authored(req.Member, key.Seq, key.Seq, 1); theirs != nil {
 			found = append(found, row.Copies...)
 			if conversation.EraseMessages.Of(tx) {
 				copies.Delete(tx, key) // Otherwise revoking the message would take them back again.
 			}
-			return false
-		})
+		}
 		if looked++; looked == lookedAtOnce || len(found) >= backAtOnce {
 			tx.Continue(&pb.DisownPageRequest{Member: req.Member, Seq: key.Seq, User: key.User})
 			break

@@ -1,0 +1,50 @@
+package host
+
+import "kith/actors/entity"
+
+// A request is paid for when it is made, but the tells that follow from it may take far longer. So nobody can add
+// to them while many of theirs are waiting: whatever a feature does, its work cannot be queued faster than it is done.
+
+// An owing counts the undelivered tells of one caller, in memory and in the store.
+type owing struct {
+	tells int
+	walks int // those of an entity to itself, each of which may be followed by any number more
+}
+
+const (
+	// maxOwedTells is 8,192: about a second of work, and eight times what a Step can send by default.
+	maxOwedTells = 8 << 10
+	// maxOwedWalks is 64. The walks of one entity take turns, so each slows the others, such as that of an erasure.
+	maxOwedWalks = 64
+)
+
+func (w owing) tooMuch() bool { return w.tells >= maxOwedTells || w.walks >= maxOwedWalks }
+
+// owe counts a tell that has come (1) or gone (-1). o.mu is held.
+func (o *outbox) owe(t *entity.Tell, n int) {
+	if t.Call.Caller.Number == 0 || t.Call.To.Outside() || t.Unknown {
+		return
+	}
+	by := t.Call.Caller.Ref()
+	was := o.owed[by]
+	is := owing{was.tells + n, was.walks}
+	if t.From == t.Call.To {
+		is.walks += n
+	}
+	if o.owed[by] = is; is.tells == 0 {
+		delete(o.owed, by)
+	}
+	if was.tooMuch() != is.tooMuch() {
+		o.debtors.Add(int64(n))
+	}
+}
+
+// backlogged is entity.Turn.Backlogged. Urgent methods pass, so that a stolen device cannot prevent its own signing out.
+func (o *outbox) backlogged(c *entity.Call) bool {
+	if o.debtors.Load() == 0 || c.Method.Urgent || c.Method.Internal {
+		return false
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.owed[c.Caller.Ref()].tooMuch()
+}
