@@ -63,3 +63,25 @@ func TestOnePersonSchedulesOnlySoMuchForOneDay(t *testing.T) {
 		t.Errorf("%d days and %d turns are left", s.rowsOfTable("BookedDay"), s.rowsOfTable("ScheduledTurn"))
 	}
 }
+
+func TestAScheduledMessageThatIsRefusedStaysForAWeek(t *testing.T) {
+	s := newServer(t)
+	team, all := s.joined(2)
+	bob := all[1]
+	for _, text := range []string{"tulips", "roses"} {
+		do[*pb.ScheduleResponse](s, bob, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: team, Content: say(text), At: s.Now().Add(time.Minute).UnixMilli()})
+	}
+	do[*pb.LeaveResponse](s, bob, "Groups.Leave", &pb.LeaveRequest{ConversationId: team})
+	s.after(time.Hour)
+	s.enter(bob, team)
+	s.after(6 * 24 * time.Hour)
+	listed := do[*pb.ScheduledResponse](s, bob, "Timers.Scheduled", &pb.ScheduledRequest{ConversationId: team}).Messages
+	if len(listed) != 2 || !listed[0].Refused || !listed[1].Refused {
+		t.Fatalf("the list is %v, want both as refused", listed)
+	}
+	do[*pb.ChangeScheduledResponse](s, bob, "Timers.ChangeScheduled", &pb.ChangeScheduledRequest{ConversationId: team, Id: listed[1].Id, Now: true})
+	s.after(24 * time.Hour)
+	if got := s.texts(bob, team); !slices.Equal(got, []string{"roses"}) || s.rowsWith("tulips") > 0 || s.rowsOfTable("ScheduledMessage") > 0 {
+		t.Errorf("after a week the group has %q, and %d are stored", got, s.rowsOfTable("ScheduledMessage"))
+	}
+}

@@ -1926,7 +1926,7 @@ type RemoveRequest struct {
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	UserId         string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Until          int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`                                         // When the ban ends, in Unix milliseconds. Less than 30 seconds or more than 366 days from now is never.
-	DeleteMessages bool                   `protobuf:"varint,5,opt,name=delete_messages,json=deleteMessages,proto3" json:"delete_messages,omitempty"` // Revoke all their messages, which may take a while. The caller needs DELETE_MESSAGES.
+	DeleteMessages bool                   `protobuf:"varint,5,opt,name=delete_messages,json=deleteMessages,proto3" json:"delete_messages,omitempty"` // Revoke all their messages, which may take a while. Their reactions and votes stay. The caller needs DELETE_MESSAGES.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }

@@ -174,7 +174,7 @@ func (x *GetPeopleResponse) GetPeople() []*PersonItem {
 	return nil
 }
 
-// PersonItem is the card of a person. Everybody gets the names and the username. The other fields
+// PersonItem is the card of a person. Everybody gets the names, and whoever may write to them the username. The other fields
 // are also empty if the caller may not see them.
 type PersonItem struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`

@@ -736,7 +736,9 @@ type ScheduledItem struct {
 	Reply   *Reply                 `protobuf:"bytes,3,opt,name=reply,proto3" json:"reply,omitempty"`
 	At      int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	// The caller has taken their account back since, so it is not sent unless they change it.
-	Stopped       bool `protobuf:"varint,5,opt,name=stopped,proto3" json:"stopped,omitempty"`
+	Stopped bool `protobuf:"varint,5,opt,name=stopped,proto3" json:"stopped,omitempty"`
+	// It could not be sent at its time. It is deleted a week after that, unless they give it a new time.
+	Refused       bool `protobuf:"varint,6,opt,name=refused,proto3" json:"refused,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -802,6 +804,13 @@ func (x *ScheduledItem) GetAt() int64 {
 func (x *ScheduledItem) GetStopped() bool {
 	if x != nil {
 		return x.Stopped
+	}
+	return false
+}
+
+func (x *ScheduledItem) GetRefused() bool {
+	if x != nil {
+		return x.Refused
 	}
 	return false
 }
@@ -894,6 +903,94 @@ func (*SendScheduledResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{16}
 }
 
+type SettleScheduledRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Member        uint32                 `protobuf:"varint,1,opt,name=member,proto3" json:"member,omitempty"`
+	Id            uint64                 `protobuf:"varint,2,opt,name=id,proto3" json:"id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SettleScheduledRequest) Reset() {
+	*x = SettleScheduledRequest{}
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SettleScheduledRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SettleScheduledRequest) ProtoMessage() {}
+
+func (x *SettleScheduledRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SettleScheduledRequest.ProtoReflect.Descriptor instead.
+func (*SettleScheduledRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *SettleScheduledRequest) GetMember() uint32 {
+	if x != nil {
+		return x.Member
+	}
+	return 0
+}
+
+func (x *SettleScheduledRequest) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+type SettleScheduledResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SettleScheduledResponse) Reset() {
+	*x = SettleScheduledResponse{}
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SettleScheduledResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SettleScheduledResponse) ProtoMessage() {}
+
+func (x *SettleScheduledResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SettleScheduledResponse.ProtoReflect.Descriptor instead.
+func (*SettleScheduledResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{18}
+}
+
 type BookedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Day           uint32                 `protobuf:"varint,1,opt,name=day,proto3" json:"day,omitempty"`
@@ -903,7 +1000,7 @@ type BookedRequest struct {
 
 func (x *BookedRequest) Reset() {
 	*x = BookedRequest{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[17]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -915,7 +1012,7 @@ func (x *BookedRequest) String() string {
 func (*BookedRequest) ProtoMessage() {}
 
 func (x *BookedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[17]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -928,7 +1025,7 @@ func (x *BookedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BookedRequest.ProtoReflect.Descriptor instead.
 func (*BookedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *BookedRequest) GetDay() uint32 {
@@ -947,7 +1044,7 @@ type BookedResponse struct {
 
 func (x *BookedResponse) Reset() {
 	*x = BookedResponse{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[18]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -959,7 +1056,7 @@ func (x *BookedResponse) String() string {
 func (*BookedResponse) ProtoMessage() {}
 
 func (x *BookedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[18]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -972,7 +1069,7 @@ func (x *BookedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BookedResponse.ProtoReflect.Descriptor instead.
 func (*BookedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *BookedResponse) GetKib() uint64 {
@@ -992,7 +1089,7 @@ type BookRequest struct {
 
 func (x *BookRequest) Reset() {
 	*x = BookRequest{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[19]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1004,7 +1101,7 @@ func (x *BookRequest) String() string {
 func (*BookRequest) ProtoMessage() {}
 
 func (x *BookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[19]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1017,7 +1114,7 @@ func (x *BookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BookRequest.ProtoReflect.Descriptor instead.
 func (*BookRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *BookRequest) GetDay() uint32 {
@@ -1042,7 +1139,7 @@ type BookResponse struct {
 
 func (x *BookResponse) Reset() {
 	*x = BookResponse{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[20]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1054,7 +1151,7 @@ func (x *BookResponse) String() string {
 func (*BookResponse) ProtoMessage() {}
 
 func (x *BookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[20]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1067,7 +1164,7 @@ func (x *BookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BookResponse.ProtoReflect.Descriptor instead.
 func (*BookResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{22}
 }
 
 // AutoDeleteChanged is sent when the time after which new messages are deleted has changed.
@@ -1080,7 +1177,7 @@ type AutoDeleteChanged struct {
 
 func (x *AutoDeleteChanged) Reset() {
 	*x = AutoDeleteChanged{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[21]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1092,7 +1189,7 @@ func (x *AutoDeleteChanged) String() string {
 func (*AutoDeleteChanged) ProtoMessage() {}
 
 func (x *AutoDeleteChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[21]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1105,7 +1202,7 @@ func (x *AutoDeleteChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AutoDeleteChanged.ProtoReflect.Descriptor instead.
 func (*AutoDeleteChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AutoDeleteChanged) GetSeconds() uint32 {
@@ -1125,7 +1222,7 @@ type ScheduledChanged struct {
 
 func (x *ScheduledChanged) Reset() {
 	*x = ScheduledChanged{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[22]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1137,7 +1234,7 @@ func (x *ScheduledChanged) String() string {
 func (*ScheduledChanged) ProtoMessage() {}
 
 func (x *ScheduledChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[22]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1150,7 +1247,7 @@ func (x *ScheduledChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduledChanged.ProtoReflect.Descriptor instead.
 func (*ScheduledChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{24}
 }
 
 // A Keeping contains the time for which messages are kept. It applies from the seq in its key
@@ -1166,7 +1263,7 @@ type Keeping struct {
 
 func (x *Keeping) Reset() {
 	*x = Keeping{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[23]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1178,7 +1275,7 @@ func (x *Keeping) String() string {
 func (*Keeping) ProtoMessage() {}
 
 func (x *Keeping) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[23]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1191,7 +1288,7 @@ func (x *Keeping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Keeping.ProtoReflect.Descriptor instead.
 func (*Keeping) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Keeping) GetSeconds() uint32 {
@@ -1223,13 +1320,15 @@ type ScheduledMessage struct {
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds, like the other.
 	ChangedAt     int64                  `protobuf:"varint,4,opt,name=changed_at,json=changedAt,proto3" json:"changed_at,omitempty"`
 	ChangedBy     string                 `protobuf:"bytes,5,opt,name=changed_by,json=changedBy,proto3" json:"changed_by,omitempty"` // The device.
+	Leaving       bool                   `protobuf:"varint,6,opt,name=leaving,proto3" json:"leaving,omitempty"`                     // It is being sent, so it is not listed and cannot be changed.
+	Refused       bool                   `protobuf:"varint,7,opt,name=refused,proto3" json:"refused,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ScheduledMessage) Reset() {
 	*x = ScheduledMessage{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[24]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1241,7 +1340,7 @@ func (x *ScheduledMessage) String() string {
 func (*ScheduledMessage) ProtoMessage() {}
 
 func (x *ScheduledMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[24]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1254,7 +1353,7 @@ func (x *ScheduledMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduledMessage.ProtoReflect.Descriptor instead.
 func (*ScheduledMessage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ScheduledMessage) GetContent() *Content {
@@ -1292,17 +1391,32 @@ func (x *ScheduledMessage) GetChangedBy() string {
 	return ""
 }
 
+func (x *ScheduledMessage) GetLeaving() bool {
+	if x != nil {
+		return x.Leaving
+	}
+	return false
+}
+
+func (x *ScheduledMessage) GetRefused() bool {
+	if x != nil {
+		return x.Refused
+	}
+	return false
+}
+
 // ScheduledHead is the id of the last scheduled message.
 type ScheduledHead struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Sent          bool                   `protobuf:"varint,2,opt,name=sent,proto3" json:"sent,omitempty"` // The message that is settled next was not refused.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ScheduledHead) Reset() {
 	*x = ScheduledHead{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[25]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1314,7 +1428,7 @@ func (x *ScheduledHead) String() string {
 func (*ScheduledHead) ProtoMessage() {}
 
 func (x *ScheduledHead) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[25]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1327,7 +1441,7 @@ func (x *ScheduledHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduledHead.ProtoReflect.Descriptor instead.
 func (*ScheduledHead) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ScheduledHead) GetId() uint64 {
@@ -1335,6 +1449,13 @@ func (x *ScheduledHead) GetId() uint64 {
 		return x.Id
 	}
 	return 0
+}
+
+func (x *ScheduledHead) GetSent() bool {
+	if x != nil {
+		return x.Sent
+	}
+	return false
 }
 
 // A ScheduledTurn puts the messages of an author in the order of their times, without their contents.
@@ -1346,7 +1467,7 @@ type ScheduledTurn struct {
 
 func (x *ScheduledTurn) Reset() {
 	*x = ScheduledTurn{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[26]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1358,7 +1479,7 @@ func (x *ScheduledTurn) String() string {
 func (*ScheduledTurn) ProtoMessage() {}
 
 func (x *ScheduledTurn) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[26]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1371,7 +1492,7 @@ func (x *ScheduledTurn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduledTurn.ProtoReflect.Descriptor instead.
 func (*ScheduledTurn) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{28}
 }
 
 // A BookedDay is a day for which the user has scheduled messages, in all conversations.
@@ -1385,7 +1506,7 @@ type BookedDay struct {
 
 func (x *BookedDay) Reset() {
 	*x = BookedDay{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[27]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1397,7 +1518,7 @@ func (x *BookedDay) String() string {
 func (*BookedDay) ProtoMessage() {}
 
 func (x *BookedDay) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[27]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1410,7 +1531,7 @@ func (x *BookedDay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BookedDay.ProtoReflect.Descriptor instead.
 func (*BookedDay) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *BookedDay) GetKib() uint64 {
@@ -1474,17 +1595,22 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\x05after\x18\x02 \x01(\x04R\x05after\"[\n" +
 	"\x11ScheduledResponse\x122\n" +
 	"\bmessages\x18\x01 \x03(\v2\x16.kith.v1.ScheduledItemR\bmessages\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\x9b\x01\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\xb5\x01\n" +
 	"\rScheduledItem\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12*\n" +
 	"\acontent\x18\x02 \x01(\v2\x10.kith.v1.ContentR\acontent\x12$\n" +
 	"\x05reply\x18\x03 \x01(\v2\x0e.kith.v1.ReplyR\x05reply\x12\x0e\n" +
 	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x18\n" +
-	"\astopped\x18\x05 \x01(\bR\astopped\">\n" +
+	"\astopped\x18\x05 \x01(\bR\astopped\x12\x18\n" +
+	"\arefused\x18\x06 \x01(\bR\arefused\">\n" +
 	"\x14SendScheduledRequest\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\rR\x06member\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\"\x17\n" +
-	"\x15SendScheduledResponse\"!\n" +
+	"\x15SendScheduledResponse\"@\n" +
+	"\x16SettleScheduledRequest\x12\x16\n" +
+	"\x06member\x18\x01 \x01(\rR\x06member\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\x04R\x02id\"\x19\n" +
+	"\x17SettleScheduledResponse\"!\n" +
 	"\rBookedRequest\x12\x10\n" +
 	"\x03day\x18\x01 \x01(\rR\x03day\"\"\n" +
 	"\x0eBookedResponse\x12\x10\n" +
@@ -1499,7 +1625,7 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\aKeeping\x12\x18\n" +
 	"\aseconds\x18\x01 \x01(\rR\aseconds\x12\x18\n" +
 	"\aexpired\x18\x02 \x01(\x04R\aexpired\x12\x14\n" +
-	"\x05timed\x18\x03 \x01(\bR\x05timed:O\x9a\xb5\x18K\bp\x1a*to delete messages when their time is over*\x12conversations/<id>0\x03@\x01J\x01\x01X\x01\"\x8c\x02\n" +
+	"\x05timed\x18\x03 \x01(\bR\x05timed:O\x9a\xb5\x18K\bp\x1a*to delete messages when their time is over*\x12conversations/<id>0\x03@\x01J\x01\x01X\x01\"\xc6\x02\n" +
 	"\x10ScheduledMessage\x12*\n" +
 	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent\x12$\n" +
 	"\x05reply\x18\x02 \x01(\v2\x0e.kith.v1.ReplyR\x05reply\x12\x0e\n" +
@@ -1507,13 +1633,16 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\n" +
 	"changed_at\x18\x04 \x01(\x03R\tchangedAt\x12#\n" +
 	"\n" +
-	"changed_by\x18\x05 \x01(\tB\x04\xb0\xb5\x18\x01R\tchangedBy:R\x9a\xb5\x18N\bq\x1a\x16to send it at its time*\x1cconversations/<id>/scheduled0\x01@\x01J\x02\x02\x06R\x06memberR\x02idX\x01\"K\n" +
+	"changed_by\x18\x05 \x01(\tB\x04\xb0\xb5\x18\x01R\tchangedBy\x12\x1e\n" +
+	"\aleaving\x18\x06 \x01(\bB\x04\xb0\xb5\x18\x01R\aleaving\x12\x18\n" +
+	"\arefused\x18\a \x01(\bR\arefused:R\x9a\xb5\x18N\bq\x1a\x16to send it at its time*\x1cconversations/<id>/scheduled0\x01@\x01J\x02\x02\x06R\x06memberR\x02idX\x01\"_\n" +
 	"\rScheduledHead\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id:*\x9a\xb5\x18&\br\x1a\x1cto number scheduled messages0\x03@\x01X\x01\"W\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
+	"\x04sent\x18\x02 \x01(\bR\x04sent:*\x9a\xb5\x18&\br\x1a\x1cto number scheduled messages0\x03@\x01X\x01\"W\n" +
 	"\rScheduledTurn:F\x9a\xb5\x18B\bs\x1a#to send scheduled messages in order0\x01@\x01J\x03\x02\x06\x06R\x06memberR\x02atR\x02idX\x01\"\x97\x01\n" +
 	"\tBookedDay\x12\x10\n" +
 	"\x03kib\x18\x01 \x01(\x04R\x03kib\x12\x17\n" +
-	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:_\x9a\xb5\x18[\bt\x1a0to limit how much the user schedules for one day0\x01@\x01J\x01\x06R\x03dayX\x01b\x0erequest_windowr\aends_at2\xac\a\n" +
+	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:_\x9a\xb5\x18[\bt\x1a0to limit how much the user schedules for one day0\x01@\x01J\x01\x06R\x03dayX\x01b\x0erequest_windowr\aends_at2\x8e\b\n" +
 	"\x06Timers\x12k\n" +
 	"\rSetAutoDelete\x12\x1d.kith.v1.SetAutoDeleteRequest\x1a\x1e.kith.v1.SetAutoDeleteResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12c\n" +
 	"\n" +
@@ -1524,6 +1653,8 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\x0fCancelScheduled\x12\x1f.kith.v1.CancelScheduledRequest\x1a .kith.v1.CancelScheduledResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12`\n" +
 	"\tScheduled\x12\x19.kith.v1.ScheduledRequest\x1a\x1a.kith.v1.ScheduledResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12Z\n" +
 	"\rSendScheduled\x12\x1d.kith.v1.SendScheduledRequest\x1a\x1e.kith.v1.SendScheduledResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12`\n" +
+	"\x0fSettleScheduled\x12\x1f.kith.v1.SettleScheduledRequest\x1a .kith.v1.SettleScheduledResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12H\n" +
 	"\x06Booked\x12\x16.kith.v1.BookedRequest\x1a\x17.kith.v1.BookedResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12?\n" +
 	"\x04Book\x12\x14.kith.v1.BookRequest\x1a\x15.kith.v1.BookResponse\"\n" +
@@ -1541,7 +1672,7 @@ func file_actors_feature_timers_timers_proto_rawDescGZIP() []byte {
 	return file_actors_feature_timers_timers_proto_rawDescData
 }
 
-var file_actors_feature_timers_timers_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_actors_feature_timers_timers_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_actors_feature_timers_timers_proto_goTypes = []any{
 	(*SetAutoDeleteRequest)(nil),    // 0: kith.v1.SetAutoDeleteRequest
 	(*SetAutoDeleteResponse)(nil),   // 1: kith.v1.SetAutoDeleteResponse
@@ -1560,29 +1691,31 @@ var file_actors_feature_timers_timers_proto_goTypes = []any{
 	(*ScheduledItem)(nil),           // 14: kith.v1.ScheduledItem
 	(*SendScheduledRequest)(nil),    // 15: kith.v1.SendScheduledRequest
 	(*SendScheduledResponse)(nil),   // 16: kith.v1.SendScheduledResponse
-	(*BookedRequest)(nil),           // 17: kith.v1.BookedRequest
-	(*BookedResponse)(nil),          // 18: kith.v1.BookedResponse
-	(*BookRequest)(nil),             // 19: kith.v1.BookRequest
-	(*BookResponse)(nil),            // 20: kith.v1.BookResponse
-	(*AutoDeleteChanged)(nil),       // 21: kith.v1.AutoDeleteChanged
-	(*ScheduledChanged)(nil),        // 22: kith.v1.ScheduledChanged
-	(*Keeping)(nil),                 // 23: kith.v1.Keeping
-	(*ScheduledMessage)(nil),        // 24: kith.v1.ScheduledMessage
-	(*ScheduledHead)(nil),           // 25: kith.v1.ScheduledHead
-	(*ScheduledTurn)(nil),           // 26: kith.v1.ScheduledTurn
-	(*BookedDay)(nil),               // 27: kith.v1.BookedDay
-	(*Content)(nil),                 // 28: kith.v1.Content
-	(*Reply)(nil),                   // 29: kith.v1.Reply
+	(*SettleScheduledRequest)(nil),  // 17: kith.v1.SettleScheduledRequest
+	(*SettleScheduledResponse)(nil), // 18: kith.v1.SettleScheduledResponse
+	(*BookedRequest)(nil),           // 19: kith.v1.BookedRequest
+	(*BookedResponse)(nil),          // 20: kith.v1.BookedResponse
+	(*BookRequest)(nil),             // 21: kith.v1.BookRequest
+	(*BookResponse)(nil),            // 22: kith.v1.BookResponse
+	(*AutoDeleteChanged)(nil),       // 23: kith.v1.AutoDeleteChanged
+	(*ScheduledChanged)(nil),        // 24: kith.v1.ScheduledChanged
+	(*Keeping)(nil),                 // 25: kith.v1.Keeping
+	(*ScheduledMessage)(nil),        // 26: kith.v1.ScheduledMessage
+	(*ScheduledHead)(nil),           // 27: kith.v1.ScheduledHead
+	(*ScheduledTurn)(nil),           // 28: kith.v1.ScheduledTurn
+	(*BookedDay)(nil),               // 29: kith.v1.BookedDay
+	(*Content)(nil),                 // 30: kith.v1.Content
+	(*Reply)(nil),                   // 31: kith.v1.Reply
 }
 var file_actors_feature_timers_timers_proto_depIdxs = []int32{
-	28, // 0: kith.v1.ScheduleRequest.content:type_name -> kith.v1.Content
-	29, // 1: kith.v1.ScheduleRequest.reply:type_name -> kith.v1.Reply
-	28, // 2: kith.v1.ChangeScheduledRequest.content:type_name -> kith.v1.Content
+	30, // 0: kith.v1.ScheduleRequest.content:type_name -> kith.v1.Content
+	31, // 1: kith.v1.ScheduleRequest.reply:type_name -> kith.v1.Reply
+	30, // 2: kith.v1.ChangeScheduledRequest.content:type_name -> kith.v1.Content
 	14, // 3: kith.v1.ScheduledResponse.messages:type_name -> kith.v1.ScheduledItem
-	28, // 4: kith.v1.ScheduledItem.content:type_name -> kith.v1.Content
-	29, // 5: kith.v1.ScheduledItem.reply:type_name -> kith.v1.Reply
-	28, // 6: kith.v1.ScheduledMessage.content:type_name -> kith.v1.Content
-	29, // 7: kith.v1.ScheduledMessage.reply:type_name -> kith.v1.Reply
+	30, // 4: kith.v1.ScheduledItem.content:type_name -> kith.v1.Content
+	31, // 5: kith.v1.ScheduledItem.reply:type_name -> kith.v1.Reply
+	30, // 6: kith.v1.ScheduledMessage.content:type_name -> kith.v1.Content
+	31, // 7: kith.v1.ScheduledMessage.reply:type_name -> kith.v1.Reply
 	0,  // 8: kith.v1.Timers.SetAutoDelete:input_type -> kith.v1.SetAutoDeleteRequest
 	2,  // 9: kith.v1.Timers.AutoDelete:input_type -> kith.v1.AutoDeleteRequest
 	4,  // 10: kith.v1.Timers.Expire:input_type -> kith.v1.ExpireRequest
@@ -1591,20 +1724,22 @@ var file_actors_feature_timers_timers_proto_depIdxs = []int32{
 	10, // 13: kith.v1.Timers.CancelScheduled:input_type -> kith.v1.CancelScheduledRequest
 	12, // 14: kith.v1.Timers.Scheduled:input_type -> kith.v1.ScheduledRequest
 	15, // 15: kith.v1.Timers.SendScheduled:input_type -> kith.v1.SendScheduledRequest
-	17, // 16: kith.v1.Timers.Booked:input_type -> kith.v1.BookedRequest
-	19, // 17: kith.v1.Timers.Book:input_type -> kith.v1.BookRequest
-	1,  // 18: kith.v1.Timers.SetAutoDelete:output_type -> kith.v1.SetAutoDeleteResponse
-	3,  // 19: kith.v1.Timers.AutoDelete:output_type -> kith.v1.AutoDeleteResponse
-	5,  // 20: kith.v1.Timers.Expire:output_type -> kith.v1.ExpireResponse
-	7,  // 21: kith.v1.Timers.Schedule:output_type -> kith.v1.ScheduleResponse
-	9,  // 22: kith.v1.Timers.ChangeScheduled:output_type -> kith.v1.ChangeScheduledResponse
-	11, // 23: kith.v1.Timers.CancelScheduled:output_type -> kith.v1.CancelScheduledResponse
-	13, // 24: kith.v1.Timers.Scheduled:output_type -> kith.v1.ScheduledResponse
-	16, // 25: kith.v1.Timers.SendScheduled:output_type -> kith.v1.SendScheduledResponse
-	18, // 26: kith.v1.Timers.Booked:output_type -> kith.v1.BookedResponse
-	20, // 27: kith.v1.Timers.Book:output_type -> kith.v1.BookResponse
-	18, // [18:28] is the sub-list for method output_type
-	8,  // [8:18] is the sub-list for method input_type
+	17, // 16: kith.v1.Timers.SettleScheduled:input_type -> kith.v1.SettleScheduledRequest
+	19, // 17: kith.v1.Timers.Booked:input_type -> kith.v1.BookedRequest
+	21, // 18: kith.v1.Timers.Book:input_type -> kith.v1.BookRequest
+	1,  // 19: kith.v1.Timers.SetAutoDelete:output_type -> kith.v1.SetAutoDeleteResponse
+	3,  // 20: kith.v1.Timers.AutoDelete:output_type -> kith.v1.AutoDeleteResponse
+	5,  // 21: kith.v1.Timers.Expire:output_type -> kith.v1.ExpireResponse
+	7,  // 22: kith.v1.Timers.Schedule:output_type -> kith.v1.ScheduleResponse
+	9,  // 23: kith.v1.Timers.ChangeScheduled:output_type -> kith.v1.ChangeScheduledResponse
+	11, // 24: kith.v1.Timers.CancelScheduled:output_type -> kith.v1.CancelScheduledResponse
+	13, // 25: kith.v1.Timers.Scheduled:output_type -> kith.v1.ScheduledResponse
+	16, // 26: kith.v1.Timers.SendScheduled:output_type -> kith.v1.SendScheduledResponse
+	18, // 27: kith.v1.Timers.SettleScheduled:output_type -> kith.v1.SettleScheduledResponse
+	20, // 28: kith.v1.Timers.Booked:output_type -> kith.v1.BookedResponse
+	22, // 29: kith.v1.Timers.Book:output_type -> kith.v1.BookResponse
+	19, // [19:30] is the sub-list for method output_type
+	8,  // [8:19] is the sub-list for method input_type
 	8,  // [8:8] is the sub-list for extension type_name
 	8,  // [8:8] is the sub-list for extension extendee
 	0,  // [0:8] is the sub-list for field type_name
@@ -1623,7 +1758,7 @@ func file_actors_feature_timers_timers_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_timers_timers_proto_rawDesc), len(file_actors_feature_timers_timers_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   28,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -23,7 +23,7 @@ import (
 // later holds the scheduled actions of a conversation.
 type later struct {
 	waiting map[scheduled]*pb.ScheduledItem
-	leaving []leaving // messages that are due, but not yet in the log
+	leaving []leaving // messages that are due, but not yet settled; the oldest first
 
 	kept uint32            // how long new messages are kept, in seconds; 0: for ever
 	ends map[uint64]ending // when messages expire, by seq
@@ -87,6 +87,8 @@ type scheduled struct {
 type leaving struct {
 	author string
 	what   *pb.SendRequest
+	item   *pb.ScheduledItem
+	tried  bool
 }
 
 func newLater() later {
@@ -114,6 +116,8 @@ func (o *oracle) timed(b *host.Box, j *host.Job, turn entity.Turn, out *entity.O
 		learn = o.fired(j.Due(), turn, out)
 	case j.IsTell() && j.Tell().From == ref && j.Tell().Call.Method.Name == "Messages.Send" && !out.Heard:
 		learn = func(t *talk) { o.sent(t, j.Tell().Call, out.Err) }
+	case j.IsTell() && j.Tell().Call.Method.Name == "Timers.SettleScheduled" && !out.Heard:
+		learn = o.settled
 	}
 	if learn == nil && !changed {
 		return func() {}
@@ -152,7 +156,7 @@ func (l *later) asked(c *entity.Call, reply proto.Message, now time.Time) {
 		l.waiting[scheduled{author, id}] = &pb.ScheduledItem{Id: id, Content: req.Content, Reply: req.Reply, At: req.At}
 	case *pb.ChangeScheduledRequest:
 		item := l.waiting[scheduled{author, req.Id}]
-		if req.Content != nil {
+		if item.Refused = false; req.Content != nil {
 			item.Content = req.Content
 		}
 		if req.At != 0 {
@@ -177,28 +181,56 @@ func (o *oracle) fired(d *entity.Due, turn entity.Turn, out *entity.Outcome) fun
 	if d.Method() != "Timers.SendScheduled" || out.Err != nil {
 		return nil
 	}
+	var deleted []uint64
+	for _, w := range out.Writes {
+		if table, _ := o.w.reg.TableOf(w.Key); table == "ScheduledMessage" && w.Val == nil {
+			key, _ := pb.ScheduledMessageKey{}.TakeFrom(w.Key[tableAt+1:])
+			deleted = append(deleted, key.Id)
+		}
+	}
 	return func(t *talk) {
-		for _, tell := range out.Tells {
-			if _, files := tell.Call.Req.(*pb.ReserveFilesRequest); !files {
-				o.leaves(t, tell.Call, turn.Now)
+		maps.DeleteFunc(t.later.waiting, func(name scheduled, item *pb.ScheduledItem) bool {
+			return item.Refused && dueOf(item) <= turn.Now.UnixMilli() && slices.Contains(deleted, name.id)
+		})
+		for i, tell := range out.Tells {
+			if settle, is := tell.Call.Req.(*pb.SettleScheduledRequest); is {
+				o.leaves(t, out.Tells[i-1].Call, settle.Id, turn.Now)
 			}
 		}
 	}
 }
 
-// leaves moves a message that is being sent out of the waiting ones.
-func (o *oracle) leaves(t *talk, c entity.Call, now time.Time) {
-	what := c.Req.(*pb.SendRequest)
-	for name, item := range t.later.waiting {
-		// The message that it replies to may have been deleted.
-		answers := what.Reply == nil || proto.Equal(item.Reply, what.Reply)
-		if name.author == c.Caller.User && item.At <= now.UnixMilli() && proto.Equal(item.Content, what.Content) && answers {
-			delete(t.later.waiting, name)
-			t.later.leaving = append(t.later.leaving, leaving{name.author, what})
-			return
-		}
+// dueOf returns when a message has to be sent or, if it was refused, deleted.
+func dueOf(item *pb.ScheduledItem) int64 {
+	if item.Refused {
+		return item.At + (7 * 24 * time.Hour).Milliseconds()
 	}
-	o.w.fail("%s: a message that %s has not scheduled, or not for this time, is being sent: %v", t.ref, c.Caller.User, what)
+	return item.At
+}
+
+// leaves moves a message that is being sent out of the waiting ones.
+func (o *oracle) leaves(t *talk, c entity.Call, id uint64, now time.Time) {
+	what, name := c.Req.(*pb.SendRequest), scheduled{c.Caller.User, id}
+	item := t.later.waiting[name]
+	answers := what.Reply == nil || proto.Equal(item.GetReply(), what.Reply) // The message that it replies to may have been deleted.
+	if item == nil || item.Refused || item.At > now.UnixMilli() || !proto.Equal(item.Content, what.Content) || !answers {
+		o.w.fail("%s: a message that %s has not scheduled, or not for this time, is being sent: %v", t.ref, c.Caller.User, what)
+		return
+	}
+	delete(t.later.waiting, name)
+	t.later.leaving = append(t.later.leaving, leaving{author: name.author, what: what, item: item})
+}
+
+// settled returns a message that was refused to its author's list.
+func (o *oracle) settled(t *talk) {
+	if len(t.later.leaving) == 0 || !t.later.leaving[0].tried {
+		o.w.fail("%s: a scheduled message is settled before it was sent", t.ref)
+		return
+	}
+	if l := t.later.leaving[0]; l.item.Refused {
+		t.later.waiting[scheduled{l.author, l.item.Id}] = l.item
+	}
+	t.later.leaving = t.later.leaving[1:]
 }
 
 // sent checks whether a scheduled message was correctly sent or refused.
@@ -207,14 +239,14 @@ func (o *oracle) sent(t *talk, c entity.Call, refused *entity.Error) {
 		return // The server tries again later.
 	}
 	user := c.Caller.User
-	i := slices.IndexFunc(t.later.leaving, func(l leaving) bool { return l.author == user && proto.Equal(l.what, c.Req) })
+	i := slices.IndexFunc(t.later.leaving, func(l leaving) bool { return !l.tried && l.author == user && proto.Equal(l.what, c.Req) })
 	if i < 0 {
 		o.w.fail("%s: a scheduled message of %s was sent twice: %v", t.ref, user, c.Req)
 		return
 	}
 	// The message that it replies to may have been deleted.
 	replies := t.later.leaving[i].what.Reply.GetSeq() != 0
-	t.later.leaving = slices.Delete(t.later.leaving, i, i+1)
+	t.later.leaving[i].tried, t.later.leaving[i].item.Refused = true, refused != nil
 	may := t.mayWrite(user, c.Req.(*pb.SendRequest).Content)
 	if refused != nil && refused.Code == entity.Denied && t.pair.waits != "" {
 		return // The other person has not accepted a request yet.
@@ -281,7 +313,7 @@ func (o *oracle) wrongScheduled(c *entity.Call, resp *pb.ScheduledResponse) stri
 func (o *oracle) overdue(now time.Time) string {
 	for ref, t := range o.conversations {
 		for name, item := range t.later.waiting {
-			if item.At <= now.UnixMilli() {
+			if dueOf(item) <= now.UnixMilli() {
 				return fmt.Sprintf("%s: message %d of %s, scheduled for %d, was not sent", ref, name.id, name.author, item.At)
 			}
 		}

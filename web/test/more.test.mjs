@@ -41,6 +41,22 @@ story('who is mentioned learns it, and what was to be sent later can be sent now
   await bob.row('Lunch').getByTitle('You are mentioned').waitFor();
 });
 
+story('what could not be sent at its time is kept, and says so', async (world) => {
+  const ann = await world.person('Ann');
+  const bob = await world.person('Bob');
+  const conversation_id = await world.group('Lunch', ann, bob);
+  const senders = (send) => ann.call('Groups.Change', { conversation_id, permissions: { send } });
+  const { id } = await bob.call('Timers.Schedule', { conversation_id, content: { text: { text: 'happy birthday' } }, at: Date.now() + 3_600_000 });
+  await bob.opens('Lunch');
+  await senders('ADMIN');
+  await bob.call('Timers.ChangeScheduled', { conversation_id, id, now: true });
+  await bob.page.getByRole('button', { name: 'Not sent: 1' }).click();
+  await bob.page.getByText('It is kept for a week').waitFor();
+  await senders('MEMBER');
+  await bob.page.getByRole('button', { name: 'Send now' }).click();
+  await ann.row('Lunch').getByText('happy birthday').waitFor();
+});
+
 story('a limit is said, and holds back no message', async (world) => {
   const ann = await world.person('Ann');
   for (let i = 0; i < 6; i++) {

@@ -10,7 +10,7 @@ import (
 )
 
 // A scheduled message is a row until its time. Then it is sent like any other message: only
-// then is it checked whether the author may send it.
+// then is it checked whether the author may send it. If not, the row stays for a while, so that they learn of it and keep their words.
 
 var (
 	waiting     = entity.TableBy[pb.ScheduledMessageKey]()
@@ -71,7 +71,7 @@ func put(tx *entity.Tx, me *pb.Member, id uint64, row *pb.ScheduledMessage) {
 	turns.Put(tx, turnOf(key, row), &pb.ScheduledTurn{})
 	conversation.Reserve(tx, conversation.Files(row.Content), false)
 	conversation.Reserve(tx, conversation.Files(old.GetContent()), true)
-	row.ChangedAt, row.ChangedBy = tx.Now().UnixMilli(), tx.Caller().Device
+	row.ChangedAt, row.ChangedBy, row.Refused = tx.Now().UnixMilli(), tx.Caller().Device, false
 	waiting.Put(tx, key, row)
 	tx.TellAt(key.AppendTo(nil), time.UnixMilli(row.At), &pb.SendScheduledRequest{Member: me.Number, Id: id})
 	tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
@@ -81,10 +81,11 @@ func turnOf(key pb.ScheduledMessageKey, row *pb.ScheduledMessage) pb.ScheduledTu
 	return pb.ScheduledTurnKey{Member: key.Member, At: uint64(row.At), Id: key.Id}
 }
 
-// remove deletes a message, and informs the author's devices.
+// remove deletes a message, lets its files go, and informs the author's devices.
 func remove(tx *entity.Tx, key pb.ScheduledMessageKey, row *pb.ScheduledMessage) {
 	waiting.Delete(tx, key)
 	turns.Delete(tx, turnOf(key, row))
+	conversation.Reserve(tx, conversation.Files(row.Content), true)
 	tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
 }
 
@@ -94,7 +95,7 @@ func changeScheduled(tx *entity.Tx, req *pb.ChangeScheduledRequest) (*pb.ChangeS
 		return nil, err
 	}
 	key := pb.ScheduledMessageKey{Member: me.Number, Id: req.Id}
-	if !waiting.Has(tx, key) {
+	if row, ok := waiting.Get(tx, key); !ok || row.Leaving {
 		return nil, noScheduled(req.Id)
 	}
 	row := waiting.Edit(tx, key)
@@ -133,11 +134,10 @@ func cancelScheduled(tx *entity.Tx, req *pb.CancelScheduledRequest) (*pb.CancelS
 	}
 	key := pb.ScheduledMessageKey{Member: me.Number, Id: req.Id}
 	row, ok := waiting.Get(tx, key)
-	if !ok {
+	if !ok || row.Leaving {
 		return nil, noScheduled(req.Id)
 	}
 	remove(tx, key, row)
-	conversation.Reserve(tx, conversation.Files(row.Content), true)
 	tx.CancelTold(key.AppendTo(nil), &pb.SendScheduledRequest{})
 	return &pb.CancelScheduledResponse{}, nil
 }
@@ -151,7 +151,10 @@ func scheduled(v *entity.View, req *pb.ScheduledRequest) (*pb.ScheduledResponse,
 	last := pb.ScheduledMessageKey{Member: me.Number, Id: req.After}
 	author, _ := user.Standing(v, v.Caller().User) // Without an answer the list is still of use.
 	for key, row := range waiting.ScanAfter(v, pb.ScheduledMessageByMember(me.Number), last) {
-		item := &pb.ScheduledItem{Id: key.Id, Content: row.Content, Reply: row.Reply, At: row.At, Stopped: stopped(row, author)}
+		if row.Leaving {
+			continue
+		}
+		item := &pb.ScheduledItem{Id: key.Id, Content: row.Content, Reply: row.Reply, At: row.At, Stopped: stopped(row, author), Refused: row.Refused}
 		if bytes += entity.Weight(item); bytes > entity.MaxPageBytes && len(resp.Messages) > 0 {
 			resp.More = true
 			break
@@ -192,11 +195,14 @@ const askAgainAfter = 5 * time.Minute
 func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendScheduledResponse, error) {
 	key := pb.ScheduledMessageKey{Member: req.Member, Id: req.Id}
 	row, ok := waiting.Get(tx, key)
-	if !ok {
+	switch {
+	case !ok || row.Leaving:
 		return &pb.SendScheduledResponse{}, nil
-	}
-	if at := time.UnixMilli(row.At); at.After(tx.Now()) {
-		tx.TellAt(key.AppendTo(nil), at, req) // The timer ran too early.
+	case due(row).After(tx.Now()):
+		tx.TellAt(key.AppendTo(nil), due(row), req) // The timer ran too early.
+		return &pb.SendScheduledResponse{}, nil
+	case row.Refused:
+		remove(tx, key, row)
 		return &pb.SendScheduledResponse{}, nil
 	}
 	author, err := user.Standing(tx, tx.Caller().User)
@@ -208,16 +214,67 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 		tx.TellAt(key.AppendTo(nil), tx.Now(), req)
 		key, row = first, earlier
 	}
-	remove(tx, key, row)
-	if !author.Suspended && !stopped(row, author) {
-		send := &pb.SendRequest{ConversationId: tx.Self().ID, Content: row.Content}
-		if _, _, err := conversation.Answered(tx, row.Reply); err == nil {
-			send.Reply = row.Reply
-		}
-		tx.Continue(send)
+	if author.Suspended || stopped(row, author) {
+		remove(tx, key, row)
+	} else {
+		leave(tx, key)
 	}
-	conversation.Reserve(tx, conversation.Files(row.Content), true) // After the message, which then carries its files.
 	return &pb.SendScheduledResponse{}, nil
+}
+
+// refusedLife is how long a message stays that could not be sent. A week: its author may be on holiday.
+const refusedLife = 7 * 24 * time.Hour
+
+// due returns when a message is sent or, if it was refused, deleted.
+func due(row *pb.ScheduledMessage) time.Time {
+	if row.Refused {
+		return time.UnixMilli(row.At).Add(refusedLife)
+	}
+	return time.UnixMilli(row.At)
+}
+
+// leave has a message sent, and then settled. No other tell of this conversation to itself comes between the two.
+func leave(tx *entity.Tx, key pb.ScheduledMessageKey) {
+	row := waiting.Edit(tx, key)
+	row.Leaving = true
+	waiting.Put(tx, key, row)
+	turns.Delete(tx, turnOf(key, row))
+	send := &pb.SendRequest{ConversationId: tx.Self().ID, Content: row.Content}
+	if _, _, err := conversation.Answered(tx, row.Reply); err == nil {
+		send.Reply = row.Reply
+	}
+	tx.Continue(send)
+	tx.Continue(&pb.SettleScheduledRequest{Member: key.Member, Id: key.Id})
+}
+
+// sending notes that a scheduled message was sent. A refusal takes that back, like all else.
+func sending(tx *entity.Tx, _ *pb.SendRequest) error {
+	if tx.Told() {
+		noteSent(tx, true)
+	}
+	return nil
+}
+
+func noteSent(tx *entity.Tx, sent bool) (before bool) {
+	head := waitingHead.Edit(tx)
+	before, head.Sent = head.Sent, sent
+	waitingHead.Put(tx, head)
+	return before
+}
+
+func settleScheduled(tx *entity.Tx, req *pb.SettleScheduledRequest) (*pb.SettleScheduledResponse, error) {
+	key, sent := pb.ScheduledMessageKey{Member: req.Member, Id: req.Id}, noteSent(tx, false)
+	switch row := waiting.Edit(tx, key); {
+	case !row.Leaving: // An erasure has deleted it.
+	case sent, !conversation.Numbers.Has(tx, pb.MemberNumberKey{Member: req.Member}): // No timer may name somebody who is being erased.
+		remove(tx, key, row)
+	default:
+		row.Leaving, row.Refused = false, true
+		waiting.Put(tx, key, row)
+		tx.TellAt(key.AppendTo(nil), due(row), &pb.SendScheduledRequest{Member: req.Member, Id: req.Id})
+		tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
+	}
+	return &pb.SettleScheduledResponse{}, nil
 }
 
 // firstDue returns the earliest message of the author of one that is due. Of two for the same time, it is the one that was scheduled first.

@@ -22,6 +22,8 @@ var Feature = entity.Feature{Name: "timers", Parts: []entity.Part{
 	entity.Command(cancelScheduled),
 	entity.Query(scheduled),
 	entity.Command(sendScheduled),
+	entity.Before(sending),
+	entity.Command(settleScheduled),
 	entity.Before(peerErased),
 	entity.Query(booked),
 	entity.Command(book),

@@ -988,7 +988,7 @@ export interface Methods {
   'Timers.AutoDelete': [AutoDeleteRequest, AutoDeleteResponse];
   /**
    * Schedule stores a message that is sent at a later time, if its author may still send
-   * messages then. The caller needs the role in the permission `send`.
+   * messages then. If not, it stays in their list for a week, as `refused`. The caller needs the role in the permission `send`.
    */
   'Timers.Schedule': [ScheduleRequest, ScheduleResponse];
   /** ChangeScheduled changes the content or the time of a scheduled message, or sends it now. */
@@ -3643,7 +3643,7 @@ export interface GetPeopleResponse {
 }
 
 /**
- * PersonItem is the card of a person. Everybody gets the names and the username. The other fields
+ * PersonItem is the card of a person. Everybody gets the names, and whoever may write to them the username. The other fields
  * are also empty if the caller may not see them.
  */
 export interface PersonItem {
@@ -5657,7 +5657,7 @@ export interface RemoveRequest {
   user_id?: string;
   /** When the ban ends, in Unix milliseconds. Less than 30 seconds or more than 366 days from now is never. */
   until?: number;
-  /** Revoke all their messages, which may take a while. The caller needs DELETE_MESSAGES. */
+  /** Revoke all their messages, which may take a while. Their reactions and votes stay. The caller needs DELETE_MESSAGES. */
   delete_messages?: boolean;
 }
 
@@ -7975,6 +7975,8 @@ export interface ScheduledItem {
   at?: number;
   /** The caller has taken their account back since, so it is not sent unless they change it. */
   stopped?: boolean;
+  /** It could not be sent at its time. It is deleted a week after that, unless they give it a new time. */
+  refused?: boolean;
 }
 
 /** AutoDeleteChanged is sent when the time after which new messages are deleted has changed. */

@@ -26,8 +26,9 @@ export const Cluster = () => (
           <Table of="Nodes" rows={nodes} none={['globe', '']} columns={[
             ['Node', (n) => n.name], ['State', State], ['Role', (n) => (n.role === 'leader' ? <b>leader</b> : n.role)], ['Entries behind', ifRunning((n) => number(n.behind)), 'num'],
             ['Clients', ifRunning((n) => number(n.connections)), 'num'], ['Free', ifRunning((n) => bytes(n.free_bytes)), 'num'], ['Clock ahead', ifRunning((n) => `${n.ahead_ms} ms`), 'num'],
-            ['Version', (n) => n.version || '–'], ['Backup', (n) => moment(n.backup)], ['Address', (n) => <>{n.address}{!n.running && <p class="small soft">{n.problem}</p>}</>, 'long'],
+            ['Version', (n) => n.version || '–'], ['Backup', (n) => moment(n.backup)], ['Address', (n) => n.address],
           ]} />
+          {nodes.map((n) => !n.running && n.problem && <p key={n.name} class="small soft"><b>{n.name}:</b> {n.problem}</p>)}
         </Card>
       </>
     ) : (

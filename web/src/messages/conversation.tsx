@@ -24,7 +24,7 @@ import { chosenIn } from './chosen.ts';
 import { Choosing } from './choosing.tsx';
 import { Composer } from './composer.tsx';
 import { History } from './history.tsx';
-import { askScheduled, countScheduled } from './later.ts';
+import { askScheduled, countScheduled, scheduledIn } from './later.ts';
 import { PinnedLine } from './pins.tsx';
 
 export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
@@ -71,7 +71,8 @@ function Waits({ conversation }: { conversation: number }) {
   useEffect(() => { if (open.value) void askScheduled(conversation).catch(() => {}); }, [conversation, open.value]);
   const n = countScheduled(conversation);
   if (!n) return null;
-  return <button class="value" onClick={async () => (await import('./scheduled.tsx')).showScheduled(conversation)}><Icon name="clock" small />{t.scheduled(n)}</button>;
+  const refused = scheduledIn(conversation).filter((item) => item.refused).length;
+  return <button class="value" onClick={async () => (await import('./scheduled.tsx')).showScheduled(conversation)}><Icon name="clock" small />{refused ? `${t.unsent} ${refused}` : t.scheduled(n)}</button>;
 }
 
 function Typing({ dialog: d }: { dialog: Dialog }) {

@@ -33,7 +33,7 @@ function Item({ conversation: conversation_id, item }: { conversation: number; i
   const button = (icon: IconName, name: string, act: () => void) => <button class="icon" aria-label={name} title={name} onClick={act}><Icon name={icon} /></button>;
   return (
     <li>
-      <span class="grow"><span class="three" dir="auto">{gist({ content: item.content })}</span><span class="small soft">{item.stopped ? t.stoppedByTakeBack : ahead(item.at!)}</span></span>
+      <span class="grow"><span class="three" dir="auto">{gist({ content: item.content })}</span><span class="small soft">{item.refused ? t.refusedAtItsTime : item.stopped ? t.stoppedByTakeBack : ahead(item.at!)}</span></span>
       <span class="tools">
         {button('write', t.change, () => openSheet(() => <Change conversation={conversation_id} item={item} />))}
         {button('bin', t.dontSend, () => void post('Timers.CancelScheduled', { conversation_id, id }))}

@@ -231,6 +231,7 @@ export const en = {
   sendThen: (when: string) => `Send ${when}`,
   noneScheduled: 'Nothing waits to be sent here',
   sendNow: 'Send now',
+  refusedAtItsTime: 'Not sent: you could not write this here at that time. It is kept for a week',
   stoppedByTakeBack: 'Will not be sent: it is from before you took your account back',
   change: 'Change',
   dontSend: 'Do not send',

@@ -205,6 +205,7 @@ export const zh: Later = {
   sendThen: (when) => `${when}发送`,
   noneScheduled: '这里没有定时消息',
   sendNow: '立即发送',
+  refusedAtItsTime: '未发送：当时你无法在这里发送这条消息。它会保留一周',
   stoppedByTakeBack: '不会发送：它是在你找回账号之前设置的',
   change: '修改',
   dontSend: '不发送',

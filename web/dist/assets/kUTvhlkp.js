@@ -1,0 +1,1 @@
+export{n as askWhen,r as showScheduled}from"./kDC0DKDY.js";

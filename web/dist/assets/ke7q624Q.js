@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kBlGAAwY.js","assets/first-SMNB-ycy.js","assets/first-RcuPxmFR.css","assets/kCiTZY-r.js","assets/kxd8Lts5.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kD3TbUwR.js";import{di as n}from"./first-SMNB-ycy.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kBlGAAwY.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kCiTZY-r.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kxd8Lts5.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{t as Crowd}from"./kD11_oaz.js";
