@@ -78,7 +78,7 @@ func (f Folders) writeCard(c *card) error {
 
 // unfit returns the error for a folder that cannot be the member that it was.
 func unfit(why string) error {
-	return fmt.Errorf("%s, so this folder cannot take part in its cluster. If the others are running, empty it and join again; "+
+	return fmt.Errorf("%s, so this folder cannot take part in its cluster. If the others are running, move it aside and join again; "+
 		"if most of them are lost for ever, run kith cluster recover", why)
 }
 

@@ -126,7 +126,7 @@ func (t *term) admit(a application) (none struct{}, err error) {
 	case next.byID(a.ID) != nil:
 		return none, nil
 	case a.ID == 0 || a.ID>>63 != 0 || !validName.MatchString(a.Name) || checkAddresses(a.Addr, "") != nil || slices.Contains(next.Removed, a.ID):
-		return none, entity.Errorf(entity.Invalid, "this node cannot join as it is; empty its data folder, and check cluster.name and cluster.listen")
+		return none, entity.Errorf(entity.Invalid, "this node cannot join as it is; give it a new data folder, and check cluster.name and cluster.listen")
 	case a.Contract < next.Contract:
 		return none, entity.Errorf(entity.Conflict, "this program is older than those of the cluster; use the same version")
 	case namesake != nil && (namesake.ID == t.card.ID || t.peer(namesake.ID).silence() < awayAfter):
@@ -176,20 +176,20 @@ func (t *term) remove(name string) (none struct{}, err error) {
 
 // rollCall asks members whether they are running and not about to stop, and returns who has said so. A pulse cannot tell: the
 // last one of a node that has stopped counts for aliveFor.
-func (t *term) rollCall(ids []uint64) (present func(id uint64) bool) {
-	ctx, cancel := context.WithTimeout(t.ctx, aliveFor)
+func (g *group) rollCall(ids []uint64) (present func(id uint64) bool) {
+	ctx, cancel := context.WithTimeout(g.ctx, aliveFor)
 	defer cancel()
 	var asking sync.WaitGroup
 	answered := make([]bool, len(ids))
 	for i, id := range ids {
-		if p := t.peer(id); p != nil && p.alive() {
-			asking.Go(func() { answered[i] = t.link.ask(ctx, p.address(), presentPath, struct{}{}, &struct{}{}) == nil }) // It ends with ctx.
-		} else if id == t.card.ID {
-			answered[i] = t.stays()
+		if p := g.peer(id); p != nil && p.alive() {
+			asking.Go(func() { answered[i] = g.link.ask(ctx, p.address(), presentPath, struct{}{}, &struct{}{}) == nil }) // It ends with ctx.
+		} else if id == g.card.ID {
+			answered[i] = g.stays()
 		}
 	}
 	asking.Wait()
-	return func(id uint64) bool { return answered[slices.Index(ids, id)] }
+	return func(id uint64) bool { i := slices.Index(ids, id); return i >= 0 && answered[i] }
 }
 
 const presentPath = "/present"

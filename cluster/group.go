@@ -57,6 +57,7 @@ type group struct {
 	confirming, failed atomic.Bool
 	lowDisks           atomic.Bool // see lacksRoom
 	leaders            atomic.Uint64
+	rival              atomic.Pointer[time.Time] // when a node last called that has the key, but is of another cluster
 
 	ctx      context.Context
 	cancel   context.CancelFunc
@@ -140,6 +141,7 @@ func (n *Node) startGroup(c *card, found func(addr string) error) (g *group, err
 		return nil, errors.Join(err, listener.Close(), g.logStore.Close())
 	}
 	n.group.Store(g)
+	n.DB.CountFsyncsOf(g.logStore)
 	g.takeOwnPulse()
 	g.handle()
 	g.Sessions.Watch(func(m entity.Move) { g.tell(note{move: m}) })

@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"crypto/ed25519"
 	"crypto/sha256"
 	"encoding/base64"
 	"errors"
@@ -166,7 +167,7 @@ func (g *group) welcome(r *http.Request, a application) (admission, error) {
 func Prepare(ctx context.Context, s Settings, f Folders, log *slog.Logger) error {
 	c, err := f.readCard()
 	hasStore, storeErr := storage.IsStore(f.Store)
-	switch err = errors.Join(err, storeErr); {
+	switch err = errors.Join(err, storeErr, c.fits(s, f)); {
 	case err != nil:
 		return err
 	case c != nil && c.Cluster != 0:
@@ -192,6 +193,19 @@ func Prepare(ctx context.Context, s Settings, f Folders, log *slog.Logger) error
 		return unfit(f.Store + " is missing")
 	}
 	return nil
+}
+
+// fits refuses a folder whose cluster is not the one of the invitation or the secret in the settings.
+func (c *card) fits(s Settings, f Folders) error {
+	if c == nil || c.Key == nil || len(s.Join) == 0 && s.SecretFile == "" {
+		return nil
+	}
+	meant, _, _, err := linkToJoin(s)
+	if err == nil && meant.pin != pinOf(ed25519.NewKeyFromSeed(c.Key)) {
+		return fmt.Errorf("%s belongs to another cluster than cluster.join or cluster.secret_file does. Start this node on its own data folder, "+
+			"or on a new one; if the folder is the right one, correct or remove these settings", f.Data)
+	}
+	return err
 }
 
 // foundAfter is for how long a founder with an empty folder looks for a cluster that it has belonged to.
@@ -255,7 +269,7 @@ func freeAddress(addr string) (string, error) {
 }
 
 func linkToJoin(s Settings) (l *link, addrs []string, secret []byte, err error) {
-	if isInvitation(s.Join[0]) {
+	if slices.ContainsFunc(s.Join, isInvitation) {
 		i, err := parseInvitation(s.Join[0])
 		return pinnedLink(i.pin), []string{i.addr}, i.secret, err
 	}

@@ -65,7 +65,11 @@ func newLink(seed []byte) (*link, error) {
 	if err != nil {
 		return nil, fmt.Errorf("make the cluster's certificate: %w", err)
 	}
-	return pinnedLink(sha256.Sum256(key.Public().(ed25519.PublicKey)), tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}), nil
+	return pinnedLink(pinOf(key), tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}), nil
+}
+
+func pinOf(key ed25519.PrivateKey) [sha256.Size]byte {
+	return sha256.Sum256(key.Public().(ed25519.PublicKey))
 }
 
 // pinnedLink returns a link to whoever has the key with a hash.

@@ -44,7 +44,7 @@ const (
 )
 
 // ErrRemoved ends a node that is no member any more.
-var ErrRemoved = errors.New("this node was removed from its cluster. Its data folder has everybody's data and the cluster's keys: delete it. " +
+var ErrRemoved = errors.New("this node was removed from its cluster. Its data folder has everybody's data and the cluster's keys: save the backups in it, and delete it. " +
 	"With an empty one it can join again")
 
 func (p *peer) address() address { return address{p.id, *p.addr.Load()} }
@@ -200,8 +200,9 @@ func (g *group) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case !g.link.isMember(r.TLS):
 		refuse(w, http.StatusForbidden, entity.Errorf(entity.Denied, "this address is for the nodes of a Kith cluster"))
 	case numberIn(r.Header.Get(clusterField)) != g.card.Cluster:
-		refuse(w, http.StatusConflict, entity.Errorf(entity.Conflict,
-			"it belongs to another cluster: one of the two was recovered, restored or founded anew. Empty the folder of the one that is out of date, and let it join"))
+		g.rival.Store(new(time.Now()))
+		refuse(w, http.StatusMisdirectedRequest, entity.Errorf(entity.Conflict,
+			"it belongs to another cluster: one of the two was recovered, restored or founded anew. Stop the one that is out of date, and let its nodes join with new data folders"))
 	case slices.Contains(g.machine.roster.Load().Removed, from):
 		refuse(w, http.StatusGone, ErrRemoved)
 	case from == 0 || from == g.card.ID || to != 0 && to != g.card.ID:

@@ -100,10 +100,10 @@ func requireNoMajority(ctx context.Context, c *card, r *roster, own raft.Place) 
 		switch cancel(); {
 		case m.ID == c.ID:
 		case statusOf(err) != 0:
-			return fmt.Errorf("%s is running, and has gone on without this node (%w). Do not recover a second time: empty this folder, and let it join", m.Name, err)
+			return fmt.Errorf("%s is running, and has gone on without this node (%w). Do not recover a second time: move this folder aside, and let it join", m.Name, err)
 		case err != nil:
 		case s.Leader != 0:
-			return fmt.Errorf("the cluster is working: %s has a leader. Start this node with kith serve, or empty its folder and let it join", m.Name)
+			return fmt.Errorf("the cluster is working: %s has a leader. Start this node with kith serve, or move its folder aside and let it join", m.Name)
 		case s.Last.Term > own.Term || s.Last.Term == own.Term && s.Last.Index > own.Index:
 			return fmt.Errorf("%s is running, and has more than this node; stop it, and recover there", m.Name)
 		default:

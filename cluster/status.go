@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"fmt"
+	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -41,15 +43,24 @@ type NodeStatus struct {
 const warnSkew = 500 * time.Millisecond
 
 // Status returns what this node knows of its cluster. It asks nobody, so it works without a leader.
-func (n *Node) Status() Status {
+func (n *Node) Status() Status { return n.status(false) }
+
+// StatusNow is Status for somebody who is about to stop a node. It counts only on those that answer now, which can take two seconds.
+func (n *Node) StatusNow() Status { return n.status(true) }
+
+func (n *Node) status(asks bool) Status {
 	s := Status{Node: n.Settings.name(), Nodes: []NodeStatus{}, Warnings: []string{}}
 	g := n.group.Load()
 	if g == nil {
 		s.Verdict = "This is a single server. It stops if its machine does."
 		return s
 	}
-	r, own := g.machine.roster.Load(), g.member.Status()
-	if s.Term, s.Spare = own.Term, r.spare(g.alive); own.Leader != 0 {
+	r, running := g.machine.roster.Load(), g.alive
+	if asks {
+		running = g.rollCall(append(r.ids(true), r.ids(false)...))
+	}
+	own := g.member.Status()
+	if s.Term, s.Spare = own.Term, r.spare(running); own.Leader != 0 {
 		s.Leader = g.nameOf(own.Leader)
 	}
 	newest := uint64(0)
@@ -59,14 +70,28 @@ func (n *Node) Status() Status {
 		}
 	}
 	for _, m := range r.Members {
-		s.Nodes = append(s.Nodes, g.statusOf(m, own.Leader, newest))
+		s.Nodes = append(s.Nodes, g.statusOf(m, running(m.ID), own.Leader, newest))
 	}
 	s.Verdict, s.Warnings = s.verdict(len(r.ids(true))), s.warnings(g.pulse.Load())
+	if g.hasRival() {
+		s.Warnings = slices.Insert(s.Warnings, 0, "Nodes from before and after a recovery or a restore are both running. Stop the older ones at once, and replace no node until then: people may be writing to both.")
+	}
 	return s
 }
 
-func (g *group) statusOf(m member, leader, newest uint64) NodeStatus {
-	s := NodeStatus{Name: m.Name, Address: m.Addr, Role: "learner", Running: g.alive(m.ID), Differs: g.comparison.hasDiffered(m.ID)}
+// hasRival reports whether a node with this cluster's key is running in another one.
+func (g *group) hasRival() bool {
+	for _, p := range *g.peers.Load() {
+		if err := p.failure.Load(); err != nil && statusOf(*err) == http.StatusMisdirectedRequest {
+			return true
+		}
+	}
+	called := g.rival.Load()
+	return called != nil && time.Since(*called) < awayAfter
+}
+
+func (g *group) statusOf(m member, running bool, leader, newest uint64) NodeStatus {
+	s := NodeStatus{Name: m.Name, Address: m.Addr, Role: "learner", Running: running, Differs: g.comparison.hasDiffered(m.ID)}
 	if m.ID == leader {
 		s.Role = "leader"
 	} else if m.Voter {

@@ -50,8 +50,9 @@ func Idle(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 	}
 	p.Progress.Clear()
 	r = newReport(p, few, all)
-	each := (float64(all.usage.RSS) - float64(few.usage.RSS)) / float64(p.Connections-first)
-	r.BytesPerConnection = &each
+	if few.usage.RSS > 0 && all.usage.RSS > 0 {
+		r.BytesPerConnection = new((float64(all.usage.RSS) - float64(few.usage.RSS)) / float64(p.Connections-first))
+	}
 	if used := all.usage.CPU - few.usage.CPU; used > 0 {
 		login := float64(used.Microseconds()) / float64(p.Connections-first)
 		r.CPUPerLogin = &login

@@ -159,11 +159,11 @@ func (r *Report) Count(c oracle.Counts) {
 	r.unknown += c.Unknown
 }
 
-// moved adds what is known of a cluster. The fsyncs of its log are not. A node that has ended connections may have begun
-// to count its usage anew.
+// moved adds what is known of a cluster. A node that has ended connections may have begun to count its usage anew.
 func (r *Report) moved(nodes int, m Moves) {
-	if r.Parameters.Nodes, r.Moves, r.Fsyncs = nodes, &m, nil; m.Ended > 0 {
-		r.CPUPerMessage, r.CPUPerDelivery = nil, nil
+	if r.Parameters.Nodes, r.Moves = nodes, &m; m.Ended > 0 {
+		r.CPUPerMessage, r.CPUPerDelivery, r.Fsyncs = nil, nil, nil
+		r.Warnings = append(r.Warnings, "A node has died or has ended connections. Its people went on at the others, and what a message costs is not known.")
 	}
 }
 

@@ -145,10 +145,8 @@ func readMetrics(ctx context.Context, nodes []Server, scrapes bool) reading {
 	}
 	take(now.counters, "gc_rate", metricGCs, 1)
 	take(now.counters, "gc_pause", metricGCSeconds, 1e3)
-	if len(nodes) == 1 { // The log of a cluster does not count its fsyncs here.
-		take(now.counters, "fsync_rate", metricFsyncs, 1)
-		take(now.counters, "fsync_time", metricFsyncSeconds, 1e3)
-	}
+	take(now.counters, "fsync_rate", metricFsyncs, 1)
+	take(now.counters, "fsync_time", metricFsyncSeconds, 1e3)
 	take(now.levels, "heap", metricHeap, 1)
 	take(now.levels, "calls_waiting", metricCalls, 1)
 	take(now.levels, "tells_waiting", metricTells, 1)

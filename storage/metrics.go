@@ -126,7 +126,7 @@ var readings = []reading{
 }
 
 var (
-	fsyncDesc   = prometheus.NewDesc("kith_storage_wal_fsync_seconds", "Duration of fsyncs of the log.", nil, nil)
+	fsyncDesc   = prometheus.NewDesc("kith_storage_wal_fsync_seconds", "Duration of fsyncs of the store's log, and of the cluster's.", nil, nil)
 	runningDesc = prometheus.NewDesc("kith_storage_commit_running_seconds", "For how long the current commit has been running; 0: none is.", nil, nil)
 	freeDesc    = prometheus.NewDesc("kith_storage_free_bytes", "Free space of the disk.", nil, nil)
 	badDesc     = prometheus.NewDesc("kith_storage_damaged_files", "Files that are known to be damaged.", nil, nil)
@@ -166,7 +166,7 @@ func (c collector) Collect(to chan<- prometheus.Metric) {
 	for _, r := range readings {
 		to <- prometheus.MustNewConstMetric(r.desc, r.kind, r.of(m))
 	}
-	to <- fsyncs(m.LogWriter.FsyncLatency)
+	to <- c.d.fsyncs(m)
 	to <- prometheus.MustNewConstMetric(freeDesc, prometheus.GaugeValue, float64(c.d.freeBytes.Load()))
 	running := time.Duration(0)
 	if began := c.d.commitBegan.Load(); began != 0 {
@@ -194,15 +194,27 @@ func (d *DB) pebbleMetrics() *pebble.Metrics {
 	return d.db.Metrics()
 }
 
-// fsyncs converts Pebble's histogram, which has no name and counts nanoseconds, to a metric of this package.
-func fsyncs(h prometheus.Histogram) prometheus.Metric {
-	var m dto.Metric
-	if err := h.Write(&m); err != nil {
-		return prometheus.NewInvalidMetric(fsyncDesc, err)
+// CountFsyncsOf adds the fsyncs of another store to the metric of this one. In a cluster, commits wait for those of its log.
+func (d *DB) CountFsyncsOf(front *DB) { d.front.Store(front) }
+
+// fsyncs converts Pebble's histograms, which have no name and count nanoseconds, to a metric of this package.
+func (d *DB) fsyncs(own *pebble.Metrics) prometheus.Metric {
+	stores := []*pebble.Metrics{own}
+	if front := d.front.Load(); front != nil {
+		if open := front.pebbleMetrics(); open != nil {
+			stores = append(stores, open)
+		}
 	}
-	buckets := make(map[float64]uint64, len(m.GetHistogram().GetBucket()))
-	for _, b := range m.GetHistogram().GetBucket() {
-		buckets[b.GetUpperBound()/float64(time.Second)] = b.GetCumulativeCount()
+	count, sum, buckets := uint64(0), 0.0, map[float64]uint64{}
+	for _, store := range stores {
+		var m dto.Metric
+		if err := store.LogWriter.FsyncLatency.Write(&m); err != nil {
+			return prometheus.NewInvalidMetric(fsyncDesc, err)
+		}
+		count, sum = count+m.GetHistogram().GetSampleCount(), sum+m.GetHistogram().GetSampleSum()
+		for _, b := range m.GetHistogram().GetBucket() {
+			buckets[b.GetUpperBound()/float64(time.Second)] += b.GetCumulativeCount()
+		}
 	}
-	return prometheus.MustNewConstHistogram(fsyncDesc, m.GetHistogram().GetSampleCount(), m.GetHistogram().GetSampleSum()/float64(time.Second), buckets)
+	return prometheus.MustNewConstHistogram(fsyncDesc, count, sum/float64(time.Second), buckets)
 }

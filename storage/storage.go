@@ -52,9 +52,10 @@ type DB struct {
 	view    *View      // the durable view; nil once closed
 	readers int        // views that were returned by View and not closed yet
 
-	commitBegan atomic.Int64 // start of the current commit, in ns since born; 0 if there is none
-	born        time.Time    // for a monotonic clock
-	low         atomic.Bool  // less disk space is free than MinFreeBytes
+	commitBegan atomic.Int64       // start of the current commit, in ns since born; 0 if there is none
+	born        time.Time          // for a monotonic clock
+	front       atomic.Pointer[DB] // see CountFsyncsOf
+	low         atomic.Bool        // less disk space is free than MinFreeBytes
 	freeBytes   atomic.Uint64
 	noReserve   bool // the file system cannot reserve space; used by upkeep only
 

@@ -70,12 +70,12 @@ func TestFoldersThatCannotBeAMemberAreRefused(t *testing.T) {
 	c.end(t)
 
 	_, err := tryNode(t, lastWeek, "c")
-	wantRefusal(t, "a copy of a folder", err, "empty it and join again")
+	wantRefusal(t, "a copy of a folder", err, "move it aside and join again")
 	overwrite(t, c.dir, lastWeek)
 	if c, err = tryNode(t, c.dir, "c"); err == nil {
 		err = c.fails(t)
 	}
-	wantRefusal(t, "a folder from an earlier time", err, "empty it and join again")
+	wantRefusal(t, "a folder from an earlier time", err, "move it aside and join again")
 
 	single := serve(t, t.TempDir())
 	single.end(t)
@@ -267,4 +267,35 @@ func TestNewMethodsWaitForTheLastNode(t *testing.T) {
 	c.setContract(t, entity.Contract+1)
 	_, err = tryNode(t, c.dir, "c")
 	wantRefusal(t, "an older program", err, "use the newer one")
+}
+
+func TestAFolderOfAnotherClusterThanTheSettingsNameIsRefused(t *testing.T) {
+	a, other, secret := aNode(t, t.TempDir(), "a"), aNode(t, t.TempDir(), "b"), filepath.Join(t.TempDir(), "secret")
+	own := other.invitation(t)
+	other.end(t)
+	must(t, os.WriteFile(secret, noise(32), 0o600))
+	for _, set := range [][]string{a.invitation(t), {"cluster.secret_file=" + secret}} {
+		_, err := tryNode(t, other.dir, "b", set...)
+		wantRefusal(t, set[0], err, "belongs to another cluster")
+	}
+	other.again(t, own...).ready(t)
+}
+
+func TestTheStatusDoesNotCountOnANodeThatHasJustStopped(t *testing.T) {
+	a, _, c := trio(t)
+	a.leads(t)
+	c.end(t)
+	wantRefusal(t, "the status", (&ClusterStatusCmd{clusterFlags{AdminFlags: a.admin()}}).run(io.Discard), "no node can be spared")
+}
+
+func TestBothSidesWarnIfLostNodesReturnAfterARecovery(t *testing.T) {
+	a, b, c := trio(t)
+	a.leads(t)
+	for _, s := range []*served{b, c, a} {
+		s.end(t)
+	}
+	must(t, a.recovers("a\n"))
+	for _, s := range []*served{a.again(t).ready(t), b.again(t)} {
+		soon(t, "the status warns", func() bool { return strings.Contains(s.status(), "are both running") })
+	}
 }

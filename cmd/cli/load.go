@@ -471,7 +471,7 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 				return nil, exit.With(exit.Usage, err)
 			}
 			p.Watch(ctx, server)
-			report, err = run(ctx, server, p)
+			report, err = server.Visit(ctx, func() (*loadtest.Report, error) { return run(ctx, server, p) })
 			return report, server.Blame(ctx, err)
 		}
 		if c.Addr != "" || c.Internal != "" {

@@ -45,3 +45,23 @@ func TestALoadOnSeveralNodesOutlastsTheLossOfOne(t *testing.T) {
 		t.Errorf("the moves are %+v, want some after ended connections", r.Moves)
 	}
 }
+
+func TestALoadSaysWhoseUsageItHas(t *testing.T) {
+	a, b, _ := trio(t)
+	direct := LoadDirectCmd{
+		loadFlags: loadFlags{Addr: a.webSocket(), Internal: a.admin().Addr, DataDir: a.dir, reportFlags: reportFlags{JSON: filepath.Join(t.TempDir(), "report"), NoProgress: true}},
+		talkFlags: talkFlags{InFlight: 1, Size: 128, Duration: time.Second, protocolFlag: protocolFlag{"json"}}, nodeFlags: nodeFlags{1}, Users: 2,
+	}
+	must(t, direct.Run())
+	text, err := os.ReadFile(direct.JSON)
+	must(t, err)
+	r := &loadtest.Report{}
+	if must(t, json.Unmarshal(text, r)); r.Parameters.Nodes != 3 || !strings.Contains(string(text), "only 1 of the cluster's 3 nodes") {
+		t.Errorf("the report has %d nodes, and warns %q", r.Parameters.Nodes, r.Warnings)
+	}
+	if r.Fsyncs != nil && *r.Fsyncs < r.Acked/20 { // Two messages at most are in one entry.
+		t.Errorf("%d fsyncs for %d messages", *r.Fsyncs, r.Acked)
+	}
+	direct.Addr = b.webSocket()
+	wantRefusal(t, "the listener of another node", direct.Run(), "none of the load's connections")
+}

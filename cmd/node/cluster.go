@@ -198,7 +198,7 @@ func (o Operator) Cluster(req httpapi.ClusterRequest) (answer any, err error) {
 	case httpapi.ClusterLead:
 		err = o.Host.GiveLead(req.Name)
 	case "":
-		return o.Host.Status(), nil
+		return o.Host.StatusNow(), nil
 	default:
 		return nil, entity.Errorf(entity.Invalid, "do is one of invite, check, remove and lead")
 	}

@@ -25,7 +25,7 @@ func (n *Node) openConsole(socket string) httpapi.Console {
 	n.shown.Store(new(n.Config))
 	n.Console = &console.Console{
 		Server: console.Server{
-			Name: machine, Version: Version, Started: time.Now().UTC(), Tenants: slices.Sorted(maps.Keys(n.Config.Tenants)), Socket: socket, Mailbox: n.Config.Mailbox != nil,
+			Name: cmp.Or(n.Config.Cluster.Name, machine), Version: Version, Started: time.Now().UTC(), Tenants: slices.Sorted(maps.Keys(n.Config.Tenants)), Socket: socket, Mailbox: n.Config.Mailbox != nil,
 		},
 		Host: n.Host, Admin: Operator{n}, Notices: n.Notices, Log: n.logged, Webhooks: n.Webhooks, Depot: n.Depot, BackupDir: n.BackupDir, Settings: n.settings, Mailbox: n.Config.Mailbox,
 		Monitor: monitor.Open(filepath.Join(n.Config.DataDir, datadir.FiguresFile), n.Metrics, n.Log, time.Now),
