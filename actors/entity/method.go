@@ -24,7 +24,7 @@ type Method struct {
 	Pace     time.Duration // a caller is heard so often by one entity; 0: always
 	Urgent   bool          // a device is heard although others of its user ask too often
 	Borrows  int           // bytes of memory that a call may need besides its request
-	Yields   bool          // it is refused while many tells of its entity wait for one receiver
+	Yields   bool          // it is refused, or as a timer put off, while many tells of its entity wait
 	Always   bool          // people who do not meet a requirement may call it over HTTP
 	Since    uint32        // the Contract in which it came
 	Gateway  bool          // no entity runs it: the gateway answers it, over HTTP

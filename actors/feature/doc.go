@@ -48,7 +48,7 @@
 //     name: the caller is then an owner without a member number (see Messages.Send).
 //   - The request of a command has a string request_id, with which the kernel recognises
 //     retries, unless it is unnoted (see nearby.proto). A query has none, and has option idempotency_level = NO_SIDE_EFFECTS.
-//   - If any member can cause many tells with a method, give it yields: true. It is then refused while tells pile up.
+//   - If any member can cause many tells with a method, give it yields: true. While tells pile up it is refused, and its timers wait.
 //   - An event contains what a client needs to update its screen. Use HISTORY for messages,
 //     CHANGE for changes that rows also contain, and SIGNAL for events that may be lost.
 //   - Rows that are not needed for ever name the field with their time and the policy key with how

@@ -1,6 +1,10 @@
 package host
 
-import "kith/actors/entity"
+import (
+	"time"
+
+	"kith/actors/entity"
+)
 
 // A request is paid for when it is made, but the tells that follow from it may take far longer. So nobody can add
 // to them while many of theirs are waiting: whatever a feature does, its work cannot be queued faster than it is done.
@@ -22,7 +26,13 @@ func (w owing) tooMuch() bool { return w.tells >= maxOwedTells || w.walks >= max
 
 // owe counts a tell that has come (1) or gone (-1). o.mu is held.
 func (o *outbox) owe(t *entity.Tell, n int) {
-	if t.Call.Caller.Number == 0 || t.Call.To.Outside() || t.Unknown {
+	if t.Call.To.Outside() || t.Unknown {
+		return
+	}
+	if o.sent[t.From] += n; o.sent[t.From] == 0 {
+		delete(o.sent, t.From)
+	}
+	if t.Call.Caller.Number == 0 {
 		return
 	}
 	by := t.Call.Caller.Ref()
@@ -47,4 +57,27 @@ func (o *outbox) backlogged(c *entity.Call) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.owed[c.Caller.Ref()].tooMuch()
+}
+
+// Work that goes on by timers may be nobody's. So timers that yield keep pace with the tells of their entity.
+const (
+	// maxYielding is how many of one entity run in a tick, the oldest first. 4: each may send a page of tells.
+	maxYielding = 4
+	// yieldFrom is the number of undelivered tells of an entity from which none runs. 100: about one such page.
+	yieldFrom = 100
+	// maxYield is after how long the oldest runs all the same. Otherwise whoever keeps the entity busy could stop it.
+	maxYield = 10 * time.Second
+)
+
+// putsOff reports whether a timer that is due has to stay in the store. passed counts those of this tick that yield.
+func (o *outbox) putsOff(d *entity.Due, passed map[entity.Ref]int) bool {
+	if m := o.core.Registry.ByName(d.Method()); m == nil || !m.Yields {
+		return false
+	}
+	if passed[d.Ref]++; passed[d.Ref] == 1 && o.core.Now().Sub(time.UnixMilli(d.At)) >= maxYield {
+		return false
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return passed[d.Ref] > maxYielding || o.sent[d.Ref] >= yieldFrom
 }

@@ -1,8 +1,10 @@
 package host
 
 import (
+	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"kith/actors/entity"
 	. "kith/actors/entity/entitytest"
@@ -45,4 +47,36 @@ func TestNobodyQueuesWorkFasterThanItIsDone(t *testing.T) {
 		}
 		n.settle()
 	}
+}
+
+func TestTimersThatYieldKeepPaceWithTheirTells(t *testing.T) {
+	n := newNode(t)
+	for _, m := range n.Registry.Methods() {
+		m.Yields = m.Internal
+	}
+	const walks = 3 * maxYielding
+	for walk := range walks {
+		n.submit("set", 1, Later(fmt.Sprint(walk), n.in(time.Minute), slices.Repeat([]*Act{To(2, Add("a"))}, yieldFrom)...))
+	}
+	n.settle()
+	n.pass(time.Minute)
+	for range 3 {
+		n.Tick()
+		n.run()
+		n.commit()
+	}
+	if left := n.rows(dueTable); left != walks-maxYielding {
+		t.Errorf("%d of %d timers are left while the tells of the first %d wait", left, walks, maxYielding)
+	}
+	n.pass(maxYield)
+	n.Tick()
+	n.run()
+	if n.commit(); n.rows(dueTable) != walks-maxYielding-1 {
+		t.Errorf("after a long wait %d are left, want one fewer", n.rows(dueTable))
+	}
+	for range 3 {
+		n.Tick()
+		n.settle()
+	}
+	n.wantNumbers("in the end", n.numbers(2, Get("a")), walks*yieldFrom)
 }

@@ -32,6 +32,7 @@ type outbox struct {
 	long   map[entity.Ref]int    // by sender: the pairs with more tells than are in memory
 	floods map[entity.Ref]*flood // by caller
 	owed   map[entity.Ref]owing  // by caller
+	sent   map[entity.Ref]int    // by sender: its undelivered tells to entities
 }
 
 type pair struct{ from, to entity.Ref }
@@ -114,7 +115,7 @@ func (o *outbox) add(t *entity.Tell) {
 // pair returns the queue for a tell. o.mu is held.
 func (o *outbox) pair(t *entity.Tell) *pairQueue {
 	if o.pairs == nil {
-		o.pairs, o.to = map[pair]*pairQueue{}, map[entity.Ref]int{}
+		o.pairs, o.to, o.sent = map[pair]*pairQueue{}, map[entity.Ref]int{}, map[entity.Ref]int{}
 		o.long, o.floods, o.owed = map[entity.Ref]int{}, map[entity.Ref]*flood{}, map[entity.Ref]owing{}
 	}
 	q := o.pairs[pairOf(t)]

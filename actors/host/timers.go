@@ -191,7 +191,7 @@ func (t *timers) fire(shard uint16, now time.Time, most int) error {
 	t.next[shard].Store(noTimer) // Timers that are set from now on lower it again.
 	view := c.Storage.Snapshot()
 	defer c.giveBack(view)
-	posted, oldest, unknown := 0, int64(0), int64(0)
+	posted, oldest, unknown, yielding := 0, int64(0), int64(0), map[entity.Ref]int{}
 	next, err := entity.DueTimers(view, shard, now, func(d entity.Due) bool {
 		if c.policies[d.Ref.Tenant] == nil {
 			return true
@@ -206,7 +206,7 @@ func (t *timers) fire(shard uint16, now time.Time, most int) error {
 			t.late()
 			return false
 		}
-		if t.begin(&d) {
+		if !c.outbox.putsOff(&d, yielding) && t.begin(&d) {
 			posted++
 			c.post(d.Ref, &Job{due: &d}, 0)
 		}

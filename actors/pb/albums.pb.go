@@ -2344,7 +2344,7 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\n" +
 	"\x06LAPSED\x10\x03\x12\x0e\n" +
 	"\n" +
-	"UNANSWERED\x10\x04:{\x9a\xb5\x18w\b\xda\x03\x1a>to have a picture of them removed, and to tell them the answer*\x18conversations/<id>/pleas0\x01@\x01J\x03\x01\x06\x03R\x03seqR\x02idR\x04userX\x022\x92\n" +
+	"UNANSWERED\x10\x04:{\x9a\xb5\x18w\b\xda\x03\x1a>to have a picture of them removed, and to tell them the answer*\x18conversations/<id>/pleas0\x01@\x01J\x03\x01\x06\x03R\x03seqR\x02idR\x04userX\x022\x95\n" +
 	"\n" +
 	"\x06Albums\x12^\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateAlbumRequest\x1a\x1c.kith.v1.CreateAlbumResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12^\n" +
@@ -2358,8 +2358,8 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\x05Plead\x12\x15.kith.v1.PleadRequest\x1a\x16.kith.v1.PleadResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12b\n" +
 	"\x04Keep\x12\x1d.kith.v1.KeepAlbumItemRequest\x1a\x1e.kith.v1.KeepAlbumItemResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12J\n" +
 	"\aPleaded\x12\x17.kith.v1.PleadedRequest\x1a\x18.kith.v1.PleadedResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12N\n" +
-	"\x05Lapse\x12\x1a.kith.v1.PleasLapseRequest\x1a\x1b.kith.v1.PleasLapseResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12T\n" +
-	"\tSweepPage\x12\x1b.kith.v1.SweepAlbumsRequest\x1a\x1c.kith.v1.SweepAlbumsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12T\n" +
+	"\x05Lapse\x12\x1a.kith.v1.PleasLapseRequest\x1a\x1b.kith.v1.PleasLapseResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12W\n" +
+	"\tSweepPage\x12\x1b.kith.v1.SweepAlbumsRequest\x1a\x1c.kith.v1.SweepAlbumsResponse\"\x0f\x8a\xb5\x18\v\b\x02(\x010\x01@\x01\xa0\x01\x01\x12T\n" +
 	"\tClearPage\x12\x1b.kith.v1.ClearAlbumsRequest\x1a\x1c.kith.v1.ClearAlbumsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (

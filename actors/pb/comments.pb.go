@@ -1984,7 +1984,7 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\rDiscussedPost:A\x9a\xb5\x18=\b\x83\x03\x1a/to delete the comments together with their post0\x03@\x01J\x01\x01X\x02\"G\n" +
 	"\rCommentedPost:6\x9a\xb5\x182\b\x98\x04\x1a$to find the comments under the posts0\x03@\x01J\x01\x01X\x02\"o\n" +
 	"\aNoticed\x12\x18\n" +
-	"\amembers\x18\x01 \x03(\rR\amembers:J\x9a\xb5\x18F\b\xa8\x04\x1a8to withdraw a notice when its post or comment is deleted0\x03@\x01J\x01\x01X\x022\xad\t\n" +
+	"\amembers\x18\x01 \x03(\rR\amembers:J\x9a\xb5\x18F\b\xa8\x04\x1a8to withdraw a notice when its post or comment is deleted0\x03@\x01J\x01\x01X\x022\xb0\t\n" +
 	"\bComments\x12`\n" +
 	"\x04Open\x12\x1a.kith.v1.OpenThreadRequest\x1a\x1b.kith.v1.OpenThreadResponse\"\x1f\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id@\x01\x88\x01\x01\x90\x01\x01\x12d\n" +
 	"\x04List\x12\x1c.kith.v1.ListCommentsRequest\x1a\x1d.kith.v1.ListCommentsResponse\"\x1f\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x90\x01\x01\x90\x02\x01\x12l\n" +
@@ -1992,8 +1992,8 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\x05Begun\x12\x1b.kith.v1.ThreadBegunRequest\x1a\x1c.kith.v1.ThreadBegunResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12S\n" +
 	"\x06Review\x12\x1c.kith.v1.ReviewThreadRequest\x1a\x1d.kith.v1.ReviewThreadResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12P\n" +
-	"\aEndPage\x12\x1a.kith.v1.EndThreadsRequest\x1a\x1b.kith.v1.EndThreadsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12V\n" +
-	"\tClearPage\x12\x1c.kith.v1.ClearThreadsRequest\x1a\x1d.kith.v1.ClearThreadsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12T\n" +
+	"\aEndPage\x12\x1a.kith.v1.EndThreadsRequest\x1a\x1b.kith.v1.EndThreadsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
+	"\tClearPage\x12\x1c.kith.v1.ClearThreadsRequest\x1a\x1d.kith.v1.ClearThreadsResponse\"\x0f\x8a\xb5\x18\v\b\x02(\x010\x01@\x01\xa0\x01\x01\x12T\n" +
 	"\x05Clear\x12\x1d.kith.v1.ClearCommentsRequest\x1a\x1e.kith.v1.ClearCommentsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12X\n" +
 	"\aDeleted\x12\x1e.kith.v1.CommentDeletedRequest\x1a\x1f.kith.v1.CommentDeletedResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12[\n" +
 	"\n" +

@@ -4215,7 +4215,7 @@ const file_actors_feature_gatherings_gatherings_proto_rawDesc = "" +
 	"\bCalendar\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x1c\n" +
 	"\x06opened\x18\x02 \x01(\x04B\x04\xb0\xb5\x18\x01R\x06opened:V\x9a\xb5\x18R\b\xbe\x03\x1a2to show their gatherings in their calendar program*\tcalendars0\x01@\x01J\x01\x06R\x05tribeX\x01\"\x1f\n" +
-	"\x10CalendarsChanged:\v\x92\xb5\x18\a\b\xb2\x05\x10\x02\x18\x012\xc9\r\n" +
+	"\x10CalendarsChanged:\v\x92\xb5\x18\a\b\xb2\x05\x10\x02\x18\x012\xcc\r\n" +
 	"\n" +
 	"Gatherings\x12f\n" +
 	"\x06Create\x12\x1f.kith.v1.CreateGatheringRequest\x1a .kith.v1.CreateGatheringResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12`\n" +
@@ -4231,8 +4231,8 @@ const file_actors_feature_gatherings_gatherings_proto_rawDesc = "" +
 	"\aCheckIn\x12\x17.kith.v1.CheckInRequest\x1a\x18.kith.v1.CheckInResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12o\n" +
 	"\bDownload\x12!.kith.v1.DownloadGatheringRequest\x1a\".kith.v1.DownloadGatheringResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12a\n" +
 	"\x04Seen\x12\x1f.kith.v1.SeenAtGatheringRequest\x1a .kith.v1.SeenAtGatheringResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12S\n" +
-	"\x04Tick\x12\x1d.kith.v1.TickGatheringRequest\x1a\x1e.kith.v1.TickGatheringResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12U\n" +
-	"\bTellPage\x12\x1c.kith.v1.TellGatheredRequest\x1a\x1d.kith.v1.TellGatheredResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12\\\n" +
+	"\x04Tick\x12\x1d.kith.v1.TickGatheringRequest\x1a\x1e.kith.v1.TickGatheringResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12X\n" +
+	"\bTellPage\x12\x1c.kith.v1.TellGatheredRequest\x1a\x1d.kith.v1.TellGatheredResponse\"\x0f\x8a\xb5\x18\v\b\x02(\x010\x01@\x01\xa0\x01\x01\x12\\\n" +
 	"\aAbandon\x12 .kith.v1.AbandonGatheringRequest\x1a!.kith.v1.AbandonGatheringResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12A\n" +
 	"\x04Part\x12\x14.kith.v1.PartRequest\x1a\x15.kith.v1.PartResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
 	"\bDropPage\x12\x1e.kith.v1.DropGatheringsRequest\x1a\x1f.kith.v1.DropGatheringsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x012\xb9\x03\n" +

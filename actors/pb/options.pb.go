@@ -443,7 +443,7 @@ type Op struct {
 	// requests have a limit of their own. Those with a cursor do not count, so they must not show it.
 	Guesses string `protobuf:"bytes,19,opt,name=guesses,proto3" json:"guesses,omitempty"`
 	// The method is refused as overloaded while many tells of its entity wait for one receiver. It is for methods with which
-	// any member adds to these, so that a ban does not wait behind them.
+	// any member adds to these, so that a ban does not wait behind them. As a timer, it waits while its entity has many undelivered tells.
 	Yields        bool `protobuf:"varint,20,opt,name=yields,proto3" json:"yields,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
