@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
-	"net/http"
 	"slices"
-	"sync"
 	"time"
 
 	"kith/actors/entity"
@@ -61,7 +59,7 @@ func (t *term) amend() error {
 		if m.Addr = t.link.addr; m.ID != t.card.ID {
 			m.Addr = t.addrOf(m.ID)
 		}
-		if !m.Voter && pulse.Ready && pulse.HasFiles {
+		if !m.Voter && pulse.Ready && pulse.FilesAt > 0 {
 			fit = append(fit, m)
 		}
 	}
@@ -151,57 +149,6 @@ func (g *group) named(name string) (*member, error) {
 		return m, nil
 	}
 	return nil, entity.Errorf(entity.NotFound, "there is no node named %s; kith cluster status lists them", name)
-}
-
-func (t *term) remove(name string) (none struct{}, err error) {
-	t.changing.Lock()
-	defer t.changing.Unlock()
-	m, err := t.named(name)
-	if err != nil {
-		return none, err
-	}
-	next := t.machine.roster.Load().without(m.ID)
-	if next.spare(t.rollCall(next.ids(true))) < 0 {
-		return none, entity.Errorf(entity.Conflict, "without %s too few nodes with a vote would be running; add a node first, or remove those that are away", name)
-	}
-	if m.ID != t.card.ID {
-		t.Log.Info("a node is removed", "node", name)
-		return none, t.change(m.ID, raft.Gone, next)
-	}
-	if err := t.yield(t.handOver); err != nil {
-		return none, err
-	}
-	return none, errNotLeading // So it is asked of the next leader.
-}
-
-// rollCall asks members whether they are running and not about to stop, and returns who has said so. A pulse cannot tell: the
-// last one of a node that has stopped counts for aliveFor.
-func (g *group) rollCall(ids []uint64) (present func(id uint64) bool) {
-	ctx, cancel := context.WithTimeout(g.ctx, aliveFor)
-	defer cancel()
-	var asking sync.WaitGroup
-	answered := make([]bool, len(ids))
-	for i, id := range ids {
-		if p := g.peer(id); p != nil && p.alive() {
-			asking.Go(func() { answered[i] = g.link.ask(ctx, p.address(), presentPath, struct{}{}, &struct{}{}) == nil }) // It ends with ctx.
-		} else if id == g.card.ID {
-			answered[i] = g.stays()
-		}
-	}
-	asking.Wait()
-	return func(id uint64) bool { i := slices.Index(ids, id); return i >= 0 && answered[i] }
-}
-
-const presentPath = "/present"
-
-func (g *group) stays() bool { return !g.leaving.Load() && !g.failed.Load() }
-
-// answerRollCall is the other side of rollCall.
-func (g *group) answerRollCall(*http.Request, struct{}) (none struct{}, err error) {
-	if !g.stays() {
-		return none, errStopping
-	}
-	return none, nil
 }
 
 func (t *term) giveLead(name string) (none struct{}, err error) {

@@ -43,7 +43,8 @@ type group struct {
 	errands   atomic.Int64  // that wait for an entry
 	changed   chan struct{} // the member's status
 	term      atomic.Pointer[term]
-	changing  sync.Mutex // held by the leader while it changes the roster or the tenants
+	stock     atomic.Pointer[stocktaking] // the last one that this node has asked for
+	changing  sync.Mutex                  // held by the leader while it changes the roster or the tenants
 
 	meeting    sync.Mutex // held to replace peers
 	peers      atomic.Pointer[map[uint64]*peer]
@@ -201,6 +202,7 @@ func (g *group) handle() {
 	g.routes.HandleFunc(streamMethod+" /calls", g.readCalls)
 	g.routes.HandleFunc("GET /copy", g.sendCopy)
 	g.routes.Handle("POST "+presentPath, answering(g.answerRollCall))
+	g.routes.Handle("POST "+stockPath, answering(g.answerStock))
 	g.routes.Handle("POST /standing", answering(func(*http.Request, struct{}) (standing, error) {
 		return standing{g.card.ID, g.member.Status().Leader, g.entries.Last()}, nil
 	}))

@@ -129,6 +129,9 @@ func (n *Node) Begin() error {
 // Clustered reports whether the node is a member of a cluster.
 func (n *Node) Clustered() bool { return n.group.Load() != nil }
 
+// Applied returns the last entry in the store of a member.
+func (n *Node) Applied() uint64 { return n.group.Load().member.Status().Applied.Index }
+
 // Leading returns the host that runs the entities, or nil if another node does.
 func (n *Node) Leading() *host.Host { return n.host.Load() }
 

@@ -201,7 +201,7 @@ func (g *group) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusForbidden, entity.Errorf(entity.Denied, "this address is for the nodes of a Kith cluster"))
 	case numberIn(r.Header.Get(clusterField)) != g.card.Cluster:
 		g.rival.Store(new(time.Now()))
-		refuse(w, http.StatusMisdirectedRequest, entity.Errorf(entity.Conflict,
+		refuse(w, http.StatusPreconditionFailed, entity.Errorf(entity.Conflict,
 			"it belongs to another cluster: one of the two was recovered, restored or founded anew. Stop the one that is out of date, and let its nodes join with new data folders"))
 	case slices.Contains(g.machine.roster.Load().Removed, from):
 		refuse(w, http.StatusGone, ErrRemoved)

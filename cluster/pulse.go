@@ -34,7 +34,7 @@ type Pulse struct {
 // About is what a node says of the parts that this package does not know.
 type About struct {
 	Settings    string    `json:"settings"` // a hash of what has to be the same on all nodes
-	HasFiles    bool      `json:"has_files"`
+	FilesAt     uint64    `json:"files_at"` // it has all files up to this entry; 0: it has not compared them since its start
 	Connections int       `json:"connections"`
 	FreeBytes   uint64    `json:"free_bytes"`
 	Backup      time.Time `json:"backup,omitzero"` // its last one

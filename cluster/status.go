@@ -73,6 +73,10 @@ func (n *Node) status(asks bool) Status {
 		s.Nodes = append(s.Nodes, g.statusOf(m, running(m.ID), own.Leader, newest))
 	}
 	s.Verdict, s.Warnings = s.verdict(len(r.ids(true))), s.warnings(g.pulse.Load())
+	catchesUp := func(n NodeStatus) bool { return n.Running && n.Role != "learner" && (!n.Ready || n.FilesAt == 0) }
+	if asks && s.Spare > 0 && s.Leader != "" && slices.ContainsFunc(s.Nodes, catchesUp) {
+		s.Spare, s.Verdict = 0, "A node is still catching up with messages or files. Stop no other one until it has."
+	}
 	if g.hasRival() {
 		s.Warnings = slices.Insert(s.Warnings, 0, "Nodes from before and after a recovery or a restore are both running. Stop the older ones at once, and replace no node until then: people may be writing to both.")
 	}
@@ -82,7 +86,7 @@ func (n *Node) status(asks bool) Status {
 // hasRival reports whether a node with this cluster's key is running in another one.
 func (g *group) hasRival() bool {
 	for _, p := range *g.peers.Load() {
-		if err := p.failure.Load(); err != nil && statusOf(*err) == http.StatusMisdirectedRequest {
+		if err := p.failure.Load(); err != nil && statusOf(*err) == http.StatusPreconditionFailed {
 			return true
 		}
 	}

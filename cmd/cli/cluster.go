@@ -70,11 +70,6 @@ func (c *ClusterStatusCmd) run(out io.Writer) error {
 	if err := printCluster(out, s, c.JSON); err != nil || len(s.Nodes) == 0 {
 		return err
 	}
-	for _, n := range s.Nodes {
-		if n.Running && !n.Ready && n.Role != "learner" {
-			s.Spare = 0
-		}
-	}
 	if s.Spare < 1 || s.Leader == "" {
 		return errors.New("no node can be spared just now")
 	}

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -297,5 +298,30 @@ func TestBothSidesWarnIfLostNodesReturnAfterARecovery(t *testing.T) {
 	must(t, a.recovers("a\n"))
 	for _, s := range []*served{a.again(t).ready(t), b.again(t)} {
 		soon(t, "the status warns", func() bool { return strings.Contains(s.status(), "are both running") })
+	}
+}
+
+func TestNodesThatAreRemovedLeaveTheirFiles(t *testing.T) {
+	a, b, c := trio(t)
+	c.leads(t)
+	a.store(t, "ann", "letter", "dear bob")
+	awaitObjects(t, c.Config.FilesDir(), "dear bob")
+	for _, path := range filesIn(c.Config.FilesDir()) {
+		must(t, os.RemoveAll(path)) // As if it had been away.
+	}
+	for _, s := range []*served{a, b} {
+		must(t, c.Host.Remove(s.Config.Cluster.Name))
+	}
+	awaitObjects(t, c.Config.FilesDir(), "dear bob")
+}
+
+func TestARestoreTakesTheErasuresThatOnlyAnotherNodeKnows(t *testing.T) {
+	s, other := serve(t, t.TempDir()), filepath.Join(t.TempDir(), "erased.txt")
+	backup, _ := s.backUp(t, "nightly")
+	to, erased := s.withKeys(t), datadir.Erasure{At: 1, User: 7, Tenant: "demo"}
+	must(t, datadir.WriteErased(other, datadir.FormatErased([]datadir.Erasure{erased})))
+	must(t, (&RestoreCmd{Src: backup, Dest: to, Erased: []string{other}}).run(io.Discard, io.Discard))
+	if list, err := datadir.ReadErased(datadir.ListsIn(to)...); !slices.Contains(list, erased) {
+		t.Errorf("the new list has %v, %v", list, err)
 	}
 }

@@ -518,6 +518,8 @@ func (c *loadFlags) runningNodes() (*loadtest.Server, error) {
 		return nil, usage("only direct and group take several addresses")
 	case len(addrs) > 1 && slices.Contains(addrs, ""), c.Internal != "" && len(internals) != len(addrs):
 		return nil, usage("--addr needs one address for each node, and --internal as many or none")
+	case len(slices.Compact(slices.Sorted(slices.Values(internals)))) < len(internals):
+		return nil, usage("--internal names a node twice, whose usage would count twice")
 	}
 	var nodes []*loadtest.Server
 	for i, addr := range addrs {

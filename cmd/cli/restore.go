@@ -30,6 +30,8 @@ type RestoreCmd struct {
 	FilesDir  string `placeholder:"DIR" help:"Where the new server has its files (files.dir). Default: files in DEST."`
 	FilesFrom string `placeholder:"DIR" help:"Where the stopped server has its files (files.dir). Default: files in SRC."`
 
+	Erased []string `type:"existingfile" sep:"none" placeholder:"FILE" help:"The erased.txt of another node, which may know of more erased people. Can be repeated."`
+
 	NoVerify bool `help:"Do not check for damage and lost files first."`
 	Salvage  bool `help:"Copy what is readable of a damaged store, and list what is lost."`
 	Older    bool `help:"With --salvage: in place of what is lost, take what the other files have. Deleted data can come back."`
@@ -179,7 +181,7 @@ func (c *RestoreCmd) verify(from string, terminal io.Writer) error {
 
 // RestoreErased brings the list of people who were erased since the backup.
 func (c *RestoreCmd) restoreErased(terminal io.Writer) error {
-	found, err := datadir.RestoreErased(c.Src, c.Dest)
+	found, err := datadir.RestoreErased(c.Src, c.Dest, c.Erased...)
 	if err != nil {
 		return fmt.Errorf("restore the list of erased people: %w", err)
 	}

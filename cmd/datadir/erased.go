@@ -61,9 +61,9 @@ func ListsIn(dir string) []string {
 	return []string{filepath.Join(dir, ErasedFile), filepath.Join(dir, Backups, ErasedFile)}
 }
 
-// RestoreErased adds the lists in and beside a backup or data folder to that of a new data folder.
+// RestoreErased adds the lists in and beside a backup or data folder, and some more, to that of a new data folder.
 // found is false if there is none.
-func RestoreErased(from, to string) (found bool, err error) {
+func RestoreErased(from, to string, more ...string) (found bool, err error) {
 	named, err := filepath.Abs(from)
 	if err != nil {
 		return false, err
@@ -72,7 +72,7 @@ func RestoreErased(from, to string) (found bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	people, err := ReadErased(slices.Concat(ListsIn(to), ListsIn(resolved), ListsIn(filepath.Dir(named)), ListsIn(filepath.Dir(resolved)))...)
+	people, err := ReadErased(slices.Concat(more, ListsIn(to), ListsIn(resolved), ListsIn(filepath.Dir(named)), ListsIn(filepath.Dir(resolved)))...)
 	if err != nil || people == nil {
 		return false, err
 	}

@@ -69,7 +69,7 @@ func (n *Node) yield() {
 
 func (n *Node) about(hub *session.Hub) cluster.About {
 	about := cluster.About{
-		Settings: n.settingsHash, HasFiles: n.hasFiles.Load(), Connections: hub.Sessions(), FreeBytes: n.DB.FreeBytes(),
+		Settings: n.settingsHash, FilesAt: n.filesAt.Load(), Connections: hub.Sessions(), FreeBytes: n.DB.FreeBytes(),
 	}
 	for _, m := range n.Console.Monitor.Marks() {
 		if m.What == monitor.Backup {
@@ -144,8 +144,9 @@ func (n *Node) keepUp() {
 
 // mendFiles makes the folder of objects what the rows say.
 func (n *Node) mendFiles(ctx context.Context) error {
+	applied := n.Host.Applied()
 	if n.Config.Files.S3.Set() {
-		n.hasFiles.Store(true)
+		n.filesAt.Store(applied)
 		return n.Depot.DeleteLeftovers(n.unfinishedUploads)
 	}
 	fetched, failed := int64(0), error(nil)
@@ -163,7 +164,7 @@ func (n *Node) mendFiles(ctx context.Context) error {
 		return ctx.Err()
 	})
 	if err == nil && failed == nil {
-		n.hasFiles.Store(true)
+		n.filesAt.Store(applied)
 	}
 	settled := time.Now()
 	if err == nil {

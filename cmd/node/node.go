@@ -107,7 +107,7 @@ type Node struct {
 
 	// For a cluster.
 	files        *cluster.Files
-	hasFiles     atomic.Bool   // at some time it has had all objects
+	filesAt      atomic.Uint64 // as in cluster.About
 	met          chan struct{} // it may have missed something; for keepUp
 	settingsHash string
 	tail         func(tailQuestion) (httpapi.TailResult, error)
