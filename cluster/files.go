@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -49,7 +51,7 @@ func (f *Files) Serve(uploads Uploads) {
 		})
 	}
 	handle("PUT /objects", func(_ http.ResponseWriter, r *http.Request, name string) error {
-		return f.keep(r.Context(), name, r.Body, int64(numberIn(r.URL.Query().Get("length"))))
+		return f.keep(r.Context(), name, r.Body, int64(numberIn(r.URL.Query().Get("length"))), nil)
 	})
 	handle("GET /objects", func(w http.ResponseWriter, r *http.Request, name string) error {
 		body, err := f.Store.Open(r.Context(), name, int64(numberIn(r.URL.Query().Get("offset"))), int64(numberIn(r.URL.Query().Get("length"))))
@@ -76,8 +78,13 @@ func send(w http.ResponseWriter, body io.ReadCloser, r *http.Request) {
 	_, _ = io.CopyN(patient{w}, body, int64(numberIn(length))) // The other side notices.
 }
 
+// A Fit reports whether a SHA-256 is that of an object. nil: any is.
+type Fit = func(hash []byte) (bool, error)
+
+var errChanged = errors.New("the disk of the other node has changed its bytes")
+
 // keep stores an object that comes from another node.
-func (f *Files) keep(ctx context.Context, name string, body io.Reader, length int64) error {
+func (f *Files) keep(ctx context.Context, name string, body io.Reader, length int64, fits Fit) error {
 	if f.node.DB.Low() {
 		return errors.New("its disk is nearly full")
 	}
@@ -89,9 +96,15 @@ func (f *Files) keep(ctx context.Context, name string, body io.Reader, length in
 		return err
 	}
 	defer os.Remove(file.Name()) //nolint:errcheck // It goes at the next start at the latest.
-	_, err = io.CopyN(file, body, length)
+	hash := sha256.New()
+	_, err = io.CopyN(io.MultiWriter(file, hash), body, length)
 	if err = errors.Join(err, file.Close()); err != nil {
 		return err
+	}
+	if fits != nil {
+		if right, err := fits(hash.Sum(nil)); !right {
+			return cmp.Or(err, errChanged)
+		}
 	}
 	return f.Store.Put(ctx, name, file.Name())
 }
@@ -145,10 +158,19 @@ func (f *Files) Open(ctx context.Context, name string, offset, length int64) (io
 	return f.fromOthers(ctx, fmt.Sprintf("/objects/%s?offset=%d&length=%d", name, offset, length))
 }
 
-// fromOthers returns the bytes of the first node that has some. If most voters have not, nobody has.
-func (f *Files) fromOthers(ctx context.Context, path string) (io.ReadCloser, error) {
+// fromOthers returns the bytes of the first node that has some.
+func (f *Files) fromOthers(ctx context.Context, path string) (first io.ReadCloser, err error) {
+	err = f.askOthers(ctx, path, func(body io.ReadCloser) error {
+		first = body
+		return nil
+	})
+	return first, err
+}
+
+// askOthers passes the bytes of one node after the other to take, until it accepts them. If most voters have none, nobody has.
+func (f *Files) askOthers(ctx context.Context, path string, take func(io.ReadCloser) error) error {
 	g := f.node.group.Load()
-	lacks := map[uint64]bool{g.card.ID: true}
+	lacks, errs := map[uint64]bool{g.card.ID: true}, []error{errors.New("this node lacks an object, and cannot get it from those that may have it")}
 	for _, p := range *g.peers.Load() {
 		if !p.alive() {
 			continue
@@ -157,15 +179,19 @@ func (f *Files) fromOthers(ctx context.Context, path string) (io.ReadCloser, err
 		p.whileAlive(reading, cancel)
 		resp, err := g.link.request(reading, p.address(), http.MethodGet, path, nil)
 		if err == nil {
-			return cancelling{resp.Body, cancel}, nil
+			if err = take(cancelling{resp.Body, cancel}); err == nil {
+				return nil
+			}
 		}
 		cancel()
-		lacks[p.id] = statusOf(err) == http.StatusNotFound
+		if lacks[p.id] = statusOf(err) == http.StatusNotFound || errors.Is(err, errChanged); !lacks[p.id] && resp != nil {
+			errs = append(errs, err) // It has the object, whatever the others say.
+		}
 	}
-	if g.machine.roster.Load().spare(func(id uint64) bool { return lacks[id] }) < 0 {
-		return nil, errors.New("this node lacks an object, and the nodes that may have it do not answer")
+	if len(errs) > 1 || g.machine.roster.Load().spare(func(id uint64) bool { return lacks[id] }) < 0 {
+		return errors.Join(errs...)
 	}
-	return nil, objects.ErrNotFound
+	return objects.ErrNotFound
 }
 
 type cancelling struct {
@@ -179,7 +205,7 @@ func (c cancelling) Close() error {
 }
 
 // Fetch makes sure that this node has an object of a size, and reports whether it had to get it.
-func (f *Files) Fetch(ctx context.Context, name string, length int64) (fetched bool, err error) {
+func (f *Files) Fetch(ctx context.Context, name string, length int64, fits Fit) (fetched bool, err error) {
 	body, err := f.Store.Open(ctx, name, 0, length)
 	if err == nil {
 		return false, body.Close()
@@ -187,11 +213,18 @@ func (f *Files) Fetch(ctx context.Context, name string, length int64) (fetched b
 	if !f.node.Clustered() {
 		return false, err
 	}
-	if body, err = f.fromOthers(ctx, fmt.Sprintf("/objects/%s?length=%d", name, length)); err != nil {
-		return false, err
-	}
-	return true, errors.Join(f.keep(ctx, name, body, length), body.Close())
+	return true, f.Replace(ctx, name, length, fits)
 }
+
+// Replace gets an object from a node whose copy fits, in place of any that this one has.
+func (f *Files) Replace(ctx context.Context, name string, length int64, fits Fit) error {
+	return f.askOthers(ctx, fmt.Sprintf("/objects/%s?length=%d", name, length), func(body io.ReadCloser) error {
+		return errors.Join(f.keep(ctx, name, body, length, fits), body.Close())
+	})
+}
+
+// Mend has this node compare its objects with its rows soon.
+func (f *Files) Mend() { f.node.Met() }
 
 // Clustered reports whether the node is a member of a cluster.
 func (f *Files) Clustered() bool { return f.node.Clustered() }

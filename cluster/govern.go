@@ -59,7 +59,7 @@ func (t *term) amend() error {
 		if m.Addr = t.link.addr; m.ID != t.card.ID {
 			m.Addr = t.addrOf(m.ID)
 		}
-		if !m.Voter && pulse.Ready && pulse.FilesAt > 0 {
+		if !m.Voter && pulse.Ready && pulse.HasFiles {
 			fit = append(fit, m)
 		}
 	}

@@ -219,7 +219,7 @@ func (n *Node) Ready() error {
 	if g == nil || n.alone.Load() != nil {
 		return nil
 	}
-	if !g.inTouch.Load() || time.Since(g.born)-time.Duration(g.touched.Load()) > aliveFor {
+	if !g.inTouch.Load() || g.untouched() > aliveFor {
 		return errors.New("this node has no leader, or is still catching up with it; kith cluster status says more")
 	}
 	return nil

@@ -33,8 +33,9 @@ type Pulse struct {
 
 // About is what a node says of the parts that this package does not know.
 type About struct {
-	Settings    string    `json:"settings"` // a hash of what has to be the same on all nodes
-	FilesAt     uint64    `json:"files_at"` // it has all files up to this entry; 0: it has not compared them since its start
+	Settings    string    `json:"settings"`  // a hash of what has to be the same on all nodes
+	HasFiles    bool      `json:"has_files"` // it has compared them since it could last have missed one
+	FilesAt     uint64    `json:"files_at"`  // it has all files up to this entry; 0: it has not compared them since its start
 	Connections int       `json:"connections"`
 	FreeBytes   uint64    `json:"free_bytes"`
 	Backup      time.Time `json:"backup,omitzero"` // its last one
@@ -122,6 +123,7 @@ func (g *group) takeOwnPulse() {
 			p.Indexed = math.MaxUint64
 		}
 		p.Time, p.Ready, p.About = g.Now().UTC(), g.Ready() == nil, g.Describe()
+		p.HasFiles = p.HasFiles && g.untouched() < aliveFor // After a pause, this pulse comes before Met.
 	}
 	p.Unfit = !g.begun.Load() || p.DiskLow || g.leaving.Load() || g.clockIsOdd() || len(g.DB.Damaged()) > 0
 	g.pulse.Store(p)
@@ -208,7 +210,7 @@ func (g *group) checkTouch() {
 			g.confirming.Store(false)
 		})
 	}
-	cut := time.Since(g.born)-time.Duration(g.touched.Load()) > awayAfter
+	cut := g.untouched() > awayAfter
 	if g.cutOff.Swap(cut) == cut {
 		return
 	}
@@ -218,4 +220,9 @@ func (g *group) checkTouch() {
 	} else {
 		g.Log.Info("this node has a leader, and serves clients")
 	}
+}
+
+// untouched returns for how long this node has not been certain of the leader.
+func (g *group) untouched() time.Duration {
+	return time.Since(g.born) - time.Duration(g.touched.Load())
 }

@@ -23,7 +23,7 @@ func (t *term) remove(name string) (none struct{}, err error) {
 		return none, err
 	}
 	if !slices.Equal(stocked.ids(true), t.machine.roster.Load().ids(true)) {
-		return none, errNotLeading // The voters have changed meanwhile, so it begins again.
+		return none, entity.Errorf(entity.Conflict, "the nodes with a vote have changed meanwhile; try again, and remove one node at a time")
 	}
 	next := t.machine.roster.Load().without(m.ID)
 	if next.spare(t.rollCall(next.ids(true))) < 0 {

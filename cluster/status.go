@@ -73,7 +73,7 @@ func (n *Node) status(asks bool) Status {
 		s.Nodes = append(s.Nodes, g.statusOf(m, running(m.ID), own.Leader, newest))
 	}
 	s.Verdict, s.Warnings = s.verdict(len(r.ids(true))), s.warnings(g.pulse.Load())
-	catchesUp := func(n NodeStatus) bool { return n.Running && n.Role != "learner" && (!n.Ready || n.FilesAt == 0) }
+	catchesUp := func(n NodeStatus) bool { return n.Running && n.Role != "learner" && (!n.Ready || !n.HasFiles) }
 	if asks && s.Spare > 0 && s.Leader != "" && slices.ContainsFunc(s.Nodes, catchesUp) {
 		s.Spare, s.Verdict = 0, "A node is still catching up with messages or files. Stop no other one until it has."
 	}
@@ -159,7 +159,7 @@ func (s *Status) warnings(own *Pulse) []string {
 		})
 	warn("Another version than this one's runs on %s. Finish the upgrade; until then new methods are refused.",
 		func(n NodeStatus) bool { return n.Running && n.Version != own.Version })
-	warn("The tenants, policies, keys or assistants of %s differ from this one's. Commands follow those of the leader; make them equal.",
+	warn("The tenants, policies, keys, buckets or assistants of %s differ from this one's. Commands follow those of the leader; make them equal.",
 		func(n NodeStatus) bool { return n.Ready && own.Settings != "" && n.Settings != own.Settings })
 	return all
 }

@@ -2,15 +2,20 @@ package cli
 
 import (
 	"bytes"
+	"errors"
+	"fmt"
 	"io"
 	"net"
+	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"kith/actors/pb"
+	"kith/cmd/datadir"
 )
 
 // This file is about a node that has not heard yet of what another one has done.
@@ -113,4 +118,40 @@ func uploadsOf(t *testing.T, s *served) []string {
 	found, err := filepath.Glob(filepath.Join(s.Config.DataDir, "files", "uploads", "[0-9]*"))
 	must(t, err)
 	return found
+}
+
+func TestANodeThatWasCutOffCountsOnlyWhenItHasItsFiles(t *testing.T) {
+	a, c, lag := trioWithALag(t)
+	a.store(t, "ann", "letter", "dear bob")
+	awaitObjects(t, c.Config.FilesDir(), "dear bob")
+	lag.Lock()
+	soon(t, "c has no leader", func() bool { return c.Host.Ready() != nil })
+	incoming := filepath.Join(c.Config.FilesDir(), datadir.Uploads, "incoming")
+	must(t, errors.Join(os.Remove(objectFiles(t, c.Config.FilesDir())["dear bob"]), os.RemoveAll(incoming), os.WriteFile(incoming, nil, 0o600))) // It cannot fetch.
+	soon(t, "a knows that", func() bool { return strings.Contains(a.status(), "not ready") || strings.Contains(a.status(), "away") })
+	lag.Unlock()
+	soon(t, "c is ready, and cannot be counted on", func() bool {
+		s := a.status()
+		return !strings.Contains(s, "not ready") && strings.Contains(s, "still catching up")
+	})
+}
+
+func TestAFileThatADiskHasChangedIsReplacedByAGoodCopy(t *testing.T) {
+	a, b, c := trio(t)
+	var letters []string
+	for i := range 8 { // The others are asked in any order.
+		letters = append(letters, fmt.Sprint("dear bob ", i))
+		a.store(t, "ann", "letter", letters[i])
+	}
+	for _, s := range []*served{c, a, b} {
+		awaitObjects(t, s.Config.FilesDir(), letters...)
+	}
+	for _, s := range []*served{a, b} {
+		for letter, path := range objectFiles(t, s.Config.FilesDir()) {
+			must(t, os.WriteFile(path, []byte(strings.ToUpper(letter)), 0o600))
+		}
+	}
+	_ = (&FilesCheckCmd{AdminFlags: a.admin(), Read: true}).run(io.Discard) // It finds them.
+	awaitObjects(t, a.Config.FilesDir(), letters...)
+	soon(t, "the warning ends", func() bool { return a.Depot.LossWarning() == nil })
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"testing"
@@ -39,14 +40,17 @@ func aNode(t *testing.T, dir, name string, set ...string) *served {
 	return s
 }
 
+// ownAddress returns an address on loopback that nothing else uses, so that the port of a node stays free while it is stopped.
+func ownAddress() string { return fmt.Sprintf("127.77.%d.%d:0", rand.IntN(256), 1+rand.IntN(254)) }
+
 // invitation returns the settings with which an empty node joins.
 func (s *served) invitation(t *testing.T) []string {
 	t.Helper()
 	var out bytes.Buffer
-	must(t, (&ClusterInviteCmd{clusterFlags{s.admin(), true}, "127.0.0.1:0"}).run(&out))
+	must(t, (&ClusterInviteCmd{clusterFlags{s.admin(), true}, ownAddress()}).run(&out))
 	var i httpapi.Invitation
 	must(t, json.Unmarshal(out.Bytes(), &i))
-	return []string{"cluster.listen=127.0.0.1:0", "cluster.join=" + i.Join}
+	return []string{"cluster.listen=" + ownAddress(), "cluster.join=" + i.Join}
 }
 
 // grow adds two nodes to a single server, and returns when all have a vote.
@@ -71,6 +75,14 @@ func trio(t *testing.T, set ...string) (a, b, c *served) {
 // whole waits until each node says that any one can be spared.
 func whole(t *testing.T, all ...*served) {
 	t.Helper()
+	defer func() {
+		for i := 0; t.Failed() && i < len(all); i++ {
+			t.Logf("%+v", all[i].Host.Status())
+			if len(all[i].Failed) > 0 {
+				t.Log("it has failed:", <-all[i].Failed)
+			}
+		}
+	}()
 	for _, s := range all {
 		soon(t, "the cluster is whole", func() bool {
 			return (&ClusterStatusCmd{clusterFlags{AdminFlags: s.admin()}}).run(new(bytes.Buffer)) == nil

@@ -62,7 +62,7 @@ func (c *FilesCheckCmd) run(out io.Writer) error {
 	case err != nil:
 		return err
 	case done.Missing.Objects+done.Truncated.Objects+done.Changed.Objects > 0:
-		return errors.New("some files cannot be fetched; copy their objects back from a backup, or from a copy of the bucket")
+		return errors.New("some files cannot be fetched; copy their objects back from a backup, or from a copy of the bucket. A node of a cluster tries those of the others, so check again first")
 	case done.Unnamed.Objects > done.Deleted:
 		return errors.New("some objects belong to no file; kith files check --delete deletes them")
 	}

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"kith/actors/entity"
@@ -41,6 +42,7 @@ func (n *Node) newHost(registry *entity.Registry, hub *session.Hub) *cluster.Nod
 		Settings: n.Config.Cluster, Folders: n.Config.ClusterFolders(), DB: n.DB, Version: Version, Sessions: hub,
 		Leads: n.lead, Yields: n.yield, Describe: func() cluster.About { return n.about(hub) },
 		Met: func() {
+			n.stock.doubts.Add(1)
 			select {
 			case n.met <- struct{}{}:
 			default: // keepUp has been told.
@@ -69,7 +71,7 @@ func (n *Node) yield() {
 
 func (n *Node) about(hub *session.Hub) cluster.About {
 	about := cluster.About{
-		Settings: n.settingsHash, FilesAt: n.filesAt.Load(), Connections: hub.Sessions(), FreeBytes: n.DB.FreeBytes(),
+		Settings: n.settingsHash, FilesAt: n.stock.at.Load(), HasFiles: n.stock.whole(), Connections: hub.Sessions(), FreeBytes: n.DB.FreeBytes(),
 	}
 	for _, m := range n.Console.Monitor.Marks() {
 		if m.What == monitor.Backup {
@@ -79,7 +81,7 @@ func (n *Node) about(hub *session.Hub) cluster.About {
 	return about
 }
 
-// hashOfSettings covers what a Step or a token depends on, and whether the leader calls a webhook, a scanner or push services.
+// hashOfSettings covers what a Step or a token depends on, the bucket for files, and whether the leader calls a webhook, a scanner or push services.
 func hashOfSettings(config settings.Config) string {
 	flat, hash := settings.Flat(config), sha256.New()
 	for _, key := range slices.Sorted(maps.Keys(flat)) {
@@ -91,6 +93,7 @@ func hashOfSettings(config settings.Config) string {
 			fmt.Fprintln(hash, key, fmt.Sprint(flat[key]) != "") // Addresses and paths may differ between machines.
 		}
 	}
+	fmt.Fprintln(hash, config.Files.S3.Bucket)
 	return fmt.Sprintf("%x", hash.Sum(nil)[:4])
 }
 
@@ -112,8 +115,24 @@ func (n *Node) shareLinks() error {
 	return nil
 }
 
-// keepUpRest is the least time between two looks at all files.
-const keepUpRest = 5 * time.Second
+// A stock says whether a node has all files.
+type stock struct {
+	doubts, answered atomic.Uint64 // counts the occasions on which it may have missed one; and those that a look has followed
+	at               atomic.Uint64 // as cluster.About.FilesAt
+}
+
+func (s *stock) whole() bool { return s.at.Load() > 0 && s.answered.Load() == s.doubts.Load() }
+
+// take returns what to call when a look has found or fetched all files.
+func (s *stock) take(doubts, entry uint64) (hasAll func()) {
+	return func() {
+		s.at.Store(entry)
+		s.answered.Store(doubts)
+	}
+}
+
+// The rest after a look at all files is ten times as long as the look, within these bounds. Operators wait for the next one.
+const leastKeepUpRest, maxKeepUpRest = 500 * time.Millisecond, 10 * time.Second
 
 // keepUp gets the files and the erasures that this node has missed, and deletes the files that others have deleted
 // meanwhile: whenever it meets another node, and every hour. It ends when the node stops.
@@ -130,23 +149,24 @@ func (n *Node) keepUp() {
 		if !n.Host.Clustered() {
 			continue
 		}
+		doubts := n.stock.doubts.Load()
 		began, err := time.Now(), n.Host.CatchUp()
 		if wait = time.Second; err != nil {
 			continue
 		}
-		if wait, err = tidyEvery, errors.Join(n.Erasures.share(), n.mendFiles(ctx)); err != nil && ctx.Err() == nil {
+		if wait, err = tidyEvery, errors.Join(n.Erasures.share(), n.mendFiles(ctx, doubts)); err != nil && ctx.Err() == nil {
 			wait = time.Minute
 			n.Log.Warn("this node may lack files, or have some that were deleted; that is tried again in a minute", "error", err)
 		}
-		n.linger(max(keepUpRest, purgeRest/10*time.Since(began)))
+		n.linger(min(max(leastKeepUpRest, 10*time.Since(began)), maxKeepUpRest))
 	}
 }
 
-// mendFiles makes the folder of objects what the rows say.
-func (n *Node) mendFiles(ctx context.Context) error {
-	applied := n.Host.Applied()
+// mendFiles makes the folder of objects what the rows say. doubts are those from before the rows caught up.
+func (n *Node) mendFiles(ctx context.Context, doubts uint64) error {
+	hasAll := n.stock.take(doubts, n.Host.Applied())
 	if n.Config.Files.S3.Set() {
-		n.filesAt.Store(applied)
+		hasAll()
 		return n.Depot.DeleteLeftovers(n.unfinishedUploads)
 	}
 	fetched, failed := int64(0), error(nil)
@@ -154,7 +174,7 @@ func (n *Node) mendFiles(ctx context.Context) error {
 		if o.Bytes == 0 {
 			return ctx.Err()
 		}
-		switch got, err := n.files.Fetch(ctx, files.Name(o.Tenant, o.Name), int64(o.Bytes)); {
+		switch got, err := n.mendObject(ctx, o); {
 		case errors.Is(err, objects.ErrNotFound): // It was deleted meanwhile, or `kith files check` reports it.
 		case err != nil:
 			failed = err
@@ -164,7 +184,7 @@ func (n *Node) mendFiles(ctx context.Context) error {
 		return ctx.Err()
 	})
 	if err == nil && failed == nil {
-		n.filesAt.Store(applied)
+		hasAll()
 	}
 	settled := time.Now()
 	if err == nil {
@@ -178,6 +198,18 @@ func (n *Node) mendFiles(ctx context.Context) error {
 		n.Log.Info("the files of this node are those of the cluster again", "fetched", fetched, "deleted", checked.Deleted)
 	}
 	return errors.Join(failed, err, n.Depot.DeleteLeftovers(n.unfinishedUploads))
+}
+
+// mendObject gets an object from another node, if it is missing here or known to be damaged.
+func (n *Node) mendObject(ctx context.Context, o feature.Object) (fetched bool, err error) {
+	name, bytes := files.Name(o.Tenant, o.Name), int64(o.Bytes)
+	if !n.Depot.Changed(name) || o.Has == nil {
+		return n.files.Fetch(ctx, name, bytes, o.Has)
+	}
+	if err := n.files.Replace(ctx, name, bytes, o.Has); err != nil {
+		return false, err
+	}
+	return true, n.Depot.Reread(name, bytes, o.Has, &files.Finding{}) // This ends the warning.
 }
 
 // Cluster implements httpapi.Admin.
@@ -206,7 +238,7 @@ func (o Operator) Cluster(req httpapi.ClusterRequest) (answer any, err error) {
 	if err == nil {
 		_ = o.Host.CatchUp() // So that the status shows it. A node that has removed itself cannot.
 	}
-	return o.Host.Status(), err
+	return o.Host.StatusNow(), err
 }
 
 // here is for the followers of the journal, which run on the leader: their queries need not ask the other nodes.

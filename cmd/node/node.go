@@ -107,7 +107,7 @@ type Node struct {
 
 	// For a cluster.
 	files        *cluster.Files
-	filesAt      atomic.Uint64 // as in cluster.About
+	stock        stock
 	met          chan struct{} // it may have missed something; for keepUp
 	settingsHash string
 	tail         func(tailQuestion) (httpapi.TailResult, error)

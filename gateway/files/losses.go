@@ -17,7 +17,7 @@ import (
 // maxLosses bounds the lost objects that are remembered and logged. More mean a failing disk, which a check shows.
 const maxLosses = 1000
 
-// losses are what the depot has noticed since its start, and only an operator can mend.
+// losses are what the depot has noticed since its start, and only an operator or another node can mend.
 type losses struct {
 	mu      sync.Mutex // guards the fields below
 	objects map[string]loss
@@ -39,7 +39,9 @@ func (d *Depot) lose(name string, l loss) error {
 		known = true
 	}
 	if known && !old.changed {
-		d.losses.objects[name] = l
+		if d.losses.objects[name] = l; l.changed && d.clustered() {
+			d.Peers.Mend()
+		}
 	}
 	return d.metrics.problem(objectLost, ErrLost)
 }
