@@ -21,6 +21,7 @@ import (
 type peer struct {
 	id       uint64
 	addr     atomic.Pointer[string]
+	listed   atomic.Pointer[string] // its address in the last roster; nil: it was in none
 	messages *outlet[*raft.Message]
 	notes    *outlet[note]
 	ctx      context.Context // ends when it is removed
@@ -78,9 +79,7 @@ func (g *group) meet(id uint64, addr string) *peer {
 func (g *group) followRoster(r *roster) {
 	for _, m := range r.Members {
 		if m.ID != g.card.ID {
-			if p := g.meet(m.ID, m.Addr); !p.alive() {
-				p.addr.Store(&m.Addr)
-			}
+			g.meet(m.ID, m.Addr).listedAt(m.Addr)
 		}
 	}
 	g.meeting.Lock()
@@ -95,6 +94,13 @@ func (g *group) followRoster(r *roster) {
 	}
 	if g.peers.Store(&all); slices.Contains(r.Removed, g.card.ID) {
 		g.fail(ErrRemoved)
+	}
+}
+
+// listedAt takes the address in a roster, if that has changed. Otherwise it may be older than the peer's own word.
+func (p *peer) listedAt(addr string) {
+	if before := p.listed.Swap(&addr); before != nil && *before != addr && !p.alive() {
+		p.addr.Store(&addr)
 	}
 }
 
