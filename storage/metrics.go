@@ -166,7 +166,7 @@ func (c collector) Collect(to chan<- prometheus.Metric) {
 	for _, r := range readings {
 		to <- prometheus.MustNewConstMetric(r.desc, r.kind, r.of(m))
 	}
-	to <- c.d.fsyncs(m)
+	to <- fsyncs(c.d.fsyncTimes(m)...)
 	to <- prometheus.MustNewConstMetric(freeDesc, prometheus.GaugeValue, float64(c.d.freeBytes.Load()))
 	running := time.Duration(0)
 	if began := c.d.commitBegan.Load(); began != 0 {
@@ -197,18 +197,22 @@ func (d *DB) pebbleMetrics() *pebble.Metrics {
 // CountFsyncsOf adds the fsyncs of another store to the metric of this one. In a cluster, commits wait for those of its log.
 func (d *DB) CountFsyncsOf(front *DB) { d.front.Store(front) }
 
-// fsyncs converts Pebble's histograms, which have no name and count nanoseconds, to a metric of this package.
-func (d *DB) fsyncs(own *pebble.Metrics) prometheus.Metric {
-	stores := []*pebble.Metrics{own}
+func (d *DB) fsyncTimes(own *pebble.Metrics) []prometheus.Histogram {
+	all := []prometheus.Histogram{own.LogWriter.FsyncLatency}
 	if front := d.front.Load(); front != nil {
 		if open := front.pebbleMetrics(); open != nil {
-			stores = append(stores, open)
+			all = append(all, open.LogWriter.FsyncLatency)
 		}
 	}
+	return all
+}
+
+// fsyncs adds up Pebble's histograms, which have no name and count nanoseconds, to a metric of this package.
+func fsyncs(all ...prometheus.Histogram) prometheus.Metric {
 	count, sum, buckets := uint64(0), 0.0, map[float64]uint64{}
-	for _, store := range stores {
+	for _, h := range all {
 		var m dto.Metric
-		if err := store.LogWriter.FsyncLatency.Write(&m); err != nil {
+		if err := h.Write(&m); err != nil {
 			return prometheus.NewInvalidMetric(fsyncDesc, err)
 		}
 		count, sum = count+m.GetHistogram().GetSampleCount(), sum+m.GetHistogram().GetSampleSum()
