@@ -74,6 +74,19 @@ func (p *person) direct(t testing.TB, with *person) uint64 {
 	return p.post(t, "Directs.Open", object{"user_id": with.id}).number(t, "conversation_id")
 }
 
+// awaitDialog waits until a conversation is in the person's list. Until then they do not know its other member, who can only invite them.
+func (p *person) awaitDialog(t *testing.T, conversation uint64) {
+	t.Helper()
+	until(t, func() error {
+		for _, d := range p.post(t, "Dialogs.List", object{}).list("dialogs") {
+			if d.number(t, "conversation_id") == conversation {
+				return nil
+			}
+		}
+		return fmt.Errorf("%s has no dialog %d", p.id, conversation)
+	})
+}
+
 // group creates a group and makes the members join it in this order. settings are
 // additional fields of Groups.Create.
 func (p *person) group(t testing.TB, settings object, members ...*person) uint64 {

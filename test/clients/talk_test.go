@@ -148,7 +148,7 @@ func TestAGroupLivesThroughItsMethods(t *testing.T) {
 		t.Run(d.name, func(t *testing.T) {
 			all := s.people(plain, "ann", "bob", "cat")
 			ann, bob, cat := all[0], all[1], all[2]
-			ann.direct(t, bob)
+			bob.awaitDialog(t, ann.direct(t, bob))
 			hers, his := ann.device(t, "phone", d), bob.device(t, "phone", d)
 			id := hers.ask("Groups.Create", object{"request_id": "g", "name": "readers", "user_ids": []string{bob.id}}).number(t, "conversation_id")
 			log := logOf(id)
@@ -160,7 +160,7 @@ func TestAGroupLivesThroughItsMethods(t *testing.T) {
 			his.hears(bob.own(), "the dialog", func(e event) bool { return e.Type == "DialogJoined" && e.Body.number(t, "conversation_id") == id })
 
 			cat.refused(t, "not_found", "Groups.Get", object{"conversation_id": id})
-			bob.direct(t, cat)
+			cat.awaitDialog(t, bob.direct(t, cat))
 			his.ask("Groups.Invite", object{"conversation_id": id, "user_ids": []string{cat.id}})
 			saw(hers, "MemberJoined", cat)
 			hers.ask("Groups.SetRole", object{"conversation_id": id, "user_id": bob.id, "role": "ADMIN"})
