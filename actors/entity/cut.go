@@ -97,11 +97,7 @@ func (m *Memory) keepCut(c cut) Write {
 			m.remember(key, &slot{version: max(s.version, m.version)})
 		}
 	}
-	for seq := range m.events {
-		if inRange(string(logKey(nil, m.ref, seq)), c.lower, c.upper) {
-			delete(m.events, seq)
-		}
-	}
+	m.dropEvents(func(l loggedRow) bool { return inRange(string(logKey(nil, m.ref, l.seq)), c.lower, c.upper) })
 	m.requests.cut(m, c)
 	m.cuts = append(m.cuts, c)
 	return Write{Key: c.lower, End: c.upper}

@@ -23,7 +23,7 @@ const maxKnown = 16
 
 func (d *durable) get(key []byte) *slot {
 	if d.near.to == nil && key[refBytes] >= firstFeatureTable {
-		d.near = readStretch(d.Reader, key)
+		d.near = readStretch(d.Reader, key, ofQuery)
 	}
 	if d.near.has(key) {
 		return d.near.get(key)

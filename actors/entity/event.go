@@ -90,6 +90,7 @@ type EventType struct {
 	body   protoreflect.MessageType
 	joined []join
 	later  []later
+	after  []func(*Tx, proto.Message) error // its hooks
 }
 
 // A join is a field that is read from another event when it is delivered: its body, or

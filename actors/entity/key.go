@@ -33,9 +33,15 @@ func mix(h uint64) uint64 {
 // refBytes is the length of an entity's address in keys.
 const refBytes = 2 + 4 + 1 + 8
 
+// usualKeyBytes is room for most keys, which would otherwise grow three times.
+const usualKeyBytes = 32
+
 // refKey appends shard(2) tenant(4) kind(1) id(8): the start of an entity's
 // rows.
 func refKey(b []byte, r Ref) []byte {
+	if b == nil {
+		b = make([]byte, 0, usualKeyBytes)
+	}
 	b = binary.BigEndian.AppendUint16(b, r.Shard())
 	b = binary.BigEndian.AppendUint32(b, uint32(r.Tenant))
 	b = append(b, byte(r.Kind))

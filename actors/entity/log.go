@@ -251,9 +251,9 @@ func (v *View) reader() Reader {
 // this Step, and the deletions that are not durable.
 func (tx *Tx) eventsOver(from, through uint64) (map[uint64]loggedRow, []cut) {
 	over := map[uint64]loggedRow{}
-	for seq, row := range tx.memory.events {
-		if seq >= from && seq <= through && !inCuts(tx.cuts, logKey(nil, tx.ref, seq)) {
-			over[seq] = row
+	for _, row := range tx.memory.events {
+		if row.seq >= from && row.seq <= through && !inCuts(tx.cuts, logKey(nil, tx.ref, row.seq)) {
+			over[row.seq] = row
 		}
 	}
 	for _, row := range tx.logged {

@@ -2,8 +2,10 @@ package entity
 
 import (
 	"bytes"
+	"cmp"
 	"maps"
 	"slices"
+	"sort"
 	"strings"
 )
 
@@ -19,13 +21,12 @@ type Memory struct {
 	version uint64 // Steps that wrote something
 	durable uint64 // the version up to which writes are durable
 
-	rows    map[string]*slot     // cached and pending rows; val nil: the row does not exist
-	bytes   int                  // of the rows, with slotBytes for each
-	pending []pendingRow         // rows of Steps that are not durable, oldest first
-	events  map[uint64]loggedRow // event rows that are not durable
-	logged  []pendingEvent
-	unsaved int   // bytes of the events in logged
-	cuts    []cut // deletions that are not durable, oldest first
+	rows    map[string]*slot // cached and pending rows; val nil: the row does not exist
+	bytes   int              // of the rows, with slotBytes for each
+	pending []pendingRow     // rows of Steps that are not durable, oldest first
+	events  []loggedRow      // event rows that are not durable, sorted by seq
+	unsaved int              // bytes of these
+	cuts    []cut            // deletions that are not durable, oldest first
 
 	sweepAt int64 // when the next sweep is due, in Unix milliseconds; 0: unknown
 
@@ -44,12 +45,6 @@ type Memory struct {
 type pendingRow struct {
 	version uint64
 	key     string
-}
-
-type pendingEvent struct {
-	version uint64
-	seq     uint64
-	bytes   int
 }
 
 // maxMemoryBytes bounds the rows that an entity keeps between Steps, except those that are
@@ -74,7 +69,7 @@ const (
 // view and returns a function that closes it. Steps open one only if they need it, and close
 // it at their end.
 func NewMemory(ref Ref, open func() (Reader, func()), planted Bug) *Memory {
-	m := &Memory{ref: ref, open: open, events: map[uint64]loggedRow{}, planted: planted}
+	m := &Memory{ref: ref, open: open, planted: planted}
 	m.forgetRows()
 	return m
 }
@@ -109,16 +104,7 @@ func (m *Memory) Durable(version uint64) {
 		done++
 	}
 	m.pending = slices.Delete(m.pending, 0, done)
-	done = 0
-	for done < len(m.logged) && m.logged[done].version <= version {
-		seq := m.logged[done].seq
-		m.unsaved -= m.logged[done].bytes
-		if m.events[seq].version <= version { // If not, it has been rewritten since.
-			delete(m.events, seq)
-		}
-		done++
-	}
-	m.logged = slices.Delete(m.logged, 0, done)
+	m.dropEvents(func(l loggedRow) bool { return l.version <= version })
 	done = 0
 	for done < len(m.cuts) && m.cuts[done].version <= version {
 		done++
@@ -171,7 +157,7 @@ func (m *Memory) closeView() {
 	}
 }
 
-// load reads the head of the log, once.
+// load reads the head of the log, once, and for this Step the rows that come after it.
 func (m *Memory) load() error {
 	if m.loaded {
 		return nil
@@ -184,6 +170,7 @@ func (m *Memory) load() error {
 		head.Seq--
 	}
 	m.head, m.loaded = head, true
+	m.reader = &prefetched{m.reader, readStretch(m.reader, rowKey(nil, m.ref, logTable+1, nil), ofLoading)}
 	return nil
 }
 
@@ -276,8 +263,8 @@ func inRange(key string, lower, upper []byte) bool {
 
 // row returns the row of an event, which may be pending. If there is none, val is nil.
 func (m *Memory) row(seq uint64) loggedRow {
-	if l, ok := m.events[seq]; ok {
-		return l
+	if i, ok := m.findEvent(seq); ok {
+		return m.events[i]
 	}
 	key := logKey(nil, m.ref, seq)
 	if inCuts(m.cuts, key) {
@@ -288,6 +275,33 @@ func (m *Memory) row(seq uint64) loggedRow {
 		panic(fault{err})
 	}
 	return loggedRow{seq: seq, val: val}
+}
+
+// findEvent returns where an event is among the pending ones, or would be.
+func (m *Memory) findEvent(seq uint64) (at int, ok bool) {
+	return sort.Find(len(m.events), func(i int) int { return cmp.Compare(seq, m.events[i].seq) })
+}
+
+// keepEvent adds a pending event, or replaces one that is rewritten.
+func (m *Memory) keepEvent(l loggedRow) {
+	m.unsaved += len(l.val)
+	if i, ok := m.findEvent(l.seq); ok {
+		m.unsaved -= len(m.events[i].val)
+		m.events[i] = l
+	} else {
+		m.events = slices.Insert(m.events, i, l)
+	}
+}
+
+// dropEvents removes some of the pending events.
+func (m *Memory) dropEvents(gone func(loggedRow) bool) {
+	m.events = slices.DeleteFunc(m.events, func(l loggedRow) bool {
+		if !gone(l) {
+			return false
+		}
+		m.unsaved -= len(l.val)
+		return true
+	})
 }
 
 // keep adds the writes of a successful Step to the memory, and returns them for the commit
@@ -307,9 +321,7 @@ func (m *Memory) keep(tx *Tx, extra []Write) []Write {
 	}
 	for _, l := range tx.logged {
 		l.version = m.version
-		m.events[l.seq] = l
-		m.logged = append(m.logged, pendingEvent{m.version, l.seq, len(l.val)})
-		m.unsaved += len(l.val)
+		m.keepEvent(l)
 		writes = append(writes, Write{Key: logKey(make([]byte, 0, 24), m.ref, l.seq), Val: l.val, Stamped: l.stamped, First: l.first})
 	}
 	for _, key := range tx.order {

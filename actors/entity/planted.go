@@ -100,8 +100,8 @@ func (m *Memory) Undurable(view Snapshot) Snapshot {
 	for _, p := range m.pending {
 		u.over[p.key] = m.rows[p.key]
 	}
-	for seq, l := range m.events {
-		u.over[string(logKey(nil, m.ref, seq))] = &slot{val: l.val}
+	for _, l := range m.events {
+		u.over[string(logKey(nil, m.ref, l.seq))] = &slot{val: l.val}
 	}
 	return u
 }

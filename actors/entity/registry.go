@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
@@ -22,7 +21,6 @@ const protoPackage = "kith.v1"
 type Registry struct {
 	byName    map[string]*Method
 	byReq     map[protoreflect.FullName]*Method
-	after     map[protoreflect.FullName][]func(*Tx, proto.Message) error
 	events    *eventTypes
 	tables    map[uint32]protoreflect.MessageType // of the rows, by number
 	limited   []limited
@@ -78,7 +76,6 @@ func newIn(packages []protoreflect.FullName, features []Feature) (*Registry, err
 	r := &Registry{
 		byName:    map[string]*Method{},
 		byReq:     map[protoreflect.FullName]*Method{},
-		after:     map[protoreflect.FullName][]func(*Tx, proto.Message) error{},
 		kinds:     map[pb.Kind]*KindRules{},
 		checks:    map[pb.Kind][]featureCheck{},
 		setBack:   map[pb.Kind][]func(*Tx){},
@@ -102,10 +99,10 @@ func newIn(packages []protoreflect.FullName, features []Feature) (*Registry, err
 	}
 	errs := r.addKinds(features) // First: methods are on them.
 	errs = append(errs, r.addMethods(packages, features)...)
-	errs = append(errs, r.addHooks(features)...)
 	errs = append(errs, r.addDefinitions(features)...)
 	events, err := newEventTypes(protoregistry.GlobalTypes)
 	r.events = events
+	errs = append(errs, r.addHooks(features)...)
 	errs = append(errs, r.addFollowers(features)...)
 	r.limited = limitedTables(r.tables)
 	absent := func(pkg protoreflect.FullName) bool { return !slices.Contains(packages, pkg) }
@@ -169,12 +166,12 @@ func (r *Registry) addHooks(features []Feature) (errs []error) {
 				continue
 			}
 			name := p.in.ProtoReflect().Descriptor().FullName()
-			m := r.byReq[name]
+			m, event := r.byReq[name], r.events.byName[name]
 			switch {
-			case p.after != nil && !isEvent(p.in.ProtoReflect().Descriptor()):
+			case p.after != nil && event == nil:
 				errs = append(errs, fmt.Errorf("%s: After(%s): it is no event", f.Name, name))
 			case p.after != nil:
-				r.after[name] = append(r.after[name], p.after)
+				event.after = append(event.after, p.after)
 			case m == nil || m.command == nil:
 				errs = append(errs, fmt.Errorf("%s: Before(%s): there is no such command", f.Name, name))
 			default:

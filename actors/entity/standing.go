@@ -45,6 +45,7 @@ func (r *Registry) Standing(rows Reader, ref Ref, policy *Policy, incarnation ui
 		}
 	}()
 	v := r.query(rows, ref, Caller{Tenant: ref.Tenant}, policy)
+	v.readLast().near = readStretch(rows, v.key(origins.num, nil), ofStanding)
 	origin, _ := origins.Get(v)
 	return Standing{Seq: v.Head().Seq, Stamp: v.lastStamp(), Epoch: v.epochOf(incarnation, origin.GetStamp()), Named: v.named()}, nil
 }

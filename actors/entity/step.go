@@ -116,7 +116,6 @@ func (m *Memory) step(r *Registry, c *Call, turn Turn, first func(*Tx)) Outcome 
 		return known.outcome(c, &req)
 	}
 	tx := m.begin(r, c, turn)
-	defer func() { m.scratch = tx.scratch }()
 	tx.notePast()
 	if first != nil {
 		first(tx)
@@ -146,6 +145,7 @@ func (m *Memory) step(r *Registry, c *Call, turn Turn, first func(*Tx)) Outcome 
 	if clear(extra); cap(extra) <= maxExtra {
 		m.extra = extra
 	}
+	tx.end()
 	return out
 }
 

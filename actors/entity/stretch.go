@@ -5,9 +5,9 @@ import (
 	"sync"
 )
 
-// A stretch has all rows of an entity in [from, to), for a query. Finding a row takes about
-// as long as reading the ten that follow it, and a conversation of two people has hardly
-// more rows except its log, so a query reads them together.
+// A stretch has all rows of an entity in [from, to). Finding a row takes about as long as reading
+// the ten that follow it, and a conversation of two people has hardly more rows except its log. So
+// a query reads them together, and so does the Step that loads an entity.
 type stretch struct {
 	from, to []byte // to nil: nothing has been read
 	rows     []nearRow
@@ -18,16 +18,20 @@ type nearRow struct {
 	slot slot
 }
 
-const (
-	// maxNear is the largest number of rows: those of two members, and a few others.
-	maxNear = 12
+// An extent bounds a stretch.
+type extent struct {
+	rows  int
+	alike int // rows of one table; where there are more, such as the members of a group, usually only one is needed
+	bytes int // of all keys and values
+}
 
-	// maxAlike is the largest number of rows of one table. If there are more, for instance
-	// because there are many members, a query usually needs only one of them.
-	maxAlike = 2
-
-	// maxNearBytes bounds all keys and values. Those of two members have 600 bytes.
-	maxNearBytes = 1 << 10
+var (
+	// ofQuery is enough for the rows of two members, which have 600 bytes, and a few others.
+	ofQuery = extent{rows: 12, alike: 2, bytes: 1 << 10}
+	// ofStanding reaches from the origin of a log to the first row of its features.
+	ofStanding = extent{rows: 4, alike: 2, bytes: 1 << 10}
+	// ofLoading also has room for the kernel's rows: timers and the requests of a day.
+	ofLoading = extent{rows: 32, alike: 8, bytes: 4 << 10}
 )
 
 // A gathering has the rows of a stretch while it is read. Most stretches are much smaller than their limits, and get only the memory that they need.
@@ -39,7 +43,7 @@ type gathering struct {
 var gatherings = sync.Pool{New: func() any { return new(gathering) }}
 
 // readStretch reads a stretch from a key on.
-func readStretch(r Reader, from []byte) stretch {
+func readStretch(r Reader, from []byte, most extent) stretch {
 	g := gatherings.Get().(*gathering)
 	defer gatherings.Put(g)
 	g.room, g.sizes = g.room[:0], g.sizes[:0]
@@ -49,7 +53,7 @@ func readStretch(r Reader, from []byte) stretch {
 		if key[refBytes] != table {
 			alike, table = 0, key[refBytes]
 		}
-		if alike++; alike > maxAlike || len(g.sizes) == maxNear || len(g.room)+len(key)+len(val) > maxNearBytes {
+		if alike++; alike > most.alike || len(g.sizes) == most.rows || len(g.room)+len(key)+len(val) > most.bytes {
 			s.to = bytes.Clone(key)
 			return false
 		}
@@ -83,7 +87,7 @@ func (s *stretch) has(key []byte) bool {
 
 // hasAll reports whether it has all rows in [lower, upper).
 func (s *stretch) hasAll(lower, upper []byte) bool {
-	return s.to != nil && bytes.Compare(s.from, lower) <= 0 && bytes.Compare(upper, s.to) <= 0
+	return s.to != nil && upper != nil && bytes.Compare(s.from, lower) <= 0 && bytes.Compare(upper, s.to) <= 0
 }
 
 // get returns the row at a key, or nil.
@@ -103,4 +107,30 @@ func (s *stretch) scan(lower, upper []byte, yield func([]byte, *slot) bool) {
 			return
 		}
 	}
+}
+
+// A prefetched is a view that answers from a stretch of its rows where it can.
+type prefetched struct {
+	Reader
+	near stretch
+}
+
+// Get implements Reader.
+func (p *prefetched) Get(key []byte) (val []byte, ok bool, err error) {
+	if !p.near.has(key) {
+		return p.Reader.Get(key)
+	}
+	if s := p.near.get(key); s != nil {
+		return bytes.Clone(s.val), true, nil // Otherwise one row would keep all of them in memory.
+	}
+	return nil, false, nil
+}
+
+// Scan implements Reader.
+func (p *prefetched) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
+	if reverse || !p.near.hasAll(lower, upper) {
+		return p.Reader.Scan(lower, upper, reverse, yield)
+	}
+	p.near.scan(lower, upper, func(key []byte, s *slot) bool { return yield(key, s.val) })
+	return nil
 }

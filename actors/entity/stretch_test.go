@@ -3,8 +3,10 @@ package entity_test
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"reflect"
+	"slices"
 	"testing"
 
 	"kith/actors/entity"
@@ -99,6 +101,38 @@ func TestADamagedRowIsForWhoLooksForIt(t *testing.T) {
 				}()
 				get(key)
 			}()
+		}
+	}
+}
+
+// seeking counts how often a view has to find a key.
+type seeking struct {
+	entity.Reader
+	seeks int
+}
+
+func (s *seeking) Get(key []byte) ([]byte, bool, error) {
+	s.seeks++
+	return s.Reader.Get(key)
+}
+
+func (s *seeking) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
+	s.seeks++
+	return s.Reader.Scan(lower, upper, reverse, yield)
+}
+
+func TestASmallEntityIsLoadedInThreeSeeksAndALargeOneIsStillWhole(t *testing.T) {
+	for rows, most := range map[int]int{5: 3, 50: 50} {
+		w := newWorld(t)
+		var gets []*Act
+		for i := range rows {
+			w.must(Add(fmt.Sprint(i)), Say("hello"))
+			gets = append(gets, Get(fmt.Sprint(i)))
+		}
+		view, call := &seeking{Reader: w.store.Rows()}, w.call(ann, &DoRequest{CounterId: 1, RequestId: "r", Acts: gets})
+		out := entity.NewMemory(call.To, func() (entity.Reader, func()) { return view, func() {} }, entity.NoBug).Step(w.reg, call, w.turn)
+		if got := out.Reply.(*DoResponse).Numbers; !slices.Equal(got, slices.Repeat([]uint64{1}, rows)) || view.seeks > most {
+			t.Errorf("%d rows are read as %v in %d seeks, want ones in at most %d", rows, got, view.seeks, most)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package entity
 import (
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -10,7 +11,8 @@ import (
 	"kith/actors/pb"
 )
 
-// A Tx reads and writes one entity. Either all of its writes are committed, or none.
+// A Tx reads and writes one entity. Either all of its writes are committed, or none. Nothing may
+// keep it, or its View, after its Step.
 type Tx struct {
 	View
 	memory   *Memory
@@ -43,9 +45,7 @@ type Tx struct {
 	emptied  bool    // this Step has deleted all rows of the entity
 	answers  Answers // to the questions of earlier runs of this Step
 
-	// The first elements of events, logged and derived: most Steps emit one event. This saves
-	// three allocations.
-	firstEvent   [1]*Event
+	// The first elements of logged and derived: most Steps emit one event.
 	firstLogged  [1]loggedRow
 	firstDerived [2]any
 }
@@ -67,14 +67,25 @@ func (l *loggedRow) stamp() uint64 {
 	return getStamp(l.val)
 }
 
+// spareTxs has empty ones. A Tx was more than a quarter of the garbage of a message, and a used one is still in the processor's cache.
+var spareTxs = sync.Pool{New: func() any { return new(Tx) }}
+
+// end gives the Tx to a later Step. One that has failed is left to the garbage collector.
+func (tx *Tx) end() {
+	tx.memory.scratch = tx.scratch
+	*tx = Tx{}
+	spareTxs.Put(tx)
+}
+
 func (m *Memory) begin(r *Registry, c *Call, turn Turn) *Tx {
-	tx := &Tx{memory: m, head: m.head}
+	tx := spareTxs.Get().(*Tx)
+	tx.memory, tx.head = m, m.head
 	tx.View = View{
 		ref: m.ref, caller: c.Caller, now: turn.Now, policy: turn.Policy, reg: r,
 		tx: tx, budget: StepReads.Of(turn.Policy), scratch: m.scratch,
 	}
 	tx.rows = tx
-	tx.events, tx.logged, tx.derived = tx.firstEvent[:0], tx.firstLogged[:0], tx.firstDerived[:0]
+	tx.logged, tx.derived = tx.firstLogged[:0], tx.firstDerived[:0]
 	tx.answers, tx.ahead, tx.restored, tx.lags = turn.Answers, turn.Machine.Sub(turn.Now), turn.Restored, turn.Lags
 	return tx
 }
@@ -155,12 +166,12 @@ func (tx *Tx) Emit(body Message) uint64 {
 	if len(tx.logged) > StepWrites.Of(tx.policy) {
 		panic(tooMuch{"events"})
 	}
-	tx.runAfter(body)
+	tx.runAfter(t, body)
 	return seq
 }
 
-func (tx *Tx) runAfter(body Message) {
-	for _, after := range tx.reg.after[body.ProtoReflect().Descriptor().FullName()] {
+func (tx *Tx) runAfter(t *EventType, body Message) {
+	for _, after := range t.after {
 		if err := Public(after(tx, body)); err != nil && tx.err == nil {
 			tx.err = err
 		}
@@ -174,7 +185,7 @@ func (tx *Tx) Signal(body Message) {
 	if t.Class != pb.Class_SIGNAL {
 		panic("entity: " + t.Name + " is an event, not a signal")
 	}
-	tx.runAfter(body)
+	tx.runAfter(t, body)
 	tx.signals = append(tx.signals, tx.newEvent(t, body))
 }
 
