@@ -72,7 +72,7 @@ func (s *Session) command(cmd *protocol.Command) bool {
 		return true
 	}
 	s.waits += size
-	s.waiting = append(s.waiting, cmd)
+	s.waiting = append(s.waiting, wire.Keep(cmd))
 	return true
 }
 

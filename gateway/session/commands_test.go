@@ -107,6 +107,15 @@ func TestMisuse(t *testing.T) {
 		w.settle()
 		expect(t, l.got(), "connected u:ann@1", "error 108", "pinged")
 	})
+	t.Run("a request that waits for connect is not overwritten by later ones", func(t *testing.T) {
+		l := newWorld(t).open(wire.Protobuf)
+		l.send(l.connectCommand("ann"))
+		l.rpc("Messages.Send", "first")
+		l.rpc("Messages.Edit", "other")
+		if got := l.session.waiting[0].Rpc; got.GetMethod() != "Messages.Send" || string(got.Data) != "first" {
+			t.Errorf("the first one is now %q with %q", got.GetMethod(), got.GetData())
+		}
+	})
 	t.Run("too many requests are refused, and too many refusals end the session", func(t *testing.T) {
 		w := newWorld(t)
 		limit.RequestsPerMinute.Set(&w.policy, 60)

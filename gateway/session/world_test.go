@@ -438,6 +438,7 @@ func (l *line) send(cmds ...*protocol.Command) {
 		message = append(message, b...)
 	}
 	l.session.Receive(message)
+	clear(message) // The event loop reads the next connection into it.
 }
 
 func (l *line) next() uint32 {

@@ -126,8 +126,9 @@ func (f *fields) message() *fields {
 
 // parseProtobufCommand reads a command in protobuf. It skips unknown fields, because newer
 // SDKs may send them.
-func parseProtobufCommand(b []byte) (*protocol.Command, error) {
-	c := new(protocol.Command)
+func parseProtobufCommand(b []byte, r *room) (*protocol.Command, error) {
+	c := &r.command
+	*c = protocol.Command{}
 	f := fields{b: b, bad: new(bool)}
 	for f.next() {
 		switch f.number {
@@ -140,7 +141,7 @@ func parseProtobufCommand(b []byte) (*protocol.Command, error) {
 		case commandUnsubscribe:
 			c.Unsubscribe = &protocol.UnsubscribeRequest{Channel: f.message().only(unsubscribeChannel)}
 		case commandRPC:
-			c.Rpc = f.message().rpc()
+			c.Rpc = f.message().rpc(&r.rpc)
 		case commandRefresh:
 			c.Refresh = &protocol.RefreshRequest{Token: f.message().only(refreshToken)}
 		case commandSend:
@@ -175,14 +176,15 @@ func (f *fields) only(number protowire.Number) (text string) {
 	return text
 }
 
-func (f *fields) rpc() *protocol.RPCRequest {
-	r := new(protocol.RPCRequest)
+func (f *fields) rpc(r *protocol.RPCRequest) *protocol.RPCRequest {
+	*r = protocol.RPCRequest{}
 	for f.next() {
 		switch f.number {
 		case rpcMethod:
 			r.Method = f.text()
 		case rpcData:
-			r.Data = f.data()
+			f.is(protowire.BytesType)
+			r.Data = f.value
 		}
 	}
 	return r

@@ -15,7 +15,7 @@
 //
 // Functions named Append… append to the caller's buffer. The functions that every message
 // needs allocate nothing unless that buffer has to grow. Functions that read bytes do not
-// keep them. Only a Message may alias the bytes that were passed to the Decoder.
+// keep them. Only a Message and the data of an RPC may alias the bytes that were passed to the Decoder.
 //
 // Everything that a client sends has a limit. There are three types of error, each with a
 // sentence that describes the problem: *UpgradeError (the WebSocket is refused), *Error

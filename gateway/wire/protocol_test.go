@@ -21,7 +21,7 @@ func commands(p Protocol, message []byte) (all []*protocol.Command, err error) {
 		if err != nil {
 			return all, err
 		}
-		all = append(all, c)
+		all = append(all, Keep(c))
 	}
 	return all, nil
 }
