@@ -48,6 +48,7 @@ type following struct {
 	stored atomic.Pointer[entity.Progress] // the same in the latest commit
 	asked  atomic.Bool                     // read will run
 	begun  atomic.Pointer[[]uint32]        // as in entity.Progress; the committer replaces it
+	wanted atomic.Uint64                   // no commit after this one has an event for it; the committer raises it
 
 	reading sync.Mutex    // held by read; guards what is below
 	commit  uint64        // the last one whose events were read
@@ -130,6 +131,7 @@ func (c *Core) follow(view entity.Reader, at entity.Moment) error {
 		}
 		come := f.come.Load()
 		f.begun.Store(&come.Begun)
+		f.wanted.Store(c.journaled.Load())
 		f.commit, f.walked, f.stuckAt = come.Commit, come.Read, come.StuckAt
 		fs.byName[name], fs.all = f, append(fs.all, f)
 	}
@@ -179,30 +181,26 @@ func (fs *followers) indexed() (commit uint64, any bool) {
 
 // note adds an event to the journal if somebody wants it.
 func (fs *followers) note(e *entity.Event) {
+	c := fs.core
+	wanted := c.tails.any.Load() || c.indexing != nil && (c.indexer != nil || c.shared != nil) && c.indexing.Follows(e.Type.Number)
 	for _, f := range fs.all {
 		if f.BeginsWith(e.Type.Number) {
 			f.beginIn(e.Ref.Tenant)
 		}
-	}
-	if c := fs.core; c.tails.any.Load() || c.indexing != nil && (c.indexer != nil || c.shared != nil) && c.indexing.Follows(e.Type.Number) {
-		fs.journal.Add(e)
-		return
-	}
-	for _, f := range fs.all {
-		if f.Follows(e.Type.Number) && f.hasBegun(e.Ref.Tenant) && f.does.Wants(e.Ref.Tenant) {
-			fs.journal.Add(e)
-			return
+		if f.hasBegun(e.Ref.Tenant) && f.Follows(e.Type.Number) && f.does.Wants(e.Ref.Tenant) {
+			wanted = true
+			f.wanted.Store(e.Stamp)
 		}
+	}
+	if wanted {
+		fs.journal.Add(e)
 	}
 }
 
-// released wakes the followers after a commit.
+// released wakes the followers for whom a commit may have events. The others pass over it at the next tick.
 func (fs *followers) released(stamp uint64) {
-	if fs.core.journaled.Load() < stamp {
-		return // It has no events for them.
-	}
 	for _, f := range fs.all {
-		if !f.dormant() {
+		if f.wanted.Load() >= stamp {
 			f.wake()
 		}
 	}
@@ -248,6 +246,9 @@ func (f *following) read() {
 	defer f.core.giveBack(view)
 	var events []entity.Entry
 	before, stuckAt := f.commit, f.stuckAt
+	if durable := min(f.core.published.Load(), f.core.journaled.Load()); f.wanted.Load() <= f.commit { // Read in this order.
+		f.commit = max(f.commit, durable) // The events in between are for others.
+	}
 	err := entity.ReadJournal(view, f.commit, func(commit uint64, all []entity.Entry) bool {
 		for _, e := range all {
 			// What is still ahead in the logs will be found there.
@@ -290,9 +291,9 @@ func (f *following) endure(view entity.Reader, err error) {
 	}
 }
 
-// behind returns by how many commits the follower is behind the journal.
+// behind returns by how many commits the follower is behind its last event.
 func (f *following) behind() float64 {
-	return max(0, float64(f.core.journaled.Load())-float64(f.come.Load().Commit))
+	return max(0, float64(f.wanted.Load())-float64(f.come.Load().Commit))
 }
 
 // wants reports whether the follower handles an event.

@@ -426,3 +426,23 @@ func TestADamagedRowHoldsTheJournalForThreeDays(t *testing.T) {
 	n.tick()
 	n.wantJournal("in the end", 0)
 }
+
+func TestAFollowerSleepsThroughEventsForOthers(t *testing.T) {
+	n, o := newOffice(t)
+	if _, err := n.Tail(TailQuestion{Who: "operator"}); err != nil { // From now on all events are in the journal.
+		t.Fatal(err)
+	}
+	n.submit("a", 1, Note(1))
+	n.run()
+	if n.commit(); len(n.queries) != 0 {
+		t.Error("it was woken")
+	}
+	n.Tick()
+	n.settle()
+	if come := n.followers.all[0].come.Load().Commit; come != n.journaled.Load() {
+		t.Errorf("it keeps the journal after commit %d", come)
+	}
+	n.submit("b", 1, Say("milk"))
+	n.settle()
+	o.want(t, "its own", "1/2")
+}

@@ -28,9 +28,6 @@ func (f *following) hasBegun(t entity.Tenant) bool {
 	return known || f.From == nil
 }
 
-// dormant reports whether the follower has begun nowhere. Then it passes over the events of others once a second.
-func (f *following) dormant() bool { return f.From != nil && len(*f.begun.Load()) == 0 }
-
 // withBegun adds to how far the follower has come in which tenants it has begun.
 func (f *following) withBegun(come *entity.Progress) *entity.Progress {
 	if begun := *f.begun.Load(); len(begun) > 0 {
