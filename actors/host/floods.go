@@ -1,12 +1,18 @@
 package host
 
-import "kith/actors/entity"
+import (
+	"slices"
+
+	"kith/actors/entity"
+)
 
 // One call can cause any number of tells, and no rate limit applies to them. So only some of one
-// caller's run at a time, and the calls of others do not wait behind all the rest.
+// caller's run at a time, and the calls of others do not wait behind all the rest. The tells of a pair go one at a time, so the
+// first one runs in the turn of anybody who waits behind it.
 
 // A flood has the tells of one caller that are running, and the pairs whose first tell waits for these.
 type flood struct {
+	of      entity.Ref
 	running int
 	waiting []*pairQueue // the oldest first; some may have been let through since
 }
@@ -14,11 +20,14 @@ type flood struct {
 // defaultMaxTellsOfOne is 256: if their entities have to be loaded, they take a tenth of a second.
 const defaultMaxTellsOfOne = 256
 
+// maxCallers bounds the callers that a pair remembers. Beyond it, it forgets the one with the largest flood.
+const maxCallers = 8
+
 // run posts the first tell of a pair, when it is its turn.
 func (o *outbox) run(t *entity.Tell) {
 	o.mu.Lock()
 	q := o.pairs[pairOf(t)]
-	now := q != nil && q.tells[0].Number == t.Number && q.heldBy == nil && (q.running || o.start(q))
+	now := q != nil && q.tells[0].Number == t.Number && !q.held && (q.runsIn != nil || o.start(q))
 	o.mu.Unlock()
 	if now {
 		o.post(t)
@@ -29,31 +38,47 @@ func (o *outbox) post(t *entity.Tell) { o.core.post(t.Call.To, &Job{tell: t}, 0)
 
 // start reports whether the first tell of a pair may run. If not, it waits for its turn. o.mu is held.
 func (o *outbox) start(q *pairQueue) bool {
-	by := q.tells[0].Call.Caller.Ref()
+	first := q.tells[0].Call.Caller.Ref()
+	return o.startAs(q, first) || slices.ContainsFunc(q.callers, func(by entity.Ref) bool { return by != first && o.startAs(q, by) })
+}
+
+// startAs is start for the turns of one caller.
+func (o *outbox) startAs(q *pairQueue, by entity.Ref) bool {
 	f := o.floods[by]
 	if f == nil {
-		f = &flood{}
+		f = &flood{of: by}
 		o.floods[by] = f
 	}
-	if f.running >= o.core.MaxTellsOfOne && !q.shared {
-		q.heldBy, f.waiting = f, append(f.waiting, q)
+	if q.held = f.running >= o.core.MaxTellsOfOne; q.held {
+		f.waiting = append(f.waiting, q)
 		return false
 	}
-	q.heldBy, q.running = nil, true
+	q.runsIn = f
 	f.running++
 	return true
 }
 
-// share notes whether the tells of a pair are of several callers, with one that has just come. Nobody's tell waits for the
-// flood of somebody else, so it returns the first one if that has to be posted now. o.mu is held.
-func (o *outbox) share(q *pairQueue, t *entity.Tell) *entity.Tell {
-	if len(q.tells) == 0 || q.tells[0].Call.Caller.Number == t.Call.Caller.Number {
+// join notes the caller of a tell that has just come. It returns the first tell of the pair if that can be posted now. o.mu is held.
+func (o *outbox) join(q *pairQueue, t *entity.Tell) *entity.Tell {
+	by := t.Call.Caller.Ref()
+	if len(q.tells) == 0 || slices.Contains(q.callers, by) {
 		return nil
 	}
-	if q.shared = true; q.heldBy != nil && o.start(q) {
+	if len(q.callers) == maxCallers {
+		most := slices.MaxFunc(q.callers, func(a, b entity.Ref) int { return o.floods[a].size() - o.floods[b].size() })
+		q.callers = slices.DeleteFunc(q.callers, func(c entity.Ref) bool { return c == most })
+	}
+	if q.callers = append(q.callers, by); q.held && o.startAs(q, by) {
 		return q.tells[0]
 	}
 	return nil
+}
+
+func (f *flood) size() int {
+	if f == nil {
+		return 0
+	}
+	return f.running + len(f.waiting)
 }
 
 // ran ends the turn of a tell, and begins the next one of its caller.
@@ -66,19 +91,20 @@ func (o *outbox) ran(t *entity.Tell) {
 func (o *outbox) nextOfFlood(t *entity.Tell) *entity.Tell {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	q, f := o.pairs[pairOf(t)], o.floods[t.Call.Caller.Ref()]
-	if q == nil || !q.running || q.tells[0].Number != t.Number {
+	q := o.pairs[pairOf(t)]
+	if q == nil || q.runsIn == nil || q.tells[0].Number != t.Number {
 		return nil // A copy that came late.
 	}
-	q.running = false
+	f := q.runsIn
+	q.runsIn = nil
 	for f.running--; len(f.waiting) > 0 && f.running < o.core.MaxTellsOfOne; {
 		next := f.waiting[0]
-		if f.waiting[0], f.waiting = nil, f.waiting[1:]; next.heldBy == f && o.start(next) {
+		if f.waiting[0], f.waiting = nil, f.waiting[1:]; next.held && o.startAs(next, f.of) {
 			return next.tells[0]
 		}
 	}
 	if f.running == 0 {
-		delete(o.floods, t.Call.Caller.Ref())
+		delete(o.floods, f.of)
 	}
 	return nil
 }

@@ -54,6 +54,26 @@ func TestNoTellWaitsForTheFloodOfSomebodyElse(t *testing.T) {
 	n.wantNumbers("the counter that both have told", n.numbers(19, Get("a")), 2)
 }
 
+func TestTwoWhoShareTheirPairsHaveOnlyTheTurnsOfTwo(t *testing.T) {
+	n := flooded(t)
+	stuck := n.turns
+	n.turns = nil
+	var acts []*Act
+	for to := range uint64(10) {
+		acts = append(acts, To(10+to, Add("a")))
+	}
+	n.Submit(n.callBy(n.caller("acme", "accomplice"), &DoRequest{CounterId: 1, RequestId: "r", Acts: acts}), func(entity.Result) {})
+	n.run()
+	n.commit()
+	if n.turns = append(stuck, n.turns...); len(n.turns) != 4 {
+		t.Errorf("%d tells run, want two for each", len(n.turns))
+	}
+	if n.settle(); len(n.outbox.floods) != 0 || n.PendingTells() != 0 {
+		t.Errorf("%d floods and %d tells are left", len(n.outbox.floods), n.PendingTells())
+	}
+	n.wantNumbers("the last", n.numbers(19, Get("a")), 2)
+}
+
 func TestAMethodThatYieldsAddsNothingToALongQueue(t *testing.T) {
 	n := newNode(t)
 	var acts []*Act

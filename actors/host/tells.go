@@ -48,9 +48,9 @@ type pairQueue struct {
 	waits   int            // how often the first one has waited
 	waiting bool           // the first one is waiting now
 
-	running bool   // the first one counts in the flood of its caller
-	heldBy  *flood // or waits for its turn there
-	shared  bool   // it has had tells of several callers
+	callers []entity.Ref // whose tells have waited in it, at most maxCallers
+	runsIn  *flood       // where the first one counts while it runs
+	held    bool         // it waits for a turn of one of the callers
 }
 
 const (
@@ -98,7 +98,7 @@ func (c *Core) resume(view entity.Reader) error {
 func (o *outbox) add(t *entity.Tell) {
 	o.mu.Lock()
 	q := o.pair(t)
-	freed, more := o.share(q, t), q.more
+	freed, more := o.join(q, t), q.more
 	first := q.queue(t) && len(q.tells) == 1
 	o.countLong(pairOf(t), more, q.more)
 	o.owe(t, 1)
@@ -378,7 +378,7 @@ func (o *outbox) next(gone *entity.Tell) {
 		o.mu.Unlock()
 		return
 	}
-	q.tells, q.panics, q.waits, q.waiting, q.heldBy = q.tells[1:], 0, 0, false, nil
+	q.tells, q.panics, q.waits, q.waiting, q.held = q.tells[1:], 0, 0, false, false
 	o.owe(gone, -1)
 	if !gone.Again {
 		q.fresh--
