@@ -53,3 +53,16 @@ func Spend(tx *entity.Tx, name string, r Ration, n int) (ok bool, err error) {
 	tx.Tell(tx.Caller().Ref(), &pb.SpendRequest{Name: name, PerDay: uint32(r), Count: uint32(n)})
 	return true, nil
 }
+
+var rations = entity.TableBy[pb.SpentRationKey]()
+
+// Spent runs on a person, and returns the time that their ration of some name has stored.
+func Spent(v entity.Viewer, name string) (until int64) {
+	row, _ := rations.Get(v, pb.SpentRationKey{Name: name})
+	return row.GetCountsUntil()
+}
+
+// NoteSpent runs on a person, and takes n from their ration of some name.
+func NoteSpent(tx *entity.Tx, name string, r Ration, n int) {
+	rations.Put(tx, pb.SpentRationKey{Name: name}, &pb.SpentRation{CountsUntil: r.UseMany(tx.Now(), Spent(tx, name), n)})
+}

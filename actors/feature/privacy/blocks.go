@@ -31,6 +31,9 @@ func block(tx *entity.Tx, req *pb.BlockRequest) (*pb.BlockResponse, error) {
 	return &pb.BlockResponse{}, nil
 }
 
+// unblocks names a ration.
+const unblocks = "unblocks"
+
 func unblock(tx *entity.Tx, req *pb.UnblockRequest) (*pb.UnblockResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
@@ -39,10 +42,18 @@ func unblock(tx *entity.Tx, req *pb.UnblockRequest) (*pb.UnblockResponse, error)
 	if err != nil {
 		return nil, err
 	}
-	if user.HasBlocked(tx, other) {
-		user.Blocked.Delete(tx, pb.BlockedPersonKey{User: other.Number})
-		tx.Emit(&pb.PersonUnblocked{UserId: req.UserId})
+	if !user.HasBlocked(tx, other) {
+		return &pb.UnblockResponse{}, nil
 	}
+	// A block makes the other person's sessions check all that they watch. It is never refused for that, but to repeat it takes an Unblock.
+	if ration := user.Ration(maxBlocked.Of(tx)); tx.Caller().Key() == "" {
+		if ration.UsedUp(tx.Now(), user.Spent(tx, unblocks)) {
+			return nil, entity.Errorf(entity.Exhausted, "you have unblocked very many people today; try again later")
+		}
+		user.NoteSpent(tx, unblocks, ration, 1)
+	}
+	user.Blocked.Delete(tx, pb.BlockedPersonKey{User: other.Number})
+	tx.Emit(&pb.PersonUnblocked{UserId: req.UserId})
 	return &pb.UnblockResponse{}, nil
 }
 

@@ -30,5 +30,5 @@ var (
 		About: "bounds the people whom one call can except. 100, the usual size of a page."})
 	maxBlocked = entity.NewCount("max_blocked", 1000, entity.Setting[int]{Unit: "people", Least: 1, Most: 10000,
 		In:    map[string]int{"easemob": 500},
-		About: "bounds the people whom one person can block. 1,000, as at Tencent; 500 for easemob."})
+		About: "bounds the people whom one person can block, and can unblock in a day. 1,000, as at Tencent; 500 for easemob."})
 )
