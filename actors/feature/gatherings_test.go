@@ -227,3 +227,13 @@ func TestAFloodOfDatesLeavesInACalendarWhatItsReaderHasAnswered(t *testing.T) {
 		t.Error("it is missing, or there twice")
 	}
 }
+
+func TestAFewMembersDoNotUseUpTheGatheringsOfATribe(t *testing.T) {
+	o := newOuting(t, 16, &pb.CreateGatheringRequest{})
+	for _, p := range o.people[1:15] {
+		for range 20 {
+			_, _ = o.try(p, "Gatherings.Create", o.complete(&pb.CreateGatheringRequest{}))
+		}
+	}
+	do[*pb.CreateGatheringResponse](o.server, o.people[15], "Gatherings.Create", o.complete(&pb.CreateGatheringRequest{}))
+}

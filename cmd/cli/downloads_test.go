@@ -153,8 +153,12 @@ func TestWhoHasALinkDoesNotLockOutItsMaker(t *testing.T) {
 	s := serve(t, t.TempDir(), "tenants.demo.policy.requests_per_minute=120", "tenants.demo.policy.request_burst=30")
 	ann, nobody := s.sharer(t, "ann"), sharer{t: t, url: s.HTTPURL()}
 	link := ann.links(ann.sends(s.club(t), "file", ann.uploads([]byte("one"), "")))
+	other := ann.links(ann.sends(s.club(t), "file", ann.uploads([]byte("two"), "")))
 	for range 200 {
 		nobody.asks("GET", link, nil)
+	}
+	for range 3 {
+		nobody.asks("GET", other, nil).want(t, 200, "two")
 	}
 	for range 3 {
 		ann.calls("Files.List", "{}")
@@ -170,7 +174,8 @@ func TestWhoHasALinkDoesNotTakeTheTransfersOfItsMaker(t *testing.T) {
 		must(t, err)
 		defer paused.Body.Close()
 	}
-	ann.uploads([]byte("one more"), "")
+	other := ann.links(ann.sends(s.club(t), "file", ann.uploads([]byte("one more"), "")))
+	nobody.asks("GET", other, nil).want(t, 200, "one more")
 }
 
 func TestEqualFilesAreStoredOnceAndMendEachOther(t *testing.T) {

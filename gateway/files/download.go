@@ -9,7 +9,6 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/gateway/limit"
 	"kith/storage/objects"
 )
 
@@ -82,11 +81,7 @@ func (f *File) locate() (*pb.LocateFileResponse, error) {
 
 // Open returns a range of the file. allowed is called whenever the right to the file is checked again.
 func (f *File) Open(from, bytes int64, allowed func() error) (*Download, error) {
-	sharer := f.who
-	if f.ByLink {
-		sharer.Number = limit.LinksOf(f.who).Number
-	}
-	_, end, err := f.depot.transfers.begin(sharer)
+	end, err := f.begin()
 	if err != nil {
 		return nil, err
 	}
@@ -96,6 +91,14 @@ func (f *File) Open(from, bytes int64, allowed func() error) (*Download, error) 
 		return nil, err
 	}
 	return &Download{file: f, body: body, allowed: allowed, asked: time.Now(), end: end}, nil
+}
+
+func (f *File) begin() (end func(), err error) {
+	if f.ByLink {
+		return f.depot.transfers.beginLinked(f.who, f.name())
+	}
+	_, end, err = f.depot.transfers.begin(f.who)
+	return end, err
 }
 
 func (f *File) open(from, bytes int64) (io.ReadCloser, error) {

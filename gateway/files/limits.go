@@ -56,6 +56,7 @@ type transfers struct {
 // A sharer is somebody who has transfers.
 type sharer struct {
 	transfers int
+	linked    map[string]int // those that go to whoever has a link, by file
 	// cleaning is full while one of their files is cleaned or waits for the cleaner. So people take turns there.
 	cleaning chan struct{}
 }
@@ -78,7 +79,7 @@ func (t *transfers) begin(who entity.Caller) (s *sharer, end func(), err error) 
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if s = t.of[user]; s == nil {
-		s = &sharer{cleaning: make(chan struct{}, 1)}
+		s = &sharer{linked: map[string]int{}, cleaning: make(chan struct{}, 1)}
 	}
 	taken, most, visitor := t.all, t.most, 0
 	if who.IsNobody() {
@@ -103,6 +104,29 @@ func (t *transfers) begin(who entity.Caller) (s *sharer, end func(), err error) 
 		}
 		t.metrics.transfers.Dec()
 	}), nil
+}
+
+// beginLinked is begin for whoever has a link to a file. They take no place of its maker, and half of those of all the maker's links.
+func (t *transfers) beginLinked(maker entity.Caller, file string) (end func(), err error) {
+	maker.Number = limit.LinksOf(maker).Number
+	s, ended, err := t.begin(maker)
+	if err != nil {
+		return nil, err
+	}
+	count := func(more int) int {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		if s.linked[file] += more; s.linked[file] == 0 {
+			delete(s.linked, file)
+		}
+		return s.linked[file]
+	}
+	end = sync.OnceFunc(func() { count(-1); ended() })
+	if count(1) > transfersEach/2 {
+		end()
+		return nil, t.metrics.problem(crowded, entity.Errorf(entity.Exhausted, "too many are fetching this file at once"))
+	}
+	return end, nil
 }
 
 // locks let only one request work on an object. A later one interrupts the earlier one, whose connection

@@ -30,7 +30,7 @@ func (d *Door) limited(next step) step {
 // nothing more, because they have no way to stop whoever has it. Nor does a link.
 func (d *Door) take(x *exchange, p *entity.Policy) time.Duration {
 	if x.byLink {
-		return d.requests.Take(limit.LinksOf(x.caller), p, d.now())
+		return d.requests.TakeForLink(x.caller, x.place.Ref, p, d.now())
 	}
 	if x.lease.Issued < d.registrations.Get(x.device()).refusedBefore {
 		return d.requests.Take(limit.RefusedOf(x.caller), p, d.now())

@@ -54,6 +54,18 @@ func LinksOf(c entity.Caller) User {
 	return DeviceOf(c)
 }
 
+// TakeForLink is Take for somebody who has a link to a file. The links to one file get half of what all links of their
+// maker may use, so whoever has one cannot stop the others.
+func (r *Requests) TakeForLink(maker entity.Caller, file string, p *entity.Policy, now time.Time) (wait time.Duration) {
+	all := LinksOf(maker)
+	rate := rateOf(all, p)
+	maker.Device = "links to " + file
+	if wait := r.buckets.Take(DeviceOf(maker), Rate{2 * rate.Each, rate.Burst / 2}, now); wait > 0 {
+		return wait
+	}
+	return r.buckets.Take(all, rate, now)
+}
+
 // CalendarsOf identifies all programs that fetch a calendar of the caller's user, as if they were one more device.
 func CalendarsOf(c entity.Caller) User {
 	c.Device = "calendar programs"

@@ -22,10 +22,11 @@ type errand struct {
 // A courier sends what one device is owed, one notification after the other, so that none overtakes its taking back.
 type courier struct {
 	errand
-	tenant *tenant
-	lane   *lane
-	doubts bool           // it is counted in tenant.doubters
-	again  *pb.PushTarget // more was owed while it worked; Worker.mu guards it
+	tenant   *tenant
+	lane     *lane
+	receiver *receiver
+	doubts   bool           // it is counted in tenant.doubters
+	again    *pb.PushTarget // more was owed while it worked; Worker.mu guards it
 }
 
 // dispatch starts a courier for each device that has none.

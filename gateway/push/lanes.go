@@ -23,6 +23,8 @@ const (
 	// maxProbes bounds those at a provider that is new or does not answer, and maxDoubtful those at all such of a tenant.
 	maxProbes   = 2
 	maxDoubtful = 16
+	// maxDoubtfulOfOne bounds those of them that are for the devices of one person.
+	maxDoubtfulOfOne = 2
 	// promptWithin is the time in which a provider that is well answers.
 	promptWithin = 3 * time.Second
 	// maxLapses is after how many attempts in a row that were not answered in that time a provider is doubted again.
@@ -75,6 +77,12 @@ func (k laneKey) isKnown() bool {
 // slots has an element for each place that is taken.
 type slots chan struct{}
 
+// A receiver is a person for whom couriers are at work.
+type receiver struct {
+	couriers int // Worker.mu guards it
+	doubtful slots
+}
+
 // enter counts a new courier, or reports that too many wait. w.mu is held.
 func (w *Worker) enter(c *courier, key laneKey) bool {
 	l := w.lanes[key]
@@ -87,6 +95,11 @@ func (w *Worker) enter(c *courier, key laneKey) bool {
 	}
 	w.lanes[key], c.lane, c.doubts = l, l, doubts
 	l.couriers++
+	if c.receiver = c.tenant.receivers[c.user]; c.receiver == nil {
+		c.receiver = &receiver{doubtful: make(slots, maxDoubtfulOfOne)}
+		c.tenant.receivers[c.user] = c.receiver
+	}
+	c.receiver.couriers++
 	if c.doubts {
 		c.tenant.doubters++
 	}
@@ -99,6 +112,9 @@ func (w *Worker) leave(c *courier) {
 	if c.doubts {
 		c.tenant.doubters--
 	}
+	if c.receiver.couriers--; c.receiver.couriers == 0 {
+		delete(c.tenant.receivers, c.user)
+	}
 	if l.couriers--; l.couriers == 0 && !l.key.isKnown() && (!l.prompt || len(w.lanes) > maxIdleLanes) {
 		delete(w.lanes, l.key)
 	}
@@ -110,7 +126,7 @@ func (w *Worker) leave(c *courier) {
 //	the lane's slots ──┤                                                 ├──▶ inFlight
 //	                   └─ doubted ─▶ its probes ─▶ the tenant's doubtful ┘
 //
-// A known provider needs no place of the tenant.
+// Before a probe it takes one of its receiver's places. A known provider needs no place of the tenant or the receiver.
 func (w *Worker) room(c *courier) (release func(), ok bool) {
 	ctx, cancel := context.WithTimeout(w.crew.Working(), roomTimeout)
 	defer cancel()
@@ -134,12 +150,14 @@ func (w *Worker) room(c *courier) (release func(), ok bool) {
 	}
 	shared := c.tenant.browsers
 	if !w.isPrompt(c.lane) {
-		if !take(c.lane.probes) {
+		if !c.lane.key.isKnown() && !take(c.receiver.doubtful) || !take(c.lane.probes) {
 			release()
 			return nil, false
 		}
 		if w.isPrompt(c.lane) { // An earlier probe has shown it, so all who wait behind this one go on together.
-			<-c.lane.probes
+			for _, s := range taken[1:] {
+				<-s
+			}
 			taken = taken[:1]
 		} else {
 			shared = c.tenant.doubtful

@@ -86,6 +86,8 @@ type tenant struct {
 	browsers  slots // attempts at services of Web Push that answer
 	doubtful  slots // attempts at providers that are new or do not answer
 	doubters  int   // couriers that wait for these; Worker.mu guards it
+
+	receivers map[string]*receiver // by user id; Worker.mu guards it
 }
 
 // New reads the keys of the providers.
@@ -104,7 +106,7 @@ func New(deps Deps) (*Worker, error) {
 		}
 		w.byName[name] = &tenant{
 			name: name, wait: cmp.Or(c.Wait, defaultWait), providers: providers, web: providers[pb.PushAddress_WEB_PUSH].(*webPush),
-			browsers: make(slots, maxToBrowsers), doubtful: make(slots, maxDoubtful),
+			browsers: make(slots, maxToBrowsers), doubtful: make(slots, maxDoubtful), receivers: map[string]*receiver{},
 		}
 	}
 	var err error

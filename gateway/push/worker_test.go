@@ -86,6 +86,31 @@ func TestServicesThatHangDelayNobodyElse(t *testing.T) {
 	}
 }
 
+func TestTheEndpointsOfOnePersonLeaveRoomForSmallProviders(t *testing.T) {
+	w := newWorld(t, Config{}, nil).worker
+	tenant, got := w.byName["acme"], make(chan string, maxDoubtful+1)
+	try := func(user, service string) {
+		c := &courier{errand: errand{user: user}, tenant: tenant}
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.enter(c, laneKey{provider: pb.PushAddress_WEB_PUSH, service: service})
+		go func() {
+			w.room(c)
+			got <- user
+		}()
+	}
+	for i := range maxDoubtful {
+		try("eve", fmt.Sprint(i, ".example"))
+	}
+	for range maxDoubtfulOfOne {
+		<-got
+	}
+	time.Sleep(50 * time.Millisecond) // For more of them, if they could.
+	if try("ann", "small.example"); <-got != "ann" {
+		t.Error("eve has got more than their share")
+	}
+}
+
 func TestEndpointsThatHangTakeNoRoomFromKnownProviders(t *testing.T) {
 	w := newWorld(t, Config{}, nil).worker
 	tenant := w.byName["acme"]

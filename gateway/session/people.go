@@ -34,6 +34,8 @@ const (
 	maxFollowers = 1000
 	// maxFollows bounds the memory for all followers to about 100 MB.
 	maxFollows = 1 << 19
+	// maxFollowedWhenBusy applies to each user while half of these are taken, so that a few accounts cannot take the rest. 100: a screen.
+	maxFollowedWhenBusy = 100
 	// maxAsking bounds the questions in progress, except those for new subscriptions. The host
 	// answers them in turns with those of clients, and a storm of changes must not fill its lines.
 	maxAsking = 8
@@ -129,7 +131,7 @@ func (p *people) add(w waiting, user string, via uint64) (*viewer, *entity.Error
 		return nil, errTooMany
 	case len(p.of[person]) >= maxFollowers:
 		return nil, errTooPopular
-	case p.count.Load() >= maxFollows:
+	case p.count.Load() >= maxFollows, p.count.Load() >= maxFollows/2 && len(by.follows) >= maxFollowedWhenBusy:
 		return nil, errFollowsFull
 	default:
 		f = &follow{by: by, user: user}

@@ -403,3 +403,15 @@ func TestFollowersWithManyQuestionsTakeTurnsWithTheOthers(t *testing.T) {
 	}
 	expect(t, ann.got(), "card p:bob Robert false")
 }
+
+func TestThoseWhoFollowManyLeaveRoomForOthers(t *testing.T) {
+	n := newNeighbourhood(t)
+	eve := n.signedIn("eve")
+	for i := range maxFollowedWhenBusy {
+		eve.watch(fmt.Sprint("p:user", i))
+	}
+	n.hub.people.count.Add(maxFollows / 2)
+	defer n.hub.people.count.Add(-maxFollows / 2)
+	expect(t, eve.watch("p:bob"), "refused p:bob 503")
+	expect(t, n.signedIn("ann").watch("p:bob"), "following p:bob bob false")
+}

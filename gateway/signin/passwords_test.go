@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
@@ -141,4 +142,28 @@ func TestAFreeUsernameSignsInButIsNoNumber(t *testing.T) {
 	ann.finish(signUp(&pb.Proof{Name: "1.Ann-B", Answer: password}))
 	laptop.finish(with(&pb.Proof{Name: "1.ANN-b", Answer: password}))
 	laptop.inside(ann, true)
+}
+
+func TestAFewAddressesDoNotStopThePasswordsOfOthers(t *testing.T) {
+	h := newHashing()
+	from := func(n int) netip.Addr { return netip.AddrFrom4([4]byte{198, byte(n), 0, 1}) }
+	h.cores = make(chan struct{}, 1000) // So that all who get a place show it at once.
+	settled, end := make(chan bool), make(chan struct{})
+	defer close(end)
+	for n := range 9 {
+		for range usualTries.Burst {
+			_ = h.do(t.Context(), from(n), false, func() error { return nil })
+		}
+		for range 4 {
+			go func() {
+				if h.do(t.Context(), from(n), false, func() error { settled <- true; <-end; return nil }) != nil {
+					settled <- false
+				}
+			}()
+			<-settled
+		}
+	}
+	if err := h.do(t.Context(), from(99), false, func() error { return nil }); err != nil {
+		t.Error(err)
+	}
 }

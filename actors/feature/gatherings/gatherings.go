@@ -92,6 +92,8 @@ const (
 	maxOpenOfMember = 20
 	// keptForModerators is how many of the first two limits other members cannot use, however many they are.
 	keptForModerators = 20
+	// keptForFirsts is how many more are only for members who have no gathering yet.
+	keptForFirsts = 20
 )
 
 // mark is the type of the text entity that tells clients that a text is a gathering. The entity covers the title.
@@ -157,7 +159,8 @@ func mayOrganise(tx *entity.Tx, me *pb.Member, forFewer bool) error {
 	}
 	moderates := conversation.Can(tx, me, pb.Right_DELETE_MESSAGES)
 	if !moderates {
-		all, coming = all+keptForModerators, coming+keptForModerators
+		kept := keptForModerators + min(own, 1)*keptForFirsts
+		all, coming = all+kept, coming+kept
 	}
 	switch {
 	case own >= maxOpenOfMember && !moderates:
