@@ -42,6 +42,8 @@ var units = map[string]measure{
 
 var term = regexp.MustCompile(`^([a-z][a-z0-9_.]*)\s*(<=|>=|<|>|=)\s*([0-9]+(?:\.[0-9]+)?)\s*(\S*)$`)
 
+var percentile = regexp.MustCompile(`^p[0-9.]+$`)
+
 // Parse reads terms with commas between them. A text of only spaces has none.
 func Parse(text string) (o Objective, _ error) {
 	if strings.TrimSpace(text) == "" {
@@ -59,6 +61,9 @@ func Parse(text string) (o Objective, _ error) {
 		bound, err := strconv.ParseFloat(m[3], 64)
 		if err != nil {
 			return nil, exit.Errorf(exit.Usage, "the number in %.40q is too large", part)
+		}
+		if m[4] == "" && bound != 0 && percentile.MatchString(m[1]) { // The units of other figures are known only after the run.
+			return nil, exit.Errorf(exit.Usage, "%s needs a unit, as in %[1]sms", part)
 		}
 		o = append(o, Term{Figure: m[1], text: m[1] + m[2] + m[3] + m[4], relation: m[2], bound: bound, unit: m[4]})
 	}

@@ -30,6 +30,7 @@ func TestObjectivesAreCheckedInTheUnitsOfTheirFigures(t *testing.T) {
 		{"rate>=901", exit.Missed, "rate"},
 		{"p98<50ms", exit.Usage, "it has p99, p99.9, lost"},
 		{"p99<50", exit.Usage, "as in p99<50ms"},
+		{"cpu<50", exit.Usage, "as in cpu<50µs"},
 		{"p99<50KiB", exit.Usage, "wrong unit"},
 		{"lost<5ms", exit.Usage, "wrong unit"},
 		{"p99<50years", exit.Usage, "unknown unit"},
@@ -45,6 +46,12 @@ func TestObjectivesAreCheckedInTheUnitsOfTheirFigures(t *testing.T) {
 		if exit.Of(err) != c.code || !strings.Contains(fmt.Sprint(err), c.says) {
 			t.Errorf("%q: %v (code %d), want %d and %q", c.text, err, exit.Of(err), c.code, c.says)
 		}
+	}
+}
+
+func TestALatencyWithoutAUnitIsRefusedBeforeTheRun(t *testing.T) {
+	if _, err := Parse("lost=0,p99.9<50"); exit.Of(err) != exit.Usage {
+		t.Errorf("got %v", err)
 	}
 }
 
