@@ -261,7 +261,9 @@ story('two people become friends: one asks a question, the other answers it', as
   await ann.page.getByRole('button', { name: 'Requests 1' }).click();
   await ann.page.getByRole('region', { name: 'People' }).getByRole('link', { name: 'Bob' }).click();
   await ann.page.getByText('At the slipway').waitFor();
+  await ann.page.reload(); // As if a link had led there: one click is not enough.
   await ann.page.getByRole('button', { name: 'Accept' }).click();
+  await ann.page.getByRole('dialog', { name: 'wants to be your friend' }).getByRole('button', { name: 'Accept' }).click();
   for (const p of [ann, bob]) await p.page.getByText('You are friends').waitFor();
   await bob.page.getByRole('button', { name: 'End', exact: true }).click();
   await bob.page.getByRole('dialog').getByRole('button', { name: 'End' }).click();

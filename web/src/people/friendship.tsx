@@ -1,8 +1,10 @@
 // What somebody is to the person: a friend, somebody who wants to be one, or neither.
 
+import { useState } from 'preact/hooks';
 import type { PendingFriend } from '../api/types.gen.ts';
 import { Icon } from '../look/icons.tsx';
 import { confirm, openSheet } from '../look/sheet.tsx';
+import { touched } from '../route.ts';
 import { nameOf, person } from '../store/state.ts';
 import { t } from '../text/all.ts';
 import { accept, decline, remove, way, withdraw } from './friends.ts';
@@ -28,8 +30,10 @@ const Now = ({ says, act, does }: { says: string; act: string; does: () => void 
   <li><Icon name="people" /><b class="grow">{says}</b><button class="button little" onClick={does}>{act}</button></li>
 );
 
-/** Wants is a request with everything that came with it. */
+/** Wants is a request with everything that came with it. If only a link has led there it asks again, because another site can lure one click. */
 function Wants({ request: { user_id = '', text, answers = [] }, name }: { request: PendingFriend; name: string }) {
+  const [sought] = useState(touched);
+  const agree = () => (sought ? accept(user_id) : confirm(say.wantsFriend(name), say.friendsSee, say.accept, () => accept(user_id)));
   return (
     <li class="wants">
       <Icon name="people" />
@@ -37,7 +41,7 @@ function Wants({ request: { user_id = '', text, answers = [] }, name }: { reques
         <b dir="auto">{say.wantsFriend(name)}</b>
         {text && <p dir="auto">{text}</p>}
         {answers.length > 0 && <dl class="small">{answers.map((a, i) => <><dt class="soft" dir="auto">{way.value?.questions?.[i]}</dt><dd dir="auto">{a}</dd></>)}</dl>}
-        <span class="both"><button class="button little main" onClick={() => accept(user_id)}>{say.accept}</button><button class="button little" onClick={() => decline(user_id)}>{t.decline}</button></span>
+        <span class="both"><button class="button little main" onClick={agree}>{say.accept}</button><button class="button little" onClick={() => decline(user_id)}>{t.decline}</button></span>
       </span>
     </li>
   );

@@ -146,6 +146,7 @@ export const en = {
   takeBack: 'Take back',
   askFriend: 'Ask to be friends',
   wantsFriend: (name: string) => (name ? `${name} wants to be your friend` : 'wants to be your friend'),
+  friendsSee: 'Friends see more of each other, and reach each other more easily.',
   askSays: (name: string) => `${name} decides. Friends see more of each other, and reach each other more easily.`,
   hasQuestions: (name: string) => `${name} asks whoever wants to be a friend:`,
   noNewFriends: (name: string) => `${name} takes no friend requests at the moment.`,

@@ -148,6 +148,7 @@ export const zh: Words = {
   takeBack: '撤回',
   askFriend: '加为好友',
   wantsFriend: (name) => `${name}想加你为好友`,
+  friendsSee: '好友能看到彼此更多的信息，联系也更方便。',
   askSays: (name) => `由${name}决定。好友能看到彼此更多的信息，联系也更方便。`,
   hasQuestions: (name) => `${name}会问想加好友的人：`,
   noNewFriends: (name) => `${name}目前不接受好友请求。`,

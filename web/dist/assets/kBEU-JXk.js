@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDCPhU-1.js","assets/first-Thml8QxN.js","assets/first-RcuPxmFR.css","assets/kB8NF1-v.js","assets/kD5pmzdY.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kDYHOsNR.js";import{di as n}from"./first-Thml8QxN.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kDCPhU-1.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kB8NF1-v.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kD5pmzdY.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,0 +1,1 @@
+export{n as askWhen,r as showScheduled}from"./kB1fTzA7.js";

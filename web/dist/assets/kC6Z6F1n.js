@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/k4clOW_9.js","assets/first-Thml8QxN.js","assets/first-RcuPxmFR.css"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kDYHOsNR.js";import{di as n}from"./first-Thml8QxN.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kB-Sv763.js`),[]),"./text/ru.ts":()=>n(()=>import(`./k4clOW_9.js`),__vite__mapDeps([0,1,2])),"./text/zh.ts":()=>n(()=>import(`./kC1uBiBa.js`),[])}),`./text/${t}.ts`,3));export{r as t};

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCRcgyko.js","assets/first-Thml8QxN.js","assets/first-RcuPxmFR.css","assets/kBORADiQ.js","assets/kP3eKfai.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kDYHOsNR.js";import{di as n}from"./first-Thml8QxN.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kCRcgyko.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kBORADiQ.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kP3eKfai.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDSZ7efy.js","assets/first-Thml8QxN.js","assets/first-RcuPxmFR.css","assets/kCylV_L1.js","assets/kDmQy9Q0.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kDYHOsNR.js";import{di as n}from"./first-Thml8QxN.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kDSZ7efy.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kCylV_L1.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDmQy9Q0.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};
