@@ -84,8 +84,8 @@ func TestAPageBeginsWhereTheLastOneEnded(t *testing.T) {
 		{"", 7, 0, 7, true},
 		{"", 1 << 31, 0, 20, true},
 		{entity.Cursor(77), 7, 77, 7, true},
-		{entity.Cursor(1<<entity.NumberBits - 1), 0, 1<<entity.NumberBits - 1, 20, true},
-		{entity.Cursor(1 << entity.NumberBits), 0, 0, 0, false},
+		{entity.Cursor(1<<63 - 1), 0, 1<<63 - 1, 20, true},
+		{entity.Cursor(1 << 63), 0, 0, 0, false},
 		{"0" + entity.Cursor(77), 0, 0, 0, false},
 		{"!", 0, 0, 0, false},
 	} {

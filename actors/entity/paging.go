@@ -55,7 +55,7 @@ func Paging(v Viewer, cursor string, limit uint32) (after uint64, items int, err
 	if cursor == "" {
 		return 0, items, nil
 	}
-	last, err := strconv.ParseUint(cursor, 36, NumberBits)
+	last, err := strconv.ParseUint(cursor, 36, 63) // So that 1 can be added.
 	if err != nil || Cursor(last) != cursor {
 		return 0, 0, WrongCursor()
 	}

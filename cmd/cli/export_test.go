@@ -68,6 +68,18 @@ func TestPeopleDownloadTheirData(t *testing.T) {
 
 // The operator gets a copy for an authority or for somebody who has no device. The log says so, and
 // says nothing of what is in it.
+func TestAnExportHasMoreFilesThanOnePage(t *testing.T) {
+	s := serve(t, t.TempDir(), "tenants.demo.policy.page_items=10")
+	ann := s.sharer(t, "ann")
+	for i := range 11 {
+		ann.uploads(fmt.Append(nil, "canary ", i), "")
+	}
+	ann.calls("Accounts.Export", "{}")
+	if _, body := s.download(t, "ann"); strings.Count(unzip(t, body), "canary") != 11 {
+		t.Errorf("the export has %d of 11 files", strings.Count(unzip(t, body), "canary"))
+	}
+}
+
 func TestAnOperatorExportsAPerson(t *testing.T) {
 	s := serve(t, t.TempDir())
 	var log bytes.Buffer
