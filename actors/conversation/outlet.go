@@ -39,13 +39,13 @@ func OutletOf(v *entity.View) *Outlet {
 
 // MayLeave returns an error that says why a message must stay here, if it must. The caller must be able to read it.
 //
-// Its author must allow it, and that of its original. A message may name none. A copy must: otherwise nobody can be asked,
+// Its author must allow it, and that of its original; one who was erased allows nothing. A message may name none. A copy must: otherwise nobody can be asked,
 // and it is those who block or hide, and minors, whom copies do not name.
 func (o *Outlet) MayLeave(e *entity.Event, sent *pb.MessageSent) error {
 	if err := o.MayBeKept(e.Seq, sent); err != nil {
 		return err
 	}
-	if e.By != "" && !o.ask(e.By).GetYes() || sent.Forwarded != nil && !o.ask(sent.Forwarded.By).GetYes() {
+	if e.Signed() && !o.ask(e.By).GetYes() || sent.Forwarded != nil && !o.ask(sent.Forwarded.By).GetYes() {
 		return entity.Errorf(entity.Denied, "the author of this message does not let it leave the server")
 	}
 	return nil

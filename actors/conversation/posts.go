@@ -75,7 +75,7 @@ func StretchBefore(v entity.Viewer, before uint64) uint64 {
 func SentReach(v *entity.View, m *pb.Member) entity.Reach {
 	reach := ownReach(v, m)
 	if own := reach.Hidden; HasPosts(v) {
-		reach.Hidden = func(seq uint64) bool { return own(seq) || Veils(v, seq) && isMessage(v.Event(seq)) }
+		reach.Hidden = func(seq uint64) bool { return own(seq) || (Veils(v, seq) || !present(m)) && isMessage(v.Event(seq)) }
 	}
 	return reach
 }
@@ -304,10 +304,10 @@ func (r *Reader) shownBy(author string, kind pb.Readers_Kind) bool {
 	return yes
 }
 
-// hides is the Hidden of a Reach in a tribe or on a page. Of a page it judges only the posts for fewer: a block ends a
-// follow, and who has followed keeps what they have read, as in a channel.
+// hides is the Hidden of a Reach in a tribe or on a page. A page's post for followers needs no judging for somebody who
+// follows now, because a block ends a follow. To have followed once is not enough: it may have been for fewer then.
 func (r *Reader) hides(seq uint64) bool {
-	if !Veils(r.v, seq) {
+	if !Veils(r.v, seq) && present(r.member) {
 		return false
 	}
 	e := r.v.Event(seq)

@@ -70,6 +70,9 @@ func (e *Event) Ends(user uint64) bool { return e.Leaving == user || e.Leaving =
 // itself included.
 func (e *Event) Ordinal() uint64 { return e.header.ordinal }
 
+// Signed reports whether the event has had an author. If By is empty all the same, they were erased.
+func (e *Event) Signed() bool { return e.By != "" || e.header.by != 0 }
+
 // An Audience is who hears an event: the sessions of some users, and, where
 // there are too many users to name, whoever watches the log at the moment. It is
 // shared by many events and never changes.

@@ -170,7 +170,7 @@ func (t *talk) withholds(user string, seq uint64) bool {
 	case said == nil || said.by == user:
 		return false
 	case t.forum.post == 0:
-		return t.veils(seq) && !t.reads(user, seq)
+		return (t.veils(seq) || t.hasPosts() && !t.present(user)) && !t.reads(user, seq)
 	case !t.admits(user), t.forum.widened[seq] < above.forum.widened[t.forum.post] && user != above.said[t.forum.post].by:
 		return true
 	}
