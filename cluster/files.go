@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"kith/actors/entity"
@@ -22,7 +23,8 @@ import (
 type Files struct {
 	objects.Store // of this node
 	node          *Node
-	incoming      string // a folder on the same disk, for objects that are being received
+	incoming      string      // a folder on the same disk, for objects that are being received
+	lacking       atomic.Bool // mendIfLacking is waiting
 }
 
 // Uploads is the part of a node that has unfinished uploads. files.Depot is one.
@@ -35,7 +37,7 @@ type Uploads interface {
 
 // Files returns the Files of the node. It empties a folder, which it uses from then on.
 func (n *Node) Files(own objects.Store, incoming string) (*Files, error) {
-	return &Files{own, n, incoming}, os.RemoveAll(incoming)
+	return &Files{Store: own, node: n, incoming: incoming}, os.RemoveAll(incoming)
 }
 
 // Serve answers the other nodes from now on.
@@ -120,7 +122,19 @@ func (f *Files) Put(ctx context.Context, name, path string) error {
 	if err != nil {
 		return err
 	}
-	return g.byMost(func(p *peer) error {
+	stored := make(chan struct{})
+	defer close(stored)
+	for _, p := range *g.peers.Load() {
+		if !p.alive() { // It may be back, and have looked, before the rows name this object.
+			defer p.missed.Store(true)
+		}
+	}
+	return g.byMost(func(p *peer) (err error) {
+		defer func() {
+			if err != nil {
+				g.spawn(func() { <-stored; p.missed.Store(true) })
+			}
+		}()
 		sending, cancel := context.WithCancel(p.ctx)
 		defer cancel()
 		body, err := f.Store.Open(sending, name, 0, info.Size())
@@ -134,6 +148,17 @@ func (f *Files) Put(ctx context.Context, name, path string) error {
 		}
 		return resp.Body.Close()
 	})
+}
+
+// namedWithin is how long the rows may take to name an object that is stored. A look before that would not miss it.
+const namedWithin = 2 * time.Second
+
+// tellMissed has a peer that has missed an object compare its files with its rows. From then on it says that it lacks
+// files, until it has them all.
+func (g *group) tellMissed(p *peer) {
+	if p.alive() && p.missed.Swap(false) && sleep(p.ctx, namedWithin) && g.ask(p, stockPath, struct{}{}, &struct{}{}) != nil {
+		p.missed.Store(true)
+	}
 }
 
 // whileAlive calls cancel when the peer is away, until ctx ends or stop is called.
@@ -155,7 +180,25 @@ func (f *Files) Open(ctx context.Context, name string, offset, length int64) (io
 	if !errors.Is(err, objects.ErrNotFound) && !errors.Is(err, objects.ErrDamaged) || !f.node.Clustered() || strings.HasPrefix(name, "0/") { // No tenant has the number 0.
 		return body, err
 	}
-	return f.fromOthers(ctx, fmt.Sprintf("/objects/%s?offset=%d&length=%d", name, offset, length))
+	if body, err = f.fromOthers(ctx, fmt.Sprintf("/objects/%s?offset=%d&length=%d", name, offset, length)); err == nil {
+		f.mendIfLacking(name, offset, length)
+	}
+	return body, err
+}
+
+// mendIfLacking calls Mend, unless a range of an object comes soon: a new one may be on its way here.
+func (f *Files) mendIfLacking(name string, offset, length int64) {
+	if f.lacking.Swap(true) {
+		return
+	}
+	g := f.node.group.Load()
+	g.spawn(func() {
+		defer f.lacking.Store(false)
+		sleep(g.ctx, namedWithin)
+		if body, err := f.Store.Open(g.ctx, name, offset, length); err != nil || body.Close() != nil {
+			f.Mend()
+		}
+	})
 }
 
 // fromOthers returns the bytes of the first node that has some.

@@ -30,6 +30,7 @@ type peer struct {
 	since   time.Time             // when this node began to listen for it
 	heard   atomic.Pointer[heard] // nil: not yet
 	failure atomic.Pointer[error] // why the stream for Raft cannot be opened; nil: it is open
+	missed  atomic.Bool           // an object of this node has not reached it, and it does not know yet
 
 	reading sync.Mutex // held while its notes are read; guards what is below
 	present map[entity.Move]uint64
@@ -72,6 +73,12 @@ func (g *group) meet(id uint64, addr string) *peer {
 	g.peers.Store(&all)
 	g.spawn(func() { redial(p.ctx, func(ctx context.Context) { g.sendMessages(ctx, p) }) })
 	g.spawn(func() { redial(p.ctx, func(ctx context.Context) { g.sendNotes(ctx, p) }) })
+	g.spawn(func() {
+		for sleep(p.ctx, time.Second) {
+			g.seek(p)
+			g.tellMissed(p)
+		}
+	})
 	return p
 }
 
@@ -101,6 +108,20 @@ func (g *group) followRoster(r *roster) {
 func (p *peer) listedAt(addr string) {
 	if before := p.listed.Swap(&addr); before != nil && *before != addr && !p.alive() {
 		p.addr.Store(&addr)
+	}
+}
+
+// seek looks for a peer that is away at the addresses of cluster.join. If all nodes have moved, nothing else says where they are.
+func (g *group) seek(p *peer) {
+	for _, addr := range g.Settings.Join {
+		if p.alive() || isInvitation(addr) || addr == g.link.addr || addr == *p.addr.Load() {
+			continue
+		}
+		ctx, cancel := context.WithTimeout(p.ctx, connectFor)
+		if g.link.ask(ctx, address{p.id, addr}, presentPath, struct{}{}, &struct{}{}) == nil {
+			p.addr.Store(&addr)
+		}
+		cancel()
 	}
 }
 

@@ -60,13 +60,23 @@ func (t *term) handOverFiles(name string) (*roster, error) {
 		return now, nil // Nothing can be had from it, or it is not removed in this term.
 	}
 	s := t.stock.Load()
-	if s == nil || s.of != now {
+	first := s == nil || s.of != now
+	if first {
 		s = &stocktaking{now, t.member.Status().Applied.Index}
 		t.stock.Store(s)
 	}
-	t.Met()
-	_ = t.byMost(func(p *peer) error { return t.ask(p, stockPath, struct{}{}, &struct{}{}) }) // Their pulses say what has come of it.
-	has := func(id uint64) bool { p := t.pulseOf(id); return p != nil && p.FilesAt >= s.entry }
+	has := func(id uint64) bool { p := t.pulseOf(id); return p != nil && p.FilesAt >= s.entry && p.HasFiles }
+	// A look that is running, or has counted, is not begun again: it may take longer than an attempt.
+	needsLook := func(id uint64) bool { p := t.pulseOf(id); return first || p != nil && p.HasFiles && !has(id) }
+	if needsLook(t.card.ID) {
+		t.Met()
+	}
+	_ = t.byMost(func(p *peer) error { // Their pulses say what has come of it.
+		if !needsLook(p.id) {
+			return nil
+		}
+		return t.ask(p, stockPath, struct{}{}, &struct{}{})
+	})
 	for end := time.Now().Add(stockFor); now.without(m.ID).spare(has) < 0; {
 		if !sleep(t.ctx, pulseEvery) {
 			return nil, errNotLeading
@@ -78,7 +88,7 @@ func (t *term) handOverFiles(name string) (*roster, error) {
 	return now, nil
 }
 
-// answerStock is the other side of handOverFiles.
+// answerStock is the other side of handOverFiles and tellMissed.
 func (g *group) answerStock(*http.Request, struct{}) (none struct{}, err error) {
 	g.Met()
 	return none, nil

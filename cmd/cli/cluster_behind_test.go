@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"kith/actors/pb"
+	"kith/cluster"
 	"kith/cmd/datadir"
 )
 
@@ -154,4 +155,59 @@ func TestAFileThatADiskHasChangedIsReplacedByAGoodCopy(t *testing.T) {
 	_ = (&FilesCheckCmd{AdminFlags: a.admin(), Read: true}).run(io.Discard) // It finds them.
 	awaitObjects(t, a.Config.FilesDir(), letters...)
 	soon(t, "the warning ends", func() bool { return a.Depot.LossWarning() == nil })
+}
+
+func TestANodeThatHasMissedAFileSaysSo(t *testing.T) {
+	a, b, c := trio(t)
+	a.leads(t)
+	c.end(t)
+	c = c.again(t, "storage.min_free_bytes=1024GiB")
+	hasFiles := func() bool {
+		return slices.ContainsFunc(b.Host.Status().Nodes, func(n cluster.NodeStatus) bool { return n.Name == "c" && n.Running && n.HasFiles })
+	}
+	soon(t, "it has looked", hasFiles)
+	time.Sleep(time.Second) // It looks again for each node that it meets.
+	a.store(t, "ann", "letter", "dear bob")
+	soon(t, "it says that it lacks files", func() bool { return !hasFiles() })
+}
+
+func TestACheckOrADownloadRepairsAnObjectThatIsMissingOrTooLong(t *testing.T) {
+	a, b, c := trio(t)
+	ann := a.sharer(t, "ann")
+	ref := ann.uploads([]byte("dear bob"), "")
+	for _, s := range []*served{a, b, c} {
+		awaitObjects(t, s.Config.FilesDir(), "dear bob")
+	}
+	path := objectFiles(t, a.Config.FilesDir())["dear bob"]
+	check := func() { _ = (&FilesCheckCmd{AdminFlags: a.admin()}).run(io.Discard) }
+	must(t, os.WriteFile(path, []byte("dear bob, and more"), 0o600))
+	check()
+	awaitObjects(t, a.Config.FilesDir(), "dear bob")
+	for _, notice := range []func(){check, func() { ann.gets("/v1/files/"+ref, []byte("dear bob")) }} {
+		whole(t, a)
+		must(t, os.Remove(path))
+		notice()
+		awaitObjects(t, a.Config.FilesDir(), "dear bob")
+	}
+}
+
+func TestNodesThatHaveAllMovedFindEachOther(t *testing.T) {
+	t.Parallel()
+	secret := filepath.Join(t.TempDir(), "secret")
+	must(t, os.WriteFile(secret, bytes.Repeat([]byte("0123456789abcdef"), 4), 0o600))
+	var all [3]*served
+	dirs := [...]string{t.TempDir(), t.TempDir(), t.TempDir()}
+	for range 2 {
+		var addrs []string
+		for range all {
+			addrs = append(addrs, strings.TrimSuffix(ownAddress(), "0")+"17946")
+		}
+		for i, name := range []string{"a", "b", "c"} {
+			all[i] = aNode(t, dirs[i], name, "cluster.secret_file="+secret, "cluster.founder=a", "cluster.listen="+addrs[i], "cluster.join="+strings.Join(addrs, ","))
+		}
+		whole(t, all[:]...)
+		for _, s := range all {
+			s.end(t)
+		}
+	}
 }

@@ -217,6 +217,9 @@ func (o Operator) CheckFiles(req httpapi.FilesCheckRequest) (files.Checked, erro
 			return o.Depot.Reread(files.Name(object.Tenant, object.Name), int64(object.Bytes), object.Has, &done.Changed)
 		})
 	}
+	if done.Missing.Objects > 0 && o.Host.Clustered() {
+		o.files.Mend()
+	}
 	o.Log.Info("checked the files", "objects", done.Objects, "missing", done.Missing.Objects, "truncated", done.Truncated.Objects,
 		"changed", done.Changed.Objects, "unnamed", done.Unnamed.Objects, "deleted", done.Deleted, "complete", err == nil)
 	return done, err

@@ -125,7 +125,9 @@ func (d *Depot) judge(seen map[string]sighting, done *Checked, deleteUnnamed boo
 		case needed && !s.listed:
 			done.Missing.add(name, s.after)
 		case needed && s.size != s.after:
-			done.Truncated.add(name, s.after)
+			if done.Truncated.add(name, s.after); d.clustered() {
+				_ = d.lose(name, loss{changed: true}) // So it is replaced, also if it is too long.
+			}
 		case s.named || !s.listed || s.before > 0: // The last was discarded during the check.
 		case s.young:
 			done.Young++
