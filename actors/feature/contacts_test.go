@@ -110,3 +110,14 @@ func TestNumbersCannotBeTriedOneAfterTheOther(t *testing.T) {
 		t.Errorf("a new account has tried %d numbers, want 2,000", tried)
 	}
 }
+
+func TestANameIsFoundAmongAThousandContacts(t *testing.T) {
+	s := newServer(t)
+	ann := s.signUp("ann")
+	for i := range 1000 {
+		s.save(ann, s.signUp(fmt.Sprint("person", i)))
+	}
+	if page := do[*pb.SearchNamesResponse](s, ann, "Search.Names", &pb.SearchNamesRequest{Words: "nobody"}); page.Cursor == "" {
+		t.Error("there is no next page")
+	}
+}

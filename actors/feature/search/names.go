@@ -15,8 +15,10 @@ import (
 // Names are in no index. Each is read from its owner, so it is never out of date, and nobody is found by a name that they have given up.
 
 const (
-	// pageNames is how many names one page reads. 1,000: about 20 ms.
+	// pageNames is how many names one page reads at most. 1,000: about 20 ms.
 	pageNames = 1000
+	// rowsOfName is more than the rows of the user's own that one name takes: their dialog, contact, friendship, block and rules.
+	rowsOfName = 20
 	// maxNamed is about how many of them it returns.
 	maxNamed = 50
 )
@@ -81,7 +83,7 @@ func parseName(typed string, forgive bool) (*wording.Phrases, error) {
 }
 
 func namesAtOnce(v *entity.View) int {
-	return min(pageNames, entity.QueryAsks.Of(v)/4, entity.StepReads.Of(v)/10)
+	return min(pageNames, entity.QueryAsks.Of(v)/4, entity.StepReads.Of(v)/rowsOfName)
 }
 
 // knownAfter returns the user's people and conversations after a place, each once, and the last one that it has looked at if there may be more.

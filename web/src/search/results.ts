@@ -23,7 +23,7 @@ export const results = signal<Results | undefined>(undefined);
 export const busy = signal(false);
 
 /** Names are asked for until there are so many, in at most so many pages. Who wants others writes more letters. */
-const enough = { names: 8, pages: 10 };
+const enough = { names: 8, pages: 20 };
 
 /** A Search is one question with all its pages. Only the current one changes the results. */
 class Search {

@@ -1,1 +1,0 @@
-export{n as askWhen,r as showScheduled}from"./kB1fTzA7.js";

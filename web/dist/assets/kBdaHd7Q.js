@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kBSqSyS8.js";

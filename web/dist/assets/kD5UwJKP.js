@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCkgil9x.js","assets/first-CnECtPjb.js","assets/first-RcuPxmFR.css","assets/kDYM97PB.js","assets/kC3nBd7H.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCR2C8o5.js";import{di as n}from"./first-CnECtPjb.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kCkgil9x.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kDYM97PB.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kC3nBd7H.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,0 +1,1 @@
+export{t as Alert,n as LiveStrip}from"./k-mGHky9.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDuLJ0kT.js","assets/first-CnECtPjb.js","assets/first-RcuPxmFR.css","assets/kBnkoA_D.js","assets/kCcd4aOp.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCR2C8o5.js";import{di as n}from"./first-CnECtPjb.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kDuLJ0kT.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kBnkoA_D.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kCcd4aOp.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};
