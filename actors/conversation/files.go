@@ -4,11 +4,17 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
 )
+
+// FileLife is counted from the beginning of the upload.
+var FileLife = entity.NewSpan("file_life", entity.Unlimited, entity.Setting[time.Duration]{Least: 24 * time.Hour, Most: entity.Unlimited,
+	In:    map[string]time.Duration{"easemob": 7 * 24 * time.Hour},
+	About: "is how long a file is kept at most, although messages carry it or it is the cover of a tribe. Pictures of profiles stay. easemob: 7 d, as in Easemob."})
 
 const (
 	// FilePrefix begins the refs of files that were uploaded to this server.

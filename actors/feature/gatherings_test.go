@@ -237,3 +237,18 @@ func TestAFewMembersDoNotUseUpTheGatheringsOfATribe(t *testing.T) {
 	}
 	do[*pb.CreateGatheringResponse](o.server, o.people[15], "Gatherings.Create", o.complete(&pb.CreateGatheringRequest{}))
 }
+
+func TestNothingIsPlannedBeyondTheLifeOfItsPostOrItsFile(t *testing.T) {
+	o := newOuting(t, 2, &pb.CreateGatheringRequest{})
+	o.with(map[string]any{"message_life": 720 * time.Hour, "file_life": 168 * time.Hour})
+	ann := o.people[0]
+	if _, refused := o.try(ann, "Gatherings.Create", o.complete(&pb.CreateGatheringRequest{Starts: "2026-06-10T10:00", Ends: "2026-06-10T12:00"})); refused == nil {
+		t.Error("a gathering is accepted that its post will not live to see")
+	}
+	for day, accepted := range map[int]bool{3: true, 10: false} {
+		req := &pb.ScheduleRequest{ConversationId: o.tribe, Content: o.picture(ann), At: time.Date(2026, 1, day, 0, 0, 0, 0, time.UTC).UnixMilli()}
+		if _, refused := o.try(ann, "Timers.Schedule", req); (refused == nil) != accepted {
+			t.Errorf("a picture for day %d: %v", day, refused)
+		}
+	}
+}

@@ -39,7 +39,7 @@ var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Query(describe),
 	entity.Command(use),
 	entity.Command(due),
-	entity.OnChange(fileLife, pb.Kind_USER, lifeChanged),
+	entity.OnChange(conversation.FileLife, pb.Kind_USER, lifeChanged),
 	entity.Command(review),
 	entity.Before(portray),
 	entity.Before(erasing),
@@ -92,9 +92,6 @@ var (
 		About: "bounds the uploads of one person that are not complete. 50: five albums."})
 	uploadLife = entity.NewSpan("upload_life", day, entity.Setting[time.Duration]{Least: time.Hour, Most: 7 * day,
 		About: "is the time in which an upload has to be completed and sent; then it is deleted. 24 h: a phone may be offline for a day."})
-	fileLife = entity.NewSpan("file_life", entity.Unlimited, entity.Setting[time.Duration]{Least: day, Most: entity.Unlimited,
-		In:    map[string]time.Duration{"easemob": 7 * day},
-		About: "is how long a file is kept at most, although messages carry it. Pictures of profiles stay. easemob: 7 d, as in Easemob."})
 	onceLife = entity.NewSpan("once_life", 14*day, entity.Setting[time.Duration]{Least: time.Hour, Most: 90 * day,
 		About: "is how long a picture that opens once waits for its recipients. 14 d, as in WhatsApp."})
 

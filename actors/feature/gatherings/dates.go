@@ -67,10 +67,12 @@ func newDate(now, starts, ends time.Time) *pb.Gathering_Date {
 	return d
 }
 
-// requireInTime refuses a date that its post would call off by deleting itself, so many seconds after it was posted; 0: never.
-func requireInTime(d *pb.Gathering_Date, posted time.Time, seconds uint32) error {
-	if life := time.Duration(seconds) * time.Second; life != 0 && d.EndsAt > posted.Add(life).UnixMilli() {
-		return entity.Errorf(entity.Conflict, "this post deletes itself after %s, and the gathering must be over by then", conversation.Period(life))
+// requireInTime refuses a date that its post would call off by its deletion: after message_life, or after so many seconds that are not 0.
+func requireInTime(v entity.Viewer, d *pb.Gathering_Date, posted time.Time, seconds uint32) error {
+	for _, life := range []time.Duration{time.Duration(seconds) * time.Second, entity.MessageLife.Of(v)} {
+		if life != 0 && life != entity.Unlimited && d.EndsAt > posted.Add(life).UnixMilli() {
+			return entity.Errorf(entity.Conflict, "this post deletes itself after %s, and the gathering must be over by then", conversation.Period(life))
+		}
 	}
 	return nil
 }

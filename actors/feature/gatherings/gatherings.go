@@ -122,7 +122,7 @@ func create(tx *entity.Tx, req *pb.CreateGatheringRequest) (*pb.CreateGatheringR
 		return nil, err
 	}
 	content, err := text(tx, req.Title, req.Description)
-	if err := cmp.Or(err, g.validate(), requireInTime(g.Dates[len(g.Dates)-1], tx.Now(), conversation.Of(tx).AutoDeleteSeconds)); err != nil {
+	if err := cmp.Or(err, g.validate(), requireInTime(tx, g.Dates[len(g.Dates)-1], tx.Now(), conversation.Of(tx).AutoDeleteSeconds)); err != nil {
 		return nil, err
 	}
 	if g.seq, err = conversation.Publish(tx, &pb.MessageSent{Content: content}, req.Readers); err != nil {
@@ -309,7 +309,7 @@ func move(tx *entity.Tx, req *pb.MoveGatheringRequest) (*pb.MoveGatheringRespons
 	case i > 0 && to.StartsAt <= g.Dates[i-1].StartsAt, i+1 < len(g.Dates) && to.StartsAt >= g.Dates[i+1].StartsAt:
 		return nil, entity.Errorf(entity.Invalid, "a date must stay between the dates before and after it")
 	}
-	if err := requireInTime(to, tx.Happened(post), post.Body.(*pb.MessageSent).AutoDeleteSeconds); err != nil {
+	if err := requireInTime(tx, to, tx.Happened(post), post.Body.(*pb.MessageSent).AutoDeleteSeconds); err != nil {
 		return nil, err
 	}
 	g.Dates[i] = to

@@ -47,6 +47,9 @@ func schedule(tx *entity.Tx, req *pb.ScheduleRequest) (*pb.ScheduleResponse, err
 // accept checks a message, and completes its content.
 func accept(tx *entity.Tx, row *pb.ScheduledMessage, replaced *pb.Content) (err error) {
 	most := scheduleMax.Of(tx)
+	if life := conversation.FileLife.Of(tx); life != entity.Unlimited && len(conversation.Files(row.Content)) > 0 {
+		most = min(most, life/2) // Its readers need time to fetch them.
+	}
 	switch wait := time.UnixMilli(row.At).Sub(tx.Now()); {
 	case wait <= 0:
 		return entity.Errorf(entity.Invalid, "the time must be in the future")

@@ -37,7 +37,7 @@ var (
 		About: "is the unit of the time after which a conversation deletes its messages: it can be a multiple of this, up to auto_delete_max. " +
 			"24 h, as in Telegram."})
 	autoDeleteMax = entity.NewSpan("auto_delete_max", 365*day, entity.Setting[time.Duration]{Least: time.Second, Most: 3660 * day,
-		About: "is the longest time after which a conversation can delete its messages. 365 d, as in Telegram."})
+		About: "is the longest time after which a conversation can delete its messages. 365 d, as in Telegram; with files, half of file_life."})
 	maxScheduled = entity.NewCount("max_scheduled", 100, entity.Setting[int]{Unit: "messages", Least: 0, Most: 1000,
 		About: "bounds one person's scheduled messages in a conversation. 100, as in Telegram."})
 	maxScheduledKiB = entity.NewCount("max_scheduled_kib_per_day", 4096, entity.Setting[int]{Unit: "KiB", Least: 1, Most: 1 << 20,
