@@ -56,7 +56,7 @@ func (r *Replica) Register(to prometheus.Registerer) {
 		}))
 	}
 	for name := range r.Followers {
-		gauge("kith_host_follower_behind", "Commits by which a follower is behind the journal.", prometheus.Labels{"follower": name},
+		gauge("kith_host_follower_behind", "Commits by which a follower is behind its latest event.", prometheus.Labels{"follower": name},
 			func(c *Core) float64 { return c.followers.byName[name].behind() })
 	}
 	if r.indexer != nil {
