@@ -161,7 +161,7 @@ func TestANodeThatHasMissedAFileSaysSo(t *testing.T) {
 	a, b, c := trio(t)
 	a.leads(t)
 	c.end(t)
-	c = c.again(t, "storage.min_free_bytes=1024GiB")
+	c.again(t, "storage.min_free_bytes=1024GiB")
 	hasFiles := func() bool {
 		return slices.ContainsFunc(b.Host.Status().Nodes, func(n cluster.NodeStatus) bool { return n.Name == "c" && n.Running && n.HasFiles })
 	}
