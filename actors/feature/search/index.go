@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"maps"
 	"slices"
-	"sync"
 	"unicode/utf8"
 
 	"kith/actors/entity"
@@ -116,7 +115,7 @@ type updating struct {
 
 // A block has the messages that an update enters into one.
 type block struct {
-	*postings
+	postings
 	changed offsets          // those that the stored rows may have
 	rows    *[shelves][]byte // as they are stored; nil: there are no such messages
 }
@@ -149,7 +148,7 @@ func (u *updating) renew(from, through uint64) {
 		last := min(through, (number+1)*blockSeqs-1)
 		b := u.blocks[number]
 		if b == nil {
-			b = &block{postings: sparePostings.Get().(*postings)}
+			b = &block{postings: postings{places: map[string]int{}}}
 			u.blocks[number] = b
 		}
 		if from <= u.stored {
@@ -196,7 +195,7 @@ func (u *updating) read(b *block, from, through uint64) {
 	})
 }
 
-// writes ends the update, and returns the rows that have changed.
+// writes returns the rows that have changed.
 func (u *updating) writes() (all []entity.Write) {
 	for _, number := range slices.Sorted(maps.Keys(u.blocks)) {
 		b := u.blocks[number]
@@ -213,14 +212,12 @@ func (u *updating) writes() (all []entity.Write) {
 				all = append(all, entity.Write{Key: key, Val: row})
 			}
 		}
-		b.release()
 	}
 	return append(all, u.dropped...) // Last, because another change may have written rows of these blocks.
 }
 
 // merge returns a stored row without the changed messages, and with the fresh lists of its shelf. It uses those up.
 func (b *block) merge(old []byte, fresh []*posting) (row []byte) {
-	row = b.row[:0]
 	var unlisted offsets
 	put := func(term []byte, set offsets) {
 		switch n := set.count(); {
@@ -250,8 +247,7 @@ func (b *block) merge(old []byte, fresh []*posting) (row []byte) {
 	if unlisted.count() > 0 {
 		row = appendPosting(row, []byte(anyTerm), unlisted)
 	}
-	b.row = row
-	return append([]byte(nil), row...) // nil, if it is empty, deletes it.
+	return row
 }
 
 // changedBy returns the range of messages that an event has changed.
@@ -288,22 +284,6 @@ func contentIn(body []byte) *pb.Content {
 type postings struct {
 	places map[string]int // in all
 	all    []posting
-	row    []byte // room to write one
-}
-
-// sparePostings has empty ones. Growing them took longer than filling them.
-var sparePostings = sync.Pool{New: func() any { return &postings{places: map[string]int{}} }}
-
-// maxSpareTerms is up to how many terms a postings is used again. To empty a large map would slow every small update.
-const maxSpareTerms = 4096
-
-func (p *postings) release() {
-	if len(p.all) <= maxSpareTerms {
-		clear(p.places)
-		clear(p.all)
-		p.all = p.all[:0]
-		sparePostings.Put(p)
-	}
 }
 
 type posting struct {

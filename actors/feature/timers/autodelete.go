@@ -51,14 +51,12 @@ func (s stretch) key() pb.KeepingKey { return pb.KeepingKey{Seq: s.from} }
 // maxStretches is the largest number of sections in a conversation.
 const maxStretches = 64
 
-var forever = stretch{Keeping: &pb.Keeping{}}
-
 // now returns the section to which a new message belongs. If there is none, messages are kept
 // without a limit.
 func now(v entity.Viewer) (last stretch, ok bool) {
 	all := stretches.Of(v)
 	if len(all) == 0 {
-		return forever, false
+		return stretch{Keeping: &pb.Keeping{}}, false
 	}
 	return all[len(all)-1], true
 }
