@@ -48,7 +48,7 @@ func unblock(tx *entity.Tx, req *pb.UnblockRequest) (*pb.UnblockResponse, error)
 	// A block makes the other person's sessions check all that they watch. It is never refused for that, but to repeat it takes an Unblock.
 	if ration := user.Ration(maxBlocked.Of(tx)); tx.Caller().Key() == "" {
 		if ration.UsedUp(tx.Now(), user.Spent(tx, unblocks)) {
-			return nil, entity.Errorf(entity.Exhausted, "you have unblocked very many people today; try again later")
+			return nil, entity.Errorf(entity.TooLarge, "you have unblocked very many people today; try again later")
 		}
 		user.NoteSpent(tx, unblocks, ration, 1)
 	}
