@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Event } from '../api/types.gen.ts';
-import { after, empty, expired, find, firstSeq, latest, newer, older, without, type Log, type Message } from './log.ts';
+import { after, empty, expired, find, firstSeq, lacks, latest, newer, older, without, type Log, type Message } from './log.ts';
 
 const said = (seq: number, text = `${seq}`, more: object = {}) => ({ type: 'MessageSent', seq, at: seq * 1000, by: 'ann', body: { content: { text: { text } }, ...more } }) as Message;
 const page = (from: number, to: number, more = {}) => ({ events: Array.from({ length: to - from + 1 }, (_, i) => said(from + i)), ...more });
@@ -13,6 +13,11 @@ describe('what happens changes the log', () => {
   test('a message is at its place, once, however often and in whatever order it comes', () => {
     const next = [said(9), said(8), said(9), said(7)].reduce(after, log);
     expect(seqs(next)).toEqual([5, 6, 7, 8, 9]);
+  });
+
+  test('a late reply puts no message before the part that is here', () => {
+    expect([2, 6, 8].map((seq) => lacks(log, seq))).toEqual([false, false, true]);
+    expect([lacks({ ...log, before: false }, 2), lacks(empty, 2)]).toEqual([true, true]);
   });
 
   test('an edit changes the message and whoever quotes it, also when it comes late', () => {

@@ -53,6 +53,9 @@ export function latest(log: Log, page: Page): Log {
   return { rows: [...kept, ...next.rows, ...since], before: kept.length ? log.before : next.before, after: false };
 }
 
+/** lacks says whether a message is missing in the part that is here. One before that part would make paging skip all in between. */
+export const lacks = (log: Log, seq: number) => !log.after && !(log.before && seq < (firstSeq(log) ?? 0)) && !log.rows.some((r) => r.seq === seq);
+
 /** put inserts a row at its place, or replaces the one that is there. */
 export function put(log: Log, row: Row): Log {
   const rows = [...log.rows];

@@ -6,7 +6,7 @@ import type { Event, MessageSent, SyncedDialog } from '../api/types.gen.ts';
 import { call, connect, open, watch, type Listener, type Refused } from '../api/link.ts';
 import type { Session } from '../api/session.ts';
 import * as dialog from './dialog.ts';
-import { after, empty, expired, fromPage, isMessage, latest, put, without, type Log, type Message } from './log.ts';
+import { after, empty, expired, fromPage, isMessage, lacks, latest, put, without, type Log, type Message } from './log.ts';
 import { begin, elect, follow, load } from './keep.ts';
 import { restore, type Sending } from './outbox.ts';
 import { contentOf } from './said.ts';
@@ -218,7 +218,7 @@ function settled(sent: Sending, reply: unknown) {
   const { reply: to } = (sent as Sending<'Messages.Send'>).request;
   const there = log(conversation);
   const body: MessageSent = { content, ...(to && { reply_to: to.seq, quote_offset: to.quote_offset, quote_length: to.quote_length }) };
-  if (!there.value.after && !there.value.rows.some((r) => r.seq === seq)) {
+  if (lacks(there.value, seq)) {
     there.value = put(there.value, { type: 'MessageSent', seq, at, by: me.value, body } as Message);
   }
 }

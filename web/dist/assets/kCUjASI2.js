@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kUbkqwpU.js","assets/first-C3JsJIVW.js","assets/first-RcuPxmFR.css","assets/kB1Rjn05.js","assets/kBFm_-1P.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCogN1n_.js";import{di as n}from"./first-C3JsJIVW.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kUbkqwpU.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kB1Rjn05.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kBFm_-1P.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

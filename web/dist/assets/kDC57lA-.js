@@ -1,0 +1,1 @@
+export{t as subscribe}from"./kD0Ub5ry.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kChmfQjx.js","assets/first-C3JsJIVW.js","assets/first-RcuPxmFR.css","assets/kBi229dX.js","assets/kDyqZ55D.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCogN1n_.js";import{di as n}from"./first-C3JsJIVW.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kChmfQjx.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kBi229dX.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDyqZ55D.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};
