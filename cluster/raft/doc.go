@@ -27,4 +27,5 @@ const (
 	UnsyncedTrim        // the log forgets entries that the machine has not made durable
 	VoteNotKept         // a restarted member has forgotten its term and its vote
 	UnconfirmedRead     // a read does not ask the others
+	FollowerAhead       // followers learn that an entry is committed before the leader has applied it
 )

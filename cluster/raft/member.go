@@ -84,7 +84,8 @@ type Member struct {
 	ended   bool
 	toWrite []*pb.Message
 	toApply []*pb.Message
-	writing int // for how many ticks Write has been at work, from 1; 0: it is not
+	early   []*pb.Message // for each member the last one that waits for an entry to be applied; see send
+	writing int           // for how many ticks Write has been at work, from 1; 0: it is not
 	then    []func()
 
 	held     []*proposal // raft takes none while the lead is handed over
@@ -258,9 +259,32 @@ func (m *Member) route(msg *pb.Message) {
 	case m.cfg.ID:
 		_ = m.node.Step(msg) // It is raft's own.
 	default:
-		if m.cfg.Send(msg); msg.GetType() == pb.MsgSnap {
+		if m.send(msg); msg.GetType() == pb.MsgSnap {
 			m.node.ReportSnapshot(msg.GetTo(), raft.SnapshotFailure) // So that it is sent again until the member has its copy.
 		}
+	}
+}
+
+// send lets no follower apply an entry before its leader has. Otherwise the follower could acknowledge something, and the
+// leader answer the next command from a machine that lacks it. Entries and heartbeats do not wait for that.
+func (m *Member) send(msg *pb.Message) {
+	switch kind, applied := msg.GetType(), m.status.Applied.Index; {
+	case kind != pb.MsgApp && kind != pb.MsgHeartbeat, msg.GetCommit() <= applied, m.cfg.Planted == FollowerAhead:
+	case kind == pb.MsgApp && len(msg.Entries) == 0:
+		m.early = append(slices.DeleteFunc(m.early, func(old *pb.Message) bool { return old.GetTo() == msg.GetTo() }), msg)
+		return
+	default:
+		msg.Commit = &applied
+	}
+	m.cfg.Send(msg)
+}
+
+// sendEarly sends the messages that have waited for the entries that are applied now.
+func (m *Member) sendEarly() {
+	early := m.early
+	m.early = nil
+	for i := 0; i < len(early) && !m.ended; i++ {
+		m.send(early[i])
 	}
 }
 

@@ -25,6 +25,7 @@ type ledger struct {
 	waiting int    // proposals and reads of running nodes
 	acked   uint64 // the highest number that was acknowledged
 	ackedBy uint64 // the node that has done that
+	leader  *book  // the last one that has begun to lead
 }
 
 // A line is the data of an entry.
@@ -100,6 +101,8 @@ func (b *book) Apply(e raft.Entry) error {
 		return fmt.Errorf("entry %v has the number %d after %d", e.Place, in.Number, b.Count)
 	case e.Local != nil && e.Local != in:
 		return fmt.Errorf("entry %v comes with another proposal: %v", e.Place, e.Local)
+	case b.leader != b && b.leader.n.Runs() && b.leader.term == b.n.Member.Status().Term && b.leader.Count < in.Number:
+		return fmt.Errorf("entry %v is applied here before its leader has applied it", e.Place)
 	default:
 		if b.Count++; b.Count > uint64(len(b.authors)) {
 			b.authors = append(b.authors, in.Author)
@@ -113,7 +116,7 @@ func (b *book) Sync() error { return b.n.DB.Sync() }
 
 func (b *book) changed() {
 	if s := b.n.Member.Status(); s.Leading && s.Term != b.term {
-		b.term = s.Term
+		b.term, b.leader = s.Term, b
 		b.clerks++
 		(&clerk{book: b, author: b.clerks, term: s.Term, number: b.Count}).work()
 	}
@@ -251,9 +254,10 @@ func TestSimulatedBugsAreFound(t *testing.T) {
 		{"stale term", rafttest.Options{Seed: 1, Planted: raft.StaleTerm}},
 		{"leads early", rafttest.Options{Seed: 1, Planted: raft.LeadsEarly}},
 		{"unsynced trim", rafttest.Options{Seed: 1, Planted: raft.UnsyncedTrim}},
-		{"vote not kept", rafttest.Options{Seed: 8, Planted: raft.VoteNotKept}},
+		{"vote not kept", rafttest.Options{Seed: 16, Planted: raft.VoteNotKept}},
 		{"unconfirmed read", rafttest.Options{Seed: 1, Planted: raft.UnconfirmedRead}},
-		{"empty under its old id", rafttest.Options{Seed: 11, EmptyReturns: true}},
+		{"follower ahead", rafttest.Options{Seed: 1, Planted: raft.FollowerAhead}},
+		{"empty under its old id", rafttest.Options{Seed: 48, EmptyReturns: true}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			rafttest.Find(t, c.Seed, func(seed uint64) error {

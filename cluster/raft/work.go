@@ -133,6 +133,7 @@ func (m *Member) apply(from *pb.Entry) error {
 	if m.status.Applied = e.Place; change != nil && !m.ended {
 		m.log.members = m.node.ApplyConfChange(change)
 	}
+	m.sendEarly()
 	if s := &m.status; s.Leader == m.cfg.ID && s.Term == e.Term && !s.Leading {
 		s.Leading = true
 		m.cfg.Changed()
