@@ -29,7 +29,8 @@ type card struct {
 	Key     []byte `json:"key"`     // the seed of the key that all members share
 	Listen  string `json:"listen"`
 	// Recovered says that it is all that is left of a cluster, and founds the next one.
-	Recovered bool `json:"recovered,omitempty"`
+	Recovered bool   `json:"recovered,omitempty"`
+	Replaces  uint64 `json:"replaces,omitempty"` // that cluster
 
 	// Fetch has the addresses of members, while this one needs a copy of their store that has the entry After.
 	Fetch []string `json:"fetch,omitempty"`

@@ -59,7 +59,7 @@ func parseInvitation(text string) (i invitation, err error) {
 // Invite returns an invitation for one node. A single server first becomes a cluster of one, which listens at an address
 // if its settings have none.
 func (n *Node) Invite(listen string) (string, error) {
-	if err := n.found(listen, nil); err != nil {
+	if err := n.found(listen, nil, 0); err != nil {
 		return "", err
 	}
 	g := n.group.Load()
@@ -71,7 +71,7 @@ func (n *Node) Invite(listen string) (string, error) {
 
 // found makes a single server a cluster of one. Commits go on meanwhile. Those that are not in the log yet are in every
 // copy of the store, because nobody can join before the host has changed over.
-func (n *Node) found(listen string, key []byte) (err error) {
+func (n *Node) found(listen string, key []byte, replaces uint64) (err error) {
 	n.founding.Lock()
 	defer n.founding.Unlock()
 	switch listen = cmp.Or(n.Settings.Listen, listen); {
@@ -91,7 +91,9 @@ func (n *Node) found(listen string, key []byte) (err error) {
 		}
 	}
 	c := &card{ID: newID(), Cluster: n.DB.Incarnation(), Key: key, Listen: listen}
-	g, err := n.startGroup(c, func(addr string) error { return foundIn(n.DB, member{ID: c.ID, Name: n.Settings.name(), Addr: addr}) })
+	g, err := n.startGroup(c, func(addr string) error {
+		return foundIn(n.DB, member{ID: c.ID, Name: n.Settings.name(), Addr: addr}, replaces)
+	})
 	if err != nil {
 		return err
 	}
@@ -104,9 +106,9 @@ func (n *Node) found(listen string, key []byte) (err error) {
 }
 
 // foundIn makes a store the first snapshot of a group of one.
-func foundIn(db *storage.DB, first member) error {
+func foundIn(db *storage.DB, first member, replaces uint64) error {
 	first.Voter = true
-	r := &roster{Cluster: db.Incarnation(), Contract: entity.Contract, Members: []member{first}}
+	r := &roster{Cluster: db.Incarnation(), Replaces: replaces, Contract: entity.Contract, Members: []member{first}}
 	return db.Commit([]entity.Write{entity.ClusterRow(rosterRow, r.text()), placeRow(raft.First)})
 }
 

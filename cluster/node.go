@@ -118,9 +118,9 @@ func (n *Node) Begin() error {
 	}
 	switch c, err := n.Folders.readCard(); {
 	case c != nil && c.Recovered:
-		return n.found(c.Listen, c.Key)
+		return n.found(c.Listen, c.Key, c.Replaces)
 	case err == nil && n.Settings.founds():
-		return n.found("", nil)
+		return n.found("", nil, 0)
 	default:
 		return err
 	}

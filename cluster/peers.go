@@ -45,6 +45,10 @@ const (
 	maxWaitingBytes = 32 << 20
 )
 
+// ErrGivenUp ends a node whose cluster has been replaced by a recovered one.
+var ErrGivenUp = errors.New("kith cluster recover has given this node up for lost, and a new cluster has taken the place of its own. " +
+	"Its data folder may have messages that the new one lacks: move it aside, and let the node join with an empty one")
+
 // ErrRemoved ends a node that is no member any more.
 var ErrRemoved = errors.New("this node was removed from its cluster. Its data folder has everybody's data and the cluster's keys: save the backups in it, and delete it. " +
 	"With an empty one it can join again")
@@ -175,6 +179,8 @@ func (g *group) sendMessages(ctx context.Context, p *peer) {
 	case ctx.Err() != nil:
 	case statusOf(err) == http.StatusGone:
 		g.fail(ErrRemoved)
+	case statusOf(err) == http.StatusLocked:
+		g.fail(ErrGivenUp)
 	case p.failure.Swap(&err) == nil:
 		g.Log.Warn("a node cannot be reached", "node", g.nameOf(p.id), "address", *p.addr.Load(), "error", err)
 	}
@@ -219,14 +225,16 @@ func (g *group) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer g.running.Done()
-	from, to := numberIn(r.Header.Get(fromField)), numberIn(r.Header.Get(toField))
+	of, from, to := numberIn(r.Header.Get(clusterField)), numberIn(r.Header.Get(fromField)), numberIn(r.Header.Get(toField))
 	switch {
 	case r.URL.Path == joinPath:
 		r.Body = http.MaxBytesReader(w, r.Body, maxJoinBytes)
 		answering(g.welcome)(w, r)
 	case !g.link.isMember(r.TLS):
 		refuse(w, http.StatusForbidden, entity.Errorf(entity.Denied, "this address is for the nodes of a Kith cluster"))
-	case numberIn(r.Header.Get(clusterField)) != g.card.Cluster:
+	case of != 0 && of == g.machine.roster.Load().Replaces:
+		refuse(w, http.StatusLocked, entity.Errorf(entity.Conflict, "it was recovered"))
+	case of != g.card.Cluster:
 		g.rival.Store(new(time.Now()))
 		refuse(w, http.StatusPreconditionFailed, entity.Errorf(entity.Conflict,
 			"it belongs to another cluster: one of the two was recovered, restored or founded anew. Stop the one that is out of date, and let its nodes join with new data folders"))

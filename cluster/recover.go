@@ -122,7 +122,7 @@ func refound(f Folders, db *storage.DB, old *card) error {
 	if err := cmp.Or(db.Sync(), db.Reincarnate()); err != nil {
 		return err
 	}
-	if err := f.writeCard(&card{ID: newID(), Key: old.Key, Listen: old.Listen, Recovered: true}); err != nil {
+	if err := f.writeCard(&card{ID: newID(), Key: old.Key, Listen: old.Listen, Recovered: true, Replaces: old.Cluster}); err != nil {
 		return err
 	}
 	return os.RemoveAll(f.own("log"))

@@ -13,8 +13,9 @@ import (
 
 // A roster says who is in a cluster. It is a row of the store, and is only ever replaced as a whole, by an entry of the log.
 type roster struct {
-	Cluster     uint64    `json:"cluster"`  // the incarnation of the store; a restored one has another, and no cluster
-	Contract    uint32    `json:"contract"` // the lowest entity.Contract that a member may have
+	Cluster     uint64    `json:"cluster"`            // the incarnation of the store; a restored one has another, and no cluster
+	Replaces    uint64    `json:"replaces,omitempty"` // the cluster from which it was recovered
+	Contract    uint32    `json:"contract"`           // the lowest entity.Contract that a member may have
 	Members     []member  `json:"members"`
 	Removed     []uint64  `json:"removed,omitempty"` // the last maxRemoved
 	Invitations []invited `json:"invitations,omitempty"`
@@ -74,7 +75,7 @@ func (r *roster) text() []byte {
 }
 
 func (r *roster) clone() *roster {
-	return &roster{r.Cluster, r.Contract, slices.Clone(r.Members), slices.Clone(r.Removed), slices.Clone(r.Invitations)}
+	return &roster{r.Cluster, r.Replaces, r.Contract, slices.Clone(r.Members), slices.Clone(r.Removed), slices.Clone(r.Invitations)}
 }
 
 // find returns a member, or nil.

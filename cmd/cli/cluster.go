@@ -46,6 +46,9 @@ func (f *clusterFlags) change(out io.Writer, req httpapi.ClusterRequest) error {
 	if err := f.do(req, &s); err != nil {
 		return err
 	}
+	if req.Do == httpapi.ClusterRemove && req.Name == s.Node {
+		s = cluster.Status{Node: s.Node, Verdict: s.Node + " is removed, and stops. Ask another node for the status."}
+	}
 	return printCluster(out, s, f.JSON)
 }
 
@@ -100,8 +103,8 @@ func printCluster(out io.Writer, s cluster.Status, asJSON bool) error {
 		if !n.Backup.IsZero() {
 			backup = n.Backup.Local().Format("2006-01-02 15:04")
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%.0f GiB\t%+d ms\t%s\t%s\t%s\n",
-			n.Name, n.Role, state, n.Behind, n.Connections, float64(n.FreeBytes)/(1<<30), n.AheadMs, n.Version, backup, n.Address)
+		fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%.0f GB\t%+d ms\t%s\t%s\t%s\n",
+			n.Name, n.Role, state, n.Behind, n.Connections, float64(n.FreeBytes)/1e9, n.AheadMs, n.Version, backup, n.Address)
 	}
 	if len(s.Nodes) > 0 {
 		fmt.Fprintln(table)

@@ -17,6 +17,7 @@ import (
 	"kith/actors/entity"
 	"kith/cluster"
 	"kith/cmd/datadir"
+	"kith/gateway/httpapi"
 	"kith/storage"
 )
 
@@ -289,16 +290,45 @@ func TestTheStatusDoesNotCountOnANodeThatHasJustStopped(t *testing.T) {
 	wantRefusal(t, "the status", (&ClusterStatusCmd{clusterFlags{AdminFlags: a.admin()}}).run(io.Discard), "no node can be spared")
 }
 
-func TestBothSidesWarnIfLostNodesReturnAfterARecovery(t *testing.T) {
+func TestLostNodesThatReturnAfterARecoveryEnd(t *testing.T) {
 	a, b, c := trio(t)
 	a.leads(t)
 	for _, s := range []*served{b, c, a} {
 		s.end(t)
 	}
 	must(t, a.recovers("a\n"))
-	for _, s := range []*served{a.again(t).ready(t), b.again(t)} {
+	a.again(t).ready(t)
+	for _, s := range []*served{b, c} {
+		back, err := tryNode(t, s.dir, s.Config.Cluster.Name)
+		if err == nil {
+			err = back.fails(t)
+		}
+		wantRefusal(t, "a lost node", err, "given this node up")
+	}
+}
+
+// As after a restore, the last cluster has the key of the lost nodes, and does not know them.
+func TestBothSidesWarnIfTwoClustersHaveOneKey(t *testing.T) {
+	a, b, c := trio(t)
+	b.end(t)
+	c.end(t)
+	for range 2 {
+		a.end(t)
+		must(t, a.recovers("a\n"))
+		a = a.again(t).ready(t)
+	}
+	for _, s := range []*served{a, b.again(t)} {
 		soon(t, "the status warns", func() bool { return strings.Contains(s.status(), "are both running") })
 	}
+}
+
+func TestANodeThatRemovesItselfShowsNoOldStatus(t *testing.T) {
+	a, b, _ := trio(t)
+	a.leads(t)
+	var out strings.Builder
+	must(t, (&clusterFlags{AdminFlags: b.admin()}).change(&out, httpapi.ClusterRequest{Do: httpapi.ClusterRemove, Name: "b"}))
+	wantIn(t, "its answer", out.String(), "b is removed", "!voter")
+	_ = b.fails(t)
 }
 
 func TestNodesThatAreRemovedLeaveTheirFiles(t *testing.T) {
