@@ -24,6 +24,8 @@ const (
 	slice     = 250 * time.Millisecond
 	usualWork = 2 * time.Second
 	maxWork   = 10 * time.Second
+	// holdUpPart is the divisor of the time in which large pictures may hold up photos, after usualWork at once.
+	holdUpPart = 10
 )
 
 // Cleaner bounds what all pictures and films use together, so a server has one. The zero value works.
@@ -39,6 +41,9 @@ type Cleaner struct {
 	cores, memory, spare, costly *semaphore.Weighted
 	waiting                      atomic.Int32
 	short                        atomic.Int32 // Those among them that are not costly, and wait for memory.
+
+	mu     sync.Mutex
+	heldUp time.Time // Until when it counts that these were held up.
 }
 
 // A turn is what one file has of a Cleaner.
@@ -119,10 +124,9 @@ func (t *turn) share(ctx context.Context) error {
 		return fmt.Errorf("%w: it takes more than %v to decode", ErrTooManyPixels, maxWork)
 	}
 	switch costly := t.of.costly; {
-	case t.worked <= usualWork:
-	case t.large && t.of.short.Load() > 0: // It gives way, and can be tried again.
+	case t.large && t.of.short.Load() > 0 && (t.worked > usualWork || !t.of.mayHoldUp()): // It gives way, and can be tried again.
 		return ErrBusy
-	case t.claims[0].of == costly:
+	case t.worked <= usualWork, t.claims[0].of == costly:
 	case costly.TryAcquire(1): // It must not wait, for it has memory.
 		t.claims = append([]claim{{costly, 1}}, t.claims...)
 	default:
@@ -136,6 +140,18 @@ func (t *turn) share(ctx context.Context) error {
 	}
 	t.since = time.Now()
 	return nil
+}
+
+// mayHoldUp reports whether photos can wait for one more slice, and counts it.
+func (c *Cleaner) mayHoldUp() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	counts := max(0, time.Until(c.heldUp)) + holdUpPart*slice
+	if counts > holdUpPart*usualWork {
+		return false
+	}
+	c.heldUp = time.Now().Add(counts)
+	return true
 }
 
 func (t *turn) end() {

@@ -92,3 +92,25 @@ func TestASlowPictureGivesItsMemoryToAPhotoOfASmallServer(t *testing.T) {
 		}
 	})
 }
+
+func TestLargePicturesOneAfterAnotherDoNotHoldUpEachPhoto(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, began := &Cleaner{MemoryBytes: 128 << 20}, time.Now()
+		for range 10 {
+			hog, err := c.take(t.Context(), c.MemoryBytes, true)
+			must(t, err)
+			go func() {
+				defer hog.end()
+				for hog.share(t.Context()) == nil {
+					time.Sleep(slice)
+				}
+			}()
+			photo, err := c.take(t.Context(), 70<<20, false)
+			must(t, err)
+			photo.end()
+		}
+		if waited := time.Since(began); waited > 3*usualWork {
+			t.Errorf("ten photos have waited for %v", waited)
+		}
+	})
+}
