@@ -126,7 +126,7 @@ func (f *fields) message() *fields {
 
 // parseProtobufCommand reads a command in protobuf. It skips unknown fields, because newer
 // SDKs may send them.
-func parseProtobufCommand(b []byte, r *room) (*protocol.Command, error) {
+func parseProtobufCommand(b []byte, r *slate) (*protocol.Command, error) {
 	c := &r.command
 	*c = protocol.Command{}
 	f := fields{b: b, bad: new(bool)}

@@ -67,8 +67,8 @@ func (p Protocol) Commands(message []byte) iter.Seq2[*protocol.Command, error] {
 			yield(nil, malformed("a message must have at least one command"))
 			return
 		}
-		room := rooms.Get().(*room)
-		defer room.release()
+		slate := slates.Get().(*slate)
+		defer slate.release()
 		for n := 0; len(message) > 0; n++ {
 			if n == MaxCommands {
 				yield(nil, tooManyCommands())
@@ -76,7 +76,7 @@ func (p Protocol) Commands(message []byte) iter.Seq2[*protocol.Command, error] {
 			}
 			var cmd *protocol.Command
 			var err error
-			cmd, message, err = p.next(message, room)
+			cmd, message, err = p.next(message, slate)
 			if err == nil && len(cmd.Connect.GetSubs()) > MaxSubs {
 				err = tooLarge("a connect command may have at most %d channels", MaxSubs)
 			}
@@ -91,17 +91,17 @@ func (p Protocol) Commands(message []byte) iter.Seq2[*protocol.Command, error] {
 	}
 }
 
-// A room is the memory of the command that is being handled. It saves a sixth of the garbage of a message.
-type room struct {
+// A slate is the memory of the command that is being handled. It saves a sixth of the garbage of a message.
+type slate struct {
 	command protocol.Command
 	rpc     protocol.RPCRequest
 }
 
-var rooms = sync.Pool{New: func() any { return new(room) }}
+var slates = sync.Pool{New: func() any { return new(slate) }}
 
-func (r *room) release() {
-	*r = room{}
-	rooms.Put(r)
+func (r *slate) release() {
+	*r = slate{}
+	slates.Put(r)
 }
 
 // Keep returns a copy of a command that stays valid.
@@ -117,7 +117,7 @@ func Keep(c *protocol.Command) *protocol.Command {
 }
 
 // next splits the first command off the message.
-func (p Protocol) next(message []byte, r *room) (cmd *protocol.Command, rest []byte, err error) {
+func (p Protocol) next(message []byte, r *slate) (cmd *protocol.Command, rest []byte, err error) {
 	if p == JSON {
 		line, rest, _ := bytes.Cut(message, []byte{'\n'})
 		cmd, err = parseJSONCommand(line)

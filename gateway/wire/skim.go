@@ -12,6 +12,9 @@ import (
 // the message again each time.
 const MaxSkimmedBytes = 1 << 20
 
+// maxSkimmedFrames bounds the frames of such a message. Otherwise 170,000 empty ones would cost as little as one request.
+const maxSkimmedFrames = 4096
+
 // An Oversize is the error for a message that was too large and was skipped. The connection
 // stays open. The caller must refuse only the commands of that message.
 type Oversize struct {
@@ -27,7 +30,8 @@ func (o *Oversize) Error() string {
 // commands, so that they can be refused.
 type skim struct {
 	ids    finder
-	size   int    // bytes of the message so far, and of its frames' headers
+	size   int // bytes of the message so far, and of its frames' headers
+	frames int
 	left   int    // bytes of the current frame that are still to come
 	key    uint32 // masks the next of these bytes
 	within bool   // inside a frame
@@ -51,7 +55,7 @@ func newSkim(op Opcode) *skim {
 
 // begin starts a frame with length bytes after its header.
 func (s *skim) begin(header, length int, key uint32, last bool) {
-	s.size += header + length
+	s.size, s.frames = s.size+header+length, s.frames+1
 	s.left, s.key, s.last, s.within = length, key, last, true
 }
 

@@ -114,6 +114,7 @@ func TestOversizeMessagesWithoutIDsEndTheConnection(t *testing.T) {
 		"no protobuf":       clientFrame(Binary, true, bytes.Repeat([]byte{0xff}, 2*testLimit)),
 		"too many commands": text(many),
 		"above 1 MiB":       clientFrame(Text, false, make([]byte, MaxSkimmedBytes+1))[:20],
+		"empty fragments":   slices.Concat(begin(Text, `{"id":1}`), bytes.Repeat(more(""), 5000), last("")),
 		"fragments above it": slices.Concat(begin(Text, pad+pad), bytes.Repeat(more(""), MaxSkimmedBytes/6),
 			more(strings.Repeat(" ", testLimit))),
 	} {

@@ -260,6 +260,8 @@ func (d *Decoder) admit(h header, limit, most int) (keep bool, err error) {
 		return false, broken("a new message began before the previous one ended")
 	case h.length > uint64(max(0, most-size)):
 		return false, tooLarge("a message may have at most %d bytes", most)
+	case d.begun != nil && d.begun.skim != nil && d.begun.skim.frames == maxSkimmedFrames:
+		return false, tooLarge("a message may have at most %d fragments", maxFragments)
 	case d.begun != nil && d.begun.skim != nil || h.length > uint64(max(0, limit-size)):
 		return false, nil
 	case h.fin || d.begun == nil || d.begun.fragments < maxFragments-1:
