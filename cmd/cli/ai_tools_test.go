@@ -197,3 +197,17 @@ func TestAGrantThatIsTakenBackEndsAnAnswerOfTheAIAPIAtOnce(t *testing.T) {
 	}
 	w.ends("WITHDRAWN")
 }
+
+func TestKithsToolsLookPastWhatIsWithheldAndSayIfThereIsMore(t *testing.T) {
+	w := newAIWorld(t, standin.New())
+	tribe := w.harbour()
+	w.grants(`"scope":"CONVERSATION","conversation_id":%s`, tribe)
+	w.writes("bob-canary", tribe, "The ferry leaves at nine")
+	for range 55 {
+		w.writes("cat-canary", tribe, "ferry canary")
+		w.writes("bob-canary", tribe, "tea")
+	}
+	w.finds("search_messages ferry", `{"source":1,"dialog":1,"chat":"Harbour","from":"Bob","text":"The ferry leaves at nine"}`)
+	w.asks("search_messages tea", allKithTools).want(t, 200, `"partial":true`)
+	wantIn(t, "the result", w.results(), "may be more")
+}

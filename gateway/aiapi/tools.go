@@ -19,8 +19,8 @@ const (
 	maxCalls  = 4
 	// maxResultBytes bounds the result of one call. The assistant's context_bytes bounds those of all.
 	maxResultBytes = 16 << 10
-	// maxFound bounds the messages or events that one call takes from each grant.
-	maxFound = 20
+	// One call reads up to maxPages pages of messages or events of each grant, until it has found a page that may leave.
+	pageFound, maxPages = 50, 4
 	// maxRead bounds the messages that one call reads of each grant, and maxSearchedBytes the comments in which it looks for words.
 	maxRead, maxSearchedBytes = 500, 512 << 10
 
@@ -97,7 +97,8 @@ type reading struct {
 	*use
 	offered []string
 	windows []window
-	room    int // bytes that the model may still be shown
+	room    int  // bytes that the model may still be shown
+	cut     bool // the running call has not looked at everything
 }
 
 func newReading(u *use, offered []string) *reading {
@@ -128,7 +129,7 @@ func (r *reading) answer(n int, call models.FunctionCall) (string, error) {
 	case r.room <= 0:
 		return note("You have read as much as one answer may."), nil
 	}
-	r.tools = appendNew(r.tools, call.Name)
+	r.tools, r.cut = appendNew(r.tools, call.Name), false
 	lines, err := toolNamed(call.Name).run(r, args)
 	if hasStatus(err, http.StatusBadRequest, http.StatusRequestEntityTooLarge) {
 		return note("The arguments were refused: " + err.Error()), nil
@@ -147,8 +148,7 @@ func (r *reading) show(lines []line) string {
 		r.Number(&l.Quote)
 		encoded := encode(l)
 		if len(out)+len(encoded) > min(maxResultBytes, r.room) {
-			r.Receipt.Partial = true
-			out = append(out, note("There is more than fits here.")...)
+			r.cut = true
 			break
 		}
 		out = append(append(out, encoded...), '\n')
@@ -156,6 +156,10 @@ func (r *reading) show(lines []line) string {
 		if r.Cite(l.Quote); l.Person != "" {
 			r.Sends(pb.AnswerReceipt_NAMES)
 		}
+	}
+	if r.cut {
+		r.Receipt.Partial = true
+		out = append(out, note("There may be more than this.")...)
 	}
 	r.room -= len(out)
 	return cmp.Or(string(out), note("Nothing was found."))
@@ -210,7 +214,7 @@ func (r *reading) read(w window, seqs []uint64) (*pb.ReadPassagesResponse, error
 // quote returns the lines of what was read. How much was left out is for the caller only: it would tell the model who
 // has used a word.
 func (r *reading) quote(w window, read *pb.ReadPassagesResponse) (lines []line) {
-	r.Receipt.LeftOut, r.Receipt.Partial = r.Receipt.LeftOut+read.LeftOut, r.Receipt.Partial || read.Partial
+	r.Receipt.LeftOut, r.cut = r.Receipt.LeftOut+read.LeftOut, r.cut || read.Partial
 	for _, p := range slices.Backward(read.Passages) {
 		lines = append(lines, line{Quote: assist.QuoteOf(w.conversation, read.Name, p), order: -p.At})
 	}
@@ -239,19 +243,33 @@ func (r *reading) messages(args arguments) ([]line, error) {
 // search returns the messages of a range that have some words. The search only says where to read.
 func (r *reading) search(w window, words string) ([]line, error) {
 	sought := &pb.Sought{Words: words, Since: w.since, Before: w.before, WithoutComments: true} // A comment would lead to its post, which may lack the words.
-	found, err := assist.Call[*pb.SearchMessagesResponse](r.As, &pb.SearchWithinRequest{ConversationId: w.conversation, Sought: sought, Limit: maxFound})
-	if err != nil || len(found.Found) == 0 {
-		return nil, err
+	return r.leaf(w, func(cursor string) (seqs []uint64, next string, _ error) {
+		page, err := assist.Call[*pb.SearchMessagesResponse](r.As, &pb.SearchWithinRequest{ConversationId: w.conversation, Sought: sought, Limit: pageFound, Cursor: cursor})
+		for _, f := range page.GetFound() {
+			seqs = append(seqs, f.Seq)
+		}
+		r.cut = r.cut || page.GetUnindexed() > 0
+		return seqs, page.GetCursor(), err
+	})
+}
+
+// leaf returns the lines of the messages that some pages name.
+func (r *reading) leaf(w window, page func(cursor string) (seqs []uint64, next string, _ error)) (lines []line, _ error) {
+	for cursor, n := "", 0; n < maxPages && len(lines) < pageFound; n++ {
+		seqs, next, err := page(cursor)
+		read := &pb.ReadPassagesResponse{}
+		if err == nil && len(seqs) > 0 {
+			read, err = r.read(w, seqs)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if lines, cursor = append(lines, r.quote(w, read)...), next; cursor == "" {
+			return lines, nil
+		}
 	}
-	var seqs []uint64
-	for _, f := range found.Found {
-		seqs = append(seqs, f.Seq)
-	}
-	read, err := r.read(w, seqs)
-	if err != nil {
-		return nil, err
-	}
-	return r.quote(w, read), nil
+	r.cut = true
+	return lines, nil
 }
 
 // dialogs is list_dialogs. A direct conversation has no name, so it is known by whoever has written in it.
@@ -283,19 +301,15 @@ func (r *reading) dialogs(arguments) ([]line, error) {
 // events is list_events. A gathering is a post, and is left out if that is. Its place is never shown.
 func (r *reading) events(args arguments) ([]line, error) {
 	return r.each(args, func(w window) (lines []line, _ error) {
-		list, err := assist.Call[*pb.ListGatheringsResponse](r.As, &pb.ListGatheringsRequest{ConversationId: w.conversation, Limit: maxFound, Once: true})
-		if err != nil || len(list.Gatherings) == 0 {
-			return nil, err
-		}
-		dates, seqs := map[uint64]*pb.GatheringItem{}, []uint64(nil)
-		for _, g := range list.Gatherings {
-			dates[g.Seq], seqs = g, append(seqs, g.Seq)
-		}
-		read, err := r.read(w, seqs)
-		if err != nil {
-			return nil, err
-		}
-		for _, l := range r.quote(w, read) {
+		dates := map[uint64]*pb.GatheringItem{}
+		posts, err := r.leaf(w, func(cursor string) (seqs []uint64, next string, _ error) {
+			page, err := assist.Call[*pb.ListGatheringsResponse](r.As, &pb.ListGatheringsRequest{ConversationId: w.conversation, Limit: pageFound, Once: true, Cursor: cursor})
+			for _, g := range page.GetGatherings() {
+				dates[g.Seq], seqs = g, append(seqs, g.Seq)
+			}
+			return seqs, page.GetCursor(), err
+		})
+		for _, l := range posts {
 			g := dates[l.Where.Seq]
 			l.Dates, l.Starts, l.Ends, l.Going, l.order = nil, assist.Stamp(g.StartsAt), assist.Stamp(g.EndsAt), g.Going, g.StartsAt
 			if state := g.Mine.GetState(); state != pb.Attendance_STATE_UNSPECIFIED {
@@ -303,7 +317,7 @@ func (r *reading) events(args arguments) ([]line, error) {
 			}
 			lines = append(lines, l)
 		}
-		return lines, nil
+		return lines, err
 	})
 }
 
@@ -311,6 +325,7 @@ func (r *reading) events(args arguments) ([]line, error) {
 func (r *reading) people(args arguments) ([]line, error) {
 	return r.each(args, func(w window) (lines []line, _ error) {
 		read, err := r.read(w, nil)
+		r.cut = r.cut || read.GetPartial()
 		for _, p := range read.GetPassages() {
 			if p.Own || p.From == "" || !strings.HasPrefix(strings.ToLower(p.From), strings.ToLower(args.Name)) {
 				continue
