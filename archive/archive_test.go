@@ -339,3 +339,20 @@ func TestAPageIsCalledAfterItsOwner(t *testing.T) {
 		t.Errorf("the index is %s, want a chat that is called Ann", index)
 	}
 }
+
+func TestACopyHasWhatTheyHaveWrittenAboutAPlaceOrToGetIn(t *testing.T) {
+	s := newTown(t)
+	tribe := do[*pb.CreateTribeResponse](s, "ann", "Tribes.Create", &pb.CreateTribeRequest{Name: "Harbour", Description: "ferries", Visibility: pb.Conversation_LISTED}).ConversationId
+	do[*pb.CreateRoomResponse](s, "ann", "Rooms.Create", &pb.CreateRoomRequest{Name: "lobby"})
+	for who, text := range map[string]string{"bob": "kayak", "cat": "canoe"} {
+		do[*pb.AskToJoinResponse](s, who, "Groups.AskToJoin", &pb.AskToJoinRequest{ConversationId: tribe, Text: text})
+	}
+	for who, want := range map[string]string{"ann": "ferries lobby", "bob": "kayak"} {
+		all := fmt.Sprint(s.copyFor(who, "en"))
+		for _, word := range []string{"ferries", "lobby", "kayak", "canoe"} {
+			if has := strings.Contains(all, word); has != strings.Contains(want, word) {
+				t.Errorf("the copy of %s has %q: %v", who, word, has)
+			}
+		}
+	}
+}

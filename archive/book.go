@@ -29,6 +29,7 @@ type book struct {
 // data is the JSON of a page.
 type data struct {
 	ConversationID uint64            `json:"conversation_id,omitempty"`
+	About          []string          `json:"about,omitempty"`  // what a conversation that they run says about itself
 	Events         []json.RawMessage `json:"events,omitempty"` // messages, as Messages.History returns them
 	Rows           []row             `json:"rows,omitempty"`
 	Files          []attachment      `json:"files,omitempty"` // of these messages, or the person's own

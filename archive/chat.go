@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -30,6 +31,9 @@ func (w *writer) chat(ref entity.Ref) error {
 	c := chat{ID: ref.ID, Title: w.titles[ref.ID]}
 	b := w.newBook(fmt.Sprintf("chats/%d/", ref.ID), c.Title)
 	b.data.ConversationID = ref.ID
+	if err := b.about(ref.ID); err != nil {
+		return err
+	}
 	for after, more := uint64(0), true; more; {
 		page, protected, err := w.history(ref.ID, after)
 		if err == nil {
@@ -61,6 +65,31 @@ func (w *writer) chat(ref entity.Ref) error {
 		w.chats = append(w.chats, c)
 	}
 	return b.close()
+}
+
+// describe returns the name of a group, a tribe or a room, as far as the person can see it. For those who run it, texts has
+// what it says about itself, which they may have written.
+func describe(v *entity.View, id uint64) (name string, texts []string) {
+	tribe, _ := entity.Ask[*pb.GetTribeResponse](v, &pb.GetTribeRequest{ConversationId: id}) // Each is refused if it is something else.
+	group, _ := entity.Ask[*pb.GetGroupResponse](v, &pb.GetGroupRequest{ConversationId: id})
+	room, _ := entity.Ask[*pb.GetRoomResponse](v, &pb.GetRoomRequest{ConversationId: id})
+	if group.GetRole() >= pb.Role_ADMIN || room.GetStanding() >= pb.RoomStanding_ADMIN {
+		texts = []string{tribe.GetDescription(), tribe.GetRules(), tribe.GetQuestion(), group.GetAnnouncement(), room.GetRoom().GetAnnouncement()}
+	}
+	return cmp.Or(group.GetName(), room.GetRoom().GetName()), slices.DeleteFunc(texts, func(text string) bool { return text == "" })
+}
+
+// about begins the first page of a conversation with what that says about itself.
+func (b *book) about(id uint64) error {
+	err := b.w.Source(func(v *entity.View) { _, b.data.About = describe(v, id) })
+	if err != nil || len(b.data.About) == 0 {
+		return err
+	}
+	err = b.turn()
+	for _, text := range b.data.About {
+		b.html = b.html.raw(`<p class="lead" dir="auto">`).text(text).raw("</p>")
+	}
+	return err
 }
 
 // history reads a page of a conversation. There is none if the person may not read it.

@@ -83,6 +83,9 @@ func (w *writer) entitle(id uint64) error {
 				title = w.say("Comments on a post")
 			}
 		}
+		if title == "" && peer == "" {
+			title, _ = describe(v, id)
+		}
 	})
 	if err == nil {
 		err = w.meet(peer)

@@ -14,7 +14,7 @@ import (
 // FileLife is counted from the beginning of the upload.
 var FileLife = entity.NewSpan("file_life", entity.Unlimited, entity.Setting[time.Duration]{Least: 24 * time.Hour, Most: entity.Unlimited,
 	In:    map[string]time.Duration{"easemob": 7 * 24 * time.Hour},
-	About: "is how long a file is kept at most, although messages carry it or it is the cover of a tribe. Pictures of profiles stay. easemob: 7 d, as in Easemob."})
+	About: "is how long a file is kept at most, although messages carry it. Pictures of profiles and covers of tribes stay. easemob: 7 d, as in Easemob."})
 
 const (
 	// FilePrefix begins the refs of files that were uploaded to this server.
@@ -102,7 +102,7 @@ func Reserve(tx *entity.Tx, refs []string, ended bool) {
 func RequireFetcher(v entity.Viewer) (*pb.Member, error) {
 	me, err := RequireReader(v)
 	if me.GetExpelled() {
-		return nil, entity.Errorf(entity.Denied, "you were removed from this conversation, so you cannot fetch its files")
+		return nil, entity.Errorf(entity.Denied, "you were removed from this conversation, so you can only read its old texts")
 	}
 	return me, err
 }

@@ -1,6 +1,8 @@
 package conversation
 
 import (
+	"time"
+
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
@@ -133,4 +135,23 @@ func Reword(tx *entity.Tx, message *entity.Event, content *pb.Content) uint64 {
 		edited.Message = sent
 	}
 	return tx.Emit(edited)
+}
+
+// GoneBy returns the life of a message if that is over before a time in Unix milliseconds, and otherwise 0. seconds are those after
+// which it deletes itself, or 0.
+func GoneBy(v entity.Viewer, at int64, sent time.Time, seconds uint32) time.Duration {
+	for _, life := range []time.Duration{time.Duration(seconds) * time.Second, entity.MessageLife.Of(v)} {
+		if life != 0 && life != entity.Unlimited && at > sent.Add(life).UnixMilli() {
+			return life
+		}
+	}
+	return 0
+}
+
+// RequireLasting refuses a plan for a message that is deleted before a time in Unix milliseconds.
+func RequireLasting(v *entity.View, e *entity.Event, sent *pb.MessageSent, until int64) error {
+	if life := GoneBy(v, until, v.Happened(e), sent.AutoDeleteSeconds); life != 0 {
+		return entity.Errorf(entity.Conflict, "this message deletes itself after %s; choose an earlier time", Period(life))
+	}
+	return nil
 }

@@ -21,13 +21,14 @@ type Outlet struct {
 	among  uint64            // the conversation whose members may be acquainted with the caller
 	above  *pb.BoundResponse // what holds for the post of a thread; nil: it is no thread
 	people map[string]*pb.AllowsShowingResponse
-	named  map[string]string // what has become of the mentions of others
+	named  map[string]string  // what has become of the mentions of others
+	quoted map[authorKey]bool // whether those allow it whom answers may quote
 	asked  int
 }
 
 // OutletOf returns the Outlet for the caller.
 func OutletOf(v *entity.View) *Outlet {
-	o := &Outlet{v: v, among: v.Self().ID, people: map[string]*pb.AllowsShowingResponse{}, named: map[string]string{}}
+	o := &Outlet{v: v, among: v.Self().ID, people: map[string]*pb.AllowsShowingResponse{}, named: map[string]string{}, quoted: map[authorKey]bool{}}
 	if !IsThread(v) {
 		return o
 	}
@@ -47,6 +48,9 @@ func (o *Outlet) MayLeave(e *entity.Event, sent *pb.MessageSent) error {
 	}
 	if e.Signed() && !o.ask(e.By).GetYes() || sent.Forwarded != nil && !o.ask(sent.Forwarded.By).GetYes() {
 		return entity.Errorf(entity.Denied, "the author of this message does not let it leave the server")
+	}
+	if !o.mayRepeat(e.Seq, sent) {
+		return entity.Errorf(entity.Denied, "this answer may repeat words that must not leave the server")
 	}
 	return nil
 }

@@ -49,15 +49,13 @@ func (v *View) Export(of Ref, from Key, yield func(ExportedRow)) (next Key) {
 	if of.Kind == pb.Kind_USER && !e.own {
 		return nil // What somebody keeps about others is their own: a name that they give, a block, a report.
 	}
+	knows := true
 	if member := v.reg.kinds[of.Kind].Member; member != nil {
-		knows := false
-		if e.member, knows = member(v.reg.query(v.reader(), of, v.caller, v.policy), v.caller); !knows {
-			return nil
-		}
+		e.member, knows = member(v.reg.query(v.reader(), of, v.caller, v.policy), v.caller)
 	}
 	start := refKey(nil, of)
 	for _, t := range v.reg.exported[v.reg.exportedAt(from):] {
-		if !e.own && !ExportedElsewhere(t.Table) {
+		if !e.own && !ExportedElsewhere(t.Table) || !knows && !t.Submitted {
 			continue
 		}
 		lower := append(tableKey(slices.Clone(start), t.Number), e.first(t.Table)...)

@@ -165,3 +165,20 @@ func onlyInTheCopy(quiet, found []string) string {
 	}
 	return difference(quiet, found)
 }
+
+func TestTooManyAlbumsToForwardAreRefusedWithAdvice(t *testing.T) {
+	s := newServer(t)
+	ann, album := s.signUp("ann"), &pb.Album{}
+	for range 10 {
+		album.Items = append(album.Items, &pb.Album_Item{Type: &pb.Album_Item_Image{Image: s.picture(ann).GetImage()}})
+	}
+	req := &pb.ForwardRequest{ConversationId: s.openGroup(ann), ToConversationId: s.openGroup(ann)}
+	for range 100 {
+		sent := do[*pb.SendResponse](s, ann, "Messages.Send", &pb.SendRequest{ConversationId: req.ConversationId, Content: &pb.Content{Type: &pb.Content_Album{Album: album}}})
+		req.Seqs = append(req.Seqs, sent.Seq)
+	}
+	if _, refused := s.try(ann, "Messages.Forward", req); refused == nil || !strings.Contains(refused.Msg, "forward fewer") {
+		t.Errorf("she gets %v", refused)
+	}
+	s.forwardTo(ann, req.ConversationId, req.ToConversationId, req.Seqs[:30]...)
+}

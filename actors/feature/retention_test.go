@@ -6,6 +6,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/feature"
+	"kith/actors/pb"
 	"kith/actors/sim"
 )
 
@@ -32,5 +33,33 @@ func TestANewLimitForIdleAccountsCausesASweep(t *testing.T) {
 	before := reg.Lives(&policy)
 	if entity.PolicyKeyOf("account_idle_kept").Set(&policy, 1000*time.Hour); reg.Lives(&policy) == before {
 		t.Error("people who never connect again would keep their accounts")
+	}
+}
+
+func TestTheCoverOfATribeOutlivesFileLifeUntilItIsReplaced(t *testing.T) {
+	d := newDiscussion(t, 1)
+	d.limit("file_life", 168*time.Hour)
+	ann, picture := d.people[0], d.picture(d.people[0])
+	d.postFor(ann, picture, pb.Readers_KIND_UNSPECIFIED)
+	for i, cover := range []string{picture.GetImage().Media.Ref, ""} {
+		do[*pb.ChangeTribeResponse](d.server, ann, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: d.tribe, Cover: &cover})
+		if d.after(200 * time.Hour); d.rowsOfTable("OwnFile") != 1-i {
+			t.Errorf("with the cover %q she has %d files", cover, d.rowsOfTable("OwnFile"))
+		}
+	}
+}
+
+func TestNoPollAndNoReminderOutlivesItsMessage(t *testing.T) {
+	s := newServer(t)
+	ann := s.signUp("ann")
+	group := s.openGroup(ann)
+	do[*pb.SetAutoDeleteResponse](s, ann, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: group, Seconds: 86_400})
+	seq := s.send(ann, group, "hello")
+	for wait, accepted := range map[time.Duration]bool{24 * time.Hour: true, 25 * time.Hour: false} {
+		_, poll := s.try(ann, "Polls.Create", &pb.CreatePollRequest{ConversationId: group, Question: "Tea?", Options: []string{"yes", "no"}, Seconds: uint32(wait.Seconds())})
+		_, reminder := s.try(ann, "Reminders.Set", &pb.SetReminderRequest{ConversationId: group, Seq: seq, At: s.Now().Add(wait - time.Minute).UnixMilli()})
+		if (poll == nil) != accepted || (reminder == nil) != accepted {
+			t.Errorf("for %v a poll gets %v, and a reminder %v", wait, poll, reminder)
+		}
 	}
 }

@@ -225,3 +225,25 @@ func TestTheChannelOfABlockedOwnerIsSilent(t *testing.T) {
 	p.say("ann", channel, "I see you")
 	p.want("after it")
 }
+
+func TestInvitationsThatAreWithdrawnAgainAndAgainStopRinging(t *testing.T) {
+	const invited = "|You have an invitation"
+	p := newPocket(t)
+	p.openTo(caller(1, "bob"), pb.Audience_FRIENDS)
+	invite := func(by string, n int) uint64 {
+		p.after(2 * time.Hour)
+		group := p.run(by, "Groups.Create", `request_id: "g%d" name: "Abuse"`, n).(*pb.CreateGroupResponse).ConversationId
+		p.run(by, "Groups.Invite", `conversation_id: %d user_ids: "bob"`, group)
+		return group
+	}
+	for n := range 2 {
+		group := invite("ann", n)
+		p.want("one of the first two", invited)
+		p.run("ann", "Groups.Remove", `conversation_id: %d user_id: "bob"`, group)
+		p.want("it is withdrawn", "back")
+	}
+	invite("ann", 2)
+	p.want("her third")
+	invite("cat", 3)
+	p.want("that of somebody else", invited)
+}

@@ -207,3 +207,25 @@ func TestBanningAMadeUpIdMakesNoAccount(t *testing.T) {
 		t.Errorf("%d rows name somebody who does not exist", s.rowsWith("ghost"))
 	}
 }
+
+func TestAnAdminDoesNotEndTheOwnersOffer(t *testing.T) {
+	s := newServer(t)
+	ann, bob, cat := s.signUp("ann"), s.signUp("bob"), s.signUp("cat")
+	room := s.openRoom(ann, "bob", "cat")
+	s.appoint(ann, room, bob, pb.RoomStanding_ADMIN)
+	s.setStanding(ann, room, "cat", pb.RoomStanding_ADMIN)
+	s.setStanding(bob, room, "cat", pb.RoomStanding_KIND_UNSPECIFIED)
+	if refused := s.acceptRole(cat, room); refused != nil {
+		t.Error(refused)
+	}
+}
+
+func TestWhomTheOwnerHasBlockedIsSilentBeforeTheyAreSentOut(t *testing.T) {
+	s := newServer(t)
+	ann, bob := s.signUp("ann"), s.signUp("bob")
+	room := s.openRoom(ann, "bob")
+	s.block(ann, bob)
+	if _, refused := s.try(bob, "Rooms.Say", &pb.SayRequest{ConversationId: room, Content: say("hello")}); refused == nil {
+		t.Error("he speaks")
+	}
+}

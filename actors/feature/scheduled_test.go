@@ -85,3 +85,28 @@ func TestAScheduledMessageThatIsRefusedStaysForAWeek(t *testing.T) {
 		t.Errorf("after a week the group has %q, and %d are stored", got, s.rowsOfTable("ScheduledMessage"))
 	}
 }
+
+func TestAScheduledMessageIsNotPostponedBeyondItsFile(t *testing.T) {
+	s := newServer(t)
+	s.limit("file_life", 168*time.Hour)
+	ann := s.signUp("ann")
+	group, inThreeDays := s.openGroup(ann), func() int64 { return s.Now().Add(72 * time.Hour).UnixMilli() }
+	id := do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: group, Content: s.picture(ann), At: inThreeDays()}).Id
+	for _, accepted := range []bool{true, false} {
+		s.after(60 * time.Hour)
+		if _, refused := s.try(ann, "Timers.ChangeScheduled", &pb.ChangeScheduledRequest{ConversationId: group, Id: id, At: inThreeDays()}); (refused == nil) != accepted {
+			t.Errorf("on %v it gets %v", s.Now(), refused)
+		}
+	}
+}
+
+func TestScheduledPostsEndWithTheirTribe(t *testing.T) {
+	d := newDiscussion(t, 3)
+	for i := range 150 {
+		do[*pb.ScheduleResponse](d.server, d.people[i%3], "Timers.Schedule", &pb.ScheduleRequest{ConversationId: d.tribe, Content: say("tulips"), At: d.Now().AddDate(0, 6, 0).UnixMilli()})
+	}
+	do[*pb.DissolveTribeResponse](d.server, d.people[0], "Tribes.Dissolve", &pb.DissolveTribeRequest{ConversationId: d.tribe})
+	if d.after(40 * 24 * time.Hour); d.rowsWith("tulips") > 0 || d.rowsOfTable("Timer") >= 50 {
+		t.Errorf("%d posts and %d timers are left", d.rowsWith("tulips"), d.rowsOfTable("Timer"))
+	}
+}

@@ -1541,6 +1541,7 @@ type AnswerReceipt struct {
 	Grants        []uint64               `protobuf:"varint,10,rep,packed,name=grants,proto3" json:"grants,omitempty"`          // Ids of those that it rests on, also through earlier answers.
 	Reviewers     []string               `protobuf:"bytes,11,rep,name=reviewers,proto3" json:"reviewers,omitempty"`            // Those elsewhere who were sent the question and the answer, to check them for harm.
 	Forwarded     bool                   `protobuf:"varint,12,opt,name=forwarded,proto3" json:"forwarded,omitempty"`           // It rests on texts that were forwarded to the assistant, also through earlier answers.
+	Authors       []*QuotedAuthor        `protobuf:"bytes,13,rep,name=authors,proto3" json:"authors,omitempty"`                // Whose words it may repeat, likewise. Clients do not get them.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1659,6 +1660,118 @@ func (x *AnswerReceipt) GetForwarded() bool {
 	return false
 }
 
+func (x *AnswerReceipt) GetAuthors() []*QuotedAuthor {
+	if x != nil {
+		return x.Authors
+	}
+	return nil
+}
+
+// A QuotedAuthor says where the name of an author is. After their erasure it leads to nobody.
+type QuotedAuthor struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Member         uint32                 `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"` // Their number there.
+	Copy           uint64                 `protobuf:"varint,3,opt,name=copy,proto3" json:"copy,omitempty"`     // Instead: the seq of a forwarded copy of their message.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *QuotedAuthor) Reset() {
+	*x = QuotedAuthor{}
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QuotedAuthor) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QuotedAuthor) ProtoMessage() {}
+
+func (x *QuotedAuthor) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QuotedAuthor.ProtoReflect.Descriptor instead.
+func (*QuotedAuthor) Descriptor() ([]byte, []int) {
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *QuotedAuthor) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *QuotedAuthor) GetMember() uint32 {
+	if x != nil {
+		return x.Member
+	}
+	return 0
+}
+
+func (x *QuotedAuthor) GetCopy() uint64 {
+	if x != nil {
+		return x.Copy
+	}
+	return 0
+}
+
+type AuthorAllowsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AuthorAllowsResponse) Reset() {
+	*x = AuthorAllowsResponse{}
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AuthorAllowsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AuthorAllowsResponse) ProtoMessage() {}
+
+func (x *AuthorAllowsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AuthorAllowsResponse.ProtoReflect.Descriptor instead.
+func (*AuthorAllowsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *AuthorAllowsResponse) GetYes() bool {
+	if x != nil {
+		return x.Yes
+	}
+	return false
+}
+
 // An OpenAnswer is an answer that has not ended. Its key is the seq of the question.
 type OpenAnswer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1677,7 +1790,7 @@ type OpenAnswer struct {
 
 func (x *OpenAnswer) Reset() {
 	*x = OpenAnswer{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[24]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1689,7 +1802,7 @@ func (x *OpenAnswer) String() string {
 func (*OpenAnswer) ProtoMessage() {}
 
 func (x *OpenAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[24]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1702,7 +1815,7 @@ func (x *OpenAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenAnswer.ProtoReflect.Descriptor instead.
 func (*OpenAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *OpenAnswer) GetAssistant() string {
@@ -1780,7 +1893,7 @@ type AnswerPart struct {
 
 func (x *AnswerPart) Reset() {
 	*x = AnswerPart{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[25]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1792,7 +1905,7 @@ func (x *AnswerPart) String() string {
 func (*AnswerPart) ProtoMessage() {}
 
 func (x *AnswerPart) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[25]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1805,7 +1918,7 @@ func (x *AnswerPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerPart.ProtoReflect.Descriptor instead.
 func (*AnswerPart) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *AnswerPart) GetText() string {
@@ -1837,7 +1950,7 @@ type OpenQuestion struct {
 
 func (x *OpenQuestion) Reset() {
 	*x = OpenQuestion{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[26]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1849,7 +1962,7 @@ func (x *OpenQuestion) String() string {
 func (*OpenQuestion) ProtoMessage() {}
 
 func (x *OpenQuestion) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[26]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1862,7 +1975,7 @@ func (x *OpenQuestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenQuestion.ProtoReflect.Descriptor instead.
 func (*OpenQuestion) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *OpenQuestion) GetConversationId() uint64 {
@@ -1917,7 +2030,7 @@ type AskedQuestions struct {
 
 func (x *AskedQuestions) Reset() {
 	*x = AskedQuestions{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[27]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1929,7 +2042,7 @@ func (x *AskedQuestions) String() string {
 func (*AskedQuestions) ProtoMessage() {}
 
 func (x *AskedQuestions) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[27]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1942,7 +2055,7 @@ func (x *AskedQuestions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskedQuestions.ProtoReflect.Descriptor instead.
 func (*AskedQuestions) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *AskedQuestions) GetCountsUntil() int64 {
@@ -1973,7 +2086,7 @@ type AssistantUse struct {
 
 func (x *AssistantUse) Reset() {
 	*x = AssistantUse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[28]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1985,7 +2098,7 @@ func (x *AssistantUse) String() string {
 func (*AssistantUse) ProtoMessage() {}
 
 func (x *AssistantUse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[28]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1998,7 +2111,7 @@ func (x *AssistantUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssistantUse.ProtoReflect.Descriptor instead.
 func (*AssistantUse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *AssistantUse) GetAt() int64 {
@@ -2096,7 +2209,7 @@ type UseTexts struct {
 
 func (x *UseTexts) Reset() {
 	*x = UseTexts{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[29]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2108,7 +2221,7 @@ func (x *UseTexts) String() string {
 func (*UseTexts) ProtoMessage() {}
 
 func (x *UseTexts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[29]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2121,7 +2234,7 @@ func (x *UseTexts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseTexts.ProtoReflect.Descriptor instead.
 func (*UseTexts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *UseTexts) GetQuestion() string {
@@ -2149,7 +2262,7 @@ type KeptQuestion struct {
 
 func (x *KeptQuestion) Reset() {
 	*x = KeptQuestion{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[30]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2161,7 +2274,7 @@ func (x *KeptQuestion) String() string {
 func (*KeptQuestion) ProtoMessage() {}
 
 func (x *KeptQuestion) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[30]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2174,7 +2287,7 @@ func (x *KeptQuestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptQuestion.ProtoReflect.Descriptor instead.
 func (*KeptQuestion) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *KeptQuestion) GetUse() uint64 {
@@ -2202,7 +2315,7 @@ type ForgetUseTextsRequest struct {
 
 func (x *ForgetUseTextsRequest) Reset() {
 	*x = ForgetUseTextsRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[31]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2214,7 +2327,7 @@ func (x *ForgetUseTextsRequest) String() string {
 func (*ForgetUseTextsRequest) ProtoMessage() {}
 
 func (x *ForgetUseTextsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[31]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2227,7 +2340,7 @@ func (x *ForgetUseTextsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetUseTextsRequest.ProtoReflect.Descriptor instead.
 func (*ForgetUseTextsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ForgetUseTextsRequest) GetConversationId() uint64 {
@@ -2259,7 +2372,7 @@ type ForgetUseTextsResponse struct {
 
 func (x *ForgetUseTextsResponse) Reset() {
 	*x = ForgetUseTextsResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[32]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2271,7 +2384,7 @@ func (x *ForgetUseTextsResponse) String() string {
 func (*ForgetUseTextsResponse) ProtoMessage() {}
 
 func (x *ForgetUseTextsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[32]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2284,7 +2397,7 @@ func (x *ForgetUseTextsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetUseTextsResponse.ProtoReflect.Descriptor instead.
 func (*ForgetUseTextsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{34}
 }
 
 type ListUsesRequest struct {
@@ -2297,7 +2410,7 @@ type ListUsesRequest struct {
 
 func (x *ListUsesRequest) Reset() {
 	*x = ListUsesRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[33]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2309,7 +2422,7 @@ func (x *ListUsesRequest) String() string {
 func (*ListUsesRequest) ProtoMessage() {}
 
 func (x *ListUsesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[33]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2322,7 +2435,7 @@ func (x *ListUsesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUsesRequest.ProtoReflect.Descriptor instead.
 func (*ListUsesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ListUsesRequest) GetCursor() string {
@@ -2350,7 +2463,7 @@ type AuditUsesRequest struct {
 
 func (x *AuditUsesRequest) Reset() {
 	*x = AuditUsesRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[34]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2362,7 +2475,7 @@ func (x *AuditUsesRequest) String() string {
 func (*AuditUsesRequest) ProtoMessage() {}
 
 func (x *AuditUsesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[34]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2375,7 +2488,7 @@ func (x *AuditUsesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditUsesRequest.ProtoReflect.Descriptor instead.
 func (*AuditUsesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *AuditUsesRequest) GetUserId() string {
@@ -2409,7 +2522,7 @@ type ListUsesResponse struct {
 
 func (x *ListUsesResponse) Reset() {
 	*x = ListUsesResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[35]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2421,7 +2534,7 @@ func (x *ListUsesResponse) String() string {
 func (*ListUsesResponse) ProtoMessage() {}
 
 func (x *ListUsesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[35]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2434,7 +2547,7 @@ func (x *ListUsesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUsesResponse.ProtoReflect.Descriptor instead.
 func (*ListUsesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListUsesResponse) GetUses() []*UseItem {
@@ -2461,7 +2574,7 @@ type UseItem struct {
 
 func (x *UseItem) Reset() {
 	*x = UseItem{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[36]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2473,7 +2586,7 @@ func (x *UseItem) String() string {
 func (*UseItem) ProtoMessage() {}
 
 func (x *UseItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[36]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2486,7 +2599,7 @@ func (x *UseItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseItem.ProtoReflect.Descriptor instead.
 func (*UseItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *UseItem) GetUse() *AssistantUse {
@@ -2517,7 +2630,7 @@ type AdmitQuestionRequest struct {
 
 func (x *AdmitQuestionRequest) Reset() {
 	*x = AdmitQuestionRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[37]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2529,7 +2642,7 @@ func (x *AdmitQuestionRequest) String() string {
 func (*AdmitQuestionRequest) ProtoMessage() {}
 
 func (x *AdmitQuestionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[37]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2542,7 +2655,7 @@ func (x *AdmitQuestionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdmitQuestionRequest.ProtoReflect.Descriptor instead.
 func (*AdmitQuestionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *AdmitQuestionRequest) GetAssistant() string {
@@ -2599,7 +2712,7 @@ type AdmitQuestionResponse struct {
 
 func (x *AdmitQuestionResponse) Reset() {
 	*x = AdmitQuestionResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[38]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2611,7 +2724,7 @@ func (x *AdmitQuestionResponse) String() string {
 func (*AdmitQuestionResponse) ProtoMessage() {}
 
 func (x *AdmitQuestionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[38]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2624,7 +2737,7 @@ func (x *AdmitQuestionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdmitQuestionResponse.ProtoReflect.Descriptor instead.
 func (*AdmitQuestionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *AdmitQuestionResponse) GetRefusal() Generated_Ending {
@@ -2666,7 +2779,7 @@ type SettleQuestionRequest struct {
 
 func (x *SettleQuestionRequest) Reset() {
 	*x = SettleQuestionRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[39]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2678,7 +2791,7 @@ func (x *SettleQuestionRequest) String() string {
 func (*SettleQuestionRequest) ProtoMessage() {}
 
 func (x *SettleQuestionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[39]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2691,7 +2804,7 @@ func (x *SettleQuestionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleQuestionRequest.ProtoReflect.Descriptor instead.
 func (*SettleQuestionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SettleQuestionRequest) GetUse() uint64 {
@@ -2723,7 +2836,7 @@ type SettleQuestionResponse struct {
 
 func (x *SettleQuestionResponse) Reset() {
 	*x = SettleQuestionResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[40]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2735,7 +2848,7 @@ func (x *SettleQuestionResponse) String() string {
 func (*SettleQuestionResponse) ProtoMessage() {}
 
 func (x *SettleQuestionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[40]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2748,7 +2861,7 @@ func (x *SettleQuestionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleQuestionResponse.ProtoReflect.Descriptor instead.
 func (*SettleQuestionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{42}
 }
 
 type StillAskedRequest struct {
@@ -2760,7 +2873,7 @@ type StillAskedRequest struct {
 
 func (x *StillAskedRequest) Reset() {
 	*x = StillAskedRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[41]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2772,7 +2885,7 @@ func (x *StillAskedRequest) String() string {
 func (*StillAskedRequest) ProtoMessage() {}
 
 func (x *StillAskedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[41]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2785,7 +2898,7 @@ func (x *StillAskedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StillAskedRequest.ProtoReflect.Descriptor instead.
 func (*StillAskedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *StillAskedRequest) GetUse() uint64 {
@@ -2804,7 +2917,7 @@ type StillAskedResponse struct {
 
 func (x *StillAskedResponse) Reset() {
 	*x = StillAskedResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[42]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2816,7 +2929,7 @@ func (x *StillAskedResponse) String() string {
 func (*StillAskedResponse) ProtoMessage() {}
 
 func (x *StillAskedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[42]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2829,7 +2942,7 @@ func (x *StillAskedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StillAskedResponse.ProtoReflect.Descriptor instead.
 func (*StillAskedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *StillAskedResponse) GetYes() bool {
@@ -2856,7 +2969,7 @@ type ReadPassagesRequest struct {
 
 func (x *ReadPassagesRequest) Reset() {
 	*x = ReadPassagesRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[43]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2868,7 +2981,7 @@ func (x *ReadPassagesRequest) String() string {
 func (*ReadPassagesRequest) ProtoMessage() {}
 
 func (x *ReadPassagesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[43]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2881,7 +2994,7 @@ func (x *ReadPassagesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadPassagesRequest.ProtoReflect.Descriptor instead.
 func (*ReadPassagesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ReadPassagesRequest) GetConversationId() uint64 {
@@ -2961,7 +3074,7 @@ type ReadPassagesResponse struct {
 
 func (x *ReadPassagesResponse) Reset() {
 	*x = ReadPassagesResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[44]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2973,7 +3086,7 @@ func (x *ReadPassagesResponse) String() string {
 func (*ReadPassagesResponse) ProtoMessage() {}
 
 func (x *ReadPassagesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[44]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2986,7 +3099,7 @@ func (x *ReadPassagesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadPassagesResponse.ProtoReflect.Descriptor instead.
 func (*ReadPassagesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ReadPassagesResponse) GetName() string {
@@ -3043,13 +3156,14 @@ type Passage struct {
 	Post          uint64                 `protobuf:"varint,7,opt,name=post,proto3" json:"post,omitempty"`
 	Dates         []*PassageDate         `protobuf:"bytes,8,rep,name=dates,proto3" json:"dates,omitempty"` // Of a gathering: the next ones, or else the last.
 	Zone          string                 `protobuf:"bytes,9,opt,name=zone,proto3" json:"zone,omitempty"`
+	Authors       []*QuotedAuthor        `protobuf:"bytes,10,rep,name=authors,proto3" json:"authors,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Passage) Reset() {
 	*x = Passage{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[45]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3061,7 +3175,7 @@ func (x *Passage) String() string {
 func (*Passage) ProtoMessage() {}
 
 func (x *Passage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[45]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3074,7 +3188,7 @@ func (x *Passage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Passage.ProtoReflect.Descriptor instead.
 func (*Passage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Passage) GetSeq() uint64 {
@@ -3140,6 +3254,13 @@ func (x *Passage) GetZone() string {
 	return ""
 }
 
+func (x *Passage) GetAuthors() []*QuotedAuthor {
+	if x != nil {
+		return x.Authors
+	}
+	return nil
+}
+
 type PassageDate struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	StartsAt      int64                  `protobuf:"varint,1,opt,name=starts_at,json=startsAt,proto3" json:"starts_at,omitempty"` // Unix milliseconds, like the next.
@@ -3151,7 +3272,7 @@ type PassageDate struct {
 
 func (x *PassageDate) Reset() {
 	*x = PassageDate{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[46]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3163,7 +3284,7 @@ func (x *PassageDate) String() string {
 func (*PassageDate) ProtoMessage() {}
 
 func (x *PassageDate) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[46]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3176,7 +3297,7 @@ func (x *PassageDate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PassageDate.ProtoReflect.Descriptor instead.
 func (*PassageDate) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PassageDate) GetStartsAt() int64 {
@@ -3210,7 +3331,7 @@ type AllowsShowingRequest struct {
 
 func (x *AllowsShowingRequest) Reset() {
 	*x = AllowsShowingRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[47]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3222,7 +3343,7 @@ func (x *AllowsShowingRequest) String() string {
 func (*AllowsShowingRequest) ProtoMessage() {}
 
 func (x *AllowsShowingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[47]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3235,7 +3356,7 @@ func (x *AllowsShowingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowsShowingRequest.ProtoReflect.Descriptor instead.
 func (*AllowsShowingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *AllowsShowingRequest) GetUserId() string {
@@ -3262,7 +3383,7 @@ type AllowsShowingResponse struct {
 
 func (x *AllowsShowingResponse) Reset() {
 	*x = AllowsShowingResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[48]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3274,7 +3395,7 @@ func (x *AllowsShowingResponse) String() string {
 func (*AllowsShowingResponse) ProtoMessage() {}
 
 func (x *AllowsShowingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[48]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3287,7 +3408,7 @@ func (x *AllowsShowingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowsShowingResponse.ProtoReflect.Descriptor instead.
 func (*AllowsShowingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *AllowsShowingResponse) GetYes() bool {
@@ -3314,7 +3435,7 @@ type TalkRequest struct {
 
 func (x *TalkRequest) Reset() {
 	*x = TalkRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[49]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3326,7 +3447,7 @@ func (x *TalkRequest) String() string {
 func (*TalkRequest) ProtoMessage() {}
 
 func (x *TalkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[49]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3339,7 +3460,7 @@ func (x *TalkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TalkRequest.ProtoReflect.Descriptor instead.
 func (*TalkRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *TalkRequest) GetConversationId() uint64 {
@@ -3364,13 +3485,14 @@ type TalkResponse struct {
 	Forwarded     []string               `protobuf:"bytes,4,rep,name=forwarded,proto3" json:"forwarded,omitempty"`             // Texts that were forwarded to the assistant since the last question.
 	Fleeting      bool                   `protobuf:"varint,5,opt,name=fleeting,proto3" json:"fleeting,omitempty"`              // The question deletes itself or is protected, so the record keeps no text of it.
 	Caption       bool                   `protobuf:"varint,6,opt,name=caption,proto3" json:"caption,omitempty"`                // The question is the caption of something that the model is not shown.
+	Authors       []*QuotedAuthor        `protobuf:"bytes,7,rep,name=authors,proto3" json:"authors,omitempty"`                 // Of the forwarded texts.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TalkResponse) Reset() {
 	*x = TalkResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[50]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3382,7 +3504,7 @@ func (x *TalkResponse) String() string {
 func (*TalkResponse) ProtoMessage() {}
 
 func (x *TalkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[50]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3395,7 +3517,7 @@ func (x *TalkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TalkResponse.ProtoReflect.Descriptor instead.
 func (*TalkResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *TalkResponse) GetQuestion() string {
@@ -3440,19 +3562,27 @@ func (x *TalkResponse) GetCaption() bool {
 	return false
 }
 
+func (x *TalkResponse) GetAuthors() []*QuotedAuthor {
+	if x != nil {
+		return x.Authors
+	}
+	return nil
+}
+
 type TalkTurn struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Question      string                 `protobuf:"bytes,1,opt,name=question,proto3" json:"question,omitempty"`
 	Answer        string                 `protobuf:"bytes,2,opt,name=answer,proto3" json:"answer,omitempty"`
 	Grants        []uint64               `protobuf:"varint,3,rep,packed,name=grants,proto3" json:"grants,omitempty"`
-	Forwarded     bool                   `protobuf:"varint,4,opt,name=forwarded,proto3" json:"forwarded,omitempty"` // As in AnswerReceipt.
+	Forwarded     bool                   `protobuf:"varint,4,opt,name=forwarded,proto3" json:"forwarded,omitempty"` // As in AnswerReceipt, like the next.
+	Authors       []*QuotedAuthor        `protobuf:"bytes,5,rep,name=authors,proto3" json:"authors,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TalkTurn) Reset() {
 	*x = TalkTurn{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[51]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3464,7 +3594,7 @@ func (x *TalkTurn) String() string {
 func (*TalkTurn) ProtoMessage() {}
 
 func (x *TalkTurn) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[51]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3477,7 +3607,7 @@ func (x *TalkTurn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TalkTurn.ProtoReflect.Descriptor instead.
 func (*TalkTurn) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *TalkTurn) GetQuestion() string {
@@ -3508,6 +3638,13 @@ func (x *TalkTurn) GetForwarded() bool {
 	return false
 }
 
+func (x *TalkTurn) GetAuthors() []*QuotedAuthor {
+	if x != nil {
+		return x.Authors
+	}
+	return nil
+}
+
 type WaitingAnswersRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -3517,7 +3654,7 @@ type WaitingAnswersRequest struct {
 
 func (x *WaitingAnswersRequest) Reset() {
 	*x = WaitingAnswersRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[52]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3529,7 +3666,7 @@ func (x *WaitingAnswersRequest) String() string {
 func (*WaitingAnswersRequest) ProtoMessage() {}
 
 func (x *WaitingAnswersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[52]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3542,7 +3679,7 @@ func (x *WaitingAnswersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingAnswersRequest.ProtoReflect.Descriptor instead.
 func (*WaitingAnswersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *WaitingAnswersRequest) GetConversationId() uint64 {
@@ -3561,7 +3698,7 @@ type WaitingAnswersResponse struct {
 
 func (x *WaitingAnswersResponse) Reset() {
 	*x = WaitingAnswersResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[53]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3573,7 +3710,7 @@ func (x *WaitingAnswersResponse) String() string {
 func (*WaitingAnswersResponse) ProtoMessage() {}
 
 func (x *WaitingAnswersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[53]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3586,7 +3723,7 @@ func (x *WaitingAnswersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingAnswersResponse.ProtoReflect.Descriptor instead.
 func (*WaitingAnswersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *WaitingAnswersResponse) GetQuestions() []uint64 {
@@ -3606,7 +3743,7 @@ type AnswerEndingRequest struct {
 
 func (x *AnswerEndingRequest) Reset() {
 	*x = AnswerEndingRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[54]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3618,7 +3755,7 @@ func (x *AnswerEndingRequest) String() string {
 func (*AnswerEndingRequest) ProtoMessage() {}
 
 func (x *AnswerEndingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[54]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3631,7 +3768,7 @@ func (x *AnswerEndingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerEndingRequest.ProtoReflect.Descriptor instead.
 func (*AnswerEndingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *AnswerEndingRequest) GetConversationId() uint64 {
@@ -3657,7 +3794,7 @@ type AnswerEndingResponse struct {
 
 func (x *AnswerEndingResponse) Reset() {
 	*x = AnswerEndingResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[55]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3669,7 +3806,7 @@ func (x *AnswerEndingResponse) String() string {
 func (*AnswerEndingResponse) ProtoMessage() {}
 
 func (x *AnswerEndingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[55]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3682,7 +3819,7 @@ func (x *AnswerEndingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerEndingResponse.ProtoReflect.Descriptor instead.
 func (*AnswerEndingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *AnswerEndingResponse) GetEnding() Generated_Ending {
@@ -3702,7 +3839,7 @@ type BeginAnswerRequest struct {
 
 func (x *BeginAnswerRequest) Reset() {
 	*x = BeginAnswerRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[56]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3714,7 +3851,7 @@ func (x *BeginAnswerRequest) String() string {
 func (*BeginAnswerRequest) ProtoMessage() {}
 
 func (x *BeginAnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[56]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3727,7 +3864,7 @@ func (x *BeginAnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginAnswerRequest.ProtoReflect.Descriptor instead.
 func (*BeginAnswerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *BeginAnswerRequest) GetConversationId() uint64 {
@@ -3757,7 +3894,7 @@ type BeginAnswerResponse struct {
 
 func (x *BeginAnswerResponse) Reset() {
 	*x = BeginAnswerResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[57]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3769,7 +3906,7 @@ func (x *BeginAnswerResponse) String() string {
 func (*BeginAnswerResponse) ProtoMessage() {}
 
 func (x *BeginAnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[57]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3782,7 +3919,7 @@ func (x *BeginAnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginAnswerResponse.ProtoReflect.Descriptor instead.
 func (*BeginAnswerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *BeginAnswerResponse) GetAttempt() uint32 {
@@ -3836,7 +3973,7 @@ type WriteAnswerRequest struct {
 
 func (x *WriteAnswerRequest) Reset() {
 	*x = WriteAnswerRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[58]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3848,7 +3985,7 @@ func (x *WriteAnswerRequest) String() string {
 func (*WriteAnswerRequest) ProtoMessage() {}
 
 func (x *WriteAnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[58]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3861,7 +3998,7 @@ func (x *WriteAnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteAnswerRequest.ProtoReflect.Descriptor instead.
 func (*WriteAnswerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *WriteAnswerRequest) GetConversationId() uint64 {
@@ -3929,7 +4066,7 @@ type WriteAnswerResponse struct {
 
 func (x *WriteAnswerResponse) Reset() {
 	*x = WriteAnswerResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[59]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3941,7 +4078,7 @@ func (x *WriteAnswerResponse) String() string {
 func (*WriteAnswerResponse) ProtoMessage() {}
 
 func (x *WriteAnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[59]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3954,7 +4091,7 @@ func (x *WriteAnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteAnswerResponse.ProtoReflect.Descriptor instead.
 func (*WriteAnswerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *WriteAnswerResponse) GetOver() bool {
@@ -3973,7 +4110,7 @@ type CutAnswerRequest struct {
 
 func (x *CutAnswerRequest) Reset() {
 	*x = CutAnswerRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[60]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3985,7 +4122,7 @@ func (x *CutAnswerRequest) String() string {
 func (*CutAnswerRequest) ProtoMessage() {}
 
 func (x *CutAnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[60]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3998,7 +4135,7 @@ func (x *CutAnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CutAnswerRequest.ProtoReflect.Descriptor instead.
 func (*CutAnswerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *CutAnswerRequest) GetQuestion() uint64 {
@@ -4016,7 +4153,7 @@ type CutAnswerResponse struct {
 
 func (x *CutAnswerResponse) Reset() {
 	*x = CutAnswerResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[61]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4028,7 +4165,7 @@ func (x *CutAnswerResponse) String() string {
 func (*CutAnswerResponse) ProtoMessage() {}
 
 func (x *CutAnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[61]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4041,7 +4178,7 @@ func (x *CutAnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CutAnswerResponse.ProtoReflect.Descriptor instead.
 func (*CutAnswerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{63}
 }
 
 type ForgetAnswersRequest struct {
@@ -4054,7 +4191,7 @@ type ForgetAnswersRequest struct {
 
 func (x *ForgetAnswersRequest) Reset() {
 	*x = ForgetAnswersRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[62]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4066,7 +4203,7 @@ func (x *ForgetAnswersRequest) String() string {
 func (*ForgetAnswersRequest) ProtoMessage() {}
 
 func (x *ForgetAnswersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[62]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4079,7 +4216,7 @@ func (x *ForgetAnswersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetAnswersRequest.ProtoReflect.Descriptor instead.
 func (*ForgetAnswersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ForgetAnswersRequest) GetMember() uint32 {
@@ -4104,7 +4241,7 @@ type ForgetAnswersResponse struct {
 
 func (x *ForgetAnswersResponse) Reset() {
 	*x = ForgetAnswersResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[63]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4116,7 +4253,7 @@ func (x *ForgetAnswersResponse) String() string {
 func (*ForgetAnswersResponse) ProtoMessage() {}
 
 func (x *ForgetAnswersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[63]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4129,7 +4266,7 @@ func (x *ForgetAnswersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetAnswersResponse.ProtoReflect.Descriptor instead.
 func (*ForgetAnswersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{65}
 }
 
 type NudgeAnswerRequest struct {
@@ -4141,7 +4278,7 @@ type NudgeAnswerRequest struct {
 
 func (x *NudgeAnswerRequest) Reset() {
 	*x = NudgeAnswerRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[64]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4153,7 +4290,7 @@ func (x *NudgeAnswerRequest) String() string {
 func (*NudgeAnswerRequest) ProtoMessage() {}
 
 func (x *NudgeAnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[64]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4166,7 +4303,7 @@ func (x *NudgeAnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NudgeAnswerRequest.ProtoReflect.Descriptor instead.
 func (*NudgeAnswerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *NudgeAnswerRequest) GetQuestion() uint64 {
@@ -4184,7 +4321,7 @@ type NudgeAnswerResponse struct {
 
 func (x *NudgeAnswerResponse) Reset() {
 	*x = NudgeAnswerResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[65]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4196,7 +4333,7 @@ func (x *NudgeAnswerResponse) String() string {
 func (*NudgeAnswerResponse) ProtoMessage() {}
 
 func (x *NudgeAnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[65]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4209,7 +4346,7 @@ func (x *NudgeAnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NudgeAnswerResponse.ProtoReflect.Descriptor instead.
 func (*NudgeAnswerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{67}
 }
 
 var File_actors_feature_assistants_assistants_proto protoreflect.FileDescriptor
@@ -4319,7 +4456,7 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x13RevokeGrantResponse\"\x13\n" +
 	"\x11ListGrantsRequest\"<\n" +
 	"\x12ListGrantsResponse\x12&\n" +
-	"\x06grants\x18\x01 \x03(\v2\x0e.kith.v1.GrantR\x06grants\"\xec\x04\n" +
+	"\x06grants\x18\x01 \x03(\v2\x0e.kith.v1.GrantR\x06grants\"\xa3\x05\n" +
 	"\rAnswerReceipt\x12\x1a\n" +
 	"\x05asker\x18\x01 \x01(\rB\x04\xb0\xb5\x18\x01R\x05asker\x12/\n" +
 	"\asources\x18\x02 \x03(\v2\x15.kith.v1.AnswerSourceR\asources\x124\n" +
@@ -4333,7 +4470,8 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x06grants\x18\n" +
 	" \x03(\x04R\x06grants\x12\x1c\n" +
 	"\treviewers\x18\v \x03(\tR\treviewers\x12\x1c\n" +
-	"\tforwarded\x18\f \x01(\bR\tforwarded\"\x86\x01\n" +
+	"\tforwarded\x18\f \x01(\bR\tforwarded\x125\n" +
+	"\aauthors\x18\r \x03(\v2\x15.kith.v1.QuotedAuthorB\x04\xb0\xb5\x18\x01R\aauthors\"\x86\x01\n" +
 	"\x05Field\x12\x15\n" +
 	"\x11FIELD_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bQUESTION\x10\x01\x12\b\n" +
@@ -4343,7 +4481,13 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x04TAGS\x10\x05\x12\b\n" +
 	"\x04AREA\x10\x06\x12\x13\n" +
 	"\x0fRECOMMENDATIONS\x10\a\x12\f\n" +
-	"\bMINORITY\x10\b:d\x9a\xb5\x18`\b\xe9\x03\x1a/to say what an assistant has read for an answer*\x1aconversations/<id>/answers0\x03@\x01J\x01\x01X\x02j\x05asker\"\xa2\x02\n" +
+	"\bMINORITY\x10\b:d\x9a\xb5\x18`\b\xe9\x03\x1a/to say what an assistant has read for an answer*\x1aconversations/<id>/answers0\x03@\x01J\x01\x01X\x02j\x05asker\"c\n" +
+	"\fQuotedAuthor\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
+	"\x06member\x18\x02 \x01(\rR\x06member\x12\x12\n" +
+	"\x04copy\x18\x03 \x01(\x04R\x04copy\"(\n" +
+	"\x14AuthorAllowsResponse\x12\x10\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"\xa2\x02\n" +
 	"\n" +
 	"OpenAnswer\x12\x1c\n" +
 	"\tassistant\x18\x01 \x01(\tR\tassistant\x12\x14\n" +
@@ -4444,7 +4588,7 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\bleft_out\x18\x03 \x01(\rR\aleftOut\x12\x18\n" +
 	"\apartial\x18\x04 \x01(\bR\apartial\x12\x1c\n" +
 	"\tdiscussed\x18\x05 \x01(\bR\tdiscussed\x12\x16\n" +
-	"\x06effort\x18\x06 \x01(\rR\x06effort\"\xd1\x01\n" +
+	"\x06effort\x18\x06 \x01(\rR\x06effort\"\x82\x02\n" +
 	"\aPassage\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x12\n" +
@@ -4454,7 +4598,9 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x06thread\x18\x06 \x01(\x04R\x06thread\x12\x12\n" +
 	"\x04post\x18\a \x01(\x04R\x04post\x12*\n" +
 	"\x05dates\x18\b \x03(\v2\x14.kith.v1.PassageDateR\x05dates\x12\x12\n" +
-	"\x04zone\x18\t \x01(\tR\x04zone\"b\n" +
+	"\x04zone\x18\t \x01(\tR\x04zone\x12/\n" +
+	"\aauthors\x18\n" +
+	" \x03(\v2\x15.kith.v1.QuotedAuthorR\aauthors\"b\n" +
 	"\vPassageDate\x12\x1b\n" +
 	"\tstarts_at\x18\x01 \x01(\x03R\bstartsAt\x12\x17\n" +
 	"\aends_at\x18\x02 \x01(\x03R\x06endsAt\x12\x1d\n" +
@@ -4471,19 +4617,21 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"first_name\x18\x02 \x01(\tR\tfirstName\"R\n" +
 	"\vTalkRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1a\n" +
-	"\bquestion\x18\x02 \x01(\x04R\bquestion\"\xc2\x01\n" +
+	"\bquestion\x18\x02 \x01(\x04R\bquestion\"\xf3\x01\n" +
 	"\fTalkResponse\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\tR\bquestion\x12\x19\n" +
 	"\breply_to\x18\x02 \x01(\x04R\areplyTo\x12'\n" +
 	"\x05turns\x18\x03 \x03(\v2\x11.kith.v1.TalkTurnR\x05turns\x12\x1c\n" +
 	"\tforwarded\x18\x04 \x03(\tR\tforwarded\x12\x1a\n" +
 	"\bfleeting\x18\x05 \x01(\bR\bfleeting\x12\x18\n" +
-	"\acaption\x18\x06 \x01(\bR\acaption\"t\n" +
+	"\acaption\x18\x06 \x01(\bR\acaption\x12/\n" +
+	"\aauthors\x18\a \x03(\v2\x15.kith.v1.QuotedAuthorR\aauthors\"\xa5\x01\n" +
 	"\bTalkTurn\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\tR\bquestion\x12\x16\n" +
 	"\x06answer\x18\x02 \x01(\tR\x06answer\x12\x16\n" +
 	"\x06grants\x18\x03 \x03(\x04R\x06grants\x12\x1c\n" +
-	"\tforwarded\x18\x04 \x01(\bR\tforwarded\"@\n" +
+	"\tforwarded\x18\x04 \x01(\bR\tforwarded\x12/\n" +
+	"\aauthors\x18\x05 \x03(\v2\x15.kith.v1.QuotedAuthorR\aauthors\"@\n" +
 	"\x15WaitingAnswersRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"6\n" +
 	"\x16WaitingAnswersResponse\x12\x1c\n" +
@@ -4522,7 +4670,7 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x15ForgetAnswersResponse\"0\n" +
 	"\x12NudgeAnswerRequest\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\x04R\bquestion\"\x15\n" +
-	"\x13NudgeAnswerResponse2\x82\x11\n" +
+	"\x13NudgeAnswerResponse2\xe8\x11\n" +
 	"\n" +
 	"Assistants\x12T\n" +
 	"\x04List\x12\x1e.kith.v1.ListAssistantsRequest\x1a\x1f.kith.v1.ListAssistantsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12`\n" +
@@ -4541,7 +4689,8 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"StillAsked\x12\x1a.kith.v1.StillAskedRequest\x1a\x1b.kith.v1.StillAskedResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12\\\n" +
 	"\vForgetTexts\x12\x1e.kith.v1.ForgetUseTextsRequest\x1a\x1f.kith.v1.ForgetUseTextsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12c\n" +
 	"\x04Read\x12\x1c.kith.v1.ReadPassagesRequest\x1a\x1d.kith.v1.ReadPassagesResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12_\n" +
-	"\x06Allows\x12\x1d.kith.v1.AllowsShowingRequest\x1a\x1e.kith.v1.AllowsShowingResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12S\n" +
+	"\x06Allows\x12\x1d.kith.v1.AllowsShowingRequest\x1a\x1e.kith.v1.AllowsShowingResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12d\n" +
+	"\fAuthorAllows\x12\x15.kith.v1.QuotedAuthor\x1a\x1d.kith.v1.AuthorAllowsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12S\n" +
 	"\x04Talk\x12\x14.kith.v1.TalkRequest\x1a\x15.kith.v1.TalkResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12j\n" +
 	"\aWaiting\x12\x1e.kith.v1.WaitingAnswersRequest\x1a\x1f.kith.v1.WaitingAnswersResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12d\n" +
 	"\x05Ended\x12\x1c.kith.v1.AnswerEndingRequest\x1a\x1d.kith.v1.AnswerEndingResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12b\n" +
@@ -4567,7 +4716,7 @@ func file_actors_feature_assistants_assistants_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_assistants_assistants_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_assistants_assistants_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
+var file_actors_feature_assistants_assistants_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
 var file_actors_feature_assistants_assistants_proto_goTypes = []any{
 	(Grant_Scope)(0),               // 0: kith.v1.Grant.Scope
 	(AnswerReceipt_Field)(0),       // 1: kith.v1.AnswerReceipt.Field
@@ -4595,49 +4744,51 @@ var file_actors_feature_assistants_assistants_proto_goTypes = []any{
 	(*ListGrantsRequest)(nil),      // 23: kith.v1.ListGrantsRequest
 	(*ListGrantsResponse)(nil),     // 24: kith.v1.ListGrantsResponse
 	(*AnswerReceipt)(nil),          // 25: kith.v1.AnswerReceipt
-	(*OpenAnswer)(nil),             // 26: kith.v1.OpenAnswer
-	(*AnswerPart)(nil),             // 27: kith.v1.AnswerPart
-	(*OpenQuestion)(nil),           // 28: kith.v1.OpenQuestion
-	(*AskedQuestions)(nil),         // 29: kith.v1.AskedQuestions
-	(*AssistantUse)(nil),           // 30: kith.v1.AssistantUse
-	(*UseTexts)(nil),               // 31: kith.v1.UseTexts
-	(*KeptQuestion)(nil),           // 32: kith.v1.KeptQuestion
-	(*ForgetUseTextsRequest)(nil),  // 33: kith.v1.ForgetUseTextsRequest
-	(*ForgetUseTextsResponse)(nil), // 34: kith.v1.ForgetUseTextsResponse
-	(*ListUsesRequest)(nil),        // 35: kith.v1.ListUsesRequest
-	(*AuditUsesRequest)(nil),       // 36: kith.v1.AuditUsesRequest
-	(*ListUsesResponse)(nil),       // 37: kith.v1.ListUsesResponse
-	(*UseItem)(nil),                // 38: kith.v1.UseItem
-	(*AdmitQuestionRequest)(nil),   // 39: kith.v1.AdmitQuestionRequest
-	(*AdmitQuestionResponse)(nil),  // 40: kith.v1.AdmitQuestionResponse
-	(*SettleQuestionRequest)(nil),  // 41: kith.v1.SettleQuestionRequest
-	(*SettleQuestionResponse)(nil), // 42: kith.v1.SettleQuestionResponse
-	(*StillAskedRequest)(nil),      // 43: kith.v1.StillAskedRequest
-	(*StillAskedResponse)(nil),     // 44: kith.v1.StillAskedResponse
-	(*ReadPassagesRequest)(nil),    // 45: kith.v1.ReadPassagesRequest
-	(*ReadPassagesResponse)(nil),   // 46: kith.v1.ReadPassagesResponse
-	(*Passage)(nil),                // 47: kith.v1.Passage
-	(*PassageDate)(nil),            // 48: kith.v1.PassageDate
-	(*AllowsShowingRequest)(nil),   // 49: kith.v1.AllowsShowingRequest
-	(*AllowsShowingResponse)(nil),  // 50: kith.v1.AllowsShowingResponse
-	(*TalkRequest)(nil),            // 51: kith.v1.TalkRequest
-	(*TalkResponse)(nil),           // 52: kith.v1.TalkResponse
-	(*TalkTurn)(nil),               // 53: kith.v1.TalkTurn
-	(*WaitingAnswersRequest)(nil),  // 54: kith.v1.WaitingAnswersRequest
-	(*WaitingAnswersResponse)(nil), // 55: kith.v1.WaitingAnswersResponse
-	(*AnswerEndingRequest)(nil),    // 56: kith.v1.AnswerEndingRequest
-	(*AnswerEndingResponse)(nil),   // 57: kith.v1.AnswerEndingResponse
-	(*BeginAnswerRequest)(nil),     // 58: kith.v1.BeginAnswerRequest
-	(*BeginAnswerResponse)(nil),    // 59: kith.v1.BeginAnswerResponse
-	(*WriteAnswerRequest)(nil),     // 60: kith.v1.WriteAnswerRequest
-	(*WriteAnswerResponse)(nil),    // 61: kith.v1.WriteAnswerResponse
-	(*CutAnswerRequest)(nil),       // 62: kith.v1.CutAnswerRequest
-	(*CutAnswerResponse)(nil),      // 63: kith.v1.CutAnswerResponse
-	(*ForgetAnswersRequest)(nil),   // 64: kith.v1.ForgetAnswersRequest
-	(*ForgetAnswersResponse)(nil),  // 65: kith.v1.ForgetAnswersResponse
-	(*NudgeAnswerRequest)(nil),     // 66: kith.v1.NudgeAnswerRequest
-	(*NudgeAnswerResponse)(nil),    // 67: kith.v1.NudgeAnswerResponse
-	(Generated_Ending)(0),          // 68: kith.v1.Generated.Ending
+	(*QuotedAuthor)(nil),           // 26: kith.v1.QuotedAuthor
+	(*AuthorAllowsResponse)(nil),   // 27: kith.v1.AuthorAllowsResponse
+	(*OpenAnswer)(nil),             // 28: kith.v1.OpenAnswer
+	(*AnswerPart)(nil),             // 29: kith.v1.AnswerPart
+	(*OpenQuestion)(nil),           // 30: kith.v1.OpenQuestion
+	(*AskedQuestions)(nil),         // 31: kith.v1.AskedQuestions
+	(*AssistantUse)(nil),           // 32: kith.v1.AssistantUse
+	(*UseTexts)(nil),               // 33: kith.v1.UseTexts
+	(*KeptQuestion)(nil),           // 34: kith.v1.KeptQuestion
+	(*ForgetUseTextsRequest)(nil),  // 35: kith.v1.ForgetUseTextsRequest
+	(*ForgetUseTextsResponse)(nil), // 36: kith.v1.ForgetUseTextsResponse
+	(*ListUsesRequest)(nil),        // 37: kith.v1.ListUsesRequest
+	(*AuditUsesRequest)(nil),       // 38: kith.v1.AuditUsesRequest
+	(*ListUsesResponse)(nil),       // 39: kith.v1.ListUsesResponse
+	(*UseItem)(nil),                // 40: kith.v1.UseItem
+	(*AdmitQuestionRequest)(nil),   // 41: kith.v1.AdmitQuestionRequest
+	(*AdmitQuestionResponse)(nil),  // 42: kith.v1.AdmitQuestionResponse
+	(*SettleQuestionRequest)(nil),  // 43: kith.v1.SettleQuestionRequest
+	(*SettleQuestionResponse)(nil), // 44: kith.v1.SettleQuestionResponse
+	(*StillAskedRequest)(nil),      // 45: kith.v1.StillAskedRequest
+	(*StillAskedResponse)(nil),     // 46: kith.v1.StillAskedResponse
+	(*ReadPassagesRequest)(nil),    // 47: kith.v1.ReadPassagesRequest
+	(*ReadPassagesResponse)(nil),   // 48: kith.v1.ReadPassagesResponse
+	(*Passage)(nil),                // 49: kith.v1.Passage
+	(*PassageDate)(nil),            // 50: kith.v1.PassageDate
+	(*AllowsShowingRequest)(nil),   // 51: kith.v1.AllowsShowingRequest
+	(*AllowsShowingResponse)(nil),  // 52: kith.v1.AllowsShowingResponse
+	(*TalkRequest)(nil),            // 53: kith.v1.TalkRequest
+	(*TalkResponse)(nil),           // 54: kith.v1.TalkResponse
+	(*TalkTurn)(nil),               // 55: kith.v1.TalkTurn
+	(*WaitingAnswersRequest)(nil),  // 56: kith.v1.WaitingAnswersRequest
+	(*WaitingAnswersResponse)(nil), // 57: kith.v1.WaitingAnswersResponse
+	(*AnswerEndingRequest)(nil),    // 58: kith.v1.AnswerEndingRequest
+	(*AnswerEndingResponse)(nil),   // 59: kith.v1.AnswerEndingResponse
+	(*BeginAnswerRequest)(nil),     // 60: kith.v1.BeginAnswerRequest
+	(*BeginAnswerResponse)(nil),    // 61: kith.v1.BeginAnswerResponse
+	(*WriteAnswerRequest)(nil),     // 62: kith.v1.WriteAnswerRequest
+	(*WriteAnswerResponse)(nil),    // 63: kith.v1.WriteAnswerResponse
+	(*CutAnswerRequest)(nil),       // 64: kith.v1.CutAnswerRequest
+	(*CutAnswerResponse)(nil),      // 65: kith.v1.CutAnswerResponse
+	(*ForgetAnswersRequest)(nil),   // 66: kith.v1.ForgetAnswersRequest
+	(*ForgetAnswersResponse)(nil),  // 67: kith.v1.ForgetAnswersResponse
+	(*NudgeAnswerRequest)(nil),     // 68: kith.v1.NudgeAnswerRequest
+	(*NudgeAnswerResponse)(nil),    // 69: kith.v1.NudgeAnswerResponse
+	(Generated_Ending)(0),          // 70: kith.v1.Generated.Ending
 }
 var file_actors_feature_assistants_assistants_proto_depIdxs = []int32{
 	4,  // 0: kith.v1.ListAssistantsResponse.assistants:type_name -> kith.v1.AssistantItem
@@ -4651,76 +4802,82 @@ var file_actors_feature_assistants_assistants_proto_depIdxs = []int32{
 	17, // 8: kith.v1.ListGrantsResponse.grants:type_name -> kith.v1.Grant
 	18, // 9: kith.v1.AnswerReceipt.sources:type_name -> kith.v1.AnswerSource
 	1,  // 10: kith.v1.AnswerReceipt.fields:type_name -> kith.v1.AnswerReceipt.Field
-	17, // 11: kith.v1.OpenQuestion.grants:type_name -> kith.v1.Grant
-	0,  // 12: kith.v1.AssistantUse.scopes:type_name -> kith.v1.Grant.Scope
-	1,  // 13: kith.v1.AssistantUse.fields:type_name -> kith.v1.AnswerReceipt.Field
-	68, // 14: kith.v1.AssistantUse.ending:type_name -> kith.v1.Generated.Ending
-	38, // 15: kith.v1.ListUsesResponse.uses:type_name -> kith.v1.UseItem
-	30, // 16: kith.v1.UseItem.use:type_name -> kith.v1.AssistantUse
-	31, // 17: kith.v1.UseItem.texts:type_name -> kith.v1.UseTexts
-	68, // 18: kith.v1.AdmitQuestionResponse.refusal:type_name -> kith.v1.Generated.Ending
-	17, // 19: kith.v1.AdmitQuestionResponse.grants:type_name -> kith.v1.Grant
-	30, // 20: kith.v1.SettleQuestionRequest.outcome:type_name -> kith.v1.AssistantUse
-	31, // 21: kith.v1.SettleQuestionRequest.texts:type_name -> kith.v1.UseTexts
-	47, // 22: kith.v1.ReadPassagesResponse.passages:type_name -> kith.v1.Passage
-	48, // 23: kith.v1.Passage.dates:type_name -> kith.v1.PassageDate
-	53, // 24: kith.v1.TalkResponse.turns:type_name -> kith.v1.TalkTurn
-	68, // 25: kith.v1.AnswerEndingResponse.ending:type_name -> kith.v1.Generated.Ending
-	25, // 26: kith.v1.WriteAnswerRequest.receipt:type_name -> kith.v1.AnswerReceipt
-	68, // 27: kith.v1.WriteAnswerRequest.ending:type_name -> kith.v1.Generated.Ending
-	2,  // 28: kith.v1.Assistants.List:input_type -> kith.v1.ListAssistantsRequest
-	5,  // 29: kith.v1.Assistants.Answering:input_type -> kith.v1.AnsweringRequest
-	8,  // 30: kith.v1.Assistants.Text:input_type -> kith.v1.AnswerTextRequest
-	10, // 31: kith.v1.Assistants.Receipt:input_type -> kith.v1.AnswerReceiptRequest
-	11, // 32: kith.v1.Assistants.Stop:input_type -> kith.v1.StopAnswerRequest
-	19, // 33: kith.v1.Assistants.Grant:input_type -> kith.v1.GrantRequest
-	21, // 34: kith.v1.Assistants.Revoke:input_type -> kith.v1.RevokeGrantRequest
-	23, // 35: kith.v1.Assistants.Grants:input_type -> kith.v1.ListGrantsRequest
-	35, // 36: kith.v1.Assistants.Uses:input_type -> kith.v1.ListUsesRequest
-	36, // 37: kith.v1.Assistants.Audit:input_type -> kith.v1.AuditUsesRequest
-	39, // 38: kith.v1.Assistants.Admit:input_type -> kith.v1.AdmitQuestionRequest
-	41, // 39: kith.v1.Assistants.Settle:input_type -> kith.v1.SettleQuestionRequest
-	43, // 40: kith.v1.Assistants.StillAsked:input_type -> kith.v1.StillAskedRequest
-	33, // 41: kith.v1.Assistants.ForgetTexts:input_type -> kith.v1.ForgetUseTextsRequest
-	45, // 42: kith.v1.Assistants.Read:input_type -> kith.v1.ReadPassagesRequest
-	49, // 43: kith.v1.Assistants.Allows:input_type -> kith.v1.AllowsShowingRequest
-	51, // 44: kith.v1.Assistants.Talk:input_type -> kith.v1.TalkRequest
-	54, // 45: kith.v1.Assistants.Waiting:input_type -> kith.v1.WaitingAnswersRequest
-	56, // 46: kith.v1.Assistants.Ended:input_type -> kith.v1.AnswerEndingRequest
-	58, // 47: kith.v1.Assistants.Begin:input_type -> kith.v1.BeginAnswerRequest
-	60, // 48: kith.v1.Assistants.Write:input_type -> kith.v1.WriteAnswerRequest
-	62, // 49: kith.v1.Assistants.Cut:input_type -> kith.v1.CutAnswerRequest
-	64, // 50: kith.v1.Assistants.ForgetPage:input_type -> kith.v1.ForgetAnswersRequest
-	66, // 51: kith.v1.Assistants.Nudge:input_type -> kith.v1.NudgeAnswerRequest
-	3,  // 52: kith.v1.Assistants.List:output_type -> kith.v1.ListAssistantsResponse
-	6,  // 53: kith.v1.Assistants.Answering:output_type -> kith.v1.AnsweringResponse
-	9,  // 54: kith.v1.Assistants.Text:output_type -> kith.v1.AnswerTextResponse
-	25, // 55: kith.v1.Assistants.Receipt:output_type -> kith.v1.AnswerReceipt
-	12, // 56: kith.v1.Assistants.Stop:output_type -> kith.v1.StopAnswerResponse
-	20, // 57: kith.v1.Assistants.Grant:output_type -> kith.v1.GrantResponse
-	22, // 58: kith.v1.Assistants.Revoke:output_type -> kith.v1.RevokeGrantResponse
-	24, // 59: kith.v1.Assistants.Grants:output_type -> kith.v1.ListGrantsResponse
-	37, // 60: kith.v1.Assistants.Uses:output_type -> kith.v1.ListUsesResponse
-	37, // 61: kith.v1.Assistants.Audit:output_type -> kith.v1.ListUsesResponse
-	40, // 62: kith.v1.Assistants.Admit:output_type -> kith.v1.AdmitQuestionResponse
-	42, // 63: kith.v1.Assistants.Settle:output_type -> kith.v1.SettleQuestionResponse
-	44, // 64: kith.v1.Assistants.StillAsked:output_type -> kith.v1.StillAskedResponse
-	34, // 65: kith.v1.Assistants.ForgetTexts:output_type -> kith.v1.ForgetUseTextsResponse
-	46, // 66: kith.v1.Assistants.Read:output_type -> kith.v1.ReadPassagesResponse
-	50, // 67: kith.v1.Assistants.Allows:output_type -> kith.v1.AllowsShowingResponse
-	52, // 68: kith.v1.Assistants.Talk:output_type -> kith.v1.TalkResponse
-	55, // 69: kith.v1.Assistants.Waiting:output_type -> kith.v1.WaitingAnswersResponse
-	57, // 70: kith.v1.Assistants.Ended:output_type -> kith.v1.AnswerEndingResponse
-	59, // 71: kith.v1.Assistants.Begin:output_type -> kith.v1.BeginAnswerResponse
-	61, // 72: kith.v1.Assistants.Write:output_type -> kith.v1.WriteAnswerResponse
-	63, // 73: kith.v1.Assistants.Cut:output_type -> kith.v1.CutAnswerResponse
-	65, // 74: kith.v1.Assistants.ForgetPage:output_type -> kith.v1.ForgetAnswersResponse
-	67, // 75: kith.v1.Assistants.Nudge:output_type -> kith.v1.NudgeAnswerResponse
-	52, // [52:76] is the sub-list for method output_type
-	28, // [28:52] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	26, // 11: kith.v1.AnswerReceipt.authors:type_name -> kith.v1.QuotedAuthor
+	17, // 12: kith.v1.OpenQuestion.grants:type_name -> kith.v1.Grant
+	0,  // 13: kith.v1.AssistantUse.scopes:type_name -> kith.v1.Grant.Scope
+	1,  // 14: kith.v1.AssistantUse.fields:type_name -> kith.v1.AnswerReceipt.Field
+	70, // 15: kith.v1.AssistantUse.ending:type_name -> kith.v1.Generated.Ending
+	40, // 16: kith.v1.ListUsesResponse.uses:type_name -> kith.v1.UseItem
+	32, // 17: kith.v1.UseItem.use:type_name -> kith.v1.AssistantUse
+	33, // 18: kith.v1.UseItem.texts:type_name -> kith.v1.UseTexts
+	70, // 19: kith.v1.AdmitQuestionResponse.refusal:type_name -> kith.v1.Generated.Ending
+	17, // 20: kith.v1.AdmitQuestionResponse.grants:type_name -> kith.v1.Grant
+	32, // 21: kith.v1.SettleQuestionRequest.outcome:type_name -> kith.v1.AssistantUse
+	33, // 22: kith.v1.SettleQuestionRequest.texts:type_name -> kith.v1.UseTexts
+	49, // 23: kith.v1.ReadPassagesResponse.passages:type_name -> kith.v1.Passage
+	50, // 24: kith.v1.Passage.dates:type_name -> kith.v1.PassageDate
+	26, // 25: kith.v1.Passage.authors:type_name -> kith.v1.QuotedAuthor
+	55, // 26: kith.v1.TalkResponse.turns:type_name -> kith.v1.TalkTurn
+	26, // 27: kith.v1.TalkResponse.authors:type_name -> kith.v1.QuotedAuthor
+	26, // 28: kith.v1.TalkTurn.authors:type_name -> kith.v1.QuotedAuthor
+	70, // 29: kith.v1.AnswerEndingResponse.ending:type_name -> kith.v1.Generated.Ending
+	25, // 30: kith.v1.WriteAnswerRequest.receipt:type_name -> kith.v1.AnswerReceipt
+	70, // 31: kith.v1.WriteAnswerRequest.ending:type_name -> kith.v1.Generated.Ending
+	2,  // 32: kith.v1.Assistants.List:input_type -> kith.v1.ListAssistantsRequest
+	5,  // 33: kith.v1.Assistants.Answering:input_type -> kith.v1.AnsweringRequest
+	8,  // 34: kith.v1.Assistants.Text:input_type -> kith.v1.AnswerTextRequest
+	10, // 35: kith.v1.Assistants.Receipt:input_type -> kith.v1.AnswerReceiptRequest
+	11, // 36: kith.v1.Assistants.Stop:input_type -> kith.v1.StopAnswerRequest
+	19, // 37: kith.v1.Assistants.Grant:input_type -> kith.v1.GrantRequest
+	21, // 38: kith.v1.Assistants.Revoke:input_type -> kith.v1.RevokeGrantRequest
+	23, // 39: kith.v1.Assistants.Grants:input_type -> kith.v1.ListGrantsRequest
+	37, // 40: kith.v1.Assistants.Uses:input_type -> kith.v1.ListUsesRequest
+	38, // 41: kith.v1.Assistants.Audit:input_type -> kith.v1.AuditUsesRequest
+	41, // 42: kith.v1.Assistants.Admit:input_type -> kith.v1.AdmitQuestionRequest
+	43, // 43: kith.v1.Assistants.Settle:input_type -> kith.v1.SettleQuestionRequest
+	45, // 44: kith.v1.Assistants.StillAsked:input_type -> kith.v1.StillAskedRequest
+	35, // 45: kith.v1.Assistants.ForgetTexts:input_type -> kith.v1.ForgetUseTextsRequest
+	47, // 46: kith.v1.Assistants.Read:input_type -> kith.v1.ReadPassagesRequest
+	51, // 47: kith.v1.Assistants.Allows:input_type -> kith.v1.AllowsShowingRequest
+	26, // 48: kith.v1.Assistants.AuthorAllows:input_type -> kith.v1.QuotedAuthor
+	53, // 49: kith.v1.Assistants.Talk:input_type -> kith.v1.TalkRequest
+	56, // 50: kith.v1.Assistants.Waiting:input_type -> kith.v1.WaitingAnswersRequest
+	58, // 51: kith.v1.Assistants.Ended:input_type -> kith.v1.AnswerEndingRequest
+	60, // 52: kith.v1.Assistants.Begin:input_type -> kith.v1.BeginAnswerRequest
+	62, // 53: kith.v1.Assistants.Write:input_type -> kith.v1.WriteAnswerRequest
+	64, // 54: kith.v1.Assistants.Cut:input_type -> kith.v1.CutAnswerRequest
+	66, // 55: kith.v1.Assistants.ForgetPage:input_type -> kith.v1.ForgetAnswersRequest
+	68, // 56: kith.v1.Assistants.Nudge:input_type -> kith.v1.NudgeAnswerRequest
+	3,  // 57: kith.v1.Assistants.List:output_type -> kith.v1.ListAssistantsResponse
+	6,  // 58: kith.v1.Assistants.Answering:output_type -> kith.v1.AnsweringResponse
+	9,  // 59: kith.v1.Assistants.Text:output_type -> kith.v1.AnswerTextResponse
+	25, // 60: kith.v1.Assistants.Receipt:output_type -> kith.v1.AnswerReceipt
+	12, // 61: kith.v1.Assistants.Stop:output_type -> kith.v1.StopAnswerResponse
+	20, // 62: kith.v1.Assistants.Grant:output_type -> kith.v1.GrantResponse
+	22, // 63: kith.v1.Assistants.Revoke:output_type -> kith.v1.RevokeGrantResponse
+	24, // 64: kith.v1.Assistants.Grants:output_type -> kith.v1.ListGrantsResponse
+	39, // 65: kith.v1.Assistants.Uses:output_type -> kith.v1.ListUsesResponse
+	39, // 66: kith.v1.Assistants.Audit:output_type -> kith.v1.ListUsesResponse
+	42, // 67: kith.v1.Assistants.Admit:output_type -> kith.v1.AdmitQuestionResponse
+	44, // 68: kith.v1.Assistants.Settle:output_type -> kith.v1.SettleQuestionResponse
+	46, // 69: kith.v1.Assistants.StillAsked:output_type -> kith.v1.StillAskedResponse
+	36, // 70: kith.v1.Assistants.ForgetTexts:output_type -> kith.v1.ForgetUseTextsResponse
+	48, // 71: kith.v1.Assistants.Read:output_type -> kith.v1.ReadPassagesResponse
+	52, // 72: kith.v1.Assistants.Allows:output_type -> kith.v1.AllowsShowingResponse
+	27, // 73: kith.v1.Assistants.AuthorAllows:output_type -> kith.v1.AuthorAllowsResponse
+	54, // 74: kith.v1.Assistants.Talk:output_type -> kith.v1.TalkResponse
+	57, // 75: kith.v1.Assistants.Waiting:output_type -> kith.v1.WaitingAnswersResponse
+	59, // 76: kith.v1.Assistants.Ended:output_type -> kith.v1.AnswerEndingResponse
+	61, // 77: kith.v1.Assistants.Begin:output_type -> kith.v1.BeginAnswerResponse
+	63, // 78: kith.v1.Assistants.Write:output_type -> kith.v1.WriteAnswerResponse
+	65, // 79: kith.v1.Assistants.Cut:output_type -> kith.v1.CutAnswerResponse
+	67, // 80: kith.v1.Assistants.ForgetPage:output_type -> kith.v1.ForgetAnswersResponse
+	69, // 81: kith.v1.Assistants.Nudge:output_type -> kith.v1.NudgeAnswerResponse
+	57, // [57:82] is the sub-list for method output_type
+	32, // [32:57] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_assistants_assistants_proto_init() }
@@ -4736,7 +4893,7 @@ func file_actors_feature_assistants_assistants_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_assistants_assistants_proto_rawDesc), len(file_actors_feature_assistants_assistants_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   66,
+			NumMessages:   68,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1687,6 +1687,7 @@ type UseFileRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Ended         bool                   `protobuf:"varint,2,opt,name=ended,proto3" json:"ended,omitempty"`
+	Cover         bool                   `protobuf:"varint,3,opt,name=cover,proto3" json:"cover,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1731,6 +1732,13 @@ func (x *UseFileRequest) GetId() uint64 {
 func (x *UseFileRequest) GetEnded() bool {
 	if x != nil {
 		return x.Ended
+	}
+	return false
+}
+
+func (x *UseFileRequest) GetCover() bool {
+	if x != nil {
+		return x.Cover
 	}
 	return false
 }
@@ -2283,6 +2291,7 @@ type ReserveFilesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Refs          []string               `protobuf:"bytes,1,rep,name=refs,proto3" json:"refs,omitempty"`
 	Ended         bool                   `protobuf:"varint,2,opt,name=ended,proto3" json:"ended,omitempty"`
+	Cover         string                 `protobuf:"bytes,3,opt,name=cover,proto3" json:"cover,omitempty"` // Instead of refs.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2329,6 +2338,13 @@ func (x *ReserveFilesRequest) GetEnded() bool {
 		return x.Ended
 	}
 	return false
+}
+
+func (x *ReserveFilesRequest) GetCover() string {
+	if x != nil {
+		return x.Cover
+	}
+	return ""
 }
 
 type ReserveFilesResponse struct {
@@ -3306,6 +3322,7 @@ type OwnFile struct {
 	// on its way.
 	Closing       bool   `protobuf:"varint,12,opt,name=closing,proto3" json:"closing,omitempty"`
 	Promised      string `protobuf:"bytes,13,opt,name=promised,proto3" json:"promised,omitempty"` // While it is uploaded: the only content that its object may get.
+	Covers        uint32 `protobuf:"varint,14,opt,name=covers,proto3" json:"covers,omitempty"`    // Those of its uses that are covers of tribes.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3429,6 +3446,13 @@ func (x *OwnFile) GetPromised() string {
 		return x.Promised
 	}
 	return ""
+}
+
+func (x *OwnFile) GetCovers() uint32 {
+	if x != nil {
+		return x.Covers
+	}
+	return 0
 }
 
 // FileSpace counts the files of a user.
@@ -3909,10 +3933,11 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x14DescribeFilesRequest\x12\x12\n" +
 	"\x04refs\x18\x01 \x03(\tR\x04refs\"?\n" +
 	"\x15DescribeFilesResponse\x12&\n" +
-	"\x05files\x18\x01 \x03(\v2\x10.kith.v1.OwnFileR\x05files\"6\n" +
+	"\x05files\x18\x01 \x03(\v2\x10.kith.v1.OwnFileR\x05files\"L\n" +
 	"\x0eUseFileRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
-	"\x05ended\x18\x02 \x01(\bR\x05ended\"\x11\n" +
+	"\x05ended\x18\x02 \x01(\bR\x05ended\x12\x14\n" +
+	"\x05cover\x18\x03 \x01(\bR\x05cover\"\x11\n" +
 	"\x0fUseFileResponse\"<\n" +
 	"\x11FileCopiedRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x14\n" +
@@ -3938,10 +3963,11 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x03ref\x18\x03 \x01(\tR\x03ref\"G\n" +
 	"\x13CarriesFileResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
-	"\tpublished\x18\x02 \x01(\bR\tpublished\"?\n" +
+	"\tpublished\x18\x02 \x01(\bR\tpublished\"U\n" +
 	"\x13ReserveFilesRequest\x12\x12\n" +
 	"\x04refs\x18\x01 \x03(\tR\x04refs\x12\x14\n" +
-	"\x05ended\x18\x02 \x01(\bR\x05ended\"\x16\n" +
+	"\x05ended\x18\x02 \x01(\bR\x05ended\x12\x14\n" +
+	"\x05cover\x18\x03 \x01(\tR\x05cover\"\x16\n" +
 	"\x14ReserveFilesResponse\"A\n" +
 	"\x11DetachPageRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
@@ -3997,7 +4023,7 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\bDOCUMENT\x10\x00\x12\v\n" +
 	"\aPICTURE\x10\x01\x12\t\n" +
 	"\x05SOUND\x10\x02\x12\b\n" +
-	"\x04FILM\x10\x03\"\x96\x04\n" +
+	"\x04FILM\x10\x03\"\xb4\x04\n" +
 	"\aOwnFile\x12,\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x16.kith.v1.OwnFile.StateR\x05state\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
@@ -4012,7 +4038,8 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	" \x01(\rB\x04\xb0\xb5\x18\x01R\x04uses\x12\x16\n" +
 	"\x03due\x18\v \x01(\x03B\x04\xb0\xb5\x18\x01R\x03due\x12\x1e\n" +
 	"\aclosing\x18\f \x01(\bB\x04\xb0\xb5\x18\x01R\aclosing\x12 \n" +
-	"\bpromised\x18\r \x01(\tB\x04\xb0\xb5\x18\x01R\bpromised\"8\n" +
+	"\bpromised\x18\r \x01(\tB\x04\xb0\xb5\x18\x01R\bpromised\x12\x1c\n" +
+	"\x06covers\x18\x0e \x01(\rB\x04\xb0\xb5\x18\x01R\x06covers\"8\n" +
 	"\x05State\x12\r\n" +
 	"\tUPLOADING\x10\x00\x12\t\n" +
 	"\x05READY\x10\x01\x12\b\n" +

@@ -596,6 +596,7 @@ func (m *UseFileRequest) CloneVT() *UseFileRequest {
 	r := new(UseFileRequest)
 	r.Id = m.Id
 	r.Ended = m.Ended
+	r.Cover = m.Cover
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -819,6 +820,7 @@ func (m *ReserveFilesRequest) CloneVT() *ReserveFilesRequest {
 	}
 	r := new(ReserveFilesRequest)
 	r.Ended = m.Ended
+	r.Cover = m.Cover
 	if rhs := m.Refs; rhs != nil {
 		tmpContainer := make([]string, len(rhs))
 		copy(tmpContainer, rhs)
@@ -1210,6 +1212,7 @@ func (m *OwnFile) CloneVT() *OwnFile {
 	r.Due = m.Due
 	r.Closing = m.Closing
 	r.Promised = m.Promised
+	r.Covers = m.Covers
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -2780,6 +2783,16 @@ func (m *UseFileRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Cover {
+		i--
+		if m.Cover {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x18
+	}
 	if m.Ended {
 		i--
 		if m.Ended {
@@ -3316,6 +3329,13 @@ func (m *ReserveFilesRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if len(m.Cover) > 0 {
+		i -= len(m.Cover)
+		copy(dAtA[i:], m.Cover)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Cover)))
+		i--
+		dAtA[i] = 0x1a
 	}
 	if m.Ended {
 		i--
@@ -4203,6 +4223,11 @@ func (m *OwnFile) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Covers != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Covers))
+		i--
+		dAtA[i] = 0x70
 	}
 	if len(m.Promised) > 0 {
 		i -= len(m.Promised)
@@ -5145,6 +5170,9 @@ func (m *UseFileRequest) SizeVT() (n int) {
 	if m.Ended {
 		n += 2
 	}
+	if m.Cover {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -5331,6 +5359,10 @@ func (m *ReserveFilesRequest) SizeVT() (n int) {
 	}
 	if m.Ended {
 		n += 2
+	}
+	l = len(m.Cover)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -5685,6 +5717,9 @@ func (m *OwnFile) SizeVT() (n int) {
 	l = len(m.Promised)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Covers != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Covers))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -8976,6 +9011,26 @@ func (m *UseFileRequest) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Ended = bool(v != 0)
+		case 3:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Cover", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Cover = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -10044,6 +10099,38 @@ func (m *ReserveFilesRequest) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Ended = bool(v != 0)
+		case 3:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Cover", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.Cover = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -12188,6 +12275,25 @@ func (m *OwnFile) UnmarshalVT(dAtA []byte) error {
 			}
 			m.Promised = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 14:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Covers", wireType)
+			}
+			m.Covers = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Covers |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

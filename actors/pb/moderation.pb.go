@@ -2880,14 +2880,14 @@ const file_actors_feature_groups_moderation_proto_rawDesc = "" +
 	"\x10MemberAttributes\x128\n" +
 	"\n" +
 	"attributes\x18\x01 \x03(\v2\x18.kith.v1.MemberAttributeR\n" +
-	"attributes:g\x9a\xb5\x18c\b\xda\x02\x1a6to show other members what an app has noted about them*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xfc\x01\n" +
+	"attributes:g\x9a\xb5\x18c\b\xda\x02\x1a6to show other members what an app has noted about them*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xff\x01\n" +
 	"\tApplicant\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x14\n" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x18\n" +
 	"\x04link\x18\x05 \x01(\rB\x04\xb0\xb5\x18\x01R\x04link\x12\x1a\n" +
-	"\bdeclined\x18\x06 \x01(\bR\bdeclined:f\x9a\xb5\x18b\b\xdb\x02\x1a.to let moderators decide whether they may join*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01r\x05until\"|\n" +
+	"\bdeclined\x18\x06 \x01(\bR\bdeclined:i\x9a\xb5\x18e\b\xdb\x02\x1a.to let moderators decide whether they may join*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01r\x05until\xa0\x01\x01\"|\n" +
 	"\x0eOwnJoinRequest\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until:T\x9a\xb5\x18P\b\xdc\x02\x1a.to show the user where they have asked to join*\vinvitations0\x01@\x01J\x01\x04X\x01r\x05until\"\xa7\x02\n" +
 	"\n" +

@@ -412,7 +412,7 @@ type Op struct {
 	PaceMs uint32 `protobuf:"varint,7,opt,name=pace_ms,json=paceMs,proto3" json:"pace_ms,omitempty"`
 	Since  uint32 `protobuf:"varint,8,opt,name=since,proto3" json:"since,omitempty"`
 	// The method is allowed for a device even if other devices of the same user have used up the
-	// user's request limit, because one of those devices may be stolen.
+	// user's request limit, because one of those devices may be stolen. Nor does it wait for work that they have set off.
 	Urgent bool `protobuf:"varint,9,opt,name=urgent,proto3" json:"urgent,omitempty"`
 	// Over HTTP, the method is allowed for people who do not meet a requirement yet (see
 	// Devices.Requirements): what they need to meet it, and their rights, such as to sign out, to
@@ -694,10 +694,12 @@ type Table struct {
 	// The field that contains the user id or the member number of the person that the row is
 	// about, if the key does not contain it. If neither does, the row is about the user whose
 	// entity it belongs to.
-	Person  string `protobuf:"bytes,13,opt,name=person,proto3" json:"person,omitempty"`
-	Purpose string `protobuf:"bytes,3,opt,name=purpose,proto3" json:"purpose,omitempty"` // The purpose for which the data is stored.
-	Export  string `protobuf:"bytes,5,opt,name=export,proto3" json:"export,omitempty"`   // The place in that person's data export; empty: it is not exported.
-	Erase   Erase  `protobuf:"varint,6,opt,name=erase,proto3,enum=kith.v1.Erase" json:"erase,omitempty"`
+	Person string `protobuf:"bytes,13,opt,name=person,proto3" json:"person,omitempty"`
+	// The person whom the key names as a user has sent the row from outside. So it is in their copy also if they have never been a member.
+	Submitted bool   `protobuf:"varint,20,opt,name=submitted,proto3" json:"submitted,omitempty"`
+	Purpose   string `protobuf:"bytes,3,opt,name=purpose,proto3" json:"purpose,omitempty"` // The purpose for which the data is stored.
+	Export    string `protobuf:"bytes,5,opt,name=export,proto3" json:"export,omitempty"`   // The place in that person's data export; empty: it is not exported.
+	Erase     Erase  `protobuf:"varint,6,opt,name=erase,proto3,enum=kith.v1.Erase" json:"erase,omitempty"`
 	// The table has a field `fixed64 stamp` with a number up to 15: the commit that last wrote
 	// the row. Queries can read it. A command reads 0 and must not change it.
 	Stamped       bool   `protobuf:"varint,7,opt,name=stamped,proto3" json:"stamped,omitempty"`
@@ -783,6 +785,13 @@ func (x *Table) GetPerson() string {
 		return x.Person
 	}
 	return ""
+}
+
+func (x *Table) GetSubmitted() bool {
+	if x != nil {
+		return x.Submitted
+	}
+	return false
 }
 
 func (x *Table) GetPurpose() string {
@@ -963,7 +972,7 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\tEventType\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12$\n" +
 	"\x05class\x18\x02 \x01(\x0e2\x0e.kith.v1.ClassR\x05class\x12\x14\n" +
-	"\x05since\x18\x03 \x01(\rR\x05since\"\xb7\x04\n" +
+	"\x05since\x18\x03 \x01(\rR\x05since\"\xd5\x04\n" +
 	"\x05Table\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12%\n" +
 	"\x03key\x18\t \x03(\x0e2\x13.kith.v1.Table.PartR\x03key\x12\x14\n" +
@@ -972,7 +981,8 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\x04life\x18\v \x01(\x0e2\x13.kith.v1.Table.LifeR\x04life\x12\x12\n" +
 	"\x04keep\x18\f \x01(\tR\x04keep\x12\x0e\n" +
 	"\x02at\x18\x0e \x01(\tR\x02at\x12\x16\n" +
-	"\x06person\x18\r \x01(\tR\x06person\x12\x18\n" +
+	"\x06person\x18\r \x01(\tR\x06person\x12\x1c\n" +
+	"\tsubmitted\x18\x14 \x01(\bR\tsubmitted\x12\x18\n" +
 	"\apurpose\x18\x03 \x01(\tR\apurpose\x12\x16\n" +
 	"\x06export\x18\x05 \x01(\tR\x06export\x12$\n" +
 	"\x05erase\x18\x06 \x01(\x0e2\x0e.kith.v1.EraseR\x05erase\x12\x18\n" +

@@ -84,6 +84,7 @@ func (m *Table) CloneVT() *Table {
 	r.Keep = m.Keep
 	r.At = m.At
 	r.Person = m.Person
+	r.Submitted = m.Submitted
 	r.Purpose = m.Purpose
 	r.Export = m.Export
 	r.Erase = m.Erase
@@ -392,6 +393,18 @@ func (m *Table) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Submitted {
+		i--
+		if m.Submitted {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xa0
+	}
 	if len(m.At) > 0 {
 		i -= len(m.At)
 		copy(dAtA[i:], m.At)
@@ -635,6 +648,9 @@ func (m *Table) SizeVT() (n int) {
 	l = len(m.At)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Submitted {
+		n += 3
 	}
 	n += len(m.unknownFields)
 	return n
@@ -1615,6 +1631,26 @@ func (m *Table) UnmarshalVT(dAtA []byte) error {
 			}
 			m.At = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 20:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Submitted", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Submitted = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

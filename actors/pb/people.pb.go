@@ -1259,9 +1259,9 @@ const file_actors_feature_people_people_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x17\n" +
 	"\aper_day\x18\x02 \x01(\rR\x06perDay\x12\x14\n" +
 	"\x05count\x18\x03 \x01(\rR\x05count\"\x0f\n" +
-	"\rSpendResponse\"\xc3\x01\n" +
+	"\rSpendResponse\"\xdf\x01\n" +
 	"\vSpentRation\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:\x90\x01\x9a\xb5\x18\x8b\x01\b\xb0\x04\x1aYto limit how many people the user invites or unblocks, and how many messages they forward0\x01@\x01J\x01\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:\xac\x01\x9a\xb5\x18\xa7\x01\b\xb0\x04\x1auto limit how many people the user invites or unblocks, how many messages they forward, and how often invitations ring0\x01@\x01J\x01\n" +
 	"R\x04nameX\x01b\x0erequest_windowr\fcounts_until*a\n" +
 	"\aRoughly\x12\x17\n" +
 	"\x13ROUGHLY_UNSPECIFIED\x10\x00\x12\f\n" +

@@ -469,6 +469,7 @@ type ReminderQuoteRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	Until          int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"` // It is refused if the message is deleted before this time.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -513,6 +514,13 @@ func (x *ReminderQuoteRequest) GetConversationId() uint64 {
 func (x *ReminderQuoteRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
+	}
+	return 0
+}
+
+func (x *ReminderQuoteRequest) GetUntil() int64 {
+	if x != nil {
+		return x.Until
 	}
 	return 0
 }
@@ -734,10 +742,11 @@ const file_actors_feature_reminders_reminders_proto_rawDesc = "" +
 	"\x13FireReminderRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\x16\n" +
-	"\x14FireReminderResponse\"Q\n" +
+	"\x14FireReminderResponse\"g\n" +
 	"\x14ReminderQuoteRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"=\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x14\n" +
+	"\x05until\x18\x03 \x01(\x03R\x05until\"=\n" +
 	"\x15ReminderQuoteResponse\x12$\n" +
 	"\x05quote\x18\x01 \x01(\v2\x0e.kith.v1.QuoteR\x05quote\"\x1f\n" +
 	"\x10RemindersChanged:\v\x92\xb5\x18\a\b\xf0\x05\x10\x02\x18\x01\"U\n" +

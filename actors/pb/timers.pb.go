@@ -991,6 +991,78 @@ func (*SettleScheduledResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{18}
 }
 
+type DropScheduledRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DropScheduledRequest) Reset() {
+	*x = DropScheduledRequest{}
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DropScheduledRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DropScheduledRequest) ProtoMessage() {}
+
+func (x *DropScheduledRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DropScheduledRequest.ProtoReflect.Descriptor instead.
+func (*DropScheduledRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{19}
+}
+
+type DropScheduledResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DropScheduledResponse) Reset() {
+	*x = DropScheduledResponse{}
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DropScheduledResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DropScheduledResponse) ProtoMessage() {}
+
+func (x *DropScheduledResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DropScheduledResponse.ProtoReflect.Descriptor instead.
+func (*DropScheduledResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{20}
+}
+
 type BookedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Day           uint32                 `protobuf:"varint,1,opt,name=day,proto3" json:"day,omitempty"`
@@ -1000,7 +1072,7 @@ type BookedRequest struct {
 
 func (x *BookedRequest) Reset() {
 	*x = BookedRequest{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[19]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1012,7 +1084,7 @@ func (x *BookedRequest) String() string {
 func (*BookedRequest) ProtoMessage() {}
 
 func (x *BookedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[19]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1025,7 +1097,7 @@ func (x *BookedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BookedRequest.ProtoReflect.Descriptor instead.
 func (*BookedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *BookedRequest) GetDay() uint32 {
@@ -1044,7 +1116,7 @@ type BookedResponse struct {
 
 func (x *BookedResponse) Reset() {
 	*x = BookedResponse{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[20]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1056,7 +1128,7 @@ func (x *BookedResponse) String() string {
 func (*BookedResponse) ProtoMessage() {}
 
 func (x *BookedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[20]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1069,7 +1141,7 @@ func (x *BookedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BookedResponse.ProtoReflect.Descriptor instead.
 func (*BookedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *BookedResponse) GetKib() uint64 {
@@ -1089,7 +1161,7 @@ type BookRequest struct {
 
 func (x *BookRequest) Reset() {
 	*x = BookRequest{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[21]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1101,7 +1173,7 @@ func (x *BookRequest) String() string {
 func (*BookRequest) ProtoMessage() {}
 
 func (x *BookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[21]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1114,7 +1186,7 @@ func (x *BookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BookRequest.ProtoReflect.Descriptor instead.
 func (*BookRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *BookRequest) GetDay() uint32 {
@@ -1139,7 +1211,7 @@ type BookResponse struct {
 
 func (x *BookResponse) Reset() {
 	*x = BookResponse{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[22]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1151,7 +1223,7 @@ func (x *BookResponse) String() string {
 func (*BookResponse) ProtoMessage() {}
 
 func (x *BookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[22]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1164,7 +1236,7 @@ func (x *BookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BookResponse.ProtoReflect.Descriptor instead.
 func (*BookResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{24}
 }
 
 // AutoDeleteChanged is sent when the time after which new messages are deleted has changed.
@@ -1177,7 +1249,7 @@ type AutoDeleteChanged struct {
 
 func (x *AutoDeleteChanged) Reset() {
 	*x = AutoDeleteChanged{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[23]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1189,7 +1261,7 @@ func (x *AutoDeleteChanged) String() string {
 func (*AutoDeleteChanged) ProtoMessage() {}
 
 func (x *AutoDeleteChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[23]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1202,7 +1274,7 @@ func (x *AutoDeleteChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AutoDeleteChanged.ProtoReflect.Descriptor instead.
 func (*AutoDeleteChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AutoDeleteChanged) GetSeconds() uint32 {
@@ -1222,7 +1294,7 @@ type ScheduledChanged struct {
 
 func (x *ScheduledChanged) Reset() {
 	*x = ScheduledChanged{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[24]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1234,7 +1306,7 @@ func (x *ScheduledChanged) String() string {
 func (*ScheduledChanged) ProtoMessage() {}
 
 func (x *ScheduledChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[24]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1247,7 +1319,7 @@ func (x *ScheduledChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduledChanged.ProtoReflect.Descriptor instead.
 func (*ScheduledChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{26}
 }
 
 // A Keeping contains the time for which messages are kept. It applies from the seq in its key
@@ -1263,7 +1335,7 @@ type Keeping struct {
 
 func (x *Keeping) Reset() {
 	*x = Keeping{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[25]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1275,7 +1347,7 @@ func (x *Keeping) String() string {
 func (*Keeping) ProtoMessage() {}
 
 func (x *Keeping) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[25]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1288,7 +1360,7 @@ func (x *Keeping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Keeping.ProtoReflect.Descriptor instead.
 func (*Keeping) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Keeping) GetSeconds() uint32 {
@@ -1328,7 +1400,7 @@ type ScheduledMessage struct {
 
 func (x *ScheduledMessage) Reset() {
 	*x = ScheduledMessage{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[26]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1340,7 +1412,7 @@ func (x *ScheduledMessage) String() string {
 func (*ScheduledMessage) ProtoMessage() {}
 
 func (x *ScheduledMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[26]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1353,7 +1425,7 @@ func (x *ScheduledMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduledMessage.ProtoReflect.Descriptor instead.
 func (*ScheduledMessage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ScheduledMessage) GetContent() *Content {
@@ -1416,7 +1488,7 @@ type ScheduledHead struct {
 
 func (x *ScheduledHead) Reset() {
 	*x = ScheduledHead{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[27]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1428,7 +1500,7 @@ func (x *ScheduledHead) String() string {
 func (*ScheduledHead) ProtoMessage() {}
 
 func (x *ScheduledHead) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[27]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1441,7 +1513,7 @@ func (x *ScheduledHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduledHead.ProtoReflect.Descriptor instead.
 func (*ScheduledHead) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ScheduledHead) GetId() uint64 {
@@ -1467,7 +1539,7 @@ type ScheduledTurn struct {
 
 func (x *ScheduledTurn) Reset() {
 	*x = ScheduledTurn{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[28]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1479,7 +1551,7 @@ func (x *ScheduledTurn) String() string {
 func (*ScheduledTurn) ProtoMessage() {}
 
 func (x *ScheduledTurn) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[28]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1492,7 +1564,7 @@ func (x *ScheduledTurn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduledTurn.ProtoReflect.Descriptor instead.
 func (*ScheduledTurn) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{30}
 }
 
 // A BookedDay is a day for which the user has scheduled messages, in all conversations.
@@ -1506,7 +1578,7 @@ type BookedDay struct {
 
 func (x *BookedDay) Reset() {
 	*x = BookedDay{}
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[29]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1518,7 +1590,7 @@ func (x *BookedDay) String() string {
 func (*BookedDay) ProtoMessage() {}
 
 func (x *BookedDay) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_timers_timers_proto_msgTypes[29]
+	mi := &file_actors_feature_timers_timers_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1531,7 +1603,7 @@ func (x *BookedDay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BookedDay.ProtoReflect.Descriptor instead.
 func (*BookedDay) Descriptor() ([]byte, []int) {
-	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *BookedDay) GetKib() uint64 {
@@ -1610,7 +1682,9 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\x16SettleScheduledRequest\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\rR\x06member\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\"\x19\n" +
-	"\x17SettleScheduledResponse\"!\n" +
+	"\x17SettleScheduledResponse\"\x16\n" +
+	"\x14DropScheduledRequest\"\x17\n" +
+	"\x15DropScheduledResponse\"!\n" +
 	"\rBookedRequest\x12\x10\n" +
 	"\x03day\x18\x01 \x01(\rR\x03day\"\"\n" +
 	"\x0eBookedResponse\x12\x10\n" +
@@ -1642,7 +1716,7 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\rScheduledTurn:F\x9a\xb5\x18B\bs\x1a#to send scheduled messages in order0\x01@\x01J\x03\x02\x06\x06R\x06memberR\x02atR\x02idX\x01\"\x97\x01\n" +
 	"\tBookedDay\x12\x10\n" +
 	"\x03kib\x18\x01 \x01(\x04R\x03kib\x12\x17\n" +
-	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:_\x9a\xb5\x18[\bt\x1a0to limit how much the user schedules for one day0\x01@\x01J\x01\x06R\x03dayX\x01b\x0erequest_windowr\aends_at2\x8e\b\n" +
+	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:_\x9a\xb5\x18[\bt\x1a0to limit how much the user schedules for one day0\x01@\x01J\x01\x06R\x03dayX\x01b\x0erequest_windowr\aends_at2\xec\b\n" +
 	"\x06Timers\x12k\n" +
 	"\rSetAutoDelete\x12\x1d.kith.v1.SetAutoDeleteRequest\x1a\x1e.kith.v1.SetAutoDeleteResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12c\n" +
 	"\n" +
@@ -1655,7 +1729,8 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\rSendScheduled\x12\x1d.kith.v1.SendScheduledRequest\x1a\x1e.kith.v1.SendScheduledResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12`\n" +
 	"\x0fSettleScheduled\x12\x1f.kith.v1.SettleScheduledRequest\x1a .kith.v1.SettleScheduledResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12H\n" +
+	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12\\\n" +
+	"\rDropScheduled\x12\x1d.kith.v1.DropScheduledRequest\x1a\x1e.kith.v1.DropScheduledResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12H\n" +
 	"\x06Booked\x12\x16.kith.v1.BookedRequest\x1a\x17.kith.v1.BookedResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12?\n" +
 	"\x04Book\x12\x14.kith.v1.BookRequest\x1a\x15.kith.v1.BookResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
@@ -1672,7 +1747,7 @@ func file_actors_feature_timers_timers_proto_rawDescGZIP() []byte {
 	return file_actors_feature_timers_timers_proto_rawDescData
 }
 
-var file_actors_feature_timers_timers_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_actors_feature_timers_timers_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
 var file_actors_feature_timers_timers_proto_goTypes = []any{
 	(*SetAutoDeleteRequest)(nil),    // 0: kith.v1.SetAutoDeleteRequest
 	(*SetAutoDeleteResponse)(nil),   // 1: kith.v1.SetAutoDeleteResponse
@@ -1693,29 +1768,31 @@ var file_actors_feature_timers_timers_proto_goTypes = []any{
 	(*SendScheduledResponse)(nil),   // 16: kith.v1.SendScheduledResponse
 	(*SettleScheduledRequest)(nil),  // 17: kith.v1.SettleScheduledRequest
 	(*SettleScheduledResponse)(nil), // 18: kith.v1.SettleScheduledResponse
-	(*BookedRequest)(nil),           // 19: kith.v1.BookedRequest
-	(*BookedResponse)(nil),          // 20: kith.v1.BookedResponse
-	(*BookRequest)(nil),             // 21: kith.v1.BookRequest
-	(*BookResponse)(nil),            // 22: kith.v1.BookResponse
-	(*AutoDeleteChanged)(nil),       // 23: kith.v1.AutoDeleteChanged
-	(*ScheduledChanged)(nil),        // 24: kith.v1.ScheduledChanged
-	(*Keeping)(nil),                 // 25: kith.v1.Keeping
-	(*ScheduledMessage)(nil),        // 26: kith.v1.ScheduledMessage
-	(*ScheduledHead)(nil),           // 27: kith.v1.ScheduledHead
-	(*ScheduledTurn)(nil),           // 28: kith.v1.ScheduledTurn
-	(*BookedDay)(nil),               // 29: kith.v1.BookedDay
-	(*Content)(nil),                 // 30: kith.v1.Content
-	(*Reply)(nil),                   // 31: kith.v1.Reply
+	(*DropScheduledRequest)(nil),    // 19: kith.v1.DropScheduledRequest
+	(*DropScheduledResponse)(nil),   // 20: kith.v1.DropScheduledResponse
+	(*BookedRequest)(nil),           // 21: kith.v1.BookedRequest
+	(*BookedResponse)(nil),          // 22: kith.v1.BookedResponse
+	(*BookRequest)(nil),             // 23: kith.v1.BookRequest
+	(*BookResponse)(nil),            // 24: kith.v1.BookResponse
+	(*AutoDeleteChanged)(nil),       // 25: kith.v1.AutoDeleteChanged
+	(*ScheduledChanged)(nil),        // 26: kith.v1.ScheduledChanged
+	(*Keeping)(nil),                 // 27: kith.v1.Keeping
+	(*ScheduledMessage)(nil),        // 28: kith.v1.ScheduledMessage
+	(*ScheduledHead)(nil),           // 29: kith.v1.ScheduledHead
+	(*ScheduledTurn)(nil),           // 30: kith.v1.ScheduledTurn
+	(*BookedDay)(nil),               // 31: kith.v1.BookedDay
+	(*Content)(nil),                 // 32: kith.v1.Content
+	(*Reply)(nil),                   // 33: kith.v1.Reply
 }
 var file_actors_feature_timers_timers_proto_depIdxs = []int32{
-	30, // 0: kith.v1.ScheduleRequest.content:type_name -> kith.v1.Content
-	31, // 1: kith.v1.ScheduleRequest.reply:type_name -> kith.v1.Reply
-	30, // 2: kith.v1.ChangeScheduledRequest.content:type_name -> kith.v1.Content
+	32, // 0: kith.v1.ScheduleRequest.content:type_name -> kith.v1.Content
+	33, // 1: kith.v1.ScheduleRequest.reply:type_name -> kith.v1.Reply
+	32, // 2: kith.v1.ChangeScheduledRequest.content:type_name -> kith.v1.Content
 	14, // 3: kith.v1.ScheduledResponse.messages:type_name -> kith.v1.ScheduledItem
-	30, // 4: kith.v1.ScheduledItem.content:type_name -> kith.v1.Content
-	31, // 5: kith.v1.ScheduledItem.reply:type_name -> kith.v1.Reply
-	30, // 6: kith.v1.ScheduledMessage.content:type_name -> kith.v1.Content
-	31, // 7: kith.v1.ScheduledMessage.reply:type_name -> kith.v1.Reply
+	32, // 4: kith.v1.ScheduledItem.content:type_name -> kith.v1.Content
+	33, // 5: kith.v1.ScheduledItem.reply:type_name -> kith.v1.Reply
+	32, // 6: kith.v1.ScheduledMessage.content:type_name -> kith.v1.Content
+	33, // 7: kith.v1.ScheduledMessage.reply:type_name -> kith.v1.Reply
 	0,  // 8: kith.v1.Timers.SetAutoDelete:input_type -> kith.v1.SetAutoDeleteRequest
 	2,  // 9: kith.v1.Timers.AutoDelete:input_type -> kith.v1.AutoDeleteRequest
 	4,  // 10: kith.v1.Timers.Expire:input_type -> kith.v1.ExpireRequest
@@ -1725,21 +1802,23 @@ var file_actors_feature_timers_timers_proto_depIdxs = []int32{
 	12, // 14: kith.v1.Timers.Scheduled:input_type -> kith.v1.ScheduledRequest
 	15, // 15: kith.v1.Timers.SendScheduled:input_type -> kith.v1.SendScheduledRequest
 	17, // 16: kith.v1.Timers.SettleScheduled:input_type -> kith.v1.SettleScheduledRequest
-	19, // 17: kith.v1.Timers.Booked:input_type -> kith.v1.BookedRequest
-	21, // 18: kith.v1.Timers.Book:input_type -> kith.v1.BookRequest
-	1,  // 19: kith.v1.Timers.SetAutoDelete:output_type -> kith.v1.SetAutoDeleteResponse
-	3,  // 20: kith.v1.Timers.AutoDelete:output_type -> kith.v1.AutoDeleteResponse
-	5,  // 21: kith.v1.Timers.Expire:output_type -> kith.v1.ExpireResponse
-	7,  // 22: kith.v1.Timers.Schedule:output_type -> kith.v1.ScheduleResponse
-	9,  // 23: kith.v1.Timers.ChangeScheduled:output_type -> kith.v1.ChangeScheduledResponse
-	11, // 24: kith.v1.Timers.CancelScheduled:output_type -> kith.v1.CancelScheduledResponse
-	13, // 25: kith.v1.Timers.Scheduled:output_type -> kith.v1.ScheduledResponse
-	16, // 26: kith.v1.Timers.SendScheduled:output_type -> kith.v1.SendScheduledResponse
-	18, // 27: kith.v1.Timers.SettleScheduled:output_type -> kith.v1.SettleScheduledResponse
-	20, // 28: kith.v1.Timers.Booked:output_type -> kith.v1.BookedResponse
-	22, // 29: kith.v1.Timers.Book:output_type -> kith.v1.BookResponse
-	19, // [19:30] is the sub-list for method output_type
-	8,  // [8:19] is the sub-list for method input_type
+	19, // 17: kith.v1.Timers.DropScheduled:input_type -> kith.v1.DropScheduledRequest
+	21, // 18: kith.v1.Timers.Booked:input_type -> kith.v1.BookedRequest
+	23, // 19: kith.v1.Timers.Book:input_type -> kith.v1.BookRequest
+	1,  // 20: kith.v1.Timers.SetAutoDelete:output_type -> kith.v1.SetAutoDeleteResponse
+	3,  // 21: kith.v1.Timers.AutoDelete:output_type -> kith.v1.AutoDeleteResponse
+	5,  // 22: kith.v1.Timers.Expire:output_type -> kith.v1.ExpireResponse
+	7,  // 23: kith.v1.Timers.Schedule:output_type -> kith.v1.ScheduleResponse
+	9,  // 24: kith.v1.Timers.ChangeScheduled:output_type -> kith.v1.ChangeScheduledResponse
+	11, // 25: kith.v1.Timers.CancelScheduled:output_type -> kith.v1.CancelScheduledResponse
+	13, // 26: kith.v1.Timers.Scheduled:output_type -> kith.v1.ScheduledResponse
+	16, // 27: kith.v1.Timers.SendScheduled:output_type -> kith.v1.SendScheduledResponse
+	18, // 28: kith.v1.Timers.SettleScheduled:output_type -> kith.v1.SettleScheduledResponse
+	20, // 29: kith.v1.Timers.DropScheduled:output_type -> kith.v1.DropScheduledResponse
+	22, // 30: kith.v1.Timers.Booked:output_type -> kith.v1.BookedResponse
+	24, // 31: kith.v1.Timers.Book:output_type -> kith.v1.BookResponse
+	20, // [20:32] is the sub-list for method output_type
+	8,  // [8:20] is the sub-list for method input_type
 	8,  // [8:8] is the sub-list for extension type_name
 	8,  // [8:8] is the sub-list for extension extendee
 	0,  // [0:8] is the sub-list for field type_name
@@ -1758,7 +1837,7 @@ func file_actors_feature_timers_timers_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_timers_timers_proto_rawDesc), len(file_actors_feature_timers_timers_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   30,
+			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -470,6 +470,7 @@ type GetTribeResponse struct {
 	Permissions   *Permissions `protobuf:"bytes,17,opt,name=permissions,proto3" json:"permissions,omitempty"`
 	Large         bool         `protobuf:"varint,18,opt,name=large,proto3" json:"large,omitempty"`                       // As in Groups.Get.
 	NameLost      bool         `protobuf:"varint,19,opt,name=name_lost,json=nameLost,proto3" json:"name_lost,omitempty"` // The tribe is hidden because another one took a name like its own at the same moment.
+	Announcement  string       `protobuf:"bytes,21,opt,name=announcement,proto3" json:"announcement,omitempty"`          // Groups.Change sets it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -642,6 +643,13 @@ func (x *GetTribeResponse) GetNameLost() bool {
 		return x.NameLost
 	}
 	return false
+}
+
+func (x *GetTribeResponse) GetAnnouncement() string {
+	if x != nil {
+		return x.Announcement
+	}
+	return ""
 }
 
 type ListTribesRequest struct {
@@ -5853,7 +5861,7 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"N\n" +
 	"\x0fGetTribeRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04link\x18\x02 \x01(\tR\x04link\"\x9f\x05\n" +
+	"\x04link\x18\x02 \x01(\tR\x04link\"\xc3\x05\n" +
 	"\x10GetTribeResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12 \n" +
@@ -5878,7 +5886,8 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x06rights\x18\x10 \x03(\x0e2\x13.kith.v1.Right.KindR\x06rights\x126\n" +
 	"\vpermissions\x18\x11 \x01(\v2\x14.kith.v1.PermissionsR\vpermissions\x12\x14\n" +
 	"\x05large\x18\x12 \x01(\bR\x05large\x12\x1b\n" +
-	"\tname_lost\x18\x13 \x01(\bR\bnameLost\"A\n" +
+	"\tname_lost\x18\x13 \x01(\bR\bnameLost\x12\"\n" +
+	"\fannouncement\x18\x15 \x01(\tR\fannouncement\"A\n" +
 	"\x11ListTribesRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\"X\n" +

@@ -4,8 +4,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
+	"time"
 
 	"kith/gateway/models/standin"
 )
@@ -131,4 +133,44 @@ func TestNamesThatTheRulesForbidDoNotLeave(t *testing.T) {
 	a.grant(t, group)
 	a.mention(t, "ann", group, 0, "when?")
 	wantIn(t, "what has left", a.left(), "Bob", "at nine", "!Paddlers", "!Cem")
+}
+
+func TestAnAnswerIsNotRecalledAfterSomebodyWhomItQuotesHasSaidNo(t *testing.T) {
+	for method, request := range map[string]string{"Accounts.Delete": `{"user_id":"bob"}`, "Privacy.Set": `{"act":"SHOW_TO_ASSISTANT","audience":"NOBODY"}`} {
+		for _, forwarded := range []bool{false, true} {
+			a := startAsking(t, standin.New())
+			group := a.group(t, "bob")
+			if seq := a.say(t, "bob", group, "We start at seven"); forwarded {
+				a.forward(t, "ann", group, seq, a.talk)
+			} else {
+				a.grant(t, group)
+			}
+			a.ask(t, "When do we start?")
+			a.ask(t, "Once more")
+			wantIn(t, "what has left before", a.left(), "When do we start?")
+			a.must(t, "bob", method, "%s", request)
+			a.ask(t, "Thank you")
+			wantIn(t, "what has left after "+method, a.left(), "Thank you", "!seven", "!Once more")
+		}
+	}
+}
+
+func TestAnAnswerIsTranslatedOnlyIfThoseAllowItWhomItQuotes(t *testing.T) {
+	translator := httptest.NewServer(standin.New())
+	t.Cleanup(translator.Close)
+	a := startAsking(t, standin.New(), "tenants.demo.translator.url="+translator.URL)
+	group, other := a.group(t, "bob", "cem", "dan"), a.group(t, "bob")
+	a.must(t, "ann", "Groups.Invite", `{"conversation_id":%s,"user_ids":[%q]}`, group, askID)
+	a.must(t, "cem", "Privacy.Block", `{"user_id":"bob"}`)
+	answer := a.mention(t, "ann", group, a.say(t, "cem", group, "We start at seven"), "when do we start?")
+	wantIn(t, "the receipt", a.must(t, "bob", "Assistants.Receipt", `{"conversation_id":%s,"seq":%d}`, group, answer.Seq), "sources", "!authors")
+	translates := func(user string, in json.Number, seq uint64) error {
+		a.agree(t, user, "translation")
+		return a.post(t, a.aToken(t, user, "phone", time.Hour), "Translations.Translate", fmt.Sprintf(`{"conversation_id":%s,"seq":%d,"language":"es"}`, in, seq))
+	}
+	must(t, translates("dan", group, answer.Seq))
+	wantRefusal(t, "for somebody who is blocked", translates("bob", group, answer.Seq), "may repeat")
+	copied := a.say(t, "bob", other, "look") + 1
+	a.forward(t, "bob", group, answer.Seq, other)
+	wantRefusal(t, "his copy", translates("bob", other, copied), "leave the server")
 }

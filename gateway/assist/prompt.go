@@ -98,6 +98,7 @@ func (p *prompt) quote(in uint64, read *pb.ReadPassagesResponse) (bytes int) {
 			continue
 		}
 		p.Cite(q)
+		p.repeats(m.Authors)
 		q.From = cmp.Or(q.From, "somebody")
 		p.add(pb.AnswerReceipt_MESSAGES, q)
 		if bytes += len(m.Text); m.Own {
@@ -113,13 +114,20 @@ func (p *prompt) recall() {
 		if !slices.ContainsFunc(turn.Grants, func(id uint64) bool { return !slices.Contains(p.Receipt.Grants, id) }) {
 			p.turns, p.Receipt.Forwarded = append(p.turns, turn), p.Receipt.Forwarded || turn.Forwarded
 			p.Sends(pb.AnswerReceipt_TALK)
+			p.repeats(turn.Authors)
 		}
 	}
+	p.repeats(p.talk.Authors)
 	for _, text := range p.talk.Forwarded {
 		p.add(pb.AnswerReceipt_TALK, map[string]string{"forwarded": text})
 		p.Receipt.Forwarded = true
 	}
 	p.Receipt.Earlier = uint32(2*len(p.turns) + len(p.talk.Forwarded))
+}
+
+// repeats notes whose words the answer may repeat.
+func (p *prompt) repeats(authors []*pb.QuotedAuthor) {
+	p.Receipt.Authors = append(p.Receipt.Authors, authors...)
 }
 
 // add is the only way into the data, so that the receipt names every kind of it.

@@ -99,7 +99,7 @@ func write(tx *entity.Tx, req *pb.WriteAnswerRequest) (*pb.WriteAnswerResponse, 
 		open.Put(tx, pb.OpenAnswerKey{Seq: req.Question}, a.CloneVT())
 	}
 	if r := req.Receipt.CloneVT(); r != nil {
-		r.Asker = a.Asker
+		r.Asker, r.Authors = a.Asker, conversation.EachOnce(r.Authors)
 		receipts.Put(tx, pb.AnswerReceiptKey{Seq: req.Question}, r)
 	}
 	if req.Text != "" && req.Offset == a.Length {
@@ -200,6 +200,8 @@ func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64
 	if label.Notice = strings.TrimSpace(shown) == ""; label.Notice {
 		shown, label.More = sentence(label.Ending), false
 	}
+	r, hasReceipt := receipts.Get(tx, pb.AnswerReceiptKey{Seq: question})
+	label.Quotes = len(r.GetAuthors()) > 0
 	message := &pb.MessageSent{Content: pb.TextContent(shown), ReplyTo: question, Generated: label}
 	if conversation.AllMayRead(tx, question) {
 		asked := tx.Event(question)
@@ -215,7 +217,7 @@ func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64
 	if label.More {
 		store(tx, pb.AnswerPartKey{Seq: seq}, whole, a.Asker)
 	}
-	if r, ok := receipts.Get(tx, pb.AnswerReceiptKey{Seq: question}); ok {
+	if hasReceipt {
 		receipts.Put(tx, pb.AnswerReceiptKey{Seq: seq}, r)
 	}
 	closeAnswer(tx, question, seq)

@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/user"
@@ -44,6 +45,8 @@ var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
 	entity.Query(talk),
 	entity.Query(read),
 	entity.Query(allows),
+	entity.Query(authorAllows),
+	conversation.AnswersQuote(quoted),
 
 	entity.Command(grant),
 	entity.Command(revoke),

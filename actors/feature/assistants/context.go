@@ -61,6 +61,7 @@ func talk(v *entity.View, req *pb.TalkRequest) (*pb.TalkResponse, error) {
 			talked = append(talked, s)
 		default:
 			resp.Forwarded = slices.Insert(resp.Forwarded, 0, worded(outlet, s))
+			resp.Authors = append(resp.Authors, outlet.Authors(s.Event, s.sent)...)
 		}
 	}
 	resp.Turns = turns(v, outlet, talked)
@@ -77,7 +78,10 @@ func turns(v *entity.View, outlet *conversation.Outlet, talked []said) (all []*p
 			continue
 		}
 		r, _ := receipts.Get(v, pb.AnswerReceiptKey{Seq: answer.Seq})
-		turn := &pb.TalkTurn{Question: outlet.Words(talked[i].sent.Content), Answer: conversation.Words(answer.sent.Content), Grants: r.GetGrants(), Forwarded: r.GetForwarded()}
+		turn := &pb.TalkTurn{
+			Question: outlet.Words(talked[i].sent.Content), Answer: conversation.Words(answer.sent.Content),
+			Grants: r.GetGrants(), Forwarded: r.GetForwarded(), Authors: r.GetAuthors(),
+		}
 		if room -= len(turn.Question) + len(turn.Answer); room < 0 || len(all) == maxTurns {
 			break
 		}
@@ -150,6 +154,7 @@ func pass(v *entity.View, me *pb.Member, req *pb.ReadPassagesRequest, found []sa
 			resp.Partial = true
 			break
 		}
+		p.Authors = outlet.Authors(s.Event, s.sent)
 		p.Dates, p.Zone = datesOf(v, s.Seq)
 		resp.Passages = append(resp.Passages, p)
 	}
@@ -304,4 +309,8 @@ func allows(v *entity.View, req *pb.AllowsShowingRequest) (*pb.AllowsShowingResp
 	}
 	profile, _ := user.Profiles.Get(v)
 	return &pb.AllowsShowingResponse{Yes: true, FirstName: profile.GetFirstName()}, nil
+}
+
+func authorAllows(v *entity.View, req *pb.QuotedAuthor) (*pb.AuthorAllowsResponse, error) {
+	return &pb.AuthorAllowsResponse{Yes: conversation.OutletOf(v).Allows(req)}, nil
 }

@@ -26,8 +26,17 @@ func receipt(v *entity.View, req *pb.AnswerReceiptRequest) (*pb.AnswerReceipt, e
 		depersonalize(r)
 		hideSources(v, req.Seq, r)
 	}
-	r.Asker = 0
+	r.Asker, r.Authors = 0, nil
 	return r, nil
+}
+
+// quoted returns those whose words an answer may repeat. The asker is one of them.
+func quoted(v entity.Viewer, seq uint64) []*pb.QuotedAuthor {
+	r, ok := receipts.Get(v, pb.AnswerReceiptKey{Seq: seq})
+	if !ok {
+		return nil
+	}
+	return append([]*pb.QuotedAuthor{{ConversationId: v.Self().ID, Member: r.Asker}}, r.Authors...)
 }
 
 // depersonalize takes from a receipt what it says about the asker, or about what people have decided about them.

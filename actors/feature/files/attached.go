@@ -112,6 +112,9 @@ func ownedBy(v entity.Viewer, row *pb.Attached, person uint64) bool {
 }
 
 func reserve(tx *entity.Tx, req *pb.ReserveFilesRequest) (*pb.ReserveFilesResponse, error) {
+	if owner, id := parseRef(tx, req.Cover); owner != 0 {
+		tx.Tell(userOf(tx, owner), &pb.UseFileRequest{Id: id, Ended: req.Ended, Cover: true})
+	}
 	n := min(len(req.Refs), filesAtOnce)
 	tellOwners(tx, req.Refs[:n], req.Ended)
 	conversation.Reserve(tx, req.Refs[n:], req.Ended)

@@ -59,7 +59,7 @@ func endOf(tx *entity.Tx, id uint64, f *pb.OwnFile) int64 {
 		return cmp.Or(f.Due, tx.Now().Add(closeWait).UnixMilli())
 	case f.Uses == 0:
 		return tx.CaughtUp(f.At).Add(uploadLife.Of(tx)).UnixMilli()
-	case life == entity.Unlimited || avatar(tx) == refOf(tx, tx.Self().ID, id):
+	case life == entity.Unlimited || f.Covers > 0 || avatar(tx) == refOf(tx, tx.Self().ID, id):
 		return 0
 	default:
 		return tx.CaughtUp(f.At).Add(life).UnixMilli()
@@ -169,7 +169,7 @@ func describe(v *entity.View, req *pb.DescribeFilesRequest) (*pb.DescribeFilesRe
 		if held(v, f) {
 			facts.Blur = nil // It would stay in the message if the scanner refuses the picture.
 		}
-		resp.Files = append(resp.Files, &pb.OwnFile{Name: f.Name, Facts: facts, Content: f.Content})
+		resp.Files = append(resp.Files, &pb.OwnFile{Name: f.Name, At: f.At, Facts: facts, Content: f.Content})
 	}
 	return resp, nil
 }
@@ -187,27 +187,27 @@ func usable(v entity.Viewer, ref string) (id uint64, f *pb.OwnFile, err error) {
 	return id, f, nil
 }
 
+// use counts a use of a file that begins or ends, unless the file was deleted.
 func use(tx *entity.Tx, req *pb.UseFileRequest) (*pb.UseFileResponse, error) {
-	countUse(tx, req.Id, req.Ended)
-	return &pb.UseFileResponse{}, nil
-}
-
-// countUse counts a use of a file that begins or ends, unless the file was deleted.
-func countUse(tx *entity.Tx, id uint64, ended bool) {
-	key := pb.OwnFileKey{Id: id}
+	key := pb.OwnFileKey{Id: req.Id}
 	if !user.Files.Has(tx, key) {
-		return
+		return &pb.UseFileResponse{}, nil
+	}
+	counted := func(n uint32) uint32 {
+		if req.Ended {
+			return n - min(1, n)
+		}
+		return n + 1
 	}
 	f := user.Files.Edit(tx, key)
-	if ended {
-		f.Uses -= min(1, f.Uses)
-	} else {
-		f.Uses++
+	if f.Uses = counted(f.Uses); req.Cover {
+		f.Covers = counted(f.Covers)
 	}
 	if f.Closing = f.Uses == 0; f.Closing {
 		f.Due = 0
 	}
-	put(tx, id, f)
+	put(tx, req.Id, f)
+	return &pb.UseFileResponse{}, nil
 }
 
 func due(tx *entity.Tx, req *pb.FileDueRequest) (*pb.FileDueResponse, error) {

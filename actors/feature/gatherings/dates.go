@@ -69,10 +69,8 @@ func newDate(now, starts, ends time.Time) *pb.Gathering_Date {
 
 // requireInTime refuses a date that its post would call off by its deletion: after message_life, or after so many seconds that are not 0.
 func requireInTime(v entity.Viewer, d *pb.Gathering_Date, posted time.Time, seconds uint32) error {
-	for _, life := range []time.Duration{time.Duration(seconds) * time.Second, entity.MessageLife.Of(v)} {
-		if life != 0 && life != entity.Unlimited && d.EndsAt > posted.Add(life).UnixMilli() {
-			return entity.Errorf(entity.Conflict, "this post deletes itself after %s, and the gathering must be over by then", conversation.Period(life))
-		}
+	if life := conversation.GoneBy(v, d.EndsAt, posted, seconds); life != 0 {
+		return entity.Errorf(entity.Conflict, "this post deletes itself after %s, and the gathering must be over by then", conversation.Period(life))
 	}
 	return nil
 }

@@ -37,6 +37,9 @@ const (
 	// memory twice while they are forwarded. It is enough for 100 messages of 2.5 KiB.
 	maxForwardBytes = 256 << 10
 
+	// maxForwardFiles bounds their files. Each can cost two tells.
+	maxForwardFiles = 300
+
 	// backAtOnce is the number of copies after which a Step looks for no more to revoke. With maxCopies
 	// more, and one to continue, this needs 900 tells at most, which every policy allows.
 	backAtOnce = 800
@@ -142,13 +145,16 @@ func lend(v entity.Viewer, req *pb.LendRequest) (*pb.LendResponse, error) {
 	case len(req.Seqs) > most:
 		return nil, entity.Errorf(entity.TooLarge, "at most %d messages can be forwarded at a time", most)
 	}
-	lent, reach := &pb.LendResponse{}, v.Reach(v.Caller())
+	lent, reach, files := &pb.LendResponse{}, v.Reach(v.Caller()), 0
 	for _, seq := range req.Seqs {
 		message, err := copyOf(v, seq, reach)
 		if err != nil {
 			return nil, err
 		}
-		lent.Messages = append(lent.Messages, message)
+		lent.Messages, files = append(lent.Messages, message), files+len(conversation.Files(message.Content))
+	}
+	if files > maxForwardFiles {
+		return nil, entity.Errorf(entity.TooLarge, "at most %d files can be forwarded at a time: forward fewer messages", maxForwardFiles)
 	}
 	if lent.SizeVT() > maxForwardBytes {
 		return nil, entity.Errorf(entity.TooLarge, "at most %d KiB can be forwarded at a time: forward fewer messages", maxForwardBytes>>10)

@@ -63,13 +63,17 @@ func create(tx *entity.Tx, req *pb.CreatePollRequest) (*pb.CreatePollResponse, e
 		return nil, err
 	}
 	poll := &pb.Poll{Options: req.Options, Anonymous: req.Anonymous, Multiple: req.Multiple, Quiz: req.Quiz}
-	seq, err := conversation.Publish(tx, &pb.MessageSent{Content: message}, req.Readers)
+	sent := &pb.MessageSent{Content: message}
+	seq, err := conversation.Publish(tx, sent, req.Readers)
 	if err != nil {
 		return nil, err
 	}
 	if req.Seconds > 0 {
 		closes := tx.Now().Add(time.Duration(req.Seconds) * time.Second)
 		poll.ClosesAt = closes.UnixMilli()
+		if err := conversation.RequireLasting(&tx.View, tx.Event(seq), sent, poll.ClosesAt); err != nil {
+			return nil, err
+		}
 		tx.TellAt(timer(seq), closes, &pb.PollTimeOutRequest{Seq: seq})
 	}
 	polls.Put(tx, pb.PollKey{Seq: seq}, poll)

@@ -1,6 +1,10 @@
 package push
 
 import (
+	"encoding/hex"
+	"strconv"
+	"time"
+
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/user"
@@ -16,7 +20,25 @@ const invitation = "You have an invitation"
 
 func isInvitation(n *pb.PushNotice) bool { return n.ConversationId == 0 && n.Post == invitations }
 
-func invited(tx *entity.Tx, _ *pb.InvitationReceived) error {
+// An invitation that was withdrawn does not say whom to block. So each counts for withdrawnDays, and nobody rings who has two that count.
+const withdrawnDays = 15
+
+// withdrawnBy returns the name of that count. Its 16 bits lead to nobody.
+func withdrawnBy(v entity.Viewer, inviter string) string {
+	return "withdrawn " + hex.EncodeToString(v.Seal("withdrawn", strconv.FormatUint(v.Self().ID, 10), inviter)[:2])
+}
+
+func withdrawing(tx *entity.Tx, req *pb.UninvitedRequest) error {
+	if row, ok := user.Invitations.Get(tx, pb.InvitationKey{Conversation: req.ConversationId}); ok && tx.Caller().Number != tx.Self().ID {
+		user.NoteSpent(tx, withdrawnBy(tx, row.By), 1, withdrawnDays)
+	}
+	return nil
+}
+
+func invited(tx *entity.Tx, got *pb.InvitationReceived) error {
+	if user.Spent(tx, withdrawnBy(tx, got.Invitation.By)) > tx.Now().Add(withdrawnDays*24*time.Hour).UnixMilli() {
+		return nil
+	}
 	change(tx, devices(tx), func(d device) bool {
 		tag := &pb.PushNotice{Post: invitations}
 		turn := max(uint64(tx.Now().UnixMilli()), d.find(tag).GetThrough()+1)

@@ -53,6 +53,7 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 	entity.After(activityChanged),
 	entity.After(reminderDue),
 	entity.After(invited),
+	entity.Before(withdrawing),
 	entity.After(uninvited),
 	entity.Command(review),
 	entity.After(left),

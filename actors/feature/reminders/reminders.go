@@ -39,7 +39,7 @@ func set(tx *entity.Tx, req *pb.SetReminderRequest) (*pb.SetReminderResponse, er
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
-	if _, err := entity.Ask[*pb.ReminderQuoteResponse](tx, &pb.ReminderQuoteRequest{ConversationId: req.ConversationId, Seq: req.Seq}); err != nil {
+	if _, err := entity.Ask[*pb.ReminderQuoteResponse](tx, &pb.ReminderQuoteRequest{ConversationId: req.ConversationId, Seq: req.Seq, Until: req.At}); err != nil {
 		return nil, err
 	}
 	key := pb.ReminderKey{Conversation: req.ConversationId, Message: req.Seq}
@@ -134,6 +134,9 @@ func quote(v *entity.View, req *pb.ReminderQuoteRequest) (*pb.ReminderQuoteRespo
 	}
 	if sent.Revoked {
 		return nil, conversation.Revoked(req.Seq)
+	}
+	if err := conversation.RequireLasting(v, e, sent, req.Until); err != nil {
+		return nil, err
 	}
 	return &pb.ReminderQuoteResponse{Quote: conversation.Quote(v, e, sent)}, nil
 }

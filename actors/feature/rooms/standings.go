@@ -107,6 +107,9 @@ func setStanding(tx *entity.Tx, req *pb.SetRoomStandingRequest) (*pb.SetRoomStan
 	if old.GetKind() == req.Kind && old.GetUntil() == 0 && old.GetOffered() == 0 && lasts == 0 {
 		return &pb.SetRoomStandingResponse{}, nil // Nothing changes.
 	}
+	if err := conversation.RequireOwner(me, "appoint and dismiss admins"); err != nil && old.GetOffered() != 0 && req.UserId != me.UserId {
+		return nil, err // A new standing ends the owner's offer.
+	}
 	if err := maySet(tx, me, req, old.GetKind()); err != nil {
 		return nil, err
 	}

@@ -46,11 +46,7 @@ func schedule(tx *entity.Tx, req *pb.ScheduleRequest) (*pb.ScheduleResponse, err
 
 // accept checks a message, and completes its content.
 func accept(tx *entity.Tx, row *pb.ScheduledMessage, replaced *pb.Content) (err error) {
-	most := scheduleMax.Of(tx)
-	if life := conversation.FileLife.Of(tx); life != entity.Unlimited && len(conversation.Files(row.Content)) > 0 {
-		most = min(most, life/2) // Its readers need time to fetch them.
-	}
-	switch wait := time.UnixMilli(row.At).Sub(tx.Now()); {
+	switch wait, most := time.UnixMilli(row.At).Sub(tx.Now()), scheduleMax.Of(tx); {
 	case wait <= 0:
 		return entity.Errorf(entity.Invalid, "the time must be in the future")
 	case row.Content.GetImage().GetOnce(): // By then the conversation may be too large for it.
@@ -61,7 +57,28 @@ func accept(tx *entity.Tx, row *pb.ScheduledMessage, replaced *pb.Content) (err 
 	if row.Content, err = conversation.Accept(tx, row.Content, replaced); err != nil {
 		return err
 	}
+	if err := requireFiles(tx, row); err != nil {
+		return err
+	}
 	return conversation.RequireContent(tx, row.Content) // Now, while they can be told. It is checked again when it is sent.
+}
+
+// timeToFetch is how long the files of a message must last after it is sent. It is half of the shortest file_life.
+const timeToFetch = 12 * time.Hour
+
+// requireFiles refuses a message whose files would be gone before its readers have them.
+func requireFiles(tx *entity.Tx, row *pb.ScheduledMessage) error {
+	life, refs := conversation.FileLife.Of(tx), conversation.Files(row.Content)
+	if life == entity.Unlimited || len(refs) == 0 {
+		return nil
+	}
+	own, err := entity.Ask[*pb.DescribeFilesResponse](tx, &pb.DescribeFilesRequest{Refs: refs})
+	for _, f := range own.GetFiles() {
+		if row.At > tx.CaughtUp(f.At).Add(life-timeToFetch).UnixMilli() {
+			return entity.Errorf(entity.Conflict, "files are deleted %s after their upload; choose an earlier time", conversation.Period(life))
+		}
+	}
+	return err
 }
 
 // put stores a message, sets its timer and informs the author's devices.
@@ -84,11 +101,17 @@ func turnOf(key pb.ScheduledMessageKey, row *pb.ScheduledMessage) pb.ScheduledTu
 	return pb.ScheduledTurnKey{Member: key.Member, At: uint64(row.At), Id: key.Id}
 }
 
-// remove deletes a message, lets its files go, and informs the author's devices.
-func remove(tx *entity.Tx, key pb.ScheduledMessageKey, row *pb.ScheduledMessage) {
+// drop deletes a message with its timer, and lets its files go.
+func drop(tx *entity.Tx, key pb.ScheduledMessageKey, row *pb.ScheduledMessage) {
 	waiting.Delete(tx, key)
 	turns.Delete(tx, turnOf(key, row))
+	tx.CancelTold(key.AppendTo(nil), &pb.SendScheduledRequest{})
 	conversation.Reserve(tx, conversation.Files(row.Content), true)
+}
+
+// remove is drop for the author, whose devices it informs.
+func remove(tx *entity.Tx, key pb.ScheduledMessageKey, row *pb.ScheduledMessage) {
+	drop(tx, key, row)
 	tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
 }
 
@@ -141,7 +164,6 @@ func cancelScheduled(tx *entity.Tx, req *pb.CancelScheduledRequest) (*pb.CancelS
 		return nil, noScheduled(req.Id)
 	}
 	remove(tx, key, row)
-	tx.CancelTold(key.AppendTo(nil), &pb.SendScheduledRequest{})
 	return &pb.CancelScheduledResponse{}, nil
 }
 
@@ -190,6 +212,29 @@ func peerErased(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	return nil
 }
 
+// dissolved begins to delete what waits for a tribe, whose posts all go with it.
+func dissolved(tx *entity.Tx, _ *pb.GroupDissolved) error {
+	if conversation.Of(tx).Type == pb.Conversation_TRIBE && waiting.Any(tx, nil) {
+		tx.Continue(&pb.DropScheduledRequest{})
+	}
+	return nil
+}
+
+// droppedAtOnce is the number of messages that one Step deletes.
+const droppedAtOnce = 100
+
+func dropScheduled(tx *entity.Tx, req *pb.DropScheduledRequest) (*pb.DropScheduledResponse, error) {
+	left := droppedAtOnce
+	for key, row := range waiting.Scan(tx, nil) {
+		if left--; left < 0 {
+			tx.Continue(req)
+			break
+		}
+		drop(tx, key, row)
+	}
+	return &pb.DropScheduledResponse{}, nil
+}
+
 // askAgainAfter is how long a message waits whose author cannot be read. 5 min: a repair takes longer.
 const askAgainAfter = 5 * time.Minute
 
@@ -213,7 +258,7 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 		tx.TellAt(key.AppendTo(nil), tx.Now().Add(askAgainAfter), req)
 		return &pb.SendScheduledResponse{}, nil
 	}
-	if first, earlier := firstDue(tx, key, row); first != key { // Its timer is overtaken, or waits for an answer. It will find nothing.
+	if first, earlier := firstDue(tx, key, row); first != key { // Its timer is overtaken, or waits for an answer.
 		tx.TellAt(key.AppendTo(nil), tx.Now(), req)
 		key, row = first, earlier
 	}

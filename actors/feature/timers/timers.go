@@ -24,6 +24,8 @@ var Feature = entity.Feature{Name: "timers", Parts: []entity.Part{
 	entity.Command(sendScheduled),
 	entity.Before(sending),
 	entity.Command(settleScheduled),
+	entity.After(dissolved),
+	entity.Command(dropScheduled),
 	entity.Before(peerErased),
 	entity.Query(booked),
 	entity.Command(book),
@@ -44,5 +46,5 @@ var (
 		About: "bounds what one person can schedule for one day in UTC, in all conversations together. Each message and each change counts " +
 			"as at least 1 KiB, even if it is cancelled. 4,096: if all of it is due at once, nobody else waits for a second."})
 	scheduleMax = entity.NewSpan("schedule_max", 365*day, entity.Setting[time.Duration]{Least: time.Minute, Most: 3660 * day,
-		About: "is how far ahead a message can be scheduled. 365 d, as in Telegram; with files, half of file_life."})
+		About: "is how far ahead a message can be scheduled. 365 d, as in Telegram."})
 )

@@ -143,7 +143,7 @@ func get(v *entity.View, req *pb.GetTribeRequest) (*pb.GetTribeResponse, error) 
 		return resp, nil
 	}
 	resp.Role, resp.Rights, resp.Permissions = me.Role, conversation.RightsOf(v, me).List(), info.Permissions
-	resp.Large, resp.NameLost = info.Large, t.NameLost
+	resp.Large, resp.NameLost, resp.Announcement = info.Large, t.NameLost, info.Announcement
 	return resp, nil
 }
 
@@ -295,7 +295,7 @@ func requireAdult(tx *entity.Tx) error {
 	return err
 }
 
-// setCover counts the cover as a use of its file, like a message.
+// setCover counts the cover as a use of its file, to which file_life does not apply.
 func setCover(tx *entity.Tx, t *pb.Tribe, ref string) error {
 	if ref == t.Cover.GetMedia().GetRef() {
 		return nil
@@ -313,13 +313,13 @@ func setCover(tx *entity.Tx, t *pb.Tribe, ref string) error {
 	}
 	me, _ := conversation.Member(tx, tx.Caller().User)
 	t.Cover, t.CoverBy = picture.GetImage(), me.GetNumber()
-	conversation.Reserve(tx, []string{ref}, false)
+	tx.Continue(&pb.ReserveFilesRequest{Cover: ref})
 	return nil
 }
 
 func dropCover(tx *entity.Tx, t *pb.Tribe) {
 	if t.Cover != nil {
-		conversation.Reserve(tx, []string{t.Cover.Media.Ref}, true)
+		tx.Continue(&pb.ReserveFilesRequest{Cover: t.Cover.Media.Ref, Ended: true})
 		t.Cover, t.CoverBy = nil, 0
 	}
 }

@@ -1975,6 +1975,8 @@ export interface Generated {
   more?: boolean;
   /** The question has signs of self-harm: show where the person finds help, too. Never in a group or in a copy. */
   care?: boolean;
+  /** It may repeat other messages, so a forwarded copy goes to no model and no translator. */
+  quotes?: boolean;
 }
 
 /** MessageEdited is sent when the content of a message was replaced. */
@@ -2825,6 +2827,17 @@ export interface AnswerReceipt {
   reviewers?: string[];
   /** It rests on texts that were forwarded to the assistant, also through earlier answers. */
   forwarded?: boolean;
+  /** Whose words it may repeat, likewise. Clients do not get them. */
+  authors?: QuotedAuthor[];
+}
+
+/** A QuotedAuthor says where the name of an author is. After their erasure it leads to nobody. */
+export interface QuotedAuthor {
+  conversation_id?: number;
+  /** Their number there. */
+  member?: number;
+  /** Instead: the seq of a forwarded copy of their message. */
+  copy?: number;
 }
 
 /** An AssistantUse is the record of one question. */
@@ -8134,6 +8147,8 @@ export interface GetTribeResponse {
   large?: boolean;
   /** The tribe is hidden because another one took a name like its own at the same moment. */
   name_lost?: boolean;
+  /** Groups.Change sets it. */
+  announcement?: string;
 }
 
 export interface ListTribesRequest {

@@ -73,6 +73,7 @@ function Offer({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: boolea
         <div class="scroll">
           {tiles.length > 0 && <ul class={`previews of-${Math.min(tiles.length, 5)}`}>{tiles.map((f) => <Preview key={f.file} {...f} />)}</ul>}
           <ul>{offered.value.filter((f) => !tiles.includes(f)).map((f) => <Listed key={f.file} file={f.file} unshown={!documents.value && looksShowable(f.file)} />)}</ul>
+          {tiles.some((f) => f.file.type === 'video/webm') && <p class="small soft">{say.filmAsItIs}</p>}
           {leftOut.value && <p class="small wrong" role="alert">{say.tooMany(mostFiles)}</p>}
         </div>
         {(once.value || all.some((f) => f.kind !== 'document')) && <ul class="rows">

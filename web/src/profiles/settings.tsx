@@ -49,7 +49,7 @@ type Name = keyof typeof pages;
 
 export function Settings() {
   const at = route.value.at === 'settings' ? route.value.page : '';
-  const name: Name = at in pages ? at as Name : 'profile';
+  const name: Name = Object.hasOwn(pages, at) ? at as Name : 'profile';
   useEffect(() => {
     void askDevices();
     void askKept();

@@ -100,7 +100,8 @@ export function learn(known: Iterable<Partial<Person> & { user_id: string }>, ke
 
 /** meet writes down whole cards: what they leave out is gone. */
 export const meet = (cards: PersonItem[] = []) => learn(cards.filter((c) => !seen.has(c.user_id!)).map(complete));
-const complete = (card: PersonItem) => ({ ...empties, ...card }) as Person;
+/** Only those who may write to somebody get their username with each card. Others keep the one by which they have found them. */
+const complete = (card: PersonItem) => ({ ...empties, ...((card.may_write || card.gone) && { username: undefined }), ...card }) as Person;
 
 /** seen are the people whose latest card the server sends by itself. Others may say less: they do not know where the two meet. */
 const seen = new Set<string>();
@@ -110,7 +111,7 @@ export function see(card: PersonItem) {
 }
 export const unsee = (id: string) => seen.delete(id);
 const empties: PersonItem = {
-  first_name: undefined, last_name: undefined, username: undefined, avatar: undefined, bio: undefined, presence: undefined, named: undefined,
+  first_name: undefined, last_name: undefined, avatar: undefined, bio: undefined, presence: undefined, named: undefined,
   friend: undefined, blocked: undefined, may_write: undefined, may_invite: undefined, gone: undefined, gender: undefined, phone_number: undefined, mark: undefined,
 };
 

@@ -15,6 +15,7 @@ export const en = {
   once: 'Opens once',
   onceSays: 'It disappears when it is closed. A screenshot is still possible',
   notOnce: 'Only a single photo can open once, and not as a document.',
+  filmAsItIs: 'A WebM video is sent as it is, and may tell where it was taken.',
   onlyAsDocument: 'Cannot be shown in a chat. It goes as a document, which may tell where it was taken.',
   tooLarge: (most: string) => `Not sent: a file has at most ${most}.`,
   empty: 'Not sent: it is empty, or a folder.',

@@ -15,6 +15,7 @@ export const zh: Words = {
   once: '仅可查看一次',
   onceSays: '关闭后即消失，但对方仍可截屏',
   notOnce: '只有单张照片可设为仅可查看一次，且不能作为文档发送。',
+  filmAsItIs: 'WebM 视频将原样发送，其中的拍摄地点会保留。',
   onlyAsDocument: '无法在聊天中显示，将以文件形式发送，其中的拍摄地点会保留。',
   tooLarge: (most) => `不会发送：文件最大为 ${most}。`,
   empty: '不会发送：这是空文件或文件夹。',

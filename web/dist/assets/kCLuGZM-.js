@@ -1,1 +1,0 @@
-import{t as e}from"./kBc60cSw.js";import{t}from"./kBbbEChP.js";import{Or as n,bn as r}from"./first-C4nA64xO.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kw0cd0Vc.js","assets/first-C4nA64xO.js","assets/first-RcuPxmFR.css","assets/kDqpWW4o.js","assets/kCAKZbMv.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCSuBA2j.js";import{di as n}from"./first-C4nA64xO.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kw0cd0Vc.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kDqpWW4o.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kCAKZbMv.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{o as position}from"./kBYci1-c.js";
