@@ -81,10 +81,9 @@ func (w *writer) entitle(id uint64) error {
 			title, peer = now.GetInfo().GetName(), now.GetInfo().GetPageOf()
 			if now.GetInfo().GetType() == pb.Conversation_THREAD {
 				title = w.say("Comments on a post")
+			} else if dialog == nil && now == nil {
+				title, _ = describe(v, id)
 			}
-		}
-		if title == "" && peer == "" {
-			title, _ = describe(v, id)
 		}
 	})
 	if err == nil {

@@ -194,6 +194,7 @@ story('files: a film arrives once and whole over a connection that breaks, with 
   const path = join(shared.server.dir, sample.name); // Playwright is slow with so many bytes.
   await writeFile(path, sample.buffer);
   await attaches(ann, path);
+  await ann.page.getByText('may tell where it was taken').waitFor();
   const breaks = async () => { ann.link.cutAfter(9e6); ann.link.mend(); await until('cut', () => ann.link.state); };
   await Promise.all([breaks(), sends(ann, 'The whole morning')]);
   await ann.log.getByRole('progressbar').waitFor();

@@ -59,6 +59,7 @@ async function withTribes(ann, all) {
   const about = { description: 'We paddle on Sundays, in nearly all weathers. Beginners can borrow a boat.', tags: ['kayak', 'море', 'sundays'], rules: 'Always wear a life jacket.\nBe kind: everybody capsizes once.\nNobody paddles home alone.' };
   const { conversation_id } = await ann.call('Tribes.Create', { request_id: 'tribe', name: 'Harbour Paddlers', visibility: 'PUBLIC', cover: (await upload(ann, await picture('dawn'))).ref, ...about });
   for (const p of all) await p.call('Groups.Join', { conversation_id });
+  await ann.call('Groups.Change', { conversation_id, announcement: 'The boathouse is closed until Friday.' });
   await ann.call('Tribes.CreateGroup', { request_id: 'tides', tribe_id: conversation_id, name: 'Tides and weather' });
   const posts = async (p, text, more, kind) => (await p.call('Messages.Send', { conversation_id, content: { post: { text: { text }, ...more } }, readers: { kind } })).seq;
   await posts(wang, '有人想換一支碳纖維槳嗎？210 厘米，用了一季，只有一點刮痕。', {}, 'PUBLIC');
@@ -165,7 +166,11 @@ async function town(world, ann) {
   for (const method of ['Consents.Give', 'Consents.Withdraw']) await ann.call(method, { request_id: method, purpose: 'contacts', ...method === 'Consents.Give' && { version: 1 } });
   await ann.call('Contacts.Save', { request_id: 'n', user_id: max.id, first_name: 'Max', last_name: 'from the boatyard' });
   await ann.call('Privacy.Except', { request_id: 'e', act: 'SEE_PRESENCE', user_ids: [sam.id, wang.id], rule: 'REFUSED' });
-  return { ...await withFiles(world, ann, priya, tomas), ...await withTribes(ann, all), ann, priya, direct, group, channel, friend: tomas.id, contact: max.id, stranger: stranger.id };
+  const unsent = await world.group('Birthday', priya, ann);
+  const { id } = await ann.call('Timers.Schedule', { conversation_id: unsent, content: { text: { text: 'Many happy returns!' } }, at: Date.now() + 3_600_000 });
+  await priya.call('Groups.Change', { conversation_id: unsent, permissions: { send: 'ADMIN' } });
+  await ann.call('Timers.ChangeScheduled', { conversation_id: unsent, id, now: true });
+  return { unsent, ...await withFiles(world, ann, priya, tomas), ...await withTribes(ann, all), ann, priya, direct, group, channel, friend: tomas.id, contact: max.id, stranger: stranger.id };
 }
 
 /** withFiles makes a group with pictures and one with other files, and returns them with what can be offered there. */
@@ -192,7 +197,7 @@ async function withFiles(world, ann, priya, tomas) {
 }
 
 /** screens are the addresses, and what is to be clicked there: by its place, for the words differ. */
-const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger, photos, papers, samples, events, tribe, posted, listed, album }) => {
+const screens = ({ unsent, ann, priya, direct, group, channel, friend, contact, stranger, photos, papers, samples, events, tribe, posted, listed, album }) => {
   const last = '.turn:not(.mine) .bubble:not(.gone)';
   const message = async (page, of = last) => { await page.locator(of).last().dispatchEvent('contextmenu', { clientX: 240, clientY: 260 }); };
   const item = async (page, icon) => { await page.locator(`[role=menuitem]:has(.i-${icon})`).first().click(); };
@@ -253,6 +258,7 @@ const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger
     'files-documents': [`#/c/${papers}/files`, (page) => page.locator('.shared .tabs button').nth(1).click()],
     'files-none': [`#/c/${direct}/files`],
     'files-avatar': ['#/settings/profile', async (page) => { await page.locator('.picture .button').click(); await choose(page, samples[0], () => page.locator('dialog .pad .button').click()); }],
+    'not-sent': [`#/c/${unsent}`, (page) => page.locator('.typing .value').click()],
     scheduled: [`#/c/${direct}`, (page) => page.locator('.typing .value').click()],
     'member-menu': [`#/c/${group}/details`, (page) => page.locator('.rows.people .icon:has(.i-more)').first().click()],
     person: [`#/c/${group}/details`, (page) => page.locator('.rows.people .wide').last().click()],
@@ -328,6 +334,7 @@ const screens = ({ ann, priya, direct, group, channel, friend, contact, stranger
     consents: ['#/settings/terms', (page) => page.locator('.sheet .wide[aria-haspopup]').last().click()],
     contact: [`#/people/${contact}`],
     'friend-request': [`#/people/${stranger}`],
+    'friend-request-asks': [`#/people/${stranger}`, async (page) => { await page.reload(); await page.locator('main .both .main').click(); }],
     'new-friend': [`#/people/${contact}`, (page) => page.locator('.about button:has(.i-people)').click()],
     'own-name': [`#/people/${contact}`, (page) => page.locator('.about button:has(.i-write)').click()],
     rule: ['#/settings/privacy', (page) => page.locator('.sheet .wide').nth(1).click()],

@@ -163,3 +163,9 @@ story('who did not ask for a copy of their data stops it, and signs out who did'
   await ann.page.getByRole('button', { name: 'Sign out all other devices' }).click();
   await until('refused', () => ann.call('Accounts.Exported', {}).then(() => 'answered', () => 'refused'));
 });
+
+story('an address with a page of the settings that does not exist shows the profile', async (world) => {
+  const ann = await world.person('Ann');
+  await ann.page.evaluate(() => { location.hash = '#/settings/__proto__'; });
+  await ann.page.getByText('First name').waitFor();
+});

@@ -348,3 +348,12 @@ story('a visitor reads a public poll, and a hidden tribe is in no list', async (
   }
   assert.equal(await bob.page.getByText('Shelter').count(), 0);
 });
+
+story('tribes: an announcement is there for members at once', async (world) => {
+  const ann = await world.person('Ann');
+  const { conversation_id } = await ann.call('Tribes.Create', { request_id: 'announces', name: 'Criers', description: 'We shout' });
+  await ann.page.evaluate((id) => { location.hash = `#/t/${id}/about`; }, conversation_id);
+  await ann.page.getByText('We shout').first().waitFor();
+  await ann.call('Groups.Change', { conversation_id, announcement: 'Closed until Friday' });
+  await ann.page.getByText('Closed until Friday').first().waitFor();
+});
