@@ -55,10 +55,10 @@ func (o *Outlet) quotedBy(seq uint64, sent *pb.MessageSent) []*pb.QuotedAuthor {
 	return nil
 }
 
-// mayRepeat is the part of MayLeave for answers. A copy does not know whom its original quotes.
+// mayRepeat is the part of MayLeave for answers. A copy does not know whom its original quotes, nor who has asked.
 func (o *Outlet) mayRepeat(seq uint64, sent *pb.MessageSent) bool {
 	if sent.Forwarded != nil {
-		return !sent.Generated.GetQuotes()
+		return sent.Generated == nil || sent.Generated.Notice
 	}
 	return !slices.ContainsFunc(o.quotedBy(seq, sent), func(a *pb.QuotedAuthor) bool { return !o.Allows(a) })
 }

@@ -3413,7 +3413,6 @@ type Generated struct {
 	Notice        bool                   `protobuf:"varint,5,opt,name=notice,proto3" json:"notice,omitempty"` // The text is the server's own sentence about the ending, in English.
 	More          bool                   `protobuf:"varint,6,opt,name=more,proto3" json:"more,omitempty"`     // The message has only the beginning: Assistants.Text returns all of it.
 	Care          bool                   `protobuf:"varint,7,opt,name=care,proto3" json:"care,omitempty"`     // The question has signs of self-harm: show where the person finds help, too. Never in a group or in a copy.
-	Quotes        bool                   `protobuf:"varint,8,opt,name=quotes,proto3" json:"quotes,omitempty"` // It may repeat other messages, so a forwarded copy goes to no model and no translator.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3493,13 +3492,6 @@ func (x *Generated) GetMore() bool {
 func (x *Generated) GetCare() bool {
 	if x != nil {
 		return x.Care
-	}
-	return false
-}
-
-func (x *Generated) GetQuotes() bool {
-	if x != nil {
-		return x.Quotes
 	}
 	return false
 }
@@ -4183,7 +4175,7 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x06system\x18\v \x01(\bR\x06system\x12.\n" +
 	"\x13auto_delete_seconds\x18\f \x01(\rR\x11autoDeleteSeconds\x120\n" +
 	"\tgenerated\x18\r \x01(\v2\x12.kith.v1.GeneratedR\tgenerated:\n" +
-	"\x92\xb5\x18\x06\b\x10\x10\x01\x18\x01\"\xd6\x03\n" +
+	"\x92\xb5\x18\x06\b\x10\x10\x01\x18\x01\"\xbe\x03\n" +
 	"\tGenerated\x12\x1a\n" +
 	"\bprovider\x18\x01 \x01(\tR\bprovider\x12\x14\n" +
 	"\x05model\x18\x02 \x01(\tR\x05model\x12\x0e\n" +
@@ -4191,8 +4183,7 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x06ending\x18\x04 \x01(\x0e2\x19.kith.v1.Generated.EndingR\x06ending\x12\x16\n" +
 	"\x06notice\x18\x05 \x01(\bR\x06notice\x12\x12\n" +
 	"\x04more\x18\x06 \x01(\bR\x04more\x12\x12\n" +
-	"\x04care\x18\a \x01(\bR\x04care\x12\x16\n" +
-	"\x06quotes\x18\b \x01(\bR\x06quotes\"\xfb\x01\n" +
+	"\x04care\x18\a \x01(\bR\x04care\"\xfb\x01\n" +
 	"\x06Ending\x12\x16\n" +
 	"\x12ENDING_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bCOMPLETE\x10\x01\x12\v\n" +

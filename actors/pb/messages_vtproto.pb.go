@@ -1243,7 +1243,6 @@ func (m *Generated) CloneVT() *Generated {
 	r.Notice = m.Notice
 	r.More = m.More
 	r.Care = m.Care
-	r.Quotes = m.Quotes
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -4568,16 +4567,6 @@ func (m *Generated) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if m.Quotes {
-		i--
-		if m.Quotes {
-			dAtA[i] = 1
-		} else {
-			dAtA[i] = 0
-		}
-		i--
-		dAtA[i] = 0x40
-	}
 	if m.Care {
 		i--
 		if m.Care {
@@ -6243,9 +6232,6 @@ func (m *Generated) SizeVT() (n int) {
 		n += 2
 	}
 	if m.Care {
-		n += 2
-	}
-	if m.Quotes {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -13631,26 +13617,6 @@ func (m *Generated) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Care = bool(v != 0)
-		case 8:
-			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Quotes", wireType)
-			}
-			var v int
-			for shift := uint(0); ; shift += 7 {
-				if shift >= 64 {
-					return protohelpers.ErrIntOverflow
-				}
-				if iNdEx >= l {
-					return io.ErrUnexpectedEOF
-				}
-				b := dAtA[iNdEx]
-				iNdEx++
-				v |= int(b&0x7F) << shift
-				if b < 0x80 {
-					break
-				}
-			}
-			m.Quotes = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -1195,7 +1195,7 @@ const file_actors_feature_privacy_privacy_proto_rawDesc = "" +
 	"\rPersonBlocked\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId:\v\x92\xb5\x18\a\b\xe1\x01\x10\x02\x18\x01\"7\n" +
 	"\x0fPersonUnblocked\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId:\v\x92\xb5\x18\a\b\xe2\x01\x10\x02\x18\x012\x95\x05\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId:\v\x92\xb5\x18\a\b\xe2\x01\x10\x02\x18\x012\x93\x05\n" +
 	"\aPrivacy\x12K\n" +
 	"\x03Get\x12\x1a.kith.v1.GetPrivacyRequest\x1a\x1b.kith.v1.GetPrivacyResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12J\n" +
 	"\x03Set\x12\x1a.kith.v1.SetPrivacyRequest\x1a\x1b.kith.v1.SetPrivacyResponse\"\n" +
@@ -1204,8 +1204,9 @@ const file_actors_feature_privacy_privacy_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12`\n" +
 	"\n" +
 	"Exceptions\x12!.kith.v1.PrivacyExceptionsRequest\x1a\".kith.v1.PrivacyExceptionsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12W\n" +
-	"\aExplain\x12\x1e.kith.v1.ExplainPrivacyRequest\x1a\x1f.kith.v1.ExplainPrivacyResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12D\n" +
-	"\x05Block\x12\x15.kith.v1.BlockRequest\x1a\x16.kith.v1.BlockResponse\"\f\x8a\xb5\x18\b\b\x010\x01@\x01H\x01\x12H\n" +
+	"\aExplain\x12\x1e.kith.v1.ExplainPrivacyRequest\x1a\x1f.kith.v1.ExplainPrivacyResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12B\n" +
+	"\x05Block\x12\x15.kith.v1.BlockRequest\x1a\x16.kith.v1.BlockResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12H\n" +
 	"\aUnblock\x12\x17.kith.v1.UnblockRequest\x1a\x18.kith.v1.UnblockResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12Q\n" +
 	"\aBlocked\x12\x1b.kith.v1.ListBlockedRequest\x1a\x1c.kith.v1.ListBlockedResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"

@@ -170,6 +170,8 @@ func TestAnAnswerIsTranslatedOnlyIfThoseAllowItWhomItQuotes(t *testing.T) {
 	}
 	must(t, translates("dan", group, answer.Seq))
 	wantRefusal(t, "for somebody who is blocked", translates("bob", group, answer.Seq), "may repeat")
+	answer = a.mention(t, "ann", group, 0, "is my rash dangerous?") // It can repeat only its question.
+	a.must(t, "ann", "Privacy.Set", `{"act":"SHOW_TO_ASSISTANT","audience":"NOBODY"}`)
 	copied := a.say(t, "bob", other, "look") + 1
 	a.forward(t, "bob", group, answer.Seq, other)
 	wantRefusal(t, "his copy", translates("bob", other, copied), "leave the server")

@@ -299,11 +299,7 @@ func TestLostNodesThatReturnAfterARecoveryEnd(t *testing.T) {
 	must(t, a.recovers("a\n"))
 	a.again(t).ready(t)
 	for _, s := range []*served{b, c} {
-		back, err := tryNode(t, s.dir, s.Config.Cluster.Name)
-		if err == nil {
-			err = back.fails(t)
-		}
-		wantRefusal(t, "a lost node", err, "given this node up")
+		wantRefusal(t, "a lost node", s.again(t).fails(t), "given this node up")
 	}
 }
 

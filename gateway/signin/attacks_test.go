@@ -299,11 +299,3 @@ func TestKnownDevicesLeaveRoomForOthers(t *testing.T) {
 		must(t, begin(500+i, i%2 == 0))
 	}
 }
-
-func TestPlusSignsDoNotFloodAMailbox(t *testing.T) {
-	w := newWorld(t, "codes_per_prefix", 1)
-	w.stranger(1).code("ann+1@example.org")
-	w.stranger(2).refused(&pb.SendCodeRequest{To: "Ann+2@example.org"}, entity.Exhausted)
-	w.stranger(3).code("ann@example.org")
-	w.stranger(4).code("bob+1@example.org")
-}

@@ -17,7 +17,7 @@ var (
 	codesPerAddress = entity.NewCount("codes_per_address", 20, entity.Setting[int]{Unit: "codes", Least: 0, Most: 100_000, In: unlimited,
 		About: "bounds the codes and the new accounts with a password that one IPv4 address or IPv6 /48 asks for in an hour; 0: no limit."})
 	codesPerPrefix = entity.NewCount("codes_per_prefix", 30, entity.Setting[int]{Unit: "codes", Least: 0, Most: 100_000, In: unlimited,
-		About: "bounds the SMS and calls of an hour to numbers with the same first six digits, as far as nobody signs in with them; 0: no limit. Fraud sends many to one expensive range. It also bounds the mails to all addresses that differ only after a plus sign."})
+		About: "bounds the SMS and calls of an hour to numbers with the same first six digits, as far as nobody signs in with them; 0: no limit. Fraud sends many to one expensive range."})
 	paidCodes = entity.NewCount("phone_codes_per_day", 1000, entity.Setting[int]{Unit: "codes", Least: 0, Most: 10_000_000, In: unlimited,
 		About: "bounds all SMS and calls of a tenant, which cost money; 0: no limit. Known devices have a tenth more. Unused ones add up for one day, and a restart begins with that many."})
 	mailedCodes = entity.NewCount("mail_codes_per_day", 10_000, entity.Setting[int]{Unit: "codes", Least: 0, Most: 10_000_000, In: unlimited,
@@ -64,11 +64,6 @@ func (v *visit) newcomers() budget {
 
 func (v *visit) prefix(digits string) budget {
 	return budget{v.budgets.prefixes, digits, limit.Per(codesPerPrefix.Of(v.Policy), time.Hour), "codes for numbers like this one"}
-}
-
-// mailbox is shared by the addresses that differ only after a plus sign, and so reach one person.
-func (v *visit) mailbox(name, domain string) budget {
-	return budget{v.budgets.prefixes, v.sealed("mailbox", name+"@"+domain), limit.Per(codesPerPrefix.Of(v.Policy), time.Hour), "codes for addresses like this one"}
 }
 
 // failures is spent before a code from the reserve is sent to a name, and refunded if it was delivered.

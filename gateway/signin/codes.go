@@ -76,10 +76,6 @@ func (v *visit) sendCode(req *pb.SendCodeRequest) (*pb.SendCodeResponse, error) 
 	t, l := v.ticket(pb.Ticket_CODE, challenge(c)), letter{To: to, By: byMail}
 	costs := []budget{v.total(mailedCodes, "mails")}
 	resp := &pb.SendCodeResponse{ExpiresIn: uint32(lives[t.Use] / time.Second)}
-	local, domain, isMail := strings.Cut(to, "@")
-	if name, _, tagged := strings.Cut(local, "+"); isMail && tagged {
-		costs = slices.Insert(costs, 0, v.mailbox(name, domain))
-	}
 	if c.Way == pb.Credential_PHONE {
 		t.Notes, costs = []string{to[:prefixBytes]}, []budget{v.prefix(to[:prefixBytes]), v.total(paidCodes, "SMS and calls")}
 		if l.By = bySMS; req.Call {

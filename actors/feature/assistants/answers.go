@@ -200,8 +200,6 @@ func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64
 	if label.Notice = strings.TrimSpace(shown) == ""; label.Notice {
 		shown, label.More = sentence(label.Ending), false
 	}
-	r, hasReceipt := receipts.Get(tx, pb.AnswerReceiptKey{Seq: question})
-	label.Quotes = len(r.GetAuthors()) > 0
 	message := &pb.MessageSent{Content: pb.TextContent(shown), ReplyTo: question, Generated: label}
 	if conversation.AllMayRead(tx, question) {
 		asked := tx.Event(question)
@@ -217,7 +215,7 @@ func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64
 	if label.More {
 		store(tx, pb.AnswerPartKey{Seq: seq}, whole, a.Asker)
 	}
-	if hasReceipt {
+	if r, ok := receipts.Get(tx, pb.AnswerReceiptKey{Seq: question}); ok {
 		receipts.Put(tx, pb.AnswerReceiptKey{Seq: seq}, r)
 	}
 	closeAnswer(tx, question, seq)

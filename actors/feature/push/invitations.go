@@ -29,7 +29,8 @@ func withdrawnBy(v entity.Viewer, inviter string) string {
 }
 
 func withdrawing(tx *entity.Tx, req *pb.UninvitedRequest) error {
-	if row, ok := user.Invitations.Get(tx, pb.InvitationKey{Conversation: req.ConversationId}); ok && tx.Caller().Number != tx.Self().ID {
+	row, ok := user.Invitations.Get(tx, pb.InvitationKey{Conversation: req.ConversationId})
+	if ok && tx.Caller().Number != tx.Self().ID && tx.Now().Sub(time.UnixMilli(row.At)) < 24*time.Hour { // An older one could be seen, and may just have expired.
 		user.NoteSpent(tx, withdrawnBy(tx, row.By), 1, withdrawnDays)
 	}
 	return nil

@@ -1975,8 +1975,6 @@ export interface Generated {
   more?: boolean;
   /** The question has signs of self-harm: show where the person finds help, too. Never in a group or in a copy. */
   care?: boolean;
-  /** It may repeat other messages, so a forwarded copy goes to no model and no translator. */
-  quotes?: boolean;
 }
 
 /** MessageEdited is sent when the content of a message was replaced. */
