@@ -45,6 +45,12 @@ const (
 	maxWaitingBytes = 32 << 20
 )
 
+// IsOut reports whether an error ends a node for good: it was removed, or given up.
+func IsOut(err error) bool { return errors.Is(err, ErrRemoved) || errors.Is(err, ErrGivenUp) }
+
+// IsVerdict reports whether an error is what the cluster has decided about a node. Nothing is broken then, so the node stops in order.
+func IsVerdict(err error) bool { return IsOut(err) || errors.Is(err, ErrBehind) }
+
 // ErrGivenUp ends a node whose cluster has been replaced by a recovered one.
 var ErrGivenUp = errors.New("kith cluster recover has given this node up for lost, and a new cluster has taken the place of its own. " +
 	"Its data folder may have messages that the new one lacks: move it aside, and let the node join with an empty one")

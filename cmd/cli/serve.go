@@ -43,7 +43,7 @@ func (c *ServeCmd) Run() error {
 	log := node.NewLog(config.Log)
 	for {
 		switch err := c.serve(config, log); {
-		case errors.Is(err, cluster.ErrRemoved), errors.Is(err, cluster.ErrGivenUp):
+		case cluster.IsOut(err):
 			return codedError{err, exitRemoved}
 		case !errors.Is(err, cluster.ErrBehind):
 			return err
@@ -98,7 +98,7 @@ func wait(n *node.Node) error {
 	var failure error
 	select {
 	case failure = <-n.Failed:
-		if !errors.Is(failure, cluster.ErrBehind) && !errors.Is(failure, cluster.ErrRemoved) && !errors.Is(failure, cluster.ErrGivenUp) {
+		if !cluster.IsVerdict(failure) {
 			return failure // What was acknowledged is durable; a supervisor starts the node again.
 		}
 	case <-signals:

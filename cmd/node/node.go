@@ -390,14 +390,14 @@ func (n *Node) Start() error {
 	return nil
 }
 
-// awaitSockets returns when clients can connect. A node that is behind or given up starts all the same, and fails afterwards: its
+// awaitSockets returns when clients can connect. A node that is behind or out starts all the same, and fails afterwards: its
 // process may go on, and only Stop releases everything.
 func (n *Node) awaitSockets() error {
 	select {
 	case <-n.Socket.Started():
 		return nil
 	case err := <-n.Failed:
-		if errors.Is(err, cluster.ErrBehind) || errors.Is(err, cluster.ErrGivenUp) {
+		if cluster.IsVerdict(err) {
 			defer func() { n.Failed <- err }()
 			return n.awaitSockets()
 		}
