@@ -63,7 +63,7 @@ func (o *Outlet) mayRepeat(seq uint64, sent *pb.MessageSent) bool {
 	return !slices.ContainsFunc(o.quotedBy(seq, sent), func(a *pb.QuotedAuthor) bool { return !o.Allows(a) })
 }
 
-// Allows reports whether an author lets the caller send their words away.
+// Allows reports whether an author, and their conversation, let the caller send their words away.
 func (o *Outlet) Allows(a *pb.QuotedAuthor) bool {
 	yes, known := o.quoted[keyOfAuthor(a)]
 	switch {
@@ -72,6 +72,7 @@ func (o *Outlet) Allows(a *pb.QuotedAuthor) bool {
 	case a.ConversationId != o.v.Self().ID:
 		said, _ := entity.Ask[*pb.AuthorAllowsResponse](o.v, a) // Without an answer, they allow nothing.
 		yes = said.GetYes()
+	case o.protects(o.v.Head().Seq):
 	case a.Copy == 0:
 		yes = o.ask(Name(o.v, a.Member)).GetYes()
 	case Stands(o.v, a.Copy):

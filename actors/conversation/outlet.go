@@ -58,12 +58,16 @@ func (o *Outlet) MayLeave(e *entity.Event, sent *pb.MessageSent) error {
 // MayBeKept is the part of MayLeave that holds whatever people allow: a message is not to outlive its place.
 func (o *Outlet) MayBeKept(seq uint64, sent *pb.MessageSent) error {
 	switch {
-	case o.above.GetYes() || o.above == nil && RequireLoose(o.v, seq) != nil:
+	case o.protects(seq):
 		return entity.Errorf(entity.Denied, "this conversation is protected: its messages do not leave the server")
 	case o.above.GetFleeting() || Fleeting(sent):
 		return entity.Errorf(entity.Denied, "this message is meant to disappear, so it does not leave the server")
 	}
 	return nil
+}
+
+func (o *Outlet) protects(seq uint64) bool {
+	return o.above.GetYes() || o.above == nil && RequireLoose(o.v, seq) != nil
 }
 
 // Fleeting reports whether a message is meant to disappear: it or its original deletes itself, or it opens once.

@@ -2,6 +2,7 @@ package conversation
 
 import (
 	"cmp"
+	"slices"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -56,13 +57,13 @@ func SideOf(v entity.Viewer, m *pb.Member) pb.Side {
 	}
 }
 
-// ClosedAt returns the people of a direct conversation whose sides were closed at an event.
-func ClosedAt(v entity.Viewer, seq uint64) (users []string) {
-	if info := Of(v); info.GetType() != pb.Conversation_DIRECT || info.Members == 2 && seq >= info.LatestFrom {
+// ClosedAt returns the people of a direct conversation whose sides were closed at any of some events.
+func ClosedAt(v entity.Viewer, seqs ...uint64) (users []string) {
+	if info := Of(v); info.GetType() != pb.Conversation_DIRECT || info.Members == 2 && slices.Min(seqs) >= info.LatestFrom {
 		return nil
 	}
 	for _, m := range Members.Scan(v, nil) {
-		if !(entity.Reach{Intervals: m.Readable}).Allows(seq) {
+		if slices.ContainsFunc(seqs, func(seq uint64) bool { return !entity.Reach{Intervals: m.Readable}.Allows(seq) }) {
 			users = append(users, m.UserId)
 		}
 	}

@@ -252,3 +252,18 @@ func TestNothingIsPlannedBeyondTheLifeOfItsPostOrItsFile(t *testing.T) {
 		}
 	}
 }
+
+func TestPastDatesLeaveRoomInACalendarForThoseToCome(t *testing.T) {
+	for series, description := range map[int]string{19: "", 6: strings.Repeat("ж", 1000)} {
+		o := newOuting(t, 2, &pb.CreateGatheringRequest{Title: "Real", Starts: "2026-06-10T10:00", Ends: "2026-06-10T12:00"})
+		for range series {
+			do[*pb.CreateGatheringResponse](o.server, o.people[0], "Gatherings.Create", o.complete(&pb.CreateGatheringRequest{Description: description, Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 28}}))
+		}
+		o.after(38 * 24 * time.Hour)
+		for i, tribe := range []uint64{0, o.tribe} {
+			if got := serverCalls[*pb.ReadCalendarResponse](o.server, o.people[i], &pb.ReadCalendarRequest{TribeId: tribe}).Calendar; !strings.Contains(got, "SUMMARY:Real") {
+				t.Errorf("after %d series, calendar %d lacks the only date that is to come", series, i)
+			}
+		}
+	}
+}

@@ -247,3 +247,34 @@ func TestInvitationsThatAreWithdrawnAgainAndAgainStopRinging(t *testing.T) {
 	invite("cat", 3)
 	p.want("that of somebody else", invited)
 }
+
+func TestTwoAccountsDoNotRingAllNightWithWithdrawnInvitations(t *testing.T) {
+	p, rings := newPocket(t), 0
+	p.openTo(caller(1, "bob"), pb.Audience_FRIENDS)
+	for n := range 8 {
+		p.after(2 * time.Hour)
+		group := p.run("ann", "Groups.Create", `request_id: "g%d" name: "Abuse" join_rule: OPEN permissions {invite: MEMBER}`, n).(*pb.CreateGroupResponse).ConversationId
+		p.enter(caller(1, "cat"), group)
+		p.run("ann", "Groups.Invite", `conversation_id: %d user_ids: "bob"`, group)
+		rings += len(p.send(p.owe()))
+		p.run("cat", "Groups.Invite", `conversation_id: %d user_ids: "bob"`, group)
+		p.run("ann", "Groups.Remove", `conversation_id: %d user_id: "bob"`, group)
+		p.rings()
+	}
+	if rings != 4 {
+		t.Errorf("it rings %d times, want twice for each", rings)
+	}
+}
+
+func TestInvitationsThatHaveExpiredDoNotCountAsWithdrawn(t *testing.T) {
+	p := newPocket(t)
+	p.openTo(caller(1, "bob"), pb.Audience_FRIENDS)
+	p.limit("invitation_window", 48*time.Hour)
+	for n := range 3 {
+		group := p.run("ann", "Groups.Create", `request_id: "g%d" name: "Club"`, n).(*pb.CreateGroupResponse).ConversationId
+		p.run("ann", "Groups.Invite", `conversation_id: %d user_ids: "bob"`, group)
+		p.want("an invitation", "|You have an invitation")
+		p.after(49 * time.Hour)
+		p.rings()
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"kith/actors/entity"
@@ -227,5 +228,22 @@ func TestWhomTheOwnerHasBlockedIsSilentBeforeTheyAreSentOut(t *testing.T) {
 	s.block(ann, bob)
 	if _, refused := s.try(bob, "Rooms.Say", &pb.SayRequest{ConversationId: room, Content: say("hello")}); refused == nil {
 		t.Error("he speaks")
+	}
+}
+
+func TestNoMethodOfARoomTellsABlockFromABan(t *testing.T) {
+	s := newServer(t)
+	ann, bob, eve := s.signUp("ann"), s.signUp("bob"), s.signUp("eve")
+	room := s.openRoom(ann)
+	s.block(ann, bob)
+	s.setStanding(ann, room, "eve", pb.RoomStanding_BANNED)
+	for method, req := range map[string]proto.Message{
+		"Rooms.Say": &pb.SayRequest{ConversationId: room, Content: say("hi")}, "Rooms.People": &pb.RoomPeopleRequest{ConversationId: room},
+		"Rooms.Change": &pb.ChangeRoomRequest{ConversationId: room}, "Rooms.Dissolve": &pb.DissolveRoomRequest{ConversationId: room},
+	} {
+		_, blocked := s.try(bob, method, req)
+		if _, banned := s.try(eve, method, req); blocked.Msg != banned.Msg {
+			t.Errorf("%s says %q after a block, and %q after a ban", method, blocked.Msg, banned.Msg)
+		}
 	}
 }

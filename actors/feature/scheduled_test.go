@@ -110,3 +110,30 @@ func TestScheduledPostsEndWithTheirTribe(t *testing.T) {
 		t.Errorf("%d posts and %d timers are left", d.rowsWith("tulips"), d.rowsOfTable("Timer"))
 	}
 }
+
+func TestPostponingAMessageTellsNobodyOfItsFiles(t *testing.T) {
+	s := newServer(t)
+	ann := s.signUp("ann")
+	group, at := s.openGroup(ann), s.Now().Add(time.Hour).UnixMilli()
+	id := do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: group, Content: s.picture(ann), At: at}).Id
+	for _, content := range []*pb.Content{nil, s.picture(ann)} {
+		before := s.told(group)
+		do[*pb.ChangeScheduledResponse](s, ann, "Timers.ChangeScheduled", &pb.ChangeScheduledRequest{ConversationId: group, Id: id, At: at + 1, Content: content})
+		if got := s.told(group) - before; (got >= 4) != (content != nil) {
+			t.Errorf("with another picture: %v; it takes %d tells", content != nil, got)
+		}
+	}
+}
+
+func TestAReminderOfACommentIsNotLaterThanTheEndOfItsPost(t *testing.T) {
+	p := newPocket(t)
+	p.limit("message_life", 720*time.Hour)
+	_, _, thread := p.discussion()
+	p.after(20 * 24 * time.Hour)
+	comment := p.say("bob", thread, "nice")
+	for days, accepted := range map[int]bool{5: true, 15: false} {
+		if _, refused := p.try(caller(1, "bob"), "Reminders.Set", &pb.SetReminderRequest{ConversationId: thread, Seq: comment, At: p.Now().AddDate(0, 0, days).UnixMilli()}); (refused == nil) != accepted {
+			t.Errorf("one in %d days gets %v", days, refused)
+		}
+	}
+}

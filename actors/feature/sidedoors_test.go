@@ -216,3 +216,19 @@ func TestTheBioOfSomebodyWhoIsBlockedIsNotShown(t *testing.T) {
 		t.Errorf("she reads %q", card.Bio)
 	}
 }
+
+func TestTheAnnouncementOfATribeIsNotForStrangers(t *testing.T) {
+	p := newPocket(t)
+	tribe := p.tribe()
+	p.run("ann", "Groups.Change", `conversation_id: %d announcement: "tulips"`, tribe)
+	p.signUp("zoe")
+	for who, want := range map[string]string{"bob": "tulips", "zoe": ""} {
+		if got := p.run(who, "Groups.Get", "conversation_id: %d", tribe).(*pb.GetGroupResponse).Announcement; got != want {
+			t.Errorf("%s reads %q, want %q", who, got, want)
+		}
+	}
+	p.run("ann", "Tribes.Dissolve", "conversation_id: %d", tribe)
+	if p.after(400 * 24 * time.Hour); p.rowsWith("tulips") > 0 {
+		t.Errorf("%d rows have it after the end of the tribe", p.rowsWith("tulips"))
+	}
+}

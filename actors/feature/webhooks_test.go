@@ -68,7 +68,7 @@ func TestAWebhookLearnsWhereAPostIsAndForWhom(t *testing.T) {
 	tribe := p.tribe()
 	want := func(when string, in, seq uint64, setting string) {
 		t.Helper()
-		got := serverCalls[*pb.ShowWebhookResponse](p.server, entity.Caller{Tenant: 1}, &pb.ShowWebhookRequest{ConversationId: in, Seq: seq}).GetSetting()
+		got := p.delivered(in, seq).GetSetting()
 		if said := fmt.Sprint(got.GetType(), got.GetUnder() == tribe, got.GetPost(), got.GetReaders()); said != setting {
 			t.Errorf("%s: the webhook learns %s, want %s", when, said, setting)
 		}
@@ -85,4 +85,32 @@ func TestAWebhookLearnsWhereAPostIsAndForWhom(t *testing.T) {
 	p.run("ann", "Tribes.Change", "conversation_id: %d visibility: HIDDEN", tribe)
 	want("in a tribe that is hidden now", tribe, public, "TRIBE false 0 MEMBERS")
 	want("its comment", thread, comment, fmt.Sprint("THREAD true ", public, " MEMBERS"))
+}
+
+func (p *pocket) delivered(in, seq uint64) *pb.ShowWebhookResponse {
+	return serverCalls[*pb.ShowWebhookResponse](p.server, entity.Caller{Tenant: 1}, &pb.ShowWebhookRequest{ConversationId: in, Seq: seq})
+}
+
+func TestAWebhookQuotesNothingThatIsForFewerThanTheReply(t *testing.T) {
+	p := newPocket(t)
+	tribe, group := p.tribe(), p.group
+	for in, readers := range map[uint64]string{tribe: "readers {kind: PUBLIC}", group: ""} {
+		reply := p.run("ann", "Messages.Send", `conversation_id: %d content {text {text: "yes"}} reply {seq: %d} %s`, in, p.say("ann", in, "tulips"), readers).(*pb.SendResponse).Seq
+		if body := string(p.delivered(in, reply).Event.Body); strings.Contains(body, "tulips") != (in == group) || !strings.Contains(body, "yes") {
+			t.Errorf("a reply with %q is delivered as %q", readers, body)
+		}
+	}
+}
+
+func TestAWebhookSaysWhoHasNotGotAnEditedMessage(t *testing.T) {
+	p := newPocket(t)
+	chat := p.openDirect(caller(1, "ann"), caller(1, "bob"))
+	p.run("bob", "Privacy.Block", `user_id: "ann"`)
+	unheard := p.say("ann", chat, "one")
+	p.run("bob", "Privacy.Unblock", `user_id: "ann"`)
+	edit := p.say("ann", chat, "two") + 1
+	p.run("ann", "Messages.Edit", `conversation_id: %d seq: %d content {text {text: "three"}}`, chat, unheard)
+	if got := p.delivered(chat, edit); got.Type != "message.edited" || !slices.Equal(got.HiddenFrom, []string{"bob"}) {
+		t.Errorf("%s is hidden from %q, want from bob", got.Type, got.HiddenFrom)
+	}
 }

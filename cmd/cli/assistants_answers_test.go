@@ -176,3 +176,15 @@ func TestAnAnswerIsTranslatedOnlyIfThoseAllowItWhomItQuotes(t *testing.T) {
 	a.forward(t, "bob", group, answer.Seq, other)
 	wantRefusal(t, "his copy", translates("bob", other, copied), "leave the server")
 }
+
+func TestAnAnswerIsNotRecalledAfterWhatItQuotesWasProtected(t *testing.T) {
+	a := startAsking(t, standin.New())
+	group := a.group(t, "bob")
+	a.say(t, "bob", group, "We start at seven")
+	a.grant(t, group)
+	a.ask(t, "When do we start?")
+	wantIn(t, "what has left before", a.left(), "seven")
+	a.must(t, "ann", "Modes.SetProtected", `{"conversation_id":%s,"on":true}`, group)
+	a.ask(t, "Thank you")
+	wantIn(t, "what has left afterwards", a.left(), "Thank you", "!seven", "!When do we start?")
+}

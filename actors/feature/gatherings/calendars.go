@@ -11,7 +11,7 @@ import (
 	"kith/actors/user"
 )
 
-// maxCalendarDates and maxCalendarBytes, of their texts, bound a calendar to some hundred kilobytes. The latest dates are left out.
+// maxCalendarDates and maxCalendarBytes, of their texts, bound a calendar to some hundred kilobytes. Past dates are left out first, then the latest.
 const maxCalendarDates, maxCalendarBytes = 500, 256 << 10
 
 var calendars = entity.TableBy[pb.CalendarKey]()
@@ -105,7 +105,7 @@ func readCalendar(v *entity.View, req *pb.ReadCalendarRequest) (*pb.ReadCalendar
 	}
 	if req.TribeId == 0 {
 		mine, err := recent(v, ofAllTribes(v)...)
-		return &pb.ReadCalendarResponse{Calendar: subscription("Kith", mine, req.Client)}, err
+		return &pb.ReadCalendarResponse{Calendar: subscription("Kith", comingFirst(v, mine), req.Client)}, err
 	}
 	tribe, err := entity.Ask[*pb.GetTribeResponse](v, &pb.GetTribeRequest{ConversationId: req.TribeId})
 	if err != nil {
@@ -117,14 +117,31 @@ func readCalendar(v *entity.View, req *pb.ReadCalendarRequest) (*pb.ReadCalendar
 	others = slices.DeleteFunc(others, func(item *pb.GatheringItem) bool {
 		return slices.ContainsFunc(mine, func(own *pb.GatheringItem) bool { return own.Seq == item.Seq && own.Date == item.Date })
 	})
-	all := append(mine, others...)
-	return &pb.ReadCalendarResponse{Calendar: subscription(tribe.Name, all[:min(len(all), maxCalendarDates)], req.Client)}, cmp.Or(err, err2)
+	return &pb.ReadCalendarResponse{Calendar: subscription(tribe.Name, comingFirst(v, append(mine, others...)), req.Client)}, cmp.Or(err, err2)
 }
 
-// recent returns the earliest dates of some lists, with those that have ended lately.
-func recent(v *entity.View, each ...*pb.ListGatheringsRequest) ([]*pb.GatheringItem, error) {
-	for _, one := range each {
-		one.Recent = true
+// recent returns the next dates of some lists, and those that have ended lately if there is room for all.
+func recent(v *entity.View, each ...*pb.ListGatheringsRequest) (all []*pb.GatheringItem, err error) {
+	for _, past := range []bool{true, false} {
+		for _, one := range each {
+			one.Recent = past
+		}
+		if all, err = collect(v, each, maxCalendarDates); len(all) < maxCalendarDates || all[0].StartsAt > v.Now().UnixMilli() {
+			break
+		}
 	}
-	return collect(v, each, maxCalendarDates)
+	return all, err
+}
+
+// comingFirst returns the dates for which a calendar has room, in the order of their need.
+func comingFirst(v entity.Viewer, items []*pb.GatheringItem) []*pb.GatheringItem {
+	var coming, past []*pb.GatheringItem
+	for _, item := range items {
+		if item.EndsAt > v.Now().UnixMilli() {
+			coming = append(coming, item)
+		} else {
+			past = append(past, item)
+		}
+	}
+	return append(coming, past...)[:min(len(items), maxCalendarDates)]
 }

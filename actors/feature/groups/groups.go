@@ -10,6 +10,7 @@ package groups
 
 import (
 	"cmp"
+
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/conversation"
@@ -179,11 +180,14 @@ func face(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupResponse, error)
 		return nil, err
 	}
 	info := conversation.Of(v)
-	return &pb.GetGroupResponse{
-		ConversationId: req.ConversationId, Type: info.Type, Name: info.Name, Announcement: info.Announcement,
-		Members: info.Members, JoinRule: info.JoinRule,
+	resp := &pb.GetGroupResponse{
+		ConversationId: req.ConversationId, Type: info.Type, Name: info.Name, Members: info.Members, JoinRule: info.JoinRule,
 		NeedsApproval: way.how == pb.Admission_APPROVED, Requested: isOpen(v, requestOf(v, v.Caller().User)),
-	}, nil
+	}
+	if info.Type != pb.Conversation_TRIBE { // For strangers, a tribe has its description.
+		resp.Announcement = info.Announcement
+	}
+	return resp, nil
 }
 
 func change(tx *entity.Tx, req *pb.ChangeGroupRequest) (*pb.ChangeGroupResponse, error) {

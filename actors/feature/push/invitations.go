@@ -28,16 +28,34 @@ func withdrawnBy(v entity.Viewer, inviter string) string {
 	return "withdrawn " + hex.EncodeToString(v.Seal("withdrawn", strconv.FormatUint(v.Self().ID, 10), inviter)[:2])
 }
 
+func withdrawsTooOften(v entity.Viewer, inviter string) bool {
+	return user.Spent(v, withdrawnBy(v, inviter)) > v.Now().Add(withdrawnDays*24*time.Hour).UnixMilli()
+}
+
 func withdrawing(tx *entity.Tx, req *pb.UninvitedRequest) error {
-	row, ok := user.Invitations.Get(tx, pb.InvitationKey{Conversation: req.ConversationId})
-	if ok && tx.Caller().Number != tx.Self().ID && tx.Now().Sub(time.UnixMilli(row.At)) < 24*time.Hour { // An older one could be seen, and may just have expired.
-		user.NoteSpent(tx, withdrawnBy(tx, row.By), 1, withdrawnDays)
+	if tx.Caller().Number != tx.Self().ID {
+		countAsWithdrawn(tx, req.ConversationId)
 	}
 	return nil
 }
 
+// invitingAgain keeps an account that rings no more from taking the count upon itself for another one.
+func invitingAgain(tx *entity.Tx, req *pb.InvitedRequest) error {
+	if row, _ := user.Invitations.Get(tx, pb.InvitationKey{Conversation: req.ConversationId}); row.GetBy() != tx.Caller().User && withdrawsTooOften(tx, tx.Caller().User) {
+		countAsWithdrawn(tx, req.ConversationId)
+	}
+	return nil
+}
+
+func countAsWithdrawn(tx *entity.Tx, conversation uint64) {
+	row, ok := user.Invitations.Get(tx, pb.InvitationKey{Conversation: conversation})
+	if ok && tx.Now().Sub(time.UnixMilli(row.At)) < 24*time.Hour && !withdrawsTooOften(tx, row.By) { // An older one could be seen, and may just have expired.
+		user.NoteSpent(tx, withdrawnBy(tx, row.By), 1, withdrawnDays)
+	}
+}
+
 func invited(tx *entity.Tx, got *pb.InvitationReceived) error {
-	if user.Spent(tx, withdrawnBy(tx, got.Invitation.By)) > tx.Now().Add(withdrawnDays*24*time.Hour).UnixMilli() {
+	if withdrawsTooOften(tx, got.Invitation.By) {
 		return nil
 	}
 	change(tx, devices(tx), func(d device) bool {

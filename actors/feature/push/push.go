@@ -54,6 +54,7 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 	entity.After(reminderDue),
 	entity.After(invited),
 	entity.Before(withdrawing),
+	entity.Before(invitingAgain),
 	entity.After(uninvited),
 	entity.Command(review),
 	entity.After(left),

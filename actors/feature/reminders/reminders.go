@@ -138,5 +138,11 @@ func quote(v *entity.View, req *pb.ReminderQuoteRequest) (*pb.ReminderQuoteRespo
 	if err := conversation.RequireLasting(v, e, sent, req.Until); err != nil {
 		return nil, err
 	}
+	if info := conversation.Of(v); conversation.IsThread(v) && req.Until != 0 { // A comment goes with its post.
+		_, err := entity.Ask[*pb.ReminderQuoteResponse](v, &pb.ReminderQuoteRequest{ConversationId: info.Under, Seq: info.Post, Until: req.Until})
+		if err != nil && entity.Public(err).Code == entity.Conflict {
+			return nil, err
+		}
+	}
 	return &pb.ReminderQuoteResponse{Quote: conversation.Quote(v, e, sent)}, nil
 }

@@ -24,13 +24,18 @@ const (
 )
 
 // requireGuest returns what the caller would be as a member, so that their rights are decided like everybody's. It
-// refuses those who are banned.
+// refuses those who are banned, and in the same words those whom the owner has blocked: their node may not have sent them out yet.
 func requireGuest(v entity.Viewer) (*pb.Member, error) {
 	_, standing, err := conversation.RequireWelcome(v, v.Caller().User)
 	if err != nil {
 		return nil, err
 	}
 	me := &pb.Member{UserId: v.Caller().User, Role: rankOf(standing.GetKind())}
+	if v.Caller().Key() == "" && !v.Caller().IsTenant() || me.Role == pb.Role_ADMIN {
+		if err := conversation.RequireUnshunned(v, me.UserId); err != nil {
+			return nil, err
+		}
+	}
 	switch {
 	case v.Caller().IsTenant():
 		me.Role = pb.Role_OWNER
@@ -45,9 +50,6 @@ func requireGuest(v entity.Viewer) (*pb.Member, error) {
 // require is requireGuest for somebody who needs a right.
 func require(v entity.Viewer, right pb.Right_Kind) (*pb.Member, error) {
 	me, err := requireGuest(v)
-	if err == nil && me.Role == pb.Role_ADMIN {
-		err = conversation.RequireUnshunned(v, me.UserId)
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -107,10 +109,7 @@ func setStanding(tx *entity.Tx, req *pb.SetRoomStandingRequest) (*pb.SetRoomStan
 	if old.GetKind() == req.Kind && old.GetUntil() == 0 && old.GetOffered() == 0 && lasts == 0 {
 		return &pb.SetRoomStandingResponse{}, nil // Nothing changes.
 	}
-	if err := conversation.RequireOwner(me, "appoint and dismiss admins"); err != nil && old.GetOffered() != 0 && req.UserId != me.UserId {
-		return nil, err // A new standing ends the owner's offer.
-	}
-	if err := maySet(tx, me, req, old.GetKind()); err != nil {
+	if err := maySet(tx, me, req, old); err != nil {
 		return nil, err
 	}
 	if old == nil && req.Kind < pb.RoomStanding_ADMIN {
@@ -138,10 +137,12 @@ func setStanding(tx *entity.Tx, req *pb.SetRoomStandingRequest) (*pb.SetRoomStan
 }
 
 // maySet returns an error if the caller's rank does not allow a change. Nobody is asked to run a room who is not there.
-func maySet(tx *entity.Tx, me *pb.Member, req *pb.SetRoomStandingRequest, old pb.RoomStanding_Kind) error {
+func maySet(tx *entity.Tx, me *pb.Member, req *pb.SetRoomStandingRequest, standing *pb.RoomStanding) error {
+	old := standing.GetKind()
 	switch {
 	case old == pb.RoomStanding_OWNER:
 		return entity.Errorf(entity.Denied, "a room needs its owner: make an admin the owner first, or dissolve it")
+	case standing.GetOffered() != 0 && req.UserId != me.UserId && me.Role < pb.Role_OWNER: // A new standing would end the owner's offer.
 	case max(old, req.Kind) < pb.RoomStanding_ADMIN, req.UserId == me.UserId && req.Kind == pb.RoomStanding_KIND_UNSPECIFIED:
 		return nil
 	}

@@ -46,11 +46,6 @@ func say(tx *entity.Tx, req *pb.SayRequest) (*pb.SayResponse, error) {
 	if err := requireInside(tx); err != nil {
 		return nil, err
 	}
-	if tx.Caller().Key() == "" { // Their node may not have heard yet of a block that sends them out.
-		if err := conversation.RequireUnshunned(tx, me.UserId); err != nil {
-			return nil, err
-		}
-	}
 	spend(tx, req.Priority)
 	tx.Signal(&pb.RoomSaid{UserId: me.UserId, Content: req.Content, Priority: req.Priority, Role: runs(me.Role)})
 	return &pb.SayResponse{}, nil

@@ -1,6 +1,7 @@
 package timers
 
 import (
+	"slices"
 	"time"
 
 	"kith/actors/conversation"
@@ -89,12 +90,18 @@ func put(tx *entity.Tx, me *pb.Member, id uint64, row *pb.ScheduledMessage) {
 		turns.Delete(tx, turnOf(key, old))
 	}
 	turns.Put(tx, turnOf(key, row), &pb.ScheduledTurn{})
-	conversation.Reserve(tx, conversation.Files(row.Content), false)
-	conversation.Reserve(tx, conversation.Files(old.GetContent()), true)
+	conversation.Reserve(tx, filesOnlyIn(row, old), false)
+	conversation.Reserve(tx, filesOnlyIn(old, row), true)
 	row.ChangedAt, row.ChangedBy, row.Refused = tx.Now().UnixMilli(), tx.Caller().Device, false
 	waiting.Put(tx, key, row)
 	tx.TellAt(key.AppendTo(nil), time.UnixMilli(row.At), &pb.SendScheduledRequest{Member: me.Number, Id: id})
 	tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
+}
+
+// filesOnlyIn returns the files that one version of a message has, and another has not.
+func filesOnlyIn(one, other *pb.ScheduledMessage) []string {
+	common := conversation.Files(other.GetContent())
+	return slices.DeleteFunc(conversation.Files(one.GetContent()), func(ref string) bool { return slices.Contains(common, ref) })
 }
 
 func turnOf(key pb.ScheduledMessageKey, row *pb.ScheduledMessage) pb.ScheduledTurnKey {
@@ -127,6 +134,9 @@ func changeScheduled(tx *entity.Tx, req *pb.ChangeScheduledRequest) (*pb.ChangeS
 	row := waiting.Edit(tx, key)
 	replaced := row.Content
 	if req.Content != nil {
+		if _, err := conversation.RequireSender(tx); err != nil {
+			return nil, err
+		}
 		row.Content = req.Content
 	}
 	if req.At != 0 {

@@ -122,6 +122,9 @@ func dissolved(tx *entity.Tx, _ *pb.GroupDissolved) error {
 	freeName(tx, t)
 	dropCover(tx, t)
 	conversation.Tribes.Put(tx, &pb.Tribe{})
+	info := conversation.Info.Edit(tx)
+	info.Announcement = ""
+	conversation.Info.Put(tx, info)
 	tx.CancelTold(nil, &pb.TribeGraceEndsRequest{})
 	for key := range groups.Scan(tx, nil) {
 		tell(tx, key.Conversation, &pb.DisbandRequest{})

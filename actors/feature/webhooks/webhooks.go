@@ -57,9 +57,16 @@ func show(v *entity.View, req *pb.ShowWebhookRequest) (*pb.ShowWebhookResponse, 
 	if change, ok := event.Body.(interface{ GetSeq() uint64 }); ok {
 		post = change.GetSeq()
 	}
-	resp := logged(v, req.Seq)
-	resp.HiddenFrom, resp.Setting = conversation.ClosedAt(v, req.Seq), settingOf(v, post)
+	reach := entity.Everything
+	reach.Hidden = func(seq uint64) bool { return seq != req.Seq && seq != post && !quotable(v, seq) }
+	resp := logged(v, req.Seq, reach)
+	resp.HiddenFrom, resp.Setting = conversation.ClosedAt(v, req.Seq, post), settingOf(v, post)
 	return resp, nil
+}
+
+// quotable reports whether a message may come with a reply to it. A delivery says only for whom the reply is, and that may be more people.
+func quotable(v entity.Viewer, seq uint64) bool {
+	return !conversation.HasPosts(v) && !conversation.IsThread(v) && conversation.ClosedAt(v, seq) == nil
 }
 
 // settingOf says what this conversation is, and for whom its message at seq is now.
@@ -102,7 +109,7 @@ func showAccount(v *entity.View, req *pb.ShowAccountWebhookRequest) (*pb.ShowWeb
 		if e := v.Event(req.Seq); e == nil || e.Type.Name != "AccountIdle" { // The next user of an id has the same seqs.
 			break
 		}
-		resp := logged(v, req.Seq)
+		resp := logged(v, req.Seq, entity.Everything)
 		resp.UserId = account.GetUserId()
 		return resp, nil
 	case account.ErasedSeq == req.Seq && account.ErasedId != "":
@@ -117,15 +124,15 @@ func showAccount(v *entity.View, req *pb.ShowAccountWebhookRequest) (*pb.ShowWeb
 
 // showReport is show for an event of the tenant itself.
 func showReport(v *entity.View, req *pb.ShowReportWebhookRequest) (*pb.ShowWebhookResponse, error) {
-	return logged(v, req.Seq), nil
+	return logged(v, req.Seq, entity.Everything), nil
 }
 
-func logged(v *entity.View, seq uint64) *pb.ShowWebhookResponse {
+func logged(v *entity.View, seq uint64, reach entity.Reach) *pb.ShowWebhookResponse {
 	event := v.Event(seq)
 	if event == nil {
 		return &pb.ShowWebhookResponse{}
 	}
-	return &pb.ShowWebhookResponse{Type: dotted(event.Type.Name), Event: v.Visible(event, entity.Everything).Wire()}
+	return &pb.ShowWebhookResponse{Type: dotted(event.Type.Name), Event: v.Visible(event, reach).Wire()}
 }
 
 // dotted returns the name of an event in the format of Standard Webhooks: MessageSent is
