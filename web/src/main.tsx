@@ -18,6 +18,7 @@ import { closeMenu, Menu } from './look/menu.tsx';
 import { Lazy } from './look/lazy.tsx';
 import { closeSheet, Sheets } from './look/sheet.tsx';
 import { Strip, Toast } from './look/strip.tsx';
+import { awaitTouch } from './lure.ts';
 import { Conversation } from './messages/conversation.tsx';
 import { nearby, offered } from './nearby/own.ts';
 import { wanting } from './people/follows.ts';
@@ -111,11 +112,13 @@ async function followLink(back?: string): Promise<boolean> {
 
 async function begin() {
   await speak(preferred());
-  await followLink();
+  const linked = location.hash.length > 2;
+  const signedIn = await followLink();
   const who = session();
   beginPresence();
   if (who) await start(who).then(beginPush);
   render(<App />, document.getElementById('kith')!);
+  awaitTouch(linked && (!signedIn || route.value.at !== 'chats'));
 }
 
 hearHolding();

@@ -36,7 +36,3 @@ export const toAsk = (id = '') => `#/ask${id && `/${encodeURIComponent(id)}`}`;
 export const toNearby = '#/nearby';
 export const toSettings = (page = '') => `#/settings${page && `/${page}`}`;
 export const go = (to: string) => { location.hash = to; };
-
-/** touched says whether the person has pressed anything on this page. Until then, only a link has decided where they are. */
-export let touched = false;
-for (const press of ['pointerdown', 'keydown', 'click']) globalThis.addEventListener?.(press, () => { touched = true; }, { capture: true, once: true });

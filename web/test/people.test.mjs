@@ -430,3 +430,25 @@ story('whoever was added to a group is a stranger there until they write', async
   await cat.says(group, 'hello');
   await ann.page.getByRole('dialog').getByRole('button', { name: 'Message', exact: true }).waitFor();
 });
+
+story('clicks that were meant for another site do not accept a request', async (world) => {
+  const [ann, eve] = [await world.person('Ann'), await world.reader('Eve')];
+  const { conversation_id } = await eve.call('Directs.Open', { user_id: ann.id });
+  await eve.says(conversation_id, 'Let me in');
+  await ann.page.goto('about:blank');
+  await ann.page.clock.install();
+  await ann.page.goto(`${ann.link.url}/#/c/${conversation_id}`);
+  const accept = ann.page.getByRole('button', { name: 'Accept' });
+  await accept.hover();
+  await ann.page.clock.pauseAt(Date.now() + 5000);
+  await ann.page.evaluate(() => dispatchEvent(new Event('focus'))); // The window that has covered the page closes.
+  for (let i = 0; i < 5; i++) {
+    await ann.page.mouse.down();
+    await ann.page.mouse.up();
+    await ann.page.clock.runFor(300);
+  }
+  assert.equal(await accept.count(), 1);
+  await ann.page.clock.resume();
+  await accept.click();
+  await ann.hasSide(conversation_id, undefined);
+});

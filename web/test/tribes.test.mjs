@@ -356,4 +356,13 @@ story('tribes: an announcement is there for members at once', async (world) => {
   await ann.page.getByText('We shout').first().waitFor();
   await ann.call('Groups.Change', { conversation_id, announcement: 'Closed until Friday' });
   await ann.page.getByText('Closed until Friday').first().waitFor();
+  await ann.page.evaluate((id) => { location.hash = `#/t/${id}/settings`; }, conversation_id);
+  await ann.page.getByRole('button', { name: 'Edit tribe' }).click();
+  await ann.page.getByRole('textbox', { name: 'Announcement' }).fill('Open again');
+  await world.pictured(ann, 'tribe-announcing');
+  await ann.page.getByRole('button', { name: 'Save' }).click();
+  await ann.page.getByRole('dialog').waitFor({ state: 'detached' });
+  await ann.page.evaluate((id) => { location.hash = `#/t/${id}/about`; }, conversation_id);
+  await ann.page.getByText('Open again').first().waitFor();
+  await world.pictured(ann, 'tribe-announcement');
 });

@@ -40,14 +40,14 @@ export function Sheet({ title, children }: { title: string; children: ComponentC
 }
 
 /** confirm asks whether to do what cannot be taken back. A key that is still held from before is no answer. */
-export function confirm(question: string, explanation: string, action: string, act: () => void, choices?: ComponentChildren) {
+export function confirm(question: string, explanation: string, action: string, act: () => void, choices?: ComponentChildren, tone: 'bad' | 'main' = 'bad') {
   openSheet(() => (
     <Sheet title={question}>
       <p class="soft pad">{explanation}</p>
       {choices}
       <footer class="ends">
         <button class="button" onClick={closeSheet}>{t.cancel}</button>
-        <button class="button bad" autofocus onKeyDown={(e) => { if (e.repeat) e.preventDefault(); }} onClick={() => { closeSheet(); act(); }}>{action}</button>
+        <button class={`button ${tone}`} autofocus onKeyDown={(e) => { if (e.repeat) e.preventDefault(); }} onClick={() => { closeSheet(); act(); }}>{action}</button>
       </footer>
     </Sheet>
   ));

@@ -17,7 +17,7 @@ function Scheduled({ conversation }: { conversation: number }) {
   const items = scheduledIn(conversation);
   useEffect(() => void askScheduled(conversation).catch(() => {}), []);
   return (
-    <Sheet title={t.scheduled(items.length)}>
+    <Sheet title={items.length && items.every((item) => item.refused) ? `${t.unsent} ${items.length}` : t.scheduled(items.length)}>
       <ul class="rows people scroll">
         {items.map((item) => (
           <Item key={item.id} conversation={conversation} item={item} />

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import type { PendingFriend } from '../api/types.gen.ts';
 import { Icon } from '../look/icons.tsx';
 import { confirm, openSheet } from '../look/sheet.tsx';
-import { touched } from '../route.ts';
+import { touched } from '../lure.ts';
 import { nameOf, person } from '../store/state.ts';
 import { t } from '../text/all.ts';
 import { accept, decline, remove, way, withdraw } from './friends.ts';
@@ -33,7 +33,7 @@ const Now = ({ says, act, does }: { says: string; act: string; does: () => void 
 /** Wants is a request with everything that came with it. If only a link has led there it asks again, because another site can lure one click. */
 function Wants({ request: { user_id = '', text, answers = [] }, name }: { request: PendingFriend; name: string }) {
   const [sought] = useState(touched);
-  const agree = () => (sought ? accept(user_id) : confirm(say.wantsFriend(name), say.friendsSee, say.accept, () => accept(user_id)));
+  const agree = () => (sought ? accept(user_id) : confirm(say.wantsFriend(name), say.friendsSee, say.accept, () => accept(user_id), undefined, 'main'));
   return (
     <li class="wants">
       <Icon name="people" />

@@ -7,7 +7,7 @@ import { Face, hue, PersonFace } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
 import { closeSheet, openSheet } from '../look/sheet.tsx';
 import { Words } from '../messages/words.tsx';
-import { touched } from '../route.ts';
+import { touched } from '../lure.ts';
 import { post, refusal } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
 import { onDevice, serverNow } from '../store/time.ts';

@@ -24,7 +24,7 @@ export const found = () => openSheet(() => <Form />);
 export const change = (tribe: GetTribeResponse) => openSheet(() => <Form old={tribe} />);
 
 /** What the server takes. */
-const longest = { name: 100, description: 1000, tags: 320, question: 300, rules: 4000 };
+const longest = { name: 100, description: 1000, announcement: 512, tags: 320, question: 300, rules: 4000 };
 
 const visibilities = ['PUBLIC', 'LISTED', 'HIDDEN'] as const;
 type Visibility = (typeof visibilities)[number];
@@ -32,17 +32,18 @@ type Visibility = (typeof visibilities)[number];
 /** joinRules are the ways in that fit a visibility, the usual one first. */
 const joinRules: Record<Visibility, Exclude<JoinRule, 'JOIN_RULE_UNSPECIFIED'>[]> = { PUBLIC: ['OPEN', 'BY_REQUEST', 'INVITED'], LISTED: ['BY_REQUEST', 'INVITED'], HIDDEN: ['INVITED'] };
 
-const fieldsOf = ({ name = '', description = '', tags = [], question = '', rules = '', home = '', visibility = 'HIDDEN', join_rule = 'INVITED' }: GetTribeResponse = {}) =>
-  ({ name, description, tags: tags.join(', '), question, rules, home, visibility: visibility as Visibility, join_rule });
+const fieldsOf = ({ name = '', description = '', announcement = '', tags = [], question = '', rules = '', home = '', visibility = 'HIDDEN', join_rule = 'INVITED' }: GetTribeResponse = {}) =>
+  ({ name, description, announcement, tags: tags.join(', '), question, rules, home, visibility: visibility as Visibility, join_rule });
 type Fields = ReturnType<typeof fieldsOf>;
 
 /** save sends only what was changed, because the rights for the fields differ, and somebody else may have changed others. */
-async function save(old: GetTribeResponse | undefined, now: Fields, cover: File | null | undefined): Promise<number> {
+async function save(old: GetTribeResponse | undefined, { announcement, ...now }: Fields, cover: File | null | undefined): Promise<number> {
   const all = { ...now, name: now.name.trim(), description: now.description.trim(), question: now.question.trim(), rules: now.rules.trim() };
   const [tags, before] = [[...new Set(tagsIn(now.tags))], fieldsOf(old)];
   const { tags: retagged, ...changed }: Partial<Fields> = Object.fromEntries(Object.entries(all).filter(([key, value]) => value !== before[key as keyof Fields]));
   const conversation_id = old?.conversation_id ?? (await post('Tribes.Create', { ...all, tags })).conversation_id!;
   if (old) await post('Tribes.Change', { conversation_id, ...changed, ...(changed.visibility && { join_rule: now.join_rule }), ...(retagged !== undefined && { tags: { tags } }), ...(cover === null && { cover: '' }) });
+  if (announcement !== before.announcement) await post('Groups.Change', { conversation_id, announcement: announcement.trim() });
   if (cover) postWith('Tribes.Change', (add) => ({ conversation_id, cover: add(cover, cover.name).ref }));
   return conversation_id;
 }
@@ -87,7 +88,7 @@ function Form({ old }: { old?: GetTribeResponse }) {
           <button type="button" class="button little" onClick={choose}><Icon name="photo" small />{covered ? say.changeCover : say.addCover}</button>
           {covered && <button type="button" class="button little" aria-label={say.removeCover} onClick={() => { cover.value = old?.cover ? null : undefined; }}><Icon name="bin" small /></button>}
         </span></Cover>
-        {field('name', t.name)}{field('description', t.announcement, 2)}{field('tags', say.tags)}{field('rules', say.rulesField, 2)}
+        {field('name', t.name)}{field('description', t.announcement, 2)}{old && field('announcement', say.announcementField, 2)}{field('tags', say.tags)}{field('rules', say.rulesField, 2)}
         {(!old || old.rights?.includes('CHANGE_SETTINGS')) && <>
           <h3>{say.whoFinds}</h3>
           <ul class="rows">

@@ -186,7 +186,7 @@ export const en = {
   makeOwnerSays: 'You become an admin, if there is room for one more. Only the new owner can change that.',
   remove: 'Remove',
   removeAsk: (name: string) => `Remove ${name}?`,
-  removeSays: 'They can still read what was written while they were here. They come back only if an admin allows it.',
+  removeSays: 'They get nothing that is written from now on. They come back only if an admin allows it.',
   removedTitle: 'Removed',
   removedSays: 'These people cannot come back by themselves.',
   removedBy: (name: string, when: string) => `Removed by ${name}, ${when}`,

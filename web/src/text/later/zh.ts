@@ -172,7 +172,7 @@ export const zh: Later = {
   makeOwnerSays: '如果还有名额，你会成为管理员。之后只有新的所有者可以更改。',
   remove: '移出',
   removeAsk: (name) => `将${name}移出？`,
-  removeSays: '他们仍可阅读此前的消息。只有经管理员允许才能再次加入。',
+  removeSays: '对方将不再收到新消息。只有经管理员允许才能再次加入。',
   removedTitle: '已移出',
   removedSays: '这些人无法自行再次加入。',
   removedBy: (name, when) => `由${name}移出，${when}`,

@@ -82,6 +82,7 @@ export const en = {
   changeCover: 'Change the cover',
   removeCover: 'Remove the cover',
   tags: 'Tags, separated by commas',
+  announcementField: 'Announcement, for members only',
   rulesField: 'Rules, one in each line',
   whoFinds: 'Who it is for',
   howToJoin: 'Joining',

@@ -83,6 +83,7 @@ export const ru: Words = {
   changeCover: 'Сменить обложку',
   removeCover: 'Убрать обложку',
   tags: 'Темы через запятую',
+  announcementField: 'Объявление, только для участников',
   rulesField: 'Правила, по одному в строке',
   whoFinds: 'Для кого оно',
   howToJoin: 'Вступление',

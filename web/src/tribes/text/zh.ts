@@ -83,6 +83,7 @@ export const zh: Words = {
   changeCover: '更换封面',
   removeCover: '移除封面',
   tags: '标签，用逗号分隔',
+  announcementField: '公告，仅成员可见',
   rulesField: '规则，每行一条',
   whoFinds: '对谁开放',
   howToJoin: '加入方式',

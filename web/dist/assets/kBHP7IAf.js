@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDmLXjxT.js","assets/first-CnDlwqTh.js","assets/first-RcuPxmFR.css","assets/kZQb0XuG.js","assets/kDI203cW.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCi8BbrB.js";import{di as n}from"./first-CnDlwqTh.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kDmLXjxT.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kZQb0XuG.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDI203cW.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-import{_r as e,gn as t,pr as n}from"./first-CnDlwqTh.js";import{t as r}from"./kBNZXjt3.js";var i=n=>t(r.switchAsk,r.switchSays(n.user),r.switchAccount,()=>{e(n).then(e=>e?location.reload():a())});function a(){n.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

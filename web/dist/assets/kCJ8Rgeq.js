@@ -1,1 +1,0 @@
-import{t as e}from"./kUJumOWT.js";import{t}from"./kDk2SPgf.js";import{Or as n,bn as r}from"./first-CnDlwqTh.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

@@ -1,0 +1,1 @@
+export{t as subscribe}from"./kg73U6Te.js";

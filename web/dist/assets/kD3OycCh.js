@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kBdm2S3C.js";

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kDUaF51p.js";

@@ -1,1 +1,0 @@
-import{Pt as e,vi as t}from"./first-CnDlwqTh.js";var n=t(()=>!e.value.length||e.value.includes(`listed_page`));export{n as t};

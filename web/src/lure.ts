@@ -1,0 +1,23 @@
+// Another site can open any screen under somebody's pointer, between two clicks that were meant for that site (296).
+
+/** glance is how long a page must be in view, without a click, before it takes its first one. Browsers guard their own questions for as long. */
+const glance = 500;
+
+/** touched says whether the person has pressed anything on this page. Until then, only a link has decided where they are. */
+export let touched = false;
+
+/** awaitTouch is called when the page appears. linked: an address has chosen its screen. */
+export function awaitTouch(linked: boolean) {
+  const { classList } = document.documentElement;
+  let timer: ReturnType<typeof setTimeout>;
+  const hold = () => {
+    if (touched || !linked) return;
+    classList.add('unseen');
+    clearTimeout(timer);
+    timer = setTimeout(() => classList.remove('unseen'), glance);
+  };
+  const pressed = (e: Event) => { if (!classList.contains('unseen')) touched = true; else if (e.type === 'pointerdown') hold(); };
+  for (const press of ['pointerdown', 'keydown', 'click']) addEventListener(press, pressed, true);
+  for (const shown of ['focus', 'visibilitychange']) addEventListener(shown, hold);
+  hold();
+}
