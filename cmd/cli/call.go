@@ -50,7 +50,7 @@ request, 2 if the command line is invalid, and 1 if the result is not known.`
 func (c *CallCmd) Run() error { return c.run(os.Stdin, os.Stdout) }
 
 func (c *CallCmd) run(in io.Reader, out io.Writer) error {
-	registry, err := node.NewRegistry()
+	registry, err := node.Registry()
 	if err != nil {
 		return err
 	}

@@ -135,7 +135,7 @@ func storeDir(dir string) (string, error) {
 // verify verifies the store of a stopped server. It calls found for each problem, with its
 // number from 1 on. The report has the first most problems. FilesDir may be empty: see objectsBeside.
 func verify(dir, filesDir string, terminal io.Writer, found func(p entity.Problem, n int) error, most int) (report verifyReport, err error) {
-	registry, err := node.NewRegistry()
+	registry, err := node.Registry()
 	if err != nil {
 		return report, err
 	}

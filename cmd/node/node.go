@@ -55,14 +55,14 @@ var Version = "dev"
 // Features are the features of the server. Main adds to them before anything reads them.
 var Features = feature.All
 
-// NewRegistry returns the registry of all features.
-func NewRegistry() (*entity.Registry, error) {
+// Registry returns that of Features. It is built once, so they must be set before.
+var Registry = sync.OnceValues(func() (*entity.Registry, error) {
 	registry, err := entity.New(Features...)
 	if err != nil {
 		return nil, fmt.Errorf("the features contradict each other: %w", err)
 	}
 	return registry, nil
-}
+})
 
 // A Node is a server with all of its parts. Its fields are set by New and Start, and only read afterwards.
 type Node struct {
@@ -143,7 +143,7 @@ func New(config settings.Config, log *slog.Logger, clockRight bool) (n *Node, er
 	n.hangups.listen()             // First, because until then the signal would end the process.
 	signal.Ignore(syscall.SIGPIPE) // The reader of the log may go away.
 	n.alsoBrief().MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), monitor.Machine())
-	registry, err := NewRegistry()
+	registry, err := Registry()
 	if err != nil {
 		return nil, err
 	}
