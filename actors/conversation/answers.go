@@ -38,8 +38,8 @@ func EachOnce(authors []*pb.QuotedAuthor) []*pb.QuotedAuthor {
 // Authors returns those whose words are in a message that may leave.
 func (o *Outlet) Authors(e *entity.Event, sent *pb.MessageSent) []*pb.QuotedAuthor {
 	all := o.quotedBy(e.Seq, sent)
-	if e.By != "" && !entity.IsAssistant(e.By) {
-		m, _ := Member(o.v, e.By)
+	if !entity.IsAssistant(e.By) {
+		m, _ := Member(o.v, e.By) // Without a signature, the conversation stands for the author.
 		all = append(all, &pb.QuotedAuthor{ConversationId: o.v.Self().ID, Member: m.GetNumber()})
 	}
 	if sent.Forwarded != nil {
@@ -73,6 +73,8 @@ func (o *Outlet) Allows(a *pb.QuotedAuthor) bool {
 		said, _ := entity.Ask[*pb.AuthorAllowsResponse](o.v, a) // Without an answer, they allow nothing.
 		yes = said.GetYes()
 	case o.protects(o.v.Head().Seq):
+	case a.Copy == 0 && a.Member == 0:
+		yes = Of(o.v).GetDissolvedAt() == 0
 	case a.Copy == 0:
 		yes = o.ask(Name(o.v, a.Member)).GetYes()
 	case Stands(o.v, a.Copy):

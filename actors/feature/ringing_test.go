@@ -264,6 +264,15 @@ func TestTwoAccountsDoNotRingAllNightWithWithdrawnInvitations(t *testing.T) {
 	if rings != 4 {
 		t.Errorf("it rings %d times, want twice for each", rings)
 	}
+	p.signUp("dan")
+	for n := range 3 { // They cannot have somebody else charged, who withdraws nothing.
+		p.after(2 * time.Hour)
+		group := p.run("dan", "Groups.Create", `request_id: "g%d" name: "Club" join_rule: OPEN permissions {invite: MEMBER}`, n).(*pb.CreateGroupResponse).ConversationId
+		p.enter(caller(1, "cat"), group)
+		p.run("dan", "Groups.Invite", `conversation_id: %d user_ids: "bob"`, group)
+		p.want("an honest invitation", "|You have an invitation")
+		p.run("cat", "Groups.Invite", `conversation_id: %d user_ids: "bob"`, group)
+	}
 }
 
 func TestInvitationsThatHaveExpiredDoNotCountAsWithdrawn(t *testing.T) {

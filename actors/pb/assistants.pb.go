@@ -1671,7 +1671,7 @@ func (x *AnswerReceipt) GetAuthors() []*QuotedAuthor {
 type QuotedAuthor struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Member         uint32                 `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"` // Their number there.
+	Member         uint32                 `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"` // Their number there. 0: the conversation itself, until it is dissolved.
 	Copy           uint64                 `protobuf:"varint,3,opt,name=copy,proto3" json:"copy,omitempty"`     // Instead: the seq of a forwarded copy of their message.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache

@@ -177,14 +177,23 @@ func TestAnAnswerIsTranslatedOnlyIfThoseAllowItWhomItQuotes(t *testing.T) {
 	wantRefusal(t, "his copy", translates("bob", other, copied), "leave the server")
 }
 
-func TestAnAnswerIsNotRecalledAfterWhatItQuotesWasProtected(t *testing.T) {
-	a := startAsking(t, standin.New())
-	group := a.group(t, "bob")
-	a.say(t, "bob", group, "We start at seven")
-	a.grant(t, group)
-	a.ask(t, "When do we start?")
-	wantIn(t, "what has left before", a.left(), "seven")
-	a.must(t, "ann", "Modes.SetProtected", `{"conversation_id":%s,"on":true}`, group)
-	a.ask(t, "Thank you")
-	wantIn(t, "what has left afterwards", a.left(), "Thank you", "!seven", "!When do we start?")
+func TestAnAnswerIsNotRecalledAfterWhatItQuotesWasProtectedOrIsGone(t *testing.T) {
+	for _, c := range []struct{ create, open, end, how string }{
+		{"Groups.Create", `"join_rule":"OPEN"`, "Modes.SetProtected", `,"on":true`},
+		{"Channels.Create", `"public":true`, "Modes.SetProtected", `,"on":true`},
+		{"Channels.Create", `"public":true`, "Groups.Dissolve", ""},
+	} {
+		a := startAsking(t, standin.New())
+		source := a.conversation(t, "bob", c.create, `{"name":"Runners",`+c.open+`}`)
+		a.must(t, "ann", "Groups.Join", `{"conversation_id":%s}`, source)
+		a.say(t, "bob", source, "We start at seven")
+		a.grant(t, source)
+		a.ask(t, "When do we start?")
+		wantIn(t, "what has left first", a.left(), "seven")
+		a.ask(t, "Once more")
+		wantIn(t, "what has left next", a.left(), "When do we start?")
+		a.must(t, "bob", c.end, `{"conversation_id":%s%s}`, source, c.how)
+		a.ask(t, "Thank you")
+		wantIn(t, "what has left after "+c.create+" and "+c.end, a.left(), "Thank you", "!When do we start?")
+	}
 }

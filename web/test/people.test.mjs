@@ -452,3 +452,17 @@ story('clicks that were meant for another site do not accept a request', async (
   await accept.click();
   await ann.hasSide(conversation_id, undefined);
 });
+
+story('a button that a slow network brings late does not take a click that was meant for another site', async (world) => {
+  const [ann, eve] = [await world.person('Ann', { serviceWorkers: 'block' }), await world.reader('Eve')];
+  await world.direct(ann, eve);
+  await ann.call('Privacy.Block', { user_id: eve.id });
+  await ann.page.goto('about:blank');
+  await ann.page.route('**/assets/*.js', (route) => setTimeout(() => route.continue().catch(() => {}), 600));
+  await ann.page.addInitScript(() => new MutationObserver(() => queueMicrotask(() => {
+    const button = [...document.querySelectorAll('button')].find((b) => b.textContent.includes('Unblock'));
+    if (button) globalThis.atFirst ??= performance.now() > 10_000 ? 'none' : getComputedStyle(button).pointerEvents; // The guard does not wait longer.
+  })).observe(document, { childList: true, subtree: true }));
+  await ann.page.goto(`${ann.link.url}/#/people/${eve.id}`);
+  await until('none', () => ann.page.evaluate(() => globalThis.atFirst));
+});

@@ -33,25 +33,26 @@ func withdrawsTooOften(v entity.Viewer, inviter string) bool {
 }
 
 func withdrawing(tx *entity.Tx, req *pb.UninvitedRequest) error {
-	if tx.Caller().Number != tx.Self().ID {
-		countAsWithdrawn(tx, req.ConversationId)
-	}
-	return nil
-}
-
-// invitingAgain keeps an account that rings no more from taking the count upon itself for another one.
-func invitingAgain(tx *entity.Tx, req *pb.InvitedRequest) error {
-	if row, _ := user.Invitations.Get(tx, pb.InvitationKey{Conversation: req.ConversationId}); row.GetBy() != tx.Caller().User && withdrawsTooOften(tx, tx.Caller().User) {
-		countAsWithdrawn(tx, req.ConversationId)
-	}
-	return nil
-}
-
-func countAsWithdrawn(tx *entity.Tx, conversation uint64) {
-	row, ok := user.Invitations.Get(tx, pb.InvitationKey{Conversation: conversation})
-	if ok && tx.Now().Sub(time.UnixMilli(row.At)) < 24*time.Hour && !withdrawsTooOften(tx, row.By) { // An older one could be seen, and may just have expired.
+	if row := fresh(tx, req.ConversationId); row != nil && tx.Caller().Number != tx.Self().ID && !withdrawsTooOften(tx, row.By) {
 		user.NoteSpent(tx, withdrawnBy(tx, row.By), 1, withdrawnDays)
 	}
+	return nil
+}
+
+// invitingAgain keeps an account that rings no more from putting its name on the invitation of another, to take the count upon itself.
+func invitingAgain(tx *entity.Tx, req *pb.InvitedRequest) error {
+	if fresh(tx, req.ConversationId) != nil && withdrawsTooOften(tx, tx.Caller().User) {
+		return entity.Errorf(entity.Conflict, "they have this invitation already")
+	}
+	return nil
+}
+
+// fresh returns an invitation on its first day, or nil. An older one could be seen, and may just have expired.
+func fresh(v entity.Viewer, conversation uint64) *pb.Invitation {
+	if row, ok := user.Invitations.Get(v, pb.InvitationKey{Conversation: conversation}); ok && v.Now().Sub(time.UnixMilli(row.At)) < 24*time.Hour {
+		return row
+	}
+	return nil
 }
 
 func invited(tx *entity.Tx, got *pb.InvitationReceived) error {

@@ -2832,7 +2832,7 @@ export interface AnswerReceipt {
 /** A QuotedAuthor says where the name of an author is. After their erasure it leads to nobody. */
 export interface QuotedAuthor {
   conversation_id?: number;
-  /** Their number there. */
+  /** Their number there. 0: the conversation itself, until it is dissolved. */
   member?: number;
   /** Instead: the seq of a forwarded copy of their message. */
   copy?: number;

@@ -1,1 +1,0 @@
-export{t as inviteTo,n as sayWhoNot}from"./kq8rp2r9.js";

@@ -1,0 +1,1 @@
+export{t as Crowd}from"./kCA-UJoA.js";

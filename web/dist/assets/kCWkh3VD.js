@@ -1,1 +1,0 @@
-export{t as subscribe}from"./kg73U6Te.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kaUcf6ay.js","assets/first-ClSnZSfX.js","assets/first-C5AvhInL.css","assets/kBg5ObCD.js","assets/kCv4HGb_.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kD4vP5L8.js";import{di as n}from"./first-ClSnZSfX.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kaUcf6ay.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kBg5ObCD.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kCv4HGb_.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kBdm2S3C.js";

@@ -1,1 +1,0 @@
-export{t as Crowd}from"./kBpA35c3.js";

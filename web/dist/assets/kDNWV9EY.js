@@ -1,0 +1,1 @@
+export{t as subscribe}from"./kDA7_oZW.js";

@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kyax3c8r.js";

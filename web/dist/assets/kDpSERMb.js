@@ -1,1 +1,0 @@
-export{t as Person}from"./kDZ2fPac.js";

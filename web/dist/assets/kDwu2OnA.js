@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kD7oagIe.js","assets/first-ClSnZSfX.js","assets/first-C5AvhInL.css","assets/kD0aU9y0.js","assets/kCCRAkRO.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kD4vP5L8.js";import{di as n}from"./first-ClSnZSfX.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kD7oagIe.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kD0aU9y0.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kCCRAkRO.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,0 +1,1 @@
+export{t as Person}from"./kmCM6n2h.js";
