@@ -107,9 +107,13 @@ func unmarshalSound(b []byte, m proto.Message, room *int) error {
 	if err := checkSize(b); err != nil {
 		return err
 	}
-	switch sound := soundWithin(b, m, room); {
-	case *room < 0:
+	found := tally{room: *room}
+	sound := soundWithin(b, m, &found)
+	switch *room = found.room; {
+	case *room < 0, found.unknown > maxUnknown:
 		return errTooManyParts
+	case sound && found.stray: // Features store parts of requests, and would keep it past all their limits.
+		return entity.Errorf(entity.Invalid, "the request has a field that this server does not know")
 	case !sound || unmarshal(b, m) != nil:
 		return notA(m)
 	}

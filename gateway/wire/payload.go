@@ -55,6 +55,9 @@ func (p Payload) Unmarshal(b []byte, m proto.Message) error {
 // could allocate 42 MB: an element of 100 bytes in memory may take only two in the request.
 const MaxPartsBytes = 256 << 10
 
+// maxUnknown bounds the unknown fields in the content of a request. Each costs every later reading an allocation. 256: two for each entity of a text.
+const maxUnknown = 256
+
 var errTooManyParts = entity.Errorf(entity.TooLarge, "the request has too many parts; send fewer at a time")
 
 // UnmarshalRequest is Unmarshal for requests of clients. It refuses a request whose parts

@@ -16,12 +16,13 @@ import (
 // A plan describes a message type for reading and writing it as JSON. It is made once
 // for each type.
 type plan struct {
-	name   string
-	fields []*field          // in the order of their declaration
-	turns  []*field          // fields in the order in which they are written; a oneof appears once, as its first member
-	size   int               // bytes that the empty message takes in memory
-	byName map[string]*field // by proto name and by lowerCamelCase
-	event  bool              // this is pb.Event, whose type and body are written in readable form
+	name    string
+	fields  []*field          // in the order of their declaration
+	turns   []*field          // fields in the order in which they are written; a oneof appears once, as its first member
+	size    int               // bytes that the empty message takes in memory
+	byName  map[string]*field // by proto name and by lowerCamelCase
+	event   bool              // this is pb.Event, whose type and body are written in readable form
+	content bool              // this is pb.Content, to which newer clients may add types and fields
 }
 
 // field is a field of a message.
@@ -77,6 +78,7 @@ func (made planner) plan(d protoreflect.MessageDescriptor) (*plan, error) {
 	}
 	p := &plan{name: string(d.Name()), byName: make(map[string]*field, 2*all.Len()), size: sizeOf(d)}
 	p.event = d == (*pb.Event)(nil).ProtoReflect().Descriptor()
+	p.content = d == (*pb.Content)(nil).ProtoReflect().Descriptor()
 	made[d] = p
 	members := map[protoreflect.OneofDescriptor]uint64{}
 	for i := range all.Len() {

@@ -51,19 +51,24 @@ func parseProto(b []byte, m proto.Message) error {
 // sound reports whether generated code can safely read b as a message of m's type.
 // False does not mean that b is invalid: the library may still accept it.
 func sound(b []byte, m proto.Message) bool {
-	room := math.MaxInt
-	return soundWithin(b, m, &room)
+	return soundWithin(b, m, &tally{room: math.MaxInt})
 }
 
-// soundWithin is sound with a memory budget. It subtracts from room the memory that the
-// message takes in addition to its own bytes. If room is negative afterwards, the budget
-// was too small.
-func soundWithin(b []byte, m proto.Message, room *int) bool {
+// A tally is what a look at the bytes of a message finds.
+type tally struct {
+	room    int  // for the memory that the message takes in addition to its own bytes; negative: it was too small
+	unknown int  // fields
+	stray   bool // one of those is outside of a Content
+}
+
+// soundWithin is sound with a memory budget.
+func soundWithin(b []byte, m proto.Message, t *tally) bool {
 	p, err := planOf(m.ProtoReflect().Descriptor())
-	return err == nil && p.sound(b, MaxDepth, room)
+	return err == nil && p.sound(b, MaxDepth, t)
 }
 
-func (p *plan) sound(b []byte, depth int, room *int) bool {
+func (p *plan) sound(b []byte, depth int, t *tally) bool {
+	stray := t.stray
 	if depth == 0 {
 		return false
 	}
@@ -75,9 +80,11 @@ func (p *plan) sound(b []byte, depth int, room *int) bool {
 		b = b[size:]
 		f := p.numbered(number)
 		if f != nil {
-			*room -= f.price
+			t.room -= f.price
+		} else {
+			t.unknown, t.stray = t.unknown+1, true
 		}
-		if *room < 0 {
+		if t.room < 0 {
 			return false
 		}
 		if kind != protowire.BytesType {
@@ -88,10 +95,13 @@ func (p *plan) sound(b []byte, depth int, room *int) bool {
 			continue
 		}
 		value, size := protowire.ConsumeBytes(b)
-		if size < 0 || !f.sound(value, depth, room) {
+		if size < 0 || !f.sound(value, depth, t) {
 			return false
 		}
 		b = b[size:]
+	}
+	if p.content {
+		t.stray = stray
 	}
 	return true
 }
@@ -108,17 +118,17 @@ func (p *plan) numbered(n protowire.Number) *field {
 
 // sound reports whether the value of a length-delimited field is sound. An unknown field
 // (nil) is always sound, because it is stored without being read.
-func (f *field) sound(value []byte, depth int, room *int) bool {
+func (f *field) sound(value []byte, depth int, t *tally) bool {
 	switch {
 	case f == nil:
 		return true
 	case f.plan != nil:
-		return f.plan.sound(value, depth-1, room)
+		return f.plan.sound(value, depth-1, t)
 	case f.text:
 		return utf8.Valid(value)
 	case f.list && f.kind != protoreflect.BytesKind:
-		*room -= packedBytes * len(value) // There are at most as many numbers as bytes.
-		return *room >= 0
+		t.room -= packedBytes * len(value) // There are at most as many numbers as bytes.
+		return t.room >= 0
 	}
 	return true
 }

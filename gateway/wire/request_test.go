@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"bytes"
 	"errors"
 	"runtime"
 	"strings"
@@ -103,6 +104,27 @@ func TestTheSizeOfARequestIsThatInMemory(t *testing.T) {
 		}
 		if size < int(used)/3 || size > 3*int(used) {
 			t.Errorf("%v: the estimate is %d bytes, but %d were allocated", payload, size, used)
+		}
+	}
+}
+
+func TestOnlyAContentMayHaveUnknownFieldsAndOnlyAFew(t *testing.T) {
+	for name, c := range map[string]struct {
+		part     func(*pb.SendRequest) proto.Message
+		fields   int
+		accepted bool
+	}{
+		"the request": {func(r *pb.SendRequest) proto.Message { return r }, 1, false},
+		"a part":      {func(r *pb.SendRequest) proto.Message { return r.Reply }, 1, false},
+		"the content": {func(r *pb.SendRequest) proto.Message { return r.Content }, 1, true},
+		"its text":    {func(r *pb.SendRequest) proto.Message { return r.Content.GetText() }, 256, true},
+		"a padding":   {func(r *pb.SendRequest) proto.Message { return r.Content }, 257, false},
+	} {
+		req := aSend()
+		req.Reply = &pb.Reply{Seq: 1}
+		c.part(req).ProtoReflect().SetUnknown(bytes.Repeat(protowire.AppendVarint(protowire.AppendTag(nil, 999, protowire.VarintType), 0), c.fields))
+		if _, err := ProtoPayload.UnmarshalRequest(must(proto.Marshal(req)), new(pb.SendRequest)); (err == nil) != c.accepted {
+			t.Errorf("%d in %s get %v", c.fields, name, err)
 		}
 	}
 }
