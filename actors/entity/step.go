@@ -41,6 +41,9 @@ type Turn struct {
 	// can skip it. nil: unknown.
 	Written func(Ref) uint64
 
+	// Warden is asked now and then whether a query may go on. nil: it may.
+	Warden interface{ Objects() *Error }
+
 	// Backlogged says that too much of what the caller has set off is still waiting. Then a Step that would tell is refused.
 	Backlogged bool
 
@@ -197,6 +200,8 @@ func contain(out *Outcome) {
 	case nil:
 	case fault:
 		*out = Outcome{Err: Public(p.error), Fault: p.error}
+	case stopped:
+		*out = Outcome{Err: p.Error}
 	case tooMuch:
 		*out = Outcome{Err: Errorf(TooLarge, "this request would read too much"), Bound: p.what}
 	default:

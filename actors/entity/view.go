@@ -74,6 +74,7 @@ func (v *View) Now() time.Time { return v.now }
 type inquiry struct {
 	Turn
 	asks int              // queries that may still be made
+	rows int              // that were read since the Warden was asked
 	read map[Ref]*durable // cached rows of other entities
 }
 
@@ -148,6 +149,25 @@ func (v *View) Unlimited(read func()) {
 func (v *View) charge(n int) {
 	if v.budget -= n; v.budget < 0 {
 		panic(tooMuch{"rows read"})
+	}
+	if q := v.inquiry; q != nil && q.Warden != nil {
+		q.report(n)
+	}
+}
+
+// unwatchedRows is how many rows a query reads between two questions to its Warden. Most queries read fewer.
+const unwatchedRows = 512
+
+// stopped is the panic of a query to which its Warden objects.
+type stopped struct{ *Error }
+
+func (q *inquiry) report(rows int) {
+	if q.rows += rows; q.rows < unwatchedRows {
+		return
+	}
+	q.rows = 0
+	if why := q.Warden.Objects(); why != nil {
+		panic(stopped{why})
 	}
 }
 

@@ -33,6 +33,7 @@ func (m *meter) Scan(lower, upper []byte, reverse bool, yield func(key, val []by
 type reading struct {
 	store, index meter
 	lazy         lazyIndex
+	warden       warden
 }
 
 // withIndex returns the index for the query, or nil if the node has none.

@@ -20,6 +20,7 @@ type Replica struct {
 	core     atomic.Pointer[Core] // nil: another node runs the entities
 
 	entered   atomic.Int64  // queries not yet answered, and calls not yet accepted or refused
+	slow      atomic.Int64  // queries that are running, and slow
 	published atomic.Uint64 // the stamp of the last commit whose events have all been published
 	journaled atomic.Uint64 // the last commit with a row in the journal
 	heads     heads

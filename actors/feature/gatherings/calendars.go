@@ -11,7 +11,7 @@ import (
 	"kith/actors/user"
 )
 
-// maxCalendarDates and maxCalendarBytes, of their texts, bound a calendar to some hundred kilobytes. Past dates are left out first, then the latest.
+// maxCalendarDates and maxCalendarBytes bound a calendar to some hundred kilobytes. Past dates are left out first, then the latest.
 const maxCalendarDates, maxCalendarBytes = 500, 256 << 10
 
 var calendars = entity.TableBy[pb.CalendarKey]()
@@ -126,7 +126,8 @@ func recent(v *entity.View, each ...*pb.ListGatheringsRequest) (all []*pb.Gather
 		for _, one := range each {
 			one.Recent = past
 		}
-		if all, err = collect(v, each, maxCalendarDates); len(all) < maxCalendarDates || all[0].StartsAt > v.Now().UnixMilli() {
+		var full bool
+		if all, full, err = collect(v, each, maxCalendarDates); !full || all[0].StartsAt > v.Now().UnixMilli() {
 			break
 		}
 	}
@@ -143,5 +144,6 @@ func comingFirst(v entity.Viewer, items []*pb.GatheringItem) []*pb.GatheringItem
 			past = append(past, item)
 		}
 	}
-	return append(coming, past...)[:min(len(items), maxCalendarDates)]
+	items, _ = fitting(append(coming, past...), maxCalendarDates)
+	return items
 }

@@ -47,11 +47,7 @@ func subscription(name string, items []*pb.GatheringItem, client string) string 
 	file.SetName(name)
 	file.SetRefreshInterval(refreshEvery)
 	file.SetXPublishedTTL(refreshEvery)
-	left := maxCalendarBytes
 	for _, item := range items {
-		if left -= len(item.Title) + len(item.Description) + len(item.Address); left < 0 {
-			break
-		}
 		add(file, item, client)
 	}
 	return file.Serialize(ics.WithNewLineWindows)

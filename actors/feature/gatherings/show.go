@@ -156,7 +156,7 @@ func candidates(v *entity.View, req *pb.ListGatheringsRequest, member uint32) (d
 			}
 		}
 	}
-	slices.SortStableFunc(dates, func(a, b date) int { return cmp.Compare(a.StartsAt, b.StartsAt) })
+	slices.SortFunc(dates, func(a, b date) int { return slices.Compare(a.position(), b.position()) })
 	return dates
 }
 
@@ -165,7 +165,7 @@ func mine(v *entity.View, _ *pb.MyGatheringsRequest) (*pb.MyGatheringsResponse, 
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	all, _ := collect(v, ofAllTribes(v), maxPage) // A damaged tribe does not hide the others.
+	all, _, _ := collect(v, ofAllTribes(v), maxPage) // A damaged tribe does not hide the others.
 	page, _ := entity.TakePage(slices.All(all), maxPage, func(int) uint64 { return 0 })
 	return &pb.MyGatheringsResponse{Gatherings: page}, nil
 }
@@ -178,9 +178,9 @@ func ofAllTribes(v *entity.View) (each []*pb.ListGatheringsRequest) {
 	return each
 }
 
-// collect returns the earliest dates of some lists, also if a tribe has failed. It bounds its own work: each list has few
-// pages before the last date that is wanted.
-func collect(v *entity.View, each []*pb.ListGatheringsRequest, most int) (all []*pb.GatheringItem, err error) {
+// collect returns the earliest dates of some lists, also if a tribe has failed, and whether they fill a calendar or are as many as
+// were wanted. It bounds its own work: each list has few pages before the last date that fits.
+func collect(v *entity.View, each []*pb.ListGatheringsRequest, most int) (all []*pb.GatheringItem, full bool, err error) {
 	for len(each) > 0 {
 		var pages []entity.Answer[*pb.ListGatheringsResponse]
 		v.Unlimited(func() { pages = entity.AskAll[*pb.ListGatheringsResponse](v, each) })
@@ -190,15 +190,26 @@ func collect(v *entity.View, each []*pb.ListGatheringsRequest, most int) (all []
 			}
 		}
 		slices.SortStableFunc(all, func(a, b *pb.GatheringItem) int { return cmp.Compare(a.StartsAt, b.StartsAt) })
-		all = all[:min(len(all), most)]
+		all, full = fitting(all, most)
 		var more []*pb.ListGatheringsRequest
 		for i, said := range pages {
-			if page := said.Reply.GetGatherings(); said.Reply.GetCursor() != "" && (len(all) < most || page[len(page)-1].StartsAt < all[most-1].StartsAt) {
+			if page := said.Reply.GetGatherings(); said.Reply.GetCursor() != "" && (!full || page[len(page)-1].StartsAt < all[len(all)-1].StartsAt) {
 				next := each[i].CloneVT()
 				next.Cursor, more = said.Reply.Cursor, append(more, next)
 			}
 		}
 		each = more
 	}
-	return all, err
+	return all, full, err
+}
+
+// fitting returns the first dates, up to the one with which they are so many, or have the bytes of a calendar.
+func fitting(items []*pb.GatheringItem, most int) (first []*pb.GatheringItem, full bool) {
+	left := maxCalendarBytes
+	for i, item := range items {
+		if left -= item.SizeVT(); left <= 0 || i+1 == most {
+			return items[:i+1], true
+		}
+	}
+	return items, false
 }

@@ -1,0 +1,35 @@
+package host
+
+import (
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// A stillClock is always at its start.
+type stillClock struct{ Clock }
+
+func (stillClock) Elapsed() time.Duration { return 0 }
+
+func TestSlowQueriesShareAPartOfThePool(t *testing.T) {
+	r := &Replica{Config: Config{Clock: stillClock{}}, lines: lines{atOnce: 2}, metrics: &metrics{overloaded: prometheus.NewCounter(prometheus.CounterOpts{Name: "overloaded"})}}
+	after := func(took time.Duration) *warden { return &warden{of: r, began: -took} }
+	want := func(what string, w *warden, goesOn bool) {
+		t.Helper()
+		if why := w.Objects(); (why == nil) != goesOn {
+			t.Errorf("%s gets %v", what, why)
+		} else if why != nil {
+			w.end()
+		}
+	}
+	first := after(slowAfter)
+	want("the first slow one", first, true)
+	want("the second", after(slowAfter), true)
+	want("the third", after(slowAfter), false)
+	want("a quick one", after(slowAfter-1), true)
+	want("the first again", first, true)
+	first.gone = func() bool { return true }
+	want("the first without its caller", first, false)
+	want("one in its place", after(slowAfter), true)
+}
