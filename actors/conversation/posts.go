@@ -307,13 +307,19 @@ func (r *Reader) shownBy(author string, kind pb.Readers_Kind) bool {
 // hides is the Hidden of a Reach in a tribe or on a page. A page's post for followers needs no judging for somebody who
 // follows now, because a block ends a follow. To have followed once is not enough: it may have been for fewer then.
 func (r *Reader) hides(seq uint64) bool {
-	if !Veils(r.v, seq) && present(r.member) {
+	if r.isSent(seq) {
 		return false
 	}
 	e := r.v.Event(seq)
 	if !isMessage(e) {
 		return false // It may name the seq of a post, but no person and no words: see veil.
 	}
+	return r.hidesPost(e)
+}
+
+func (r *Reader) isSent(seq uint64) bool { return !Veils(r.v, seq) && present(r.member) }
+
+func (r *Reader) hidesPost(e *entity.Event) bool {
 	return (e.By == "" || e.By != r.who.User) && !r.who.IsTenant() && !r.Reads(e)
 }
 

@@ -93,28 +93,28 @@ func threadReach(v *entity.View, viewer entity.Caller) entity.Reach {
 		return entity.Reach{Intervals: tenant(v).GetReadable(), Silent: true}
 	}
 	above, reader := Above(v, viewer.User), ReaderOf(v, viewer)
-	reach, kind := entity.Reach{Intervals: reader.member.GetReadable(), Silent: true}, pb.Readers_PUBLIC
+	reach := entity.Reach{Intervals: reader.member.GetReadable(), Silent: true}
 	if above.GetReads() {
 		reach.Intervals = entity.Everything.Intervals
 	}
-	if above.GetMember() {
-		kind = pb.Readers_MEMBERS
-	}
-	reach.Hidden = func(seq uint64) bool {
-		switch e := v.Event(seq); {
-		case e == nil || e.By == viewer.User:
-			return false
-		case !above.GetReads() || viewer.User != above.Author && forEarlierReaders(v, e, above):
-			return true
-		case above.Moderates:
-			return false
-		case e.By == "":
-			return !above.GetMember() && orphaned(e)
-		default:
-			return !reader.shownBy(e.By, kind)
-		}
-	}
+	reach.Hidden = func(seq uint64) bool { return reader.hidesComment(v.Event(seq), above) }
 	return reach
+}
+
+func (r *Reader) hidesComment(e *entity.Event, above *pb.PostStandingResponse) bool {
+	switch {
+	case e == nil || e.By == r.who.User:
+		return false
+	case !above.GetReads() || r.who.User != above.Author && forEarlierReaders(r.v, e, above):
+		return true
+	case above.Moderates:
+		return false
+	case e.By == "":
+		return !above.Member && orphaned(e)
+	case above.Member:
+		return !r.shownBy(e.By, pb.Readers_MEMBERS)
+	}
+	return !r.shownBy(e.By, pb.Readers_PUBLIC)
 }
 
 // forEarlierReaders reports whether a comment was allowed before its post got more readers. A post with comments gets none, but the

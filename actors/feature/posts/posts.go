@@ -9,7 +9,6 @@ import (
 	"cmp"
 	"iter"
 	"math"
-	"slices"
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
@@ -95,34 +94,20 @@ func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsRespons
 	}
 }
 
-// fillAfterRun is fill for a page that has met only posts that are not for its reader, up to a seq. Anybody can write thousands of
-// those. They differ in little, so of each sort only one is decoded and judged.
+// fillAfterRun is fill for a page that has met only posts that are not for its reader, up to a seq. Anybody can write thousands of those.
 func fillAfterRun(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsResponse, before uint64, limit int) {
-	type sort struct {
-		author                 uint32
-		kind                   pb.Readers_Kind
-		chosen, covered, onWeb bool
-	}
-	me, from := reader.Member(), before-min(before, passedSeqs)
-	settings, hidden := map[uint64]*pb.PostSettings{}, map[sort]bool{}
-	for key, row := range conversation.PostSettings.ScanRange(v, pb.PostSettingsKey{Seq: from}, pb.PostSettingsKey{Seq: before}) {
-		settings[key.Seq] = row
-	}
+	sieve, from := conversation.SieveOf(v), before-min(before, passedSeqs)
 	resp.Cursor = ""
 	v.Skim(before, func(seq uint64, author uint32, body []byte) bool {
-		if seq < from || len(hidden) == lookedAtOnce {
+		switch {
+		case seq < from || sieve.Sorts() == lookedAtOnce:
 			resp.Cursor = entity.Cursor(seq + 1)
-			return false
-		}
-		row := settings[seq]
-		its := sort{author, row.GetKind(), slices.Contains(row.GetChosen(), me.GetNumber()), entity.Reach{Intervals: me.GetReadable()}.Covers(seq), row.GetOnWeb()}
-		if hidden[its] || isRevoked(body) {
+		case sieve.Hides(seq, author) || isRevoked(body):
 			return true
+		default:
+			fill(v, reader, resp, candidates(v, reader.Member() != nil, seq+1), limit, lookedAtOnce)
 		}
-		if hidden[its] = !reader.Reads(postAt(v, seq)); !hidden[its] {
-			fill(v, reader, resp, candidates(v, me != nil, seq+1), limit, lookedAtOnce)
-		}
-		return hidden[its]
+		return false
 	})
 }
 

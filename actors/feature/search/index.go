@@ -342,3 +342,17 @@ func findIn(row []byte, w *wording.Word, known *wording.Stems) (set offsets) {
 	}
 	return set
 }
+
+// authorsIn returns the author of each message of a block, from its row of marks; 0: there is none.
+func authorsIn(row []byte) (authors [blockSeqs]uint32) {
+	for len(row) > 0 {
+		term, messages, rest := cutPosting(row)
+		if number, is := bytes.CutPrefix(term, authorMark(0)[:1]); is {
+			for _, offset := range messages {
+				authors[offset] = binary.BigEndian.Uint32(number)
+			}
+		}
+		row = rest
+	}
+	return authors
+}

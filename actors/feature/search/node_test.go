@@ -25,7 +25,7 @@ import (
 // A node is a real host with a store and an index, on a disk that can lose what was not synced. Its index is only written when a
 // test says so.
 type node struct {
-	*testing.T
+	testing.TB
 	policy entity.Policy
 	clock  clock
 	disk   *vfs.MemFS
@@ -55,8 +55,8 @@ func (c *clock) Elapsed() time.Duration {
 func (*clock) Witness() host.Witness { return host.Witness{} }
 
 // newNode starts a node with some policy keys, each followed by its value.
-func newNode(t *testing.T, keys ...any) *node {
-	n := &node{T: t, disk: vfs.NewCrashableMem(), clock: clock{began: time.Now()}}
+func newNode(t testing.TB, keys ...any) *node {
+	n := &node{TB: t, disk: vfs.NewCrashableMem(), clock: clock{began: time.Now()}}
 	n.policy, _ = entity.Profile("dev")
 	for i := 0; i < len(keys); i += 2 {
 		entity.PolicyKeyOf(keys[i].(string)).Set(&n.policy, keys[i+1])

@@ -2,11 +2,16 @@ package search
 
 import (
 	"iter"
+	"math"
 	"math/bits"
 )
 
 // An offsets is a set of messages in a block.
 type offsets [blockSeqs / 64]uint64
+
+func everyOffset() offsets {
+	return offsets{math.MaxUint64, math.MaxUint64, math.MaxUint64, math.MaxUint64}
+}
 
 func (s *offsets) add(offset byte) { s[offset/64] |= 1 << (offset % 64) }
 

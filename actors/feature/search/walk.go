@@ -3,6 +3,7 @@ package search
 import (
 	"slices"
 
+	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/wording"
@@ -16,15 +17,14 @@ const (
 	mostBlocks  = 512
 	// veiledRows is what a block of posts or comments counts as, in rows. Each of its messages may have to be read, and its author asked.
 	veiledRows = blockSeqs
-	// freeBytes is the cost up to which a post in the log is compared before it is known who may read it: a few sentences.
-	freeBytes = 2 << 10
 )
 
 // A walk goes backwards through a conversation, and yields the messages that may be wanted. It knows only the intervals
 // of the reader: whoever uses it must read each message through the reader's Reach.
 //
 // Where it gives up must not depend on the words of messages that the reader may not see. Otherwise they could fill its limits up
-// to the last unit with a second account, and so test whether one hidden post has a word.
+// to the last unit with a second account, and so test whether one hidden post has a word. Nor must its work, which they could time: so
+// hidden messages are sieved out first.
 type walk struct {
 	v       *entity.View
 	phrases *wording.Phrases
@@ -36,10 +36,11 @@ type walk struct {
 
 	most      *pb.SearchEffort
 	effort    pb.SearchEffort
-	in        *pb.Interval  // where it is
-	stems     wording.Stems // of the terms in the index
-	unindexed uint64        // seqs that it has skipped
-	stopped   *entity.Event // the last message that it has not looked at, if it has given up
+	sieve     *conversation.Sieve // nil: it was not needed yet
+	in        *pb.Interval        // where it is
+	stems     wording.Stems       // of the terms in the index
+	unindexed uint64              // seqs that it has skipped
+	stopped   *entity.Event       // the last message that it has not looked at, if it has given up
 }
 
 // run walks through the intervals below a seq.
@@ -67,7 +68,7 @@ func (w *walk) inLog(from, last uint64) (goOn bool) {
 			w.unindexed += seq - from + 1
 			return false
 		}
-		if w.effort.Fresh++; w.author != 0 && author != w.author {
+		if w.effort.Fresh++; w.hides(seq, author) || w.author != 0 && author != w.author {
 			return true
 		}
 		if w.mayHave(contentIn(body), len(body)) {
@@ -78,18 +79,18 @@ func (w *walk) inLog(from, last uint64) (goOn bool) {
 	return goOn
 }
 
-// mayHave reports whether a message of the log is worth yielding. One that may be hidden must not be counted. So a short
-// one is compared for nothing, and a long one is left to yield.
+func (w *walk) hides(seq uint64, author uint32) bool {
+	if w.veiled && w.sieve == nil {
+		w.sieve = conversation.SieveOf(w.v)
+	}
+	return w.veiled && w.sieve.Hides(seq, author)
+}
+
+// mayHave reports whether a message of the log is worth yielding.
 func (w *walk) mayHave(c *pb.Content, bytes int) bool {
 	text := textOf(c)
-	if !w.veiled {
-		w.read(text, bytes)
-	}
-	if c == nil || !hasKind(c, w.kind) {
+	if w.read(text, bytes); c == nil || !hasKind(c, w.kind) {
 		return false
-	}
-	if w.veiled && w.phrases.Cost(text) > freeBytes {
-		return true
 	}
 	_, has := w.phrases.In(text)
 	return has
@@ -157,18 +158,34 @@ func (w *walk) lookups() []wording.Word {
 
 // having returns the messages with all words, for each block in [first, end).
 func (w *walk) having(words []wording.Word, first, end uint64) []offsets {
-	all := make([]offsets, end-first)
+	all, sets := w.unhidden(first, end), make([]offsets, end-first)
 	for i := range words {
-		sets := all
-		if i > 0 {
-			sets = make([]offsets, len(all))
-		}
+		clear(sets)
 		blockRows(w.v, &words[i], first, end, func(block uint64, row []byte) { sets[block-first] = w.lookUp(&words[i], block, row) })
 		for b := range all {
 			all[b].keep(sets[b])
 		}
 		if !slices.ContainsFunc(all, func(s offsets) bool { return s != offsets{} }) {
 			break
+		}
+	}
+	return all
+}
+
+// unhidden returns the messages that pass the sieve, for each block in [first, end).
+func (w *walk) unhidden(first, end uint64) []offsets {
+	all := slices.Repeat([]offsets{everyOffset()}, int(end-first))
+	if !w.veiled {
+		return all
+	}
+	authors := make([][blockSeqs]uint32, len(all))
+	blockRows(w.v, &wording.Word{Term: authorMark(0)}, first, end, func(block uint64, row []byte) { authors[block-first] = authorsIn(row) })
+	for i := range all {
+		all[i] = offsets{}
+		for offset, author := range authors[i] {
+			if !w.hides((first+uint64(i))*blockSeqs+uint64(offset), author) {
+				all[i].add(byte(offset))
+			}
 		}
 	}
 	return all

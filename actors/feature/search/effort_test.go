@@ -1,0 +1,82 @@
+package search_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// effort returns the result of a search, which says what it has read.
+func (n *node) effort(user string, in uint64, words string) entity.Result {
+	call, _ := n.host.Registry.OwnCall(entity.UserCaller(n.tenant, user, "phone"), &pb.SearchWithinRequest{ConversationId: in, Sought: &pb.Sought{Words: words}})
+	done := make(chan entity.Result, 1)
+	n.host.Submit(call, func(r entity.Result) { done <- r })
+	return <-done
+}
+
+// What is read takes time, and from that somebody could guess a hidden word letter by letter.
+func TestASearchReadsTheSameWhateverHiddenPostsSay(t *testing.T) {
+	for _, later := range []int{0, 40} { // in the log, and in the index
+		n := newNode(t)
+		in := n.tribe("ann", "eve")
+		do[*pb.JoinResponse](n, "bob", &pb.JoinRequest{ConversationId: in})
+		thread := n.discuss("ann", in, "hello", pb.Readers_MEMBERS)
+		n.discuss("ann", in, "secret1", pb.Readers_ONLY_ME)
+		n.discuss("ann", in, "secret2", pb.Readers_FRIENDS)
+		n.say("bob", in, 1, "secret3")
+		n.say("bob", thread, 1, "secret4")
+		do[*pb.BlockResponse](n, "bob", &pb.BlockRequest{UserId: "eve"})
+		n.say("ann", in, later, "queue")
+		n.say("ann", thread, later, "queue")
+		n.settle()
+		n.catchUp()
+		for _, format := range []string{"secret%d", "secret%d qqz"} {
+			read := func(guess int) string {
+				r := n.effort("eve", in, fmt.Sprintf(format, guess))
+				return fmt.Sprintf("%d rows of %d bytes (%v)", r.Rows, r.Bytes, r.Err)
+			}
+			for guess := 1; guess <= 4; guess++ {
+				if right, wrong := read(guess), read(9); right != wrong {
+					t.Errorf("%d later: "+format+" reads %s, and a wrong guess %s", later, guess, right, wrong)
+				}
+			}
+		}
+	}
+}
+
+func TestAQueryThatTakesTooLongEnds(t *testing.T) {
+	n := newNode(t)
+	in := n.group("ann")
+	n.say("ann", in, 600, "hello") // Not in the index, so all are read.
+	n.clock.stride.Store(int64(11 * time.Second))
+	defer n.clock.stride.Store(0)
+	if r := n.effort("ann", in, "x"); r.Err == nil || r.Err.Code != entity.Overloaded {
+		t.Errorf("it gets %v, want overloaded", r.Err)
+	}
+}
+
+// BenchmarkTribe looks for a word that is in none of 8,000 posts of 500 authors, nor in the five comments under 200 of them.
+func BenchmarkTribe(b *testing.B) {
+	n := newNode(b)
+	in, author := n.tribe("ann", "eve"), func(i int) string { return fmt.Sprint("author", i%500) }
+	for i := range 500 {
+		do[*pb.JoinResponse](n, author(i), &pb.JoinRequest{ConversationId: in})
+	}
+	for i := range 7800 {
+		n.say(author(i), in, 1, "a walk by the harbour")
+	}
+	for i := range 200 {
+		thread := n.discuss(author(i), in, "who comes?", pb.Readers_MEMBERS)
+		for j := range 5 {
+			n.say(author(5*i+j), thread, 1, "I do")
+		}
+	}
+	n.settle()
+	n.catchUp()
+	for b.Loop() {
+		b.ReportMetric(float64(n.effort("eve", in, "owl").Rows), "rows/op")
+	}
+}
