@@ -112,6 +112,18 @@ func markHidden(tx *entity.Tx, reader *pb.Member, seq uint64) {
 	}
 }
 
+// RequireTimedSender is RequireSender for somebody who was shown that their message deletes itself after some seconds, unless these are 0.
+func RequireTimedSender(tx *entity.Tx, seconds uint32) (*pb.Member, error) {
+	me, err := RequireSender(tx)
+	if err != nil || seconds == 0 {
+		return me, err
+	}
+	if now := Of(tx).GetAutoDeleteSeconds(); now == 0 || now > seconds {
+		return nil, entity.Errorf(entity.Conflict, "the timer of this chat was changed, so the message would stay longer than you were shown")
+	}
+	return me, nil
+}
+
 // Send emits a new message, which says when it deletes itself. It returns its seq.
 func Send(tx *entity.Tx, message *pb.MessageSent) uint64 {
 	message.AutoDeleteSeconds = Of(tx).GetAutoDeleteSeconds()

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith/actors/entity"
 	"kith/actors/feature"
 	"kith/actors/pb"
@@ -60,6 +62,24 @@ func TestNoPollAndNoReminderOutlivesItsMessage(t *testing.T) {
 		_, reminder := s.try(ann, "Reminders.Set", &pb.SetReminderRequest{ConversationId: group, Seq: seq, At: s.Now().Add(wait - time.Minute).UnixMilli()})
 		if (poll == nil) != accepted || (reminder == nil) != accepted {
 			t.Errorf("for %v a poll gets %v, and a reminder %v", wait, poll, reminder)
+		}
+	}
+}
+
+func TestNoMessageStaysLongerThanItsSenderWasShown(t *testing.T) {
+	const day = 86400
+	p := newPocket(t)
+	original := p.say("ann", p.group, "hi")
+	for seconds, accepted := range map[int]bool{0: false, day: true, 2 * day: true, 3 * day: false} {
+		p.run("bob", "Timers.SetAutoDelete", "conversation_id: %d seconds: %d", p.direct, seconds)
+		for method, req := range map[string]proto.Message{
+			"Messages.Send":    &pb.SendRequest{ConversationId: p.direct, Content: say("1234"), AutoDeleteSeconds: 2 * day},
+			"Messages.Forward": &pb.ForwardRequest{ConversationId: p.group, Seqs: []uint64{original}, ToConversationId: p.direct, AutoDeleteSeconds: 2 * day},
+			"Polls.Create":     &pb.CreatePollRequest{ConversationId: p.direct, Question: "?", Options: []string{"a", "b"}, AutoDeleteSeconds: 2 * day},
+		} {
+			if _, refused := p.try(caller(1, "ann"), method, req); (refused == nil) != accepted {
+				t.Errorf("%s under a timer of %d s gets %v", method, seconds, refused)
+			}
 		}
 	}
 }

@@ -182,8 +182,10 @@ type SendRequest struct {
 	Content        *Content               `protobuf:"bytes,3,opt,name=content,proto3" json:"content,omitempty"`
 	Reply          *Reply                 `protobuf:"bytes,4,opt,name=reply,proto3" json:"reply,omitempty"`     // The message to which this one replies. Absent: none.
 	Readers        *Readers               `protobuf:"bytes,5,opt,name=readers,proto3" json:"readers,omitempty"` // Only for a post, in a tribe or on a page. Absent: all members.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The time after which new messages delete themselves, as the sender was shown it. If they would stay longer by now, this one is refused. 0: it is sent anyway.
+	AutoDeleteSeconds uint32 `protobuf:"varint,6,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *SendRequest) Reset() {
@@ -249,6 +251,13 @@ func (x *SendRequest) GetReaders() *Readers {
 		return x.Readers
 	}
 	return nil
+}
+
+func (x *SendRequest) GetAutoDeleteSeconds() uint32 {
+	if x != nil {
+		return x.AutoDeleteSeconds
+	}
+	return 0
 }
 
 // Readers says for whom a post is. Except for PUBLIC, readers must also be members of the tribe, or follow the page. Who
@@ -423,13 +432,14 @@ func (x *Reply) GetQuoteLength() uint32 {
 // the caller sees now. Later edits do not change the copies. When the original is revoked or
 // expires, all copies are deleted with it.
 type ForwardRequest struct {
-	state            protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId   uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The conversation that contains the messages.
-	RequestId        string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Seqs             []uint64               `protobuf:"varint,3,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`
-	ToConversationId uint64                 `protobuf:"varint,4,opt,name=to_conversation_id,json=toConversationId,proto3" json:"to_conversation_id,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId    uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The conversation that contains the messages.
+	RequestId         string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Seqs              []uint64               `protobuf:"varint,3,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`
+	ToConversationId  uint64                 `protobuf:"varint,4,opt,name=to_conversation_id,json=toConversationId,proto3" json:"to_conversation_id,omitempty"`
+	AutoDeleteSeconds uint32                 `protobuf:"varint,5,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"` // As in SendRequest.
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *ForwardRequest) Reset() {
@@ -486,6 +496,13 @@ func (x *ForwardRequest) GetSeqs() []uint64 {
 func (x *ForwardRequest) GetToConversationId() uint64 {
 	if x != nil {
 		return x.ToConversationId
+	}
+	return 0
+}
+
+func (x *ForwardRequest) GetAutoDeleteSeconds() uint32 {
+	if x != nil {
+		return x.AutoDeleteSeconds
 	}
 	return 0
 }
@@ -3940,14 +3957,15 @@ var File_actors_feature_messages_messages_proto protoreflect.FileDescriptor
 
 const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/messages/messages.proto\x12\akith.v1\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\xd3\x01\n" +
+	"&actors/feature/messages/messages.proto\x12\akith.v1\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\x83\x02\n" +
 	"\vSendRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12*\n" +
 	"\acontent\x18\x03 \x01(\v2\x10.kith.v1.ContentR\acontent\x12$\n" +
 	"\x05reply\x18\x04 \x01(\v2\x0e.kith.v1.ReplyR\x05reply\x12*\n" +
-	"\areaders\x18\x05 \x01(\v2\x10.kith.v1.ReadersR\areaders\"\xbb\x01\n" +
+	"\areaders\x18\x05 \x01(\v2\x10.kith.v1.ReadersR\areaders\x12.\n" +
+	"\x13auto_delete_seconds\x18\x06 \x01(\rR\x11autoDeleteSeconds\"\xbb\x01\n" +
 	"\aReaders\x12)\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x15.kith.v1.Readers.KindR\x04kind\x12\x19\n" +
 	"\buser_ids\x18\x02 \x03(\tR\auserIds\"j\n" +
@@ -3967,13 +3985,14 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x05Reply\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12!\n" +
 	"\fquote_offset\x18\x02 \x01(\rR\vquoteOffset\x12!\n" +
-	"\fquote_length\x18\x03 \x01(\rR\vquoteLength\"\x9a\x01\n" +
+	"\fquote_length\x18\x03 \x01(\rR\vquoteLength\"\xca\x01\n" +
 	"\x0eForwardRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x12\n" +
 	"\x04seqs\x18\x03 \x03(\x04R\x04seqs\x12,\n" +
-	"\x12to_conversation_id\x18\x04 \x01(\x04R\x10toConversationId\"%\n" +
+	"\x12to_conversation_id\x18\x04 \x01(\x04R\x10toConversationId\x12.\n" +
+	"\x13auto_delete_seconds\x18\x05 \x01(\rR\x11autoDeleteSeconds\"%\n" +
 	"\x0fForwardResponse\x12\x12\n" +
 	"\x04seqs\x18\x01 \x03(\x04R\x04seqs\"J\n" +
 	"\vLendRequest\x12'\n" +

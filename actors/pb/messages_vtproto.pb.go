@@ -31,6 +31,7 @@ func (m *SendRequest) CloneVT() *SendRequest {
 	r.Content = m.Content.CloneVT()
 	r.Reply = m.Reply.CloneVT()
 	r.Readers = m.Readers.CloneVT()
+	r.AutoDeleteSeconds = m.AutoDeleteSeconds
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -109,6 +110,7 @@ func (m *ForwardRequest) CloneVT() *ForwardRequest {
 	r.ConversationId = m.ConversationId
 	r.RequestId = m.RequestId
 	r.ToConversationId = m.ToConversationId
+	r.AutoDeleteSeconds = m.AutoDeleteSeconds
 	if rhs := m.Seqs; rhs != nil {
 		tmpContainer := make([]uint64, len(rhs))
 		copy(tmpContainer, rhs)
@@ -1414,6 +1416,11 @@ func (m *SendRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.AutoDeleteSeconds != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.AutoDeleteSeconds))
+		i--
+		dAtA[i] = 0x30
+	}
 	if m.Readers != nil {
 		size, err := m.Readers.MarshalToSizedBufferVT(dAtA[:i])
 		if err != nil {
@@ -1626,6 +1633,11 @@ func (m *ForwardRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.AutoDeleteSeconds != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.AutoDeleteSeconds))
+		i--
+		dAtA[i] = 0x28
 	}
 	if m.ToConversationId != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ToConversationId))
@@ -4954,6 +4966,9 @@ func (m *SendRequest) SizeVT() (n int) {
 		l = m.Readers.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if m.AutoDeleteSeconds != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.AutoDeleteSeconds))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -5034,6 +5049,9 @@ func (m *ForwardRequest) SizeVT() (n int) {
 	}
 	if m.ToConversationId != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.ToConversationId))
+	}
+	if m.AutoDeleteSeconds != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.AutoDeleteSeconds))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -6536,6 +6554,25 @@ func (m *SendRequest) UnmarshalVT(dAtA []byte) error {
 				return err
 			}
 			iNdEx = postIndex
+		case 6:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field AutoDeleteSeconds", wireType)
+			}
+			m.AutoDeleteSeconds = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.AutoDeleteSeconds |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -7028,6 +7065,25 @@ func (m *ForwardRequest) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.ToConversationId |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field AutoDeleteSeconds", wireType)
+			}
+			m.AutoDeleteSeconds = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.AutoDeleteSeconds |= uint32(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

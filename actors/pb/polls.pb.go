@@ -31,10 +31,11 @@ type CreatePollRequest struct {
 	Multiple       bool                   `protobuf:"varint,6,opt,name=multiple,proto3" json:"multiple,omitempty"`   // A person can vote for more than one option.
 	Quiz           *PollQuiz              `protobuf:"bytes,7,opt,name=quiz,proto3" json:"quiz,omitempty"`            // The correct option, if the poll is a quiz.
 	// The poll closes after this time; 0: it stays open until somebody closes it.
-	Seconds       uint32   `protobuf:"varint,8,opt,name=seconds,proto3" json:"seconds,omitempty"`
-	Readers       *Readers `protobuf:"bytes,9,opt,name=readers,proto3" json:"readers,omitempty"` // As in SendRequest.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Seconds           uint32   `protobuf:"varint,8,opt,name=seconds,proto3" json:"seconds,omitempty"`
+	Readers           *Readers `protobuf:"bytes,9,opt,name=readers,proto3" json:"readers,omitempty"`                                                  // As in SendRequest.
+	AutoDeleteSeconds uint32   `protobuf:"varint,10,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"` // Likewise.
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *CreatePollRequest) Reset() {
@@ -128,6 +129,13 @@ func (x *CreatePollRequest) GetReaders() *Readers {
 		return x.Readers
 	}
 	return nil
+}
+
+func (x *CreatePollRequest) GetAutoDeleteSeconds() uint32 {
+	if x != nil {
+		return x.AutoDeleteSeconds
+	}
+	return 0
 }
 
 // PollQuiz contains the correct option of a quiz and an explanation. People who have voted can
@@ -1253,7 +1261,7 @@ var File_actors_feature_polls_polls_proto protoreflect.FileDescriptor
 
 const file_actors_feature_polls_polls_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/polls/polls.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xb8\x02\n" +
+	" actors/feature/polls/polls.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xe8\x02\n" +
 	"\x11CreatePollRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -1264,7 +1272,9 @@ const file_actors_feature_polls_polls_proto_rawDesc = "" +
 	"\bmultiple\x18\x06 \x01(\bR\bmultiple\x12%\n" +
 	"\x04quiz\x18\a \x01(\v2\x11.kith.v1.PollQuizR\x04quiz\x12\x18\n" +
 	"\aseconds\x18\b \x01(\rR\aseconds\x12*\n" +
-	"\areaders\x18\t \x01(\v2\x10.kith.v1.ReadersR\areaders\"D\n" +
+	"\areaders\x18\t \x01(\v2\x10.kith.v1.ReadersR\areaders\x12.\n" +
+	"\x13auto_delete_seconds\x18\n" +
+	" \x01(\rR\x11autoDeleteSeconds\"D\n" +
 	"\bPollQuiz\x12\x16\n" +
 	"\x06option\x18\x01 \x01(\rR\x06option\x12 \n" +
 	"\vexplanation\x18\x02 \x01(\tR\vexplanation\"6\n" +

@@ -32,6 +32,7 @@ func (m *CreatePollRequest) CloneVT() *CreatePollRequest {
 	r.Quiz = m.Quiz.CloneVT()
 	r.Seconds = m.Seconds
 	r.Readers = m.Readers.CloneVT()
+	r.AutoDeleteSeconds = m.AutoDeleteSeconds
 	if rhs := m.Options; rhs != nil {
 		tmpContainer := make([]string, len(rhs))
 		copy(tmpContainer, rhs)
@@ -489,6 +490,11 @@ func (m *CreatePollRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.AutoDeleteSeconds != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.AutoDeleteSeconds))
+		i--
+		dAtA[i] = 0x50
 	}
 	if m.Readers != nil {
 		size, err := m.Readers.MarshalToSizedBufferVT(dAtA[:i])
@@ -1680,6 +1686,9 @@ func (m *CreatePollRequest) SizeVT() (n int) {
 		l = m.Readers.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if m.AutoDeleteSeconds != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.AutoDeleteSeconds))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2349,6 +2358,25 @@ func (m *CreatePollRequest) UnmarshalVT(dAtA []byte) error {
 				return err
 			}
 			iNdEx = postIndex
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field AutoDeleteSeconds", wireType)
+			}
+			m.AutoDeleteSeconds = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.AutoDeleteSeconds |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

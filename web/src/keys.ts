@@ -6,6 +6,7 @@ import { asking, toSearch } from './search/own.ts';
 import { chats } from './store/state.ts';
 
 export function keys(event: KeyboardEvent) {
+  if (event.repeat && ['Enter', ' '].includes(event.key) && event.target instanceof HTMLButtonElement) event.preventDefault(); // It is held from before this button had the focus.
   if (event.defaultPrevented || event.isComposing || document.querySelector('dialog[open], :popover-open')) return; // They have keys of their own.
   const act = (event.metaKey || event.ctrlKey) && event.key === 'k' ? toSearch
     : event.altKey && event.key === 'ArrowDown' ? () => step(1)

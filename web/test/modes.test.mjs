@@ -201,3 +201,41 @@ story('a menu offers only what the server allows', async (world) => {
     await server.stop();
   }
 });
+
+story('what was written under a timer is not sent without it, unless its author says so', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86400 });
+  await ann.page.getByText('New messages delete themselves').waitFor();
+  await ann.writes('This one goes');
+  await until(1, async () => (await bob.dialog(talk)).state.unread);
+  await ann.goesOffline();
+  await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
+  await ann.writes('My PIN is 1234');
+  ann.link.mend();
+  await ann.page.getByText('would stay longer').waitFor();
+  await ann.page.getByText('New messages delete themselves').waitFor({ state: 'detached' });
+  await world.pictured(ann, 'timer-changed');
+  await ann.chooses('Try again', 'My PIN is 1234');
+  await until(2, async () => (await bob.dialog(talk)).state.unread);
+});
+
+story('a group says when somebody reads along whom one has blocked', async (world) => {
+  const [ann, eve] = [await world.person('Ann'), await world.reader('Eve')];
+  await ann.call('Privacy.Block', { user_id: eve.id });
+  const conversation_id = await world.group('Book club', ann);
+  await ann.opens('Book club');
+  await eve.call('Groups.Join', { conversation_id });
+  await ann.page.getByText('Blocked by you, but in this group: Eve').waitFor();
+  await world.pictured(ann, 'blocked-member');
+  await eve.call('Groups.Leave', { conversation_id });
+  await ann.page.getByText('Blocked by you').waitFor({ state: 'detached' });
+});
+
+story('the switch for read receipts follows another device', async (world) => {
+  const ann = await world.person('Ann');
+  await ann.page.evaluate(() => { location.hash = '#/settings/privacy'; });
+  for (const on of [false, true]) {
+    await ann.call('Receipts.SetSharing', { on });
+    await until(on, () => ann.page.getByRole('switch', { name: 'Read receipts' }).isChecked());
+  }
+});

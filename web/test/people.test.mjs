@@ -453,6 +453,14 @@ story('clicks that were meant for another site do not accept a request', async (
   await ann.hasSide(conversation_id, undefined);
 });
 
+story('a key that was meant for another site does not switch the account', async (world) => {
+  const [ann, eve] = [await world.person('Ann'), await world.reader('Eve')];
+  await ann.page.goto('about:blank');
+  await ann.page.goto(`${ann.link.url}/#token=${eve.token}`);
+  await ann.page.getByRole('dialog').waitFor();
+  assert.equal(await ann.page.evaluate(() => document.activeElement.textContent), 'Cancel');
+});
+
 story('a button that a slow network brings late does not take a click that was meant for another site', async (world) => {
   const [ann, eve] = [await world.person('Ann', { serviceWorkers: 'block' }), await world.reader('Eve')];
   await world.direct(ann, eve);

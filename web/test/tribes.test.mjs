@@ -352,7 +352,7 @@ story('a visitor reads a public poll, and a hidden tribe is in no list', async (
 story('tribes: an announcement is there for members at once', async (world) => {
   const ann = await world.person('Ann');
   const { conversation_id } = await ann.call('Tribes.Create', { request_id: 'announces', name: 'Criers', description: 'We shout' });
-  await ann.page.evaluate((id) => { location.hash = `#/t/${id}/about`; }, conversation_id);
+  await ann.page.evaluate((id) => { location.hash = `#/t/${id}`; }, conversation_id);
   await ann.page.getByText('We shout').first().waitFor();
   await ann.call('Groups.Change', { conversation_id, announcement: 'Closed until Friday' });
   await ann.page.getByText('Closed until Friday').first().waitFor();
@@ -362,7 +362,7 @@ story('tribes: an announcement is there for members at once', async (world) => {
   await world.pictured(ann, 'tribe-announcing');
   await ann.page.getByRole('button', { name: 'Save' }).click();
   await ann.page.getByRole('dialog').waitFor({ state: 'detached' });
-  await ann.page.evaluate((id) => { location.hash = `#/t/${id}/about`; }, conversation_id);
+  await ann.page.evaluate((id) => { location.hash = `#/t/${id}`; }, conversation_id);
   await ann.page.getByText('Open again').first().waitFor();
   await world.pictured(ann, 'tribe-announcement');
 });

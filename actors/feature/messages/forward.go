@@ -55,7 +55,7 @@ var (
 )
 
 func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error) {
-	if _, err := conversation.RequireSender(tx); err != nil {
+	if _, err := conversation.RequireTimedSender(tx, req.AutoDeleteSeconds); err != nil {
 		return nil, err
 	}
 	lent, err := borrow(tx, &pb.LendRequest{ConversationId: req.ConversationId, Seqs: req.Seqs})

@@ -37,10 +37,10 @@ var Feature = entity.Feature{Name: "messages", Parts: []entity.Part{
 	entity.After(revoked),
 	entity.After(expired),
 	entity.After(narrowed),
-}, Trial: entity.Trial{Values: map[string][]string{"reason": {""}}}}
+}, Trial: entity.Trial{Values: map[string][]string{"reason": {""}, "auto_delete_seconds": {"0"}}}}
 
 func send(tx *entity.Tx, req *pb.SendRequest) (*pb.SendResponse, error) {
-	if _, err := conversation.RequireSender(tx); err != nil {
+	if _, err := conversation.RequireTimedSender(tx, req.AutoDeleteSeconds); err != nil {
 		return nil, err
 	}
 	content, err := conversation.Accept(tx, req.Content, nil)

@@ -26,7 +26,7 @@ var Feature = entity.Feature{Name: "polls", Parts: []entity.Part{
 	entity.After(expired),
 	entity.Verify(pb.Kind_CONVERSATION, check),
 }, Trial: entity.Trial{
-	Values:   map[string][]string{"question": {"where?"}, "options": {"1", "2"}, "option": {"1", "2"}},
+	Values:   map[string][]string{"question": {"where?"}, "options": {"1", "2"}, "option": {"1", "2"}, "auto_delete_seconds": {"0"}},
 	Mark:     conversation.PollMark,
 	Together: []string{"Polls.Create", "Polls.Vote"},
 }}
@@ -48,7 +48,7 @@ var (
 )
 
 func create(tx *entity.Tx, req *pb.CreatePollRequest) (*pb.CreatePollResponse, error) {
-	me, err := conversation.RequireSender(tx)
+	me, err := conversation.RequireTimedSender(tx, req.AutoDeleteSeconds)
 	if err != nil {
 		return nil, err
 	}

@@ -2,7 +2,7 @@
 
 import { batch, signal } from '@preact/signals';
 import { Centrifuge, type ClientEvents } from 'centrifuge';
-import { language } from '../text/index.ts';
+import { language, t } from '../text/index.ts';
 import type { Event, Methods, PersonItem } from './types.gen.ts';
 
 export type Method = keyof Methods;
@@ -141,13 +141,13 @@ export function hangUp() {
 
 /** call asks the server for something. It throws a Refused. */
 export async function call<M extends Method>(method: M, request: Request<M>): Promise<Reply<M>> {
-  if (!client) throw new Refused('lost', 'There is no connection');
+  if (!client) throw new Refused('lost', t.offline);
   try {
     if (!open.value) await client.ready(patience.connection);
     return (await inTurn(method + JSON.stringify(request), client.rpc(method, request))).data as Reply<M>;
   } catch (e) {
     const { code = 0, message = '' } = e as { code?: number; message?: string };
-    throw code < 100 ? new Refused('lost', message) : await refusalOf(codes[code] ?? `${code}`, message); // Below 100 are the SDK's own: it had no answer.
+    throw code < 100 ? new Refused('lost', t.offline) : await refusalOf(codes[code] ?? `${code}`, message); // Below 100 are the SDK's own: it had no answer.
   } finally {
     deliver();
     replied = true;

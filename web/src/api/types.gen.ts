@@ -1566,6 +1566,8 @@ export interface SendRequest {
   reply?: Reply;
   /** Only for a post, in a tribe or on a page. Absent: all members. */
   readers?: Readers;
+  /** The time after which new messages delete themselves, as the sender was shown it. If they would stay longer by now, this one is refused. 0: it is sent anyway. */
+  auto_delete_seconds?: number;
 }
 
 export type ReadersKind =
@@ -1620,6 +1622,8 @@ export interface ForwardRequest {
   request_id?: string;
   seqs?: number[];
   to_conversation_id: number;
+  /** As in SendRequest. */
+  auto_delete_seconds?: number;
 }
 
 export interface ForwardResponse {
@@ -6415,6 +6419,8 @@ export interface CreatePollRequest {
   seconds?: number;
   /** As in SendRequest. */
   readers?: Readers;
+  /** Likewise. */
+  auto_delete_seconds?: number;
 }
 
 /**

@@ -3,6 +3,7 @@
 import { signal } from '@preact/signals';
 import type { ComponentChildren, ComponentType } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
+import { touched } from '../lure.ts';
 import { t } from '../text/index.ts';
 import { Icon } from './icons.tsx';
 
@@ -39,15 +40,15 @@ export function Sheet({ title, children }: { title: string; children: ComponentC
   );
 }
 
-/** confirm asks whether to do what cannot be taken back. A key that is still held from before is no answer. */
+/** confirm asks whether to do what cannot be taken back. If only a link has asked, a key that was meant for another site says no. */
 export function confirm(question: string, explanation: string, action: string, act: () => void, choices?: ComponentChildren, tone: 'bad' | 'main' = 'bad') {
   openSheet(() => (
     <Sheet title={question}>
       <p class="soft pad">{explanation}</p>
       {choices}
       <footer class="ends">
-        <button class="button" onClick={closeSheet}>{t.cancel}</button>
-        <button class={`button ${tone}`} autofocus onKeyDown={(e) => { if (e.repeat) e.preventDefault(); }} onClick={() => { closeSheet(); act(); }}>{action}</button>
+        <button class="button" autofocus={!touched} onClick={closeSheet}>{t.cancel}</button>
+        <button class={`button ${tone}`} autofocus={touched} onClick={() => { closeSheet(); act(); }}>{action}</button>
       </footer>
     </Sheet>
   ));

@@ -2,14 +2,12 @@
 
 import { useEffect } from 'preact/hooks';
 import { call, open } from '../api/link.ts';
-import { each } from '../store/each.ts';
+import { autoDelete } from '../store/outbox.ts';
 import { hear } from '../store/sync.ts';
-
-const known = each<number | undefined>(undefined);
 
 /** useAutoDelete keeps the time up to date. 0: never; undefined: the server has not said it yet. */
 export function useAutoDelete(conversation_id: number) {
-  const seconds = known(conversation_id);
+  const seconds = autoDelete(conversation_id);
   useEffect(() => {
     if (!open.value) return;
     const ask = () => void call('Timers.AutoDelete', { conversation_id }).then((r) => { seconds.value = r.seconds ?? 0; }, () => {}); // The next connection asks again.
@@ -23,4 +21,4 @@ export function useAutoDelete(conversation_id: number) {
   return seconds;
 }
 
-hear((event) => { if (event.type === 'AutoDeleteChanged') known(event.conversation!).value = event.body.seconds ?? 0; });
+hear((event) => { if (event.type === 'AutoDeleteChanged') autoDelete(event.conversation!).value = event.body.seconds ?? 0; });

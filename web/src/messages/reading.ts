@@ -1,8 +1,9 @@
 // How far the person has read: what was on the screen while they looked, told at most once a second.
 
-import { call } from '../api/link.ts';
+import { call, open } from '../api/link.ts';
 import { countAgain } from '../groups/views.tsx';
 import { isMessage } from '../store/log.ts';
+import { outbox, shields } from '../store/outbox.ts';
 import { hear } from '../store/sync.ts';
 import { change, dialog, log, me } from '../store/state.ts';
 
@@ -21,7 +22,8 @@ export function seen(conversation: number, seq: number) {
 }
 
 async function tell() {
-  timer = 0;
+  timer = !open.value || outbox.value.some(shields) ? self.setTimeout(tell, 1000) : 0;
+  if (timer) return;
   for (const [conversation, seq] of told) {
     try {
       const { unread, mentions } = await call('Receipts.MarkRead', { conversation_id: conversation, seq });

@@ -30,7 +30,7 @@ export const choose = (act: Act, audience: Audience) => void rules.does('Privacy
 
 /** sharing says whether others see how far the person has read; undefined: not known yet. */
 export const sharing = mine<boolean | undefined>({
-  key: 'sharing', first: undefined, events: [],
+  key: 'sharing', first: undefined, events: ['SharingChanged'],
   ask: async (call) => (await call('Receipts.Sharing', {})).on ?? false,
   after: (on, { method, request }) => (method === 'Receipts.SetSharing' ? request.on ?? false : on),
 });

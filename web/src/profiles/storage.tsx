@@ -2,7 +2,7 @@
 
 import { signal } from '@preact/signals';
 import { leave } from '../api/door.ts';
-import { hangUp } from '../api/link.ts';
+import { hangUp, open } from '../api/link.ts';
 import { forget } from '../api/session.ts';
 import { Lazy } from '../look/lazy.tsx';
 import { Rows } from '../look/rows.tsx';
@@ -22,7 +22,7 @@ export async function askKept() {
 /** losing adds what would be lost to an explanation. */
 const losing = (says: string) => (outbox.value.length ? `${says} ${t.wouldBeLost(outbox.value.length)}` : says);
 
-export const signOut = () => confirm(t.signOutHere, losing(t.signOutHereSays), t.signOut, async () => {
+export const signOut = () => confirm(t.signOutHere, losing(open.value ? t.signOutHereSays : `${t.signOutHereSays} ${t.signOutUnheard}`), t.signOut, async () => {
   hangUp();
   await endPush();
   await leave();

@@ -5,12 +5,13 @@
 import { batch, signal } from '@preact/signals';
 import { call, open, Refused, type Method, type Reply, type Request } from '../api/link.ts';
 import { random } from '../api/session.ts';
+import { each } from './each.ts';
 import { load, save } from './keep.ts';
 
 export interface Sending<M extends Method = Method> {
   id: string; // The request id.
   method: M;
-  request: Request<M> & { conversation_id?: number };
+  request: Request<M> & { conversation_id?: number; to_conversation_id?: number };
   at: number; // Unix milliseconds, by this device.
   since?: number; // The last message that was there before, if it is one itself.
   held?: boolean; // It was done without a connection and has never left, so it can still be taken back.
@@ -40,6 +41,14 @@ export const outbox = signal<readonly Sending[]>([]);
 export const pending = <M extends Method>(method: M, conversation: number) =>
   outbox.value.filter((s): s is Sending<M> => s.method === method && s.request.conversation_id === conversation);
 
+/** autoDelete has the seconds after which the new messages of a conversation delete themselves, as the person is shown them. */
+export const autoDelete = each<number | undefined>(undefined);
+
+export const isMessage = (s: Sending) => ['Messages.Send', 'Messages.Forward', 'Polls.Create'].includes(s.method);
+
+/** timed adds them to a message, so that the server refuses it if it would stay longer. */
+const timed = (s: Sending) => (isMessage(s) ? { ...s, request: { ...s.request, auto_delete_seconds: autoDelete(laneOf(s)!).peek() } } as Sending : s);
+
 const answered = new Map<string, (reply: unknown, refused?: Refused) => void>();
 let settled: (sent: Sending, reply: unknown) => void = () => {};
 
@@ -54,7 +63,7 @@ export async function restore(settle: typeof settled) {
 /** post does something as soon as possible, and is done when the server has acknowledged it. */
 export function post<M extends Method>(method: M, request: Omit<Request<M>, 'request_id'>, more?: Partial<Pick<Sending, 'id' | 'since' | 'parts' | 'batch'>>): Promise<Reply<M>> {
   const at = Math.max(Date.now(), (outbox.value.at(-1)?.at ?? 0) + 1); // The next visit has only this to know the order.
-  const sending = { id: random(), method, request, at, held: !open.value, ...more } as unknown as Sending;
+  const sending = timed({ id: random(), method, request, at, held: !open.value, ...more } as unknown as Sending);
   outbox.value = [...outbox.value, sending];
   void save(`outbox:${sending.id}`, sending);
   flush();
@@ -70,7 +79,7 @@ export const refusal = signal('');
 
 /** again sends what was refused once more. Its files may have expired since, so they are looked at again. */
 export function again(id: string) {
-  for (const s of outbox.value) if (s.id === id) replace({ ...s, refused: undefined, parts: s.parts?.map((p) => ({ ...p, done: false })) });
+  for (const s of outbox.value) if (s.id === id) replace({ ...timed(s), refused: undefined, parts: s.parts?.map((p) => ({ ...p, done: false })) });
   flush();
 }
 
@@ -91,19 +100,34 @@ function drop(id: string) {
 
 /** Each conversation has a lane of its own: what is done there happens in its order. */
 const lanes = new Set<unknown>();
+const laneOf = ({ request }: Sending) => request.to_conversation_id ?? request.conversation_id;
+
+/** shields says whether something may keep a person from what is done next, in any lane. */
+export const shields = (s: Sending) => /^(Privacy|Modes)\.|\.(Remove|SetSharing)$/.test(s.method);
+
+/** nextIn returns what may leave now. A forward also keeps its place among what is done where it comes from. */
+function nextIn(lane: unknown): Sending | undefined {
+  const ready = outbox.value.filter((s) => !s.refused && !uploading(s));
+  const next = ready.find((s) => laneOf(s) === lane);
+  return next && ready.find((s) => shields(s) || s.request.conversation_id === next.request.conversation_id) === next ? next : undefined;
+}
 
 /** flush sends everything that waits, as long as the connection stands. */
 export function flush() {
   // Without a connection this may fail to load. The next connection flushes again.
   if (outbox.value.some(uploading)) import('../files/upload.ts').then((m) => m.uploadAll(), () => {});
-  for (const lane of new Set(outbox.value.map((s) => s.request.conversation_id))) void drive(lane);
+  driveAll();
+}
+
+function driveAll() {
+  for (const lane of new Set(outbox.value.map(laneOf))) void drive(lane);
 }
 
 async function drive(lane: unknown) {
   if (lanes.has(lane)) return;
   lanes.add(lane);
   for (let wait = 500; open.value; ) {
-    let next = outbox.value.find((s) => s.request.conversation_id === lane && !s.refused && !uploading(s));
+    let next = nextIn(lane);
     if (!next) break;
     if (next.held) replace((next = { ...next, held: false }));
     try {
@@ -115,6 +139,7 @@ async function drive(lane: unknown) {
       if (!refused.passing) refuse(next, refused);
       else await new Promise((resolve) => setTimeout(resolve, (wait = Math.min(wait * 2, 30_000))));
     }
+    driveAll(); // Others may have waited for it.
   }
   lanes.delete(lane);
 }

@@ -9,14 +9,13 @@ import { Cover, later } from './parts.tsx';
 import { say } from './words.ts';
 
 export function Front({ tribe }: { tribe: GetTribeResponse }) {
-  const { cover, description, announcement, tags, home, visibility = 'HIDDEN' } = tribe;
+  const { cover, description, tags, home, visibility = 'HIDDEN' } = tribe;
   const middle = useSignal(''); // The grid is too large to load it unasked.
   return (
     <div class="card front">
       {cover && <Cover tribe={tribe} />}
       <div>
         {description && <p class="prosaic">{description}</p>}
-        {announcement && <p class="fact small"><Icon name="megaphone" small /><span class="prosaic">{announcement}</span></p>}
         {tags && <p class="topics">{tags.map((tag) => <a key={tag} class="chip" href={discovers.value ? toTribe('discover', tag) : undefined}><span class="cut" dir="auto">{tag}</span></a>)}</p>}
         <p class="fact small"><Icon name={visibility === 'PUBLIC' ? 'globe' : visibility === 'LISTED' ? 'eye' : 'lock'} small /><span>{say.visibilitySays[visibility]}</span></p>
         {home && <p class="fact small"><Icon name="place" small /><span aria-live="polite">{middle.value ? say.homeAround(middle.value)

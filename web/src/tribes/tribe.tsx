@@ -8,6 +8,7 @@ import { invitations } from '../groups/invitations.ts';
 import { Icon, type IconName } from '../look/icons.tsx';
 import { Lazy } from '../look/lazy.tsx';
 import { placeOf } from '../look/menu.tsx';
+import { Words } from '../messages/words.tsx';
 import { toChat, toTribe } from '../route.ts';
 import { searchIn } from '../search/own.ts';
 import { post } from '../store/outbox.ts';
@@ -78,6 +79,7 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
               <div class="stack">
                 <Standing tribe={tribe} />
                 {at ? <><header class="heading said-above"><h2>{say.parts[at]}</h2></header>{at === 'albums' ? <Lazy load={albums} what="Albums" props={{ conversation, rights: tribe.rights }} /> : <Lazy key={at} load={manage} what="TribePart" props={{ tribe, part: at, renew }} />}</> : <>
+                  {tribe.announcement && !hashtag && <p class="notice"><Icon name="megaphone" /><span class="grow"><Words said={{ text: tribe.announcement }} /></span></p>}
                   {!tribe.role && !hashtag && <div class="unless-aside"><Front tribe={tribe} /></div>}
                   {planned.coming[0] && !hashtag && <div class="unless-aside"><Lazy load={events} what="UpNext" props={{ item: planned.coming[0] }} quiet /></div>}
                   <Wall conversation={conversation} rights={tribe.rights} tag={hashtag} opened={seq} banned={tribe.banned} />

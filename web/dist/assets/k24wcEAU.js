@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kDM3db_t.js";

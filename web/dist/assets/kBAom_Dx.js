@@ -1,0 +1,1 @@
+export{t as Crowd}from"./kc33-Ig2.js";

@@ -1,1 +1,0 @@
-import{_n as e,mr as t,vr as n}from"./first-D7QboIpi.js";import{t as r}from"./kBAonjah.js";var i=t=>e(r.switchAsk,r.switchSays(t.user),r.switchAccount,()=>{n(t).then(e=>e?location.reload():a())});function a(){t.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

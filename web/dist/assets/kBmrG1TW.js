@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCi5cKjA.js","assets/first-D7QboIpi.js","assets/first-C5AvhInL.css","assets/kBweG6n8.js","assets/k0NN0oPi.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kB8ArETx.js";import{di as n}from"./first-D7QboIpi.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kCi5cKjA.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kBweG6n8.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./k0NN0oPi.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

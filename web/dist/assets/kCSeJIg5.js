@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kBcASzi4.js","assets/first-D7QboIpi.js","assets/first-C5AvhInL.css","assets/kBA9lBqH.js","assets/kBmyda3l.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kB8ArETx.js";import{di as n}from"./first-D7QboIpi.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kBcASzi4.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kBA9lBqH.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kBmyda3l.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

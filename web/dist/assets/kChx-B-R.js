@@ -1,1 +1,0 @@
-import{t as e}from"./kCA-UJoA.js";import{t}from"./kBtB4BO-.js";import{kr as n,xn as r}from"./first-D7QboIpi.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

@@ -1,1 +1,0 @@
-import{Ft as e,vi as t}from"./first-D7QboIpi.js";var n=t(()=>!e.value.length||e.value.includes(`listed_page`));export{n as t};

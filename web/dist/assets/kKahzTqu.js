@@ -1,1 +1,0 @@
-export{t as Person}from"./kmCM6n2h.js";
