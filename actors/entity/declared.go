@@ -98,6 +98,7 @@ func dataFaults(d protoreflect.MessageDescriptor, t *pb.Table) (faults []string)
 	say(timed != hour, "has rows for a time if its key begins with HOUR, and only then; write both, or neither")
 	say(timed && t.Keep == "", `does not say for how long rows are kept; write keep: "…" with the key of a policy`)
 
+	say(t.Submitted && !slices.Contains(t.Key, pb.Table_USER), "is submitted by people who may have no member number; write USER in its key")
 	say(t.Erase == pb.Erase_ERASE_UNSPECIFIED, "does not say what happens when a person is erased; "+
 		"write erase: DELETE, or KEEP if it names people by numbers only")
 	if t.Person == "" {

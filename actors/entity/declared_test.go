@@ -48,6 +48,7 @@ func TestATableThatContradictsItselfStartsNoServer(t *testing.T) {
 		{"that says when its message ends", func(b *pb.Table) { b.At, b.Life, b.Key = "at", pb.Table_WITH_MESSAGE, parts{seq} }, "which is for life: WITH_ENTITY"},
 
 		{"of a person", func(b *pb.Table) { b.Person, b.Erase = "user_id", pb.Erase_DELETE }, ""},
+		{"that nobody has submitted", func(b *pb.Table) { b.Submitted = true }, "write USER in its key"},
 		{"of a member", func(b *pb.Table) { b.Person = "by" }, ""},
 		{"of nothing", func(b *pb.Table) { b.Person = "name" }, `has person: "name", which is no field with a user id or a member number`},
 		{"of a time", func(b *pb.Table) { b.Person = "at" }, `has person: "at", which is no field with a user id or a member number`},

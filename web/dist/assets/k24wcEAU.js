@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kDM3db_t.js";

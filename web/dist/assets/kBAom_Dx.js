@@ -1,1 +1,0 @@
-export{t as Crowd}from"./kc33-Ig2.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kbqV3dbV.js","assets/first-DlwpmFSD.js","assets/first-C5AvhInL.css","assets/kDbRWAps.js","assets/kT7ccmyP.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kMuGBNVY.js";import{di as n}from"./first-DlwpmFSD.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kbqV3dbV.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kDbRWAps.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kT7ccmyP.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

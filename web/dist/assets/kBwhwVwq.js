@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kC-t3Pex.js";

@@ -1,1 +1,0 @@
-export{r as confirmed}from"./kDL55sBG.js";

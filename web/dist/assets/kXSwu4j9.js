@@ -1,0 +1,1 @@
+export{r as confirmed}from"./kC3J6i4R.js";
