@@ -1,6 +1,7 @@
 // Locations in a chat: one point as a message, and a live location, of which nothing stays.
 
 import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
 import { axe, barriers } from './access.test.mjs';
 import { story } from './story.mjs';
 import { until } from './world.mjs';
@@ -88,6 +89,9 @@ story('two share their live locations, are told when they are near, and nothing 
   await ann.strip.getByText('Somebody is near: 300 m').waitFor();
   assert.doesNotMatch(await ann.strip.innerHTML(), /Bob|href="#\/c/, 'the strip gives a hidden chat away');
 
+  // Other screens bring stylesheets of their own, which must leave the strip alone.
+  for (const name of readdirSync(new URL('../dist/assets', import.meta.url)).filter((n) => /\.css(\.gz)?$/.test(n))) await ann.page.addStyleTag({ url: `/assets/${name.replace('.gz', '')}` });
+  assert.ok(await ann.strip.getByRole('button', { name: 'Stop' }).evaluate((stop) => stop.closest('p').offsetHeight < 200), 'the strip covers the page');
   await ann.strip.getByRole('button', { name: 'Stop' }).click();
   await until(1, () => all.getByRole('listitem').filter({ hasText: 'left' }).count());
   await bob.page.keyboard.press('Escape');

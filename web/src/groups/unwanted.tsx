@@ -6,6 +6,7 @@ import { call, open } from '../api/link.ts';
 import { Icon } from '../look/icons.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { nameOf, person } from '../store/state.ts';
+import { hear } from '../store/sync.ts';
 import { list, t } from '../text/all.ts';
 
 /** Each question about members names ten people. Of somebody who has blocked very many, only the first are looked for. */
@@ -20,7 +21,21 @@ async function blockedIn(conversation_id: number) {
 
 export function Unwanted({ dialog: d }: { dialog: Dialog }) {
   const ids = useSignal<readonly string[]>([]);
-  useEffect(() => { if (open.value) blockedIn(d.conversation_id!).then((now) => { ids.value = now; }, () => {}); }, [d.info?.members, open.value]); // The next connection asks again.
+  useEffect(() => {
+    if (!open.value) return;
+    let [asking, again] = [false, false];
+    const ask = async () => {
+      again = true;
+      if (asking) return;
+      for (asking = true; again;) {
+        again = false;
+        ids.value = await blockedIn(d.conversation_id!).catch(() => ids.value); // The next connection asks again.
+      }
+      asking = false;
+    };
+    void ask();
+    return hear(({ type, conversation }) => { if (/^Person(Unb|B)locked/.test(type) || (conversation === d.conversation_id && /^Members?(Joined|Left|Removed)/.test(type))) void ask(); });
+  }, [open.value]);
   if (!ids.value.length) return null;
   return <p class="kept small" role="status"><Icon name="warn" small />{t.blockedHere(list(ids.value.slice(0, 3).map((id) => nameOf(person(id))), 'unit'))}</p>;
 }

@@ -4,8 +4,8 @@
 import { computed, signal } from '@preact/signals';
 import { call, open } from '../api/link.ts';
 import type { LivePoint, OwnLiveResponseItem as Item } from '../api/types.gen.ts';
-import { outbox, pending, post } from '../store/outbox.ts';
-import { own, purpose } from './own.ts';
+import { outbox, pending, post, shields } from '../store/outbox.ts';
+import { own } from './own.ts';
 import { due, rule, type Said } from './points.ts';
 import { forget, shares } from './shares.ts';
 
@@ -32,11 +32,10 @@ export const trouble = signal<Failure | undefined>(undefined);
 export const stop = (conversation: number, seq: number) => void post('Live.Stop', { conversation_id: conversation, seq }).then(() => forget(conversation, seq), () => {}); // The page shows a refusal.
 export const stopping = (conversation: number, seq: number) => pending('Live.Stop', conversation).some((s) => s.request.seq === seq);
 
-const withdrawing = () => outbox.value.some((s) => s.method === 'Consents.Withdraw' && (s.request as { purpose?: string }).purpose === purpose);
 const shareOf = (item: Item) => shares(item.conversation_id!).value.list.find((s) => s.seq === item.seq);
 
 /** reported needs the word of the chat, too: what this device has kept may have been stopped from another one. */
-const reported = computed(() => (open.value && !withdrawing() ? own.value.live ?? [] : []).filter((i) => i.here && shareOf(i) && !stopping(i.conversation_id!, i.seq!)));
+const reported = computed(() => (open.value && !outbox.value.some(shields) ? own.value.live ?? [] : []).filter((i) => i.here && shareOf(i) && !stopping(i.conversation_id!, i.seq!)));
 
 /** chosen has the distances for an alert that were chosen since the page was opened. Other tabs would undo one that they do not know. */
 const chosen = signal<Record<string, number>>({});

@@ -27,7 +27,7 @@ function One({ item }: { item: Item }) {
   const failure = item.here && trouble.value;
   const unseen = share?.unseen && !stops;
   return (
-    <p class={failure || unseen ? 'strip' : 'strip going'}>
+    <p class={failure || unseen ? 'strip' : 'strip on-the-move'}>
       <Icon name={failure || unseen ? 'warn' : 'pulse'} small />
       <span class="grow">
         <span>{say.sharing}</span>

@@ -73,7 +73,7 @@ function Drawing({ outlines, middle, places, size, wide, town }: Scene) {
       </> : <svg class="you" aria-hidden="true"><svg x="50%" y="50%">{[1, 2, 3, 4, 5, 6].map((n) => <circle key={n} r={n * bar * perKm} />)}<circle r={radius} /></svg></svg>}
       <figcaption class={legend ? 'legend' : undefined} style={{ '--radius': `${radius}px` }}><b>{title}</b>{more}</figcaption>
       {middle && pins(places, middle, perKm, size, corners, legend ? undefined : [-120, -radius - 52, 120, -radius]).map(({ place: p, x, y, named }) => (
-        <a key={keyOf(p)} class="spot" href={toSpot(p)} title={p.name} style={{ '--x': `${x}px`, '--y': `${y}px` }}>
+        <a key={keyOf(p)} class="map-spot" href={toSpot(p)} title={p.name} style={{ '--x': `${x}px`, '--y': `${y}px` }}>
           <SpotFace of={p} size={32} />
           {!named ? <span class="sr">{p.name}</span> : <span class="name"><span class="cut" dir="auto">{p.name}</span> <span class="cut tiny soft">{howMany(p)}</span></span>}
         </a>

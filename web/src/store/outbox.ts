@@ -103,7 +103,7 @@ const lanes = new Set<unknown>();
 const laneOf = ({ request }: Sending) => request.to_conversation_id ?? request.conversation_id;
 
 /** shields says whether something may keep a person from what is done next, in any lane. */
-export const shields = (s: Sending) => /^(Privacy|Modes)\.|\.(Remove|SetSharing)$/.test(s.method);
+export const shields = (s: Sending) => /^(Privacy|Modes)\.|\.(Remove|SetSharing|SignOut|Withdraw)$|^Assistants\.Revoke/.test(s.method);
 
 /** nextIn returns what may leave now. A forward also keeps its place among what is done where it comes from. */
 function nextIn(lane: unknown): Sending | undefined {

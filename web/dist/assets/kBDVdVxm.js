@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDC1Yt_L.js","assets/first-SCHuRHTw.js","assets/first-C5AvhInL.css"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kDyHNufm.js";import{di as n}from"./first-SCHuRHTw.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kmbllnQD.js`),[]),"./text/ru.ts":()=>n(()=>import(`./kDC1Yt_L.js`),__vite__mapDeps([0,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDRDPqIZ.js`),[])}),`./text/${t}.ts`,3));export{r as t};

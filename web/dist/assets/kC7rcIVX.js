@@ -1,1 +1,0 @@
-import{t as e}from"./kDGAzOSH.js";import{t}from"./kD3L1qSu.js";import{kr as n,yn as r}from"./first-SCHuRHTw.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

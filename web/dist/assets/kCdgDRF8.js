@@ -1,0 +1,1 @@
+export{n as askWhen,r as showScheduled}from"./kvj5Hg52.js";

@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./k542bXu4.js";

@@ -1,1 +1,0 @@
-export{t as Person}from"./kDrs6YSo.js";

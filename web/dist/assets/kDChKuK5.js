@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDA3bxJh.js","assets/first-SCHuRHTw.js","assets/first-C5AvhInL.css","assets/kCcN-ATA.js","assets/kBN9ey3P.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kDyHNufm.js";import{di as n}from"./first-SCHuRHTw.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kDA3bxJh.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kCcN-ATA.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kBN9ey3P.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kB6GlRD_.js","assets/first-SCHuRHTw.js","assets/first-C5AvhInL.css","assets/kBwtgwPL.js","assets/kCA7gm-P.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kDyHNufm.js";import{di as n}from"./first-SCHuRHTw.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kB6GlRD_.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kBwtgwPL.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kCA7gm-P.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,0 +1,1 @@
+export{t as say}from"./kt-PDGh2.js";

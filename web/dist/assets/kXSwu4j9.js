@@ -1,1 +1,0 @@
-export{r as confirmed}from"./kC3J6i4R.js";
