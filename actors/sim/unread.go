@@ -124,6 +124,9 @@ func (t *talk) went(user string, after, through uint64) bool {
 
 // newest returns the last message that a user may read, or 0 if there is none.
 func (t *talk) newest(user string) (last uint64) {
+	if t.hasPosts() && !t.present(user) {
+		return 0 // A former follower has to ask for each post, like any stranger (291).
+	}
 	for seq := range t.said {
 		if t.may(user, seq) && !t.veils(seq) {
 			last = max(last, seq)
