@@ -89,6 +89,7 @@ type leaving struct {
 	what   *pb.SendRequest
 	item   *pb.ScheduledItem
 	tried  bool
+	gone   bool // its tribe was dissolved meanwhile
 }
 
 func newLater() later {
@@ -118,6 +119,8 @@ func (o *oracle) timed(b *host.Box, j *host.Job, turn entity.Turn, out *entity.O
 		learn = func(t *talk) { o.sent(t, j.Tell().Call, out.Err) }
 	case j.IsTell() && j.Tell().Call.Method.Name == "Timers.SettleScheduled" && !out.Heard:
 		learn = o.settled
+	case j.IsTell() && j.Tell().Call.Method.Name == "Timers.DropScheduled" && !out.Heard:
+		learn = o.dropped
 	}
 	if learn == nil && !changed {
 		return func() {}
@@ -227,10 +230,21 @@ func (o *oracle) settled(t *talk) {
 		o.w.fail("%s: a scheduled message is settled before it was sent", t.ref)
 		return
 	}
-	if l := t.later.leaving[0]; l.item.Refused {
+	if l := t.later.leaving[0]; l.item.Refused && !l.gone {
 		t.later.waiting[scheduled{l.author, l.item.Id}] = l.item
 	}
 	t.later.leaving = t.later.leaving[1:]
+}
+
+// dropped forgets what was scheduled for a tribe that is dissolved.
+func (o *oracle) dropped(t *talk) {
+	if t.dissolved == 0 || !t.forum.tribe {
+		o.w.fail("%s: scheduled messages are deleted, but it is not a dissolved tribe", t.ref)
+	}
+	clear(t.later.waiting)
+	for i := range t.later.leaving {
+		t.later.leaving[i].gone = true
+	}
 }
 
 // sent checks whether a scheduled message was correctly sent or refused.
