@@ -113,11 +113,13 @@ func (c *DevCmd) Run() (err error) {
 
 // live has the people live until the node ends.
 func (c *DevCmd) live(n *node.Node) error {
+	signals := stopSignals()
+	defer signal.Stop(signals)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	over := make(chan error, 1)
 	go func() { over <- c.people(ctx, n) }() // They end before the node does, or with it.
-	ended := wait(n)
+	ended := wait(n, signals)
 	stop()
 	return errors.Join(ended, <-over)
 }

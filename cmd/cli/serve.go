@@ -81,18 +81,23 @@ func (c *ServeCmd) serve(config settings.Config, log *slog.Logger) error {
 	if err := n.Start(); err != nil {
 		return errors.Join(err, n.DB.Close())
 	}
+	signals := stopSignals() // Before anybody is told that it is ready.
+	defer signal.Stop(signals)
 	if err := c.welcome(os.Stdout, n); err != nil {
 		return err
 	}
-	return wait(n)
+	return wait(n, signals)
+}
+
+func stopSignals() chan os.Signal {
+	signals := make(chan os.Signal, 2)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
+	return signals
 }
 
 // wait serves until a signal or a failure.
-func wait(n *node.Node) error {
-	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	defer signal.Stop(signals)
-	tellSystemd(n.Log, daemon.SdNotifyReady) // Only now a signal stops it in order.
+func wait(n *node.Node, signals <-chan os.Signal) error {
+	tellSystemd(n.Log, daemon.SdNotifyReady)
 	stopped := make(chan struct{})
 	defer close(stopped)
 	var failure error
