@@ -31,17 +31,16 @@ func (m *meter) Scan(lower, upper []byte, reverse bool, yield func(key, val []by
 
 // A reading has what one query reads. It is one struct to save allocations.
 type reading struct {
-	store, index meter
-	lazy         lazyIndex
-	warden       warden
+	store  meter
+	index  lazyIndex // only its time is charged, because the size of its rows depends on hidden words
+	warden warden
 }
 
 // withIndex returns the index for the query, or nil if the node has none.
 func (r *reading) withIndex() entity.Reader {
-	if r.lazy.of.indexer == nil {
+	if r.index.of.indexer == nil {
 		return nil
 	}
-	r.index.Reader = &r.lazy
 	return &r.index
 }
 

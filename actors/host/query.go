@@ -18,17 +18,15 @@ func (r *Replica) Query(call *entity.Call, done func(entity.Result)) {
 		}
 		view, began := r.reader(call.To), r.Clock.Elapsed()
 		defer r.giveBack(view)
-		read := &reading{store: meter{Reader: view}, lazy: lazyIndex{of: r}, warden: warden{of: r, began: began, gone: call.Gone}}
+		read := &reading{store: meter{Reader: view}, index: lazyIndex{of: r}, warden: warden{of: r, began: began, gone: call.Gone}}
 		out := r.Registry.Query(&read.store, call, entity.Turn{
 			Now: r.Now(), Machine: r.Clock.Now(), Policy: policy, Online: r.Online, Guests: r.Guests, Written: r.written.last, Incarnation: r.Storage.Incarnation(),
 			Index: read.withIndex(), Warden: &read.warden,
 		})
-		read.lazy.close()
+		read.index.close()
 		read.warden.end()
 		r.note(call.Method.Name, &out)
-		done(entity.Result{
-			Reply: out.Reply, Err: out.Err, Rows: read.store.rows + read.index.rows, Bytes: read.store.bytes + read.index.bytes, Took: r.Clock.Elapsed() - began,
-		})
+		done(entity.Result{Reply: out.Reply, Err: out.Err, Rows: read.store.rows, Bytes: read.store.bytes, Took: r.Clock.Elapsed() - began})
 	})
 }
 

@@ -80,3 +80,42 @@ func BenchmarkTribe(b *testing.B) {
 		b.ReportMetric(float64(n.effort("eve", in, "owl").Rows), "rows/op")
 	}
 }
+
+// Eve's words would fill a row to the brim. If a hidden post has one of them, too, that must not leave more room for the others.
+func TestAHiddenPostDoesNotChangeWhatTheIndexHasOfOthers(t *testing.T) {
+	listed := func(secret string) (words int) {
+		n := newNode(t)
+		in := n.tribe("ann", "eve")
+		word := func(i int) string { return fmt.Sprintf("k%040d", i) }
+		n.discuss("ann", in, word(1)+secret, pb.Readers_ONLY_ME)
+		for i := 0; i < 1000; i += 5 {
+			n.say("eve", in, 1, fmt.Sprintln(word(i), word(i+1), word(i+2), word(i+3), word(i+4)))
+		}
+		n.catchUp()
+		for i := range 1000 {
+			if n.indexHas(word(i)) {
+				words++
+			}
+		}
+		return words
+	}
+	if right, wrong := listed(""), listed("x"); right != wrong || right == 0 {
+		t.Errorf("the index has %d of her words if she has guessed the hidden one, and otherwise %d", right, wrong)
+	}
+}
+
+func TestASearchReadsTheSameWhateverWasEditedAfterSomebodyLeft(t *testing.T) {
+	for _, later := range []int{0, 40} { // in the log, and in the index
+		n := newNode(t)
+		in := n.group("ann", "eve")
+		seq := n.say("ann", in, 1, "the code is 1234")
+		n.say("ann", in, later, "queue")
+		do[*pb.LeaveResponse](n, "eve", &pb.LeaveRequest{ConversationId: in})
+		do[*pb.EditResponse](n, "ann", &pb.EditRequest{ConversationId: in, Seq: seq, Content: text("the code is 5678")})
+		n.settle()
+		n.catchUp()
+		if right, wrong := n.effort("eve", in, "5678"), n.effort("eve", in, "5679"); right.Err != nil || right.Rows != wrong.Rows {
+			t.Errorf("%d later: the right guess reads %d rows (%v), and a wrong one %d", later, right.Rows, right.Err, wrong.Rows)
+		}
+	}
+}

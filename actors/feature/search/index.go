@@ -24,11 +24,11 @@ import (
 
 const (
 	// indexVersion must be raised when rows or terms change.
-	indexVersion = 2
+	indexVersion = 3
 
 	blockSeqs = 256
 	shelves   = 32
-	// markShelf has the terms that are no words, but say who has written a message and of which kind it is.
+	// markShelf has the terms that are no words, but say who has written a message, of which kind it is, and whether it was edited.
 	markShelf = shelves - 1
 
 	// maxFresh is how many events a log may have that are not in the index; searches read them in the log. The rows of the last block
@@ -38,10 +38,12 @@ const (
 	updateBytes = 1 << 20
 	// readAtOnce is the number of new events that are read between two looks at updateBytes.
 	readAtOnce = 64
-	// maxRowBytes bounds a row, and so the cost of an edit. Ordinary ones have 1 KiB, and those of 256 long articles 30. Messages
-	// with a term for which there is no room get the term anyTerm, which every word of the shelf finds.
-	maxRowBytes = 32 << 10
-	anyTerm     = ""
+	// shareBytes is how much of a row one message may take, which bounds the cost of an edit. 512: enough for a long article. If it has
+	// more terms it gets anyTerm, which every word of the shelf finds. A bound for the whole row would betray hidden words (300).
+	shareBytes = 512
+	anyTerm    = ""
+	// postingBytes is what a term of one message takes besides its letters.
+	postingBytes = 3
 )
 
 // throughKey is the key of the row with the last seq that the index has.
@@ -66,6 +68,7 @@ func shelfOf(term []byte) byte {
 
 func authorMark(number uint32) []byte     { return binary.BigEndian.AppendUint32([]byte{1}, number) }
 func kindMark(kind pb.Sought_Kind) []byte { return []byte{2, byte(kind)} }
+func editedMark() []byte                  { return []byte{3} }
 
 // update implements entity.Index.
 func update(v *entity.View, news *entity.News) (writes []entity.Write, more bool) {
@@ -116,8 +119,10 @@ type updating struct {
 // A block has the messages that an update enters into one.
 type block struct {
 	postings
-	changed offsets          // those that the stored rows may have
-	rows    *[shelves][]byte // as they are stored; nil: there are no such messages
+	entered  offsets
+	unlisted [shelves]offsets // those with more terms than their share
+	changed  offsets          // those that the stored rows may have
+	rows     *[shelves][]byte // as they are stored; nil: there are no such messages
 }
 
 // change takes in a change of the messages in [from, through]. It reads two blocks at most: a longer range has expired,
@@ -177,22 +182,35 @@ func (u *updating) takeOut(b *block, from, through uint64) {
 func (u *updating) read(b *block, from, through uint64) {
 	u.bytes += blockSeqs // Also a look at nothing takes time.
 	skim(u.v, from, through, func(seq uint64, author uint32, body []byte) bool {
-		content := contentIn(body)
-		if u.bytes += len(body); content == nil {
+		sent := messageIn(body)
+		if u.bytes += len(body); sent.GetContent() == nil || !b.entered.add(byte(seq)) {
 			return true
 		}
 		if author != 0 {
 			b.add(authorMark(author), seq)
 		}
-		for _, kind := range kindsOf(content) {
+		if sent.Edited != 0 {
+			b.add(editedMark(), seq)
+		}
+		for _, kind := range kindsOf(sent.Content) {
 			b.add(kindMark(kind), seq)
 		}
-		u.text.SplitAndJoin(textOf(content))
-		for i := range u.text.Len() {
-			b.add(u.text.At(i), seq)
-		}
+		u.text.SplitAndJoin(textOf(sent.Content))
+		b.addText(&u.text, seq)
 		return true
 	})
+}
+
+func (b *block) addText(text *wording.Terms, seq uint64) {
+	var taken [shelves]int
+	for i := range text.Len() {
+		term := text.At(i)
+		if shelf := shelfOf(term); taken[shelf]+len(term)+postingBytes > shareBytes {
+			b.unlisted[shelf].add(byte(seq))
+		} else if b.add(term, seq) {
+			taken[shelf] += len(term) + postingBytes
+		}
+	}
 }
 
 // writes returns the rows that have changed.
@@ -208,7 +226,7 @@ func (u *updating) writes() (all []entity.Write) {
 			case fresh != nil && number*blockSeqs <= u.stored:
 				old = u.v.Indexed(key)
 			}
-			if row := b.merge(old, fresh); !bytes.Equal(row, old) {
+			if row := b.merge(old, fresh, b.unlisted[shelf]); !bytes.Equal(row, old) {
 				all = append(all, entity.Write{Key: key, Val: row})
 			}
 		}
@@ -217,13 +235,11 @@ func (u *updating) writes() (all []entity.Write) {
 }
 
 // merge returns a stored row without the changed messages, and with the fresh lists of its shelf. It uses those up.
-func (b *block) merge(old []byte, fresh []*posting) (row []byte) {
-	var unlisted offsets
+func (b *block) merge(old []byte, fresh []*posting, unlisted offsets) (row []byte) {
 	put := func(term []byte, set offsets) {
-		switch n := set.count(); {
-		case len(term) == 0 || len(row)+len(term)+n > maxRowBytes:
+		if string(term) == anyTerm {
 			unlisted.join(set)
-		case n > 0:
+		} else if set.count() > 0 {
 			row = appendPosting(row, term, set)
 		}
 	}
@@ -271,13 +287,13 @@ func skim(v *entity.View, from, through uint64, yield func(seq uint64, author ui
 	v.Skim(through+1, func(seq uint64, author uint32, body []byte) bool { return seq >= from && yield(seq, author, body) })
 }
 
-// contentIn returns the content of a message; nil: it was revoked, or cannot be read.
-func contentIn(body []byte) *pb.Content {
+// messageIn decodes a message; nil: it cannot be read.
+func messageIn(body []byte) *pb.MessageSent {
 	var sent pb.MessageSent
 	if sent.UnmarshalVT(body) != nil {
 		return nil
 	}
-	return sent.Content
+	return &sent
 }
 
 // A postings has the messages of a block for each term.
@@ -299,13 +315,13 @@ func appendPosting(row, term []byte, set offsets) []byte {
 	return row
 }
 
-func (p *postings) add(term []byte, seq uint64) {
+func (p *postings) add(term []byte, seq uint64) (isNew bool) {
 	i, ok := p.places[string(term)]
 	if !ok {
 		i, p.all = len(p.all), append(p.all, posting{term: string(term)})
 		p.places[p.all[i].term] = i
 	}
-	p.all[i].set.add(byte(seq))
+	return p.all[i].set.add(byte(seq))
 }
 
 func (p *postings) byShelf() (lists [shelves][]*posting) {

@@ -405,20 +405,17 @@ func TestLongTextsAreLeftOutWhenAPageHasReadEnough(t *testing.T) {
 	n.wantFound("ann", "kingfisher", 0)
 }
 
-func TestABlockWithTooManyTermsIsStillSearched(t *testing.T) {
+func TestAMessageWithTooManyTermsIsStillFound(t *testing.T) {
 	n := newNode(t)
 	in := n.group("ann")
-	for i := range 63 {
-		var words strings.Builder
-		for j := range 200 {
-			fmt.Fprintf(&words, "k%dx%d ", i, j)
-		}
-		n.say("ann", in, 1, words.String())
+	var words strings.Builder
+	for i := range 200 {
+		fmt.Fprintf(&words, "k%d ", i)
 	}
-	seq := n.say("ann", in, 1, "kingfisher")
+	seq := n.say("ann", in, 1, words.String()+"kingfisher")
 	n.say("ann", in, 40, "heron")
 	if n.catchUp(); n.indexHas("kingfisher") || !n.indexHas("heron") {
-		t.Error("the full row has all terms, or another row has not")
+		t.Error("the index has all its terms, or lacks those of another message")
 	}
 	n.wantFound("ann", "kingfisher", 1)
 	do[*pb.EditResponse](n, "ann", &pb.EditRequest{ConversationId: in, Seq: seq, Content: text("kestrel")})

@@ -13,7 +13,11 @@ func everyOffset() offsets {
 	return offsets{math.MaxUint64, math.MaxUint64, math.MaxUint64, math.MaxUint64}
 }
 
-func (s *offsets) add(offset byte) { s[offset/64] |= 1 << (offset % 64) }
+func (s *offsets) add(offset byte) (isNew bool) {
+	before := s[offset/64]
+	s[offset/64] |= 1 << (offset % 64)
+	return s[offset/64] != before
+}
 
 // keep removes the messages that another set lacks.
 func (s *offsets) keep(other offsets) {

@@ -71,13 +71,16 @@ func (w *walk) inLog(from, last uint64) (goOn bool) {
 		if w.effort.Fresh++; w.hides(seq, author) || w.author != 0 && author != w.author {
 			return true
 		}
-		if w.mayHave(contentIn(body), len(body)) {
+		if sent := messageIn(body); w.hasLeft() && sent.GetEdited() != 0 || w.mayHave(sent.GetContent(), len(body)) {
 			goOn = w.yield(seq)
 		}
 		return goOn
 	})
 	return goOn
 }
+
+// hasLeft reports whether the interval has an end. An edit from after it is hidden, so each edited message is yielded, whatever it says.
+func (w *walk) hasLeft() bool { return w.in.Through != 0 }
 
 func (w *walk) hides(seq uint64, author uint32) bool {
 	if w.veiled && w.sieve == nil {
@@ -159,9 +162,13 @@ func (w *walk) lookups() []wording.Word {
 // having returns the messages with all words, for each block in [first, end).
 func (w *walk) having(words []wording.Word, first, end uint64) []offsets {
 	all, sets := w.unhidden(first, end), make([]offsets, end-first)
+	edited := make([]offsets, len(all))
+	if mark := (&wording.Word{Term: editedMark()}); w.hasLeft() {
+		blockRows(w.v, mark, first, end, func(block uint64, row []byte) { edited[block-first] = w.lookUp(mark, block, row) })
+	}
 	for i := range words {
-		clear(sets)
-		blockRows(w.v, &words[i], first, end, func(block uint64, row []byte) { sets[block-first] = w.lookUp(&words[i], block, row) })
+		copy(sets, edited)
+		blockRows(w.v, &words[i], first, end, func(block uint64, row []byte) { sets[block-first].join(w.lookUp(&words[i], block, row)) })
 		for b := range all {
 			all[b].keep(sets[b])
 		}
@@ -195,7 +202,7 @@ func (w *walk) unhidden(first, end uint64) []offsets {
 // finds all terms with its root.
 func (w *walk) lookUp(word *wording.Word, block uint64, row []byte) offsets {
 	reach, first := entity.Reach{Intervals: []*pb.Interval{w.in}}, block*blockSeqs
-	if w.veiled || !reach.Covers(first) || !reach.Covers(first+blockSeqs-1) || w.effort.Bytes >= w.most.GetBytes() {
+	if w.veiled || w.hasLeft() || !reach.Covers(first) || w.effort.Bytes >= w.most.GetBytes() {
 		found, covered := findIn(row, word, nil), offsets{}
 		for offset := range found.downwards() {
 			if reach.Covers(first + uint64(offset)) { // The others must not decide whether the next word is looked up.

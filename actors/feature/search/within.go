@@ -48,10 +48,10 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 	}
 	w.yield = func(seq uint64) bool {
 		e, sent, err := conversation.MessageWithin(v, seq, r.reach())
-		if err != nil && !w.veiled { // They have deleted it for themselves, or it has expired.
-			w.effort.Misses++
-		}
-		if err != nil || sent.Content == nil {
+		if err != nil || sent.Content == nil { // It is deleted, at least for them, or was edited while they were away.
+			if !w.veiled {
+				w.effort.Misses++
+			}
 			return true
 		}
 		if v.Happened(e).UnixMilli() < since {
