@@ -101,6 +101,7 @@ type Position struct {
 type Page struct {
 	Events  []*Event
 	Through uint64 // the page covers the log up to this seq
+	Hidden  int    // events that were read only to find that they are not for the viewer
 	More    bool   // there is more in the durable view
 	Err     *Error
 	Fault   error // the cause of an internal Err, for the server's log

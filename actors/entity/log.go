@@ -406,6 +406,9 @@ func (v *View) show(e *Event, reach Reach) {
 // its author's, that of a joined event, and whether these are hidden.
 const replayReserve = 16
 
+// maxHidden bounds the hidden events that are read for a page. Anybody can write thousands of long posts for nobody.
+const maxHidden = 128
+
 // Replay reads at most limit events of a log after a seq, as one viewer may see them, with a
 // Hole for each part that is missing or that they may not see. It does not read the events
 // between the intervals of the viewer's reach. rows is the durable view.
@@ -492,6 +495,9 @@ func (p *replay) add(e *Event) bool {
 		room--
 	}
 	hidden := p.reach.Hidden != nil && p.reach.Hidden(e.Seq)
+	if hidden {
+		p.page.Hidden++
+	}
 	switch {
 	case hidden && p.hole != 0: // The hole counts as one event already.
 		p.hide(e.Seq)
@@ -506,7 +512,7 @@ func (p *replay) add(e *Event) bool {
 		p.page.Events = append(p.page.Events, e)
 		p.page.Through = e.Seq
 	}
-	p.page.More = p.budget < replayReserve && e.Seq < p.last
+	p.page.More = (p.budget < replayReserve || p.page.Hidden == maxHidden) && e.Seq < p.last
 	return !p.page.More
 }
 

@@ -321,3 +321,28 @@ func TestAnExceptionCanBeEndedAfterTheLimitWasLowered(t *testing.T) {
 	s.limit("max_privacy_exceptions", 2)
 	do[*pb.ExceptPrivacyResponse](s, alice, "Privacy.Except", &pb.ExceptPrivacyRequest{Act: pb.Act_SEE_PRESENCE, UserIds: []string{"friend0"}})
 }
+
+func TestARunOfHiddenPostsIsPassedInPages(t *testing.T) {
+	s := newServer(t)
+	eve, bob := caller(1, "eve"), caller(1, "bob")
+	tribe := do[*pb.CreateTribeResponse](s, eve, "Tribes.Create", &pb.CreateTribeRequest{RequestId: "1", Name: "Walks", Visibility: pb.Conversation_PUBLIC}).ConversationId
+	do[*pb.JoinResponse](s, bob, "Groups.Join", &pb.JoinRequest{ConversationId: tribe})
+	for range 6000 {
+		do[*pb.SendResponse](s, eve, "Messages.Send", &pb.SendRequest{ConversationId: tribe, Content: pb.TextContent("mine"), Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}})
+	}
+	last, at := s.send(eve, tribe, "for all"), uint64(0)
+	policy, _ := entity.Profile("dev")
+	for more := true; more; {
+		page := s.reg.Replay(s.Rows(), entity.Conversation(1, tribe), bob, &policy, at, 64)
+		if page.Err != nil || page.Through > at+500 {
+			t.Errorf("the page after %d reaches %d (%v)", at, page.Through, page.Err)
+		}
+		at, more = page.Through, page.More
+	}
+	if at != last {
+		t.Errorf("the recovery ends at %d, want %d", at, last)
+	}
+	if page := do[*pb.HistoryResponse](s, bob, "Messages.History", &pb.HistoryRequest{ConversationId: tribe, Where: &pb.HistoryRequest_At{At: 1}}); !page.MoreAfter {
+		t.Errorf("the history from a time on does not lead to the last post: %v", page)
+	}
+}

@@ -155,8 +155,11 @@ func (r *round) answer(questions []*entity.Question) {
 	}
 	defer c.giveBack(view)
 	r.read.Reader = view
+	watch := &warden{of: c.Replica, began: began}
+	defer watch.end()
 	out := c.Registry.Answer(&r.read, questions, entity.Turn{
 		Now: c.Now(), Machine: c.Clock.Now(), Policy: c.policies[r.box.Ref().Tenant], Online: c.Online, Guests: c.Guests, Written: c.written.last, Incarnation: c.Storage.Incarnation(),
+		Warden: watch,
 	})
 	r.took = c.Clock.Elapsed() - began
 	if c.Answered != nil && out.Err == nil {

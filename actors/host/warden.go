@@ -7,9 +7,9 @@ import (
 )
 
 const (
-	// slowAfter is when a query counts as slow. The largest that is planned takes 0.3 s.
+	// slowAfter is when a query counts as slow. Only a search through very long texts comes near it.
 	slowAfter = 500 * time.Millisecond
-	// maxQueryTime ends every query. No door waits longer.
+	// maxQueryTime ends every query.
 	maxQueryTime = 10 * time.Second
 )
 

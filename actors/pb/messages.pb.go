@@ -1872,7 +1872,8 @@ type HistoryResponse struct {
 	MoreBefore bool                   `protobuf:"varint,2,opt,name=more_before,json=moreBefore,proto3" json:"more_before,omitempty"`
 	MoreAfter  bool                   `protobuf:"varint,3,opt,name=more_after,json=moreAfter,proto3" json:"more_after,omitempty"`
 	// If `at` was requested: seq of the first message at or after that time that the caller may
-	// see. 0: there is none, and the page contains the latest messages.
+	// see. 0: there is none, and the page contains the latest messages. If more than a page of hidden
+	// messages comes first, it is one of those: read on from there.
 	AtSeq         uint64 `protobuf:"varint,4,opt,name=at_seq,json=atSeq,proto3" json:"at_seq,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -44,6 +44,16 @@ func (b Buckets[K]) Take(key K, r Rate, now time.Time) (wait time.Duration) {
 	return wait
 }
 
+// Owe takes tokens for what is done already, so the bucket may go into debt. It returns how long it takes until there is one again.
+func (b Buckets[K]) Owe(key K, r Rate, tokens int, now time.Time) (wait time.Duration) {
+	b.full.Update(key, func(full time.Time) time.Time {
+		lacks := min(max(0, full.Sub(now))+time.Duration(tokens)*r.Each, r.room()+maxDebt)
+		wait = max(0, lacks-r.room())
+		return now.Add(lacks)
+	})
+	return wait
+}
+
 // Return puts a token back.
 func (b Buckets[K]) Return(key K, r Rate) {
 	b.full.Update(key, func(full time.Time) time.Time { return full.Add(-r.Each) })

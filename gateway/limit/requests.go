@@ -98,13 +98,13 @@ const (
 // Requests limits each user to their tenant's request rate with a token bucket, over all of
 // their connections and all protocols. It is safe for concurrent use.
 type Requests struct {
-	buckets, guesses Buckets[User]
-	held             held
+	buckets, guesses, hidden Buckets[User]
+	held                     held
 }
 
 // NewRequests returns Requests without any users.
 func NewRequests() *Requests {
-	return &Requests{buckets: NewBuckets[User](), guesses: NewBuckets[User]()}
+	return &Requests{buckets: NewBuckets[User](), guesses: NewBuckets[User](), hidden: NewBuckets[User]()}
 }
 
 // Take takes one token from a user's bucket. If the bucket is empty, it returns how
@@ -137,20 +137,18 @@ func (r *Requests) Charge(u User, p *entity.Policy, done entity.Result, now func
 	if done.Took > freeTime {
 		more = max(more, int((done.Took-freeTime)/timeOfToken))
 	}
-	if more == 0 {
-		return
+	if more > 0 {
+		r.buckets.Owe(u, rateOf(u, p), more, now())
 	}
-	at, rate := now(), rateOf(u, p)
-	cost := time.Duration(more) * rate.Each
-	r.buckets.full.Update(u, func(full time.Time) time.Time {
-		if full.Before(at) {
-			full = at
-		}
-		if most := at.Add(rate.room() + maxDebt); full.Add(cost).After(most) {
-			return most
-		}
-		return full.Add(cost)
-	})
+}
+
+// hiddenRate is how fast a user's sessions pass events that are not for them. Nothing is sent for those, so no network slows that down.
+// A thousand of the longest posts take a tenth of a second.
+var hiddenRate = Rate{time.Millisecond, 5000}
+
+// PassHidden counts such events, and returns how long the session must wait before it reads on.
+func (r *Requests) PassHidden(u User, events int, now time.Time) (wait time.Duration) {
+	return r.hidden.Owe(u, hiddenRate, events, now)
 }
 
 // PerMinute returns how many requests a user or a server key may make; 0: any number.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/gateway/limit"
 	"kith/gateway/wire"
 )
 
@@ -120,7 +121,7 @@ func (s *Session) positioned(all []entity.Position) {
 		c := s.find(p.Ref)
 		switch {
 		case p.Err != nil && p.Err.Code.Temporary():
-			s.retry()
+			s.pause(retryAfter)
 		case c == nil || !c.dubious(): // The channel has ended meanwhile.
 		case p.Err == nil:
 			s.settle(c, p)
@@ -162,9 +163,9 @@ func (s *Session) noteEnd(p entity.Position) {
 	}
 }
 
-// retry makes the session wait for retryAfter before its next read. The caller holds mu.
-func (s *Session) retry() {
-	s.retryAt = s.hub.Now().Add(retryAfter).UnixMilli()
+// pause makes the session wait before its next read. The caller holds mu.
+func (s *Session) pause(wait time.Duration) {
+	s.retryAt = s.hub.Now().Add(wait).UnixMilli()
 	s.schedule()
 }
 
@@ -216,6 +217,12 @@ func (s *Session) queuePage(r read, page entity.Page, b []byte, taken int) {
 	if c := s.readFor(r); c != nil {
 		s.out.append(b, taken)
 		s.advance(c, r, page, taken)
+	}
+	if page.Hidden == 0 {
+		return
+	}
+	if wait := s.hub.Requests.PassHidden(limit.UserOf(s.caller), page.Hidden, s.hub.Now()); wait > 0 && s.state == connected {
+		s.pause(wait)
 	}
 }
 
@@ -269,7 +276,7 @@ func (s *Session) unread(r read, err *entity.Error) {
 		s.end(ServerError, "the events that you missed are no longer stored; connect again") // The new session begins at the head.
 	case err.Code == entity.Overloaded, err.Code == entity.Exhausted, c.id == 0:
 		// A session cannot continue without the user's own log.
-		s.retry()
+		s.pause(retryAfter)
 	case err.Code == entity.Expired:
 		s.remove(c, unsubscribedExpired)
 	default:

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -70,6 +71,21 @@ func TestCatchUp(t *testing.T) {
 		w.settle()
 		expect(t, l.got(), "c:5 #2 MessageRevoked", "c:5 #3 MessageSent")
 	})
+}
+
+func TestRecoveryWaitsAfterManyHiddenEvents(t *testing.T) {
+	w := newWorld(t)
+	w.large(5, 2, "ann")
+	w.large(6, 2, "ann")
+	l := w.open(wire.JSON)
+	l.connect("ann")
+	w.hidden = 5500
+	expect(t, l.watch("c:5@1"), "watching c:5@1+", "c:5 #2 MessageSent")
+	expect(t, l.watch("c:6@1"), "watching c:6@1+")
+	w.now = w.now.Add(time.Second)
+	l.session.Tick(w.now)
+	w.settle()
+	expect(t, l.got(), "c:6 #2 MessageSent")
 }
 
 func TestCatchUpUnderStress(t *testing.T) {

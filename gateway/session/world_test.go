@@ -33,6 +33,7 @@ type world struct {
 	calls  []*entity.Call // without those about presence
 	reply  func(c *entity.Call) entity.Result
 	out    *entity.Error // the error for every device that connects
+	hidden int           // events that each page says it has passed
 	full   bool          // the backend refuses reads
 	trust  *auth.Trust   // the Trust of the next tokens
 	stamp  uint64
@@ -222,7 +223,7 @@ func (w *world) replay(viewer entity.Caller, ref entity.Ref, after uint64, limit
 	if after+1 < l.floor {
 		return entity.Page{Err: entity.Errorf(entity.Expired, "the events are no longer stored")}
 	}
-	page := entity.Page{Through: after}
+	page := entity.Page{Through: after, Hidden: w.hidden}
 	for _, e := range l.events[min(after, p.Head):p.Head] {
 		if len(page.Events) == limit {
 			page.More = true

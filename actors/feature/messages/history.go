@@ -45,9 +45,10 @@ func history(v *entity.View, req *pb.HistoryRequest) (*pb.HistoryResponse, error
 }
 
 // firstSince returns the seq of the first message that was sent at or after a time and that
-// the caller may see, or 0 if there is none. The time is in Unix milliseconds.
+// the caller may see, or 0 if there is none. The time is in Unix milliseconds. After a page of hidden
+// messages it returns the last of those.
 func firstSince(v *entity.View, at int64) (seq uint64) {
-	reach, from := v.Reach(v.Caller()), v.FirstSince(at)
+	reach, from, left := v.Reach(v.Caller()), v.FirstSince(at), conversation.HistoryPage.Of(v)
 	for _, in := range reach.Intervals {
 		if in.Through != 0 && in.Through < from {
 			continue
@@ -56,7 +57,7 @@ func firstSince(v *entity.View, at int64) (seq uint64) {
 			if in.Through != 0 && e.Seq > in.Through {
 				return false
 			}
-			if reach.Allows(e.Seq) {
+			if left--; left == 0 || reach.Allows(e.Seq) {
 				seq = e.Seq
 			}
 			return seq == 0

@@ -1715,7 +1715,8 @@ export interface HistoryResponse {
   more_after?: boolean;
   /**
    * If `at` was requested: seq of the first message at or after that time that the caller may
-   * see. 0: there is none, and the page contains the latest messages.
+   * see. 0: there is none, and the page contains the latest messages. If more than a page of hidden
+   * messages comes first, it is one of those: read on from there.
    */
   at_seq?: number;
 }
