@@ -219,6 +219,29 @@ story('what was written under a timer is not sent without it, unless its author 
   await until(2, async () => (await bob.dialog(talk)).state.unread);
 });
 
+story('a timer is remembered without a network, and one that ends while somebody writes is noticed', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  const banner = ann.page.getByText('New messages delete themselves');
+  await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86400 });
+  await until(true, async () => (await ann.page.evaluate(everythingKept)).includes('86400'));
+  await ann.context.routeWebSocket(/websocket/, (socket) => { // The server never says it again.
+    const server = socket.connectToServer();
+    socket.onMessage((sent) => server.send(sent.replace('Timers.AutoDelete', 'Timers.Nothing')));
+  });
+  await ann.page.reload();
+  await banner.waitFor();
+  await ann.writes('This one goes');
+  await ann.log.getByText('deletes itself').waitFor({ state: 'attached' });
+  await ann.field.fill('My PIN is 1234');
+  await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
+  await banner.waitFor({ state: 'detached' });
+  await ann.field.press('Enter');
+  await ann.page.getByText('would stay longer').waitFor();
+  await world.pictured(ann, 'timer-ended');
+  await ann.writes('Never mind');
+  await until('Never mind', async () => (await bob.dialog(talk)).state.last.body.content.text.text);
+});
+
 story('a group says when somebody reads along whom one has blocked', async (world) => {
   const [ann, eve] = [await world.person('Ann'), await world.reader('Eve')];
   await ann.call('Privacy.Block', { user_id: eve.id });

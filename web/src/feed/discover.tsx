@@ -68,7 +68,7 @@ function Results({ sought }: { sought: DiscoverRequest }) {
   return (
     <>
       {list?.items.map((f) => <Found key={keyOf(f)} what={f} />)}
-      <div class="outcome" role="status">
+      <div class="discovered" role="status">
         {refused.value?.code === 'exhausted' && <p class="notice"><Icon name="clock" small />{say.tooOften}</p>}
         {list === undefined && !open.value && <Nothing icon="clock" title={t.offline} says={say.needsConnection} />}
         {(list === null || (list && !list.items.length && !list.page.cursor)) && <Nothing icon="search" title={t.nothingFound} says={list ? say.noneSays : sentence(refused.value?.message ?? '')} />}

@@ -127,7 +127,7 @@ function Shown({ conversation, slide, near }: { conversation: number; slide: Sli
   const { trouble } = thumbnail;
   return (
     <>
-      <div class="shown" role="img" aria-label={t.photo} style={{ '--ratio': width / height, '--width': `${width}px` }}>
+      <div class="viewed" role="img" aria-label={t.photo} style={{ '--ratio': width / height, '--width': `${width}px` }}>
         {!isFinal(trouble) && [...new Set([thumbnail.url ?? blur, whole.sharp && whole.url])].map((src) => src && <img key={src} src={src} alt="" draggable={false} />)}
       </div>
       <span role="status">{trouble && (!thumbnail.url || trouble !== 'failed') && <button disabled={isFinal(trouble)} onClick={thumbnail.again}><Troubled trouble={trouble} /></button>}</span>

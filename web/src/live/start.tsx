@@ -51,7 +51,7 @@ export function Start({ dialog: d }: { dialog: Dialog }) {
     if (wanted.current) closeSheet();
   });
 
-  const status = <p class={`outcome small ${trouble.value ? 'failed' : 'soft'}`} role="status">{trouble.value || (busy.value && say.locating)}</p>;
+  const status = <p class={`fixing small ${trouble.value ? 'failed' : 'soft'}`} role="status">{trouble.value || (busy.value && say.locating)}</p>;
   if (asking.value) {
     return (
       <Sheet key="consent" title={say.consentAsk}>

@@ -34,7 +34,7 @@ function One({ item }: { item: Item }) {
         <span class="cut">{stops ? say.stopping : left(item.until!)}{chat && <> · <a href={toChat(conversation, seq)}><bdi>{titleOf(chat)}</bdi></a></>}</span>
         {!item.here && <span>{say.elsewhere}</span>}
         {failure && <span>{why(failure)}</span>}
-        <span role="status">{unseen && <>{say.unseen} <button class="leads" aria-haspopup="dialog" onClick={openRule}>{say.chooseWho}</button></>}</span>
+        <span role="status">{unseen && <>{say.unseen} <button class="opener" aria-haspopup="dialog" onClick={openRule}>{say.chooseWho}</button></>}</span>
       </span>
       {!stops && <button class="button little" onClick={() => stop(conversation, seq)}>{say.stop}</button>}
     </p>

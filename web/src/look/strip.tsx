@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { open } from '../api/link.ts';
-import { isMessage, outbox, refusal } from '../store/outbox.ts';
+import { makesMessage, outbox, refusal } from '../store/outbox.ts';
 import { t } from '../text/index.ts';
 import { Icon } from './icons.tsx';
 
@@ -18,7 +18,7 @@ export function Strip() {
     return () => clearTimeout(timer);
   }, [open.value]);
   if (!long.value || open.value) return null;
-  const waiting = outbox.value.filter(isMessage).length;
+  const waiting = outbox.value.filter(makesMessage).length;
   return <p class="strip" role="status"><Icon name="clock" small /><span class="grow">{t.offline} {waiting > 0 && t.waiting(waiting)}</span></p>;
 }
 

@@ -2,12 +2,22 @@
 
 import { useEffect } from 'preact/hooks';
 import { call, open } from '../api/link.ts';
-import { autoDelete } from '../store/outbox.ts';
+import { load, save } from '../store/keep.ts';
+import { autoDelete, shortest } from '../store/outbox.ts';
+import { me } from '../store/state.ts';
 import { hear } from '../store/sync.ts';
+
+const keyOf = (conversation: number) => `timer:${conversation}`;
 
 /** useAutoDelete keeps the time up to date. 0: never; undefined: the server has not said it yet. */
 export function useAutoDelete(conversation_id: number) {
   const seconds = autoDelete(conversation_id);
+  useEffect(() => {
+    const [key, least] = [keyOf(conversation_id), shortest(conversation_id)];
+    if (seconds.value === undefined) void load<number>(key).then((kept) => { seconds.value ??= kept.get(key); });
+    else void save(key, seconds.value || undefined);
+    if (seconds.value) least.value = Math.min(seconds.value, least.value ?? Infinity);
+  }, [conversation_id, seconds.value]);
   useEffect(() => {
     if (!open.value) return;
     const ask = () => void call('Timers.AutoDelete', { conversation_id }).then((r) => { seconds.value = r.seconds ?? 0; }, () => {}); // The next connection asks again.
@@ -21,4 +31,9 @@ export function useAutoDelete(conversation_id: number) {
   return seconds;
 }
 
-hear((event) => { if (event.type === 'AutoDeleteChanged') autoDelete(event.conversation!).value = event.body.seconds ?? 0; });
+hear((event) => {
+  if (event.type === 'DialogLeft') void save(keyOf(event.body.conversation_id!), undefined);
+  if (event.type !== 'AutoDeleteChanged') return;
+  autoDelete(event.conversation!).value = event.body.seconds ?? 0;
+  if (event.by === me.value) shortest(event.conversation!).value = undefined;
+});

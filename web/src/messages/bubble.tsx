@@ -59,7 +59,7 @@ export function Bubble({ dialog: d, message, named, read }: Shown) {
       <span class="at" title={moment(message.at)}>
         {body.generated && !body.generated.notice && <><Icon name="ask" small /><span>{t.generated}</span>·</>}
         {hasPosts(d) && <Views conversation={conversation} seq={message.seq} />}
-        {body.auto_delete_seconds && <Icon name="hourglass" small />}
+        {body.auto_delete_seconds && <><Icon name="hourglass" small /><span class="sr">{t.deletesItself}</span></>}
         <time dateTime={new Date(message.at).toISOString()}>{body.edited_at ? `${t.edited} ` : ''}{clock(message.at)}</time>
         {edit ? <Icon name="clock" small /> : <Ticks read={read} />}
       </span>

@@ -50,7 +50,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
       {placed && <p class="kept small" role="status"><Icon name="warn" small />{t.isOnMap}</p>}
       {d.info?.type === 'GROUP' && !d.info.large && <Lazy load={() => import('../groups/unwanted.tsx')} what="Unwanted" props={{ dialog: d }} quiet />}
       {d.info?.protected && <p class="kept small soft"><Icon name="lock" small />{t.isProtected}</p>}
-      {seconds ? <p class="kept small soft"><Icon name="hourglass" small />{t.deletesAfter(lasting(seconds))}</p> : null}
+      {seconds ? <p class="kept small soft" aria-live="polite"><Icon name="hourglass" small />{t.deletesAfter(lasting(seconds))}</p> : null}
       {isAsked(d) && mayLeave(d) && <Lazy load={translating} what="Translating" props={{ conversation }} quiet />}
       <History key={conversation} dialog={d} seq={seq} />
       <Typing dialog={d} />

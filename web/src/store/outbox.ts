@@ -44,10 +44,16 @@ export const pending = <M extends Method>(method: M, conversation: number) =>
 /** autoDelete has the seconds after which the new messages of a conversation delete themselves, as the person is shown them. */
 export const autoDelete = each<number | undefined>(undefined);
 
-export const isMessage = (s: Sending) => ['Messages.Send', 'Messages.Forward', 'Polls.Create'].includes(s.method);
+/** shortest is the least of those that they may still rely on, because somebody else has changed it since. */
+export const shortest = each<number | undefined>(undefined);
+
+export const makesMessage = (s: Sending) => ['Messages.Send', 'Messages.Forward', 'Polls.Create'].includes(s.method);
 
 /** timed adds them to a message, so that the server refuses it if it would stay longer. */
-const timed = (s: Sending) => (isMessage(s) ? { ...s, request: { ...s.request, auto_delete_seconds: autoDelete(laneOf(s)!).peek() } } as Sending : s);
+function timed(s: Sending): Sending {
+  if (!makesMessage(s)) return s;
+  return { ...s, request: { ...s.request, auto_delete_seconds: shortest(laneOf(s)!).peek() ?? autoDelete(laneOf(s)!).peek() } } as Sending;
+}
 
 const answered = new Map<string, (reply: unknown, refused?: Refused) => void>();
 let settled: (sent: Sending, reply: unknown) => void = () => {};
@@ -155,6 +161,7 @@ function finish(sent: Sending, reply: unknown) {
 
 /** refuse keeps a message, so that no text is lost, and drops everything else. A reply to what is gone is sent without the quote. */
 export function refuse(sent: Sending, refused: Refused) {
+  if (makesMessage(sent) && refused.code === 'conflict') shortest(laneOf(sent)!).value = undefined; // Now they know.
   if (sent.method === 'Messages.Send') {
     const { reply, ...request } = (sent as Sending<'Messages.Send'>).request;
     if (reply && refused.code === 'not_found' && !uploading(sent)) return replace({ ...sent, request });

@@ -154,9 +154,10 @@ function synchronize(): Promise<void> {
 
 async function pages() {
   if (!token.value && !dialogs.value.size) await firstScreen();
-  for (;;) {
+  for (let lost = false; ;) { // lost: the server has other data than this device remembers.
     const page = await call('Dialogs.Sync', { token: token.value, people: true });
-    for (const d of page.dialogs ?? []) if (d.reset && visited.has(d.dialog!.conversation_id!)) await renew(d);
+    lost ||= Boolean(page.reset);
+    for (const d of page.dialogs ?? []) if ((d.reset || lost) && visited.has(d.dialog!.conversation_id!)) await renew(d);
     batch(() => {
       if (page.reset) reset();
       meet(page.people);
@@ -170,7 +171,7 @@ async function pages() {
 /** renew gets the messages that take the place of those on the screen, so that it is not empty for a moment. */
 async function renew(d: SyncedDialog) {
   const newest = await call('Messages.History', { conversation_id: d.dialog!.conversation_id!, limit: page }).catch((no: Refused) => { if (no.passing) throw no; });
-  d.events = newest?.events;
+  [d.reset, d.events] = [true, newest?.events];
   anew = true; // What has happened meanwhile comes with the next round.
 }
 
@@ -218,7 +219,8 @@ function settled(sent: Sending, reply: unknown) {
   const { reply: to } = (sent as Sending<'Messages.Send'>).request;
   const there = log(conversation);
   const body: MessageSent = { content, ...(to && { reply_to: to.seq, quote_offset: to.quote_offset, quote_length: to.quote_length }) };
-  if (lacks(there.value, seq)) {
+  const alone = !there.value.rows.length && seq < (dialogs.value.get(conversation)!.state?.head ?? 0); // Nothing would fetch those after it.
+  if (lacks(there.value, seq) && !alone) {
     there.value = put(there.value, { type: 'MessageSent', seq, at, by: me.value, body } as Message);
   }
 }

@@ -84,6 +84,7 @@ export const en = {
   viewed: 'views',
   isOnMap: 'This group is on the map: strangers can find it and join',
   isProtected: 'Protected: messages cannot be forwarded from here',
+  deletesItself: 'deletes itself',
   deletesAfter: (time: string) => `New messages delete themselves after ${time}`,
   onlyAdmins: 'Only admins can write here',
   pinned: 'Pinned',

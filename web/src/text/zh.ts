@@ -79,6 +79,7 @@ export const zh: Text = {
   viewed: '浏览',
   isOnMap: '此群组在地图上：陌生人可以找到并加入',
   isProtected: '已保护：消息不能从这里转发',
+  deletesItself: '将自动删除',
   deletesAfter: (time) => `新消息将在${time}后自动删除`,
   onlyAdmins: '只有管理员可以在这里发言',
   pinned: '置顶',

@@ -1,0 +1,1 @@
+export{t as Accept,n as Terms}from"./kCk0cGb0.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCqqSq0b.js","assets/first-SJIkSLqg.js","assets/first-C5AvhInL.css","assets/knmLbSuD.js","assets/kD3d722S.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCpvQ7ar.js";import{fi as n}from"./first-SJIkSLqg.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kCqqSq0b.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./knmLbSuD.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kD3d722S.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

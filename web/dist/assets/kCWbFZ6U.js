@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCIKUW88.js","assets/first-SJIkSLqg.js","assets/first-C5AvhInL.css","assets/kD5QRSxM.js","assets/kDGJqbg_.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCpvQ7ar.js";import{fi as n}from"./first-SJIkSLqg.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kCIKUW88.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kD5QRSxM.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDGJqbg_.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,0 +1,1 @@
+export{o as position}from"./kB-2etZQ.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kD95r_iL.js","assets/first-SJIkSLqg.js","assets/first-C5AvhInL.css","assets/kfoxCPTL.js","assets/kz0eF420.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCpvQ7ar.js";import{fi as n}from"./first-SJIkSLqg.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kD95r_iL.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kfoxCPTL.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kz0eF420.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,0 +1,1 @@
+export{t as Crowd}from"./kD0sRRJI.js";

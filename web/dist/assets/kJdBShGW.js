@@ -1,1 +1,0 @@
-export{t as say}from"./kt-PDGh2.js";

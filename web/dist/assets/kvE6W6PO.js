@@ -1,1 +1,0 @@
-export{t as Person}from"./kBtxsSG1.js";

@@ -1,0 +1,35 @@
+package web
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"testing"
+)
+
+// bareClass finds a rule for a class wherever it stands.
+var bareClass = regexp.MustCompile(`(?m)(?:^|[{}])\s*\.([\w-]+)(?::\S+)? \{`)
+
+// A stylesheet is loaded with its screen, and stays. So a name that two have breaks one screen only after the other was open.
+func TestNoTwoScreensShareTheNameOfAClass(t *testing.T) {
+	sheets, err := filepath.Glob("src/*/*.css")
+	if len(sheets) == 0 {
+		t.Fatalf("there are no stylesheets (%v)", err)
+	}
+	owners := map[string]string{}
+	for _, sheet := range sheets {
+		if folder := filepath.Dir(sheet); folder == "src/look" || folder == "src/console" { // The first is for all, the second a page of its own.
+			continue
+		}
+		text, err := os.ReadFile(sheet)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, rule := range bareClass.FindAllStringSubmatch(string(text), -1) {
+			if other := owners[rule[1]]; other != "" && other != sheet {
+				t.Errorf(".%s is in %s and in %s", rule[1], other, sheet)
+			}
+			owners[rule[1]] = sheet
+		}
+	}
+}
