@@ -31,19 +31,15 @@ export function request(a: Asked): Omit<CreatePollRequest, 'conversation_id'> | 
 
 export const unasked: Asked = { question: '', options: ['', ''], anonymous: false, multiple: false, quiz: false, right: 0, explanation: '', seconds: 0 };
 
-/** refused has the polls that the server did not take, by their conversation. The form begins with them. */
-const refused = new Map<number, Asked>();
-
 export function NewPoll({ dialog: d }: { dialog: Dialog }) {
   const conversation_id = d.conversation_id!;
-  const asked = useSignal(refused.get(conversation_id) ?? unasked);
+  const asked = useSignal(unasked);
   const ready = request(asked.value);
   const submit = (e: Event) => {
     e.preventDefault();
     if (!ready) return;
     closeSheet();
-    refused.delete(conversation_id);
-    post('Polls.Create', { conversation_id, ...ready }).catch(() => refused.set(conversation_id, asked.value));
+    void post('Polls.Create', { conversation_id, ...ready });
   };
   return (
     <Sheet title={t.newPoll}>

@@ -22,8 +22,8 @@ export function seen(conversation: number, seq: number) {
 }
 
 async function tell() {
-  timer = !open.value || outbox.value.some(shields) ? self.setTimeout(tell, 1000) : 0;
-  if (timer) return;
+  timer = open.value && outbox.value.some(shields) ? self.setTimeout(tell, 1000) : 0;
+  if (timer || !open.value) return;
   for (const [conversation, seq] of told) {
     try {
       const { unread, mentions } = await call('Receipts.MarkRead', { conversation_id: conversation, seq });

@@ -159,10 +159,10 @@ function finish(sent: Sending, reply: unknown) {
   });
 }
 
-/** refuse keeps a message, so that no text is lost, and drops everything else. A reply to what is gone is sent without the quote. */
+/** refuse keeps a message or a poll, so that no text is lost, and drops everything else. A reply to what is gone is sent without the quote. */
 export function refuse(sent: Sending, refused: Refused) {
   if (makesMessage(sent) && refused.code === 'conflict') shortest(laneOf(sent)!).value = undefined; // Now they know.
-  if (sent.method === 'Messages.Send') {
+  if (sent.method === 'Messages.Send' || sent.method === 'Polls.Create') {
     const { reply, ...request } = (sent as Sending<'Messages.Send'>).request;
     if (reply && refused.code === 'not_found' && !uploading(sent)) return replace({ ...sent, request });
     replace({ ...sent, refused: refused.message });

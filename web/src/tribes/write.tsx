@@ -86,7 +86,7 @@ function Write({ dialog: d, rights, draft }: { dialog: Dialog; rights: Rights; d
     if (!ready) return;
     const words = text.trim() ? tagged(trimmed(draft.value)) : undefined;
     const said = { text: words, ...(url && { link: { url } }) };
-    if (poll) post('Polls.Create', { conversation_id, readers, ...request(poll)! }).catch(() => set({ poll: draft.value.poll ?? poll }));
+    if (poll) void post('Polls.Create', { conversation_id, readers, ...request(poll)! });
     else if (!pictures.length) void post('Messages.Send', { conversation_id, readers, content: { post: said } });
     else postWith('Messages.Send', (add) => ({ conversation_id, readers, content: { post: { ...said, items: pictures.map((p) => asItem(p, add)) } } }));
     closeSheet();
