@@ -82,3 +82,25 @@ async function sizeOf(addresses) {
   })));
   return sizes.reduce((a, b) => a + b, 0);
 }
+
+story('what others do cannot use up the requests of a person', async (world) => {
+  const [ann, eve] = [await world.person('Ann'), await world.reader('Eve')];
+  const conversation_id = await world.tribe({ name: 'Paddlers', visibility: 'PUBLIC' }, ann);
+  await eve.call('Groups.Join', { conversation_id });
+  await ann.says(conversation_id, 'a post');
+  let asked = 0;
+  ann.page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => { asked += payload.split('"method"').length - 1; }));
+  await open(ann.page, `t/${conversation_id}`);
+  const began = Date.now();
+  await ann.page.reload();
+  await ann.page.getByText('a post', { exact: true }).waitFor();
+  await Promise.all(Array.from({ length: 10 }, async () => {
+    for (let i = 0; i < 30; i++) {
+      const { seq } = await eve.call('Messages.Send', { conversation_id, content: { text: { text: 'one' } }, readers: { kind: 'ONLY_ME' } });
+      await eve.call('Messages.Edit', { conversation_id, seq, content: { text: { text: 'two' } } });
+    }
+  }));
+  await eve.says(conversation_id, 'for all');
+  await ann.page.getByText(/new post|^for all$/).first().waitFor();
+  assert.ok(asked > 0 && asked < 100 + (Date.now() - began) / 200, `her page has made ${asked} requests in ${Date.now() - began} ms`);
+});

@@ -235,6 +235,7 @@ story('a timer is remembered without a network, and one that ends while somebody
   await ann.field.fill('My PIN is 1234');
   await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
   await banner.waitFor({ state: 'detached' });
+  await until(true, async () => (await ann.page.evaluate(everythingKept)).includes('[0,86400]'));
   await ann.field.press('Enter');
   await ann.page.getByText('would stay longer').waitFor();
   await world.pictured(ann, 'timer-ended');

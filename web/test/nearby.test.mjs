@@ -149,7 +149,10 @@ story('nearby: at a private place one is hidden and cannot be shown, and only th
   await ann.page.reload();
   await marks(1);
   await marks(1);
-  await ann.page.reload(); // That there is no consent yet does not delete it.
+  await ann.page.evaluate(() => { location.hash = '#/settings/storage'; }); // Neither this deletes it, nor that there is no consent yet.
+  await ann.presses('Delete');
+  await Promise.all([ann.page.waitForEvent('load'), ann.page.locator('dialog').getByRole('button', { name: 'Delete' }).click()]);
+  await ann.page.evaluate(() => { location.hash = '#/nearby'; });
   await ann.presses('Show me for 3 hours');
   await ann.presses('Agree and show me');
   await ann.finds('one of your private places');

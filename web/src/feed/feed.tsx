@@ -10,7 +10,7 @@ import { toTribe } from '../route.ts';
 import { isMuted, type Dialog } from '../store/dialog.ts';
 import { dialog, dialogs, tribes } from '../store/state.ts';
 import { t } from '../text/all.ts';
-import { shifts, useHeard, useListed } from '../tribes/asked.ts';
+import { shifts, useNewPosts, useListed } from '../tribes/asked.ts';
 import { discovers } from '../tribes/offers.ts';
 import { keyOf } from '../tribes/own.ts';
 import { Edge, Nothing, TribeFace, type Rights } from '../tribes/parts.tsx';
@@ -75,11 +75,8 @@ export function Feed({ conversation = 0, seq, first }: { conversation?: number; 
 /** useFresh has the posts that have come since the list was loaded. They wait for a tap, as in a tribe. */
 function useFresh(posts: readonly PostItem[], again: () => Promise<void>) {
   const keys = useSignal<readonly string[]>([]);
-  useHeard(async (event) => {
-    const d = dialog(event.conversation ?? 0);
-    if (!feeds(d) || (event.type !== 'Veiled' && event.type !== 'MessageSent')) return;
-    const where = { conversation_id: d!.conversation_id!, seq: event.seq! };
-    if (!d!.info?.large && !await call('Posts.Get', where).catch(() => {})) return;
+  useNewPosts((id) => feeds(dialog(id)), async (where) => {
+    if (!dialog(where.conversation_id)?.info?.large && !await call('Posts.Get', where).catch(() => {})) return;
     if (posts.length) keys.value = [...keys.value.slice(-98), keyOf(where)];
     else void again();
   });

@@ -3,6 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call } from '../api/link.ts';
+import { paced } from '../api/pace.ts';
 import type { GetGroupResponse } from '../api/types.gen.ts';
 import { hear } from '../store/sync.ts';
 
@@ -15,7 +16,7 @@ export function useGroup(conversation_id: number) {
     const ask = () => call('Groups.Get', { conversation_id }).then((r) => { group.value = r; }, () => {});
     void ask();
     return hear((event) => {
-      if (event.type === 'Connected' || (event.conversation === conversation_id && changes.includes(event.type))) void ask();
+      if (event.type === 'Connected' || (event.conversation === conversation_id && changes.includes(event.type))) paced(ask);
     });
   }, [conversation_id]);
   return group;

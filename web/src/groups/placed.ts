@@ -2,6 +2,7 @@
 
 import { useEffect } from 'preact/hooks';
 import { call, open } from '../api/link.ts';
+import { paced } from '../api/pace.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { each } from '../store/each.ts';
 import { hear } from '../store/sync.ts';
@@ -13,7 +14,7 @@ export function usePlaced({ conversation_id = 0, info }: Dialog): boolean {
     if (!open.value || info?.type !== 'GROUP') return;
     const ask = () => void call('Places.Get', { conversation_id }).then(({ place }) => { placed(conversation_id).value = Boolean(place); }, () => {}); // The next connection asks again.
     ask();
-    return hear((event) => { if (event.type === 'PlaceChanged' && event.conversation === conversation_id) ask(); });
+    return hear((event) => { if (event.type === 'PlaceChanged' && event.conversation === conversation_id) paced(ask); });
   }, [conversation_id, info?.type, open.value]);
   return placed(conversation_id).value;
 }

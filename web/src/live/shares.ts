@@ -3,6 +3,7 @@
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, open, type Refused } from '../api/link.ts';
+import { paced } from '../api/pace.ts';
 import type { LiveItem, LivePoint } from '../api/types.gen.ts';
 import { each } from '../store/each.ts';
 import { hear } from '../store/sync.ts';
@@ -42,7 +43,7 @@ const moved = (share: Share, point: LivePoint, at?: number): Share => ({ ...shar
 const wanted = new Map<number, number>();
 
 function refresh(conversation: number, through = 0) {
-  if (!wanted.size) setTimeout(() => { for (const one of wanted) if (open.value) ask(...one).catch(() => {}); wanted.clear(); }); // The next minute asks again.
+  if (!wanted.size) setTimeout(paced, 0, () => { for (const one of wanted) if (open.value) ask(...one).catch(() => {}); wanted.clear(); }); // The next minute asks again.
   wanted.set(conversation, Math.max(wanted.get(conversation) ?? 0, through));
 }
 

@@ -2,6 +2,7 @@
 
 import { useEffect } from 'preact/hooks';
 import { call, open } from '../api/link.ts';
+import { paced } from '../api/pace.ts';
 import { load, save } from '../store/keep.ts';
 import { autoDelete, shortest } from '../store/outbox.ts';
 import { me } from '../store/state.ts';
@@ -12,18 +13,21 @@ const keyOf = (conversation: number) => `timer:${conversation}`;
 /** useAutoDelete keeps the time up to date. 0: never; undefined: the server has not said it yet. */
 export function useAutoDelete(conversation_id: number) {
   const seconds = autoDelete(conversation_id);
+  const least = shortest(conversation_id);
   useEffect(() => {
-    const [key, least] = [keyOf(conversation_id), shortest(conversation_id)];
-    if (seconds.value === undefined) void load<number>(key).then((kept) => { seconds.value ??= kept.get(key); });
-    else void save(key, seconds.value || undefined);
+    const key = keyOf(conversation_id);
+    if (seconds.value === undefined) {
+      return void load<number[]>(key).then((kept) => { seconds.value ??= kept.get(key)?.[0]; least.value ??= kept.get(key)?.[1]; });
+    }
     if (seconds.value) least.value = Math.min(seconds.value, least.value ?? Infinity);
-  }, [conversation_id, seconds.value]);
+    void save(key, least.value && [seconds.value, least.value]);
+  }, [conversation_id, seconds.value, least.value]);
   useEffect(() => {
     if (!open.value) return;
     const ask = () => void call('Timers.AutoDelete', { conversation_id }).then((r) => { seconds.value = r.seconds ?? 0; }, () => {}); // The next connection asks again.
     ask();
     return hear((event) => {
-      if (event.type === 'AutoDeleteChanged' && event.conversation === conversation_id) ask(); // An older answer may be on its way.
+      if (event.type === 'AutoDeleteChanged' && event.conversation === conversation_id) paced(ask); // An older answer may be on its way.
       // A closed side hears of no change. The screen opens it at once, but the conversation answers only after this event.
       if (event.type === 'DialogJoined' && event.body.conversation_id === conversation_id) ask();
     });

@@ -7,9 +7,10 @@ import type { Content } from '../api/types.gen.ts';
 import { call } from '../api/link.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { each } from '../store/each.ts';
-import { find, isMessage, lastSeq, type Message } from '../store/log.ts';
+import { after, find, isMessage, lastSeq, type Message } from '../store/log.ts';
 import { post } from '../store/outbox.ts';
 import { log, me, nameOf, person } from '../store/state.ts';
+import { hear } from '../store/sync.ts';
 import { captionOf, takesCaption, withCaption } from '../files/content.ts';
 import { useOffered } from '../files/offer.ts';
 import { Icon } from '../look/icons.tsx';
@@ -32,6 +33,11 @@ const editing = each<Begun | undefined>(undefined);
 
 /** distant is the message that they answer, if it is older than the newest part of the log. */
 const distant = each<Message | undefined>(undefined);
+
+hear((event) => {
+  const there = distant(event.conversation ?? 0);
+  if (there.value && event.type !== 'Connected') there.value = find(after({ rows: [there.value], before: true, after: true }, event), there.value.seq);
+});
 
 function begunIn(conversation: number): Begun {
   const { text = '', entities, reply_seq = 0 } = draftIn(conversation);

@@ -4,9 +4,10 @@
 import { signal, useSignal, type Signal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { open } from '../api/link.ts';
+import { paced } from '../api/pace.ts';
 import type { Content } from '../api/types.gen.ts';
 import type { Dialog } from '../store/dialog.ts';
-import { after, type Log, type Message } from '../store/log.ts';
+import { after, without, type Log, type Message } from '../store/log.ts';
 import type { Sending } from '../store/outbox.ts';
 import { saidIn } from '../store/said.ts';
 import { log, me } from '../store/state.ts';
@@ -51,7 +52,7 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   useEffect(() => view.wrote(written), [view, written]);
   useLayoutEffect(() => view.settle());
   const online = open.value;
-  useEffect(() => { if (online) void askReactions(conversation, rows.map((m) => m.seq)); });
+  useEffect(() => { if (online) paced(() => askReactions(conversation, rows.map((m) => m.seq)), view); });
   return (
     <div class="history">
       <div class="scroll" tabIndex={0} role="log" aria-label={t.messages} ref={box} onScroll={() => view.scrolled()} onKeyDown={walk}>
@@ -134,6 +135,7 @@ class View {
     sizes.observe(box.firstElementChild!);
     const stop = hear((event) => {
       if (event.conversation === this.conversation && event.type !== 'Connected' && this.elsewhere.value) this.elsewhere.value = after(this.elsewhere.value, event);
+      if (event.type === 'MessagesHidden' && event.body.conversation_id === this.conversation) this.elsewhere.value &&= without(this.elsewhere.value, event.body.seqs ?? []);
     });
     const look = () => this.note();
     addEventListener('focus', look);

@@ -4,6 +4,7 @@ import { signal, type Signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { PinItem } from '../api/types.gen.ts';
 import { call, open } from '../api/link.ts';
+import { paced } from '../api/pace.ts';
 import { overdue, type Message } from '../store/log.ts';
 import { post } from '../store/outbox.ts';
 import { hear } from '../store/sync.ts';
@@ -35,7 +36,7 @@ export async function askPins(conversation: number) {
 
 hear((event) => {
   const conversation = event.type === 'MessagesHidden' ? event.body.conversation_id : event.conversation;
-  if (conversation && known.has(conversation) && ['Pinned', 'Unpinned', 'MessageEdited', 'MessageRevoked', 'MessagesExpired', 'MessagesHidden'].includes(event.type)) void askPins(conversation);
+  if (conversation && known.has(conversation) && ['Pinned', 'Unpinned', 'MessageEdited', 'MessageRevoked', 'MessagesExpired', 'MessagesHidden'].includes(event.type)) paced(() => askPins(conversation), pins(conversation));
 });
 
 // Without a connection the server cannot be asked, and a pinned message need not be in the log.

@@ -2,6 +2,7 @@
 
 import type { PollItem } from '../api/types.gen.ts';
 import { call } from '../api/link.ts';
+import { paced } from '../api/pace.ts';
 import { each } from '../store/each.ts';
 import type { Message } from '../store/log.ts';
 import { pending, post } from '../store/outbox.ts';
@@ -46,10 +47,10 @@ hear((event) => {
   void ask(conversation, [event.body.seq!]).catch(() => {});
   const more = new Set<number>();
   changed.set(conversation, more);
-  setTimeout(() => {
+  setTimeout(paced, pace, () => {
     changed.delete(conversation);
     void ask(conversation, [...more]).catch(() => {});
-  }, pace);
+  });
 });
 
 /** pollNow is how a poll stands, with a vote of the person's that is still on its way. undefined: not known yet. */

@@ -3,6 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { call, open, type Refused } from '../api/link.ts';
+import { paced } from '../api/pace.ts';
 import type { NearbyPerson } from '../api/types.gen.ts';
 import { PersonFace } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
@@ -79,7 +80,7 @@ function useFound(pages: number) {
     };
     const shownAgain = () => { if (!document.hidden) again(); };
     const timer = setInterval(again, onDevice(refreshEvery));
-    const stop = hear((event) => { if (changesList.has(event.type)) void ask(); });
+    const stop = hear((event) => { if (changesList.has(event.type)) paced(ask); });
     document.addEventListener('visibilitychange', shownAgain);
     void ask();
     return () => {

@@ -3,6 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, open, type Refused } from '../api/link.ts';
+import { paced } from '../api/pace.ts';
 import type { ListEncountersResponse, MetPerson } from '../api/types.gen.ts';
 import { openDirect } from '../dialogs/direct.ts';
 import { PersonFace } from '../look/face.tsx';
@@ -97,7 +98,7 @@ function useMet() {
       if (turn === latest) met.value = now;
     };
     const timer = setInterval(() => { if (!document.hidden) void ask(); }, onDevice(refreshEvery));
-    const stop = hear((event) => { if (changesList.has(event.type)) void ask(); });
+    const stop = hear((event) => { if (changesList.has(event.type)) paced(ask); });
     void ask();
     return () => {
       latest++;

@@ -3,6 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, open, Refused } from '../api/link.ts';
+import { paced } from '../api/pace.ts';
 import type { Place } from '../api/types.gen.ts';
 import { Icon } from '../look/icons.tsx';
 import { Choice, Name } from '../look/rows.tsx';
@@ -24,7 +25,7 @@ export function OnMap({ conversation: conversation_id, admin, joinable }: { conv
     const ask = () => Promise.all([call('Places.Get', { conversation_id }), admin && call('Places.Own', {}).then(() => true, () => false)])
       .then(([{ place }, may]) => { known.value = { place, may }; }, () => {}); // The next connection asks again.
     void ask();
-    return hear((event) => { if (event.type === 'PlaceChanged' && event.conversation === conversation_id) void ask(); });
+    return hear((event) => { if (event.type === 'PlaceChanged' && event.conversation === conversation_id) paced(ask); });
   }, [conversation_id, admin, open.value]);
   const { place, may } = known.value ?? {};
   if (!place && !(may && offered.value)) return null;

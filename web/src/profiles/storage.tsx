@@ -7,8 +7,9 @@ import { forget } from '../api/session.ts';
 import { Lazy } from '../look/lazy.tsx';
 import { Rows } from '../look/rows.tsx';
 import { confirm } from '../look/sheet.tsx';
+import { recall } from '../nearby/own.ts';
 import { endPush } from '../push/own.ts';
-import { erase } from '../store/keep.ts';
+import { erase, eraseCopies, places } from '../store/keep.ts';
 import { outbox } from '../store/outbox.ts';
 import { bytes, t } from '../text/all.ts';
 
@@ -22,7 +23,9 @@ export async function askKept() {
 /** losing adds what would be lost to an explanation. */
 const losing = (says: string) => (outbox.value.length ? `${says} ${t.wouldBeLost(outbox.value.length)}` : says);
 
-export const signOut = () => confirm(t.signOutHere, losing(open.value ? t.signOutHereSays : `${t.signOutHereSays} ${t.signOutUnheard}`), t.signOut, async () => {
+const leaving = () => [t.signOutHereSays, recall().private?.length && t.signOutPlaces, !open.value && t.signOutUnheard].filter(Boolean).join(' ');
+
+export const signOut = () => confirm(t.signOutHere, losing(leaving()), t.signOut, async () => {
   hangUp();
   await endPush();
   await leave();
@@ -32,9 +35,9 @@ export const signOut = () => confirm(t.signOutHere, losing(open.value ? t.signOu
 });
 
 /** forgetAll deletes what is kept, and begins anew. */
-const forgetAll = () => confirm(t.forgetHere, losing(t.forgetHereSays), t.forget, async () => {
+const forgetAll = () => confirm(t.forgetHere, losing(places.get() ? `${t.forgetHereSays} ${t.placesStay}` : t.forgetHereSays), t.forget, async () => {
   hangUp();
-  await erase();
+  await eraseCopies();
   location.reload();
 });
 

@@ -2,6 +2,7 @@
 
 import { computed, effect, signal } from '@preact/signals';
 import { call, open, type Refused } from '../api/link.ts';
+import { paced } from '../api/pace.ts';
 import type { FoundConversation, FoundMessage, SearchMessagesResponse, Sought } from '../api/types.gen.ts';
 import { meet } from '../store/state.ts';
 import { hear, type Heard } from '../store/sync.ts';
@@ -52,7 +53,7 @@ class Search {
     const there = results.peek();
     if (!there?.hits.some((hit) => removes(event, hit) || alters(event, hit))) return;
     results.value = { ...there, hits: there.hits.filter((hit) => !removes(event, hit)) };
-    if (there.hits.some((hit) => alters(event, hit))) again();
+    if (there.hits.some((hit) => alters(event, hit))) paced(again);
   }
 
   private page(cursor: string) {

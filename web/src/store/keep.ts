@@ -67,9 +67,14 @@ export const places = {
 };
 
 /** erase forgets everything of this person. */
-export async function erase(): Promise<void> {
-  memory.clear();
+export function erase() {
   places.put(undefined);
+  return eraseCopies();
+}
+
+/** eraseCopies leaves their places, which no server could give back. */
+export async function eraseCopies(): Promise<void> {
+  memory.clear();
   (await db)?.close();
   db = Promise.resolve(undefined);
   try { await done(indexedDB.deleteDatabase(name)); } catch { /* There was no storage. */ }

@@ -4,6 +4,7 @@
 import { computed, signal, type ReadonlySignal } from '@preact/signals';
 import type { Events } from '../api/types.gen.ts';
 import { call, open, type Method, type Reply, type Request } from '../api/link.ts';
+import { paced } from '../api/pace.ts';
 import { follow, load } from './keep.ts';
 import { outbox, post, type Sending } from './outbox.ts';
 import { hear } from './sync.ts';
@@ -35,7 +36,7 @@ export function mine<T>({ key, first, ask, after, events }: Kept<T>): Mine<T> {
   };
   void load<T>(key).then((kept) => { if (!answered && kept.has(key)) known.value = kept.get(key)!; });
   follow(key, () => known.value);
-  hear((event) => { if (event.type === 'Connected' || (events as readonly string[]).includes(event.type)) refresh(); });
+  hear((event) => { if (event.type === 'Connected' || (events as readonly string[]).includes(event.type)) paced(refresh); });
   refresh();
   const now = computed(() => outbox.value.reduce((there, deed) => after(there, deed as Deed), known.value));
   return Object.assign(now, {

@@ -2,17 +2,25 @@ import { signal } from '@preact/signals';
 import { expect, it, vi } from 'vitest';
 
 const open = signal(false);
+let lossy = true;
 const happened: string[] = [];
 vi.doMock('../api/link.ts', () => ({
   open,
+  Refused: Error,
   async call(_: string, { request_id, question }: { request_id: string; question?: string }) {
+    if (request_id.startsWith('lost') && lossy) {
+      open.value = false;
+      throw { passing: true };
+    }
     if (question) throw new Error('no polls here');
     happened.push(request_id);
     await new Promise((resolve) => setTimeout(resolve));
     happened.push(request_id.toUpperCase());
   },
 }));
-const { flush, outbox, post } = await import('./outbox.ts');
+const kept = new Map<string, unknown>();
+vi.doMock('./keep.ts', () => ({ save: (key: string, value: unknown) => kept.set(key, value), load: async (key: string) => new Map([...kept].filter(([k]) => k === key)) }));
+const { again, flush, outbox, post } = await import('./outbox.ts');
 
 /** afterACut has a small letter for each call that leaves, and a capital for its reply. */
 async function afterACut(...deeds: [string, object][]) {
@@ -39,4 +47,25 @@ it('lets nothing overtake a ban or a block', async () => {
 it('keeps a poll that is refused', async () => {
   await expect(afterACut(['Polls.Create', { conversation_id: 1, question: 'When?' }])).rejects.toThrow();
   expect(outbox.value).toMatchObject([{ refused: 'no polls here' }]);
+});
+
+it('does not repeat what the server may have forgotten, unless it protects somebody or the person says so', async () => {
+  vi.useFakeTimers();
+  [outbox.value, happened.length] = [[], 0];
+  for (const [i, method] of ['Messages.Send', 'Privacy.Unblock', 'Privacy.Block'].entries()) {
+    const earlier = outbox.value;
+    [outbox.value, open.value] = [[], true];
+    void post(method as never, { conversation_id: i } as never, { id: `lost ${method}` });
+    outbox.value = [...earlier, ...outbox.value];
+  }
+  for (const id of ['never left', 'sent by another tab']) void post('Messages.Send', { conversation_id: 9 }, { id });
+  kept.delete('outbox:sent by another tab');
+  await vi.advanceTimersByTimeAsync(48 * 3_600_000);
+  [lossy, open.value] = [false, true];
+  flush();
+  await vi.runAllTimersAsync();
+  again('lost Messages.Send');
+  await vi.runAllTimersAsync();
+  expect(happened.filter((id) => id !== id.toUpperCase())).toEqual(['lost Privacy.Block', 'never left', 'lost Messages.Send']);
+  expect(outbox.value.map((s) => s.id)).toEqual(['sent by another tab']);
 });

@@ -5,8 +5,10 @@
 import { batch, signal } from '@preact/signals';
 import { call, open, Refused, type Method, type Reply, type Request } from '../api/link.ts';
 import { random } from '../api/session.ts';
+import { t } from '../text/index.ts';
 import { each } from './each.ts';
 import { load, save } from './keep.ts';
+import { serverNow } from './time.ts';
 
 export interface Sending<M extends Method = Method> {
   id: string; // The request id.
@@ -15,6 +17,7 @@ export interface Sending<M extends Method = Method> {
   at: number; // Unix milliseconds, by this device.
   since?: number; // The last message that was there before, if it is one itself.
   held?: boolean; // It was done without a connection and has never left, so it can still be taken back.
+  left?: number; // When it was first sent, by the server's clock.
   refused?: string; // The server's sentence. It waits for the person to decide.
   parts?: Part[]; // The files that it needs. Until they are uploaded, what is done later goes first.
   batch?: string; // What has the same one is uploaded in its order.
@@ -85,7 +88,7 @@ export const refusal = signal('');
 
 /** again sends what was refused once more. Its files may have expired since, so they are looked at again. */
 export function again(id: string) {
-  for (const s of outbox.value) if (s.id === id) replace({ ...timed(s), refused: undefined, parts: s.parts?.map((p) => ({ ...p, done: false })) });
+  for (const s of outbox.value) if (s.id === id) replace({ ...timed(s), refused: undefined, left: serverNow(), parts: s.parts?.map((p) => ({ ...p, done: false })) });
   flush();
 }
 
@@ -129,14 +132,30 @@ function driveAll() {
   for (const lane of new Set(outbox.value.map(laneOf))) void drive(lane);
 }
 
+/** remembered is how long every server knows a request id, with an hour to spare. What is sent again later could happen twice. */
+const remembered = 23 * 3_600_000;
+
+/** harmless are the methods that protect somebody, and so had better happen twice than never. */
+const harmless = /\.(Block|Hide|Remove|Revoke|SignOut|Stop|Withdraw)$/;
+
+/** awake is how long something may wait before another tab may have sent it unnoticed, in ms. It is less than the hour to spare. */
+const awake = 60_000;
+
+/** leftElsewhere is when another tab has sent it, or now if none has. If that tab has had the answer, too, it is the earliest that it can be. */
+async function leftElsewhere({ id, at }: Sending) {
+  const [kept] = (await load<Sending>(`outbox:${id}`)).values();
+  return kept ? kept.left ?? serverNow() : serverNow(at);
+}
+
 async function drive(lane: unknown) {
   if (lanes.has(lane)) return;
   lanes.add(lane);
   for (let wait = 500; open.value; ) {
     let next = nextIn(lane);
     if (!next) break;
-    if (next.held) replace((next = { ...next, held: false }));
     try {
+      if (!next.left) replace((next = { ...next, held: false, left: Date.now() - next.at < awake ? serverNow() : await leftElsewhere(next) }));
+      if (serverNow() - next.left! > remembered && !harmless.test(next.method)) throw new Refused('expired', t.mayBeSent);
       const reply = await call(next.method, { ...next.request, request_id: next.id } as never);
       finish(next, reply);
       wait = 500;

@@ -4,9 +4,10 @@
 import { batch, signal } from '@preact/signals';
 import type { Event, MessageSent, SyncedDialog } from '../api/types.gen.ts';
 import { call, connect, open, watch, type Listener, type Refused } from '../api/link.ts';
+import { paced } from '../api/pace.ts';
 import type { Session } from '../api/session.ts';
 import * as dialog from './dialog.ts';
-import { after, empty, expired, fromPage, isMessage, lacks, latest, put, without, type Log, type Message } from './log.ts';
+import { after, empty, expired, find, fromPage, isMessage, lacks, latest, put, without, type Log, type Message } from './log.ts';
 import { begin, elect, follow, load } from './keep.ts';
 import { restore, type Sending } from './outbox.ts';
 import { contentOf } from './said.ts';
@@ -83,7 +84,9 @@ function happened(conversation: number, event: Event) {
     change(conversation, (d) => dialog.after(d, event, me.value));
     tell(event, conversation);
   });
-  if (event.type === 'MessageEdited' && !event.body.message) void again(conversation, event.body.seq!);
+  if (event.type === 'MessageEdited' && !event.body.message && find(log(conversation).value, event.body.seq!)) {
+    paced(() => again(conversation, event.body.seq!), `${conversation}/${event.body.seq}`);
+  }
   if (touchesList.has(event.type) || (event.type === 'Veiled' && !dialogs.value.get(conversation)?.info?.large)) soon(); // Only the server knows whether a post is for them.
 }
 
@@ -100,7 +103,7 @@ function own(event: Event) {
   if (event.type === 'DialogLeft') forget(event.body.conversation_id!);
   if (event.type === 'ProfileChanged' || event.type === 'MarkChanged' || event.type === 'StatusChanged') void profiles([me.value]);
   if (event.type === 'ContactChanged' || event.type === 'FriendChanged' || event.type === 'PersonBlocked' || event.type === 'PersonUnblocked') {
-    void profiles(event.body.user_id ? [event.body.user_id] : everybody().map((p) => p.user_id)); // Without a name it may be anybody.
+    paced(() => profiles(event.body.user_id ? [event.body.user_id] : everybody().map((p) => p.user_id)), `card ${event.body.user_id}`); // Without a name it may be anybody.
   }
   if (touchesList.has(event.type)) soon();
 }
@@ -123,7 +126,7 @@ function signalled(event: Event) {
 let waiting = 0;
 
 /** soon synchronizes, once for everything that happens within a moment. */
-export const soon = () => { waiting ||= self.setTimeout(() => { waiting = 0; void synchronize(); }, token.value ? 150 : 0); };
+export const soon = () => { waiting ||= self.setTimeout(() => { waiting = 0; paced(synchronize); }, token.value ? 150 : 0); };
 
 let running: Promise<void> | undefined;
 let anew = false;
@@ -216,11 +219,10 @@ function settled(sent: Sending, reply: unknown) {
   const content = contentOf(sent);
   if (!content || !conversation || !dialogs.value.has(conversation) || dialogs.value.get(conversation)!.info?.type === 'TRIBE') return; // Comments and the posts of tribes are in no log here.
   const { seq, at } = reply as { seq: number; at: number };
-  const { reply: to } = (sent as Sending<'Messages.Send'>).request;
+  const { reply: to, auto_delete_seconds } = (sent as Sending<'Messages.Send'>).request;
   const there = log(conversation);
-  const body: MessageSent = { content, ...(to && { reply_to: to.seq, quote_offset: to.quote_offset, quote_length: to.quote_length }) };
-  const alone = !there.value.rows.length && seq < (dialogs.value.get(conversation)!.state?.head ?? 0); // Nothing would fetch those after it.
-  if (lacks(there.value, seq) && !alone) {
+  const body: MessageSent = { content, ...(auto_delete_seconds && { auto_delete_seconds }), ...(to && { reply_to: to.seq, quote_offset: to.quote_offset, quote_length: to.quote_length }) };
+  if (lacks(there.value, seq) && seq > (dialogs.value.get(conversation)!.state?.head ?? 0)) { // An older one may be deleted, or stand before a gap.
     there.value = put(there.value, { type: 'MessageSent', seq, at, by: me.value, body } as Message);
   }
 }

@@ -13,7 +13,7 @@ const speed = signal(1);
 export const setTime = (to: Reading) => { reading = to; speed.value = to.speed; };
 
 /** serverNow is this device's time until the server has said its own. */
-export const serverNow = () => reading.server + (Date.now() - reading.device) * reading.speed;
+export const serverNow = (device = Date.now()) => reading.server + (device - reading.device) * reading.speed;
 
 /** onDevice is how long it takes until a time has passed on the server, in ms, but at least a second. */
 export const onDevice = (ms: number) => Math.max(1000, ms / speed.value);

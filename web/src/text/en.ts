@@ -102,6 +102,7 @@ export const en = {
   sent: 'sent',
   read: 'read',
   notSent: 'Not sent. Try again',
+  mayBeSent: 'No answer came for a day. Check whether it has arrived before you try again.',
   tryAgain: 'Try again',
   discard: 'Discard',
   edited: 'edited',

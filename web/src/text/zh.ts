@@ -93,6 +93,7 @@ export const zh: Text = {
   sent: '已发送',
   read: '已读',
   notSent: '未发送，点按重试',
+  mayBeSent: '一天未收到回应。重试前请先确认是否已送达。',
   tryAgain: '重试',
   discard: '放弃',
   edited: '已编辑',

@@ -4,6 +4,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { open, type Refused } from '../api/link.ts';
+import { paced } from '../api/pace.ts';
 import { follow } from '../profiles/presence.ts';
 import type { Sending } from '../store/outbox.ts';
 import { dialog, me, person } from '../store/state.ts';
@@ -17,6 +18,12 @@ export function useHeard(what: (event: Heard) => void) {
   latest.current = what;
   useEffect(() => hear((event) => latest.current(event)), []);
 }
+
+/** useNewPosts tells of each seq at which there may be a new post. In a flood it tells only of the last few. */
+export const useNewPosts = (among: (conversation: number) => unknown, what: (where: { conversation_id: number; seq: number }) => void) => useHeard((event) => {
+  if ((event.type !== 'Veiled' && event.type !== 'MessageSent') || !among(event.conversation!)) return;
+  paced(() => what({ conversation_id: event.conversation!, seq: event.seq! }), `post ${event.conversation} ${event.seq! % 5}`);
+});
 
 /** A server that was too busy to answer is left alone for so many ms. */
 const askAgain = 3000;
@@ -48,7 +55,7 @@ export function useAsked<T>(ask: (last: T | null | undefined) => Promise<T>, sta
     if (first === undefined) void again();
     return () => { now.gone = true; };
   }, []);
-  useHeard((event) => { if ((event.type === 'Connected' && first === undefined) || stale(event)) void again(); });
+  useHeard((event) => { if ((event.type === 'Connected' && first === undefined) || stale(event)) paced(again, now); });
   return [answer, again] as const;
 }
 

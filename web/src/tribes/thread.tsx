@@ -3,6 +3,7 @@
 import { useSignal, type Signal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { call, open, refusalOf } from '../api/link.ts';
+import { paced } from '../api/pace.ts';
 import type { CommentItem, ListCommentsRequest, ListCommentsResponse, PostItem } from '../api/types.gen.ts';
 import { Icon } from '../look/icons.tsx';
 import { placeOf } from '../look/menu.tsx';
@@ -78,7 +79,7 @@ export function OpenPost({ conversation: conversation_id, seq, rights, up }: { c
     if (unread && unread.at! < opened && location.hash === bare && (unread.date || unread.comment)) location.replace(unread.date ? toTribe(conversation_id, seq, unread.date) : toComment(bare, unread.comment));
     if (unread) void activity.does('Notices.MarkSeen', { conversation_id, seq }).catch(() => {});
   }, [Boolean(unread)]);
-  useHeard((event) => { if (event.type === 'AccessChanged' && event.conversation === thread) void renew(); });
+  useHeard((event) => { if (event.type === 'AccessChanged' && event.conversation === thread) paced(renew, thread); });
   const inPublic = item?.readers?.kind === 'PUBLIC';
   const where = item ?? { conversation_id, page_of: dialog(conversation_id)?.info?.page_of };
   return (

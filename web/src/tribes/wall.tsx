@@ -14,7 +14,7 @@ import type { Dialog } from '../store/dialog.ts';
 import { saidIn } from '../store/said.ts';
 import { dialog, me } from '../store/state.ts';
 import { t } from '../text/all.ts';
-import { shifts, useHeard, useListed, useWaiting } from './asked.ts';
+import { shifts, useNewPosts, useListed, useWaiting } from './asked.ts';
 import { Edge, later, media, Nothing, toWall, type Rights } from './parts.tsx';
 import { Kept, Unsent } from './post.tsx';
 import type { Begin } from './write.tsx';
@@ -72,14 +72,12 @@ export function Wall({ conversation, page, rights, tag: hashtag, opened, banned 
 /** useFresh counts the posts that have come since the list was loaded. They wait for a tap, so that nothing moves under a finger. */
 function useFresh(d: Dialog | undefined, newest: number, again: () => Promise<void>) {
   const seqs = useSignal<readonly number[]>([]);
-  useHeard(async (event) => {
-    if (!d || event.conversation !== d.conversation_id || (event.type !== 'Veiled' && event.type !== 'MessageSent')) return;
-    const seq = event.seq!;
+  useNewPosts((id) => id === d?.conversation_id, async (where) => {
     // In a large tribe thousands would ask at once. Elsewhere a post that is not for the person is no news.
-    const got = d.info?.large ? {} : await call('Posts.Get', { conversation_id: d.conversation_id!, seq }).then((r) => r.post, () => undefined);
+    const got = d!.info?.large ? {} : await call('Posts.Get', where).then((r) => r.post, () => undefined);
     if (!got) return;
     if (!newest || got.by === me.value) void again();
-    else seqs.value = [...seqs.value.slice(-98), seq];
+    else seqs.value = [...seqs.value.slice(-98), where.seq];
   });
   const show = async () => {
     const before = seqs.value;

@@ -90,6 +90,8 @@ export const en = {
   keptHere: 'Kept on this device',
   forget: 'Delete',
   forgetHere: 'Delete what is kept here?',
+  signOutPlaces: 'You will have to mark your private places again.',
+  placesStay: 'Your places for Nearby stay until you sign out.',
   forgetHereSays: 'Nothing is lost: your chats are loaded from the server again.',
   colours: 'Colours',
   themes: { system: 'As the system', light: 'Light', dark: 'Dark' },

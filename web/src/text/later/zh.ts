@@ -82,6 +82,8 @@ export const zh: Later = {
   keptHere: '保存在此设备上',
   forget: '删除',
   forgetHere: '删除此设备上保存的内容？',
+  signOutPlaces: '你需要重新标记私密地点。',
+  placesStay: '用于“附近”的地点会保留到你退出登录。',
   forgetHereSays: '不会丢失任何内容：聊天会从服务器重新加载。',
   colours: '颜色',
   themes: { system: '跟随系统', light: '浅色', dark: '深色' },

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCIGrenj.js","assets/first-NQz11XvP.js","assets/first-C5AvhInL.css","assets/kD_DY584.js","assets/kDOyqtdn.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBmPAKY0.js";import{fi as n}from"./first-NQz11XvP.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kCIGrenj.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kD_DY584.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDOyqtdn.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

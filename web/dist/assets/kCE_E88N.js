@@ -1,1 +1,0 @@
-import{Nt as e,yi as t}from"./first-NQz11XvP.js";var n=t(()=>!e.value.length||e.value.includes(`listed_page`));export{n as t};

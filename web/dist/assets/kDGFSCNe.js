@@ -1,0 +1,1 @@
+export{o as position}from"./kCqw94h2.js";

@@ -1,0 +1,1 @@
+export{t as Person}from"./kCyu0lwC.js";

@@ -1,1 +1,0 @@
-import{t as e}from"./kD0sRRJI.js";import{t}from"./kBZCAvaZ.js";import{Ar as n,yn as r}from"./first-NQz11XvP.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

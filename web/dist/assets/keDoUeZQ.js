@@ -1,0 +1,1 @@
+export{r as askConsent}from"./k1Gk8j_H.js";
