@@ -1196,6 +1196,7 @@ type SearchPartRequest struct {
 	BeforeComment uint64 `protobuf:"varint,9,opt,name=before_comment,json=beforeComment,proto3" json:"before_comment,omitempty"` // Under the post just before before_seq, only comments before this one; 0: all.
 	Threads       uint32 `protobuf:"varint,10,opt,name=threads,proto3" json:"threads,omitempty"`                                 // Only so many of the latest are searched; 0: all.
 	FromAbove     bool   `protobuf:"varint,11,opt,name=from_above,json=fromAbove,proto3" json:"from_above,omitempty"`            // A tribe or a page asks the thread of a post that the caller reads.
+	AmongMany     bool   `protobuf:"varint,12,opt,name=among_many,json=amongMany,proto3" json:"among_many,omitempty"`            // Comments for which `most` is not enough are left out, and do not end the page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1303,6 +1304,13 @@ func (x *SearchPartRequest) GetThreads() uint32 {
 func (x *SearchPartRequest) GetFromAbove() bool {
 	if x != nil {
 		return x.FromAbove
+	}
+	return false
+}
+
+func (x *SearchPartRequest) GetAmongMany() bool {
+	if x != nil {
+		return x.AmongMany
 	}
 	return false
 }
@@ -1459,6 +1467,94 @@ func (x *SearchEffort) GetComments() uint32 {
 	return 0
 }
 
+type SearchThreadsRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *SearchThreadsRequest) Reset() {
+	*x = SearchThreadsRequest{}
+	mi := &file_actors_feature_search_search_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SearchThreadsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SearchThreadsRequest) ProtoMessage() {}
+
+func (x *SearchThreadsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_search_search_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SearchThreadsRequest.ProtoReflect.Descriptor instead.
+func (*SearchThreadsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *SearchThreadsRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+type SearchThreadsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Threads       uint32                 `protobuf:"varint,1,opt,name=threads,proto3" json:"threads,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SearchThreadsResponse) Reset() {
+	*x = SearchThreadsResponse{}
+	mi := &file_actors_feature_search_search_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SearchThreadsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SearchThreadsResponse) ProtoMessage() {}
+
+func (x *SearchThreadsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_search_search_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SearchThreadsResponse.ProtoReflect.Descriptor instead.
+func (*SearchThreadsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *SearchThreadsResponse) GetThreads() uint32 {
+	if x != nil {
+		return x.Threads
+	}
+	return 0
+}
+
 type SearchTitleRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -1468,7 +1564,7 @@ type SearchTitleRequest struct {
 
 func (x *SearchTitleRequest) Reset() {
 	*x = SearchTitleRequest{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[21]
+	mi := &file_actors_feature_search_search_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1480,7 +1576,7 @@ func (x *SearchTitleRequest) String() string {
 func (*SearchTitleRequest) ProtoMessage() {}
 
 func (x *SearchTitleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[21]
+	mi := &file_actors_feature_search_search_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1493,7 +1589,7 @@ func (x *SearchTitleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchTitleRequest.ProtoReflect.Descriptor instead.
 func (*SearchTitleRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SearchTitleRequest) GetConversationId() uint64 {
@@ -1513,7 +1609,7 @@ type RateDialogRequest struct {
 
 func (x *RateDialogRequest) Reset() {
 	*x = RateDialogRequest{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[22]
+	mi := &file_actors_feature_search_search_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1525,7 +1621,7 @@ func (x *RateDialogRequest) String() string {
 func (*RateDialogRequest) ProtoMessage() {}
 
 func (x *RateDialogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[22]
+	mi := &file_actors_feature_search_search_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1538,7 +1634,7 @@ func (x *RateDialogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RateDialogRequest.ProtoReflect.Descriptor instead.
 func (*RateDialogRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RateDialogRequest) GetConversationId() uint64 {
@@ -1564,7 +1660,7 @@ type RateDialogResponse struct {
 
 func (x *RateDialogResponse) Reset() {
 	*x = RateDialogResponse{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[23]
+	mi := &file_actors_feature_search_search_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1576,7 +1672,7 @@ func (x *RateDialogResponse) String() string {
 func (*RateDialogResponse) ProtoMessage() {}
 
 func (x *RateDialogResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[23]
+	mi := &file_actors_feature_search_search_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1589,7 +1685,7 @@ func (x *RateDialogResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RateDialogResponse.ProtoReflect.Descriptor instead.
 func (*RateDialogResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RateDialogResponse) GetRating() float64 {
@@ -1610,7 +1706,7 @@ type FrequentSetting struct {
 
 func (x *FrequentSetting) Reset() {
 	*x = FrequentSetting{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[24]
+	mi := &file_actors_feature_search_search_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1622,7 +1718,7 @@ func (x *FrequentSetting) String() string {
 func (*FrequentSetting) ProtoMessage() {}
 
 func (x *FrequentSetting) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[24]
+	mi := &file_actors_feature_search_search_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1635,7 +1731,7 @@ func (x *FrequentSetting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FrequentSetting.ProtoReflect.Descriptor instead.
 func (*FrequentSetting) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *FrequentSetting) GetOff() bool {
@@ -1663,7 +1759,7 @@ type FrequentForgotten struct {
 
 func (x *FrequentForgotten) Reset() {
 	*x = FrequentForgotten{}
-	mi := &file_actors_feature_search_search_proto_msgTypes[25]
+	mi := &file_actors_feature_search_search_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1675,7 +1771,7 @@ func (x *FrequentForgotten) String() string {
 func (*FrequentForgotten) ProtoMessage() {}
 
 func (x *FrequentForgotten) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_search_search_proto_msgTypes[25]
+	mi := &file_actors_feature_search_search_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1688,7 +1784,7 @@ func (x *FrequentForgotten) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FrequentForgotten.ProtoReflect.Descriptor instead.
 func (*FrequentForgotten) Descriptor() ([]byte, []int) {
-	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *FrequentForgotten) GetSince() int64 {
@@ -1793,7 +1889,7 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"\x18\n" +
-	"\x16ForgetFrequentResponse\"\xed\x02\n" +
+	"\x16ForgetFrequentResponse\"\x8c\x03\n" +
 	"\x11SearchPartRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12'\n" +
 	"\x06sought\x18\x02 \x01(\v2\x0f.kith.v1.SoughtR\x06sought\x12\x18\n" +
@@ -1808,7 +1904,9 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\athreads\x18\n" +
 	" \x01(\rR\athreads\x12\x1d\n" +
 	"\n" +
-	"from_above\x18\v \x01(\bR\tfromAbove\"\xe6\x01\n" +
+	"from_above\x18\v \x01(\bR\tfromAbove\x12\x1d\n" +
+	"\n" +
+	"among_many\x18\f \x01(\bR\tamongMany\"\xe6\x01\n" +
 	"\x12SearchPartResponse\x12+\n" +
 	"\x05found\x18\x01 \x03(\v2\x15.kith.v1.FoundMessageR\x05found\x12/\n" +
 	"\astopped\x18\x02 \x01(\v2\x15.kith.v1.FoundMessageR\astopped\x12-\n" +
@@ -1820,7 +1918,11 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\x06misses\x18\x02 \x01(\rR\x06misses\x12\x14\n" +
 	"\x05fresh\x18\x03 \x01(\rR\x05fresh\x12\x14\n" +
 	"\x05bytes\x18\x04 \x01(\x04R\x05bytes\x12\x1a\n" +
-	"\bcomments\x18\x05 \x01(\rR\bcomments\"=\n" +
+	"\bcomments\x18\x05 \x01(\rR\bcomments\"?\n" +
+	"\x14SearchThreadsRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"1\n" +
+	"\x15SearchThreadsResponse\x12\x18\n" +
+	"\athreads\x18\x01 \x01(\rR\athreads\"=\n" +
 	"\x12SearchTitleRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"]\n" +
 	"\x11RateDialogRequest\x12'\n" +
@@ -1834,7 +1936,7 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\x05since\x18\x02 \x01(\x03R\x05since:y\x9a\xb5\x18u\b\xb0\x03\x1aYto suggest nobody to whom the user often writes, or to count only later messages for that*\x0fsearch/frequent0\x01@\x01X\x01\"\xd4\x01\n" +
 	"\x11FrequentForgotten\x12\x14\n" +
 	"\x05since\x18\x01 \x01(\x03R\x05since\x12\x14\n" +
-	"\x05until\x18\x02 \x01(\x03R\x05until:\x92\x01\x9a\xb5\x18\x8d\x01\b\xb1\x03\x1aYto suggest nobody to whom the user often writes, or to count only later messages for that*\x0fsearch/frequent0\x01@\x01J\x01\x06R\fconversationX\x01r\x05until2\xa0\a\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until:\x92\x01\x9a\xb5\x18\x8d\x01\b\xb1\x03\x1aYto suggest nobody to whom the user often writes, or to count only later messages for that*\x0fsearch/frequent0\x01@\x01J\x01\x06R\fconversationX\x01r\x05until2\x8a\b\n" +
 	"\x06Search\x12X\n" +
 	"\bMessages\x12\x1e.kith.v1.SearchMessagesRequest\x1a\x1f.kith.v1.SearchMessagesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12e\n" +
 	"\x06Within\x12\x1c.kith.v1.SearchWithinRequest\x1a\x1f.kith.v1.SearchMessagesResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12W\n" +
@@ -1845,7 +1947,8 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12]\n" +
 	"\x0eForgetFrequent\x12\x1e.kith.v1.ForgetFrequentRequest\x1a\x1f.kith.v1.ForgetFrequentResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12_\n" +
-	"\x04Part\x12\x1a.kith.v1.SearchPartRequest\x1a\x1b.kith.v1.SearchPartResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12`\n" +
+	"\x04Part\x12\x1a.kith.v1.SearchPartRequest\x1a\x1b.kith.v1.SearchPartResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12h\n" +
+	"\aThreads\x12\x1d.kith.v1.SearchThreadsRequest\x1a\x1e.kith.v1.SearchThreadsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12`\n" +
 	"\x05Title\x12\x1b.kith.v1.SearchTitleRequest\x1a\x1a.kith.v1.FoundConversation\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12_\n" +
 	"\x04Rate\x12\x1a.kith.v1.RateDialogRequest\x1a\x1b.kith.v1.RateDialogResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
@@ -1862,7 +1965,7 @@ func file_actors_feature_search_search_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_search_search_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_search_search_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_actors_feature_search_search_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_actors_feature_search_search_proto_goTypes = []any{
 	(Sought_Kind)(0),               // 0: kith.v1.Sought.Kind
 	(*Sought)(nil),                 // 1: kith.v1.Sought
@@ -1886,13 +1989,15 @@ var file_actors_feature_search_search_proto_goTypes = []any{
 	(*SearchPartRequest)(nil),      // 19: kith.v1.SearchPartRequest
 	(*SearchPartResponse)(nil),     // 20: kith.v1.SearchPartResponse
 	(*SearchEffort)(nil),           // 21: kith.v1.SearchEffort
-	(*SearchTitleRequest)(nil),     // 22: kith.v1.SearchTitleRequest
-	(*RateDialogRequest)(nil),      // 23: kith.v1.RateDialogRequest
-	(*RateDialogResponse)(nil),     // 24: kith.v1.RateDialogResponse
-	(*FrequentSetting)(nil),        // 25: kith.v1.FrequentSetting
-	(*FrequentForgotten)(nil),      // 26: kith.v1.FrequentForgotten
-	(*PersonItem)(nil),             // 27: kith.v1.PersonItem
-	(Conversation_Type)(0),         // 28: kith.v1.Conversation.Type
+	(*SearchThreadsRequest)(nil),   // 22: kith.v1.SearchThreadsRequest
+	(*SearchThreadsResponse)(nil),  // 23: kith.v1.SearchThreadsResponse
+	(*SearchTitleRequest)(nil),     // 24: kith.v1.SearchTitleRequest
+	(*RateDialogRequest)(nil),      // 25: kith.v1.RateDialogRequest
+	(*RateDialogResponse)(nil),     // 26: kith.v1.RateDialogResponse
+	(*FrequentSetting)(nil),        // 27: kith.v1.FrequentSetting
+	(*FrequentForgotten)(nil),      // 28: kith.v1.FrequentForgotten
+	(*PersonItem)(nil),             // 29: kith.v1.PersonItem
+	(Conversation_Type)(0),         // 30: kith.v1.Conversation.Type
 }
 var file_actors_feature_search_search_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.Sought.kind:type_name -> kith.v1.Sought.Kind
@@ -1901,10 +2006,10 @@ var file_actors_feature_search_search_proto_depIdxs = []int32{
 	5,  // 3: kith.v1.SearchMessagesResponse.found:type_name -> kith.v1.FoundMessage
 	0,  // 4: kith.v1.FoundMessage.kind:type_name -> kith.v1.Sought.Kind
 	6,  // 5: kith.v1.FoundMessage.words:type_name -> kith.v1.FoundWord
-	27, // 6: kith.v1.SearchNamesResponse.people:type_name -> kith.v1.PersonItem
+	29, // 6: kith.v1.SearchNamesResponse.people:type_name -> kith.v1.PersonItem
 	9,  // 7: kith.v1.SearchNamesResponse.conversations:type_name -> kith.v1.FoundConversation
-	28, // 8: kith.v1.FoundConversation.type:type_name -> kith.v1.Conversation.Type
-	27, // 9: kith.v1.SearchMembersResponse.people:type_name -> kith.v1.PersonItem
+	30, // 8: kith.v1.FoundConversation.type:type_name -> kith.v1.Conversation.Type
+	29, // 9: kith.v1.SearchMembersResponse.people:type_name -> kith.v1.PersonItem
 	14, // 10: kith.v1.FrequentResponse.people:type_name -> kith.v1.FrequentDialog
 	14, // 11: kith.v1.FrequentResponse.groups:type_name -> kith.v1.FrequentDialog
 	1,  // 12: kith.v1.SearchPartRequest.sought:type_name -> kith.v1.Sought
@@ -1920,20 +2025,22 @@ var file_actors_feature_search_search_proto_depIdxs = []int32{
 	15, // 22: kith.v1.Search.SetFrequent:input_type -> kith.v1.SetFrequentRequest
 	17, // 23: kith.v1.Search.ForgetFrequent:input_type -> kith.v1.ForgetFrequentRequest
 	19, // 24: kith.v1.Search.Part:input_type -> kith.v1.SearchPartRequest
-	22, // 25: kith.v1.Search.Title:input_type -> kith.v1.SearchTitleRequest
-	23, // 26: kith.v1.Search.Rate:input_type -> kith.v1.RateDialogRequest
-	4,  // 27: kith.v1.Search.Messages:output_type -> kith.v1.SearchMessagesResponse
-	4,  // 28: kith.v1.Search.Within:output_type -> kith.v1.SearchMessagesResponse
-	8,  // 29: kith.v1.Search.Names:output_type -> kith.v1.SearchNamesResponse
-	11, // 30: kith.v1.Search.Members:output_type -> kith.v1.SearchMembersResponse
-	13, // 31: kith.v1.Search.Frequent:output_type -> kith.v1.FrequentResponse
-	16, // 32: kith.v1.Search.SetFrequent:output_type -> kith.v1.SetFrequentResponse
-	18, // 33: kith.v1.Search.ForgetFrequent:output_type -> kith.v1.ForgetFrequentResponse
-	20, // 34: kith.v1.Search.Part:output_type -> kith.v1.SearchPartResponse
-	9,  // 35: kith.v1.Search.Title:output_type -> kith.v1.FoundConversation
-	24, // 36: kith.v1.Search.Rate:output_type -> kith.v1.RateDialogResponse
-	27, // [27:37] is the sub-list for method output_type
-	17, // [17:27] is the sub-list for method input_type
+	22, // 25: kith.v1.Search.Threads:input_type -> kith.v1.SearchThreadsRequest
+	24, // 26: kith.v1.Search.Title:input_type -> kith.v1.SearchTitleRequest
+	25, // 27: kith.v1.Search.Rate:input_type -> kith.v1.RateDialogRequest
+	4,  // 28: kith.v1.Search.Messages:output_type -> kith.v1.SearchMessagesResponse
+	4,  // 29: kith.v1.Search.Within:output_type -> kith.v1.SearchMessagesResponse
+	8,  // 30: kith.v1.Search.Names:output_type -> kith.v1.SearchNamesResponse
+	11, // 31: kith.v1.Search.Members:output_type -> kith.v1.SearchMembersResponse
+	13, // 32: kith.v1.Search.Frequent:output_type -> kith.v1.FrequentResponse
+	16, // 33: kith.v1.Search.SetFrequent:output_type -> kith.v1.SetFrequentResponse
+	18, // 34: kith.v1.Search.ForgetFrequent:output_type -> kith.v1.ForgetFrequentResponse
+	20, // 35: kith.v1.Search.Part:output_type -> kith.v1.SearchPartResponse
+	23, // 36: kith.v1.Search.Threads:output_type -> kith.v1.SearchThreadsResponse
+	9,  // 37: kith.v1.Search.Title:output_type -> kith.v1.FoundConversation
+	26, // 38: kith.v1.Search.Rate:output_type -> kith.v1.RateDialogResponse
+	28, // [28:39] is the sub-list for method output_type
+	17, // [17:28] is the sub-list for method input_type
 	17, // [17:17] is the sub-list for extension type_name
 	17, // [17:17] is the sub-list for extension extendee
 	0,  // [0:17] is the sub-list for field type_name
@@ -1953,7 +2060,7 @@ func file_actors_feature_search_search_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_search_search_proto_rawDesc), len(file_actors_feature_search_search_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   26,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,7 +1,9 @@
 package search
 
 import (
+	"maps"
 	"math"
+	"slices"
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
@@ -18,21 +20,69 @@ const (
 	// latestThreads bounds the threads of one tribe or page in a search of all dialogs. Otherwise an old message of a chat
 	// would be dozens of pages away for everybody in a large tribe.
 	latestThreads = 200
+	// With comments in more than fewPlaces tribes and pages, these share manyThreads, and a page does not end for them: each would
+	// end it at another time, and what the others had read beyond that would be read again (302).
+	fewPlaces   = 4
+	manyThreads = 600
 )
 
-// placesOf returns in how many tribes and pages the user is, up to mostShares.
-func placesOf(v *entity.View) (n uint32) {
-	for range user.Tribes.Scan(v, nil) {
-		if n++; n == mostShares {
-			return n
+// A forums has the tribes and pages in a search of all dialogs.
+type forums struct {
+	threads   map[uint64]uint32 // of each, up to latestThreads
+	discussed int               // how many have any
+	share     uint32            // of threads, for each
+	searched  uint32            // threads, in all
+}
+
+// forumsAmong gives each the same share. What one does not need goes to the others.
+func forumsAmong(v *entity.View, ids []uint64) forums {
+	f := forums{threads: map[uint64]uint32{}, share: latestThreads}
+	count := func(id uint64) {
+		if slices.Contains(ids, id) {
+			said, _ := entity.Ask[*pb.SearchThreadsResponse](v, &pb.SearchThreadsRequest{ConversationId: id}) // Its part gets the error, too.
+			f.threads[id] = said.GetThreads()
 		}
 	}
-	for range user.Followed.Scan(v, nil) {
-		if n++; n == mostShares {
-			return n
+	v.Unlimited(func() {
+		for key := range user.Tribes.Scan(v, nil) {
+			count(key.Conversation)
+		}
+		for key := range user.Followed.Scan(v, nil) {
+			count(key.Conversation)
+		}
+	})
+	counts := slices.DeleteFunc(slices.Sorted(maps.Values(f.threads)), func(n uint32) bool { return n == 0 })
+	f.discussed = len(counts)
+	for i, n := range counts {
+		if fair := max(1, (manyThreads-min(f.searched, manyThreads))/uint32(len(counts)-i)); f.discussed > fewPlaces && n > fair {
+			f.share = min(f.share, fair)
+		}
+		f.searched += min(n, f.share)
+	}
+	return f
+}
+
+// allot says in a request how much of its posts and comments a conversation may read.
+func (f forums) allot(req *pb.SearchPartRequest) {
+	req.Threads, req.AmongMany = f.share, f.discussed > fewPlaces
+	req.Most.Comments = pageComments / fewPlaces // for the user's own page
+	if n, is := f.threads[req.ConversationId]; is {
+		req.Most.Rows = max(req.Most.Rows, pageRows/uint32(len(f.threads)))
+		req.Most.Comments = max(leastComments, pageComments*min(n, f.share)/max(1, f.searched))
+	}
+}
+
+func threads(v *entity.View, _ *pb.SearchThreadsRequest) (*pb.SearchThreadsResponse, error) {
+	if _, err := conversation.RequireMember(v); err != nil {
+		return nil, err
+	}
+	resp := &pb.SearchThreadsResponse{}
+	for range conversation.Commented.Scan(v, nil) {
+		if resp.Threads++; resp.Threads == latestThreads {
+			break
 		}
 	}
-	return n
+	return resp, nil
 }
 
 // addComments adds the comments that can get into the page to a part that has its posts. It may end that part earlier.
@@ -46,8 +96,13 @@ func addComments(v *entity.View, reach entity.Reach, req *pb.SearchPartRequest, 
 		first, left = math.MaxUint64, int(req.Threads)
 	}
 	defer func() {
-		resp.Effort.Comments, resp.Effort.Misses, resp.Effort.Bytes = spent.Comments, resp.Effort.Misses+spent.Misses, resp.Effort.Bytes+spent.Bytes
+		resp.Effort.Misses, resp.Effort.Bytes = resp.Effort.Misses+spent.Misses, resp.Effort.Bytes+spent.Bytes
 	}()
+	giveUp := func(before *pb.FoundMessage) {
+		if resp.OlderComments = req.AmongMany; !req.AmongMany {
+			resp.Stopped = before
+		}
+	}
 	for key := range conversation.Commented.ScanBefore(v, pb.CommentedPostKey{Seq: first}) {
 		for len(posts) > 0 && posts[0].Seq > key.Seq {
 			posts = posts[1:]
@@ -72,7 +127,7 @@ func addComments(v *entity.View, reach entity.Reach, req *pb.SearchPartRequest, 
 			return
 		}
 		if spent.Comments >= most.GetComments() || spent.Misses >= most.GetMisses() || spent.Bytes >= most.GetBytes() {
-			resp.Stopped = &pb.FoundMessage{ConversationId: v.Self().ID, Seq: key.Seq + 1, At: at}
+			giveUp(&pb.FoundMessage{ConversationId: v.Self().ID, Seq: key.Seq + 1, At: at})
 			return
 		}
 		spent.Comments += threadComments
@@ -82,7 +137,7 @@ func addComments(v *entity.View, reach entity.Reach, req *pb.SearchPartRequest, 
 			read := said.GetEffort()
 			spent.Comments, spent.Misses, spent.Bytes = spent.Comments+read.GetComments(), spent.Misses+read.GetMisses(), spent.Bytes+read.GetBytes()
 			if said.GetStopped() != nil {
-				resp.Stopped = said.Stopped
+				giveUp(said.Stopped)
 				return
 			}
 		}

@@ -88,11 +88,8 @@ func TestHiddenCommentsChangeNoPage(t *testing.T) {
 	do[*pb.JoinResponse](n, "bob", &pb.JoinRequest{ConversationId: in})
 	do[*pb.BlockResponse](n, "bob", &pb.BlockRequest{RequestId: "b", UserId: "eve"})
 	n.say("ann", n.discuss("ann", in, "first", pb.Readers_MEMBERS), 1, "needle")
-	for i := range 7 { // They share the budget of a page.
-		do[*pb.CreateTribeResponse](n, "eve", &pb.CreateTribeRequest{RequestId: fmt.Sprint(i), Name: "Own"})
-	}
-	for range 40 {
-		n.say("bob", n.discuss("ann", in, "news", pb.Readers_MEMBERS), 32, "pregnant")
+	for range 90 {
+		n.say("bob", n.discuss("ann", in, "news", pb.Readers_MEMBERS), 160, "pregnant")
 		n.say("ann", n.discuss("ann", in, "diary", pb.Readers_ONLY_ME), 1, "pregnant")
 	}
 	n.settle()
@@ -150,5 +147,23 @@ func TestAPageCanEndInsideAThread(t *testing.T) {
 	ask.BeforeSeq, ask.BeforeComment = first.Stopped.GetSeq()+1, first.Stopped.GetComment()
 	if second := do[*pb.SearchPartResponse](n, "ann", ask); ask.BeforeComment == 0 || len(first.Found) != 1 || len(second.Found) != 2 || second.Stopped != nil {
 		t.Errorf("the first part is %v, and the second %v; want the comment only in the second", first, second)
+	}
+}
+
+func TestManyTribesShareOnePage(t *testing.T) {
+	n := newNode(t)
+	n.say("bob", n.group("bob"), 1, "needle in an old chat")
+	for i := range 20 {
+		owner := fmt.Sprint("owner", i)
+		in := do[*pb.CreateTribeResponse](n, owner, &pb.CreateTribeRequest{RequestId: "1", Name: fmt.Sprint("Walks ", i), Visibility: pb.Conversation_PUBLIC}).ConversationId
+		do[*pb.JoinResponse](n, "bob", &pb.JoinRequest{ConversationId: in})
+		for left := 1 + i%2*119; left > 0; left-- { // The quiet ones leave their share to the others.
+			n.say(owner, n.discuss(owner, in, "news", pb.Readers_MEMBERS), 1, map[bool]string{true: "needle", false: "hay"}[left == 1 || left == 55])
+		}
+	}
+	n.settle()
+	n.catchUp()
+	if found, last, pages := n.findAll("bob", 0, &pb.Sought{Words: "needle"}, 50); len(found) != 31 || pages != 1 || !last.OlderComments {
+		t.Errorf("%d are found on %d pages (older comments: %v), want 31 on one", len(found), pages, last.OlderComments)
 	}
 }

@@ -27,6 +27,7 @@ var Feature = entity.Feature{Name: "search", Parts: []entity.Part{
 	entity.Query(messages),
 	entity.Query(within),
 	entity.Query(part),
+	entity.Query(threads),
 
 	entity.Query(names),
 	entity.Query(members),
@@ -73,10 +74,10 @@ func messages(v *entity.View, req *pb.SearchMessagesRequest) (*pb.SearchMessages
 		if i := slices.Index(ids, p.from.id); i > 0 { // It comes first, so that each page gets further.
 			ids[0], ids[i] = ids[i], ids[0]
 		}
-		p.places = placesOf(v)
+		forums := forumsAmong(v, ids)
 		for _, id := range ids {
 			ask := p.partIn(id, len(ids))
-			ask.Threads = latestThreads
+			forums.allot(ask)
 			// After a refusal the user is no longer a member. The others can be searched, also after damage.
 			if said, err := entity.Ask[*pb.SearchPartResponse](v, ask); err == nil {
 				p.add(said)
@@ -137,14 +138,13 @@ type page struct {
 	sought *pb.Sought
 	from   cursor
 	limit  int
-	places uint32 // tribes and pages among the conversations, up to mostShares
 
-	found                  []*pb.FoundMessage // in order; one more than the limit, if there are more
-	stopped                *pb.FoundMessage   // the latest place at which a conversation has given up
-	rows, misses, comments uint32             // that were read
-	bytes                  uint64
-	unindexed              uint64
-	olderComments          bool
+	found         []*pb.FoundMessage // in order; one more than the limit, if there are more
+	stopped       *pb.FoundMessage   // the latest place at which a conversation has given up
+	rows, misses  uint32             // that were read
+	bytes         uint64
+	unindexed     uint64
+	olderComments bool
 }
 
 // latestFirst is the order of all messages. Comments stand before their post: to order them by their own times, a page would have to ask all threads.
@@ -166,7 +166,7 @@ func (p *page) partIn(id uint64, among int) *pb.SearchPartRequest {
 	req.Most = &pb.SearchEffort{
 		Rows:     max(leastRows, (pageRows-min(p.rows, pageRows))/2),
 		Misses:   max(leastMisses, (pageMisses-min(p.misses, pageMisses))/uint32(min(among, mostShares))),
-		Comments: max(leastComments, (pageComments-min(p.comments, pageComments))/max(1, p.places)),
+		Comments: pageComments,
 		Bytes:    max(leastBytes, (pageBytes-min(p.bytes, pageBytes))/2),
 		Fresh:    max(leastFresh, pageFresh/uint32(among)),
 	}
@@ -190,7 +190,7 @@ func (p *page) partIn(id uint64, among int) *pb.SearchPartRequest {
 
 func (p *page) add(part *pb.SearchPartResponse) {
 	p.rows, p.misses, p.bytes = p.rows+part.Effort.Rows, p.misses+part.Effort.Misses, p.bytes+part.Effort.Bytes
-	p.comments, p.unindexed, p.olderComments = p.comments+part.Effort.Comments, p.unindexed+part.Unindexed, p.olderComments || part.OlderComments
+	p.unindexed, p.olderComments = p.unindexed+part.Unindexed, p.olderComments || part.OlderComments
 	p.found = append(p.found, part.Found...)
 	slices.SortStableFunc(p.found, latestFirst)
 	p.found = p.found[:min(len(p.found), p.limit+1)]

@@ -113,7 +113,9 @@ func (w *walk) inIndex(from, last uint64) bool {
 	words := w.lookups()
 	rows := uint32(len(words)) // for each block; also if fewer are read, which depends on hidden messages
 	if w.veiled {
-		rows = veiledRows
+		if rows = veiledRows; w.since > 0 {
+			from = max(from, w.v.FirstSince(w.since))
+		}
 	}
 	for top, size := last, uint64(firstBlocks); from <= last; size = min(2*size, mostBlocks) {
 		if last < top && w.effort.Rows >= w.most.GetRows() {
