@@ -342,6 +342,19 @@ func TestTheAIAPIReviewsAllThatComesAndGoes(t *testing.T) {
 	}
 }
 
+func TestAnAnswerInJSONIsReviewedWithoutItsEscapes(t *testing.T) {
+	answers := []http.HandlerFunc{
+		says(modelDone, `{"content":"[\"\\u00"}`, `{"content":"6diracle pills\"]"}`),
+		says(modelDone, `{"content":"[\"green"}`, `{"content":"\\ntea\"]"}`),
+	}
+	w := newAIWorld(t, &standin.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool { answers[n/2](w, r); return true }})
+	for n, want := range []string{"content_filter", "content_filter", `green\\ntea`, `green\\ntea`} {
+		if got := w.asks("hello", fmt.Sprint(`"stream":`, n%2 == 1), `"response_format":{"type":"json_object"}`).want(t, 200, want); strings.Contains(got.text, "pills") {
+			t.Errorf("response %d is %s", n, got.text)
+		}
+	}
+}
+
 func TestTheAIAPIAsksForTheAgeAndIsStricterWithMinors(t *testing.T) {
 	w := newAIWorld(t, standin.New(), "tenants.demo.policy.ask_age=true", "tenants.demo.policy.least_age=13",
 		"tenants.demo.review.rules.drink.words=beer", "tenants.demo.review.rules.drink.minors_only=true")

@@ -15,6 +15,7 @@ import (
 	"kith/gateway/assist"
 	"kith/gateway/httpapi"
 	"kith/gateway/models"
+	"kith/gateway/review"
 )
 
 // A chat is one answer in progress.
@@ -71,9 +72,7 @@ func (c *chat) answer(ctx context.Context) error {
 	if err := c.review(ctx, c.req.written()); err != nil {
 		return err
 	}
-	verdict, err := c.Reviewer.Answer(ctx, c.Strict,
-		func(write func(string) error) error { return c.converse(ctx, write) },
-		func(text string) error { return c.release(ctx, text) })
+	verdict, err := c.reviewed(ctx)
 	if err == nil && !verdict.Blocked && len(c.calls) > 0 {
 		verdict, err = c.Reviewer.WholeAnswer(ctx, spelled(c.calls), c.Strict)
 	}
@@ -91,6 +90,28 @@ func (c *chat) answer(ctx context.Context) error {
 		c.calls = nil // Those of an answer that was cut off are incomplete.
 	}
 	return c.holds()
+}
+
+// reviewed passes the text of the answer on as it is reviewed. JSON is held until it is whole, because an escape can hide a word.
+func (c *chat) reviewed(ctx context.Context) (review.Verdict, error) {
+	if !strings.Contains(unquoted(string(c.req.ResponseFormat)), "json") {
+		return c.Reviewer.Answer(ctx, c.Strict,
+			func(write func(string) error) error { return c.converse(ctx, write) },
+			func(text string) error { return c.release(ctx, text) })
+	}
+	var whole strings.Builder
+	ended := c.converse(ctx, func(text string) error {
+		whole.WriteString(text)
+		return nil
+	})
+	if whole.Len() == 0 {
+		return review.Verdict{}, ended
+	}
+	verdict, err := c.Reviewer.WholeAnswer(ctx, unquoted(whole.String()), c.Strict)
+	if err != nil || verdict.Blocked {
+		return verdict, err
+	}
+	return verdict, cmp.Or(c.release(ctx, whole.String()), ended)
 }
 
 // converse asks the model, and again with the results of Kith's tools, until it has answered. The limits of an answer hold

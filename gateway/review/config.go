@@ -30,7 +30,7 @@ type Config struct {
 // A Rule forbids the texts of one category.
 type Rule struct {
 	// Words has whole words and phrases; one that ends in * also finds longer words. They are found in spite of capitals,
-	// accents, repeated letters, look-alikes, digits for letters, and what stands between their letters.
+	// accents, repeated letters, look-alikes, digits for letters, and what stands between their letters. Chinese ones need both their forms.
 	Words []string `koanf:"words"`
 	// Patterns has regular expressions (RE2). They see the text in small letters, without accents and invisible characters,
 	// and with one space for each gap. In an answer they are sure to find matches of up to 200 characters.
