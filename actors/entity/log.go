@@ -423,6 +423,14 @@ func (r *Registry) Replay(rows Reader, ref Ref, viewer Caller, policy *Policy, a
 		return Page{Err: err}
 	}
 	p := replay{View: v, reach: reach, limit: max(1, limit), page: Page{Through: after}}
+	if reach.Hidden != nil {
+		p.reach.Hidden = func(seq uint64) (hidden bool) { // It is also asked for the message of an edit, and for a quoted one.
+			if hidden = reach.Hidden(seq); hidden {
+				p.page.Hidden++
+			}
+			return hidden
+		}
+	}
 	p.last = p.reach.Last(head.Seq)
 	for _, in := range p.reach.Intervals {
 		from, through := max(in.From, p.page.Through+1), p.last
@@ -495,9 +503,6 @@ func (p *replay) add(e *Event) bool {
 		room--
 	}
 	hidden := p.reach.Hidden != nil && p.reach.Hidden(e.Seq)
-	if hidden {
-		p.page.Hidden++
-	}
 	switch {
 	case hidden && p.hole != 0: // The hole counts as one event already.
 		p.hide(e.Seq)
@@ -512,7 +517,7 @@ func (p *replay) add(e *Event) bool {
 		p.page.Events = append(p.page.Events, e)
 		p.page.Through = e.Seq
 	}
-	p.page.More = (p.budget < replayReserve || p.page.Hidden == maxHidden) && e.Seq < p.last
+	p.page.More = (p.budget < replayReserve || p.page.Hidden >= maxHidden) && e.Seq < p.last
 	return !p.page.More
 }
 

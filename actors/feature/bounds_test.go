@@ -342,6 +342,10 @@ func TestARunOfHiddenPostsIsPassedInPages(t *testing.T) {
 	if at != last {
 		t.Errorf("the recovery ends at %d, want %d", at, last)
 	}
+	do[*pb.EditResponse](s, eve, "Messages.Edit", &pb.EditRequest{ConversationId: tribe, Seq: last - 1, Content: pb.TextContent("still mine")})
+	if page := s.reg.Replay(s.Rows(), entity.Conversation(1, tribe), bob, &policy, last, 64); page.Hidden != 1 {
+		t.Errorf("the edit of a hidden post counts as %d", page.Hidden)
+	}
 	if page := do[*pb.HistoryResponse](s, bob, "Messages.History", &pb.HistoryRequest{ConversationId: tribe, Where: &pb.HistoryRequest_At{At: 1}}); !page.MoreAfter {
 		t.Errorf("the history from a time on does not lead to the last post: %v", page)
 	}

@@ -78,7 +78,7 @@ func (d *Door) awaitFor(user limit.User, c *entity.Call, size int) (proto.Messag
 	done := make(chan entity.Result, 1) // Buffered: after a timeout, nobody receives the result.
 	d.submitter.Submit(c, func(r entity.Result) {
 		d.requests.LetGo(user, size)
-		d.requests.Charge(user, d.policy(c.Caller.Tenant), r, d.now)
+		d.requests.Charge(user.Calling(c.Method), d.policy(c.Caller.Tenant), r, d.now)
 		done <- r
 	})
 	late := time.NewTimer(d.cfg.CallTimeout)

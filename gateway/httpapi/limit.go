@@ -35,7 +35,7 @@ func (d *Door) take(x *exchange, p *entity.Policy) time.Duration {
 	if x.lease.Issued < d.registrations.Get(x.device()).refusedBefore {
 		return d.requests.Take(limit.RefusedOf(x.caller), p, d.now())
 	}
-	wait := d.requests.Take(limit.UserOf(x.caller), p, d.now())
+	wait := d.requests.Take(limit.UserOf(x.caller).Calling(x.route.method), p, d.now())
 	if wait > 0 && x.route.method.Urgent {
 		return d.requests.Take(limit.DeviceOf(x.caller), p, d.now())
 	}

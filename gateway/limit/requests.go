@@ -28,6 +28,18 @@ func UserOf(c entity.Caller) User {
 	return User{c.Tenant, c.Number}
 }
 
+// commandBit is in the number of a User that stands for their commands.
+const commandBit = 1 << 61
+
+// Calling returns whose bucket pays for a method, which may be nil. A person's commands have their own: what their app has to read
+// depends on others, and must not keep them from writing, leaving or blocking.
+func (u User) Calling(m *entity.Method) User {
+	if m != nil && !m.ReadOnly() && u.Number&keyBit == 0 {
+		u.Number |= commandBit
+	}
+	return u
+}
+
 // DeviceOf identifies the caller's device as if it were a user, so that urgent requests
 // have a bucket of their own. It cannot collide with a user, because their numbers do
 // not use the highest bit.

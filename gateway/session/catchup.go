@@ -56,6 +56,10 @@ func (s *Session) nextRead() (r read, wanted bool) {
 	if s.out.room() <= 0 {
 		return read{}, false // Flush tries again.
 	}
+	if wait := s.hub.Requests.PassHidden(limit.UserOf(s.caller), 0, s.hub.Now()); wait > 0 {
+		s.pause(wait)
+		return read{}, false
+	}
 	s.reading, s.last = true, c.id
 	return read{ref: s.ref(c), after: c.pos, head: c.head, limit: int(min(uint64(s.page), c.head-c.pos))}, true
 }
@@ -218,11 +222,8 @@ func (s *Session) queuePage(r read, page entity.Page, b []byte, taken int) {
 		s.out.append(b, taken)
 		s.advance(c, r, page, taken)
 	}
-	if page.Hidden == 0 {
-		return
-	}
-	if wait := s.hub.Requests.PassHidden(limit.UserOf(s.caller), page.Hidden, s.hub.Now()); wait > 0 && s.state == connected {
-		s.pause(wait)
+	if page.Hidden > 0 {
+		s.hub.Requests.PassHidden(limit.UserOf(s.caller), page.Hidden, s.hub.Now())
 	}
 }
 

@@ -81,6 +81,8 @@ func TestRecoveryWaitsAfterManyHiddenEvents(t *testing.T) {
 	l.connect("ann")
 	w.hidden = 5500
 	expect(t, l.watch("c:5@1"), "watching c:5@1+", "c:5 #2 MessageSent")
+	l = w.open(wire.JSON) // A new connection does not help.
+	l.connect("ann")
 	expect(t, l.watch("c:6@1"), "watching c:6@1+")
 	w.now = w.now.Add(time.Second)
 	l.session.Tick(w.now)

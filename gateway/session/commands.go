@@ -94,7 +94,7 @@ func (s *Session) pong() bool {
 	case s.pongBy != 0:
 		s.pongBy = 0
 		s.schedule()
-	case !s.grant():
+	case !s.grant(nil):
 		// There was no ping, so this counts as a request.
 		return s.abused()
 	}
@@ -134,6 +134,7 @@ func (s *Session) run(cmd *protocol.Command) {
 // admit checks that a command can be answered, and that the user has not sent too many
 // commands.
 func (s *Session) admit(cmd *protocol.Command) bool {
+	m := s.hub.Registry.ByName(cmd.GetRpc().GetMethod())
 	s.mu.Lock()
 	defer s.unlock()
 	switch {
@@ -148,7 +149,7 @@ func (s *Session) admit(cmd *protocol.Command) bool {
 	case cmd.Id == 0:
 		s.end(BadRequest, "a command needs an id above 0")
 		return false
-	case s.shares(cmd), s.grant(), s.urgent(cmd):
+	case s.shares(cmd), s.grant(m), s.urgent(m):
 		return true
 	}
 	if s.abused() {
@@ -236,7 +237,7 @@ func (s *Session) rpc(id uint32, req *protocol.RPCRequest) {
 		call.Gone = s.gone
 	}
 	s.submit(call, size, func(r entity.Result) {
-		s.hub.Requests.Charge(limit.UserOf(s.caller), s.policy, r, s.hub.Now)
+		s.hub.Requests.Charge(limit.UserOf(s.caller).Calling(m), s.policy, r, s.hub.Now)
 		s.answer(id, m, r)
 		if m.ReadOnly() || r.Err != nil {
 			s.hub.flush() // Released is not called after it.
@@ -321,8 +322,8 @@ const maxRefusals = 1000
 
 // grant reports whether the user may send another request. It counts the requests of all
 // their connections. The caller holds mu.
-func (s *Session) grant() bool {
-	user := limit.UserOf(s.caller)
+func (s *Session) grant(m *entity.Method) bool {
+	user := limit.UserOf(s.caller).Calling(m)
 	if s.hub.Requests.Take(user, s.policy, s.hub.Now()) > 0 {
 		return false
 	}
@@ -332,8 +333,7 @@ func (s *Session) grant() bool {
 
 // urgent reports whether the device may send an urgent request although its user has
 // reached the limit.
-func (s *Session) urgent(cmd *protocol.Command) bool {
-	m := s.hub.Registry.ByName(cmd.GetRpc().GetMethod())
+func (s *Session) urgent(m *entity.Method) bool {
 	return m != nil && m.Urgent && s.hub.Requests.Take(limit.DeviceOf(s.caller), s.policy, s.hub.Now()) == 0
 }
 

@@ -2,6 +2,7 @@ package session
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -220,6 +221,15 @@ func TestAnExpensiveQueryDelaysTheNextRequests(t *testing.T) {
 	l.rpc("Messages.History", `{"conversation_id":5}`)
 	w.settle()
 	expect(t, l.got(), "error 111")
+
+	w.reply = func(*entity.Call) entity.Result { return entity.Result{Reply: &pb.SendResponse{}, Rows: 100_000} }
+	for _, refused := range []bool{false, true} {
+		l.rpc("Messages.Send", `{"conversation_id":5}`)
+		w.settle()
+		if got := l.got(); slices.Contains(got, "error 111") != refused {
+			t.Errorf("a message gets %q; only an expensive command may delay it", got)
+		}
+	}
 }
 
 func TestPagesThatDoNotFitAreRefusedAndTheSessionGoesOn(t *testing.T) {

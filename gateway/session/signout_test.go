@@ -172,6 +172,7 @@ func TestAThiefCanAlwaysBeSignedOut(t *testing.T) {
 	phone.on("phone")
 	for range 10 {
 		laptop.rpc("Devices.List", "{}") // The thief's own device limit is used up too.
+		laptop.rpc("Messages.Send", `{"conversation_id":5}`)
 	}
 	w.settle()
 	if got := laptop.got(); !slices.Contains(got, "error 111") {
