@@ -263,3 +263,16 @@ story('the switch for read receipts follows another device', async (world) => {
     await until(on, () => ann.page.getByRole('switch', { name: 'Read receipts' }).isChecked());
   }
 });
+
+story('when all messages on the screen are deleted, the older ones take their place', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  await bob.says(talk, 'the oldest');
+  const seqs = [];
+  for (let i = 0; i < 70; i++) seqs.push(await bob.says(talk, `filler ${i}`));
+  await ann.sees('filler 69');
+  await ann.writes('the newest'); // Now the page holds only the last sixty.
+  await until('the newest', async () => (await bob.dialog(talk)).state.last.body.content.text.text);
+  await ann.call('Messages.Delete', { conversation_id: talk, seqs: [...seqs, seqs.at(-1) + 1] });
+  await ann.seesNoMore('the newest');
+  await ann.sees('the oldest');
+});

@@ -3,7 +3,7 @@
 import { batch, signal } from '@preact/signals';
 import { Centrifuge, type ClientEvents } from 'centrifuge';
 import { language, t } from '../text/index.ts';
-import { spend } from './pace.ts';
+import { exhausted, spend } from './pace.ts';
 import type { Event, Methods, PersonItem } from './types.gen.ts';
 
 export type Method = keyof Methods;
@@ -145,11 +145,11 @@ export async function call<M extends Method>(method: M, request: Request<M>): Pr
   if (!client) throw new Refused('lost', t.offline);
   try {
     if (!open.value) await client.ready(patience.connection);
-    if (!('request_id' in request)) spend(1);
+    if (!('request_id' in request)) spend();
     return (await inTurn(method + JSON.stringify(request), client.rpc(method, request))).data as Reply<M>;
   } catch (e) {
     const { code = 0, message = '' } = e as { code?: number; message?: string };
-    if (codes[code] === 'exhausted') spend(Infinity);
+    if (codes[code] === 'exhausted') exhausted();
     throw code < 100 ? new Refused('lost', t.offline) : await refusalOf(codes[code] ?? `${code}`, message); // Below 100 are the SDK's own: it had no answer.
   } finally {
     deliver();

@@ -1,18 +1,20 @@
 // Others decide how many events come, and all devices of a person share one limit of requests. So what
 // an event makes the page ask waits while the page has asked a lot.
 
-/** In ms: what one question costs, how much may be spent at once, and the longest wait. */
-const [cost, burst, longest] = [250, 15_000, 3000];
+/** In ms: what one question costs, how much may be spent at once, the longest wait, and that after the server has said that it was too much. */
+const [cost, burst, longest, rest] = [250, 15_000, 3000, 6000];
 
 let paidAt = 0;
 let timer: ReturnType<typeof setTimeout> | undefined;
 const waiting = new Map<unknown, () => unknown>();
 
-/** spend counts questions. */
-export function spend(questions: number) {
+/** spend counts a question. */
+export function spend() {
   const now = performance.now();
-  paidAt = Math.min(Math.max(paidAt, now) + questions * cost, now + burst + longest);
+  if (paidAt < now + burst + longest) paidAt = Math.max(paidAt, now) + cost;
 }
+
+export function exhausted() { paidAt = performance.now() + burst + rest; }
 
 /** paced asks now, or in its turn. Of those that wait with the same key, only the last is asked. */
 export function paced(ask: () => unknown, key: unknown = ask) {

@@ -38,6 +38,9 @@ export function keep(text: string): Session | undefined {
   return next;
 }
 
+/** signOuts tells the other tabs who has signed out, because without a network the server cannot. */
+export const signOuts = new BroadcastChannel('kith-signed-out');
+
 export function forget() {
   const token = stored();
   memory = '';

@@ -221,6 +221,7 @@ class View {
     if (!this.drawn) return;
     const rows = messagesOf(this.log());
     const shown = this.shown();
+    if (rows.length && !shown.length) return this.toNow(); // They are deleted, or the server has an older log now.
     const enough = screens * this.box!.clientHeight;
     const first = rows.indexOf(shown[0]!);
     const last = rows.indexOf(shown.at(-1)!);

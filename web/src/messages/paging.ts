@@ -18,15 +18,15 @@ async function read(conversation: number, where: Where): Promise<Page> {
   return answer;
 }
 
-/** grow loads the page before or after a log. It does nothing while one is on its way. */
+/** grow loads the page before or after a log, and the newest for an empty one. It does nothing while one is on its way. */
 export async function grow(conversation: number, log: Signal<Log>, way: 'before' | 'after') {
   const end = () => (way === 'before' ? firstSeq(log.value) : lastSeq(log.value));
   const from = end();
   const key = `${conversation} ${way}`;
-  if (!log.value[way] || from === undefined || loading.has(key)) return;
+  if (!log.value[way] || (from === undefined && way === 'after') || loading.has(key)) return;
   loading.add(key);
   try {
-    const next = await read(conversation, way === 'before' ? { before: from } : { after: from });
+    const next = await read(conversation, way === 'before' ? { before: from ?? Number.MAX_SAFE_INTEGER } : { after: from! });
     if (end() !== from) return; // A newer page has taken the log's place: this one does not touch it.
     log.value = way === 'before' ? older(log.value, next) : newer(log.value, next);
   } catch { /* Offline: it is asked for again when the person scrolls. */ } finally { loading.delete(key); }

@@ -36,7 +36,9 @@ export async function askPins(conversation: number) {
 
 hear((event) => {
   const conversation = event.type === 'MessagesHidden' ? event.body.conversation_id : event.conversation;
-  if (conversation && known.has(conversation) && ['Pinned', 'Unpinned', 'MessageEdited', 'MessageRevoked', 'MessagesExpired', 'MessagesHidden'].includes(event.type)) paced(() => askPins(conversation), pins(conversation));
+  if (!conversation || !known.has(conversation)) return;
+  if (event.type === 'MessageEdited' && !isPinned(conversation, event.body.seq!)) return;
+  if (['Pinned', 'Unpinned', 'MessageEdited', 'MessageRevoked', 'MessagesExpired', 'MessagesHidden'].includes(event.type)) paced(() => askPins(conversation), pins(conversation));
 });
 
 // Without a connection the server cannot be asked, and a pinned message need not be in the log.

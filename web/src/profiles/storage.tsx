@@ -3,7 +3,7 @@
 import { signal } from '@preact/signals';
 import { leave } from '../api/door.ts';
 import { hangUp, open } from '../api/link.ts';
-import { forget } from '../api/session.ts';
+import { forget, session, signOuts } from '../api/session.ts';
 import { Lazy } from '../look/lazy.tsx';
 import { Rows } from '../look/rows.tsx';
 import { confirm } from '../look/sheet.tsx';
@@ -29,6 +29,7 @@ export const signOut = () => confirm(t.signOutHere, losing(leaving()), t.signOut
   hangUp();
   await endPush();
   await leave();
+  signOuts.postMessage({ ...session(), token: '' });
   forget();
   await erase();
   location.assign(location.pathname);

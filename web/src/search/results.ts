@@ -56,9 +56,13 @@ class Search {
     if (there.hits.some((hit) => alters(event, hit))) paced(again);
   }
 
-  private page(cursor: string) {
+  private page(cursor: string): Promise<SearchMessagesResponse> {
     const { sought, within } = this;
-    return within ? call('Search.Within', { conversation_id: within, sought, cursor }) : call('Search.Messages', { sought, cursor });
+    return (within ? call('Search.Within', { conversation_id: within, sought, cursor }) : call('Search.Messages', { sought, cursor })).catch(async (no: Refused) => {
+      if (no.code === 'exhausted') await new Promise<void>((resolve) => paced(resolve));
+      if (no.code !== 'exhausted' || current !== this) throw no;
+      return this.page(cursor);
+    });
   }
 
   private async show(ask: () => Promise<Results>, adds = false) {

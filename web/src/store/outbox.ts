@@ -92,14 +92,14 @@ export function again(id: string) {
   flush();
 }
 
-/** discard gives up what is held or was refused. Other tabs may have it, too. */
-export function discard(id: string) {
+/** discard ends something in all tabs. If it is `done`, a tab in which somebody waits for the reply still fetches that. */
+export function discard(id: string, done = false) {
   drop(id);
-  discarded.postMessage(id);
+  discarded.postMessage([id, done]);
 }
 
 const discarded = new BroadcastChannel('kith-discarded');
-discarded.onmessage = (event) => drop(event.data);
+discarded.onmessage = ({ data: [id, done] }) => { if (!done || !answered.has(id)) drop(id); };
 
 function drop(id: string) {
   if (outbox.value.some((s) => s.id === id && s.parts)) void save(`blobs:${id}`, undefined);
@@ -174,7 +174,7 @@ function finish(sent: Sending, reply: unknown) {
   answered.delete(sent.id);
   batch(() => {
     settled(sent, reply);
-    (sent.parts ? discard : drop)(sent.id); // Other tabs may be waiting for their turn to upload it.
+    discard(sent.id, !sent.parts); // Other tabs may be waiting for their turn to upload it.
   });
 }
 

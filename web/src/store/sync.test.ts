@@ -6,7 +6,7 @@ import { soon, start, visit } from './sync.ts';
 
 const replies = vi.hoisted(() => ({}) as Record<string, object>);
 vi.mock('../api/link.ts', () => ({ open: signal(true), connect() {}, call: async (method: string) => replies[method] ?? {} }));
-vi.mock('../api/session.ts', () => ({ random: () => String(Math.random()) }));
+vi.mock('../api/session.ts', () => ({ signOuts: {}, random: () => String(Math.random()) }));
 vi.mock('./keep.ts', () => ({ begin() {}, elect() {}, follow() {}, save() {}, load: async () => new Map() }));
 vi.stubGlobal('self', globalThis);
 

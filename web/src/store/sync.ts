@@ -3,9 +3,9 @@
 
 import { batch, signal } from '@preact/signals';
 import type { Event, MessageSent, SyncedDialog } from '../api/types.gen.ts';
-import { call, connect, open, watch, type Listener, type Refused } from '../api/link.ts';
+import { call, connect, ended, hangUp, open, signedOut, watch, type Listener, type Refused } from '../api/link.ts';
 import { paced } from '../api/pace.ts';
-import type { Session } from '../api/session.ts';
+import { forget as forgetSession, signOuts, type Session } from '../api/session.ts';
 import * as dialog from './dialog.ts';
 import { after, empty, expired, find, fromPage, isMessage, lacks, latest, put, without, type Log, type Message } from './log.ts';
 import { begin, elect, follow, load } from './keep.ts';
@@ -21,6 +21,12 @@ export async function start(session: Session) {
   me.value = session.user;
   begin(session.tenant, session.user);
   elect();
+  signOuts.onmessage = ({ data }: MessageEvent<Session>) => {
+    if (data.user !== session.user || data.tenant !== session.tenant) return;
+    ended.value = signedOut;
+    hangUp();
+    forgetSession();
+  };
   const kept = await load<unknown>('');
   batch(() => {
     dialogs.value = new Map((kept.get('dialogs') as dialog.Dialog[] ?? []).map((d) => [d.conversation_id!, d]));
@@ -85,7 +91,7 @@ function happened(conversation: number, event: Event) {
     tell(event, conversation);
   });
   if (event.type === 'MessageEdited' && !event.body.message && find(log(conversation).value, event.body.seq!)) {
-    paced(() => again(conversation, event.body.seq!), `${conversation}/${event.body.seq}`);
+    paced(() => again(conversation, event.body.seq!).catch(soon), `${conversation}/${event.body.seq}`);
   }
   if (touchesList.has(event.type) || (event.type === 'Veiled' && !dialogs.value.get(conversation)?.info?.large)) soon(); // Only the server knows whether a post is for them.
 }

@@ -92,7 +92,7 @@ export const en = {
   forgetHere: 'Delete what is kept here?',
   signOutPlaces: 'You will have to mark your private places again.',
   placesStay: 'Your places for Nearby stay until you sign out.',
-  forgetHereSays: 'Nothing is lost: your chats are loaded from the server again.',
+  forgetHereSays: 'Your chats are loaded from the server again. Drafts of posts are lost.',
   colours: 'Colours',
   themes: { system: 'As the system', light: 'Light', dark: 'Dark' },
   shortcuts: {

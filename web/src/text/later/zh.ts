@@ -84,7 +84,7 @@ export const zh: Later = {
   forgetHere: '删除此设备上保存的内容？',
   signOutPlaces: '你需要重新标记私密地点。',
   placesStay: '用于“附近”的地点会保留到你退出登录。',
-  forgetHereSays: '不会丢失任何内容：聊天会从服务器重新加载。',
+  forgetHereSays: '聊天会从服务器重新加载。帖子草稿会丢失。',
   colours: '颜色',
   themes: { system: '跟随系统', light: '浅色', dark: '深色' },
   shortcuts: {

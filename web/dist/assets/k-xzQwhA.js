@@ -1,0 +1,1 @@
+export{t as Person}from"./kCdEfEd2.js";

@@ -1,1 +1,0 @@
-export{t as NewPoll}from"./kCNfYk5G.js";

@@ -1,1 +1,0 @@
-export{r as confirmed}from"./kBx5inaU.js";

@@ -1,1 +1,0 @@
-import{t as e}from"./kBo2DDVY.js";import{t}from"./kCO2NNn-.js";import{jr as n,yn as r}from"./first-Di8kmKgT.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

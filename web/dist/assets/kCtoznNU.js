@@ -1,0 +1,1 @@
+export{r as askedElsewhere,i as takenByOperator}from"./kBGd9OQ4.js";

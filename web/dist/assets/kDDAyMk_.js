@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./k2WSAv2J.js";

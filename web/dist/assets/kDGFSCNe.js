@@ -1,1 +1,0 @@
-export{o as position}from"./kCqw94h2.js";

@@ -1,0 +1,1 @@
+export{t as say}from"./kr1E9q8W.js";

@@ -1,1 +1,0 @@
-import{Nt as e,xi as t}from"./first-Di8kmKgT.js";var n=t(()=>!e.value.length||e.value.includes(`listed_page`));export{n as t};

@@ -1,1 +1,0 @@
-export{t as Person}from"./kCyu0lwC.js";

@@ -1,1 +1,0 @@
-export{r as askConsent}from"./k1Gk8j_H.js";

@@ -1,0 +1,1 @@
+export{r as askConsent}from"./kBP7Du5y.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDbSGXM8.js","assets/first-Di8kmKgT.js","assets/first-C5AvhInL.css","assets/kCyyBIO0.js","assets/kCikZis-.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kDTFoqep.js";import{mi as n}from"./first-Di8kmKgT.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kDbSGXM8.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kCyyBIO0.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kCikZis-.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};
