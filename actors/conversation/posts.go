@@ -196,8 +196,8 @@ type Reader struct {
 }
 
 type shownKey struct {
-	author string
-	kind   pb.Readers_Kind
+	author, reader string
+	kind           pb.Readers_Kind
 }
 
 // ReaderOf returns the Reader for a person.
@@ -292,11 +292,14 @@ func (r *Reader) Weary() bool { return r.Asked() >= metAtOnce }
 
 // shownBy asks an author. Without an answer, nothing is shown.
 func (r *Reader) shownBy(author string, kind pb.Readers_Kind) bool {
-	key := shownKey{author, kind}
+	key := shownKey{author, r.who.User, kind}
 	yes, known := r.shown[key]
 	if !known {
-		said, _ := entity.Ask[*pb.PostShownResponse](r.v, &pb.PostShownRequest{Author: author, Reader: r.who.User, Kind: kind})
-		if yes = said.GetYes(); r.shown == nil {
+		yes = entity.Once(r.v, key, func() bool { // A search meets the same people in hundreds of threads.
+			said, _ := entity.Ask[*pb.PostShownResponse](r.v, &pb.PostShownRequest{Author: author, Reader: r.who.User, Kind: kind})
+			return said.GetYes()
+		})
+		if r.shown == nil {
 			r.shown = map[shownKey]bool{}
 		}
 		r.shown[key] = yes

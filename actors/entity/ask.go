@@ -128,6 +128,24 @@ func (v *View) ask(req Message) *Question {
 	return q
 }
 
+// Once computes something only once for a query and all that it asks. key must be of a type of its own, and have all on which the
+// result depends. A command computes it each time.
+func Once[K comparable, T any](viewer Viewer, key K, compute func() T) T {
+	v := viewer.view()
+	if v.tx != nil {
+		return compute()
+	}
+	if known, is := v.inquiry.once[key]; is {
+		return known.(T)
+	}
+	result := compute()
+	if v.inquiry.once == nil {
+		v.inquiry.once = map[any]any{}
+	}
+	v.inquiry.once[key] = result
+	return result
+}
+
 // recall returns the answered question, if an earlier run of the Step has asked it.
 func (tx *Tx) recall(q *Question) *Question {
 	body, err := q.Req.MarshalVT()

@@ -76,6 +76,7 @@ type inquiry struct {
 	asks int              // queries that may still be made
 	rows int              // that were read since the Warden was asked
 	read map[Ref]*durable // cached rows of other entities
+	once map[any]any      // what Once has computed
 }
 
 // Online reports whether the user of this entity is connected now.

@@ -1194,9 +1194,8 @@ type SearchPartRequest struct {
 	Since         int64  `protobuf:"varint,7,opt,name=since,proto3" json:"since,omitempty"`
 	Before        int64  `protobuf:"varint,8,opt,name=before,proto3" json:"before,omitempty"`
 	BeforeComment uint64 `protobuf:"varint,9,opt,name=before_comment,json=beforeComment,proto3" json:"before_comment,omitempty"` // Under the post just before before_seq, only comments before this one; 0: all.
-	Threads       uint32 `protobuf:"varint,10,opt,name=threads,proto3" json:"threads,omitempty"`                                 // Only so many of the latest are searched; 0: all.
+	Threads       uint32 `protobuf:"varint,10,opt,name=threads,proto3" json:"threads,omitempty"`                                 // Only so many of the latest are searched, as far as `most` allows; 0: all, in pages.
 	FromAbove     bool   `protobuf:"varint,11,opt,name=from_above,json=fromAbove,proto3" json:"from_above,omitempty"`            // A tribe or a page asks the thread of a post that the caller reads.
-	AmongMany     bool   `protobuf:"varint,12,opt,name=among_many,json=amongMany,proto3" json:"among_many,omitempty"`            // Comments for which `most` is not enough are left out, and do not end the page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1304,13 +1303,6 @@ func (x *SearchPartRequest) GetThreads() uint32 {
 func (x *SearchPartRequest) GetFromAbove() bool {
 	if x != nil {
 		return x.FromAbove
-	}
-	return false
-}
-
-func (x *SearchPartRequest) GetAmongMany() bool {
-	if x != nil {
-		return x.AmongMany
 	}
 	return false
 }
@@ -1889,7 +1881,7 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"\x18\n" +
-	"\x16ForgetFrequentResponse\"\x8c\x03\n" +
+	"\x16ForgetFrequentResponse\"\xed\x02\n" +
 	"\x11SearchPartRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12'\n" +
 	"\x06sought\x18\x02 \x01(\v2\x0f.kith.v1.SoughtR\x06sought\x12\x18\n" +
@@ -1904,9 +1896,7 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\athreads\x18\n" +
 	" \x01(\rR\athreads\x12\x1d\n" +
 	"\n" +
-	"from_above\x18\v \x01(\bR\tfromAbove\x12\x1d\n" +
-	"\n" +
-	"among_many\x18\f \x01(\bR\tamongMany\"\xe6\x01\n" +
+	"from_above\x18\v \x01(\bR\tfromAbove\"\xe6\x01\n" +
 	"\x12SearchPartResponse\x12+\n" +
 	"\x05found\x18\x01 \x03(\v2\x15.kith.v1.FoundMessageR\x05found\x12/\n" +
 	"\astopped\x18\x02 \x01(\v2\x15.kith.v1.FoundMessageR\astopped\x12-\n" +

@@ -422,7 +422,6 @@ func (m *SearchPartRequest) CloneVT() *SearchPartRequest {
 	r.BeforeComment = m.BeforeComment
 	r.Threads = m.Threads
 	r.FromAbove = m.FromAbove
-	r.AmongMany = m.AmongMany
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1631,16 +1630,6 @@ func (m *SearchPartRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if m.AmongMany {
-		i--
-		if m.AmongMany {
-			dAtA[i] = 1
-		} else {
-			dAtA[i] = 0
-		}
-		i--
-		dAtA[i] = 0x60
-	}
 	if m.FromAbove {
 		i--
 		if m.FromAbove {
@@ -2568,9 +2557,6 @@ func (m *SearchPartRequest) SizeVT() (n int) {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Threads))
 	}
 	if m.FromAbove {
-		n += 2
-	}
-	if m.AmongMany {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -5336,26 +5322,6 @@ func (m *SearchPartRequest) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.FromAbove = bool(v != 0)
-		case 12:
-			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field AmongMany", wireType)
-			}
-			var v int
-			for shift := uint(0); ; shift += 7 {
-				if shift >= 64 {
-					return protohelpers.ErrIntOverflow
-				}
-				if iNdEx >= l {
-					return io.ErrUnexpectedEOF
-				}
-				b := dAtA[iNdEx]
-				iNdEx++
-				v |= int(b&0x7F) << shift
-				if b < 0x80 {
-					break
-				}
-			}
-			m.AmongMany = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -20,10 +20,9 @@ const (
 	// latestThreads bounds the threads of one tribe or page in a search of all dialogs. Otherwise an old message of a chat
 	// would be dozens of pages away for everybody in a large tribe.
 	latestThreads = 200
-	// With comments in more than fewPlaces tribes and pages, these share manyThreads, and a page does not end for them: each would
-	// end it at another time, and what the others had read beyond that would be read again (302).
-	fewPlaces   = 4
-	manyThreads = 600
+	// sharedThreads bounds those of all together. No page of such a search ends for comments: each tribe would end it at another
+	// time, and what the others had read beyond that would be read again (302).
+	sharedThreads = 600
 )
 
 // A forums has the tribes and pages in a search of all dialogs.
@@ -54,7 +53,7 @@ func forumsAmong(v *entity.View, ids []uint64) forums {
 	counts := slices.DeleteFunc(slices.Sorted(maps.Values(f.threads)), func(n uint32) bool { return n == 0 })
 	f.discussed = len(counts)
 	for i, n := range counts {
-		if fair := max(1, (manyThreads-min(f.searched, manyThreads))/uint32(len(counts)-i)); f.discussed > fewPlaces && n > fair {
+		if fair := max(1, (sharedThreads-min(f.searched, sharedThreads))/uint32(len(counts)-i)); n > fair {
 			f.share = min(f.share, fair)
 		}
 		f.searched += min(n, f.share)
@@ -64,11 +63,10 @@ func forumsAmong(v *entity.View, ids []uint64) forums {
 
 // allot says in a request how much of its posts and comments a conversation may read.
 func (f forums) allot(req *pb.SearchPartRequest) {
-	req.Threads, req.AmongMany = f.share, f.discussed > fewPlaces
-	req.Most.Comments = pageComments / fewPlaces // for the user's own page
+	req.Threads, req.Most.Comments = f.share, max(leastComments, pageComments/uint32(2+2*f.discussed))
 	if n, is := f.threads[req.ConversationId]; is {
 		req.Most.Rows = max(req.Most.Rows, pageRows/uint32(len(f.threads)))
-		req.Most.Comments = max(leastComments, pageComments*min(n, f.share)/max(1, f.searched))
+		req.Most.Comments = max(req.Most.Comments, pageComments*min(n, f.share)/max(1, f.searched))
 	}
 }
 
@@ -99,7 +97,7 @@ func addComments(v *entity.View, reach entity.Reach, req *pb.SearchPartRequest, 
 		resp.Effort.Misses, resp.Effort.Bytes = resp.Effort.Misses+spent.Misses, resp.Effort.Bytes+spent.Bytes
 	}()
 	giveUp := func(before *pb.FoundMessage) {
-		if resp.OlderComments = req.AmongMany; !req.AmongMany {
+		if resp.OlderComments = req.Threads != 0; req.Threads == 0 {
 			resp.Stopped = before
 		}
 	}

@@ -95,12 +95,14 @@ func TestHiddenCommentsChangeNoPage(t *testing.T) {
 	n.settle()
 	n.catchUp()
 	page := func(word string) *pb.SearchMessagesResponse {
-		return do[*pb.SearchMessagesResponse](n, "eve", &pb.SearchMessagesRequest{Sought: &pb.Sought{Words: word}})
+		return do[*pb.SearchMessagesResponse](n, "eve", &pb.SearchWithinRequest{ConversationId: in, Sought: &pb.Sought{Words: word}})
 	}
 	if hidden, absent := page("pregnant"), page("divorced"); !proto.Equal(hidden, absent) || absent.Cursor == "" {
 		t.Errorf("a hidden word gets %v, and one that nobody has written %v; want the same cursor", hidden, absent)
 	}
-	n.wantFound("eve", "needle", 1)
+	if got := n.excerpts("eve", in, &pb.Sought{Words: "needle"}, 0); len(got) != 1 {
+		t.Errorf("behind them %q is found, want one comment", got)
+	}
 	n.wantFound("eve", "pregnant", 0)
 }
 
@@ -166,4 +168,17 @@ func TestManyTribesShareOnePage(t *testing.T) {
 	if found, last, pages := n.findAll("bob", 0, &pb.Sought{Words: "needle"}, 50); len(found) != 31 || pages != 1 || !last.OlderComments {
 		t.Errorf("%d are found on %d pages (older comments: %v), want 31 on one", len(found), pages, last.OlderComments)
 	}
+}
+
+func TestASmallTribeIsSearchedBehindALongThread(t *testing.T) {
+	n := newNode(t)
+	small, busy := n.tribe("ann", "bob"), do[*pb.CreateTribeResponse](n, "bob", &pb.CreateTribeRequest{RequestId: "1", Name: "Busy"}).ConversationId
+	for range 200 {
+		n.say("bob", n.discuss("bob", busy, "news", pb.Readers_MEMBERS), 1, "hay")
+	}
+	n.say("ann", n.discuss("ann", small, "first", pb.Readers_MEMBERS), 1, "needle")
+	n.say("ann", n.discuss("ann", small, "second", pb.Readers_MEMBERS), 200, "hay")
+	n.settle()
+	n.catchUp()
+	n.wantFound("bob", "needle", 1)
 }

@@ -119,3 +119,27 @@ func TestASearchReadsTheSameWhateverWasEditedAfterSomebodyLeft(t *testing.T) {
 		}
 	}
 }
+
+// BenchmarkThreads looks in four tribes, with 150 threads each and 25 comments in each of those, by 200 people.
+func BenchmarkThreads(b *testing.B) {
+	n := newNode(b)
+	author := func(i int) string { return fmt.Sprint("author", i%200) }
+	for t := range 4 {
+		in := do[*pb.CreateTribeResponse](n, "ann", &pb.CreateTribeRequest{RequestId: fmt.Sprint(t), Name: fmt.Sprint("Walks ", t), Visibility: pb.Conversation_PUBLIC}).ConversationId
+		for i := range 200 {
+			do[*pb.JoinResponse](n, author(i), &pb.JoinRequest{ConversationId: in})
+		}
+		for i := range 150 {
+			thread := n.discuss(author(i), in, "who comes?", pb.Readers_MEMBERS)
+			for j := range 25 {
+				n.say(author(25*i+j), thread, 1, "I do, if it does not rain by the harbour")
+			}
+		}
+	}
+	n.settle()
+	n.catchUp()
+	for b.Loop() {
+		_, _, pages := n.findAll(author(0), 0, &pb.Sought{Words: "owl"}, 0)
+		b.ReportMetric(float64(pages), "pages/op")
+	}
+}
