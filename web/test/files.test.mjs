@@ -133,6 +133,7 @@ story('files: what is no picture goes as a document, byte for byte, and its owne
   await ann.log.getByText('this is not a whole picture').waitFor();
   await button(ann.log, 'Not sent. Try again').click();
   await ann.page.getByRole('menuitem', { name: 'Send as a document' }).click();
+  await ann.page.locator('dialog', { hasText: 'the place where it was taken' }).getByRole('button', { name: 'Send', exact: true }).click();
   await until(['IMG_1.heic', 'dawn.jpg'], async () => (await history(bob, talk)).map((e) => e.body.content.file.name));
 
   await ann.page.evaluate(() => { location.hash = '#/settings/storage'; });

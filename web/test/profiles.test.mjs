@@ -70,14 +70,21 @@ story('the sign-in link of somebody else asks first', async (world) => {
 
 story('signing out without a network ends the other tabs, too', async (world) => {
   const ann = await world.person('Ann', { serviceWorkers: 'block' });
+  const away = ann.page;
+  await away.goto('about:blank');
+  await ann.comes();
   const other = ann.page;
   await ann.comes();
   await ann.page.getByRole('link', { name: 'Settings' }).click();
   await ann.page.getByRole('button', { name: 'Sign out', exact: true }).click();
   ann.link.cut();
   await ann.page.locator('dialog').getByRole('button', { name: 'Sign out' }).click();
-  await until(null, () => other.evaluate(() => sessionStorage.getItem('kith-token')));
   await other.getByRole('navigation', { name: 'Kith' }).waitFor({ state: 'detached' });
+  ann.link.mend();
+  for (const page of [other, away]) {
+    await page.goto(`${ann.link.url}/?again`);
+    await page.locator('main.enter').waitFor();
+  }
 });
 
 story('a forged sign-in link signs nobody out', async (world) => {

@@ -98,3 +98,21 @@ const indexed = (person, words, n) => until([n, undefined], async () => {
 
 /** hits are the excerpts of the messages that were found, without their authors. */
 const hits = async ({ chats }) => (await chats.getByRole('link').getByRole('paragraph').allInnerTexts()).map((text) => text.replace(/^\w+: /, ''));
+
+story('search: a slow one waits for the end of the typing, and one that was too much is asked again', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  await bob.says(talk, 'harbour walkabout');
+  let [searches, refusals] = [0, 0];
+  await ann.context.routeWebSocket(/websocket/, (socket) => {
+    const server = socket.connectToServer();
+    socket.onMessage((sent) => {
+      if (/Search\.Names.*walkabout/.test(sent) && refusals++ < 2) return socket.send(JSON.stringify({ id: JSON.parse(sent).id, error: { code: 111, message: 'too many' } }));
+      if (sent.includes('Search.Messages') && ++searches) setTimeout(() => server.send(sent), 300);
+      else server.send(sent);
+    });
+  });
+  await ann.page.reload();
+  await ann.search.pressSequentially('harbour walkabout', { delay: 300 });
+  await ann.page.locator('mark', { hasText: 'walkabout' }).waitFor();
+  assert.ok(searches < 12, `17 keys have made ${searches} searches`);
+});

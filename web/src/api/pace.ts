@@ -16,7 +16,7 @@ export function spend() {
 
 export function exhausted() { paidAt = performance.now() + burst + rest; }
 
-/** paced asks now, or in its turn. Of those that wait with the same key, only the last is asked. */
+/** paced asks now, or in its turn. Of those that wait with the same key, only the last is asked. Others must not be able to make up keys. */
 export function paced(ask: () => unknown, key: unknown = ask) {
   waiting.set(key, ask);
   if (!timer) next();

@@ -41,12 +41,19 @@ export function keep(text: string): Session | undefined {
 /** signOuts tells the other tabs who has signed out, because without a network the server cannot. */
 export const signOuts = new BroadcastChannel('kith-signed-out');
 
+/** markOf is the key that says that somebody is signed in. Without it, a tab that was away at their sign-out has no session. */
+function markOf(token: string | null) {
+  const who = read(token ?? '');
+  return `${place} ${who?.tenant} ${who?.user}`;
+}
+
 export function forget() {
-  const token = stored();
+  const mark = markOf(stored());
   memory = '';
   try {
     sessionStorage.removeItem(place);
-    if (localStorage.getItem(place) === token) localStorage.removeItem(place);
+    localStorage.removeItem(mark);
+    if (markOf(localStorage.getItem(place)) === mark) localStorage.removeItem(place);
   } catch { /* There was none. */ }
 }
 
@@ -58,13 +65,14 @@ function put(token: string) {
   try {
     sessionStorage.setItem(place, token);
     localStorage.setItem(place, token);
+    localStorage.setItem(markOf(token), '1');
   } catch { /* See memory. */ }
 }
 
 function stored(): string {
   try {
     const here = sessionStorage.getItem(place);
-    if (here) return here;
+    if (here) return here === memory || here === localStorage.getItem(place) || localStorage.getItem(markOf(here)) ? here : '';
     const last = localStorage.getItem(place) ?? memory;
     if (last) sessionStorage.setItem(place, last);
     return last;

@@ -4,13 +4,16 @@ import { signal } from '@preact/signals';
 import type { Method, Request } from '../api/link.ts';
 import { random } from '../api/session.ts';
 import type { AlbumItem, Content } from '../api/types.gen.ts';
+import { confirm } from '../look/sheet.tsx';
 import { begin, draftIn, keepDraft } from '../messages/drafts.ts';
 import { load, save } from '../store/keep.ts';
 import { lastSeq } from '../store/log.ts';
 import { discard, outbox, post, type Part, type Sending } from '../store/outbox.ts';
 import { log } from '../store/state.ts';
+import { t } from '../text/index.ts';
 import { captionOf, itemsOf, withCaption } from './content.ts';
 import { inAlbums, type Offered } from './offered.ts';
+import { say } from './words.ts';
 
 /** progress says how many bytes of something in the outbox have left, by its id. Other tabs hear it, too. */
 export const progress = signal<Readonly<Record<string, { bytes?: number; waits?: boolean } | undefined>>>({});
@@ -84,8 +87,10 @@ export function sendVoice(conversation: number, sound: Blob, duration_ms: number
   send(conversation, [(add) => ({ voice: { media: add(sound, name), duration_ms, waveform } })], '', takeReply(conversation));
 }
 
-/** asDocuments sends pictures and films that the server has refused as they are. */
-export async function asDocuments({ id, parts = [], request: { conversation_id, content, reply } }: Sending<'Messages.Send'>) {
+/** asDocuments sends pictures and films that the server has refused as they are, after a warning. */
+export const asDocuments = (sending: Sending<'Messages.Send'>) => confirm(t.asDocument, say.asDocumentsSays, t.send, () => void sendAsDocuments(sending));
+
+async function sendAsDocuments({ id, parts = [], request: { conversation_id, content, reply } }: Sending<'Messages.Send'>) {
   const blobs = await blobsOf(id);
   if (!blobs) return;
   const refs = itemsOf(content).map((item) => (item.image ?? item.video)?.media?.ref); // Without the posters.

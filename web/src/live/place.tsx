@@ -6,6 +6,7 @@ import { PersonFace } from '../look/face.tsx';
 import { metres } from '../look/earth.ts';
 import { distance } from '../look/ground.tsx';
 import { Icon } from '../look/icons.tsx';
+import { label } from '../messages/gist.ts';
 import { Choice, Rows } from '../look/rows.tsx';
 import { openSheet, Sheet } from '../look/sheet.tsx';
 import { me, nameOf, person } from '../store/state.ts';
@@ -21,7 +22,7 @@ import { ago, left, say } from './words.ts';
 
 export function Located({ content: { location }, conversation, seq }: { content: Content; conversation: number; seq: number }) {
   if (!location) return <Live conversation={conversation} seq={seq} />;
-  return <div class="spot"><Icon name="place" /><span class="grow"><b dir="auto">{location.name || t.location}</b><Where point={location} /></span></div>;
+  return <div class="spot"><Icon name="place" /><span class="grow"><b dir="auto">{label(location.name) || t.location}</b><Where point={location} /></span></div>;
 }
 
 /** Where leads to another site, which gets the point: so it says which one, and nothing is loaded before a press. */

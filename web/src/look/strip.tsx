@@ -23,10 +23,11 @@ export function Strip() {
 }
 
 export function Toast() {
+  const stays = refusal.value === t.mayBeUndone;
   useEffect(() => {
-    if (!refusal.value) return;
+    if (!refusal.value || stays) return;
     const timer = setTimeout(() => { refusal.value = ''; }, 6000);
     return () => clearTimeout(timer);
   }, [refusal.value]);
-  return <p class="toast" role="alert">{refusal.value && <span class="card">{refusal.value}</span>}</p>;
+  return <p class="toast" role="alert">{refusal.value && <span class="card">{refusal.value} {stays && <button class="button little" onClick={() => { refusal.value = ''; }}>{t.close}</button>}</span>}</p>;
 }

@@ -4,7 +4,12 @@ import type { MessageSent } from '../api/types.gen.ts';
 import { captionOf } from '../files/content.ts';
 import { t } from '../text/index.ts';
 
-export function gist(message: MessageSent | undefined): string {
+/** label cuts a name or a line. A browser needs seconds to lay out some texts that are as long as the server allows. */
+export const label = (text = '') => text.replace(/^(.{300}).+/su, '$1…');
+
+export const gist = (message: MessageSent | undefined) => label(whole(message));
+
+function whole(message: MessageSent | undefined): string {
   if (!message) return t.cannotSee;
   if (message.revoked) return t.deleted;
   const c = message.content;

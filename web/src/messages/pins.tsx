@@ -37,8 +37,14 @@ export async function askPins(conversation: number) {
 hear((event) => {
   const conversation = event.type === 'MessagesHidden' ? event.body.conversation_id : event.conversation;
   if (!conversation || !known.has(conversation)) return;
-  if (event.type === 'MessageEdited' && !isPinned(conversation, event.body.seq!)) return;
-  if (['Pinned', 'Unpinned', 'MessageEdited', 'MessageRevoked', 'MessagesExpired', 'MessagesHidden'].includes(event.type)) paced(() => askPins(conversation), pins(conversation));
+  const there = pins(conversation);
+  if (event.type === 'MessageEdited' || event.type === 'MessageRevoked') {
+    const [{ seq }, body] = [event.body, event.type === 'MessageEdited' && event.body.message];
+    if (!isPinned(conversation, seq!)) return;
+    there.value = there.value.flatMap((p) => (p.message?.seq !== seq ? p : body ? { ...p, message: { ...p.message, body } as Message } : []));
+    if (body) return;
+  }
+  if (['Pinned', 'Unpinned', 'MessageEdited', 'MessageRevoked', 'MessagesExpired', 'MessagesHidden'].includes(event.type)) paced(() => askPins(conversation), there);
 });
 
 // Without a connection the server cannot be asked, and a pinned message need not be in the log.

@@ -1,6 +1,6 @@
 // How far the person has read: what was on the screen while they looked, told at most once a second.
 
-import { call, open } from '../api/link.ts';
+import { call, open, type Refused } from '../api/link.ts';
 import { countAgain } from '../groups/views.tsx';
 import { isMessage } from '../store/log.ts';
 import { outbox, shields } from '../store/outbox.ts';
@@ -33,7 +33,10 @@ async function tell() {
         await call('Channels.View', { conversation_id: conversation, seq });
         countAgain(conversation);
       }
-    } catch { return; /* The next connection tells it again. */ }
+    } catch (no) {
+      if ((no as Refused).passing) return; // The next connection tells it again.
+      told.delete(conversation);
+    }
   }
 }
 

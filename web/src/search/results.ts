@@ -26,6 +26,10 @@ export const busy = signal(false);
 /** Names are asked for until there are so many, in at most so many pages. Who wants others writes more letters. */
 const enough = { names: 8, pages: 20 };
 
+/** took is the time of the last question, in ms. A slow one counts as many requests, so the next waits for a longer pause in the typing. */
+let took = 0;
+const patience = () => Math.min(Math.max(pause, 6 * took), 1200);
+
 /** A Search is one question with all its pages. Only the current one changes the results. */
 class Search {
   private readonly sought: Sought;
@@ -56,18 +60,25 @@ class Search {
     if (there.hits.some((hit) => alters(event, hit))) paced(again);
   }
 
-  private page(cursor: string): Promise<SearchMessagesResponse> {
+  private page(cursor: string) {
     const { sought, within } = this;
-    return (within ? call('Search.Within', { conversation_id: within, sought, cursor }) : call('Search.Messages', { sought, cursor })).catch(async (no: Refused) => {
+    return within ? call('Search.Within', { conversation_id: within, sought, cursor }) : call('Search.Messages', { sought, cursor });
+  }
+
+  /** patiently waits while the person has made too many requests. */
+  private async patiently(ask: () => Promise<Results>): Promise<Results> {
+    const began = performance.now();
+    took = Infinity;
+    return ask().finally(() => { took = performance.now() - began; }).catch(async (no: Refused) => {
       if (no.code === 'exhausted') await new Promise<void>((resolve) => paced(resolve));
       if (no.code !== 'exhausted' || current !== this) throw no;
-      return this.page(cursor);
+      return this.patiently(ask);
     });
   }
 
   private async show(ask: () => Promise<Results>, adds = false) {
     busy.value = true;
-    const got = await ask().catch((no: Refused): Results => ({ hits: [], people: [], conversations: [], ...(adds && results.peek()), refused: no.message }));
+    const got = await this.patiently(ask).catch((no: Refused): Results => ({ hits: [], people: [], conversations: [], ...(adds && results.peek()), refused: no.message }));
     if (current !== this) return;
     const events = this.meanwhile.splice(0);
     results.value = got;
@@ -115,7 +126,7 @@ effect(() => {
   const search = (current = complete.value && open.value ? new Search({ words: words.value, kind, from, ...boundsOf(when, serverNow()) }, within) : undefined);
   busy.value = Boolean(search);
   if (!search) return void (results.value = undefined); // Without a connection nobody would say that a message was deleted.
-  const timer = setTimeout(() => void search.first(!filtered.peek()), pause);
+  const timer = setTimeout(() => void search.first(!filtered.peek()), patience());
   return () => clearTimeout(timer);
 });
 

@@ -20,7 +20,7 @@ vi.doMock('../api/link.ts', () => ({
 }));
 const kept = new Map<string, unknown>();
 vi.doMock('./keep.ts', () => ({ save: (key: string, value: unknown) => kept.set(key, value), load: async (key: string) => new Map([...kept].filter(([k]) => k === key)) }));
-const { again, flush, outbox, post } = await import('./outbox.ts');
+const { again, flush, outbox, post, refuse } = await import('./outbox.ts');
 
 /** afterACut has a small letter for each call that leaves, and a capital for its reply. */
 async function afterACut(...deeds: [string, object][]) {
@@ -49,13 +49,19 @@ it('keeps a poll that is refused', async () => {
   expect(outbox.value).toMatchObject([{ refused: 'no polls here' }]);
 });
 
+it('keeps the text of a message from an earlier visit that cannot be scheduled any more', () => {
+  outbox.value = [{ id: 'late', method: 'Timers.Schedule', at: 1, request: { conversation_id: 1, content: {}, at: 2 } as never }];
+  refuse(outbox.value[0]!, new Error('too late') as never);
+  expect(outbox.value).toEqual([{ id: 'late', method: 'Messages.Send', at: 1, request: { conversation_id: 1, content: {} }, refused: 'too late' }]);
+});
+
 it('does not repeat what the server may have forgotten, unless it protects somebody or the person says so', async () => {
   vi.useFakeTimers();
   [outbox.value, happened.length] = [[], 0];
-  for (const [i, method] of ['Messages.Send', 'Privacy.Unblock', 'Privacy.Block'].entries()) {
+  for (const [i, method] of ['Messages.Send', 'Privacy.Unblock', 'Groups.Remove', 'Privacy.Block'].entries()) {
     const earlier = outbox.value;
     [outbox.value, open.value] = [[], true];
-    void post(method as never, { conversation_id: i } as never, { id: `lost ${method}` });
+    void post(method as never, { conversation_id: i, delete_messages: method === 'Groups.Remove' } as never, { id: `lost ${method}` });
     outbox.value = [...earlier, ...outbox.value];
   }
   for (const id of ['never left', 'sent by another tab']) void post('Messages.Send', { conversation_id: 9 }, { id });

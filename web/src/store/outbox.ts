@@ -135,8 +135,11 @@ function driveAll() {
 /** remembered is how long every server knows a request id, with an hour to spare. What is sent again later could happen twice. */
 const remembered = 23 * 3_600_000;
 
-/** harmless are the methods that protect somebody, and so had better happen twice than never. */
-const harmless = /\.(Block|Hide|Remove|Revoke|SignOut|Stop|Withdraw)$/;
+/** harmless says whether something protects a person and destroys nothing newer, so that it had better happen twice than never. */
+function harmless({ method, request }: Sending) {
+  const { audience, delete_messages } = request as { audience?: string; delete_messages?: boolean };
+  return audience === 'NOBODY' || (!delete_messages && /\.(Block|Hide|Remove|Revoke\w*|SignOut|Stop\w*|CancelScheduled)$/.test(method));
+}
 
 /** awake is how long something may wait before another tab may have sent it unnoticed, in ms. It is less than the hour to spare. */
 const awake = 60_000;
@@ -155,7 +158,8 @@ async function drive(lane: unknown) {
     if (!next) break;
     try {
       if (!next.left) replace((next = { ...next, held: false, left: Date.now() - next.at < awake ? serverNow() : await leftElsewhere(next) }));
-      if (serverNow() - next.left! > remembered && !harmless.test(next.method)) throw new Refused('expired', t.mayBeSent);
+      if (!outbox.value.includes(next)) continue; // It was discarded meanwhile.
+      if (serverNow() - next.left! > remembered && !harmless(next)) throw new Refused('expired', makesMessage(next) ? t.mayBeSent : t.mayBeUndone);
       const reply = await call(next.method, { ...next.request, request_id: next.id } as never);
       finish(next, reply);
       wait = 500;
@@ -185,6 +189,9 @@ export function refuse(sent: Sending, refused: Refused) {
     const { reply, ...request } = (sent as Sending<'Messages.Send'>).request;
     if (reply && refused.code === 'not_found' && !uploading(sent)) return replace({ ...sent, request });
     replace({ ...sent, refused: refused.message });
+  } else if (sent.method === 'Timers.Schedule' && !answered.has(sent.id)) { // No field is there to take the text back.
+    const { at: _, ...request } = (sent as Sending<'Timers.Schedule'>).request;
+    replace({ ...sent, method: 'Messages.Send', request, refused: refused.message });
   } else {
     drop(sent.id);
     if (sent.method !== 'Files.Delete' || refused.code !== 'not_found') refusal.value = refused.message; // What is gone already is no news.

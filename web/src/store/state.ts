@@ -6,7 +6,7 @@ import type { PersonItem, PersonNamed } from '../api/types.gen.ts';
 import { listed, isMuted, type Dialog } from './dialog.ts';
 import { follow } from './keep.ts';
 import { t } from '../text/index.ts';
-import { empty, type Log } from './log.ts';
+import { cut, empty, type Log } from './log.ts';
 
 /** me is the user id of the person on this page. */
 export const me = signal('');
@@ -44,10 +44,7 @@ export function log(conversation: number): Signal<Log> {
   if (!there) {
     const fresh = (there = signal(empty));
     logs.set(conversation, fresh);
-    follow(`log:${conversation}`, () => {
-      const { rows, before } = fresh.value;
-      return { rows: rows.slice(-keptMessages), before: before || rows.length > keptMessages, after: false };
-    });
+    follow(`log:${conversation}`, () => cut(fresh.value, keptMessages));
   }
   return there;
 }

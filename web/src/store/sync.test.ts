@@ -1,11 +1,13 @@
 import { expect, test, vi } from 'vitest';
 import { signal } from '@preact/signals';
+import type { Listener } from '../api/link.ts';
+import { exhausted, paced } from '../api/pace.ts';
 import { post } from './outbox.ts';
 import { log } from './state.ts';
 import { soon, start, visit } from './sync.ts';
 
 const replies = vi.hoisted(() => ({}) as Record<string, object>);
-vi.mock('../api/link.ts', () => ({ open: signal(true), connect() {}, call: async (method: string) => replies[method] ?? {} }));
+vi.mock('../api/link.ts', () => ({ open: signal(true), connect(_: string, listener: object) { replies.listener = listener; }, call: async (method: string) => replies[method] ?? {} }));
 vi.mock('../api/session.ts', () => ({ signOuts: {}, random: () => String(Math.random()) }));
 vi.mock('./keep.ts', () => ({ begin() {}, elect() {}, follow() {}, save() {}, load: async () => new Map() }));
 vi.stubGlobal('self', globalThis);
@@ -32,4 +34,19 @@ test('after a recovery of the server, the open chat has its messages, and a repe
     await post('Messages.Send', { conversation_id: 2, content: {} });
   }
   expect(seqs(2)).toEqual([9]);
+});
+
+test('a flood in a chat that is not open fills neither the memory nor the line of questions', async () => {
+  vi.useFakeTimers();
+  const { event } = replies.listener as Listener;
+  for (let seq = 1; seq <= 1000; seq++) event('c:3', said(seq).events[0] as never);
+  expect(seqs(3).length).toBeLessThan(300);
+
+  let [asked, before] = [0, -1];
+  Object.defineProperty(replies, 'Messages.History', { get: () => { asked++; } });
+  exhausted();
+  for (let seq = 901; seq <= 1000; seq++) event('c:3', { type: 'MessageEdited', body: { seq } } as never);
+  paced(() => { before = asked; });
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect([before, asked]).toEqual([1, 100]);
 });

@@ -5,9 +5,9 @@ import { batch, signal } from '@preact/signals';
 import type { Event, MessageSent, SyncedDialog } from '../api/types.gen.ts';
 import { call, connect, ended, hangUp, open, signedOut, watch, type Listener, type Refused } from '../api/link.ts';
 import { paced } from '../api/pace.ts';
-import { forget as forgetSession, signOuts, type Session } from '../api/session.ts';
+import { signOuts, type Session } from '../api/session.ts';
 import * as dialog from './dialog.ts';
-import { after, empty, expired, find, fromPage, isMessage, lacks, latest, put, without, type Log, type Message } from './log.ts';
+import { after, cut, empty, expired, find, fromPage, isMessage, lacks, latest, put, without, type Log, type Message } from './log.ts';
 import { begin, elect, follow, load } from './keep.ts';
 import { restore, type Sending } from './outbox.ts';
 import { contentOf } from './said.ts';
@@ -25,7 +25,6 @@ export async function start(session: Session) {
     if (data.user !== session.user || data.tenant !== session.tenant) return;
     ended.value = signedOut;
     hangUp();
-    forgetSession();
   };
   const kept = await load<unknown>('');
   batch(() => {
@@ -86,13 +85,11 @@ function happened(conversation: number, event: Event) {
   if (running) meanwhile.push([conversation, event]);
   batch(() => {
     const there = log(conversation);
-    there.value = after(there.value, event);
+    there.value = cut(after(there.value, event), visited.has(conversation) ? Infinity : 4 * page);
     change(conversation, (d) => dialog.after(d, event, me.value));
     tell(event, conversation);
   });
-  if (event.type === 'MessageEdited' && !event.body.message && find(log(conversation).value, event.body.seq!)) {
-    paced(() => again(conversation, event.body.seq!).catch(soon), `${conversation}/${event.body.seq}`);
-  }
+  if (event.type === 'MessageEdited' && !event.body.message) doubtText(conversation, event.body.seq!);
   if (touchesList.has(event.type) || (event.type === 'Veiled' && !dialogs.value.get(conversation)?.info?.large)) soon(); // Only the server knows whether a post is for them.
 }
 
@@ -231,6 +228,21 @@ function settled(sent: Sending, reply: unknown) {
   if (lacks(there.value, seq) && seq > (dialogs.value.get(conversation)!.state?.head ?? 0)) { // An older one may be deleted, or stand before a gap.
     there.value = put(there.value, { type: 'MessageSent', seq, at, by: me.value, body } as Message);
   }
+}
+
+/** edited are the messages that have to be asked for. However many a conversation has, it has one turn among the others. */
+const edited = new Map<number, Set<number>>();
+
+function doubtText(conversation: number, seq: number) {
+  if (!find(log(conversation).value, seq)) return;
+  const seqs = (edited.get(conversation) ?? new Set()).add(seq);
+  edited.set(conversation, seqs);
+  paced(function next() {
+    const last = Math.max(...seqs);
+    seqs.delete(last);
+    if (find(log(conversation).value, last)) again(conversation, last).catch(soon);
+    if (seqs.size) queueMicrotask(() => paced(next, seqs));
+  }, seqs);
 }
 
 /** again asks for one message, whose event did not say what it says now. */

@@ -103,6 +103,7 @@ export const en = {
   read: 'read',
   notSent: 'Not sent. Try again',
   mayBeSent: 'No answer came for a day. Check whether it has arrived before you try again.',
+  mayBeUndone: 'A change that you made over a day ago got no answer. Check it, above all if it was about privacy.',
   tryAgain: 'Try again',
   discard: 'Discard',
   edited: 'edited',

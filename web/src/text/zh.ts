@@ -94,6 +94,7 @@ export const zh: Text = {
   read: '已读',
   notSent: '未发送，点按重试',
   mayBeSent: '一天未收到回应。重试前请先确认是否已送达。',
+  mayBeUndone: '你一天前所做的更改未收到回应。请检查，尤其是隐私设置。',
   tryAgain: '重试',
   discard: '放弃',
   edited: '已编辑',

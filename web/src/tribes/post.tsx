@@ -12,7 +12,7 @@ import { Icon, type IconName } from '../look/icons.tsx';
 import { Lazy } from '../look/lazy.tsx';
 import { Mark } from '../look/mark.tsx';
 import { placeOf } from '../look/menu.tsx';
-import { gatheringOf, gist } from '../messages/gist.ts';
+import { gatheringOf, gist, label } from '../messages/gist.ts';
 import { Origin } from '../messages/origin.tsx';
 import { hostOf } from '../messages/parts.ts';
 import { Poll } from '../messages/poll.tsx';
@@ -159,7 +159,7 @@ export function Body({ item, whole, sending, inside }: { item: PostItem; whole?:
         <Lazy load={gallery} what="Gallery" props={{ content, conversation, ...(sending ? { sending } : { message }) }} quiet />
       </div>}
       {host && <a class="leads" href={link!.url} target="_blank" rel="noopener noreferrer"><i><Icon name="hook" /></i>
-        <span class="grow"><b class="cut" dir="ltr">{host}</b><span class="small soft cut" dir="auto">{link!.title || link!.url}</span></span></a>}
+        <span class="grow"><b class="cut" dir="ltr">{host}</b><span class="small soft cut" dir="auto">{label(link!.title || link!.url)}</span></span></a>}
     </>
   );
 }

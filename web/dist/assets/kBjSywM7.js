@@ -1,0 +1,1 @@
+export{t as NewPoll}from"./kCFqE4-0.js";

@@ -1,1 +1,0 @@
-import{t as e}from"./kBhdNa5Y.js";import{t}from"./k0HGld3f.js";import{Mr as n,yn as r}from"./first-B4U2jGSi.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCpRy4kB.js","assets/first-B4U2jGSi.js","assets/first-C5AvhInL.css","assets/ksIoTBnB.js","assets/kCtOCrgG.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBbil2oT.js";import{hi as n}from"./first-B4U2jGSi.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kCpRy4kB.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./ksIoTBnB.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kCtOCrgG.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

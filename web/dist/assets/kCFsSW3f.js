@@ -1,1 +1,0 @@
-import{Nt as e,Si as t}from"./first-B4U2jGSi.js";var n=t(()=>!e.value.length||e.value.includes(`listed_page`));export{n as t};

@@ -1,1 +1,0 @@
-import{hn as e,pr as t,yr as n}from"./first-B4U2jGSi.js";import{t as r}from"./kBhN9SpE.js";var i=t=>e(r.switchAsk,r.switchSays(t.user),r.switchAccount,()=>{n(t).then(e=>e?location.reload():a())});function a(){t.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

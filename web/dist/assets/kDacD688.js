@@ -1,1 +1,0 @@
-export{t as say}from"./kr1E9q8W.js";

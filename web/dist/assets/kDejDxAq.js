@@ -1,1 +1,0 @@
-import{Dr as e,Ei as t,kr as n}from"./first-B4U2jGSi.js";var r=e=>`once:${e.conversation_id}:${e.seq}:`,i=t(new Map),a=e=>i.value.get(r(e));function o(e,t){i.value=new Map(i.value).set(r(e),t),n(r(e),t)}async function s(t){let n=(await e(r(t))).get(r(t));n!==void 0&&n<(a(t)??1/0)&&(i.value=new Map(i.value).set(r(t),n))}export{o as n,s as r,a as t};

@@ -1,0 +1,1 @@
+export{t as say}from"./kByZo1oc.js";

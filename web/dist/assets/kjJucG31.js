@@ -1,1 +1,0 @@
-import{Tt as e,Zt as t,gt as n,yn as r}from"./first-B4U2jGSi.js";function i({dialog:i,says:a,children:o}){return r(`div`,{class:`profile`,children:[r(t,{dialog:i,size:88}),r(`h2`,{dir:`auto`,children:e(i)}),r(`p`,{class:`small soft`,children:n(i)}),a&&r(`p`,{class:`bio`,dir:`auto`,children:a}),o]})}export{i as t};
