@@ -187,7 +187,7 @@ class View {
   }
 
   scrolled() {
-    if (this.box!.scrollTop === this.noted.top) return; // It was settle that scrolled. If sizes have changed, it is called again.
+    if (!this.box || this.box.scrollTop === this.noted.top) return; // It was settle that scrolled. If sizes have changed, it is called again.
     this.note();
     this.fill();
   }

@@ -9,7 +9,7 @@ import { signOuts, type Session } from '../api/session.ts';
 import * as dialog from './dialog.ts';
 import { after, cut, empty, expired, find, fromPage, isMessage, lacks, latest, put, without, type Log, type Message } from './log.ts';
 import { begin, elect, follow, load } from './keep.ts';
-import { restore, type Sending } from './outbox.ts';
+import { outbox, restore, type Sending } from './outbox.ts';
 import { contentOf } from './said.ts';
 import { allLogs, change, dialogs, everybody, learn, log, me, meet, whenAsked, type Person } from './state.ts';
 
@@ -198,6 +198,8 @@ function reset() {
 function synced({ dialog: item, left, reset, more, through = 0, events = [], hidden = [] }: SyncedDialog) {
   const id = item!.conversation_id!;
   if (left) return forget(id);
+  const setting = outbox.value.some((s) => s.request.conversation_id === id && /^Dialogs.Set(?!Draft)/.test(s.method)); // Its event brings the next sync.
+  if (setting && dialogs.value.has(id)) item!.settings = dialogs.value.get(id)!.settings;
   const newer = meanwhile.flatMap(([conversation, event]) => (conversation === id && event.seq! > through ? [event] : []));
   dialogs.value = new Map(dialogs.value).set(id, newer.reduce((d, event) => dialog.after(d, event, me.value), item!));
   if (item!.info?.type === 'TRIBE') return; // Its posts are asked for each time.

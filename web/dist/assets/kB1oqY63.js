@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kD838-f7.js";

@@ -1,1 +1,0 @@
-import{Ci as e,Nt as t}from"./first-BaAiEwOL.js";var n=e(()=>!t.value.length||t.value.includes(`listed_page`));export{n as t};

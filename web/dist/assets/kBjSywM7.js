@@ -1,1 +1,0 @@
-export{t as NewPoll}from"./kCFqE4-0.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kMZdoR4P.js","assets/first-BaAiEwOL.js","assets/first-DjteHs0N.css","assets/kOPqKNNM.js","assets/kzZOadOz.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCZIj2qp.js";import{gi as n}from"./first-BaAiEwOL.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kMZdoR4P.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kOPqKNNM.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kzZOadOz.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDOTG-ZK.js","assets/first-BaAiEwOL.js","assets/first-DjteHs0N.css"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCZIj2qp.js";import{gi as n}from"./first-BaAiEwOL.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kmbllnQD.js`),[]),"./text/ru.ts":()=>n(()=>import(`./kDOTG-ZK.js`),__vite__mapDeps([0,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDRDPqIZ.js`),[])}),`./text/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{r as confirmed}from"./k2ofwEoe.js";
