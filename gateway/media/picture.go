@@ -51,7 +51,7 @@ type PictureInfo struct {
 	// Width and Height are in pixels, as the picture is shown, after its orientation.
 	Width, Height int
 	// The picture, the medium and the small thumbnail follow each other in this order. One that
-	// would not be clearly smaller than the one before it has 0 bytes.
+	// would not be clearly smaller than the one before it has 0 bytes, unless that has very many pixels.
 	Bytes, MediumBytes, SmallBytes int64
 	// ThumbnailType is image/jpeg, or image/png if the picture has transparency.
 	ThumbnailType string
@@ -185,5 +185,28 @@ func (p *plan) firstFrame(in *source) (first image.Image, err error) {
 			return nil, err
 		}
 	}
-	return p.decode(bufio.NewReaderSize(p.still.reader(in), bufferBytes))
+	file := bufio.NewReaderSize(p.still.reader(in), bufferBytes)
+	if p.passes > 1 {
+		return p.decode(sips{file, in})
+	}
+	return p.decode(file)
+}
+
+// sipBytes is less than the shortest pass over a large picture.
+const sipBytes = 32
+
+// sips gives a decoder a few bytes at a time, so that it shares its core between passes that fit into one buffer.
+type sips struct {
+	io.Reader
+	of *source
+}
+
+func (s sips) Read(p []byte) (int, error) {
+	if s.of.err == nil && s.of.turn != nil {
+		s.of.err = s.of.turn.share(s.of.ctx)
+	}
+	if s.of.err != nil {
+		return 0, s.of.err
+	}
+	return s.Reader.Read(p[:min(len(p), sipBytes)])
 }

@@ -180,6 +180,12 @@ func TestThumbnailsFitAndAreClearlySmaller(t *testing.T) {
 	}
 }
 
+func TestManyPixelsInFewBytesGetAThumbnail(t *testing.T) {
+	if got := clean(t, asPNG(t, image.NewGray(image.Rect(0, 0, 3000, 3000)))); got.MediumBytes == 0 {
+		t.Errorf("%+v: each browser would decode all its pixels", got.PictureInfo)
+	}
+}
+
 func TestAFirstFrameKeepsItsPlace(t *testing.T) {
 	wantQuarters(t, shown(t, asGIF(t, image.Rect(48, 32, 96, 64))), 96, 64, [4]color.NRGBA{3: white})
 	moved := patch(sample(t, "animated.webp"), 24, "\xbf\x00\x00\x7f\x00\x00") // to 192 × 128

@@ -21,6 +21,9 @@ const (
 	thumbnailQuality = 80
 	// A thumbnail is clearly smaller if it has at most this share of the bytes of what it replaces.
 	clearlySmallerPercent = 70
+	// A picture with more than manyPixels gets one whatever its bytes: a chat may show dozens, and browsers decode each pixel. With
+	// more than finePixels its blocks are hardly seen.
+	manyPixels, finePixels = 4 << 20, 16 << 20
 	// maxThumbnailProfileBytes is enough for the profiles of phones and screens. Thumbnails of their
 	// pictures would be pale without them.
 	maxThumbnailProfileBytes = 8 << 10
@@ -49,14 +52,14 @@ func (p *plan) thumbnails(first image.Image) (PictureInfo, []byte, error) {
 		pixels *image.RGBA
 		bytes  *int64
 	}{{medium, &info.MediumBytes}, {small, &info.SmallBytes}} {
-		if p.coarse && 8*max(t.pixels.Rect.Dx(), t.pixels.Rect.Dy()) > max(p.size.X, p.size.Y) {
+		if p.coarse && p.pixels() <= finePixels && 8*max(t.pixels.Rect.Dx(), t.pixels.Rect.Dy()) > max(p.size.X, p.size.Y) {
 			continue // It would show the blocks.
 		}
 		file, err := encode(t.pixels, profile)
 		if err != nil {
 			return PictureInfo{}, nil, fmt.Errorf("encode a thumbnail: %w", err)
 		}
-		if size := int64(len(file)); size*100 <= larger*clearlySmallerPercent {
+		if size := int64(len(file)); size*100 <= larger*clearlySmallerPercent || all == nil && p.pixels() > manyPixels {
 			all, *t.bytes, larger = append(all, file...), size, size
 		}
 	}

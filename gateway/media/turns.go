@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -154,8 +155,21 @@ func (c *Cleaner) mayHoldUp() bool {
 	return true
 }
 
+// end gives all back. Some work cannot be sliced: if a costly file has kept others waiting by that, the next one waits as long.
 func (t *turn) end() {
-	for _, one := range t.claims {
-		one.of.Release(one.n)
+	for _, one := range slices.Backward(t.claims) {
+		if kept := time.Since(t.since); one.of == t.of.costly && !t.since.IsZero() && kept > 2*slice && t.of.isFull() {
+			time.AfterFunc(min(kept, maxWork), func() { one.of.Release(one.n) })
+		} else {
+			one.of.Release(one.n)
+		}
 	}
+}
+
+func (c *Cleaner) isFull() bool {
+	free := c.cores.TryAcquire(1)
+	if free {
+		c.cores.Release(1)
+	}
+	return !free
 }

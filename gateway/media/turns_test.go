@@ -114,3 +114,51 @@ func TestLargePicturesOneAfterAnotherDoNotHoldUpEachPhoto(t *testing.T) {
 		}
 	})
 }
+
+// A scan over 50 million pixels can have 60 bytes, so one buffer would have all of them.
+func TestADecoderOfManyPassesIsWatchedWithinABuffer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		turn, err := (&Cleaner{}).take(t.Context(), 1, true)
+		must(t, err)
+		defer turn.end()
+		p := &plan{passes: maxScans, still: &pieces{}, decode: func(r io.Reader) (image.Image, error) {
+			for {
+				n, err := r.Read(make([]byte, 4096))
+				if time.Sleep(time.Duration(n) * time.Second / 60); err != nil {
+					return nil, err
+				}
+			}
+		}}
+		p.still.keep(0, 60*maxScans)
+		in, began := &source{ctx: t.Context(), r: bytes.NewReader(make([]byte, 4096)), size: 4096, turn: turn}, time.Now()
+		if _, err := p.firstFrame(in); !errors.Is(in.blame(err), ErrTooManyPixels) || time.Since(began) > maxWork+time.Second {
+			t.Errorf("it ends with %v after %v", err, time.Since(began))
+		}
+	})
+}
+
+// A WebP of 36 bytes takes seconds, and reads nothing meanwhile.
+func TestPhotosGetTheTimeBackThatACostlyPictureHasNotShared(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, began := &Cleaner{Cores: 1}, time.Now()
+		for range 5 {
+			go func() {
+				if turn, err := c.take(t.Context(), 1, true); err == nil {
+					time.Sleep(3 * time.Second)
+					turn.end()
+				}
+			}()
+		}
+		synctest.Wait()
+		photo, err := c.take(t.Context(), 1, false)
+		must(t, err)
+		for range 4 {
+			time.Sleep(slice)
+			must(t, photo.share(t.Context()))
+		}
+		if photo.end(); time.Since(began) > 4*time.Second {
+			t.Errorf("a photo of one second has taken %v", time.Since(began))
+		}
+		time.Sleep(maxWait)
+	})
+}

@@ -26,8 +26,10 @@ const (
 	// maxChecks bounds the concurrent checks. 256: each takes a goroutine and a connection. If
 	// endpoints answer in 50 ms, this is enough for 5,000 messages a second.
 	maxChecks = 256
-	// fewChecks is how many a sender may have while half of all are in use. 4: more than a person types.
-	fewChecks = 4
+	// fewChecks is how many of a person the endpoint has at once, so that they cannot crowd it. 4: more than they type. Further
+	// ones wait for checkPatience, unless half of all are in use.
+	fewChecks     = 4
+	checkPatience = 500 * time.Millisecond
 	// maxSentence bounds the length of the reason that the sender of a refused message sees,
 	// in characters.
 	maxSentence = 200
@@ -53,18 +55,21 @@ func (w *Worker) Answer(q *entity.Question, done func()) {
 		return
 	}
 	w.checks++
-	w.checksOf[from]++
-	l := w.line(q.To.Tenant)
-	w.crew.Go(func() { // It ends within checkTimeout.
+	if w.checksOf[from]++; w.placesOf[from] == nil {
+		w.placesOf[from] = make(chan struct{}, fewChecks)
+	}
+	l, places := w.line(q.To.Tenant), w.placesOf[from]
+	w.crew.Go(func() { // It ends within checkPatience and checkTimeout.
 		var resp *pb.CheckMessageResponse
 		err := w.crew.Try(func() (err error) {
-			resp, err = w.check(l, q)
+			resp, err = w.checkInTurn(l, q, places)
 			return err
 		})
 		w.mu.Lock()
 		w.checks--
 		if w.checksOf[from]--; w.checksOf[from] == 0 {
 			delete(w.checksOf, from)
+			delete(w.placesOf, from)
 		}
 		w.mu.Unlock()
 		if err != nil {
@@ -74,6 +79,31 @@ func (w *Worker) Answer(q *entity.Question, done func()) {
 		}
 		done()
 	})
+}
+
+// checkInTurn waits for one of the sender's places. A server key needs none: the endpoint is its own.
+func (w *Worker) checkInTurn(l *line, q *entity.Question, places chan struct{}) (*pb.CheckMessageResponse, error) {
+	if q.Caller.Key() == "" {
+		select {
+		case places <- struct{}{}:
+			defer func() { <-places }()
+		case <-time.After(checkPatience):
+			return &pb.CheckMessageResponse{Busy: true}, nil
+		}
+	}
+	return w.check(l, q)
+}
+
+// failsAgain reports whether a check has failed for the same sender as the one before, which may be their doing, or while the
+// endpoint counts as down already. Such a one is only counted.
+func (w *Worker) failsAgain(l *line, user string, how outcome) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	again := (how == late || how == unreachable) && l.checks.failures > 0 && (l.checked == user || w.now().Before(l.checks.held))
+	if l.checked = user; again {
+		w.count(l, how)
+	}
+	return again
 }
 
 // check makes one attempt, or none while the endpoint counts as down.
@@ -88,7 +118,10 @@ func (w *Worker) check(l *line, q *entity.Question) (*pb.CheckMessageResponse, e
 	ctx, cancel := context.WithTimeout(w.crew.Finishing(), checkTimeout)
 	defer cancel()
 	resp, how, err := endpoint.check(ctx, q, w.now())
-	if w.learn(l, &l.checks, how, err)(); resp == nil {
+	if !w.failsAgain(l, q.Caller.User, how) {
+		w.learn(l, &l.checks, how, err)()
+	}
+	if resp == nil {
 		return nil, err
 	}
 	return resp, nil

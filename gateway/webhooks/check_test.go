@@ -2,6 +2,7 @@ package webhooks
 
 import (
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -103,5 +104,37 @@ func TestABurstOfChecksIsRefusedAndLeavesRoomForOthers(t *testing.T) {
 		if resp, _ := wait(t, w.beginCheck(user, "hello")).Reply.(*pb.CheckMessageResponse); resp.GetBusy() != want {
 			t.Errorf("for %s the server is busy: %t, want %t", user, !want, want)
 		}
+	}
+}
+
+func TestOneSenderCannotMakeAnEndpointCountAsDown(t *testing.T) {
+	var asked atomic.Int32
+	var working atomic.Bool
+	free := make(chan struct{})
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		asked.Add(1)
+		if <-free; !working.Load() {
+			panic(http.ErrAbortHandler)
+		}
+	}))
+	defer server.Close()
+	w := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
+	w.now = func() time.Time { return time.Unix(1, 0) }
+	var burst []<-chan entity.Outcome
+	for range 100 {
+		burst = append(burst, w.beginCheck("ann", "slow"))
+	}
+	for _, over := range burst {
+		wait(t, over)
+	}
+	if close(free); asked.Load() > breakAfter {
+		t.Errorf("the endpoint has got %d checks of one sender at once", asked.Load())
+	}
+	for range 2 * breakAfter {
+		w.checked("what the endpoint fails at")
+	}
+	working.Store(true)
+	if out := wait(t, w.beginCheck("bob", "hello")); out.Err != nil {
+		t.Errorf("somebody else gets %v, want an answer", out.Err)
 	}
 }

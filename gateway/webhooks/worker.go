@@ -92,6 +92,7 @@ type Worker struct {
 	inFlight  int
 	checks    int // in progress
 	checksOf  map[sender]int
+	placesOf  map[sender]chan struct{}
 }
 
 // A line is the queue of one tenant. Worker.mu guards it.
@@ -102,6 +103,7 @@ type line struct {
 	listed         bool      // set while the line is in Worker.turns
 	dropping       bool      // the log says that events are dropped
 	events, checks health    // apart, because an endpoint may refuse events and still check messages
+	checked        string    // the user whose check has ended last
 	attempts       []Attempt // the latest ones, the oldest first
 }
 
@@ -135,7 +137,7 @@ func New(cfg Config) (*Worker, error) {
 		config: cfg, attemptTimeout: attemptTimeout, now: time.Now,
 		maxInFlight: maxInFlight, perTenant: maxInFlightPerTenant, maxWaiting: maxWaiting,
 		guarded: outbound.NewTransport(false), open: outbound.NewTransport(true),
-		endpoints: map[string]*endpoint{}, lines: map[entity.Tenant]*line{}, checksOf: map[sender]int{},
+		endpoints: map[string]*endpoint{}, lines: map[entity.Tenant]*line{}, checksOf: map[sender]int{}, placesOf: map[sender]chan struct{}{},
 	}
 	if w.show = cfg.Registry.ByName(showMethod); w.show == nil {
 		return nil, fmt.Errorf("no feature has the method %s", showMethod)
