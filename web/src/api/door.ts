@@ -49,8 +49,10 @@ export function take(tokens: Tokens): Session {
 
 /** renew gets the next token. Tabs take turns, and a request without a reply is repeated with its id: otherwise the server would see a thief. */
 export function renew(who = session()): Promise<string> {
+  const signedIn = shelf[next(who)];
   const ask = async () => {
     const { tokens } = await post('SignIn.Refresh', { installation: { ...installation(), tenant: who?.tenant }, user_id: who?.user, request_id: shelf[next(who)] ?? random() });
+    if (signedIn && !shelf[next(who)]) throw new Refused('unauthorized', ''); // They have signed out meanwhile.
     return take(tokens!).token;
   };
   return navigator.locks?.request(next(who), ask) ?? ask();

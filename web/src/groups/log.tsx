@@ -6,7 +6,7 @@ import type { AdminAct, Content } from '../api/types.gen.ts';
 import { PersonFace } from '../look/face.tsx';
 import { Choice, Rows } from '../look/rows.tsx';
 import { Wait } from '../look/wait.tsx';
-import { gist } from '../messages/gist.ts';
+import { wholeGist } from '../messages/gist.ts';
 import { nameOf, person } from '../store/state.ts';
 import { brief, lasting, moment, t } from '../text/all.ts';
 import { named, summary } from './member.tsx';
@@ -94,4 +94,4 @@ function valueOf(setting: string, value: string): string {
 }
 
 /** wordsOf has all the words of a message. Its files are gone with it. */
-const wordsOf = (content: Content) => content.text?.text ?? ([content.post?.text?.text, content.post?.link?.url].filter(Boolean).join('\n') || gist({ content }));
+const wordsOf = (content: Content) => content.text?.text ?? ([content.post?.text?.text, content.post?.link?.url].filter(Boolean).join('\n') || wholeGist({ content }));

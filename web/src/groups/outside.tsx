@@ -7,7 +7,7 @@ import { call, open, type Refused } from '../api/link.ts';
 import type { GetGroupResponse } from '../api/types.gen.ts';
 import { captionOf } from '../files/content.ts';
 import { Icon } from '../look/icons.tsx';
-import { gist } from '../messages/gist.ts';
+import { wholeGist } from '../messages/gist.ts';
 import { openPerson } from '../profiles/open.tsx';
 import { go, route, toChat, toTribe } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
@@ -110,7 +110,7 @@ function Left({ sending: { id, parts, request: { content } } }: { sending: Sendi
   return (
     <div class="card outside left" role="group" aria-label={t.wasNotSent}>
       <p class="small wrong">{t.wasNotSent}</p>
-      <p dir="auto">{content?.text?.text ?? gist({ content })}</p>
+      <p dir="auto">{content?.text?.text ?? wholeGist({ content })}</p>
       <p class="both">
         {text && <button class="button" onClick={() => void navigator.clipboard.writeText(text)}>{t.copy}</button>}
         <button class="button" onClick={async () => (parts ? (await import('../files/send.ts')).cancel(id) : discard(id))}>{t.discard}</button>

@@ -188,7 +188,10 @@ function send(conversation: number, written: Begun, at?: number) {
     return;
   }
   if (at) {
-    void sendLater(conversation, { content, reply, at }).catch(() => { if (!draftIn(conversation).text) begin(conversation, { ...content.text, reply_seq: reply?.seq }); });
+    void sendLater(conversation, { content, reply, at }).catch(() => {
+      const there = draftIn(conversation).text;
+      begin(conversation, there ? { text: `${there}\n${text}` } : { ...content.text, reply_seq: reply?.seq });
+    });
   } else {
     for (const [i, part] of inMessages({ text, marks }, longest).entries()) {
       void post('Messages.Send', { conversation_id: conversation, content: says(part), ...(reply && !i && { reply }) }, { since: lastSeq(log(conversation).value) ?? 0 });

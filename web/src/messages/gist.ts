@@ -7,9 +7,9 @@ import { t } from '../text/index.ts';
 /** label cuts a name or a line. A browser needs seconds to lay out some texts that are as long as the server allows. */
 export const label = (text = '') => text.replace(/^(.{300}).+/su, '$1…');
 
-export const gist = (message: MessageSent | undefined) => label(whole(message));
+export const gist = (message: MessageSent | undefined) => label(wholeGist(message));
 
-function whole(message: MessageSent | undefined): string {
+export function wholeGist(message: MessageSent | undefined): string {
   if (!message) return t.cannotSee;
   if (message.revoked) return t.deleted;
   const c = message.content;

@@ -2,10 +2,11 @@
 
 import { useSignal } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
-import { call } from '../api/link.ts';
+import { renews } from '../api/door.ts';
+import { call, type Refused } from '../api/link.ts';
 import { Icon } from '../look/icons.tsx';
-import { confirm } from '../look/sheet.tsx';
-import { post } from '../store/outbox.ts';
+import { closeSheet, confirm } from '../look/sheet.tsx';
+import { post, refusal } from '../store/outbox.ts';
 import { learn, me, person } from '../store/state.ts';
 import { profiles } from '../store/sync.ts';
 import { t } from '../text/all.ts';
@@ -16,6 +17,14 @@ const pause = 250;
 
 const find = (username: string) => call('Profiles.Find', { username });
 const again = () => void profiles([me.value]);
+
+/** rename asks who it is, if the server wants that: some people sign in with their name. */
+const rename = (method: 'Profiles.ClaimName' | 'Profiles.DropName', username: string) => void post(method, { username }).catch(async (no: Refused) => {
+  again();
+  if (no.code !== 'denied' || !renews()) return;
+  refusal.value = '';
+  (await import('../accounts/changes.ts')).confirmed(() => { closeSheet(); void post(method, { username }); });
+});
 
 export function Username() {
   const now = person(me.value).username ?? '';
@@ -34,12 +43,12 @@ export function Username() {
     if (!username || !claimable) return;
     learn([{ user_id: me.value, username }]);
     text.value = known.value = undefined;
-    post('Profiles.ClaimName', { username }).catch(again);
+    rename('Profiles.ClaimName', username);
   };
   const drop = () => confirm(t.dropName(now), t.dropNameSays, t.drop, () => {
     learn([{ user_id: me.value, username: undefined }]);
     text.value = known.value = undefined;
-    post('Profiles.DropName', { username: now }).catch(again);
+    rename('Profiles.DropName', now);
   });
   return (
     <form onSubmit={claim}>

@@ -195,11 +195,15 @@ function reset() {
   for (const log of allLogs()) log.value = empty;
 }
 
+const settings: Record<string, 'hidden' | 'archived' | 'muted_until'> = { 'Dialogs.SetHidden': 'hidden', 'Dialogs.SetArchived': 'archived', 'Dialogs.SetMuted': 'muted_until' };
+
 function synced({ dialog: item, left, reset, more, through = 0, events = [], hidden = [] }: SyncedDialog) {
   const id = item!.conversation_id!;
   if (left) return forget(id);
-  const setting = outbox.value.some((s) => s.request.conversation_id === id && /^Dialogs.Set(?!Draft)/.test(s.method)); // Its event brings the next sync.
-  if (setting && dialogs.value.has(id)) item!.settings = dialogs.value.get(id)!.settings;
+  for (const { method, request } of outbox.value) { // What the person has just set stays.
+    const name = settings[method];
+    if (name && request.conversation_id === id) item!.settings = { ...item!.settings, [name]: (dialogs.value.get(id) ?? item!).settings?.[name] };
+  }
   const newer = meanwhile.flatMap(([conversation, event]) => (conversation === id && event.seq! > through ? [event] : []));
   dialogs.value = new Map(dialogs.value).set(id, newer.reduce((d, event) => dialog.after(d, event, me.value), item!));
   if (item!.info?.type === 'TRIBE') return; // Its posts are asked for each time.

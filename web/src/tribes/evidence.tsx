@@ -6,7 +6,7 @@ import { Document } from '../files/document.tsx';
 import { Tile } from '../files/tile.tsx';
 import { Voice } from '../files/voice.tsx';
 import { Lazy } from '../look/lazy.tsx';
-import { gist } from '../messages/gist.ts';
+import { wholeGist } from '../messages/gist.ts';
 import type { Message } from '../store/log.ts';
 import { later } from './parts.tsx';
 import { spelled } from './spelled.ts';
@@ -25,7 +25,7 @@ export function Evidence({ content, conversation, by, at }: { content: Content; 
       {slides.length > 0 && <div class="evidence">{slides.map(({ item, index }) => <Tile key={index} item={item} index={index} conversation={conversation} message={message} stop open={() => view(index)} />)}</div>}
       {Filed && <div class="carried"><Filed content={content} conversation={conversation} message={message} stop /></div>}
       {content.shared_post && <Lazy load={() => import('./shared.tsx')} what="SharedPost" props={content.shared_post} quiet />}
-      {!Filed && !content.shared_post && !slides.length && !texts.length && !addresses.length && <p class="soft">{gist({ content })}</p>}
+      {!Filed && !content.shared_post && !slides.length && !texts.length && !addresses.length && <p class="soft">{wholeGist({ content })}</p>}
     </blockquote>
   );
 }

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCKPnodm.js","assets/first-oz3JH9_d.js","assets/first-DjteHs0N.css","assets/kDypRkF8.js","assets/kC_ixGTp.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBflNwpJ.js";import{gi as n}from"./first-oz3JH9_d.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kCKPnodm.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kDypRkF8.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kC_ixGTp.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kD838-f7.js";

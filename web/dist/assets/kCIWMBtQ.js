@@ -1,0 +1,1 @@
+export{t as say}from"./kC1sQ7cm.js";

@@ -1,1 +1,0 @@
-import{Ci as e,Nt as t}from"./first-oz3JH9_d.js";var n=e(()=>!t.value.length||t.value.includes(`listed_page`));export{n as t};

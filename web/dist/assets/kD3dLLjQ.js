@@ -1,1 +1,0 @@
-import{br as e,gn as t,mr as n}from"./first-oz3JH9_d.js";import{t as r}from"./kQybdqgX.js";var i=n=>t(r.switchAsk,r.switchSays(n.user),r.switchAccount,()=>{e(n).then(e=>e?location.reload():a())});function a(){n.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

@@ -1,1 +1,0 @@
-import{Qt as e,Tt as t,bn as n,gt as r}from"./first-oz3JH9_d.js";function i({dialog:i,says:a,children:o}){return n(`div`,{class:`profile`,children:[n(e,{dialog:i,size:88}),n(`h2`,{dir:`auto`,children:t(i)}),n(`p`,{class:`small soft`,children:r(i)}),a&&n(`p`,{class:`bio`,dir:`auto`,children:a}),o]})}export{i as t};

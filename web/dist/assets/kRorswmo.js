@@ -1,1 +1,0 @@
-import{t as e}from"./kBX5Yctr.js";import{t}from"./kcib1iqd.js";import{Nr as n,bn as r}from"./first-oz3JH9_d.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};
