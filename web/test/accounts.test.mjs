@@ -483,17 +483,29 @@ withAccounts('the link to a group still leads there after signing up', [], async
   await ann.sees('Choir');
 });
 
-withAccounts('a new password offers to sign out the other devices', [], async ({ device }) => {
+withAccounts('a new password guards the username, and offers to sign out the other devices', [], async ({ device }) => {
   const [ann, other] = [await device(), await device()];
   await ann.byCode();
   await ann.namesHerself();
   await other.byCode();
   await ann.press('It was me');
   await ann.done();
+  const renames = async (who, name) => {
+    await who.goes('#/settings/profile');
+    await who.page.getByRole('textbox', { name: 'Username' }).fill(name);
+    await who.page.locator('.written .button.main').click();
+  };
+  await renames(ann, 'ann_first');
+  await other.goes('#/settings/profile');
+  await until('ann_first', () => other.page.getByRole('textbox', { name: 'Username' }).inputValue());
   await ann.goes('#/settings/security');
   await ann.press('Add Password');
   await ann.enters({ 'New password': 'correct horse' });
   await ann.looksAt('Other devices are still signed in');
+  await renames(other, 'ann_second');
+  await other.enters({ Password: 'correct horse' });
+  await other.done();
+  await until('ann_second', () => other.page.getByRole('textbox', { name: 'Username' }).inputValue());
   await ann.press('Sign out all other devices');
   await other.sees('This device was signed out');
 });

@@ -13,11 +13,11 @@ import { say } from './words.ts';
 
 /** The small thumbnail has so many px. On a dense screen one of them may cover one and a half. */
 const small = 320;
-/** Thumbnails do not move. A GIF of at most so many bytes is fetched whole. */
-const movingBytes = 5e6;
+/** Thumbnails do not move. A GIF of at most so many bytes and pixels is fetched whole. */
+const [movingBytes, movingPixels] = [5e6, 4e6];
 
 function sizeFor(box: DOMRectReadOnly, { width = 1, height = 1, media }: Image): Size {
-  if (media?.mime === 'image/gif' && (media.bytes ?? 0) <= movingBytes) return '';
+  if (media?.mime === 'image/gif' && (media.bytes ?? 0) <= movingBytes && width * height <= movingPixels) return '';
   const side = Math.max(box.width / width, box.height / height) * Math.max(width, height);
   return side * Math.max(1, Math.min(devicePixelRatio, 2) / 1.5) <= small ? 'small' : 'medium';
 }

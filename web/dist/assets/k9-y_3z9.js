@@ -1,1 +1,0 @@
-export{r as confirmed}from"./k913M_ym.js";

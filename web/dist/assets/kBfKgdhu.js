@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCeRYNkl.js","assets/first-KHYiLqR-.js","assets/first-DjteHs0N.css","assets/kDhWLBL5.js","assets/kC5fj6u_.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kf-t_Kk_.js";import{_i as n}from"./first-KHYiLqR-.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kCeRYNkl.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kDhWLBL5.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kC5fj6u_.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

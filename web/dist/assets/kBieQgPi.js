@@ -1,1 +1,0 @@
-export{t as Crowd}from"./kCwv_I0S.js";

@@ -1,0 +1,1 @@
+export{t as NewPoll}from"./kVm8i3m7.js";

@@ -1,1 +1,0 @@
-export{t as say}from"./kC1sQ7cm.js";

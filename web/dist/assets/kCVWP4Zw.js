@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./k-r8GNF2.js";

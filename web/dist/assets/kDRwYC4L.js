@@ -1,0 +1,1 @@
+export{t as Crowd}from"./kPMzoK6l.js";
