@@ -205,7 +205,7 @@ func TestHTTPAndWebSocketsShareTheRequestLimit(t *testing.T) {
 	policy := w.policy
 	w.mu.Unlock()
 	ann := limit.User{Tenant: 1, Number: entity.UserNumber(1, "ann")}.Calling(&entity.Method{}) // a command
-	for range 2 { // Over a socket.
+	for range 2 {                                                                               // Over a socket.
 		if wait := w.requests.Take(ann, &policy, w.now()); wait != 0 {
 			t.Fatalf("wait = %v, want none", wait)
 		}

@@ -276,3 +276,18 @@ story('when all messages on the screen are deleted, the older ones take their pl
   await ann.seesNoMore('the newest');
   await ann.sees('the oldest');
 });
+
+story('a chat opens whose unread messages are several pages, and less than two screens', async (world) => {
+  const [ann, eve] = [await world.person('Ann'), await world.reader('Eve')];
+  const conversation_id = await world.group('Club', ann, eve);
+  await ann.row('Club').waitFor();
+  await ann.leaves();
+  const entities = [{ type: 'link', length: 5, value: `https://example.org/${'a'.repeat(23_700)}` }];
+  for (let i = 0; i < 10; i++) await eve.call('Messages.Send', { conversation_id, content: { text: { text: `hello ${i}`, entities } } });
+  await ann.comes();
+  await ann.row('Club').getByText('hello 9').waitFor();
+  await ann.opens('Club');
+  await until(10, async () => (await ann.reads(/hello/g)).length);
+  await eve.says(conversation_id, 'still there?');
+  await ann.sees('still there?');
+});

@@ -9,6 +9,7 @@ export const label = (text = '') => text.replace(/^(.{300}).+/su, '$1…');
 
 export const gist = (message: MessageSent | undefined) => label(wholeGist(message));
 
+/** wholeGist cuts names and titles, but no text or caption. */
 export function wholeGist(message: MessageSent | undefined): string {
   if (!message) return t.cannotSee;
   if (message.revoked) return t.deleted;
@@ -20,14 +21,14 @@ export function wholeGist(message: MessageSent | undefined): string {
   if (c.text) return pollOf(message) ? `${t.poll}: ${pollOf(message)}` : c.text.text?.replaceAll('\n', ' ') ?? '';
   if (c.post) return captionOf(c).replaceAll('\n', ' ') || (c.post.items ? (c.post.items[0]!.video ? t.video : t.photo) : c.post.link?.url ?? t.post);
   if (c.shared_post) return t.post;
-  const kind = c.image ? (c.image.once ? t.photoOnce : t.photo) : c.video ? t.video : c.album ? t.album : c.file && (c.file.name || t.file);
+  const kind = c.image ? (c.image.once ? t.photoOnce : t.photo) : c.video ? t.video : c.album ? t.album : c.file && (label(c.file.name) || t.file);
   if (kind) return captionOf(c) ? `${kind} · ${captionOf(c).replaceAll('\n', ' ')}` : kind;
   if (c.voice) return t.voice;
-  if (c.sticker) return `${c.sticker.emoji ?? ''} ${t.sticker}`.trim();
-  if (c.link) return c.link.title || c.link.url || t.link;
-  if (c.location) return c.location.name || t.location;
+  if (c.sticker) return `${label(c.sticker.emoji)} ${t.sticker}`.trim();
+  if (c.link) return label(c.link.title || c.link.url) || t.link;
+  if (c.location) return label(c.location.name) || t.location;
   if (c.live) return t.liveLocation;
-  if (c.contact) return c.contact.name || t.contact;
+  if (c.contact) return label(c.contact.name) || t.contact;
   return t.newer;
 }
 

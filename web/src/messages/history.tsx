@@ -231,7 +231,7 @@ class View {
     } else if (this.below() < enough && !this.atNow()) {
       if (last < rows.length - 1) this.show(rows, Math.max(first, last + step - most + 1), last + step);
       else if (this.log().after) void this.more('after');
-      else this.window.value = { ...this.window.value, to: Infinity };
+      else if (this.window.value.to !== Infinity) this.window.value = { ...this.window.value, to: Infinity }; // Each new window draws again, and comes back here.
     }
   }
 

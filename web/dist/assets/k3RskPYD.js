@@ -1,1 +1,0 @@
-import{t as e}from"./kPMzoK6l.js";import{t}from"./kDOMTRlp.js";import{Pr as n,xn as r}from"./first-D0DMsZOt.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

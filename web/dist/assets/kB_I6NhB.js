@@ -1,0 +1,1 @@
+export{t as NewPoll}from"./kJ3uSJD6.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDPkJM83.js","assets/first-D0DMsZOt.js","assets/first-DjteHs0N.css","assets/k0ZigjAy.js","assets/kDG6fm7W.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kD3vDtT9.js";import{_i as n}from"./first-D0DMsZOt.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kDPkJM83.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./k0ZigjAy.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDG6fm7W.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

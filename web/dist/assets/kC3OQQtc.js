@@ -1,1 +1,0 @@
-export{t as NewPoll}from"./kVm8i3m7.js";

@@ -1,0 +1,1 @@
+export{r as confirmed}from"./kDs4rC3V.js";

@@ -1,0 +1,1 @@
+export{t as subscribe}from"./kFZU-_ja.js";

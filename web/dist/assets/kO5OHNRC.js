@@ -1,0 +1,1 @@
+export{t as Person}from"./kD3o8P4h.js";

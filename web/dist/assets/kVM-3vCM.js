@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kBKck-X7.js","assets/first-D0DMsZOt.js","assets/first-DjteHs0N.css"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kD3vDtT9.js";import{_i as n}from"./first-D0DMsZOt.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kmbllnQD.js`),[]),"./text/ru.ts":()=>n(()=>import(`./kBKck-X7.js`),__vite__mapDeps([0,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDRDPqIZ.js`),[])}),`./text/${t}.ts`,3));export{r as t};
