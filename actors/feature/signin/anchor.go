@@ -152,6 +152,9 @@ func endWayBack(tx *entity.Tx) {
 }
 
 func tellName(tx *entity.Tx, f *pb.FormerName, until int64) {
+	if until != 0 { // The row there can outlast the one here, and an erasure must find it.
+		user.Leads(tx, entity.Name(tx.Self().Tenant, f.Credential.Name))
+	}
 	tx.Tell(entity.Name(tx.Self().Tenant, f.Credential.Name), &pb.LeaveNameRequest{UserId: user.Accounts.Edit(tx).UserId, Until: until, AddedAt: f.Credential.AddedAt})
 }
 
