@@ -85,7 +85,7 @@ func New(deps Deps) (*Depot, error) {
 	}
 	d := &Depot{Deps: deps, opened: time.Now(), metrics: m, crew: crew.New(deps.Log)}
 	d.cleaner.MemoryBytes, d.losses.objects = deps.MemoryBytes, map[string]loss{}
-	d.transfers = transfers{most: deps.MaxTransfers, metrics: m, of: map[limit.User]*sharer{}}
+	d.transfers = transfers{most: deps.MaxTransfers, metrics: m, holdUps: limit.NewBuckets[limit.User](), of: map[limit.User]*sharer{}}
 	return d, nil
 }
 

@@ -111,6 +111,9 @@ func (u *upload) cleanInTurn(kind media.Kind, facts *pb.FileFacts) (path string,
 }
 
 func (u *upload) cleanPicture(path string, facts *pb.FileFacts) error {
+	if !u.transfers.holdUp(u.who, 0) {
+		return media.ErrBusy
+	}
 	if err := remove(path); err != nil { // It may be a link to the object of an earlier try.
 		return err
 	}
@@ -123,6 +126,7 @@ func (u *upload) cleanPicture(path string, facts *pb.FileFacts) error {
 	}
 	w := bufio.NewWriterSize(out, bufferBytes)
 	p, err := u.cleaner.Picture(u.crew.Working(), w, u.file, int64(u.row.Length))
+	u.transfers.holdUp(u.who, p.HeldUp)
 	facts.Width, facts.Height, facts.Blur, facts.ThumbnailMime = uint32(p.Width), uint32(p.Height), p.Blur, p.ThumbnailType
 	facts.Bytes, facts.MediumBytes, facts.SmallBytes = uint64(p.Bytes), uint64(p.MediumBytes), uint64(p.SmallBytes)
 	return errors.Join(err, w.Flush(), out.Close())

@@ -46,6 +46,7 @@ var buffers = sync.Pool{New: func() any { return new([bufferBytes]byte) }}
 type transfers struct {
 	most    int
 	metrics *metrics
+	holdUps limit.Buckets[limit.User]
 
 	mu       sync.Mutex // guards the fields below
 	all      int
@@ -71,6 +72,14 @@ func (s *sharer) turn(ctx context.Context) (end func(), err error) {
 	case <-time.After(turnWait):
 		return nil, media.ErrBusy
 	}
+}
+
+// holdUpRate is for how many seconds one person's pictures may hold up those of others.
+var holdUpRate = limit.Rate{Each: 20 * time.Second, Burst: 6}
+
+// holdUp counts such time, and reports whether the person has any left.
+func (t *transfers) holdUp(who entity.Caller, spent time.Duration) bool {
+	return t.holdUps.Owe(limit.User{Tenant: who.Tenant, Number: who.Number}, holdUpRate, int(spent/time.Second), time.Now()) == 0
 }
 
 // begin takes a place until end is called.

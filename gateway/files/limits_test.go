@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"kith/actors/entity"
+	"kith/gateway/media"
 )
 
 func newDepot(t *testing.T, transfers int) *Depot {
@@ -77,5 +79,16 @@ func TestVisitorsWithoutAnAccountCannotCrowdOutPeople(t *testing.T) {
 	ends[0]()
 	if _, _, err := d.transfers.begin(entity.Caller{Number: 99}); err != nil {
 		t.Errorf("a visitor gets %v after another one has ended", err)
+	}
+}
+
+func TestWhoHasHeldUpOthersWaitsWithTheirNextPicture(t *testing.T) {
+	u := &upload{Depot: newDepot(t, 100), who: entity.Caller{Number: 1}}
+	u.transfers.holdUp(u.who, 7*time.Second)
+	if err := u.cleanPicture("", nil); !errors.Is(err, media.ErrBusy) {
+		t.Errorf("they get %v, want to try again", err)
+	}
+	if !u.transfers.holdUp(entity.Caller{Number: 2}, 0) {
+		t.Error("somebody else waits, too")
 	}
 }

@@ -2,11 +2,13 @@ package media
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"image"
 	"io"
+	"time"
 )
 
 const (
@@ -57,12 +59,14 @@ type PictureInfo struct {
 	ThumbnailType string
 	// Blur is a ThumbHash of at most 25 bytes.
 	Blur []byte
+	// HeldUp is how long others have waited for work that could not be sliced. It is set after an error, too.
+	HeldUp time.Duration
 }
 
 // Picture writes to dst the picture in src without its metadata, and then its thumbnails. The same
 // src always gives the same bytes. Nothing is written if the picture is refused. An error of src,
 // dst or ctx is returned as such, and never as ErrNotPicture.
-func (c *Cleaner) Picture(ctx context.Context, dst io.Writer, src io.ReaderAt, size int64) (PictureInfo, error) {
+func (c *Cleaner) Picture(ctx context.Context, dst io.Writer, src io.ReaderAt, size int64) (info PictureInfo, err error) {
 	in := &source{ctx: ctx, r: src, size: size}
 	p, err := walk(in)
 	if err != nil || in.err != nil {
@@ -76,15 +80,15 @@ func (c *Cleaner) Picture(ctx context.Context, dst io.Writer, src io.ReaderAt, s
 	if err != nil {
 		return PictureInfo{}, err
 	}
-	defer turn.end()
+	defer func() { info.HeldUp = turn.end() }()
 	in.turn = turn
 	first, err := p.firstFrame(in)
-	if in.turn = nil; err != nil || in.err != nil {
+	if err != nil || in.err != nil {
 		return PictureInfo{}, in.blame(err)
 	}
-	info, thumbnails, err := p.thumbnails(first)
-	if err != nil {
-		return PictureInfo{}, err
+	info, thumbnails, err := p.thumbnails(first, in.goesOn)
+	if in.turn = nil; err != nil || in.err != nil {
+		return PictureInfo{}, cmp.Or(in.err, err)
 	}
 	p.clean.add(thumbnails)
 	if _, err := io.Copy(dst, p.clean.reader(in)); err != nil {
@@ -202,10 +206,7 @@ type sips struct {
 }
 
 func (s sips) Read(p []byte) (int, error) {
-	if s.of.err == nil && s.of.turn != nil {
-		s.of.err = s.of.turn.share(s.of.ctx)
-	}
-	if s.of.err != nil {
+	if !s.of.goesOn() {
 		return 0, s.of.err
 	}
 	return s.Reader.Read(p[:min(len(p), sipBytes)])

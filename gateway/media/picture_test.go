@@ -74,7 +74,7 @@ func shown(t *testing.T, file []byte) *image.RGBA {
 	must(t, err)
 	first, err := p.firstFrame(in)
 	must(t, err)
-	return p.medium(first)
+	return p.medium(first, always)
 }
 
 func allocated(f func()) int64 {
@@ -198,7 +198,7 @@ func TestAFirstFrameKeepsItsPlace(t *testing.T) {
 func TestWhatIsDecodedOnlyInBlocksGetsNoThumbnailThatShowsThem(t *testing.T) {
 	for side, want := range map[int]bool{8*SmallSide - 1: false, 8 * SmallSide: true} {
 		p := &plan{size: image.Pt(side, 64), coarse: true, clean: pieces{size: 1 << 20}}
-		info, _, err := p.thumbnails(quarters(side, 64, upright))
+		info, _, err := p.thumbnails(quarters(side, 64, upright), always)
 		if err != nil || info.MediumBytes != 0 || (info.SmallBytes != 0) != want {
 			t.Errorf("%d pixels give %+v (%v), want no medium thumbnail, and a small one: %t", side, info, err, want)
 		}
@@ -463,9 +463,9 @@ func BenchmarkShrink(b *testing.B) {
 	m := image.NewYCbCr(image.Rect(0, 0, 4032, 3024), image.YCbCrSubsampleRatio420)
 	to, part := image.NewRGBA(image.Rect(0, 0, 1280, 960)), image.Rect(0, 0, 2048, 1536)
 	for name, f := range map[string]func(){
-		"shrink/4032": func() { shrink(m, m.Rect, MediumSide) },
+		"shrink/4032": func() { shrink(m, m.Rect, MediumSide, always) },
 		"scaler/4032": func() { draw.CatmullRom.Scale(to, to.Rect, m, m.Rect, draw.Src, nil) },
-		"shrink/2048": func() { shrink(m, part, MediumSide) },
+		"shrink/2048": func() { shrink(m, part, MediumSide, always) },
 		"scaler/2048": func() { draw.CatmullRom.Scale(to, to.Rect, m, part, draw.Src, nil) },
 	} {
 		b.Run(name, func(b *testing.B) {

@@ -33,14 +33,20 @@ type source struct {
 	err  error
 }
 
+// goesOn lets others have the core, if a slice is over. If it returns false, err says why.
+func (s *source) goesOn() bool {
+	if s.err = cmp.Or(s.err, s.ctx.Err()); s.err == nil && s.turn != nil {
+		s.err = s.turn.share(s.ctx)
+	}
+	return s.err == nil
+}
+
 // ReadAt must be asked only for bytes below size.
 func (s *source) ReadAt(p []byte, at int64) (n int, err error) {
-	if err = cmp.Or(s.err, s.ctx.Err()); err == nil && s.turn != nil {
-		err = s.turn.share(s.ctx)
+	if !s.goesOn() {
+		return 0, s.err
 	}
-	if err == nil {
-		n, err = s.r.ReadAt(p, at)
-	}
+	n, err = s.r.ReadAt(p, at)
 	if n == len(p) {
 		return n, nil
 	}

@@ -29,15 +29,15 @@ const (
 	maxThumbnailProfileBytes = 8 << 10
 )
 
-// thumbnails returns the medium and the small thumbnail, one after the other.
-func (p *plan) thumbnails(first image.Image) (PictureInfo, []byte, error) {
-	medium := p.medium(first)
-	small := shrink(medium, medium.Rect, SmallSide)
+// thumbnails returns the medium and the small thumbnail, one after the other. It asks goesOn between rows; after a no they are not whole.
+func (p *plan) thumbnails(first image.Image, goesOn func() bool) (PictureInfo, []byte, error) {
+	medium := p.medium(first, goesOn)
+	small := shrink(medium, medium.Rect, SmallSide, goesOn)
 	info := PictureInfo{Width: p.size.X, Height: p.size.Y, Bytes: p.clean.size, ThumbnailType: "image/png"}
 	if swapsSides(p.orientation) {
 		info.Width, info.Height = info.Height, info.Width
 	}
-	info.Blur = thumbHash(shrink(small, small.Rect, blurSide))
+	info.Blur = thumbHash(shrink(small, small.Rect, blurSide, goesOn))
 	encode := encodePNG
 	if medium.Opaque() {
 		info.ThumbnailType, encode = "image/jpeg", encodeJPEG
@@ -66,8 +66,8 @@ func (p *plan) thumbnails(first image.Image) (PictureInfo, []byte, error) {
 	return info, all, nil
 }
 
-func (p *plan) medium(first image.Image) *image.RGBA {
-	return oriented(shrink(first, image.Rectangle{Max: p.size}.Sub(p.origin), MediumSide), p.orientation)
+func (p *plan) medium(first image.Image, goesOn func() bool) *image.RGBA {
+	return oriented(shrink(first, image.Rectangle{Max: p.size}.Sub(p.origin), MediumSide, goesOn), p.orientation)
 }
 
 // thumbnailMemory returns the most that the thumbnails of a picture allocate.
@@ -106,8 +106,8 @@ func boxes(size image.Point, side int) (factor int, count image.Point) {
 
 // shrink returns an area of m at the size that fits in a square. It averages whole squares first,
 // because that is faster for a photo, and needs no copy of all its pixels (BenchmarkShrink).
-func shrink(m image.Image, area image.Rectangle, side int) *image.RGBA {
-	averaged := average(m, area, side)
+func shrink(m image.Image, area image.Rectangle, side int, goesOn func() bool) *image.RGBA {
+	averaged := average(m, area, side, goesOn)
 	size := fit(area.Size(), side)
 	if size == averaged.Rect.Size() {
 		return averaged
@@ -116,7 +116,7 @@ func shrink(m image.Image, area image.Rectangle, side int) *image.RGBA {
 }
 
 // average makes one pixel of each square. What m does not cover is transparent.
-func average(m image.Image, area image.Rectangle, side int) *image.RGBA {
+func average(m image.Image, area image.Rectangle, side int, goesOn func() bool) *image.RGBA {
 	width, height := area.Dx(), area.Dy()
 	factor, count := boxes(area.Size(), side)
 	out := image.NewRGBA(image.Rectangle{Max: count})
@@ -125,7 +125,7 @@ func average(m image.Image, area image.Rectangle, side int) *image.RGBA {
 		return out
 	}
 	strip := image.NewRGBA(image.Rect(0, 0, width, factor))
-	for y := range count.Y {
+	for y := 0; y < count.Y && goesOn(); y++ {
 		clear(strip.Pix)
 		draw.Draw(strip, strip.Rect, m, area.Min.Add(image.Pt(0, y*factor)), draw.Src)
 		rows := min(factor, height-y*factor)

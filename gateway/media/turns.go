@@ -23,8 +23,9 @@ const (
 	// slice a decoder lets those have the core who wait for it, after usualWork it counts as costly, and after maxWork it is given up.
 	// A photo takes about one slice.
 	slice     = 250 * time.Millisecond
+	longSlice = 4 * slice
 	usualWork = 2 * time.Second
-	maxWork   = 10 * time.Second
+	maxWork   = 15 * time.Second
 	// holdUpPart is the divisor of the time in which large pictures may hold up photos, after usualWork at once.
 	holdUpPart = 10
 )
@@ -54,6 +55,7 @@ type turn struct {
 	claims []claim // The core is the last, so whoever has one waits for nothing else.
 	since  time.Time
 	worked time.Duration // Before since.
+	heldUp time.Duration // The part of it in which others have waited for more than a long slice.
 }
 
 type claim struct {
@@ -134,7 +136,7 @@ func (t *turn) share(ctx context.Context) error {
 		return ErrBusy
 	}
 	last := len(t.claims) - 1
-	t.claims[last].of.Release(1)
+	t.leaveCore()
 	if err := t.claims[last].of.Acquire(ctx, 1); err != nil {
 		t.claims = t.claims[:last]
 		return err
@@ -155,14 +157,25 @@ func (c *Cleaner) mayHoldUp() bool {
 	return true
 }
 
-// end gives all back. Some work cannot be sliced: if a costly file has kept others waiting by that, the next one waits as long.
-func (t *turn) end() {
+// end gives all back. Some work cannot be sliced: end returns how long that has kept others waiting, and the next costly file waits as long.
+func (t *turn) end() (heldUp time.Duration) {
 	for _, one := range slices.Backward(t.claims) {
-		if kept := time.Since(t.since); one.of == t.of.costly && !t.since.IsZero() && kept > 2*slice && t.of.isFull() {
-			time.AfterFunc(min(kept, maxWork), func() { one.of.Release(one.n) })
-		} else {
+		switch {
+		case one.of == t.of.cores:
+			t.leaveCore()
+		case one.of == t.of.costly && t.heldUp > 0:
+			time.AfterFunc(min(t.heldUp, maxWork), func() { one.of.Release(one.n) })
+		default:
 			one.of.Release(one.n)
 		}
+	}
+	return t.heldUp
+}
+
+func (t *turn) leaveCore() {
+	t.of.cores.Release(1)
+	if kept := time.Since(t.since); kept > longSlice && t.of.isFull() {
+		t.heldUp += kept
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"image"
 	"io"
 	"math/rand/v2"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -141,11 +142,12 @@ func TestADecoderOfManyPassesIsWatchedWithinABuffer(t *testing.T) {
 func TestPhotosGetTheTimeBackThatACostlyPictureHasNotShared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, began := &Cleaner{Cores: 1}, time.Now()
+		var heldUp atomic.Int64
 		for range 5 {
 			go func() {
 				if turn, err := c.take(t.Context(), 1, true); err == nil {
 					time.Sleep(3 * time.Second)
-					turn.end()
+					heldUp.Add(int64(turn.end()))
 				}
 			}()
 		}
@@ -159,6 +161,19 @@ func TestPhotosGetTheTimeBackThatACostlyPictureHasNotShared(t *testing.T) {
 		if photo.end(); time.Since(began) > 4*time.Second {
 			t.Errorf("a photo of one second has taken %v", time.Since(began))
 		}
-		time.Sleep(maxWait)
+		if time.Sleep(maxWait); time.Duration(heldUp.Load()) != 3*time.Second {
+			t.Errorf("their senders are charged %v, want the time that the photo has waited", time.Duration(heldUp.Load()))
+		}
 	})
+}
+
+func always() bool { return true }
+
+// For a picture with a palette, this takes ten times as long as the decoding.
+func TestAThumbnailSharesItsCoreAfterEachRow(t *testing.T) {
+	m, asked := image.NewGray(image.Rect(0, 0, 640, 640)), 0
+	shrink(m, m.Rect, SmallSide, func() bool { asked++; return asked < 100 })
+	if asked != 100 {
+		t.Errorf("it has asked %d times, want to end at the hundredth", asked)
+	}
 }

@@ -2,6 +2,7 @@ package webhooks
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -11,6 +12,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"golang.org/x/sync/semaphore"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -26,7 +29,7 @@ const (
 	// maxChecks bounds the concurrent checks. 256: each takes a goroutine and a connection. If
 	// endpoints answer in 50 ms, this is enough for 5,000 messages a second.
 	maxChecks = 256
-	// fewChecks is how many of a person the endpoint has at once, so that they cannot crowd it. 4: more than they type. Further
+	// fewChecks is how many of a person a quick endpoint has at once, so that they cannot crowd it. 4: more than they type. Further
 	// ones wait for checkPatience, unless half of all are in use.
 	fewChecks     = 4
 	checkPatience = 500 * time.Millisecond
@@ -41,6 +44,18 @@ type sender struct {
 	user   string
 }
 
+// A share is what a sender has of the checks in progress.
+type share struct {
+	checks int
+	places *semaphore.Weighted // fewChecks
+}
+
+// weight is how many places a check takes, so that an endpoint with one worker does all of a sender's in half of the
+// timeout. Otherwise they could make it late, and pass unchecked. Worker.mu is held.
+func (l *line) weight() int64 {
+	return min(fewChecks, 1+int64(cmp.Or(l.took, checkTimeout)*2*fewChecks/checkTimeout))
+}
+
 var errUnchecked = entity.Errorf(entity.Overloaded, "the webhook of the tenant does not answer")
 
 // Answer lets the webhook of a tenant decide whether a message may be sent. It returns at
@@ -49,27 +64,30 @@ func (w *Worker) Answer(q *entity.Question, done func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	from := sender{q.To.Tenant, q.Caller.User}
-	if w.node == nil || w.stopped || w.checks >= maxChecks || w.checks >= maxChecks/2 && w.checksOf[from] >= fewChecks {
+	theirs := w.shares[from]
+	if theirs == nil {
+		theirs = &share{places: semaphore.NewWeighted(fewChecks)}
+	}
+	if w.node == nil || w.stopped || w.checks >= maxChecks || w.checks >= maxChecks/2 && theirs.checks >= fewChecks {
 		q.Answer(&pb.CheckMessageResponse{Busy: true}, nil)
 		go done() // It ends when done returns.
 		return
 	}
 	w.checks++
-	if w.checksOf[from]++; w.placesOf[from] == nil {
-		w.placesOf[from] = make(chan struct{}, fewChecks)
-	}
-	l, places := w.line(q.To.Tenant), w.placesOf[from]
+	theirs.checks++
+	w.shares[from] = theirs
+	l := w.line(q.To.Tenant)
+	weight := l.weight()
 	w.crew.Go(func() { // It ends within checkPatience and checkTimeout.
 		var resp *pb.CheckMessageResponse
 		err := w.crew.Try(func() (err error) {
-			resp, err = w.checkInTurn(l, q, places)
+			resp, err = w.checkInTurn(l, q, theirs, weight)
 			return err
 		})
 		w.mu.Lock()
 		w.checks--
-		if w.checksOf[from]--; w.checksOf[from] == 0 {
-			delete(w.checksOf, from)
-			delete(w.placesOf, from)
+		if theirs.checks--; theirs.checks == 0 {
+			delete(w.shares, from)
 		}
 		w.mu.Unlock()
 		if err != nil {
@@ -81,26 +99,26 @@ func (w *Worker) Answer(q *entity.Question, done func()) {
 	})
 }
 
-// checkInTurn waits for one of the sender's places. A server key needs none: the endpoint is its own.
-func (w *Worker) checkInTurn(l *line, q *entity.Question, places chan struct{}) (*pb.CheckMessageResponse, error) {
+// checkInTurn waits for the sender's places. A server key needs none: the endpoint is its own.
+func (w *Worker) checkInTurn(l *line, q *entity.Question, theirs *share, weight int64) (*pb.CheckMessageResponse, error) {
 	if q.Caller.Key() == "" {
-		select {
-		case places <- struct{}{}:
-			defer func() { <-places }()
-		case <-time.After(checkPatience):
-			return &pb.CheckMessageResponse{Busy: true}, nil
+		ctx, cancel := context.WithTimeout(context.Background(), checkPatience)
+		defer cancel()
+		if theirs.places.Acquire(ctx, weight) != nil {
+			return &pb.CheckMessageResponse{Busy: true}, nil //nolint:nilerr // An error could let the message pass.
 		}
+		defer theirs.places.Release(weight)
 	}
 	return w.check(l, q)
 }
 
-// failsAgain reports whether a check has failed for the same sender as the one before, which may be their doing, or while the
+// noteCheck remembers how long a check took, and reports whether it has failed for the same sender as the one before, which may be their doing, or while the
 // endpoint counts as down already. Such a one is only counted.
-func (w *Worker) failsAgain(l *line, user string, how outcome) bool {
+func (w *Worker) noteCheck(l *line, user string, how outcome, took time.Duration) (again bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	again := (how == late || how == unreachable) && l.checks.failures > 0 && (l.checked == user || w.now().Before(l.checks.held))
-	if l.checked = user; again {
+	again = (how == late || how == unreachable) && l.checks.failures > 0 && (l.checked == user || w.now().Before(l.checks.held))
+	if l.checked, l.took = user, took; again {
 		w.count(l, how)
 	}
 	return again
@@ -117,8 +135,9 @@ func (w *Worker) check(l *line, q *entity.Question) (*pb.CheckMessageResponse, e
 	}
 	ctx, cancel := context.WithTimeout(w.crew.Finishing(), checkTimeout)
 	defer cancel()
+	began := time.Now()
 	resp, how, err := endpoint.check(ctx, q, w.now())
-	if !w.failsAgain(l, q.Caller.User, how) {
+	if again := w.noteCheck(l, q.Caller.User, how, time.Since(began)); !again {
 		w.learn(l, &l.checks, how, err)()
 	}
 	if resp == nil {

@@ -99,7 +99,7 @@ func TestAnEndpointThatAnswersIsAskedWhateverItHasRefused(t *testing.T) {
 
 func TestABurstOfChecksIsRefusedAndLeavesRoomForOthers(t *testing.T) {
 	w := serving(t, map[string]outbound.Webhook{"acme": local("http://127.0.0.1:1")})
-	w.checks, w.checksOf[sender{1, "ann"}] = maxChecks/2, maxChecks/2
+	w.checks, w.shares[sender{1, "ann"}] = maxChecks/2, &share{checks: maxChecks / 2}
 	for user, want := range map[string]bool{"ann": true, "bob": false} {
 		if resp, _ := wait(t, w.beginCheck(user, "hello")).Reply.(*pb.CheckMessageResponse); resp.GetBusy() != want {
 			t.Errorf("for %s the server is busy: %t, want %t", user, !want, want)
@@ -136,5 +136,23 @@ func TestOneSenderCannotMakeAnEndpointCountAsDown(t *testing.T) {
 	working.Store(true)
 	if out := wait(t, w.beginCheck("bob", "hello")); out.Err != nil {
 		t.Errorf("somebody else gets %v, want an answer", out.Err)
+	}
+}
+
+func TestASlowEndpointGetsOneCheckOfASenderAtATime(t *testing.T) {
+	var working atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		defer working.Add(-1)
+		if working.Add(1) > 1 {
+			t.Error("it gets several")
+		}
+		time.Sleep(300 * time.Millisecond)
+	}))
+	defer server.Close()
+	w := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
+	for range 2 { // Before and after its speed is known.
+		for _, over := range []<-chan entity.Outcome{w.beginCheck("ann", "one"), w.beginCheck("ann", "two")} {
+			wait(t, over)
+		}
 	}
 }

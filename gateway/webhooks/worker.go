@@ -91,8 +91,7 @@ type Worker struct {
 	turns     []*line // lines that may start an attempt; the next one comes first
 	inFlight  int
 	checks    int // in progress
-	checksOf  map[sender]int
-	placesOf  map[sender]chan struct{}
+	shares    map[sender]*share
 }
 
 // A line is the queue of one tenant. Worker.mu guards it.
@@ -100,11 +99,12 @@ type line struct {
 	endpoint       *endpoint // nil: the tenant has no webhook
 	waiting        []task
 	inFlight       int
-	listed         bool      // set while the line is in Worker.turns
-	dropping       bool      // the log says that events are dropped
-	events, checks health    // apart, because an endpoint may refuse events and still check messages
-	checked        string    // the user whose check has ended last
-	attempts       []Attempt // the latest ones, the oldest first
+	listed         bool          // set while the line is in Worker.turns
+	dropping       bool          // the log says that events are dropped
+	events, checks health        // apart, because an endpoint may refuse events and still check messages
+	checked        string        // the user whose check has ended last
+	took           time.Duration // by that check
+	attempts       []Attempt     // the latest ones, the oldest first
 }
 
 // A health says how an endpoint has answered one kind of request.
@@ -137,7 +137,7 @@ func New(cfg Config) (*Worker, error) {
 		config: cfg, attemptTimeout: attemptTimeout, now: time.Now,
 		maxInFlight: maxInFlight, perTenant: maxInFlightPerTenant, maxWaiting: maxWaiting,
 		guarded: outbound.NewTransport(false), open: outbound.NewTransport(true),
-		endpoints: map[string]*endpoint{}, lines: map[entity.Tenant]*line{}, checksOf: map[sender]int{}, placesOf: map[sender]chan struct{}{},
+		endpoints: map[string]*endpoint{}, lines: map[entity.Tenant]*line{}, shares: map[sender]*share{},
 	}
 	if w.show = cfg.Registry.ByName(showMethod); w.show == nil {
 		return nil, fmt.Errorf("no feature has the method %s", showMethod)
