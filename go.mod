@@ -33,6 +33,7 @@ require (
 	github.com/prometheus/client_model v0.6.3
 	github.com/prometheus/procfs v0.22.0
 	github.com/standard-webhooks/standard-webhooks/libraries v0.0.1
+	github.com/trustelem/zxcvbn v1.0.1
 	github.com/uber/h3-go/v4 v4.4.1
 	github.com/valyala/fasthttp v1.74.0
 	github.com/wneessen/go-mail v0.7.3

@@ -12,11 +12,13 @@ import (
 	"net/http"
 	"net/netip"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
 
 	"github.com/alexedwards/argon2id"
+	"github.com/trustelem/zxcvbn/frequency"
 	"golang.org/x/text/unicode/norm"
 
 	"kith/actors/entity"
@@ -100,6 +102,9 @@ func (v *visit) newPassword(way pb.Credential_Way, password string) (*pb.Proved,
 	if n := utf8.RuneCountInString(password); n < leastPassword || n > mostPassword {
 		return nil, entity.Errorf(entity.Invalid, "a password has from %d to %d characters", leastPassword, mostPassword)
 	}
+	if obvious(password) {
+		return nil, errObvious
+	}
 	if v.breached(password) {
 		return nil, entity.Errorf(entity.Invalid, "this password was stolen somewhere else, so attackers try it first; choose another")
 	}
@@ -108,6 +113,15 @@ func (v *visit) newPassword(way pb.Credential_Way, password string) (*pb.Proved,
 		c.Verifier, err = argon2id.CreateHash(v.peppered(password), cost)
 		return err
 	})
+}
+
+var errObvious = entity.Errorf(entity.Invalid, "this password is too easy to guess; choose another")
+
+// obvious reports whether a password is one of the 30,000 most common ones, or repeats up to three characters.
+func obvious(password string) bool {
+	password = strings.ToLower(norm.NFKC.String(password))
+	different := slices.Compact(slices.Sorted(strings.SplitSeq(password, "")))
+	return len(different) <= 3 || slices.Contains(frequency.FrequencyLists["passwords"], password)
 }
 
 // breached asks for all stolen passwords whose hash begins like that of this one.
@@ -194,6 +208,8 @@ func (v *visit) signUpByPassword(req *pb.FinishSignInRequest, username string) (
 		return in, entity.Errorf(entity.Denied, "a username and a password are not enough for a new account here")
 	case req.RequestId == "":
 		return in, entity.Errorf(entity.Invalid, "a sign-up with a password needs a request_id")
+	case strings.EqualFold(req.Proof.Answer, username):
+		return in, errObvious
 	}
 	if err := v.spend(v.newcomers()); err != nil {
 		return in, err

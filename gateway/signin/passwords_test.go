@@ -167,3 +167,10 @@ func TestAFewAddressesDoNotStopThePasswordsOfOthers(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestAnObviousPasswordIsRefused(t *testing.T) {
+	ann := newWorld(t).app().signIn(annMail)
+	for _, guess := range []string{"12345678", "Password1", "qwertyuiop", "ababababab", "１２３４５６７８"} {
+		ann.refused(&pb.SetPasswordRequest{Password: guess}, entity.Invalid)
+	}
+}
