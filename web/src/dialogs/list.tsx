@@ -168,7 +168,7 @@ function Say({ dialog: d, last, here }: { dialog: Dialog; last?: Message; here: 
     <span class="say cut" dir="auto">
       {typing.length ? <span class="doing">{d.peer ? t.typing : t.areTyping(typing.map((id) => nameOf(person(id)).split(' ')[0]!))}</span>
         : draft ? <><span class="unsent">{t.draft}</span> {draft}</>
-          : sending ? <>{sending.refused && sending.refused !== t.mayBeSent ? <span class="unsent">{t.unsent}</span> : `${t.you}:`} {gist({ content: sending.request.content })}</>
+          : sending ? <>{sending.refused && !sending.doubtful ? <span class="unsent">{t.unsent}</span> : `${t.you}:`} {gist({ content: sending.request.content })}</>
             : last ? <>{by && <b>{by}: </b>}{gist(last.body)}</> : <span class="faint">{t.nothingSaid}</span>}
     </span>
   );

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { open } from '../api/link.ts';
-import { makesMessage, outbox, refusal } from '../store/outbox.ts';
+import { makesMessage, outbox, refusal, warn, warned } from '../store/outbox.ts';
 import { t } from '../text/index.ts';
 import { Icon } from './icons.tsx';
 
@@ -17,17 +17,17 @@ export function Strip() {
     const timer = setTimeout(() => { long.value = true; }, patience);
     return () => clearTimeout(timer);
   }, [open.value]);
+  if (warned.value) return <p class="strip" role="alert"><Icon name="warn" small /><span class="grow">{t.mayBeUndone}</span><button class="button little" onClick={() => warn(false)}>{t.close}</button></p>;
   if (!long.value || open.value) return null;
   const waiting = outbox.value.filter(makesMessage).length;
   return <p class="strip" role="status"><Icon name="clock" small /><span class="grow">{t.offline} {waiting > 0 && t.waiting(waiting)}</span></p>;
 }
 
 export function Toast() {
-  const stays = refusal.value === t.mayBeUndone;
   useEffect(() => {
-    if (!refusal.value || stays) return;
+    if (!refusal.value) return;
     const timer = setTimeout(() => { refusal.value = ''; }, 6000);
     return () => clearTimeout(timer);
   }, [refusal.value]);
-  return <p class="toast" role="alert">{refusal.value && <span class="card">{refusal.value} {stays && <button class="button little" onClick={() => { refusal.value = ''; }}>{t.close}</button>}</span>}</p>;
+  return <p class="toast" role="alert">{refusal.value && <span class="card">{refusal.value}</span>}</p>;
 }

@@ -129,7 +129,7 @@ export function Unsent({ sending }: { sending: Sending<'Messages.Send'> }) {
         : content && isPoll({ content }) ? <Poll dialog={dialog(sending.request.conversation_id!)!} message={asMessage(content, sending.at)} /> : <Content message={{ content }} picture={pictureOf({ content })} />}
       {refused && <span class="from refused">{refused}</span>}
       <span class="at">
-        {refused ? <button class="again" tabIndex={-1} onClick={choose}><Icon name="warn" small />{refused === t.mayBeSent ? t.tryAgain : t.notSent}</button> : <><Icon name="clock" small /><span class="sr">{t.sending}</span></>}
+        {refused ? <button class="again" tabIndex={-1} onClick={choose}><Icon name="warn" small />{sending.doubtful ? t.tryAgain : t.notSent}</button> : <><Icon name="clock" small /><span class="sr">{t.sending}</span></>}
       </span>
       <button class="icon act" aria-label={t.messageMenu} tabIndex={-1} onClick={choose} />
     </div>

@@ -1,5 +1,5 @@
 // Where somebody signs in: on their first visit, and when the server has ended the connection
-// for good. The address still says where they were. What the device keeps stays, unless it was signed out.
+// for good. The address still says where they were. What they have not sent stays, unless the device was signed out.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
@@ -11,7 +11,7 @@ import { Logo } from '../look/icons.tsx';
 import { Lazy } from '../look/lazy.tsx';
 import { closeSheet, Sheets } from '../look/sheet.tsx';
 import { endPush } from '../push/own.ts';
-import { erase } from '../store/keep.ts';
+import { erase, eraseChats } from '../store/keep.ts';
 import { me } from '../store/state.ts';
 import { start } from '../store/sync.ts';
 import { t } from '../text/all.ts';
@@ -22,6 +22,7 @@ const required = () => import('../rights/required.tsx');
 export function Enter() {
   const why = whyHere(ended.value);
   useEffect(() => {
+    if (why === 'expired' || why === 'invalid') void eraseChats(); // With such a token it would never hear of a sign-out, or of what was deleted.
     if (ended.value !== signedOut) return;
     closeSheet();
     void endPush();

@@ -30,10 +30,12 @@ export function begin(tenant: string, user: string) {
   db = next;
 }
 
+const from = (beginning: string) => IDBKeyRange.bound(beginning, `${beginning}\uffff`);
+
 /** load returns all rows whose key begins so, by key. */
 export async function load<T>(beginning: string): Promise<Map<string, T>> {
   const rows = await run('readonly', (store) => {
-    const range = IDBKeyRange.bound(beginning, `${beginning}\uffff`);
+    const range = from(beginning);
     return Promise.all([done(store.getAllKeys(range)), done(store.getAll(range))]);
   });
   if (!rows) return new Map([...memory].filter(([key]) => key.startsWith(beginning)) as [string, T][]);
@@ -78,6 +80,13 @@ export async function eraseCopies(): Promise<void> {
   (await db)?.close();
   db = Promise.resolve(undefined);
   try { await done(indexedDB.deleteDatabase(name)); } catch { /* There was no storage. */ }
+}
+
+/** eraseChats leaves what the person has written and not sent. The next tab that is elected writes all that it has. */
+export async function eraseChats() {
+  if (!writer) return;
+  writer = false;
+  await run('readwrite', (store) => Promise.all(['token', 'dialogs', 'people', from('log:')].map((key) => done(store.delete(key)))));
 }
 
 const followed = new Map<string, () => unknown>();

@@ -58,7 +58,7 @@ it('keeps the text of a message from an earlier visit that cannot be scheduled a
 it('does not repeat what the server may have forgotten, unless it protects somebody or the person says so', async () => {
   vi.useFakeTimers();
   [outbox.value, happened.length] = [[], 0];
-  for (const [i, method] of ['Messages.Send', 'Privacy.Unblock', 'Groups.Remove', 'Privacy.Block'].entries()) {
+  for (const [i, method] of ['Messages.Send', 'Privacy.Unblock', 'Groups.Remove', 'Privacy.Block', 'Consents.Withdraw'].entries()) {
     const earlier = outbox.value;
     [outbox.value, open.value] = [[], true];
     void post(method as never, { conversation_id: i, delete_messages: method === 'Groups.Remove' } as never, { id: `lost ${method}` });
@@ -72,6 +72,7 @@ it('does not repeat what the server may have forgotten, unless it protects someb
   await vi.runAllTimersAsync();
   again('lost Messages.Send');
   await vi.runAllTimersAsync();
-  expect(happened.filter((id) => id !== id.toUpperCase())).toEqual(['lost Privacy.Block', 'never left', 'lost Messages.Send']);
+  expect(happened.filter((id) => id !== id.toUpperCase())).toEqual(['lost Privacy.Block', 'lost Consents.Withdraw', 'never left', 'lost Messages.Send']);
   expect(outbox.value.map((s) => s.id)).toEqual(['sent by another tab']);
+  expect(kept.get('warned')).toBe(true);
 });

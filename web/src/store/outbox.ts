@@ -19,6 +19,7 @@ export interface Sending<M extends Method = Method> {
   held?: boolean; // It was done without a connection and has never left, so it can still be taken back.
   left?: number; // When it was first sent, by the server's clock.
   refused?: string; // The server's sentence. It waits for the person to decide.
+  doubtful?: boolean; // The server has not refused it: it may have arrived.
   parts?: Part[]; // The files that it needs. Until they are uploaded, what is done later goes first.
   batch?: string; // What has the same one is uploaded in its order.
 }
@@ -86,9 +87,13 @@ export function post<M extends Method>(method: M, request: Omit<Request<M>, 'req
 /** refusal is the server's sentence about what it has refused last. */
 export const refusal = signal('');
 
+/** warned says that a change was given up. It stays until the person has closed it, also over visits. */
+export const warned = signal(false);
+export const warn = (on: boolean) => void save('warned', (warned.value = on));
+
 /** again sends what was refused once more. Its files may have expired since, so they are looked at again. */
 export function again(id: string) {
-  for (const s of outbox.value) if (s.id === id) replace({ ...timed(s), refused: undefined, left: serverNow(), parts: s.parts?.map((p) => ({ ...p, done: false })) });
+  for (const s of outbox.value) if (s.id === id) replace({ ...timed(s), refused: undefined, doubtful: false, left: serverNow(), parts: s.parts?.map((p) => ({ ...p, done: false })) });
   flush();
 }
 
@@ -137,8 +142,10 @@ const remembered = 23 * 3_600_000;
 
 /** harmless says whether something protects a person and destroys nothing newer, so that it had better happen twice than never. */
 function harmless({ method, request }: Sending) {
-  const { audience, delete_messages } = request as { audience?: string; delete_messages?: boolean };
-  return audience === 'NOBODY' || (!delete_messages && /\.(Block|Hide|Remove|Revoke\w*|SignOut|Stop\w*|CancelScheduled)$/.test(method));
+  const { audience, delete_messages, on, paused } = request as { audience?: string; delete_messages?: boolean; on?: boolean; paused?: boolean };
+  if (method.startsWith('Modes.')) return on;
+  if (/\.Set(Sharing|Frequent)$/.test(method)) return !on;
+  return audience === 'NOBODY' || paused || (!delete_messages && /^Consents\.Withdraw|\.(Block|Hide|Remove|Revoke\w*|SignOut|Stop\w*|CancelScheduled)$/.test(method));
 }
 
 /** awake is how long something may wait before another tab may have sent it unnoticed, in ms. It is less than the hour to spare. */
@@ -159,7 +166,10 @@ async function drive(lane: unknown) {
     try {
       if (!next.left) replace((next = { ...next, held: false, left: Date.now() - next.at < awake ? serverNow() : await leftElsewhere(next) }));
       if (!outbox.value.includes(next)) continue; // It was discarded meanwhile.
-      if (serverNow() - next.left! > remembered && !harmless(next)) throw new Refused('expired', makesMessage(next) ? t.mayBeSent : t.mayBeUndone);
+      if (serverNow() - next.left! > remembered && !harmless(next)) {
+        next = { ...next, doubtful: true };
+        throw new Refused('expired', makesMessage(next) ? t.mayBeSent : t.mayBeUndone);
+      }
       const reply = await call(next.method, { ...next.request, request_id: next.id } as never);
       finish(next, reply);
       wait = 500;
@@ -194,7 +204,8 @@ export function refuse(sent: Sending, refused: Refused) {
     replace({ ...sent, method: 'Messages.Send', request, refused: refused.message });
   } else {
     drop(sent.id);
-    if (sent.method !== 'Files.Delete' || refused.code !== 'not_found') refusal.value = refused.message; // What is gone already is no news.
+    if (sent.doubtful) warn(true);
+    else if (sent.method !== 'Files.Delete' || refused.code !== 'not_found') refusal.value = refused.message; // What is gone already is no news.
   }
   answered.get(sent.id)?.(undefined, refused);
   answered.delete(sent.id);

@@ -9,7 +9,7 @@ import { signOuts, type Session } from '../api/session.ts';
 import * as dialog from './dialog.ts';
 import { after, cut, empty, expired, find, fromPage, isMessage, lacks, latest, put, without, type Log, type Message } from './log.ts';
 import { begin, elect, follow, load } from './keep.ts';
-import { outbox, restore, type Sending } from './outbox.ts';
+import { outbox, restore, warned, type Sending } from './outbox.ts';
 import { contentOf } from './said.ts';
 import { allLogs, change, dialogs, everybody, learn, log, me, meet, whenAsked, type Person } from './state.ts';
 
@@ -34,6 +34,7 @@ export async function start(session: Session) {
   });
   expire();
   setInterval(expire, 1000);
+  warned.value = Boolean(kept.get('warned'));
   token.value = (kept.get('token') as string) ?? '';
   follow('token', () => token.value);
   follow('dialogs', () => [...dialogs.value.values()]);
@@ -246,7 +247,7 @@ function doubtText(conversation: number, seq: number) {
   paced(function next() {
     const last = Math.max(...seqs);
     seqs.delete(last);
-    if (find(log(conversation).value, last)) again(conversation, last).catch(soon);
+    if (find(log(conversation).value, last)) again(conversation, last).catch((no: Refused) => { if (no.passing) setTimeout(doubtText, askAgain, conversation, last); });
     if (seqs.size) queueMicrotask(() => paced(next, seqs));
   }, seqs);
 }

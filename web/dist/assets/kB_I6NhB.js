@@ -1,1 +1,0 @@
-export{t as NewPoll}from"./kJ3uSJD6.js";

@@ -1,1 +1,0 @@
-import{Nt as e,wi as t}from"./first-UYlDfrAC.js";var n=t(()=>!e.value.length||e.value.includes(`listed_page`));export{n as t};

@@ -1,1 +1,0 @@
-export{r as confirmed}from"./kDs4rC3V.js";

@@ -1,0 +1,1 @@
+export{r as askedElsewhere,i as takenByOperator}from"./k5CdeEE7.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kB4mi_RS.js","assets/first-UYlDfrAC.js","assets/first-DjteHs0N.css","assets/kDemqNiV.js","assets/kB6Q1mG9.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBdcBaSC.js";import{_i as n}from"./first-UYlDfrAC.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kB4mi_RS.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kDemqNiV.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kB6Q1mG9.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

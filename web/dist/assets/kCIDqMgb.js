@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDpoxGhp.js","assets/first-UYlDfrAC.js","assets/first-DjteHs0N.css"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBdcBaSC.js";import{_i as n}from"./first-UYlDfrAC.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kmbllnQD.js`),[]),"./text/ru.ts":()=>n(()=>import(`./kDpoxGhp.js`),__vite__mapDeps([0,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDRDPqIZ.js`),[])}),`./text/${t}.ts`,3));export{r as t};

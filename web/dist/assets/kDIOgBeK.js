@@ -1,1 +1,0 @@
-import{Oi as e,jr as t,kr as n}from"./first-UYlDfrAC.js";var r=e=>`once:${e.conversation_id}:${e.seq}:`,i=e(new Map),a=e=>i.value.get(r(e));function o(e,n){i.value=new Map(i.value).set(r(e),n),t(r(e),n)}async function s(e){let t=(await n(r(e))).get(r(e));t!==void 0&&t<(a(e)??1/0)&&(i.value=new Map(i.value).set(r(e),t))}export{o as n,s as r,a as t};

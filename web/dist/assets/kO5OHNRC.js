@@ -1,1 +1,0 @@
-export{t as Person}from"./kD3o8P4h.js";

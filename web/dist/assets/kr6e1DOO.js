@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kqoD9FyU.js";
