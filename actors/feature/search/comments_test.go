@@ -100,6 +100,12 @@ func TestHiddenCommentsChangeNoPage(t *testing.T) {
 	if hidden, absent := page("pregnant"), page("divorced"); !proto.Equal(hidden, absent) || absent.Cursor == "" {
 		t.Errorf("a hidden word gets %v, and one that nobody has written %v; want the same cursor", hidden, absent)
 	}
+	everywhere := func(word string) *pb.SearchMessagesResponse {
+		return do[*pb.SearchMessagesResponse](n, "eve", &pb.SearchMessagesRequest{Sought: &pb.Sought{Words: word}})
+	}
+	if hidden, absent := everywhere("pregnant"), everywhere("divorced"); !proto.Equal(hidden, absent) {
+		t.Errorf("in all dialogs a hidden word gets %v, and one that nobody has written %v", hidden, absent)
+	}
 	if got := n.excerpts("eve", in, &pb.Sought{Words: "needle"}, 0); len(got) != 1 {
 		t.Errorf("behind them %q is found, want one comment", got)
 	}

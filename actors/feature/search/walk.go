@@ -140,7 +140,7 @@ func (w *walk) inIndex(from, last uint64) bool {
 			}
 			last = max(base, 1) - 1
 		}
-		if size == 2*firstBlocks && w.since > 0 && from <= last { // It takes as long as the blocks so far.
+		if size == 2*firstBlocks && w.since > 0 && !w.veiled && from <= last { // It takes as long as the blocks so far.
 			from = max(from, w.v.FirstSince(w.since))
 		}
 	}
