@@ -91,18 +91,6 @@ story('a timer that was set behind a block is shown after the unblock', async (w
   await ann.page.getByText('New messages delete themselves after 7 days').waitFor();
 });
 
-/** everythingKept runs in a page, and returns its databases as text. */
-async function everythingKept() {
-  const done = (request) => new Promise((resolve) => { request.onsuccess = () => resolve(request.result); });
-  const all = [];
-  for (const { name } of await indexedDB.databases()) {
-    const db = await done(indexedDB.open(name));
-    for (const store of db.objectStoreNames) all.push(await done(db.transaction(store).objectStore(store).getAll()));
-    db.close();
-  }
-  return JSON.stringify(all);
-}
-
 story('messages delete themselves on a device without a network, too', async (world) => {
   const { ann, bob, talk } = await world.chat();
   await bob.says(talk, 'for good');
@@ -118,7 +106,7 @@ story('messages delete themselves on a device without a network, too', async (wo
   await ann.page.clock.setSystemTime(Date.now() + 86_400_000);
   await until(0, () => ann.page.getByText('for a day').count());
 
-  const isKept = async () => (await ann.page.evaluate(everythingKept)).includes('for two days');
+  const isKept = async () => (await ann.keeps()).includes('for two days');
   await ann.page.reload();
   await ann.sees('an answer');
   assert.ok(await isKept());
@@ -223,7 +211,7 @@ story('a timer is remembered without a network, and one that ends while somebody
   const { ann, bob, talk } = await world.chat();
   const banner = ann.page.getByText('New messages delete themselves');
   await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86400 });
-  await until(true, async () => (await ann.page.evaluate(everythingKept)).includes('86400'));
+  await until(true, async () => (await ann.keeps()).includes('86400'));
   await ann.context.routeWebSocket(/websocket/, (socket) => { // The server never says it again.
     const server = socket.connectToServer();
     socket.onMessage((sent) => server.send(sent.replace('Timers.AutoDelete', 'Timers.Nothing')));
@@ -235,7 +223,7 @@ story('a timer is remembered without a network, and one that ends while somebody
   await ann.field.fill('My PIN is 1234');
   await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
   await banner.waitFor({ state: 'detached' });
-  await until(true, async () => (await ann.page.evaluate(everythingKept)).includes('[0,86400]'));
+  await until(true, async () => (await ann.keeps()).includes('[0,86400]'));
   await ann.field.press('Enter');
   await ann.page.getByText('would stay longer').waitFor();
   await world.pictured(ann, 'timer-ended');

@@ -134,3 +134,20 @@ story('the focus stays in the chat when its message is deleted', async (world) =
   await ann.chooses('Delete for me', 'hello');
   await until(true, () => ann.log.evaluate((log) => log === document.activeElement));
 });
+
+story('what is scheduled without a network is listed, and can be taken back', async (world) => {
+  const { ann } = await world.chat();
+  await ann.page.evaluate(() => navigator.serviceWorker.ready.then(() => true));
+  await ann.page.reload();
+  await ann.begins('happy birthday');
+  ann.link.cut();
+  await ann.page.getByText('Offline.').waitFor();
+  await ann.page.getByRole('button', { name: 'Send' }).click({ button: 'right' });
+  await ann.page.getByRole('menuitem', { name: 'In an hour' }).click();
+  await ann.page.getByRole('button', { name: '1 scheduled' }).click();
+  const item = ann.page.getByRole('dialog').getByRole('listitem').filter({ hasText: 'happy birthday' });
+  await item.waitFor();
+  await world.pictured(ann, 'scheduled-offline');
+  await item.getByRole('button').click();
+  await item.waitFor({ state: 'detached' });
+});

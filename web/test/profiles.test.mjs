@@ -188,3 +188,23 @@ story('an address with a page of the settings that does not exist shows the prof
   await ann.page.evaluate(() => { location.hash = '#/settings/__proto__'; });
   await ann.page.getByText('First name').waitFor();
 });
+
+story('a browser whose token has ended keeps no chats, and gets them back with a new one', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  const keepsIt = async () => (await ann.keeps()).includes('between us');
+  await bob.says(talk, 'between us');
+  await until(true, keepsIt);
+  const first = ann.page;
+  await ann.comes();
+  await ann.opens('Bob');
+  for (const tab of [first, ann.page]) {
+    await tab.evaluate((token) => sessionStorage.setItem('kith-token', token), ann.server.token(ann.id, 'browser', { iat: 1, exp: 2 }));
+    await tab.reload();
+    await tab.getByRole('textbox', { name: 'Sign-in link' }).waitFor();
+  }
+  await until(false, keepsIt);
+  await ann.page.getByRole('textbox', { name: 'Sign-in link' }).fill(ann.signInLink());
+  await ann.page.keyboard.press('Enter');
+  await ann.sees('between us');
+  await until(true, keepsIt); // Although the first tab is still open.
+});

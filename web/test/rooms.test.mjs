@@ -4,18 +4,6 @@ import assert from 'node:assert/strict';
 import { axe, barriers } from './access.test.mjs';
 import { story } from './story.mjs';
 
-/** stored runs in a page, and returns everything that it keeps on the device. */
-async function stored() {
-  const done = (request) => new Promise((resolve) => { request.onsuccess = () => resolve(request.result); });
-  const all = [{ ...localStorage }, { ...sessionStorage }];
-  for (const { name } of await indexedDB.databases()) {
-    const db = await done(indexedDB.open(name));
-    for (const store of db.objectStoreNames) all.push(await done(db.transaction(store).objectStore(store).getAll()));
-    db.close();
-  }
-  return JSON.stringify(all);
-}
-
 story('three people talk in a room, one is removed, and nothing is kept', async (world) => {
   const [ann, bob, cat] = [await world.person('Ann', { reducedMotion: 'reduce' }), await world.person('Bob'), await world.person('Cat')];
   const presses = (p, name) => p.page.getByRole('button', { name, exact: true }).first().click();
@@ -92,7 +80,7 @@ story('three people talk in a room, one is removed, and nothing is kept', async 
   await bob.writes('Order, please');
   await ann.log.getByRole('button', { name: 'Bob Admin' }).waitFor();
 
-  for (const p of [ann, bob]) assert.doesNotMatch(await p.page.evaluate(stored), /in goal|Welcome, both/);
+  for (const p of [ann, bob]) assert.doesNotMatch(await p.keeps(), /in goal|Welcome, both/);
   assert.equal(await ann.row('Match night').count(), 0);
   await ann.page.getByRole('link', { name: 'Leave' }).click();
   await shows(bob, '1 here now');

@@ -173,6 +173,9 @@ class Person {
   /** leaves closes the page, without a word to the server. */
   async leaves() { await this.page.close(); }
 
+  /** keeps is all that their browser has stored, as text. */
+  keeps() { return this.page.evaluate(stored); }
+
   get chats() { return this.page.getByRole('region', { name: 'Chats' }); }
   get log() { return this.page.getByRole('log', { name: 'Messages' }); }
   get field() { return this.page.getByRole('textbox', { name: 'Message' }); }
@@ -247,4 +250,16 @@ export async function until(want, look) {
     }
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
+}
+
+/** stored runs in a page, and returns everything that it keeps on the device. */
+async function stored() {
+  const done = (request) => new Promise((resolve) => { request.onsuccess = () => resolve(request.result); });
+  const all = [{ ...localStorage }, { ...sessionStorage }];
+  for (const { name } of await indexedDB.databases()) {
+    const db = await done(indexedDB.open(name));
+    for (const store of db.objectStoreNames) all.push(await done(db.transaction(store).objectStore(store).getAll()));
+    db.close();
+  }
+  return JSON.stringify(all);
 }

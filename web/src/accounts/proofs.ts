@@ -9,9 +9,9 @@ import type { Show, Step } from './step.tsx';
 import { say } from './words.ts';
 
 /** ways is what the server offers. Without a url, people do not sign in here; undefined: not known yet. */
-export const ways = signal<SignInWaysResponse | undefined>(undefined);
+export const ways = signal<SignInWaysResponse & { offline?: boolean } | undefined>(undefined);
 
-export const askWays = () => knock('SignIn.Ways', {}).then((w) => { ways.value = w; }, () => { ways.value ??= {}; });
+export const askWays = () => knock('SignIn.Ways', {}).then((w) => { ways.value = w; }, (no: { code: string }) => { if (!ways.value?.url) ways.value = { offline: no.code === 'lost' }; });
 
 /** Passkeys and providers know the server by one address. */
 const home = () => ways.value?.url === location.origin;

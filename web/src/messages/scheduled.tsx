@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { ScheduledItem } from '../api/types.gen.ts';
-import { post } from '../store/outbox.ts';
+import { discard, pending, post } from '../store/outbox.ts';
 import { Icon, type IconName } from '../look/icons.tsx';
 import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
 import { ahead, t } from '../text/all.ts';
@@ -14,23 +14,30 @@ import { trimmed, typed, type Written } from './marks.ts';
 export const showScheduled = (conversation: number) => openSheet(() => <Scheduled conversation={conversation} />);
 
 function Scheduled({ conversation }: { conversation: number }) {
-  const items = scheduledIn(conversation);
+  const [items, unsent] = [scheduledIn(conversation), pending('Timers.Schedule', conversation)];
   useEffect(() => void askScheduled(conversation).catch(() => {}), []);
   return (
-    <Sheet title={items.length && items.every((item) => item.refused) ? `${t.unsent} ${items.length}` : t.scheduled(items.length)}>
+    <Sheet title={items.length && items.every((item) => item.refused) ? `${t.unsent} ${items.length}` : t.scheduled(items.length + unsent.length)}>
       <ul class="rows people scroll">
         {items.map((item) => (
           <Item key={item.id} conversation={conversation} item={item} />
         ))}
+        {unsent.map(({ id, request, held }) => (
+          <li key={id}>
+            <span class="grow"><span class="three" dir="auto">{gist({ content: request.content })}</span><span class="small soft">{ahead(request.at!)} · {t.sending}</span></span>
+            {held && button('bin', t.dontSend, () => discard(id))}
+          </li>
+        ))}
       </ul>
-      {!items.length && <p class="pad soft">{t.noneScheduled}</p>}
+      {!items.length && !unsent.length && <p class="pad soft">{t.noneScheduled}</p>}
     </Sheet>
   );
 }
 
+const button = (icon: IconName, name: string, act: () => void) => <button class="icon" aria-label={name} title={name} onClick={act}><Icon name={icon} /></button>;
+
 function Item({ conversation: conversation_id, item }: { conversation: number; item: ScheduledItem }) {
   const { id } = item;
-  const button = (icon: IconName, name: string, act: () => void) => <button class="icon" aria-label={name} title={name} onClick={act}><Icon name={icon} /></button>;
   return (
     <li>
       <span class="grow"><span class="three" dir="auto">{gist({ content: item.content })}</span><span class="small soft">{item.refused ? t.refusedAtItsTime : item.stopped ? t.stoppedByTakeBack : ahead(item.at!)}</span></span>

@@ -11,7 +11,7 @@ import { Logo } from '../look/icons.tsx';
 import { Lazy } from '../look/lazy.tsx';
 import { closeSheet, Sheets } from '../look/sheet.tsx';
 import { endPush } from '../push/own.ts';
-import { erase, eraseChats } from '../store/keep.ts';
+import { erase, retire } from '../store/keep.ts';
 import { me } from '../store/state.ts';
 import { start } from '../store/sync.ts';
 import { t } from '../text/all.ts';
@@ -22,7 +22,7 @@ const required = () => import('../rights/required.tsx');
 export function Enter() {
   const why = whyHere(ended.value);
   useEffect(() => {
-    if (why === 'expired' || why === 'invalid') void eraseChats(); // With such a token it would never hear of a sign-out, or of what was deleted.
+    if (why === 'expired' || why === 'invalid') retire(); // With such a token it would never hear of a sign-out, or of what was deleted.
     if (ended.value !== signedOut) return;
     closeSheet();
     void endPush();
@@ -30,6 +30,10 @@ export function Enter() {
     void erase();
   }, [ended.value]);
   useEffect(() => void askWays(), []);
+  useEffect(() => {
+    const timer = ways.value?.offline ? setTimeout(askWays, 3000) : undefined;
+    return () => clearTimeout(timer);
+  }, [ways.value]);
   if (ended.value === restricted) return <><main class="nothing enter whole"><Logo /><Lazy load={required} what="Required" /></main><Sheets /></>;
   if (!me.value && location.hash === deleted) return <main class="nothing enter whole"><Logo /><h1>{t.wasDeleted}</h1><p class="soft">{t.wasDeletedSays}</p></main>;
   if (!ways.value) return null;
@@ -40,7 +44,7 @@ export function Enter() {
       {link && ways.value.url ? <Welcome title={title} says={says} enter={enter} /> : <>
         <h1>{title}</h1>
         {says && <p class="soft">{says}</p>}
-        {link ? <Link /> : <button class="button main" autofocus onClick={() => location.reload()}>{t.connectAgain}</button>}
+        {ways.value.offline ? <p class="soft" role="status">{t.offline}</p> : link ? <Link /> : <button class="button main" autofocus onClick={() => location.reload()}>{t.connectAgain}</button>}
       </>}
       <Sheets />
     </main>

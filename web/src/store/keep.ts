@@ -82,13 +82,6 @@ export async function eraseCopies(): Promise<void> {
   try { await done(indexedDB.deleteDatabase(name)); } catch { /* There was no storage. */ }
 }
 
-/** eraseChats leaves what the person has written and not sent. The next tab that is elected writes all that it has. */
-export async function eraseChats() {
-  if (!writer) return;
-  writer = false;
-  await run('readwrite', (store) => Promise.all(['token', 'dialogs', 'people', from('log:')].map((key) => done(store.delete(key)))));
-}
-
 const followed = new Map<string, () => unknown>();
 const changed = new Set<string>();
 let timer = 0;
@@ -125,13 +118,19 @@ let writer = false;
 /** elect makes one tab the writer: the first, then the next when that one is closed. */
 export function elect() {
   addEventListener('pagehide', write);
-  const begin = () => {
+  const serve = async () => {
     writer = true;
     for (const key of followed.keys()) note(key);
+    await retired;
+    writer = false;
+    await run('readwrite', (store) => Promise.all([...followed.keys(), from('log:'), from('mine:')].map((key) => done(store.delete(key)))));
   };
-  if (!navigator.locks) return begin(); // Browsers have locks only on pages with TLS and on loopback.
-  void navigator.locks.request(name, () => { begin(); return new Promise(() => {}); });
+  void (navigator.locks?.request(name, serve) ?? serve()); // Browsers have locks only on pages with TLS and on loopback.
 }
+
+/** retire makes this tab delete, instead of write, what came from the server. The next writer brings all that it has. */
+export let retire: () => void;
+const retired = new Promise<void>((resolve) => { retire = resolve; });
 
 const done = <T>(request: IDBRequest<T>) => new Promise<T>((resolve, reject) => {
   request.onsuccess = () => resolve(request.result);

@@ -27,7 +27,8 @@ export interface Mine<T> extends ReadonlySignal<T> {
 }
 
 /** mine returns it as it is now, and keeps it up to date. */
-export function mine<T>({ key, first, ask, after, events }: Kept<T>): Mine<T> {
+export function mine<T>({ key: name, first, ask, after, events }: Kept<T>): Mine<T> {
+  const key = `mine:${name}`;
   const known = signal(first);
   let [asked, answered] = [0, 0]; // An answer that needs many calls can be overtaken by a later one.
   const refresh = () => {

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDuyr6g8.js","assets/first-CE3CQGiQ.js","assets/first-C5AvhInL.css","assets/kMT5Jt1z.js","assets/kOIchIXa.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kC9xMsko.js";import{vi as n}from"./first-CE3CQGiQ.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kDuyr6g8.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kMT5Jt1z.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kOIchIXa.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

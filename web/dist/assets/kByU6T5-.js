@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kp1qe0Gw.js","assets/first-CE3CQGiQ.js","assets/first-C5AvhInL.css","assets/kCek44_M.js","assets/kDaJyiZo.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kC9xMsko.js";import{vi as n}from"./first-CE3CQGiQ.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kp1qe0Gw.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kCek44_M.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDaJyiZo.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

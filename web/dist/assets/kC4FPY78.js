@@ -1,1 +1,0 @@
-export{r as askedElsewhere,i as takenByOperator}from"./k5CdeEE7.js";

@@ -1,0 +1,1 @@
+export{r as confirmed}from"./kDYkI3g1.js";

@@ -1,1 +1,0 @@
-export{t as Gathering,n as NextGathering}from"./kDwT6b_M.js";

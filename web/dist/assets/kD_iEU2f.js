@@ -1,0 +1,1 @@
+export{t as Person}from"./kS0K6ic1.js";

@@ -1,0 +1,1 @@
+export{t as inviteTo,n as sayWhoNot}from"./k_4jhjjl.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kB-xQue_.js","assets/first-CE3CQGiQ.js","assets/first-C5AvhInL.css","assets/kCCf_1qb.js","assets/kDl6eydH.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kC9xMsko.js";import{vi as n}from"./first-CE3CQGiQ.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kB-xQue_.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kCCf_1qb.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDl6eydH.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{t as subscribe}from"./kD4hw6jM.js";

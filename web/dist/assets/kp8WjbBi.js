@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./k1CI7x7i.js";
