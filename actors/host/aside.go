@@ -14,6 +14,10 @@ const (
 	// askFor is how long a job may wait for all its answers. 3 s is shorter than the timeouts
 	// of clients.
 	askFor = 3 * time.Second
+	// heldFor is how long a call may wait behind earlier ones of its sender. So their rate of requests bounds how many do.
+	heldFor = 10 * time.Second
+	// fewHeld is how many calls of a sender may wait like that while half of the mailbox does.
+	fewHeld = 4
 )
 
 // An aside is the state of a job that has asked other entities. Its Step is run again from
@@ -48,17 +52,26 @@ func senderOf(j *Job) sender {
 }
 
 // holds reports whether a job must wait, because an earlier one of its sender waits for
-// answers, and queues it.
+// answers, and queues it. A call for which there is no room is refused.
 func (b *Box) holds(j *Job) bool {
 	if len(b.held) == 0 || j.aside != nil || b.core.Planted == entity.CallOvertakes {
 		return false
 	}
 	s := senderOf(j)
 	behind, ok := b.held[s]
-	if ok {
-		b.held[s] = append(behind, j)
+	switch {
+	case ok && s.calls && b.holding >= b.core.MaxMailbox/2 && len(behind) >= fewHeld:
+		b.run(crowdedOut(j))
+	case ok:
+		j.heldAt, b.held[s] = b.core.Clock.Elapsed(), append(behind, j)
+		b.holding++
 	}
 	return ok
+}
+
+func crowdedOut(j *Job) *Job {
+	j.aside = &aside{refusal: refusal("too many requests wait there; try again with the same request_id")}
+	return j
 }
 
 // following returns the next job that was waiting for one that is now finished, or nil.
@@ -73,6 +86,9 @@ func (b *Box) following(over *Job) *Job {
 		return nil
 	}
 	b.held[s] = behind[1:]
+	if b.holding--; s.calls && b.core.Clock.Elapsed()-behind[0].heldAt > heldFor {
+		return crowdedOut(behind[0])
+	}
 	return behind[0]
 }
 
@@ -129,7 +145,7 @@ func (r *round) ask() {
 	outside := len(r.questions) - len(inside)
 	r.open.Store(int32(outside + min(1, len(inside))))
 	if len(inside) > 0 {
-		c.ask(inside[0].Caller, false, r.over.Load, func(refused *entity.Error) {
+		c.ask(inside[0].Caller, forSteps, r.over.Load, func(refused *entity.Error) {
 			if refused != nil {
 				r.stop()
 				r.end(refusal("the server is overloaded; try again with the same request_id"))

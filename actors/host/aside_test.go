@@ -272,3 +272,36 @@ func TestManyAskAtOnce(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// Each of these calls waits for the one before it, so they come faster than they go.
+func TestCallsThatWaitForEachOtherLeaveRoomForOthersAndEnd(t *testing.T) {
+	n, _ := newOffice(t)
+	for range n.MaxMailbox {
+		n.doOn("phone", 1, Judge("word"))
+		n.run()
+	}
+	n.doOn("laptop", 1, Add("x"))
+	n.run()
+	if n.commit(); !slices.Contains(n.heard, "laptop [1] []") {
+		t.Errorf("another sender is not heard: %v", slices.Compact(n.heard))
+	}
+	for range 5 {
+		n.pass(askFor)
+		n.run()
+	}
+	if n.settle(); n.unreleased.Load() != 0 {
+		t.Errorf("%d calls still wait", n.unreleased.Load())
+	}
+}
+
+// A tell asks in the name of its caller, and the tells of others wait behind it.
+func TestAStepDoesNotWaitBehindTheQueriesOfItsCaller(t *testing.T) {
+	n := newNode(t)
+	for range maxLine {
+		n.Submit(n.call(&LookRequest{CounterId: 2}), func(entity.Result) {})
+	}
+	n.doOn("phone", 1, Ask(2))
+	n.run()
+	n.settle()
+	n.want("with a full line of queries", "phone [0] []", "flush")
+}

@@ -13,8 +13,9 @@ type Box struct {
 	core   *Core
 	memory *entity.Memory // only used by the running job
 
-	read meter             // the durable view, while a Step needs it
-	held map[sender][]*Job // jobs that wait for an earlier job of the same sender, which waits for answers; only used by the running job
+	read    meter             // the durable view, while a Step needs it
+	held    map[sender][]*Job // jobs that wait for an earlier job of the same sender, which waits for answers; only used by the running job
+	holding int               // how many these are
 
 	debts debts // only used by the running job
 
@@ -52,7 +53,8 @@ type Job struct {
 	copied bool   // this is a second delivery of the same tell or timer
 	aside  *aside // its questions to other entities; nil: none
 
-	took time.Duration // by its Steps and its questions so far
+	heldAt time.Duration // when it began to wait for an earlier one, by Clock.Elapsed
+	took   time.Duration // by its Steps and its questions so far
 }
 
 // IsTell reports whether the job delivers a tell.

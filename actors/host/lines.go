@@ -13,9 +13,8 @@ type question struct {
 }
 
 // lines has the questions that wait for the pool. Tenants take turns, and so do the users
-// of each tenant, so a user who asks a lot only delays themselves. Each user has two
-// lines, one for logins and recovery and one for queries, so that neither delays the
-// other.
+// of each tenant, so a user who asks a lot only delays themselves. Each user has a
+// line for each errand, so that none delays another.
 //
 // The fewer places are free, the fewer questions one user may have waiting. So somebody
 // who has none waiting always finds a place. And a line has only a part of the pool at a time,
@@ -40,8 +39,17 @@ type tenantLines struct {
 // An asker is a user of a tenant; number 0 is the server itself.
 type asker struct {
 	number uint64
-	logs   bool // the line for logins and recovery
+	errand errand
 }
+
+// An errand is what a question is asked for.
+type errand int8
+
+const (
+	forQueries errand = iota
+	forLogs           // logins and recovery
+	forSteps          // what commands, tells and timers ask
+)
 
 type line struct {
 	asker
@@ -65,16 +73,16 @@ const (
 
 // add puts a question into its line, or returns an error. turn schedules answerNext in the
 // pool, and returns false if the pool refuses.
-func (l *lines) add(who entity.Caller, logs bool, q question, turn func() bool) *entity.Error {
+func (l *lines) add(who entity.Caller, why errand, q question, turn func() bool) *entity.Error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	t := l.tenants[who.Tenant]
 	if t == nil {
 		t = &tenantLines{number: who.Tenant, lines: map[asker]*line{}}
 	}
-	his := t.lines[asker{who.Number, logs}]
+	his := t.lines[asker{who.Number, why}]
 	if his == nil {
-		his = &line{asker: asker{who.Number, logs}, tenant: t}
+		his = &line{asker: asker{who.Number, why}, tenant: t}
 	}
 	free := maxWaiting - l.waiting
 	switch {

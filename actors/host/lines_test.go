@@ -209,7 +209,7 @@ func TestSlowQuestionsOfOneUserLeaveWorkersForOthers(t *testing.T) {
 		}
 	}
 	for range 8 {
-		n.ask(n.caller("acme", "greedy"), false, nil, func(*entity.Error) {
+		n.ask(n.caller("acme", "greedy"), forQueries, nil, func(*entity.Error) {
 			running++
 			most = max(most, running)
 			n.heard = nil
@@ -233,5 +233,18 @@ func TestTheTimeOfAStepIsInItsResult(t *testing.T) {
 	n.Submit(n.callBy(n.caller("acme", "ann"), &DoRequest{CounterId: 1, Acts: []*Act{Say("x")}}), func(r entity.Result) { took = r.Took })
 	if n.settle(); took != time.Second {
 		t.Errorf("Took = %v, want 1s", took)
+	}
+}
+
+// Queries are charged when they have run, so a line of slow ones would be free for minutes.
+func TestAQueryOfAClientThatHasWaitedTooLongIsNotRun(t *testing.T) {
+	n := newNode(t)
+	var got entity.Result
+	c := n.call(&LookRequest{CounterId: 1})
+	c.Gone = func() bool { return false }
+	n.Submit(c, func(r entity.Result) { got = r })
+	n.pass(maxQueryTime + 1)
+	if n.settle(); got.Err != errTooSlow {
+		t.Errorf("it gets %v, %v", got.Reply, got.Err)
 	}
 }

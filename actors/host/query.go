@@ -11,7 +11,12 @@ func (r *Replica) Query(call *entity.Call, done func(entity.Result)) {
 		done(entity.Result{Err: errNoTenant})
 		return
 	}
-	r.ask(call.Caller, false, call.Gone, func(refusal *entity.Error) {
+	asked := r.Clock.Elapsed()
+	r.ask(call.Caller, forQueries, call.Gone, func(refusal *entity.Error) {
+		if refusal == nil && call.Gone != nil && r.Clock.Elapsed()-asked > maxQueryTime {
+			r.metrics.overloaded.Inc()
+			refusal = errTooSlow
+		}
 		if refusal != nil {
 			done(entity.Result{Err: refusal})
 			return
@@ -32,9 +37,9 @@ func (r *Replica) Query(call *entity.Call, done func(entity.Result)) {
 
 // ask calls answer in the pool when it is the caller's turn. answer gets a refusal instead
 // if too many queries are waiting, or if the caller has disconnected meanwhile.
-func (r *Replica) ask(who entity.Caller, logs bool, gone func() bool, answer func(refusal *entity.Error)) {
+func (r *Replica) ask(who entity.Caller, why errand, gone func() bool, answer func(refusal *entity.Error)) {
 	r.entered.Add(1)
-	refusal := r.lines.add(who, logs, question{answer, gone}, func() bool { return r.Scheduler.Query(r.answerNext) })
+	refusal := r.lines.add(who, why, question{answer, gone}, func() bool { return r.Scheduler.Query(r.answerNext) })
 	if refusal != nil {
 		r.metrics.overloaded.Inc()
 		r.reply(answer, refusal)
@@ -49,7 +54,7 @@ func (r *Replica) Look(who entity.Caller, look func(v *entity.View)) *entity.Err
 		return errNoTenant
 	}
 	done := make(chan *entity.Error, 1)
-	r.ask(who, false, nil, func(refusal *entity.Error) {
+	r.ask(who, forQueries, nil, func(refusal *entity.Error) {
 		if refusal != nil {
 			done <- refusal
 			return
@@ -100,7 +105,7 @@ func (r *Replica) Positions(viewer entity.Caller, gone func() bool, refs []entit
 		fail(errNoTenant)
 		return
 	}
-	r.ask(viewer, true, gone, func(refusal *entity.Error) {
+	r.ask(viewer, forLogs, gone, func(refusal *entity.Error) {
 		if refusal != nil {
 			fail(refusal)
 			return
@@ -124,7 +129,7 @@ func (r *Replica) Replay(viewer entity.Caller, gone func() bool, ref entity.Ref,
 		done(entity.Page{Err: entity.Errorf(entity.NotFound, "there is no such log, or you may not read it")})
 		return
 	}
-	r.ask(viewer, true, gone, func(refusal *entity.Error) {
+	r.ask(viewer, forLogs, gone, func(refusal *entity.Error) {
 		if refusal != nil {
 			done(entity.Page{Err: refusal})
 			return

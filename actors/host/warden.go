@@ -9,7 +9,7 @@ import (
 const (
 	// slowAfter is when a query counts as slow. Only a search through very long texts comes near it.
 	slowAfter = 500 * time.Millisecond
-	// maxQueryTime ends every query.
+	// maxQueryTime ends every query. That of a client waits no longer for its turn, either.
 	maxQueryTime = 10 * time.Second
 )
 

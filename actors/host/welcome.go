@@ -34,7 +34,7 @@ func (r *Replica) Welcome(viewer entity.Caller, gone func() bool, heard map[enti
 		return
 	}
 	r.afterTells(viewer.Ref(), maxTellWaits, func(all bool) {
-		r.ask(viewer, true, gone, func(refusal *entity.Error) {
+		r.ask(viewer, forLogs, gone, func(refusal *entity.Error) {
 			if refusal != nil {
 				fail(refusal)
 				return
