@@ -92,7 +92,7 @@ func (ts *Terms) SplitAndJoin(text string) {
 func compose(text string) (r rune, size int) {
 	for r, size = utf8.DecodeRuneInString(text); ; {
 		part, more := utf8.DecodeRuneInString(text[size:])
-		if part != 0x0306 && part != 0x3099 && part != 0x309A && part != 0xFF9E && part != 0xFF9F && (part < 0x1161 || part > 0x11FF) {
+		if !mayCompose(r, part) {
 			return r, size
 		}
 		whole := []rune(norm.NFKC.String(string([]rune{r, part})))
@@ -101,6 +101,17 @@ func compose(text string) (r rune, size int) {
 		}
 		r, size = whole[0], size+more
 	}
+}
+
+// mayCompose spares all other pairs the look into Unicode's tables, which can take microseconds.
+func mayCompose(r, part rune) bool {
+	switch part {
+	case 0x0306:
+		return 'А' <= r && r <= 'я'
+	case 0x3099, 0x309A, 0xFF9E, 0xFF9F:
+		return 'う' <= r && r <= 'ヽ' || 'ｦ' <= r && r <= 'ﾝ'
+	}
+	return 0x1161 <= part && part <= 0x11FF && (0x1100 <= r && r <= 0x1112 || '가' <= r && r <= '힣')
 }
 
 // extend adds a character to the last term.

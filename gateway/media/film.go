@@ -61,7 +61,9 @@ func (c *Cleaner) film(ctx context.Context, f *os.File, share int) error {
 	if err != nil {
 		return fmt.Errorf("read the film: %w", err)
 	}
-	w := &filmWalk{mp4: mp4{r: f, left: maxBoxes / share}, size: info.Size(), mostSamples: maxSamples / int64(share)}
+	turn.patient = true
+	in := &source{ctx: ctx, r: f, size: info.Size(), turn: turn}
+	w := &filmWalk{mp4: mp4{r: in, left: maxBoxes / share}, size: info.Size(), mostSamples: maxSamples / int64(share)}
 	if filmBrand(w.read(0, w.size, headBytes)) == "" {
 		return w.err
 	}
@@ -209,7 +211,7 @@ func (w *filmWalk) write(f *os.File) error {
 	have, zeros := make([]byte, bufferBytes), make([]byte, bufferBytes)
 	// What is right already is not written, so that a clean file stays untouched.
 	set := func(at int64, want []byte) error {
-		_, err := f.ReadAt(have[:len(want)], at)
+		_, err := w.r.ReadAt(have[:len(want)], at)
 		if err == nil && !bytes.Equal(have[:len(want)], want) {
 			_, err = f.WriteAt(want, at)
 		}

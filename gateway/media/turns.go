@@ -50,12 +50,13 @@ type Cleaner struct {
 
 // A turn is what one file has of a Cleaner.
 type turn struct {
-	of     *Cleaner
-	large  bool    // It leaves no memory for the largest picture that is not costly.
-	claims []claim // The core is the last, so whoever has one waits for nothing else.
-	since  time.Time
-	worked time.Duration // Before since.
-	heldUp time.Duration // The part of it in which others have waited for more than a long slice.
+	of      *Cleaner
+	large   bool    // It leaves no memory for the largest picture that is not costly.
+	patient bool    // It is never given up: the time of a film is mostly that of the disk.
+	claims  []claim // The core is the last, so whoever has one waits for nothing else.
+	since   time.Time
+	worked  time.Duration // Before since.
+	heldUp  time.Duration // The part of it in which others have waited for more than a long slice.
 }
 
 type claim struct {
@@ -123,10 +124,11 @@ func (t *turn) share(ctx context.Context) error {
 	if time.Since(t.since) < slice {
 		return nil
 	}
-	if t.worked += time.Since(t.since); t.worked > maxWork {
+	if t.worked += time.Since(t.since); t.worked > maxWork && !t.patient {
 		return fmt.Errorf("%w: it takes more than %v to decode", ErrTooManyPixels, maxWork)
 	}
 	switch costly := t.of.costly; {
+	case t.patient:
 	case t.large && t.of.short.Load() > 0 && (t.worked > usualWork || !t.of.mayHoldUp()): // It gives way, and can be tried again.
 		return ErrBusy
 	case t.worked <= usualWork, t.claims[0].of == costly:

@@ -119,7 +119,7 @@ var errObvious = entity.Errorf(entity.Invalid, "this password is too easy to gue
 
 // obvious reports whether a password is one of the 30,000 most common ones, or repeats up to three characters.
 func obvious(password string) bool {
-	password = strings.ToLower(norm.NFKC.String(password))
+	password = strings.ToLower(strings.TrimSpace(norm.NFKC.String(password)))
 	different := slices.Compact(slices.Sorted(strings.SplitSeq(password, "")))
 	return len(different) <= 3 || slices.Contains(frequency.FrequencyLists["passwords"], password)
 }

@@ -2,7 +2,6 @@ package webhooks
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,8 +11,6 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
-
-	"golang.org/x/sync/semaphore"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -29,8 +26,8 @@ const (
 	// maxChecks bounds the concurrent checks. 256: each takes a goroutine and a connection. If
 	// endpoints answer in 50 ms, this is enough for 5,000 messages a second.
 	maxChecks = 256
-	// fewChecks is how many of a person a quick endpoint has at once, so that they cannot crowd it. 4: more than they type. Further
-	// ones wait for checkPatience, unless half of all are in use.
+	// The endpoint has one check of a person at a time, so that they cannot make it late. Further ones wait for checkPatience,
+	// and only fewChecks while half of all are in use.
 	fewChecks     = 4
 	checkPatience = 500 * time.Millisecond
 	// maxSentence bounds the length of the reason that the sender of a refused message sees,
@@ -47,13 +44,7 @@ type sender struct {
 // A share is what a sender has of the checks in progress.
 type share struct {
 	checks int
-	places *semaphore.Weighted // fewChecks
-}
-
-// weight is how many places a check takes, so that an endpoint with one worker does all of a sender's in half of the
-// timeout. Otherwise they could make it late, and pass unchecked. Worker.mu is held.
-func (l *line) weight() int64 {
-	return min(fewChecks, 1+int64(cmp.Or(l.took, checkTimeout)*2*fewChecks/checkTimeout))
+	turn   chan struct{} // full while the endpoint has one
 }
 
 var errUnchecked = entity.Errorf(entity.Overloaded, "the webhook of the tenant does not answer")
@@ -66,7 +57,7 @@ func (w *Worker) Answer(q *entity.Question, done func()) {
 	from := sender{q.To.Tenant, q.Caller.User}
 	theirs := w.shares[from]
 	if theirs == nil {
-		theirs = &share{places: semaphore.NewWeighted(fewChecks)}
+		theirs = &share{turn: make(chan struct{}, 1)}
 	}
 	if w.node == nil || w.stopped || w.checks >= maxChecks || w.checks >= maxChecks/2 && theirs.checks >= fewChecks {
 		q.Answer(&pb.CheckMessageResponse{Busy: true}, nil)
@@ -77,11 +68,10 @@ func (w *Worker) Answer(q *entity.Question, done func()) {
 	theirs.checks++
 	w.shares[from] = theirs
 	l := w.line(q.To.Tenant)
-	weight := l.weight()
 	w.crew.Go(func() { // It ends within checkPatience and checkTimeout.
 		var resp *pb.CheckMessageResponse
 		err := w.crew.Try(func() (err error) {
-			resp, err = w.checkInTurn(l, q, theirs, weight)
+			resp, err = w.checkInTurn(l, q, theirs)
 			return err
 		})
 		w.mu.Lock()
@@ -99,26 +89,26 @@ func (w *Worker) Answer(q *entity.Question, done func()) {
 	})
 }
 
-// checkInTurn waits for the sender's places. A server key needs none: the endpoint is its own.
-func (w *Worker) checkInTurn(l *line, q *entity.Question, theirs *share, weight int64) (*pb.CheckMessageResponse, error) {
+// checkInTurn waits for the sender's turn. A server key needs none: the endpoint is its own.
+func (w *Worker) checkInTurn(l *line, q *entity.Question, theirs *share) (*pb.CheckMessageResponse, error) {
 	if q.Caller.Key() == "" {
-		ctx, cancel := context.WithTimeout(context.Background(), checkPatience)
-		defer cancel()
-		if theirs.places.Acquire(ctx, weight) != nil {
-			return &pb.CheckMessageResponse{Busy: true}, nil //nolint:nilerr // An error could let the message pass.
+		select {
+		case theirs.turn <- struct{}{}:
+			defer func() { <-theirs.turn }()
+		case <-time.After(checkPatience):
+			return &pb.CheckMessageResponse{Busy: true}, nil
 		}
-		defer theirs.places.Release(weight)
 	}
 	return w.check(l, q)
 }
 
-// noteCheck remembers how long a check took, and reports whether it has failed for the same sender as the one before, which may be their doing, or while the
+// failsAgain reports whether a check has failed for the same sender as the one before, which may be their doing, or while the
 // endpoint counts as down already. Such a one is only counted.
-func (w *Worker) noteCheck(l *line, user string, how outcome, took time.Duration) (again bool) {
+func (w *Worker) failsAgain(l *line, user string, how outcome) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	again = (how == late || how == unreachable) && l.checks.failures > 0 && (l.checked == user || w.now().Before(l.checks.held))
-	if l.checked, l.took = user, took; again {
+	again := (how == late || how == unreachable) && l.checks.failures > 0 && (l.checked == user || w.now().Before(l.checks.held))
+	if l.checked = user; again {
 		w.count(l, how)
 	}
 	return again
@@ -135,9 +125,8 @@ func (w *Worker) check(l *line, q *entity.Question) (*pb.CheckMessageResponse, e
 	}
 	ctx, cancel := context.WithTimeout(w.crew.Finishing(), checkTimeout)
 	defer cancel()
-	began := time.Now()
 	resp, how, err := endpoint.check(ctx, q, w.now())
-	if again := w.noteCheck(l, q.Caller.User, how, time.Since(began)); !again {
+	if !w.failsAgain(l, q.Caller.User, how) {
 		w.learn(l, &l.checks, how, err)()
 	}
 	if resp == nil {

@@ -139,18 +139,18 @@ func TestOneSenderCannotMakeAnEndpointCountAsDown(t *testing.T) {
 	}
 }
 
-func TestASlowEndpointGetsOneCheckOfASenderAtATime(t *testing.T) {
+func TestAnEndpointGetsOneCheckOfASenderAtATime(t *testing.T) {
 	var working atomic.Int32
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
 		defer working.Add(-1)
 		if working.Add(1) > 1 {
 			t.Error("it gets several")
 		}
-		time.Sleep(300 * time.Millisecond)
+		time.Sleep(20 * time.Millisecond)
 	}))
 	defer server.Close()
 	w := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
-	for range 2 { // Before and after its speed is known.
+	for range 2 { // Also after quick answers: the next texts may be longer.
 		for _, over := range []<-chan entity.Outcome{w.beginCheck("ann", "one"), w.beginCheck("ann", "two")} {
 			wait(t, over)
 		}

@@ -99,12 +99,11 @@ type line struct {
 	endpoint       *endpoint // nil: the tenant has no webhook
 	waiting        []task
 	inFlight       int
-	listed         bool          // set while the line is in Worker.turns
-	dropping       bool          // the log says that events are dropped
-	events, checks health        // apart, because an endpoint may refuse events and still check messages
-	checked        string        // the user whose check has ended last
-	took           time.Duration // by that check
-	attempts       []Attempt     // the latest ones, the oldest first
+	listed         bool      // set while the line is in Worker.turns
+	dropping       bool      // the log says that events are dropped
+	events, checks health    // apart, because an endpoint may refuse events and still check messages
+	checked        string    // the user whose check has ended last
+	attempts       []Attempt // the latest ones, the oldest first
 }
 
 // A health says how an endpoint has answered one kind of request.

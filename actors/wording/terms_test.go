@@ -1,0 +1,20 @@
+package wording
+
+import (
+	"strings"
+	"testing"
+)
+
+// This character stands for eighteen. To find out that it takes no accent cost ten times what Phrases.Cost counts.
+func TestOnlyWhatCanBeComposedIsLookedUp(t *testing.T) {
+	var terms Terms
+	text := strings.Repeat("\ufdfa\u0306", 100)
+	if n := testing.AllocsPerRun(1, func() { terms.Split(text) }); n > 0 {
+		t.Errorf("it allocates %v times", n)
+	}
+	for parts, want := range map[string]rune{"и\u0306": 'й', "か\u3099": 'が', "ｶﾞ": 'ガ', "\u1112\u1161\u11ab": '한'} {
+		if got, size := compose(parts); got != want || size != len(parts) {
+			t.Errorf("%+q is %c, want %c", parts, got, want)
+		}
+	}
+}
