@@ -43,7 +43,7 @@ async function newest(request: Request): Promise<Response> {
   try {
     const answer = await fetch(request);
     if (answer.ok) await cache.put(page, answer.clone());
-    return answer;
+    return (answer.status >= 500 && await cache.match(page, anyVary)) || answer; // A proxy answers so while the server is away.
   } catch {
     return (await cache.match(page, anyVary)) ?? Response.error();
   }

@@ -146,3 +146,46 @@ async function scrollUp(log, { step, until }) {
   }
   return { frames: n, jumps, largest };
 }
+
+/** inView returns the seqs of the first and the last message in sight, after scrolling by a part of the screen. */
+const inView = (person, by = 0) => person.log.evaluate(async (log, by) => {
+  log.scrollTop += by * log.clientHeight;
+  for (let i = 0; i < 2; i++) await new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)));
+  const { top, bottom } = log.getBoundingClientRect();
+  const seen = [...log.querySelectorAll('[data-seq]')].filter((el) => el.getBoundingClientRect().bottom > top && el.getBoundingClientRect().top < bottom);
+  return [seen[0], seen.at(-1)].map((el) => Number(el.dataset.seq));
+}, by);
+
+const saysMany = (person, talk, n) => Promise.all(Array.from({ length: n }, () => person.says(talk, 'ok')));
+
+for (const height of [800, 2000]) {
+  story(`who reads on after hundreds of new messages passes each of them, on a screen of ${height} px`, async (world) => {
+    const { ann, bob, talk } = await world.chat();
+    await ann.page.setViewportSize({ width: 1080, height });
+    const read = Math.max(...await saysMany(bob, talk, 100));
+    await until(read, async () => (await inView(ann))[1]);
+    let [, last] = await inView(ann, -0.5);
+    await saysMany(bob, talk, 400);
+    const end = await bob.says(talk, 'The end');
+    await ann.row('The end').waitFor();
+    for (let steps = 0; last < end; steps++) {
+      const [first, next] = await inView(ann, 0.9);
+      assert.ok(first <= last + 1 && steps < 200, `after ${last} comes ${first}`);
+      last = next;
+    }
+  });
+}
+
+story('a page that is opened on a chat stops at what has come since it was closed', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  const seq = await bob.says(talk, 'Good night');
+  await until(seq, async () => (await ann.dialog(talk)).state.read);
+  await until(true, async () => (await ann.keeps()).includes(`"read":${seq}`));
+  const address = ann.page.url();
+  await ann.page.goto('about:blank');
+  await bob.says(talk, 'Good morning');
+  await saysMany(bob, talk, 80);
+  await ann.page.goto(address);
+  await ann.log.getByText('81 new messages').waitFor();
+  await until(true, () => isInView(ann, 'Good morning'));
+});

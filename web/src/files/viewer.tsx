@@ -3,7 +3,8 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
-import { open } from '../api/link.ts';
+import { open, type Refused } from '../api/link.ts';
+import { paced } from '../api/pace.ts';
 import type { FilePlace } from '../api/types.gen.ts';
 import { authorOf } from '../dialogs/list.tsx';
 import { Icon, type IconName } from '../look/icons.tsx';
@@ -11,6 +12,7 @@ import { closeSheet, openSheet } from '../look/sheet.tsx';
 import { go, toChat } from '../route.ts';
 import type { Message } from '../store/log.ts';
 import { dialog, nameOf, person } from '../store/state.ts';
+import { hear } from '../store/sync.ts';
 import { moment, t } from '../text/index.ts';
 import { captionOf } from './content.ts';
 import { download, fetchFile, isFinal, troubleOf, useFile, whenGone, type Trouble } from './fetch.ts';
@@ -55,7 +57,15 @@ function useSlides(conversation: number, first: Slide, alone: boolean, among?: A
       }, () => {}); // What is here can be seen.
     }, [seq]);
   }
-  useEffect(() => { among?.all().then((all) => { if (all.some((s) => s.index === first.index)) slides.value = all; }, () => {}); }, []);
+  useEffect(() => {
+    if (!among) return;
+    let here = true;
+    const leave = () => { if (here) closeSheet(); };
+    const ask = () => among.all().then((all) => (all.some((s) => s.index === shown.value.index) ? (slides.value = all) : leave()), (no: Refused) => no.passing || leave());
+    const stop = hear((e) => { if ((e.type === 'AlbumChanged' || e.type === 'PostChanged') && e.conversation === conversation && e.body.seq === first.message.seq) paced(ask); });
+    void ask();
+    return () => { here = false; stop(); };
+  }, []);
   useEffect(() => whenGone((gone) => {
     if (gone(placeOf(conversation, shown.value))) closeSheet();
     slides.value = slides.value.filter((s) => !gone(placeOf(conversation, s)));

@@ -61,4 +61,8 @@ export function zoneName(timeZone = 'UTC', at = serverNow()): string {
 }
 
 /** until says in how long: in 13 hours. */
-export const until = (ms: number) => (ms < hour - minute ? new Intl.RelativeTimeFormat(language.value).format(Math.ceil(ms / minute), 'minute') : within(ms / 1000));
+export function until(ms: number): string {
+  if (ms < hour - minute) return new Intl.RelativeTimeFormat(language.value).format(Math.ceil(ms / minute), 'minute');
+  const midnight = (after: number) => new Date(serverNow() + after).setHours(0, 0, 0, 0);
+  return within((ms < day ? ms : Math.max(day, midnight(ms) - midnight(0))) / 1000);
+}

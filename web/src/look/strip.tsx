@@ -17,11 +17,12 @@ export function Strip() {
     const timer = setTimeout(() => { long.value = true; }, patience);
     return () => clearTimeout(timer);
   }, [open.value]);
-  if (warned.value) return <p class="strip" role="alert"><Icon name="warn" small /><span class="grow">{t.mayBeUndone}</span><button class="button little" onClick={() => warn(false)}>{t.close}</button></p>;
-  if (!long.value || open.value) return null;
+  if (!long.value || open.value) return warned.value ? <Warning /> : null;
   const waiting = outbox.value.filter(makesMessage).length;
   return <p class="strip" role="status"><Icon name="clock" small /><span class="grow">{t.offline} {waiting > 0 && t.waiting(waiting)}</span></p>;
 }
+
+const Warning = () => <p class="strip" role="alert"><Icon name="warn" small /><span class="grow">{t.mayBeUndone}</span><button class="button little" onClick={() => warn(false)}>{t.close}</button></p>;
 
 export function Toast() {
   useEffect(() => {

@@ -11,11 +11,12 @@ import { after, without, type Log, type Message } from '../store/log.ts';
 import type { Sending } from '../store/outbox.ts';
 import { saidIn } from '../store/said.ts';
 import { log, me } from '../store/state.ts';
-import { hear, visit } from '../store/sync.ts';
+import { hear, starting, visit } from '../store/sync.ts';
 import { Answers } from '../assistant/own.tsx';
 import { refOf } from '../files/content.ts';
 import { aside } from '../look/arrows.ts';
 import { Icon } from '../look/icons.tsx';
+import { route } from '../route.ts';
 import { number, t } from '../text/index.ts';
 import { askReactions } from './reactions.tsx';
 import { around, grow, meet, messagesOf } from './paging.ts';
@@ -23,7 +24,7 @@ import { seen } from './reading.ts';
 import { Turns, type Fresh } from './turns.tsx';
 
 /** The page holds at most this many messages, and gets more, step by step, when less than two screens are left. */
-const most = 240;
+const most = () => Math.max(240, step + (2 * screens + 3) * opening()); // With fewer, a tall screen would want more at both ends for ever.
 const step = 60;
 /** A chat opens with only as many messages as are seen at once, if all are short. The others follow this many ms after the first picture. */
 const opening = () => Math.ceil((innerHeight - aroundThem) / shortest);
@@ -45,7 +46,7 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   const view = useView(conversation, d.state?.unread ? { after: d.state.read ?? 0, count: d.state.unread } : undefined);
   useEffect(() => visit(conversation), [conversation, d.info?.large]);
   useLayoutEffect(() => view.begin(box.current!), [view]);
-  useEffect(() => { if (seq) void view.jump(seq); }, [view, seq]);
+  useEffect(() => { if (seq) void view.jump(seq); }, [view, seq, route.value]);
   const rows = view.shown();
   const unsent = view.atNow() ? onTheWay(conversation, view.log()) : [];
   const written = saidIn(conversation).at(-1)?.at ?? 0;
@@ -90,7 +91,8 @@ function onTheWay(conversation: number, log: Log): Sending<'Messages.Send'>[] {
 
 function useView(conversation: number, fresh?: Fresh): View {
   const view = useSignal<View | undefined>(undefined);
-  if (view.peek()?.conversation !== conversation) view.value = new View(conversation, fresh);
+  const missed = starting && (fresh?.count ?? 0) > (view.peek()?.fresh?.count ?? 0); // It began with what the device had kept.
+  if (missed || view.peek()?.conversation !== conversation) view.value = new View(conversation, fresh);
   return view.peek()!;
 }
 
@@ -121,10 +123,17 @@ class View {
   log = (): Log => this.elsewhere.value ?? log(this.conversation).value;
   atNow = () => !this.elsewhere.value && this.window.value.to === Infinity;
 
-  shown(): Message[] {
+  shown = () => (this.atEnd ? this.inWindow().slice(-most()) : this.inWindow().slice(0, most()));
+
+  private inWindow(): Message[] {
     const { from, to } = this.window.value;
-    const rows = messagesOf(this.log()).filter((m) => m.seq >= from && m.seq <= to);
-    return this.atEnd ? rows.slice(-most) : rows.slice(0, most);
+    return messagesOf(this.log()).filter((m) => m.seq >= from && m.seq <= to);
+  }
+
+  /** trim cuts a window that new messages have made larger than what is shown. */
+  private trim() {
+    const rows = this.inWindow();
+    if (rows.length > most()) this.window.value = this.atEnd ? { from: rows.at(step - most())!.seq, to: Infinity } : { from: rows[0]!.seq, to: rows[most() - 1]!.seq };
   }
 
   begin(box: HTMLElement) {
@@ -160,6 +169,7 @@ class View {
   settle() {
     const { box } = this;
     if (!box) return;
+    this.trim();
     const target = this.target && this.find(this.target);
     const anchor = this.anchor && this.find(this.anchor.seq);
     if (this.hasLeftEnd()) this.atEnd = false;
@@ -226,10 +236,10 @@ class View {
     const first = rows.indexOf(shown[0]!);
     const last = rows.indexOf(shown.at(-1)!);
     if (this.box!.scrollTop < enough && (first > 0 || this.log().before)) {
-      if (first > 0) this.show(rows, Math.max(0, first - step), Math.min(last, Math.max(0, first - step) + most - 1));
+      if (first > 0) this.show(rows, Math.max(0, first - step), Math.min(last, Math.max(0, first - step) + most() - 1));
       else void this.more('before');
     } else if (this.below() < enough && !this.atNow()) {
-      if (last < rows.length - 1) this.show(rows, Math.max(first, last + step - most + 1), last + step);
+      if (last < rows.length - 1) this.show(rows, Math.max(first, last + step - most() + 1), last + step);
       else if (this.log().after) void this.more('after');
       else if (this.window.value.to !== Infinity) this.window.value = { ...this.window.value, to: Infinity }; // Each new window draws again, and comes back here.
     }

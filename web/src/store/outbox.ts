@@ -140,7 +140,7 @@ function driveAll() {
 /** remembered is how long every server knows a request id, with an hour to spare. What is sent again later could happen twice. */
 const remembered = 23 * 3_600_000;
 
-/** harmless says whether something protects a person and destroys nothing newer, so that it had better happen twice than never. */
+/** harmless says whether something protects a person and deletes no newer messages, so that it had better happen twice than never. */
 function harmless({ method, request }: Sending) {
   const { audience, delete_messages, on, paused } = request as { audience?: string; delete_messages?: boolean; on?: boolean; paused?: boolean };
   if (method.startsWith('Modes.')) return on;
@@ -166,7 +166,9 @@ async function drive(lane: unknown) {
     try {
       if (!next.left) replace((next = { ...next, held: false, left: Date.now() - next.at < awake ? serverNow() : await leftElsewhere(next) }));
       if (!outbox.value.includes(next)) continue; // It was discarded meanwhile.
-      if (serverNow() - next.left! > remembered && !harmless(next)) {
+      const forgotten = serverNow() - next.left! > remembered;
+      if (forgotten && next.method === 'Consents.Withdraw') warn(true); // It also ends a newer consent.
+      if (forgotten && !harmless(next)) {
         next = { ...next, doubtful: true };
         throw new Refused('expired', makesMessage(next) ? t.mayBeSent : t.mayBeUndone);
       }

@@ -135,6 +135,9 @@ export const soon = () => { waiting ||= self.setTimeout(() => { waiting = 0; pac
 let running: Promise<void> | undefined;
 let anew = false;
 
+/** starting holds until what the first sync has brought is drawn. */
+export let starting = true;
+
 /** meanwhile are the events since the running sync began. Its pages may be older, so they are applied again. */
 let meanwhile: [conversation: number, event: Event][] = [];
 
@@ -149,6 +152,7 @@ function synchronize(): Promise<void> {
       while (anew) {
         anew = false;
         await pages();
+        setTimeout(() => { starting = false; });
       }
     } catch (no) {
       if ((no as Refused).passing && open.value) setTimeout(soon, askAgain); // Otherwise the next connection goes on where this has ended.
@@ -283,6 +287,7 @@ export function visit(conversation: number): () => void {
   if (there.before && there.rows.length < page) void refresh();
   visited.add(conversation);
   const stop = dialogs.value.get(conversation)?.info?.large ? watch(conversation, listener, refresh) : undefined;
+  if (stop) soon(); // Nobody has told this device what was deleted there.
   return () => { visited.delete(conversation); stop?.(); };
 }
 

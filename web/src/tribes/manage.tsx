@@ -23,7 +23,7 @@ import { brief, moment, t } from '../text/all.ts';
 import { Front, Laws } from './about.tsx';
 import { askFor, copyLink, quietly, report, sanctions, type At } from './actions.tsx';
 import { activity } from './activity.ts';
-import { useAsked } from './asked.ts';
+import { useListed } from './asked.ts';
 import { later, Nothing } from './parts.tsx';
 import { authorOf, Named } from './post.tsx';
 import type { Known, Part } from './tribe.tsx';
@@ -107,14 +107,15 @@ function Chats({ tribe, renew }: Props) {
   );
 }
 
-/** Reports has the oldest cases. The next ones come as these are decided. */
+/** Reports has the open cases, the oldest first. */
 function Reports({ tribe, renew }: Props) {
   const { conversation_id } = tribe;
-  const [{ value: queue }, again] = useAsked(() => call('Reports.List', { conversation_id }), (event) => event.type === 'ReportsChanged' && event.conversation === conversation_id);
-  if (!queue) return null;
-  const { cases = [], open = 0 } = queue;
+  const { list, again, more } = useListed((cursor) => call('Reports.List', { conversation_id, cursor }), (page) => page.cases,
+    (event) => event.type === 'ReportsChanged' && event.conversation === conversation_id, (one) => one.id);
+  if (!list) return null;
+  const { items: cases, page: { open = 0 } } = list;
   if (!cases.length) return <Nothing icon="verified" title={say.noReports} says={say.noReportsSays} />;
-  return <>{cases.map((c) => <Case key={c.id} tribe={tribe} one={c} decided={() => Promise.all([again(), renew()])} />)}{open > cases.length && <p class="small soft">{say.moreReports(open - cases.length)}</p>}</>;
+  return <>{cases.map((c) => <Case key={c.id} tribe={tribe} one={c} decided={() => Promise.all([again(), renew()])} />)}{open > cases.length && <button class="button" onClick={more}>{say.moreReports(open - cases.length)}</button>}</>;
 }
 
 function Case({ tribe: { conversation_id, rights }, one: { id: case_id, about = {}, content, reports = [] }, decided }: { tribe: Known; one: ReportCaseItem; decided: () => Promise<unknown> }) {

@@ -204,7 +204,7 @@ export const en = {
   ban: 'Ban the author',
   noReports: 'No open reports',
   noReportsSays: 'What members report comes here.',
-  moreReports: plural('en', { one: '# more report waits.', other: '# more reports wait.' }),
+  moreReports: plural('en', { one: 'Show the last report', other: 'Show more (# reports)' }),
   caseOf: (name: string) => `Report about ${name}`,
   kinds: { KIND_UNSPECIFIED: '', POST: 'Post', COMMENT: 'Comment', MESSAGE: 'Message', PERSON: 'Member', ALBUM_ITEM: 'Picture of an album', TRIBE: 'Tribe', PAGE: 'Page' },
   reportedBy: plural('en', { one: '# report', other: '# reports' }),

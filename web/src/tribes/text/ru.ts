@@ -205,7 +205,7 @@ export const ru: Words = {
   ban: 'Исключить автора',
   noReports: 'Открытых жалоб нет',
   noReportsSays: 'Сюда приходят жалобы участников.',
-  moreReports: russian('Ждёт ещё # жалоба.', 'Ждут ещё # жалобы.', 'Ждут ещё # жалоб.'),
+  moreReports: russian('Показать ещё (# жалоба)', 'Показать ещё (# жалобы)', 'Показать ещё (# жалоб)'),
   caseOf: (name) => `Жалоба: ${name}`,
   kinds: { KIND_UNSPECIFIED: '', POST: 'Запись', COMMENT: 'Комментарий', MESSAGE: 'Сообщение', PERSON: 'Участник', ALBUM_ITEM: 'Снимок из альбома', TRIBE: 'Племя', PAGE: 'Страница' },
   reportedBy: russian('# жалоба', '# жалобы', '# жалоб'),

@@ -205,7 +205,7 @@ export const zh: Words = {
   ban: '封禁作者',
   noReports: '没有待处理的举报',
   noReportsSays: '成员的举报会出现在这里。',
-  moreReports: chinese('还有 # 条举报待处理。'),
+  moreReports: chinese('显示更多（# 条举报）'),
   caseOf: (name) => `关于${name}的举报`,
   kinds: { KIND_UNSPECIFIED: '', POST: '帖子', COMMENT: '评论', MESSAGE: '消息', PERSON: '成员', ALBUM_ITEM: '相册中的照片', TRIBE: '部落', PAGE: '主页' },
   reportedBy: chinese('# 次举报'),

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kwMH6yLq.js","assets/first-DnXUyHxf.js","assets/first-C5AvhInL.css","assets/kCh9pMb0.js","assets/kBKEoDZa.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCrw9v44.js";import{vi as n}from"./first-DnXUyHxf.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kwMH6yLq.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kCh9pMb0.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kBKEoDZa.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,0 +1,1 @@
+export{r as askConsent}from"./kD7jO9R0.js";

@@ -1,1 +1,0 @@
-export{r as confirmed}from"./kDYkI3g1.js";

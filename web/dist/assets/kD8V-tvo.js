@@ -1,1 +1,0 @@
-export{n as askWhen,r as showScheduled}from"./kC_yh4kr.js";

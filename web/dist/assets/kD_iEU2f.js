@@ -1,1 +1,0 @@
-export{t as Person}from"./kS0K6ic1.js";

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./k1CI7x7i.js";
