@@ -40,3 +40,15 @@ story('a moderator plays, opens and reads what was reported and then deleted, an
   await page.getByRole('dialog').getByRole('button', { name: 'Hand over' }).click();
   await link.waitFor({ state: 'detached' });
 });
+
+story('a moderator gets to the newest report without deciding the older ones', async (world) => {
+  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
+  const conversation_id = await world.tribe({ name: `Crowded ${ann.id}`, visibility: 'PUBLIC' }, ann, bob);
+  for (let i = 1; i <= 22; i++) await ann.call('Reports.Send', { conversation_id, seq: await bob.says(conversation_id, `offer ${i}`), reason: 'SPAM' });
+  await ann.page.evaluate((to) => { location.hash = to; }, `#/t/${conversation_id}/reports`);
+  const more = ann.page.getByRole('button', { name: 'Show more (2 reports)' });
+  await more.focus();
+  await world.pictured(ann, 'reports-more');
+  await more.click();
+  await ann.page.getByRole('article', { name: 'Report about Bob' }).getByText('offer 22').waitFor();
+});
