@@ -177,7 +177,9 @@ func (r *round) answer(questions []*entity.Question) {
 		Now: c.Now(), Machine: c.Clock.Now(), Policy: c.policies[r.box.Ref().Tenant], Online: c.Online, Guests: c.Guests, Written: c.written.last, Incarnation: c.Storage.Incarnation(),
 		Warden: watch,
 	})
-	r.took = c.Clock.Elapsed() - began
+	if r.took = c.Clock.Elapsed() - began; r.took > slowStep {
+		c.efforts.count(r.job, c.policies[r.box.Ref().Tenant], r.took, began+r.took)
+	}
 	if c.Answered != nil && out.Err == nil {
 		c.Answered(questions)
 	}

@@ -145,8 +145,7 @@ func (b *Box) run(j *Job) bool {
 	case j.tell != nil:
 		out = b.memory.Hear(c.Registry, j.tell, turn)
 	default:
-		turn.Backlogged = c.outbox.backlogged(j.call)
-		out = b.memory.Step(c.Registry, j.call, turn)
+		out = b.step(j.call, &turn, began)
 	}
 	c.note(j.method(), &out)
 	if c.Observe != nil {
@@ -161,6 +160,9 @@ func (b *Box) run(j *Job) bool {
 		b.spend(&out)
 	}
 	ended := c.Clock.Elapsed()
+	if ended-began > slowStep {
+		c.efforts.count(j, turn.Policy, ended-began, ended)
+	}
 	if j.took += ended - began; out.Asks != nil {
 		b.putAside(j, spent, out.Asks)
 		return false
@@ -175,6 +177,17 @@ func (b *Box) run(j *Job) bool {
 	}
 	c.enqueue(b, it, ended)
 	return true
+}
+
+// step runs a call, as far as its caller may still cause work.
+func (b *Box) step(call *entity.Call, turn *entity.Turn, now time.Duration) entity.Outcome {
+	c := b.core
+	own, told := c.efforts.spent(call, now)
+	if own {
+		return entity.Outcome{Err: c.overloaded("your last requests have taken very long; try again later with the same request_id").Err, Version: b.memory.Version()}
+	}
+	turn.Backlogged = told || c.outbox.backlogged(call)
+	return b.memory.Step(c.Registry, call, *turn)
 }
 
 // openView opens the durable view for one Step.
@@ -250,6 +263,7 @@ func (c *Core) Tick() {
 	defer c.sweeps.tick()
 	c.compareClocks()
 	now := c.Clock.Elapsed()
+	c.efforts.tick(now)
 	for i := range c.shards {
 		s := &c.shards[i]
 		s.mu.Lock()

@@ -194,6 +194,7 @@ type Core struct {
 	timers     timers
 	sweeps     sweeps
 	paces      paces
+	efforts    efforts
 	unknown    sync.Map // the names of unknown methods for which commands are waiting
 }
 

@@ -3,6 +3,7 @@ package wording
 
 import (
 	"slices"
+	"sync"
 	"unicode"
 	"unicode/utf8"
 
@@ -92,27 +93,47 @@ func (ts *Terms) SplitAndJoin(text string) {
 func compose(text string) (r rune, size int) {
 	for r, size = utf8.DecodeRuneInString(text); ; {
 		part, more := utf8.DecodeRuneInString(text[size:])
-		if !mayCompose(r, part) {
+		whole := joined(r, part)
+		if whole == 0 {
 			return r, size
 		}
-		whole := []rune(norm.NFKC.String(string([]rune{r, part})))
-		if len(whole) != 1 {
-			return r, size
-		}
-		r, size = whole[0], size+more
+		r, size = whole, size+more
 	}
 }
 
-// mayCompose spares all other pairs the look into Unicode's tables, which can take microseconds.
-func mayCompose(r, part rune) bool {
-	switch part {
-	case 0x0306:
-		return 'А' <= r && r <= 'я'
-	case 0x3099, 0x309A, 0xFF9E, 0xFF9F:
-		return 'う' <= r && r <= 'ヽ' || 'ｦ' <= r && r <= 'ﾝ'
+// joined returns the character that two make together, or 0. To ask Unicode's tables each time would take microseconds.
+func joined(r, part rune) rune {
+	const vowels, endings = 21, 28 // of Korean syllables; the first ending is none
+	switch {
+	case 0x1161 <= part && part <= 0x1175 && 0x1100 <= r && r <= 0x1112:
+		return '가' + ((r-0x1100)*vowels+part-0x1161)*endings
+	case 0x11A8 <= part && part <= 0x11C2 && isSyllable(r) && (r-'가')%endings == 0:
+		return r + part - 0x11A7
+	case slices.Contains(marks[:], part):
+		return marked()[[2]rune{r, part}]
 	}
-	return 0x1161 <= part && part <= 0x11FF && (0x1100 <= r && r <= 0x1112 || '가' <= r && r <= '힣')
+	return 0
 }
+
+func isSyllable(r rune) bool { return '가' <= r && r <= '힣' }
+
+// marks are the breve and the marks of kana. marked has the letters that they make.
+var (
+	marks  = [...]rune{0x0306, 0x3099, 0x309A, 0xFF9E, 0xFF9F}
+	marked = sync.OnceValue(func() map[[2]rune]rune {
+		all := map[[2]rune]rune{}
+		for _, letters := range [][2]rune{{'А', 'я'}, {'う', 'ヽ'}, {'ｦ', 'ﾝ'}} {
+			for r := letters[0]; r <= letters[1]; r++ {
+				for _, mark := range marks {
+					if whole := []rune(norm.NFKC.String(string([]rune{r, mark}))); len(whole) == 1 {
+						all[[2]rune{r, mark}] = whole[0]
+					}
+				}
+			}
+		}
+		return all
+	})
+)
 
 // extend adds a character to the last term.
 func (ts *Terms) extend(r rune, class class, at Span) {
@@ -157,7 +178,7 @@ func classOf(r rune) class {
 			return letter
 		}
 		return between
-	case isCommonHan(r):
+	case isCommonHan(r), isSyllable(r):
 		return unspaced
 	case isAccent(r), r == tatweel, unicode.In(r, unicode.Cf, unicode.Variation_Selector) && r != '\u200b', 0x1F3FB <= r && r <= 0x1F3FF:
 		return silent
@@ -183,7 +204,7 @@ func isAccent(r rune) bool { return 0x0300 <= r && r <= 0x065F && unicode.Is(uni
 // fold appends a character as it is compared.
 func (ts *Terms) fold(r rune, class class) {
 	r = unicode.ToLower(r)
-	if r < utf8.RuneSelf || 'а' <= r && r <= 'я' || class == emoji || isCommonHan(r) { // "й" is a letter of its own.
+	if r < utf8.RuneSelf || 'а' <= r && r <= 'я' || class == emoji || isCommonHan(r) || isSyllable(r) { // "й" is a letter of its own.
 		ts.bytes = utf8.AppendRune(ts.bytes, r)
 		return
 	}
@@ -198,7 +219,7 @@ func (ts *Terms) fold(r rune, class class) {
 	ts.bytes = append(ts.bytes, folded...)
 }
 
-// maxRare bounds Terms.rare. 4,096: the syllables of Korean that are in use. One character can stand for eighteen, which takes microseconds to find out.
+// maxRare bounds Terms.rare. 4,096: more than any language needs. One character can stand for eighteen, which takes microseconds to find out.
 const maxRare = 4096
 
 func foldRare(r rune, class class) string {

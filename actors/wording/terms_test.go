@@ -8,7 +8,7 @@ import (
 // This character stands for eighteen. To find out that it takes no accent cost ten times what Phrases.Cost counts.
 func TestOnlyWhatCanBeComposedIsLookedUp(t *testing.T) {
 	var terms Terms
-	text := strings.Repeat("\ufdfa\u0306", 100)
+	text := strings.Repeat("\ufdfa\u0306각\u11a8ゟﾞ", 100)
 	if n := testing.AllocsPerRun(1, func() { terms.Split(text) }); n > 0 {
 		t.Errorf("it allocates %v times", n)
 	}

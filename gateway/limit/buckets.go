@@ -26,13 +26,20 @@ type Buckets[K comparable] struct{ full *Recent[K, time.Time] }
 // NewBuckets returns buckets that are all full.
 func NewBuckets[K comparable]() Buckets[K] { return Buckets[K]{NewRecent[K, time.Time](maxBuckets)} }
 
+// longDebt is how far from full a bucket is that other keys do not push out.
+const longDebt = 15 * time.Second
+
+func (b Buckets[K]) update(key K, now time.Time, f func(full time.Time) time.Time) {
+	b.full.update(key, f, func(full time.Time) bool { return full.Sub(now) > longDebt })
+}
+
 // Take takes one token. If the bucket is empty, it returns how long it takes until there is a token;
 // otherwise it returns zero.
 func (b Buckets[K]) Take(key K, r Rate, now time.Time) (wait time.Duration) {
 	if r.Each == 0 {
 		return 0
 	}
-	b.full.Update(key, func(full time.Time) time.Time {
+	b.update(key, now, func(full time.Time) time.Time {
 		if full.Before(now) {
 			full = now
 		}
@@ -46,7 +53,7 @@ func (b Buckets[K]) Take(key K, r Rate, now time.Time) (wait time.Duration) {
 
 // Owe takes tokens for what is done already, so the bucket may go into debt. It returns how long it takes until there is one again.
 func (b Buckets[K]) Owe(key K, r Rate, tokens int, now time.Time) (wait time.Duration) {
-	b.full.Update(key, func(full time.Time) time.Time {
+	b.update(key, now, func(full time.Time) time.Time {
 		lacks := min(max(0, full.Sub(now))+time.Duration(tokens)*r.Each, r.room()+maxDebt)
 		wait = max(0, lacks-r.room())
 		return now.Add(lacks)

@@ -20,17 +20,33 @@ func NewRecent[K comparable, V any](limit int) *Recent[K, V] {
 
 // Update calls f with the value of key, or with the zero value if there is none, and
 // stores the result. f must be fast, because it runs under the lock.
-func (r *Recent[K, V]) Update(key K, f func(V) V) {
+func (r *Recent[K, V]) Update(key K, f func(V) V) { r.update(key, f, nil) }
+
+// update is Update, but values that matter outlive their generation, up to an eighth of the limit.
+func (r *Recent[K, V]) update(key K, f func(V) V, matters func(V) bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	v, ok := r.young[key]
 	if !ok {
 		v = r.old[key]
 		if len(r.young) >= max(1, r.limit/2) {
-			r.old, r.young = r.young, map[K]V{}
+			r.old, r.young = r.young, r.survivors(matters)
 		}
 	}
 	r.young[key] = f(v)
+}
+
+func (r *Recent[K, V]) survivors(matters func(V) bool) map[K]V {
+	kept := map[K]V{}
+	for key, v := range r.old {
+		if matters == nil || len(kept) == r.limit/8 {
+			break
+		}
+		if _, newer := r.young[key]; !newer && matters(v) {
+			kept[key] = v
+		}
+	}
+	return kept
 }
 
 // Get returns the value of key, or the zero value. It counts as a use of the key.

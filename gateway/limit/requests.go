@@ -72,7 +72,7 @@ func (r *Requests) TakeForLink(maker entity.Caller, file string, p *entity.Polic
 	all := LinksOf(maker)
 	rate := rateOf(all, p)
 	maker.Device = "links to " + file
-	if wait := r.buckets.Take(DeviceOf(maker), Rate{2 * rate.Each, rate.Burst / 2}, now); wait > 0 {
+	if wait := r.files.Take(DeviceOf(maker), Rate{2 * rate.Each, rate.Burst / 2}, now); wait > 0 {
 		return wait
 	}
 	return r.buckets.Take(all, rate, now)
@@ -110,13 +110,13 @@ const (
 // Requests limits each user to their tenant's request rate with a token bucket, over all of
 // their connections and all protocols. It is safe for concurrent use.
 type Requests struct {
-	buckets, guesses, hidden Buckets[User]
-	held                     held
+	buckets, guesses, hidden, files Buckets[User]
+	held                            held
 }
 
 // NewRequests returns Requests without any users.
 func NewRequests() *Requests {
-	return &Requests{buckets: NewBuckets[User](), guesses: NewBuckets[User](), hidden: NewBuckets[User]()}
+	return &Requests{buckets: NewBuckets[User](), guesses: NewBuckets[User](), hidden: NewBuckets[User](), files: NewBuckets[User]()}
 }
 
 // Take takes one token from a user's bucket. If the bucket is empty, it returns how

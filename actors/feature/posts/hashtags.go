@@ -20,6 +20,8 @@ const (
 	hashtag = "hashtag"
 	// maxHashtags bounds those of one post. Each is a row.
 	maxHashtags = 10
+	// maxSpellings is how many different marked words of a post are looked at.
+	maxSpellings = 2 * maxHashtags
 	// maxTagBytes is how much of a hashtag counts. Each mark of a post may cover its whole text, and to normalise that is slow.
 	maxTagBytes = 128
 	// untaggedAtOnce is the number of posts that one Step takes out of their lists.
@@ -34,13 +36,16 @@ var (
 // tagOf returns the number of a hashtag. It is a keyed hash, so that no key has words of a post.
 func tagOf(v entity.Viewer, word string) uint64 {
 	word = entity.Clip(strings.TrimPrefix(word, "#"), maxTagBytes)
-	word = cases.Fold().String(strings.TrimPrefix(norm.NFKC.String(word), "#"))
+	var normal [2 * maxTagBytes]byte
+	n, _, _ := norm.NFKC.Transform(normal[:], []byte(word), true) // One character can become eighteen. What does not fit does not count.
+	word = cases.Fold().String(strings.TrimPrefix(string(normal[:n]), "#"))
 	return binary.BigEndian.Uint64(v.Seal("hashtag", fmt.Sprint(v.Self().ID), word))
 }
 
 // tagsIn returns the sorted numbers of the hashtags in a content. They are taken from the text, so that a post is only in lists that it shows.
 func tagsIn(v entity.Viewer, c *pb.Content) (all []uint64) {
 	var units []uint16
+	var words []string
 	text := conversation.TextOf(c)
 	for _, e := range text.GetEntities() {
 		if e.Type != hashtag {
@@ -49,7 +54,10 @@ func tagsIn(v entity.Viewer, c *pb.Content) (all []uint64) {
 		if units == nil {
 			units = utf16.Encode([]rune(text.Text))
 		}
-		all = append(all, tagOf(v, string(utf16.Decode(units[e.Offset:e.Offset+e.Length]))))
+		word := string(utf16.Decode(units[e.Offset:][:min(e.Length, maxTagBytes+2)]))
+		if len(words) < maxSpellings && !slices.Contains(words, word) {
+			words, all = append(words, word), append(all, tagOf(v, word))
+		}
 	}
 	slices.Sort(all)
 	return slices.Compact(all)

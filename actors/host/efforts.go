@@ -1,0 +1,80 @@
+package host
+
+import (
+	"maps"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"kith/actors/entity"
+)
+
+// Features bound their work in rows, and may be wrong about what a row costs. A door charges a request only when it
+// is answered, and knows nothing of its tells. So the time of each slow Step counts against its caller here, at once.
+
+var effortPerMinute = entity.NewSpan("effort_per_minute", 6*time.Second, entity.Setting[time.Duration]{Least: time.Second, Most: entity.Unlimited,
+	In:    map[string]time.Duration{"dev": entity.Unlimited, "bench": entity.Unlimited},
+	About: "is how long one person's slow commands may run, half of it at once, and as much again for the work that follows from them. 6 s: a tenth of a core."})
+
+const (
+	// slowStep is from when a Step counts. That of a message takes a thousandth of it.
+	slowStep = 10 * time.Millisecond
+	// maxCounted is the most that one Step counts: the machine may have stalled.
+	maxCounted = time.Second
+	// maxRest is the longest time that somebody waits.
+	maxRest = 5 * time.Minute
+	// effortAtOnce is the time whose share can be used at once.
+	effortAtOnce = 30 * time.Second
+)
+
+// efforts has the callers who have had slow Steps lately. Each entry has cost such a Step, which bounds their number.
+type efforts struct {
+	allRested atomic.Int64 // from when nobody has to wait, by Clock.Elapsed
+
+	mu   sync.Mutex
+	paid map[effort]time.Duration // from when nothing of it counts
+}
+
+// An effort is that of a caller's own commands, or of their tells.
+type effort struct {
+	of   entity.Ref
+	told bool
+}
+
+// count notes a slow Step, or slow answers to its questions. Those of timers and of server keys are nobody's.
+func (e *efforts) count(j *Job, p *entity.Policy, took, now time.Duration) {
+	call := j.call
+	if j.IsTell() {
+		call = &j.tell.Call
+	}
+	if call == nil || call.Caller.Number == 0 || call.Caller.Key() != "" || effortPerMinute.Of(p) == entity.Unlimited {
+		return
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.paid == nil {
+		e.paid = map[effort]time.Duration{}
+	}
+	key := effort{call.Caller.Ref(), j.call == nil}
+	rest := time.Duration(float64(min(took, maxCounted)) / effortPerMinute.Of(p).Minutes())
+	e.paid[key] = min(max(now, e.paid[key])+rest, now+effortAtOnce+maxRest)
+	e.allRested.Store(max(e.allRested.Load(), int64(e.paid[key]-effortAtOnce)))
+}
+
+// spent reports whether the caller has used up the time of their commands, and that of their tells. Others can make
+// those slow, so they do not keep anybody from what protects their own account, such as a block.
+func (e *efforts) spent(c *entity.Call, now time.Duration) (own, told bool) {
+	if int64(now) >= e.allRested.Load() || c.Method.Urgent || c.Method.Internal || c.Caller.Key() != "" {
+		return false, false
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	over := func(told bool) bool { return e.paid[effort{c.Caller.Ref(), told}] > now+effortAtOnce }
+	return over(false), over(true) && !(c.Method.Frees && c.To == c.Caller.Ref())
+}
+
+func (e *efforts) tick(now time.Duration) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	maps.DeleteFunc(e.paid, func(_ effort, paid time.Duration) bool { return paid <= now })
+}

@@ -1,0 +1,40 @@
+package host
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	. "kith/actors/entity/entitytest"
+)
+
+func TestSlowStepsCountAgainstTheirCallerAtOnce(t *testing.T) {
+	for told, want := range map[bool][]bool{false: {true, true, false, false}, true: {true, false, false, false}} {
+		usual, _ := entity.Profile("kaliu")
+		n := newNode(t, func(c *Config) { c.Tenants["acme"] = &usual })
+		n.Observe = func(_ *Box, j *Job, _ entity.Turn, out *entity.Outcome) {
+			if j != nil && !j.forget && j.IsTell() == told && out.Err == nil {
+				n.elapsed += time.Second
+			}
+		}
+		telling := &DoRequest{CounterId: 1, Acts: []*Act{Say("x"), GoOn(Add("a"))}}
+		for range 15 {
+			n.Submit(n.call(telling), func(entity.Result) {})
+		}
+		if n.settle(); !told && n.elapsed > 5*time.Second {
+			t.Errorf("a burst has run for %v", n.elapsed)
+		}
+		n.Observe = nil
+		refused := func(call *entity.Call) (is bool) {
+			n.Submit(call, func(r entity.Result) { is = r.Err != nil })
+			n.settle()
+			return is
+		}
+		got := []bool{refused(n.call(telling)), refused(n.call(&DoRequest{CounterId: 3, Acts: []*Act{Say("hello")}})), refused(n.callBy(n.caller("acme", "other"), telling))}
+		n.pass(maxRest)
+		if got = append(got, refused(n.call(telling))); !slices.Equal(got, want) {
+			t.Errorf("slow tells: %t. Another tell, a message, that of another person and a later one are refused: %v, want %v", told, got, want)
+		}
+	}
+}

@@ -1,0 +1,17 @@
+package limit
+
+import (
+	"testing"
+	"time"
+)
+
+func TestOtherKeysDoNotPushOutADebt(t *testing.T) {
+	b, rate, now := NewBuckets[int](), Per(10, time.Second), time.Unix(1, 0)
+	b.Owe(-1, rate, 1000, now)
+	for key := range 3 * maxBuckets {
+		b.Take(key, rate, now)
+	}
+	if b.Take(-1, rate, now) == 0 {
+		t.Error("it is forgotten")
+	}
+}
