@@ -26,6 +26,7 @@ const read = (): Route => {
 export const route = signal(read());
 export const readRoute = () => { route.value = read(); };
 addEventListener('hashchange', readRoute);
+addEventListener('click', (e) => { if ((e.target as Element).closest('a')?.href === location.href) readRoute(); }); // A link leads to its message a second time, too.
 
 export const toChat = (conversation: number, further?: number | 'details' | 'files' | 'room') => `#/c/${conversation}${further ? `/${further}` : ''}`;
 export const toPerson = (id = '') => `#/people${id && `/${encodeURIComponent(id)}`}`;

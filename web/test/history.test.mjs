@@ -189,3 +189,25 @@ story('a page that is opened on a chat stops at what has come since it was close
   await ann.log.getByText('81 new messages').waitFor();
   await until(true, () => isInView(ann, 'Good morning'));
 });
+
+story('a chat stops at what was missed without a network, a sync leaves it there, and a link leads past it', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  await until(await bob.says(talk, 'Good night'), async () => (await ann.dialog(talk)).state.read);
+  ann.link.cut();
+  await bob.says(talk, 'Good morning');
+  await saysMany(bob, talk, 80);
+  ann.link.mend();
+  await ann.log.getByText('81 new messages').waitFor();
+  await until(true, () => isInView(ann, 'Good morning'));
+  await saysMany(bob, talk, 100);
+  const seq = await bob.says(talk, 'Look at this');
+  await saysMany(bob, talk, 50);
+  await world.group('Lunch', ann);
+  await ann.row('Lunch').waitFor();
+  await pause(1500); // A read marker would have left by now.
+  await until(true, () => isInView(ann, 'Good morning'));
+  assert.ok((await ann.dialog(talk)).state.unread > 200);
+  await ann.page.goto('about:blank');
+  await ann.page.goto(`${ann.link.url}/#/c/${talk}/${seq}`);
+  await until(true, () => isInView(ann, 'Look at this'));
+});

@@ -62,7 +62,7 @@ function useSlides(conversation: number, first: Slide, alone: boolean, among?: A
     let here = true;
     const leave = () => { if (here) closeSheet(); };
     const ask = () => among.all().then((all) => (all.some((s) => s.index === shown.value.index) ? (slides.value = all) : leave()), (no: Refused) => no.passing || leave());
-    const stop = hear((e) => { if ((e.type === 'AlbumChanged' || e.type === 'PostChanged') && e.conversation === conversation && e.body.seq === first.message.seq) paced(ask); });
+    const stop = hear((e) => { if (e.conversation === conversation && (e.type === 'AccessChanged' || ((e.type === 'AlbumChanged' || e.type === 'PostChanged') && e.body.seq === first.message.seq))) paced(ask); });
     void ask();
     return () => { here = false; stop(); };
   }, []);

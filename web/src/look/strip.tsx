@@ -18,7 +18,7 @@ export function Strip() {
     return () => clearTimeout(timer);
   }, [open.value]);
   if (!long.value || open.value) return warned.value ? <Warning /> : null;
-  const waiting = outbox.value.filter(makesMessage).length;
+  const waiting = outbox.value.filter((s) => makesMessage(s) && !s.refused).length;
   return <p class="strip" role="status"><Icon name="clock" small /><span class="grow">{t.offline} {waiting > 0 && t.waiting(waiting)}</span></p>;
 }
 

@@ -16,7 +16,7 @@ import { Lazy } from '../look/lazy.tsx';
 import { Mark } from '../look/mark.tsx';
 import { openMenu } from '../look/menu.tsx';
 import { openPerson } from '../profiles/open.tsx';
-import { readRoute, toChat } from '../route.ts';
+import { toChat } from '../route.ts';
 import { clock, moment, t } from '../text/index.ts';
 import { isAsked, mayLeave, translating } from '../translate/own.ts';
 import { messageMenu } from './actions.tsx';
@@ -98,7 +98,7 @@ export function Quote({ conversation, message }: { conversation: number; message
   const part = words && message.quote_length ? excerpt(words, message.quote_offset ?? 0, message.quote_length) : undefined;
   const who = by ? (by === me.value ? t.you_ : nameOf(person(by))) : body && !body.revoked && !hasPosts(dialog(conversation)) && t.deletedAccount;
   return (
-    <a class="quote" tabIndex={-1} href={toChat(conversation, seq)} onClick={(e) => { if (e.currentTarget.hash === location.hash) readRoute(); }}>
+    <a class="quote" tabIndex={-1} href={toChat(conversation, seq)}>
       <span class="sr">{t.goToAnswered}: </span>
       {who && <b dir="auto">{who}</b>}
       <span class="cut" dir="auto">{part ?? gist(body)}</span>

@@ -7,11 +7,11 @@ import { open } from '../api/link.ts';
 import { paced } from '../api/pace.ts';
 import type { Content } from '../api/types.gen.ts';
 import type { Dialog } from '../store/dialog.ts';
-import { after, without, type Log, type Message } from '../store/log.ts';
+import { after, firstSeq, without, type Log, type Message } from '../store/log.ts';
 import type { Sending } from '../store/outbox.ts';
 import { saidIn } from '../store/said.ts';
-import { log, me } from '../store/state.ts';
-import { hear, starting, visit } from '../store/sync.ts';
+import { dialog, log, me } from '../store/state.ts';
+import { catchingUp, hear, visit } from '../store/sync.ts';
 import { Answers } from '../assistant/own.tsx';
 import { refOf } from '../files/content.ts';
 import { aside } from '../look/arrows.ts';
@@ -20,7 +20,7 @@ import { route } from '../route.ts';
 import { number, t } from '../text/index.ts';
 import { askReactions } from './reactions.tsx';
 import { around, grow, meet, messagesOf } from './paging.ts';
-import { seen } from './reading.ts';
+import { looking, seen } from './reading.ts';
 import { Turns, type Fresh } from './turns.tsx';
 
 /** The page holds at most this many messages, and gets more, step by step, when less than two screens are left. */
@@ -43,7 +43,7 @@ interface Window { from: number; to: number } // seqs; Infinity: up to now
 export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   const conversation = d.conversation_id!;
   const box = useRef<HTMLDivElement>(null);
-  const view = useView(conversation, d.state?.unread ? { after: d.state.read ?? 0, count: d.state.unread } : undefined);
+  const view = useView(conversation, freshIn(d));
   useEffect(() => visit(conversation), [conversation, d.info?.large]);
   useLayoutEffect(() => view.begin(box.current!), [view]);
   useEffect(() => { if (seq) void view.jump(seq); }, [view, seq, route.value]);
@@ -53,6 +53,7 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   useEffect(() => view.wrote(written), [view, written]);
   useLayoutEffect(() => view.settle());
   const online = open.value;
+  void catchingUp.value; // The view settles when that begins and ends.
   useEffect(() => { if (online) paced(() => askReactions(conversation, rows.map((m) => m.seq)), view); });
   return (
     <div class="history">
@@ -76,7 +77,8 @@ function walk(event: KeyboardEvent) {
   if (aside(event) || event.altKey || (event.key !== 'ArrowUp' && event.key !== 'ArrowDown')) return;
   const items = [...(event.currentTarget as HTMLElement).querySelectorAll<HTMLElement>('[data-item]')];
   const now = items.indexOf(document.activeElement!.closest<HTMLElement>('[data-item]')!);
-  const next = now < 0 ? items.at(-1) : items[now + (event.key === 'ArrowUp' ? -1 : 1)];
+  const { bottom } = (event.currentTarget as HTMLElement).getBoundingClientRect();
+  const next = now < 0 ? items.findLast((el) => el.getBoundingClientRect().top < bottom) : items[now + (event.key === 'ArrowUp' ? -1 : 1)];
   next?.focus({ preventScroll: true });
   next?.scrollIntoView({ block: 'nearest' });
   event.preventDefault();
@@ -89,10 +91,11 @@ function onTheWay(conversation: number, log: Log): Sending<'Messages.Send'>[] {
   return saidIn(conversation).filter((s) => s.refused || !said(s));
 }
 
+const freshIn = (d?: Dialog): Fresh | undefined => (d?.state?.unread ? { after: d.state.read ?? 0, count: d.state.unread } : undefined);
+
 function useView(conversation: number, fresh?: Fresh): View {
   const view = useSignal<View | undefined>(undefined);
-  const missed = starting && (fresh?.count ?? 0) > (view.peek()?.fresh?.count ?? 0); // It began with what the device had kept.
-  if (missed || view.peek()?.conversation !== conversation) view.value = new View(conversation, fresh);
+  if (view.peek()?.conversation !== conversation) view.value = new View(conversation, fresh);
   return view.peek()!;
 }
 
@@ -100,7 +103,7 @@ function useView(conversation: number, fresh?: Fresh): View {
 class View {
   /** far says that the newest message is out of sight. */
   readonly far = signal(false);
-  readonly fresh?: Fresh;
+  fresh?: Fresh;
   readonly conversation: number;
   /** elsewhere is where a jump has led, if the newest part does not go back to there. */
   private readonly elsewhere: Signal<Log | undefined> = signal(undefined);
@@ -110,6 +113,9 @@ class View {
   private atEnd = true;
   private target?: number;
   private jumps = 0; // How many wait for their messages.
+  private lastJump = 0; // Its number. Earlier ones are given up.
+  private away?: { atEnd: boolean }; // The person does not see what comes, and where they were when that began.
+  private rows: Message[] = []; // Those that were shown last.
   private written = 0;
   private anchor?: { seq: number; top: number }; // top: within everything that can be scrolled
   private noted = { top: -1, height: 0, sight: 0 }; // How things were when the anchor was chosen.
@@ -123,7 +129,15 @@ class View {
   log = (): Log => this.elsewhere.value ?? log(this.conversation).value;
   atNow = () => !this.elsewhere.value && this.window.value.to === Infinity;
 
-  shown = () => (this.atEnd ? this.inWindow().slice(-most()) : this.inWindow().slice(0, most()));
+  shown = () => (this.lost() ? this.rows : (this.rows = this.atEnd ? this.inWindow().slice(-most()) : this.inWindow().slice(0, most())));
+
+  /** lost says that a sync has left only messages that are newer than what the person reads. */
+  private lost = () => this.log().before && !this.atEnd && (this.anchor?.seq ?? Infinity) < (firstSeq(this.log()) ?? Infinity);
+
+  private async regain() {
+    if (!await this.fetch(this.anchor!.seq) || this.lost()) this.anchor = undefined;
+    this.window.value = { ...this.window.value };
+  }
 
   private inWindow(): Message[] {
     const { from, to } = this.window.value;
@@ -217,18 +231,31 @@ class View {
     this.atEnd = this.below() < nearEnd && this.atNow();
     this.far.value = this.below() > this.box!.clientHeight / 2 || !this.atNow();
     this.noted = { top: this.box!.scrollTop, height: this.box!.scrollHeight, sight: this.box!.clientHeight };
-    if (last && !this.passing()) seen(this.conversation, last);
+    if (this.passing()) return;
+    if (catchingUp.value || !looking()) this.away ??= { atEnd: this.atEnd };
+    else if (!this.returns() && last) seen(this.conversation, last);
+  }
+
+  /** returns leads somebody who was away back to what has passed the screen meanwhile, and says whether it does. */
+  private returns(): boolean {
+    const fresh = this.away?.atEnd && this.atEnd && freshIn(dialog(this.conversation));
+    this.away = undefined;
+    if (!fresh || fresh.count <= this.rows.filter((m) => m.seq >= (this.anchor?.seq ?? 0)).length) return false;
+    this.fresh = fresh;
+    this.toFresh();
+    return this.passing();
   }
 
   /** passing says that the view is on its way to a message. What it shows until then is not read. */
   private passing = () => this.jumps > 0 || this.shown().some((m) => m.seq === this.target);
 
   private below = () => this.box!.scrollHeight - this.box!.scrollTop - this.box!.clientHeight;
-  private find = (seq: number) => this.box!.querySelector<HTMLElement>(`[data-seq="${seq}"]`);
+  private find = (seq: number) => this.box?.querySelector<HTMLElement>(`[data-seq="${seq}"]`);
 
   /** fill moves the part that is on the page when the person comes near its end. */
   private fill() {
-    if (!this.drawn) return;
+    if (this.lost() && !this.jumps) void this.regain();
+    if (!this.drawn || this.passing()) return;
     const rows = messagesOf(this.log());
     const shown = this.shown();
     if (rows.length && !shown.length) return this.toNow(); // They are deleted, or the server has an older log now.
@@ -263,15 +290,23 @@ class View {
     this.elsewhere.value = whole ? undefined : part;
   }
 
+  /** fetch enters the part around a message, and says whether it has. */
+  private async fetch(seq: number): Promise<boolean> {
+    const jump = this.lastJump;
+    this.jumps++;
+    const part = await around(this.conversation, { around: seq }).catch(() => undefined);
+    this.jumps--;
+    if (!part?.rows.length || jump !== this.lastJump) return false;
+    this.enter(part);
+    return true;
+  }
+
   /** jump goes to a message, wherever it is; if it is gone, to the next one. */
   async jump(seq: number) {
-    if (!messagesOf(this.log()).some((m) => m.seq === seq)) {
-      this.jumps++;
-      const part = await around(this.conversation, { around: seq }).catch(() => undefined);
-      this.jumps--;
-      if (!part?.rows.length) return this.settle();
-      this.enter(part);
-    }
+    this.lastJump++;
+    if (!messagesOf(this.log()).some((m) => m.seq === seq) && !await this.fetch(seq)) return this.settle();
+    this.anchor = undefined;
+    this.away &&= { atEnd: false };
     const rows = messagesOf(this.log());
     const i = Math.max(0, rows.findIndex((m) => m.seq >= seq));
     this.atEnd = false;

@@ -3,19 +3,24 @@
 
 import type { Signal } from '@preact/signals';
 import { call } from '../api/link.ts';
-import { firstSeq, fromPage, isMessage, lastSeq, newer, older, type Log, type Page } from '../store/log.ts';
-import { page } from '../store/sync.ts';
+import type { Event } from '../api/types.gen.ts';
+import { after, firstSeq, fromPage, isMessage, lastSeq, newer, older, type Log, type Page } from '../store/log.ts';
+import { hear, page } from '../store/sync.ts';
 import { askPolls } from './polls.ts';
 import { askReactions } from './reactions.tsx';
 
 type Where = { before: number } | { after: number } | { around: number } | { at: number };
 
-/** read asks for a page and for what belongs to its messages. */
+/** read asks for a page and for what belongs to its messages. It applies what is edited and deleted meanwhile. */
 async function read(conversation: number, where: Where): Promise<Page> {
-  const answer = await call('Messages.History', { conversation_id: conversation, limit: page, ...where });
-  const messages = messagesOf(fromPage(answer));
-  await Promise.all([askReactions(conversation, messages.map((m) => m.seq)), askPolls(conversation, messages)]);
-  return answer;
+  const meanwhile: Event[] = [];
+  const stop = hear((e) => { if (e.conversation === conversation && e.type !== 'MessageSent') meanwhile.push(e as Event); });
+  try {
+    const answer = await call('Messages.History', { conversation_id: conversation, limit: page, ...where });
+    const messages = messagesOf(fromPage(answer));
+    await Promise.all([askReactions(conversation, messages.map((m) => m.seq)), askPolls(conversation, messages)]);
+    return { ...answer, events: [...meanwhile.reduce(after, fromPage(answer)).rows] };
+  } finally { stop(); }
 }
 
 /** grow loads the page before or after a log, and the newest for an empty one. It does nothing while one is on its way. */

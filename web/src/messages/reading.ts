@@ -10,9 +10,11 @@ import { change, dialog, log, me } from '../store/state.ts';
 const told = new Map<number, number>();
 let timer = 0;
 
+export const looking = () => document.visibilityState === 'visible' && document.hasFocus();
+
 /** seen says that a message and all before it were on the screen. */
 export function seen(conversation: number, seq: number) {
-  if (document.visibilityState !== 'visible' || !document.hasFocus()) return;
+  if (!looking()) return;
   const d = dialog(conversation);
   if (!d || seq <= (d.state?.read ?? 0)) return;
   const left = log(conversation).value.rows.filter((r) => isMessage(r) && r.seq > seq && r.by !== me.value).length;

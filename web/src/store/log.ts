@@ -118,7 +118,7 @@ function says(log: Log, seq: number, body: Message['body']): Log {
     ...log,
     rows: log.rows.map((row) => {
       if (!isMessage(row)) return row;
-      if (row.seq === seq) return { ...row, body: { ...body, reply_to: row.body.reply_to, replied: row.body.replied, replied_by: row.body.replied_by } };
+      if (row.seq === seq) return { ...row, body: body.revoked ? body : { ...body, reply_to: row.body.reply_to, replied: row.body.replied, replied_by: row.body.replied_by } };
       if (row.body.reply_to === seq) return { ...row, body: { ...row.body, replied: body } };
       return row;
     }),

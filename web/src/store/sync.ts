@@ -66,7 +66,7 @@ const glance = 60_000;
 const listener: Listener = {
   event: (channel, event) => (channel.startsWith('c:') ? happened(Number(channel.slice(2)), event) : own(event)),
   signal: (event) => signalled(event),
-  connected() { void restore(settled); void profiles(unknown.splice(0)); for (const hear of hearers) hear({ type: 'Connected' }); },
+  connected() { catchingUp.value = true; void restore(settled); void profiles(unknown.splice(0)); for (const hear of hearers) hear({ type: 'Connected' }); },
   behind: () => soon(),
 };
 
@@ -135,8 +135,8 @@ export const soon = () => { waiting ||= self.setTimeout(() => { waiting = 0; pac
 let running: Promise<void> | undefined;
 let anew = false;
 
-/** starting holds until what the first sync has brought is drawn. */
-export let starting = true;
+/** catchingUp says that what arrives may have been missed earlier. It ends with the next sync. */
+export const catchingUp = signal(false);
 
 /** meanwhile are the events since the running sync began. Its pages may be older, so they are applied again. */
 let meanwhile: [conversation: number, event: Event][] = [];
@@ -152,12 +152,13 @@ function synchronize(): Promise<void> {
       while (anew) {
         anew = false;
         await pages();
-        setTimeout(() => { starting = false; });
+        catchingUp.value = false;
       }
     } catch (no) {
       if ((no as Refused).passing && open.value) setTimeout(soon, askAgain); // Otherwise the next connection goes on where this has ended.
     } finally {
       running = undefined;
+      catchingUp.value = false;
       meanwhile = [];
     }
   })());
@@ -287,7 +288,7 @@ export function visit(conversation: number): () => void {
   if (there.before && there.rows.length < page) void refresh();
   visited.add(conversation);
   const stop = dialogs.value.get(conversation)?.info?.large ? watch(conversation, listener, refresh) : undefined;
-  if (stop) soon(); // Nobody has told this device what was deleted there.
+  if (stop && open.value) { catchingUp.value = true; soon(); } // Nobody has told this device what was written and deleted there.
   return () => { visited.delete(conversation); stop?.(); };
 }
 

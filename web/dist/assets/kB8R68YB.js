@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kDqgM5Jf.js";

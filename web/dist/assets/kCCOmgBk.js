@@ -1,1 +1,0 @@
-export{r as askConsent}from"./kD7jO9R0.js";

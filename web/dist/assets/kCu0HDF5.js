@@ -1,1 +1,0 @@
-export{t as Crowd}from"./k5TaqQM8.js";

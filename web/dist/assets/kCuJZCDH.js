@@ -1,1 +1,0 @@
-import{t as e}from"./k5TaqQM8.js";import{t}from"./kB99bU2j.js";import{Fr as n,xn as r}from"./first-Bep9db2Q.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDUOZnuy.js","assets/first-Bep9db2Q.js","assets/first-C5AvhInL.css","assets/k0aryYPK.js","assets/kDzlSIoQ.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kJ3ArxkY.js";import{vi as n}from"./first-Bep9db2Q.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kDUOZnuy.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./k0aryYPK.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDzlSIoQ.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

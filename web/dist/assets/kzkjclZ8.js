@@ -1,1 +1,0 @@
-export{n as askWhen,r as showScheduled}from"./kBCKtzV3.js";
