@@ -3,7 +3,6 @@ package wording
 
 import (
 	"slices"
-	"sync"
 	"unicode"
 	"unicode/utf8"
 
@@ -22,6 +21,8 @@ type Terms struct {
 	all   []term
 	rare  map[rune]string // how characters are folded that need Unicode's tables
 	plain int             // how many of them Split has found
+
+	marked map[[2]rune]rune // what withMark has found
 }
 
 type term struct {
@@ -50,7 +51,7 @@ func (ts *Terms) Split(text string) {
 	for i := 0; i < len(text); {
 		r, size := rune(text[i]), 1
 		if r >= utf8.RuneSelf {
-			r, size = compose(text[i:])
+			r, size = ts.compose(text[i:])
 		}
 		class, at := classOf(r), Span{i, i + size}
 		switch i += size; {
@@ -90,10 +91,10 @@ func (ts *Terms) SplitAndJoin(text string) {
 }
 
 // compose returns the first character of a text. Some systems write "й", Korean syllables and voiced kana in several parts.
-func compose(text string) (r rune, size int) {
+func (ts *Terms) compose(text string) (r rune, size int) {
 	for r, size = utf8.DecodeRuneInString(text); ; {
 		part, more := utf8.DecodeRuneInString(text[size:])
-		whole := joined(r, part)
+		whole := ts.joined(r, part)
 		if whole == 0 {
 			return r, size
 		}
@@ -102,38 +103,36 @@ func compose(text string) (r rune, size int) {
 }
 
 // joined returns the character that two make together, or 0. To ask Unicode's tables each time would take microseconds.
-func joined(r, part rune) rune {
+func (ts *Terms) joined(r, part rune) rune {
 	const vowels, endings = 21, 28 // of Korean syllables; the first ending is none
 	switch {
 	case 0x1161 <= part && part <= 0x1175 && 0x1100 <= r && r <= 0x1112:
 		return '가' + ((r-0x1100)*vowels+part-0x1161)*endings
 	case 0x11A8 <= part && part <= 0x11C2 && isSyllable(r) && (r-'가')%endings == 0:
 		return r + part - 0x11A7
-	case slices.Contains(marks[:], part):
-		return marked()[[2]rune{r, part}]
+	case part == 0x0306 && 'А' <= r && r <= 'я',
+		(part == 0x3099 || part == 0x309A || part == 0xFF9E || part == 0xFF9F) && ('う' <= r && r <= 'ヽ' || 'ｦ' <= r && r <= 'ﾝ'):
+		return ts.withMark([2]rune{r, part})
 	}
 	return 0
 }
 
 func isSyllable(r rune) bool { return '가' <= r && r <= '힣' }
 
-// marks are the breve and the marks of kana. marked has the letters that they make.
-var (
-	marks  = [...]rune{0x0306, 0x3099, 0x309A, 0xFF9E, 0xFF9F}
-	marked = sync.OnceValue(func() map[[2]rune]rune {
-		all := map[[2]rune]rune{}
-		for _, letters := range [][2]rune{{'А', 'я'}, {'う', 'ヽ'}, {'ｦ', 'ﾝ'}} {
-			for r := letters[0]; r <= letters[1]; r++ {
-				for _, mark := range marks {
-					if whole := []rune(norm.NFKC.String(string([]rune{r, mark}))); len(whole) == 1 {
-						all[[2]rune{r, mark}] = whole[0]
-					}
-				}
-			}
+// withMark is joined for a breve and the marks of kana. There are under a thousand such pairs.
+func (ts *Terms) withMark(pair [2]rune) rune {
+	whole, known := ts.marked[pair]
+	if !known {
+		if all := []rune(norm.NFKC.String(string(pair[:]))); len(all) == 1 {
+			whole = all[0]
 		}
-		return all
-	})
-)
+		if ts.marked == nil {
+			ts.marked = map[[2]rune]rune{}
+		}
+		ts.marked[pair] = whole
+	}
+	return whole
+}
 
 // extend adds a character to the last term.
 func (ts *Terms) extend(r rune, class class, at Span) {

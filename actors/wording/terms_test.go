@@ -13,7 +13,7 @@ func TestOnlyWhatCanBeComposedIsLookedUp(t *testing.T) {
 		t.Errorf("it allocates %v times", n)
 	}
 	for parts, want := range map[string]rune{"и\u0306": 'й', "か\u3099": 'が', "ｶﾞ": 'ガ', "\u1112\u1161\u11ab": '한'} {
-		if got, size := compose(parts); got != want || size != len(parts) {
+		if got, size := terms.compose(parts); got != want || size != len(parts) {
 			t.Errorf("%+q is %c, want %c", parts, got, want)
 		}
 	}
