@@ -39,6 +39,7 @@ type efforts struct {
 type effort struct {
 	of   entity.Ref
 	told bool
+	in   entity.Ref // It only marks an entity whose tells were slow; zero: it is the sum.
 }
 
 // count notes a slow Step, or slow answers to its questions. Those of timers and of server keys are nobody's.
@@ -55,22 +56,25 @@ func (e *efforts) count(j *Job, p *entity.Policy, took, now time.Duration) {
 	if e.paid == nil {
 		e.paid = map[effort]time.Duration{}
 	}
-	key := effort{call.Caller.Ref(), j.call == nil}
+	key := effort{of: call.Caller.Ref(), told: j.call == nil}
 	rest := time.Duration(float64(min(took, maxCounted)) / effortPerMinute.Of(p).Minutes())
 	e.paid[key] = min(max(now, e.paid[key])+rest, now+effortAtOnce+maxRest)
+	if key.told {
+		e.paid[effort{key.of, true, j.tell.From}], e.paid[effort{key.of, true, call.To}] = e.paid[key], e.paid[key]
+	}
 	e.allRested.Store(max(e.allRested.Load(), int64(e.paid[key]-effortAtOnce)))
 }
 
 // spent reports whether the caller has used up the time of their commands, and that of their tells. Others can make
-// those slow, so they do not keep anybody from what protects their own account, such as a block.
+// those slow, so they hold the caller back only where they ran. What protects one's own account, such as a block, always passes.
 func (e *efforts) spent(c *entity.Call, now time.Duration) (own, told bool) {
-	if int64(now) >= e.allRested.Load() || c.Method.Urgent || c.Method.Internal || c.Caller.Key() != "" {
+	if int64(now) >= e.allRested.Load() || c.Method.Urgent || c.Method.Internal || c.Caller.Key() != "" || c.Method.Frees && c.To == c.Caller.Ref() {
 		return false, false
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	over := func(told bool) bool { return e.paid[effort{c.Caller.Ref(), told}] > now+effortAtOnce }
-	return over(false), over(true) && !(c.Method.Frees && c.To == c.Caller.Ref())
+	over := func(told bool) bool { return e.paid[effort{of: c.Caller.Ref(), told: told}] > now+effortAtOnce }
+	return over(false), over(true) && e.paid[effort{c.Caller.Ref(), true, c.To}] > now
 }
 
 func (e *efforts) tick(now time.Duration) {

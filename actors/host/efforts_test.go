@@ -31,10 +31,10 @@ func TestSlowStepsCountAgainstTheirCallerAtOnce(t *testing.T) {
 			n.settle()
 			return is
 		}
-		got := []bool{refused(n.call(telling)), refused(n.call(&DoRequest{CounterId: 3, Acts: []*Act{Say("hello")}})), refused(n.callBy(n.caller("acme", "other"), telling))}
+		got := []bool{refused(n.call(telling)), refused(n.call(&DoRequest{CounterId: 3, Acts: []*Act{To(4, Add("a"))}})), refused(n.callBy(n.caller("acme", "other"), telling))}
 		n.pass(maxRest)
 		if got = append(got, refused(n.call(telling))); !slices.Equal(got, want) {
-			t.Errorf("slow tells: %t. Another tell, a message, that of another person and a later one are refused: %v, want %v", told, got, want)
+			t.Errorf("slow tells: %t. Another tell, one elsewhere, that of another person and a later one are refused: %v, want %v", told, got, want)
 		}
 	}
 }

@@ -1555,7 +1555,8 @@ func (x *ShowDiscoveredPageRequest) GetSought() *DiscoverRequest {
 
 type ReviewShelvedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"` // Seq of a gathering.
+	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`     // Seq of a gathering.
+	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"` // The last seq; 0: all.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1593,6 +1594,13 @@ func (*ReviewShelvedRequest) Descriptor() ([]byte, []int) {
 func (x *ReviewShelvedRequest) GetAfter() uint64 {
 	if x != nil {
 		return x.After
+	}
+	return 0
+}
+
+func (x *ReviewShelvedRequest) GetThrough() uint64 {
+	if x != nil {
+		return x.Through
 	}
 	return 0
 }
@@ -2032,9 +2040,10 @@ const file_actors_feature_discovery_discovery_proto_rawDesc = "" +
 	"\x06sought\x18\x03 \x01(\v2\x18.kith.v1.DiscoverRequestR\x06sought\"a\n" +
 	"\x19ShowDiscoveredPageRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\x120\n" +
-	"\x06sought\x18\x02 \x01(\v2\x18.kith.v1.DiscoverRequestR\x06sought\",\n" +
+	"\x06sought\x18\x02 \x01(\v2\x18.kith.v1.DiscoverRequestR\x06sought\"F\n" +
 	"\x14ReviewShelvedRequest\x12\x14\n" +
-	"\x05after\x18\x01 \x01(\x04R\x05after\"\x17\n" +
+	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x18\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough\"\x17\n" +
 	"\x15ReviewShelvedResponse\"\x97\x01\n" +
 	"\aShelved\x12\x14\n" +
 	"\x05shelf\x18\x01 \x01(\rR\x05shelf\x12\x12\n" +

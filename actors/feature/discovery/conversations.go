@@ -1,6 +1,8 @@
 package discovery
 
 import (
+	"slices"
+
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -70,12 +72,12 @@ func isFit(v *entity.View, holder string) bool {
 }
 
 func review(tx *entity.Tx, req *pb.ReviewShelvedRequest) (*pb.ReviewShelvedResponse, error) {
-	seqs := gatheringsAfter(tx, req.After, reviewedAtOnce)
+	seqs := slices.DeleteFunc(gatheringsAfter(tx, req.After, reviewedAtOnce), func(seq uint64) bool { return req.Through != 0 && seq > req.Through })
 	for _, seq := range seqs {
 		shelveGathering(tx, seq)
 	}
 	if len(seqs) == reviewedAtOnce {
-		tx.Continue(&pb.ReviewShelvedRequest{After: seqs[len(seqs)-1]})
+		tx.Continue(&pb.ReviewShelvedRequest{After: seqs[len(seqs)-1], Through: req.Through})
 	}
 	return &pb.ReviewShelvedResponse{}, changed(tx, req)
 }

@@ -35,7 +35,7 @@ var Feature = entity.Feature{Name: "discovery", Parts: []entity.Part{
 	entity.After(tribeChanged[*pb.TribeRestored]),
 	entity.After(changed[*pb.RoleChanged]),
 	entity.After(changed[*pb.AdminsChanged]),
-	entity.After(tribeChanged[*pb.MessagesExpired]),
+	entity.After(expired),
 	entity.After(postChanged[*pb.GatheringChanged]),
 	entity.After(postChanged[*pb.PostChanged]),
 	entity.After(postChanged[*pb.MessageRevoked]),

@@ -73,6 +73,18 @@ func tribeChanged[E entity.Message](tx *entity.Tx, e E) error {
 	return changed(tx, e)
 }
 
+// expired looks only at the gatherings that have expired: it may run every second, and nobody pays for it.
+func expired(tx *entity.Tx, e *pb.MessagesExpired) error {
+	if conversation.Of(tx).GetType() != pb.Conversation_TRIBE {
+		return nil
+	}
+	after := max(e.From, 1) - 1
+	if next := gatheringsAfter(tx, after, 1); len(next) > 0 && next[0] <= e.Through {
+		tx.Continue(&pb.ReviewShelvedRequest{After: after, Through: e.Through})
+	}
+	return nil
+}
+
 // gatheringsAfter returns the seqs of the next gatherings that are on a shelf, or may belong on one.
 func gatheringsAfter(v entity.Viewer, after uint64, most int) (seqs []uint64) {
 	for key := range shelved.ScanAfter(v, nil, pb.ShelvedKey{Post: after}) {

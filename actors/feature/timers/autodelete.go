@@ -112,12 +112,12 @@ func sent(tx *entity.Tx, _ *pb.MessageSent) error {
 }
 
 // wait sets the timer for the first message of a section, which was sent at sentAt. A timer
-// for an earlier message is kept.
+// for an earlier message is kept. It serves all members, so its work counts against none.
 func wait(tx *entity.Tx, s stretch, sentAt int64) {
 	row := keepings.Edit(tx, s.key())
 	row.Timed = true
 	keepings.Put(tx, s.key(), row)
-	tx.TellAt(s.key().AppendTo(nil), time.UnixMilli(sentAt).Add(time.Duration(s.Seconds)*time.Second), &pb.ExpireRequest{})
+	tx.TellAtUnsigned(s.key().AppendTo(nil), time.UnixMilli(sentAt).Add(time.Duration(s.Seconds)*time.Second), &pb.ExpireRequest{})
 }
 
 // expire deletes the messages whose time has ended, and sets the timer for the next ones.
