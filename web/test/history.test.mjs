@@ -211,3 +211,20 @@ story('a chat stops at what was missed without a network, a sync leaves it there
   await ann.page.goto(`${ann.link.url}/#/c/${talk}/${seq}`);
   await until(true, () => isInView(ann, 'Look at this'));
 });
+
+story('links lead back and forth to messages that the device lacks, and only what was in sight is read', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  const goes = (to) => ann.page.evaluate((to) => { location.hash = to; }, to);
+  await goes('#/');
+  await ann.log.waitFor({ state: 'detached' });
+  for (let i = 0; i < 3; i++) await saysMany(bob, talk, 300);
+  await bob.says(talk, 'The end');
+  await ann.row('The end').click();
+  const read = async () => (await ann.dialog(talk)).state.read ?? 0;
+  await until(true, async () => await read() > 5);
+  assert.ok(await read() < 25, `she has read up to ${await read()}`);
+  for (const seq of [500, 150, 890, 100, 400]) {
+    await goes(`#/c/${talk}/${seq}`);
+    await until(true, () => inView(ann).then(([first, last]) => first <= seq && seq <= last));
+  }
+});

@@ -46,7 +46,7 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   const view = useView(conversation, freshIn(d));
   useEffect(() => visit(conversation), [conversation, d.info?.large]);
   useLayoutEffect(() => view.begin(box.current!), [view]);
-  useEffect(() => { if (seq) void view.jump(seq); }, [view, seq, route.value]);
+  useEffect(() => { if (seq) view.jump(seq); }, [view, seq, route.value]);
   const rows = view.shown();
   const unsent = view.atNow() ? onTheWay(conversation, view.log()) : [];
   const written = saidIn(conversation).at(-1)?.at ?? 0;
@@ -115,6 +115,7 @@ class View {
   private jumps = 0; // How many wait for their messages.
   private lastJump = 0; // Its number. Earlier ones are given up.
   private away?: { atEnd: boolean }; // The person does not see what comes, and where they were when that began.
+  private lacksFresh = false; // Without a network, the first unread messages cannot be shown.
   private rows: Message[] = []; // Those that were shown last.
   private written = 0;
   private anchor?: { seq: number; top: number }; // top: within everything that can be scrolled
@@ -132,12 +133,9 @@ class View {
   shown = () => (this.lost() ? this.rows : (this.rows = this.atEnd ? this.inWindow().slice(-most()) : this.inWindow().slice(0, most())));
 
   /** lost says that a sync has left only messages that are newer than what the person reads. */
-  private lost = () => this.log().before && !this.atEnd && (this.anchor?.seq ?? Infinity) < (firstSeq(this.log()) ?? Infinity);
+  private lost = () => this.log().before && !this.atEnd && !this.target && (this.anchor?.seq ?? Infinity) < (firstSeq(this.log()) ?? Infinity);
 
-  private async regain() {
-    if (!await this.fetch(this.anchor!.seq) || this.lost()) this.anchor = undefined;
-    this.window.value = { ...this.window.value };
-  }
+  private regain = () => this.fetch(this.anchor!.seq, () => { if (this.lost()) this.anchor = undefined; });
 
   private inWindow(): Message[] {
     const { from, to } = this.window.value;
@@ -172,7 +170,10 @@ class View {
     const { after: read, count } = this.fresh;
     const all = messagesOf(this.log());
     const rows = all.filter((m) => m.seq > read && m.by !== me.value);
-    if (rows.length < count && this.log().before) return void this.jump(read + 1);
+    if (rows.length < count && this.log().before) {
+      this.lacksFresh = true;
+      return this.jump(read + 1);
+    }
     if (!rows[0]) return;
     const i = all.indexOf(rows[0]);
     this.target = rows[0].seq;
@@ -194,7 +195,8 @@ class View {
     } else if (this.atEnd) box.scrollTop = box.scrollHeight;
     else if (anchor) {
       const moved = anchor.getBoundingClientRect().top + box.scrollTop - this.anchor!.top;
-      if (moved) box.scrollTop += moved;
+      const pushed = box.scrollHeight < this.noted.height && this.below() < 1; // The browser has scrolled, because the rest is gone.
+      if (moved) box.scrollTop = (pushed ? this.noted.top : box.scrollTop) + moved;
     }
     this.note();
     this.fill();
@@ -232,14 +234,14 @@ class View {
     this.far.value = this.below() > this.box!.clientHeight / 2 || !this.atNow();
     this.noted = { top: this.box!.scrollTop, height: this.box!.scrollHeight, sight: this.box!.clientHeight };
     if (this.passing()) return;
-    if (catchingUp.value || !looking()) this.away ??= { atEnd: this.atEnd };
+    if (catchingUp.value || !looking() || (this.lacksFresh && !open.value)) this.away ??= { atEnd: this.atEnd };
     else if (!this.returns() && last) seen(this.conversation, last);
   }
 
   /** returns leads somebody who was away back to what has passed the screen meanwhile, and says whether it does. */
   private returns(): boolean {
     const fresh = this.away?.atEnd && this.atEnd && freshIn(dialog(this.conversation));
-    this.away = undefined;
+    [this.away, this.lacksFresh] = [undefined, false];
     if (!fresh || fresh.count <= this.rows.filter((m) => m.seq >= (this.anchor?.seq ?? 0)).length) return false;
     this.fresh = fresh;
     this.toFresh();
@@ -290,21 +292,26 @@ class View {
     this.elsewhere.value = whole ? undefined : part;
   }
 
-  /** fetch enters the part around a message, and says whether it has. */
-  private async fetch(seq: number): Promise<boolean> {
+  /** fetch enters the part around a message. Nothing is drawn between that and `then`, when the window does not fit the part yet. */
+  private async fetch(seq: number, then: (entered: boolean) => void) {
     const jump = this.lastJump;
     this.jumps++;
     const part = await around(this.conversation, { around: seq }).catch(() => undefined);
     this.jumps--;
-    if (!part?.rows.length || jump !== this.lastJump) return false;
-    this.enter(part);
-    return true;
+    this.window.value = { ...this.window.value }; // It settles in any case.
+    if (jump !== this.lastJump) return;
+    if (part?.rows.length) this.enter(part);
+    then(Boolean(part?.rows.length));
   }
 
   /** jump goes to a message, wherever it is; if it is gone, to the next one. */
-  async jump(seq: number) {
+  jump(seq: number) {
     this.lastJump++;
-    if (!messagesOf(this.log()).some((m) => m.seq === seq) && !await this.fetch(seq)) return this.settle();
+    if (messagesOf(this.log()).some((m) => m.seq === seq)) this.land(seq);
+    else void this.fetch(seq, (entered) => { if (entered) this.land(seq); });
+  }
+
+  private land(seq: number) {
     this.anchor = undefined;
     this.away &&= { atEnd: false };
     const rows = messagesOf(this.log());
@@ -312,7 +319,6 @@ class View {
     this.atEnd = false;
     this.target = rows[i]?.seq;
     this.show(rows, Math.max(0, i - step), i + step);
-    this.settle();
     if (rows[i]?.seq === seq) requestAnimationFrame(() => this.find(seq)?.animate(flash, { duration: 1500, easing: 'ease-in' }));
   }
 

@@ -246,13 +246,14 @@ function settled(sent: Sending, reply: unknown) {
 const edited = new Map<number, Set<number>>();
 
 function doubtText(conversation: number, seq: number) {
-  if (!find(log(conversation).value, seq)) return;
+  const here = (seq: number) => visited.has(conversation) || find(log(conversation).value, seq); // The screen may have an older part.
+  if (!here(seq)) return;
   const seqs = (edited.get(conversation) ?? new Set()).add(seq);
   edited.set(conversation, seqs);
   paced(function next() {
     const last = Math.max(...seqs);
     seqs.delete(last);
-    if (find(log(conversation).value, last)) again(conversation, last).catch((no: Refused) => { if (no.passing) setTimeout(doubtText, askAgain, conversation, last); });
+    if (here(last)) again(conversation, last).catch((no: Refused) => { if (no.passing) setTimeout(doubtText, askAgain, conversation, last); });
     if (seqs.size) queueMicrotask(() => paced(next, seqs));
   }, seqs);
 }
@@ -260,8 +261,11 @@ function doubtText(conversation: number, seq: number) {
 /** again asks for one message, whose event did not say what it says now. */
 async function again(conversation: number, seq: number) {
   const { events = [] } = await call('Messages.History', { conversation_id: conversation, around: seq, limit: 1 });
-  const there = log(conversation);
-  for (const event of events) if (event.seq === seq && there.value.rows.some((r) => r.seq === seq)) there.value = put(there.value, event as Message);
+  const message = find(fromPage({ events }), seq)?.body;
+  if (!message || find(log(conversation).value, seq)?.body.revoked) return;
+  const [there, edit] = [log(conversation), { type: 'MessageEdited', seq: 0, body: { seq, message } } as Event];
+  there.value = after(there.value, edit);
+  tell(edit, conversation);
 }
 
 /** unknown are the people of whom nobody could be asked without a connection. */

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kComc_sg.js","assets/first-CvF3Uc0V.js","assets/first-C5AvhInL.css","assets/kB4Lneo4.js","assets/kDuqZ_S0.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kDTO5yzJ.js";import{vi as n}from"./first-CvF3Uc0V.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kComc_sg.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kB4Lneo4.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDuqZ_S0.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

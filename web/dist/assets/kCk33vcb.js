@@ -1,0 +1,1 @@
+export{n as askWhen,r as showScheduled}from"./kBk4CsHI.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCvMYw67.js","assets/first-CvF3Uc0V.js","assets/first-C5AvhInL.css","assets/kSd4qYKB.js","assets/kDj8C1Qv.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kDTO5yzJ.js";import{vi as n}from"./first-CvF3Uc0V.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kCvMYw67.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kSd4qYKB.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDj8C1Qv.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

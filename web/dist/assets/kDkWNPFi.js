@@ -1,0 +1,1 @@
+export{r as askConsent}from"./k4dvaS2J.js";

@@ -1,1 +1,0 @@
-export{t as subscribe}from"./kn9b5DLz.js";

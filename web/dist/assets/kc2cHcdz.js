@@ -1,1 +1,0 @@
-export{t as Advise,n as Better,r as chosen}from"./k04xuqP9.js";
