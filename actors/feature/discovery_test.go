@@ -3,8 +3,11 @@ package feature_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
+
+	"google.golang.org/protobuf/encoding/protojson"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -219,5 +222,34 @@ func TestTheLongestGatheringFitsIntoTheSmallestStep(t *testing.T) {
 	}
 	if got := s.discovers(owner, &pb.DiscoverRequest{Kind: pb.Discovered_GATHERING, Words: "\u6001\u6002\u6003"}); len(got) != 1 {
 		t.Errorf("%v is found by the new description", got)
+	}
+}
+
+func TestChangesOfATribeShareOneWalkOverItsGatherings(t *testing.T) {
+	s, me := newServer(t), caller(1, ann)
+	tribe := do[*pb.CreateTribeResponse](s, me, "Tribes.Create", &pb.CreateTribeRequest{Name: "Paddlers", Visibility: pb.Conversation_PUBLIC}).ConversationId
+	in := func(d time.Duration) string { return s.Now().UTC().Add(d).Format("2006-01-02T15:04") }
+	for i := range 45 {
+		req := &pb.CreateGatheringRequest{ConversationId: tribe, Title: "Regatta", Zone: "UTC", Starts: in(72 * time.Hour), Ends: in(73 * time.Hour), Readers: &pb.Readers{Kind: pb.Readers_MEMBERS}}
+		if i == 44 {
+			req.Readers.Kind = pb.Readers_PUBLIC
+		}
+		do[*pb.CreateGatheringResponse](s, me, "Gatherings.Create", req)
+	}
+	before := s.told(tribe)
+	for i := range 10 {
+		req := &pb.ChangeTribeRequest{}
+		if err := protojson.Unmarshal(fmt.Appendf(nil, `{"conversation_id":%d,"tags":{"tags":["canoe%c"]}}`, tribe, 'a'+i), req); err != nil {
+			t.Fatal(err)
+		}
+		do[*pb.ChangeTribeResponse](s, me, "Tribes.Change", req)
+	}
+	tells := s.told(tribe) - before
+	for range 3 {
+		s.moveTime(time.Second)
+	}
+	reply, _ := s.try(caller(1, "bob"), "Discovery.Find", &pb.DiscoverRequest{Words: "canoej", Kind: pb.Discovered_GATHERING})
+	if tells > 30 || !strings.Contains(fmt.Sprint(reply), "Regatta") {
+		t.Errorf("ten changes took %d tells, and the last tag finds %v", tells, reply)
 	}
 }

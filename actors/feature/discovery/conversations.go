@@ -76,7 +76,11 @@ func review(tx *entity.Tx, req *pb.ReviewShelvedRequest) (*pb.ReviewShelvedRespo
 	for _, seq := range seqs {
 		shelveGathering(tx, seq)
 	}
-	if len(seqs) == reviewedAtOnce {
+	switch {
+	case len(seqs) < reviewedAtOnce:
+	case req.Through == 0: // It takes the place of an earlier walk.
+		tx.TellAtUnsigned(nil, tx.Soon(), &pb.ReviewShelvedRequest{After: seqs[len(seqs)-1]})
+	default:
 		tx.Continue(&pb.ReviewShelvedRequest{After: seqs[len(seqs)-1], Through: req.Through})
 	}
 	return &pb.ReviewShelvedResponse{}, changed(tx, req)
