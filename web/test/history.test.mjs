@@ -228,3 +228,23 @@ story('links lead back and forth to messages that the device lacks, and only wha
     await until(true, () => inView(ann).then(([first, last]) => first <= seq && seq <= last));
   }
 });
+
+story('unread messages that cannot be fetched stay unread, and come with the network', async (world) => {
+  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
+  const talk = await world.direct(ann, bob);
+  await ann.page.evaluate(() => navigator.serviceWorker.ready.then(() => true));
+  await bob.says(talk, 'Good morning');
+  await saysMany(bob, talk, 300);
+  await bob.says(talk, 'The end');
+  await ann.page.reload();
+  await world.group('Lunch', ann);
+  await ann.row('Lunch').waitFor();
+  ann.link.cut();
+  await ann.opens('Bob');
+  await ann.sees('The end');
+  await pause(7000); // Its request has failed by then.
+  await inView(ann, -0.2);
+  ann.link.mend();
+  await until(true, () => isInView(ann, 'Good morning'));
+  assert.ok((await ann.dialog(talk)).state.unread > 270);
+});

@@ -32,6 +32,7 @@ const aroundThem = 150; // The height of what stands above and below the message
 const shortest = 39;    // and of a message with one line.
 const othersAfter = 100;
 const screens = 2;
+const askAgain = 2000; // ms
 /** Who is less than so many px above the end follows new messages. */
 const nearEnd = 40;
 
@@ -115,7 +116,7 @@ class View {
   private jumps = 0; // How many wait for their messages.
   private lastJump = 0; // Its number. Earlier ones are given up.
   private away?: { atEnd: boolean }; // The person does not see what comes, and where they were when that began.
-  private lacksFresh = false; // Without a network, the first unread messages cannot be shown.
+  private lacksFresh = false; // The first unread messages have not come yet, so nothing counts as read.
   private rows: Message[] = []; // Those that were shown last.
   private written = 0;
   private anchor?: { seq: number; top: number }; // top: within everything that can be scrolled
@@ -170,10 +171,8 @@ class View {
     const { after: read, count } = this.fresh;
     const all = messagesOf(this.log());
     const rows = all.filter((m) => m.seq > read && m.by !== me.value);
-    if (rows.length < count && this.log().before) {
-      this.lacksFresh = true;
-      return this.jump(read + 1);
-    }
+    this.lacksFresh = rows.length < count && this.log().before;
+    if (this.lacksFresh) return this.jump(read + 1);
     if (!rows[0]) return;
     const i = all.indexOf(rows[0]);
     this.target = rows[0].seq;
@@ -233,15 +232,15 @@ class View {
     this.atEnd = this.below() < nearEnd && this.atNow();
     this.far.value = this.below() > this.box!.clientHeight / 2 || !this.atNow();
     this.noted = { top: this.box!.scrollTop, height: this.box!.scrollHeight, sight: this.box!.clientHeight };
-    if (this.passing()) return;
-    if (catchingUp.value || !looking() || (this.lacksFresh && !open.value)) this.away ??= { atEnd: this.atEnd };
+    if (this.passing() || this.lacksFresh) return;
+    if (catchingUp.value || !looking()) this.away ??= { atEnd: this.atEnd };
     else if (!this.returns() && last) seen(this.conversation, last);
   }
 
   /** returns leads somebody who was away back to what has passed the screen meanwhile, and says whether it does. */
   private returns(): boolean {
     const fresh = this.away?.atEnd && this.atEnd && freshIn(dialog(this.conversation));
-    [this.away, this.lacksFresh] = [undefined, false];
+    this.away = undefined;
     if (!fresh || fresh.count <= this.rows.filter((m) => m.seq >= (this.anchor?.seq ?? 0)).length) return false;
     this.fresh = fresh;
     this.toFresh();
@@ -300,6 +299,8 @@ class View {
     this.jumps--;
     this.window.value = { ...this.window.value }; // It settles in any case.
     if (jump !== this.lastJump) return;
+    if (part) this.lacksFresh = false;
+    else setTimeout(() => { if (this.box && this.lacksFresh && !this.jumps) this.toFresh(); }, askAgain);
     if (part?.rows.length) this.enter(part);
     then(Boolean(part?.rows.length));
   }
@@ -313,9 +314,10 @@ class View {
 
   private land(seq: number) {
     this.anchor = undefined;
-    this.away &&= { atEnd: false };
+    this.away = { atEnd: false };
+    this.lacksFresh = false;
     const rows = messagesOf(this.log());
-    const i = Math.max(0, rows.findIndex((m) => m.seq >= seq));
+    const i = Math.min(rows.length - 1, rows.filter((m) => m.seq < seq).length);
     this.atEnd = false;
     this.target = rows[i]?.seq;
     this.show(rows, Math.max(0, i - step), i + step);
@@ -330,6 +332,8 @@ class View {
 
   /** toNow goes to the newest message. */
   toNow() {
+    this.lastJump++;
+    this.lacksFresh = false;
     this.elsewhere.value = undefined;
     this.atEnd = true;
     this.anchor = this.target = undefined;

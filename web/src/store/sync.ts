@@ -246,14 +246,17 @@ function settled(sent: Sending, reply: unknown) {
 const edited = new Map<number, Set<number>>();
 
 function doubtText(conversation: number, seq: number) {
-  const here = (seq: number) => visited.has(conversation) || find(log(conversation).value, seq); // The screen may have an older part.
+  if (dialogs.value.get(conversation)?.state?.last?.seq === seq) soon();
+  const kept = (seq: number) => log(conversation).value.rows.some((r) => r.seq === seq || (isMessage(r) && r.body.reply_to === seq));
+  const here = (seq: number) => visited.has(conversation) || kept(seq); // The screen may have an older part.
   if (!here(seq)) return;
   const seqs = (edited.get(conversation) ?? new Set()).add(seq);
   edited.set(conversation, seqs);
   paced(function next() {
-    const last = Math.max(...seqs);
-    seqs.delete(last);
-    if (here(last)) again(conversation, last).catch((no: Refused) => { if (no.passing) setTimeout(doubtText, askAgain, conversation, last); });
+    const first = [...seqs].find(kept) ?? [...seqs][0];
+    if (first === undefined) return;
+    seqs.delete(first);
+    if (here(first)) again(conversation, first).catch((no: Refused) => { if (no.passing) setTimeout(doubtText, askAgain, conversation, first); });
     if (seqs.size) queueMicrotask(() => paced(next, seqs));
   }, seqs);
 }

@@ -1,0 +1,1 @@
+export{t as NewPoll}from"./kDwV7FA5.js";

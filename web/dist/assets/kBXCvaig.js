@@ -1,0 +1,1 @@
+export{o as position}from"./kDis7cf4.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kGNtXvGr.js","assets/first-HcJemZcb.js","assets/first-C5AvhInL.css","assets/k7L5MawN.js","assets/kpk4ipSi.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kD86rCep.js";import{vi as n}from"./first-HcJemZcb.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kGNtXvGr.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./k7L5MawN.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kpk4ipSi.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-import{t as e}from"./kDMS2Yio.js";import{t}from"./kCGKAeiP.js";import{Fr as n,xn as r}from"./first-HcJemZcb.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kC0pGzri.js","assets/first-HcJemZcb.js","assets/first-C5AvhInL.css"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kD86rCep.js";import{vi as n}from"./first-HcJemZcb.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kmbllnQD.js`),[]),"./text/ru.ts":()=>n(()=>import(`./kC0pGzri.js`),__vite__mapDeps([0,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDRDPqIZ.js`),[])}),`./text/${t}.ts`,3));export{r as t};

@@ -1,0 +1,1 @@
+export{t as Person}from"./kBLh2o-4.js";

@@ -1,0 +1,1 @@
+export{n as askWhen,r as showScheduled}from"./kDZL1L92.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDOOt5bo.js","assets/first-HcJemZcb.js","assets/first-C5AvhInL.css","assets/kBZMSwf7.js","assets/kDaE2TBl.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kD86rCep.js";import{vi as n}from"./first-HcJemZcb.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kDOOt5bo.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kBZMSwf7.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDaE2TBl.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

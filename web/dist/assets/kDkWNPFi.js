@@ -1,1 +1,0 @@
-export{r as askConsent}from"./k4dvaS2J.js";
