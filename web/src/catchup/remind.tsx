@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { Icon, type IconName } from '../look/icons.tsx';
 import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
-import { moments } from '../messages/later.ts';
+import { moments } from '../messages/moments.ts';
 import { Time } from '../messages/scheduled.tsx';
 import { post } from '../store/outbox.ts';
 import { serverNow } from '../store/time.ts';

@@ -9,7 +9,7 @@ import { Icon, type IconName } from './icons.tsx';
 
 export interface Item { icon: IconName; name: string; act: () => void; bad?: boolean }
 
-interface Place {
+export interface Place {
   x: number;
   y: number;
   over: number; // Where a menu ends if there is no room below.

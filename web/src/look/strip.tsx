@@ -3,9 +3,10 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { open } from '../api/link.ts';
-import { makesMessage, outbox, refusal, warn, warned } from '../store/outbox.ts';
+import { makesMessage, outbox, refusal, warned } from '../store/outbox.ts';
 import { t } from '../text/index.ts';
 import { Icon } from './icons.tsx';
+import { Lazy } from './lazy.tsx';
 
 /** A short cut is not worth a word. */
 const patience = 2000;
@@ -17,12 +18,10 @@ export function Strip() {
     const timer = setTimeout(() => { long.value = true; }, patience);
     return () => clearTimeout(timer);
   }, [open.value]);
-  if (!long.value || open.value) return warned.value ? <Warning /> : null;
+  if (!long.value || open.value) return warned.value ? <Lazy load={() => import('./warning.tsx')} what="Warning" quiet /> : null;
   const waiting = outbox.value.filter((s) => makesMessage(s) && !s.refused).length;
   return <p class="strip" role="status"><Icon name="clock" small /><span class="grow">{t.offline} {waiting > 0 && t.waiting(waiting)}</span></p>;
 }
-
-const Warning = () => <p class="strip" role="alert"><Icon name="warn" small /><span class="grow">{t.mayBeUndone}</span><button class="button little" onClick={() => warn(false)}>{t.close}</button></p>;
 
 export function Toast() {
   useEffect(() => {

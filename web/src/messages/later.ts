@@ -5,8 +5,7 @@ import { call } from '../api/link.ts';
 import { each } from '../store/each.ts';
 import { pending, post } from '../store/outbox.ts';
 import { hear } from '../store/sync.ts';
-import { openMenu } from '../look/menu.tsx';
-import { ahead, t } from '../text/index.ts';
+import { placeOf } from '../look/menu.tsx';
 
 const waiting = each<readonly ScheduledItem[]>([]);
 
@@ -33,27 +32,9 @@ hear((event) => {
 export interface Later { content: Content; reply?: Reply; at: number }
 export const sendLater = (conversation: number, message: Later) => post('Timers.Schedule', { conversation_id: conversation, ...message });
 
-const hour = 3_600_000;
-
-/** moments are sensible times to send something: full minutes, and never in the next half hour. */
-export function moments(now: number): { when: 'inAnHour' | 'tonight' | 'tomorrow'; at: number }[] {
-  const today = (hours: number, days = 0) => {
-    const at = new Date(now);
-    at.setDate(at.getDate() + days);
-    return at.setHours(hours, 0, 0, 0);
-  };
-  const morning = new Date(now).getHours() < 5 ? today(9) : today(9, 1); // Before dawn, tomorrow has begun.
-  return [
-    { when: 'inAnHour' as const, at: Math.ceil((now + hour) / 60_000) * 60_000 },
-    { when: 'tonight' as const, at: today(20) },
-    { when: 'tomorrow' as const, at: morning },
-  ].filter((m) => m.at - now >= hour / 2);
-}
-
 /** laterMenu asks when something is to be sent. */
 export function laterMenu(event: Event, choose: (at: number) => void) {
-  openMenu(event, t.sendLater, [
-    ...moments(Date.now()).map(({ when, at }) => ({ icon: 'clock' as const, name: t.moments[when](ahead(at)), act: () => choose(at) })),
-    { icon: 'clock', name: t.chooseTime, act: async () => (await import('./scheduled.tsx')).askWhen(choose) },
-  ]);
+  event.preventDefault();
+  const place = placeOf(event);
+  void import('./scheduled.tsx').then((m) => m.offerMoments(place, choose));
 }

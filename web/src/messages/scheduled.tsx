@@ -5,11 +5,13 @@ import { useEffect } from 'preact/hooks';
 import type { ScheduledItem } from '../api/types.gen.ts';
 import { discard, pending, post } from '../store/outbox.ts';
 import { Icon, type IconName } from '../look/icons.tsx';
+import { openMenu, type Place } from '../look/menu.tsx';
 import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
 import { ahead, t } from '../text/all.ts';
 import { gist } from './gist.ts';
 import { askScheduled, scheduledIn } from './later.ts';
 import { trimmed, typed, type Written } from './marks.ts';
+import { moments } from './moments.ts';
 
 export const showScheduled = (conversation: number) => openSheet(() => <Scheduled conversation={conversation} />);
 
@@ -81,6 +83,11 @@ function Change({ conversation, item }: { conversation: number; item: ScheduledI
     </Sheet>
   );
 }
+
+export const offerMoments = (place: Place, choose: (at: number) => void) => openMenu(place, t.sendLater, [
+  ...moments(Date.now()).map(({ when, at }) => ({ icon: 'clock' as const, name: t.moments[when](ahead(at)), act: () => choose(at) })),
+  { icon: 'clock', name: t.chooseTime, act: () => askWhen(choose) },
+]);
 
 /** askWhen asks for a day and a time. */
 export const askWhen = (choose: (at: number) => void) => openSheet(() => {

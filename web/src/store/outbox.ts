@@ -170,7 +170,7 @@ async function drive(lane: unknown) {
       if (forgotten && next.method === 'Consents.Withdraw') warn(true); // It also ends a newer consent.
       if (forgotten && !harmless(next)) {
         next = { ...next, doubtful: true };
-        throw new Refused('expired', makesMessage(next) ? t.mayBeSent : t.mayBeUndone);
+        throw new Refused('expired', t.mayBeSent);
       }
       const reply = await call(next.method, { ...next.request, request_id: next.id } as never);
       finish(next, reply);

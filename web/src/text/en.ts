@@ -103,7 +103,6 @@ export const en = {
   read: 'read',
   notSent: 'Not sent. Try again',
   mayBeSent: 'No answer came for a day. Check whether it has arrived before you try again.',
-  mayBeUndone: 'A change that you made over a day ago got no answer. Check it, above all if it was about privacy.',
   tryAgain: 'Try again',
   discard: 'Discard',
   edited: 'edited',
@@ -171,13 +170,6 @@ export const en = {
   allPinned: (n: number) => `All ${n}`,
 
   // Messages that are sent later
-  sendLater: 'Send later',
-  moments: {
-    inAnHour: (when: string) => `In an hour, ${when}`,
-    tonight: (when: string) => `Tonight, ${when}`,
-    tomorrow: (when: string) => `In the morning, ${when}`,
-  },
-  chooseTime: 'Choose a time',
   scheduled: plural('en', { one: '# scheduled', other: '# scheduled' }),
   mentionWhom: 'Mention whom',
 

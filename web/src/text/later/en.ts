@@ -233,6 +233,14 @@ export const en = {
   // Messages that are sent later
   when: 'When',
   sendThen: (when: string) => `Send ${when}`,
+  sendLater: 'Send later',
+  moments: {
+    inAnHour: (when: string) => `In an hour, ${when}`,
+    tonight: (when: string) => `Tonight, ${when}`,
+    tomorrow: (when: string) => `In the morning, ${when}`,
+  },
+  chooseTime: 'Choose a time',
+  mayBeUndone: 'A change that you made over a day ago got no answer. Check it, above all if it was about privacy.',
   noneScheduled: 'Nothing waits to be sent here',
   sendNow: 'Send now',
   refusedAtItsTime: 'Not sent: you could not write this here at that time. It is kept for a week',

@@ -1,0 +1,1 @@
+export{o as position}from"./kBc62N2f.js";

@@ -1,1 +1,0 @@
-export{o as position}from"./kDis7cf4.js";

@@ -1,0 +1,1 @@
+export{r as askConsent}from"./kC5Vkd6t.js";

@@ -1,1 +1,0 @@
-import{Nt as e,Ti as t}from"./first-QneqvNSd.js";var n=t(()=>!e.value.length||e.value.includes(`listed_page`));export{n as t};

@@ -1,1 +1,0 @@
-import{_n as e,hr as t,xr as n}from"./first-QneqvNSd.js";import{t as r}from"./kBumW5Q_.js";var i=t=>e(r.switchAsk,r.switchSays(t.user),r.switchAccount,()=>{n(t).then(e=>e?location.reload():a())});function a(){t.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

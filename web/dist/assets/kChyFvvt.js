@@ -1,1 +1,0 @@
-import{$t as e,Tt as t,gt as n,xn as r}from"./first-QneqvNSd.js";function i({dialog:i,says:a,children:o}){return r(`div`,{class:`profile`,children:[r(e,{dialog:i,size:88}),r(`h2`,{dir:`auto`,children:t(i)}),r(`p`,{class:`small soft`,children:n(i)}),a&&r(`p`,{class:`bio`,dir:`auto`,children:a}),o]})}export{i as t};

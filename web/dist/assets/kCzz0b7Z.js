@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCiPhLS4.js","assets/first-QneqvNSd.js","assets/first-C5AvhInL.css","assets/kDc8Ml7Y.js","assets/k4xL1Vwl.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBBpGWFb.js";import{vi as n}from"./first-QneqvNSd.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kCiPhLS4.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kDc8Ml7Y.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./k4xL1Vwl.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{t as Person}from"./kBLh2o-4.js";

@@ -1,1 +1,0 @@
-export{n as askWhen,r as showScheduled}from"./kDZL1L92.js";

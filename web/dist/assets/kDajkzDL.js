@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kBOJMFT5.js","assets/first-QneqvNSd.js","assets/first-C5AvhInL.css","assets/kEgixx6g.js","assets/kBnESOnB.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBBpGWFb.js";import{vi as n}from"./first-QneqvNSd.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kBOJMFT5.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kEgixx6g.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kBnESOnB.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-import{t as e}from"./kBQi6Ul5.js";import{t}from"./kDb-Jt2U.js";import{Fr as n,xn as r}from"./first-QneqvNSd.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kHTgKH2R.js","assets/first-QneqvNSd.js","assets/first-C5AvhInL.css","assets/kDz3GJcx.js","assets/kD2ajktb.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBBpGWFb.js";import{vi as n}from"./first-QneqvNSd.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kHTgKH2R.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kDz3GJcx.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kD2ajktb.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

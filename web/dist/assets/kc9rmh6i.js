@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kClC7g32.js";
