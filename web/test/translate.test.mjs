@@ -35,7 +35,7 @@ async function bureau(world) {
   const talk = await world.direct(ann, bob);
   await until(true, () => ann.page.evaluate(() => new Promise((resolve) => { // The menus know what the server offers.
     indexedDB.open('kith/demo/ann').onsuccess = ({ target: { result: db } }) => {
-      db.transaction('rows').objectStore('rows').get('purposes').onsuccess = ({ target }) => { db.close(); resolve(Boolean(target.result?.length)); };
+      db.transaction('rows').objectStore('rows').get('mine:purposes').onsuccess = ({ target }) => { db.close(); resolve(Boolean(target.result?.length)); };
     };
   })));
   await ann.opens('Bob');
