@@ -229,9 +229,6 @@ func (v *visit) setPassword(req *pb.SetPasswordRequest) (*pb.SetPasswordResponse
 	if req.Second {
 		way = pb.Credential_SECOND_PASSWORD
 	}
-	if at, err := v.lookUpUsername(strings.ToLower(req.Password)); err == nil && at.user == v.Caller.User {
-		return nil, errObvious
-	}
 	p, err := v.newPassword(way, req.Password)
 	switch {
 	case err != nil:

@@ -170,8 +170,9 @@ func TestAFewAddressesDoNotStopThePasswordsOfOthers(t *testing.T) {
 
 func TestAnObviousPasswordIsRefused(t *testing.T) {
 	ann := newWorld(t, "password_sign_up", true).app()
+	ann.refused(signUp(&pb.Proof{Name: "ann_of_the_garden", Answer: "Ann_of_the_garden"}), entity.Invalid)
 	ann.finish(signUp(&pb.Proof{Name: "ann_of_the_garden", Answer: password}))
-	for _, guess := range []string{"Ann_of_the_garden", "12345678", "Password1", "qwertyuiop", "ababababab", "１２３４５６７８"} {
+	for _, guess := range []string{"12345678", "Password1", "qwertyuiop", "ababababab", "１２３４５６７８"} {
 		ann.refused(&pb.SetPasswordRequest{Password: guess}, entity.Invalid)
 	}
 }
