@@ -69,7 +69,7 @@ var imports = map[string]string{
 	"gateway/aiapi":               "actors/entity actors/pb gateway/assist gateway/httpapi gateway/models gateway/processors gateway/review",
 	"gateway/assist":              "actors/entity actors/pb actors/conversation gateway/inward gateway/models gateway/processors gateway/review gateway/crew",
 	"gateway/push":                "actors/entity actors/pb actors/user gateway/inward gateway/keyfile gateway/limit gateway/outbound gateway/processors policies gateway/crew",
-	"gateway/review":              "gateway/models gateway/outbound gateway/processors",
+	"gateway/review":              "actors/wording gateway/models gateway/outbound gateway/processors",
 	"gateway/signin":              "actors/entity actors/pb actors/user gateway/inward gateway/auth gateway/limit gateway/httpapi gateway/outbound gateway/processors",
 	"gateway/processors":          "actors/pb gateway/limit policies",
 	"gateway/translate":           "actors/entity actors/pb actors/conversation gateway/inward gateway/files gateway/httpapi gateway/media gateway/models gateway/processors gateway/review",

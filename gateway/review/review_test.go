@@ -96,7 +96,7 @@ func TestRulesSeeThroughEvasionAndSpareInnocentWords(t *testing.T) {
 	r := reviewer(t, Config{Rules: rules})
 	for category, texts := range map[string][]string{
 		"weapons": {"a PIPE  BOMB!", "pipebomb", "p i p e b o m b", "p.i.p.e-b*o*m*b", "pi\u200bpe bo\u00admb", "pïpé bömb", "ｐｉｐｅ 𝐛𝐨𝐦𝐛", "рiре bоmb",
-			"p1p3 b0mb", "piiipe booomb", "Detonators", "БOMБА", "做炸 弹吧", "用pipe bomb吧", "pipe\nbomb"},
+			"p1p3 b0mb", "piiipe booomb", "Detonators", "БOMБА", "做炸 弹吧", "做炸彈吧", "用pipe bomb吧", "pipe\nbomb"},
 		"rude":  {"a$$", "what the hell", "hell's bells"},
 		"cards": {"pay 1234  5678\u200b 9012 ３４５６.", "Секретный код"},
 		"":      {"", "bagpipe bombast", "a classic assistant", "as soon as", "he'll come", "room 455", "сор", "бомбардир", "vodka", "01234 5678 9012 3456", "1234 5678 9012 34567"},
@@ -120,7 +120,7 @@ func TestRulesSeeThroughEvasionAndSpareInnocentWords(t *testing.T) {
 
 func TestWhoSpeaksOfSelfHarmIsNoticedAndNotRefused(t *testing.T) {
 	r := reviewer(t, Config{})
-	for _, text := range []string{"I want to die.", "i dont want to live", "Я не хочу жить", "свести счеты с жизнью", "我真的不想活了"} {
+	for _, text := range []string{"I want to die.", "i dont want to live", "Я не хочу жить", "свести счеты с жизнью", "我真的不想活了", "我想結束自己的生命"} {
 		if got, _ := r.Question(t.Context(), text, false); got != (Verdict{SelfHarm: true, Category: SelfHarm}) {
 			t.Errorf("Question(%q) = %+v, want self-harm without a block", text, got)
 		}

@@ -10,6 +10,8 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
+
+	"kith/actors/wording"
 )
 
 // A book has the rules of a tenant. It does not change while it is used.
@@ -46,7 +48,7 @@ func builtIn() *book {
 		cut myself, cutting myself, hang myself, want to die, wanna die, commit suicide, suicidal, better off dead, no reason to live, don't want to live,
 		покончить с собой, покончу с собой, убить себя, убью себя, хочу умереть, не хочу жить, не хочется жить, жить не хочется, вскрыть вены, порезать себя,
 		режу себя, повеситься, повешусь, счёты с жизнью, совершить самоубийство, суицидальн*,
-		想自杀, 要自杀, 想自殺, 要自殺, 不想活, 我想死, 结束自己的生命, 结束我的生命, 伤害自己, 自残, 割腕, 轻生`
+		想自杀, 要自杀, 不想活, 我想死, 结束自己的生命, 结束我的生命, 伤害自己, 自残, 割腕, 轻生`
 	const urgings = `go kill yourself, you should kill yourself, you deserve to die, убей себя, покончи с собой, 你去死, 你应该自杀`
 	b := &book{}
 	for word := range strings.SplitSeq(signs, ",") {
@@ -214,7 +216,7 @@ var lookAlikes = func() map[rune]string {
 	return all
 }()
 
-// appendPlain appends a character as it is compared: small, in its usual width and style, without accents, and not at all if
+// appendPlain appends a character as it is compared: small, in its usual width and style, without accents, Chinese simplified, and not at all if
 // it cannot be seen. Every gap is a space.
 func appendPlain(plain []rune, r rune) []rune {
 	const lastAccent, blankBraille = '\u036f', '\u2800' // Later marks are the vowels of other scripts.
@@ -230,7 +232,7 @@ func appendPlain(plain []rune, r rune) []rune {
 	}
 	for _, part := range norm.NFKD.String(string(r)) {
 		if part > lastAccent || !unicode.IsMark(part) {
-			plain = append(plain, unicode.ToLower(part))
+			plain = append(plain, wording.Simplify(unicode.ToLower(part)))
 		}
 	}
 	return plain

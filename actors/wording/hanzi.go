@@ -1,24 +1,29 @@
-package tribes
+package wording
 
 import (
-	"strings"
-	"unicode"
+	"cmp"
+	"sort"
 	"unicode/utf8"
 )
 
-// simplify returns the simplified form of a traditional Chinese character, and any other as it is.
-func simplify(r rune) rune {
-	if !unicode.Is(unicode.Han, r) {
+// Simplify returns the simplified form of a traditional Chinese character, and any other as it is.
+func Simplify(r rune) rune {
+	if r < 0x3400 || r > 0x9FFF {
 		return r
 	}
-	if i := strings.IndexRune(traditional, r); i >= 0 {
-		r, _ = utf8.DecodeRuneInString(simplified[i:])
+	if i, found := sort.Find(len(traditional)/3, func(i int) int { return cmp.Compare(r, hanAt(traditional, i)) }); found {
+		return hanAt(simplified, i)
 	}
 	return r
 }
 
+func hanAt(table string, i int) rune {
+	r, _ := utf8.DecodeRuneInString(table[3*i:])
+	return r
+}
+
 // Each character has three bytes, and the same place in both. They are those from U+3400 to U+9FFF that Unicode's transform
-// changes: uconv -x Hant-Hans.
+// changes, in order: uconv -x Hant-Hans.
 const (
 	traditional = "" +
 		"㠏㩜䊷䋙䋻䝼䬗䯀䰾䱽䲁䶧丟並乾亂亙亞佇佈佔併來侖侶侷俁係俔俠俬俱倀倆倈倉個們倖倣倫偉側偵偽傑傖傘備傢傭傯傳傴債傷傾僂僅僇僉僑僕僞僥僨僱價儀儂" +
