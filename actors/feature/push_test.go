@@ -212,7 +212,7 @@ func TestANotificationSaysAsMuchAsThePersonAllows(t *testing.T) {
 	p.want("only the sender", "Garden|Mum: New message", "Mum|New message")
 	p.run("bob", "Push.SetSettings", "settings {preview: NOTHING}")
 	p.say("ann", p.group, "secret")
-	p.want("nothing", "|New message")
+	p.want("nothing", blanked, "|New message") // The first has named his mother.
 	p.run("bob", "Push.SetSettings", "")
 	p.run("bob", "Modes.SetDiscreet", "conversation_id: %d on: true", p.direct)
 	p.say("ann", p.direct, "secret")
@@ -638,4 +638,22 @@ func TestWhatBecomesOfAGatheringIsPushedAlsoFromAMutedTribe(t *testing.T) {
 	p.wantSent("an hour before", p.owe(), "Paddlers|An event begins in an hour")
 	p.revoke(tribe, seq)
 	p.wantSent("when it is deleted", p.owe(), "Paddlers|An event was called off")
+}
+
+func TestANotificationGoesIfThePersonNoLongerAllowsAllThatItSays(t *testing.T) {
+	p := newPocket(t)
+	p.say("ann", p.direct, "secret")
+	p.say("ann", p.group, "tulips")
+	p.want("by default", "Ann Lee|secret", "Garden|Ann Lee: tulips")
+	p.run("bob", "Modes.SetDiscreet", "conversation_id: %d on: true", p.direct)
+	p.want("when he becomes discreet", blanked)
+	p.say("ann", p.direct, "secret")
+	p.want("where he is discreet", "|New message")
+	p.run("bob", "Push.SetSettings", "settings {preview: SENDER}")
+	p.want("when he allows only the sender", blanked)
+	p.say("ann", p.group, "roses")
+	p.want("only the sender", "Garden|Ann Lee: New message")
+	p.run("bob", "Push.SetSettings", "")
+	p.run("bob", "Modes.SetDiscreet", "conversation_id: %d", p.direct)
+	p.want("when he allows more again")
 }

@@ -3016,18 +3016,19 @@ type PushNotice struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Post           uint64                 `protobuf:"varint,2,opt,name=post,proto3" json:"post,omitempty"`
-	After          uint64                 `protobuf:"varint,3,opt,name=after,proto3" json:"after,omitempty"`                                 // Messages up to this seq are settled.
-	Through        uint64                 `protobuf:"varint,4,opt,name=through,proto3" json:"through,omitempty"`                             // Later ones were not looked at yet.
-	Shown          uint64                 `protobuf:"varint,5,opt,name=shown,proto3" json:"shown,omitempty"`                                 // Seq of the message that the device was sent last; 0: none.
-	Turn           uint64                 `protobuf:"varint,6,opt,name=turn,proto3" json:"turn,omitempty"`                                   // Of its last change.
-	OwedAt         int64                  `protobuf:"varint,7,opt,name=owed_at,json=owedAt,proto3" json:"owed_at,omitempty"`                 // Since when something may have to be sent, in Unix milliseconds; 0: nothing has.
-	Held           bool                   `protobuf:"varint,8,opt,name=held,proto3" json:"held,omitempty"`                                   // It waits, because the person seems to be there.
-	Tried          bool                   `protobuf:"varint,9,opt,name=tried,proto3" json:"tried,omitempty"`                                 // An attempt has no known end, so the device may show `chosen` instead.
-	Chosen         uint64                 `protobuf:"varint,10,opt,name=chosen,proto3" json:"chosen,omitempty"`                              // Seq of the message that was to be sent when the notice last changed.
-	Edited         uint64                 `protobuf:"varint,11,opt,name=edited,proto3" json:"edited,omitempty"`                              // Of the message that is shown, as it was then.
-	NotBefore      int64                  `protobuf:"varint,12,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`       // No other message replaces it until then, in Unix milliseconds.
-	SilentUntil    int64                  `protobuf:"varint,14,opt,name=silent_until,json=silentUntil,proto3" json:"silent_until,omitempty"` // Until then, what is shown all the same makes no sound. Unix milliseconds.
-	Reminder       bool                   `protobuf:"varint,13,opt,name=reminder,proto3" json:"reminder,omitempty"`                          // It is about a reminder instead, and `post` is the seq of its message.
+	After          uint64                 `protobuf:"varint,3,opt,name=after,proto3" json:"after,omitempty"`                                        // Messages up to this seq are settled.
+	Through        uint64                 `protobuf:"varint,4,opt,name=through,proto3" json:"through,omitempty"`                                    // Later ones were not looked at yet.
+	Shown          uint64                 `protobuf:"varint,5,opt,name=shown,proto3" json:"shown,omitempty"`                                        // Seq of the message that the device was sent last; 0: none.
+	Turn           uint64                 `protobuf:"varint,6,opt,name=turn,proto3" json:"turn,omitempty"`                                          // Of its last change.
+	OwedAt         int64                  `protobuf:"varint,7,opt,name=owed_at,json=owedAt,proto3" json:"owed_at,omitempty"`                        // Since when something may have to be sent, in Unix milliseconds; 0: nothing has.
+	Held           bool                   `protobuf:"varint,8,opt,name=held,proto3" json:"held,omitempty"`                                          // It waits, because the person seems to be there.
+	Tried          bool                   `protobuf:"varint,9,opt,name=tried,proto3" json:"tried,omitempty"`                                        // An attempt has no known end, so the device may show `chosen` instead.
+	Chosen         uint64                 `protobuf:"varint,10,opt,name=chosen,proto3" json:"chosen,omitempty"`                                     // Seq of the message that was to be sent when the notice last changed.
+	Edited         uint64                 `protobuf:"varint,11,opt,name=edited,proto3" json:"edited,omitempty"`                                     // Of the message that is shown, as it was then.
+	NotBefore      int64                  `protobuf:"varint,12,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`              // No other message replaces it until then, in Unix milliseconds.
+	SilentUntil    int64                  `protobuf:"varint,14,opt,name=silent_until,json=silentUntil,proto3" json:"silent_until,omitempty"`        // Until then, what is shown all the same makes no sound. Unix milliseconds.
+	Reminder       bool                   `protobuf:"varint,13,opt,name=reminder,proto3" json:"reminder,omitempty"`                                 // It is about a reminder instead, and `post` is the seq of its message.
+	Preview        PushSettings_Preview   `protobuf:"varint,15,opt,name=preview,proto3,enum=kith.v1.PushSettings_Preview" json:"preview,omitempty"` // How much the device was told of the message that is shown.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3158,6 +3159,13 @@ func (x *PushNotice) GetReminder() bool {
 		return x.Reminder
 	}
 	return false
+}
+
+func (x *PushNotice) GetPreview() PushSettings_Preview {
+	if x != nil {
+		return x.Preview
+	}
+	return PushSettings_PREVIEW_UNSPECIFIED
 }
 
 // PushRecalled has the latest members of a large conversation whom a deleted message has mentioned.
@@ -3533,7 +3541,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\n" +
 	"not_before\x18\x05 \x01(\x03R\tnotBefore\x12\x17\n" +
 	"\aends_at\x18\x06 \x01(\x03R\x06endsAt\x12\x1a\n" +
-	"\brefusals\x18\a \x01(\rR\brefusals:V\x9a\xb5\x18R\b\x9d\x03\x1a3to send each notification once, and to take it back0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\xf4\x02\n" +
+	"\brefusals\x18\a \x01(\rR\brefusals:V\x9a\xb5\x18R\b\x9d\x03\x1a3to send each notification once, and to take it back0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\xad\x03\n" +
 	"\n" +
 	"PushNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
@@ -3551,7 +3559,8 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\n" +
 	"not_before\x18\f \x01(\x03R\tnotBefore\x12!\n" +
 	"\fsilent_until\x18\x0e \x01(\x03R\vsilentUntil\x12\x1a\n" +
-	"\breminder\x18\r \x01(\bR\breminder\"\x97\x01\n" +
+	"\breminder\x18\r \x01(\bR\breminder\x127\n" +
+	"\apreview\x18\x0f \x01(\x0e2\x1d.kith.v1.PushSettings.PreviewR\apreview\"\x97\x01\n" +
 	"\fPushRecalled\x12\x18\n" +
 	"\amembers\x18\x01 \x03(\rR\amembers\x12\x17\n" +
 	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:T\x9a\xb5\x18P\b\x9e\x03\x1a3to send each notification once, and to take it back0\x03@\x01X\x01j\amembersr\aends_at2\xaf\r\n" +
@@ -3680,49 +3689,50 @@ var file_actors_feature_push_push_proto_depIdxs = []int32{
 	2,  // 21: kith.v1.PushSettings.preview:type_name -> kith.v1.PushSettings.Preview
 	0,  // 22: kith.v1.PushToken.provider:type_name -> kith.v1.PushAddress.Provider
 	55, // 23: kith.v1.PushQueue.notices:type_name -> kith.v1.PushNotice
-	5,  // 24: kith.v1.Push.Get:input_type -> kith.v1.GetPushRequest
-	7,  // 25: kith.v1.Push.Register:input_type -> kith.v1.RegisterPushRequest
-	9,  // 26: kith.v1.Push.Unregister:input_type -> kith.v1.UnregisterPushRequest
-	11, // 27: kith.v1.Push.SetSettings:input_type -> kith.v1.SetPushSettingsRequest
-	13, // 28: kith.v1.Push.SetForeground:input_type -> kith.v1.SetForegroundRequest
-	15, // 29: kith.v1.Push.SetEverything:input_type -> kith.v1.SetPushEverythingRequest
-	17, // 30: kith.v1.Push.GetEverything:input_type -> kith.v1.GetPushEverythingRequest
-	19, // 31: kith.v1.Push.Hold:input_type -> kith.v1.HoldPushTokenRequest
-	21, // 32: kith.v1.Push.Lose:input_type -> kith.v1.LosePushTokenRequest
-	24, // 33: kith.v1.Push.Receivers:input_type -> kith.v1.PushReceiversRequest
-	26, // 34: kith.v1.Push.Owe:input_type -> kith.v1.OwePushRequest
-	29, // 35: kith.v1.Push.Due:input_type -> kith.v1.DuePushRequest
-	31, // 36: kith.v1.Push.Compose:input_type -> kith.v1.ComposePushRequest
-	33, // 37: kith.v1.Push.Settle:input_type -> kith.v1.SettlePushRequest
-	39, // 38: kith.v1.Push.Remind:input_type -> kith.v1.RemindPushRequest
-	35, // 39: kith.v1.Push.Review:input_type -> kith.v1.ReviewPushRequest
-	37, // 40: kith.v1.Push.ReviewPage:input_type -> kith.v1.ReviewPushesRequest
-	41, // 41: kith.v1.Push.Reachable:input_type -> kith.v1.PushReachableRequest
-	43, // 42: kith.v1.Push.Peek:input_type -> kith.v1.PushPeekRequest
-	6,  // 43: kith.v1.Push.Get:output_type -> kith.v1.GetPushResponse
-	8,  // 44: kith.v1.Push.Register:output_type -> kith.v1.RegisterPushResponse
-	10, // 45: kith.v1.Push.Unregister:output_type -> kith.v1.UnregisterPushResponse
-	12, // 46: kith.v1.Push.SetSettings:output_type -> kith.v1.SetPushSettingsResponse
-	14, // 47: kith.v1.Push.SetForeground:output_type -> kith.v1.SetForegroundResponse
-	16, // 48: kith.v1.Push.SetEverything:output_type -> kith.v1.SetPushEverythingResponse
-	18, // 49: kith.v1.Push.GetEverything:output_type -> kith.v1.GetPushEverythingResponse
-	20, // 50: kith.v1.Push.Hold:output_type -> kith.v1.HoldPushTokenResponse
-	22, // 51: kith.v1.Push.Lose:output_type -> kith.v1.LosePushTokenResponse
-	25, // 52: kith.v1.Push.Receivers:output_type -> kith.v1.PushReceiversResponse
-	27, // 53: kith.v1.Push.Owe:output_type -> kith.v1.OwePushResponse
-	30, // 54: kith.v1.Push.Due:output_type -> kith.v1.DuePushResponse
-	32, // 55: kith.v1.Push.Compose:output_type -> kith.v1.ComposePushResponse
-	34, // 56: kith.v1.Push.Settle:output_type -> kith.v1.SettlePushResponse
-	40, // 57: kith.v1.Push.Remind:output_type -> kith.v1.RemindPushResponse
-	36, // 58: kith.v1.Push.Review:output_type -> kith.v1.ReviewPushResponse
-	38, // 59: kith.v1.Push.ReviewPage:output_type -> kith.v1.ReviewPushesResponse
-	42, // 60: kith.v1.Push.Reachable:output_type -> kith.v1.PushReachableResponse
-	44, // 61: kith.v1.Push.Peek:output_type -> kith.v1.PushPeekResponse
-	43, // [43:62] is the sub-list for method output_type
-	24, // [24:43] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	2,  // 24: kith.v1.PushNotice.preview:type_name -> kith.v1.PushSettings.Preview
+	5,  // 25: kith.v1.Push.Get:input_type -> kith.v1.GetPushRequest
+	7,  // 26: kith.v1.Push.Register:input_type -> kith.v1.RegisterPushRequest
+	9,  // 27: kith.v1.Push.Unregister:input_type -> kith.v1.UnregisterPushRequest
+	11, // 28: kith.v1.Push.SetSettings:input_type -> kith.v1.SetPushSettingsRequest
+	13, // 29: kith.v1.Push.SetForeground:input_type -> kith.v1.SetForegroundRequest
+	15, // 30: kith.v1.Push.SetEverything:input_type -> kith.v1.SetPushEverythingRequest
+	17, // 31: kith.v1.Push.GetEverything:input_type -> kith.v1.GetPushEverythingRequest
+	19, // 32: kith.v1.Push.Hold:input_type -> kith.v1.HoldPushTokenRequest
+	21, // 33: kith.v1.Push.Lose:input_type -> kith.v1.LosePushTokenRequest
+	24, // 34: kith.v1.Push.Receivers:input_type -> kith.v1.PushReceiversRequest
+	26, // 35: kith.v1.Push.Owe:input_type -> kith.v1.OwePushRequest
+	29, // 36: kith.v1.Push.Due:input_type -> kith.v1.DuePushRequest
+	31, // 37: kith.v1.Push.Compose:input_type -> kith.v1.ComposePushRequest
+	33, // 38: kith.v1.Push.Settle:input_type -> kith.v1.SettlePushRequest
+	39, // 39: kith.v1.Push.Remind:input_type -> kith.v1.RemindPushRequest
+	35, // 40: kith.v1.Push.Review:input_type -> kith.v1.ReviewPushRequest
+	37, // 41: kith.v1.Push.ReviewPage:input_type -> kith.v1.ReviewPushesRequest
+	41, // 42: kith.v1.Push.Reachable:input_type -> kith.v1.PushReachableRequest
+	43, // 43: kith.v1.Push.Peek:input_type -> kith.v1.PushPeekRequest
+	6,  // 44: kith.v1.Push.Get:output_type -> kith.v1.GetPushResponse
+	8,  // 45: kith.v1.Push.Register:output_type -> kith.v1.RegisterPushResponse
+	10, // 46: kith.v1.Push.Unregister:output_type -> kith.v1.UnregisterPushResponse
+	12, // 47: kith.v1.Push.SetSettings:output_type -> kith.v1.SetPushSettingsResponse
+	14, // 48: kith.v1.Push.SetForeground:output_type -> kith.v1.SetForegroundResponse
+	16, // 49: kith.v1.Push.SetEverything:output_type -> kith.v1.SetPushEverythingResponse
+	18, // 50: kith.v1.Push.GetEverything:output_type -> kith.v1.GetPushEverythingResponse
+	20, // 51: kith.v1.Push.Hold:output_type -> kith.v1.HoldPushTokenResponse
+	22, // 52: kith.v1.Push.Lose:output_type -> kith.v1.LosePushTokenResponse
+	25, // 53: kith.v1.Push.Receivers:output_type -> kith.v1.PushReceiversResponse
+	27, // 54: kith.v1.Push.Owe:output_type -> kith.v1.OwePushResponse
+	30, // 55: kith.v1.Push.Due:output_type -> kith.v1.DuePushResponse
+	32, // 56: kith.v1.Push.Compose:output_type -> kith.v1.ComposePushResponse
+	34, // 57: kith.v1.Push.Settle:output_type -> kith.v1.SettlePushResponse
+	40, // 58: kith.v1.Push.Remind:output_type -> kith.v1.RemindPushResponse
+	36, // 59: kith.v1.Push.Review:output_type -> kith.v1.ReviewPushResponse
+	38, // 60: kith.v1.Push.ReviewPage:output_type -> kith.v1.ReviewPushesResponse
+	42, // 61: kith.v1.Push.Reachable:output_type -> kith.v1.PushReachableResponse
+	44, // 62: kith.v1.Push.Peek:output_type -> kith.v1.PushPeekResponse
+	44, // [44:63] is the sub-list for method output_type
+	25, // [25:44] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_push_push_proto_init() }

@@ -1067,6 +1067,7 @@ func (m *PushNotice) CloneVT() *PushNotice {
 	r.NotBefore = m.NotBefore
 	r.SilentUntil = m.SilentUntil
 	r.Reminder = m.Reminder
+	r.Preview = m.Preview
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -3789,6 +3790,11 @@ func (m *PushNotice) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Preview != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Preview))
+		i--
+		dAtA[i] = 0x78
+	}
 	if m.SilentUntil != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.SilentUntil))
 		i--
@@ -4966,6 +4972,9 @@ func (m *PushNotice) SizeVT() (n int) {
 	}
 	if m.SilentUntil != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.SilentUntil))
+	}
+	if m.Preview != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Preview))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -11348,6 +11357,25 @@ func (m *PushNotice) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.SilentUntil |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 15:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Preview", wireType)
+			}
+			m.Preview = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Preview |= PushSettings_Preview(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

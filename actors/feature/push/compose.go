@@ -94,10 +94,20 @@ func isGone(n *pb.PushNotice, seen *pb.PushPeekResponse) bool {
 }
 
 // isOutdated reports whether a device must not go on showing a message that still stands: it was edited, the user has left or
-// hidden its conversation, or they would not hear if it is deleted.
+// hidden its conversation, they allow less of it now, or they would not hear if it is deleted.
 func isOutdated(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) bool {
 	dialog, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: n.ConversationId})
-	return seen == nil || dialog.GetSettings().GetHidden() || wasEdited(n, seen) || n.Post == 0 && slices.Contains(seen.Unheard, n.Shown)
+	return seen == nil || dialog.GetSettings().GetHidden() || wasEdited(n, seen) || saysMore(n, previewOf(v, seen)) ||
+		n.Post == 0 && slices.Contains(seen.Unheard, n.Shown)
+}
+
+// previewOf returns how much the user allows a notification of a conversation to say.
+func previewOf(v entity.Viewer, seen *pb.PushPeekResponse) pb.PushSettings_Preview {
+	if seen.GetDiscreet() {
+		return pb.PushSettings_NOTHING
+	}
+	s, _ := settings.Get(v)
+	return s.GetPreview()
 }
 
 func wasEdited(n *pb.PushNotice, seen *pb.PushPeekResponse) bool {
@@ -178,9 +188,9 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 	case address == nil || todo.show == nil && !todo.takeBack:
 		return resp, nil
 	case todo.show != nil:
-		out.Type, out.Seq, n.Edited = "show", todo.show.Seq, todo.show.Edited // n is a copy.
+		out.Type, out.Seq, n.Edited, n.Preview = "show", todo.show.Seq, todo.show.Edited, previewOf(v, seen) // n is a copy.
 		out.Silent = n.Post == 0 && out.Seq == n.Shown || until(v, n.SilentUntil) > 0
-		out.Title, out.Body, resp.Phrase = wording(v, n.ConversationId, seen, todo.show, s.GetPreview())
+		out.Title, out.Body, resp.Phrase = wording(v, n.ConversationId, seen, todo.show, n.Preview)
 		resp.LifeSeconds = todo.show.LifeSeconds
 	default:
 		if out.Type = "take_back"; n.Post == 0 {
@@ -214,7 +224,7 @@ func tag(n *pb.PushNotice) string {
 
 // wording says as much of a message as the user allows. The phrase ends the body.
 func wording(v *entity.View, id uint64, seen *pb.PushPeekResponse, m *pb.PushPeekResponse_Message, preview pb.PushSettings_Preview) (title, body, phrase string) {
-	if preview == pb.PushSettings_NOTHING || seen.GetDiscreet() {
+	if preview == pb.PushSettings_NOTHING {
 		return "", "", newMessage
 	}
 	if seen == nil { // The tribe has ended, or it is an invitation.

@@ -60,6 +60,7 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 	entity.After(left),
 	entity.Before(turning),
 	entity.Before(hiding),
+	entity.Before(choosingDiscreet),
 	entity.Before(connecting),
 	entity.Before(presenceChanging),
 

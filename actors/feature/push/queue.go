@@ -313,9 +313,9 @@ func (d device) sent(tx *entity.Tx, req *pb.SettlePushRequest) {
 	case req.Outcome == pb.SettlePushRequest_TAKEN_BACK:
 		n.Shown, n.Tried = 0, false
 	case req.Outcome == pb.SettlePushRequest_SHOWN && n.Post != 0:
-		n.Shown, n.Tried = req.Notice.Through, false
+		n.Shown, n.Preview, n.Tried = req.Notice.Through, req.Notice.Preview, false
 	case req.Outcome == pb.SettlePushRequest_SHOWN:
-		n.Shown, n.Edited, n.Tried = req.Seq, req.Notice.Edited, false
+		n.Shown, n.Edited, n.Preview, n.Tried = req.Seq, req.Notice.Edited, req.Notice.Preview, false
 	}
 	// Only this conversation waits, or a lively group would silence all others. What has changed meanwhile may be a revocation.
 	digest := isInvitation(n) || n.Post == 0 && user.Tribes.Has(tx, pb.OwnTribeKey{Conversation: n.ConversationId}) // Posts can wait; mentions come as notices.
@@ -393,6 +393,18 @@ func hiding(tx *entity.Tx, req *pb.SetHiddenRequest) error {
 		reconsider(tx, func(n *pb.PushNotice) bool { return n.ConversationId == req.ConversationId })
 	}
 	return nil
+}
+
+func choosingDiscreet(tx *entity.Tx, req *pb.DiscreetChosenRequest) error {
+	reconsider(tx, func(n *pb.PushNotice) bool {
+		return n.ConversationId == req.ConversationId && saysMore(n, pb.PushSettings_NOTHING)
+	})
+	return nil
+}
+
+// saysMore reports whether a device shows more for a notice than a preview allows.
+func saysMore(n *pb.PushNotice, allowed pb.PushSettings_Preview) bool {
+	return n.Shown != 0 && n.Preview < allowed && !isInvitation(n)
 }
 
 // reconsider has some notifications composed again at once. Those that must not stay are taken back then.

@@ -47,6 +47,7 @@ func setSettings(tx *entity.Tx, req *pb.SetPushSettingsRequest) (*pb.SetPushSett
 	if !proto.Equal(row, settings.Edit(tx)) {
 		settings.Put(tx, row)
 		tx.Emit(&pb.PushChanged{})
+		reconsider(tx, func(n *pb.PushNotice) bool { return saysMore(n, row.Preview) })
 	}
 	return &pb.SetPushSettingsResponse{}, nil
 }
