@@ -115,13 +115,19 @@ func markHidden(tx *entity.Tx, reader *pb.Member, seq uint64) {
 // RequireTimedSender is RequireSender for somebody who was shown that their message deletes itself after some seconds, unless these are 0.
 func RequireTimedSender(tx *entity.Tx, seconds uint32) (*pb.Member, error) {
 	me, err := RequireSender(tx)
-	if err != nil || seconds == 0 {
-		return me, err
-	}
-	if now := Of(tx).GetAutoDeleteSeconds(); now == 0 || now > seconds {
+	if err == nil && KeepsLonger(tx, seconds) {
 		return nil, entity.Errorf(entity.Conflict, "the timer of this chat was changed, so the message would stay longer than you were shown")
 	}
-	return me, nil
+	return me, err
+}
+
+// KeepsLonger reports whether a new message would stay longer than under a timer of some seconds; 0: none.
+func KeepsLonger(v entity.Viewer, seconds uint32) bool {
+	if seconds == 0 {
+		return false
+	}
+	now := Of(v).GetAutoDeleteSeconds()
+	return now == 0 || now > seconds
 }
 
 // Send emits a new message, which says when it deletes itself. It returns its seq.

@@ -222,3 +222,27 @@ func TestInAGroupTheAnswersToAnErasedPersonGoWithTheirMessagesOrKeepTheirReceipt
 		}
 	}
 }
+
+func TestAnAnswerDoesNotStayLongerThanItsQuestionWasMeantTo(t *testing.T) {
+	const day = 86400
+	for _, c := range []struct {
+		asked, answered uint32 // the timer then
+		kept            bool
+	}{{day, 0, false}, {day, 2 * day, false}, {day, day, true}, {2 * day, day, true}, {0, day, true}} {
+		s, owner := newServer(t), caller(1, ann)
+		s.hire("dev")
+		team := s.openGroup(owner)
+		do[*pb.InviteResponse](s, owner, "Groups.Invite", &pb.InviteRequest{ConversationId: team, UserIds: []string{assistant}})
+		do[*pb.SetAutoDeleteResponse](s, owner, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team, Seconds: c.asked})
+		question := do[*pb.SendResponse](s, owner, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: mentioning(assistant)}).Seq
+		do[*pb.SetAutoDeleteResponse](s, owner, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team, Seconds: c.answered})
+		s.answer(team, question, "your secret", pb.Generated_COMPLETE)
+		kept := false
+		for _, val := range s.keys() {
+			kept = kept || strings.Contains(string(val), "your secret")
+		}
+		if kept != c.kept {
+			t.Errorf("with a timer of %d s and then of %d s, the text of the answer is kept: %v, want %v", c.asked, c.answered, kept, c.kept)
+		}
+	}
+}

@@ -97,7 +97,7 @@ const (
 	Generated_BLOCKED            Generated_Ending = 7  // The reviewer has refused the question or the answer.
 	Generated_SELF_HARM          Generated_Ending = 8  // As BLOCKED, but the person may be in danger. Show where they find help.
 	Generated_UNREVIEWED         Generated_Ending = 9  // The reviewer could not be reached.
-	Generated_WITHDRAWN          Generated_Ending = 10 // A grant or the consent was taken back meanwhile.
+	Generated_WITHDRAWN          Generated_Ending = 10 // A grant or the consent was taken back meanwhile, or the timer under which it was asked.
 	Generated_NOT_AGREED         Generated_Ending = 11 // The person has not agreed to the purpose "assistants".
 	Generated_NONE_LEFT          Generated_Ending = 12 // They have used up their questions for now.
 	Generated_BUSY               Generated_Ending = 13 // Too many of their questions are open.

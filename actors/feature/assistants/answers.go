@@ -191,7 +191,10 @@ func keepsText(ending pb.Generated_Ending) bool { return ending <= pb.Generated_
 // end makes a message of an answer that is wanted, and returns its seq.
 func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64) {
 	a, _ := open.Get(tx, pb.OpenAnswerKey{Seq: question})
-	whole := ""
+	asked, whole := tx.Event(question), ""
+	if keepsText(ending) && conversation.KeepsLonger(tx, asked.Body.(*pb.MessageSent).AutoDeleteSeconds) {
+		ending = pb.Generated_WITHDRAWN // It may repeat its question, which was meant to disappear.
+	}
 	if keepsText(ending) {
 		whole = textAt(tx, question)
 	}
@@ -202,7 +205,6 @@ func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64
 	}
 	message := &pb.MessageSent{Content: pb.TextContent(shown), ReplyTo: question, Generated: label}
 	if conversation.AllMayRead(tx, question) {
-		asked := tx.Event(question)
 		message.Replied, message.RepliedBy = asked.Body.(*pb.MessageSent), asked.By
 	}
 	tx.AsAssistant(a.Assistant, func() {
