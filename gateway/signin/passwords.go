@@ -117,11 +117,24 @@ func (v *visit) newPassword(way pb.Credential_Way, password string) (*pb.Proved,
 
 var errObvious = entity.Errorf(entity.Invalid, "this password is too easy to guess; choose another")
 
-// obvious reports whether a password is one of the 30,000 most common ones, or repeats up to three characters.
+// obvious reports whether a password is a common one, a name, an English word or a part of the alphabet, also backwards, or has at most four different characters.
+// zxcvbn could judge all of that, but would build its tables at each start of the program.
 func obvious(password string) bool {
-	password = strings.ToLower(strings.TrimSpace(norm.NFKC.String(password)))
-	different := slices.Compact(slices.Sorted(strings.SplitSeq(password, "")))
-	return len(different) <= 3 || slices.Contains(frequency.FrequencyLists["passwords"], password)
+	letters := []rune(strings.ToLower(strings.TrimSpace(norm.NFKC.String(password))))
+	forwards := string(letters)
+	slices.Reverse(letters)
+	for _, guess := range []string{forwards, string(letters)} {
+		for _, list := range frequency.FrequencyLists {
+			if slices.Contains(list, guess) {
+				return true
+			}
+		}
+		if strings.Contains("01234567890 abcdefghijklmnopqrstuvwxyz", guess) {
+			return true
+		}
+	}
+	slices.Sort(letters)
+	return len(slices.Compact(letters)) <= 4
 }
 
 // breached asks for all stolen passwords whose hash begins like that of this one.

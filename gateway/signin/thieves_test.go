@@ -41,6 +41,7 @@ func TestAThiefWhoWaitsCannotKeepTheOwnerOut(t *testing.T) {
 		&pb.DeleteAccountRequest{UserId: eve.tokens.UserId},
 		&pb.ExportRequest{},
 		&pb.SetIdleRequest{Days: 30},
+		&pb.OpenCalendarRequest{},
 	} {
 		eve.refused(req, entity.Denied)
 	}

@@ -44,6 +44,7 @@ var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
 	entity.Before(trusted[*pb.ExportRequest]),
 	entity.Before(downloads),
 	entity.Before(trusted[*pb.SetIdleRequest]),
+	entity.Before(trusted[*pb.OpenCalendarRequest]),
 
 	entity.Query(list),
 	entity.Command(keep),
