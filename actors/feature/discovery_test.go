@@ -245,11 +245,14 @@ func TestChangesOfATribeShareOneWalkOverItsGatherings(t *testing.T) {
 		do[*pb.ChangeTribeResponse](s, me, "Tribes.Change", req)
 	}
 	tells := s.told(tribe) - before
-	for range 3 {
+	began := s.Now()
+	for range 60 {
+		if reply, _ := s.try(caller(1, "bob"), "Discovery.Find", &pb.DiscoverRequest{Words: "canoej", Kind: pb.Discovered_GATHERING}); strings.Contains(fmt.Sprint(reply), "Regatta") {
+			break
+		}
 		s.moveTime(time.Second)
 	}
-	reply, _ := s.try(caller(1, "bob"), "Discovery.Find", &pb.DiscoverRequest{Words: "canoej", Kind: pb.Discovered_GATHERING})
-	if tells > 30 || !strings.Contains(fmt.Sprint(reply), "Regatta") {
-		t.Errorf("ten changes took %d tells, and the last tag finds %v", tells, reply)
+	if took := s.Now().Sub(began); tells > 30 || took < 18*time.Second || took > 25*time.Second {
+		t.Errorf("ten changes took %d tells, and the last tag finds the 45th gathering after %v; want at most 30, and two pauses", tells, took)
 	}
 }

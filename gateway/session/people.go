@@ -39,6 +39,8 @@ const (
 	// maxAsking bounds the questions in progress, except those for new subscriptions. The host
 	// answers them in turns with those of clients, and a storm of changes must not fill its lines.
 	maxAsking = 8
+	// maxAskedInRound bounds those of one follower, who is not charged for them. 20: the cards of a thousand people, or of twenty groups.
+	maxAskedInRound = 20
 )
 
 // people knows who follows whom.
@@ -53,6 +55,8 @@ type people struct {
 	of        map[userKey][]*follow // by the person who is followed
 	changed   map[userKey]struct{}  // people whose log or presence has changed since the last round
 	queue     []*viewer             // who has stale cards
+	resting   []*viewer             // who of them has to wait for the next round
+	rounds    int                   // that have begun
 	asking    int                   // questions in progress for which no client waits
 	overload  bool                  // the backend refuses questions in this round
 }
@@ -64,7 +68,9 @@ type viewer struct {
 	stale   []*follow          // whose cards have to be asked for
 	waiting int                // subscribe commands without a reply
 	asking  bool               // a question is in progress
-	queued  bool               // people.queue has it
+	queued  bool               // people.queue or people.resting has it
+	round   int                // of their latest question from the queue
+	asked   int                // such questions in that round
 }
 
 // A follow is one person whom a follower follows.
@@ -261,6 +267,7 @@ func (p *people) round(now time.Time) (begun bool) {
 	p.mu.Lock()
 	changed := p.changed
 	p.changed, p.overload = map[userKey]struct{}{}, false
+	p.queue, p.resting, p.rounds = append(p.queue, p.resting...), nil, p.rounds+1
 	p.mu.Unlock()
 	for k := range changed {
 		p.markAll(k) // One at a time, so that nobody waits long for mu.
@@ -336,8 +343,16 @@ func (p *people) dequeue() (q question, ok bool) {
 		by := p.queue[0]
 		p.queue[0] = nil
 		p.queue = p.queue[1:]
+		if by.round != p.rounds {
+			by.round, by.asked = p.rounds, 0
+		}
+		if by.asked == maxAskedInRound {
+			p.resting = append(p.resting, by)
+			continue
+		}
 		by.queued = false
 		if q, ok = p.begin(by); ok {
+			by.asked++
 			return q, true
 		} // Otherwise a question is in progress, and the next one follows it.
 	}

@@ -404,6 +404,25 @@ func TestFollowersWithManyQuestionsTakeTurnsWithTheOthers(t *testing.T) {
 	expect(t, ann.got(), "card p:bob Robert false")
 }
 
+func TestOneFollowerHasOnlySoManyQuestionsInARoundAndTheRestInTheNext(t *testing.T) {
+	n := newNeighbourhood(t)
+	eve := n.signedIn("eve")
+	const groups = 2*maxAskedInRound + 1 // Each needs a question of its own.
+	for group := range groups {
+		c := eve.watchCommand(fmt.Sprint("p:user", group))
+		c.Subscribe.Data = fmt.Appendf(nil, `{"conversation_id":%d}`, 1+group)
+		eve.send(c)
+		n.settle()
+	}
+	n.own("eve", &pb.ProfileChanged{})
+	for _, want := range []int{groups - maxAskedInRound, 1, 0} {
+		n.round()
+		if got := len(n.hub.people.followers[userKey{1, entity.UserNumber(1, "eve")}].stale); got != want {
+			t.Errorf("after a round %d cards are left, want %d", got, want)
+		}
+	}
+}
+
 func TestThoseWhoFollowManyLeaveRoomForOthers(t *testing.T) {
 	n := newNeighbourhood(t)
 	eve := n.signedIn("eve")

@@ -79,7 +79,7 @@ func review(tx *entity.Tx, req *pb.ReviewShelvedRequest) (*pb.ReviewShelvedRespo
 	switch {
 	case len(seqs) < reviewedAtOnce:
 	case req.Through == 0: // It takes the place of an earlier walk.
-		tx.TellAtUnsigned(nil, tx.Soon(), &pb.ReviewShelvedRequest{After: seqs[len(seqs)-1]})
+		tx.TellAtUnsigned(nil, tx.Now().Add(reviewPause), &pb.ReviewShelvedRequest{After: seqs[len(seqs)-1]})
 	default:
 		tx.Continue(&pb.ReviewShelvedRequest{After: seqs[len(seqs)-1], Through: req.Through})
 	}

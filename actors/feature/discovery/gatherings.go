@@ -13,6 +13,9 @@ import (
 // reviewedAtOnce is the number of gatherings that one Step looks at. Each has up to maxTimedKeys hashes.
 const reviewedAtOnce = 20
 
+// reviewPause is the time until the next ones. Nobody is charged for that work, and one person can have it done in each of their tribes.
+const reviewPause = 10 * time.Second
+
 // gatheringListing returns the listing of the gathering at a seq, or nil unless it is public and still to come. It has the tags of
 // its tribe, its home unless it has an area of its own, and its rank only if an admin has announced it: anybody can join the largest tribe.
 func gatheringListing(v entity.Viewer, seq uint64) *listing {

@@ -67,7 +67,7 @@ func (l *listing) keys(v entity.Viewer) *pb.ShelfKeys {
 	}
 	var terms wording.Terms
 	terms.SplitAndJoin(l.words())
-	for i := range terms.Len() {
+	for i := 0; i < terms.Len() && len(all) < most; i++ {
 		for _, begun := range beginnings(terms.At(i), terms.Unspaced(i)) {
 			add("word", begun)
 		}
