@@ -8,8 +8,12 @@ const server = process.env.KITH ?? 'http://127.0.0.1:8000';
 /** Without the script there is nothing to see but a background, and only it knows whether that is to be light or dark. */
 const waitForColours = (html: string) => html.replace('<script type="module"', '<script type="module" blocking="render"');
 
-/** The client of Centrifuge is a fifth of the first load. Its private members begin with _, and it names none of them in a string. */
-const shortenPrivate = (code: string, id: string) => (id.includes('/node_modules/centrifuge/') ? minifySync(id, code, { module: true, compress: false, mangle: false, mangleProps: { include: /^_[a-z]/ } }).code : null);
+/** The client of Centrifuge is a fifth of the first load. Its debug log is never on. Its private members begin with _, and it names none of them in a string. */
+function shortenPrivate(code: string, id: string) {
+  if (!id.includes('/node_modules/centrifuge/')) return null;
+  const silent = code.replace(/^ *(this|self)\._debug\(.*\);$/gm, ';');
+  return minifySync(id, silent, { module: true, compress: false, mangle: false, mangleProps: { include: /^_[a-z]/ } }).code;
+}
 
 // The built files are committed and embedded in the server; `make web` builds them. The
 // worker keeps its name, for browsers look for its next version there. It reads files.json

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { picture } from './samples.mjs';
+import { Server } from './server.mjs';
 import { story } from './story.mjs';
 import { shared, until } from './world.mjs';
 
@@ -66,4 +67,17 @@ story('two people fill an album, a third has a picture of them removed, and the 
   } finally {
     await nobody.close();
   }
+});
+
+story('in a large tribe, too, an album that is deleted leaves the screen', async (world) => {
+  world.server = await Server.start('tenants.demo.policy.large_above=3', 'tenants.demo.policy.small_below=2');
+  const [ann, bob, ...others] = [await world.person('Ann'), ...await Promise.all(['Bob', 'Cat', 'Dan'].map((name) => world.reader(name)))];
+  const conversation_id = await world.tribe({ name: 'Crowd', visibility: 'PUBLIC' }, bob, ann, ...others);
+  await until(true, async () => (await ann.dialog(conversation_id)).info.large);
+  const { seq } = await bob.call('Albums.Create', { conversation_id, title: 'Sharp Island' });
+  await ann.page.reload();
+  await goes(ann, `#/t/${conversation_id}/albums`);
+  await ann.page.getByText('Sharp Island').first().waitFor();
+  await bob.call('Messages.Revoke', { conversation_id, seq });
+  await until(0, () => ann.page.getByText('Sharp Island').count());
 });

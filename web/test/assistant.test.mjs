@@ -63,10 +63,11 @@ story('somebody agrees, lets an assistant read a chat, follows a source and read
   const answer = await model.asked();
   assert.ok(!answer.shown.includes('4711'), 'the message of somebody who does not allow it has left');
   const [first, second] = [answer.source('07:30'), answer.source('tow line')];
-  answer.ends(`**You start at 07:30 from the Sha Ha slipway** [${first}], not at 08:00.\n\nTwo things are open:\n\n- **Bob** asks you to bring the tow line [${second}]\n- Nobody has looked at the tides [99]`);
+  answer.ends(`**You start at 07:30 from the Sha Ha slipway** [${first}], not at 08:00.\n\nTwo things are open:\n\n- **Bob** asks you to bring the tow line [${second}]\n- Nobody has looked at the tides [99]\n\n| Who | Brings |\n| --- | --- |\n| You | the tow line |\n| Cat | tea, and a map of the islands |`);
   const sources = ann.log.getByRole('list', { name: 'Sources' });
   await button(ann, 'Stop').waitFor({ state: 'detached' });
   await sources.getByText('can you bring the tow line?').waitFor();
+  await ann.log.getByRole('columnheader', { name: 'Brings' }).waitFor();
   await ann.log.getByText('tides [99]').waitFor();
   await ann.log.getByText('generated').waitFor();
   await ann.log.getByText('2 messages were read for this. 1 message was left out.').waitFor();

@@ -233,3 +233,18 @@ story('an event is shared in a chat, saved as a file, and in a calendar whose ad
   await sheet(ann).getByText('The address has stopped working.').waitFor();
   assert.equal(await read(second), 404);
 });
+
+story('an event that is on its way is not offered to be announced again', async (world) => {
+  const ann = await world.person('Ann', desk);
+  const conversation_id = await tribeOf(world, ann);
+  await goes(ann, `#/t/${conversation_id}/events`);
+  await button(ann.page, 'New event').click();
+  await sheet(ann).getByLabel('Title').fill('Picnic');
+  ann.link.silence();
+  await button(sheet(ann), 'Announce').click();
+  await until(1, async () => (await ann.call('Gatherings.List', { conversation_id })).gatherings?.length);
+  await ann.page.keyboard.press('Escape');
+  await button(ann.page, 'New event').click();
+  assert.equal(await sheet(ann).getByLabel('Title').inputValue(), '');
+  ann.link.mend();
+});

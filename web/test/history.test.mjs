@@ -248,3 +248,63 @@ story('unread messages that cannot be fetched stay unread, and come with the net
   await until(true, () => isInView(ann, 'Good morning'));
   assert.ok((await ann.dialog(talk)).state.unread > 270);
 });
+
+story('what was read without a network stays read, also if the page is closed before the network returns', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  const unread = async () => (await ann.dialog(talk)).state.unread ?? 0;
+  for (const closes of [false, true]) {
+    await ann.page.evaluate(() => { location.hash = '#/'; });
+    await ann.log.waitFor({ state: 'detached' });
+    await saysMany(bob, talk, 44);
+    const end = await bob.says(talk, `The end ${closes}`);
+    await ann.row(`The end ${closes}`).waitFor();
+    await ann.goesOffline();
+    await ann.opens('Bob');
+    await until(end, async () => (await inView(ann, 0.9))[1]);
+    await until(true, async () => (await ann.keeps()).includes(`"read":${end}`));
+    if (closes) await ann.page.reload();
+    ann.link.mend();
+    await until(0, unread);
+    assert.equal((await inView(ann))[1], end);
+  }
+});
+
+story('an old part of a chat loses what has expired without a network, and gives way when the chat is cleared', async (world) => {
+  const [ann, bob] = [await world.reader('Ann'), await world.reader('Bob')];
+  const talk = await world.direct(ann, bob);
+  await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86_400 });
+  const seq = await bob.says(talk, 'for a day');
+  await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
+  await bob.says(talk, 'for good');
+  await saysMany(bob, talk, 400);
+  await ann.says(talk, 'The end');
+  const other = await world.person('Ann'); // It has only the newest messages.
+  await other.page.evaluate((to) => { location.hash = to; }, `#/c/${talk}/${seq}`);
+  await other.sees('for a day');
+  await other.goesOffline();
+  await other.page.clock.setSystemTime(Date.now() + 86_400_000);
+  await other.seesNoMore('for a day');
+  await other.sees('for good');
+  await other.page.clock.setSystemTime(Date.now());
+  other.link.mend();
+  await other.page.getByText('Offline.').waitFor({ state: 'detached' });
+  await bob.call('Directs.Clear', { conversation_id: talk });
+  await other.seesNoMore('for good');
+  await bob.says(talk, 'A new beginning');
+  await other.sees('A new beginning');
+});
+
+story('the arrow keys pass each message of a long turn', async (world) => {
+  const [ann, bob] = [await world.reader('Ann'), await world.reader('Bob')];
+  const talk = await world.direct(ann, bob);
+  await saysMany(bob, talk, 150);
+  const end = await ann.says(talk, 'The end');
+  const { page, log } = await world.person('Ann');
+  await page.evaluate((to) => { location.hash = to; }, `#/c/${talk}`);
+  await log.locator(`[data-seq="${end}"]`).focus();
+  for (let seq = end - 1; seq > end - 130; seq--) {
+    await log.locator(`[data-seq="${seq}"]`).waitFor();
+    await page.keyboard.press('ArrowUp');
+    assert.equal(await page.evaluate(() => document.activeElement.dataset.seq), String(seq));
+  }
+});

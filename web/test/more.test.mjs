@@ -151,3 +151,37 @@ story('what is scheduled without a network is listed, and can be taken back', as
   await item.getByRole('button').click();
   await item.waitFor({ state: 'detached' });
 });
+
+story('what is deleted without a network shows that this waits', async (world) => {
+  const { ann, talk } = await world.chat();
+  await ann.says(talk, 'oops');
+  await ann.call('Timers.Schedule', { conversation_id: talk, content: { text: { text: 'I resign' } }, at: Date.now() + 3_600_000 });
+  await ann.sees('oops');
+  await ann.canWorkAlone();
+  await ann.page.reload();
+  await ann.page.getByRole('button', { name: '1 scheduled' }).waitFor();
+  await ann.goesOffline();
+  await ann.revokes('oops');
+  await ann.log.getByText('Will be deleted when you are online').waitFor();
+  await ann.page.getByRole('button', { name: '1 scheduled' }).click();
+  await ann.page.getByRole('dialog').getByRole('button', { name: 'Do not send' }).click();
+  await ann.page.getByRole('dialog').getByText('Will be deleted when you are online').waitFor();
+  await world.pictured(ann, 'deleted-offline');
+  ann.link.mend();
+  await until(0, () => ann.page.getByText(/Will be deleted|oops|I resign/).count());
+});
+
+story('a text whose time has passed before it could be scheduled becomes a draft', async (world) => {
+  const { ann, talk } = await world.chat();
+  await ann.canWorkAlone();
+  await ann.page.reload();
+  await ann.begins('happy birthday');
+  await ann.goesOffline();
+  await ann.page.clock.setSystemTime(Date.now() - 7_200_000);
+  await ann.page.getByRole('button', { name: 'Send' }).click({ button: 'right' });
+  await ann.page.getByRole('menuitem', { name: 'In an hour' }).click();
+  await ann.page.evaluate(() => { location.hash = '#/'; });
+  await ann.log.waitFor({ state: 'detached' });
+  ann.link.mend();
+  await until('happy birthday', async () => (await ann.dialog(talk)).settings?.draft?.text);
+});

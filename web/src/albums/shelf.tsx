@@ -22,11 +22,11 @@ async function nextAlbums(which: ListAlbumsRequest) {
   return page;
 }
 
-/** useAlbums does not follow a large tribe, where thousands would ask at each new picture. */
+/** useAlbums does not follow the pictures of a large tribe, where thousands would ask at each new one. */
 function useAlbums(conversation_id: number, which?: Partial<ListAlbumsRequest>) {
   return useListed(
     (cursor) => nextAlbums({ conversation_id, cursor, ...which }), (page) => page.albums?.map((album) => ({ ...album, conversation_id }) as Album),
-    (event) => touches(conversation_id)(event) && !(event.conversation && dialog(conversation_id)?.info?.large),
+    (event) => touches(conversation_id)(event) && !(event.type === 'AlbumChanged' && dialog(conversation_id)?.info?.large),
   );
 }
 

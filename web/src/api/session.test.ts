@@ -37,6 +37,8 @@ test('a tab keeps its person, and a new one begins with the last', () => {
   vi.stubGlobal('sessionStorage', ann);
   expect(session()?.user).toBe('ann');
   forget();
+  expect(session(), 'a sign-out leads into the account of another tab').toBeUndefined();
+  vi.stubGlobal('sessionStorage', storage());
   expect(session()?.user).toBe('bob');
 });
 

@@ -54,6 +54,7 @@ export function forget() {
     sessionStorage.removeItem(place);
     localStorage.removeItem(mark);
     if (markOf(localStorage.getItem(place)) === mark) localStorage.removeItem(place);
+    if (localStorage.getItem(place)) sessionStorage.setItem(place, 'nobody'); // Or this tab would go on as the person of another one.
   } catch { /* There was none. */ }
 }
 

@@ -1952,7 +1952,7 @@ export type GeneratedEnding =
   | 'SELF_HARM'
   /** The reviewer could not be reached. */
   | 'UNREVIEWED'
-  /** A grant or the consent was taken back meanwhile. */
+  /** A grant or the consent was taken back meanwhile, or the timer under which it was asked. */
   | 'WITHDRAWN'
   /** The person has not agreed to the purpose "assistants". */
   | 'NOT_AGREED'

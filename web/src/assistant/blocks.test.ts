@@ -8,6 +8,17 @@ test('a text has paragraphs, headings, lists and code', () => {
   ]);
 });
 
+test('a table begins with the line under its head, and has no more columns than that', () => {
+  expect(blocksOf('Tides:\n| When | Height |\n|:--|--:|\n| 07:30 | **1.2** [1] |\n| a \\| b | c | d |\nend')).toEqual([
+    { type: 'paragraph', text: 'Tides:' }, { type: 'table', rows: [['When', 'Height'], ['07:30', '**1.2** [1]'], ['a | b', 'c | d']] }, { type: 'paragraph', text: 'end' },
+  ]);
+  expect(citedIn(blocksOf('|a|\n|-|\n|b [4]|'))).toEqual([4]);
+  expect(blocksOf('| a | b |\n| c | d |')).toEqual([{ type: 'paragraph', text: '| a | b |\n| c | d |' }]);
+  for (const flood of [`|a|\n|-|\n${'|a|\n'.repeat(40_000)}`, `${'|a'.repeat(30_000)}|\n${'|-'.repeat(30_000)}|`]) {
+    expect(blocksOf(flood).flatMap((b) => (b.type === 'table' ? b.rows.flat() : [])).length).toBeLessThanOrEqual(mostParts);
+  }
+});
+
 test('a mark that is not closed is text, and so is a product', () => {
   for (const text of ['**so far', 'a `b', '2*3*4', '[1', '<img src=x>']) expect(spansOf(text)).toEqual([{ type: 'text', text }]);
 });

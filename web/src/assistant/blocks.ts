@@ -1,9 +1,10 @@
-// The little formatting that a model's text may have: paragraphs, lists, bold, code and marks of sources. Everything
+// The little formatting that a model's text may have: paragraphs, lists, tables, bold, code and marks of sources. Everything
 // else stays text. The model may be hostile, so the time is linear in the length, and nothing here makes an address.
 
 export type Block =
   | { type: 'paragraph' | 'heading' | 'code'; text: string }
-  | { type: 'list'; start?: number; items: string[] }; // With a start, its items have numbers.
+  | { type: 'list'; start?: number; items: string[] } // With a start, its items have numbers.
+  | { type: 'table'; rows: string[][] }; // The first row is its head.
 
 export type Span =
   | { type: 'text' | 'code' | 'bold' | 'italic'; text: string }
@@ -12,6 +13,16 @@ export type Span =
 const fence = /^ {0,8}```/;
 const item = /^ {0,8}(?:[-*•]|(\d{1,4})[.)]) +/;
 const heading = /^ {0,8}#{1,6} +/;
+const row = /^ {0,8}\|/;
+const underHead = /^ {0,8}\|[ :]*-[-:| ]*$/;
+
+/** A table has at most so many columns. What is left over stays in the last one. */
+const mostColumns = 12;
+
+function cellsOf(line: string, columns = mostColumns): string[] {
+  const all = line.trim().replace(/^\||(?<!\\)\|$/g, '').split(/(?<!\\)\|/).map((cell) => cell.trim().replaceAll('\\|', '|'));
+  return all.length > columns ? [...all.slice(0, columns - 1), all.slice(columns - 1).join(' | ')] : all;
+}
 
 /** Characters that turn the order of letters round could make an address read as another one. */
 const turning = /[\u202a-\u202e\u2066-\u2069]/g;
@@ -19,7 +30,7 @@ const turning = /[\u202a-\u202e\u2066-\u2069]/g;
 /** Characters that cannot be seen could carry a chat away in an address that looks short. Elsewhere, emoji and some scripts need them. */
 const withoutUnseen = (text: string) => text.replace(/(?:https?:\/\/|www\.)[^ \n]+/giu, (address) => address.replace(/\p{Default_Ignorable_Code_Point}/gu, ''));
 
-/** So many blocks and items are formatted. The rest is one paragraph: a page with 60,000 of them would freeze. */
+/** So many blocks, items and cells are formatted. The rest is one paragraph: a page with 60,000 of them would freeze. */
 export const mostParts = 1000;
 
 export function blocksOf(text: string): Block[] {
@@ -34,7 +45,13 @@ export function blocksOf(text: string): Block[] {
     if (fence.test(line)) open = open?.type === 'code' ? undefined : begin({ type: 'code', text: '' });
     else if (open?.type === 'code') open.text += open.text ? `\n${line}` : line;
     else if (!line.trim()) open = undefined;
-    else if (listed) {
+    else if (row.test(line) && (open?.type === 'table' || underHead.test(lines[i + 1] ?? ''))) {
+      if (underHead.test(line) && open?.type === 'table') continue;
+      const table = open?.type === 'table' ? open : begin<Block & { type: 'table' }>({ type: 'table', rows: [] });
+      table.rows.push(cellsOf(line, table.rows[0]?.length));
+      open = table;
+      parts += table.rows[0]!.length;
+    } else if (listed) {
       const start = listed[1] ? Number(listed[1]) : undefined;
       const list = open?.type === 'list' && (open.start === undefined) === (start === undefined) ? open : begin<Block & { type: 'list' }>({ type: 'list', start, items: [] });
       list.items.push(line.slice(listed[0].length));
@@ -72,5 +89,7 @@ export function spansOf(text: string): Span[] {
 /** citedIn returns the numbers of the sources that a text names, each once, in their order. */
 export function citedIn(blocks: readonly Block[]): number[] {
   const within = (text: string): number[] => spansOf(text).flatMap((s) => (s.type === 'sources' ? s.numbers : s.type === 'bold' || s.type === 'italic' ? within(s.text) : []));
-  return [...new Set(blocks.flatMap((b) => (b.type === 'list' ? b.items : b.type === 'code' ? [] : b.text)).flatMap(within))];
+  return [...new Set(blocks.flatMap((b) => (b.type === 'code' ? [] : textsOf(b))).flatMap(within))];
 }
+
+export const textsOf = (b: Block): string[] => (b.type === 'list' ? b.items : b.type === 'table' ? b.rows.flat() : [b.text]);

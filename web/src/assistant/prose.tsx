@@ -6,7 +6,7 @@ import type { AnswerSource } from '../api/types.gen.ts';
 import { partsOf } from '../messages/parts.ts';
 import { drawn } from '../messages/words.tsx';
 import { toChat, toComment, toTribe } from '../route.ts';
-import { spansOf, type Block } from './blocks.ts';
+import { spansOf, textsOf, type Block } from './blocks.ts';
 import { say } from './words.ts';
 
 /** Sources are undefined while they are being asked for. A number that has none stays text. */
@@ -18,11 +18,20 @@ export const Prose = ({ blocks, sources }: { blocks: readonly Block[]; sources: 
 function One({ block: b, sources }: { block: Block; sources: Sources }) {
   return useMemo(() => {
     if (b.type === 'code') return <pre dir="ltr"><code>{b.text}</code></pre>;
+    if (b.type === 'table') return <Table rows={b.rows} sources={sources} />;
     if (b.type !== 'list') return <p>{b.type === 'heading' ? <b>{spans(b.text, sources)}</b> : spans(b.text, sources)}</p>;
     const items = b.items.map((item) => <li>{spans(item, sources)}</li>);
     return b.start === undefined ? <ul dir="auto">{items}</ul> : <ol dir="auto" start={b.start}>{items}</ol>;
-  }, [b.type, b.type === 'list' ? `${b.start} ${b.items.join('\0')}` : b.text, sources]);
+  }, [b.type, b.type === 'list' && b.start, textsOf(b).join('\0'), sources]);
 }
+
+/** A Table scrolls if it is too wide, also by keyboard. */
+const Table = ({ rows: [head, ...rows], sources }: { rows: string[][]; sources: Sources }) => (
+  <table dir="auto" tabIndex={0}>
+    <thead><tr>{head!.map((cell) => (cell ? <th scope="col">{spans(cell, sources)}</th> : <td />))}</tr></thead>
+    <tbody>{rows.map((cells) => <tr>{cells.map((cell) => <td>{spans(cell, sources)}</td>)}</tr>)}</tbody>
+  </table>
+);
 
 function spans(text: string, sources: Sources): ComponentChildren {
   return spansOf(text).map((s, i, all) => {

@@ -53,8 +53,12 @@ export function announce(conversation_id: number) {
   const create = async () => {
     const { starts, ends, zone, every, interval, times, readers } = plan.value;
     const repetition = every === 'EVERY_UNSPECIFIED' ? undefined : { every, interval, times: Number(times) };
-    await post('Gatherings.Create', { conversation_id, ...await told(plan.value), starts, ends, zone, repetition, readers });
-    plans.delete(conversation_id);
+    const announced = post('Gatherings.Create', { conversation_id, ...await told(plan.value), starts, ends, zone, repetition, readers });
+    plans.delete(conversation_id); // The outbox has it now. A form that opens with it again would announce it twice.
+    await announced.catch((no) => {
+      if (!plans.has(conversation_id)) plans.set(conversation_id, plan);
+      throw no;
+    });
   };
   openSheet(() => {
     const part = partOf(plan);

@@ -1,5 +1,6 @@
 // One message on the screen.
 
+import { open as online } from '../api/link.ts';
 import { hasPosts, type Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import { find } from '../store/log.ts';
@@ -35,8 +36,9 @@ export function Bubble({ dialog: d, message, named, read }: Shown) {
   const body = edit ? { ...message.body, content: edit.request.content, edited_at: edit.at } : message.body;
   const open = (e: Event) => messageMenu(e, d, message);
   const by = authorOf(d, message);
-  if (body.revoked || !body.content) {
-    return <div class="bubble gone" data-seq={message.seq} tabIndex={-1} data-item>{body.revoked ? t.deleted : t.cannotSee}</div>;
+  const going = !online.value && pending('Messages.Revoke', conversation).some((s) => s.request.seq === message.seq);
+  if (body.revoked || !body.content || going) {
+    return <div class="bubble gone" data-seq={message.seq} tabIndex={-1} data-item>{body.revoked ? t.deleted : going ? t.willBeDeleted : t.cannotSee}</div>;
   }
   const trusted = d.side !== 'ASKED'; // Nothing that a stranger sends is loaded before the person accepts it.
   const picture = trusted ? pictureOf(body) : undefined;

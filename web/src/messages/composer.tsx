@@ -191,6 +191,7 @@ function send(conversation: number, written: Begun, at?: number) {
     void sendLater(conversation, { content, reply, at }).catch(() => {
       const there = draftIn(conversation).text;
       begin(conversation, there ? { text: `${there}\n${text}` } : { ...content.text, reply_seq: reply?.seq });
+      keepDraft(conversation); // The refusal may come long after they have left the chat.
     });
   } else {
     for (const [i, part] of inMessages({ text, marks }, longest).entries()) {

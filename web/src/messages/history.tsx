@@ -7,8 +7,8 @@ import { open } from '../api/link.ts';
 import { paced } from '../api/pace.ts';
 import type { Content } from '../api/types.gen.ts';
 import type { Dialog } from '../store/dialog.ts';
-import { after, firstSeq, without, type Log, type Message } from '../store/log.ts';
-import type { Sending } from '../store/outbox.ts';
+import { after, beginsAfter, expired, without, type Log, type Message } from '../store/log.ts';
+import { refusal, type Sending } from '../store/outbox.ts';
 import { saidIn } from '../store/said.ts';
 import { dialog, log, me } from '../store/state.ts';
 import { catchingUp, hear, visit } from '../store/sync.ts';
@@ -134,7 +134,7 @@ class View {
   shown = () => (this.lost() ? this.rows : (this.rows = this.atEnd ? this.inWindow().slice(-most()) : this.inWindow().slice(0, most())));
 
   /** lost says that a sync has left only messages that are newer than what the person reads. */
-  private lost = () => this.log().before && !this.atEnd && !this.target && (this.anchor?.seq ?? Infinity) < (firstSeq(this.log()) ?? Infinity);
+  private lost = () => !this.atEnd && !this.target && beginsAfter(this.log(), this.anchor?.seq ?? Infinity);
 
   private regain = () => this.fetch(this.anchor!.seq, () => { if (this.lost()) this.anchor = undefined; });
 
@@ -159,10 +159,17 @@ class View {
       if (event.conversation === this.conversation && event.type !== 'Connected' && this.elsewhere.value) this.elsewhere.value = after(this.elsewhere.value, event);
       if (event.type === 'MessagesHidden' && event.body.conversation_id === this.conversation) this.elsewhere.value &&= without(this.elsewhere.value, event.body.seqs ?? []);
     });
+    const timer = setInterval(() => this.expire(), 1000);
     const look = () => this.note();
     addEventListener('focus', look);
     requestAnimationFrame(() => setTimeout(() => { this.drawn = true; if (this.box) this.fill(); }, othersAfter));
-    return () => { this.box = undefined; sizes.disconnect(); stop(); removeEventListener('focus', look); };
+    return () => { this.box = undefined; sizes.disconnect(); stop(); clearInterval(timer); removeEventListener('focus', look); };
+  }
+
+  /** expire does for an old part what the sync does for the newest one. */
+  private expire() {
+    const gone = open.value ? [] : expired(this.elsewhere.value?.rows ?? [], Date.now());
+    if (gone.length) this.elsewhere.value = without(this.elsewhere.value!, gone);
   }
 
   /** toFresh begins where the person stopped reading. */
@@ -259,7 +266,7 @@ class View {
     if (!this.drawn || this.passing()) return;
     const rows = messagesOf(this.log());
     const shown = this.shown();
-    if (rows.length && !shown.length) return this.toNow(); // They are deleted, or the server has an older log now.
+    if ((rows.length || this.elsewhere.value) && !shown.length) return this.toNow(); // They are deleted, or the server has an older log now.
     const enough = screens * this.box!.clientHeight;
     const first = rows.indexOf(shown[0]!);
     const last = rows.indexOf(shown.at(-1)!);
@@ -309,7 +316,12 @@ class View {
   jump(seq: number) {
     this.lastJump++;
     if (messagesOf(this.log()).some((m) => m.seq === seq)) this.land(seq);
-    else void this.fetch(seq, (entered) => { if (entered) this.land(seq); });
+    else {
+      void this.fetch(seq, (entered) => {
+        if (entered) this.land(seq);
+        else if (!open.value && !this.lacksFresh) refusal.value = t.notLoadedWhy;
+      });
+    }
   }
 
   private land(seq: number) {

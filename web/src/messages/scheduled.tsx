@@ -2,6 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
+import { open } from '../api/link.ts';
 import type { ScheduledItem } from '../api/types.gen.ts';
 import { discard, pending, post } from '../store/outbox.ts';
 import { Icon, type IconName } from '../look/icons.tsx';
@@ -40,14 +41,15 @@ const button = (icon: IconName, name: string, act: () => void) => <button class=
 
 function Item({ conversation: conversation_id, item }: { conversation: number; item: ScheduledItem }) {
   const { id } = item;
+  const going = !open.value && pending('Timers.CancelScheduled', conversation_id).some((s) => s.request.id === id);
   return (
     <li>
-      <span class="grow"><span class="three" dir="auto">{gist({ content: item.content })}</span><span class="small soft">{item.refused ? t.refusedAtItsTime : item.stopped ? t.stoppedByTakeBack : ahead(item.at!)}</span></span>
-      <span class="tools">
+      <span class="grow"><span class="three" dir="auto">{gist({ content: item.content })}</span><span class="small soft">{going ? t.willBeDeleted : item.refused ? t.refusedAtItsTime : item.stopped ? t.stoppedByTakeBack : ahead(item.at!)}</span></span>
+      {!going && <span class="tools">
         {button('write', t.change, () => openSheet(() => <Change conversation={conversation_id} item={item} />))}
         {button('bin', t.dontSend, () => void post('Timers.CancelScheduled', { conversation_id, id }))}
         {button('send', t.sendNow, () => void post('Timers.ChangeScheduled', { conversation_id, id, now: true }))}
-      </span>
+      </span>}
     </li>
   );
 }

@@ -1,7 +1,7 @@
 // Messages in turns: what one person says within five minutes stands together, with one face.
 
 import type { ComponentChildren } from 'preact';
-import { useMemo } from 'preact/hooks';
+import { useMemo, useRef } from 'preact/hooks';
 import { hasPosts, type Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import type { Sending } from '../store/outbox.ts';
@@ -26,6 +26,7 @@ export function Turns({ dialog, rows, unsent, fresh }: Props) {
   // Each event changes the dialog. A message is only drawn again if something changes that it shows.
   const d = useMemo(() => dialog, [dialog.conversation_id, dialog.info, dialog.peer, dialog.side]);
   const through = readThrough(dialog);
+  const keyOf = useKeys();
   const out: ComponentChildren[] = [];
   const group = !d.peer;
   const signed = (m: Message) => group && !m.body.system && (m.by || !hasPosts(d));
@@ -46,7 +47,7 @@ export function Turns({ dialog, rows, unsent, fresh }: Props) {
     const mine = first.by === me.value;
     const last = end === rows.length && mine ? unsent : [];
     out.push(
-      <li class={mine ? 'turn mine' : first.body.system ? 'turn alone system' : signed(first) ? 'turn' : 'turn alone'} key={first.seq}>
+      <li class={mine ? 'turn mine' : first.body.system ? 'turn alone system' : signed(first) ? 'turn' : 'turn alone'} key={keyOf(turn)}>
         {!mine && signed(first) && <Who id={first.by ?? ''} />}
         <div class="says">
           {turn.map((m, n) => <Bubble key={m.seq} dialog={d} message={m} named={!mine && group && n === 0} read={wasRead(d, m, through)} />)}
@@ -61,6 +62,18 @@ export function Turns({ dialog, rows, unsent, fresh }: Props) {
   }
   if (!out.length && !dialog.state?.last) return <li class="day">{t.nothingSaid}</li>;
   return <>{out}</>;
+}
+
+/** useKeys gives a turn the key that it had, at whichever end it has changed. With a new one it would lose the focus, and stop what plays. */
+function useKeys() {
+  const keys = useRef(new Map<number, object>()); // By seq.
+  const [old, now, taken] = [keys.current, (keys.current = new Map()), new Set()];
+  return (turn: Message[]) => {
+    const key = turn.map((m) => old.get(m.seq)).find((k) => k && !taken.has(k)) ?? {};
+    taken.add(key);
+    for (const m of turn) now.set(m.seq, key);
+    return key;
+  };
 }
 
 function Who({ id }: { id: string }) {

@@ -2,9 +2,9 @@
 // how it is. These functions change nothing; they return what it is then.
 
 import type { DialogItem, DialogState, Event, MessageSent, Role } from '../api/types.gen.ts';
-import type { Message } from './log.ts';
+import { beginsAfter, isMessage, type Log, type Message } from './log.ts';
 
-export type Dialog = DialogItem;
+export type Dialog = DialogItem & { untold?: number }; // The person has read up to there, and the server does not know yet.
 
 /** rank orders roles: whoever may do something, those above may, too. */
 export const rank: Record<Role, number> = { ROLE_UNSPECIFIED: 0, MEMBER: 1, ADMIN: 2, OWNER: 3 };
@@ -33,6 +33,14 @@ function counted(state: DialogState, event: Event, me: string, group: boolean): 
     default:
       return state;
   }
+}
+
+/** readTo is what a dialog is when the person has read a message. If the log does not go back to it, only the server can count the rest. */
+export function readTo(dialog: Dialog, seq: number, log: Log, me: string): Dialog {
+  const state = dialog.state ?? {};
+  if (seq <= (state.read ?? 0)) return dialog;
+  const unread = beginsAfter(log, seq) && seq < (state.last?.seq ?? 0) ? state.unread : log.rows.filter((r) => isMessage(r) && r.seq > seq && r.by !== me).length;
+  return { ...dialog, untold: seq, state: { ...state, read: seq, unread, mentions: unread ? state.mentions : 0 } };
 }
 
 /** Places are the lists in which a dialog can be. A request stands apart until the person accepts it, and a hidden chat until they ask for it. */

@@ -56,6 +56,9 @@ export function latest(log: Log, page: Page): Log {
 /** cut leaves at most so many of the newest rows. */
 export const cut = (log: Log, most: number): Log => (log.rows.length > most ? { ...log, rows: log.rows.slice(-most), before: true } : log);
 
+/** beginsAfter says whether there may be a gap between a seq and the part that is here. */
+export const beginsAfter = (log: Log, seq: number) => log.before && seq < (firstSeq(log) ?? Infinity);
+
 /** lacks says whether a message is missing in the part that is here. One before that part would make paging skip all in between. */
 export const lacks = (log: Log, seq: number) => !log.after && !(log.before && seq < (firstSeq(log) ?? 0)) && !log.rows.some((r) => r.seq === seq);
 

@@ -12,6 +12,10 @@ vi.mock('../api/session.ts', () => ({ signOuts: {}, random: () => String(Math.ra
 vi.mock('./keep.ts', () => ({ begin() {}, elect() {}, follow() {}, save() {}, load: async () => new Map() }));
 vi.stubGlobal('self', globalThis);
 
+/** synced are the next pages of a sync. */
+const synced: object[] = [];
+Object.defineProperty(replies, 'Dialogs.Sync', { get: () => synced.shift() ?? { token: 'new' } });
+
 const said = (...seqs: number[]) => ({ events: seqs.map((seq) => ({ type: 'MessageSent', seq, body: {} })), more_before: true });
 const seqs = (conversation: number) => log(conversation).value.rows.map((row) => row.seq);
 
@@ -23,8 +27,7 @@ test('after a recovery of the server, the open chat has its messages, and a repe
 
   replies['Messages.History'] = said(6, 7, 8);
   const dialogs = [1, 2].map((conversation_id) => ({ dialog: { conversation_id, state: { head: 8 } }, through: 8 }));
-  const pages = [{ reset: true, token: 'new', dialogs }];
-  Object.defineProperty(replies, 'Dialogs.Sync', { get: () => pages.shift() ?? { token: 'new' } });
+  synced.push({ reset: true, token: 'new', dialogs });
   soon();
   await vi.waitFor(() => expect(seqs(1)).not.toEqual([6]));
   expect.soft(seqs(1)).toEqual([6, 7, 8]);
@@ -49,4 +52,14 @@ test('a flood in a chat that is not open fills neither the memory nor the line o
   paced(() => { before = asked; });
   await vi.advanceTimersByTimeAsync(60_000);
   expect([before, asked]).toEqual([1, 100]);
+});
+
+test('what a recovery brings after a sync has overtaken it leaves no gap', async () => {
+  const { event } = replies.listener as Listener;
+  const overtaken = [said(20, 21), said()].map(({ events }, i) => ({ dialog: { conversation_id: 4 + i, state: { head: 21 } }, through: 21, more: true, events }));
+  synced.push({ token: 'newer', dialogs: overtaken });
+  soon();
+  await vi.advanceTimersByTimeAsync(1000);
+  for (const channel of ['c:4', 'c:5']) for (const seq of [3, 4, 22]) event(channel, said(seq).events[0] as never);
+  expect([seqs(4), seqs(5)]).toEqual([[20, 21, 22], [22]]);
 });

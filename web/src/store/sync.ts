@@ -7,7 +7,7 @@ import { call, connect, ended, hangUp, open, signedOut, watch, type Listener, ty
 import { paced } from '../api/pace.ts';
 import { signOuts, type Session } from '../api/session.ts';
 import * as dialog from './dialog.ts';
-import { after, cut, empty, expired, find, fromPage, isMessage, lacks, latest, put, without, type Log, type Message } from './log.ts';
+import { after, beginsAfter, cut, empty, expired, find, fromPage, isMessage, lacks, latest, put, without, type Log, type Message } from './log.ts';
 import { begin, elect, follow, load } from './keep.ts';
 import { outbox, restore, warned, type Sending } from './outbox.ts';
 import { contentOf } from './said.ts';
@@ -86,7 +86,8 @@ function happened(conversation: number, event: Event) {
   if (running) meanwhile.push([conversation, event]);
   batch(() => {
     const there = log(conversation);
-    there.value = cut(after(there.value, event), visited.has(conversation) ? Infinity : 4 * page);
+    const overtaken = event.type === 'MessageSent' && event.seq! <= (dialogs.value.get(conversation)?.state?.head ?? 0) && beginsAfter(there.value, event.seq!); // By a sync.
+    if (!overtaken) there.value = cut(after(there.value, event), visited.has(conversation) ? Infinity : 4 * page);
     change(conversation, (d) => dialog.after(d, event, me.value));
     tell(event, conversation);
   });
@@ -210,14 +211,15 @@ function synced({ dialog: item, left, reset, more, through = 0, events = [], hid
     const name = settings[method];
     if (name && request.conversation_id === id) item!.settings = { ...item!.settings, [name]: (dialogs.value.get(id) ?? item!).settings?.[name] };
   }
+  const { untold = 0 } = dialogs.value.get(id) ?? {};
   const newer = meanwhile.flatMap(([conversation, event]) => (conversation === id && event.seq! > through ? [event] : []));
   dialogs.value = new Map(dialogs.value).set(id, newer.reduce((d, event) => dialog.after(d, event, me.value), item!));
-  if (item!.info?.type === 'TRIBE') return; // Its posts are asked for each time.
   const there = log(id);
-  let now = reset || more ? empty : there.value;
-  if (reset || more) now = { ...fromPage({ events }), before: true };
-  else for (const event of events) now = after(now, event);
-  there.value = without(newer.reduce(after, now), hidden);
+  if (item!.info?.type !== 'TRIBE') { // Its posts are asked for each time.
+    const now = reset || more ? { ...fromPage({ events }), before: true } : events.reduce(after, there.value);
+    there.value = without(newer.reduce(after, now), hidden);
+  }
+  if (untold) change(id, (d) => ({ ...dialog.readTo(d, untold, there.value, me.value), untold }));
 }
 
 /** forget drops what this device has of a conversation that the person has left. */

@@ -120,6 +120,7 @@ export const en = {
   deleteForAllAsk: 'Delete for everyone?',
   deleteForAllSays: 'The message disappears from all devices, and from where it was forwarded. This cannot be undone.',
   deleted: 'Deleted message',
+  willBeDeleted: 'Will be deleted when you are online',
   cannotSee: 'You cannot see this message',
   newer: 'Update Kith to see this',
   generated: 'generated',

@@ -111,6 +111,7 @@ export const zh: Text = {
   deleteForAllAsk: '为所有人删除？',
   deleteForAllSays: '消息会从所有设备和转发的位置消失。此操作无法撤销。',
   deleted: '消息已删除',
+  willBeDeleted: '联网后将删除',
   cannotSee: '你无法查看此消息',
   newer: '请更新 Kith 后查看',
   generated: 'AI 生成',

@@ -1,1 +1,0 @@
-import{t as e}from"./kBrbsi_A.js";import{t}from"./kBT6rGOj.js";import{Fr as n,bn as r}from"./first-DVTwI1Av.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

@@ -1,1 +1,0 @@
-export{r as askConsent}from"./kC5Vkd6t.js";

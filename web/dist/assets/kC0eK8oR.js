@@ -1,0 +1,1 @@
+export{t as subscribe}from"./kCaSs041.js";

@@ -1,0 +1,1 @@
+export{t as Crowd}from"./kCr-yPv1.js";

@@ -1,1 +1,0 @@
-export{t as Gathering,n as NextGathering}from"./kDV-2-LK.js";

@@ -1,0 +1,1 @@
+export{t as NewPoll}from"./kWl_g1r9.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCO7_fXi.js","assets/first-DVTwI1Av.js","assets/first-C5AvhInL.css","assets/kYHcprJE.js","assets/kf-fEkIS.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kDiJPoIH.js";import{vi as n}from"./first-DVTwI1Av.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kCO7_fXi.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kYHcprJE.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kf-fEkIS.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{t as Person}from"./kgA267Xs.js";
