@@ -2,6 +2,7 @@ package media
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,7 +15,7 @@ import (
 const (
 	maxSamples = 720_000
 	// filmMemoryBytes is what a film with so many samples and with maxBoxes takes.
-	filmMemoryBytes = 80 << 20
+	filmMemoryBytes = 96 << 20
 	// A film with more than one in usualShare of either is costly.
 	usualShare = 32
 )
@@ -208,25 +209,44 @@ func (w *filmWalk) blankMedia(from, to int64) {
 }
 
 func (w *filmWalk) write(f *os.File) error {
-	have, zeros := make([]byte, bufferBytes), make([]byte, bufferBytes)
-	// What is right already is not written, so that a clean file stays untouched.
-	set := func(at int64, want []byte) error {
-		_, err := w.r.ReadAt(have[:len(want)], at)
-		if err == nil && !bytes.Equal(have[:len(want)], want) {
-			_, err = f.WriteAt(want, at)
-		}
-		return err
-	}
+	names, zeros := make([]span, 0, len(w.renames)), make([]span, 0, len(w.blanks))
 	for _, at := range w.renames {
-		if err := set(at, []byte("free")); err != nil {
-			return err
-		}
+		names = append(names, span{at, at + 4})
 	}
 	for _, s := range w.blanks {
 		for at := s.from; at < s.to; at += bufferBytes {
-			if err := set(at, zeros[:min(s.to-at, bufferBytes)]); err != nil {
-				return err
-			}
+			zeros = append(zeros, span{at, min(s.to, at+bufferBytes)})
+		}
+	}
+	if err := w.overwrite(f, names, func(b []byte) { copy(b, "free") }); err != nil {
+		return err
+	}
+	return w.overwrite(f, zeros, func(b []byte) { clear(b) })
+}
+
+// overwrite changes spans of at most bufferBytes. Those that are close share a read and a write, so the work depends on the size of the film,
+// not on its number of samples. What is right already is not written, so that a clean file stays untouched.
+func (w *filmWalk) overwrite(f *os.File, spans []span, change func([]byte)) error {
+	slices.SortFunc(spans, func(a, b span) int { return cmp.Compare(a.from, b.from) })
+	have, want := make([]byte, bufferBytes), make([]byte, bufferBytes)
+	for len(spans) > 0 {
+		from, to, n := spans[0].from, spans[0].to, 1
+		for ; n < len(spans) && spans[n].to <= from+bufferBytes; n++ {
+			to = max(to, spans[n].to)
+		}
+		have, want = have[:to-from], want[:to-from]
+		if _, err := w.r.ReadAt(have, from); err != nil {
+			return err
+		}
+		copy(want, have)
+		for _, s := range spans[:n] {
+			change(want[s.from-from : s.to-from])
+		}
+		if spans = spans[n:]; bytes.Equal(have, want) {
+			continue
+		}
+		if _, err := f.WriteAt(want, from); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -255,5 +256,29 @@ func TestNoTrackKeepsAPlace(t *testing.T) {
 		if err != nil || bytes.Contains(got, []byte("52.5")) || !bytes.Contains(got, []byte(frame)) {
 			t.Errorf("%s: %v, %q", name, err, got)
 		}
+	}
+}
+
+func TestManyTinySamplesShareTheirReadsAndWrites(t *testing.T) {
+	const samples = 100_000
+	offsets := make([]int, samples)
+	for i := range offsets {
+		offsets[i] = 24 + 2*(i*7919%samples) // In no order.
+	}
+	movie := atom("moov", track("meta", atom("stco", numbers(0, samples), numbers(offsets...)), atom("stsc", numbers(0, 1, 1, 1, 1)), atom("stsz", numbers(0, 1, samples))))
+	writes := func() (n int) {
+		all, err := os.ReadFile("/proc/self/io")
+		if _, count, ok := strings.Cut(string(all), "syscw:"); err == nil && ok {
+			_, err = fmt.Sscan(count, &n)
+		}
+		if err != nil {
+			t.Skip("the kernel does not count writes:", err)
+		}
+		return n
+	}
+	before := writes()
+	got, err := cleanFilm(t, []byte(fileType+atom("mdat", strings.Repeat("xy", samples))+movie))
+	if n := writes() - before; err != nil || n > samples/100 || string(got) != fileType+atom("mdat", strings.Repeat("\x00y", samples))+movie {
+		t.Errorf("the film took %d writes (%v), or is not what it should be; want a few", n, err)
 	}
 }
