@@ -63,5 +63,14 @@ func Waits(v entity.Viewer, device *pb.KnownDevice) bool {
 	return left > 0 && left <= LongestWait
 }
 
+// DeviceWaits is Waits for the id of a device.
+func DeviceWaits(v entity.Viewer, id string) bool {
+	device, _ := KnownDevices.Get(v, pb.KnownDeviceKey{Device: id})
+	return Waits(v, device)
+}
+
+// KnownDevices has what is known of how each device has signed in.
+var KnownDevices = entity.TableBy[pb.KnownDeviceKey]()
+
 // Instant returns a time in Unix milliseconds as a refusal says it.
 func Instant(at int64) string { return time.UnixMilli(at).UTC().Format("2006-01-02 15:04 UTC") }

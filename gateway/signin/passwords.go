@@ -117,7 +117,7 @@ func (v *visit) newPassword(way pb.Credential_Way, password string) (*pb.Proved,
 
 var errObvious = entity.Errorf(entity.Invalid, "this password is too easy to guess; choose another")
 
-// obvious reports whether a password is a common one, a name, an English word or a part of the alphabet, also backwards, or has at most four different characters.
+// obvious reports whether a password is a common one, a name, an English word or a run of letters or keys, also backwards, or has at most four different characters.
 // zxcvbn could judge all of that, but would build its tables at each start of the program.
 func obvious(password string) bool {
 	letters := []rune(strings.ToLower(strings.TrimSpace(norm.NFKC.String(password))))
@@ -129,7 +129,7 @@ func obvious(password string) bool {
 				return true
 			}
 		}
-		if strings.Contains("01234567890 abcdefghijklmnopqrstuvwxyz", guess) {
+		if strings.Contains("01234567890 abcdefghijklmnopqrstuvwxyz йцукенгшщзхъфывапролджэячсмитьбю", guess) {
 			return true
 		}
 	}

@@ -396,3 +396,16 @@ func TestEachDeviceThatLeavesWithAStrangerWaitsAgain(t *testing.T) {
 	w.pass(25 * time.Hour)
 	second.signIn(annMail).refused(allOthers(), entity.Denied)
 }
+
+func TestADeviceThatWaitsLearnsNoAddressOfACalendar(t *testing.T) {
+	w := newWorld(t)
+	ann := w.app().signIn(annMail)
+	ann.do(&pb.OpenCalendarRequest{})
+	w.pass(25 * time.Hour)
+	for a, want := range map[*app]int{ann: 1, w.stranger(1).signIn(annMail): 0} {
+		who := entity.UserCaller(1, a.tokens.UserId, a.claims().Device)
+		if got, err := call[*pb.ListCalendarsResponse](&visit{Desk: w.Desk, ctx: t.Context()}, who, &pb.ListCalendarsRequest{}); len(got.GetCalendars()) != want || err != nil {
+			t.Errorf("the calendars are %v (%v), want %d", got, err, want)
+		}
+	}
+}

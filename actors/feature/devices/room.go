@@ -21,9 +21,6 @@ var (
 		About: "refuses a device above max_devices_per_platform. false: the one that has not connected for the longest time is signed out."})
 )
 
-// The feature signin writes this table.
-var known = entity.TableBy[pb.KnownDeviceKey]()
-
 // makeRoom makes room for the caller's device, among those with its operating system and in the whole list.
 // A device that waits for trust may be a thief's. It takes nobody's place yet, and is extra if it needs one.
 func makeRoom(tx *entity.Tx, os string) (extra bool, err error) {
@@ -34,7 +31,7 @@ func makeRoom(tx *entity.Tx, os string) (extra bool, err error) {
 			if refuseNewest.Of(tx) && kind != platform(mine.GetOs()) {
 				return false, entity.Errorf(entity.Denied, "you are signed in on too many devices of this kind (at most %d); sign one of them out first", most)
 			}
-			if waits(tx, tx.Caller().Device) {
+			if user.DeviceWaits(tx, tx.Caller().Device) {
 				return true, nil
 			}
 			replace(tx, id)
@@ -44,17 +41,12 @@ func makeRoom(tx *entity.Tx, os string) (extra bool, err error) {
 		return false, nil
 	}
 	for _, id := range surplus(tx, maxDevices.Of(tx), "") {
-		if waits(tx, tx.Caller().Device) {
+		if user.DeviceWaits(tx, tx.Caller().Device) {
 			return true, nil
 		}
 		forget(tx, id)
 	}
 	return false, nil
-}
-
-func waits(v entity.Viewer, id string) bool {
-	device, _ := known.Get(v, pb.KnownDeviceKey{Device: id})
-	return user.Waits(v, device)
 }
 
 // forget deletes a device from the list. One with a refresh token cannot come back, so it is signed out.

@@ -32,6 +32,9 @@ func listCalendars(v *entity.View, _ *pb.ListCalendarsRequest) (*pb.ListCalendar
 		return nil, err
 	}
 	resp := &pb.ListCalendarsResponse{}
+	if user.DeviceWaits(v, v.Caller().Device) { // An address would outlive it.
+		return resp, nil
+	}
 	for key, row := range calendars.Scan(v, nil) {
 		address := conversation.CalendarAddress{Owner: v.Self(), Tribe: key.Tribe, Proof: proof(v, key, row)}
 		resp.Calendars = append(resp.Calendars, &pb.CalendarItem{TribeId: key.Tribe, Path: address.Path(), At: row.At})

@@ -42,7 +42,7 @@ func list(v *entity.View, _ *pb.ListCredentialsRequest) (*pb.ListCredentialsResp
 	if row, ok := takeBacks.Get(v); ok {
 		resp.TakeBack = &pb.TakeBackItem{At: row.At, Here: row.Device == v.Caller().Device}
 	}
-	for key, d := range known.Scan(v, nil) {
+	for key, d := range user.KnownDevices.Scan(v, nil) {
 		if key == thisDevice(v) && user.Waits(v, d) {
 			resp.TrustedAt = d.TrustedAt
 		}
@@ -145,7 +145,7 @@ func add(tx *entity.Tx, c *pb.Credential, replaces string) {
 		if c.Id, c.AddedAt = own.LastId, tx.Now().UnixMilli(); old != nil && !several(c.Way) {
 			c.Id = old.Id
 		}
-		if mine, _ := known.Get(tx, thisDevice(tx)); !vouched(tx, mine) {
+		if mine, _ := user.KnownDevices.Get(tx, thisDevice(tx)); !vouched(tx, mine) {
 			c.AddedBy = tx.Caller().Device
 		}
 	}

@@ -19,7 +19,7 @@ const (
 // doubts returns what is unusual about a sign-in on a new device.
 func doubts(tx *entity.Tx, req *pb.EnterRequest) (all []pb.SecurityEntry_Doubt) {
 	usualNetwork, tooFar, lately := false, false, 0
-	for _, d := range known.Scan(tx, nil) {
+	for _, d := range user.KnownDevices.Scan(tx, nil) {
 		if !user.Waits(tx, d) {
 			usualNetwork = usualNetwork || d.Network == req.Network
 			tooFar = tooFar || within(tx, d.SeenAt, journey(d.Region, req.Region))

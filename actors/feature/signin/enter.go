@@ -28,7 +28,7 @@ func look(v *entity.View, _ *pb.LookAtLoginRequest) (*pb.LookAtLoginResponse, er
 	}
 	// A device that came by a link has no guesses of its own until it has proved something. Otherwise the
 	// thief of one device could link others to get more.
-	device, ok := known.Get(v, thisDevice(v))
+	device, ok := user.KnownDevices.Get(v, thisDevice(v))
 	proved := ok && (device.ApprovedBy == "" || device.ConfirmedAt != 0)
 	return &pb.LookAtLoginResponse{
 		Credentials: user.Credentials.Edit(v).Credentials, Known: proved, Dormant: dormant(v), Exists: user.Accounts.Edit(v).CreatedAt != 0,
@@ -196,7 +196,7 @@ func rotate(tx *entity.Tx, req *pb.RotateRequest) (*pb.RotateResponse, error) {
 		return &pb.RotateResponse{}, nil
 	}
 	if !within(tx, device.ConnectedAt, user.ConnectedEvery) { // It stays known for as long as it is used.
-		remember(tx, known.Edit(tx, thisDevice(tx)))
+		remember(tx, user.KnownDevices.Edit(tx, thisDevice(tx)))
 	}
 	return &pb.RotateResponse{IssuedAt: issue(tx, &pb.Login{Id: login.Id, Rotations: req.Rotations + 1, Request: req.Request}, device.City)}, nil
 }

@@ -19,7 +19,7 @@ var newNumbers = entity.OneRow[pb.NewNumber]()
 // numberConfirmed reports whether the caller has lately had a code for the user's number.
 func numberConfirmed(v entity.Viewer) bool {
 	number := user.Credential(v, pb.Credential_PHONE)
-	device, _ := known.Get(v, thisDevice(v))
+	device, _ := user.KnownDevices.Get(v, thisDevice(v))
 	at := device.GetNumberConfirmedAt()
 	return number != nil && (v.Caller().Key() != "" || at >= number.AddedAt && within(v, at, confirmedFor))
 }
@@ -27,7 +27,7 @@ func numberConfirmed(v entity.Viewer) bool {
 // noteNumber notes a proof for a credential of the user, if that is their number. So it is not lost, and a
 // number that waits for that reason is a thief's. No trust is needed to stop it: a thief can take that away.
 func noteNumber(tx *entity.Tx, p *pb.Proved) {
-	if device := known.Edit(tx, thisDevice(tx)); p.Credential.Way == pb.Credential_PHONE && tx.Caller().Key() == "" {
+	if device := user.KnownDevices.Edit(tx, thisDevice(tx)); p.Credential.Way == pb.Credential_PHONE && tx.Caller().Key() == "" {
 		device.NumberConfirmedAt = tx.Now().UnixMilli()
 		remember(tx, device)
 		dropNewNumber(tx)

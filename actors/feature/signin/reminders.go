@@ -19,7 +19,7 @@ var remindAfter = entity.NewSpan("new_device_reminder", 3*time.Hour, entity.Sett
 
 // remind runs when the reminder of the caller's device is due. It may run early.
 func remind(tx *entity.Tx, _ *pb.RemindOfDeviceRequest) (*pb.RemindOfDeviceResponse, error) {
-	switch device, _ := known.Get(tx, thisDevice(tx)); {
+	switch device, _ := user.KnownDevices.Get(tx, thisDevice(tx)); {
 	case device.GetReminder() == nil:
 	case within(tx, device.Reminder.At, remindAfter.Of(tx)):
 		remindLater(tx, device)
@@ -36,7 +36,7 @@ func remindLater(tx *entity.Tx, mine *pb.KnownDevice) {
 // reminded reports whether the caller is asked again about a device. Younger ones are, too: a thief can sign
 // the phone out and link it again.
 func reminded(v entity.Viewer, key pb.KnownDeviceKey, device *pb.KnownDevice) bool {
-	mine, _ := known.Get(v, thisDevice(v))
+	mine, _ := user.KnownDevices.Get(v, thisDevice(v))
 	return device.Reminder != nil && !within(v, device.Reminder.At, remindAfter.Of(v)) &&
 		key != thisDevice(v) && !user.Waits(v, mine) && !slices.Contains(device.AcceptedBy, v.Caller().Device)
 }
@@ -44,10 +44,10 @@ func reminded(v entity.Viewer, key pb.KnownDeviceKey, device *pb.KnownDevice) bo
 // endReminder ends the reminder of a device. If the caller's has one itself, it may be the thief's other
 // device, and ends it only for itself.
 func endReminder(tx *entity.Tx, device *pb.KnownDevice) {
-	if mine, _ := known.Get(tx, thisDevice(tx)); mine.GetReminder() == nil {
+	if mine, _ := user.KnownDevices.Get(tx, thisDevice(tx)); mine.GetReminder() == nil {
 		device.Reminder, device.AcceptedBy = nil, nil
 		return
 	}
-	device.AcceptedBy = slices.DeleteFunc(device.AcceptedBy, func(id string) bool { return !known.Has(tx, pb.KnownDeviceKey{Device: id}) })
+	device.AcceptedBy = slices.DeleteFunc(device.AcceptedBy, func(id string) bool { return !user.KnownDevices.Has(tx, pb.KnownDeviceKey{Device: id}) })
 	device.AcceptedBy = append(device.AcceptedBy, tx.Caller().Device)
 }

@@ -12,9 +12,9 @@ import (
 // for a change of credentials.
 func endConfirmations(tx *entity.Tx) {
 	for _, key := range others(tx, func(d *pb.KnownDevice) bool { return within(tx, d.ConfirmedAt, confirmedFor) }) {
-		device := known.Edit(tx, key)
+		device := user.KnownDevices.Edit(tx, key)
 		device.ConfirmedAt = tx.Now().Add(-confirmedFor).UnixMilli() // Zero would say that it has never proved anything.
-		known.Put(tx, key, device)
+		user.KnownDevices.Put(tx, key, device)
 	}
 }
 
@@ -28,9 +28,9 @@ func endWaitsWith(tx *entity.Tx, way pb.Credential_Way) {
 func disown(tx *entity.Tx, stranger pb.KnownDeviceKey, since int64) {
 	expel(tx, stranger)
 	expel(tx, others(tx, func(d *pb.KnownDevice) bool { return d.AddedAt >= since && judges(tx, d) && !accepted(tx, d) })...)
-	mine, _ := known.Get(tx, thisDevice(tx))
+	mine, _ := user.KnownDevices.Get(tx, thisDevice(tx))
 	for _, c := range slices.Backward(listed(tx)) {
-		orphan := c.AddedBy != "" && !known.Has(tx, pb.KnownDeviceKey{Device: c.AddedBy})
+		orphan := c.AddedBy != "" && !user.KnownDevices.Has(tx, pb.KnownDeviceKey{Device: c.AddedBy})
 		if orphan && c.AddedAt > mine.GetAddedAt() && dispensable(tx, c) {
 			drop(tx, c)
 		}
@@ -64,7 +64,7 @@ func adopt(tx *entity.Tx, device string) {
 
 // others returns the known devices that match, except the caller's.
 func others(v entity.Viewer, matches func(*pb.KnownDevice) bool) (keys []pb.KnownDeviceKey) {
-	for key, d := range known.Scan(v, nil) {
+	for key, d := range user.KnownDevices.Scan(v, nil) {
 		if key != thisDevice(v) && matches(d) {
 			keys = append(keys, key)
 		}
@@ -76,6 +76,6 @@ func others(v entity.Viewer, matches func(*pb.KnownDevice) bool) (keys []pb.Know
 func expel(tx *entity.Tx, keys ...pb.KnownDeviceKey) {
 	for _, key := range keys {
 		user.SignOut(tx, &pb.DeviceSignedOut{DeviceId: key.Device}, pb.SecurityEntry_SIGNED_OUT)
-		known.Delete(tx, key)
+		user.KnownDevices.Delete(tx, key)
 	}
 }

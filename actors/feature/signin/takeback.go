@@ -22,7 +22,7 @@ func beginTakeBack(tx *entity.Tx, with *pb.Credential, unlocks bool) error {
 	user.KeepAccount(tx)
 	dropNewNumber(tx)
 	stopReset(tx)
-	device, _ := known.Get(tx, thisDevice(tx))
+	device, _ := user.KnownDevices.Get(tx, thisDevice(tx))
 	old, begun := takeBacks.Get(tx)
 	row := &pb.TakeBack{Credential: with, At: device.TrustedAt, Device: tx.Caller().Device, Unlocks: unlocks || old.GetUnlocks()}
 	switch own, _ := user.Credentials.Get(tx); {
@@ -72,7 +72,7 @@ func takeBack(tx *entity.Tx, row *pb.TakeBack) {
 	}
 	user.SignOutOthers(tx)
 	for _, key := range others(tx, func(*pb.KnownDevice) bool { return true }) {
-		known.Delete(tx, key)
+		user.KnownDevices.Delete(tx, key)
 	}
 	own := user.Credentials.Edit(tx)
 	own.TakenBackAt, own.TakenBackBy = tx.Now().UnixMilli(), tx.Caller().Device

@@ -25,8 +25,6 @@ const (
 	maxWaiting = 2
 )
 
-var known = entity.TableBy[pb.KnownDeviceKey]()
-
 func thisDevice(v entity.Viewer) pb.KnownDeviceKey {
 	return pb.KnownDeviceKey{Device: v.Caller().Device}
 }
@@ -34,7 +32,7 @@ func thisDevice(v entity.Viewer) pb.KnownDeviceKey {
 func remember(tx *entity.Tx, device *pb.KnownDevice) {
 	device.UsedAt = tx.Now().UnixMilli()
 	device.AddedAt = cmp.Or(device.AddedAt, device.UsedAt)
-	known.Put(tx, thisDevice(tx), device)
+	user.KnownDevices.Put(tx, thisDevice(tx), device)
 	if own := user.Credentials.Edit(tx); !own.SignedIn {
 		own.SignedIn = true
 		user.Credentials.Put(tx, own)
@@ -43,14 +41,14 @@ func remember(tx *entity.Tx, device *pb.KnownDevice) {
 
 // familiar reports whether the caller's device is known, and does not wait.
 func familiar(v entity.Viewer) bool {
-	device, ok := known.Get(v, thisDevice(v))
+	device, ok := user.KnownDevices.Get(v, thisDevice(v))
 	return ok && !user.Waits(v, device)
 }
 
 // distrust is for a device whose secrets were copied. A warning about it stays.
 func distrust(tx *entity.Tx) {
-	if device := known.Edit(tx, thisDevice(tx)); device.Unusual == nil && device.Reminder == nil {
-		known.Delete(tx, thisDevice(tx))
+	if device := user.KnownDevices.Edit(tx, thisDevice(tx)); device.Unusual == nil && device.Reminder == nil {
+		user.KnownDevices.Delete(tx, thisDevice(tx))
 	} else {
 		device.TrustedAt = tx.Now().Add(probation.Of(tx)).UnixMilli()
 		remember(tx, device)
@@ -60,7 +58,7 @@ func distrust(tx *entity.Tx) {
 // meet records a sign-in, and decides how far its device is trusted. Signing in again ends no wait,
 // except with two factors.
 func meet(tx *entity.Tx, req *pb.EnterRequest) {
-	way, device := req.First.Credential.Way, known.Edit(tx, thisDevice(tx))
+	way, device := req.First.Credential.Way, user.KnownDevices.Edit(tx, thisDevice(tx))
 	entry := &pb.SecurityEntry{What: pb.SecurityEntry_SIGNED_IN, Way: way, Detail: entity.DeviceName(req.Model, req.Os), Network: req.Network, City: req.City}
 	switch own := user.Credentials.Edit(tx); {
 	case device.UsedAt != 0:
@@ -95,7 +93,7 @@ func meet(tx *entity.Tx, req *pb.EnterRequest) {
 // endWaiting makes room for one more device that waits. Those that have not connected since their wait count, too.
 func endWaiting(tx *entity.Tx) {
 	var waiting []string
-	for key, d := range known.Scan(tx, nil) {
+	for key, d := range user.KnownDevices.Scan(tx, nil) {
 		if device, in := user.Devices.Get(tx, pb.DeviceKey(key)); in && key != thisDevice(tx) && (user.Waits(tx, d) || device.Extra) {
 			waiting = append(waiting, key.Device)
 		}
@@ -110,7 +108,7 @@ func endWaiting(tx *entity.Tx) {
 func forgetFormer(tx *entity.Tx) {
 	var former []pb.KnownDeviceKey
 	rank := map[pb.KnownDeviceKey]int64{}
-	for key, d := range known.Scan(tx, nil) {
+	for key, d := range user.KnownDevices.Scan(tx, nil) {
 		if !user.Devices.Has(tx, pb.DeviceKey(key)) {
 			if former = append(former, key); d.Unusual == nil {
 				rank[key] = d.UsedAt
@@ -119,7 +117,7 @@ func forgetFormer(tx *entity.Tx) {
 	}
 	slices.SortStableFunc(former, func(a, b pb.KnownDeviceKey) int { return cmp.Compare(rank[a], rank[b]) })
 	for _, key := range former[:max(0, len(former)-maxFormer)] {
-		known.Delete(tx, key)
+		user.KnownDevices.Delete(tx, key)
 	}
 }
 
@@ -139,7 +137,7 @@ func requireTrusted(v entity.Viewer) error {
 	if err := requireSignedIn(v); err != nil || v.Caller().Key() != "" {
 		return err
 	}
-	if device, _ := known.Get(v, thisDevice(v)); user.Waits(v, device) {
+	if device, _ := user.KnownDevices.Get(v, thisDevice(v)); user.Waits(v, device) {
 		return entity.Errorf(entity.Denied, "this device is new: say on another one that it is yours, or wait until %s", user.Instant(device.TrustedAt))
 	}
 	return nil
@@ -147,7 +145,7 @@ func requireTrusted(v entity.Viewer) error {
 
 // confirmed reports whether the caller has lately proved who they are, or has nothing to prove it with.
 func confirmed(v entity.Viewer) bool {
-	device, _ := known.Get(v, thisDevice(v))
+	device, _ := user.KnownDevices.Get(v, thisDevice(v))
 	return v.Caller().Key() != "" || len(listed(v)) == 0 || within(v, device.GetConfirmedAt(), confirmedFor)
 }
 
@@ -182,7 +180,7 @@ func confirm(tx *entity.Tx, req *pb.ConfirmLoginRequest) (*pb.ConfirmLoginRespon
 }
 
 func setConfirmed(tx *entity.Tx) {
-	if device := known.Edit(tx, thisDevice(tx)); tx.Caller().Key() == "" {
+	if device := user.KnownDevices.Edit(tx, thisDevice(tx)); tx.Caller().Key() == "" {
 		device.ConfirmedAt = tx.Now().UnixMilli()
 		remember(tx, device)
 	}
@@ -191,7 +189,7 @@ func setConfirmed(tx *entity.Tx) {
 // judges reports whether the caller is asked about the unusual sign-in of a device. Only older ones
 // are, so that a stranger with two devices cannot end the warning about each of them with the other.
 func judges(v entity.Viewer, device *pb.KnownDevice) bool {
-	mine, _ := known.Get(v, thisDevice(v))
+	mine, _ := user.KnownDevices.Get(v, thisDevice(v))
 	return device.Unusual != nil && mine.GetAddedAt() < device.AddedAt && device.ApprovedBy != v.Caller().Device && !user.Waits(v, mine) && vouched(v, mine)
 }
 
@@ -205,14 +203,14 @@ func accepted(v entity.Viewer, device *pb.KnownDevice) bool {
 	if device.GetUnusual() == nil || device.ApprovedBy == "" {
 		return device.GetUnusual() == nil
 	}
-	by, ok := known.Get(v, pb.KnownDeviceKey{Device: device.ApprovedBy})
+	by, ok := user.KnownDevices.Get(v, pb.KnownDeviceKey{Device: device.ApprovedBy})
 	return ok && by.Unusual == nil
 }
 
 // hasElder reports whether another device is signed in that came before a time, or with a token of the app.
 func hasElder(v entity.Viewer, at int64) bool {
 	for key := range user.Devices.Scan(v, nil) {
-		if d, _ := known.Get(v, pb.KnownDeviceKey(key)); key.Device != v.Caller().Device && d.GetAddedAt() < at {
+		if d, _ := user.KnownDevices.Get(v, pb.KnownDeviceKey(key)); key.Device != v.Caller().Device && d.GetAddedAt() < at {
 			return true
 		}
 	}
@@ -227,7 +225,7 @@ func recognize(tx *entity.Tx, req *pb.RecognizeDeviceRequest) (*pb.RecognizeDevi
 		return nil, entity.Errorf(entity.Invalid, "device_id: %s", entity.DeviceRule)
 	}
 	key := pb.KnownDeviceKey{Device: req.DeviceId}
-	device := known.Edit(tx, key)
+	device := user.KnownDevices.Edit(tx, key)
 	switch warned, again := judges(tx, device), reminded(tx, key, device); {
 	case !warned && !again:
 		return &pb.RecognizeDeviceResponse{}, nil // Another device has answered.
@@ -241,7 +239,7 @@ func recognize(tx *entity.Tx, req *pb.RecognizeDeviceRequest) (*pb.RecognizeDevi
 		if again {
 			endReminder(tx, device)
 		}
-		known.Put(tx, key, device)
+		user.KnownDevices.Put(tx, key, device)
 	}
 	tx.Emit(&pb.CredentialsChanged{})
 	return &pb.RecognizeDeviceResponse{}, nil
@@ -254,9 +252,9 @@ func signedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 	if out.Replaced || requireTrusted(tx) != nil {
 		return nil
 	}
-	for key := range known.Scan(tx, nil) {
+	for key := range user.KnownDevices.Scan(tx, nil) {
 		if key != thisDevice(tx) && (out.DeviceId == "" || key.Device == out.DeviceId) {
-			known.Delete(tx, key)
+			user.KnownDevices.Delete(tx, key)
 		}
 	}
 	return nil
