@@ -308,3 +308,18 @@ story('the arrow keys pass each message of a long turn', async (world) => {
     assert.equal(await page.evaluate(() => document.activeElement.dataset.seq), String(seq));
   }
 });
+
+story('without a network, all unread messages that the device has can be scrolled to', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  await saysMany(bob, talk, 80);
+  await ann.says(talk, 'Good night');
+  await ann.page.evaluate(() => { location.hash = '#/'; });
+  await ann.log.waitFor({ state: 'detached' });
+  await saysMany(bob, talk, 44);
+  const end = await bob.says(talk, 'The end');
+  await until(true, async () => (await ann.keeps()).includes('The end'));
+  await ann.goesOffline();
+  await ann.page.reload();
+  await ann.opens('Bob');
+  await until(end, async () => (await inView(ann, 0.9))[1]);
+});

@@ -165,7 +165,7 @@ story('what is deleted without a network shows that this waits', async (world) =
   await ann.log.getByText('Will be deleted when you are online').waitFor();
   await ann.page.getByRole('button', { name: '1 scheduled' }).click();
   await ann.page.getByRole('dialog').getByRole('button', { name: 'Do not send' }).click();
-  await ann.page.getByRole('dialog').getByText('Will be deleted when you are online').waitFor();
+  await ann.page.getByRole('dialog').getByText('It will still be sent, unless').waitFor();
   await world.pictured(ann, 'deleted-offline');
   ann.link.mend();
   await until(0, () => ann.page.getByText(/Will be deleted|oops|I resign/).count());
@@ -184,4 +184,15 @@ story('a text whose time has passed before it could be scheduled becomes a draft
   await ann.log.waitFor({ state: 'detached' });
   ann.link.mend();
   await until('happy birthday', async () => (await ann.dialog(talk)).settings?.draft?.text);
+});
+
+story('a menu that cannot be loaded says so', async (world) => {
+  const [ann, bob] = [await world.person('Ann', { serviceWorkers: 'block' }), await world.reader('Bob')];
+  await world.direct(ann, bob);
+  await ann.opens('Bob');
+  await ann.begins('happy birthday');
+  ann.link.cut();
+  await ann.page.getByText('Offline.').waitFor();
+  await ann.page.getByRole('button', { name: 'Send' }).click({ button: 'right' });
+  await ann.page.getByRole('alert').getByText('Check the connection').waitFor();
 });

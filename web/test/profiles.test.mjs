@@ -200,7 +200,7 @@ story('a browser whose token has ended keeps no chats, and gets them back with a
   for (const tab of [first, ann.page]) {
     await tab.evaluate((token) => sessionStorage.setItem('kith-token', token), ann.server.token(ann.id, 'browser', { iat: 1, exp: 2 }));
     await tab.reload();
-    await tab.getByRole('textbox', { name: 'Sign-in link' }).waitFor();
+    await tab.getByRole('heading', { name: 'Sign in again' }).waitFor();
   }
   await until(false, keepsIt);
   await ann.page.getByRole('textbox', { name: 'Sign-in link' }).fill(ann.signInLink());

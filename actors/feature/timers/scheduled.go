@@ -159,7 +159,7 @@ func changeScheduled(tx *entity.Tx, req *pb.ChangeScheduledRequest) (*pb.ChangeS
 }
 
 func noScheduled(id uint64) error {
-	return entity.Errorf(entity.NotFound, "you have no scheduled message %d", id)
+	return entity.Errorf(entity.NotFound, "message %d is not scheduled; it may have been sent already", id)
 }
 
 // cancelScheduled also works for people who have left, because the message is still theirs.

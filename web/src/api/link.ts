@@ -124,13 +124,16 @@ const tooSlow = 3502;
 /** signedOut is the code for a device that was signed out on another one. */
 export const signedOut = 4502;
 
+/** expired is the code for a token whose time is over. */
+export const expired = 109;
+
 /** getToken is called when a token ends. After an error the SDK tries again; without a token it stops. */
 async function getToken(): Promise<string> {
   const { renew, renews } = await import('./door.ts');
-  return !renews() ? '' : renew().catch((no: Refused) => {
+  const end = (code: number) => { ended.value = code; return ''; };
+  return !renews() ? end(expired) : renew().catch((no: Refused) => {
     if (no.code !== 'unauthorized') throw no;
-    ended.value = signedOut;
-    return '';
+    return end(signedOut);
   });
 }
 

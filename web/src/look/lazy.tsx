@@ -4,6 +4,7 @@
 import { signal, useSignal } from '@preact/signals';
 import type { ComponentType } from 'preact';
 import { useEffect } from 'preact/hooks';
+import { refusal } from '../store/outbox.ts';
 import { t } from '../text/index.ts';
 import { Icon } from './icons.tsx';
 
@@ -26,3 +27,12 @@ export function Lazy<M extends Record<string, unknown>, K extends keyof M & stri
 }
 
 const loaded = signal<ReadonlyMap<string, ComponentType>>(new Map());
+
+// Menus and sheets are loaded by a click. If that fails and nobody has caught it, the page says so.
+let unloaded: unknown;
+addEventListener('vite:preloadError', (event) => { unloaded = (event as Event & { payload: unknown }).payload; });
+addEventListener('unhandledrejection', (event) => {
+  if (event.reason !== unloaded) return;
+  event.preventDefault();
+  refusal.value = t.notLoadedWhy;
+});

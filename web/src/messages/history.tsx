@@ -36,6 +36,9 @@ const askAgain = 2000; // ms
 /** Who is less than so many px above the end follows new messages. */
 const nearEnd = 40;
 
+/** After these the person may be looking again. Phones do not always send the first. */
+const looks = ['focus', 'visibilitychange'];
+
 /** A message that somebody was led to shines for a moment. */
 const flash = { boxShadow: ['0 0 0 3px var(--accent)', '0 0 0 3px transparent'] };
 
@@ -161,9 +164,9 @@ class View {
     });
     const timer = setInterval(() => this.expire(), 1000);
     const look = () => this.note();
-    addEventListener('focus', look);
+    for (const event of looks) addEventListener(event, look);
     requestAnimationFrame(() => setTimeout(() => { this.drawn = true; if (this.box) this.fill(); }, othersAfter));
-    return () => { this.box = undefined; sizes.disconnect(); stop(); clearInterval(timer); removeEventListener('focus', look); };
+    return () => { this.box = undefined; sizes.disconnect(); stop(); clearInterval(timer); for (const event of looks) removeEventListener(event, look); };
   }
 
   /** expire does for an old part what the sync does for the newest one. */
@@ -270,7 +273,7 @@ class View {
     const enough = screens * this.box!.clientHeight;
     const first = rows.indexOf(shown[0]!);
     const last = rows.indexOf(shown.at(-1)!);
-    if (this.box!.scrollTop < enough && (first > 0 || this.log().before)) {
+    if (this.box!.scrollTop < enough && (first > 0 || (this.log().before && open.value))) {
       if (first > 0) this.show(rows, Math.max(0, first - step), Math.min(last, Math.max(0, first - step) + most() - 1));
       else void this.more('before');
     } else if (this.below() < enough && !this.atNow()) {

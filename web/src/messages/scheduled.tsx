@@ -44,7 +44,7 @@ function Item({ conversation: conversation_id, item }: { conversation: number; i
   const going = !open.value && pending('Timers.CancelScheduled', conversation_id).some((s) => s.request.id === id);
   return (
     <li>
-      <span class="grow"><span class="three" dir="auto">{gist({ content: item.content })}</span><span class="small soft">{going ? t.willBeDeleted : item.refused ? t.refusedAtItsTime : item.stopped ? t.stoppedByTakeBack : ahead(item.at!)}</span></span>
+      <span class="grow"><span class="three" dir="auto">{gist({ content: item.content })}</span><span class="small soft">{going ? t.cancelWaits : item.refused ? t.refusedAtItsTime : item.stopped ? t.stoppedByTakeBack : ahead(item.at!)}</span></span>
       {!going && <span class="tools">
         {button('write', t.change, () => openSheet(() => <Change conversation={conversation_id} item={item} />))}
         {button('bin', t.dontSend, () => void post('Timers.CancelScheduled', { conversation_id, id }))}

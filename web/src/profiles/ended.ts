@@ -1,7 +1,7 @@
 // Why the server has ended the connection for good, by its code: below 3000 are the SDK's own,
 // the others are listed in docs/calls.md and in gateway/session.
 
-import { signedOut } from '../api/link.ts';
+import { expired, signedOut } from '../api/link.ts';
 
 /** restricted is the code for people who have to do something first. */
 export const restricted = 4503;
@@ -12,7 +12,7 @@ export const deleted = '#deleted';
 export type Why = 'signedOut' | 'expired' | 'invalid' | 'replaced' | 'exposed' | 'other';
 
 const reasons: Record<number, Why> = {
-  1: 'expired', 101: 'invalid', 109: 'expired', 3005: 'expired', 3500: 'invalid', 3504: 'replaced', 4501: 'exposed', [signedOut]: 'signedOut',
+  1: 'expired', 101: 'invalid', [expired]: 'expired', 3005: 'expired', 3500: 'invalid', 3504: 'replaced', 4501: 'exposed', [signedOut]: 'signedOut',
 };
 
 /** whyHere is why somebody is asked to sign in. On a first visit there is no reason. */

@@ -87,9 +87,9 @@ export function post<M extends Method>(method: M, request: Omit<Request<M>, 'req
 /** refusal is the server's sentence about what it has refused last. */
 export const refusal = signal('');
 
-/** warned says that a change was given up. It stays until the person has closed it, also over visits. */
-export const warned = signal(false);
-export const warn = (on: boolean) => void save('warned', (warned.value = on));
+/** warned says that a change was given up, and in which conversation if in one. It stays until the person has closed it, also over visits. */
+export const warned = signal<boolean | number>(false);
+export const warn = (on: boolean | number) => void save('warned', (warned.value = on));
 
 /** again sends what was refused once more. Its files may have expired since, so they are looked at again. */
 export function again(id: string) {
@@ -206,7 +206,7 @@ export function refuse(sent: Sending, refused: Refused) {
     replace({ ...sent, method: 'Messages.Send', request, refused: refused.message });
   } else {
     drop(sent.id);
-    if (sent.doubtful) warn(true);
+    if (sent.doubtful) warn(warned.value && warned.value !== laneOf(sent) ? true : laneOf(sent) ?? true);
     else if (sent.method !== 'Files.Delete' || refused.code !== 'not_found') refusal.value = refused.message; // What is gone already is no news.
   }
   answered.get(sent.id)?.(undefined, refused);

@@ -34,7 +34,7 @@ export async function start(session: Session) {
   });
   expire();
   setInterval(expire, 1000);
-  warned.value = Boolean(kept.get('warned'));
+  warned.value = (kept.get('warned') as boolean | number | undefined) ?? false;
   token.value = (kept.get('token') as string) ?? '';
   follow('token', () => token.value);
   follow('dialogs', () => [...dialogs.value.values()]);

@@ -80,7 +80,7 @@ export const en = {
   ownName: (name: string) => `calls themselves ${name}`,
   leaveTheirs: (n: number) => (n === 1 ? 'Also leave the group they added you to' : `Also leave the ${n} groups they added you to`),
   blockAsk: (name: string) => `Block ${name}?`,
-  blockMeans: 'They cannot write to you or add you to groups any more, and do not see whether you are here. They are not told.',
+  blockMeans: 'They cannot write to you or add you to groups any more, and do not see whether you are here. They are not told, but may notice it on your profile. They can still take back what they have written.',
   chatStays: 'Your chat stays, but they can still edit or delete messages as before.',
   requestGoes: 'Their request disappears.',
   clearAsk: (name: string) => `Delete all messages with ${name}?`,

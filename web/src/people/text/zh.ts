@@ -82,7 +82,7 @@ export const zh: Words = {
   ownName: (name) => `自称：${name}`,
   leaveTheirs: (n) => `同时退出对方把你加入的 ${n} 个群组`,
   blockAsk: (name) => `屏蔽${name}？`,
-  blockMeans: '对方无法再给你发消息或把你加入群组，也看不到你是否在线。对方不会收到通知。',
+  blockMeans: '对方无法再给你发消息或把你加入群组，也看不到你是否在线。对方不会收到通知，但可能从你的资料页察觉。对方仍可撤回已发出的内容。',
   chatStays: '聊天会保留，但对方仍可像以前一样编辑或删除消息。',
   requestGoes: '对方的请求会消失。',
   clearAsk: (name) => `删除与${name}的所有消息？`,

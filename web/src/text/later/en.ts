@@ -243,6 +243,7 @@ export const en = {
   mayBeUndone: 'A change that you made over a day ago got no answer. Check it, above all if it was about privacy.',
   noneScheduled: 'Nothing waits to be sent here',
   sendNow: 'Send now',
+  cancelWaits: 'It will still be sent, unless you are online before its time',
   refusedAtItsTime: 'Not sent: you could not write this here at that time. It is kept for a week',
   stoppedByTakeBack: 'Will not be sent: it is from before you took your account back',
   change: 'Change',

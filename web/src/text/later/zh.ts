@@ -217,6 +217,7 @@ export const zh: Later = {
   mayBeUndone: '你一天前所做的更改未收到回应。请检查，尤其是隐私设置。',
   noneScheduled: '这里没有定时消息',
   sendNow: '立即发送',
+  cancelWaits: '如果你在发送时间前没有联网，它仍会发出',
   refusedAtItsTime: '未发送：当时你无法在这里发送这条消息。它会保留一周',
   stoppedByTakeBack: '不会发送：它是在你找回账号之前设置的',
   change: '修改',

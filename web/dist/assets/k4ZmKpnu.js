@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kBKA91Fn.js","assets/first-CEsdUfbW.js","assets/first-C5AvhInL.css"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBxPVh_D.js";import{vi as n}from"./first-CEsdUfbW.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kmbllnQD.js`),[]),"./text/ru.ts":()=>n(()=>import(`./kBKA91Fn.js`),__vite__mapDeps([0,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDRDPqIZ.js`),[])}),`./text/${t}.ts`,3));export{r as t};

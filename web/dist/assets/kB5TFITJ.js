@@ -1,1 +1,0 @@
-import{bn as e,vn as t,yr as n}from"./first-CEsdUfbW.js";import{t as r}from"./kCopN8Es.js";var i=()=>e(`p`,{class:`strip`,role:`alert`,children:[e(t,{name:`warn`,small:!0}),e(`span`,{class:`grow`,children:r.mayBeUndone}),e(`button`,{class:`button little`,onClick:()=>n(!1),children:r.close})]});export{i as Warning};

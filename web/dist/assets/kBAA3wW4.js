@@ -1,0 +1,1 @@
+export{t as subscribe}from"./klcFPu_9.js";

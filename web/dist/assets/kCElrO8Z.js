@@ -1,1 +1,0 @@
-export{t as Crowd}from"./kCr-yPv1.js";

@@ -1,1 +1,0 @@
-export{t as NewPoll}from"./kWl_g1r9.js";

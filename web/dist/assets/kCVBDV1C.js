@@ -1,1 +1,0 @@
-import{gn as e,mr as t,xr as n}from"./first-CEsdUfbW.js";import{t as r}from"./kCopN8Es.js";var i=t=>e(r.switchAsk,r.switchSays(t.user),r.switchAccount,()=>{n(t).then(e=>e?location.reload():a())});function a(){t.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCSwZE43.js","assets/first-CEsdUfbW.js","assets/first-C5AvhInL.css","assets/kCDWUx4_.js","assets/kBl8Jzs8.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBxPVh_D.js";import{vi as n}from"./first-CEsdUfbW.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kCSwZE43.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kCDWUx4_.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kBl8Jzs8.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

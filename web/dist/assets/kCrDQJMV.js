@@ -1,1 +1,0 @@
-import{t as e}from"./kCr-yPv1.js";import{t}from"./kFkvPBeR.js";import{Fr as n,bn as r}from"./first-CEsdUfbW.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

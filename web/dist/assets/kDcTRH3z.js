@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kB4OIx52.js","assets/first-CEsdUfbW.js","assets/first-C5AvhInL.css","assets/kD4A1g4s.js","assets/kD93u3Yx.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBxPVh_D.js";import{vi as n}from"./first-CEsdUfbW.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kB4OIx52.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kD4A1g4s.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kD93u3Yx.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,0 +1,1 @@
+export{t as inviteTo,n as sayWhoNot}from"./kCVI-rNh.js";

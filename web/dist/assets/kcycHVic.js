@@ -1,1 +1,0 @@
-export{o as position}from"./kk60m_Wd.js";

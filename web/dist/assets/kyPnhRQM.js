@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kqF_3CWq.js","assets/first-CEsdUfbW.js","assets/first-C5AvhInL.css","assets/kCrqm0dN.js","assets/kD0GIbVe.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBxPVh_D.js";import{vi as n}from"./first-CEsdUfbW.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kqF_3CWq.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kCrqm0dN.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kD0GIbVe.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};
