@@ -657,3 +657,25 @@ func TestANotificationGoesIfThePersonNoLongerAllowsAllThatItSays(t *testing.T) {
 	p.run("bob", "Modes.SetDiscreet", "conversation_id: %d", p.direct)
 	p.want("when he allows more again")
 }
+
+func TestANotificationThatWasOnItsWayGoesTooButNotOneThatABrowserHasForAReadMessage(t *testing.T) {
+	for method, request := range map[string]string{"Modes.SetDiscreet": "conversation_id: %d on: true", "Push.SetSettings": "settings {preview: NOTHING} # %d"} {
+		p := newPocket(t)
+		p.say("ann", p.direct, "secret")
+		p.owe()
+		c := p.own("bob", &pb.ComposePushRequest{DeviceId: "phone"}).(*pb.ComposePushResponse)
+		p.run("bob", method, request, p.direct)
+		p.own("bob", &pb.SettlePushRequest{DeviceId: "phone", Notice: c.Notice, TokenTurn: c.TokenTurn, Seq: c.Notification.Seq, Outcome: pb.SettlePushRequest_SHOWN})
+		p.wantSent("on its way at "+method, []string{"bob/phone"}, blanked)
+
+		p = newPocket(t)
+		p.run("bob", "Push.Unregister", "")
+		p.register("bob/browser", `provider: WEB_PUSH token: "https://push.example/1" auth: "BTBZMqHH6r4Tts7J_aSIgg"
+			p256dh: "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4"`)
+		seq := p.say("ann", p.direct, "hello")
+		p.rings()
+		p.run("bob", "Receipts.MarkRead", "conversation_id: %d seq: %d", p.direct, seq)
+		p.run("bob", method, request, p.direct)
+		p.want("read before " + method) // Browsers end a subscription after a few pushes that show nothing.
+	}
+}

@@ -82,7 +82,7 @@ func decide(v entity.Viewer, d device, n *pb.PushNotice, seen *pb.PushPeekRespon
 	case seen != nil && n.Shown != 0 && hasRead(v, n, seen):
 		// Browsers end a subscription whose pushes often show nothing.
 		return task{takeBack: d.token.Provider != pb.PushAddress_WEB_PUSH || isOutdated(v, n, seen)}
-	case isOutdated(v, n, seen):
+	case isOutdated(v, n, seen) || saysMore(n, previewOf(v, seen)):
 		return task{takeBack: true, phrase: newMessage}
 	}
 	return task{}
@@ -94,11 +94,10 @@ func isGone(n *pb.PushNotice, seen *pb.PushPeekResponse) bool {
 }
 
 // isOutdated reports whether a device must not go on showing a message that still stands: it was edited, the user has left or
-// hidden its conversation, they allow less of it now, or they would not hear if it is deleted.
+// hidden its conversation, or they would not hear if it is deleted.
 func isOutdated(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) bool {
 	dialog, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: n.ConversationId})
-	return seen == nil || dialog.GetSettings().GetHidden() || wasEdited(n, seen) || saysMore(n, previewOf(v, seen)) ||
-		n.Post == 0 && slices.Contains(seen.Unheard, n.Shown)
+	return seen == nil || dialog.GetSettings().GetHidden() || wasEdited(n, seen) || n.Post == 0 && slices.Contains(seen.Unheard, n.Shown)
 }
 
 // previewOf returns how much the user allows a notification of a conversation to say.

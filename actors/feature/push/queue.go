@@ -397,9 +397,14 @@ func hiding(tx *entity.Tx, req *pb.SetHiddenRequest) error {
 
 func choosingDiscreet(tx *entity.Tx, req *pb.DiscreetChosenRequest) error {
 	reconsider(tx, func(n *pb.PushNotice) bool {
-		return n.ConversationId == req.ConversationId && saysMore(n, pb.PushSettings_NOTHING)
+		return n.ConversationId == req.ConversationId && maySayMore(tx, n, pb.PushSettings_NOTHING)
 	})
 	return nil
+}
+
+// maySayMore is saysMore, or an attempt may be on its way that was composed before the user allowed less.
+func maySayMore(v entity.Viewer, n *pb.PushNotice, allowed pb.PushSettings_Preview) bool {
+	return saysMore(n, allowed) || n.OwedAt != 0 && !n.Held && !waits(v, n)
 }
 
 // saysMore reports whether a device shows more for a notice than a preview allows.

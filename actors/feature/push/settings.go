@@ -44,10 +44,13 @@ func setSettings(tx *entity.Tx, req *pb.SetPushSettingsRequest) (*pb.SetPushSett
 	if err := validate(row); err != nil {
 		return nil, err
 	}
-	if !proto.Equal(row, settings.Edit(tx)) {
+	old := settings.Edit(tx)
+	if !proto.Equal(row, old) {
 		settings.Put(tx, row)
 		tx.Emit(&pb.PushChanged{})
-		reconsider(tx, func(n *pb.PushNotice) bool { return saysMore(n, row.Preview) })
+	}
+	if row.Preview > old.Preview {
+		reconsider(tx, func(n *pb.PushNotice) bool { return maySayMore(tx, n, row.Preview) })
 	}
 	return &pb.SetPushSettingsResponse{}, nil
 }
