@@ -314,6 +314,8 @@ func (p *people) begin(by *viewer) (q question, ok bool) {
 	by.stale = slices.DeleteFunc(by.stale, func(f *follow) bool {
 		switch {
 		case len(f.sessions) == 0: // Nobody needs it any more.
+		case by.waiting > 0 && len(f.waiting) == 0: // The others have their pace.
+			return false
 		case len(q.follows) == entity.MaxPeople || len(q.follows) > 0 && f.via != q.follows[0].via:
 			return false
 		default:

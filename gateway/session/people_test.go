@@ -415,8 +415,9 @@ func TestOneFollowerHasOnlySoManyQuestionsInARoundAndTheRestInTheNext(t *testing
 		n.settle()
 	}
 	n.own("eve", &pb.ProfileChanged{})
-	for _, want := range []int{groups - maxAskedInRound, 1, 0} {
+	for i, want := range []int{groups - maxAskedInRound, 1, 0} {
 		n.round()
+		eve.watch(fmt.Sprint("p:late", i)) // It is answered at once, and takes no others along.
 		if got := len(n.hub.people.followers[userKey{1, entity.UserNumber(1, "eve")}].stale); got != want {
 			t.Errorf("after a round %d cards are left, want %d", got, want)
 		}
