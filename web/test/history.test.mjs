@@ -323,3 +323,24 @@ story('without a network, all unread messages that the device has can be scrolle
   await ann.opens('Bob');
   await until(end, async () => (await inView(ann, 0.9))[1]);
 });
+
+story('when the unread messages on the screen expire, the later ones stay unread', async (world) => {
+  const [ann, bob] = [await world.reader('Ann'), await world.reader('Bob')];
+  const talk = await world.direct(ann, bob);
+  await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86_400 });
+  await saysMany(bob, talk, 130);
+  await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
+  await bob.says(talk, 'Good morning');
+  await saysMany(bob, talk, 300);
+  const other = await world.person('Ann');
+  await other.opens('Bob');
+  await until(true, async () => (await ann.dialog(talk)).state.read > 5);
+  await other.goesOffline();
+  await other.page.clock.setSystemTime(Date.now() + 86_400_000);
+  await until(0, () => other.log.getByText('deletes itself').count());
+  await other.page.clock.setSystemTime(Date.now());
+  other.link.mend();
+  await other.page.getByText('Offline.').waitFor({ state: 'detached' });
+  await pause(3000); // A read marker would have left by now.
+  assert.ok((await ann.dialog(talk)).state.unread > 270);
+});

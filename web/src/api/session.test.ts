@@ -1,5 +1,5 @@
 import { beforeEach, expect, test, vi } from 'vitest';
-import { forget, keep, session } from './session.ts';
+import { adopt, forget, keep, session } from './session.ts';
 
 const base64 = (claims: object) => btoa(String.fromCharCode(...new TextEncoder().encode(JSON.stringify(claims)))).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
 const token = (sub: string) => `eyJhbGciOiJFZERTQSJ9.${base64({ sub, tenant: 'demo', device: 'phone', exp: 1 })}.c2lnbmVk`;
@@ -40,6 +40,14 @@ test('a tab keeps its person, and a new one begins with the last', () => {
   expect(session(), 'a sign-out leads into the account of another tab').toBeUndefined();
   vi.stubGlobal('sessionStorage', storage());
   expect(session()?.user).toBe('bob');
+});
+
+test('a link that the server refuses does not replace the last sign-in, also in a tab that has signed out', async () => {
+  keep(token('ann'));
+  localStorage.setItem('kith-token', token('bob'));
+  forget();
+  vi.stubGlobal('fetch', async () => ({ ok: false }));
+  expect(await adopt({ token: token('eve') } as never)).toBe(false);
 });
 
 test('without storage a sign-in lasts as long as the page', () => {

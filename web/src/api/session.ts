@@ -21,7 +21,7 @@ export function displaces(next: Session): boolean {
 
 /** adopt keeps the token of a link, and says whether it has. Anybody can make one up, so it replaces another only if the server accepts it. */
 export async function adopt({ token }: Session): Promise<boolean> {
-  const accepted = !session() || token === stored() || await fetch('/v1/Devices.Requirements', {
+  const accepted = !(session() ?? lastSession()) || token === stored() || await fetch('/v1/Devices.Requirements', {
     method: 'POST', headers: { 'Content-Type': 'application/json', Authorization: `Bearer ${token}` }, body: '{}', signal: AbortSignal.timeout(15_000),
   }).then((answer) => answer.ok, () => false);
   if (accepted) put(token);
@@ -30,6 +30,11 @@ export async function adopt({ token }: Session): Promise<boolean> {
 
 /** session is who is signed in. Whether their token still counts is for the server to say: without a network they read what is kept. */
 export const session = () => read(stored());
+
+/** lastSession is the one with which a new tab begins. */
+function lastSession() {
+  try { return read(localStorage.getItem(place) ?? ''); } catch { return undefined; }
+}
 
 /** keep signs somebody in with a token, or with a link that has one. Without a token it returns nothing. */
 export function keep(text: string): Session | undefined {

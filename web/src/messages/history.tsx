@@ -269,7 +269,10 @@ class View {
     if (!this.drawn || this.passing()) return;
     const rows = messagesOf(this.log());
     const shown = this.shown();
-    if ((rows.length || this.elsewhere.value) && !shown.length) return this.toNow(); // They are deleted, or the server has an older log now.
+    if ((rows.length || this.elsewhere.value) && !shown.length) { // They are deleted, or the server has an older log now.
+      this.away = { atEnd: true }; // What is unread after them stays so.
+      return this.toNow();
+    }
     const enough = screens * this.box!.clientHeight;
     const first = rows.indexOf(shown[0]!);
     const last = rows.indexOf(shown.at(-1)!);

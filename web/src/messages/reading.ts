@@ -4,7 +4,7 @@ import { call, open, type Refused } from '../api/link.ts';
 import { countAgain } from '../groups/views.tsx';
 import { readTo } from '../store/dialog.ts';
 import { outbox, shields } from '../store/outbox.ts';
-import { hear } from '../store/sync.ts';
+import { catchingUp, hear } from '../store/sync.ts';
 import { change, dialog, dialogs, log, me } from '../store/state.ts';
 
 let timer = 0;
@@ -20,7 +20,7 @@ export function seen(conversation: number, seq: number) {
 }
 
 async function tell() {
-  timer = open.value && outbox.value.some(shields) ? self.setTimeout(tell, 1000) : 0;
+  timer = open.value && (catchingUp.value || outbox.value.some(shields)) ? self.setTimeout(tell, 1000) : 0; // After a restore, a seq may be another message.
   if (timer || !open.value) return;
   for (const [conversation, { untold: seq, info }] of dialogs.value) {
     if (!seq) continue;

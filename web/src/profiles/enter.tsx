@@ -22,7 +22,7 @@ const required = () => import('../rights/required.tsx');
 export function Enter() {
   const why = whyHere(ended.value);
   useEffect(() => {
-    if (why === 'expired' || why === 'invalid' || why === 'replaced') retire(); // It would never hear of a sign-out, or of what was deleted.
+    if (why === 'expired' || why === 'invalid') retire(); // With such a token it would never hear of a sign-out, or of what was deleted.
     if (ended.value !== signedOut) return;
     closeSheet();
     void endPush();

@@ -1,1 +1,0 @@
-import{t as e}from"./kg2Zmsjr.js";import{t}from"./kBRMzA4d.js";import{Ir as n,bn as r}from"./first-B_0qHI6j.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

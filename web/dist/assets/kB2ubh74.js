@@ -1,0 +1,1 @@
+export{t as subscribe}from"./kD9WHl4w.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kz1P-PTp.js","assets/first-B_0qHI6j.js","assets/first-C5AvhInL.css","assets/kDFSRe6K.js","assets/kDzoj7Xl.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kB5Dxui6.js";import{yi as n}from"./first-B_0qHI6j.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kz1P-PTp.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kDFSRe6K.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDzoj7Xl.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,0 +1,1 @@
+export{t as Crowd}from"./kCbCUxG_.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDW_jvKe.js","assets/first-B_0qHI6j.js","assets/first-C5AvhInL.css"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kB5Dxui6.js";import{yi as n}from"./first-B_0qHI6j.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kDHDGSV6.js`),[]),"./text/ru.ts":()=>n(()=>import(`./kDW_jvKe.js`),__vite__mapDeps([0,1,2])),"./text/zh.ts":()=>n(()=>import(`./kxUrcyIO.js`),[])}),`./text/${t}.ts`,3));export{r as t};

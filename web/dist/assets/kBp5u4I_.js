@@ -1,0 +1,1 @@
+export{t as Person}from"./kC6cCNK4.js";

@@ -1,1 +1,0 @@
-import{Ei as e,Mt as t}from"./first-B_0qHI6j.js";var n=e(()=>!t.value.length||t.value.includes(`listed_page`));export{n as t};

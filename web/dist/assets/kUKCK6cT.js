@@ -1,0 +1,1 @@
+export{t as say}from"./kC0at6tH.js";
