@@ -60,8 +60,9 @@ func (w *aiWorld) finds(question string, lines ...string) answer {
 	if got, want := w.results(), strings.Join(lines, "\n")+"\n"; got != want {
 		w.t.Errorf("%s gave the model\n%swant\n%s", question, got, want)
 	}
-	if at := regexp.MustCompile(`(?i).{0,80}(canary|5550).{0,80}`).FindString(w.left()); at != "" {
-		w.t.Errorf("this has left: %s", at)
+	left := strings.ToLower(w.left())
+	if at := max(strings.Index(left, "canary"), strings.Index(left, "5550")); at >= 0 {
+		w.t.Errorf("this has left: %.160s", left[max(0, at-80):])
 	}
 	return a
 }

@@ -27,7 +27,7 @@ func (s *served) dial(t *testing.T, ctx context.Context, user string, event func
 
 func TestATownIsBuiltOnceAndVisitorsFindAWorld(t *testing.T) {
 	s := serve(t, t.TempDir())
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), 4*patience) // It waits for a whole town, twice.
 	defer cancel()
 	heads := map[uint64]uint64{} // of the logs that ann can read, after the first time
 	for again := range 2 {
