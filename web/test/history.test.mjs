@@ -130,18 +130,18 @@ async function isInView(person, text) {
  */
 async function scrollUp(log, { step, until }) {
   const frame = () => new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)));
-  const { left, top, width } = log.getBoundingClientRect();
+  const { top } = log.getBoundingClientRect();
   const jumps = [];
   let largest = 0, n = 0;
   for (; !log.textContent.includes(until); n++) {
     for (let i = 0; log.scrollTop <= step && i < 500; i++) await frame(); // Older messages are on their way.
     if (log.scrollTop <= step) throw new Error(`no more messages came after ${n} steps`);
-    const text = document.elementFromPoint(left + width / 2, top + 40);
+    const text = [...log.querySelectorAll('[data-seq]')].find((el) => el.getBoundingClientRect().bottom > top + 40);
     const before = text.getBoundingClientRect().top;
     log.scrollTop -= step;
     await frame();
     const moved = Math.round(text.getBoundingClientRect().top - before - step);
-    if (text !== log && log.contains(text) && moved) jumps.push(moved);
+    if (moved) jumps.push(moved);
     if (n % 20 === 0) largest = Math.max(largest, log.textContent.match(/m-\d+/g)?.length ?? 0);
   }
   return { frames: n, jumps, largest };
