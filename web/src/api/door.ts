@@ -55,8 +55,14 @@ export function renew(who = session()): Promise<string> {
     if (signedIn && !shelf[next(who)]) throw new Refused('unauthorized', ''); // They have signed out meanwhile.
     return take(tokens!).token;
   };
-  return navigator.locks?.request(next(who), ask) ?? ask();
+  if (!navigator.locks) return ask();
+  return new Promise((resolve, reject) => {
+    navigator.locks.request(next(who), () => ask().then(resolve, reject).then(() => new Promise((over) => setTimeout(over, spreading)))).catch(reject);
+  });
 }
+
+/** A tab keeps its turn for so many ms longer: a lock can reach the next tab before the new id in the storage does. */
+const spreading = 400;
 
 /** dropCookie is for a device that the server has ended. Only the server can delete the cookie, and does when it refuses it. */
 export async function dropCookie() {

@@ -1,0 +1,1 @@
+export{t as inviteTo,n as sayWhoNot}from"./kBu0ccR0.js";

@@ -1,1 +1,0 @@
-export{t as subscribe}from"./kD9WHl4w.js";

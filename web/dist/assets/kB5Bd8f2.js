@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/ks5iLVGB.js","assets/first-ClarBOIK.js","assets/first-C5AvhInL.css","assets/k29DOnHh.js","assets/kCnlUoms.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./ki1PEzeP.js";import{yi as n}from"./first-ClarBOIK.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./ks5iLVGB.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./k29DOnHh.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kCnlUoms.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,0 +1,1 @@
+export{t as say}from"./kDJBHD8b.js";

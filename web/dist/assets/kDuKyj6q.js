@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDQxxiYV.js","assets/first-ClarBOIK.js","assets/first-C5AvhInL.css","assets/kBEUxdHi.js","assets/kC7uOlTL.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./ki1PEzeP.js";import{yi as n}from"./first-ClarBOIK.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kDQxxiYV.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kBEUxdHi.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kC7uOlTL.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,0 +1,1 @@
+export{t as Person}from"./k5Gdbr9X.js";
