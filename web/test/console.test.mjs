@@ -23,9 +23,8 @@ function inConsole(claim, tell) {
     const server = await Server.start(...[`url=${hook.url}`, `secret=whsec_${'abcd'.repeat(8)}`, 'insecure_http=true', 'insecure_private_addresses=true'].map((s) => `tenants.demo.webhook.${s}`));
     const [contexts, errors, link, ann] = [[], [], server.operate('console'), server.token('ann', 'phone')];
     const open = async (url) => {
-      const context = await shared.browser.newContext({ viewport: { width: 1360, height: 900 }, reducedMotion: 'reduce' });
+      const context = await shared.context({ viewport: { width: 1360, height: 900 }, reducedMotion: 'reduce' });
       contexts.push(context);
-      context.setDefaultTimeout(40_000);
       context.on('weberror', (e) => errors.push(String(e.error().stack)));
       context.on('console', (m) => { if (m.type() === 'error' && !m.text().includes('Failed to load')) errors.push(m.text()); });
       const page = await context.newPage();

@@ -137,7 +137,7 @@ story('the focus stays in the chat when its message is deleted', async (world) =
 
 story('what is scheduled without a network is listed, and can be taken back', async (world) => {
   const { ann } = await world.chat();
-  await ann.page.evaluate(() => navigator.serviceWorker.ready.then(() => true));
+  await ann.canWorkAlone();
   await ann.page.reload();
   await ann.begins('happy birthday');
   ann.link.cut();

@@ -372,7 +372,7 @@ story('what somebody agrees to is theirs to take back', async (world) => {
 
 story('who has somebody’s number in their address book finds them, and can delete the book', async () => {
   const server = await Server.start('tenants.demo.policy.contact_appears_within=0s');
-  const context = await shared.browser.newContext({ viewport: { width: 390, height: 844 }, locale: 'en' });
+  const context = await shared.context({ viewport: { width: 390, height: 844 } });
   try {
     const numbered = (user, number) => server.token(user, 'phone', { phone_number: number, phone_number_verified: true });
     const bob = numbered('bob', '+4915100000002');

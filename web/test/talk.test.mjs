@@ -13,6 +13,7 @@ story('two people write at once, one is cut off: both read the same, once, in or
   const talk = await world.direct(ann, bob);
   await ann.opens('Bob');
   await bob.opens('Ann');
+  await bob.canWorkAlone();
 
   const writes = async (person, letter) => {
     for (const words of count(12, (i) => `${letter}-${i}`)) await person.writes(words);
@@ -46,6 +47,7 @@ story('what was written without a network is sent once, also by a page that is o
   await ann.opens('Bob');
   await bob.opens('Ann');
 
+  await ann.canWorkAlone();
   ann.link.cut();
   await ann.writes('a-1');
   await ann.sees('a-1');

@@ -10,6 +10,13 @@ import { Server } from './server.mjs';
 /** patience is how long a person waits for what should happen, in ms. Only a failing test waits that long. */
 const patience = 40_000;
 
+/** Each window of Chromium would load pages for its own address bar. The others are in Playwright's list, which this one replaces. */
+const unwanted = [
+  'WebUIOmniboxPopup', 'WebUIOmniboxAimPopup', 'WebUIOmniboxFullPopup', 'InitialWebUI', 'WebUIReloadButton', 'PreloadTopChromeWebUI', 'SpareRendererForSitePerProcess',
+  'AvoidUnnecessaryBeforeUnloadCheckSync', 'AvoidCorsURLLoaderRestartOnRedirect', 'DestroyProfileOnBrowserClose', 'HttpsUpgrades', 'HttpsFirstBalancedModeAutoEnable',
+  'LensOverlay', 'MediaRouter', 'PaintHolding', 'ThirdPartyStoragePartitioning', 'Translate', 'OptimizationHints', 'NetworkTimeServiceQuerying', 'AimEnabled',
+];
+
 /** What all stories share: one browser and one server. Each story has people of its own. */
 export const shared = {
   async start() {
@@ -17,8 +24,15 @@ export const shared = {
       'tenants.demo.push.insecure_endpoints=true', 'tenants.demo.push.wait=100ms');
     this.browser = await chromium.launch({
       executablePath: execFileSync('which', ['chromium'], { encoding: 'utf8' }).trim(),
-      args: [...(process.getuid?.() === 0 ? ['--no-sandbox'] : []), '--disable-dev-shm-usage', '--use-fake-device-for-media-stream'],
+      args: [...(process.getuid?.() === 0 ? ['--no-sandbox'] : []), '--disable-dev-shm-usage', '--use-fake-device-for-media-stream', '--disable-gpu', `--disable-features=${unwanted}`],
     });
+  },
+  /** context opens a browser with nothing in it. Its worker waits for canWorkAlone, unless the settings speak of it. */
+  async context(settings) {
+    const context = await this.browser.newContext({ viewport: { width: 1280, height: 800 }, locale: 'en', ...settings });
+    context.setDefaultTimeout(patience);
+    if (!settings?.serviceWorkers) await context.addInitScript(holdWorker);
+    return context;
   },
   async stop() {
     await this.browser?.close();
@@ -46,8 +60,7 @@ export class World {
 
   async #browsing(person, settings) {
     person.link = await Link.open(person.server.port);
-    person.context = await shared.browser.newContext({ viewport: { width: 1280, height: 800 }, locale: 'en', ...settings });
-    person.context.setDefaultTimeout(patience);
+    person.context = await shared.context(settings);
     person.context.on('request', (r) => person.requests.add(new URL(r.url()).origin));
     person.context.on('console', (m) => { if (m.type() === 'error') person.errors.push(m.text()); });
     person.context.on('weberror', (e) => person.errors.push(String(e.error().stack)));
@@ -224,8 +237,14 @@ class Person {
   /** begins writes something and does not send it. */
   async begins(text) { await this.field.pressSequentially(text); }
 
-  /** canWorkAlone waits until the page needs no network to open again. */
-  async canWorkAlone() { await this.page.evaluate(async () => { await navigator.serviceWorker.ready; }); }
+  /** canWorkAlone lets the worker fetch all files, and waits until the page needs no network to open again. */
+  async canWorkAlone() {
+    await this.page.evaluate(async () => {
+      dispatchEvent(new Event('install-worker'));
+      const { serviceWorker } = navigator;
+      if (!serviceWorker.controller) await new Promise((resolve) => serviceWorker.addEventListener('controllerchange', resolve));
+    });
+  }
 
   /** goesOffline cuts the network, and waits until the page knows it. */
   async goesOffline() {
@@ -250,6 +269,15 @@ export async function until(want, look) {
     }
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
+}
+
+/** holdWorker runs in a page. The worker begins by fetching some hundred files, which would be a third of most stories. */
+function holdWorker() {
+  const { serviceWorker } = navigator;
+  if (!serviceWorker || serviceWorker.controller) return;
+  const register = serviceWorker.register.bind(serviceWorker);
+  const wanted = new Promise((resolve) => addEventListener('install-worker', resolve));
+  serviceWorker.register = (...what) => wanted.then(() => register(...what));
 }
 
 /** stored runs in a page, and returns everything that it keeps on the device. */
