@@ -1119,6 +1119,7 @@ type LookAtLoginResponse struct {
 	Former        *FormerName            `protobuf:"bytes,6,opt,name=former,proto3" json:"former,omitempty"`                   // If it is still the anchor.
 	KeptOut       bool                   `protobuf:"varint,7,opt,name=kept_out,json=keptOut,proto3" json:"kept_out,omitempty"` // The user is suspended, frozen or too young.
 	Urgent        bool                   `protobuf:"varint,8,opt,name=urgent,proto3" json:"urgent,omitempty"`                  // The week of a new second password, a new number or a reset is running.
+	Username      string                 `protobuf:"bytes,9,opt,name=username,proto3" json:"username,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1207,6 +1208,13 @@ func (x *LookAtLoginResponse) GetUrgent() bool {
 		return x.Urgent
 	}
 	return false
+}
+
+func (x *LookAtLoginResponse) GetUsername() string {
+	if x != nil {
+		return x.Username
+	}
+	return ""
 }
 
 type CreateAccountRequest struct {
@@ -3337,7 +3345,7 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x0eBarNameRequest\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until\"\x11\n" +
 	"\x0fBarNameResponse\"\x14\n" +
-	"\x12LookAtLoginRequest\"\x8c\x02\n" +
+	"\x12LookAtLoginRequest\"\xa8\x02\n" +
 	"\x13LookAtLoginResponse\x125\n" +
 	"\vcredentials\x18\x01 \x03(\v2\x13.kith.v1.CredentialR\vcredentials\x12\x14\n" +
 	"\x05known\x18\x02 \x01(\bR\x05known\x12\x18\n" +
@@ -3346,7 +3354,8 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x06erased\x18\x05 \x01(\bR\x06erased\x12+\n" +
 	"\x06former\x18\x06 \x01(\v2\x13.kith.v1.FormerNameR\x06former\x12\x19\n" +
 	"\bkept_out\x18\a \x01(\bR\akeptOut\x12\x16\n" +
-	"\x06urgent\x18\b \x01(\bR\x06urgent\"A\n" +
+	"\x06urgent\x18\b \x01(\bR\x06urgent\x12\x1a\n" +
+	"\busername\x18\t \x01(\tR\busername\"A\n" +
 	"\x14CreateAccountRequest\x12)\n" +
 	"\x05first\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\x05first\"\x17\n" +
 	"\x15CreateAccountResponse\"\xdf\x02\n" +

@@ -242,6 +242,13 @@ func (v *visit) setPassword(req *pb.SetPasswordRequest) (*pb.SetPasswordResponse
 	if req.Second {
 		way = pb.Credential_SECOND_PASSWORD
 	}
+	own, err := v.look(v.Caller.User)
+	if err != nil {
+		return nil, err
+	}
+	if own.Username != "" && strings.EqualFold(req.Password, own.Username) {
+		return nil, errObvious
+	}
 	p, err := v.newPassword(way, req.Password)
 	switch {
 	case err != nil:

@@ -33,6 +33,7 @@ func look(v *entity.View, _ *pb.LookAtLoginRequest) (*pb.LookAtLoginResponse, er
 	return &pb.LookAtLoginResponse{
 		Credentials: user.Credentials.Edit(v).Credentials, Known: proved, Dormant: dormant(v), Exists: user.Accounts.Edit(v).CreatedAt != 0,
 		Former: wayBack(v), Urgent: newLock(v) || newNumbers.Has(v) || user.Credentials.Edit(v).ResetAt != 0, KeptOut: barFor(v) != nil,
+		Username: user.Profiles.Edit(v).Username,
 	}, nil
 }
 
