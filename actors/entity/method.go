@@ -25,6 +25,7 @@ type Method struct {
 	Urgent   bool          // a device is heard although others of its user ask too often
 	Borrows  int           // bytes of memory that a call may need besides its request
 	Yields   bool          // it is refused, or as a timer put off, while many tells of its entity wait
+	Searches bool          // it has a request limit apart from other queries
 	Always   bool          // people who do not meet a requirement may call it over HTTP
 	Since    uint32        // the Contract in which it came
 	Gateway  bool          // no entity runs it: the gateway answers it, over HTTP
@@ -91,7 +92,7 @@ func describe(rpc protoreflect.MethodDescriptor) (*Method, *pb.Op) {
 	return &Method{
 		Name: methodName(rpc), On: op.GetOn(), Internal: op.GetInternal(), Frees: op.GetFrees(), readOnly: readOnly,
 		Pace: time.Duration(op.GetPaceMs()) * time.Millisecond, Urgent: op.GetUrgent(), Always: op.GetAlways(), Since: op.GetSince(),
-		Borrows: int(op.GetBorrowsKib()) << 10, Yields: op.GetYields(),
+		Borrows: int(op.GetBorrowsKib()) << 10, Yields: op.GetYields(), Searches: op.GetSearches(),
 		Gateway: op.GetGateway(), Open: op.GetOpen(), AsUser: cmp.Or(op.GetAsUser(), usual), AsTenant: op.GetAsTenant(),
 		guesses: rpc.Input().Fields().ByName(protoreflect.Name(op.GetGuesses())),
 		creates: op.GetCreates(), page: op.GetPage(), state: stateOf(rpc.Input()), numeric: numeric(rpc.Output()),

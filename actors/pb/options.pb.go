@@ -444,7 +444,9 @@ type Op struct {
 	Guesses string `protobuf:"bytes,19,opt,name=guesses,proto3" json:"guesses,omitempty"`
 	// The method is refused as overloaded while many tells of its entity wait for one receiver. It is for methods with which
 	// any member adds to these, so that a ban does not wait behind them. As a timer, it waits while its entity has many undelivered tells.
-	Yields        bool `protobuf:"varint,20,opt,name=yields,proto3" json:"yields,omitempty"`
+	Yields bool `protobuf:"varint,20,opt,name=yields,proto3" json:"yields,omitempty"`
+	// The query is dear, and a person sets it off by typing. Such queries share a limit of their own, so that they keep nobody from reading.
+	Searches      bool `protobuf:"varint,21,opt,name=searches,proto3" json:"searches,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -615,6 +617,13 @@ func (x *Op) GetGuesses() string {
 func (x *Op) GetYields() bool {
 	if x != nil {
 		return x.Yields
+	}
+	return false
+}
+
+func (x *Op) GetSearches() bool {
+	if x != nil {
+		return x.Searches
 	}
 	return false
 }
@@ -936,7 +945,7 @@ var File_actors_pb_options_proto protoreflect.FileDescriptor
 
 const file_actors_pb_options_proto_rawDesc = "" +
 	"\n" +
-	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xfc\x04\n" +
+	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\x98\x05\n" +
 	"\x02Op\x12\x1d\n" +
 	"\x02on\x18\x01 \x01(\x0e2\r.kith.v1.KindR\x02on\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x18\n" +
@@ -959,7 +968,8 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\aunnoted\x18\x11 \x01(\bR\aunnoted\x12\x16\n" +
 	"\x06thread\x18\x12 \x01(\bR\x06thread\x12\x18\n" +
 	"\aguesses\x18\x13 \x01(\tR\aguesses\x12\x16\n" +
-	"\x06yields\x18\x14 \x01(\bR\x06yields\"e\n" +
+	"\x06yields\x18\x14 \x01(\bR\x06yields\x12\x1a\n" +
+	"\bsearches\x18\x15 \x01(\bR\bsearches\"e\n" +
 	"\x05Scope\x12\x15\n" +
 	"\x11SCOPE_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04READ\x10\x01\x12\t\n" +

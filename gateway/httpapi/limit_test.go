@@ -213,3 +213,19 @@ func TestHTTPAndWebSocketsShareTheRequestLimit(t *testing.T) {
 	resp, body := do(t, w.request(t, "Messages.Send", hello))
 	wantProblem(t, resp, body, http.StatusTooManyRequests, "exhausted")
 }
+
+func TestSearchingKeepsNobodyFromReadingOrWriting(t *testing.T) {
+	w := start(t, nil)
+	w.mu.Lock()
+	limit.RequestsPerMinute.Set(&w.policy, 1)
+	limit.RequestBurst.Set(&w.policy, 1)
+	w.mu.Unlock()
+	for _, ask := range []struct {
+		method  string
+		refused bool
+	}{{"Search.Messages", false}, {"Search.Within", true}, {"Dialogs.List", false}, {"Messages.History", true}, {"Messages.Send", false}} {
+		if resp, _ := do(t, w.request(t, ask.method, "{}")); (resp.StatusCode == http.StatusTooManyRequests) != ask.refused || resp.StatusCode == http.StatusNotFound {
+			t.Errorf("%s: %s", ask.method, resp.Status)
+		}
+	}
+}

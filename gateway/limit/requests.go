@@ -28,14 +28,18 @@ func UserOf(c entity.Caller) User {
 	return User{c.Tenant, c.Number}
 }
 
-// commandBit is in the number of a User that stands for their commands.
-const commandBit = 1 << 61
+// These are in the number of a User that stands for their commands, and for their searches.
+const commandBit, searchBit = 1 << 61, 1 << 60
 
 // Calling returns whose bucket pays for a method, which may be nil. A person's commands have their own: what their app has to read
-// depends on others, and must not keep them from writing, leaving or blocking.
+// depends on others, and must not keep them from writing, leaving or blocking. So have their searches, which would keep them from reading.
 func (u User) Calling(m *entity.Method) User {
-	if m != nil && !m.ReadOnly() && u.Number&keyBit == 0 {
+	switch {
+	case m == nil || u.Number&keyBit != 0:
+	case !m.ReadOnly():
 		u.Number |= commandBit
+	case m.Searches:
+		u.Number |= searchBit
 	}
 	return u
 }
