@@ -98,6 +98,9 @@ func (u *upload) cleanInTurn(kind media.Kind, facts *pb.FileFacts) (path string,
 		return "", err
 	}
 	defer end()
+	if !u.transfers.holdUp(u.who, 0) {
+		return "", media.ErrBusy
+	}
 	switch kind {
 	case media.Picture:
 		facts.Kind, path = pb.FileFacts_PICTURE, u.file.Name()+cleaned
@@ -107,13 +110,12 @@ func (u *upload) cleanInTurn(kind media.Kind, facts *pb.FileFacts) (path string,
 	default:
 		facts.Kind = pb.FileFacts_FILM
 	}
-	return u.file.Name(), u.cleaner.Film(u.crew.Working(), u.file)
+	worked, err := u.cleaner.Film(u.crew.Working(), u.file)
+	u.transfers.holdUp(u.who, worked)
+	return u.file.Name(), err
 }
 
 func (u *upload) cleanPicture(path string, facts *pb.FileFacts) error {
-	if !u.transfers.holdUp(u.who, 0) {
-		return media.ErrBusy
-	}
 	if err := remove(path); err != nil { // It may be a link to the object of an earlier try.
 		return err
 	}

@@ -74,12 +74,15 @@ func (s *sharer) turn(ctx context.Context) (end func(), err error) {
 	}
 }
 
-// holdUpRate is for how many seconds one person's pictures may hold up those of others.
-var holdUpRate = limit.Rate{Each: 20 * time.Second, Burst: 6}
+// holdUpUnit is what a token of holdUpRate stands for. Less is not counted.
+const holdUpUnit = 10 * time.Millisecond
+
+// holdUpRate is for how long one person's pictures and films may hold up those of others: six seconds, and then a twentieth of the time.
+var holdUpRate = limit.Rate{Each: 20 * holdUpUnit, Burst: int(6 * time.Second / holdUpUnit)}
 
 // holdUp counts such time, and reports whether the person has any left.
 func (t *transfers) holdUp(who entity.Caller, spent time.Duration) bool {
-	return t.holdUps.Owe(limit.User{Tenant: who.Tenant, Number: who.Number}, holdUpRate, int(spent/time.Second), time.Now()) == 0
+	return t.holdUps.Owe(limit.User{Tenant: who.Tenant, Number: who.Number}, holdUpRate, int(spent/holdUpUnit), time.Now()) == 0
 }
 
 // begin takes a place until end is called.

@@ -3,12 +3,16 @@ package files
 import (
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"kith/actors/entity"
+	"kith/actors/pb"
 	"kith/gateway/media"
 )
 
@@ -82,13 +86,47 @@ func TestVisitorsWithoutAnAccountCannotCrowdOutPeople(t *testing.T) {
 	}
 }
 
-func TestWhoHasHeldUpOthersWaitsWithTheirNextPicture(t *testing.T) {
-	u := &upload{Depot: newDepot(t, 100), who: entity.Caller{Number: 1}}
-	u.transfers.holdUp(u.who, 7*time.Second)
-	if err := u.cleanPicture("", nil); !errors.Is(err, media.ErrBusy) {
-		t.Errorf("they get %v, want to try again", err)
+func uploadOf(t *testing.T, d *Depot, user uint64) *upload {
+	u := &upload{Depot: d, who: entity.Caller{User: "somebody", Number: user}}
+	var err error
+	if u.owner, _, err = d.transfers.begin(u.who); err != nil {
+		t.Fatal(err)
+	}
+	return u
+}
+
+func TestWhoHasHeldUpOthersWaitsWithTheirNextFile(t *testing.T) {
+	u := uploadOf(t, newDepot(t, 100), 1)
+	for range 70 { // Short times add up.
+		u.transfers.holdUp(u.who, 100*time.Millisecond)
+	}
+	for _, kind := range []media.Kind{media.Picture, media.Film, media.Sound} {
+		if _, err := u.cleanInTurn(kind, nil); !errors.Is(err, media.ErrBusy) {
+			t.Errorf("they get %v for a file of kind %v, want to try again", err, kind)
+		}
 	}
 	if !u.transfers.holdUp(entity.Caller{Number: 2}, 0) {
 		t.Error("somebody else waits, too")
 	}
+}
+
+func TestTheTimeOfFilmsCountsAgainstTheirOwner(t *testing.T) {
+	u := uploadOf(t, newDepot(t, 100), 1)
+	path := filepath.Join(t.TempDir(), "film")
+	film := "\x00\x00\x00\x10ftypisom\x00\x00\x00\x00" + strings.Repeat("\x00\x00\x00\x08free", 1<<20)
+	err := os.WriteFile(path, []byte(film), 0o600)
+	if err == nil {
+		u.file, err = os.OpenFile(path, os.O_RDWR, 0)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer u.file.Close()
+	u.transfers.holdUp(u.who, 5900*time.Millisecond)
+	for range 100 {
+		if _, err := u.cleanInTurn(media.Film, &pb.FileFacts{}); errors.Is(err, media.ErrBusy) {
+			return
+		}
+	}
+	t.Error("a hundred films with a million boxes each were looked at")
 }

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"sort"
+	"time"
 )
 
 // maxSamples bounds the samples of metadata in a film: an hour at 200 a second.
@@ -44,20 +45,22 @@ var playedHandlers = []string{"vide", "soun", "auxv"}
 // times of recording, and the samples of tracks with metadata. The
 // file keeps its size. It is left as it is if it has another format, or if the error is ErrNotFilm.
 // A second call changes nothing, or finishes the work of an interrupted one. The caller syncs f.
-func (c *Cleaner) Film(ctx context.Context, f *os.File) error {
-	if err := c.film(ctx, f, usualShare); !errors.Is(err, ErrNotFilm) {
-		return err
+// It returns for how long it has had a core, also after an error. A real film needs a few milliseconds.
+func (c *Cleaner) Film(ctx context.Context, f *os.File) (worked time.Duration, err error) {
+	if err = c.film(ctx, f, usualShare, &worked); errors.Is(err, ErrNotFilm) {
+		err = c.film(ctx, f, 1, &worked) // It may only have had too many parts for that.
 	}
-	return c.film(ctx, f, 1) // It may only have had too many parts for that.
+	return worked, err
 }
 
 // film cleans a film that has at most a share of the most boxes and samples.
-func (c *Cleaner) film(ctx context.Context, f *os.File, share int) error {
+func (c *Cleaner) film(ctx context.Context, f *os.File, share int, worked *time.Duration) error {
 	turn, err := c.take(ctx, min(filmMemoryBytes/int64(share), c.budget()), share == 1)
 	if err != nil {
 		return err
 	}
 	defer turn.end()
+	defer func() { *worked += turn.worked + time.Since(turn.since) }()
 	info, err := f.Stat()
 	if err != nil {
 		return fmt.Errorf("read the film: %w", err)

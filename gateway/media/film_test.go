@@ -74,7 +74,7 @@ func cleanFilm(t testing.TB, file []byte) ([]byte, error) {
 	defer f.Close()
 	_, err = f.Write(file)
 	must(t, err)
-	refusal := new(Cleaner).Film(context.Background(), f)
+	_, refusal := new(Cleaner).Film(context.Background(), f)
 	got, err := os.ReadFile(f.Name())
 	must(t, err)
 	if len(got) != len(file) || refusal != nil && (!errors.Is(refusal, ErrNotFilm) || !bytes.Equal(got, file)) {
@@ -84,7 +84,7 @@ func cleanFilm(t testing.TB, file []byte) ([]byte, error) {
 	readOnly, err := os.Open(f.Name())
 	must(t, err)
 	defer readOnly.Close()
-	if err := new(Cleaner).Film(context.Background(), readOnly); refusal == nil && err != nil {
+	if _, err := new(Cleaner).Film(context.Background(), readOnly); refusal == nil && err != nil {
 		t.Errorf("the second call gives %v", err)
 	}
 	return got, refusal
@@ -224,7 +224,9 @@ func BenchmarkFilm(b *testing.B) {
 		if kind, _ := Sniff(f, size); kind != Film {
 			b.Fatal("it is no film")
 		}
-		must(b, errors.Join(err, new(Cleaner).Film(context.Background(), f)))
+		must(b, err)
+		_, err = new(Cleaner).Film(context.Background(), f)
+		must(b, err)
 	}
 }
 
