@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -67,17 +68,25 @@ func (d datum) inWords(translate func(string) string) string {
 	return translate(d.life)
 }
 
-// data returns the tables whose rows are exported or erased with a person, because these are about
+// personal returns the tables whose rows are exported or erased with a person, because these are about
 // them.
-func data(policy *entity.Policy) []datum {
-	all := map[datum]bool{}
+var personal = sync.OnceValue(func() (tables []*pb.Table) {
 	protoregistry.GlobalTypes.RangeMessages(func(m protoreflect.MessageType) bool {
 		t, _ := proto.GetExtension(m.Descriptor().Options(), pb.E_Table).(*pb.Table)
 		if t != nil && (t.Export != "" || t.Erase == pb.Erase_DELETE) {
-			all[datum{LifeOf(t, policy), TitleOf(t.Export), t.Purpose}] = true
+			tables = append(tables, t)
 		}
 		return true
 	})
+	return tables
+})
+
+// data returns what these tables store, in the order of the list.
+func data(policy *entity.Policy) []datum {
+	all := map[datum]bool{}
+	for _, t := range personal() {
+		all[datum{LifeOf(t, policy), TitleOf(t.Export), t.Purpose}] = true
+	}
 	return slices.SortedFunc(maps.Keys(all), func(a, b datum) int {
 		return cmp.Or(cmp.Compare(rank(a.life), rank(b.life)), cmp.Compare(a.life, b.life), cmp.Compare(a.title, b.title), cmp.Compare(a.purpose, b.purpose))
 	})

@@ -54,12 +54,12 @@ func (c *CallCmd) run(in io.Reader, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	all := httpapi.Describe(registry.Offered())
+	offered := registry.Offered()
 	if c.Method == "" || strings.HasSuffix(c.Method, ".") {
-		return c.list(out, all)
+		return c.list(out, httpapi.Describe(offered))
 	}
-	if !slices.ContainsFunc(all.Methods, func(m httpapi.MethodInfo) bool { return m.Name == c.Method }) {
-		return unknownMethod(c.Method, all)
+	if !slices.ContainsFunc(offered, func(m *entity.Method) bool { return m.Name == c.Method }) {
+		return unknownMethod(c.Method, httpapi.Describe(offered))
 	}
 	request, err := c.request(in, registry.ByName(c.Method))
 	if err != nil {

@@ -63,12 +63,13 @@ var pageTypes = map[string]string{
 	".woff2":       "font/woff2",
 }
 
-// A pageFile is a file of the page. Each compressed form is made once, at the first request
-// for it.
+// A pageFile is a file of the page. Its tag and each compressed form are made once, at the first request
+// for them.
 type pageFile struct {
-	kind, cache, tag string
-	plain            []byte
-	codings          []coding // the best first
+	kind, cache string
+	tag         func() string
+	plain       []byte
+	codings     []coding // the best first
 }
 
 // A coding is a compressed form of a file.
@@ -110,7 +111,8 @@ func readPage(files fs.FS, add func(name string, f *pageFile)) error {
 }
 
 func newPageFile(name string, body []byte) *pageFile {
-	f := &pageFile{kind: pageTypes[path.Ext(name)], cache: "no-cache", tag: tagOf(body), plain: body}
+	f := &pageFile{kind: pageTypes[path.Ext(name)], cache: "no-cache", plain: body}
+	f.tag = sync.OnceValue(func() string { return tagOf(body) })
 	f.codings = []coding{
 		{"br", sync.OnceValue(func() []byte { return fasthttp.AppendBrotliBytesLevel(nil, body, brotliLevel) })},
 		{"gzip", sync.OnceValue(func() []byte { return fasthttp.AppendGzipBytesLevel(nil, body, fasthttp.CompressBestCompression) })},
@@ -125,7 +127,7 @@ func (f *pageFile) serve(x *exchange) *problem {
 		h.Add(field[0], field[1])
 	}
 	h.Set(fasthttp.HeaderCacheControl, f.cache)
-	if x.has(f.tag) {
+	if x.has(f.tag()) {
 		return nil
 	}
 	x.ctx.SetContentType(f.kind)

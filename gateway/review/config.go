@@ -66,8 +66,7 @@ var categoryName = regexp.MustCompile(`^[a-z][a-z0-9_-]{0,31}$`)
 
 // Validate reports everything that is wrong, one line each. Each line begins with a setting.
 func (c Config) Validate() error {
-	_, err := c.book()
-	errs := []error{err, under("webhook.", c.Webhook.hook().Validate())}
+	errs := []error{c.addRules(&book{}), under("webhook.", c.Webhook.hook().Validate())}
 	if c.Moderation != (models.Endpoint{}) {
 		errs = append(errs, under("moderation.", c.Moderation.Validate()))
 	}
@@ -80,9 +79,8 @@ func (c Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-// book returns the rules, with the built-in ones.
-func (c Config) book() (*book, error) {
-	b := builtIn()
+// addRules writes the operator's rules into a book.
+func (c Config) addRules(b *book) error {
 	var errs []error
 	words := 0
 	for _, name := range slices.Sorted(maps.Keys(c.Rules)) {
@@ -106,7 +104,7 @@ func (c Config) book() (*book, error) {
 	if words > maxWords || len(b.patterns) > maxPatterns {
 		errs = append(errs, fmt.Errorf("rules have %d words and %d patterns; at most %d and %d are accepted", words, len(b.patterns), maxWords, maxPatterns))
 	}
-	return b, errors.Join(errs...)
+	return errors.Join(errs...)
 }
 
 // under puts the name of a section before each line of an error.

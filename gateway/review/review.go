@@ -53,8 +53,8 @@ func New(c Config) (*Reviewer, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
-	b, err := c.book()
-	if err != nil {
+	b := builtIn()
+	if err := c.addRules(b); err != nil {
 		return nil, err
 	}
 	r := &Reviewer{book: b}
