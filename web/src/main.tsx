@@ -21,6 +21,7 @@ import { Strip, Toast } from './look/strip.tsx';
 import { awaitTouch } from './lure.ts';
 import { Conversation } from './messages/conversation.tsx';
 import { nearby, offered } from './nearby/own.ts';
+import './people/askers.ts';
 import { wanting } from './people/follows.ts';
 import { asking } from './people/pending.ts';
 import './profiles/appearance.ts';

@@ -40,8 +40,7 @@ class Device {
   errors = [];
 
   async open(view) {
-    this.context = await shared.browser.newContext({ viewport: { width: 1280, height: 800 }, locale: 'en', reducedMotion: 'reduce', ...view });
-    this.context.setDefaultTimeout(40_000);
+    this.context = await shared.context({ reducedMotion: 'reduce', ...view });
     this.context.on('weberror', (e) => this.errors.push(String(e.error().stack)));
     this.page = await this.context.newPage();
     await this.page.goto(this.url);
@@ -282,10 +281,26 @@ withAccounts('another service undoes its removal, and lets its owner choose betw
   await ann.sees('The account is yours alone');
 });
 
+/** slowStorage runs in a page. Other tabs see late what it writes to local storage, as on a busy machine. */
+function slowStorage() {
+  if (location.protocol === 'about:') return;
+  const late = new Map();
+  const slow = new Proxy(localStorage, {
+    get: (real, key) => late.get(key) ?? (typeof real[key] === 'function' ? real[key].bind(real) : real[key]),
+    set(real, key, value) {
+      late.set(key, value);
+      return setTimeout(() => { real[key] = value; if (late.get(key) === value) late.delete(key); }, 2000);
+    },
+  });
+  Object.defineProperty(globalThis, 'localStorage', { value: slow });
+}
+
 withAccounts('an account stays signed in with two tabs and lost replies', ['policy.access_token_life=3s'], async ({ device }) => {
   const ann = await device({ serviceWorkers: 'block' });
   await ann.byCode();
   await ann.namesHerself();
+  await ann.context.addInitScript(slowStorage);
+  await ann.page.reload();
   const answers = [];
   await ann.context.route('**/SignIn.Refresh', async (route) => {
     if (answers.length % 3 !== 0) return route.continue();
@@ -296,7 +311,7 @@ withAccounts('an account stays signed in with two tabs and lost replies', ['poli
   });
   ann.context.on('response', (r) => { if (r.url().endsWith('Refresh')) answers.push(r.status()); });
   await (await ann.context.newPage()).goto(ann.url);
-  await until(Array(6).fill(200), () => answers.slice(0, 6));
+  await until(Array(9).fill(200), () => answers.slice(0, 9));
   await ann.context.unrouteAll({ behavior: 'ignoreErrors' });
   await ann.page.reload();
   await ann.goes('#/settings/security');

@@ -375,6 +375,10 @@ story('files: the photo of a stranger is not loaded when they are blocked, or ta
   await button(bob.page, /^Accept/).first().waitFor();
   await zed.call('Friends.Withdraw', { request_id: 'back', user_id: bob.id });
   await until(0, () => button(bob.page, /^Accept/).count());
+  await goes('#/');
+  await bob.chats.waitFor();
+  await goes(`#/people/${zed.id}`); // His face is drawn anew, when his request is over.
+  await button(bob.page, 'Block').waitFor();
 
   const { conversation_id } = await eve.call('Directs.Open', { user_id: bob.id });
   await eve.says(conversation_id, 'hello');

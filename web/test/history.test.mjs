@@ -193,6 +193,7 @@ story('a page that is opened on a chat stops at what has come since it was close
 story('a chat stops at what was missed without a network, a sync leaves it there, and a link leads past it', async (world) => {
   const { ann, bob, talk } = await world.chat();
   await until(await bob.says(talk, 'Good night'), async () => (await ann.dialog(talk)).state.read);
+  await ann.canWorkAlone();
   ann.link.cut();
   await bob.says(talk, 'Good morning');
   await saysMany(bob, talk, 80);
@@ -232,7 +233,7 @@ story('links lead back and forth to messages that the device lacks, and only wha
 story('unread messages that cannot be fetched stay unread, and come with the network', async (world) => {
   const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
   const talk = await world.direct(ann, bob);
-  await ann.page.evaluate(() => navigator.serviceWorker.ready.then(() => true));
+  await ann.canWorkAlone();
   await bob.says(talk, 'Good morning');
   await saysMany(bob, talk, 300);
   await bob.says(talk, 'The end');
@@ -267,6 +268,35 @@ story('what was read without a network stays read, also if the page is closed be
     await until(0, unread);
     assert.equal((await inView(ann))[1], end);
   }
+});
+
+story('what was read without a network in a second tab stays read when that is closed', async (world) => {
+  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
+  const talk = await world.direct(ann, bob);
+  await ann.canWorkAlone();
+  const first = ann.page;
+  await ann.comes();
+  const seq = await bob.says(talk, 'Good morning');
+  for (const page of [first, ann.page]) await page.getByText('Good morning').waitFor();
+  await ann.goesOffline();
+  await ann.opens('Bob');
+  await until(true, async () => (await ann.keeps()).includes(`"read":${seq}`));
+  await ann.leaves();
+  ann.link.mend();
+  await until(seq, async () => (await ann.dialog(talk)).state.read);
+});
+
+story('the line of new messages goes when they were read on another device', async (world) => {
+  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
+  const talk = await world.direct(ann, bob);
+  await saysMany(bob, talk, 40);
+  await bob.says(talk, 'The end');
+  await until(true, async () => (await ann.keeps()).includes('"unread":41'));
+  await ann.page.goto('about:blank');
+  await ann.says(talk, 'Answered on the phone');
+  await ann.page.goto(`${ann.link.url}/#/c/${talk}`);
+  await until(true, () => isInView(ann, 'Answered on the phone'));
+  assert.deepEqual(await ann.reads(/\d+ new messages/g), []);
 });
 
 story('an old part of a chat loses what has expired without a network, and gives way when the chat is cleared', async (world) => {

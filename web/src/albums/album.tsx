@@ -10,7 +10,7 @@ import { pending, post } from '../store/outbox.ts';
 import { me } from '../store/state.ts';
 import { ahead, brief, number, t } from '../text/all.ts';
 import { useAsked, useAuthors, useListed } from '../tribes/asked.ts';
-import { later, toPost } from '../tribes/parts.tsx';
+import { toPost } from '../tribes/parts.tsx';
 import { ratios, textOf } from '../tribes/post.tsx';
 import { actions, howMany, Picture, touches, type Album } from './parts.tsx';
 import { say } from './words.ts';
@@ -26,9 +26,9 @@ export function AlbumPost({ item, whole }: { item: PostItem; whole?: boolean }) 
           <h2 dir="auto">{whole ? title : <a href={toPost(item)}>{title}</a>}</h2>
           <p class="small soft">{album ? `${howMany(album)}${album.shared ? ` · ${say.everybodyAdds}` : ''}` : '\u00a0'}</p>
         </div>
-        {whole && album?.by === me.value && <button class="icon" aria-label={say.settings} title={say.settings} aria-haspopup="dialog" onClick={() => later(actions(), (m) => m.change(album, item.page_of))}><Icon name="settings" /></button>}
+        {whole && album?.by === me.value && <button class="icon" aria-label={say.settings} title={say.settings} aria-haspopup="dialog" onClick={() => void actions().then((m) => m.change(album, item.page_of))}><Icon name="settings" /></button>}
         {album?.may_add && (whole || !album.items) && (
-          <button class="button little" onClick={() => askFor('image/*,video/*', true, (files) => later(actions(), (m) => void m.add(album, files, item.readers?.kind === 'PUBLIC')))}><Icon name="plus" small />{say.add}</button>
+          <button class="button little" onClick={() => askFor('image/*,video/*', true, (files) => void actions().then((m) => void m.add(album, files, item.readers?.kind === 'PUBLIC')))}><Icon name="plus" small />{say.add}</button>
         )}
       </header>
       {album && <Uploads album={album} />}

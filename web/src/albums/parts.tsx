@@ -6,7 +6,6 @@ import { Tile } from '../files/tile.tsx';
 import type { Message } from '../store/log.ts';
 import type { Heard } from '../store/sync.ts';
 import { shifts } from '../tribes/asked.ts';
-import { later } from '../tribes/parts.tsx';
 import './albums.css';
 import { say } from './words.ts';
 
@@ -26,7 +25,7 @@ export const actions = () => import('./actions.tsx');
 
 /** Picture opens the viewer at an item. */
 export const Picture = ({ album, of }: { album: Album; of: AlbumItemView }) => (
-  <Tile {...slideOf(album.seq, of)} conversation={album.conversation_id} stop label={of.caption} open={() => later(actions(), (m) => m.view(album, of))} />
+  <Tile {...slideOf(album.seq, of)} conversation={album.conversation_id} stop label={of.caption} open={() => void actions().then((m) => m.view(album, of))} />
 );
 
 export const howMany = ({ items }: AlbumView) => (items ? say.items(items) : say.empty);

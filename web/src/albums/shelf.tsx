@@ -8,7 +8,7 @@ import { Icon } from '../look/icons.tsx';
 import { toTribe } from '../route.ts';
 import { dialog } from '../store/state.ts';
 import { useListed } from '../tribes/asked.ts';
-import { later, Nothing, toPost, type Rights } from '../tribes/parts.tsx';
+import { Nothing, toPost, type Rights } from '../tribes/parts.tsx';
 import { textOf } from '../tribes/post.tsx';
 import { actions, howMany, Picture, touches, type Album } from './parts.tsx';
 import { say } from './words.ts';
@@ -34,7 +34,7 @@ const makes = (rights: Rights) => rights.includes('SEND') && rights.includes('AD
 
 export function Albums({ conversation, rights }: { conversation: number; rights: Rights }) {
   const { list, more } = useAlbums(conversation);
-  const create = makes(rights) && <button class="button main" aria-haspopup="dialog" onClick={() => later(actions(), (m) => m.create(conversation))}><Icon name="plus" small />{say.newAlbum}</button>;
+  const create = makes(rights) && <button class="button main" aria-haspopup="dialog" onClick={() => void actions().then((m) => m.create(conversation))}><Icon name="plus" small />{say.newAlbum}</button>;
   if (!list) return null;
   if (!list.items.length && !list.page.cursor) return <Nothing icon="photo" title={say.noAlbums} says={say.noAlbumsSays}>{create}</Nothing>;
   return (
@@ -83,6 +83,6 @@ export function AlbumsAbout({ item, rights = [] }: { item: PostItem; rights?: Ri
   const title = textOf(item.content).text?.split('\n')[0];
   if (albums?.length) return <div class="album"><Shelf albums={albums} /></div>;
   return albums && makes(rights) ? (
-    <p class="album acts"><button class="button little" aria-haspopup="dialog" onClick={() => later(actions(), (m) => m.create(conversation_id, { about: seq, title }))}><Icon name="photo" small />{say.addAlbum}</button></p>
+    <p class="album acts"><button class="button little" aria-haspopup="dialog" onClick={() => void actions().then((m) => m.create(conversation_id, { about: seq, title }))}><Icon name="photo" small />{say.addAlbum}</button></p>
   ) : null;
 }

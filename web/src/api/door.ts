@@ -35,7 +35,7 @@ export function installation(): Installation {
   return { secret: (shelf[secret] ??= random()), model, os, app };
 }
 
-/** The refresh token is in a cookie that no script can read. The shelf has the id of its next use. */
+/** The refresh token is in a cookie that no script can read. Under this name are a mark that there is one, and the id of its next use. */
 const next = (who = session()) => `kith-refresh ${who?.user} ${who?.device}`;
 
 /** renews says whether the person has signed in here, and not by a link. */
@@ -49,26 +49,41 @@ export function take(tokens: Tokens): Session {
 
 /** renew gets the next token. Tabs take turns, and a request without a reply is repeated with its id: otherwise the server would see a thief. */
 export function renew(who = session()): Promise<string> {
-  const signedIn = shelf[next(who)];
+  const name = next(who);
+  const signedIn = shelf[name];
   const ask = async () => {
-    const { tokens } = await post('SignIn.Refresh', { installation: { ...installation(), tenant: who?.tenant }, user_id: who?.user, request_id: shelf[next(who)] ?? random() });
-    if (signedIn && !shelf[next(who)]) throw new Refused('unauthorized', ''); // They have signed out meanwhile.
+    const request_id = await unanswered(name).catch(() => shelf[name] ?? random());
+    const { tokens } = await post('SignIn.Refresh', { installation: { ...installation(), tenant: who?.tenant }, user_id: who?.user, request_id });
+    await answered(name);
+    if (signedIn && !shelf[name]) throw new Refused('unauthorized', ''); // They have signed out meanwhile.
     return take(tokens!).token;
   };
-  if (!navigator.locks) return ask();
-  return new Promise((resolve, reject) => {
-    navigator.locks.request(next(who), () => ask().then(resolve, reject).then(() => new Promise((over) => setTimeout(over, spreading)))).catch(reject);
-  });
+  return navigator.locks?.request(name, ask) ?? ask();
 }
 
-/** A tab keeps its turn for so many ms longer: a lock can reach the next tab before the new id in the storage does. */
-const spreading = 400;
+/**
+ * unanswered returns one id until a renewal has had its reply. The shelf will do only where there is no cache, as on pages
+ * without TLS: a lock can reach the next tab before a change of the shelf does.
+ */
+async function unanswered(name: string): Promise<string> {
+  const cache = await caches.open(name);
+  const id = await (await cache.match('/'))?.text() ?? random();
+  await cache.put('/', new Response(id));
+  return id;
+}
+
+const answered = (name: string) => self.caches?.delete(name).catch(() => {}); // Then the id is used once more, which does no harm.
+
+function forget(name: string) {
+  delete shelf[name];
+  void answered(name);
+}
 
 /** dropCookie is for a device that the server has ended. Only the server can delete the cookie, and does when it refuses it. */
 export async function dropCookie() {
   const mine = next();
   if (renews()) await renew().catch(() => {});
-  delete shelf[mine];
+  forget(mine);
 }
 
 /** A device that cannot reach the server for so long is signed out without it. */
@@ -81,5 +96,5 @@ export async function leave() {
     .then(dropCookie)
     .then(() => true, (no: Refused) => no.code === 'unauthorized');
   if (!await Promise.race([told, new Promise((resolve) => setTimeout(resolve, patience))]) && cookie) delete shelf[secret];
-  delete shelf[mine];
+  forget(mine);
 }

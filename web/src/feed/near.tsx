@@ -5,7 +5,6 @@ import { Icon } from '../look/icons.tsx';
 import { refusal } from '../store/outbox.ts';
 import { me } from '../store/state.ts';
 import { t } from '../text/all.ts';
-import { later } from '../tribes/parts.tsx';
 import { say as ofTribes } from '../tribes/words.ts';
 import { say } from './words.ts';
 
@@ -14,7 +13,7 @@ export const near = signal<{ district?: string; name?: string }>({});
 effect(() => { void me.value; near.value = {}; });
 
 /** chooseDistrict asks for a town or a point. */
-export const chooseDistrict = (take: (district: string, name: string) => void) => later(import('../towns/where.tsx'), (m) => m.choosePlace((place) => {
+export const chooseDistrict = (take: (district: string, name: string) => void) => void import('../towns/where.tsx').then((m) => m.choosePlace((place) => {
   import('../tribes/home.ts').then((grid) => grid.district(place)).then((district) => take(district, place.name), () => { refusal.value = t.notLoaded; });
 }));
 

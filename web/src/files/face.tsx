@@ -3,34 +3,25 @@
 // of somebody who is blocked.
 
 import { computed } from '@preact/signals';
-import { useRef } from 'preact/hooks';
 import { inCommon } from '../groups/acquaintances.ts';
-import { invitations } from '../groups/invitations.ts';
-import { wanting } from '../people/follows.ts';
-import { asking } from '../people/pending.ts';
+import { askers } from '../people/askers.ts';
 import { route } from '../route.ts';
 import { dialogs, person } from '../store/state.ts';
 import { useFile } from './fetch.ts';
 
 /** sides say how the person takes part in their direct chats, by the other one. */
 const sides = computed(() => new Map([...dialogs.value.values()].map((d) => [d.peer, d.side])));
-const askers = computed(() => new Set([...[...asking(), ...wanting.value].map((p) => p.user_id), ...invitations.value.map((i) => i.by)]));
 
-/**
- * unaccepted says whether somebody is blocked, or has made a request of any kind and is a stranger otherwise.
- * A request that ends without a yes changes nothing for a face that was hidden.
- */
-function unaccepted(user: string, wasHidden: boolean): boolean {
+/** unaccepted says whether somebody is blocked, or has made a request and is a stranger otherwise. */
+function unaccepted(user: string): boolean {
   const { blocked, friend, named } = person(user);
   if (blocked) return true;
   if (sides.value.has(user)) return sides.value.get(user) === 'ASKED' || sides.value.get(user) === 'CLOSED';
-  return (wasHidden || askers.value.has(user)) && !friend && !named;
+  return askers.value.has(user) && !dialogs.value.has(askers.value.get(user)!) && !friend && !named;
 }
 
 export function FacePhoto({ user, file }: { user: string; file: string }) {
   const at = route.peek(); // Who shares a group with them may see a picture that strangers do not.
-  const hidden = useRef('');
-  hidden.current = unaccepted(user, hidden.current === user) ? user : '';
-  const { url } = useFile(hidden.current ? undefined : { ref: file, user_id: user, conversation_id: inCommon(user)[0]?.conversation_id ?? (at.at === 'chat' ? at.conversation : undefined) }, 'small');
+  const { url } = useFile(unaccepted(user) ? undefined : { ref: file, user_id: user, conversation_id: inCommon(user)[0]?.conversation_id ?? (at.at === 'chat' ? at.conversation : undefined) }, 'small');
   return url ? <img class="own" src={url} alt="" /> : null;
 }

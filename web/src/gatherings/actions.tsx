@@ -6,7 +6,6 @@ import { openMenu, type placeOf } from '../look/menu.tsx';
 import { confirm } from '../look/sheet.tsx';
 import { post, refusal } from '../store/outbox.ts';
 import { t } from '../text/all.ts';
-import { later } from '../tribes/parts.tsx';
 import { subscribe } from './calendar.tsx';
 import type { Live } from './card.tsx';
 import { isOn } from './row.tsx';
@@ -42,8 +41,8 @@ export function gatheringMenu(at: At, back: HTMLElement, live: Live) {
   });
   const one = series ? say.callOffDate : say.callOff;
   openMenu(at, say.manage, [
-    g.organises && { icon: 'write', name: say.editEvent, act: () => later(form(), (m) => m.change(live)) },
-    g.organises && isOn(g) && { icon: 'clock', name: say.move, act: () => later(form(), (m) => m.move(live)) },
+    g.organises && { icon: 'write', name: say.editEvent, act: () => void form().then((m) => m.change(live)) },
+    g.organises && isOn(g) && { icon: 'clock', name: say.move, act: () => void form().then((m) => m.move(live)) },
     g.may_cancel && isOn(g) && { icon: 'block', name: one, bad: true, act: () => callOff(say.callOffAsk(series ? `${title}, ${dayOf(g.starts_at!)}` : title), one, g.date!) },
     g.may_cancel && series && { icon: 'block', name: say.callOffAll, bad: true, act: () => callOff(say.callOffAllAsk(title), say.callOffAll, 0) },
   ], undefined, back);

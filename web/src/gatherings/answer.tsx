@@ -8,7 +8,7 @@ import { confirm } from '../look/sheet.tsx';
 import { pending, post, refusal } from '../store/outbox.ts';
 import { soon } from '../store/sync.ts';
 import { t } from '../text/all.ts';
-import { later, sentence } from '../tribes/parts.tsx';
+import { sentence } from '../tribes/parts.tsx';
 import type { Live } from './card.tsx';
 import { dotted, isFull, isOn, standing } from './row.tsx';
 import { say } from './words.ts';
@@ -81,7 +81,7 @@ const Guests = ({ now, most, set }: { now: number; most: number; set: (n: number
 async function join(conversation_id: number, renew: () => Promise<void>) {
   try {
     const { join_rule, question } = await call('Tribes.Get', { conversation_id });
-    if (join_rule === 'BY_REQUEST') return later(import('../tribes/manage.tsx'), (m) => m.askToJoin({ conversation_id, question }, async () => { refusal.value = say.requested; }));
+    if (join_rule === 'BY_REQUEST') return void import('../tribes/manage.tsx').then((m) => m.askToJoin({ conversation_id, question }, async () => { refusal.value = say.requested; }));
     await post('Groups.Join', { conversation_id });
     soon();
     await renew();

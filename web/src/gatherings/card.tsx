@@ -12,7 +12,7 @@ import { Words } from '../messages/words.tsx';
 import { readRoute, route } from '../route.ts';
 import { everyPage } from '../store/mine.ts';
 import { useAsked } from '../tribes/asked.ts';
-import { later, reachable } from '../tribes/parts.tsx';
+import { reachable } from '../tribes/parts.tsx';
 import { Folded } from '../tribes/post.tsx';
 import { Answering, Ticket } from './answer.tsx';
 import { toDate, touches } from './coming.ts';
@@ -124,7 +124,7 @@ function Place({ g, brief }: { g: GatheringItem; brief?: boolean }) {
   const shown = useSignal(false); // The grid is too large to load it unasked.
   const [area, withheld] = [!brief && g.area, g.has_address && !g.address && isOn(g)];
   if (!g.address && !withheld && !area) return null;
-  const show = () => later(import('./area.tsx'), () => { shown.value = true; });
+  const show = () => void import('./area.tsx').then(() => { shown.value = true; });
   return (
     <div class="detail"><Icon name="place" small /><div class="grow">
       {g.address && <p class={brief ? 'prosaic three' : 'prosaic'}><Words said={{ text: g.address }} /></p>}
@@ -152,12 +152,12 @@ function Who({ g, renew }: Live) {
   return <button class="detail gathered" aria-haspopup="dialog" title={say.whoComes} onClick={() => showPeople({ g, renew })}>{said}</button>;
 }
 
-const showPeople = (live: Live) => later(import('./people.tsx'), (m) => m.showPeople(live));
+const showPeople = (live: Live) => void import('./people.tsx').then((m) => m.showPeople(live));
 
 function Tools({ g, renew }: Live) {
   const menu = (which: 'calendarMenu' | 'gatheringMenu') => (e: Event) => {
     const [at, back] = [placeOf(e), e.currentTarget as HTMLElement];
-    later(import('./actions.tsx'), (m) => m[which](at, back, { g, renew }));
+    void import('./actions.tsx').then((m) => m[which](at, back, { g, renew }));
   };
   const [lists, changes] = [g.organises && !g.cancelled, (g.organises || g.may_cancel) && (isOn(g) || g.dates! > 1)];
   if (!isOn(g) && !lists && !changes) return null;

@@ -10,7 +10,7 @@ import { serverNow } from '../store/time.ts';
 import { format, t } from '../text/all.ts';
 import { unhidden } from '../tribes/activity.ts';
 import { useAsked, useListed } from '../tribes/asked.ts';
-import { later, Nothing, type Rights } from '../tribes/parts.tsx';
+import { Nothing, type Rights } from '../tribes/parts.tsx';
 import { NextGathering } from './card.tsx';
 import { touches } from './coming.ts';
 import { GatheringRow, isOver, keyOf } from './row.tsx';
@@ -34,7 +34,7 @@ export function Beside({ coming: [next, ...rest], renew }: Coming) {
 export const UpNext = ({ item }: { item: GatheringItem }) => <section class="card up-next" aria-label={say.next}><GatheringRow item={item} /></section>;
 
 const Subscribe = ({ tribe }: { tribe: number }) =>
-  <button class="button little" aria-haspopup="dialog" onClick={() => later(import('./calendar.tsx'), (m) => m.subscribe(tribe))}><Icon name="event" small /><span class={tribe ? 'roomy-word' : undefined}>{say.subscribe}</span></button>;
+  <button class="button little" aria-haspopup="dialog" onClick={() => void import('./calendar.tsx').then((m) => m.subscribe(tribe))}><Icon name="event" small /><span class={tribe ? 'roomy-word' : undefined}>{say.subscribe}</span></button>;
 
 export function TribeEvents({ conversation, rights, member }: { conversation: number; rights: Rights; member: boolean }) {
   const recent = useSignal(false);
@@ -45,7 +45,7 @@ export function TribeEvents({ conversation, rights, member }: { conversation: nu
         <div class="tabs" role="group" aria-label={say.which}>{[false, true].map((r) => <button key={r} aria-pressed={r === recent.value} onClick={() => { recent.value = r; }}>{r ? say.recent : say.coming}</button>)}</div>
         <p class="acts">
           {member && <Subscribe tribe={conversation} />}
-          {organises && <button class="button little main" aria-haspopup="dialog" onClick={() => later(import('./form.tsx'), (m) => m.announce(conversation))}><Icon name="plus" small />{say.newEvent}</button>}
+          {organises && <button class="button little main" aria-haspopup="dialog" onClick={() => void import('./form.tsx').then((m) => m.announce(conversation))}><Icon name="plus" small />{say.newEvent}</button>}
         </p>
       </div>
       {recent.value ? <Recent conversation={conversation} /> : <Ahead conversation={conversation} says={organises ? say.announceFirst : member ? undefined : say.joinToSee} />}

@@ -7,11 +7,11 @@ import { open } from '../api/link.ts';
 import { paced } from '../api/pace.ts';
 import type { Content } from '../api/types.gen.ts';
 import type { Dialog } from '../store/dialog.ts';
-import { after, beginsAfter, expired, without, type Log, type Message } from '../store/log.ts';
+import { beginsAfter, type Log, type Message } from '../store/log.ts';
 import { refusal, type Sending } from '../store/outbox.ts';
 import { saidIn } from '../store/said.ts';
 import { dialog, log, me } from '../store/state.ts';
-import { catchingUp, hear, visit } from '../store/sync.ts';
+import { catchingUp, visit, type Old } from '../store/sync.ts';
 import { Answers } from '../assistant/own.tsx';
 import { refOf } from '../files/content.ts';
 import { aside } from '../look/arrows.ts';
@@ -48,9 +48,10 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   const conversation = d.conversation_id!;
   const box = useRef<HTMLDivElement>(null);
   const view = useView(conversation, freshIn(d));
-  useEffect(() => visit(conversation), [conversation, d.info?.large]);
+  useEffect(() => visit(conversation, view.elsewhere), [view, d.info?.large]);
   useLayoutEffect(() => view.begin(box.current!), [view]);
   useEffect(() => { if (seq) view.jump(seq); }, [view, seq, route.value]);
+  useEffect(() => view.readElsewhere(d, Boolean(seq)), [view, d.state?.read]);
   const rows = view.shown();
   const unsent = view.atNow() ? onTheWay(conversation, view.log()) : [];
   const written = saidIn(conversation).at(-1)?.at ?? 0;
@@ -109,8 +110,7 @@ class View {
   readonly far = signal(false);
   fresh?: Fresh;
   readonly conversation: number;
-  /** elsewhere is where a jump has led, if the newest part does not go back to there. */
-  private readonly elsewhere: Signal<Log | undefined> = signal(undefined);
+  readonly elsewhere: Old = signal(undefined);
   private readonly window: Signal<Window>;
   private box?: HTMLElement;
   private drawn = false; // The first picture is on the screen.
@@ -122,6 +122,8 @@ class View {
   private lacksFresh = false; // The first unread messages have not come yet, so nothing counts as read.
   private rows: Message[] = []; // Those that were shown last.
   private written = 0;
+  private read = 0; // The last message that was seen here.
+  private moved = false; // The person has scrolled.
   private anchor?: { seq: number; top: number }; // top: within everything that can be scrolled
   private noted = { top: -1, height: 0, sight: 0 }; // How things were when the anchor was chosen.
 
@@ -158,21 +160,20 @@ class View {
     const sizes = new ResizeObserver(() => { if (box.scrollHeight !== this.noted.height || box.clientHeight !== this.noted.sight) this.settle(); });
     sizes.observe(box);
     sizes.observe(box.firstElementChild!);
-    const stop = hear((event) => {
-      if (event.conversation === this.conversation && event.type !== 'Connected' && this.elsewhere.value) this.elsewhere.value = after(this.elsewhere.value, event);
-      if (event.type === 'MessagesHidden' && event.body.conversation_id === this.conversation) this.elsewhere.value &&= without(this.elsewhere.value, event.body.seqs ?? []);
-    });
-    const timer = setInterval(() => this.expire(), 1000);
     const look = () => this.note();
     for (const event of looks) addEventListener(event, look);
     requestAnimationFrame(() => setTimeout(() => { this.drawn = true; if (this.box) this.fill(); }, othersAfter));
-    return () => { this.box = undefined; sizes.disconnect(); stop(); clearInterval(timer); for (const event of looks) removeEventListener(event, look); };
+    return () => { this.box = undefined; sizes.disconnect(); for (const event of looks) removeEventListener(event, look); };
   }
 
-  /** expire does for an old part what the sync does for the newest one. */
-  private expire() {
-    const gone = open.value ? [] : expired(this.elsewhere.value?.rows ?? [], Date.now());
-    if (gone.length) this.elsewhere.value = without(this.elsewhere.value!, gone);
+  /** readElsewhere moves the line of new messages when another device has read past it. Who has not scrolled yet follows it. */
+  readElsewhere(d: Dialog, stays: boolean) {
+    if (!this.fresh || (d.state?.read ?? 0) <= Math.max(this.fresh.after, this.read)) return;
+    this.fresh = freshIn(d);
+    this.lacksFresh = false;
+    if (stays || this.moved) this.window.value = { ...this.window.value };
+    else if (this.fresh) this.toFresh();
+    else this.toNow();
   }
 
   /** toFresh begins where the person stopped reading. */
@@ -223,6 +224,7 @@ class View {
 
   scrolled() {
     if (!this.box || this.box.scrollTop === this.noted.top) return; // It was settle that scrolled. If sizes have changed, it is called again.
+    this.moved = true;
     this.note();
     this.fill();
   }
@@ -244,7 +246,7 @@ class View {
     this.noted = { top: this.box!.scrollTop, height: this.box!.scrollHeight, sight: this.box!.clientHeight };
     if (this.passing() || this.lacksFresh) return;
     if (catchingUp.value || !looking()) this.away ??= { atEnd: this.atEnd };
-    else if (!this.returns() && last) seen(this.conversation, last);
+    else if (!this.returns() && last) seen(this.conversation, (this.read = Math.max(this.read, last)));
   }
 
   /** returns leads somebody who was away back to what has passed the screen meanwhile, and says whether it does. */

@@ -3,6 +3,7 @@
 import { call, open, type Refused } from '../api/link.ts';
 import { countAgain } from '../groups/views.tsx';
 import { readTo } from '../store/dialog.ts';
+import { place } from '../store/keep.ts';
 import { outbox, shields } from '../store/outbox.ts';
 import { catchingUp, hear } from '../store/sync.ts';
 import { change, dialog, dialogs, log, me } from '../store/state.ts';
@@ -14,10 +15,20 @@ export const looking = () => document.visibilityState === 'visible' && document.
 
 /** seen says that a message and all before it were on the screen. */
 export function seen(conversation: number, seq: number) {
-  if (!looking()) return;
+  if (looking() && note(conversation, seq) && !open.value) tabs.postMessage([place(), conversation, seq]);
+}
+
+/** note moves the marker, and says whether it has moved. */
+function note(conversation: number, seq: number): boolean {
+  const before = dialog(conversation);
   change(conversation, (d) => readTo(d, seq, log(conversation).value, me.value));
   if (dialog(conversation)?.untold) tellSoon();
+  return dialog(conversation) !== before;
 }
+
+/** tabs tell each other what was read without a network, because only one of them keeps the dialogs. */
+const tabs = new BroadcastChannel('kith-read');
+tabs.onmessage = ({ data: [whose, conversation, seq] }: MessageEvent<[string, number, number]>) => { if (whose === place()) note(conversation, seq); };
 
 async function tell() {
   timer = open.value && (catchingUp.value || outbox.value.some(shields)) ? self.setTimeout(tell, 1000) : 0; // After a restore, a seq may be another message.

@@ -9,6 +9,9 @@ let db = new Promise<Opened>((resolve) => { begun = resolve; }); // Until somebo
 let name = '';
 const memory = new Map<string, unknown>(); // What could not be stored.
 
+/** place names what this person has on the device. */
+export const place = () => name;
+
 /** begin opens what one person has on this device. */
 export function begin(tenant: string, user: string) {
   name = `kith/${tenant}/${user}`;

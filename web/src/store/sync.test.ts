@@ -2,6 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { signal } from '@preact/signals';
 import type { Listener } from '../api/link.ts';
 import { exhausted, paced } from '../api/pace.ts';
+import { fromPage, type Log } from './log.ts';
 import { post } from './outbox.ts';
 import { log } from './state.ts';
 import { soon, start, visit } from './sync.ts';
@@ -62,4 +63,19 @@ test('what a recovery brings after a sync has overtaken it leaves no gap', async
   await vi.advanceTimersByTimeAsync(1000);
   for (const channel of ['c:4', 'c:5']) for (const seq of [3, 4, 22]) event(channel, said(seq).events[0] as never);
   expect([seqs(4), seqs(5)]).toEqual([[20, 21, 22], [22]]);
+});
+
+test('an old part on the screen follows a sync, and is given up if the sync cannot say what has happened', async () => {
+  vi.useFakeTimers();
+  const old = signal<Log | undefined>({ ...fromPage(said(1, 2, 3) as never), after: true });
+  visit(7, old);
+  const syncs = async (news: object) => {
+    synced.push({ token: 'new', dialogs: [{ dialog: { conversation_id: 7, state: { head: 900 } }, through: 900, ...news }] });
+    soon();
+    await vi.advanceTimersByTimeAsync(120_000);
+  };
+  await syncs({ events: [{ type: 'MessageRevoked', seq: 900, body: { seq: 1 } }], hidden: [2] });
+  expect(old.value!.rows.map((row) => [row.seq, row.body])).toEqual([[1, { revoked: true }], [3, {}]]);
+  await syncs({ more: true });
+  expect(old.value).toBeUndefined();
 });

@@ -1,7 +1,7 @@
 // Brings the server's side and this device together: what was kept is on the screen at once,
 // then comes what has changed since, then what happens.
 
-import { batch, signal } from '@preact/signals';
+import { batch, signal, type Signal } from '@preact/signals';
 import type { Event, MessageSent, SyncedDialog } from '../api/types.gen.ts';
 import { call, connect, ended, hangUp, open, signedOut, watch, type Listener, type Refused } from '../api/link.ts';
 import { paced } from '../api/pace.ts';
@@ -52,9 +52,10 @@ function expire() {
   for (const [id, d] of dialogs.value) {
     const there = log(id);
     const preview = { ...empty, rows: d.state?.last ? [d.state.last as Message] : [] };
-    const gone = expired([...there.value.rows, ...preview.rows], now);
+    const gone = expired([...there.value.rows, ...preview.rows, ...visited.get(id)?.value?.rows ?? []], now);
     if (!gone.length) continue;
     there.value = without(there.value, gone);
+    changeOld(id, (part) => without(part, gone));
     change(id, () => ({ ...d, state: { ...d.state, last: without(preview, gone).rows[0] ?? there.value.rows.findLast(isMessage) } }));
     for (const seq of new Set(gone)) tell({ type: 'MessagesExpired', seq: 0, at: now, body: { from: seq, through: seq } }, id);
   }
@@ -88,6 +89,7 @@ function happened(conversation: number, event: Event) {
     const there = log(conversation);
     const overtaken = event.type === 'MessageSent' && event.seq! <= (dialogs.value.get(conversation)?.state?.head ?? 0) && beginsAfter(there.value, event.seq!); // By a sync.
     if (!overtaken) there.value = cut(after(there.value, event), visited.has(conversation) ? Infinity : 4 * page);
+    changeOld(conversation, (part) => after(part, event));
     change(conversation, (d) => dialog.after(d, event, me.value));
     tell(event, conversation);
   });
@@ -105,6 +107,7 @@ const touchesList = new Set<Event['type']>([
 /** own is an event of the person's own log. */
 function own(event: Event) {
   tell(event);
+  if (event.type === 'MessagesHidden') changeOld(event.body.conversation_id!, (part) => without(part, event.body.seqs ?? []));
   if (event.type === 'DialogLeft') forget(event.body.conversation_id!);
   if (event.type === 'ProfileChanged' || event.type === 'MarkChanged' || event.type === 'StatusChanged') void profiles([me.value]);
   if (event.type === 'ContactChanged' || event.type === 'FriendChanged' || event.type === 'PersonBlocked' || event.type === 'PersonUnblocked') {
@@ -218,6 +221,7 @@ function synced({ dialog: item, left, reset, more, through = 0, events = [], hid
   if (item!.info?.type !== 'TRIBE') { // Its posts are asked for each time.
     const now = reset || more ? { ...fromPage({ events }), before: true } : events.reduce(after, there.value);
     there.value = without(newer.reduce(after, now), hidden);
+    changeOld(id, (part) => (reset || more ? undefined : without([...events, ...newer].reduce(after, part), hidden))); // The screen asks for it again.
   }
   if (untold) change(id, (d) => ({ ...dialog.readTo(d, untold, there.value, me.value), untold }));
 }
@@ -270,6 +274,7 @@ async function again(conversation: number, seq: number) {
   if (!message || find(log(conversation).value, seq)?.body.revoked) return;
   const [there, edit] = [log(conversation), { type: 'MessageEdited', seq: 0, body: { seq, message } } as Event];
   there.value = after(there.value, edit);
+  changeOld(conversation, (part) => after(part, edit));
   tell(edit, conversation);
 }
 
@@ -286,19 +291,27 @@ export async function profiles(ids: readonly string[], conversation_id?: number)
   }
 }
 
-/** visited are the conversations on the screen. */
-const visited = new Set<number>();
+/** An Old part of a log is where a jump has led, if the newest part does not go back to there. */
+export type Old = Signal<Log | undefined>;
 
-/** visit keeps the newest part of a conversation up to date while it is on the screen. */
-export function visit(conversation: number): () => void {
+/** visited are the conversations on the screen. */
+const visited = new Map<number, Old | undefined>();
+
+function changeOld(conversation: number, how: (part: Log) => Log | undefined) {
+  const old = visited.get(conversation);
+  if (old?.value) old.value = how(old.value);
+}
+
+/** visit keeps the newest part of a conversation up to date while it is on the screen, and an old one. */
+export function visit(conversation: number, old?: Old): () => void {
   const refresh = () => call('Messages.History', { conversation_id: conversation, limit: page })
     .then((newest) => { log(conversation).value = latest(log(conversation).value, newest); }, () => {}); // Offline: what is kept is shown.
   const there = log(conversation).value;
   if (there.before && there.rows.length < page) void refresh();
-  visited.add(conversation);
+  visited.set(conversation, old);
   const stop = dialogs.value.get(conversation)?.info?.large ? watch(conversation, listener, refresh) : undefined;
   if (stop && open.value) { catchingUp.value = true; soon(); } // Nobody has told this device what was written and deleted there.
-  return () => { visited.delete(conversation); stop?.(); };
+  return () => { if (visited.get(conversation) === old) visited.delete(conversation); stop?.(); };
 }
 
 /** doubt makes the screens of a tribe or a page ask again for what they show. */

@@ -5,7 +5,7 @@ import type { GetTribeResponse } from '../api/types.gen.ts';
 import { Icon } from '../look/icons.tsx';
 import { toTribe } from '../route.ts';
 import { discovers } from './offers.ts';
-import { Cover, later } from './parts.tsx';
+import { Cover } from './parts.tsx';
 import { say } from './words.ts';
 
 export function Front({ tribe }: { tribe: GetTribeResponse }) {
@@ -19,7 +19,7 @@ export function Front({ tribe }: { tribe: GetTribeResponse }) {
         {tags && <p class="topics">{tags.map((tag) => <a key={tag} class="chip" href={discovers.value ? toTribe('discover', tag) : undefined}><span class="cut" dir="auto">{tag}</span></a>)}</p>}
         <p class="fact small"><Icon name={visibility === 'PUBLIC' ? 'globe' : visibility === 'LISTED' ? 'eye' : 'lock'} small /><span>{say.visibilitySays[visibility]}</span></p>
         {home && <p class="fact small"><Icon name="place" small /><span aria-live="polite">{middle.value ? say.homeAround(middle.value)
-          : <button class="further" onClick={() => later(import('./home.ts'), (m) => { middle.value = m.middleOf(home); })}>{say.showHome}</button>}</span></p>}
+          : <button class="further" onClick={() => void import('./home.ts').then((m) => { middle.value = m.middleOf(home); })}>{say.showHome}</button>}</span></p>}
       </div>
     </div>
   );

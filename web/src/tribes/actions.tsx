@@ -18,7 +18,7 @@ import { dialog, me } from '../store/state.ts';
 import { t } from '../text/all.ts';
 import { same } from './activity.ts';
 import { favourites } from './own.ts';
-import { later, toList, toPost, type Rights } from './parts.tsx';
+import { toList, toPost, type Rights } from './parts.tsx';
 import { authorOf, isAlbum, textOf } from './post.tsx';
 import type { Talk } from './thread.tsx';
 import { translate } from './translation.tsx';
@@ -46,8 +46,8 @@ export function postMenu(at: At, back: HTMLElement, item: PostItem, rights: Righ
     return post('Messages.Revoke', { conversation_id, seq, reason }).then(renew).then(refocus);
   };
   openMenu(at, say.postMenu, [
-    editable && { icon: 'write', name: t.edit, act: () => later(writing(), (m) => m.edit(item, renew)) },
-    mine && { icon: 'eye', name: say.changeReaders, act: () => later(writing(), (m) => m.changeReaders(item, renew)) },
+    editable && { icon: 'write', name: t.edit, act: () => void writing().then((m) => m.edit(item, renew)) },
+    mine && { icon: 'eye', name: say.changeReaders, act: () => void writing().then((m) => m.changeReaders(item, renew)) },
     (mine || moderates) && {
       icon: comments_closed ? 'chats' : 'lock', name: comments_closed ? say.openComments : say.closeComments,
       act: () => void post('Posts.Change', { conversation_id, seq, comments_closed: !comments_closed }).then(renew, quietly),
@@ -93,7 +93,7 @@ function against({ conversation_id = 0, page_of }: PostItem, { by }: { by?: stri
   return [
     { icon: 'flag', name: t.report, act: () => report({ conversation_id, ...what }, Boolean(page_of)) },
     Boolean(page_of) && !what.place_id && { icon: 'flag', name: say.reportPage, act: () => report({ conversation_id }, true) },
-    Boolean(by) && { icon: 'block', name: say.blockThem(authorOf({ by })), act: () => later(import('../people/ways.tsx'), (m) => m.askBlock(by!)) },
+    Boolean(by) && { icon: 'block', name: say.blockThem(authorOf({ by })), act: () => void import('../people/ways.tsx').then((m) => m.askBlock(by!)) },
     ...(page_of ? [] : sanctions(conversation_id, by, rights)),
   ];
 }
@@ -102,8 +102,8 @@ function against({ conversation_id = 0, page_of }: PostItem, { by }: { by?: stri
 export function sanctions(conversation: number, user: string | undefined, rights: Rights, alone?: boolean): Item[] {
   if (!user) return [];
   const all: (Item | false)[] = [
-    rights.includes('RESTRICT') && { icon: 'quiet', name: alone ? say.restrictMember : say.restrict, act: () => later(import('../groups/member.tsx'), (m) => void m.askRestrict(conversation, user)) },
-    rights.includes('BAN') && { icon: 'out', name: alone ? say.banMember : say.ban, bad: true, act: () => later(import('../groups/member.tsx'), (m) => void m.askBan(conversation, user)) },
+    rights.includes('RESTRICT') && { icon: 'quiet', name: alone ? say.restrictMember : say.restrict, act: () => void import('../groups/member.tsx').then((m) => void m.askRestrict(conversation, user)) },
+    rights.includes('BAN') && { icon: 'out', name: alone ? say.banMember : say.ban, bad: true, act: () => void import('../groups/member.tsx').then((m) => void m.askBan(conversation, user)) },
   ];
   return all.filter((item) => item !== false);
 }
@@ -118,7 +118,7 @@ export function shareMenu(at: At, back: HTMLElement, { conversation_id = 0, seq 
     refusal.value = say.shared(ids.length);
   };
   openMenu(at, say.share, [
-    { icon: 'forward', name: say.sendToChat, act: () => later(import('../messages/forwarding.tsx'), ({ ToChats }) => openSheet(() => <ToChats title={say.sendToChat} action={t.send} done={send} />)) },
+    { icon: 'forward', name: say.sendToChat, act: () => void import('../messages/forwarding.tsx').then(({ ToChats }) => openSheet(() => <ToChats title={say.sendToChat} action={t.send} done={send} />)) },
     { icon: 'hook', name: say.copyLink, act: () => copyLink(toTribe(conversation_id, seq), on_web) },
   ], readers?.kind !== 'PUBLIC' && <p class="small soft share-note">{say.onlyItsReaders}</p>, back);
 }

@@ -8,7 +8,6 @@ import { Voice } from '../files/voice.tsx';
 import { Lazy } from '../look/lazy.tsx';
 import { wholeGist } from '../messages/gist.ts';
 import type { Message } from '../store/log.ts';
-import { later } from './parts.tsx';
 import { spelled } from './spelled.ts';
 
 export function Evidence({ content, conversation, by, at }: { content: Content; conversation: number; by?: string; at: number }) {
@@ -16,7 +15,7 @@ export function Evidence({ content, conversation, by, at }: { content: Content; 
   const { texts, addresses } = spelled(content);
   const small = [content.sticker, content.link, content.post?.link].flatMap((part): AlbumItem[] => (part?.media ? [{ image: { media: part.media, width: 512, height: 512 } }] : []));
   const slides = [...itemsOf(content), ...small].map((item, index) => ({ message, index, item }));
-  const view = (index: number) => later(import('../files/viewer.tsx'), (m) => m.viewAmong(conversation, slides[index]!, { all: async () => slides, below: () => null }));
+  const view = (index: number) => void import('../files/viewer.tsx').then((m) => m.viewAmong(conversation, slides[index]!, { all: async () => slides, below: () => null }));
   const Filed = content.voice ? Voice : content.file && Document;
   return (
     <blockquote>

@@ -24,7 +24,7 @@ import { Front, Laws } from './about.tsx';
 import { askFor, copyLink, quietly, report, sanctions, type At } from './actions.tsx';
 import { activity } from './activity.ts';
 import { useListed } from './asked.ts';
-import { later, Nothing } from './parts.tsx';
+import { Nothing } from './parts.tsx';
 import { authorOf, Named } from './post.tsx';
 import type { Known, Part } from './tribe.tsx';
 import { say } from './words.ts';
@@ -50,7 +50,7 @@ function Members({ tribe: { conversation_id } }: Props) {
   return d ? <div class="about"><Lazy load={() => import('./members.tsx')} what="TribeMembers" props={{ dialog: d }} /></div> : null;
 }
 
-export const invite = ({ conversation_id, join_rule }: Known) => later(import('../groups/invite.tsx'), (m) => openSheet(m.inviteTo(conversation_id, [], join_rule === 'OPEN')));
+export const invite = ({ conversation_id, join_rule }: Known) => void import('../groups/invite.tsx').then((m) => openSheet(m.inviteTo(conversation_id, [], join_rule === 'OPEN')));
 
 export const askToJoin = ({ conversation_id, question }: Pick<Known, 'conversation_id' | 'question'>, renew: () => Promise<void>) => askFor({
   title: say.askToJoin, says: question || say.askToJoinSays, field: question ? say.yourAnswer : say.fewWords, most: 500, action: t.send, optional: !question,
@@ -167,7 +167,7 @@ function Settings({ tribe }: Props) {
   return (
     <>
       <Rows>
-        {rights.includes('CHANGE_INFO') && <li><button class="wide" aria-haspopup="dialog" onClick={() => later(import('./found.tsx'), (m) => m.change(tribe))}><Name name={say.editTribe} hint={say.editTribeSays} /><span class="value"><Icon name="next" small /></span></button></li>}
+        {rights.includes('CHANGE_INFO') && <li><button class="wide" aria-haspopup="dialog" onClick={() => void import('./found.tsx').then((m) => m.change(tribe))}><Name name={say.editTribe} hint={say.editTribeSays} /><span class="value"><Icon name="next" small /></span></button></li>}
         {d && <Quiet dialog={d} />}
         {d && <Hide dialog={d} name={say.hideTribe} />}
       </Rows>

@@ -17,7 +17,7 @@ import { me, nameOf, person } from '../store/state.ts';
 import { overhear } from '../store/sync.ts';
 import { t } from '../text/all.ts';
 import { isAsked, mayLeave, translating } from '../translate/own.ts';
-import { later, type Rights } from './parts.tsx';
+import { type Rights } from './parts.tsx';
 import { Layers, Wall } from './wall.tsx';
 import { say } from './words.ts';
 
@@ -45,7 +45,7 @@ export function Page({ of, seq, tag, up }: { of: string; seq?: number; tag?: str
           <a class="icon up" href={up} aria-label={t.back}><Icon name="back" /></a>
           {d ? <a class="title grow" href={toChat(conversation, 'details')}>{who}</a> : <div class="title grow">{who}</div>}
           {d && <button class="icon" aria-label={say.searchPosts} onClick={() => searchIn(conversation)}><Icon name="search" /></button>}
-          {d && of !== me.value && <button class="icon" aria-label={say.reportPage} aria-haspopup="dialog" onClick={() => later(import('./actions.tsx'), (m) => m.report({ conversation_id: conversation }, true))}><Icon name="flag" /></button>}
+          {d && of !== me.value && <button class="icon" aria-label={say.reportPage} aria-haspopup="dialog" onClick={() => void import('./actions.tsx').then((m) => m.report({ conversation_id: conversation }, true))}><Icon name="flag" /></button>}
           {d ? <button class="icon" aria-label={t.more} aria-haspopup="menu" onClick={(e) => chatMenu(e, d)}><Icon name="more" /></button>
             : <button class="button" aria-haspopup="dialog" onClick={() => void openPerson(of)}>{t.profile}</button>}
         </header>

@@ -8,9 +8,7 @@ import { Face, hue, PersonFace } from '../look/face.tsx';
 import { Icon, type IconName } from '../look/icons.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import { route, toChat, toTribe } from '../route.ts';
-import { refusal } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';
-import { t } from '../text/all.ts';
 import './tribes.css';
 
 /** Rights are what the person may do where a post stands. A stranger has none. */
@@ -32,9 +30,6 @@ export function toWall({ conversation_id = 0, page_of }: PostItem, tag?: string)
   if (!page_of) return tag ? toTribe(conversation_id, 'tag', tag) : toTribe(conversation_id);
   return tag ? toTribe('of', page_of, tag) : dialog(conversation_id) ? toChat(conversation_id) : toTribe('of', page_of);
 }
-
-/** later does something with a part that is loaded when it is first needed. */
-export const later = <M,>(load: Promise<M>, act: (part: M) => void) => void load.then(act, () => { refusal.value = t.notLoaded; });
 
 /** sentence is what the server has said, as a sentence of its own. */
 export const sentence = (said: string) => said.replace(/^./u, (first) => first.toUpperCase());

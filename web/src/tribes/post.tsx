@@ -26,7 +26,7 @@ import { brief, moment, number, t } from '../text/all.ts';
 import { activity, same } from './activity.ts';
 import { shifts, useAsked, useAuthors } from './asked.ts';
 import { favourites } from './own.ts';
-import { later, reachable, sentence, toPost, toWall, Whose, type Rights } from './parts.tsx';
+import { reachable, sentence, toPost, toWall, Whose, type Rights } from './parts.tsx';
 import { Translation } from './translation.tsx';
 import { useViewed } from './viewed.ts';
 import { say } from './words.ts';
@@ -74,7 +74,7 @@ export function Post({ item, renew, rights, pinned, away, looked, children }: Sh
   const kept = favourites.value.some((f) => same(f, item));
   const menu = (which: 'postMenu' | 'shareMenu') => (e: Event) => {
     const [at, back] = [placeOf(e), e.currentTarget as HTMLElement];
-    later(import('./actions.tsx'), (m) => m[which](at, back, item, rights, renew));
+    void import('./actions.tsx').then((m) => m[which](at, back, item, rights, renew));
   };
   return (
     <article class="card posted" ref={viewed} aria-label={say.postBy(authorOf(item))} {...reachable}>
@@ -237,7 +237,7 @@ export function Fate({ sending }: { sending: Sending<'Messages.Send'> }) {
       {refused ? <p class="small wrong" role="alert">{sentence(refused)}</p> : <p class="small faint"><Icon name="clock" small />{sentence(t.sending)}</p>}
       {refused && <button class="button little" onClick={() => again(id)}>{t.tryAgain}</button>}
       {refused && text && <button class="button little" onClick={() => void navigator.clipboard.writeText(text)}>{t.copy}</button>}
-      {(refused || held || uploading(sending)) && <button class="button little" onClick={() => (parts ? later(import('../files/send.ts'), (m) => void m.cancel(id)) : discard(id))}>{t.discard}</button>}
+      {(refused || held || uploading(sending)) && <button class="button little" onClick={() => (parts ? void import('../files/send.ts').then((m) => void m.cancel(id)) : discard(id))}>{t.discard}</button>}
     </footer>
   );
 }

@@ -8,7 +8,6 @@ import type { Dialog } from '../store/dialog.ts';
 import { dialog, me } from '../store/state.ts';
 import { t } from '../text/all.ts';
 import { isAsked, mayLeave, translating } from '../translate/own.ts';
-import { later } from './parts.tsx';
 
 interface Written { under: number; thread?: number; item: PostItem | CommentItem }
 
@@ -23,7 +22,7 @@ function placeOf({ under, thread, item }: Written): Dialog | undefined {
 /** translate is the item of a menu. */
 export function translate(what: Written): Item | false {
   const [d, { seq }] = [placeOf(what), what.item];
-  return d !== undefined && { icon: 'globe', name: isAsked(d, seq) ? t.originalOnly : t.translate, act: () => later(translating(), (m) => void m.toggle(`${d.conversation_id}/${seq}`)) };
+  return d !== undefined && { icon: 'globe', name: isAsked(d, seq) ? t.originalOnly : t.translate, act: () => void translating().then((m) => void m.toggle(`${d.conversation_id}/${seq}`)) };
 }
 
 /** A translation goes with the object of its content, and each reading of a post makes a new one. So the first stays for the latest few. */

@@ -18,7 +18,7 @@ import { ahead, number, t } from '../text/all.ts';
 import { Front, Laws } from './about.tsx';
 import { shifts, useAsked } from './asked.ts';
 import { browsed } from './own.ts';
-import { later, Nothing, TribeFace } from './parts.tsx';
+import { Nothing, TribeFace } from './parts.tsx';
 import { cardOf, Home, Unread } from './tribes.tsx';
 import { Layers, Wall } from './wall.tsx';
 import { say } from './words.ts';
@@ -147,7 +147,7 @@ function Head({ tribe, renew }: { tribe: Known; renew: () => Promise<void> }) {
   const d = dialog(conversation_id);
   const menu = (e: Event) => {
     const [at, back] = [placeOf(e), e.currentTarget as HTMLElement];
-    later(manage(), (m) => m.tribeMenu(at, back, tribe));
+    void manage().then((m) => m.tribeMenu(at, back, tribe));
   };
   return (
     <header class="clan">
@@ -157,12 +157,12 @@ function Head({ tribe, renew }: { tribe: Known; renew: () => Promise<void> }) {
       <p class="small soft">{t.members(d?.info?.members ?? tribe.members ?? 0)} · {say.joinedBy[join_rule]}</p>
       <p class="acts">
         {role ? <>
-          {tribe.rights.includes('INVITE') && <button class="button little" aria-haspopup="dialog" onClick={() => later(manage(), (m) => m.invite(tribe))}><Icon name="people" small />{say.invite}</button>}
+          {tribe.rights.includes('INVITE') && <button class="button little" aria-haspopup="dialog" onClick={() => void manage().then((m) => m.invite(tribe))}><Icon name="people" small />{say.invite}</button>}
           <button class="button little" aria-haspopup="menu" onClick={menu}><Icon name="check" small />{say.joined}<Icon name="down" small /></button>
           <button class="button little" aria-label={say.searchPosts} title={say.searchPosts} onClick={() => searchIn(conversation_id)}><Icon name="search" small /></button>
         </> : <>
           <WayIn tribe={tribe} renew={renew} />
-          <button class="icon" aria-label={say.reportTribe} title={say.reportTribe} aria-haspopup="dialog" onClick={() => later(manage(), (m) => m.reportTribe(tribe))}><Icon name="flag" /></button>
+          <button class="icon" aria-label={say.reportTribe} title={say.reportTribe} aria-haspopup="dialog" onClick={() => void manage().then((m) => m.reportTribe(tribe))}><Icon name="flag" /></button>
         </>}
       </p>
     </header>
@@ -176,7 +176,7 @@ function WayIn({ tribe, renew }: { tribe: Known; renew: () => Promise<void> }) {
   if (tribe.banned || tribe.ends_at) return null;
   if (invited || join_rule === 'OPEN') return <><button class="button main" disabled={!open.value} onClick={does('Groups.Join')}>{t.join}</button>{invited && <button class="button" onClick={does('Groups.Decline')}>{t.decline}</button>}</>;
   if (tribe.requested) return <button class="button" onClick={does('Groups.WithdrawRequest')}>{say.withdraw}</button>;
-  return join_rule === 'BY_REQUEST' ? <button class="button main" aria-haspopup="dialog" onClick={() => later(manage(), (m) => m.askToJoin(tribe, renew))}>{say.askToJoin}</button> : null;
+  return join_rule === 'BY_REQUEST' ? <button class="button main" aria-haspopup="dialog" onClick={() => void manage().then((m) => m.askToJoin(tribe, renew))}>{say.askToJoin}</button> : null;
 }
 
 /** Standing says what the person must know first: that they cannot do something, and why. */

@@ -16,7 +16,7 @@ import { number, t } from '../text/all.ts';
 import { unreadNotices } from './activity.ts';
 import { discovers } from './offers.ts';
 import { cards } from './own.ts';
-import { later, TribeFace } from './parts.tsx';
+import { TribeFace } from './parts.tsx';
 import { say } from './words.ts';
 
 const lists = { activity: 'bell', events: 'event', favourites: 'star', seen: 'clock' } as const;
@@ -26,7 +26,7 @@ export const streams = { feed: 'pulse', discover: 'search', recommended: 'globe'
 export type Stream = keyof typeof streams;
 export const offeredStreams = (): Stream[] => (discovers.value ? Object.keys(streams) as Stream[] : ['feed']);
 
-const found = () => later(import('./found.tsx'), (m) => m.found());
+const found = () => void import('./found.tsx').then((m) => m.found());
 
 export function Tribes() {
   const [first = '', part = '', tag] = route.value.at === 'tribes' ? route.value.path : [];

@@ -15,7 +15,7 @@ import { saidIn } from '../store/said.ts';
 import { dialog, me } from '../store/state.ts';
 import { t } from '../text/all.ts';
 import { shifts, useNewPosts, useListed, useWaiting } from './asked.ts';
-import { Edge, later, media, Nothing, toWall, type Rights } from './parts.tsx';
+import { Edge, media, Nothing, toWall, type Rights } from './parts.tsx';
 import { Kept, Unsent } from './post.tsx';
 import type { Begin } from './write.tsx';
 import { say } from './words.ts';
@@ -88,14 +88,14 @@ function useFresh(d: Dialog | undefined, newest: number, again: () => Promise<vo
 }
 
 function Prompt({ dialog: d, rights }: { dialog: Dialog; rights: Rights }) {
-  const write = (begin?: Begin) => later(import('./write.tsx'), (m) => void m.write(d, rights, begin));
+  const write = (begin?: Begin) => void import('./write.tsx').then((m) => void m.write(d, rights, begin));
   const adding = rights.includes('SEND_FILMS') ? say.addMedia : say.addPictures;
   return (
     <div class="card prompt">
       <button class="grow" aria-haspopup="dialog" onClick={() => write()}><PersonFace id={me.value} size={36} />{d.info?.page_of ? say.writeOnPage : say.writeToTribe}</button>
       {rights.includes('SEND_PICTURES') && <button class="icon" aria-label={adding} title={adding} onClick={() => askFor(media(rights), true, (files) => write({ files }))}><Icon name="photo" /></button>}
-      {rights.includes('ORGANISE') && !d.info?.page_of && <button class="icon" aria-label={say.newEvent} title={say.newEvent} onClick={() => later(import('../gatherings/form.tsx'), (m) => m.announce(d.conversation_id!))}><Icon name="event" /></button>}
-      {d.info?.page_of && <button class="icon" aria-label={say.newAlbum} title={say.newAlbum} onClick={() => later(import('../albums/actions.tsx'), (m) => m.create(d.conversation_id!))}><Icon name="copy" /></button>}
+      {rights.includes('ORGANISE') && !d.info?.page_of && <button class="icon" aria-label={say.newEvent} title={say.newEvent} onClick={() => void import('../gatherings/form.tsx').then((m) => m.announce(d.conversation_id!))}><Icon name="event" /></button>}
+      {d.info?.page_of && <button class="icon" aria-label={say.newAlbum} title={say.newAlbum} onClick={() => void import('../albums/actions.tsx').then((m) => m.create(d.conversation_id!))}><Icon name="copy" /></button>}
       {rights.includes('SEND_POLLS') && <button class="icon" aria-label={t.newPoll} title={t.newPoll} onClick={() => write({ poll: true })}><Icon name="poll" /></button>}
     </div>
   );

@@ -1,1 +1,0 @@
-export{t as inviteTo,n as sayWhoNot}from"./kBu0ccR0.js";

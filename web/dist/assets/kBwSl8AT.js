@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kBuj_0F-.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kTB1XS_2.js","assets/first-CS68eTH7.js","assets/first-C5AvhInL.css","assets/kCmrpXI1.js","assets/kDSf5aGE.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCW7E-g-.js";import{yi as n}from"./first-CS68eTH7.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kTB1XS_2.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kCmrpXI1.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDSf5aGE.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

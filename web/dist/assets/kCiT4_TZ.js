@@ -1,1 +1,0 @@
-import{Sr as e,gn as t,mr as n}from"./first-CS68eTH7.js";import{t as r}from"./kntITszd.js";var i=n=>t(r.switchAsk,r.switchSays(n.user),r.switchAccount,()=>{e(n).then(e=>e?location.reload():a())});function a(){n.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

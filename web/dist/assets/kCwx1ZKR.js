@@ -1,1 +1,0 @@
-import{Ei as e,Mt as t}from"./first-CS68eTH7.js";var n=e(()=>!t.value.length||t.value.includes(`listed_page`));export{n as t};

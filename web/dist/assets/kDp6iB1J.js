@@ -1,1 +1,0 @@
-import{Qt as e,bn as t,ht as n,wt as r}from"./first-CS68eTH7.js";function i({dialog:i,says:a,children:o}){return t(`div`,{class:`profile`,children:[t(e,{dialog:i,size:88}),t(`h2`,{dir:`auto`,children:r(i)}),t(`p`,{class:`small soft`,children:n(i)}),a&&t(`p`,{class:`bio`,dir:`auto`,children:a}),o]})}export{i as t};

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/k98We2hO.js","assets/first-CS68eTH7.js","assets/first-C5AvhInL.css","assets/kCZr8-tT.js","assets/kDv8JnHh.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCW7E-g-.js";import{yi as n}from"./first-CS68eTH7.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./k98We2hO.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kCZr8-tT.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDv8JnHh.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{o as position}from"./kDQy-06a.js";

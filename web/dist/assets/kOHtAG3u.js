@@ -1,1 +1,0 @@
-export{t as Person}from"./k5Gdbr9X.js";

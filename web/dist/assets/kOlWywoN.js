@@ -1,1 +1,0 @@
-import{t as e}from"./kbhCKJwh.js";import{t}from"./kDBfeu1U.js";import{Ir as n,bn as r}from"./first-CS68eTH7.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kxn9DTK3.js";
