@@ -57,7 +57,7 @@ func subscription(name string, items []*pb.GatheringItem, client string) string 
 func add(file *ics.Calendar, item *pb.GatheringItem, client string) {
 	e := file.AddEvent(fmt.Sprintf("%d-%d-%d@kith", item.ConversationId, item.Seq, item.Date))
 	e.SetDtStampTime(time.UnixMilli(item.ChangedAt))
-	e.SetSequence(int(item.Revision))
+	e.SetSequence(sequence(item))
 	e.SetStartAt(time.UnixMilli(item.StartsAt))
 	e.SetEndAt(time.UnixMilli(item.EndsAt))
 	e.SetSummary(item.Title)
@@ -82,4 +82,12 @@ func add(file *ics.Calendar, item *pb.GatheringItem, client string) {
 	if item.Cancelled || state != pb.Attendance_GOING && !item.Organises {
 		e.SetTimeTransparency(ics.TransparencyTransparent) // It does not make them busy.
 	}
+}
+
+// sequence grows with each change of the gathering, and when the reader moves up from the waiting list. Some calendars take a change only then.
+func sequence(item *pb.GatheringItem) int {
+	if item.Mine.GetState() == pb.Attendance_WAITING {
+		return 2 * int(item.Revision)
+	}
+	return 2*int(item.Revision) + 1
 }
