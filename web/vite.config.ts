@@ -9,7 +9,7 @@ const server = process.env.KITH ?? 'http://127.0.0.1:8000';
 const waitForColours = (html: string) => html.replace('<script type="module"', '<script type="module" blocking="render"');
 
 /** The client of Centrifuge is a fifth of the first load. Its debug log is never on. Its private members begin with _, and it names none of them in a string. */
-function shortenPrivate(code: string, id: string) {
+function shrinkCentrifuge(code: string, id: string) {
   if (!id.includes('/node_modules/centrifuge/')) return null;
   const silent = code.replace(/^ *(this|self)\._debug\(.*\);$/gm, ';');
   return minifySync(id, silent, { module: true, compress: false, mangle: false, mangleProps: { include: /^_[a-z]/ } }).code;
@@ -19,7 +19,7 @@ function shortenPrivate(code: string, id: string) {
 // worker keeps its name, for browsers look for its next version there. It reads files.json
 // to know what to keep for when there is no network.
 export default defineConfig({
-  plugins: [{ name: 'first-paint', transformIndexHtml: { order: 'post', handler: waitForColours } }, { name: 'short-names', apply: 'build', transform: shortenPrivate }],
+  plugins: [{ name: 'first-paint', transformIndexHtml: { order: 'post', handler: waitForColours } }, { name: 'shrink-centrifuge', apply: 'build', transform: shrinkCentrifuge }],
   oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
   build: {
     target: ['chrome123', 'firefox121', 'safari17.5'],
