@@ -98,12 +98,12 @@ func (v *visit) peppered(password string) string {
 }
 
 // newPassword returns the credential for a password that is good enough.
-func (v *visit) newPassword(way pb.Credential_Way, password string) (*pb.Proved, error) {
+func (v *visit) newPassword(way pb.Credential_Way, password, username string) (*pb.Proved, error) {
 	if n := utf8.RuneCountInString(password); n < leastPassword || n > mostPassword {
 		return nil, entity.Errorf(entity.Invalid, "a password has from %d to %d characters", leastPassword, mostPassword)
 	}
-	if obvious(password) {
-		return nil, errObvious
+	if obvious(password, username) {
+		return nil, entity.Errorf(entity.Invalid, "this password is too easy to guess; choose another")
 	}
 	if v.breached(password) {
 		return nil, entity.Errorf(entity.Invalid, "this password was stolen somewhere else, so attackers try it first; choose another")
@@ -115,15 +115,16 @@ func (v *visit) newPassword(way pb.Credential_Way, password string) (*pb.Proved,
 	})
 }
 
-var errObvious = entity.Errorf(entity.Invalid, "this password is too easy to guess; choose another")
-
-// obvious reports whether a password is a common one, a name, an English word or a run of letters or keys, also backwards, or has at most four different characters.
+// obvious reports whether a password is the username, a common one, a name, an English word or a run of letters or keys, also backwards, or has at most four different characters.
 // zxcvbn could judge all of that, but would build its tables at each start of the program.
-func obvious(password string) bool {
+func obvious(password, username string) bool {
 	letters := []rune(strings.ToLower(strings.TrimSpace(norm.NFKC.String(password))))
 	forwards := string(letters)
 	slices.Reverse(letters)
 	for _, guess := range []string{forwards, string(letters)} {
+		if strings.EqualFold(strings.Trim(guess, "@"), username) {
+			return true
+		}
 		for _, list := range frequency.FrequencyLists {
 			if slices.Contains(list, guess) {
 				return true
@@ -221,8 +222,6 @@ func (v *visit) signUpByPassword(req *pb.FinishSignInRequest, username string) (
 		return in, entity.Errorf(entity.Denied, "a username and a password are not enough for a new account here")
 	case req.RequestId == "":
 		return in, entity.Errorf(entity.Invalid, "a sign-up with a password needs a request_id")
-	case strings.EqualFold(req.Proof.Answer, username):
-		return in, errObvious
 	}
 	if err := v.spend(v.newcomers()); err != nil {
 		return in, err
@@ -231,7 +230,7 @@ func (v *visit) signUpByPassword(req *pb.FinishSignInRequest, username string) (
 	if at, err := v.look(in.user); err != nil || at.Exists {
 		return in, cmp.Or[error](err, entity.Errorf(entity.Conflict, "this request has created an account already; use a new request_id"))
 	}
-	if in.first, err = v.newPassword(pb.Credential_PASSWORD, req.Proof.Answer); err == nil {
+	if in.first, err = v.newPassword(pb.Credential_PASSWORD, req.Proof.Answer, username); err == nil {
 		_, err = call[*pb.SignUpByNameResponse](v, v.as(in.user), &pb.SignUpByNameRequest{Username: username, Password: in.first.Credential})
 	}
 	return in, err
@@ -246,10 +245,7 @@ func (v *visit) setPassword(req *pb.SetPasswordRequest) (*pb.SetPasswordResponse
 	if err != nil {
 		return nil, err
 	}
-	if own.Username != "" && strings.EqualFold(req.Password, own.Username) {
-		return nil, errObvious
-	}
-	p, err := v.newPassword(way, req.Password)
+	p, err := v.newPassword(way, req.Password, own.Username)
 	switch {
 	case err != nil:
 		return nil, err
