@@ -496,6 +496,19 @@ func TestAFailedAttemptIsNotTakenBackUnlessItsMessageIsGone(t *testing.T) {
 	p.want("he wants none any more")
 }
 
+func TestAFailedAttemptIsTakenBackIfItSaidMoreThanIsAllowedNow(t *testing.T) {
+	for before, want := range map[string][]string{"PREVIEW_UNSPECIFIED": {blanked}, "NOTHING": nil} {
+		p := newPocket(t)
+		p.run("bob", "Push.SetSettings", "settings {preview: %s}", before)
+		p.outcome = pb.SettlePushRequest_FAILED
+		p.say("ann", p.direct, "secret")
+		p.rings()
+		p.run("bob", "Push.SetSettings", "settings {off: true preview: NOTHING}")
+		p.moveTime(time.Minute)
+		p.want("after an attempt with the preview "+before, want...)
+	}
+}
+
 func TestADeviceThatNeverComesGetsOnePushAnHour(t *testing.T) {
 	p := newPocket(t, "max_unanswered_pushes", 3)
 	for i := range 6 {

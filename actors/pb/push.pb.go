@@ -3028,7 +3028,7 @@ type PushNotice struct {
 	NotBefore      int64                  `protobuf:"varint,12,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`              // No other message replaces it until then, in Unix milliseconds.
 	SilentUntil    int64                  `protobuf:"varint,14,opt,name=silent_until,json=silentUntil,proto3" json:"silent_until,omitempty"`        // Until then, what is shown all the same makes no sound. Unix milliseconds.
 	Reminder       bool                   `protobuf:"varint,13,opt,name=reminder,proto3" json:"reminder,omitempty"`                                 // It is about a reminder instead, and `post` is the seq of its message.
-	Preview        PushSettings_Preview   `protobuf:"varint,15,opt,name=preview,proto3,enum=kith.v1.PushSettings_Preview" json:"preview,omitempty"` // How much the device was told of the message that is shown.
+	Preview        PushSettings_Preview   `protobuf:"varint,15,opt,name=preview,proto3,enum=kith.v1.PushSettings_Preview" json:"preview,omitempty"` // How much the device was told of the message that is shown, or of one that was tried.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }

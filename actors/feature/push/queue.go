@@ -281,6 +281,9 @@ func settle(tx *entity.Tx, req *pb.SettlePushRequest) (*pb.SettlePushResponse, e
 		asked := min(time.Duration(req.RetryAfterSeconds)*time.Second, longestPause)
 		d.NotBefore = tx.Now().Add(max(asked, d.doubled(retryAfter))).UnixMilli()
 		if n := d.find(req.Notice); n != nil {
+			if n.Shown == 0 && !n.Tried || req.Notice.Preview < n.Preview {
+				n.Preview = req.Notice.Preview
+			}
 			n.Tried = true
 		}
 	default:
@@ -407,9 +410,9 @@ func maySayMore(v entity.Viewer, n *pb.PushNotice, allowed pb.PushSettings_Previ
 	return saysMore(n, allowed) || n.OwedAt != 0 && !n.Held && !waits(v, n)
 }
 
-// saysMore reports whether a device shows more for a notice than a preview allows.
+// saysMore reports whether a device shows more for a notice than a preview allows, or may do so after a failed attempt.
 func saysMore(n *pb.PushNotice, allowed pb.PushSettings_Preview) bool {
-	return n.Shown != 0 && n.Preview < allowed && !isInvitation(n)
+	return (n.Shown != 0 || n.Tried) && n.Preview < allowed && !isInvitation(n)
 }
 
 // reconsider has some notifications composed again at once. Those that must not stay are taken back then.
