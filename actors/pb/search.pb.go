@@ -1926,11 +1926,11 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\x05since\x18\x02 \x01(\x03R\x05since:y\x9a\xb5\x18u\b\xb0\x03\x1aYto suggest nobody to whom the user often writes, or to count only later messages for that*\x0fsearch/frequent0\x01@\x01X\x01\"\xd4\x01\n" +
 	"\x11FrequentForgotten\x12\x14\n" +
 	"\x05since\x18\x01 \x01(\x03R\x05since\x12\x14\n" +
-	"\x05until\x18\x02 \x01(\x03R\x05until:\x92\x01\x9a\xb5\x18\x8d\x01\b\xb1\x03\x1aYto suggest nobody to whom the user often writes, or to count only later messages for that*\x0fsearch/frequent0\x01@\x01J\x01\x06R\fconversationX\x01r\x05until2\x90\b\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until:\x92\x01\x9a\xb5\x18\x8d\x01\b\xb1\x03\x1aYto suggest nobody to whom the user often writes, or to count only later messages for that*\x0fsearch/frequent0\x01@\x01J\x01\x06R\fconversationX\x01r\x05until2\x93\b\n" +
 	"\x06Search\x12[\n" +
 	"\bMessages\x12\x1e.kith.v1.SearchMessagesRequest\x1a\x1f.kith.v1.SearchMessagesResponse\"\x0e\x8a\xb5\x18\a\b\x01@\x01\xa8\x01\x01\x90\x02\x01\x12h\n" +
-	"\x06Within\x12\x1c.kith.v1.SearchWithinRequest\x1a\x1f.kith.v1.SearchMessagesResponse\"\x1f\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\xa8\x01\x01\x90\x02\x01\x12W\n" +
-	"\x05Names\x12\x1b.kith.v1.SearchNamesRequest\x1a\x1c.kith.v1.SearchNamesResponse\"\x13\x8a\xb5\x18\f\b\x01@\x01\x9a\x01\x05words\x90\x02\x01\x12U\n" +
+	"\x06Within\x12\x1c.kith.v1.SearchWithinRequest\x1a\x1f.kith.v1.SearchMessagesResponse\"\x1f\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\xa8\x01\x01\x90\x02\x01\x12Z\n" +
+	"\x05Names\x12\x1b.kith.v1.SearchNamesRequest\x1a\x1c.kith.v1.SearchNamesResponse\"\x16\x8a\xb5\x18\x0f\b\x01@\x01\x9a\x01\x05words\xa8\x01\x01\x90\x02\x01\x12U\n" +
 	"\aMembers\x12\x1d.kith.v1.SearchMembersRequest\x1a\x1e.kith.v1.SearchMembersResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12L\n" +
 	"\bFrequent\x12\x18.kith.v1.FrequentRequest\x1a\x19.kith.v1.FrequentResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12T\n" +
 	"\vSetFrequent\x12\x1b.kith.v1.SetFrequentRequest\x1a\x1c.kith.v1.SetFrequentResponse\"\n" +

@@ -223,7 +223,7 @@ func TestSearchingKeepsNobodyFromReadingOrWriting(t *testing.T) {
 	for _, ask := range []struct {
 		method  string
 		refused bool
-	}{{"Search.Messages", false}, {"Search.Within", true}, {"Dialogs.List", false}, {"Messages.History", true}, {"Messages.Send", false}} {
+	}{{"Search.Messages", false}, {"Search.Within", true}, {"Search.Names", true}, {"Dialogs.List", false}, {"Messages.History", true}, {"Messages.Send", false}} {
 		if resp, _ := do(t, w.request(t, ask.method, "{}")); (resp.StatusCode == http.StatusTooManyRequests) != ask.refused || resp.StatusCode == http.StatusNotFound {
 			t.Errorf("%s: %s", ask.method, resp.Status)
 		}

@@ -13,7 +13,7 @@ var (
 		About: "bounds the requests of one server key; 0: no limit. 6,000: a hundred a second, as in Easemob."})
 	RequestsPerMinute = entity.NewCount("requests_per_minute", 1200, entity.Setting[int]{Unit: "requests", Least: 0, Most: 10_000_000,
 		In: map[string]int{"dev": 0, "bench": 0},
-		About: "limits a user's commands, their searches for messages and their other requests, each on its own; 0: no limit. 1,200, or 20 per second, are more than a person makes. " +
+		About: "limits a user's commands, their searches and their other requests, each on its own; 0: no limit. 1,200, or 20 per second, are more than a person makes. " +
 			"A request that reads or writes a lot counts as several requests, as described in gateway/limit."})
 	RequestBurst = entity.NewCount("request_burst", 120, entity.Setting[int]{Unit: "requests", Least: 0, Most: 1_000_000,
 		In:    map[string]int{"dev": 0, "bench": 0},
