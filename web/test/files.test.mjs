@@ -396,3 +396,29 @@ story('files: the photo of a stranger is not loaded when they are blocked, or ta
   await until(true, () => loaded.has('Ann'));
   assert.deepEqual([...loaded], ['Ann']);
 });
+
+story('files: the photo of somebody who asks to join is loaded when they are let in, and stays if they ask for more', async (world) => {
+  const [bob, zed] = [await world.person('Bob'), await world.reader('Zed')];
+  const { ref } = await upload(zed, await picture('dusk', 300, 200));
+  await zed.call('Profiles.Change', { request_id: 'photo', avatar: ref });
+  let loaded = false;
+  bob.context.on('request', (r) => { loaded ||= r.url().includes(ref); });
+  const goes = (to) => bob.page.evaluate((to) => { location.hash = to; }, to);
+  const { conversation_id } = await bob.call('Groups.Create', { request_id: 'club', name: 'Club', join_rule: 'BY_REQUEST' });
+  await bob.isIn(conversation_id);
+  await zed.call('Groups.AskToJoin', { conversation_id });
+  await goes(`#/c/${conversation_id}/details`);
+  await button(bob.page, /^Requests/).last().click();
+  await button(bob.page, 'Decline Zed').waitFor();
+  await bob.page.waitForTimeout(1000); // Nothing tells that something is not going to be loaded.
+  assert.ok(!loaded);
+  await button(bob.page, 'Let in Zed').click();
+  await zed.isIn(conversation_id);
+  await zed.says(conversation_id, 'hello');
+  await bob.page.keyboard.press('Escape');
+  await goes(`#/c/${conversation_id}`);
+  await until(1, async () => (await widths(bob.log)).length);
+  await zed.call('Friends.Ask', { request_id: 'ask', user_id: bob.id });
+  await bob.page.getByRole('link', { name: /^People 1/ }).waitFor();
+  assert.equal((await widths(bob.log)).length, 1);
+});

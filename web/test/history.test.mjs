@@ -230,6 +230,25 @@ story('links lead back and forth to messages that the device lacks, and only wha
   }
 });
 
+story('unread messages that cannot be fetched stay unread if the network returns between two tries', async (world) => {
+  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
+  const talk = await world.direct(ann, bob);
+  await bob.says(talk, 'Good morning');
+  await saysMany(bob, talk, 300);
+  await bob.says(talk, 'The end');
+  await ann.row('The end').waitFor();
+  await ann.goesOffline();
+  await ann.opens('Bob');
+  const firstTry = pause(5300);
+  await ann.sees('The end');
+  await inView(ann, -0.3);
+  await firstTry;
+  ann.link.mend();
+  await ann.page.evaluate(() => { for (const event of ['offline', 'online']) dispatchEvent(new Event(event)); }); // It connects at once.
+  await until(true, () => isInView(ann, 'Good morning'));
+  assert.ok((await ann.dialog(talk)).state.unread > 270);
+});
+
 story('unread messages that cannot be fetched stay unread, and come with the network', async (world) => {
   const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
   const talk = await world.direct(ann, bob);
@@ -322,6 +341,75 @@ story('an old part of a chat loses what has expired without a network, and gives
   await other.seesNoMore('for good');
   await bob.says(talk, 'A new beginning');
   await other.sees('A new beginning');
+});
+
+story('an old part in which all messages in sight have expired does not keep them without a network', async (world) => {
+  const [ann, bob] = [await world.reader('Ann'), await world.reader('Bob')];
+  const talk = await world.direct(ann, bob);
+  await bob.says(talk, 'for good');
+  await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86_400 });
+  await saysMany(bob, talk, 250);
+  const seq = await bob.says(talk, 'for a day');
+  await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
+  await saysMany(bob, talk, 300);
+  await ann.says(talk, 'The end');
+  const other = await world.person('Ann');
+  await other.page.evaluate((to) => { location.hash = to; }, `#/c/${talk}/${seq}`);
+  await other.sees('for a day');
+  await other.goesOffline();
+  await other.page.clock.setSystemTime(Date.now() + 86_400_000);
+  await other.seesNoMore('for a day');
+});
+
+story('the reader keeps their place if the network goes again just after a long sync, and then loses what was deleted', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  await saysMany(bob, talk, 30);
+  const seq = await bob.says(talk, 'A mistake');
+  await saysMany(bob, talk, 30);
+  await ann.page.evaluate((to) => { location.hash = to; }, `#/c/${talk}/${seq}`);
+  await until(true, () => isInView(ann, 'A mistake'));
+  await ann.goesOffline();
+  const [top] = await inView(ann);
+  await bob.call('Messages.Revoke', { conversation_id: talk, seq });
+  for (let i = 0; i < 2; i++) await saysMany(bob, talk, 300);
+  await ann.page.exposeFunction('cut', () => ann.link.cut());
+  await ann.page.evaluate(() => {
+    const { send } = WebSocket.prototype;
+    WebSocket.prototype.send = function (data) {
+      if (!String(data).includes('"around"')) return send.call(this, data);
+      WebSocket.prototype.send = send;
+      return globalThis.cut();
+    };
+  });
+  ann.link.mend();
+  await until('cut', () => ann.link.state);
+  await ann.page.getByText('Offline.').waitFor();
+  await pause(6000); // Its request has failed by then.
+  assert.equal((await inView(ann))[0], top);
+  ann.link.mend();
+  await ann.seesNoMore('A mistake');
+  assert.equal((await inView(ann))[0], top);
+});
+
+story('what comes while the window is behind others stays unread, also after another device has read the rest', async (world) => {
+  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
+  const talk = await world.direct(ann, bob);
+  const focus = (on) => ann.page.evaluate((on) => { document.hasFocus = () => on; dispatchEvent(new Event('focus')); }, on);
+  await saysMany(bob, talk, 50);
+  const seq = await bob.says(talk, 'Good night');
+  await ann.row('Good night').click();
+  await ann.log.getByText('51 new messages').waitFor();
+  await focus(false);
+  await ann.call('Receipts.MarkRead', { conversation_id: talk, seq });
+  await until(true, () => isInView(ann, 'Good night'));
+  await bob.says(talk, 'Good morning');
+  await saysMany(bob, talk, 98);
+  await bob.says(talk, 'The end');
+  await until(true, () => isInView(ann, 'The end'));
+  await focus(true);
+  await ann.log.getByText('100 new messages').waitFor();
+  await until(true, () => isInView(ann, 'Good morning'));
+  assert.ok((await ann.dialog(talk)).state.unread > 70);
 });
 
 story('the arrow keys pass each message of a long turn', async (world) => {

@@ -52,7 +52,8 @@ export function renew(who = session()): Promise<string> {
   const name = next(who);
   const signedIn = shelf[name];
   const ask = async () => {
-    const request_id = await unanswered(name).catch(() => shelf[name] ?? random());
+    const shelved = shelf[name] ?? random();
+    const request_id = await unanswered(name, shelved).catch(() => shelved);
     const { tokens } = await post('SignIn.Refresh', { installation: { ...installation(), tenant: who?.tenant }, user_id: who?.user, request_id });
     await answered(name);
     if (signedIn && !shelf[name]) throw new Refused('unauthorized', ''); // They have signed out meanwhile.
@@ -62,14 +63,14 @@ export function renew(who = session()): Promise<string> {
 }
 
 /**
- * unanswered returns one id until a renewal has had its reply. The shelf will do only where there is no cache, as on pages
- * without TLS: a lock can reach the next tab before a change of the shelf does.
+ * unanswered returns the id that it was given first, until that renewal has had its reply. The shelf alone would not do, because a
+ * lock can reach the next tab before a change of the shelf does. It fails where there is no cache, as on pages without TLS.
  */
-async function unanswered(name: string): Promise<string> {
+async function unanswered(name: string, id: string): Promise<string> {
   const cache = await caches.open(name);
-  const id = await (await cache.match('/'))?.text() ?? random();
-  await cache.put('/', new Response(id));
-  return id;
+  const first = await cache.match('/');
+  if (!first) await cache.put('/', new Response(id));
+  return first?.text() ?? id;
 }
 
 const answered = (name: string) => self.caches?.delete(name).catch(() => {}); // Then the id is used once more, which does no harm.

@@ -6,6 +6,7 @@ import { call, open } from '../api/link.ts';
 import type { GetGroupResponse, JoinRequestItem } from '../api/types.gen.ts';
 import { PersonFace } from '../look/face.tsx';
 import { Wait } from '../look/wait.tsx';
+import { noteAskers, noteYes } from '../people/askers.ts';
 import { openPerson } from '../profiles/open.tsx';
 import { post } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
@@ -17,11 +18,14 @@ import { say } from './words.ts';
 export function JoinRequests({ group }: { group: GetGroupResponse }) {
   const conversation_id = group.conversation_id!;
   const items = useSignal<readonly JoinRequestItem[] | undefined>(undefined);
-  const ask = () => void call('Groups.Requests', { conversation_id }).then(({ requests = [] }) => { items.value = requests.sort((a, b) => a.at! - b.at!); }, () => {});
+  const ask = () => void call('Groups.Requests', { conversation_id }).then(({ requests = [] }) => {
+    noteAskers(requests);
+    items.value = requests.sort((a, b) => a.at! - b.at!);
+  }, () => {});
   useEffect(ask, [group, open.value]);
   const decide = (one: JoinRequestItem, approve: boolean) => () => {
     items.value = items.value?.filter((r) => r !== one);
-    post('Groups.Decide', { conversation_id, user_id: one.user_id!, approve }).catch(ask);
+    post('Groups.Decide', { conversation_id, user_id: one.user_id!, approve }).then(() => { if (approve) noteYes(one.user_id!); }, ask);
   };
   if (items.value?.length === 0) return <p class="soft">{say.noRequests}</p>;
   return (

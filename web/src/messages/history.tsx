@@ -7,7 +7,7 @@ import { open } from '../api/link.ts';
 import { paced } from '../api/pace.ts';
 import type { Content } from '../api/types.gen.ts';
 import type { Dialog } from '../store/dialog.ts';
-import { beginsAfter, type Log, type Message } from '../store/log.ts';
+import { beginsAfter, overdue, type Log, type Message } from '../store/log.ts';
 import { refusal, type Sending } from '../store/outbox.ts';
 import { saidIn } from '../store/said.ts';
 import { dialog, log, me } from '../store/state.ts';
@@ -118,8 +118,9 @@ class View {
   private target?: number;
   private jumps = 0; // How many wait for their messages.
   private lastJump = 0; // Its number. Earlier ones are given up.
-  private away?: { atEnd: boolean }; // The person does not see what comes, and where they were when that began.
+  private away?: number; // The person does not see what comes. Messages after this seq may have passed the screen.
   private lacksFresh = false; // The first unread messages have not come yet, so nothing counts as read.
+  private unchecked = false; // The old part may have what was deleted, so it is joined with nothing.
   private rows: Message[] = []; // Those that were shown last.
   private written = 0;
   private read = 0; // The last message that was seen here.
@@ -136,12 +137,35 @@ class View {
   log = (): Log => this.elsewhere.value ?? log(this.conversation).value;
   atNow = () => !this.elsewhere.value && this.window.value.to === Infinity;
 
-  shown = () => (this.lost() ? this.rows : (this.rows = this.atEnd ? this.inWindow().slice(-most()) : this.inWindow().slice(0, most())));
+  shown(): Message[] {
+    const rows = this.inWindow();
+    if (!this.lost()) this.rows = this.atEnd ? rows.slice(-most()) : rows.slice(0, most());
+    return this.rows;
+  }
 
   /** lost says that a sync has left only messages that are newer than what the person reads. */
-  private lost = () => !this.atEnd && !this.target && beginsAfter(this.log(), this.anchor?.seq ?? Infinity);
+  private lost() {
+    if (this.atEnd || this.target || !this.anchor || !beginsAfter(this.log(), this.anchor.seq)) return false;
+    if (!open.value) this.rows = this.rows.filter((m) => !overdue(m, Date.now())); // These have gone for another reason.
+    return this.rows.some((m) => m.seq >= this.anchor!.seq && beginsAfter(this.log(), m.seq));
+  }
 
-  private regain = () => this.fetch(this.anchor!.seq, () => { if (this.lost()) this.anchor = undefined; });
+  /** regain asks for what the person reads. Without a reply, what is on the screen becomes an old part. */
+  private regain() {
+    void this.fetch(this.anchor?.seq ?? this.rows[0]?.seq ?? 1, (part) => {
+      if (part && this.lost()) this.anchor = undefined;
+      if (part || !this.lost()) return;
+      this.elsewhere.value = { rows: this.rows, before: true, after: true };
+      this.unchecked = true;
+    });
+  }
+
+  /** retry asks again for what could not be fetched. */
+  private retry() {
+    if (this.jumps) return;
+    if (this.lacksFresh) this.toFresh();
+    else if (this.unchecked) this.regain();
+  }
 
   private inWindow(): Message[] {
     const { from, to } = this.window.value;
@@ -160,17 +184,18 @@ class View {
     const sizes = new ResizeObserver(() => { if (box.scrollHeight !== this.noted.height || box.clientHeight !== this.noted.sight) this.settle(); });
     sizes.observe(box);
     sizes.observe(box.firstElementChild!);
+    const timer = setInterval(() => this.retry(), askAgain);
     const look = () => this.note();
     for (const event of looks) addEventListener(event, look);
     requestAnimationFrame(() => setTimeout(() => { this.drawn = true; if (this.box) this.fill(); }, othersAfter));
-    return () => { this.box = undefined; sizes.disconnect(); for (const event of looks) removeEventListener(event, look); };
+    return () => { this.box = undefined; sizes.disconnect(); clearInterval(timer); for (const event of looks) removeEventListener(event, look); };
   }
 
   /** readElsewhere moves the line of new messages when another device has read past it. Who has not scrolled yet follows it. */
   readElsewhere(d: Dialog, stays: boolean) {
     if (!this.fresh || (d.state?.read ?? 0) <= Math.max(this.fresh.after, this.read)) return;
     this.fresh = freshIn(d);
-    this.lacksFresh = false;
+    this.lacksFresh &&= Boolean(this.fresh);
     if (stays || this.moved) this.window.value = { ...this.window.value };
     else if (this.fresh) this.toFresh();
     else this.toNow();
@@ -245,13 +270,13 @@ class View {
     this.far.value = this.below() > this.box!.clientHeight / 2 || !this.atNow();
     this.noted = { top: this.box!.scrollTop, height: this.box!.scrollHeight, sight: this.box!.clientHeight };
     if (this.passing() || this.lacksFresh) return;
-    if (catchingUp.value || !looking()) this.away ??= { atEnd: this.atEnd };
+    if (catchingUp.value || !looking()) this.away = this.atEnd ? Math.min(this.away ?? 0, last) : this.away ?? Infinity;
     else if (!this.returns() && last) seen(this.conversation, (this.read = Math.max(this.read, last)));
   }
 
   /** returns leads somebody who was away back to what has passed the screen meanwhile, and says whether it does. */
   private returns(): boolean {
-    const fresh = this.away?.atEnd && this.atEnd && freshIn(dialog(this.conversation));
+    const fresh = (this.away ?? Infinity) < (this.anchor?.seq ?? Infinity) && this.atEnd && freshIn(dialog(this.conversation));
     this.away = undefined;
     if (!fresh || fresh.count <= this.rows.filter((m) => m.seq >= (this.anchor?.seq ?? 0)).length) return false;
     this.fresh = fresh;
@@ -267,12 +292,12 @@ class View {
 
   /** fill moves the part that is on the page when the person comes near its end. */
   private fill() {
-    if (this.lost() && !this.jumps) void this.regain();
+    if (this.lost() && !this.jumps) this.regain();
     if (!this.drawn || this.passing()) return;
     const rows = messagesOf(this.log());
     const shown = this.shown();
     if ((rows.length || this.elsewhere.value) && !shown.length) { // They are deleted, or the server has an older log now.
-      this.away = { atEnd: true }; // What is unread after them stays so.
+      this.away = 0; // What is unread after them stays so.
       return this.toNow();
     }
     const enough = screens * this.box!.clientHeight;
@@ -294,6 +319,7 @@ class View {
   }
 
   private async more(way: 'before' | 'after') {
+    if (this.unchecked) return;
     await grow(this.conversation, this.elsewhere.value ? (this.elsewhere as Signal<Log>) : log(this.conversation), way);
     if (this.elsewhere.value) this.enter(this.elsewhere.value);
   }
@@ -307,17 +333,16 @@ class View {
   }
 
   /** fetch enters the part around a message. Nothing is drawn between that and `then`, when the window does not fit the part yet. */
-  private async fetch(seq: number, then: (entered: boolean) => void) {
+  private async fetch(seq: number, then: (part?: Log) => void) {
     const jump = this.lastJump;
     this.jumps++;
     const part = await around(this.conversation, { around: seq }).catch(() => undefined);
     this.jumps--;
     this.window.value = { ...this.window.value }; // It settles in any case.
     if (jump !== this.lastJump) return;
-    if (part) this.lacksFresh = false;
-    else setTimeout(() => { if (this.box && this.lacksFresh && !this.jumps) this.toFresh(); }, askAgain);
+    if (part && this.unchecked) [this.elsewhere.value, this.unchecked] = [undefined, false];
     if (part?.rows.length) this.enter(part);
-    then(Boolean(part?.rows.length));
+    then(part);
   }
 
   /** jump goes to a message, wherever it is; if it is gone, to the next one. */
@@ -325,8 +350,9 @@ class View {
     this.lastJump++;
     if (messagesOf(this.log()).some((m) => m.seq === seq)) this.land(seq);
     else {
-      void this.fetch(seq, (entered) => {
-        if (entered) this.land(seq);
+      void this.fetch(seq, (part) => {
+        if (part?.rows.length) this.land(seq);
+        else if (part) this.lacksFresh = false;
         else if (!open.value && !this.lacksFresh) refusal.value = t.notLoadedWhy;
       });
     }
@@ -334,7 +360,7 @@ class View {
 
   private land(seq: number) {
     this.anchor = undefined;
-    this.away = { atEnd: false };
+    this.away = Infinity;
     this.lacksFresh = false;
     const rows = messagesOf(this.log());
     const i = Math.min(rows.length - 1, rows.filter((m) => m.seq < seq).length);
@@ -353,7 +379,7 @@ class View {
   /** toNow goes to the newest message. */
   toNow() {
     this.lastJump++;
-    this.lacksFresh = false;
+    this.lacksFresh = this.unchecked = false;
     this.elsewhere.value = undefined;
     this.atEnd = true;
     this.anchor = this.target = undefined;

@@ -2,23 +2,24 @@
 
 import { effect, signal } from '@preact/signals';
 import { invitations } from '../groups/invitations.ts';
-import { requests } from '../store/state.ts';
+import { dialogs, requests } from '../store/state.ts';
 import { wanting } from './follows.ts';
 import { asking } from './pending.ts';
 
-/** askers have the group to which they have invited the person, or 0. */
-export const askers = signal<ReadonlyMap<string, number>>(new Map());
+/** askers have the groups to which they have invited the person, and 0 for any other request. */
+const askers = signal<ReadonlyMap<string, readonly number[]>>(new Map());
 
-effect(() => {
-  const now = [
-    ...[...asking(), ...wanting.value].map((p) => [p.user_id!, 0] as const), ...requests.value.map((d) => [d.peer!, 0] as const),
-    ...invitations.value.map((i) => [i.by!, i.conversation_id!] as const),
-  ];
-  if (now.some(([user]) => !askers.peek().has(user))) askers.value = new Map([...askers.peek(), ...now]);
-});
+/** awaitsYes says whether somebody has asked, and the person has agreed to nothing. */
+export const awaitsYes = (user: string) => Boolean(askers.value.get(user)?.every((group) => !dialogs.value.has(group)));
 
-/** accept lets somebody follow the person. */
-export async function accept(user_id: string) {
-  await wanting.does('Pages.Accept', { user_id });
-  askers.value = new Map([...askers.value].filter(([user]) => user !== user_id));
+export function noteAskers(all: readonly { user_id?: string; group?: number }[]) {
+  const news = all.filter(({ user_id, group = 0 }) => !askers.peek().get(user_id!)?.includes(group));
+  if (news.length) askers.value = news.reduce((next, { user_id, group = 0 }) => next.set(user_id!, [...next.get(user_id!) ?? [], group]), new Map(askers.peek()));
 }
+
+/** noteYes is for a yes that makes no friend, chat or group of the person's. */
+export function noteYes(user: string) { askers.value = new Map([...askers.value].filter(([other]) => other !== user)); }
+
+effect(() => noteAskers([
+  ...asking(), ...wanting.value, ...requests.value.map((d) => ({ user_id: d.peer })), ...invitations.value.map((i) => ({ user_id: i.by, group: i.conversation_id })),
+]));

@@ -13,7 +13,7 @@ import { openPerson } from '../profiles/open.tsx';
 import { post } from '../store/outbox.ts';
 import { me, nameOf, person, type Person } from '../store/state.ts';
 import { number, t } from '../text/all.ts';
-import { accept } from './askers.ts';
+import { noteYes } from './askers.ts';
 import { openOwn, wanting } from './follows.ts';
 import { say } from './words.ts';
 
@@ -67,7 +67,7 @@ export const Wanting = () => (
     <ul class="rows people scroll" onKeyDown={move}>
       {wanting.value.map(({ user_id = '' }) => (
         <Somebody key={user_id} id={user_id}>
-          <button class="button little main" onClick={() => void accept(user_id).catch(() => {})}>{say.accept}</button>
+          <button class="button little main" onClick={() => void wanting.does('Pages.Accept', { user_id }).then(() => noteYes(user_id), () => {})}>{say.accept}</button>
           <button class="button little" onClick={() => void wanting.does('Pages.Decline', { user_id }).catch(() => {})}>{t.decline}</button>
         </Somebody>
       ))}

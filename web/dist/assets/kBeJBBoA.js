@@ -1,1 +1,0 @@
-import{Oi as e,Pt as t}from"./first-CrwvMcL5.js";var n=e(()=>!t.value.length||t.value.includes(`listed_page`));export{n as t};

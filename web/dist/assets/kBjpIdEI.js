@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kJN8q_vj.js","assets/first-CrwvMcL5.js","assets/first-C5AvhInL.css"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCDTlR2D.js";import{xi as n}from"./first-CrwvMcL5.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kDHDGSV6.js`),[]),"./text/ru.ts":()=>n(()=>import(`./kJN8q_vj.js`),__vite__mapDeps([0,1,2])),"./text/zh.ts":()=>n(()=>import(`./kxUrcyIO.js`),[])}),`./text/${t}.ts`,3));export{r as t};

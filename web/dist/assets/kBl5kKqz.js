@@ -1,0 +1,1 @@
+export{t as NewPoll}from"./kBOa_9i6.js";

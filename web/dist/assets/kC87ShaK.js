@@ -1,1 +1,0 @@
-import{Et as e,Sn as t,_t as n,en as r}from"./first-CrwvMcL5.js";function i({dialog:i,says:a,children:o}){return t(`div`,{class:`profile`,children:[t(r,{dialog:i,size:88}),t(`h2`,{dir:`auto`,children:e(i)}),t(`p`,{class:`small soft`,children:n(i)}),a&&t(`p`,{class:`bio`,dir:`auto`,children:a}),o]})}export{i as t};

@@ -1,1 +1,0 @@
-import{t as e}from"./k4OqUFLG.js";import{t}from"./kBvmmLqn.js";import{Rr as n,Sn as r}from"./first-CrwvMcL5.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

@@ -1,0 +1,1 @@
+export{r as confirmed}from"./k0LZZ9qm.js";

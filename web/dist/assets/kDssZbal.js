@@ -1,1 +1,0 @@
-import{gr as e,vn as t,wr as n}from"./first-CrwvMcL5.js";import{t as r}from"./kkpSTeuO.js";var i=e=>t(r.switchAsk,r.switchSays(e.user),r.switchAccount,()=>{n(e).then(e=>e?location.reload():a())});function a(){e.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kiJfCseP.js","assets/first-CrwvMcL5.js","assets/first-C5AvhInL.css","assets/kCZPak2y.js","assets/kB4ECWhe.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCDTlR2D.js";import{xi as n}from"./first-CrwvMcL5.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kiJfCseP.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kCZPak2y.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kB4ECWhe.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

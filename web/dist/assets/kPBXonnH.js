@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kxn9DTK3.js";
