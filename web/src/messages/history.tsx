@@ -271,7 +271,10 @@ class View {
     this.noted = { top: this.box!.scrollTop, height: this.box!.scrollHeight, sight: this.box!.clientHeight };
     if (this.passing() || this.lacksFresh) return;
     if (catchingUp.value || !looking()) this.away = this.atEnd ? Math.min(this.away ?? 0, last) : this.away ?? Infinity;
-    else if (!this.returns() && last) seen(this.conversation, (this.read = Math.max(this.read, last)));
+    else if (!this.returns() && last) {
+      this.read = Math.max(this.read, last);
+      seen(this.conversation, last);
+    }
   }
 
   /** returns leads somebody who was away back to what has passed the screen meanwhile, and says whether it does. */

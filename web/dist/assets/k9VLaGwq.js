@@ -1,1 +1,0 @@
-export{r as askConsent}from"./k0PZJ6Ds.js";

@@ -1,1 +1,0 @@
-export{t as NewPoll}from"./kBOa_9i6.js";

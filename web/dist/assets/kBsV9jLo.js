@@ -1,1 +1,0 @@
-export{t as subscribe}from"./kD7S5mtY.js";

@@ -1,1 +1,0 @@
-export{r as confirmed}from"./k0LZZ9qm.js";

@@ -1,0 +1,1 @@
+export{t as Crowd}from"./kBUxL_60.js";

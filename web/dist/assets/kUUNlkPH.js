@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCV6S8eQ.js","assets/first-Bzpsju8R.js","assets/first-C5AvhInL.css","assets/kBrR2E-p.js","assets/kC7qTLSH.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./k0cNOg-3.js";import{Si as n}from"./first-Bzpsju8R.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kCV6S8eQ.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kBrR2E-p.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kC7qTLSH.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,0 +1,1 @@
+export{t as subscribe}from"./kDOJT1cC.js";
