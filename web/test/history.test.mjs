@@ -318,6 +318,21 @@ story('the line of new messages goes when they were read on another device', asy
   assert.deepEqual(await ann.reads(/\d+ new messages/g), []);
 });
 
+story('when another device has read a part, the line of new messages moves and the rest stays unread', async (world) => {
+  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
+  const talk = await world.direct(ann, bob);
+  await saysMany(bob, talk, 39);
+  const seq = await bob.says(talk, 'Read on the phone');
+  await saysMany(bob, talk, 19);
+  await bob.says(talk, 'The end');
+  await ann.row('The end').click();
+  await ann.log.getByText('60 new messages').waitFor();
+  await ann.call('Receipts.MarkRead', { conversation_id: talk, seq });
+  await ann.log.getByText('20 new messages').waitFor();
+  await pause(1500); // A read marker would have left by now.
+  assert.equal((await ann.dialog(talk)).state.unread, 20);
+});
+
 story('an old part of a chat loses what has expired without a network, and gives way when the chat is cleared', async (world) => {
   const [ann, bob] = [await world.reader('Ann'), await world.reader('Bob')];
   const talk = await world.direct(ann, bob);

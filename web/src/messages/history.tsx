@@ -191,13 +191,12 @@ class View {
     return () => { this.box = undefined; sizes.disconnect(); clearInterval(timer); for (const event of looks) removeEventListener(event, look); };
   }
 
-  /** readElsewhere moves the line of new messages when another device has read past it. Who has not scrolled yet follows it. */
+  /** readElsewhere moves the line of new messages when another device has read past it. If nothing is left, who has not scrolled goes to the end. */
   readElsewhere(d: Dialog, stays: boolean) {
     if (!this.fresh || (d.state?.read ?? 0) <= Math.max(this.fresh.after, this.read)) return;
     this.fresh = freshIn(d);
     this.lacksFresh &&= Boolean(this.fresh);
-    if (stays || this.moved) this.window.value = { ...this.window.value };
-    else if (this.fresh) this.toFresh();
+    if (stays || this.moved || this.fresh) this.window.value = { ...this.window.value };
     else this.toNow();
   }
 

@@ -1,0 +1,1 @@
+export{t as Person}from"./k6k7S9E7.js";

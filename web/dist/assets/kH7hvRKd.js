@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDPcyVCN.js","assets/first-DlKSct0u.js","assets/first-C5AvhInL.css","assets/kCVKh3CD.js","assets/kBpxICyC.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kDB5uau0.js";import{Si as n}from"./first-DlKSct0u.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kDPcyVCN.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kCVKh3CD.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kBpxICyC.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};
