@@ -8,11 +8,14 @@ const server = process.env.KITH ?? 'http://127.0.0.1:8000';
 /** Without the script there is nothing to see but a background, and only it knows whether that is to be light or dark. */
 const waitForColours = (html: string) => html.replace('<script type="module"', '<script type="module" blocking="render"');
 
-/** The client of Centrifuge is a fifth of the first load. Its debug log is never on. Its private members begin with _, and it names none of them in a string. */
+/**
+ * The client of Centrifuge is a fifth of the first load. Its debug log is never on, and with one address it uses no transport but WebSocket.
+ * Its private members begin with _, and it names none of them in a string.
+ */
 function shrinkCentrifuge(code: string, id: string) {
   if (!id.includes('/node_modules/centrifuge/')) return null;
-  const silent = code.replace(/^ *(this|self)\._debug\(.*\);$/gm, ';');
-  return minifySync(id, silent, { module: true, compress: false, mangle: false, mangleProps: { include: /^_[a-z]/ } }).code;
+  const needed = code.replace(/^ *(this|self)\._debug\(.*\);$/gm, ';').replace(/return new (Webtransport|HttpStream|Sse|Sockjs)Transport\(/g, 'throw void (');
+  return minifySync(id, needed, { module: true, compress: false, mangle: false, mangleProps: { include: /^_[a-z]/ } }).code;
 }
 
 // The built files are committed and embedded in the server; `make web` builds them. The
