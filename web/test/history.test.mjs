@@ -230,6 +230,24 @@ story('links lead back and forth to messages that the device lacks, and only wha
   }
 });
 
+story('a link past unread messages leaves them unread, and a button leads back to them', async (world) => {
+  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
+  const talk = await world.direct(ann, bob);
+  await bob.says(talk, 'Good morning');
+  await saysMany(bob, talk, 78);
+  const seq = await bob.says(talk, 'The end');
+  await ann.row('The end').waitFor();
+  await ann.page.evaluate((to) => { location.hash = to; }, `#/c/${talk}/${seq}`);
+  await until(true, () => isInView(ann, 'The end'));
+  await pause(1500); // A read marker would have left by now.
+  assert.equal((await ann.dialog(talk)).state.unread, 80);
+  await world.pictured(ann, 'past-unread');
+  await ann.page.getByRole('button', { name: '80 new messages' }).click();
+  await until(true, () => isInView(ann, 'Good morning'));
+  await until(true, async () => (await ann.dialog(talk)).state.unread < 80);
+  assert.ok((await ann.dialog(talk)).state.unread > 60);
+});
+
 story('unread messages that cannot be fetched stay unread if the network returns between two tries', async (world) => {
   const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
   const talk = await world.direct(ann, bob);
@@ -383,8 +401,9 @@ story('the reader keeps their place if the network goes again just after a long 
   await saysMany(bob, talk, 30);
   await ann.page.evaluate((to) => { location.hash = to; }, `#/c/${talk}/${seq}`);
   await until(true, () => isInView(ann, 'A mistake'));
+  const place = async () => (await ann.log.locator(`[data-seq="${seq - 1}"]`).boundingBox()).y;
+  const before = await place();
   await ann.goesOffline();
-  const [top] = await inView(ann);
   await bob.call('Messages.Revoke', { conversation_id: talk, seq });
   for (let i = 0; i < 2; i++) await saysMany(bob, talk, 300);
   await ann.page.exposeFunction('cut', () => ann.link.cut());
@@ -400,10 +419,10 @@ story('the reader keeps their place if the network goes again just after a long 
   await until('cut', () => ann.link.state);
   await ann.page.getByText('Offline.').waitFor();
   await pause(6000); // Its request has failed by then.
-  assert.equal((await inView(ann))[0], top);
+  assert.equal(await place(), before);
   ann.link.mend();
   await ann.seesNoMore('A mistake');
-  assert.equal((await inView(ann))[0], top);
+  assert.equal(await place(), before);
 });
 
 story('what comes while the window is behind others stays unread, also after another device has read the rest', async (world) => {

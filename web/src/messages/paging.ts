@@ -4,7 +4,7 @@
 import type { Signal } from '@preact/signals';
 import { call } from '../api/link.ts';
 import type { Event } from '../api/types.gen.ts';
-import { after, firstSeq, fromPage, isMessage, lastSeq, newer, older, without, type Log, type Page } from '../store/log.ts';
+import { after, firstSeq, fromPage, lastSeq, messagesOf, newer, older, type Log, type Page } from '../store/log.ts';
 import { hear, page } from '../store/sync.ts';
 import { askPolls } from './polls.ts';
 import { askReactions } from './reactions.tsx';
@@ -14,16 +14,14 @@ type Where = { before: number } | { after: number } | { around: number } | { at:
 /** read asks for a page and for what belongs to its messages. It applies what is edited and deleted meanwhile. */
 async function read(conversation: number, where: Where): Promise<Page> {
   const meanwhile: Event[] = [];
-  const hidden: number[] = [];
   const stop = hear((e) => {
-    if (e.conversation === conversation && e.type !== 'MessageSent') meanwhile.push(e as Event);
-    if (e.type === 'MessagesHidden' && e.body.conversation_id === conversation) hidden.push(...e.body.seqs ?? []);
+    if ((e.type === 'MessagesHidden' ? e.body.conversation_id : e.conversation) === conversation && e.type !== 'MessageSent') meanwhile.push(e as Event);
   });
   try {
     const answer = await call('Messages.History', { conversation_id: conversation, limit: page, ...where });
     const messages = messagesOf(fromPage(answer));
     await Promise.all([askReactions(conversation, messages.map((m) => m.seq)), askPolls(conversation, messages)]);
-    return { ...answer, events: [...without(meanwhile.reduce(after, fromPage(answer)), hidden).rows] };
+    return { ...answer, events: [...meanwhile.reduce(after, fromPage(answer)).rows] };
   } finally { stop(); }
 }
 
@@ -51,5 +49,3 @@ export function meet(part: Log, tail: Log): Log | undefined {
   if (part.after && (from === undefined || (lastSeq(part) ?? 0) < from)) return undefined;
   return { rows: [...part.rows.filter((r) => r.seq < (from ?? Infinity)), ...tail.rows], before: part.before, after: false };
 }
-
-export const messagesOf = (log: Log) => log.rows.filter(isMessage);

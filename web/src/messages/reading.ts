@@ -15,20 +15,20 @@ export const looking = () => document.visibilityState === 'visible' && document.
 
 /** seen says that a message and all before it were on the screen. */
 export function seen(conversation: number, seq: number) {
-  if (looking() && note(conversation, seq) && !open.value) tabs.postMessage([place(), conversation, seq]);
+  if (looking() && move(conversation, seq)) tabs.postMessage([place(), conversation, seq]);
 }
 
-/** note moves the marker, and says whether it has moved. */
-function note(conversation: number, seq: number): boolean {
+/** move moves the marker, and says whether it has moved. */
+function move(conversation: number, seq: number): boolean {
   const before = dialog(conversation);
   change(conversation, (d) => readTo(d, seq, log(conversation).value, me.value));
   if (dialog(conversation)?.untold) tellSoon();
   return dialog(conversation) !== before;
 }
 
-/** tabs tell each other what was read without a network, because only one of them keeps the dialogs. */
+/** tabs tell each other what was read, because only one of them keeps the dialogs, and the server may not hear of it before a tab is closed. */
 const tabs = new BroadcastChannel('kith-read');
-tabs.onmessage = ({ data: [whose, conversation, seq] }: MessageEvent<[string, number, number]>) => { if (whose === place()) note(conversation, seq); };
+tabs.onmessage = ({ data: [whose, conversation, seq] }: MessageEvent<[string, number, number]>) => { if (whose === place()) move(conversation, seq); };
 
 async function tell() {
   timer = open.value && (catchingUp.value || outbox.value.some(shields)) ? self.setTimeout(tell, 1000) : 0; // After a restore, a seq may be another message.

@@ -21,6 +21,7 @@ export const empty: Log = { rows: [], before: true, after: false };
 
 const isRow = (e: Event): e is Row => e.type === 'MessageSent' || e.type === 'Hole';
 export const isMessage = (row: Row): row is Message => row.type === 'MessageSent';
+export const messagesOf = (log: Log) => log.rows.filter(isMessage);
 
 /** firstSeq is where older messages end, lastSeq where newer ones begin. */
 export const firstSeq = (log: Log) => { const row = log.rows[0]; return row && (isMessage(row) ? row.seq : row.body.from ?? row.seq); };
@@ -99,6 +100,8 @@ export function after(log: Log, event: Event): Log {
       return event.body.message ? says(log, event.body.seq!, event.body.message) : log;
     case 'MessageRevoked':
       return says(log, event.body.seq!, { revoked: true });
+    case 'MessagesHidden':
+      return without(log, event.body.seqs ?? []);
     case 'MessagesExpired': {
       const { from = 0, through = 0 } = event.body;
       return dropping(log, (seq) => seq >= from && seq <= through);

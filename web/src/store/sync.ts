@@ -54,8 +54,7 @@ function expire() {
     const preview = { ...empty, rows: d.state?.last ? [d.state.last as Message] : [] };
     const gone = expired([...there.value.rows, ...preview.rows, ...visited.get(id)?.value?.rows ?? []], now);
     if (!gone.length) continue;
-    there.value = without(there.value, gone);
-    changeOld(id, (part) => without(part, gone));
+    changeLog(id, (part) => without(part, gone));
     change(id, () => ({ ...d, state: { ...d.state, last: without(preview, gone).rows[0] ?? there.value.rows.findLast(isMessage) } }));
     for (const seq of new Set(gone)) tell({ type: 'MessagesExpired', seq: 0, at: now, body: { from: seq, through: seq } }, id);
   }
@@ -88,8 +87,7 @@ function happened(conversation: number, event: Event) {
   batch(() => {
     const there = log(conversation);
     const overtaken = event.type === 'MessageSent' && event.seq! <= (dialogs.value.get(conversation)?.state?.head ?? 0) && beginsAfter(there.value, event.seq!); // By a sync.
-    if (!overtaken) there.value = cut(after(there.value, event), visited.has(conversation) ? Infinity : 4 * page);
-    changeOld(conversation, (part) => after(part, event));
+    if (!overtaken) changeLog(conversation, (part) => cut(after(part, event), visited.has(conversation) ? Infinity : 4 * page));
     change(conversation, (d) => dialog.after(d, event, me.value));
     tell(event, conversation);
   });
@@ -107,7 +105,7 @@ const touchesList = new Set<Event['type']>([
 /** own is an event of the person's own log. */
 function own(event: Event) {
   tell(event);
-  if (event.type === 'MessagesHidden') changeOld(event.body.conversation_id!, (part) => without(part, event.body.seqs ?? []));
+  if (event.type === 'MessagesHidden') changeLog(event.body.conversation_id!, (part) => after(part, event));
   if (event.type === 'DialogLeft') forget(event.body.conversation_id!);
   if (event.type === 'ProfileChanged' || event.type === 'MarkChanged' || event.type === 'StatusChanged') void profiles([me.value]);
   if (event.type === 'ContactChanged' || event.type === 'FriendChanged' || event.type === 'PersonBlocked' || event.type === 'PersonUnblocked') {
@@ -217,13 +215,12 @@ function synced({ dialog: item, left, reset, more, through = 0, events = [], hid
   const { untold = 0 } = dialogs.value.get(id) ?? {};
   const newer = meanwhile.flatMap(([conversation, event]) => (conversation === id && event.seq! > through ? [event] : []));
   dialogs.value = new Map(dialogs.value).set(id, newer.reduce((d, event) => dialog.after(d, event, me.value), item!));
-  const there = log(id);
   if (item!.info?.type !== 'TRIBE') { // Its posts are asked for each time.
-    const now = reset || more ? { ...fromPage({ events }), before: true } : events.reduce(after, there.value);
-    there.value = without(newer.reduce(after, now), hidden);
-    changeOld(id, (part) => (reset || more ? undefined : without([...events, ...newer].reduce(after, part), hidden))); // The screen asks for it again.
+    if (reset || more) replaceLog(id, { ...fromPage({ events }), before: true });
+    else changeLog(id, (part) => events.reduce(after, part));
+    changeLog(id, (part) => without(newer.reduce(after, part), hidden));
   }
-  if (untold) change(id, (d) => ({ ...dialog.readTo(d, untold, there.value, me.value), untold }));
+  if (untold) change(id, (d) => ({ ...dialog.readTo(d, untold, log(id).value, me.value), untold }));
 }
 
 /** forget drops what this device has of a conversation that the person has left. */
@@ -272,9 +269,8 @@ async function again(conversation: number, seq: number) {
   const { events = [] } = await call('Messages.History', { conversation_id: conversation, around: seq, limit: 1 });
   const message = find(fromPage({ events }), seq)?.body;
   if (!message || find(log(conversation).value, seq)?.body.revoked) return;
-  const [there, edit] = [log(conversation), { type: 'MessageEdited', seq: 0, body: { seq, message } } as Event];
-  there.value = after(there.value, edit);
-  changeOld(conversation, (part) => after(part, edit));
+  const edit = { type: 'MessageEdited', seq: 0, body: { seq, message } } as Event;
+  changeLog(conversation, (part) => after(part, edit));
   tell(edit, conversation);
 }
 
@@ -297,9 +293,16 @@ export type Old = Signal<Log | undefined>;
 /** visited are the conversations on the screen. */
 const visited = new Map<number, Old | undefined>();
 
-function changeOld(conversation: number, how: (part: Log) => Log | undefined) {
+/** changeLog changes all that this device has of a log: the newest part, and an old one. */
+function changeLog(conversation: number, how: (part: Log) => Log) {
+  for (const part of [log(conversation), visited.get(conversation)]) if (part?.value) part.value = how(part.value);
+}
+
+/** replaceLog gives up all that this device has of a log for a newest part. The screen asks again for what it shows. */
+function replaceLog(conversation: number, newest: Log) {
   const old = visited.get(conversation);
-  if (old?.value) old.value = how(old.value);
+  if (old) old.value = undefined;
+  log(conversation).value = newest;
 }
 
 /** visit keeps the newest part of a conversation up to date while it is on the screen, and an old one. */

@@ -1,1 +1,0 @@
-import{Tr as e,_r as t,yn as n}from"./first-DMJktPRp.js";import{t as r}from"./kD_QTPEg.js";var i=t=>n(r.switchAsk,r.switchSays(t.user),r.switchAccount,()=>{e(t).then(e=>e?location.reload():a())});function a(){t.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

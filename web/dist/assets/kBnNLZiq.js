@@ -1,0 +1,1 @@
+export{t as Person}from"./kB_-O08t.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kzavx0Ft.js","assets/first-DMJktPRp.js","assets/first-C5AvhInL.css","assets/kBBdmkeU.js","assets/k_icHJMX.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kDZ07xOS.js";import{Si as n}from"./first-DMJktPRp.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kzavx0Ft.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kBBdmkeU.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./k_icHJMX.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,0 +1,1 @@
+export{o as position}from"./k9jjYKV6.js";

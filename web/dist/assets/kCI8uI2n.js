@@ -1,0 +1,1 @@
+export{a as renew,o as renews}from"./kCq-mO-U.js";

@@ -1,1 +1,0 @@
-export{t as Person}from"./k6k7S9E7.js";

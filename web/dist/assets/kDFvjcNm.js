@@ -1,1 +1,0 @@
-export{t as Crowd}from"./kC7gT3uG.js";

@@ -1,0 +1,1 @@
+export{r as confirmed}from"./kB8NVw3C.js";

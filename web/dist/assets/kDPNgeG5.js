@@ -1,1 +1,0 @@
-export{t as NewPoll}from"./kD7UGH3F.js";

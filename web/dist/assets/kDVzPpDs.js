@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kaDD_VQz.js";

@@ -1,1 +1,0 @@
-export{a as renew,o as renews}from"./k5PKBA-5.js";

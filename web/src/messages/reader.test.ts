@@ -1,0 +1,52 @@
+import { expect, test } from 'vitest';
+import type { Log, Row } from '../store/log.ts';
+import { after, firstUnread, type Reader } from './reader.ts';
+
+const logOf = (first: number, last: number, more: Partial<Log> = {}): Log => ({
+  rows: Array.from({ length: last - first + 1 }, (_, i) => ({ type: 'MessageSent', seq: first + i, by: 'bob', body: {} }) as Row), before: first > 1, after: false, ...more,
+});
+
+test('the first unread message is the one that the log has, or the least that it can be', () => {
+  expect(firstUnread(logOf(1, 9), { read: 9 }, 'ann', 0)).toBe(Infinity);
+  expect(firstUnread(logOf(1, 9), { read: 4, unread: 5 }, 'ann', 0)).toBe(5);
+  expect(firstUnread(logOf(1, 9), { read: 4, unread: 5 }, 'ann', 7)).toBe(8);
+  expect(firstUnread(logOf(1, 9), { read: 4, unread: 5 }, 'ann', 9)).toBe(Infinity);
+  expect(firstUnread(logOf(7, 9), { read: 4, unread: 3 }, 'ann', 0)).toBe(7); // 5 and 6 were no messages.
+  expect(firstUnread(logOf(7, 9), { read: 4, unread: 5 }, 'ann', 0)).toBe(5);
+  expect(firstUnread(logOf(7, 9, { after: true }), { read: 4, unread: 3 }, 'ann', 0)).toBe(5); // The three may be anywhere.
+});
+
+interface Step { first: number; looks?: boolean; scrolledOn?: boolean; newest?: number }
+
+/** through is a reader after some sights of ten messages each, in a chat where nothing was read. */
+const through = (is: Reader['is'], ...steps: Step[]) => steps.reduce<Reader>((reader, { first, looks = true, scrolledOn = false, newest = 100 }) => {
+  const last = first && first + 9;
+  return after(reader, { first, last, atEnd: !first || last === newest, scrolledOn }, looks, reader.passed < newest ? reader.passed + 1 : Infinity, newest);
+}, { passed: 0, is });
+
+test('who scrolls on passes messages, however fast, and also in a window that is behind others', () => {
+  expect(through('ahead', { first: 1 }, { first: 50, scrolledOn: true })).toEqual({ passed: 59, is: 'reading' });
+  expect(through('ahead', { first: 1 }, { first: 50, scrolledOn: true, looks: false }, { first: 50 })).toEqual({ passed: 59, is: 'reading' });
+});
+
+test('who watches the end passes a flood, but not one that comes while they are away or the chat is hidden', () => {
+  const watching = { first: 1, newest: 10 };
+  expect(through('ahead', watching, { first: 91 })).toEqual({ passed: 100, is: 'following' });
+  expect(through('ahead', { first: 0, newest: 0 }, { first: 91 })).toEqual({ passed: 100, is: 'following' });
+  expect(through('ahead', watching, { first: 91, looks: false }, { first: 91 })).toEqual({ passed: 10, is: 'ahead' });
+  expect(through('ahead', watching, { first: 0 }, { first: 91 })).toEqual({ passed: 10, is: 'ahead' });
+});
+
+test('a screen that lands at the end by itself passes nothing, also if it was empty in between', () => {
+  expect(through('ahead', { first: 1 }, { first: 91 })).toEqual({ passed: 10, is: 'ahead' });
+  expect(through('ahead', { first: 1 }, { first: 0 }, { first: 0 }, { first: 91 }, { first: 91 })).toEqual({ passed: 10, is: 'ahead' });
+  expect(through('ahead', { first: 80 }, { first: 91, scrolledOn: true })).toEqual({ passed: 0, is: 'ahead' });
+});
+
+test('a link passes nothing, until the person has scrolled to the end or back to what is unread', () => {
+  expect(through('visiting', { first: 50 }, { first: 60, scrolledOn: true })).toEqual({ passed: 0, is: 'visiting' });
+  expect(through('visiting', { first: 91 })).toEqual({ passed: 0, is: 'visiting' });
+  expect(through('visiting', { first: 50 }, { first: 91, scrolledOn: true })).toEqual({ passed: 100, is: 'following' });
+  expect(through('visiting', { first: 50 }, { first: 1 })).toEqual({ passed: 10, is: 'reading' });
+  expect(through('visiting', { first: 1, looks: false })).toEqual({ passed: 0, is: 'visiting' });
+});

@@ -1,0 +1,39 @@
+// What counts as read. The marker is one number, so it may not move past a message that the person
+// has neither seen nor chosen to pass, however the screen has got there. These functions change nothing.
+
+import type { DialogState } from '../api/types.gen.ts';
+import { beginsAfter, messagesOf, type Log } from '../store/log.ts';
+
+export interface Reader {
+  /** The person has seen all messages up to this seq, or has chosen to pass them. */
+  passed: number;
+  is: 'reading'   // Nothing unread is above the screen.
+    | 'following' // They watch new messages come, however fast.
+    | 'visiting'  // A link has led them here, maybe past unread messages.
+    | 'ahead';    // The screen is past unread messages, and they have not chosen that.
+}
+
+/** A Sight is what is on the screen. */
+export interface Sight {
+  first: number; // The seqs of the first and of the last message; 0 without any.
+  last: number;
+  atEnd: boolean;
+  scrolledOn: boolean; // The person has scrolled down to here.
+}
+
+/** firstUnread is the seq of the first unread message that the person has not passed. If the log may lack it, it is the least that it can be. */
+export function firstUnread(log: Log, { read = 0, unread }: DialogState, me: string, passed: number): number {
+  if (!unread) return Infinity;
+  const from = Math.max(read, passed) + 1;
+  const rows = messagesOf(log).filter((m) => m.seq >= from && m.by !== me);
+  return beginsAfter(log, from) && (log.after || rows.length < unread) ? from : rows[0]?.seq ?? Infinity;
+}
+
+/** after is what a reader is after a sight. unread is their firstUnread, and newest the seq of the last message in the log. */
+export function after({ passed, is }: Reader, { first, last, atEnd, scrolledOn }: Sight, looks: boolean, unread: number, newest: number): Reader {
+  const watches = is === 'following' && looks && last > 0;
+  const passes = watches || (scrolledOn && (is === 'reading' || (is === 'visiting' && atEnd)));
+  if (!passes && is === 'visiting' && (!looks || unread < first)) return { passed, is }; // Until they look, the device may not know what is unread.
+  if (!passes && unread < (first || Infinity)) return { passed, is: 'ahead' };
+  return { passed: Math.max(passed, looks || scrolledOn ? last : 0), is: looks && atEnd && (watches || last === newest) ? 'following' : 'reading' };
+}
