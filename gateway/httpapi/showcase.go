@@ -121,9 +121,10 @@ func sitesAt(all []Site, host string) []Site {
 
 // showFrom responds with a page or a picture of the first tenant that has it.
 func (d *Door) showFrom(x *exchange, sites []Site, place *pb.FilePlace, client bool) *problem {
+	from := limit.SiteOf(d.client(x)).Addr() // One customer has many addresses, and must not get a share of the transfers for each.
 	for _, site := range sites {
 		var p *problem
-		if x.caller, x.place = limit.Stranger(site.Tenant, d.client(x)), place; place.Ref != "" {
+		if x.caller, x.place = limit.Stranger(site.Tenant, from), place; place.Ref != "" {
 			p = d.showPicture(x)
 		} else {
 			p = d.showPage(x, &showcase.Visit{Origin: site.origin(), Client: client})
