@@ -42,6 +42,9 @@ func (l *Language) Day(t time.Time) string { return t.Format(l.day) }
 // A span is a part of a text, which may be a link.
 type span struct{ Text, Link string }
 
+// maxSpans bounds the links of a text to about 50, since each takes two. Further ones stay words: a link takes far longer to render.
+const maxSpans = 100
+
 // written finds the addresses in a text, without the punctuation after them.
 var written = regexp.MustCompile(`(?i)https?://[^\s<>"]*[^\s<>".,;:!?)»”’。，]`)
 
@@ -50,17 +53,21 @@ func spans(text *pb.Text) (all []span) {
 	units, done := utf16.Encode([]rune(text.Text)), 0
 	for _, e := range slices.SortedFunc(slices.Values(text.Entities), func(a, b *pb.TextEntity) int { return cmp.Compare(a.Offset, b.Offset) }) {
 		from, to := int(e.Offset), int(e.Offset)+int(e.Length)
-		if address := webAddress(e.Value); e.Type == "link" && address != nil && from >= done && to <= len(units) {
-			all = append(appendPlain(all, string(utf16.Decode(units[done:from]))), span{string(utf16.Decode(units[from:to])), address.String()})
-			done = to
+		address := webAddress(e.Value)
+		if e.Type != "link" || address == nil || from < done || to > len(units) {
+			continue
 		}
+		if all, done = appendPlain(all, string(utf16.Decode(units[done:from]))), from; len(all) >= maxSpans {
+			break
+		}
+		all, done = append(all, span{string(utf16.Decode(units[from:to])), address.String()}), to
 	}
 	return appendPlain(all, string(utf16.Decode(units[done:])))
 }
 
 func appendPlain(all []span, text string) []span {
 	done := 0
-	for _, at := range written.FindAllStringIndex(text, -1) {
+	for _, at := range written.FindAllStringIndex(text, max(0, maxSpans-len(all))/2) {
 		if address := webAddress(text[at[0]:at[1]]); address != nil {
 			all, done = append(all, span{Text: text[done:at[0]]}, span{text[at[0]:at[1]], address.String()}), at[1]
 		}
