@@ -33,6 +33,10 @@ var filmBoxes = map[string][]string{
 	"trak": {"tkhd", "mdia", "edts", "tref", "trgr", "tapt"},
 	"mdia": {"mdhd", "hdlr", "minf", "elng"},
 	"minf": {"vmhd", "smhd", "nmhd", "sthd", "gmhd", "hmhd", "hdlr", "dinf", "stbl"},
+	"stbl": {"stsd", "stts", "ctts", "cslg", "stsc", "stsz", "stz2", "stco", "co64", "stss", "stps", "stsh", "stdp", "padb", "sdtp", "sbgp", "csgp", "sgpd", "subs", "saiz", "saio", "senc"},
+	"dinf": {"dref"},
+	"edts": {"elst"},
+	"mvex": {"mehd", "trex", "trep", "leva"},
 	"moof": {"mfhd", "traf"},
 	"traf": {"tfhd", "tfdt", "trun", "sbgp", "sgpd", "sdtp", "subs"},
 }
@@ -147,6 +151,12 @@ func (w *filmWalk) keep(b box) {
 		if !slices.Contains(playedHandlers, w.handler(b)) {
 			w.metadataTracks = append(w.metadataTracks, b)
 		}
+		handler := w.find(b, "mdia", "hdlr") // It ends with a name, which an editor may take from the person or the device.
+		w.blanks = append(w.blanks, span{handler.body + 24, handler.end})
+	case "dref": // After their flags, its entries may have the paths of other files.
+		for entry := range w.boxes(box{body: b.body + 8, end: b.end}) {
+			w.blanks = append(w.blanks, span{entry.body + 4, entry.end})
+		}
 	case "mvhd", "tkhd", "mdhd":
 		// After the version and the flags, they say when they were made and changed.
 		times := int64(8)
@@ -172,6 +182,9 @@ func (w *filmWalk) blankSamples(table box) {
 		offsets, width = content("co64", 8), 8
 	}
 	runs, sizes := content("stsc", 8), content("stsz", 4)
+	if w.find(table, "stz2").name != "" {
+		w.refuse("a track with metadata has compact sizes")
+	}
 	if len(sizes) < 8 {
 		return
 	}

@@ -284,3 +284,27 @@ func TestManyTinySamplesShareTheirReadsAndWrites(t *testing.T) {
 		t.Errorf("the film took %d writes (%v), or is not what it should be; want a few", n, err)
 	}
 }
+
+func TestNoNameStaysInTheDescriptionOfATrack(t *testing.T) {
+	media := func(parts ...string) string { return atom("trak", atom("mdia", parts...)) }
+	hidden := atom("udta", canary)
+	for name, movie := range map[string]string{
+		"the name of a track":     media(atom("hdlr", numbers(0, 0), "vide", numbers(0, 0, 0), canary)),
+		"the path of its source":  media(atom("minf", atom("dinf", atom("dref", numbers(0, 1), atom("alis", numbers(1), canary))))),
+		"beside that path":        media(atom("minf", atom("dinf", hidden))),
+		"among its tables":        track("vide", hidden),
+		"among its cuts":          atom("trak", atom("edts", hidden)),
+		"among fragment defaults": atom("mvex", hidden),
+	} {
+		if got, err := cleanFilm(t, []byte(fileType+atom("moov", movie))); err != nil || bytes.Contains(got, []byte(canary)) {
+			t.Errorf("%s: %v, %q", name, err, got)
+		}
+	}
+}
+
+func TestPlacesWithCompactSizesDoNotPassAsClean(t *testing.T) {
+	places := track("meta", atom("stco", numbers(0, 1, 24)), atom("stsc", numbers(0, 1, 1, 1, 1)), atom("stz2", numbers(0, 8, 1), "\x06"))
+	if got, err := cleanFilm(t, []byte(fileType+atom("mdat", canary)+atom("moov", track("vide"), places))); !errors.Is(err, ErrNotFilm) {
+		t.Errorf("error = %v with %q, want ErrNotFilm", err, got)
+	}
+}
