@@ -355,6 +355,18 @@ func TestAnAnswerInJSONIsReviewedWithoutItsEscapes(t *testing.T) {
 	}
 }
 
+// A program can ask for JSON in its question.
+func TestEscapesHideNoWordWithoutAResponseFormat(t *testing.T) {
+	answers := []http.HandlerFunc{
+		says(modelDone, `{"content":"[\"\\u00"}`, `{"content":"6diracle pills\"]"}`),
+		says(modelDone, `{"content":"[\"green"}`, `{"content":"\\ntea\"]"}`),
+	}
+	w := newAIWorld(t, &standin.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool { answers[n/2](w, r); return true }})
+	for n, want := range []string{`"content":null`, "content_filter", `"finish_reason":"stop"`, `"finish_reason":"stop"`} {
+		w.asks("hello", fmt.Sprint(`"stream":`, n%2 == 1)).want(t, 200, want)
+	}
+}
+
 func TestTheAIAPIAsksForTheAgeAndIsStricterWithMinors(t *testing.T) {
 	w := newAIWorld(t, standin.New(), "tenants.demo.policy.ask_age=true", "tenants.demo.policy.least_age=13",
 		"tenants.demo.review.rules.drink.words=beer", "tenants.demo.review.rules.drink.minors_only=true")

@@ -95,9 +95,7 @@ func (c *chat) answer(ctx context.Context) error {
 // reviewed passes the text of the answer on as it is reviewed. JSON is held until it is whole, because an escape can hide a word.
 func (c *chat) reviewed(ctx context.Context) (review.Verdict, error) {
 	if !strings.Contains(unquoted(string(c.req.ResponseFormat)), "json") {
-		return c.Reviewer.Answer(ctx, c.Strict,
-			func(write func(string) error) error { return c.converse(ctx, write) },
-			func(text string) error { return c.release(ctx, text) })
+		return c.streamed(ctx)
 	}
 	var whole strings.Builder
 	ended := c.converse(ctx, func(text string) error {
@@ -112,6 +110,21 @@ func (c *chat) reviewed(ctx context.Context) (review.Verdict, error) {
 		return verdict, err
 	}
 	return verdict, cmp.Or(c.release(ctx, whole.String()), ended)
+}
+
+// streamed is reviewed for plain text. That may be JSON all the same, so if it has escapes, it is reviewed again without them at its end.
+func (c *chat) streamed(ctx context.Context) (review.Verdict, error) {
+	verdict, ended := c.Reviewer.Answer(ctx, c.Strict,
+		func(write func(string) error) error { return c.converse(ctx, write) },
+		func(text string) error { return c.release(ctx, text) })
+	failed := ended != nil && !errors.Is(ended, models.ErrTooLarge) && !errors.Is(ended, models.ErrTooLong) // Then the reply is an error.
+	if verdict.Blocked || failed || !escapes.MatchString(c.text.String()) {
+		return verdict, ended
+	}
+	if again, err := c.Reviewer.WholeAnswer(ctx, unquoted(c.text.String()), c.Strict); err != nil || again.Blocked {
+		return again, err
+	}
+	return verdict, ended
 }
 
 // converse asks the model, and again with the results of Kith's tools, until it has answered. The limits of an answer hold
