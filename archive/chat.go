@@ -69,20 +69,27 @@ func (w *writer) chat(ref entity.Ref) error {
 
 // describe returns the name of a group, a tribe or a room, as far as the person can see it. For those who run it, texts has
 // what it says about itself, which they may have written.
-func describe(v *entity.View, id uint64) (name string, texts []string) {
-	tribe, _ := entity.Ask[*pb.GetTribeResponse](v, &pb.GetTribeRequest{ConversationId: id}) // Each is refused if it is something else.
-	group, _ := entity.Ask[*pb.GetGroupResponse](v, &pb.GetGroupRequest{ConversationId: id})
-	room, _ := entity.Ask[*pb.GetRoomResponse](v, &pb.GetRoomRequest{ConversationId: id})
+func describe(v *entity.View, id uint64) (name string, texts []string, err error) {
+	var room *pb.GetRoomResponse
+	var tribe *pb.GetTribeResponse
+	group, refused := entity.Ask[*pb.GetGroupResponse](v, &pb.GetGroupRequest{ConversationId: id}) // Each is refused if it is something else.
+	switch {
+	case refused != nil && damage(refused) == nil:
+		room, refused = entity.Ask[*pb.GetRoomResponse](v, &pb.GetRoomRequest{ConversationId: id})
+	case group.GetRole() >= pb.Role_ADMIN:
+		tribe, refused = entity.Ask[*pb.GetTribeResponse](v, &pb.GetTribeRequest{ConversationId: id})
+	}
 	if group.GetRole() >= pb.Role_ADMIN || room.GetStanding() >= pb.RoomStanding_ADMIN {
 		texts = []string{tribe.GetDescription(), tribe.GetRules(), tribe.GetQuestion(), group.GetAnnouncement(), room.GetRoom().GetAnnouncement()}
 	}
-	return cmp.Or(group.GetName(), room.GetRoom().GetName()), slices.DeleteFunc(texts, func(text string) bool { return text == "" })
+	return cmp.Or(group.GetName(), room.GetRoom().GetName()), slices.DeleteFunc(texts, func(text string) bool { return text == "" }), damage(refused)
 }
 
 // about begins the first page of a conversation with what that says about itself.
 func (b *book) about(id uint64) error {
-	err := b.w.Source(func(v *entity.View) { _, b.data.About = describe(v, id) })
-	if err != nil || len(b.data.About) == 0 {
+	var damaged error
+	err := b.w.Source(func(v *entity.View) { _, b.data.About, damaged = describe(v, id) })
+	if err = cmp.Or(err, damaged); err != nil || len(b.data.About) == 0 {
 		return err
 	}
 	err = b.turn()

@@ -82,7 +82,7 @@ func (w *writer) entitle(id uint64) error {
 			if now.GetInfo().GetType() == pb.Conversation_THREAD {
 				title = w.say("Comments on a post")
 			} else if dialog == nil && now == nil {
-				title, _ = describe(v, id)
+				title, _, _ = describe(v, id) // If its chat is written, that reports damage.
 			}
 		}
 	})
