@@ -51,20 +51,25 @@ var playedHandlers = []string{"vide", "soun", "auxv"}
 // A second call changes nothing, or finishes the work of an interrupted one. The caller syncs f.
 // It returns for how long it has had a core, also after an error. A real film needs a few milliseconds.
 func (c *Cleaner) Film(ctx context.Context, f *os.File) (worked time.Duration, err error) {
-	if err = c.film(ctx, f, usualShare, &worked); errors.Is(err, ErrNotFilm) {
-		err = c.film(ctx, f, 1, &worked) // It may only have had too many parts for that.
+	if worked, err = c.film(ctx, f, usualShare); !errors.Is(err, ErrNotFilm) {
+		return worked, err
 	}
-	return worked, err
+	more, err := c.film(ctx, f, 1) // It may only have had too many parts for that.
+	return worked + more, err
 }
 
 // film cleans a film that has at most a share of the most boxes and samples.
-func (c *Cleaner) film(ctx context.Context, f *os.File, share int, worked *time.Duration) error {
+func (c *Cleaner) film(ctx context.Context, f *os.File, share int) (worked time.Duration, err error) {
 	turn, err := c.take(ctx, min(filmMemoryBytes/int64(share), c.budget()), share == 1)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	defer turn.end()
-	defer func() { *worked += turn.worked + time.Since(turn.since) }()
+	err = cleanInTurn(ctx, f, share, turn)
+	return turn.worked + time.Since(turn.since), err
+}
+
+func cleanInTurn(ctx context.Context, f *os.File, share int, turn *turn) error {
 	info, err := f.Stat()
 	if err != nil {
 		return fmt.Errorf("read the film: %w", err)
