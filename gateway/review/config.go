@@ -30,7 +30,7 @@ type Config struct {
 // A Rule forbids the texts of one category.
 type Rule struct {
 	// Words has whole words and phrases; one that ends in * also finds longer words. They are found in spite of capitals,
-	// accents, repeated letters, look-alikes, digits for letters, and what stands between their letters. Chinese ones need both their forms.
+	// accents, repeated letters, look-alikes, digits for letters, and what stands between their letters. Chinese ones are found in both their forms.
 	Words []string `koanf:"words"`
 	// Patterns has regular expressions (RE2). They see the text in small letters, without accents and invisible characters,
 	// and with one space for each gap. In an answer they are sure to find matches of up to 200 characters.
@@ -65,8 +65,11 @@ const (
 var categoryName = regexp.MustCompile(`^[a-z][a-z0-9_-]{0,31}$`)
 
 // Validate reports everything that is wrong, one line each. Each line begins with a setting.
-func (c Config) Validate() error {
-	errs := []error{c.addRules(&book{}), under("webhook.", c.Webhook.hook().Validate())}
+func (c Config) Validate() error { return c.read(&book{}) }
+
+// read is Validate, and writes the rules into a book.
+func (c Config) read(b *book) error {
+	errs := []error{c.addRules(b), under("webhook.", c.Webhook.hook().Validate())}
 	if c.Moderation != (models.Endpoint{}) {
 		errs = append(errs, under("moderation.", c.Moderation.Validate()))
 	}

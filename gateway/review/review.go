@@ -50,11 +50,8 @@ const (
 
 // New returns a reviewer, which must be closed.
 func New(c Config) (*Reviewer, error) {
-	if err := c.Validate(); err != nil {
-		return nil, err
-	}
 	b := builtIn()
-	if err := c.addRules(b); err != nil {
+	if err := c.read(b); err != nil {
 		return nil, err
 	}
 	r := &Reviewer{book: b}
