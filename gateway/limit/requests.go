@@ -51,42 +51,35 @@ func DeviceOf(c entity.Caller) User {
 	return User{c.Tenant, 1<<63 | entity.UserNumber(c.Tenant, c.User+"/"+c.Device)}
 }
 
-// RefusedOf identifies all refused tokens of the caller's user, as if they were one more device.
-func RefusedOf(c entity.Caller) User {
-	c.Device = "refused tokens" // No id of a device has a space.
+// asDevice identifies something of the caller's user as if it were one more device. Its name has a space, which no id of a device has.
+func asDevice(c entity.Caller, name string) User {
+	c.Device = name
 	return DeviceOf(c)
 }
 
-// ConnectsOf identifies the connecting of the caller's device, as if it were one more device. So one that connects in a loop
+// RefusedOf identifies all refused tokens of the caller's user.
+func RefusedOf(c entity.Caller) User { return asDevice(c, "refused tokens") }
+
+// ConnectsOf identifies the connecting of the caller's device. So one that connects in a loop
 // keeps out no other, and a user who has used up their requests can still come back.
-func ConnectsOf(c entity.Caller) User {
-	c.Device += " connects"
-	return DeviceOf(c)
-}
+func ConnectsOf(c entity.Caller) User { return asDevice(c, c.Device+" connects") }
 
-// LinksOf identifies all who fetch a file with a link of the caller's user, as if they were one more device.
-func LinksOf(c entity.Caller) User {
-	c.Device = "file links"
-	return DeviceOf(c)
-}
+// LinksOf identifies all who fetch a file with a link of the caller's user.
+func LinksOf(c entity.Caller) User { return asDevice(c, "file links") }
 
 // TakeForLink is Take for somebody who has a link to a file. The links to one file get half of what all links of their
 // maker may use, so whoever has one cannot stop the others.
 func (r *Requests) TakeForLink(maker entity.Caller, file string, p *entity.Policy, now time.Time) (wait time.Duration) {
 	all := LinksOf(maker)
 	rate := rateOf(all, p)
-	maker.Device = "links to " + file
-	if wait := r.files.Take(DeviceOf(maker), Rate{2 * rate.Each, rate.Burst / 2}, now); wait > 0 {
+	if wait := r.files.Take(asDevice(maker, "links to "+file), Rate{2 * rate.Each, rate.Burst / 2}, now); wait > 0 {
 		return wait
 	}
 	return r.buckets.Take(all, rate, now)
 }
 
-// CalendarsOf identifies all programs that fetch a calendar of the caller's user, as if they were one more device.
-func CalendarsOf(c entity.Caller) User {
-	c.Device = "calendar programs"
-	return DeviceOf(c)
-}
+// CalendarsOf identifies all programs that fetch a calendar of the caller's user.
+func CalendarsOf(c entity.Caller) User { return asDevice(c, "calendar programs") }
 
 // A request costs one token, plus one for every rowsOfToken rows or bytesOfToken bytes
 // that it reads or writes, whichever is more. Sending a message or reading a page of
