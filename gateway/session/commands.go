@@ -32,7 +32,7 @@ func (s *Session) Receive(message []byte) {
 func (s *Session) Refuse(large *wire.Oversize) {
 	s.hub.metrics.framesIn.Inc()
 	for _, id := range large.IDs {
-		if !s.admit(&protocol.Command{Id: id}) {
+		if !s.admit(&protocol.Command{Id: id}, nil) {
 			continue // admit has refused it, or the session has ended.
 		}
 		s.mu.Lock()
@@ -114,12 +114,13 @@ func (s *Session) abused() bool {
 
 // run runs a command of a session that is connected or has just ended.
 func (s *Session) run(cmd *protocol.Command) {
-	if !s.admit(cmd) {
+	m := s.hub.Registry.ByName(cmd.GetRpc().GetMethod())
+	if !s.admit(cmd, m) {
 		return
 	}
 	switch {
 	case cmd.Rpc != nil:
-		s.rpc(cmd.Id, cmd.Rpc)
+		s.rpc(cmd.Id, m, cmd.Rpc.Data)
 	case cmd.Refresh != nil:
 		s.refresh(cmd.Id, cmd.Refresh)
 	case cmd.Subscribe != nil:
@@ -132,9 +133,8 @@ func (s *Session) run(cmd *protocol.Command) {
 }
 
 // admit checks that a command can be answered, and that the user has not sent too many
-// commands.
-func (s *Session) admit(cmd *protocol.Command) bool {
-	m := s.hub.Registry.ByName(cmd.GetRpc().GetMethod())
+// commands. m is the method that it calls, or nil.
+func (s *Session) admit(cmd *protocol.Command, m *entity.Method) bool {
 	s.mu.Lock()
 	defer s.unlock()
 	switch {
@@ -209,15 +209,14 @@ func (s *Session) refreshed(id uint32, lease auth.Lease, err *entity.Error) {
 	}
 }
 
-// rpc calls a method.
-func (s *Session) rpc(id uint32, req *protocol.RPCRequest) {
-	m := s.hub.Registry.ByName(req.Method)
+// rpc calls a method. m is nil if there is no such method.
+func (s *Session) rpc(id uint32, m *entity.Method, data []byte) {
 	if m == nil || m.Internal { // Only servers may call internal methods.
 		s.answer(id, nil, entity.Result{Err: entity.Errorf(entity.Unsupported, "there is no such method")})
 		return
 	}
 	body := m.New()
-	size, err := s.dialect.Payload.UnmarshalRequest(req.Data, body)
+	size, err := s.dialect.Payload.UnmarshalRequest(data, body)
 	if err != nil {
 		s.answer(id, m, entity.Result{Err: entity.Public(err)})
 		return
