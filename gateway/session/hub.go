@@ -87,8 +87,8 @@ func (h *Hub) Serve(b Backend, v Verifier) { h.backend, h.verifier = b, v }
 func (h *Hub) ahead() {
 	h.metrics.ahead.Inc()
 	h.toldOnce.Do(func() {
-		h.Log.Warn("a client's position is after the end of a log: if this machine was restored from an older snapshot, stop the server, " +
-			"create a new data folder with kith restore, and start the server with that folder; then all clients load everything again")
+		h.Log.Warn("a client's position is after the end of a log; any client can make that up, so do nothing unless this machine was restored from an older snapshot: " +
+			"in that case stop the server, create a new data folder with kith restore, and start the server with that folder; then all clients load everything again")
 	})
 }
 
