@@ -33,6 +33,10 @@ var filmBoxes = map[string][]string{
 	"trak": {"tkhd", "mdia", "edts", "tref", "trgr", "tapt"},
 	"mdia": {"mdhd", "hdlr", "minf", "elng"},
 	"minf": {"vmhd", "smhd", "nmhd", "sthd", "gmhd", "hmhd", "hdlr", "dinf", "stbl"},
+	"stbl": {"stsd", "stts", "ctts", "cslg", "stsc", "stsz", "stz2", "stco", "co64", "stss", "stps", "stsh", "stdp", "padb", "sdtp", "sbgp", "csgp", "sgpd", "subs", "saiz", "saio", "senc"},
+	"dinf": {"dref"},
+	"edts": {"elst"},
+	"mvex": {"mehd", "trex", "trep", "leva"},
 	"moof": {"mfhd", "traf"},
 	"traf": {"tfhd", "tfdt", "trun", "sbgp", "sgpd", "sdtp", "subs"},
 }
@@ -47,20 +51,25 @@ var playedHandlers = []string{"vide", "soun", "auxv"}
 // A second call changes nothing, or finishes the work of an interrupted one. The caller syncs f.
 // It returns for how long it has had a core, also after an error. A real film needs a few milliseconds.
 func (c *Cleaner) Film(ctx context.Context, f *os.File) (worked time.Duration, err error) {
-	if err = c.film(ctx, f, usualShare, &worked); errors.Is(err, ErrNotFilm) {
-		err = c.film(ctx, f, 1, &worked) // It may only have had too many parts for that.
+	if worked, err = c.film(ctx, f, usualShare); !errors.Is(err, ErrNotFilm) {
+		return worked, err
 	}
-	return worked, err
+	more, err := c.film(ctx, f, 1) // It may only have had too many parts for that.
+	return worked + more, err
 }
 
 // film cleans a film that has at most a share of the most boxes and samples.
-func (c *Cleaner) film(ctx context.Context, f *os.File, share int, worked *time.Duration) error {
+func (c *Cleaner) film(ctx context.Context, f *os.File, share int) (worked time.Duration, err error) {
 	turn, err := c.take(ctx, min(filmMemoryBytes/int64(share), c.budget()), share == 1)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	defer turn.end()
-	defer func() { *worked += turn.worked + time.Since(turn.since) }()
+	err = cleanInTurn(ctx, f, share, turn)
+	return turn.worked + time.Since(turn.since), err
+}
+
+func cleanInTurn(ctx context.Context, f *os.File, share int, turn *turn) error {
 	info, err := f.Stat()
 	if err != nil {
 		return fmt.Errorf("read the film: %w", err)
@@ -147,6 +156,12 @@ func (w *filmWalk) keep(b box) {
 		if !slices.Contains(playedHandlers, w.handler(b)) {
 			w.metadataTracks = append(w.metadataTracks, b)
 		}
+		handler := w.find(b, "mdia", "hdlr") // It ends with a name, which an editor may take from the person or the device.
+		w.blanks = append(w.blanks, span{handler.body + 24, handler.end})
+	case "dref": // After their flags, its entries may have the paths of other files.
+		for entry := range w.boxes(box{body: b.body + 8, end: b.end}) {
+			w.blanks = append(w.blanks, span{entry.body + 4, entry.end})
+		}
 	case "mvhd", "tkhd", "mdhd":
 		// After the version and the flags, they say when they were made and changed.
 		times := int64(8)
@@ -172,6 +187,9 @@ func (w *filmWalk) blankSamples(table box) {
 		offsets, width = content("co64", 8), 8
 	}
 	runs, sizes := content("stsc", 8), content("stsz", 4)
+	if w.find(table, "stz2").name != "" {
+		w.refuse("a track with metadata has compact sizes")
+	}
 	if len(sizes) < 8 {
 		return
 	}
