@@ -225,18 +225,19 @@ func restricted(v entity.Viewer, m *pb.Member) Rights {
 
 // ModeratesAbove reports whether this is a group of a tribe, and somebody moderates that tribe.
 func ModeratesAbove(v entity.Viewer, user string) bool {
-	if Of(v).GetUnder() == 0 {
-		return false
-	}
-	above, _ := entity.Ask[*pb.TribeStandingResponse](v, &pb.TribeStandingRequest{ConversationId: Of(v).Under, UserId: user})
-	return above.GetModerates()
+	return Of(v).GetUnder() != 0 && StandingAbove(v, user).GetModerates()
 }
 
 // deniedAbove returns what the tribe takes from a member of one of its groups. Without an answer it is everything.
 func deniedAbove(v entity.Viewer, m *pb.Member) Rights {
-	above, err := entity.Ask[*pb.TribeStandingResponse](v, &pb.TribeStandingRequest{ConversationId: Of(v).Under, UserId: m.UserId})
-	if err != nil || above.Role == pb.Role_ROLE_UNSPECIFIED {
-		return ^Rights(0)
+	if above := StandingAbove(v, m.UserId); above.GetRole() != pb.Role_ROLE_UNSPECIFIED {
+		return SetOf(above.Denied...)
 	}
-	return SetOf(above.Denied...)
+	return ^Rights(0)
+}
+
+// StandingAbove asks the tribe of a group what somebody is there. Without an answer it is nil.
+func StandingAbove(v entity.Viewer, user string) *pb.TribeStandingResponse {
+	above, _ := entity.Ask[*pb.TribeStandingResponse](v, &pb.TribeStandingRequest{ConversationId: Of(v).Under, UserId: user})
+	return above
 }

@@ -306,7 +306,7 @@ type question struct {
 }
 
 // begin returns the next question for a follower, unless one is in progress. All of its people
-// have the same group. The caller holds mu.
+// have the same group. While a client waits, it has only those whom clients wait for. The caller holds mu.
 func (p *people) begin(by *viewer) (q question, ok bool) {
 	if by.asking || len(by.stale) == 0 {
 		return question{}, false

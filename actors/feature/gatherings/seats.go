@@ -44,7 +44,7 @@ func answer(tx *entity.Tx, req *pb.AnswerGatheringRequest) (*pb.AnswerGatheringR
 	if err != nil {
 		return nil, err
 	}
-	if old == nil && row != nil && countAnswers(tx, me.Number) >= maxAnswers {
+	if old == nil && row != nil && answers.Count(tx, pb.GatheringAnswerByMember(me.Number)) >= maxAnswers {
 		return nil, entity.Errorf(entity.TooLarge, "you can have answered for at most %d dates in a tribe; take back an answer first", maxAnswers)
 	}
 	if !proto.Equal(row, old) {
@@ -128,10 +128,6 @@ func (d date) decide(tx *entity.Tx, old *pb.GatheringAnswer, req *pb.AnswerGathe
 
 func (d date) hasRoom(t *pb.GatheringTally, people uint32) bool {
 	return d.of.Seats == 0 || t.Going+people <= d.of.Seats
-}
-
-func countAnswers(v entity.Viewer, member uint32) int {
-	return answers.Count(v, pb.GatheringAnswerByMember(member))
 }
 
 // fill gives free seats to those who wait, in their order, but to at most so many. It returns how many more it could have seated.

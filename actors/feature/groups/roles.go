@@ -153,24 +153,27 @@ func putRoles(tx *entity.Tx, info *pb.Conversation, what pb.AdminAct_What, role 
 }
 
 func assignRoles(tx *entity.Tx, req *pb.AssignRolesRequest) (*pb.AssignRolesResponse, error) {
-	me, err := requireRight(tx, pb.Right_MANAGE_ROLES)
-	if m, here := conversation.Member(tx, tx.Caller().User); here && resigns(tx, m, req) {
-		me, err = m, nil
-	}
-	if err != nil {
-		return nil, err
+	me, here := conversation.Member(tx, tx.Caller().User)
+	// Everybody can give up roles of their own: nobody was asked before they got them. What these deny still holds, as after leaving,
+	// except for the owner.
+	resigns := here && req.UserId == me.UserId && me.Role != pb.Role_OWNER && len(req.Give) == 0
+	if !resigns {
+		var err error
+		if me, err = requireRight(tx, pb.Right_MANAGE_ROLES); err != nil {
+			return nil, err
+		}
 	}
 	them, err := find(tx, req.UserId)
 	switch {
 	case err != nil:
 		return nil, err
-	case me.Role != pb.Role_OWNER && !conversation.Outranks(tx, me, them) && !resigns(tx, me, req):
+	case me.Role != pb.Role_OWNER && !conversation.Outranks(tx, me, them) && !resigns:
 		return nil, notOver(me, them, "change the roles of")
 	case len(req.Give)+len(req.Take) > maxRoles:
 		return nil, entity.Errorf(entity.TooLarge, "at most %d roles can be given and taken at a time", maxRoles)
 	}
 	info, now := conversation.Info.Edit(tx), them.CloneVT()
-	changed, raised, err := assign(tx, info, me, now, req)
+	changed, raised, err := assign(tx, info, me, now, req, resigns)
 	switch {
 	case err != nil:
 		return nil, err
@@ -193,24 +196,18 @@ func assignRoles(tx *entity.Tx, req *pb.AssignRolesRequest) (*pb.AssignRolesResp
 	return &pb.AssignRolesResponse{}, nil
 }
 
-// resigns reports whether the caller only gives up roles of their own. Nobody was asked before they got them. What these deny still
-// holds, as after leaving, except for the owner.
-func resigns(v entity.Viewer, me *pb.Member, req *pb.AssignRolesRequest) bool {
-	return req.UserId == v.Caller().User && me.GetRole() != pb.Role_OWNER && len(req.Give) == 0
-}
-
 // assign changes copies of two rows. raised says whether the member has got a role that allows something. One that only denies
 // is shown to nobody else, and needs no care: a block must not protect from it.
-func assign(tx *entity.Tx, info *pb.Conversation, me, them *pb.Member, req *pb.AssignRolesRequest) (changed, raised bool, err error) {
+func assign(tx *entity.Tx, info *pb.Conversation, me, them *pb.Member, req *pb.AssignRolesRequest, resigns bool) (changed, raised bool, err error) {
 	for i, id := range slices.Concat(req.Give, req.Take) {
 		role, err := findRole(tx, me, id)
 		give, is := i < len(req.Give), func(other uint32) bool { return other == id }
 		switch {
-		case err != nil && (role == nil || !resigns(tx, me, req)):
+		case err != nil && (role == nil || !resigns):
 			return false, false, err
 		case give && slices.Contains(req.Take, id):
 			return false, false, entity.Errorf(entity.Invalid, "role %d cannot be both given and taken", id)
-		case give && slices.Contains(them.Roles, id), !give && !conversation.Has(them, id), resigns(tx, me, req) && !slices.Contains(them.Roles, id):
+		case give && slices.Contains(them.Roles, id), !give && !conversation.Has(them, id), resigns && !slices.Contains(them.Roles, id):
 			continue
 		}
 		act := &pb.AdminAct{What: pb.AdminAct_ROLE_TAKEN, UserId: them.UserId, Name: role.Name}
@@ -218,7 +215,7 @@ func assign(tx *entity.Tx, info *pb.Conversation, me, them *pb.Member, req *pb.A
 		if changed = true; give {
 			them.Roles, raised, act.What = append(them.Roles, id), raised || len(role.Allows) > 0, pb.AdminAct_ROLE_GIVEN
 			info.Roles[indexOfRole(info, id)].Given = true
-		} else if resigns(tx, me, req) && len(role.Denies) > 0 {
+		} else if resigns && len(role.Denies) > 0 {
 			them.LapsedRoles = append(them.LapsedRoles, id)
 		}
 		conversation.Audit(tx, act)

@@ -42,12 +42,7 @@ func disbandForTribe(tx *entity.Tx, _ *pb.DisbandRequest) (*pb.DisbandResponse, 
 // outsideTribe reports whether this is a group of a tribe that the caller is not in. It only hides the group from them:
 // the tribe has the last word when they enter.
 func outsideTribe(v entity.Viewer) bool {
-	info := conversation.Of(v)
-	if info.Under == 0 {
-		return false
-	}
-	above, _ := entity.Ask[*pb.TribeStandingResponse](v, &pb.TribeStandingRequest{ConversationId: info.Under, UserId: v.Caller().User})
-	return above.GetRole() == pb.Role_ROLE_UNSPECIFIED
+	return conversation.Of(v).Under != 0 && conversation.StandingAbove(v, v.Caller().User).GetRole() == pb.Role_ROLE_UNSPECIFIED
 }
 
 // opener returns the member number of whoever has opened a way in, for the records of a tribe; 0: nobody.
