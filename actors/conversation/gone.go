@@ -74,25 +74,28 @@ const hiddenTimes = 64
 
 // NoteHidden stores which messages a member has just deleted for themselves with Hide, for
 // their other devices. Without seqs, these load all messages again.
+// It leaves their marker alone, because the other person of a direct conversation notices when that is written.
 func NoteHidden(tx *entity.Tx, reader *pb.Member, seqs []uint64) {
-	key := pb.MarkerKey{Member: reader.Number}
-	row := Markers.Edit(tx, key)
-	row.Hides++
-	Markers.Put(tx, key, row)
-	lately.Put(tx, pb.HiddenLatelyKey{Member: reader.Number, Time: row.Hides}, &pb.HiddenLately{Seqs: seqs})
-	if row.Hides > hiddenTimes {
-		lately.Delete(tx, pb.HiddenLatelyKey{Member: reader.Number, Time: row.Hides - hiddenTimes})
+	key := pb.HiddenLatelyKey{Member: reader.Number, Time: 1}
+	for last := range lately.ScanBefore(tx, pb.HiddenLatelyKey{Member: reader.Number + 1}) {
+		if last.Member == reader.Number {
+			key.Time = last.Time + 1
+		}
+		break
+	}
+	lately.Put(tx, key, &pb.HiddenLately{Seqs: seqs})
+	if key.Time > hiddenTimes {
+		lately.Delete(tx, pb.HiddenLatelyKey{Member: reader.Number, Time: key.Time - hiddenTimes})
 	}
 }
 
 // HiddenBetween returns the messages that a member deleted for themselves in the commits
 // after since, up to until. ok is false if the list may be incomplete.
 func HiddenBetween(v *entity.View, m *pb.Member, since, until uint64) (seqs []uint64, ok bool) {
-	row, _ := Markers.Get(v, pb.MarkerKey{Member: m.Number})
-	oldest := uint64(0)
-	for _, time := range lately.Scan(v, pb.HiddenLatelyByMember(m.Number)) {
-		if oldest == 0 {
-			oldest = time.Stamp
+	kept := 0
+	for key, time := range lately.Scan(v, pb.HiddenLatelyByMember(m.Number)) {
+		if kept++; kept == 1 && key.Time > 1 && time.Stamp > since { // Earlier rows were deleted.
+			return nil, false
 		}
 		if time.Stamp > since && time.Stamp <= until {
 			if len(time.Seqs) == 0 {
@@ -101,7 +104,7 @@ func HiddenBetween(v *entity.View, m *pb.Member, since, until uint64) (seqs []ui
 			seqs = append(seqs, time.Seqs...)
 		}
 	}
-	return seqs, row.GetHides() <= hiddenTimes || oldest <= since
+	return seqs, true
 }
 
 // markHidden marks a message as gone for one reader, if it could be unread for them.

@@ -237,3 +237,25 @@ func TestABlockKeepsNoCopyAliveWhenTheOtherClears(t *testing.T) {
 		t.Error("a later message cannot be forwarded")
 	}
 }
+
+func TestASyncDoesNotShowThatTheOtherPersonHasDeletedAMessageForThemselves(t *testing.T) {
+	for _, blocks := range []bool{false, true} {
+		s := newServer(t)
+		ann, bob := caller(1, "ann"), caller(1, "bob")
+		chat := s.openDirect(ann, bob)
+		s.send(bob, chat, "one")
+		seq := s.send(ann, chat, "two")
+		if blocks {
+			s.block(bob, ann)
+		}
+		_, hers, _ := s.syncs(ann, "", &pb.SyncRequest{})
+		_, his, _ := s.syncs(bob, "", &pb.SyncRequest{})
+		do[*pb.DeleteResponse](s, bob, "Messages.Delete", &pb.DeleteRequest{ConversationId: chat, Seqs: []uint64{seq}})
+		if got, _, _ := s.syncs(ann, hers, &pb.SyncRequest{}); len(got) > 0 {
+			t.Errorf("with a block = %v, ann gets %v, want nothing", blocks, got)
+		}
+		if got, _, _ := s.syncs(bob, his, &pb.SyncRequest{}); len(got) != 1 || !slices.Equal(got[0].Hidden, []uint64{seq}) {
+			t.Errorf("with a block = %v, bob gets %v, want what he has deleted", blocks, got)
+		}
+	}
+}

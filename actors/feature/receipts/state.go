@@ -53,16 +53,12 @@ func lastAt(v *entity.View, m *pb.Member) int64 {
 }
 
 // changed reports whether something changed for a member in the commits after since and up to
-// until: an event, their own marker, or another marker that they can see.
+// until: an event, their own marker, what they have hidden, or another marker that they can see.
 func changed(v *entity.View, m *pb.Member, since, until uint64) bool {
-	own := marker(v, m.Number)
-	if stamp := own.GetStamp(); stamp > until {
-		// The marker has moved again after until. The next sync returns that, but not what was
-		// hidden earlier.
-		if hidden, ok := conversation.HiddenBetween(v, m, since, until); len(hidden) > 0 || !ok {
-			return true
-		}
-	} else if stamp > since {
+	if stamp := marker(v, m.Number).GetStamp(); stamp > since && stamp <= until {
+		return true
+	}
+	if hidden, ok := conversation.HiddenBetween(v, m, since, until); len(hidden) > 0 || !ok {
 		return true
 	}
 	if other := conversation.Peer(v, m); other != nil && m.Role != pb.Role_ROLE_UNSPECIFIED && shows(v, other, m) {
