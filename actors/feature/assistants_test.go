@@ -246,3 +246,21 @@ func TestAnAnswerDoesNotStayLongerThanItsQuestionWasMeantTo(t *testing.T) {
 		}
 	}
 }
+
+func TestADirectChatAcquaintsForWhatMayLeaveFromOtherPlaces(t *testing.T) {
+	d := newDiscussion(t, 2)
+	reader, author := d.people[0], d.people[1]
+	do[*pb.SetPrivacyResponse](d.server, author, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SHOW_TO_ASSISTANT, Audience: pb.Audience_ACQUAINTED})
+	req := &pb.OriginalRequest{ConversationId: d.tribe, Seq: d.send(author, d.tribe, "canary")}
+	leaves := func() bool {
+		call, _ := d.reg.OwnCall(reader, req)
+		out, _ := d.Call(call)
+		return out.Err == nil
+	}
+	chat := do[*pb.OpenDirectResponse](d.server, reader, "Directs.Open", &pb.OpenDirectRequest{UserId: author.User}).ConversationId
+	d.send(reader, chat, "hello")
+	unanswered := leaves()
+	if d.send(author, chat, "hi"); unanswered || !leaves() {
+		t.Errorf("the post leaves = %v before its author has answered in a chat, and %v afterwards", unanswered, leaves())
+	}
+}

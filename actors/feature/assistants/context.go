@@ -304,7 +304,11 @@ func allows(v *entity.View, req *pb.AllowsShowingRequest) (*pb.AllowsShowingResp
 	if a := v.Policy().Assistant(req.UserId); a != nil {
 		return &pb.AllowsShowingResponse{Yes: true, FirstName: a.Name}, nil
 	}
-	if user.RequireKnown(v, req.UserId) != nil || !user.May(v, user.Other{Caller: v.Caller(), Acquainted: req.Acquainted}, pb.Act_SHOW_TO_ASSISTANT).Allowed {
+	other := user.Other{Caller: v.Caller(), Acquainted: req.Acquainted}
+	if !other.Acquainted && user.AudienceOf(v, pb.Act_SHOW_TO_ASSISTANT) == pb.Audience_ACQUAINTED { // Few choose that, so this saves a row.
+		other.Acquainted = user.HasDirect(v, other.Caller)
+	}
+	if user.RequireKnown(v, req.UserId) != nil || !user.May(v, other, pb.Act_SHOW_TO_ASSISTANT).Allowed {
 		return &pb.AllowsShowingResponse{}, nil
 	}
 	profile, _ := user.Profiles.Get(v)
