@@ -185,3 +185,41 @@ func TestAConversationThatSomebodyNeverHeardOfForgetsThem(t *testing.T) {
 		t.Errorf("the member's row exists: before %v, afterwards %v; want only before", before, after)
 	}
 }
+
+// A user and a name are swept at different times. So each of these rows can outlive the row of the user that has led to it.
+func TestAnErasureFindsARowOfANameThatHasOutlivedTheUsersOwn(t *testing.T) {
+	for _, c := range []struct {
+		own, other string
+		life       time.Duration
+		begin      func(p *pocket, who string)
+	}{
+		{"FormerName", "FormerHolder", 7 * 24 * time.Hour, func(p *pocket, who string) {
+			p.run(who, "Logins.Enter", `first {id: 1 credential {way: MAIL name: "+mail"}} create: true`)
+			p.run(who, "Logins.Keep", `proved {id: 2 credential {way: MAIL name: "+other"}}`)
+		}},
+		{"PushToken", "PushHolder", 270 * 24 * time.Hour, func(p *pocket, who string) {
+			p.register(who, `provider: FCM token: "the-token-of-bob"`)
+		}},
+	} {
+		outlived := false
+		for n := 0; n < 20 && !outlived; n++ { // The time of a sweep depends on the user id.
+			p, who := newPocket(t), fmt.Sprint("canary", n)
+			c.begin(p, who)
+			for p.moveTime(c.life - time.Hour); p.rowsOfTable(c.own) > 0; {
+				p.moveTime(time.Minute)
+			}
+			outlived = p.rowsOfTable(c.other) > 0
+			p.correctClock(c.life) // With a clock that was ahead, the next sweep is far away.
+			if c.own == "FormerName" {
+				p.run(who, "Logins.Confirm", `proved {id: 3 credential {way: MAIL name: "+other"}}`)
+			}
+			p.deleteAccount(caller(1, who))
+			if p.after(time.Minute); p.rowsOfTable(c.other) > 0 {
+				t.Errorf("the %s of %s is left", c.other, who)
+			}
+		}
+		if !outlived {
+			t.Errorf("no %s has outlived its %s", c.other, c.own)
+		}
+	}
+}
