@@ -189,6 +189,7 @@ func TestModeratorsHearOfWhatWaitsForThem(t *testing.T) {
 	for _, who := range []string{"ann", "cat"} {
 		p.run("bob", "Groups.Decide", "conversation_id: %d user_id: %q approve: true", tribe, who)
 	}
+	p.want("both are decided", takenBack)
 	p.run("cat", "Reports.Send", `conversation_id: %d user_id: "bob" reason: SPAM`, tribe)
 	p.want("a report about himself")
 	p.run("cat", "Reports.Send", `conversation_id: %d user_id: "ann" reason: SPAM`, tribe)
@@ -329,10 +330,117 @@ func TestWhatWaitsForAModeratorRingsOnceInANight(t *testing.T) {
 	tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: LISTED`).(*pb.CreateTribeResponse).ConversationId
 	for hour := range 13 {
 		p.run("eve", "Groups.AskToJoin", "conversation_id: %d", tribe)
+		p.rings()
 		p.run("eve", "Groups.WithdrawRequest", "conversation_id: %d", tribe)
 		if p.rings(); p.rung != 1+hour/12 {
 			t.Fatalf("after %d hours it has rung %d times", hour, p.rung)
 		}
 		p.after(time.Hour + time.Second)
 	}
+}
+
+func TestTheNoticeOfRequestsToJoinGoesWithTheLastOfThem(t *testing.T) {
+	for name, end := range map[string]func(p *pocket, tribe uint64, who string){
+		"approved": func(p *pocket, tribe uint64, who string) {
+			p.run("bob", "Groups.Decide", "conversation_id: %d user_id: %q approve: true", tribe, who)
+		},
+		"declined": func(p *pocket, tribe uint64, who string) {
+			p.run("bob", "Groups.Decide", "conversation_id: %d user_id: %q", tribe, who)
+		},
+		"banned": func(p *pocket, tribe uint64, who string) {
+			p.run("bob", "Groups.Remove", "conversation_id: %d user_id: %q", tribe, who)
+		},
+		"withdrawn": func(p *pocket, tribe uint64, who string) {
+			p.run(who, "Groups.WithdrawRequest", "conversation_id: %d", tribe)
+		},
+	} {
+		p := newPocket(t)
+		tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: LISTED`).(*pb.CreateTribeResponse).ConversationId
+		p.run("ann", "Groups.AskToJoin", "conversation_id: %d", tribe)
+		p.run("cat", "Groups.AskToJoin", "conversation_id: %d", tribe)
+		end(p, tribe, "ann")
+		p.wantNotices("one is "+name, "bob", "[ASKED_TO_JOIN]")
+		end(p, tribe, "cat")
+		p.wantNotices("both are "+name, "bob", "[]")
+	}
+}
+
+func TestAModeratorWhoHasDecidedHearsOfTheNextRequestAtOnce(t *testing.T) {
+	p := newPocket(t)
+	tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: LISTED`).(*pb.CreateTribeResponse).ConversationId
+	for _, who := range []string{"ann", "cat"} {
+		p.run(who, "Groups.AskToJoin", "conversation_id: %d", tribe)
+		p.want(who+" asks", "Paddlers|Somebody asks to join")
+		p.run("bob", "Groups.Decide", "conversation_id: %d user_id: %q approve: true", tribe, who)
+		p.want("it is decided", takenBack)
+	}
+}
+
+func TestTheNoticeOfReportsGoesWithTheLastCaseThatItsModeratorCanSee(t *testing.T) {
+	p := newPocket(t)
+	tribe := p.tribe()
+	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
+	p.run("eve", "Groups.Join", "conversation_id: %d", tribe)
+	p.run("ann", "Groups.SetRole", `conversation_id: %d user_id: "bob" role: ADMIN`, tribe)
+	p.run("cat", "Reports.Send", `conversation_id: %d user_id: "eve" reason: SPAM`, tribe)
+	p.run("cat", "Reports.Send", `conversation_id: %d user_id: "bob" reason: SPAM`, tribe)
+	cases := p.cases(caller(1, "ann"), tribe)
+	p.run("ann", "Reports.Decide", "conversation_id: %d case_id: %d", tribe, cases[0].Id)
+	p.wantNotices("a case is left", "ann", "[REPORTED]")
+	p.wantNotices("only the case about him is left", "bob", "[]")
+	p.run("ann", "Reports.Decide", "conversation_id: %d case_id: %d escalate: true", tribe, cases[1].Id)
+	p.wantNotices("the last one is handed over", "ann", "[]")
+}
+
+func TestTheNoticesOfCommentsLeaveWhoCanNoLongerReadTheirPost(t *testing.T) {
+	p := newPocket(t)
+	tribe := p.tribe()
+	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
+	post := p.say("ann", tribe, "look")
+	p.say("cat", p.run("cat", "Comments.Open", "conversation_id: %d seq: %d", tribe, post).(*pb.OpenThreadResponse).ConversationId, "@bob look")
+	p.run("ann", "Posts.Change", `conversation_id: %d seq: %d readers {kind: CHOSEN user_ids: "bob"}`, tribe, post)
+	p.wantNotices("he still reads it", "bob", "[MENTIONED]")
+	p.run("ann", "Posts.Change", "conversation_id: %d seq: %d readers {kind: ONLY_ME}", tribe, post)
+	p.wantNotices("it is not for him", "bob", "[]")
+	p.wantNotices("it is hers", "ann", "[COMMENTED]")
+}
+
+func TestMembersHearThatTheOperatorHasEndedTheirTribe(t *testing.T) {
+	p := newPocket(t, "max_invites", 2)
+	tribe := p.tribe()
+	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
+	for _, id := range []uint64{tribe, p.group} {
+		do[*pb.DissolveResponse](p.server, moderator, "Groups.Dissolve", &pb.DissolveRequest{ConversationId: id})
+	}
+	p.want("it has ended", "|A tribe of yours was dissolved")
+	for _, who := range []string{"ann", "bob", "cat"} {
+		p.wantNotices("it has ended", who, "[DISSOLVED]")
+	}
+}
+
+func TestNobodyIsRemindedOfADateAfterTheEndOfItsTribe(t *testing.T) {
+	for starts, want := range map[string]string{"2026-01-07T20": "[TOMORROW DISSOLVED]", "2026-01-08T10": "[DISSOLVED]"} {
+		p := newPocket(t)
+		tribe := p.tribe()
+		seq := p.run("ann", "Gatherings.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "%s:00" ends: "%[2]s:30"`, tribe, starts).(*pb.CreateGatheringResponse).Seq
+		p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
+		p.run("ann", "Tribes.Dissolve", "conversation_id: %d", tribe)
+		p.after(time.Second)
+		p.after((6*24 + 12) * time.Hour)
+		p.wantNotices("it begins at "+starts, "bob", want)
+	}
+}
+
+func TestAReplyBehindAnUnreadMentionRingsAtThePace(t *testing.T) {
+	p := newPocket(t)
+	tribe := p.tribe()
+	thread := p.run("ann", "Comments.Open", "conversation_id: %d seq: %d", tribe, p.say("bob", tribe, "mine")).(*pb.OpenThreadResponse).ConversationId
+	his := p.say("bob", thread, "well?")
+	p.say("ann", thread, "@bob one")
+	p.want("a mention", mentioned)
+	p.after(time.Minute)
+	p.run("ann", "Messages.Send", `conversation_id: %d content {text {text: "two"}} reply {seq: %d}`, thread, his)
+	p.want("a reply")
+	p.after(time.Hour)
+	p.want("after the pace", "Paddlers|New reply to your comment")
 }

@@ -279,3 +279,21 @@ func TestNoCursorTellsWhatAHiddenPostIs(t *testing.T) {
 		t.Errorf("the files go on before %d, want no further page", got)
 	}
 }
+
+func TestTheBlockOfAnyModeratorKeepsOutTheTextOfAStranger(t *testing.T) {
+	d := newDiscussion(t, 23)
+	owner, author, admins := d.people[0], d.people[1], d.people[2:]
+	for _, admin := range admins {
+		do[*pb.SetRoleResponse](d.server, owner, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: d.tribe, UserId: admin.User, Role: pb.Role_ADMIN})
+	}
+	for i, admin := range admins {
+		ex := d.signUp(fmt.Sprint("ex", i))
+		d.block(admin, ex)
+		d.complains(ex, &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.postFor(author, say("hello"), pb.Readers_PUBLIC), Text: "canary"})
+		open := d.cases(admin, d.tribe)[0]
+		if open.Reports[0].Text != "" {
+			t.Errorf("%s reads %q from somebody whom they have blocked", admin.User, open.Reports[0].Text)
+		}
+		do[*pb.DecideReportResponse](d.server, owner, "Reports.Decide", &pb.DecideReportRequest{ConversationId: d.tribe, CaseId: open.Id})
+	}
+}

@@ -133,7 +133,9 @@ func review(tx *entity.Tx, req *pb.ReviewThreadRequest) (*pb.ReviewThreadRespons
 		return &pb.ReviewThreadResponse{}, nil
 	}
 	tx.SignalWatchers(&pb.AccessChanged{})
-	if req.Gone && conversation.Of(tx).DissolvedAt == 0 {
+	if !req.Gone {
+		reviewNoticed(tx)
+	} else if conversation.Of(tx).DissolvedAt == 0 {
 		last := tx.Head().Seq
 		conversation.Dissolve(tx, &pb.GroupDissolved{})
 		tx.Continue(&pb.ForgetMessagesRequest{From: 1, Through: last})

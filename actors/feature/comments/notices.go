@@ -1,6 +1,7 @@
 package comments
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -18,6 +19,9 @@ const (
 	maxMentioned = 5
 	// authorPace is the shortest time between two notices to the author of a post, who needs only one for a flood of comments.
 	authorPace = 5 * time.Second
+	// maxReviewed is about how many people lose their notices of comments when a post is narrowed: the latest, among so many comments that gave one.
+	// An author can repeat that at will, and up to four entities are asked for each person.
+	maxReviewed, reviewedAmong = 30, 300
 )
 
 // mentionedIn returns the first people whom a message mentions, without the caller.
@@ -102,27 +106,48 @@ func withdrawFromFormerReaders(tx *entity.Tx, seq uint64) {
 	if !ok {
 		return
 	}
-	var members []*pb.Member
-	for _, number := range row.Members {
-		if id := conversation.Name(tx, number); id != "" {
-			if m, here := conversation.Member(tx, id); here {
-				members = append(members, m)
-			}
-		}
-	}
-	kept := &pb.Noticed{}
-	for _, m := range conversation.WhoReads(tx, seq, members) {
-		kept.Members = append(kept.Members, m.Number)
-	}
-	former := slices.DeleteFunc(slices.Clone(row.Members), func(number uint32) bool { return slices.Contains(kept.Members, number) })
-	if len(former) > 0 {
-		noticed.Put(tx, key, kept)
+	if former := formerReaders(tx, seq, row.Members); len(former) > 0 {
+		noticed.Put(tx, key, &pb.Noticed{Members: slices.DeleteFunc(slices.Clone(row.Members), func(number uint32) bool { return slices.Contains(former, number) })})
 		tellWithdrawn(tx, &pb.RecallNoticesRequest{Seq: seq, Members: former})
 	}
 }
 
+// formerReaders returns those of some member numbers who cannot read a post.
+func formerReaders(tx *entity.Tx, seq uint64, numbers []uint32) []uint32 {
+	var members []*pb.Member
+	for _, number := range numbers {
+		if m, here := conversation.Member(tx, conversation.Name(tx, number)); here {
+			members = append(members, m)
+		}
+	}
+	readers := conversation.WhoReads(tx, seq, members)
+	return slices.DeleteFunc(slices.Clone(numbers), func(number uint32) bool {
+		return slices.ContainsFunc(readers, func(m *pb.Member) bool { return m.Number == number })
+	})
+}
+
+// reviewNoticed runs on a thread whose post has changed. It names those who have got a notice, for only the tribe or the page knows who reads it now.
+func reviewNoticed(tx *entity.Tx) {
+	var members []uint32
+	looked := 0
+	for _, row := range noticed.ScanBefore(tx, pb.NoticedKey{Seq: math.MaxUint64}) {
+		members = slices.Compact(slices.Sorted(slices.Values(append(members, row.Members...))))
+		if looked++; looked == reviewedAmong || len(members) >= maxReviewed {
+			break
+		}
+	}
+	if info := conversation.Of(tx); len(members) > 0 {
+		tx.Tell(entity.Conversation(tx.Self().Tenant, info.Under), &pb.RecallNoticesRequest{Seq: info.Post, Members: members})
+	}
+}
+
+// recall withdraws the notices of a comment. Without one it withdraws those of all comments, but only from who cannot read the post.
 func recall(tx *entity.Tx, req *pb.RecallNoticesRequest) (*pb.RecallNoticesResponse, error) {
-	tellWithdrawn(tx, req)
+	if req.Comment != 0 {
+		tellWithdrawn(tx, req)
+	} else if conversation.Stands(tx, req.Seq) && conversation.ForFewer(tx, req.Seq) {
+		tellWithdrawn(tx, &pb.RecallNoticesRequest{Seq: req.Seq, Members: formerReaders(tx, req.Seq, req.Members)})
+	}
 	return &pb.RecallNoticesResponse{}, nil
 }
 

@@ -99,7 +99,7 @@ func (d date) advance(tx *entity.Tx, zone *time.Location) (turned bool) {
 		return d.Stage < was && was == pb.Gathering_Date_OVER // The clock was ahead.
 	case d.Stage == pb.Gathering_Date_OVER:
 		return true
-	case d.StartsAt <= tx.Now().UnixMilli():
+	case d.StartsAt <= tx.Now().UnixMilli(), d.isOff(tx):
 	case d.Stage == pb.Gathering_Date_DAY_BEFORE:
 		d.of.tell(tx, pb.PostNotice_TOMORROW, d.number)
 	default:

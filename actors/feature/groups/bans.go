@@ -39,7 +39,7 @@ func remove(tx *entity.Tx, req *pb.RemoveRequest) (*pb.RemoveResponse, error) {
 	}
 	them, there := conversation.Member(tx, req.UserId)
 	old, _ := conversation.Bans.Get(tx, banKey(tx, req.UserId))
-	known := endRequest(tx, req.UserId) || them != nil || old != nil && old.UserId == req.UserId
+	known := endRequestsOf(tx, req.UserId) || them != nil || old != nil && old.UserId == req.UserId
 	switch invited := endInvitation(tx, req.UserId); {
 	case !known && invited:
 		return &pb.RemoveResponse{}, nil

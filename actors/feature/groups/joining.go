@@ -178,9 +178,9 @@ func admit(tx *entity.Tx, w way, users ...string) error {
 	if err := conversation.Admit(tx, said, w.how, by, users...); err != nil {
 		return err
 	}
-	for _, user := range users {
-		endRequest(tx, user) // After their dialog has heard of it: see added.
-		if w.link != 0 {
+	endRequestsOf(tx, users...) // After their dialogs have heard of it: see added.
+	if w.link != 0 {
+		for _, user := range users {
 			useLink(tx, w.link, user)
 		}
 	}

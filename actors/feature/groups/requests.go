@@ -93,17 +93,17 @@ func askToJoin(tx *entity.Tx, req *pb.AskToJoinRequest) (*pb.AskToJoinResponse, 
 	applicants.Put(tx, applicantKey(tx, me), row)
 	tx.Tell(tx.Caller().Ref(), &pb.NoteJoinRequestRequest{ConversationId: tx.Self().ID, UserId: me, Until: row.Until})
 	conversation.SignalModerators(tx, pb.Right_APPROVE, &pb.JoinRequestsChanged{})
-	notifyOfRequest(tx)
+	notifyOfRequests(tx, false)
 	return &pb.AskToJoinResponse{}, nil
 }
 
-// notifyOfRequest is for tribes, whose moderators may not look in for days.
-func notifyOfRequest(tx *entity.Tx) {
+// notifyOfRequests gives or withdraws a notice. It is for tribes, whose moderators may not look in for days.
+func notifyOfRequests(tx *entity.Tx, withdrawn bool) {
 	if conversation.Of(tx).Type != pb.Conversation_TRIBE {
 		return
 	}
 	for _, m := range conversation.OnDuty(tx, pb.Right_APPROVE, "") {
-		conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Why: pb.PostNotice_ASKED_TO_JOIN})
+		conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Why: pb.PostNotice_ASKED_TO_JOIN, Withdrawn: withdrawn})
 	}
 }
 
@@ -128,22 +128,30 @@ func withdrawRequest(tx *entity.Tx, _ *pb.WithdrawJoinRequestRequest) (*pb.Withd
 	if !isOpen(tx, requestOf(tx, tx.Caller().User)) {
 		return nil, entity.Errorf(entity.NotFound, "you have no open request to join this conversation")
 	}
-	endRequest(tx, tx.Caller().User)
+	endRequestsOf(tx, tx.Caller().User)
 	return &pb.WithdrawJoinRequestResponse{}, nil
 }
 
-// endRequest deletes the request of somebody, and reports whether they had one.
-func endRequest(tx *entity.Tx, user string) bool {
-	row := requestOf(tx, user)
-	if row == nil {
-		return false
+// endRequestsOf deletes the requests of some people, and reports whether they had any. The moderators' notice goes with the last open one.
+func endRequestsOf(tx *entity.Tx, users ...string) (had bool) {
+	for _, user := range users {
+		row := requestOf(tx, user)
+		if row == nil {
+			continue
+		}
+		had = true
+		applicants.Delete(tx, applicantKey(tx, user))
+		if !row.Declined {
+			tellEnded(tx, user)
+			conversation.SignalModerators(tx, pb.Right_APPROVE, &pb.JoinRequestsChanged{})
+		}
 	}
-	applicants.Delete(tx, applicantKey(tx, user))
-	if !row.Declined {
-		tellEnded(tx, user)
-		conversation.SignalModerators(tx, pb.Right_APPROVE, &pb.JoinRequestsChanged{})
+	if had {
+		if open, _ := countRequests(tx, 1); open == 0 {
+			notifyOfRequests(tx, true)
+		}
 	}
-	return true
+	return had
 }
 
 func tellEnded(tx *entity.Tx, user string) {
@@ -203,7 +211,7 @@ func decide(tx *entity.Tx, req *pb.DecideJoinRequestRequest) (*pb.DecideJoinRequ
 		return &pb.DecideJoinRequestResponse{}, admit(tx, way{pb.Admission_APPROVED, row.Link}, req.UserId)
 	}
 	conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_REQUEST_DECLINED, UserId: req.UserId})
-	endRequest(tx, req.UserId)
+	endRequestsOf(tx, req.UserId)
 	if open, all := countRequests(tx, maxRequests); all-open < maxRequests {
 		applicants.Put(tx, applicantKey(tx, req.UserId), &pb.Applicant{UserId: req.UserId, Declined: true, Until: tx.Now().Add(declinedWait).UnixMilli()})
 	}

@@ -39,8 +39,11 @@ func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostRespons
 	switch account, _ := user.Accounts.Get(tx); {
 	case account.GetUserId() != req.UserId:
 	case req.Withdrawn:
-		withdraw(tx, old, func(c *pb.PostNotice_Cause) bool {
-			return c.Comment == req.Comment && (req.Seq == 0 || isPersonal(c.Why))
+		if old != nil && req.Seq == 0 && tx.Caller().Ref() == tx.Self() {
+			old = heeded(tx, old)
+		}
+		withdraw(tx, old, func(c *pb.PostNotice_Cause) bool { // With a post go its comments.
+			return (req.Comment == 0 || c.Comment == req.Comment) && (req.Seq == 0 || isPersonal(c.Why))
 		})
 	case blockStops(req.Why) && user.HasBlocked(tx, tx.Person(by)):
 	default:

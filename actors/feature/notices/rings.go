@@ -85,6 +85,14 @@ func spendRing(tx *entity.Tx, n *pb.PostNotice, cause *pb.PostNotice_Cause) bool
 	return true
 }
 
+// heeded returns a notice about a tribe whose matter the user has decided themselves. That counts as looking, so the next one rings at once.
+func heeded(tx *entity.Tx, n *pb.PostNotice) *pb.PostNotice {
+	forgetRings(tx, func(r *pb.UnheededRings_Ring) bool { return r.ConversationId == n.ConversationId && r.Why == n.Why })
+	n = n.CloneVT()
+	n.RingsAt = 0
+	return n
+}
+
 func forgetRings(tx *entity.Tx, which func(*pb.UnheededRings_Ring) bool) {
 	row := unheeded.Edit(tx)
 	if !slices.ContainsFunc(row.Rings, which) {

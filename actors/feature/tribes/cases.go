@@ -152,14 +152,22 @@ func tellModerators(tx *entity.Tx, about *pb.ReportCase) {
 		return
 	}
 	var they []uint64
-	for m := range conversation.Moderators(tx) {
-		if m.UserId != about.Accused && conversation.Can(tx, m, pb.Right_DELETE_MESSAGES) {
-			they = append(they, tx.Person(m.UserId).Number)
-		}
+	for _, m := range judges(tx, about.Accused) {
+		they = append(they, tx.Person(m.UserId).Number)
 	}
 	if len(they) > 0 {
 		tx.SignalUnsigned(they, &pb.ReportsChanged{})
 	}
+}
+
+// judges returns all moderators who get a case about somebody.
+func judges(v entity.Viewer, accused string) (they []*pb.Member) {
+	for m := range conversation.Moderators(v) {
+		if m.UserId != accused && conversation.Can(v, m, pb.Right_DELETE_MESSAGES) {
+			they = append(they, m)
+		}
+	}
+	return they
 }
 
 // mayJudge reports whether a case is for the caller, who is a moderator.
@@ -255,11 +263,29 @@ func decide(tx *entity.Tx, req *pb.DecideReportRequest) (*pb.DecideReportRespons
 		}
 	}
 	tellModerators(tx, c)
-	if req.Escalate || c.ForOperator && !tx.Caller().IsTenant() {
-		return &pb.DecideReportResponse{}, leaveToOperator(tx, req, c.CloneVT())
+	if !req.Escalate && (!c.ForOperator || tx.Caller().IsTenant()) {
+		closeCase(tx, req.CaseId, c)
+	} else if err := leaveToOperator(tx, req, c.CloneVT()); err != nil {
+		return nil, err
 	}
-	closeCase(tx, req.CaseId, c)
+	if !c.OnlyOperator {
+		withdrawNotices(tx, c.Accused)
+	}
 	return &pb.DecideReportResponse{}, nil
+}
+
+// withdrawNotices is for a Step that has decided a case about somebody. A moderator's notice goes with the last case that they can see:
+// if it stayed for one about them, it would give that away.
+func withdrawNotices(tx *entity.Tx, accused string) {
+	done := conversation.OnDuty(tx, pb.Right_DELETE_MESSAGES, accused)
+	for _, c := range cases.Scan(tx, nil) {
+		if done = slices.DeleteFunc(done, func(m *pb.Member) bool { return !c.OnlyOperator && c.Accused != m.UserId }); len(done) == 0 {
+			return
+		}
+	}
+	for _, m := range done {
+		conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Why: pb.PostNotice_REPORTED, Withdrawn: true})
+	}
 }
 
 func leaveToOperator(tx *entity.Tx, req *pb.DecideReportRequest, c *pb.ReportCase) error {

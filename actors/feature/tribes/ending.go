@@ -110,6 +110,20 @@ func dissolvingAtOnce(tx *entity.Tx, _ *pb.DissolveRequest) error {
 	return nil
 }
 
+// closingPage tells the members of a tribe that has ended without its days of grace, before they are let go.
+func closingPage(tx *entity.Tx, req *pb.DissolvePageRequest) error {
+	if info := conversation.Of(tx); !isTribe(tx) || info.DissolvedAt == 0 || info.Frozen {
+		return nil
+	}
+	page, _ := conversation.MembersAfter(tx, req.After, conversation.MaxInvites.Of(tx))
+	for _, id := range page {
+		if id != tx.Caller().User {
+			conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: id, Why: pb.PostNotice_DISSOLVED})
+		}
+	}
+	return nil
+}
+
 // dissolved runs however a tribe, or a group of one, has come to its end.
 func dissolved(tx *entity.Tx, _ *pb.GroupDissolved) error {
 	if inTribe(tx) {

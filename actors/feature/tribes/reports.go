@@ -74,8 +74,11 @@ func mayWrite(tx *entity.Tx, accused string) bool {
 	if _, here := conversation.Member(tx, tx.Caller().User); here {
 		return true
 	}
-	readers := conversation.OnDuty(tx, pb.Right_DELETE_MESSAGES, accused)
-	return !conversation.Bans.Has(tx, pb.BanKey{User: tx.Caller().Number}) && len(user.WithoutBlockers(tx, readers)) == len(readers)
+	readers := judges(tx, accused)
+	if conversation.Bans.Has(tx, pb.BanKey{User: tx.Caller().Number}) || len(readers) > entity.QueryAsks.Of(tx)/2 { // Not all could be asked.
+		return false
+	}
+	return len(user.WithoutBlockers(tx, readers)) == len(readers)
 }
 
 // look returns what a report is about, if the caller can see it.

@@ -64,6 +64,7 @@ var Feature = entity.Feature{Name: "tribes", Parts: []entity.Part{
 	entity.Command(tellOfEnd),
 	entity.Command(graceEnds),
 	entity.Before(dissolvingAtOnce),
+	entity.Before(closingPage),
 	entity.After(dissolved),
 
 	entity.Command(report),
