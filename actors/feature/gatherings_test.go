@@ -267,3 +267,19 @@ func TestPastDatesLeaveRoomInACalendarForThoseToCome(t *testing.T) {
 		}
 	}
 }
+
+func TestGatheringsThatWereCalledOffLeaveRoomForOthers(t *testing.T) {
+	o := newOuting(t, 1, &pb.CreateGatheringRequest{})
+	for range 99 {
+		o.announce(o.people[0], &pb.CreateGatheringRequest{})
+	}
+	hasRoom := func() bool {
+		_, refused := o.try(o.people[0], "Gatherings.Create", o.complete(&pb.CreateGatheringRequest{}))
+		return refused == nil
+	}
+	before := hasRoom()
+	do[*pb.CancelGatheringResponse](o.server, o.people[0], "Gatherings.Cancel", &pb.CancelGatheringRequest{ConversationId: o.tribe, Seq: o.seq})
+	if after := hasRoom(); before || !after {
+		t.Errorf("there is room = %v with 100 to come, and %v when one is called off", before, after)
+	}
+}

@@ -175,3 +175,18 @@ func TestAnAddressBookKeepsNoIDOfAContactWhoWasRemoved(t *testing.T) {
 		}
 	})
 }
+
+func TestAModeratorWhoHasPosedGivesThatMinorNoAddress(t *testing.T) {
+	s, kim, eve := posing(t)
+	s.befriendIfHeard(eve, kim)
+	s.unmask(eve)
+	lea, _ := s.born("lea", "2011-06-15")
+	o := &outing{discussion: &discussion{server: s, people: []entity.Caller{eve, kim, lea}}}
+	o.found("Paddlers")
+	o.seq = o.announce(eve, &pb.CreateGatheringRequest{})
+	for who, want := range map[entity.Caller]string{kim: "", lea: "canary lane"} {
+		if _, _ = o.goes(who, 1, 0); o.address(who) != want {
+			t.Errorf("%s reads the address %q, want %q", who.User, o.address(who), want)
+		}
+	}
+}

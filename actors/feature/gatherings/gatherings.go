@@ -86,7 +86,7 @@ const (
 	// maxComing bounds the gatherings of a tribe that have dates to come. 100, as in Discord. Those for fewer than all members
 	// are counted apart, because no moderator can delete them.
 	maxComing = 100
-	// maxOpen also counts those that have ended lately. Each list reads them.
+	// maxOpen also counts those that have ended or were called off lately. Each list reads them.
 	maxOpen = 300
 	// maxOpenOfMember keeps one member from using these up. It does not hold for moderators.
 	maxOpenOfMember = 20
@@ -150,7 +150,7 @@ func mayOrganise(tx *entity.Tx, me *pb.Member, forFewer bool) error {
 	}
 	all, coming, own := 0, 0, 0
 	for key, row := range conversation.OpenGatherings.Scan(tx, nil) {
-		if all++; row.EndsAt > tx.Now().UnixMilli() && conversation.ForFewer(tx, key.Seq) == forFewer {
+		if all++; row.EndsAt > tx.Now().UnixMilli() && conversation.ForFewer(tx, key.Seq) == forFewer && !isCalledOff(tx, key.Seq) {
 			coming++
 		}
 		if row.Organiser == me.Number {
@@ -169,6 +169,12 @@ func mayOrganise(tx *entity.Tx, me *pb.Member, forFewer bool) error {
 		return entity.Errorf(entity.TooLarge, "this tribe has as many gatherings as it can have, with those that have ended lately")
 	}
 	return nil
+}
+
+// isCalledOff reports whether a gathering has no date left that was not called off.
+func isCalledOff(v entity.Viewer, seq uint64) bool {
+	row, _ := conversation.Gatherings.Get(v, pb.GatheringKey{Seq: seq})
+	return row.GetLastEndsAt() <= v.Now().UnixMilli()
 }
 
 // text returns the words of a gathering as a text, which every client can show.

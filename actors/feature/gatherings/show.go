@@ -80,13 +80,17 @@ func isSheltered(v entity.Viewer, organiser string) bool {
 }
 
 // mayBeLed reports whether the caller may be given an address by an organiser. No moderator reads it, so a minor
-// gets it only from a moderator, or from somebody who may write to them anyway.
+// gets it only from a moderator, or from somebody who may write to them anyway. A minor is hidden from a moderator who has posed to them.
 func mayBeLed(v entity.Viewer, organiser string) bool {
-	if m, _ := conversation.Member(v, organiser); organiser == v.Caller().User || conversation.Can(v, m, pb.Right_DELETE_MESSAGES) {
+	if organiser == v.Caller().User {
 		return true
 	}
 	me, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: v.Caller().User, Towards: organiser})
-	return err == nil && (!me.Minor || me.Knows)
+	if err != nil || !me.Minor || me.Knows {
+		return err == nil
+	}
+	m, _ := conversation.Member(v, organiser)
+	return conversation.Can(v, m, pb.Right_DELETE_MESSAGES) && conversation.ReaderOf(v, v.Person(organiser)).Meets(v.Caller().User)
 }
 
 func list(v *entity.View, req *pb.ListGatheringsRequest) (*pb.ListGatheringsResponse, error) {
