@@ -247,3 +247,19 @@ func TestNoMethodOfARoomTellsABlockFromABan(t *testing.T) {
 		}
 	}
 }
+
+func TestRoomsAreCheckedAgainWhenSomebodyTurnsOutToBeAMinor(t *testing.T) {
+	s := newServer(t)
+	mia := s.signUp("mia")
+	room := s.openRoom(mia)
+	var own, guests bool
+	s.Heard = func(e *entity.Event) {
+		if _, ok := e.Body.(*pb.AccessChanged); ok {
+			own = own || slices.Contains(e.Audience.Users, mia.Number)
+			guests = guests || e.Ref.ID == room && e.Audience.Watchers
+		}
+	}
+	if s.turnsOutAMinor(mia); !own || !guests {
+		t.Errorf("her sessions check again = %v, and those in her room = %v", own, guests)
+	}
+}

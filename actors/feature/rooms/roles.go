@@ -7,6 +7,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/user"
 )
 
 // Who runs a room has it in their list, and hears there whom they have blocked. So people are asked first.
@@ -81,20 +82,37 @@ func crown(tx *entity.Tx, user string, all census) (former string) {
 
 // blocked runs on a user.
 func blocked(tx *entity.Tx, who *pb.PersonBlocked) error {
+	tellOwnRooms(tx, &pb.PartInRoomRequest{UserId: tx.Caller().User, Blocked: who.UserId})
+	return nil
+}
+
+// younger runs on a user. If they have turned out to be a minor, their sessions check where they may stay, and so do all in their rooms.
+func younger(tx *entity.Tx, changed *pb.AgeChanged) error {
+	if account, _ := user.Accounts.Get(tx); changed.Rejudged && user.Minor(tx) {
+		tx.SignalUnsigned([]uint64{tx.Self().ID}, &pb.AccessChanged{})
+		tellOwnRooms(tx, &pb.PartInRoomRequest{UserId: account.GetUserId()})
+	}
+	return nil
+}
+
+func tellOwnRooms(tx *entity.Tx, req *pb.PartInRoomRequest) {
 	left := maxParted
 	for key := range ownRooms.Scan(tx, nil) {
 		if left--; left < 0 {
 			break
 		}
-		tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), &pb.PartInRoomRequest{UserId: tx.Caller().User, Blocked: who.UserId})
+		tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), req)
 	}
-	return nil
 }
 
 // part ends the role or the offer of one of two people, if the other is the owner. So the owner's words are no longer in the list of
-// somebody who has blocked them, and nobody inherits the room of somebody who has blocked them.
+// somebody who has blocked them, and nobody inherits the room of somebody who has blocked them. An owner who names nobody parts with
+// all who may not be here any more.
 func part(tx *entity.Tx, req *pb.PartInRoomRequest) (*pb.PartInRoomResponse, error) {
 	room, _ := conversation.Rooms.Get(tx)
+	if req.Blocked == "" && req.UserId == room.GetOwnerId() {
+		tx.SignalWatchers(&pb.AccessChanged{})
+	}
 	for _, pair := range [][2]string{{req.UserId, req.Blocked}, {req.Blocked, req.UserId}} {
 		switch s := standingOf(tx, pair[1]); {
 		case pair[0] != room.GetOwnerId():

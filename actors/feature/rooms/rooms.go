@@ -34,6 +34,7 @@ var Feature = entity.Feature{Name: "rooms", Parts: []entity.Part{
 	entity.Query(standings),
 	entity.Command(answer),
 	entity.After(blocked),
+	entity.After(younger),
 	entity.Command(part),
 	entity.Before(forgotten),
 	entity.Verify(pb.Kind_CONVERSATION, check),
