@@ -175,6 +175,9 @@ story('somebody who writes and leaves can be kept out', async (world) => {
   await bob.call('Groups.Leave', { conversation_id });
   await ann.opens('Choir');
   await ann.chooses('Remove the author', 'buy this');
+  await ann.page.getByText('They come back only if an admin allows it.').waitFor();
+  await ann.page.getByRole('dialog').getByRole('combobox').selectOption({ label: '1 hour' });
+  await ann.page.getByText('They can come back after 1 hour').waitFor();
   await ann.page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
   await until(true, async () => JSON.stringify(await ann.call('Groups.Bans', { conversation_id })).includes(bob.id));
 });

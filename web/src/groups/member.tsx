@@ -94,7 +94,7 @@ function Ban({ group, member: { user_id = '' }, done }: Props) {
   return (
     <Sheet title={t.removeAsk(nameOf(person(user_id)))}>
       <div class="form scroll">
-        <p class="soft">{group.type === 'TRIBE' ? say.banSays : t.removeSays}</p>
+        <p class="soft">{group.type === 'TRIBE' ? say.banSays : t.removeSays} {seconds.value ? say.backAfter(lasting(seconds.value)) : say.backIfAllowed}</p>
         <ul class="rows">
           <HowLong seconds={seconds} />
           {group.rights?.includes('DELETE_MESSAGES') && <Switch name={say.deleteAll} on={purge.value} set={(on) => { purge.value = on; }} />}

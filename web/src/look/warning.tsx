@@ -1,17 +1,51 @@
-// Says that the outbox has given up a change.
+// Says which changes the outbox has given up.
 
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
 import { titleOf } from '../dialogs/list.tsx';
-import { warn, warned } from '../store/outbox.ts';
+import { gist } from '../messages/gist.ts';
+import { load, save } from '../store/keep.ts';
+import { laneOf, warned, type Sending } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';
-import { t } from '../text/all.ts';
+import { moment, t } from '../text/all.ts';
 import { Icon } from './icons.tsx';
 
+/** So many are named at a time. The next ones follow when the person has closed these. */
+const most = 3;
+
 export function Warning() {
-  const d = typeof warned.value === 'number' ? dialog(warned.value) : undefined;
+  const undone = useSignal<readonly Sending[]>([]);
+  useEffect(() => void load<Sending>('undone:').then((kept) => { undone.value = [...kept.values()].sort((a, b) => a.at - b.at); }), [warned.value]);
+  const shown = undone.value.slice(0, most);
+  const close = () => {
+    for (const { id } of shown) void save(`undone:${id}`, undefined);
+    undone.value = undone.value.slice(most);
+    void save('warned', (warned.value = undone.value.length));
+  };
   return (
-    <p class="strip" role="alert">
-      <Icon name="warn" small /><span class="grow">{d && !d.settings?.hidden && <b><bdi>{titleOf(d)}</bdi>: </b>}{t.mayBeUndone}</span>
-      <button class="button little" onClick={() => warn(false)}>{t.close}</button>
+    <div class="strip" role="alert">
+      <Icon name="warn" small />
+      <div class="grow">{t.mayBeUndone}{shown.map((change) => <Change key={change.id} of={change} />)}</div>
+      <button class="button little" onClick={close}>{t.close}</button>
+    </div>
+  );
+}
+
+/** The first pattern that fits a method says what kind of change it is. */
+const kinds = Object.entries({
+  edit: /^Messages\.Edit$/, forward: /^Messages\.Forward$/, messages: /^(Messages|Reactions|Pins|Polls|Timers)\./, privacy: /^(Privacy|Modes|Consents|Nearby|Live|Assistants)\./,
+  members: /^(Groups|Channels|Tribes|Rooms|Reports|Places)\./, people: /^(Friends|Contacts|Pages)\./, profile: /^Profiles\./, other: /./,
+}) as [keyof typeof t.undone, RegExp][];
+
+/** Change has the text of an edit, which is nowhere else. It says nothing of a hidden chat. */
+function Change({ of }: { of: Sending }) {
+  const d = dialog(laneOf(of) ?? 0);
+  const [kind] = kinds.find(([, methods]) => methods.test(of.method))!;
+  const named = d && !d.settings?.hidden;
+  return (
+    <p class="three small">
+      <b>{t.undone[kind]}</b> · {named && <><bdi>{titleOf(d)}</bdi> · </>}{moment(of.at)}
+      {named && kind === 'edit' && <> · <bdi>{gist({ content: (of as Sending<'Messages.Edit'>).request.content })}</bdi></>}
     </p>
   );
 }

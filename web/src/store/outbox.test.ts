@@ -19,7 +19,8 @@ vi.doMock('../api/link.ts', () => ({
   },
 }));
 const kept = new Map<string, unknown>();
-vi.doMock('./keep.ts', () => ({ save: (key: string, value: unknown) => kept.set(key, value), load: async (key: string) => new Map([...kept].filter(([k]) => k === key)) }));
+const save = vi.fn((key: string, value: unknown) => kept.set(key, value));
+vi.doMock('./keep.ts', () => ({ save, load: async (key: string) => new Map([...kept].filter(([k]) => k === key)) }));
 const { again, flush, outbox, post, refuse } = await import('./outbox.ts');
 
 /** afterACut has a small letter for each call that leaves, and a capital for its reply. */
@@ -42,6 +43,11 @@ it('keeps a forward in the order of both its chats', async () => {
 
 it('lets nothing overtake a ban or a block', async () => {
   expect(await afterACut(['Groups.Remove', { conversation_id: 1 }], ['Privacy.Block', {}], ['Messages.Send', { conversation_id: 2 }])).toBe('aAbBcC');
+});
+
+it('writes what leaves at once only once', async () => {
+  await post('Messages.Send', { conversation_id: 1 }, { id: 'quick' });
+  expect(save.mock.calls.filter(([key, value]) => key === 'outbox:quick' && value)).toHaveLength(1);
 });
 
 it('keeps a poll that is refused', async () => {
@@ -74,5 +80,6 @@ it('does not repeat what the server may have forgotten, unless it protects someb
   await vi.runAllTimersAsync();
   expect(happened.filter((id) => id !== id.toUpperCase())).toEqual(['lost Privacy.Block', 'lost Consents.Withdraw', 'never left', 'lost Messages.Send']);
   expect(outbox.value.map((s) => s.id)).toEqual(['sent by another tab']);
-  expect(kept.get('warned')).toBe(true);
+  expect(kept.get('warned')).toBe(3);
+  expect([...kept.keys()].filter((key) => key.startsWith('undone:')).sort()).toEqual(['Consents.Withdraw', 'Groups.Remove', 'Privacy.Unblock'].map((method) => `undone:lost ${method}`));
 });

@@ -75,8 +75,8 @@ export function post<M extends Method>(method: M, request: Omit<Request<M>, 'req
   const at = Math.max(Date.now(), (outbox.value.at(-1)?.at ?? 0) + 1); // The next visit has only this to know the order.
   const sending = timed({ id: random(), method, request, at, held: !open.value, ...more } as unknown as Sending);
   outbox.value = [...outbox.value, sending];
-  void save(`outbox:${sending.id}`, sending);
   flush();
+  if (outbox.value.includes(sending)) void save(`outbox:${sending.id}`, sending); // What has left was saved with the time of that.
   const answer = new Promise<Reply<M>>((resolve, reject) => {
     answered.set(sending.id, (reply, refused) => (refused ? reject(refused) : resolve(reply as Reply<M>)));
   });
@@ -87,9 +87,13 @@ export function post<M extends Method>(method: M, request: Omit<Request<M>, 'req
 /** refusal is the server's sentence about what it has refused last. */
 export const refusal = signal('');
 
-/** warned says that a change was given up, and in which conversation if in one. It stays until the person has closed it, also over visits. */
-export const warned = signal<boolean | number>(false);
-export const warn = (on: boolean | number) => void save('warned', (warned.value = on));
+/** warned counts the changes that were given up. They are kept until the person has closed look/warning.tsx, also over visits. */
+export const warned = signal<boolean | number>(0);
+
+function warn(sent: Sending) {
+  void save(`undone:${sent.id}`, sent);
+  void save('warned', (warned.value = +warned.value + 1));
+}
 
 /** again sends what was refused once more. Its files may have expired since, so they are looked at again. */
 export function again(id: string) {
@@ -114,7 +118,7 @@ function drop(id: string) {
 
 /** Each conversation has a lane of its own: what is done there happens in its order. */
 const lanes = new Set<unknown>();
-const laneOf = ({ request }: Sending) => request.to_conversation_id ?? request.conversation_id;
+export const laneOf = ({ request }: Sending) => request.to_conversation_id ?? request.conversation_id;
 
 /** shields says whether something may keep a person from what is done next, in any lane. */
 export const shields = (s: Sending) => /^(Privacy|Modes)\.|\.(Remove|SetSharing|SignOut|Withdraw)$|^Assistants\.Revoke/.test(s.method);
@@ -167,7 +171,7 @@ async function drive(lane: unknown) {
       if (!next.left) replace((next = { ...next, held: false, left: Date.now() - next.at < awake ? serverNow() : await leftElsewhere(next) }));
       if (!outbox.value.includes(next)) continue; // It was discarded meanwhile.
       const forgotten = serverNow() - next.left! > remembered;
-      if (forgotten && next.method === 'Consents.Withdraw') warn(true); // It also ends a newer consent.
+      if (forgotten && next.method === 'Consents.Withdraw') warn(next); // It also ends a newer consent.
       if (forgotten && !harmless(next)) {
         next = { ...next, doubtful: true };
         throw new Refused('expired', t.mayBeSent);
@@ -206,7 +210,7 @@ export function refuse(sent: Sending, refused: Refused) {
     replace({ ...sent, method: 'Messages.Send', request, refused: refused.message });
   } else {
     drop(sent.id);
-    if (sent.doubtful) warn(warned.value && warned.value !== laneOf(sent) ? true : laneOf(sent) ?? true);
+    if (sent.doubtful) warn(sent);
     else if (sent.method !== 'Files.Delete' || refused.code !== 'not_found') refusal.value = refused.message; // What is gone already is no news.
   }
   answered.get(sent.id)?.(undefined, refused);

@@ -33,7 +33,9 @@ export const en = {
 
   resign: 'Give up my roles',
   resignSays: 'You stay a member. You cannot take them back yourself.',
-  banSays: 'They can no longer read or write here. They come back only if an admin allows it.',
+  banSays: 'They can no longer read or write here.',
+  backIfAllowed: 'They come back only if an admin allows it.',
+  backAfter: (time: string) => `They can come back after ${time}, or earlier if an admin allows it.`,
   rolesAndTitle: 'Roles and title',
   title: 'Title',
   noRoles: 'There are no roles yet.',

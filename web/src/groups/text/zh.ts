@@ -35,7 +35,9 @@ export const zh: Words = {
 
   resign: '放弃我的角色',
   resignSays: '你仍是成员，但无法自行恢复这些角色。',
-  banSays: '他们将无法再在这里阅读或发言。只有经管理员允许才能再次加入。',
+  banSays: '他们将无法再在这里阅读或发言。',
+  backIfAllowed: '只有经管理员允许才能再次加入。',
+  backAfter: (time) => `${time}后可再次加入，提前加入须经管理员允许。`,
   rolesAndTitle: '角色和头衔',
   title: '头衔',
   noRoles: '还没有角色。',
