@@ -2,6 +2,7 @@
 
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { open } from '../api/link.ts';
+import { paced } from '../api/pace.ts';
 import type { FoundConversation, FoundMessage } from '../api/types.gen.ts';
 import { directWith } from '../dialogs/direct.ts';
 import { authorOf, titleOf } from '../dialogs/list.tsx';
@@ -17,7 +18,7 @@ import { dated, moment, t } from '../text/all.ts';
 import { FoundTribeFace } from './face.tsx';
 import { keyOf, piecesOf } from './hits.ts';
 import { filters, typed } from './own.ts';
-import { again, busy, complete, more, results } from './results.ts';
+import { again, busy, complete, more, recheck, results } from './results.ts';
 import { say } from './words.ts';
 
 /** Found follows the chats that this device has found by itself. */
@@ -28,6 +29,7 @@ export function Found({ above }: { above: readonly Dialog[] }) {
   const n = above.length + others.length + places.length + hits.length;
   const done = Boolean(results.value) && !busy.value && !refused;
   usePlace();
+  useRecheck();
   if (!complete.value) return <Nothing title={say.inOneChat} says={say.inOneChatSays} />;
   if (!open.value) return <Note icon="clock" says={say.offline} />;
   return (
@@ -67,6 +69,19 @@ function End() {
     return () => watch.disconnect();
   }, []);
   return <li ref={end} aria-hidden="true" />;
+}
+
+/** Results in sight are checked so often, in ms. */
+const glance = 60_000;
+
+/** useRecheck also checks them when the person comes back to them. */
+function useRecheck() {
+  useEffect(() => {
+    const look = () => { if (!document.hidden) paced(recheck); };
+    const timer = setInterval(look, glance);
+    look();
+    return () => clearInterval(timer);
+  }, []);
 }
 
 /** left is the address of the result by which the person has left the list. */

@@ -4,7 +4,7 @@ import { computed, effect, signal } from '@preact/signals';
 import { call, open, type Refused } from '../api/link.ts';
 import { paced } from '../api/pace.ts';
 import type { FoundConversation, FoundMessage, SearchMessagesResponse, Sought } from '../api/types.gen.ts';
-import { meet } from '../store/state.ts';
+import { dialog, meet } from '../store/state.ts';
 import { hear, type Heard } from '../store/sync.ts';
 import { serverNow } from '../store/time.ts';
 import { pause } from '../text/search.ts';
@@ -26,6 +26,12 @@ export const busy = signal(false);
 /** Names are asked for until there are so many, in at most so many pages. Who wants others writes more letters. */
 const enough = { names: 8, pages: 20 };
 
+/** Results that are checked again are cut to so many pages. The others come back as the person reads on. */
+const rechecked = 10;
+
+/** No event says that a comment is gone, or a message of a large conversation, unless that is open. */
+const unheard = (hit: FoundMessage) => Boolean(hit.thread_id || dialog(hit.conversation_id!)?.info?.large);
+
 /** took is the time of the last question, in ms. A slow one counts as many requests, so the next waits for a longer pause in the typing. */
 let took = 0;
 const patience = () => Math.min(Math.max(pause, 6 * took), 1200);
@@ -34,6 +40,7 @@ const patience = () => Math.min(Math.max(pause, 6 * took), 1200);
 class Search {
   private readonly sought: Sought;
   private readonly within?: number;
+  private pages = 1;
   private meanwhile: Heard[] = []; // The events since the last page was asked for. It may be older than they are.
 
   constructor(sought: Sought, within?: number) {
@@ -49,8 +56,30 @@ class Search {
   next = (cursor: string) => this.show(async () => {
     const { found = [], cursor: next, unindexed, forgiven, older_comments } = await this.page(cursor);
     const there = results.peek()!;
+    this.pages++;
     return { ...there, hits: [...there.hits, ...found], cursor: next, unindexed: there.unindexed || unindexed, forgiven: there.forgiven || forgiven, older_comments: there.older_comments || older_comments, refused: undefined };
   }, true);
+
+  /** recheck asks for the pages that are shown, without a sign on the screen. If it fails, they stay. */
+  async recheck() {
+    const there = results.peek();
+    if (busy.peek() || !there?.hits.some(unheard)) return;
+    const [hits, events]: [FoundMessage[], Heard[]] = [[], []];
+    const stop = hear((event) => events.push(event));
+    try {
+      let [cursor, pages] = ['', 0];
+      do {
+        const page = await this.page(cursor);
+        hits.push(...page.found ?? []);
+        cursor = page.cursor ?? '';
+      } while (++pages < Math.min(this.pages, rechecked) && cursor);
+      if (current !== this || busy.peek() || results.peek() !== there) return;
+      [this.pages, results.value] = [pages, { ...there, hits, cursor }];
+      for (const event of events) this.hears(event);
+    } catch { /* The next time may succeed. */ } finally {
+      stop();
+    }
+  }
 
   hears(event: Heard) {
     if (busy.peek()) this.meanwhile.push(event);
@@ -108,6 +137,8 @@ const round = signal(0);
 
 /** again asks the same question anew. */
 export const again = () => { round.value++; };
+
+export const recheck = () => void current?.recheck();
 
 /** more asks for the next page, unless one is on its way. */
 export function more() {

@@ -1,0 +1,31 @@
+import { signal } from '@preact/signals';
+import { expect, test, vi } from 'vitest';
+import type { FoundMessage } from '../api/types.gen.ts';
+
+let comments = [1, 2, 3];
+const call = vi.fn(async (method: string, { cursor }: { cursor: string }) => {
+  const at = Number(cursor); // Each page has one comment.
+  const found: FoundMessage[] = [{ conversation_id: 1, seq: 1, thread_id: 2, comment: comments[at] }];
+  return method === 'Search.Names' ? {} : { found, cursor: at + 1 < comments.length ? `${at + 1}` : undefined };
+});
+vi.doMock('../api/link.ts', () => ({ open: signal(true), call }));
+vi.doMock('../store/sync.ts', () => ({ hear: () => () => {} }));
+vi.doMock('../route.ts', () => ({}));
+const { typed } = await import('./own.ts');
+const { more, recheck, results } = await import('./results.ts');
+const shown = () => results.value?.hits.map((hit) => hit.comment);
+
+test('a deleted comment leaves results that are open, and the pages that were loaded stay', async () => {
+  typed.value = 'kayak';
+  await vi.waitFor(() => expect(shown()).toEqual([1]));
+  more();
+  await vi.waitFor(() => expect(shown()).toEqual([1, 2]));
+  comments = [1, 3];
+  recheck();
+  await vi.waitFor(() => expect(shown()).toEqual([1, 3]));
+
+  call.mockRejectedValueOnce({ code: 'overloaded' });
+  recheck();
+  await new Promise((resolve) => setTimeout(resolve, 5));
+  expect([shown(), results.value?.refused]).toEqual([[1, 3], undefined]);
+});
