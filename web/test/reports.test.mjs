@@ -41,7 +41,7 @@ story('a moderator plays, opens and reads what was reported and then deleted, an
   await link.waitFor({ state: 'detached' });
 });
 
-story('a moderator gets to the newest report without deciding the older ones', async (world) => {
+story('a moderator gets to the newest report without deciding the older ones, and keeps the focus', async (world) => {
   const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
   const conversation_id = await world.tribe({ name: `Crowded ${ann.id}`, visibility: 'PUBLIC' }, ann, bob);
   for (let i = 1; i <= 22; i++) await ann.call('Reports.Send', { conversation_id, seq: await bob.says(conversation_id, `offer ${i}`), reason: 'SPAM' });
@@ -51,4 +51,8 @@ story('a moderator gets to the newest report without deciding the older ones', a
   await world.pictured(ann, 'reports-more');
   await more.click();
   await ann.page.getByRole('article', { name: 'Report about Bob' }).getByText('offer 22').waitFor();
+  const focusIsOn = (text) => ann.page.locator('article:focus').getByText(text, { exact: true }).waitFor();
+  await focusIsOn('offer 21');
+  await ann.page.locator('article:focus').getByRole('button', { name: 'Let it stay' }).press('Enter');
+  await focusIsOn('offer 22');
 });

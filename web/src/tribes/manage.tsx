@@ -24,7 +24,7 @@ import { Front, Laws } from './about.tsx';
 import { askFor, copyLink, quietly, report, sanctions, type At } from './actions.tsx';
 import { activity } from './activity.ts';
 import { useListed } from './asked.ts';
-import { Nothing } from './parts.tsx';
+import { keepFocus, Nothing } from './parts.tsx';
 import { authorOf, Named } from './post.tsx';
 import type { Known, Part } from './tribe.tsx';
 import { say } from './words.ts';
@@ -115,7 +115,13 @@ function Reports({ tribe, renew }: Props) {
   if (!list) return null;
   const { items: cases, page: { open = 0 } } = list;
   if (!cases.length) return <Nothing icon="verified" title={say.noReports} says={say.noReportsSays} />;
-  return <>{cases.map((c) => <Case key={c.id} tribe={tribe} one={c} decided={() => Promise.all([again(), renew()])} />)}{open > cases.length && <button class="button" onClick={more}>{say.moreReports(open - cases.length)}</button>}</>;
+  const goOnAt = (i: number) => () => [`.case:nth-of-type(${i + 1})`, '.case:last-of-type', '.clan h1'].forEach(keepFocus);
+  return (
+    <>
+      {cases.map((c, i) => <Case key={c.id} tribe={tribe} one={c} decided={() => Promise.all([again(), renew()]).then(goOnAt(i))} />)}
+      {open > cases.length && <button class="button" onClick={() => void more().then(goOnAt(cases.length))}>{say.moreReports(open - cases.length)}</button>}
+    </>
+  );
 }
 
 function Case({ tribe: { conversation_id, rights }, one: { id: case_id, about = {}, content, reports = [] }, decided }: { tribe: Known; one: ReportCaseItem; decided: () => Promise<unknown> }) {
@@ -125,7 +131,7 @@ function Case({ tribe: { conversation_id, rights }, one: { id: case_id, about = 
   const escalate = () => confirm(say.escalateAsk, say.escalateSays, say.escalate, () => void post('Reports.Decide', { conversation_id, case_id, escalate: true }).then(decided, quietly));
   const where = kind === 'POST' || kind === 'ALBUM_ITEM' ? toTribe(conversation_id, about.seq!) : kind === 'COMMENT' ? toTribe(conversation_id, about.post!) : kind === 'MESSAGE' ? toChat(about.place_id!, about.seq) : undefined;
   return (
-    <article class="card case" aria-label={say.caseOf(authorOf({ by: accused }))}>
+    <article class="card case" tabIndex={-1} aria-label={say.caseOf(authorOf({ by: accused }))}>
       <header><PersonFace id={accused ?? ''} size={36} />
         <div class="grow"><p class="author"><Named by={accused} /></p><p class="small faint">{say.kinds[kind]} · {say.reportedBy(about.reporters ?? 1)} · <time>{brief(at)}</time></p></div>
         {where && <a class="further" href={where}>{say.inContext}</a>}

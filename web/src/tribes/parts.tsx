@@ -75,3 +75,8 @@ export function Edge({ page, more, end: given }: { page?: { cursor?: string }; m
   }, [page]);
   return <div class="edge-of" ref={end} />;
 }
+
+/** keepFocus gives the keyboard a place when the link or the button that had it is gone. Of those that fit, some are only shown on phones. */
+export const keepFocus = (selector: string) => void requestAnimationFrame(() => {
+  for (const el of document.querySelectorAll<HTMLElement>(selector)) if (document.activeElement === document.body) el.focus({ preventScroll: true });
+});

@@ -18,7 +18,7 @@ import { ahead, number, t } from '../text/all.ts';
 import { Front, Laws } from './about.tsx';
 import { shifts, useAsked } from './asked.ts';
 import { browsed } from './own.ts';
-import { Nothing, TribeFace } from './parts.tsx';
+import { keepFocus, Nothing, TribeFace } from './parts.tsx';
 import { cardOf, Home, Unread } from './tribes.tsx';
 import { Layers, Wall } from './wall.tsx';
 import { say } from './words.ts';
@@ -98,11 +98,6 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
     </>
   );
 }
-
-/** keepFocus gives the keyboard a place when the link or the button that had it is gone. Of those that fit, some are only shown on phones. */
-const keepFocus = (selector: string) => void requestAnimationFrame(() => {
-  for (const el of document.querySelectorAll<HTMLElement>(selector)) if (document.activeElement === document.body) el.focus({ preventScroll: true });
-});
 
 /** Absent is for a tribe that has not answered, or that the person cannot see. The address of a post may be that of a page. */
 function Absent({ conversation, seq, refused }: { conversation: number; seq?: number; refused: boolean }) {
