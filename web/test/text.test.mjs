@@ -71,7 +71,7 @@ story('a picture cannot make the browser ask for any other address', async (worl
   assert.equal(await ann.page.locator('img').count(), 0);
 });
 
-story('a pile of accents covers nothing around its message', async (world) => {
+story('a pile of accents covers nothing around its message, or its bio', async (world) => {
   const { ann, bob, talk } = await world.chat();
   await bob.says(talk, `Z${'\u030d\u0489\u0352'.repeat(300)} a${'\u0301'.repeat(300)}`);
   const words = ann.log.getByText(/^Z/);
@@ -83,6 +83,15 @@ story('a pile of accents covers nothing around its message', async (world) => {
   const before = await around();
   await words.evaluate((w) => { w.style.visibility = 'hidden'; });
   assert.deepEqual((await around()).map((picture, i) => picture.equals(before[i])), [true, true]);
+
+  await bob.call('Profiles.Change', { request_id: 'bio', first_name: 'Bob', bio: `Ya${'\u0301'.repeat(20)}Z${'\u030d\u0352'.repeat(20)}` });
+  await ann.page.evaluate((to) => { location.hash = to; }, `#/c/${talk}/details`);
+  const bio = ann.page.getByText(/^Y.\p{M}*Z/u);
+  const box = await bio.boundingBox();
+  const above = () => ann.page.screenshot({ clip: { x: box.x - 10, y: box.y - 30, width: 40, height: 28 } });
+  const covered = await above();
+  await bio.evaluate((w) => { w.style.visibility = 'hidden'; });
+  assert.ok(covered.equals(await above()), 'the accents of a bio cover what is above it');
 });
 
 story('a refusal is in the language of the page', async (world) => {

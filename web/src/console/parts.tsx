@@ -43,7 +43,7 @@ export function Table<T>({ of, rows, columns, none }: { of: string; rows: T[]; c
     <div class="across" role="group" aria-label={of} tabIndex={0}>
       <table>
         <thead><tr>{columns.map(([name, , kind = 'short']) => <th class={kind}>{name || <span class="sr">Action</span>}</th>)}</tr></thead>
-        <tbody>{rows.map((row) => <tr>{columns.map(([, cell, kind = 'short'], i) => (i ? <td class={kind}>{cell(row)}</td> : <th class={kind} scope="row">{cell(row)}</th>))}</tr>)}</tbody>
+        <tbody>{rows.map((row) => <tr>{columns.map(([name, cell, kind = 'short'], i) => (i ? <td class={kind} data-column={name}>{cell(row)}</td> : <th class={kind} scope="row">{cell(row)}</th>))}</tr>)}</tbody>
       </table>
     </div>
   );

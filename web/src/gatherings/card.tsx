@@ -164,7 +164,7 @@ function Tools({ g, renew }: Live) {
   return (
     <p class="acts">
       {lists && <button class="button little" aria-haspopup="dialog" onClick={() => showPeople({ g, renew })}><Icon name="people" small />{say.guestList}</button>}
-      {isOn(g) && <button class="button little" aria-haspopup="menu" onClick={menu('calendarMenu')}><Icon name="event" small />{say.addToCalendar}</button>}
+      {isOn(g) && <button class="button little" aria-haspopup="menu" onClick={menu('calendarMenu')}><Icon name="event" small /><span class={changes ? 'roomy-word' : undefined}>{say.addToCalendar}</span></button>}
       {changes && <button class="button little" aria-haspopup="menu" onClick={menu('gatheringMenu')}><Icon name="settings" small /><span class="roomy-word">{say.manage}</span></button>}
     </p>
   );
