@@ -18,6 +18,7 @@ import { HiddenChats } from './hidden.tsx';
 import { ruling } from './rule.tsx';
 import { reaching, ruleFor, seeing, sharing, type Chosen, type Ruled } from './rules.ts';
 import { guardian, Guardian, useWards, Wards } from '../rights/ward.tsx';
+import { say as ofRights } from '../rights/words.ts';
 import { FrequentSetting } from '../search/frequent.tsx';
 import { nameOf, person } from '../store/state.ts';
 import { say } from './words.ts';
@@ -42,7 +43,7 @@ export function Privacy() {
         <Way name={say.blocked} hint={say.blockedWhat} value={blocked.value.length ? number(blocked.value.length) : ''} open={() => openSheet(Blocked)} />
         <Way name={say.hiddenChats} hint={say.hiddenWhat} value="" open={() => openSheet(HiddenChats)} />
         {wards && <Way name={say.allowChild} hint={say.allowChildHint} value={wards.length ? number(wards.length) : ''} open={() => openSheet(Wards)} />}
-        {guardian.value && <Way name={say.yourGuardian} hint={say.yourGuardianHint} value={nameOf(person(guardian.value))} open={() => openSheet(Guardian)} />}
+        {guardian.value && <Way name={ofRights.yourGuardian} hint={say.yourGuardianHint} value={nameOf(person(guardian.value))} open={() => openSheet(Guardian)} />}
       </Rows>
       <FrequentSetting />
       <h2>{say.beyond}</h2>

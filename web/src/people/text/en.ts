@@ -48,7 +48,7 @@ export const en = {
   sendRequest: 'Send a request',
   asMinor: 'only your contacts, because of your age',
   notFor: (name: string) => `not for ${name}`,
-  blockedSays: (name: string) => `You have blocked ${name}. They are not told.`,
+  blockedSays: (name: string) => `You have blocked ${name}. They are not told, but may notice it.`,
   needsConnection: 'You are offline. The server shows this when it can be reached.',
 
   blocked: 'Blocked people',
@@ -180,7 +180,6 @@ export const en = {
   answersKept: 'Nobody can read the answers, not even you. Write them again when you change a question.',
 
   allowChild: 'Allow a child to use Kith',
-  yourGuardian: 'Your guardian',
   yourGuardianHint: 'The adult who allows you to use Kith',
   allowChildHint: 'With the code that they see',
 };

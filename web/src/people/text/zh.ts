@@ -50,7 +50,7 @@ export const zh: Words = {
   sendRequest: '发送请求',
   asMinor: '由于你的年龄，仅限联系人',
   notFor: (name) => `对${name}隐藏`,
-  blockedSays: (name) => `你已屏蔽${name}。对方不会收到通知。`,
+  blockedSays: (name) => `你已屏蔽${name}。对方不会收到通知，但可能察觉。`,
   needsConnection: '你已离线。连接到服务器后会显示。',
 
   blocked: '已屏蔽的人',
@@ -182,7 +182,6 @@ export const zh: Words = {
   answersKept: '没有人能看到答案，包括你自己。修改问题时请重新填写。',
 
   allowChild: '允许孩子使用 Kith',
-  yourGuardian: '你的监护人',
   yourGuardianHint: '允许你使用 Kith 的成年人',
   allowChildHint: '输入孩子看到的代码',
 };
