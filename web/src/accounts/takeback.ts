@@ -44,8 +44,8 @@ export async function sayTakenBack() {
 
 /** inWords turns the refusals of a take-back into the person's language. Only the server's own words name the anchor. */
 export function inWords(no: Refused): never {
-  const words = no.code === 'conflict' ? say.otherAccount : no.message.startsWith('this is in no account') && say.noAnchor;
-  const needs = no.code === 'denied' && /^this needs (.+)/.exec(no.message)?.[1];
+  const words = no.code === 'conflict' ? say.otherAccount : no.english.startsWith('this is in no account') && say.noAnchor;
+  const needs = no.code === 'denied' && /^this needs (.+)/.exec(no.english)?.[1];
   throw needs ? new Refused(no.code, say.needs(needs === 'your password' ? say.ways.PASSWORD : needs)) : words ? new Refused(no.code, words) : no;
 }
 

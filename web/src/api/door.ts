@@ -55,7 +55,7 @@ export function renew(who = session()): Promise<string> {
     const shelved = shelf[name] ?? random();
     const request_id = await unanswered(name, shelved).catch(() => shelved);
     const { tokens } = await post('SignIn.Refresh', { installation: { ...installation(), tenant: who?.tenant }, user_id: who?.user, request_id });
-    await answered(name);
+    await dropId(name);
     if (signedIn && !shelf[name]) throw new Refused('unauthorized', ''); // They have signed out meanwhile.
     return take(tokens!).token;
   };
@@ -73,18 +73,18 @@ async function unanswered(name: string, id: string): Promise<string> {
   return first?.text() ?? id;
 }
 
-const answered = (name: string) => self.caches?.delete(name).catch(() => {}); // Then the id is used once more, which does no harm.
+const dropId = (name: string) => self.caches?.delete(name).catch(() => {}); // Then the id is used once more, which does no harm.
 
-function forget(name: string) {
+function dropMark(name: string) {
   delete shelf[name];
-  void answered(name);
+  void dropId(name);
 }
 
 /** dropCookie is for a device that the server has ended. Only the server can delete the cookie, and does when it refuses it. */
 export async function dropCookie() {
   const mine = next();
   if (renews()) await renew().catch(() => {});
-  forget(mine);
+  dropMark(mine);
 }
 
 /** A device that cannot reach the server for so long is signed out without it. */
@@ -97,5 +97,5 @@ export async function leave() {
     .then(dropCookie)
     .then(() => true, (no: Refused) => no.code === 'unauthorized');
   if (!await Promise.race([told, new Promise((resolve) => setTimeout(resolve, patience))]) && cookie) delete shelf[secret];
-  forget(mine);
+  dropMark(mine);
 }

@@ -22,9 +22,11 @@ const passing = new Set(['lost', 'exhausted', 'overloaded', 'unknown']);
 /** Refused is an answer that says no: a code for programs, and the server's sentence. */
 export class Refused extends Error {
   readonly code: string;
-  constructor(code: string, sentence: string) {
+  readonly english: string; // As the server has said it, for screens that take a value out of it.
+  constructor(code: string, sentence: string, english = sentence) {
     super(sentence);
     this.code = code;
+    this.english = english;
   }
   get passing() { return passing.has(this.code); }
 }
@@ -32,7 +34,7 @@ export class Refused extends Error {
 /** refusalOf is what the server has said, in the person's language if that can be loaded. What it calls a gathering is an event on the screen. */
 export async function refusalOf(code: string, sentence: string): Promise<Refused> {
   const to = language.value;
-  return new Refused(code, to === 'en' ? sentence.replace(/(\ba )?gathering/g, (_, a) => (a ? 'an event' : 'event')) : await import('../text/refusals.ts').then((m) => m.translated(sentence, to), () => sentence));
+  return new Refused(code, to === 'en' ? sentence.replace(/(\ba )?gathering/g, (_, a) => (a ? 'an event' : 'event')) : await import('../text/refusals.ts').then((m) => m.translated(sentence, to), () => sentence), sentence);
 }
 
 /** open says whether the server hears us now. */

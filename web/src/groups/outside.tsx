@@ -28,7 +28,7 @@ export function Outside({ conversation: conversation_id, link }: { conversation:
   const ask = () => void call('Groups.Get', { conversation_id, link }).then((r) => { group.value = r; }, (no: Refused) => {
     group.value = undefined;
     refused.value = no.passing ? '' : no.code;
-    back.value = Date.parse(/\d{4}-\S+Z/.exec(no.message)?.[0] ?? '') || 0;
+    back.value = Date.parse(/\d{4}-\S+Z/.exec(no.english)?.[0] ?? '') || 0;
   });
   useEffect(() => hear((event) => { if (event.type === 'JoinRequestEnded') ask(); }), [conversation_id, link]);
   useEffect(() => {
