@@ -207,4 +207,11 @@ story('a browser whose token has ended keeps no chats, and gets them back with a
   await ann.page.keyboard.press('Enter');
   await ann.sees('between us');
   await until(true, keepsIt); // Although the first tab is still open.
+
+  await first.close();
+  await ann.leaves();
+  await ann.call('Devices.SignOut', { device_id: 'browser' }); // While no page is there to hear it.
+  ann.page = await ann.context.newPage();
+  await ann.page.goto(ann.link.url);
+  await until(false, keepsIt);
 });
