@@ -21,6 +21,13 @@ const painted = async (element, act) => {
   await new Promise((resolve) => requestAnimationFrame(() => { const { port1, port2 } = new MessageChannel(); port1.onmessage = resolve; port2.postMessage(0); }));
 };
 
+/** meterOf returns a function that says how long somebody's page has computed. It begins anew with each document. */
+async function meterOf({ context, page }) {
+  const devtools = await context.newCDPSession(page);
+  await devtools.send('Performance.enable', { timeDomain: 'threadTicks' });
+  return async () => (await devtools.send('Performance.getMetrics')).metrics.find((m) => m.name === 'TaskDuration').value * 1000 * slower;
+}
+
 async function measure(world) {
   const ann = await world.person('Ann');
   const friends = await Promise.all(['Bob', 'Eve'].map((name) => world.reader(name)));
@@ -28,13 +35,11 @@ async function measure(world) {
     const talk = await world.direct(ann, f);
     for (let i = 0; i < 60; i++) await f.says(talk, `${i} ${'of some length '.repeat(i % 7)}`);
   }
-  const devtools = await ann.context.newCDPSession(ann.page);
-  await devtools.send('Performance.enable', { timeDomain: 'threadTicks' });
-  const computed = async () => (await devtools.send('Performance.getMetrics')).metrics.find((m) => m.name === 'TaskDuration').value * 1000;
+  const computed = await meterOf(ann);
   const cost = async (act) => {
     const before = await computed();
     await act();
-    return (await computed() - before) * slower;
+    return await computed() - before;
   };
 
   const opening = [], typing = [], starting = [];
@@ -65,11 +70,14 @@ async function measure(world) {
 
   await ann.canWorkAlone();
   ann.link.cut();
+  const address = ann.page.url();
   for (let i = 0; i < 10; i++) {
-    starting.push(await cost(async () => {
-      await ann.page.reload();
-      await ann.row('Bob').waitFor();
-    }));
+    await ann.leaves();
+    ann.page = await ann.context.newPage();
+    const sinceOpened = await meterOf(ann);
+    await ann.page.goto(address);
+    await ann.row('Bob').waitFor();
+    starting.push(await sinceOpened());
   }
   report('a start without a network', starting, 500);
 }
