@@ -88,11 +88,11 @@ export function post<M extends Method>(method: M, request: Omit<Request<M>, 'req
 export const refusal = signal('');
 
 /** warned counts the changes that were given up. They are kept until the person has closed look/warning.tsx, also over visits. */
-export const warned = signal<boolean | number>(0);
+export const warned = signal(0);
 
 function warn(sent: Sending) {
   void save(`undone:${sent.id}`, sent);
-  void save('warned', (warned.value = +warned.value + 1));
+  void save('warned', (warned.value = warned.value + 1));
 }
 
 /** again sends what was refused once more. Its files may have expired since, so they are looked at again. */

@@ -34,7 +34,7 @@ export async function start(session: Session) {
   });
   expire();
   setInterval(expire, 1000);
-  warned.value = (kept.get('warned') as boolean | number | undefined) ?? false;
+  warned.value = (kept.get('warned') as number | undefined) ?? 0;
   token.value = (kept.get('token') as string) ?? '';
   follow('token', () => token.value);
   follow('dialogs', () => [...dialogs.value.values()]);
