@@ -112,9 +112,18 @@ func (r *Reader) hidesComment(e *entity.Event, above *pb.PostStandingResponse) b
 	case e.By == "":
 		return !above.Member && orphaned(e)
 	case above.Member:
-		return !r.shownBy(e.By, pb.Readers_MEMBERS)
+		return !r.shownBy(e.By, CommentReaders(above))
 	}
 	return !r.shownBy(e.By, pb.Readers_PUBLIC)
+}
+
+// CommentReaders returns as whom members read the comments on a post. No moderator reads those on a post for fewer, so there
+// a minor sees only what friends have written.
+func CommentReaders(above *pb.PostStandingResponse) pb.Readers_Kind {
+	if above.GetForFewer() {
+		return pb.Readers_CHOSEN
+	}
+	return pb.Readers_MEMBERS
 }
 
 // forEarlierReaders reports whether a comment was allowed before its post got more readers. A post with comments gets none, but the

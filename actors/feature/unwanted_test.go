@@ -2,6 +2,7 @@ package feature_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -126,6 +127,34 @@ func TestAMinorReadsAPostForFollowersOnlyFromAFriend(t *testing.T) {
 	do[*pb.AskFriendResponse](s, kim, "Friends.Ask", &pb.AskFriendRequest{UserId: "eve"})
 	if do[*pb.AcceptFriendResponse](s, eve, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "kim"}); !d.reads(kim, post) {
 		t.Error("a friend does not read it")
+	}
+}
+
+func TestUnderAPostForFewAMinorReadsOnlyTheCommentsOfFriends(t *testing.T) {
+	s := withAges(t)
+	ann, _ := s.born("ann", adult)
+	eve, _ := s.born("eve", adult)
+	kim, _ := s.born("kim", "2011-06-15")
+	d := &discussion{server: s, people: []entity.Caller{ann, eve, kim}}
+	d.found("Paddlers")
+	do[*pb.AskFriendResponse](s, kim, "Friends.Ask", &pb.AskFriendRequest{UserId: "ann"})
+	do[*pb.AcceptFriendResponse](s, ann, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "kim"})
+	d.post = d.postFor(ann, say("for the two of you"), pb.Readers_CHOSEN, "eve", "kim")
+	d.thread = do[*pb.OpenThreadResponse](s, ann, "Comments.Open", &pb.OpenThreadRequest{ConversationId: d.tribe, Seq: d.post}).ConversationId
+	friends, own := s.send(ann, d.thread, "hello"), s.send(kim, d.thread, "hi")
+	do[*pb.SendResponse](s, eve, "Messages.Send", &pb.SendRequest{ConversationId: d.thread, Content: say("write to me"), Reply: &pb.Reply{Seq: own}})
+
+	var read []uint64
+	for _, e := range do[*pb.HistoryResponse](s, kim, "Messages.History", &pb.HistoryRequest{ConversationId: d.thread}).Events {
+		if e.By != "" && e.Seq >= friends {
+			read = append(read, e.Seq)
+		}
+	}
+	if !slices.Equal(read, []uint64{friends, own}) {
+		t.Errorf("the minor reads the comments %v, want %d and %d", read, friends, own)
+	}
+	if notices := do[*pb.ActivityResponse](s, kim, "Notices.List", &pb.ActivityRequest{}).Notices; len(notices) > 0 {
+		t.Errorf("the minor has notices: %v", notices)
 	}
 }
 

@@ -445,7 +445,7 @@ type Op struct {
 	// The method is refused as overloaded while many tells of its entity wait for one receiver. It is for methods with which
 	// any member adds to these, so that a ban does not wait behind them. As a timer, it waits while its entity has many undelivered tells.
 	Yields bool `protobuf:"varint,20,opt,name=yields,proto3" json:"yields,omitempty"`
-	// The query is dear, and a person sets it off by typing. Such queries share a limit of their own, so that they keep nobody from reading.
+	// A person sets the query off by typing. Such queries share a limit of their own, so that they keep nobody from reading.
 	Searches      bool `protobuf:"varint,21,opt,name=searches,proto3" json:"searches,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

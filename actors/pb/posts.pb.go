@@ -1000,8 +1000,9 @@ type PostStandingResponse struct {
 	Members       uint32                 `protobuf:"varint,7,opt,name=members,proto3" json:"members,omitempty"` // Of the tribe or the page.
 	Closed        bool                   `protobuf:"varint,8,opt,name=closed,proto3" json:"closed,omitempty"`   // The comments are closed.
 	Page          bool                   `protobuf:"varint,9,opt,name=page,proto3" json:"page,omitempty"`
-	Number        uint32                 `protobuf:"varint,10,opt,name=number,proto3" json:"number,omitempty"`   // Of the member.
-	Widened       uint32                 `protobuf:"varint,11,opt,name=widened,proto3" json:"widened,omitempty"` // As in PostSettings.
+	Number        uint32                 `protobuf:"varint,10,opt,name=number,proto3" json:"number,omitempty"`                     // Of the member.
+	Widened       uint32                 `protobuf:"varint,11,opt,name=widened,proto3" json:"widened,omitempty"`                   // As in PostSettings.
+	ForFewer      bool                   `protobuf:"varint,12,opt,name=for_fewer,json=forFewer,proto3" json:"for_fewer,omitempty"` // The post is not for all members.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1111,6 +1112,13 @@ func (x *PostStandingResponse) GetWidened() uint32 {
 		return x.Widened
 	}
 	return 0
+}
+
+func (x *PostStandingResponse) GetForFewer() bool {
+	if x != nil {
+		return x.ForFewer
+	}
+	return false
 }
 
 type PostShownRequest struct {
@@ -1834,7 +1842,7 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\x13PostStandingRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x17\n" +
-	"\auser_id\x18\x03 \x01(\tR\x06userId\"\xb9\x02\n" +
+	"\auser_id\x18\x03 \x01(\tR\x06userId\"\xd6\x02\n" +
 	"\x14PostStandingResponse\x12\x14\n" +
 	"\x05reads\x18\x01 \x01(\bR\x05reads\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\bR\x06member\x12\x1c\n" +
@@ -1847,7 +1855,8 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\x04page\x18\t \x01(\bR\x04page\x12\x16\n" +
 	"\x06number\x18\n" +
 	" \x01(\rR\x06number\x12\x18\n" +
-	"\awidened\x18\v \x01(\rR\awidened\"m\n" +
+	"\awidened\x18\v \x01(\rR\awidened\x12\x1b\n" +
+	"\tfor_fewer\x18\f \x01(\bR\bforFewer\"m\n" +
 	"\x10PostShownRequest\x12\x16\n" +
 	"\x06author\x18\x01 \x01(\tR\x06author\x12\x16\n" +
 	"\x06reader\x18\x02 \x01(\tR\x06reader\x12)\n" +

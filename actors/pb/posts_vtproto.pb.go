@@ -368,6 +368,7 @@ func (m *PostStandingResponse) CloneVT() *PostStandingResponse {
 	r.Page = m.Page
 	r.Number = m.Number
 	r.Widened = m.Widened
+	r.ForFewer = m.ForFewer
 	if rhs := m.Rights; rhs != nil {
 		tmpContainer := make([]Right_Kind, len(rhs))
 		copy(tmpContainer, rhs)
@@ -1547,6 +1548,16 @@ func (m *PostStandingResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) 
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.ForFewer {
+		i--
+		if m.ForFewer {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x60
+	}
 	if m.Widened != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Widened))
 		i--
@@ -2634,6 +2645,9 @@ func (m *PostStandingResponse) SizeVT() (n int) {
 	}
 	if m.Widened != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Widened))
+	}
+	if m.ForFewer {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -5258,6 +5272,26 @@ func (m *PostStandingResponse) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 12:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ForFewer", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.ForFewer = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

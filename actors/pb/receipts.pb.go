@@ -1429,7 +1429,6 @@ type Marker struct {
 	Ordinal       uint64                 `protobuf:"varint,3,opt,name=ordinal,proto3" json:"ordinal,omitempty"`     // Ordinal of that message.
 	Delivered     uint64                 `protobuf:"varint,4,opt,name=delivered,proto3" json:"delivered,omitempty"` // Seq of the last message that was delivered to them.
 	Off           bool                   `protobuf:"varint,5,opt,name=off,proto3" json:"off,omitempty"`             // Their read receipts are turned off.
-	Hides         uint32                 `protobuf:"varint,6,opt,name=hides,proto3" json:"hides,omitempty"`         // Number of times that they have deleted messages for themselves.
 	Wrote         uint64                 `protobuf:"varint,7,opt,name=wrote,proto3" json:"wrote,omitempty"`         // Ordinal of their own last message that moved the marker; 0: none.
 	Discreet      bool                   `protobuf:"varint,8,opt,name=discreet,proto3" json:"discreet,omitempty"`   // In this conversation, they show neither what they read nor that they type.
 	unknownFields protoimpl.UnknownFields
@@ -1499,13 +1498,6 @@ func (x *Marker) GetOff() bool {
 		return x.Off
 	}
 	return false
-}
-
-func (x *Marker) GetHides() uint32 {
-	if x != nil {
-		return x.Hides
-	}
-	return 0
 }
 
 func (x *Marker) GetWrote() uint64 {
@@ -1725,16 +1717,15 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\x92\xb5\x18\x06\ba\x10\x03\x18\x01\",\n" +
 	"\x0eSharingChanged\x12\x0e\n" +
 	"\x02on\x18\x01 \x01(\bR\x02on:\n" +
-	"\x92\xb5\x18\x06\bb\x10\x02\x18\x01\"\xcc\x02\n" +
+	"\x92\xb5\x18\x06\bb\x10\x02\x18\x01\"\xbc\x02\n" +
 	"\x06Marker\x12\x1a\n" +
 	"\x05stamp\x18\x01 \x01(\x06B\x04\xb0\xb5\x18\x01R\x05stamp\x12\x12\n" +
 	"\x04read\x18\x02 \x01(\x04R\x04read\x12\x1e\n" +
 	"\aordinal\x18\x03 \x01(\x04B\x04\xb0\xb5\x18\x01R\aordinal\x12\x1c\n" +
 	"\tdelivered\x18\x04 \x01(\x04R\tdelivered\x12\x10\n" +
-	"\x03off\x18\x05 \x01(\bR\x03off\x12\x14\n" +
-	"\x05hides\x18\x06 \x01(\rR\x05hides\x12\x1a\n" +
+	"\x03off\x18\x05 \x01(\bR\x03off\x12\x1a\n" +
 	"\x05wrote\x18\a \x01(\x04B\x04\xb0\xb5\x18\x01R\x05wrote\x12\x1a\n" +
-	"\bdiscreet\x18\b \x01(\bR\bdiscreet:t\x9a\xb5\x18p\b@\x1aFto count what is unread and to tell the others, if the member wants to*\x19conversations/<id>/marker0\x018\x01@\x01J\x01\x02X\x01\"\x85\x01\n" +
+	"\bdiscreet\x18\b \x01(\bR\bdiscreet:t\x9a\xb5\x18p\b@\x1aFto count what is unread and to tell the others, if the member wants to*\x19conversations/<id>/marker0\x018\x01@\x01J\x01\x02X\x01J\x04\b\x06\x10\a\"\x85\x01\n" +
 	"\bMentions\x12\x18\n" +
 	"\amembers\x18\x01 \x03(\rR\amembers:_\x9a\xb5\x18[\bA\x1aEto count mentions, and to count them no more when the message changes0\x03@\x01J\x01\x01X\x02j\amembers\"\x86\x01\n" +
 	"\n" +

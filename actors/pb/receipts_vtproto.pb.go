@@ -483,7 +483,6 @@ func (m *Marker) CloneVT() *Marker {
 	r.Ordinal = m.Ordinal
 	r.Delivered = m.Delivered
 	r.Off = m.Off
-	r.Hides = m.Hides
 	r.Wrote = m.Wrote
 	r.Discreet = m.Discreet
 	if len(m.unknownFields) > 0 {
@@ -1811,11 +1810,6 @@ func (m *Marker) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0x38
 	}
-	if m.Hides != 0 {
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Hides))
-		i--
-		dAtA[i] = 0x30
-	}
 	if m.Off {
 		i--
 		if m.Off {
@@ -2428,9 +2422,6 @@ func (m *Marker) SizeVT() (n int) {
 	}
 	if m.Off {
 		n += 2
-	}
-	if m.Hides != 0 {
-		n += 1 + protohelpers.SizeOfVarint(uint64(m.Hides))
 	}
 	if m.Wrote != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Wrote))
@@ -5337,25 +5328,6 @@ func (m *Marker) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Off = bool(v != 0)
-		case 6:
-			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Hides", wireType)
-			}
-			m.Hides = 0
-			for shift := uint(0); ; shift += 7 {
-				if shift >= 64 {
-					return protohelpers.ErrIntOverflow
-				}
-				if iNdEx >= l {
-					return io.ErrUnexpectedEOF
-				}
-				b := dAtA[iNdEx]
-				iNdEx++
-				m.Hides |= uint32(b&0x7F) << shift
-				if b < 0x80 {
-					break
-				}
-			}
 		case 7:
 			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Wrote", wireType)

@@ -1707,7 +1707,7 @@ func (x *ShowsInRoomResponse) GetYes() bool {
 type PartInRoomRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Blocked       string                 `protobuf:"bytes,2,opt,name=blocked,proto3" json:"blocked,omitempty"`
+	Blocked       string                 `protobuf:"bytes,2,opt,name=blocked,proto3" json:"blocked,omitempty"` // Empty: they have turned out to be a minor, so all in their room check whether they may stay.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -174,7 +174,8 @@ func (t *talk) withholds(user string, seq uint64) bool {
 	case !t.admits(user), t.forum.widened[seq] < above.forum.widened[t.forum.post] && user != above.said[t.forum.post].by:
 		return true
 	}
-	return !above.moderates(user) && !t.oracle.lets(t.ref.Tenant, said.by, user, !above.present(user))
+	unwatched := above.kind(t.forum.post) > pb.Readers_MEMBERS && t.oracle.shelters(t.ref.Tenant, said.by, user)
+	return !above.moderates(user) && (unwatched || !t.oracle.lets(t.ref.Tenant, said.by, user, !above.present(user)))
 }
 
 // reads reports whether a user may read a post.
@@ -192,7 +193,7 @@ func (t *talk) reads(user string, seq uint64) bool {
 		return t.moderates(user) || o.lets(tenant, author, user, false)
 	case !o.lets(tenant, author, user, false):
 		return false
-	case o.minors[entity.User(tenant, user)] && !o.friends[entity.User(tenant, author)][user]:
+	case o.shelters(tenant, author, user):
 		return false
 	case kind == pb.Readers_FOLLOWERS:
 		page := o.conversations[entity.Conversation(tenant, entity.Secret{}.PageNumber(tenant, author))]
@@ -212,6 +213,11 @@ func (t *talk) welcomes(user string) bool {
 // lets reports whether nothing stands between an author and a reader.
 func (o *oracle) lets(t entity.Tenant, author, reader string, stranger bool) bool {
 	return !o.blocked[entity.User(t, author)][reader] && !o.blocked[entity.User(t, reader)][author] && !(stranger && o.minors[entity.User(t, author)])
+}
+
+// shelters reports whether a reader is a minor who gets nothing from an author where no moderator reads.
+func (o *oracle) shelters(t entity.Tenant, author, reader string) bool {
+	return o.minors[entity.User(t, reader)] && !o.friends[entity.User(t, author)][reader]
 }
 
 // moderates reports whether a user may delete what others write in a tribe or on a page.

@@ -56,7 +56,7 @@ func notifyConcerned(tx *entity.Tx, thread *pb.Thread, sent *pb.MessageSent, aut
 		if id != "" && id != me && !slices.ContainsFunc(all, func(n *pb.NotifyOfPostRequest) bool { return n.UserId == id }) {
 			all = append(all, &pb.NotifyOfPostRequest{UserId: id, ConversationId: info.Under, Seq: info.Post, Why: why, Comment: tx.Head().Message})
 			above = append(above, &pb.PostStandingRequest{ConversationId: info.Under, Seq: info.Post, UserId: id})
-			shown = append(shown, &pb.PostShownRequest{Author: me, Reader: id, Kind: pb.Readers_MEMBERS})
+			shown = append(shown, &pb.PostShownRequest{Author: me, Reader: id, Kind: conversation.CommentReaders(conversation.Above(tx, me))})
 		}
 	}
 	for _, id := range mentionedIn(tx, sent) {

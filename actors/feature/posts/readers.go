@@ -180,7 +180,7 @@ func standing(v *entity.View, req *pb.PostStandingRequest) (*pb.PostStandingResp
 	resp := &pb.PostStandingResponse{
 		Reads: true, Member: me != nil, Number: me.GetNumber(), Moderates: all.Has(pb.Right_DELETE_MESSAGES),
 		Author: post.By, Members: conversation.Of(v).Members, Closed: row.GetCommentsClosed(), Page: conversation.Of(v).Type == pb.Conversation_PAGE,
-		Widened: row.GetWidened(),
+		Widened: row.GetWidened(), ForFewer: row.GetKind() > pb.Readers_MEMBERS,
 	}
 	if me != nil && !all.Has(pb.Right_COMMENT) {
 		resp.Refusal = entity.Public(conversation.RequireRight(v, me, pb.Right_COMMENT)).Msg
