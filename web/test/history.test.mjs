@@ -158,6 +158,20 @@ const inView = (person, by = 0) => person.log.evaluate(async (log, by) => {
 
 const saysMany = (person, talk, n) => Promise.all(Array.from({ length: n }, () => person.says(talk, 'ok')));
 
+const focus = (person, on) => person.page.evaluate((on) => { document.hasFocus = () => on; dispatchEvent(new Event('focus')); }, on);
+const placeOf = async (person, seq) => (await person.log.locator(`[data-seq="${seq}"]`).boundingBox()).y;
+
+/** refuse runs in the page. Until it runs again, each request with some text in it gets `overloaded`. */
+function refuse(text) {
+  const { send } = (globalThis.socket ??= { send: WebSocket.prototype.send });
+  WebSocket.prototype.send = function (data) {
+    for (const line of String(data).split('\n')) {
+      if (!text || !line.includes(text)) send.call(this, line);
+      else setTimeout(() => this.dispatchEvent(new MessageEvent('message', { data: JSON.stringify({ id: JSON.parse(line).id, error: { code: 503, message: 'busy' } }) })), 20);
+    }
+  };
+}
+
 for (const height of [800, 2000]) {
   story(`who reads on after hundreds of new messages passes each of them, on a screen of ${height} px`, async (world) => {
     const { ann, bob, talk } = await world.chat();
@@ -239,8 +253,10 @@ story('a link past unread messages leaves them unread, and a button leads back t
   await ann.row('The end').waitFor();
   await ann.page.evaluate((to) => { location.hash = to; }, `#/c/${talk}/${seq}`);
   await until(true, () => isInView(ann, 'The end'));
+  for (const by of [-0.2, 0.2, -1]) await inView(ann, by);
   await pause(1500); // A read marker would have left by now.
   assert.equal((await ann.dialog(talk)).state.unread, 80);
+  await ann.page.getByRole('button', { name: 'To the newest message' }).waitFor();
   await world.pictured(ann, 'past-unread');
   await ann.page.getByRole('button', { name: '80 new messages' }).click();
   await until(true, () => isInView(ann, 'Good morning'));
@@ -248,7 +264,7 @@ story('a link past unread messages leaves them unread, and a button leads back t
   assert.ok((await ann.dialog(talk)).state.unread > 60);
 });
 
-story('unread messages that cannot be fetched stay unread if the network returns between two tries', async (world) => {
+story('unread messages that cannot be fetched stay unread for who has scrolled, also if the network returns between two tries', async (world) => {
   const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
   const talk = await world.direct(ann, bob);
   await bob.says(talk, 'Good morning');
@@ -263,6 +279,9 @@ story('unread messages that cannot be fetched stay unread if the network returns
   await firstTry;
   ann.link.mend();
   await ann.page.evaluate(() => { for (const event of ['offline', 'online']) dispatchEvent(new Event(event)); }); // It connects at once.
+  await ann.page.getByText('Offline.').waitFor({ state: 'detached' });
+  await pause(1500); // A read marker would have left by now.
+  await ann.page.getByRole('button', { name: '302 new messages' }).click();
   await until(true, () => isInView(ann, 'Good morning'));
   assert.ok((await ann.dialog(talk)).state.unread > 270);
 });
@@ -281,7 +300,6 @@ story('unread messages that cannot be fetched stay unread, and come with the net
   await ann.opens('Bob');
   await ann.sees('The end');
   await pause(7000); // Its request has failed by then.
-  await inView(ann, -0.2);
   ann.link.mend();
   await until(true, () => isInView(ann, 'Good morning'));
   assert.ok((await ann.dialog(talk)).state.unread > 270);
@@ -401,8 +419,7 @@ story('the reader keeps their place if the network goes again just after a long 
   await saysMany(bob, talk, 30);
   await ann.page.evaluate((to) => { location.hash = to; }, `#/c/${talk}/${seq}`);
   await until(true, () => isInView(ann, 'A mistake'));
-  const place = async () => (await ann.log.locator(`[data-seq="${seq - 1}"]`).boundingBox()).y;
-  const before = await place();
+  const before = await placeOf(ann, seq - 1);
   await ann.goesOffline();
   await bob.call('Messages.Revoke', { conversation_id: talk, seq });
   for (let i = 0; i < 2; i++) await saysMany(bob, talk, 300);
@@ -419,28 +436,27 @@ story('the reader keeps their place if the network goes again just after a long 
   await until('cut', () => ann.link.state);
   await ann.page.getByText('Offline.').waitFor();
   await pause(6000); // Its request has failed by then.
-  assert.equal(await place(), before);
+  assert.equal(await placeOf(ann, seq - 1), before);
   ann.link.mend();
   await ann.seesNoMore('A mistake');
-  assert.equal(await place(), before);
+  assert.equal(await placeOf(ann, seq - 1), before);
 });
 
 story('what comes while the window is behind others stays unread, also after another device has read the rest', async (world) => {
   const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
   const talk = await world.direct(ann, bob);
-  const focus = (on) => ann.page.evaluate((on) => { document.hasFocus = () => on; dispatchEvent(new Event('focus')); }, on);
   await saysMany(bob, talk, 50);
   const seq = await bob.says(talk, 'Good night');
   await ann.row('Good night').click();
   await ann.log.getByText('51 new messages').waitFor();
-  await focus(false);
+  await focus(ann, false);
   await ann.call('Receipts.MarkRead', { conversation_id: talk, seq });
   await until(true, () => isInView(ann, 'Good night'));
   await bob.says(talk, 'Good morning');
   await saysMany(bob, talk, 98);
   await bob.says(talk, 'The end');
   await until(true, () => isInView(ann, 'The end'));
-  await focus(true);
+  await focus(ann, true);
   await ann.log.getByText('100 new messages').waitFor();
   await until(true, () => isInView(ann, 'Good morning'));
   assert.ok((await ann.dialog(talk)).state.unread > 70);
@@ -495,4 +511,108 @@ story('when the unread messages on the screen expire, the later ones stay unread
   await other.page.getByText('Offline.').waitFor({ state: 'detached' });
   await pause(3000); // A read marker would have left by now.
   assert.ok((await ann.dialog(talk)).state.unread > 270);
+});
+
+story('a chat that is cleared leaves the screen of who has scrolled up in it', async (world) => {
+  const [ann, bob] = [await world.reader('Ann'), await world.reader('Bob')];
+  const talk = await world.direct(ann, bob);
+  await saysMany(bob, talk, 200);
+  await ann.says(talk, 'The end');
+  const other = await world.person('Ann');
+  await other.opens('Bob');
+  await until(true, async () => (await other.reads(/ok/g)).length > 50);
+  await inView(other, -0.5);
+  await bob.call('Directs.Clear', { conversation_id: talk });
+  await until([], () => other.reads(/ok|The end/g));
+});
+
+story('while a busy server refuses the sync, what was missed stays unread', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  const seq = await bob.says(talk, 'Good night');
+  await until(true, async () => (await ann.keeps()).includes(`"read":${seq}`));
+  await until(seq, async () => (await ann.dialog(talk)).state.read);
+  const address = ann.page.url();
+  await ann.page.goto('about:blank');
+  await bob.says(talk, 'Good morning');
+  await saysMany(bob, talk, 150);
+  await ann.page.addInitScript(refuse, 'Dialogs.Sync');
+  await ann.page.goto(address);
+  await ann.sees('Good night');
+  await pause(2000);
+  await ann.page.evaluate(refuse);
+  await until(true, () => isInView(ann, 'Good morning'));
+  assert.ok((await ann.dialog(talk)).state.unread > 120);
+});
+
+story('a chat whose messages a busy server has refused gets them later, and meanwhile loses what is deleted', async (world) => {
+  const [reader, bob] = [await world.reader('Ann'), await world.reader('Bob')];
+  const talk = await world.direct(reader, bob);
+  const seq = await bob.says(talk, 'A mistake');
+  await saysMany(bob, talk, 100);
+  const ann = await world.person('Ann');
+  await ann.row('Bob').waitFor();
+  await ann.page.evaluate(refuse, 'Messages.History');
+  await ann.opens('Bob');
+  await pause(3000);
+  await ann.page.evaluate(refuse);
+  await until(true, () => isInView(ann, 'A mistake'));
+
+  await ann.page.evaluate(refuse, '"around"');
+  await saysMany(bob, talk, 100);
+  await world.group('Lunch', ann); // Its sync leaves only the newest messages.
+  await ann.row('Lunch').waitFor();
+  await bob.call('Messages.Revoke', { conversation_id: talk, seq });
+  await ann.seesNoMore('A mistake');
+});
+
+story('the text in view does not move when the message at its top shrinks or goes', async (world) => {
+  const [reader, bob] = [await world.reader('Ann'), await world.reader('Bob')];
+  const talk = await world.direct(reader, bob);
+  const earlier = await saysMany(bob, talk, 30);
+  const tall = await bob.says(talk, `${'line\n'.repeat(100)}end`);
+  await saysMany(bob, talk, 100);
+  await reader.says(talk, 'The end');
+  const ann = await world.person('Ann');
+  await ann.page.evaluate((to) => { location.hash = to; }, `#/c/${talk}/${tall}`);
+  await ann.log.getByText('line').waitFor();
+  await ann.log.locator(`[data-seq="${tall}"]`).evaluate((el) => { el.closest('[role=log]').scrollTop += el.getBoundingClientRect().bottom - el.closest('[role=log]').getBoundingClientRect().top - 10; });
+  assert.equal((await inView(ann))[0], tall);
+  const before = await placeOf(ann, tall + 5);
+  await bob.call('Messages.Revoke', { conversation_id: talk, seq: tall });
+  await until([], () => ann.reads(/line/g));
+  assert.equal(await placeOf(ann, tall + 5), before);
+
+  await inView(ann, 0.5);
+  const [first] = await inView(ann);
+  const then = await placeOf(ann, first + 5);
+  await reader.call('Messages.Delete', { conversation_id: talk, seqs: [...earlier.sort((a, b) => a - b).slice(0, 20), first] });
+  await ann.log.locator(`[data-seq="${first}"]`).waitFor({ state: 'detached' });
+  assert.equal(await placeOf(ann, first + 5), then);
+});
+
+story('what comes behind a sheet stays unread, and who scrolls in a window without the focus stays where they are', async (world) => {
+  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
+  const talk = await world.group('Club', bob, ann);
+  const unread = async () => (await ann.dialog(talk)).state.unread;
+  await bob.says(talk, 'Hello');
+  await ann.opens('Club');
+  await ann.log.getByRole('button', { name: /Bob/ }).first().click();
+  await ann.page.getByRole('dialog').waitFor();
+  await bob.says(talk, 'Good morning');
+  await saysMany(bob, talk, 39);
+  await pause(1500); // A read marker would have left by now.
+  assert.equal(await unread(), 40);
+  await ann.page.keyboard.press('Escape');
+  await until(true, () => isInView(ann, 'Good morning'));
+  await goToNewest(ann);
+  await until(undefined, unread);
+
+  await focus(ann, false);
+  await saysMany(bob, talk, 99);
+  await bob.says(talk, 'The end');
+  await until(true, () => isInView(ann, 'The end'));
+  const sight = await inView(ann, -2);
+  await focus(ann, true);
+  await pause(1500);
+  assert.deepEqual([await inView(ann), await unread()], [sight, 100]);
 });

@@ -1,6 +1,6 @@
 // A sheet asks for something before the person goes on. One is open at a time; Esc closes it.
 
-import { signal } from '@preact/signals';
+import { computed, signal } from '@preact/signals';
 import type { ComponentChildren, ComponentType } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { touched } from '../lure.ts';
@@ -8,6 +8,9 @@ import { t } from '../text/index.ts';
 import { Icon } from './icons.tsx';
 
 const opened = signal<ComponentType | undefined>(undefined);
+
+/** covered says that a sheet stands in front of the page. */
+export const covered = computed(() => Boolean(opened.value));
 
 /** openSheet shows what returns a Sheet. */
 export const openSheet = (what: ComponentType) => { opened.value = what; };

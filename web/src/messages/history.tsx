@@ -15,6 +15,7 @@ import { Answers } from '../assistant/own.tsx';
 import { refOf } from '../files/content.ts';
 import { aside } from '../look/arrows.ts';
 import { Icon } from '../look/icons.tsx';
+import { covered } from '../look/sheet.tsx';
 import { route } from '../route.ts';
 import { number, t } from '../text/index.ts';
 import { askReactions } from './reactions.tsx';
@@ -30,14 +31,14 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   useLayoutEffect(() => { if (seq) view.jump(seq); }, [view, seq, route.value]);
   useEffect(() => view.readElsewhere(Boolean(seq)), [view, d.state?.read]);
   const rows = view.shown();
-  const unsent = view.atNow() ? onTheWay(conversation, view.log()) : [];
+  const unsent = view.atNow() ? onTheLeap(conversation, view.log()) : [];
   const written = saidIn(conversation).at(-1)?.at ?? 0;
   useEffect(() => view.wrote(written), [view, written]);
   useLayoutEffect(() => view.settle());
   const online = open.value;
-  void catchingUp.value; // The view settles when that begins and ends.
+  void [catchingUp.value, covered.value]; // The view settles when these begin and end.
   useEffect(() => { if (online) paced(() => askReactions(conversation, rows.map((m) => m.seq)), view); });
-  const [way, unread] = [view.more.value, d.state?.unread ?? 0];
+  const [past, unread] = [view.past.value, d.state?.unread ?? 0];
   return (
     <div class="history">
       <div class="scroll" tabIndex={0} role="log" aria-label={t.messages} ref={box} onScroll={() => view.scrolled()} onKeyDown={walk}>
@@ -46,12 +47,20 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
           {view.atNow() && <Answers dialog={d} rows={rows} />}
         </ol>
       </div>
-      {way && (
-        <button class="icon down" data-way={way} aria-label={unread ? t.newMessages(unread) : t.toNewest} onClick={() => (way === 'up' ? view.toFresh() : view.toNow())}>
-          <Icon name="down" />{unread > 0 && <span class="badge">{number(unread)}</span>}
-        </button>
-      )}
+      <div class="leaps">
+        {past && <Leap to="up" unread={unread} go={() => view.toFresh(true)} />}
+        {view.far.value && <Leap to="down" unread={past ? 0 : unread} go={() => view.toNow()} />}
+      </div>
     </div>
+  );
+}
+
+/** Leap is a button that leads up to unread messages, or down to the newest. */
+function Leap({ to, unread, go }: { to: 'up' | 'down'; unread: number; go: () => void }) {
+  return (
+    <button class="icon" data-to={to} aria-label={unread ? t.newMessages(unread) : t.toNewest} onClick={go}>
+      <Icon name="down" />{unread > 0 && <span class="badge">{number(unread)}</span>}
+    </button>
   );
 }
 
@@ -67,8 +76,8 @@ function walk(event: KeyboardEvent) {
   event.preventDefault();
 }
 
-/** onTheWay are the messages that the log does not have yet. After a lost connection one may be there before its answer. */
-function onTheWay(conversation: number, log: Log): Sending<'Messages.Send'>[] {
+/** onTheLeap are the messages that the log does not have yet. After a lost connection one may be there before its answer. */
+function onTheLeap(conversation: number, log: Log): Sending<'Messages.Send'>[] {
   const what = (content?: Content) => content?.text?.text ?? refOf(content);
   const said = (s: Sending<'Messages.Send'>) => messagesOf(log).some((m) => m.by === me.value && m.seq > (s.since ?? Infinity) && what(m.body.content) === what(s.request.content));
   return saidIn(conversation).filter((s) => s.refused || !said(s));

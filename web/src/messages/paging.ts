@@ -11,12 +11,15 @@ import { askReactions } from './reactions.tsx';
 
 type Where = { before: number } | { after: number } | { around: number } | { at: number };
 
+/** hearChanges tells of the events that may change or delete the messages of a conversation, until the returned function is called. */
+export const hearChanges = (conversation: number, what: (event: Event) => void) => hear((e) => {
+  if ((e.type === 'MessagesHidden' ? e.body.conversation_id : e.conversation) === conversation && e.type !== 'MessageSent') what(e as Event);
+});
+
 /** read asks for a page and for what belongs to its messages. It applies what is edited and deleted meanwhile. */
 async function read(conversation: number, where: Where): Promise<Page> {
   const meanwhile: Event[] = [];
-  const stop = hear((e) => {
-    if ((e.type === 'MessagesHidden' ? e.body.conversation_id : e.conversation) === conversation && e.type !== 'MessageSent') meanwhile.push(e as Event);
-  });
+  const stop = hearChanges(conversation, (event) => meanwhile.push(event));
   try {
     const answer = await call('Messages.History', { conversation_id: conversation, limit: page, ...where });
     const messages = messagesOf(fromPage(answer));
@@ -25,7 +28,7 @@ async function read(conversation: number, where: Where): Promise<Page> {
   } finally { stop(); }
 }
 
-/** grow loads the page before or after a log, and the newest for an empty one. It does nothing while one is on its way. */
+/** grow loads the page before or after a log, and the newest for an empty one. It does nothing while one is on its way, and throws if that is refused. */
 export async function grow(conversation: number, log: Signal<Log>, way: 'before' | 'after') {
   const end = () => (way === 'before' ? firstSeq(log.value) : lastSeq(log.value));
   const from = end();
@@ -36,7 +39,7 @@ export async function grow(conversation: number, log: Signal<Log>, way: 'before'
     const next = await read(conversation, way === 'before' ? { before: from ?? Number.MAX_SAFE_INTEGER } : { after: from! });
     if (end() !== from) return; // A newer page has taken the log's place: this one does not touch it.
     log.value = way === 'before' ? older(log.value, next) : newer(log.value, next);
-  } catch { /* Offline: it is asked for again when the person scrolls. */ } finally { loading.delete(key); }
+  } finally { loading.delete(key); }
 }
 const loading = new Set<string>();
 

@@ -16,17 +16,23 @@ test('the first unread message is the one that the log has, or the least that it
   expect(firstUnread(logOf(7, 9, { after: true }), { read: 4, unread: 3 }, 'ann', 0)).toBe(5); // The three may be anywhere.
 });
 
-interface Step { first: number; looks?: boolean; scrolledOn?: boolean; newest?: number }
+test('deleted messages do not stand in for unread ones that the log lacks', () => {
+  const log = logOf(7, 9);
+  const rows = log.rows.map((row) => (row.seq < 9 ? { ...row, body: { revoked: true } } as Row : row));
+  expect(firstUnread({ ...log, rows }, { read: 4, unread: 3 }, 'ann', 0)).toBe(5);
+});
+
+interface Step { first: number; looks?: boolean; scrolled?: number; newest?: number }
 
 /** through is a reader after some sights of ten messages each, in a chat where nothing was read. */
-const through = (is: Reader['is'], ...steps: Step[]) => steps.reduce<Reader>((reader, { first, looks = true, scrolledOn = false, newest = 100 }) => {
+const through = (is: Reader['is'], ...steps: Step[]) => steps.reduce<Reader>((reader, { first, looks = true, scrolled = 0, newest = 100 }) => {
   const last = first && first + 9;
-  return after(reader, { first, last, atEnd: !first || last === newest, scrolledOn }, looks, reader.passed < newest ? reader.passed + 1 : Infinity, newest);
+  return after(reader, { first, last, atEnd: !first || last === newest, scrolled }, looks, reader.passed < newest ? reader.passed + 1 : Infinity, newest);
 }, { passed: 0, is });
 
 test('who scrolls on passes messages, however fast, and also in a window that is behind others', () => {
-  expect(through('ahead', { first: 1 }, { first: 50, scrolledOn: true })).toEqual({ passed: 59, is: 'reading' });
-  expect(through('ahead', { first: 1 }, { first: 50, scrolledOn: true, looks: false }, { first: 50 })).toEqual({ passed: 59, is: 'reading' });
+  expect(through('ahead', { first: 1 }, { first: 50, scrolled: 9 })).toEqual({ passed: 59, is: 'reading' });
+  expect(through('ahead', { first: 1 }, { first: 50, scrolled: 9, looks: false }, { first: 50 })).toEqual({ passed: 59, is: 'reading' });
 });
 
 test('who watches the end passes a flood, but not one that comes while they are away or the chat is hidden', () => {
@@ -40,13 +46,17 @@ test('who watches the end passes a flood, but not one that comes while they are 
 test('a screen that lands at the end by itself passes nothing, also if it was empty in between', () => {
   expect(through('ahead', { first: 1 }, { first: 91 })).toEqual({ passed: 10, is: 'ahead' });
   expect(through('ahead', { first: 1 }, { first: 0 }, { first: 0 }, { first: 91 }, { first: 91 })).toEqual({ passed: 10, is: 'ahead' });
-  expect(through('ahead', { first: 80 }, { first: 91, scrolledOn: true })).toEqual({ passed: 0, is: 'ahead' });
+  expect(through('ahead', { first: 80 }, { first: 91, scrolled: 9 })).toEqual({ passed: 0, is: 'ahead' });
 });
 
-test('a link passes nothing, until the person has scrolled to the end or back to what is unread', () => {
-  expect(through('visiting', { first: 50 }, { first: 60, scrolledOn: true })).toEqual({ passed: 0, is: 'visiting' });
+test('who scrolls on a screen that is ahead has chosen their place', () => {
+  expect(through('ahead', { first: 91, looks: false }, { first: 50, scrolled: -9, looks: false }, { first: 50 })).toEqual({ passed: 0, is: 'visiting' });
+});
+
+test('a link passes nothing, until the person has scrolled back to what is unread', () => {
+  expect(through('visiting', { first: 50 }, { first: 60, scrolled: 9 })).toEqual({ passed: 0, is: 'visiting' });
   expect(through('visiting', { first: 91 })).toEqual({ passed: 0, is: 'visiting' });
-  expect(through('visiting', { first: 50 }, { first: 91, scrolledOn: true })).toEqual({ passed: 100, is: 'following' });
+  expect(through('visiting', { first: 50 }, { first: 91, scrolled: 9 })).toEqual({ passed: 0, is: 'visiting' });
   expect(through('visiting', { first: 50 }, { first: 1 })).toEqual({ passed: 10, is: 'reading' });
   expect(through('visiting', { first: 1, looks: false })).toEqual({ passed: 0, is: 'visiting' });
 });

@@ -9,7 +9,7 @@ export interface Reader {
   passed: number;
   is: 'reading'   // Nothing unread is above the screen.
     | 'following' // They watch new messages come, however fast.
-    | 'visiting'  // A link has led them here, maybe past unread messages.
+    | 'visiting'  // They have chosen this place, by a link or by scrolling, and it may be past unread messages.
     | 'ahead';    // The screen is past unread messages, and they have not chosen that.
 }
 
@@ -18,22 +18,23 @@ export interface Sight {
   first: number; // The seqs of the first and of the last message; 0 without any.
   last: number;
   atEnd: boolean;
-  scrolledOn: boolean; // The person has scrolled down to here.
+  scrolled: number; // How far the person has just scrolled down, in px; negative: up.
 }
 
 /** firstUnread is the seq of the first unread message that the person has not passed. If the log may lack it, it is the least that it can be. */
 export function firstUnread(log: Log, { read = 0, unread }: DialogState, me: string, passed: number): number {
   if (!unread) return Infinity;
   const from = Math.max(read, passed) + 1;
-  const rows = messagesOf(log).filter((m) => m.seq >= from && m.by !== me);
+  const rows = messagesOf(log).filter((m) => m.seq >= from && m.by !== me && !m.body.revoked);
   return beginsAfter(log, from) && (log.after || rows.length < unread) ? from : rows[0]?.seq ?? Infinity;
 }
 
 /** after is what a reader is after a sight. unread is their firstUnread, and newest the seq of the last message in the log. */
-export function after({ passed, is }: Reader, { first, last, atEnd, scrolledOn }: Sight, looks: boolean, unread: number, newest: number): Reader {
+export function after({ passed, is }: Reader, { first, last, atEnd, scrolled }: Sight, looks: boolean, unread: number, newest: number): Reader {
   const watches = is === 'following' && looks && last > 0;
-  const passes = watches || (scrolledOn && (is === 'reading' || (is === 'visiting' && atEnd)));
-  if (!passes && is === 'visiting' && (!looks || unread < first)) return { passed, is }; // Until they look, the device may not know what is unread.
-  if (!passes && unread < (first || Infinity)) return { passed, is: 'ahead' };
-  return { passed: Math.max(passed, looks || scrolledOn ? last : 0), is: looks && atEnd && (watches || last === newest) ? 'following' : 'reading' };
+  const scrollsOn = is === 'reading' && scrolled > 0;
+  const skips = !watches && !scrollsOn && unread < (first || Infinity);
+  if (is === 'visiting' && (skips || !looks)) return { passed, is }; // Until they look, the device may not know what is unread.
+  if (skips) return { passed, is: scrolled && !atEnd ? 'visiting' : 'ahead' };
+  return { passed: Math.max(passed, looks || scrollsOn ? last : 0), is: looks && atEnd && (watches || last === newest) ? 'following' : 'reading' };
 }

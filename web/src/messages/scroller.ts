@@ -5,13 +5,16 @@ import type { Sight } from './reader.ts';
 /** Who is less than so many px above the end follows new messages. */
 const nearEnd = 40;
 
+/** A Place is where a message in sight is, within everything that can be scrolled. */
+interface Place { seq: number; top: number; height: number }
+
 export class Scroller {
   box!: HTMLElement;
   atEnd = true;
   /** anchor is the seq of the first message in sight; 0 without any. */
   anchor = 0;
-  /** How things were at the last look. top is how far it was scrolled, and at where the anchor was within everything that can be scrolled. */
-  private was = { top: -1, at: 0, height: 0, sight: 0 };
+  /** How things were at the last look. top is how far it was scrolled. */
+  private was = { top: -1, height: 0, sight: 0, places: [] as Place[] };
 
   below = () => this.box.scrollHeight - this.box.scrollTop - this.box.clientHeight;
   find = (seq: number) => this.box.querySelector<HTMLElement>(`[data-seq="${seq}"]`);
@@ -23,20 +26,32 @@ export class Scroller {
   leave(toEnd: boolean) {
     this.atEnd = toEnd;
     this.anchor = 0;
-    this.was.top = -1;
+    this.was = { ...this.was, top: -1, places: [] };
   }
 
   /** keep scrolls to a message or, without one, back to where the person was. */
   keep(target: HTMLElement | null) {
     const { box, was } = this;
-    const anchor = this.find(this.anchor);
     if (target) box.scrollTop += target.getBoundingClientRect().top - box.getBoundingClientRect().top - box.clientHeight / 4;
     else if (this.atEnd && !this.hasLeftEnd()) box.scrollTop = box.scrollHeight;
-    else if (anchor) {
-      const moved = anchor.getBoundingClientRect().top + box.scrollTop - was.at;
+    else {
+      const moved = this.moved();
       const pushed = box.scrollHeight < was.height && this.below() < 1; // The browser has scrolled, because the rest is gone.
       if (moved) box.scrollTop = (pushed ? was.top : box.scrollTop) + moved;
     }
+  }
+
+  /** moved is how far what was in sight has moved down. A message that has shrunk is the last choice for that: its top may be far above. */
+  private moved(): number {
+    let moved: number | undefined;
+    for (const { seq, top, height } of this.was.places) {
+      const now = this.find(seq)?.getBoundingClientRect();
+      if (!now) continue;
+      const by = now.top + this.box.scrollTop - top;
+      if (now.height > height - 1) return by;
+      moved ??= by;
+    }
+    return moved ?? 0;
   }
 
   /**
@@ -49,20 +64,19 @@ export class Scroller {
   }
 
   /** look remembers how things are, and returns what is in sight. atNow says that the page has the newest messages. */
-  look(atNow: boolean, scrolledOn: boolean): Sight {
+  look(atNow: boolean, scrolled: number): Sight {
     const { box } = this;
     const { top, bottom } = box.getBoundingClientRect();
-    let [first, last, at] = [0, 0, 0];
+    const places: Place[] = [];
     for (const el of box.querySelectorAll<HTMLElement>('[data-seq]')) {
       const r = el.getBoundingClientRect();
       if (r.bottom <= top) continue;
       if (r.top >= bottom) break;
-      last = Number(el.dataset.seq);
-      if (!first) [first, at] = [last, r.top + box.scrollTop];
+      places.push({ seq: Number(el.dataset.seq), top: r.top + box.scrollTop, height: r.height });
     }
-    this.anchor = first;
+    this.anchor = places[0]?.seq ?? 0;
     this.atEnd = atNow && this.below() < nearEnd;
-    this.was = { top: box.scrollTop, at, height: box.scrollHeight, sight: box.clientHeight };
-    return { first, last, atEnd: this.atEnd, scrolledOn };
+    this.was = { top: box.scrollTop, height: box.scrollHeight, sight: box.clientHeight, places };
+    return { first: this.anchor, last: places.at(-1)?.seq ?? 0, atEnd: this.atEnd, scrolled };
   }
 }

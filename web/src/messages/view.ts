@@ -1,13 +1,14 @@
 // A View is where the person is in a log. It moves the window as they scroll, leads them to messages, and says what they have read.
 
 import { signal, type Signal } from '@preact/signals';
-import { open } from '../api/link.ts';
-import { beginsAfter, expired, find, messagesOf, without, type Log, type Message } from '../store/log.ts';
+import { open, type Refused } from '../api/link.ts';
+import { after as logAfter, beginsAfter, empty, expired, find, messagesOf, without, type Log, type Message } from '../store/log.ts';
 import { refusal } from '../store/outbox.ts';
 import { dialog, log, me } from '../store/state.ts';
 import { catchingUp, type Old } from '../store/sync.ts';
+import { covered } from '../look/sheet.tsx';
 import { t } from '../text/index.ts';
-import { around, grow, meet } from './paging.ts';
+import { around, grow, hearChanges, meet } from './paging.ts';
 import { after, firstUnread, type Reader } from './reader.ts';
 import { looking, seen } from './reading.ts';
 import { Scroller } from './scroller.ts';
@@ -29,8 +30,9 @@ const looks = ['focus', 'visibilitychange'];
 const flash = { boxShadow: ['0 0 0 3px var(--accent)', '0 0 0 3px transparent'] };
 
 export class View {
-  /** more says where the person may want to go: down to the newest message, or up to unread ones. */
-  readonly more = signal<'down' | 'up' | ''>('');
+  /** far says that the newest message is out of sight, and past that the person has left unread ones above. */
+  readonly far = signal(false);
+  readonly past = signal(false);
   fresh?: Fresh;
   readonly conversation: number;
   readonly elsewhere: Old = signal(undefined);
@@ -66,10 +68,12 @@ export class View {
   /** shown returns the messages for the page. While their place in the log is lost, they stay as they were. */
   shown(): Message[] {
     const rows = inside(this.log(), this.window.value);
-    if (!open.value) this.rows = messagesOf(without({ ...this.log(), rows: this.rows }, expired(this.rows, Date.now())));
+    if (!open.value) this.changeRows((part) => without(part, expired(part.rows, Date.now())));
     if (!this.lost()) this.rows = this.page.atEnd ? rows.slice(-most()) : rows.slice(0, most());
     return this.rows;
   }
+
+  private changeRows(how: (part: Log) => Log) { this.rows = messagesOf(how({ ...empty, rows: this.rows })); }
 
   /** lost says that a sync has left only messages that are newer than what the person reads. */
   private lost() {
@@ -85,21 +89,26 @@ export class View {
     sizes.observe(box);
     sizes.observe(box.firstElementChild!);
     const timer = setInterval(() => { if (this.failed || this.lost()) this.redraw(); this.failed = false; }, askAgain);
-    const look = () => this.look();
+    const stop = hearChanges(this.conversation, (event) => {
+      if (!this.lost()) return;
+      this.changeRows((part) => logAfter(part, event));
+      this.redraw();
+    });
+    const look = () => this.settle();
     for (const event of looks) addEventListener(event, look);
     requestAnimationFrame(() => setTimeout(() => { this.drawn = true; if (box.isConnected) this.fill(); }, othersAfter));
-    return () => { this.asking = undefined; sizes.disconnect(); clearInterval(timer); for (const event of looks) removeEventListener(event, look); };
+    return () => { this.asking = undefined; stop(); sizes.disconnect(); clearInterval(timer); for (const event of looks) removeEventListener(event, look); };
   }
 
   /** settle follows each change of the page. */
   settle() {
     const rows = inside(this.log(), this.window.value);
     if (rows.length > most()) this.window.value = this.page.atEnd ? lastOf(rows, most() - step) : { from: rows[0]!.seq, to: rows[most() - 1]!.seq }; // New messages have made it too large.
-    const scrolledOn = this.page.scrolled() > 0;
+    const scrolled = this.page.scrolled();
     const target = this.page.find(this.target);
     this.page.keep(target);
     if (target) this.target = 0;
-    this.look(scrolledOn);
+    this.look(scrolled);
     this.fill();
   }
 
@@ -107,18 +116,18 @@ export class View {
     const by = this.page.scrolled();
     if (!by) return; // It was settle that scrolled. If sizes have changed, it is called again.
     this.moved = true;
-    this.look(by > 0);
+    this.look(by);
     this.fill();
   }
 
   /** look tells how far the person has read. If the screen has passed unread messages by itself, it goes back to them. */
-  private look(scrolledOn = false) {
-    const sight = this.page.look(this.atNow(), scrolledOn);
-    const looks = looking() && !catchingUp.value && !this.passing();
+  private look(scrolled: number) {
+    const sight = this.page.look(this.atNow(), scrolled);
+    const looks = looking() && !covered.value && !catchingUp.value && !this.passing();
     const unread = this.unread();
     const { is } = this.reader = after(this.reader, sight, looks, unread, messagesOf(this.log()).at(-1)?.seq ?? 0);
-    const far = !this.atNow() || this.page.below() > this.page.box.clientHeight / 2;
-    this.more.value = far ? 'down' : is === 'visiting' && unread < sight.first ? 'up' : '';
+    this.far.value = !this.atNow() || this.page.below() > this.page.box.clientHeight / 2;
+    this.past.value = is === 'visiting' && unread < sight.first;
     if (!looks || !sight.last || is === 'visiting') return;
     if (is !== 'ahead') seen(this.conversation, sight.last);
     else if (find(this.log(), unread) || this.mayAsk()) this.toFresh();
@@ -144,13 +153,13 @@ export class View {
   private extend(way: 'before' | 'after'): boolean {
     const next = slid(this.log(), this.rows, way, most());
     if (next) this.window.value = next;
-    else if (this.log()[way] && open.value) void this.load(way);
+    else if (this.log()[way] && this.mayAsk()) void this.load(way);
     else return false;
     return true;
   }
 
   private async load(way: 'before' | 'after') {
-    await grow(this.conversation, this.elsewhere.value ? (this.elsewhere as Signal<Log>) : log(this.conversation), way);
+    await grow(this.conversation, this.elsewhere.value ? (this.elsewhere as Signal<Log>) : log(this.conversation), way).catch(() => { this.failed = true; });
     if (this.elsewhere.value) this.enter(this.elsewhere.value);
   }
 
@@ -162,58 +171,60 @@ export class View {
     this.elsewhere.value = whole ? undefined : part;
   }
 
-  /** fetch gets the part around a message, unless the view has gone elsewhere by then. Without a reply or messages there is none. */
-  private async fetch(seq: number, then: (part?: Log) => void) {
+  /** fetch gets the part around a message, unless the view has gone elsewhere by then. If the person has asked for it, they are told of a refusal. */
+  private async fetch(seq: number, asked: boolean, then: (part: Log) => void) {
     const asking = this.asking = {};
-    const part = await around(this.conversation, { around: seq }).catch(() => undefined);
+    const part = await around(this.conversation, { around: seq }).catch((no: Refused) => {
+      if (asked && asking === this.asking) refusal.value = open.value ? no.message : t.notLoadedWhy;
+    });
     if (asking !== this.asking) return;
     this.asking = undefined;
     this.failed = !part || !messagesOf(part).length;
     this.redraw();
-    then(this.failed ? undefined : part);
+    if (part) then(part);
   }
 
   /** regain asks for what the person reads. If they scroll away from it meanwhile, fill asks again. */
   private regain() {
     const { anchor } = this.page;
-    void this.fetch(anchor, (part) => {
-      if (!part || (this.page.anchor !== anchor && !find(part, this.page.anchor))) return;
+    void this.fetch(anchor, false, (part) => {
+      if (this.page.anchor !== anchor && !find(part, this.page.anchor)) return;
       this.enter(part);
-      if (this.lost()) this.page.anchor = 0;
+      if (this.lost()) this.rows = []; // They are deleted.
     });
   }
 
-  /** go leads to a message, wherever it is; if it is gone, to the next one. The page gets so many neighbours on each side. Without a reply it lands on 0. */
-  private go(seq: number, neighbours: number, then: (landed: number) => void) {
+  /** go leads to a message, wherever it is; if it is gone, to the next one. The page gets so many neighbours on each side. */
+  private go(seq: number, neighbours: number, asked: boolean, then: () => void) {
     const land = () => {
       const rows = messagesOf(this.log());
       const i = Math.min(rows.length - 1, rows.filter((m) => m.seq < seq).length);
       this.asking = undefined;
+      this.target = rows[i]!.seq;
       this.page.leave(false);
       this.window.value = between(this.log(), i - neighbours, i + neighbours);
-      then(this.target = rows[i]!.seq);
+      then();
     };
     if (find(this.log(), seq)) return land();
-    void this.fetch(seq, (part) => {
-      if (!part) return then(0);
+    void this.fetch(seq, asked, (part) => {
+      if (!messagesOf(part).length) return;
       this.enter(part);
       land();
     });
   }
 
   /** toFresh leads to where the person has stopped reading. */
-  toFresh() {
+  toFresh(asked = false) {
     const seq = this.unread();
     if (seq === Infinity) return;
     this.drawLine();
-    this.go(seq, screenful(), (landed) => { if (landed) this.reader = { passed: Math.max(this.reader.passed, landed - 1), is: 'reading' }; });
+    this.go(seq, screenful(), asked, () => { this.reader = { passed: Math.max(this.reader.passed, this.target - 1), is: 'reading' }; });
   }
 
   /** jump follows a link to a message. */
   jump(seq: number) {
-    this.go(seq, step, (landed) => {
-      if (landed) this.reader = { ...this.reader, is: 'visiting' };
-      else if (!open.value) refusal.value = t.notLoadedWhy;
+    this.go(seq, step, true, () => {
+      this.reader = { ...this.reader, is: 'visiting' };
       requestAnimationFrame(() => this.page.find(seq)?.animate(flash, { duration: 1500, easing: 'ease-in' }));
     });
   }

@@ -39,7 +39,7 @@ function counted(state: DialogState, event: Event, me: string, group: boolean): 
 export function readTo(dialog: Dialog, seq: number, log: Log, me: string): Dialog {
   const state = dialog.state ?? {};
   if (seq <= (state.read ?? 0)) return dialog;
-  const unread = beginsAfter(log, seq) && seq < (state.last?.seq ?? 0) ? state.unread : log.rows.filter((r) => isMessage(r) && r.seq > seq && r.by !== me).length;
+  const unread = beginsAfter(log, seq) && seq < (state.last?.seq ?? 0) ? state.unread : log.rows.filter((r) => isMessage(r) && r.seq > seq && r.by !== me && !r.body.revoked).length;
   return { ...dialog, untold: seq, state: { ...state, read: seq, unread, mentions: unread ? state.mentions : 0 } };
 }
 

@@ -137,7 +137,7 @@ export const soon = () => { waiting ||= self.setTimeout(() => { waiting = 0; pac
 let running: Promise<void> | undefined;
 let anew = false;
 
-/** catchingUp says that what arrives may have been missed earlier. It ends with the next sync. */
+/** catchingUp says that what arrives may have been missed earlier. It ends with the next sync, or with the connection. */
 export const catchingUp = signal(false);
 
 /** meanwhile are the events since the running sync began. Its pages may be older, so they are applied again. */
@@ -157,10 +157,10 @@ function synchronize(): Promise<void> {
         catchingUp.value = false;
       }
     } catch (no) {
-      if ((no as Refused).passing && open.value) setTimeout(soon, askAgain); // Otherwise the next connection goes on where this has ended.
+      if ((no as Refused).passing && open.value) setTimeout(soon, askAgain);
+      else catchingUp.value = false; // The next connection goes on where this has ended.
     } finally {
       running = undefined;
-      catchingUp.value = false;
       meanwhile = [];
     }
   })());

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/k1XGoWT7.js","assets/first-tmwnpRB9.js","assets/first-DLaaFfTW.css"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kD0EFgLi.js";import{Si as n}from"./first-tmwnpRB9.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kDHDGSV6.js`),[]),"./text/ru.ts":()=>n(()=>import(`./k1XGoWT7.js`),__vite__mapDeps([0,1,2])),"./text/zh.ts":()=>n(()=>import(`./kxUrcyIO.js`),[])}),`./text/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-import{Tr as e,_r as t,yn as n}from"./first-tmwnpRB9.js";import{t as r}from"./kIr_6eNX.js";var i=t=>n(r.switchAsk,r.switchSays(t.user),r.switchAccount,()=>{e(t).then(e=>e?location.reload():a())});function a(){t.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

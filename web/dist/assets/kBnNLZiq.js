@@ -1,1 +1,0 @@
-export{t as Person}from"./kB_-O08t.js";

@@ -1,1 +1,0 @@
-export{o as position}from"./k9jjYKV6.js";

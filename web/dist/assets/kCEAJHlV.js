@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCy2apnH.js","assets/first-tmwnpRB9.js","assets/first-DLaaFfTW.css","assets/kDhTynir.js","assets/kDhSV1PH.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kD0EFgLi.js";import{Si as n}from"./first-tmwnpRB9.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kCy2apnH.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kDhTynir.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDhSV1PH.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

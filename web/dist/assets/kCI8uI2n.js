@@ -1,1 +1,0 @@
-export{a as renew,o as renews}from"./kCq-mO-U.js";

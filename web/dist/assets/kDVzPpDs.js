@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kaDD_VQz.js";

@@ -1,0 +1,1 @@
+export{t as Person}from"./kCM3vD3a.js";

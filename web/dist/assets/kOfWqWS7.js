@@ -1,0 +1,1 @@
+export{r as confirmed}from"./kCT7Nv_4.js";

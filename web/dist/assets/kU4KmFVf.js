@@ -1,0 +1,1 @@
+export{t as Outside,n as asDialog}from"./kkr5G3JB.js";

@@ -1,1 +1,0 @@
-export{t as inviteTo}from"./kB-5tMf_.js";
