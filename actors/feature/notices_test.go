@@ -330,7 +330,6 @@ func TestWhatWaitsForAModeratorRingsOnceInANight(t *testing.T) {
 	tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: LISTED`).(*pb.CreateTribeResponse).ConversationId
 	for hour := range 13 {
 		p.run("eve", "Groups.AskToJoin", "conversation_id: %d", tribe)
-		p.rings()
 		p.run("eve", "Groups.WithdrawRequest", "conversation_id: %d", tribe)
 		if p.rings(); p.rung != 1+hour/12 {
 			t.Fatalf("after %d hours it has rung %d times", hour, p.rung)
@@ -350,9 +349,6 @@ func TestTheNoticeOfRequestsToJoinGoesWithTheLastOfThem(t *testing.T) {
 		"banned": func(p *pocket, tribe uint64, who string) {
 			p.run("bob", "Groups.Remove", "conversation_id: %d user_id: %q", tribe, who)
 		},
-		"withdrawn": func(p *pocket, tribe uint64, who string) {
-			p.run(who, "Groups.WithdrawRequest", "conversation_id: %d", tribe)
-		},
 	} {
 		p := newPocket(t)
 		tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: LISTED`).(*pb.CreateTribeResponse).ConversationId
@@ -362,6 +358,38 @@ func TestTheNoticeOfRequestsToJoinGoesWithTheLastOfThem(t *testing.T) {
 		p.wantNotices("one is "+name, "bob", "[ASKED_TO_JOIN]")
 		end(p, tribe, "cat")
 		p.wantNotices("both are "+name, "bob", "[]")
+	}
+}
+
+// Its ring counts until they look, so there has to be something to look at.
+func TestARequestThatIsWithdrawnLeavesItsNotice(t *testing.T) {
+	p := newPocket(t)
+	tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: LISTED`).(*pb.CreateTribeResponse).ConversationId
+	p.run("eve", "Groups.AskToJoin", "conversation_id: %d", tribe)
+	p.run("eve", "Groups.WithdrawRequest", "conversation_id: %d", tribe)
+	p.wantNotices("she has withdrawn it", "bob", "[ASKED_TO_JOIN]")
+}
+
+func TestAModeratorHearsOfTheNextRequestAfterAnotherOneHasDecided(t *testing.T) {
+	for _, looks := range []bool{true, false} {
+		p := newPocket(t)
+		tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: LISTED`).(*pb.CreateTribeResponse).ConversationId
+		p.run("ann", "Groups.AskToJoin", "conversation_id: %d", tribe)
+		p.run("bob", "Groups.Decide", `conversation_id: %d user_id: "ann" approve: true`, tribe)
+		p.run("bob", "Groups.SetRole", `conversation_id: %d user_id: "ann" role: ADMIN`, tribe)
+		p.run("eve", "Groups.AskToJoin", "conversation_id: %d", tribe)
+		if p.rings(); looks {
+			p.run("bob", "Notices.MarkSeen", "")
+		}
+		p.run("ann", "Groups.Decide", `conversation_id: %d user_id: "eve"`, tribe)
+		p.rings()
+		before := p.rung
+		if p.run("cat", "Groups.AskToJoin", "conversation_id: %d", tribe); !looks {
+			p.after(time.Hour + time.Second)
+		}
+		if p.rings(); p.rung != before+1 {
+			t.Errorf("if he looks (%t), the next request rings %d times, want once", looks, p.rung-before)
+		}
 	}
 }
 

@@ -144,14 +144,17 @@ func TestUnderAPostForFewAMinorReadsOnlyTheCommentsOfFriends(t *testing.T) {
 	friends, own := s.send(ann, d.thread, "hello"), s.send(kim, d.thread, "hi")
 	do[*pb.SendResponse](s, eve, "Messages.Send", &pb.SendRequest{ConversationId: d.thread, Content: say("write to me"), Reply: &pb.Reply{Seq: own}})
 
-	var read []uint64
-	for _, e := range do[*pb.HistoryResponse](s, kim, "Messages.History", &pb.HistoryRequest{ConversationId: d.thread}).Events {
-		if e.By != "" && e.Seq >= friends {
-			read = append(read, e.Seq)
+	for _, role := range []pb.Role{pb.Role_MEMBER, pb.Role_ADMIN} { // Nobody is asked before they get a role.
+		do[*pb.SetRoleResponse](s, ann, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: d.tribe, UserId: "kim", Role: role})
+		var read []uint64
+		for _, e := range do[*pb.HistoryResponse](s, kim, "Messages.History", &pb.HistoryRequest{ConversationId: d.thread}).Events {
+			if e.By != "" && e.Seq >= friends {
+				read = append(read, e.Seq)
+			}
 		}
-	}
-	if !slices.Equal(read, []uint64{friends, own}) {
-		t.Errorf("the minor reads the comments %v, want %d and %d", read, friends, own)
+		if !slices.Equal(read, []uint64{friends, own}) {
+			t.Errorf("as %v the minor reads the comments %v, want %d and %d", role, read, friends, own)
+		}
 	}
 	if notices := do[*pb.ActivityResponse](s, kim, "Notices.List", &pb.ActivityRequest{}).Notices; len(notices) > 0 {
 		t.Errorf("the minor has notices: %v", notices)

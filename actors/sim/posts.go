@@ -174,8 +174,11 @@ func (t *talk) withholds(user string, seq uint64) bool {
 	case !t.admits(user), t.forum.widened[seq] < above.forum.widened[t.forum.post] && user != above.said[t.forum.post].by:
 		return true
 	}
-	unwatched := above.kind(t.forum.post) > pb.Readers_MEMBERS && t.oracle.shelters(t.ref.Tenant, said.by, user)
-	return !above.moderates(user) && (unwatched || !t.oracle.lets(t.ref.Tenant, said.by, user, !above.present(user)))
+	o, tenant := t.oracle, t.ref.Tenant
+	if above.kind(t.forum.post) > pb.Readers_MEMBERS && o.minors[entity.User(tenant, user)] {
+		return o.shelters(tenant, said.by, user) || !o.lets(tenant, said.by, user, false)
+	}
+	return !above.moderates(user) && !o.lets(tenant, said.by, user, !above.present(user))
 }
 
 // reads reports whether a user may read a post.

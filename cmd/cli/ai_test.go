@@ -346,9 +346,11 @@ func TestAnAnswerInJSONIsReviewedWithoutItsEscapes(t *testing.T) {
 	answers := []http.HandlerFunc{
 		says(modelDone, `{"content":"[\"\\u00"}`, `{"content":"6diracle pills\"]"}`),
 		says(modelDone, `{"content":"[\"green"}`, `{"content":"\\ntea\"]"}`),
+		says(modelDone, `{"content":"[\"\\fake pills\"]"}`), // People read the letter of an escape.
 	}
-	w := newAIWorld(t, &standin.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool { answers[n/2](w, r); return true }})
-	for n, want := range []string{"content_filter", "content_filter", `green\\ntea`, `green\\ntea`} {
+	w := newAIWorld(t, &standin.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool { answers[n/2](w, r); return true }},
+		"tenants.demo.review.rules.fakes.words=fake pills")
+	for n, want := range []string{"content_filter", "content_filter", `green\\ntea`, `green\\ntea`, "content_filter", "content_filter"} {
 		if got := w.asks("hello", fmt.Sprint(`"stream":`, n%2 == 1), `"response_format":{"type":"json_object"}`).want(t, 200, want); strings.Contains(got.text, "pills") {
 			t.Errorf("response %d is %s", n, got.text)
 		}

@@ -105,7 +105,10 @@ func (c *chat) reviewed(ctx context.Context) (review.Verdict, error) {
 	if whole.Len() == 0 {
 		return review.Verdict{}, ended
 	}
-	verdict, err := c.Reviewer.WholeAnswer(ctx, unquoted(whole.String()), c.Strict)
+	verdict, err := c.Reviewer.WholeAnswer(ctx, whole.String(), c.Strict)
+	if err == nil && !verdict.Blocked && escapes.MatchString(whole.String()) {
+		verdict, err = c.Reviewer.WholeAnswer(ctx, unquoted(whole.String()), c.Strict)
+	}
 	if err != nil || verdict.Blocked {
 		return verdict, err
 	}

@@ -76,6 +76,7 @@ type registration struct {
 	until    int64 // Unix seconds; 0: the device is not registered
 	since    int64
 	signOuts uint32 // the value of Deps.SignOuts before the check
+	born     uint32 // as in the token, which may have got it since
 
 	// Tokens that were issued before this time were refused at their last use. That only decides who
 	// pays for their next check.
@@ -113,7 +114,7 @@ func (d *Door) register(x *exchange) *problem {
 	}
 	key, signOuts := x.device(), d.signOuts(x.caller)
 	known := d.registrations.Get(key)
-	if d.now().Unix() < known.until && known.signOuts == signOuts && x.lease.Issued >= known.since {
+	if d.now().Unix() < known.until && known.signOuts == signOuts && x.lease.Issued >= known.since && x.lease.Born == known.born {
 		return nil
 	}
 	req := &pb.ConnectDeviceRequest{}
@@ -136,7 +137,7 @@ func (d *Door) register(x *exchange) *problem {
 	}
 	until := d.now().Add(registeredFor).Unix()
 	d.registrations.Update(key, func(r registration) registration {
-		return registration{until, x.lease.Issued, signOuts, r.refusedBefore}
+		return registration{until, x.lease.Issued, signOuts, x.lease.Born, r.refusedBefore}
 	})
 	return nil
 }

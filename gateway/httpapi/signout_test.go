@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/golang-jwt/jwt/v5"
+
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/auth"
@@ -55,6 +57,23 @@ func TestADeviceIsRegisteredAgain(t *testing.T) {
 		if age := time.Since(time.Unix(at, 0)); n == 2 && (age < time.Hour || age > time.Hour+time.Minute) {
 			t.Errorf("the token is said to be %v old, want an hour", age)
 		}
+	}
+}
+
+func TestADeviceIsRegisteredAgainIfItsTokenHasGotADateOfBirth(t *testing.T) {
+	w := start(t, nil)
+	do(t, w.request(t, "Messages.Send", hello))
+	now := time.Now().Unix()
+	token, err := jwt.NewWithClaims(jwt.SigningMethodEdDSA,
+		jwt.MapClaims{"sub": "ann", "tenant": "one", "device": "phone", "iat": now, "exp": now + 3600, "birthdate": "2011-06-15"}).SignedString(w.key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := w.request(t, "Messages.Send", hello)
+	r.Header.Set("Authorization", "Bearer "+token)
+	do(t, r)
+	if connects := w.node.asked(connectName); len(connects) != 2 || connects[1].Req.(*pb.ConnectDeviceRequest).BirthDate != 20110615 {
+		t.Errorf("%d connects, want a second one with the date", len(connects))
 	}
 }
 

@@ -156,8 +156,8 @@ func (w *filmWalk) keep(b box) {
 		if !slices.Contains(playedHandlers, w.handler(b)) {
 			w.metadataTracks = append(w.metadataTracks, b)
 		}
-		handler := w.find(b, "mdia", "hdlr") // It ends with a name, which an editor may take from the person or the device.
-		w.blanks = append(w.blanks, span{handler.body + 24, handler.end})
+	case "hdlr": // It ends with a name, which an editor may take from the person or the device.
+		w.blanks = append(w.blanks, span{min(b.body+24, b.end), b.end})
 	case "dref": // After their flags, its entries may have the paths of other files.
 		for entry := range w.boxes(box{body: b.body + 8, end: b.end}) {
 			w.blanks = append(w.blanks, span{entry.body + 4, entry.end})

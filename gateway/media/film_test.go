@@ -110,7 +110,7 @@ func TestARealFilmLosesItsPlaceAndTimeAndKeepsItsSamples(t *testing.T) {
 				t.Errorf("%s has %q before: %t, after: %t", name, secret, before, after)
 			}
 		}
-		for _, path := range [][]string{{"mdat"}, {"moov", "trak", "mdia", "minf"}, {"moov", "trak", "edts"}, {"moof"}} {
+		for _, path := range [][]string{{"mdat"}, {"moov", "trak", "mdia", "minf", "stbl"}, {"moov", "trak", "edts"}, {"moof"}} {
 			if !bytes.Equal(content(got, path...), content(file, path...)) {
 				t.Errorf("%s: %v has changed", name, path)
 			}
@@ -290,6 +290,7 @@ func TestNoNameStaysInTheDescriptionOfATrack(t *testing.T) {
 	hidden := atom("udta", canary)
 	for name, movie := range map[string]string{
 		"the name of a track":     media(atom("hdlr", numbers(0, 0), "vide", numbers(0, 0, 0), canary)),
+		"the name of its handler": media(atom("minf", atom("hdlr", numbers(0, 0), "alis", numbers(0, 0, 0), canary))),
 		"the path of its source":  media(atom("minf", atom("dinf", atom("dref", numbers(0, 1), atom("alis", numbers(1), canary))))),
 		"beside that path":        media(atom("minf", atom("dinf", hidden))),
 		"among its tables":        track("vide", hidden),

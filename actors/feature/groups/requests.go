@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -132,7 +133,8 @@ func withdrawRequest(tx *entity.Tx, _ *pb.WithdrawJoinRequestRequest) (*pb.Withd
 	return &pb.WithdrawJoinRequestResponse{}, nil
 }
 
-// endRequestsOf deletes the requests of some people, and reports whether they had any. The moderators' notice goes with the last open one.
+// endRequestsOf deletes the requests of some people, and reports whether they had any. The moderators' notice goes with the last open one,
+// unless who has asked ends it: its ring counts until they look, so a stranger could silence them and leave nothing to look at.
 func endRequestsOf(tx *entity.Tx, users ...string) (had bool) {
 	for _, user := range users {
 		row := requestOf(tx, user)
@@ -146,7 +148,7 @@ func endRequestsOf(tx *entity.Tx, users ...string) (had bool) {
 			conversation.SignalModerators(tx, pb.Right_APPROVE, &pb.JoinRequestsChanged{})
 		}
 	}
-	if had {
+	if had && !slices.Contains(users, tx.Caller().User) {
 		if open, _ := countRequests(tx, 1); open == 0 {
 			notifyOfRequests(tx, true)
 		}

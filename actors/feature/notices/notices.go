@@ -39,7 +39,7 @@ func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostRespons
 	switch account, _ := user.Accounts.Get(tx); {
 	case account.GetUserId() != req.UserId:
 	case req.Withdrawn:
-		if old != nil && req.Seq == 0 && tx.Caller().Ref() == tx.Self() {
+		if old != nil && req.Seq == 0 && (tx.Caller().Ref() == tx.Self() || !old.Unread && !old.Withdrawn) {
 			old = heeded(tx, old)
 		}
 		withdraw(tx, old, func(c *pb.PostNotice_Cause) bool { // With a post go its comments.
@@ -67,7 +67,7 @@ func renew(tx *entity.Tx, row, old *pb.PostNotice, cause *pb.PostNotice_Cause) {
 	}
 	add(row, cause)
 	at := ringTime(tx.Now(), old, cause.Why)
-	if planned := at == row.RingsAt && at > row.At; !planned && spendRing(tx, row, cause) {
+	if planned := at == row.RingsAt && at > row.At; !planned && spendRing(tx, row, cause, old.GetWithdrawn()) {
 		row.RingsAt = at
 	}
 }

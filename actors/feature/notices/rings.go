@@ -51,13 +51,13 @@ func outranks(why pb.PostNotice_Why, old *pb.PostNotice) bool {
 	return why > old.Why && !old.Withdrawn
 }
 
-// spendRing counts a ring for a cause of a notice, and reports whether there was room for it.
-func spendRing(tx *entity.Tx, n *pb.PostNotice, cause *pb.PostNotice_Cause) bool {
+// spendRing counts a ring for a cause of a notice, and reports whether there was room for it. anew says that the notice had been withdrawn.
+func spendRing(tx *entity.Tx, n *pb.PostNotice, cause *pb.PostNotice_Cause, anew bool) bool {
 	ring, most := &pb.UnheededRings_Ring{At: n.At, ConversationId: n.ConversationId, Seq: n.Seq, Why: cause.Why, Mark: cause.Mark}, ringsInOnePlace
 	switch why := cause.Why; {
 	case why == pb.PostNotice_REPLIED: // Both may be muted, so they do not count against mentions.
 		ring.Why = pb.PostNotice_COMMENTED
-	case why == pb.PostNotice_ASKED_TO_JOIN, why == pb.PostNotice_REPORTED, why == pb.PostNotice_PLEADED, // A second one says nothing new.
+	case (why == pb.PostNotice_ASKED_TO_JOIN || why == pb.PostNotice_REPORTED) && !anew, why == pb.PostNotice_PLEADED, // A second one says nothing new.
 		!blockStops(why) && user.HasBlocked(tx, tx.Caller()):
 		most = 1
 	}
@@ -85,7 +85,7 @@ func spendRing(tx *entity.Tx, n *pb.PostNotice, cause *pb.PostNotice_Cause) bool
 	return true
 }
 
-// heeded returns a notice about a tribe whose matter the user has decided themselves. That counts as looking, so the next one rings at once.
+// heeded returns a notice about a tribe that the user has read, or whose matter they have decided themselves. The next one rings at once.
 func heeded(tx *entity.Tx, n *pb.PostNotice) *pb.PostNotice {
 	forgetRings(tx, func(r *pb.UnheededRings_Ring) bool { return r.ConversationId == n.ConversationId && r.Why == n.Why })
 	n = n.CloneVT()

@@ -182,6 +182,10 @@ func standing(v *entity.View, req *pb.PostStandingRequest) (*pb.PostStandingResp
 		Author: post.By, Members: conversation.Of(v).Members, Closed: row.GetCommentsClosed(), Page: conversation.Of(v).Type == pb.Conversation_PAGE,
 		Widened: row.GetWidened(), ForFewer: row.GetKind() > pb.Readers_MEMBERS,
 	}
+	if resp.Moderates && resp.ForFewer { // Or a stranger could reach a minor by giving them a role.
+		they, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: req.UserId, Towards: post.By})
+		resp.Moderates = err == nil && !they.Minor
+	}
 	if me != nil && !all.Has(pb.Right_COMMENT) {
 		resp.Refusal = entity.Public(conversation.RequireRight(v, me, pb.Right_COMMENT)).Msg
 	} else if resp.Moderates && !reader.Meets(post.By) { // They read the post past a block, but only to moderate it.
