@@ -565,7 +565,7 @@ story('a chat whose messages a busy server has refused gets them later, and mean
   await ann.seesNoMore('A mistake');
 });
 
-story('the text in view does not move when the message at its top shrinks or goes', async (world) => {
+story('the text in view does not move when the message at its top grows, shrinks or goes', async (world) => {
   const [reader, bob] = [await world.reader('Ann'), await world.reader('Bob')];
   const talk = await world.direct(reader, bob);
   const earlier = await saysMany(bob, talk, 30);
@@ -575,9 +575,22 @@ story('the text in view does not move when the message at its top shrinks or goe
   const ann = await world.person('Ann');
   await ann.page.evaluate((to) => { location.hash = to; }, `#/c/${talk}/${tall}`);
   await ann.log.getByText('line').waitFor();
-  await ann.log.locator(`[data-seq="${tall}"]`).evaluate((el) => { el.closest('[role=log]').scrollTop += el.getBoundingClientRect().bottom - el.closest('[role=log]').getBoundingClientRect().top - 10; });
-  assert.equal((await inView(ann))[0], tall);
+  const shows = async (px) => {
+    await ann.log.evaluate((log, [seq, px]) => { log.scrollTop += log.querySelector(`[data-seq="${seq}"]`).getBoundingClientRect().bottom - log.getBoundingClientRect().top - px; }, [tall, px]);
+    assert.equal((await inView(ann))[0], tall);
+  };
+  const becomes = async (lines) => {
+    await bob.call('Messages.Edit', { conversation_id: talk, seq: tall, content: { text: { text: `${'line\n'.repeat(lines)}end` } } });
+    await until(lines, async () => (await ann.reads(/line/g)).length);
+  };
+  await shows(560);
+  const top = await placeOf(ann, tall);
+  await becomes(95);
+  assert.equal(await placeOf(ann, tall), top, 'she reads it');
+  await shows(10);
   const before = await placeOf(ann, tall + 5);
+  await becomes(100);
+  assert.equal(await placeOf(ann, tall + 5), before, 'she reads what follows it');
   await bob.call('Messages.Revoke', { conversation_id: talk, seq: tall });
   await until([], () => ann.reads(/line/g));
   assert.equal(await placeOf(ann, tall + 5), before);
@@ -615,4 +628,33 @@ story('what comes behind a sheet stays unread, and who scrolls in a window witho
   await focus(ann, true);
   await pause(1500);
   assert.deepEqual([await inView(ann), await unread()], [sight, 100]);
+});
+
+story('a link out of a sheet reads nothing on its way, the button down stops at what is unread, and a sheet that vanishes covers nothing', async (world) => {
+  const [reader, bob] = [await world.reader('Ann'), await world.reader('Bob')];
+  const [club, talk] = [await world.group('Club', bob, reader), await world.direct(reader, bob)];
+  for (const text of ['First pin', 'Second pin']) await bob.call('Pins.Pin', { conversation_id: club, seq: await bob.says(club, text) });
+  await saysMany(bob, club, 50);
+  await reader.says(club, 'Hello');
+  const ann = await world.person('Ann');
+  const opensPins = async () => { await ann.page.locator('.pinned button').click(); await ann.page.getByRole('dialog').waitFor(); };
+  await ann.opens('Club');
+  await opensPins();
+  await bob.says(club, 'Good morning');
+  await saysMany(bob, club, 38);
+  await bob.says(club, 'The end');
+  await ann.sees('The end');
+  await ann.page.getByRole('dialog').getByRole('link', { name: 'First pin' }).click();
+  await until(true, () => isInView(ann, 'First pin'));
+  await pause(1500); // A read marker would have left by now.
+  assert.equal((await ann.dialog(club)).state.unread, 40);
+  await goToNewest(ann);
+  await until(true, () => isInView(ann, 'Good morning'));
+
+  await opensPins();
+  await bob.call('Groups.Remove', { conversation_id: club, user_id: ann.id });
+  await ann.page.getByRole('dialog').waitFor({ state: 'detached' });
+  const seq = await bob.says(talk, 'Sorry');
+  await ann.row('Sorry').click();
+  await until(seq, async () => (await ann.dialog(talk)).state.read);
 });

@@ -355,7 +355,7 @@ export interface Methods {
    * Answer says whether the caller comes. They must be a member. Whoever wants to go gets seats for themselves and their guests, or else the last place on the
    * waiting list. Nobody overtakes: if the first who waits needs three seats and two are free, these stay free. Whoever asks for more guests
    * than there is room for, or while others wait, is refused and keeps what they have. An answer ends with a block, or if the post is no longer for them.
-   * A minor can only go to an address that a moderator or somebody whom they know has given.
+   * A minor can only go to an address that a moderator or somebody whom they know has given, and who has not posed to them as a minor.
    */
   'Gatherings.Answer': [AnswerGatheringRequest, AnswerGatheringResponse];
   /**

@@ -8,7 +8,7 @@ import { paced } from '../api/pace.ts';
 import type { FilePlace } from '../api/types.gen.ts';
 import { authorOf } from '../dialogs/list.tsx';
 import { Icon, type IconName } from '../look/icons.tsx';
-import { closeSheet, openSheet } from '../look/sheet.tsx';
+import { closeSheet, cover, openSheet } from '../look/sheet.tsx';
 import { go, toChat } from '../route.ts';
 import type { Message } from '../store/log.ts';
 import { dialog, nameOf, person } from '../store/state.ts';
@@ -81,11 +81,9 @@ function Viewer({ conversation, first, once = false, among }: { conversation: nu
   const side = (way: number) => show(way < 0 !== (document.dir === 'rtl') ? before : after);
   const zoom = useZoom((way) => (way ? side(way) : once || closeSheet())); // A slip of the finger must not end the only look.
   useLayoutEffect(() => {
-    const el = box.current!;
-    el.addEventListener('close', closeSheet);
-    el.showModal();
-    el.focus();
-    return () => { el.removeEventListener('close', closeSheet); el.close(); };
+    const uncover = cover(box.current!);
+    box.current!.focus();
+    return uncover;
   }, []);
   const { message, item } = shown.value;
   const place = placeOf(conversation, shown.value);

@@ -1,6 +1,6 @@
 // A sheet asks for something before the person goes on. One is open at a time; Esc closes it.
 
-import { computed, signal } from '@preact/signals';
+import { signal } from '@preact/signals';
 import type { ComponentChildren, ComponentType } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { touched } from '../lure.ts';
@@ -9,8 +9,21 @@ import { Icon } from './icons.tsx';
 
 const opened = signal<ComponentType | undefined>(undefined);
 
-/** covered says that a sheet stands in front of the page. */
-export const covered = computed(() => Boolean(opened.value));
+/** covered counts the dialogs that stand in front of the page. */
+export const covered = signal(0);
+
+/** cover shows a dialog in front of the page, until the returned function is called. */
+export function cover(dialog: HTMLDialogElement): () => void {
+  const closed = () => closeSheet();
+  dialog.addEventListener('close', closed);
+  dialog.showModal();
+  covered.value++;
+  return () => {
+    dialog.removeEventListener('close', closed); // Its place may be another sheet's by then.
+    dialog.close();
+    covered.value--;
+  };
+}
 
 /** openSheet shows what returns a Sheet. */
 export const openSheet = (what: ComponentType) => { opened.value = what; };
@@ -25,16 +38,7 @@ export function Sheets() {
 export function Sheet({ title, children }: { title: string; children: ComponentChildren }) {
   const box = useRef<HTMLDialogElement>(null);
   const typed = useRef(false); // From then on a stray click beside the sheet does not close it.
-  useLayoutEffect(() => {
-    const dialog = box.current!;
-    const closed = () => closeSheet();
-    dialog.addEventListener('close', closed);
-    dialog.showModal();
-    return () => {
-      dialog.removeEventListener('close', closed); // Its place may be another sheet's by then.
-      dialog.close();
-    };
-  }, []);
+  useLayoutEffect(() => cover(box.current!), []);
   return (
     <dialog class="over card" ref={box} aria-label={title} onInput={() => { typed.current = true; }} onClick={(e) => { if (e.target === box.current && !typed.current) closeSheet(); }}>
       <header class="bar"><h2 class="grow">{title}</h2><button class="icon" aria-label={t.close} onClick={closeSheet}><Icon name="x" /></button></header>

@@ -3,7 +3,6 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { titleOf } from '../dialogs/list.tsx';
-import { gist } from '../messages/gist.ts';
 import { load, save } from '../store/keep.ts';
 import { laneOf, warned, type Sending } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';
@@ -25,7 +24,7 @@ export function Warning() {
   return (
     <div class="strip" role="alert">
       <Icon name="warn" small />
-      <div class="grow">{t.mayBeUndone}{shown.map((change) => <Change key={change.id} of={change} />)}</div>
+      <div class="grow undone" tabIndex={0}>{t.mayBeUndone}{shown.map((change) => <Change key={change.id} of={change} />)}</div>
       <button class="button little" onClick={close}>{t.close}</button>
     </div>
   );
@@ -43,9 +42,9 @@ function Change({ of }: { of: Sending }) {
   const [kind] = kinds.find(([, methods]) => methods.test(of.method))!;
   const named = d && !d.settings?.hidden;
   return (
-    <p class="three small">
+    <p class="small">
       <b>{t.undone[kind]}</b> · {named && <><bdi>{titleOf(d)}</bdi> · </>}{moment(of.at)}
-      {named && kind === 'edit' && <> · <bdi>{gist({ content: (of as Sending<'Messages.Edit'>).request.content })}</bdi></>}
+      {named && kind === 'edit' && <> · <bdi>{(of as Sending<'Messages.Edit'>).request.content?.text?.text}</bdi></>}
     </p>
   );
 }

@@ -31,7 +31,7 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   useLayoutEffect(() => { if (seq) view.jump(seq); }, [view, seq, route.value]);
   useEffect(() => view.readElsewhere(Boolean(seq)), [view, d.state?.read]);
   const rows = view.shown();
-  const unsent = view.atNow() ? onTheLeap(conversation, view.log()) : [];
+  const unsent = view.atNow() ? onTheWay(conversation, view.log()) : [];
   const written = saidIn(conversation).at(-1)?.at ?? 0;
   useEffect(() => view.wrote(written), [view, written]);
   useLayoutEffect(() => view.settle());
@@ -47,9 +47,9 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
           {view.atNow() && <Answers dialog={d} rows={rows} />}
         </ol>
       </div>
-      <div class="leaps">
-        {past && <Leap to="up" unread={unread} go={() => view.toFresh(true)} />}
-        {view.far.value && <Leap to="down" unread={past ? 0 : unread} go={() => view.toNow()} />}
+      <div class="leaps" onClick={() => box.current!.focus({ preventScroll: true })}>
+        {past && <Leap to="up" unread={unread} go={() => view.up()} />}
+        {view.far.value && <Leap to="down" unread={past ? 0 : unread} go={() => view.down()} />}
       </div>
     </div>
   );
@@ -76,8 +76,8 @@ function walk(event: KeyboardEvent) {
   event.preventDefault();
 }
 
-/** onTheLeap are the messages that the log does not have yet. After a lost connection one may be there before its answer. */
-function onTheLeap(conversation: number, log: Log): Sending<'Messages.Send'>[] {
+/** onTheWay are the messages that the log does not have yet. After a lost connection one may be there before its answer. */
+function onTheWay(conversation: number, log: Log): Sending<'Messages.Send'>[] {
   const what = (content?: Content) => content?.text?.text ?? refOf(content);
   const said = (s: Sending<'Messages.Send'>) => messagesOf(log).some((m) => m.by === me.value && m.seq > (s.since ?? Infinity) && what(m.body.content) === what(s.request.content));
   return saidIn(conversation).filter((s) => s.refused || !said(s));

@@ -22,12 +22,12 @@ test('deleted messages do not stand in for unread ones that the log lacks', () =
   expect(firstUnread({ ...log, rows }, { read: 4, unread: 3 }, 'ann', 0)).toBe(5);
 });
 
-interface Step { first: number; looks?: boolean; scrolled?: number; newest?: number }
+interface Step { first: number; looks?: boolean; scrolled?: number; answer?: boolean; newest?: number }
 
 /** through is a reader after some sights of ten messages each, in a chat where nothing was read. */
-const through = (is: Reader['is'], ...steps: Step[]) => steps.reduce<Reader>((reader, { first, looks = true, scrolled = 0, newest = 100 }) => {
+const through = (is: Reader['is'], ...steps: Step[]) => steps.reduce<Reader>((reader, { first, looks = true, scrolled = 0, answer = false, newest = 100 }) => {
   const last = first && first + 9;
-  return after(reader, { first, last, atEnd: !first || last === newest, scrolled }, looks, reader.passed < newest ? reader.passed + 1 : Infinity, newest);
+  return after(reader, { first, last, answer, atEnd: !first || last === newest, scrolled }, looks, reader.passed < newest ? reader.passed + 1 : Infinity, newest);
 }, { passed: 0, is });
 
 test('who scrolls on passes messages, however fast, and also in a window that is behind others', () => {
@@ -51,6 +51,10 @@ test('a screen that lands at the end by itself passes nothing, also if it was em
 
 test('who scrolls on a screen that is ahead has chosen their place', () => {
   expect(through('ahead', { first: 91, looks: false }, { first: 50, scrolled: -9, looks: false }, { first: 50 })).toEqual({ passed: 0, is: 'visiting' });
+});
+
+test('who reads an answer that fills the screen stays there, and what comes above it stays unread', () => {
+  expect(through('ahead', { first: 1, newest: 10 }, { first: 0, newest: 11, answer: true }, { first: 12, newest: 21 })).toEqual({ passed: 10, is: 'visiting' });
 });
 
 test('a link passes nothing, until the person has scrolled back to what is unread', () => {

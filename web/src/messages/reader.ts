@@ -17,6 +17,7 @@ export interface Reader {
 export interface Sight {
   first: number; // The seqs of the first and of the last message; 0 without any.
   last: number;
+  answer: boolean; // An answer that still grows is in sight. It has no seq yet.
   atEnd: boolean;
   scrolled: number; // How far the person has just scrolled down, in px; negative: up.
 }
@@ -30,11 +31,11 @@ export function firstUnread(log: Log, { read = 0, unread }: DialogState, me: str
 }
 
 /** after is what a reader is after a sight. unread is their firstUnread, and newest the seq of the last message in the log. */
-export function after({ passed, is }: Reader, { first, last, atEnd, scrolled }: Sight, looks: boolean, unread: number, newest: number): Reader {
+export function after({ passed, is }: Reader, { first, last, answer, atEnd, scrolled }: Sight, looks: boolean, unread: number, newest: number): Reader {
   const watches = is === 'following' && looks && last > 0;
   const scrollsOn = is === 'reading' && scrolled > 0;
   const skips = !watches && !scrollsOn && unread < (first || Infinity);
   if (is === 'visiting' && (skips || !looks)) return { passed, is }; // Until they look, the device may not know what is unread.
-  if (skips) return { passed, is: scrolled && !atEnd ? 'visiting' : 'ahead' };
+  if (skips) return { passed, is: answer || (scrolled && !atEnd) ? 'visiting' : 'ahead' };
   return { passed: Math.max(passed, looks || scrollsOn ? last : 0), is: looks && atEnd && (watches || last === newest) ? 'following' : 'reading' };
 }

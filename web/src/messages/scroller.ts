@@ -5,8 +5,10 @@ import type { Sight } from './reader.ts';
 /** Who is less than so many px above the end follows new messages. */
 const nearEnd = 40;
 
-/** A Place is where a message in sight is, within everything that can be scrolled. */
-interface Place { seq: number; top: number; height: number }
+/** A Place is where a message in sight is, within everything that can be scrolled. An answer that still grows has no seq. */
+interface Place { seq: number; top: number; height: number; sliver: boolean } // Of a sliver, little is in sight.
+
+const growing = '.bubble.growing';
 
 export class Scroller {
   box!: HTMLElement;
@@ -41,17 +43,14 @@ export class Scroller {
     }
   }
 
-  /** moved is how far what was in sight has moved down. A message that has shrunk is the last choice for that: its top may be far above. */
+  /** moved is how far the first message has moved down that was well in sight and is still there. If it has shrunk out of sight, its end counts. */
   private moved(): number {
-    let moved: number | undefined;
-    for (const { seq, top, height } of this.was.places) {
-      const now = this.find(seq)?.getBoundingClientRect();
-      if (!now) continue;
-      const by = now.top + this.box.scrollTop - top;
-      if (now.height > height - 1) return by;
-      moved ??= by;
+    const { box, was } = this;
+    for (const { seq, top, height } of was.places.toSorted((a, b) => Number(a.sliver) - Number(b.sliver))) {
+      const now = (seq ? this.find(seq) : box.querySelector(growing))?.getBoundingClientRect();
+      if (now) return now.top + box.scrollTop - top + (top + now.height < was.top + box.getBoundingClientRect().top ? now.height - height : 0);
     }
-    return moved ?? 0;
+    return 0;
   }
 
   /**
@@ -68,15 +67,16 @@ export class Scroller {
     const { box } = this;
     const { top, bottom } = box.getBoundingClientRect();
     const places: Place[] = [];
-    for (const el of box.querySelectorAll<HTMLElement>('[data-seq]')) {
+    for (const el of box.querySelectorAll<HTMLElement>(`[data-seq], ${growing}`)) {
       const r = el.getBoundingClientRect();
       if (r.bottom <= top) continue;
       if (r.top >= bottom) break;
-      places.push({ seq: Number(el.dataset.seq), top: r.top + box.scrollTop, height: r.height });
+      const sliver = r.bottom - top < Math.min(r.height, box.clientHeight) / 2;
+      places.push({ seq: Number(el.dataset.seq ?? 0), top: r.top + box.scrollTop, height: r.height, sliver });
     }
     this.anchor = places[0]?.seq ?? 0;
     this.atEnd = atNow && this.below() < nearEnd;
     this.was = { top: box.scrollTop, height: box.scrollHeight, sight: box.clientHeight, places };
-    return { first: this.anchor, last: places.at(-1)?.seq ?? 0, atEnd: this.atEnd, scrolled };
+    return { first: this.anchor, last: places.findLast((p) => p.seq)?.seq ?? 0, answer: places.some((p) => !p.seq), atEnd: this.atEnd, scrolled };
   }
 }

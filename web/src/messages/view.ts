@@ -22,9 +22,11 @@ const shortest = 39;    // and of a message with one line.
 const othersAfter = 100;
 const most = () => mostFor(screenful());
 const askAgain = 2000; // ms
+/** The view waits so many ms before it returns to unread messages, for the person may be on their way to another one. */
+const returnAfter = 300;
 
 /** After these the person may be looking again. Phones do not always send the first. */
-const looks = ['focus', 'visibilitychange'];
+const returns = ['focus', 'visibilitychange'];
 
 /** A message that somebody was led to shines for a moment. */
 const flash = { boxShadow: ['0 0 0 3px var(--accent)', '0 0 0 3px transparent'] };
@@ -44,6 +46,8 @@ export class View {
   private target = 0; // The message to scroll to as soon as it is drawn.
   private asking?: object; // The one fetch whose reply is still wanted.
   private failed = false; // The last one has failed, so the view asks for nothing by itself for a while.
+  private returning = 0; // Its timer.
+  private linked = false; // A link has led here.
   private written = 0;
   private moved = false; // The person has scrolled.
 
@@ -95,9 +99,16 @@ export class View {
       this.redraw();
     });
     const look = () => this.settle();
-    for (const event of looks) addEventListener(event, look);
+    for (const event of returns) addEventListener(event, look);
     requestAnimationFrame(() => setTimeout(() => { this.drawn = true; if (box.isConnected) this.fill(); }, othersAfter));
-    return () => { this.asking = undefined; stop(); sizes.disconnect(); clearInterval(timer); for (const event of looks) removeEventListener(event, look); };
+    return () => {
+      this.asking = undefined;
+      stop();
+      sizes.disconnect();
+      clearInterval(timer);
+      clearTimeout(this.returning);
+      for (const event of returns) removeEventListener(event, look);
+    };
   }
 
   /** settle follows each change of the page. */
@@ -123,15 +134,22 @@ export class View {
   /** look tells how far the person has read. If the screen has passed unread messages by itself, it goes back to them. */
   private look(scrolled: number) {
     const sight = this.page.look(this.atNow(), scrolled);
-    const looks = looking() && !covered.value && !catchingUp.value && !this.passing();
+    const looks = this.looks();
     const unread = this.unread();
     const { is } = this.reader = after(this.reader, sight, looks, unread, messagesOf(this.log()).at(-1)?.seq ?? 0);
     this.far.value = !this.atNow() || this.page.below() > this.page.box.clientHeight / 2;
-    this.past.value = is === 'visiting' && unread < sight.first;
+    this.past.value = is === 'visiting' && unread < (sight.first || Infinity);
     if (!looks || !sight.last || is === 'visiting') return;
     if (is !== 'ahead') seen(this.conversation, sight.last);
-    else if (find(this.log(), unread) || this.mayAsk()) this.toFresh();
+    else this.returning ||= self.setTimeout(() => this.return(), returnAfter);
   }
+
+  private return() {
+    this.returning = 0;
+    if (this.reader.is === 'ahead' && this.looks() && (find(this.log(), this.unread()) || this.mayAsk())) this.toFresh();
+  }
+
+  private looks = () => looking() && !covered.value && !catchingUp.value && !this.passing();
 
   /** passing says that the view is on its way to a message. What it shows until then is not read. */
   private passing = () => Boolean(this.asking) || this.shown().some((m) => m.seq === this.target);
@@ -214,10 +232,11 @@ export class View {
   }
 
   /** toFresh leads to where the person has stopped reading. */
-  toFresh(asked = false) {
+  private toFresh(asked = false) {
     const seq = this.unread();
     if (seq === Infinity) return;
     this.drawLine();
+    this.linked = false;
     this.go(seq, screenful(), asked, () => { this.reader = { passed: Math.max(this.reader.passed, this.target - 1), is: 'reading' }; });
   }
 
@@ -225,6 +244,7 @@ export class View {
   jump(seq: number) {
     this.go(seq, step, true, () => {
       this.reader = { ...this.reader, is: 'visiting' };
+      this.linked = true;
       requestAnimationFrame(() => this.page.find(seq)?.animate(flash, { duration: 1500, easing: 'ease-in' }));
     });
   }
@@ -243,8 +263,16 @@ export class View {
     this.written = Math.max(this.written, at);
   }
 
+  up() { this.toFresh(true); }
+
+  /** down goes to the newest message. From an old one to which a link has led, it first stops at those that are unread. */
+  down() {
+    if (this.linked && this.page.anchor < (this.state().read ?? 0) && this.state().unread) this.toFresh(true);
+    else this.toNow();
+  }
+
   /** toNow goes to the newest message, because the person wants that: all before it counts as read. */
-  toNow() {
+  private toNow() {
     this.reader = { passed: this.state().head ?? 0, is: 'reading' };
     this.toEnd();
   }
@@ -252,6 +280,7 @@ export class View {
   private toEnd() {
     this.asking = this.elsewhere.value = undefined;
     this.target = 0;
+    this.linked = false;
     this.page.leave(true);
     this.window.value = lastOf(messagesOf(this.log()), step);
   }

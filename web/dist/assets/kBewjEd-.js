@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kaO7q_H4.js";

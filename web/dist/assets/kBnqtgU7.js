@@ -1,0 +1,1 @@
+export{t as Person}from"./kBkD0HQ0.js";

@@ -1,1 +1,0 @@
-import{Tr as e,vr as t,yn as n}from"./first-BQwXChBp.js";import{t as r}from"./kaloPpBF.js";var i=t=>n(r.switchAsk,r.switchSays(t.user),r.switchAccount,()=>{e(t).then(e=>e?location.reload():a())});function a(){t.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

@@ -1,0 +1,1 @@
+export{t as Outside,n as asDialog}from"./kBCrxe86.js";

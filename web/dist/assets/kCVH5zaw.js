@@ -1,0 +1,1 @@
+export{t as subscribe}from"./kC11X7I6.js";

@@ -1,1 +1,0 @@
-export{a as renew,o as renews}from"./kCu7NtP6.js";

@@ -1,0 +1,1 @@
+export{a as renew,o as renews}from"./kB3t4Sa6.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDoeQZKu.js","assets/first-BQwXChBp.js","assets/first-Bvpgvolq.css","assets/kD_3I_2F.js","assets/kGZtyKAm.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBS9_zAl.js";import{Si as n}from"./first-BQwXChBp.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kDoeQZKu.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kD_3I_2F.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kGZtyKAm.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

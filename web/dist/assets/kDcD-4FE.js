@@ -1,1 +1,0 @@
-import{Ft as e,ki as t}from"./first-BQwXChBp.js";var n=t(()=>!e.value.length||e.value.includes(`listed_page`));export{n as t};

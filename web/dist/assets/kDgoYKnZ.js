@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kATgzBHw.js","assets/first-BQwXChBp.js","assets/first-Bvpgvolq.css","assets/kBwWf66Z.js","assets/kCI808SB.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBS9_zAl.js";import{Si as n}from"./first-BQwXChBp.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kATgzBHw.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kBwWf66Z.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kCI808SB.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

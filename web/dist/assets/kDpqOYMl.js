@@ -1,1 +1,0 @@
-export{t as Person}from"./kCM3vD3a.js";

@@ -1,1 +1,0 @@
-import{t as e}from"./k5kgRjya.js";import{t}from"./kDaMpXt8.js";import{Cn as n,zr as r}from"./first-BQwXChBp.js";var i=({dialog:i})=>n(e,{dialog:i,group:t(i.conversation_id),first:r.value.at===`tribes`?r.value.path[2]:void 0});export{i as TribeMembers};

@@ -1,1 +1,0 @@
-export{r as confirmed}from"./kCT7Nv_4.js";

@@ -1,1 +1,0 @@
-export{r as askConsent}from"./kRgel1Xi.js";

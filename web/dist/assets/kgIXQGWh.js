@@ -1,1 +1,0 @@
-export{t as inviteTo}from"./kD7latyz.js";

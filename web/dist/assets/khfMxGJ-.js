@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kD907Lrx.js","assets/first-BQwXChBp.js","assets/first-Bvpgvolq.css"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBS9_zAl.js";import{Si as n}from"./first-BQwXChBp.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./ksDkzviy.js`),[]),"./text/ru.ts":()=>n(()=>import(`./kD907Lrx.js`),__vite__mapDeps([0,1,2])),"./text/zh.ts":()=>n(()=>import(`./kCyuWfFr.js`),[])}),`./text/${t}.ts`,3));export{r as t};
