@@ -634,7 +634,7 @@ story('a link out of a sheet reads nothing on its way, the button down stops at 
   const [reader, bob] = [await world.reader('Ann'), await world.reader('Bob')];
   const [club, talk] = [await world.group('Club', bob, reader), await world.direct(reader, bob)];
   for (const text of ['First pin', 'Second pin']) await bob.call('Pins.Pin', { conversation_id: club, seq: await bob.says(club, text) });
-  await saysMany(bob, club, 50);
+  await saysMany(bob, club, 200);
   await reader.says(club, 'Hello');
   const ann = await world.person('Ann');
   const opensPins = async () => { await ann.page.locator('.pinned button').click(); await ann.page.getByRole('dialog').waitFor(); };

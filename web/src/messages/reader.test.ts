@@ -14,6 +14,7 @@ test('the first unread message is the one that the log has, or the least that it
   expect(firstUnread(logOf(7, 9), { read: 4, unread: 3 }, 'ann', 0)).toBe(7); // 5 and 6 were no messages.
   expect(firstUnread(logOf(7, 9), { read: 4, unread: 5 }, 'ann', 0)).toBe(5);
   expect(firstUnread(logOf(7, 9, { after: true }), { read: 4, unread: 3 }, 'ann', 0)).toBe(5); // The three may be anywhere.
+  expect(firstUnread(logOf(1, 3, { after: true }), { read: 4, unread: 3 }, 'ann', 0)).toBe(5);
 });
 
 test('deleted messages do not stand in for unread ones that the log lacks', () => {

@@ -27,7 +27,7 @@ export function firstUnread(log: Log, { read = 0, unread }: DialogState, me: str
   if (!unread) return Infinity;
   const from = Math.max(read, passed) + 1;
   const rows = messagesOf(log).filter((m) => m.seq >= from && m.by !== me && !m.body.revoked);
-  return beginsAfter(log, from) && (log.after || rows.length < unread) ? from : rows[0]?.seq ?? Infinity;
+  return beginsAfter(log, from) && (log.after || rows.length < unread) ? from : rows[0]?.seq ?? (log.after ? from : Infinity);
 }
 
 /** after is what a reader is after a sight. unread is their firstUnread, and newest the seq of the last message in the log. */

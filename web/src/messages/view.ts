@@ -267,7 +267,7 @@ export class View {
 
   /** down goes to the newest message. From an old one to which a link has led, it first stops at those that are unread. */
   down() {
-    if (this.linked && this.page.anchor < (this.state().read ?? 0) && this.state().unread) this.toFresh(true);
+    if (this.linked && this.page.anchor < (this.state().read ?? 0) && this.unread() < Infinity) this.toFresh(true);
     else this.toNow();
   }
 

@@ -1,0 +1,1 @@
+export{a as renew,o as renews}from"./kB9O_0zU.js";

@@ -1,0 +1,1 @@
+export{t as inviteTo}from"./kH37hJRF.js";

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kaO7q_H4.js";

@@ -1,1 +1,0 @@
-export{t as Person}from"./kBkD0HQ0.js";

@@ -1,1 +1,0 @@
-export{t as subscribe}from"./kC11X7I6.js";

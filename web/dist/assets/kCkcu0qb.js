@@ -1,1 +1,0 @@
-export{a as renew,o as renews}from"./kB3t4Sa6.js";

@@ -1,0 +1,1 @@
+export{t as say}from"./kw0b0cMh.js";

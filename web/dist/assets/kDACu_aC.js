@@ -1,0 +1,1 @@
+export{r as askedElsewhere,i as takenByOperator}from"./kCda-cGz.js";

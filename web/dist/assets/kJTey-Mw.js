@@ -1,0 +1,1 @@
+export{t as Person}from"./kBrM_j3d.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/k7L3nxYt.js","assets/first-C-maD6kv.js","assets/first-CHsVp35u.css","assets/kWePcfs4.js","assets/kDxthw1-.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kDIk3GzC.js";import{Ci as n}from"./first-C-maD6kv.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./k7L3nxYt.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kWePcfs4.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDxthw1-.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};
