@@ -9,22 +9,20 @@ import { dialog } from '../store/state.ts';
 import { moment, t } from '../text/all.ts';
 import { Icon } from './icons.tsx';
 
-/** So many are named at a time. The next ones follow when the person has closed these. */
-const most = 3;
-
+/** Warning names one at a time, so that none is closed unseen. */
 export function Warning() {
   const undone = useSignal<readonly Sending[]>([]);
   useEffect(() => void load<Sending>('undone:').then((kept) => { undone.value = [...kept.values()].sort((a, b) => a.at - b.at); }), [warned.value]);
-  const shown = undone.value.slice(0, most);
+  const [change, ...rest] = undone.value;
   const close = () => {
-    for (const { id } of shown) void save(`undone:${id}`, undefined);
-    undone.value = undone.value.slice(most);
-    void save('warned', (warned.value = undone.value.length));
+    if (change) void save(`undone:${change.id}`, undefined);
+    undone.value = rest;
+    void save('warned', (warned.value = rest.length));
   };
   return (
     <div class="strip" role="alert">
       <Icon name="warn" small />
-      <div class="grow undone" tabIndex={0}>{t.mayBeUndone}{shown.map((change) => <Change key={change.id} of={change} />)}</div>
+      <div class="grow undone" tabIndex={0}>{t.mayBeUndone}{change && <Change of={change} />}</div>
       <button class="button little" onClick={close}>{t.close}</button>
     </div>
   );

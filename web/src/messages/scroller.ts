@@ -13,8 +13,8 @@ const growing = '.bubble.growing';
 export class Scroller {
   box!: HTMLElement;
   atEnd = true;
-  /** anchor is the seq of the first message in sight; 0 without any. */
-  anchor = 0;
+  /** first is the seq of the first message in sight; 0 without any. */
+  first = 0;
   /** How things were at the last look. top is how far it was scrolled. */
   private was = { top: -1, height: 0, sight: 0, places: [] as Place[] };
 
@@ -27,7 +27,7 @@ export class Scroller {
   /** leave gives up the place, and what was scrolled so far. */
   leave(toEnd: boolean) {
     this.atEnd = toEnd;
-    this.anchor = 0;
+    this.first = 0;
     this.was = { ...this.was, top: -1, places: [] };
   }
 
@@ -74,9 +74,9 @@ export class Scroller {
       const sliver = r.bottom - top < Math.min(r.height, box.clientHeight) / 2;
       places.push({ seq: Number(el.dataset.seq ?? 0), top: r.top + box.scrollTop, height: r.height, sliver });
     }
-    this.anchor = places[0]?.seq ?? 0;
+    this.first = places[0]?.seq ?? 0;
     this.atEnd = atNow && this.below() < nearEnd;
     this.was = { top: box.scrollTop, height: box.scrollHeight, sight: box.clientHeight, places };
-    return { first: this.anchor, last: places.findLast((p) => p.seq)?.seq ?? 0, answer: places.some((p) => !p.seq), atEnd: this.atEnd, scrolled };
+    return { first: this.first, last: places.findLast((p) => p.seq)?.seq ?? 0, answer: places.some((p) => !p.seq), atEnd: this.atEnd, scrolled };
   }
 }

@@ -81,8 +81,8 @@ export class View {
 
   /** lost says that a sync has left only messages that are newer than what the person reads. */
   private lost() {
-    const { atEnd, anchor } = this.page;
-    return !atEnd && !this.target && anchor > 0 && this.rows.some((m) => m.seq >= anchor && beginsAfter(this.log(), m.seq));
+    const { atEnd, first } = this.page;
+    return !atEnd && !this.target && first > 0 && this.rows.some((m) => m.seq >= first && beginsAfter(this.log(), m.seq));
   }
 
   /** begin shows the first unread message, unless a link leads to another. */
@@ -204,9 +204,9 @@ export class View {
 
   /** regain asks for what the person reads. If they scroll away from it meanwhile, fill asks again. */
   private regain() {
-    const { anchor } = this.page;
-    void this.fetch(anchor, false, (part) => {
-      if (this.page.anchor !== anchor && !find(part, this.page.anchor)) return;
+    const { first } = this.page;
+    void this.fetch(first, false, (part) => {
+      if (this.page.first !== first && !find(part, this.page.first)) return;
       this.enter(part);
       if (this.lost()) this.rows = []; // They are deleted.
     });
@@ -263,11 +263,12 @@ export class View {
     this.written = Math.max(this.written, at);
   }
 
+  /** up goes to the first unread message, from beyond it. */
   up() { this.toFresh(true); }
 
   /** down goes to the newest message. From an old one to which a link has led, it first stops at those that are unread. */
   down() {
-    if (this.linked && this.page.anchor < (this.state().read ?? 0) && this.unread() < Infinity) this.toFresh(true);
+    if (this.linked && this.page.first < (this.state().read ?? 0) && this.unread() < Infinity) this.toFresh(true);
     else this.toNow();
   }
 

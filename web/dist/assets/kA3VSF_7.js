@@ -1,0 +1,1 @@
+export{t as Gathering,n as NextGathering}from"./kZf1knE5.js";

@@ -1,0 +1,1 @@
+export{a as renew,o as renews}from"./kBz0zork.js";

@@ -1,0 +1,1 @@
+export{t as Outside,n as asDialog}from"./kD32adBF.js";

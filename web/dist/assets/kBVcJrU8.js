@@ -1,0 +1,1 @@
+export{t as DueStrip,n as Reminders}from"./kDBfbBXP.js";

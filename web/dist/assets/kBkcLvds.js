@@ -1,0 +1,1 @@
+export{r as askedElsewhere,i as takenByOperator}from"./kDdOeZ6w.js";

@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kB4j9MyC.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDA8rTyB.js","assets/first-IE28GUGg.js","assets/first-CHsVp35u.css","assets/kCNNODWJ.js","assets/kDueYsGs.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kRLYZ93f.js";import{Ci as n}from"./first-IE28GUGg.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kDA8rTyB.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kCNNODWJ.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDueYsGs.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

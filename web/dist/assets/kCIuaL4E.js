@@ -1,0 +1,1 @@
+export{t as say}from"./kDJ1jIdR.js";

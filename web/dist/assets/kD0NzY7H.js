@@ -1,1 +1,0 @@
-export{t as say}from"./kw0b0cMh.js";

@@ -1,1 +1,0 @@
-export{r as offerMoments,i as showScheduled}from"./kD_e04ED.js";

@@ -1,0 +1,1 @@
+export{t as Alert,n as LiveStrip}from"./kBCburzV.js";

@@ -1,1 +1,0 @@
-export{r as askedElsewhere,i as takenByOperator}from"./kCda-cGz.js";

@@ -1,0 +1,1 @@
+export{t as Crowd}from"./kGsTmoFK.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kBVo_0lL.js","assets/first-IE28GUGg.js","assets/first-CHsVp35u.css","assets/kDZOpWLn.js","assets/kDOjKms8.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kRLYZ93f.js";import{Ci as n}from"./first-IE28GUGg.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kBVo_0lL.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kDZOpWLn.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDOjKms8.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

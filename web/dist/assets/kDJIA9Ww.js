@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kBK_vFJA.js","assets/first-IE28GUGg.js","assets/first-CHsVp35u.css"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kRLYZ93f.js";import{Ci as n}from"./first-IE28GUGg.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./ksDkzviy.js`),[]),"./text/ru.ts":()=>n(()=>import(`./kBK_vFJA.js`),__vite__mapDeps([0,1,2])),"./text/zh.ts":()=>n(()=>import(`./kCyuWfFr.js`),[])}),`./text/${t}.ts`,3));export{r as t};

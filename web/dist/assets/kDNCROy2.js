@@ -1,0 +1,1 @@
+export{r as offerMoments,i as showScheduled}from"./kLZvOlqi.js";

@@ -1,0 +1,1 @@
+export{o as position}from"./kD7z9v2q.js";

@@ -1,0 +1,1 @@
+export{t as inviteTo}from"./kWdxJocw.js";

@@ -1,0 +1,1 @@
+export{t as view,n as viewAmong,r as viewOnce}from"./kz5T3iAg.js";

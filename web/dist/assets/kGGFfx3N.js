@@ -1,1 +1,0 @@
-export{t as Crowd}from"./kiy6EBPB.js";

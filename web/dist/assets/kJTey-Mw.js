@@ -1,1 +1,0 @@
-export{t as Person}from"./kBrM_j3d.js";

@@ -1,1 +1,0 @@
-import{t as e}from"./kiy6EBPB.js";import{t}from"./kDEErHou.js";import{Br as n,wn as r}from"./first-IE28GUGg.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

@@ -1,0 +1,1 @@
+export{t as Advise,n as Better,r as chosen}from"./kBSbVttE.js";

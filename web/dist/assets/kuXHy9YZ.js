@@ -1,0 +1,1 @@
+export{r as confirmed}from"./kBcjYCrM.js";
