@@ -2,33 +2,33 @@
 .PHONY: help run cluster build test check lint feature unit race sim cluster-sim cluster-faults soak attack clients browsers docs pictures fuzz bench compare generate fresh web tools nightly clean
 SHELL := /bin/bash
 GO ?= go
-STATICCHECK := $(GO) run -modfile tools/go.mod honnef.co/go/tools/cmd/staticcheck
+STATICCHECK := $(GO) run -modfile internal/tools/go.mod honnef.co/go/tools/cmd/staticcheck
 
 help:     ## this list
 	@grep -hE '^[a-z-]+: .*##' $(MAKEFILE_LIST) | sed 's/:.*##/\t/' | expand -t 12
 
 run:      ## build, then start a server with a small town in it; its store is in ./data
-	@scripts/build
+	@internal/tools/scripts/build
 	@exec bin/kith dev --keep
 
 cluster:  ## the same town on three nodes behind one address, with keys that kill them
-	@scripts/build
+	@internal/tools/scripts/build
 	@exec bin/kith dev --nodes 3
 
 build:    ## build bin/kith
-	@scripts/build
+	@internal/tools/scripts/build
 
 test:     ## everything that CI runs; installs node, npm, chromium, khal, aiosmtpd, systemd through apt when it is root
-	@scripts/test
+	@internal/tools/scripts/test
 
 check: lint fresh ## what needs no running server: format, vet, staticcheck, generated code
 
 lint:     ## gofmt, vet, staticcheck
-	@scripts/lint
+	@internal/tools/scripts/lint
 
 feature: generate ## the tests that every feature has to pass; ONLY=polls makes it quick
 	$(GO) test ./actors/feature -run 'Test(EveryFeatureAgrees|Scripts|WhoSeesWhat|EachRowElsewhere|StrangersLearnNothing|TwoTenants|NoCallGives|EveryCallSurvives|OtherMethodsTake)|TestWhatOthersNotice/^$(ONLY)'
-	$(GO) test ./actors ./actors/pb ./policies ./archive ./docs ./cmd/settings -run 'Test(TheRepository|Numbers|Each|EveryMethod|TheReference|NoQuota|TheTableOfKeys|TheListNames)'
+	$(GO) test ./actors ./actors/pb ./internal/legal ./internal/export ./docs ./internal/config -run 'Test(TheRepository|Numbers|Each|EveryMethod|TheReference|NoQuota|TheTableOfKeys|TheListNames)'
 
 unit:     ## all Go tests of this module
 	$(GO) test ./...
@@ -40,7 +40,7 @@ sim:      ## crash simulation for two minutes; FOR=10m for more, FIRST=n for the
 	$(GO) test ./actors/feature -run 'TestCrash$$|TestPlanted' -count 1 -timeout 0 -for $(or $(FOR),2m) $(if $(FIRST),-first $(FIRST)) -v
 
 cluster-sim: ## simulated clusters with faults, each test for a minute; FOR=10m for more, FIRST=n for the seeds from n on
-	$(GO) test ./cluster/raft ./cluster -run TestSimulated -count 1 -timeout 0 -for $(or $(FOR),1m) -first $(or $(FIRST),$$(date +%s)000) -v
+	$(GO) test ./actors/cluster/raft ./actors/cluster -run TestSimulated -count 1 -timeout 0 -for $(or $(FOR),1m) -first $(or $(FIRST),$$(date +%s)000) -v
 
 cluster-faults: build ## three real nodes under load, through a thousand faults; needs root; FAULTS=n, ONLY=kill,pause, SEED=n
 	$(GO) build -o bin/kith-faults ./loadtest/faults
@@ -50,33 +50,33 @@ soak:     ## a simulated town over four months, with a steady load; PERDAY=n cal
 	$(GO) test ./actors/feature -run 'TestSoak$$' -count 1 -timeout 0 -perday $(or $(PERDAY),1000) -v
 
 attack:   ## attack people nearby, and write what was achieved to geo/ATTACK.md
-	@scripts/attack
+	@internal/tools/scripts/attack
 
 nightly:  ## crash simulation for hours
 	$(MAKE) sim FOR=8h
 
 clients:  ## real clients against the built binary
-	@scripts/clients
+	@internal/tools/scripts/clients
 
 browsers: ## people in browsers against the built binary; ONLY="quote" for some of the stories
-	@scripts/browsers $(if $(ONLY),--test-name-pattern="$(ONLY)")
+	@internal/tools/scripts/browsers $(if $(ONLY),--test-name-pattern="$(ONLY)")
 
 docs:     ## the code in the guides and in the API reference, against the built binary
-	@scripts/docs
+	@internal/tools/scripts/docs
 
 pictures: ## a picture of every screen of the web client, to look at; ONLY="poll" for some of them
 	@ONLY="$(ONLY)" node web/test/pictures.mjs
 
 fuzz:     ## every fuzz target for 30 s each; FUZZTIME=10m for more
-	@scripts/fuzz $(or $(FUZZTIME),30s)
+	@internal/tools/scripts/fuzz $(or $(FUZZTIME),30s)
 
 bench:    ## where each microsecond of a message goes
 	$(GO) test ./bench -run '^$$' -bench 'Message|Stages|Decode|NewCall|SocketWrite|Followers' -benchmem -benchtime 400000x
 	$(GO) test ./bench -run '^$$' -bench 'Login|People|May|Nearby|Encounter' -benchtime 200x
-	$(GO) test ./bench ./cmd/cli -run '^$$' -bench 'Dialogs|Invite|Open|Refresh|Passwords' -benchtime 10x
-	$(GO) test ./cmd/cli -run '^$$' -bench Crowd -benchtime 20x
-	$(GO) test ./cluster -run '^$$' -bench Entry
-	@scripts/build
+	$(GO) test ./bench ./internal/cli -run '^$$' -bench 'Dialogs|Invite|Open|Refresh|Passwords' -benchtime 10x
+	$(GO) test ./internal/cli -run '^$$' -bench Crowd -benchtime 20x
+	$(GO) test ./actors/cluster -run '^$$' -bench Entry
+	@internal/tools/scripts/build
 	bin/kith load direct --spawn --inflight 8
 	bin/kith load direct --spawn --inflight 1 --echo
 	node web/test/bench.mjs
@@ -87,13 +87,13 @@ compare:  build ## Kith and its peers side by side, in about ten minutes; FLAGS=
 	bin/kith load compare --out bin/compare $(FLAGS)
 
 generate: ## generated code, from the .proto files; and what /docs says of each method, from its handler
-	cd tools && $(GO) run ./generate -root ..
+	cd internal/tools && $(GO) run ./generate -root ../..
 
 web:      ## the built web client, from web/src; needs node 20.19 or newer
-	@scripts/web
+	@internal/tools/scripts/web
 
 fresh:    ## fail if generated code is not fresh
-	cd tools && $(GO) run ./generate -root .. -check
+	cd internal/tools && $(GO) run ./generate -root ../.. -check
 
 clean:    ## what was built
 	rm -rf bin test/clients/node_modules web/node_modules

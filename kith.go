@@ -3,13 +3,13 @@
 //
 //	func main() { kith.Main(todos.Feature) }
 //
-// servers/example is such a server. Package kith/actors/feature describes how to write a
+// docs/example is such a server. Package kith/actors/feature describes how to write a
 // feature.
 package kith
 
 import (
 	"kith/actors/entity"
-	"kith/cmd/cli"
+	"kith/internal/cli"
 )
 
 // Main runs the whole program: the server and its tools, with the given features in addition

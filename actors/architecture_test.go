@@ -35,65 +35,70 @@ const (
 // means the folders below. Tests may import anything: the test of a feature runs the
 // simulation, and that of a gateway runs the host.
 var imports = map[string]string{
-	"actors/pb":                   "",
-	"actors/entity":               "actors/pb",
-	"actors/entity/entitytest":    "actors/entity actors/pb", // Only for tests: no package may import it.
-	"actors/conversation":         "actors/entity actors/pb",
-	"actors/user":                 "actors/entity actors/pb",
-	"actors/wording":              "actors/entity",
-	"actors/feature":              "actors/feature/ actors/entity",
-	"actors/feature/":             "actors/conversation actors/user actors/wording actors/entity actors/pb geo", // no other feature
-	"actors/host":                 "actors/entity actors/pb",
-	"cluster":                     "actors/entity actors/pb actors/host cluster/raft storage storage/objects gateway/keyfile",
-	"cluster/raft":                "actors/entity storage",
-	"cluster/raft/rafttest":       "cluster/raft storage", // Only for tests: no package may import it.
-	"actors/sim":                  "actors/entity actors/host actors/pb storage archive",
-	"storage":                     "actors/entity",
-	"storage/objects":             "",
-	"storage/objects/objectstest": "storage/objects", // Only for tests: no package may import it.
-	"gateway/media":               "",
-	"gateway/wire":                "actors/entity actors/pb",
-	"gateway/auth":                "actors/entity actors/pb gateway/keyfile",
-	"gateway/limit":               "actors/entity",
-	"gateway/session":             "actors/entity actors/pb gateway/wire gateway/auth gateway/limit",
-	"gateway/socket":              "actors/entity actors/pb gateway/wire gateway/limit gateway/session gateway/tlsloop",
-	"gateway/httpapi":             "actors/entity actors/pb gateway/inward gateway/wire gateway/auth gateway/limit gateway/files gateway/showcase gateway/processors actors/conversation",
-	"gateway/showcase":            "actors/entity actors/pb actors/conversation geo policies",
-	"gateway/files":               "actors/entity actors/pb gateway/keyfile gateway/limit gateway/media gateway/outbound gateway/processors storage/objects gateway/crew",
-	"gateway/crew":                "",
-	"gateway/inward":              "actors/entity",
-	"gateway/outbound":            "",
-	"gateway/webhooks":            "actors/entity actors/pb gateway/wire gateway/inward gateway/outbound gateway/processors gateway/crew",
-	"gateway/models":              "actors/entity gateway/keyfile gateway/outbound",
-	"gateway/models/standin":      "actors/entity gateway/models",
-	"gateway/aiapi":               "actors/entity actors/pb gateway/assist gateway/httpapi gateway/models gateway/processors gateway/review",
-	"gateway/assist":              "actors/entity actors/pb actors/conversation gateway/inward gateway/models gateway/processors gateway/review gateway/crew",
-	"gateway/push":                "actors/entity actors/pb actors/user gateway/inward gateway/keyfile gateway/limit gateway/outbound gateway/processors policies gateway/crew",
-	"gateway/review":              "actors/wording gateway/models gateway/outbound gateway/processors",
-	"gateway/signin":              "actors/entity actors/pb actors/user gateway/inward gateway/auth gateway/limit gateway/httpapi gateway/outbound gateway/processors",
-	"gateway/processors":          "actors/pb gateway/limit policies",
-	"gateway/translate":           "actors/entity actors/pb actors/conversation gateway/inward gateway/files gateway/httpapi gateway/media gateway/models gateway/processors gateway/review",
-	"gateway/monitor":             "actors/entity gateway/keyfile",
-	"gateway/console":             "actors/entity actors/pb actors/user actors/conversation cluster storage policies gateway/httpapi gateway/monitor gateway/webhooks gateway/signin gateway/files gateway/wire",
-	"gateway/client":              "actors/entity actors/pb gateway/wire",
-	"gateway/client/phone":        "geo",
-	"gateway/certs":               "gateway/keyfile",
-	"gateway/keyfile":             "",
-	"gateway/tlsloop":             "",
-	"geo":                         "",
-	"web":                         "",
-	"docs":                        "actors/entity actors/pb web",
-	"policies":                    "actors/entity actors/pb",
-	"archive":                     "actors/conversation actors/user actors/entity actors/pb gateway/wire policies",
-	".":                           "actors/entity cmd", // The package that the main of a server calls.
-	"cmd":                         anything,
-	"bench":                       anything,
-	"loadtest":                    anything,
-	"servers":                     ". actors/conversation actors/user actors/entity actors/pb servers",
+	"actors/pb":                    "",
+	"actors/entity":                "actors/pb",
+	"actors/entity/entitytest":     "actors/entity actors/pb", // Only for tests: no package may import it.
+	"actors/conversation":          "actors/entity actors/pb",
+	"actors/user":                  "actors/entity actors/pb",
+	"actors/text":                  "actors/entity",
+	"actors/feature":               "actors/feature/ actors/entity",
+	"actors/feature/":              "actors/conversation actors/user actors/text actors/entity actors/pb geo", // no other feature
+	"actors/host":                  "actors/entity actors/pb",
+	"actors/cluster":               "actors/entity actors/pb actors/host actors/cluster/raft storage storage/objects storage/keyfile",
+	"actors/cluster/raft":          "actors/entity storage",
+	"actors/cluster/raft/rafttest": "actors/cluster/raft storage", // Only for tests: no package may import it.
+	"actors/sim":                   "actors/entity actors/host actors/pb storage internal/export",
+	"storage":                      "actors/entity",
+	"storage/objects":              "",
+	"storage/objects/objectstest":  "storage/objects", // Only for tests: no package may import it.
+	"internal/media":               "",
+	"gateway/wire":                 "actors/entity actors/pb",
+	"gateway/auth":                 "actors/entity actors/pb storage/keyfile",
+	"gateway/ratelimit":            "actors/entity",
+	"gateway/session":              "actors/entity actors/pb gateway/wire gateway/auth gateway/ratelimit",
+	"gateway/socket":               "actors/entity actors/pb gateway/wire gateway/ratelimit gateway/session gateway/socket/tlsloop",
+	"gateway/httpapi":              "actors/entity actors/pb actors/invoke gateway/wire gateway/auth gateway/ratelimit internal/service/files internal/service/publicpages internal/legal/processors actors/conversation",
+	"internal/service/publicpages": "actors/entity actors/pb actors/conversation geo internal/legal",
+	"internal/service/files":       "actors/entity actors/pb storage/keyfile gateway/ratelimit internal/media internal/outbound internal/legal/processors storage/objects internal/workgroup",
+	"internal/workgroup":           "",
+	"actors/invoke":                "actors/entity",
+	"internal/outbound":            "",
+	"internal/service/webhooks":    "actors/entity actors/pb gateway/wire actors/invoke internal/outbound internal/legal/processors internal/workgroup",
+	"internal/llm":                 "actors/entity storage/keyfile internal/outbound",
+	"internal/llm/fake":            "actors/entity internal/llm",
+	"internal/service/aiapi":       "actors/entity actors/pb internal/service/assistants gateway/httpapi internal/llm internal/legal/processors internal/llm/moderation",
+	"internal/service/assistants":  "actors/entity actors/pb actors/conversation actors/invoke internal/llm internal/legal/processors internal/llm/moderation internal/workgroup",
+	"internal/service/push":        "actors/entity actors/pb actors/user actors/invoke storage/keyfile gateway/ratelimit internal/outbound internal/legal/processors internal/legal internal/workgroup",
+	"internal/llm/moderation":      "actors/text internal/llm internal/outbound internal/legal/processors",
+	"internal/service/signin":      "actors/entity actors/pb actors/user actors/invoke gateway/auth gateway/ratelimit gateway/httpapi internal/outbound internal/legal/processors",
+	"internal/legal/processors":    "actors/pb gateway/ratelimit internal/legal",
+	"internal/service/translate":   "actors/entity actors/pb actors/conversation actors/invoke internal/service/files gateway/httpapi internal/media internal/llm internal/legal/processors internal/llm/moderation",
+	"internal/monitor":             "actors/entity storage/keyfile",
+	"internal/service/console":     "actors/entity actors/pb actors/user actors/conversation actors/cluster storage internal/legal gateway/httpapi internal/monitor internal/service/webhooks internal/service/signin internal/service/files gateway/wire",
+	"gateway/client":               "actors/entity actors/pb gateway/wire",
+	"gateway/client/phone":         "geo",
+	"gateway/certs":                "storage/keyfile",
+	"storage/keyfile":              "",
+	"gateway/socket/tlsloop":       "",
+	"geo":                          "",
+	"web":                          "",
+	"docs":                         "actors/entity actors/pb web",
+	"internal/legal":               "actors/entity actors/pb",
+	"internal/export":              "actors/conversation actors/user actors/entity actors/pb gateway/wire internal/legal",
+	".":                            "actors/entity internal/cli", // The package that the main of a server calls.
+	"cmd":                          anything,
+	"internal/cli":                 anything,
+	"internal/server":              anything,
+	"internal/config":              anything,
+	"internal/datadir":             anything,
+	"internal/demo":                anything,
+	"bench":                        anything,
+	"loadtest":                     anything,
+	"docs/example":                 ". actors/conversation actors/user actors/entity actors/pb docs/example",
 }
 
 // pure lists the layers whose results depend only on rows and calls.
-var pure = []string{"geo", "actors/entity", "actors/conversation", "actors/user", "actors/wording", "actors/feature", "actors/feature/", "servers"}
+var pure = []string{"geo", "actors/entity", "actors/conversation", "actors/user", "actors/text", "actors/feature", "actors/feature/", "docs/example"}
 
 // impure lists what pure code must not import, including subpackages: the network, the disk,
 // random numbers, and logs.
@@ -105,7 +110,7 @@ var clock = []string{"Now", "Since", "Until", "Sleep", "After", "AfterFunc", "Ne
 
 // stateless lists the pure layers that keep no state between two Steps except in rows. A
 // variable there would be shared by all entities and would not be stored.
-var stateless = []string{"actors/conversation", "actors/user", "actors/wording", "actors/feature", "actors/feature/", "servers"}
+var stateless = []string{"actors/conversation", "actors/user", "actors/text", "actors/feature", "actors/feature/", "docs/example"}
 
 // constants lists the functions and types that may create a variable of a stateless layer.
 // Their values never change.

@@ -12,7 +12,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/host"
 	"kith/actors/pb"
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 )
 
 const (

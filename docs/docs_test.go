@@ -10,11 +10,11 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/feature"
+	"kith/docs/example/todos"
 	"kith/gateway/wire"
-	"kith/servers/example/todos"
 )
 
-// example returns the server of servers/example, with a tenant for each profile.
+// example returns the server of docs/example, with a tenant for each profile.
 func example(profiles ...string) Server {
 	s := Server{Registry: must(entity.New(append(slices.Clone(feature.All), todos.Feature)...))}
 	for _, name := range profiles {
@@ -62,13 +62,13 @@ func TestNoQuotaIsRefusedAsIfItWouldPass(t *testing.T) {
 }
 
 // The scripts have the real outcomes of calls. If this still fails after `make generate`, then
-// tools/generate/effects.go cannot follow the way in which a handler is written.
+// internal/tools/generate/effects.go cannot follow the way in which a handler is written.
 func TestTheReferenceHasAllThatTheScriptsShow(t *testing.T) {
 	methods, checked := map[string]*method{}, map[string]int{}
 	for _, m := range newSite(example()).methods {
 		methods[m.Name] = m
 	}
-	for _, file := range append(must(filepath.Glob("../actors/feature/*/*.txt")), "../servers/example/todos/todos.txt") {
+	for _, file := range append(must(filepath.Glob("../actors/feature/*/*.txt")), "example/todos/todos.txt") {
 		held := false // The tells of an earlier call are shown below this one.
 		for paragraph := range strings.SplitSeq(string(must(os.ReadFile(file))), "\n\n") {
 			call, outcome, _ := strings.Cut(paragraph, "\n----\n")

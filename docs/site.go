@@ -40,7 +40,7 @@ type method struct {
 	rpc protoreflect.MethodDescriptor
 }
 
-// effects are described in tools/generate/effects.go.
+// effects are described in internal/tools/generate/effects.go.
 type effects struct{ Events, Later, Refusals, Limits []string }
 
 func newSite(server Server) *site {

@@ -13,7 +13,7 @@ import (
 	"github.com/panjf2000/gnet/v2"
 
 	"kith/gateway/client"
-	"kith/gateway/tlsloop"
+	"kith/gateway/socket/tlsloop"
 	"kith/loadtest/echo"
 	"kith/loadtest/exit"
 	"kith/loadtest/talk"

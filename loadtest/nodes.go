@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"kith/cluster"
+	"kith/actors/cluster"
 	"kith/gateway/httpapi"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"kith/cluster"
+	"kith/actors/cluster"
 	"kith/gateway/httpapi"
 	"kith/loadtest/exit"
 	"kith/loadtest/result"

@@ -42,7 +42,7 @@ func TestEachRefusalThatPeopleMeetIsTranslated(t *testing.T) {
 
 func TestEachTranslationHasItsRefusalAndOnlyItsValues(t *testing.T) {
 	var all strings.Builder
-	for _, source := range sources(t, "../actors", "../gateway") {
+	for _, source := range sources(t, "../actors", "../gateway", "../internal/service", "../internal/llm", "../internal/media") {
 		all.WriteString(source)
 	}
 	value := regexp.MustCompile(`\$\d`)

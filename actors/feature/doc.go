@@ -9,7 +9,7 @@
 //
 // Follow the order of this page, and then run `make feature ONLY=polls`: each failure says what is missing. Besides these, you write
 //
-//	policies/words/{ru,zh}.txt    the words of new tables, which people read in the copy of their data
+//	internal/legal/words/{ru,zh}.txt    the words of new tables, which people read in the copy of their data
 //	test/clients/doors_test.go    a row in `trials` for each method with a conversation_id; only `make clients` checks it
 //	web/src/text/refusals.json    the refusals that a screen shows
 //	docs/, CHANGELOG.md           what it promises, in its guide; and one line
@@ -56,7 +56,7 @@
 //     for you.
 //   - Rows refer to people by member number. After an erasure, it refers to nobody.
 //   - People read the purpose and the last part of export in the list of what is stored about
-//     them, and the names of fields in the copy of their data. Translate them in policies/words.
+//     them, and the names of fields in the copy of their data. Translate them in internal/legal/words.
 //     A field that says what somebody else has decided needs [(withheld) = true], and a row whose
 //     existence says it has no export.
 //   - Numbers are permanent. Use the next free block of 16 for events and of 8 for tables.
@@ -92,12 +92,12 @@
 // Each beginning of a key has a prefix: votes.Scan(tx, pb.PollVoteBySeq(seq)) reads the votes of one poll, in order.
 //
 // Create a limit that tenants may change with entity.NewCount, NewSpan or NewSwitch (see
-// pins.go). This adds it to the configuration; `go test ./cmd/settings -run TestTheTable -rewrite`
-// adds it to POLICY.md. Every other limit is a constant with a unit and a reason.
+// pins.go). This adds it to the configuration; `go test ./internal/config -run TestTheTable -rewrite`
+// adds it to docs/policy.md. Every other limit is a constant with a unit and a reason.
 //
 // Whatever leaves the server, or needs more than the rows of one entity, is done by a follower: it
 // gets the events that you name in entity.FollowedBy after they are durable, at least once and in
-// order, and must not delay anybody. package host runs it; gateway/webhooks is an example. One follower
+// order, and must not delay anybody. package host runs it; internal/service/webhooks is an example. One follower
 // keeps an entity.Index, which queries can read (see search/index.go).
 //
 // Messages are pushed by themselves, and search finds their conversation.Words. To tell one person of something else in a tribe
@@ -150,7 +150,7 @@
 //   - Delete rows about a message together with it: in After(MessageRevoked) and, with
 //     DeleteRange from conversation.FirstDeleted on, in After(MessagesExpired).
 //   - Your own type of content is a part, conversation.Content. Its rules say what clients may
-//     send (see servers/example). If your feature sends it, call RequireSender,
+//     send (see docs/example). If your feature sends it, call RequireSender,
 //     ValidateContent and Send, and prefer a text that all clients can show (see polls).
 //   - If clients give you a content to send, use conversation.Accept instead: it checks their files.
 //   - Each text is stored in only one row of the log. An event that refers to it contains its
@@ -194,7 +194,7 @@
 // # A server of your own
 //
 // A feature that is not part of Kith runs in a server whose main function names it:
-// kith.Main(todos.Feature). Copy servers/example; Kith changes nothing else in servers/. In
+// kith.Main(todos.Feature). Copy docs/example; Kith changes nothing else in servers/. In
 // your feature,
 //
 //   - the .proto file has its own package, is in one folder with its generated code, and uses

@@ -4,5 +4,5 @@
 //
 // Numbers (of tables, events, methods' fields and messages' fields) are for
 // ever: append, reserve, never reuse. testdata/numbers.golden guards them.
-// Code comes from tools/generate; run make generate after a change.
+// Code comes from internal/tools/generate; run make generate after a change.
 package pb

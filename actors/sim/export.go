@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"kith/actors/entity"
-	"kith/archive"
+	"kith/internal/export"
 )
 
 // export makes the copy of somebody's data, and compares its messages with what they may read.

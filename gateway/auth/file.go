@@ -9,7 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"kith/gateway/keyfile"
+	"kith/storage/keyfile"
 )
 
 // privateType is the PEM type of a private key in PKCS #8.

@@ -18,7 +18,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 
 	"kith/actors/entity"
-	"kith/gateway/keyfile"
+	"kith/storage/keyfile"
 )
 
 func TestAnOwnKeyIsMadeOnceAndKeptPrivate(t *testing.T) {

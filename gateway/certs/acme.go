@@ -21,7 +21,7 @@ import (
 
 	"golang.org/x/crypto/acme"
 
-	"kith/gateway/keyfile"
+	"kith/storage/keyfile"
 )
 
 const (

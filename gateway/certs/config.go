@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"kith/gateway/keyfile"
+	"kith/storage/keyfile"
 )
 
 // A Config says where certificates come from. The zero value means no TLS.

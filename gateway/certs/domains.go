@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/crypto/acme"
 
-	"kith/gateway/keyfile"
+	"kith/storage/keyfile"
 )
 
 // waits are the delays after each failed order; the last one is repeated. Let's Encrypt

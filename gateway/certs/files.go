@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"kith/gateway/keyfile"
+	"kith/storage/keyfile"
 )
 
 // readFiles reads the certificate from the configured files. An expired certificate does not

@@ -13,7 +13,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"kith/actors/entity"
-	"kith/gateway/files"
+	"kith/internal/service/files"
 )
 
 // Admin has the actions that an operator can start.

@@ -11,7 +11,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/gateway/files"
+	"kith/internal/service/files"
 )
 
 // A desk is an Admin that records its calls.

@@ -7,7 +7,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/auth"
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 )
 
 // A Verifier checks a token and returns its caller. *auth.Cache is one.

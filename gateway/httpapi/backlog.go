@@ -5,7 +5,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 )
 
 // A body stays in memory until its client has sent all of it, and a response until they have read it. Nobody can make them do

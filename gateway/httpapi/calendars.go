@@ -11,7 +11,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 )
 
 // calendarRate is for one calendar at one address. Programs ask every few minutes at most, and somebody who has just

@@ -7,7 +7,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 )
 
 // Whoever has the address of a calendar must not use up the requests of its owner, who could then not even close it.

@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"time"
 
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 )
 
 // A Config has the limits of the HTTP API. The comments of the fields name the defaults

@@ -18,10 +18,10 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"kith/actors/entity"
-	"kith/gateway/files"
-	"kith/gateway/inward"
-	"kith/gateway/limit"
-	"kith/gateway/processors"
+	"kith/actors/invoke"
+	"kith/gateway/ratelimit"
+	"kith/internal/legal/processors"
+	"kith/internal/service/files"
 )
 
 // Deps are the dependencies of a Door. All of them but those from Page on are required.

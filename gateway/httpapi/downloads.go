@@ -14,7 +14,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/gateway/files"
+	"kith/internal/service/files"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/auth"
-	"kith/gateway/showcase"
+	"kith/internal/service/publicpages"
 )
 
 // An exchange is one request and its response on their way through the wrappers.

@@ -12,7 +12,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"kith/actors/entity"
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 )
 
 // An Exporter writes the copy of everything that the server stores about somebody, as a ZIP file.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 )
 
 // copies is an Exporter that does what the test says.

@@ -7,7 +7,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/auth"
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 )
 
 // userField is the header field in which a server key names the user as whom it acts. Without it, it

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 )
 
 // limited applies the request limit of the tenant's policy. It counts HTTP and WebSocket

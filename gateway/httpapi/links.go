@@ -13,7 +13,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/gateway/files"
+	"kith/internal/service/files"
 )
 
 // fileLinkLife is how long a link to a file works at most.

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 )
 
 // limits bound the connections of a listener.

@@ -6,9 +6,9 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"kith/actors/entity"
-	"kith/gateway/limit"
-	"kith/gateway/processors"
-	"kith/gateway/showcase"
+	"kith/gateway/ratelimit"
+	"kith/internal/legal/processors"
+	"kith/internal/service/publicpages"
 )
 
 // addRegister adds the page with the processors of a tenant: of the one that the query names, or else of the only one with this host name.

@@ -5,7 +5,7 @@ import (
 	"net/netip"
 
 	"kith/actors/entity"
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 )
 
 // attributed counts a request from a trusted proxy for the address of its client. The

@@ -10,7 +10,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 )
 
 // passOn sends one of ann's requests on a new connection, as a proxy does for a client.

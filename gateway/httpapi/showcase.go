@@ -16,9 +16,9 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/gateway/files"
-	"kith/gateway/limit"
-	"kith/gateway/showcase"
+	"kith/gateway/ratelimit"
+	"kith/internal/service/files"
+	"kith/internal/service/publicpages"
 )
 
 // Public tribes have pages for people without an account: /t/<id>, /t/<id>/<seq>, and below both the refs of their pictures.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"kith/actors/entity"
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 )
 
 // Transfers and turns are shared out by caller, and a rented server has 65,536 networks of 64 bits.

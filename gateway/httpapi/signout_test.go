@@ -10,7 +10,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/auth"
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 )
 
 // issued returns a request with a token that ann's phone got a while ago.

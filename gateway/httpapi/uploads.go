@@ -17,7 +17,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/gateway/files"
+	"kith/internal/service/files"
 )
 
 // Uploads follow tus 1.0.0 (https://tus.io/protocols/resumable-upload). For curl, a POST with a body is

@@ -11,7 +11,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 )
 
 // A Desk answers the methods that have the option `gateway`. It may wait.

@@ -21,7 +21,7 @@ import (
 	"kith/actors/feature"
 	"kith/actors/pb"
 	"kith/gateway/auth"
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 )
 
 // registry is the registry of the real server.

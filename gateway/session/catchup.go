@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 	"kith/gateway/wire"
 )
 

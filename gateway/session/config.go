@@ -9,7 +9,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/gateway/auth"
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 )
 
 // A Backend runs calls and reads logs. The host implements it. Its methods never block.

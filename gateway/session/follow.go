@@ -8,7 +8,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 )
 
 // follow handles a subscribe command for the channel of a person. The reply has their card.

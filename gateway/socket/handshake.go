@@ -6,7 +6,7 @@ import (
 	"net"
 	"sync"
 
-	"kith/gateway/tlsloop"
+	"kith/gateway/socket/tlsloop"
 	"kith/gateway/wire"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 	"kith/gateway/wire"
 )
 

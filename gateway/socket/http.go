@@ -18,9 +18,9 @@ import (
 	"github.com/panjf2000/gnet/v2"
 	"golang.org/x/sys/unix"
 
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 	"kith/gateway/session"
-	"kith/gateway/tlsloop"
+	"kith/gateway/socket/tlsloop"
 	"kith/gateway/wire"
 )
 

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 	"kith/gateway/wire"
 )
 

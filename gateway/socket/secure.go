@@ -4,7 +4,7 @@ import (
 	"errors"
 	"io"
 
-	"kith/gateway/tlsloop"
+	"kith/gateway/socket/tlsloop"
 	"kith/gateway/wire"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"github.com/panjf2000/gnet/v2"
 
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 	"kith/gateway/session"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/centrifugal/protocol"
 
 	"kith/actors/entity"
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 	"kith/gateway/session"
 	"kith/gateway/wire"
 )

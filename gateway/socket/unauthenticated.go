@@ -3,7 +3,7 @@ package socket
 import (
 	"net/netip"
 
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 	"kith/gateway/session"
 	"kith/gateway/wire"
 )

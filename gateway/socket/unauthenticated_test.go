@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/gateway/limit"
+	"kith/gateway/ratelimit"
 	"kith/gateway/session"
 	"kith/gateway/wire"
 )

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"kith/cluster"
+	"kith/actors/cluster"
 	"kith/gateway/httpapi"
 	"kith/loadtest"
 )

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"kith/cluster"
+	"kith/actors/cluster"
 	"kith/gateway/httpapi"
 	"kith/loadtest"
 )

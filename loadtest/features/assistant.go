@@ -17,7 +17,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/client"
-	"kith/gateway/models/standin"
+	"kith/internal/llm/fake"
 	"kith/loadtest"
 )
 

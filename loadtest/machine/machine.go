@@ -16,7 +16,7 @@ import (
 
 	"github.com/prometheus/procfs"
 
-	"kith/cmd/settings"
+	"kith/internal/config"
 	"kith/loadtest/result"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/gateway/models/standin"
+	"kith/internal/llm/fake"
 )
 
 // withAssistant starts a server whose assistant is the stand-in. It returns the variables of a program that asks as somebody

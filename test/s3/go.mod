@@ -1,4 +1,4 @@
-// The S3 server for tests (scripts/s3). It has a module of its own, so that Kith does not get its
+// The S3 server for tests (internal/tools/scripts/s3). It has a module of its own, so that Kith does not get its
 // dependencies.
 module kith/test/s3
 

@@ -347,7 +347,7 @@ withAccounts('an account begins with a call to a recycled number, and leaves no 
   await sms.next();
   await ann.press('Call me instead');
   await ann.looksAt('We are calling');
-  // This one answer is made up, because it takes a month. The tests of gateway/signin let the month pass.
+  // This one answer is made up, because it takes a month. The tests of internal/service/signin let the month pass.
   await ann.context.route('**/SignIn.Finish', (route) => (route.request().postDataJSON().sign_up ? route.continue() : route.fulfill({ json: { dormant: true } })));
   await ann.enters({ 'Six digits': (await sms.next()).from.slice(-6) });
   await ann.looksAt('Is this number new to you?');

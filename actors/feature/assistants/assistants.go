@@ -1,6 +1,6 @@
 // Package assistants lets people ask a model, in a direct conversation or in a group. The Steps decide who may ask and what
 // the model is shown, keep the text as it grows, and end each answer once. Only the request to the model is made elsewhere,
-// by the follower in gateway/assist.
+// by the follower in internal/service/assistants.
 //
 // In the conversation, questions.go finds the questions, answers.go grows and ends their answers, context.go reads what a
 // model is shown, and receipts.go says that afterwards. With the person, grants.go has what they allow, and uses.go admits and records their questions.

@@ -9,7 +9,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/actors/wording"
+	"kith/actors/text"
 	"kith/geo"
 )
 

@@ -1,5 +1,5 @@
 // Package files decides who may upload and fetch which file, and when it is deleted. It never sees the
-// bytes: gateway/files moves them.
+// bytes: internal/service/files moves them.
 //
 // Three entities know a file:
 //
@@ -23,7 +23,7 @@ import (
 	"kith/actors/pb"
 )
 
-// Feature is files. gateway/files runs its followers.
+// Feature is files. internal/service/files runs its followers.
 var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Command(begin),
 	entity.Query(upload),

@@ -12,7 +12,7 @@ import (
 	"kith/actors/user"
 )
 
-// Phrases are translated in policies/words.
+// Phrases are translated in internal/legal/words.
 const (
 	newMessage     = "New message"
 	deletedMessage = "This message was deleted."

@@ -15,7 +15,7 @@ import (
 // invitations is the Post of that notice. It has no conversation, and no seq.
 const invitations = 1 << entity.NumberBits
 
-// invitation is translated in policies/words.
+// invitation is translated in internal/legal/words.
 const invitation = "You have an invitation"
 
 func isInvitation(n *pb.PushNotice) bool { return n.ConversationId == 0 && n.Post == invitations }

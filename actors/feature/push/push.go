@@ -1,4 +1,4 @@
-// Package push decides who is notified of what, on which devices and in which words. gateway/push
+// Package push decides who is notified of what, on which devices and in which words. internal/service/push
 // sends the notifications.
 //
 // Sending a message does nothing for push. Some seconds later the gateway asks the conversation who may be concerned

@@ -7,7 +7,7 @@ import (
 
 	"kith/actors/conversation"
 	"kith/actors/pb"
-	"kith/actors/wording"
+	"kith/actors/text"
 )
 
 // textOf returns what can be found of a content.

@@ -9,8 +9,8 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/text"
 	"kith/actors/user"
-	"kith/actors/wording"
 )
 
 // A rating that is stored would cost each message a tell and a row, and would be a profile of whom somebody is close to. So it is

@@ -9,7 +9,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/actors/wording"
+	"kith/actors/text"
 )
 
 // The index has posting lists for each block of 256 seqs of a conversation. A block has up to 32 rows, one for each shelf,

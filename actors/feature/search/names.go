@@ -8,8 +8,8 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/text"
 	"kith/actors/user"
-	"kith/actors/wording"
 )
 
 // Names are in no index. Each is read from its owner, so it is never out of date, and nobody is found by a name that they have given up.

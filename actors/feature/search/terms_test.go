@@ -6,7 +6,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"kith/actors/wording"
+	"kith/actors/text"
 )
 
 func TestWhatAWordFinds(t *testing.T) {

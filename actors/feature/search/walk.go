@@ -6,7 +6,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/actors/wording"
+	"kith/actors/text"
 )
 
 const (

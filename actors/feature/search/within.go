@@ -7,7 +7,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/actors/wording"
+	"kith/actors/text"
 )
 
 func within(v *entity.View, req *pb.SearchWithinRequest) (*pb.SearchMessagesResponse, error) {

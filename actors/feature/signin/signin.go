@@ -1,4 +1,4 @@
-// Package signin decides who gets into an account. Package gateway/signin checks codes, passwords and
+// Package signin decides who gets into an account. Package internal/service/signin checks codes, passwords and
 // signatures, and tells the entities here what was proved.
 //
 // attempts.go and names.go run on the entity of an address or another name: they count guesses, and lead

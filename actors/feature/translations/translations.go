@@ -1,4 +1,4 @@
-// Package translations decides what may be translated or transcribed, for whom, and how much. gateway/translate asks it, and
+// Package translations decides what may be translated or transcribed, for whom, and how much. internal/service/translate asks it, and
 // then the other server.
 package translations
 

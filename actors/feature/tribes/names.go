@@ -11,7 +11,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/actors/wording"
+	"kith/actors/text"
 )
 
 // All names that look alike have one entity, which knows the tribe that has them. Hidden tribes take no names, so

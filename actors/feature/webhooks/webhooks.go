@@ -19,7 +19,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is the webhooks of tenants. gateway/webhooks sends the events.
+// Feature is the webhooks of tenants. internal/service/webhooks sends the events.
 var Feature = entity.Feature{Name: "webhooks", Parts: []entity.Part{
 	entity.Outside[*pb.CheckMessageRequest, *pb.CheckMessageResponse](),
 	entity.After(checkSent),

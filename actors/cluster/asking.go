@@ -1,0 +1,205 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"kith/actors/cluster/raft"
+	"kith/actors/entity"
+	"kith/actors/host"
+)
+
+var errNotLeading = entity.Errorf(entity.Overloaded, "the cluster has no leader just now; kith cluster status says why")
+
+// askFor bounds a question to another node.
+const askFor = 30 * time.Second
+
+// AtLeader returns a function that runs do on the node that leads, wherever it is called. Its question and its answer
+// travel as JSON. Each name is for one call of AtLeader.
+func AtLeader[Question, Answer any](n *Node, name string, do func(*host.Host, Question) (Answer, error)) func(Question) (Answer, error) {
+	return atLeader(n, name, func(q Question) (a Answer, err error) {
+		if h := n.Leading(); h != nil {
+			return do(h, q)
+		}
+		return a, errNotLeading
+	})
+}
+
+// inTerm is AtLeader for what the cluster does itself.
+func inTerm[Question, Answer any](n *Node, name string, do func(*term, Question) (Answer, error)) func(Question) (Answer, error) {
+	return atLeader(n, name, func(q Question) (a Answer, err error) {
+		g := n.group.Load()
+		if g == nil {
+			return a, entity.Errorf(entity.Conflict, "this is a single server; kith cluster invite makes it the first node of a cluster")
+		}
+		if t := g.term.Load(); t != nil {
+			return do(t, q)
+		}
+		return a, errNotLeading
+	})
+}
+
+// atLeader tries do here and at the leader, for as long as it returns errNotLeading and an election may take.
+func atLeader[Question, Answer any](n *Node, name string, do func(Question) (Answer, error)) func(Question) (Answer, error) {
+	n.routes.Handle("POST /leader/"+name, answering(func(_ *http.Request, q Question) (Answer, error) { return do(q) }))
+	return func(q Question) (Answer, error) {
+		for end := time.Now().Add(awayAfter); ; {
+			a, err := do(q)
+			g := n.group.Load()
+			if err != errNotLeading || g == nil {
+				return a, err
+			}
+			if leader := g.peer(g.member.Status().Leader); leader != nil && leader.alive() {
+				if err = g.ask(leader, "/leader/"+name, q, &a); statusOf(err) != http.StatusMisdirectedRequest {
+					return a, err
+				}
+			}
+			if time.Now().After(end) || !sleep(g.ctx, 5*pollEvery) {
+				return a, errNotLeading
+			}
+		}
+	}
+}
+
+func (g *group) ask(p *peer, path string, question, answer any) error {
+	ctx, cancel := context.WithTimeout(p.ctx, askFor)
+	defer cancel()
+	return g.link.ask(ctx, p.address(), path, question, answer)
+}
+
+// ToAll returns a function that has all other nodes run do. It returns nil when most voters have done it, this one
+// included, which has to do it first. The others are not waited for.
+func ToAll[Question any](n *Node, name string, do func(Question) error) func(Question) error {
+	n.routes.Handle("POST /all/"+name, answering(func(_ *http.Request, q Question) (struct{}, error) { return struct{}{}, do(q) }))
+	return func(q Question) error {
+		if g := n.group.Load(); g != nil {
+			return g.byMost(func(p *peer) error { return g.ask(p, "/all/"+name, q, &struct{}{}) })
+		}
+		return nil
+	}
+}
+
+// byMost does something for all peers that are running, and returns nil as soon as that has worked for most voters.
+func (g *group) byMost(do func(*peer) error) error {
+	type result struct {
+		id  uint64
+		err error
+	}
+	peers := *g.peers.Load()
+	results, asked := make(chan result, len(peers)), 0
+	for _, p := range peers {
+		if p.silence() < awayAfter && g.enter() {
+			asked++
+			go func() { // It ends with the peer at the latest.
+				defer g.running.Done()
+				results <- result{p.id, do(p)}
+			}()
+		}
+	}
+	errs, done := []error{errors.New("most nodes of the cluster do not have it")}, map[uint64]bool{g.card.ID: true}
+	for ; g.machine.roster.Load().spare(func(id uint64) bool { return done[id] }) < 0; asked-- {
+		if asked == 0 {
+			return errors.Join(errs...)
+		}
+		r := <-results
+		done[r.id], errs = r.err == nil, append(errs, r.err)
+	}
+	return nil
+}
+
+// leaderAsks are the questions of this package for the leader.
+type leaderAsks struct {
+	tenants func(map[string]uint64) (struct{}, error)
+	invite  func(invited) (struct{}, error)
+	admit   func(application) (struct{}, error)
+	remove  func(string) (struct{}, error)
+	lead    func(string) (struct{}, error)
+	compare func(struct{}) (uint64, error)
+
+	inspect func(entity.Inspection) (struct{}, error)
+	replay  func(struct{}) (int, error)
+	clock   func(struct{}) (time.Duration, error)
+	owed    func(owedQuestion) ([]entity.Entry, error)
+}
+
+type owedQuestion struct {
+	Follower string
+	Tenant   entity.Tenant
+	Hurry    bool
+}
+
+func (a *leaderAsks) register(n *Node) {
+	a.tenants = atLeader(n, "tenants", func(lives map[string]uint64) (struct{}, error) { return struct{}{}, n.group.Load().addTenants(lives) })
+	a.invite, a.admit = inTerm(n, "invite", (*term).invite), inTerm(n, "admit", (*term).admit)
+	a.remove, a.lead = inTerm(n, "remove", (*term).remove), inTerm(n, "lead", (*term).giveLead)
+	a.compare = inTerm(n, "compare", (*term).compareAll)
+	a.inspect = AtLeader(n, "inspect", func(h *host.Host, i entity.Inspection) (struct{}, error) { return struct{}{}, h.Inspect(i) })
+	a.replay = AtLeader(n, "replay", func(h *host.Host, _ struct{}) (int, error) { return h.ReplayDeadLetters() })
+	a.clock = AtLeader(n, "clock", func(h *host.Host, _ struct{}) (time.Duration, error) { return h.AcceptClock(), nil })
+	a.owed = AtLeader(n, "owed", func(h *host.Host, q owedQuestion) ([]entity.Entry, error) {
+		return h.Owed(q.Follower, q.Tenant, q.Hurry), nil
+	})
+}
+
+// Inspect is host.Core.Inspect.
+func (n *Node) Inspect(i entity.Inspection) error {
+	if _, err := n.asks.inspect(i); err != nil {
+		return err
+	}
+	return n.CatchUp()
+}
+
+// ReplayDeadLetters is host.Core.ReplayDeadLetters.
+func (n *Node) ReplayDeadLetters() (int, error) { return n.asks.replay(struct{}{}) }
+
+// AcceptClock sets the time of all nodes to the clock of the leader's machine.
+func (n *Node) AcceptClock() error {
+	_, err := n.asks.clock(struct{}{})
+	return err
+}
+
+// Owed is host.Core.Owed.
+func (n *Node) Owed(follower string, tenant entity.Tenant, hurry bool) ([]entity.Entry, error) {
+	return n.asks.owed(owedQuestion{follower, tenant, hurry})
+}
+
+// numberTenants returns when this node's store has a number for each of its tenants.
+func (g *group) numberTenants(lives map[string]uint64) error {
+	for waited := false; ; waited = true {
+		if _, missing, err := host.NumberTenants(g.DB, lives); err != nil || len(missing) == 0 {
+			return err
+		}
+		if g.failed.Load() {
+			return errors.New("the node has ended before its new tenants had numbers")
+		}
+		if _, err := g.asks.tenants(lives); err != nil && !waited {
+			g.Log.Warn("this node has a new tenant, and starts when the cluster has a leader that gives it a number", "error", err)
+		}
+		time.Sleep(pulseEvery)
+	}
+}
+
+// addTenants numbers tenants. It needs no host, so a node that waits for that can do it itself.
+func (g *group) addTenants(lives map[string]uint64) error {
+	g.changing.Lock()
+	defer g.changing.Unlock()
+	s := g.member.Status()
+	if !s.Leading {
+		return errNotLeading
+	}
+	_, writes, err := host.NumberTenants(g.DB, lives)
+	if err == nil && len(writes) > 0 {
+		err = g.propose(s.Term, &entry{writes: writes})
+	}
+	return lostAsRefusal(err)
+}
+
+// lostAsRefusal gives a sentence to the error of a proposal.
+func lostAsRefusal(err error) error {
+	if errors.Is(err, raft.ErrLost) || errors.Is(err, raft.ErrChanging) {
+		return entity.Errorf(entity.Unknown, "the leader has changed meanwhile; look at kith cluster status, and try again")
+	}
+	return err
+}

@@ -1,0 +1,125 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strconv"
+	"time"
+
+	"kith/actors/entity"
+	"kith/storage"
+	"kith/storage/keyfile"
+)
+
+// logKeptFor is how long after a copy the whole log is kept, so that its receiver can go on from it.
+const logKeptFor = time.Minute
+
+// sendCopy sends the files of the store, if that has the entry that the receiver asks for.
+func (g *group) sendCopy(w http.ResponseWriter, r *http.Request) {
+	s := g.member.Status()
+	switch {
+	case s.Leader != g.card.ID && g.alive(s.Leader): // The leader keeps its log for the receiver. There may be none until that is back.
+		refuse(w, http.StatusMisdirectedRequest, errNotLeading)
+		return
+	case s.Applied.Index < numberIn(r.URL.Query().Get("after")) || len(g.DB.Damaged()) > 0:
+		refuse(w, http.StatusServiceUnavailable, entity.Errorf(entity.Overloaded, "its own store is behind or damaged"))
+		return
+	}
+	g.copies.Add(1)
+	defer g.copies.Add(-1)
+	defer func() { g.copied.Store(int64(time.Since(g.born))) }()
+	dir := filepath.Join(g.Folders.own("copies"), strconv.FormatUint(newID(), 36))
+	err := os.MkdirAll(filepath.Dir(dir), 0o700)
+	if err == nil {
+		err = g.DB.Send(patient{w}, dir)
+	}
+	if err != nil {
+		g.Log.Warn("a copy of the store was not sent", "node", g.nameOf(numberIn(r.Header.Get(fromField))), "error", err)
+	}
+}
+
+// patient gives up a receiver that reads nothing for a minute: a copy keeps the log, and the files of deleted data.
+type patient struct{ http.ResponseWriter }
+
+func (p patient) Write(b []byte) (int, error) {
+	_ = http.NewResponseController(p.ResponseWriter).SetWriteDeadline(time.Now().Add(time.Minute)) // Writing fails, too.
+	return p.ResponseWriter.Write(b)
+}
+
+func (g *group) copying() bool {
+	last := time.Duration(g.copied.Load())
+	return g.copies.Load() > 0 || last != 0 && time.Since(g.born)-last < logKeptFor
+}
+
+// fetchCopy replaces the store by a copy of another node's. If it is interrupted, the next start does it again.
+func fetchCopy(ctx context.Context, f Folders, c *card, log *slog.Logger) error {
+	l, err := newLink(c.Key)
+	if err != nil {
+		return err
+	}
+	defer l.close()
+	l.cluster, l.id = c.Cluster, c.ID
+	fetched, old, began := f.own("fetched"), f.own("old"), time.Now()
+	log.Info("fetching a copy of the store", "addresses", c.Fetch)
+	for try, said := 0, began; ; try++ {
+		err := fetchInto(ctx, l, c, c.Fetch[try%len(c.Fetch)], fetched)
+		if err == nil {
+			break
+		}
+		if statusOf(err) == http.StatusGone {
+			return ErrRemoved
+		}
+		if time.Since(said) > awayFor {
+			said = time.Now()
+			log.Warn("no node has sent a copy yet", "error", err)
+		}
+		if !sleep(ctx, redialAfter) {
+			return fmt.Errorf("fetch a copy of the store: %w", err)
+		}
+	}
+	if err := os.RemoveAll(old); err != nil {
+		return err
+	}
+	if err := os.Rename(f.Store, old); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	if err := errors.Join(os.Rename(fetched, f.Store), os.RemoveAll(old), keyfile.SyncFolder(f.Data), keyfile.SyncFolder(f.own(""))); err != nil {
+		return err
+	}
+	log.Info("the copy of the store is complete", "took", time.Since(began).Round(time.Millisecond))
+	c.Fetch, c.After = nil, 0
+	return f.writeCard(c)
+}
+
+func fetchInto(ctx context.Context, l *link, c *card, addr, dir string) error {
+	if err := os.RemoveAll(dir); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	stalled := time.AfterFunc(askFor, cancel)
+	defer stalled.Stop()
+	resp, err := l.request(ctx, address{addr: addr}, http.MethodGet, fmt.Sprintf("/copy?after=%d", c.After), nil)
+	if err != nil {
+		return err
+	}
+	return errors.Join(storage.Receive(watched{resp.Body, stalled}, dir, c.Cluster), resp.Body.Close())
+}
+
+// watched puts off a timer whenever it is read.
+type watched struct {
+	io.ReadCloser
+	stalled *time.Timer
+}
+
+func (w watched) Read(b []byte) (int, error) {
+	w.stalled.Reset(askFor)
+	defer w.stalled.Stop() // The reader's own disk may be slow.
+	return w.ReadCloser.Read(b)
+}

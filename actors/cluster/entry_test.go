@@ -1,0 +1,131 @@
+package cluster
+
+import (
+	"bytes"
+	"fmt"
+	"log/slog"
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"kith/actors/cluster/raft"
+	"kith/actors/entity"
+	"kith/actors/feature"
+	"kith/actors/host"
+	"kith/actors/pb"
+	"kith/storage"
+)
+
+// messageSent is the number of that event, which never changes.
+const messageSent = 0x10
+
+// ownRouter is that of the node which reads entries in these tests.
+const ownRouter = 5
+
+func allFeatures(t testing.TB) *entity.Registry {
+	registry, err := entity.New(feature.All...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return registry
+}
+
+// entryOfMessages returns an entry with some messages to one group of twenty, a third of which have come through ownRouter.
+func entryOfMessages(t testing.TB, registry *entity.Registry, first, count uint64) *entry {
+	body, err := (&pb.MessageSent{Content: pb.TextContent(strings.Repeat("word ", 20))}).MarshalVT()
+	if err != nil {
+		t.Fatal(err)
+	}
+	e, audience := &entry{bulletin: host.Bulletin{Stamp: first, Written: []uint64{9}}}, &entity.Audience{Users: make([]uint64, 20)}
+	for seq := first; seq < first+count; seq++ {
+		text, _ := (&pb.CarriedEvent{Of: &pb.CarriedRef{Tenant: 1, Kind: pb.Kind_CONVERSATION, Id: 9}, Type: messageSent, Seq: seq, Body: body}).MarshalVT() // It cannot fail.
+		event, err := registry.CarriedEvent(text)
+		if err != nil || event.Body == nil {
+			t.Fatalf("the event is %+v (%v), want a message", event, err)
+		}
+		event.Audience = audience
+		e.writes = append(e.writes, entity.Write{Key: fmt.Appendf(nil, "%024d", seq), Val: body})
+		e.bulletin.Notices = append(e.bulletin.Notices, host.Notice{
+			Ticket: host.Ticket{Router: ownRouter + seq%3, Number: seq}, Result: entity.Result{Reply: &pb.SendResponse{Seq: seq}}, Events: []*entity.Event{event},
+		})
+	}
+	return e
+}
+
+func encoded(t testing.TB, e *entry) []byte {
+	data, err := e.encode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return data
+}
+
+var everyKindOfWrite = []entity.Write{
+	{Key: []byte("put"), Val: []byte("value")}, {Key: []byte("empty"), Val: []byte{}}, {Key: []byte("deleted")}, {Key: []byte("from"), End: []byte("to")},
+}
+
+func TestAnEntryKeepsEveryKindOfWrite(t *testing.T) {
+	data := encodeWrites(everyKindOfWrite)
+	if got, err := decodeWrites(data); err != nil || !reflect.DeepEqual(got, everyKindOfWrite) {
+		t.Errorf("the writes are %#v (%v), want %#v", got, err, everyKindOfWrite)
+	}
+	if got, err := decodeWrites(data[:len(data)-1]); err == nil {
+		t.Errorf("without the last byte the writes are %v, want an error", got)
+	}
+}
+
+// Whatever a node accepts as an entry, it can write again without changing it.
+func FuzzEntry(f *testing.F) {
+	registry := allFeatures(f)
+	f.Add(encoded(f, entryOfMessages(f, registry, 1, 3)))
+	f.Add(encoded(f, &entry{writes: everyKindOfWrite, compare: []uint32{1}}))
+	f.Add(encoded(f, &entry{roster: &roster{Cluster: 1, Members: []member{{ID: 1, Name: "a", Voter: true}}}}))
+	f.Add(encoded(f, &entry{bulletin: host.Bulletin{Notices: []host.Notice{{Ticket: host.Ticket{Router: ownRouter}, Result: entity.Result{Err: errCrowded}}}}}))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		first, err := decodeEntry(data, registry, ownRouter)
+		if err != nil {
+			return
+		}
+		written := encoded(t, first)
+		second, err := decodeEntry(written, registry, ownRouter)
+		if err != nil {
+			t.Fatalf("%x was written as %x, which cannot be read: %v", data, written, err)
+		}
+		if !reflect.DeepEqual(second.writes, first.writes) || !bytes.Equal(encoded(t, second), written) {
+			t.Errorf("%x was read as %+v, and then as %+v", data, first, second)
+		}
+	})
+}
+
+// BenchmarkEntry measures what a cluster adds to a group of messages: on the leader, and on a follower, with files in memory.
+func BenchmarkEntry(b *testing.B) {
+	registry := allFeatures(b)
+	for _, count := range []uint64{1, 200} {
+		b.Run(fmt.Sprintf("encode/%d", count), func(b *testing.B) {
+			e := entryOfMessages(b, registry, 1, count)
+			for b.ReportAllocs(); b.Loop(); {
+				encoded(b, e)
+			}
+			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/float64(count), "ns/message")
+			b.ReportMetric(float64(len(encoded(b, e)))/float64(count), "bytes/message")
+		})
+		b.Run(fmt.Sprintf("apply/%d", count), func(b *testing.B) {
+			log := slog.New(slog.DiscardHandler)
+			db, err := storage.Open(storage.Config{FS: vfs.NewMem(), Dir: "db", Logger: log})
+			if err != nil {
+				b.Fatal(err)
+			}
+			defer db.Close()
+			m := &machine{db: db, router: ownRouter, replica: &host.Replica{Config: host.Config{Registry: registry}}, applied: func(uint64, *entry) {}}
+			from := raft.Entry{Data: encoded(b, entryOfMessages(b, registry, 1, count))}
+			for b.ReportAllocs(); b.Loop(); from.Index++ {
+				if err := m.Apply(from); err != nil {
+					b.Fatal(err)
+				}
+			}
+			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/float64(count), "ns/message")
+		})
+	}
+}

@@ -1,0 +1,200 @@
+package cluster
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"slices"
+	"time"
+
+	"kith/actors/cluster/raft"
+	"kith/actors/entity"
+)
+
+// This file has what only the leader decides: who is a member, who votes, and who leads next.
+
+// govern keeps the roster up to date until the term ends.
+func (t *term) govern() {
+	for compared := time.Now(); sleep(t.ctx, pulseEvery); {
+		if t.pulse.Load().Unfit {
+			t.handOver()
+		}
+		if err := t.amend(); err != nil && t.ctx.Err() == nil {
+			t.Log.Warn("the list of the cluster's nodes cannot be changed", "error", err)
+		}
+		if time.Since(compared) >= compareEvery {
+			compared = time.Now()
+			shard := uint32(compared.Unix()/int64(compareEvery.Seconds())) % entity.Shards
+			_ = t.propose(t.number, &entry{compare: []uint32{shard, nodeShard}}) // The next leader goes on.
+		}
+	}
+}
+
+// handOver asks a voter that is fit to lead, and reports whether there is one.
+func (g *group) handOver() bool {
+	fit := slices.DeleteFunc(g.machine.roster.Load().ids(true), func(id uint64) bool {
+		p := g.pulseOf(id)
+		return id == g.card.ID || p == nil || p.Unfit
+	})
+	return len(fit) > 0 && g.member.HandOver(fit...)
+}
+
+// amend gives a vote to a node that has caught up, and notes new names, addresses and versions.
+func (t *term) amend() error {
+	t.changing.Lock()
+	defer t.changing.Unlock()
+	now := t.machine.roster.Load()
+	next, contract := now.clone(), uint32(entity.Contract)
+	var fit []*member
+	for i := range next.Members {
+		m := &next.Members[i]
+		pulse := t.pulseOf(m.ID)
+		if pulse == nil {
+			contract = now.Contract
+			continue
+		}
+		if contract = min(contract, pulse.Contract); next.byName(pulse.Name) == nil {
+			m.Name = pulse.Name
+		}
+		if m.Addr = t.link.addr; m.ID != t.card.ID {
+			m.Addr = t.addrOf(m.ID)
+		}
+		if !m.Voter && pulse.Ready && pulse.HasFiles {
+			fit = append(fit, m)
+		}
+	}
+	next.Contract = max(now.Contract, contract)
+	// Two voters stop when either does, which is worse than one. So votes are given when that leads to an odd number.
+	if voters := len(now.ids(true)); voters < t.Settings.Voters && len(fit) > voters%2 {
+		fit[0].Voter = true
+		t.Log.Info("a node gets a vote", "node", fit[0].Name)
+		return t.change(fit[0].ID, raft.Voter, next)
+	}
+	if bytes.Equal(next.text(), now.text()) {
+		return nil
+	}
+	return t.propose(t.number, &entry{roster: next})
+}
+
+func (g *group) addrOf(id uint64) string {
+	if p := g.peer(id); p != nil {
+		return *p.addr.Load()
+	}
+	return ""
+}
+
+// change gives a member another role. changing is held.
+func (t *term) change(id uint64, role raft.Role, next *roster) error {
+	data, err := (&entry{roster: next}).encode()
+	if err != nil {
+		return err
+	}
+	result := make(chan error, 1)
+	t.member.Change(t.number, id, role, data, func(err error) { result <- err })
+	return lostAsRefusal(<-result)
+}
+
+func (t *term) invite(i invited) (none struct{}, err error) {
+	t.changing.Lock()
+	defer t.changing.Unlock()
+	next := t.machine.roster.Load().clone()
+	next.Invitations = slices.DeleteFunc(next.Invitations, func(i invited) bool { return t.Now().After(i.Until) })
+	if len(next.Invitations) >= maxInvitations {
+		return none, entity.Errorf(entity.TooLarge, "there are %d invitations already; each ends an hour after it was made", maxInvitations)
+	}
+	next.Invitations = append(next.Invitations, i)
+	return none, lostAsRefusal(t.propose(t.number, &entry{roster: next}))
+}
+
+// admit adds a member without a vote. One that has the name of a member that is away takes its place.
+func (t *term) admit(a application) (none struct{}, err error) {
+	t.changing.Lock()
+	defer t.changing.Unlock()
+	next := t.machine.roster.Load().clone()
+	if !a.HasKey {
+		hash := sha256.Sum256(a.Secret)
+		i := slices.IndexFunc(next.Invitations, func(i invited) bool { return bytes.Equal(i.Hash, hash[:]) })
+		if i < 0 || t.Now().After(next.Invitations[i].Until) || next.Invitations[i].UsedBy != 0 && next.Invitations[i].UsedBy != a.ID {
+			return none, entity.Errorf(entity.Denied, "this invitation was used already or has expired; get a new one with kith cluster invite")
+		}
+		next.Invitations[i].UsedBy = a.ID
+	}
+	namesake := next.byName(a.Name)
+	switch {
+	case next.byID(a.ID) != nil:
+		return none, nil
+	case a.ID == 0 || a.ID>>63 != 0 || !validName.MatchString(a.Name) || checkAddresses(a.Addr, "") != nil || slices.Contains(next.Removed, a.ID):
+		return none, entity.Errorf(entity.Invalid, "this node cannot join as it is; give it a new data folder, and check cluster.name and cluster.listen")
+	case a.Contract < next.Contract:
+		return none, entity.Errorf(entity.Conflict, "this program is older than those of the cluster; use the same version")
+	case namesake != nil && (namesake.ID == t.card.ID || t.peer(namesake.ID).silence() < awayAfter):
+		return none, entity.Errorf(entity.Exhausted, "a node named %s is running; stop it if this one replaces it, or choose another cluster.name", a.Name)
+	case namesake != nil:
+		t.Log.Warn("a node has come back with an empty folder, and joins as a new one", "node", a.Name)
+		old := namesake.ID
+		if err := t.change(old, raft.Gone, t.machine.roster.Load().without(old)); err != nil {
+			return none, err
+		}
+		next = next.without(old)
+	case len(next.Members) >= maxMembers:
+		return none, entity.Errorf(entity.TooLarge, "a cluster has at most %d nodes", maxMembers)
+	}
+	next.Members = append(next.Members, member{ID: a.ID, Name: a.Name, Addr: a.Addr})
+	t.Log.Info("a node joins", "node", a.Name, "address", a.Addr)
+	return none, t.change(a.ID, raft.Learner, next)
+}
+
+func (g *group) named(name string) (*member, error) {
+	if m := g.machine.roster.Load().byName(name); m != nil {
+		return m, nil
+	}
+	return nil, entity.Errorf(entity.NotFound, "there is no node named %s; kith cluster status lists them", name)
+}
+
+func (t *term) giveLead(name string) (none struct{}, err error) {
+	m, err := t.named(name)
+	if err != nil || m.ID == t.card.ID {
+		return none, err
+	}
+	if p := t.pulseOf(m.ID); !m.Voter || p == nil || p.Unfit {
+		return none, entity.Errorf(entity.Conflict, "%s cannot lead: it has no vote, is away or stopping, or has a problem with its disk or its clock", name)
+	}
+	if err := t.yield(func() bool { return t.member.HandOver(m.ID) }); err != nil {
+		return none, err
+	}
+	return none, errNotLeading // So the next leader says whether it is the one.
+}
+
+// yield returns nil when the term has ended.
+func (t *term) yield(handOver func() bool) error {
+	ctx, cancel := context.WithTimeout(t.ctx, handOverFor)
+	defer cancel()
+	for handOver(); sleep(ctx, pulseEvery); {
+		handOver()
+	}
+	if t.ctx.Err() == nil {
+		return entity.Errorf(entity.Conflict, "no other node has taken the lead; kith cluster status may say why")
+	}
+	return nil
+}
+
+// compareAll has all nodes add up their whole stores, and returns an entry that is not after the one that says so.
+func (t *term) compareAll(struct{}) (uint64, error) {
+	shards, before := []uint32{nodeShard}, t.member.Status().Applied.Index
+	for shard := range uint32(entity.Shards) {
+		shards = append(shards, shard)
+	}
+	return before + 1, lostAsRefusal(t.propose(t.number, &entry{compare: shards}))
+}
+
+// Remove takes a node out of the cluster for ever.
+func (n *Node) Remove(name string) error {
+	_, err := n.asks.remove(name)
+	return err
+}
+
+// GiveLead returns when a node leads.
+func (n *Node) GiveLead(name string) error {
+	_, err := n.asks.lead(name)
+	return err
+}

@@ -1,0 +1,93 @@
+package cluster
+
+import (
+	"fmt"
+	"sync"
+	"sync/atomic"
+
+	"kith/actors/cluster/raft"
+	"kith/actors/entity"
+	"kith/actors/host"
+	"kith/storage"
+)
+
+// A machine is the store as Raft sees it.
+type machine struct {
+	db       *storage.DB
+	router   uint64 // of this node
+	roster   atomic.Pointer[roster]
+	signOuts signOuts
+	// applied gets each entry when its rows can be read, before the next one is applied.
+	applied func(index uint64, e *entry)
+
+	mu      sync.Mutex    // held while an entry is applied; guards replica
+	replica *host.Replica // nil until the tenants have their numbers: nobody is connected yet
+}
+
+// Apply implements raft.Machine.
+func (m *machine) Apply(from raft.Entry) (err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	e, own := from.Local.(*entry)
+	if !own {
+		var registry *entity.Registry
+		if m.replica != nil {
+			registry = m.replica.Registry
+		}
+		if e, err = decodeEntry(from.Data, registry, m.router); err != nil {
+			return fmt.Errorf("decode entry %d: %w", from.Index, err)
+		}
+	}
+	if m.replica != nil {
+		m.replica.Expect(&e.bulletin)
+		m.signOuts.note(from.Index, &e.bulletin)
+	}
+	writes := append(e.writes[:len(e.writes):len(e.writes)], placeRow(from.Place))
+	if e.roster != nil {
+		writes = append(writes, entity.ClusterRow(rosterRow, e.roster.text()))
+	}
+	if err := m.db.Apply(writes); err != nil {
+		return err
+	}
+	if e.writes = nil; e.roster != nil {
+		m.roster.Store(e.roster)
+	}
+	m.applied(from.Index, e)
+	return nil
+}
+
+// Sync implements raft.Machine.
+func (m *machine) Sync() error { return m.db.Sync() }
+
+// A courier passes on entries and signals, each when those before it have been. One goroutine uses it.
+type courier struct {
+	replica *host.Replica
+	router  *router
+	index   uint64   // the last entry that it has passed on
+	waiting []errand // in the order in which they came
+}
+
+// An errand is an entry, or something that has to wait for one.
+type errand struct {
+	index uint64
+	entry *entry
+	do    func()
+}
+
+// maxErrands bounds what waits for an entry that this node does not have yet. Beyond it signals are dropped.
+const maxErrands = 16 << 10
+
+func (c *courier) take(e errand) {
+	if e.entry == nil {
+		c.waiting = append(c.waiting, e)
+	} else {
+		c.router.claim(e.entry)
+		c.replica.Publish(&e.entry.bulletin)
+		c.index = e.index
+		c.router.seen.Store(e.index)
+	}
+	for ; len(c.waiting) > 0 && c.waiting[0].index <= c.index; c.waiting = c.waiting[1:] {
+		c.waiting[0].do()
+		c.waiting[0].do = nil
+	}
+}

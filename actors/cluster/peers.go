@@ -1,0 +1,262 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/cluster/raft"
+	"kith/actors/entity"
+)
+
+// A peer is another node, and the two streams to it.
+type peer struct {
+	id       uint64
+	addr     atomic.Pointer[string]
+	listed   atomic.Pointer[string] // its address in the last roster; nil: it was in none
+	messages *outlet[*raft.Message]
+	notes    *outlet[note]
+	ctx      context.Context // ends when it is removed
+	remove   context.CancelFunc
+
+	since   time.Time             // when this node began to listen for it
+	heard   atomic.Pointer[heard] // nil: not yet
+	failure atomic.Pointer[error] // why the stream for Raft cannot be opened; nil: it is open
+	missed  atomic.Bool           // an object of this node has not reached it, and it does not know yet
+
+	reading sync.Mutex // held while its notes are read; guards what is below
+	present map[entity.Move]uint64
+	stream  uint64 // counts its streams of notes; present says which has last named somebody
+	reader  atomic.Pointer[context.CancelFunc]
+}
+
+const (
+	// redialAfter is the pause between two attempts to open a stream.
+	redialAfter = 200 * time.Millisecond
+	// maxWaitingBytes bounds what waits for one stream. Twice what Raft has on its way.
+	maxWaitingBytes = 32 << 20
+)
+
+// IsOut reports whether an error ends a node for good: it was removed, or given up.
+func IsOut(err error) bool { return errors.Is(err, ErrRemoved) || errors.Is(err, ErrGivenUp) }
+
+// IsVerdict reports whether an error is what the cluster has decided about a node. Nothing is broken then, so the node stops in order.
+func IsVerdict(err error) bool { return IsOut(err) || errors.Is(err, ErrBehind) }
+
+// ErrGivenUp ends a node whose cluster has been replaced by a recovered one.
+var ErrGivenUp = errors.New("kith cluster recover has given this node up for lost, and a new cluster has taken the place of its own. " +
+	"Its data folder may have messages that the new one lacks: move it aside, and let the node join with an empty one")
+
+// ErrRemoved ends a node that is no member any more.
+var ErrRemoved = errors.New("this node was removed from its cluster. Its data folder has everybody's data and the cluster's keys: save the backups in it, and delete it. " +
+	"With an empty one it can join again")
+
+func (p *peer) address() address { return address{p.id, *p.addr.Load()} }
+
+// peer returns a peer, or nil.
+func (g *group) peer(id uint64) *peer { return (*g.peers.Load())[id] }
+
+// meet returns the peer with an id, and begins its streams if it is new. It need not be in the roster: a node that was
+// away has to answer a leader that has joined since.
+func (g *group) meet(id uint64, addr string) *peer {
+	g.meeting.Lock()
+	defer g.meeting.Unlock()
+	if p := g.peer(id); p != nil {
+		return p
+	}
+	p := &peer{
+		id: id, since: time.Now(), present: map[entity.Move]uint64{},
+		messages: newOutlet[*raft.Message](maxWaitingBytes), notes: newOutlet[note](maxWaitingBytes),
+	}
+	p.addr.Store(&addr)
+	p.ctx, p.remove = context.WithCancel(g.ctx)
+	all := maps.Clone(*g.peers.Load())
+	all[id] = p
+	g.peers.Store(&all)
+	g.spawn(func() { redial(p.ctx, func(ctx context.Context) { g.sendMessages(ctx, p) }) })
+	g.spawn(func() { redial(p.ctx, func(ctx context.Context) { g.sendNotes(ctx, p) }) })
+	g.spawn(func() {
+		for sleep(p.ctx, time.Second) {
+			g.seek(p)
+			g.tellMissed(p)
+		}
+	})
+	return p
+}
+
+// followRoster makes the peers those of a new roster.
+func (g *group) followRoster(r *roster) {
+	for _, m := range r.Members {
+		if m.ID != g.card.ID {
+			g.meet(m.ID, m.Addr).listedAt(m.Addr)
+		}
+	}
+	g.meeting.Lock()
+	defer g.meeting.Unlock()
+	all := maps.Clone(*g.peers.Load())
+	for _, id := range r.Removed {
+		if p := all[id]; p != nil {
+			delete(all, id)
+			p.remove()
+			g.spawn(func() { g.forgetPeople(p, true) })
+		}
+	}
+	if g.peers.Store(&all); slices.Contains(r.Removed, g.card.ID) {
+		g.fail(ErrRemoved)
+	}
+}
+
+// listedAt takes the address in a roster, if that has changed. Otherwise it may be older than the peer's own word.
+func (p *peer) listedAt(addr string) {
+	if before := p.listed.Swap(&addr); before != nil && *before != addr && !p.alive() {
+		p.addr.Store(&addr)
+	}
+}
+
+// seek looks for a peer that is away at the addresses of cluster.join. If all nodes have moved, nothing else says where they are.
+func (g *group) seek(p *peer) {
+	for _, addr := range g.Settings.Join {
+		if p.alive() || isInvitation(addr) || addr == g.link.addr || addr == *p.addr.Load() {
+			continue
+		}
+		ctx, cancel := context.WithTimeout(p.ctx, connectFor)
+		if g.link.ask(ctx, address{p.id, addr}, presentPath, struct{}{}, &struct{}{}) == nil {
+			p.addr.Store(&addr)
+		}
+		cancel()
+	}
+}
+
+// redial runs a stream again and again, until ctx ends.
+func redial(ctx context.Context, stream func(context.Context)) {
+	for ctx.Err() == nil {
+		one, cancel := context.WithCancel(ctx)
+		stream(one)
+		cancel()
+		sleep(ctx, redialAfter)
+	}
+}
+
+// sleep reports whether ctx has lasted.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}
+
+// send is raft.Config.Send.
+func (g *group) send(m *raft.Message) {
+	if p := g.peer(m.GetTo()); p != nil {
+		const overhead = 128
+		bytes := overhead
+		for _, e := range m.Entries {
+			bytes += len(e.Data)
+		}
+		p.messages.add(m, bytes)
+	}
+}
+
+func (g *group) sendMessages(ctx context.Context, p *peer) {
+	conn, _, err := g.link.openStream(ctx, p.address(), "/raft", connectFor)
+	if err == nil {
+		if p.failure.Swap(nil) != nil {
+			g.Log.Info("a node can be reached again", "node", g.nameOf(p.id))
+		}
+		p.messages.reset(true)
+		err = p.messages.writeTo(ctx, conn, func(b []byte, all []*raft.Message) (_ []byte, err error) {
+			for i := 0; i < len(all) && err == nil; i++ {
+				b, err = appendFrame(b, func(b []byte) ([]byte, error) { return proto.MarshalOptions{}.MarshalAppend(b, all[i]) })
+			}
+			return b, err
+		})
+	}
+	switch g.member.Unreachable(p.id); {
+	case ctx.Err() != nil:
+	case statusOf(err) == http.StatusGone:
+		g.fail(ErrRemoved)
+	case statusOf(err) == http.StatusLocked:
+		g.fail(ErrGivenUp)
+	case p.failure.Swap(&err) == nil:
+		g.Log.Warn("a node cannot be reached", "node", g.nameOf(p.id), "address", *p.addr.Load(), "error", err)
+	}
+}
+
+func (g *group) readMessages(w http.ResponseWriter, r *http.Request) {
+	p := g.sender(r)
+	readStream(p.ctx, w, 0, 0, func(frame []byte) error {
+		m := &raft.Message{}
+		if err := proto.Unmarshal(frame, m); err != nil || m.GetFrom() != p.id {
+			return errMalformed
+		}
+		g.member.Step(m)
+		return nil
+	})
+}
+
+// sender returns the peer that opens a stream. Its own word says where it is now.
+func (g *group) sender(r *http.Request) *peer {
+	addr := r.Header.Get(addrField)
+	p := g.meet(numberIn(r.Header.Get(fromField)), addr)
+	p.addr.Store(&addr)
+	return p
+}
+
+func numberIn(text string) uint64 {
+	number, _ := strconv.ParseUint(text, 10, 64) // 0 is no member, no term and no entry.
+	return number
+}
+
+// ServeHTTP lets only members of this cluster past it, and those who ask to join.
+func (g *group) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if !g.link.isMember(r.TLS) {
+		hurry(w)
+	} else if !g.porch.letIn(r.Context()) {
+		hurry(w)
+		refuse(w, http.StatusServiceUnavailable, entity.Errorf(entity.Overloaded, "it has too many connections from other nodes"))
+		return
+	}
+	if !g.enter() {
+		refuse(w, http.StatusServiceUnavailable, errStopping)
+		return
+	}
+	defer g.running.Done()
+	of, from, to := numberIn(r.Header.Get(clusterField)), numberIn(r.Header.Get(fromField)), numberIn(r.Header.Get(toField))
+	switch {
+	case r.URL.Path == joinPath:
+		r.Body = http.MaxBytesReader(w, r.Body, maxJoinBytes)
+		answering(g.welcome)(w, r)
+	case !g.link.isMember(r.TLS):
+		refuse(w, http.StatusForbidden, entity.Errorf(entity.Denied, "this address is for the nodes of a Kith cluster"))
+	case of != 0 && of == g.machine.roster.Load().Replaces:
+		refuse(w, http.StatusLocked, entity.Errorf(entity.Conflict, "it was recovered"))
+	case of != g.card.Cluster:
+		g.rival.Store(new(time.Now()))
+		refuse(w, http.StatusPreconditionFailed, entity.Errorf(entity.Conflict,
+			"it belongs to another cluster: one of the two was recovered, restored or founded anew. Stop the one that is out of date, and let its nodes join with new data folders"))
+	case slices.Contains(g.machine.roster.Load().Removed, from):
+		refuse(w, http.StatusGone, ErrRemoved)
+	case from == 0 || from == g.card.ID || to != 0 && to != g.card.ID:
+		refuse(w, http.StatusConflict, entity.Errorf(entity.Conflict, "another node has this address now"))
+	default:
+		g.routes.ServeHTTP(w, r)
+	}
+}
+
+// nameOf returns what operators call a member.
+func (g *group) nameOf(id uint64) string {
+	if m := g.machine.roster.Load().byID(id); m != nil {
+		return m.Name
+	}
+	return "a new node"
+}

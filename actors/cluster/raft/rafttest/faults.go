@@ -1,0 +1,259 @@
+package rafttest
+
+import (
+	"slices"
+	"time"
+
+	"kith/actors/cluster/raft"
+)
+
+// faults are what happens to a node in a storm. Each ends by itself within seconds. It reports whether it has happened.
+var faults = []struct {
+	name   string
+	weight int
+	do     func(*Node) bool
+}{
+	{"power cuts", 3, func(n *Node) bool { n.Cut(n.downtime()); return true }},
+	{"power cuts", 2, func(n *Node) bool { n.doomed = true; return true }},
+	{"power cuts of all", 1, func(n *Node) bool { n.BlackOut(); return true }},
+	{"partitions", 4, func(n *Node) bool { return n.part(true, true) }},
+	{"one-way partitions", 1, func(n *Node) bool { return n.part(true, false) }},
+	{"one-way partitions", 1, func(n *Node) bool { return n.part(false, true) }},
+	{"broken links", 1, (*Node).breakLink},
+	{"bad networks", 3, func(n *Node) bool { n.network.bad = n.now + n.duration(); return true }},
+	{"slow disks", 2, func(n *Node) bool { n.slow = n.now + n.duration(); return true }},
+	{"frozen nodes", 2, func(n *Node) bool { n.frozen = n.now + n.duration(); return true }},
+	{"trims", 3, (*Node).trimAll},
+	{"hand-overs", 3, func(n *Node) bool { defer n.Stir(); return n.Member.HandOver() }},
+	{"joins and removals", 3, (*Node).reshape},
+	{"lost disks", 2, (*Node).ambush},
+}
+
+// Storm begins faults, which go on until Calm.
+func (w *World) Storm() {
+	w.stormy = true
+	w.After(w.Within(time.Second), w.strike)
+	w.After(0, w.govern)
+}
+
+// Calm begins no more faults.
+func (w *World) Calm() {
+	w.stormy = false
+	for _, n := range w.Nodes() {
+		n.doomed = false
+	}
+}
+
+// Stormy reports whether faults are going on.
+func (w *World) Stormy() bool { return w.stormy }
+
+func (w *World) strike() {
+	if !w.stormy {
+		return
+	}
+	w.After(w.Within(1200*time.Millisecond), w.strike)
+	n := w.Leader()
+	if all := w.Nodes(); len(all) == 0 {
+		return
+	} else if n == nil || w.OneIn(2) {
+		n = all[w.Rand.IntN(len(all))]
+	}
+	sum := 0
+	for _, f := range faults {
+		sum += f.weight
+	}
+	i := 0
+	for draw := w.Rand.IntN(sum); draw >= faults[i].weight; i++ {
+		draw -= faults[i].weight
+	}
+	if faults[i].do(n) {
+		w.Note("%s: node %d", faults[i].name, n.ID)
+		w.Counts[faults[i].name]++
+		w.Counts["faults"]++
+	}
+}
+
+func (w *World) duration() time.Duration { return w.Within(3 * time.Second) }
+
+func (w *World) downtime() time.Duration {
+	if w.OneIn(3) {
+		return w.Latency()
+	}
+	return w.duration()
+}
+
+// BlackOut cuts the power of all nodes for a moment.
+func (w *World) BlackOut() {
+	for _, n := range w.Nodes() {
+		n.Cut(w.Within(time.Second))
+	}
+}
+
+// part separates a node, and perhaps some with it, from the others.
+func (n *Node) part(out, in bool) bool {
+	d, side := n.duration(), []uint64{n.ID}
+	if n.OneIn(3) {
+		side = append(side, n.anyID())
+	}
+	for _, id := range side {
+		for _, other := range n.seats {
+			if out && !slices.Contains(side, other.id) {
+				n.block(id, other.id, d)
+			}
+			if in && !slices.Contains(side, other.id) {
+				n.block(other.id, id, d)
+			}
+		}
+	}
+	return true
+}
+
+func (w *World) anyID() uint64 {
+	all := w.history.members.all()
+	return all[w.Rand.IntN(len(all))]
+}
+
+// breakLink separates two nodes, which both still reach the others.
+func (n *Node) breakLink() bool {
+	other, d := n.anyID(), n.duration()
+	n.block(n.ID, other, d)
+	n.block(other, n.ID, d)
+	return other != n.ID
+}
+
+func (n *Node) trimAll() bool {
+	for _, other := range n.Nodes() {
+		other.Member.Trim(other.applied - n.Rand.Uint64N(min(other.applied, 4)))
+		other.Stir()
+	}
+	return true
+}
+
+// ambush takes a follower's disk at the worst moment: only it and the leader have the last entries, and the leader's power fails.
+func (n *Node) ambush() bool {
+	leader, w := n.Leader(), n.World
+	if leader == nil || leader == n || !w.canSpare(n) {
+		return false
+	}
+	const lag = 200 * time.Millisecond
+	late := n.anyID()
+	w.block(leader.ID, late, lag)
+	w.After(lag, func() {
+		if !w.stormy || !n.Runs() || !w.canSpare(n) {
+			return
+		}
+		if w.loseDisk(n); leader.Runs() && w.OneIn(2) {
+			leader.Cut(w.duration())
+		}
+	})
+	return true
+}
+
+// canSpare reports whether the others can go on without a node, whoever they think the members are.
+func (w *World) canSpare(n *Node) bool {
+	members := w.history.members
+	return len(members.Voters) >= 3 && w.changeIsOver() && !slices.ContainsFunc(members.all(), func(id uint64) bool {
+		other := w.Node(id)
+		return other == nil || other != n && (other.applied < w.history.changed || other.seat.rows.syncing)
+	})
+}
+
+func (w *World) loseDisk(n *Node) {
+	w.Note("node %d loses its disk", n.ID)
+	s := n.seat
+	if n.end(); !w.EmptyReturns {
+		s.retired = true
+		return
+	}
+	s.rows, s.log, s.promised = w.first.clone(), NewDisk(), 0
+	w.After(w.Latency(), func() { w.start(s) })
+}
+
+// A change is the last one of the members that was proposed.
+type change struct {
+	term uint64 // 0: there was none
+	over bool   // it is known to be applied or refused
+}
+
+func (w *World) changeIsOver() bool {
+	return w.change.term == 0 || w.change.over || w.Last().Term > w.change.term
+}
+
+// reshape adds or removes a member.
+func (n *Node) reshape() bool {
+	members := n.history.members
+	if slices.ContainsFunc(members.all(), n.isRetired) {
+		return false
+	}
+	if size := len(members.all()); size < 3 || size < 5 && n.OneIn(2) {
+		return n.join()
+	}
+	return n.assign(n.ID, raft.Gone)
+}
+
+func (w *World) isRetired(id uint64) bool { return w.seats[id-1].retired }
+
+func (w *World) join() bool {
+	if !w.assign(uint64(len(w.seats)+1), raft.Learner) {
+		return false
+	}
+	w.newSeat(nil).retired = true // Until it is a member.
+	return true
+}
+
+// govern does what the operator and the leader do about the members, again and again.
+func (w *World) govern() {
+	w.After(100*time.Millisecond, w.govern)
+	members := w.history.members
+	for _, s := range w.seats {
+		switch is := slices.Contains(members.all(), s.id); {
+		case is && s.rows == nil:
+			s.retired, s.rows, s.needs = false, NewDisk(), w.history.changed
+			w.start(s)
+		case !is && s.node != nil && w.OneIn(10): // Until then it disturbs the others.
+			s.retired = true
+			s.node.end()
+		}
+	}
+	lost := slices.IndexFunc(members.all(), w.isRetired)
+	switch {
+	case lost >= 0:
+		w.assign(members.all()[lost], raft.Gone)
+	case !w.stormy:
+	case len(members.Learners) > 0 && w.Node(members.Learners[0]) != nil && w.OneIn(5):
+		w.assign(members.Learners[0], raft.Voter)
+	case len(members.all()) < 3 && w.OneIn(5):
+		w.join()
+	}
+}
+
+// assign asks the leader to give another member a role, and reports whether it has.
+func (w *World) assign(id uint64, role raft.Role) bool {
+	leader := w.Leader()
+	if leader == nil || leader.ID == id || leader.frozen > w.now {
+		return false
+	}
+	term := leader.Member.Status().Term
+	if term < w.change.term || term == w.change.term && !w.change.over || leader.applied < w.history.changed {
+		return false
+	}
+	without := func(ids []uint64) []uint64 {
+		return slices.DeleteFunc(slices.Clone(ids), func(other uint64) bool { return other == id })
+	}
+	next := Members{without(w.history.members.Voters), without(w.history.members.Learners)}
+	switch role {
+	case raft.Voter:
+		next.Voters = append(next.Voters, id)
+	case raft.Learner:
+		next.Learners = append(next.Learners, id)
+	}
+	w.Note("node %d proposes the members %+v", leader.ID, next)
+	w.change = change{term: term}
+	leader.Member.Change(term, id, role, w.app.Encode(next), func(err error) {
+		if w.change.term == term && err != raft.ErrLost {
+			w.change.over = true
+		}
+	})
+	leader.Stir()
+	return true
+}

@@ -1,0 +1,136 @@
+package rafttest
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	pb "go.etcd.io/raft/v3/raftpb"
+
+	"kith/actors/cluster/raft"
+	"kith/storage"
+)
+
+// history has what any member has done so far.
+type history struct {
+	entries []raft.Entry         // that were applied, from raft.First on
+	leaders map[uint64]uint64    // by term
+	votes   map[[2]uint64]uint64 // by term and voter
+	members Members              // after the last entry
+	changed uint64               // the entry that has made them so
+}
+
+func newHistory(members Members) history {
+	return history{entries: []raft.Entry{{Place: raft.First}}, leaders: map[uint64]uint64{}, votes: map[[2]uint64]uint64{}, members: members}
+}
+
+// Last returns the last entry that any member has applied.
+func (w *World) Last() raft.Place { return w.history.entries[len(w.history.entries)-1].Place }
+
+func (n *Node) noteApplied(e raft.Entry) {
+	h := &n.history
+	if e.Index != n.applied+1 {
+		n.Fail("node %d applies entry %d after %d", n.ID, e.Index, n.applied)
+		return
+	}
+	if n.applied++; e.Index > n.Last().Index {
+		n.Note("node %d is the first to apply %v, of %d bytes", n.ID, e.Place, len(e.Data))
+		n.Counts["entries"]++
+		h.entries = append(h.entries, raft.Entry{Place: e.Place, Data: e.Data})
+	}
+	if first := h.entries[e.Index-raft.First.Index]; first.Term != e.Term || !bytes.Equal(first.Data, e.Data) {
+		n.Fail("node %d applies %v, where another entry was applied before: %v", n.ID, e.Place, first.Place)
+	}
+}
+
+// noteMembers follows the changes of the members.
+func (n *Node) noteMembers(index uint64) error {
+	h := &n.history
+	if index < n.Last().Index || n.change.term == 0 {
+		return nil
+	}
+	_, members, err := n.app.Read(n.DB)
+	if !slices.Equal(members.Voters, h.members.Voters) || !slices.Equal(members.Learners, h.members.Learners) {
+		n.Note("the members are %+v", members)
+		n.Counts["changes of the members"]++
+		h.members, h.changed = members, index
+	}
+	return err
+}
+
+func (n *Node) noteStatus(s raft.Status) {
+	if s.Leader == 0 {
+		return
+	}
+	switch known := n.history.leaders[s.Term]; known {
+	case 0:
+		n.Note("node %d leads in term %d", s.Leader, s.Term)
+		n.Counts["leaders"]++
+		n.history.leaders[s.Term] = s.Leader
+	case s.Leader:
+	default:
+		n.Fail("term %d has two leaders: %d and %d", s.Term, known, s.Leader)
+	}
+}
+
+// noteSent checks that a member keeps what it has promised.
+func (n *Node) noteSent(m *raft.Message) {
+	kind := m.GetType()
+	if kind == pb.MsgPreVote && m.GetTerm() <= n.promisedBefore {
+		n.Fail("node %d would stand for term %d, and was in term %d before it restarted", n.ID, m.GetTerm(), n.promisedBefore)
+	}
+	if kind != pb.MsgVoteResp && kind != pb.MsgAppResp || m.GetReject() || kind == pb.MsgAppResp && m.GetIndex() == 0 {
+		return
+	}
+	if n.seat.promised = max(n.seat.promised, m.GetTerm()); m.GetTerm() < n.promisedBefore {
+		n.Fail("node %d answers in term %d, and was in term %d before it restarted", n.ID, m.GetTerm(), n.promisedBefore)
+	}
+	if kind != pb.MsgVoteResp {
+		return
+	}
+	vote := [2]uint64{m.GetTerm(), n.ID}
+	if earlier := n.history.votes[vote]; earlier != 0 && earlier != m.GetTo() {
+		n.Fail("node %d votes for %d and for %d in term %d", n.ID, earlier, m.GetTo(), m.GetTerm())
+	}
+	if n.history.votes[vote] = m.GetTo(); n.stormy && n.OneIn(10) {
+		n.Counts["faults"]++
+		n.After(0, func() { n.Cut(n.Latency()) })
+	}
+}
+
+// Settle waits until the App is done and all members have applied everything, and compares their stores.
+func (w *World) Settle(what string, done func() bool) {
+	if !w.Await(what, done) || !w.Await("all members have everything", w.level) {
+		return
+	}
+	leader := w.Leader()
+	want, err := rowsOf(leader.DB)
+	for _, id := range w.history.members.all() {
+		got, gotErr := rowsOf(w.Node(id).DB)
+		if w.Check(err) && w.Check(gotErr) && !slices.Equal(got, want) {
+			same := 0
+			for same < min(len(got), len(want)) && got[same] == want[same] {
+				same++
+			}
+			w.Fail("the rows of node %d differ from those of node %d: %s and %s", id, leader.ID, append(got, "none")[same], append(want, "none")[same])
+		}
+	}
+}
+
+func (w *World) level() bool {
+	leader := w.Leader()
+	return leader != nil && leader.log.Last() == w.Last() && !slices.ContainsFunc(w.history.members.all(), func(id uint64) bool {
+		n := w.Node(id)
+		return n == nil || n.Member.Status().Applied != w.Last() || n.Member.Status().Leader != leader.ID
+	})
+}
+
+func (m Members) all() []uint64 { return slices.Concat(m.Voters, m.Learners) }
+
+func rowsOf(db *storage.DB) (rows []string, err error) {
+	err = db.Scan(nil, nil, false, func(key, val []byte) bool {
+		rows = append(rows, fmt.Sprintf("%x=%x", key, val))
+		return true
+	})
+	return rows, err
+}

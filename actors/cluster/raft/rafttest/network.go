@@ -1,0 +1,84 @@
+package rafttest
+
+import (
+	"time"
+
+	pb "go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/cluster/raft"
+)
+
+// network says until when each of its faults lasts.
+type network struct {
+	blocked map[[2]uint64]time.Duration // from one member to another
+	bad     time.Duration               // messages are lost, late and doubled
+	arrives map[[2]uint64]time.Duration // the last message that has kept its place
+}
+
+// Reaches reports whether what one member sends gets to another.
+func (w *World) Reaches(from, to uint64) bool { return w.network.blocked[[2]uint64{from, to}] <= w.now }
+
+// Latency returns how long something is on its way: as between the zones of one region.
+func (w *World) Latency() time.Duration { return 200*time.Microsecond + w.Within(time.Millisecond) }
+
+func (w *World) block(from, to uint64, d time.Duration) {
+	if w.network.blocked == nil {
+		w.network.blocked = map[[2]uint64]time.Duration{}
+	}
+	w.network.blocked[[2]uint64{from, to}] = w.now + d
+}
+
+// send is raft.Config.Send.
+func (n *Node) send(m *raft.Message) {
+	if n.ended {
+		return
+	}
+	n.noteSent(m)
+	bad := n.network.bad > n.now
+	switch {
+	case !n.Reaches(n.ID, m.GetTo()), bad && n.OneIn(6):
+		if n.Counts["messages lost"]++; n.OneIn(4) {
+			n.After(n.Latency(), func() { n.Member.Unreachable(m.GetTo()) })
+		}
+		return
+	case bad && n.OneIn(6):
+		n.Counts["messages late"]++
+		n.deliver(m, n.lateness())
+		return
+	case bad && n.OneIn(6):
+		n.Counts["messages doubled"]++
+		n.deliver(m, n.lateness())
+	}
+	if n.network.arrives == nil {
+		n.network.arrives = map[[2]uint64]time.Duration{}
+	}
+	way := [2]uint64{n.ID, m.GetTo()}
+	n.network.arrives[way] = max(n.network.arrives[way], n.now+n.Latency())
+	n.deliver(m, n.network.arrives[way]-n.now)
+}
+
+// lateness is mostly enough to be overtaken, and sometimes enough for an election or a restart.
+func (w *World) lateness() time.Duration {
+	if w.OneIn(3) {
+		return w.Within(3 * time.Second)
+	}
+	return w.Within(50 * time.Millisecond)
+}
+
+func (w *World) deliver(m *raft.Message, after time.Duration) {
+	m = proto.CloneOf(m)
+	w.After(after, func() {
+		if to := w.Node(m.GetTo()); to != nil {
+			to.After(0, func() { to.receive(m) })
+		}
+	})
+}
+
+func (n *Node) receive(m *raft.Message) {
+	if begin := m.GetSnapshot().GetMetadata(); m.GetType() == pb.MsgSnap && begin.GetIndex() > n.offered.Index {
+		n.offered = raft.Place{Index: begin.GetIndex(), Term: begin.GetTerm()}
+	}
+	n.Member.Step(m)
+	n.Stir()
+}

@@ -1,0 +1,235 @@
+// Package rafttest simulates a Raft group, for tests. The members, their logs and their stores are real. The network, the
+// disks and the clock are not: only one thing runs at a time, and a seed decides which.
+//
+// A World checks what must hold for any machine: all members apply the same entries, a term has one leader, nobody
+// forgets a promise, and after the faults all stores are equal. An App adds a machine, its callers and their checks.
+//
+// A seed repeats its run, with one exception: when Pebble begins a new memtable, which makes everything durable, depends on
+// random numbers of its own. So runs are short, and few stores get that far between two starts.
+package rafttest
+
+import (
+	"container/heap"
+	"errors"
+	"fmt"
+	"hash"
+	"hash/fnv"
+	"math/rand/v2"
+	"runtime"
+	"runtime/debug"
+	"testing"
+	"testing/cryptotest"
+	"time"
+
+	"kith/actors/cluster/raft"
+	"kith/storage"
+)
+
+// Members says who is in a group.
+type Members struct{ Voters, Learners []uint64 }
+
+// An App is what the members keep equal.
+type App interface {
+	// Found makes a store the first snapshot of a group.
+	Found(*storage.DB, Members) error
+	// Read returns the last entry that a store has, and the members at that moment.
+	Read(*storage.DB) (raft.Place, Members, error)
+	// Encode returns the data of an entry that changes the members.
+	Encode(Members) []byte
+	// Start returns the machine of a node that is starting. Its Member is set when the next event runs.
+	Start(*Node) (raft.Machine, error)
+}
+
+// Options describe a run.
+type Options struct {
+	Seed   uint64
+	Voters int    // at the beginning; 0: the seed decides
+	Counts Counts // gets what has happened; may be nil
+	Trace  func(format string, args ...any)
+
+	Planted raft.Bug
+	// EmptyReturns is a deliberate mistake of the operator: a member that has lost its disk comes back under its old id.
+	EmptyReturns bool
+}
+
+// A World is a group in virtual time.
+type World struct {
+	Options
+	Rand *rand.Rand
+
+	app    App
+	now    time.Duration
+	events events
+	serial uint64
+	digest hash.Hash64
+
+	seats   []*seat // the one with id 1 first
+	first   *Disk   // the rows with which the group was founded
+	network network
+	history history
+	change  change
+	stormy  bool
+
+	failure  error // the first one; what happens after it does not count
+	panicked bool
+}
+
+// New returns a World without members. t must not be parallel: etcd's Raft draws its timeouts from crypto/rand.
+func New(t *testing.T, o Options) *World {
+	cryptotest.SetGlobalRandom(t, o.Seed)
+	if o.Counts == nil {
+		o.Counts = Counts{}
+	}
+	return &World{Options: o, Rand: rand.New(rand.NewPCG(o.Seed, 1)), digest: fnv.New64a()}
+}
+
+// Run calls story, ends all nodes, and returns the first failure.
+func (w *World) Run(story func()) error {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // A second core would only be woken for each turn of a Task.
+	w.guard(story)
+	if !w.panicked { // Otherwise a lock may be held.
+		w.guard(w.switchOff)
+	}
+	return w.failure
+}
+
+func (w *World) guard(f func()) {
+	defer func() {
+		if p := recover(); p != nil {
+			w.panicked = true
+			w.Fail("a panic: %v\n%s", p, debug.Stack())
+		}
+	}()
+	f()
+}
+
+func (w *World) switchOff() {
+	for _, s := range w.seats {
+		if s.retired = true; s.node != nil {
+			s.node.end()
+		}
+	}
+}
+
+// Found ends the group if there is one, and begins another one with the rows on a disk.
+func (w *World) Found(app App, rows *Disk) {
+	w.switchOff()
+	w.app, w.events, w.seats, w.first, w.network, w.change = app, nil, nil, rows, network{}, change{}
+	voters := w.Voters
+	if voters == 0 {
+		voters = []int{3, 3, 3, 4, 5}[w.Rand.IntN(5)]
+	}
+	var members Members
+	for id := range uint64(voters) {
+		members.Voters = append(members.Voters, id+1)
+	}
+	w.history = newHistory(members)
+	db, err := w.Open(rows)
+	if err == nil {
+		err = errors.Join(app.Found(db, members), db.Close())
+	}
+	for i := 0; i < voters && w.Check(err); i++ {
+		w.start(w.newSeat(rows.clone()))
+	}
+}
+
+// Fail records a failure, which ends the run.
+func (w *World) Fail(format string, args ...any) {
+	if w.failure == nil {
+		w.failure = fmt.Errorf("at %v: %w", w.now, fmt.Errorf(format, args...))
+	}
+}
+
+// Check fails if there is an error, and reports whether there is none.
+func (w *World) Check(err error) bool {
+	if err != nil {
+		w.Fail("%w", err)
+	}
+	return err == nil
+}
+
+// Err returns the first failure.
+func (w *World) Err() error { return w.failure }
+
+// Note adds a line to the trace.
+func (w *World) Note(format string, args ...any) {
+	line := fmt.Sprintf("%12v ", w.now) + fmt.Sprintf(format, args...)
+	if _, _ = w.digest.Write([]byte(line)); w.Trace != nil { // A hash never fails.
+		w.Trace("%s", line)
+	}
+}
+
+// Digest returns a hash of the trace.
+func (w *World) Digest() uint64 { return w.digest.Sum64() }
+
+// Now returns the time since the beginning.
+func (w *World) Now() time.Duration { return w.now }
+
+// Within returns a random time below one.
+func (w *World) Within(most time.Duration) time.Duration {
+	return time.Duration(w.Rand.Int64N(int64(most)))
+}
+
+// OneIn is true once in n times.
+func (w *World) OneIn(n int) bool { return w.Rand.IntN(n) == 0 }
+
+// After runs f later. Events of the same moment run in the order of these calls.
+func (w *World) After(d time.Duration, f func()) {
+	w.serial++
+	heap.Push(&w.events, event{w.now + d, w.serial, f})
+}
+
+// Pass lets time pass.
+func (w *World) Pass(d time.Duration) {
+	over := false
+	w.After(d, func() { over = true })
+	w.Await("time passes", func() bool { return over })
+}
+
+// patience is how long something may take that has to happen.
+const patience = time.Minute
+
+// Await runs events until something is true, and reports whether all is well.
+func (w *World) Await(what string, is func() bool) bool {
+	for end := w.now + patience; w.failure == nil && !is(); {
+		if len(w.events) == 0 || w.events[0].at > end {
+			w.Fail("it has not happened within %v that %s%s", patience, what, w.describe())
+			break
+		}
+		e := heap.Pop(&w.events).(event)
+		w.now = e.at
+		e.do()
+	}
+	return w.failure == nil
+}
+
+func (w *World) describe() string {
+	text := fmt.Sprintf("\nmembers: %+v", w.history.members)
+	for _, n := range w.Nodes() {
+		text += fmt.Sprintf("\nnode %d: %+v, log %v to %v", n.ID, n.Member.Status(), n.log.Begin(), n.log.Last())
+	}
+	return text
+}
+
+type event struct {
+	at     time.Duration
+	serial uint64
+	do     func()
+}
+
+// events is a heap, with the next one first.
+type events []event
+
+func (e events) Len() int      { return len(e) }
+func (e events) Swap(i, j int) { e[i], e[j] = e[j], e[i] }
+func (e *events) Push(x any)   { *e = append(*e, x.(event)) }
+
+func (e events) Less(i, j int) bool {
+	return e[i].at < e[j].at || e[i].at == e[j].at && e[i].serial < e[j].serial
+}
+
+func (e *events) Pop() any {
+	last := (*e)[len(*e)-1]
+	*e = (*e)[:len(*e)-1]
+	return last
+}

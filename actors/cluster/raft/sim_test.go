@@ -1,0 +1,300 @@
+package raft_test
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"kith/actors/cluster/raft"
+	"kith/actors/cluster/raft/rafttest"
+	"kith/actors/entity"
+	"kith/storage"
+)
+
+// A ledger is a machine that counts. As a host does, a leader reads the count once, and then proposes the next numbers
+// without waiting. So an entry that is lost, doubled, overtaken or made from an old state shows as a wrong number.
+type ledger struct {
+	w       *rafttest.World
+	open    bool   // leaders propose
+	authors []int  // of each number that was applied anywhere
+	clerks  int    // so far
+	waiting int    // proposals and reads of running nodes
+	acked   uint64 // the highest number that was acknowledged
+	ackedBy uint64 // the node that has done that
+	leader  *book  // the last one that has begun to lead
+}
+
+// A line is the data of an entry.
+type line struct {
+	Number  uint64
+	Author  int
+	Filler  string
+	Members *rafttest.Members
+}
+
+// A balance is the row that each entry replaces.
+type balance struct {
+	Place   raft.Place
+	Members rafttest.Members
+	Count   uint64
+}
+
+var balanceKey = []byte("balance")
+
+func text(v any) []byte {
+	b, _ := json.Marshal(v) // It cannot fail.
+	return b
+}
+
+func readBalance(db *storage.DB) (b balance, err error) {
+	val, _, err := db.Get(balanceKey)
+	if err == nil {
+		err = json.Unmarshal(val, &b)
+	}
+	return b, err
+}
+
+func (l *ledger) Found(db *storage.DB, m rafttest.Members) error {
+	return db.Commit([]entity.Write{{Key: balanceKey, Val: text(balance{Place: raft.First, Members: m})}})
+}
+
+func (l *ledger) Read(db *storage.DB) (raft.Place, rafttest.Members, error) {
+	b, err := readBalance(db)
+	return b.Place, b.Members, err
+}
+
+func (l *ledger) Encode(m rafttest.Members) []byte { return text(line{Members: &m}) }
+
+func (l *ledger) Start(n *rafttest.Node) (m raft.Machine, err error) {
+	b := &book{ledger: l, n: n}
+	n.Changed = b.changed
+	n.After(0, b.read)
+	b.balance, err = readBalance(n.DB)
+	return b, err
+}
+
+// A book is the ledger on one node.
+type book struct {
+	*ledger
+	n *rafttest.Node
+	balance
+	term uint64 // the last one in which it has led
+}
+
+func (b *book) Apply(e raft.Entry) error {
+	var in line
+	if len(e.Data) > 0 {
+		if err := json.Unmarshal(e.Data, &in); err != nil {
+			return err
+		}
+	}
+	var writes []entity.Write
+	switch b.Place = e.Place; {
+	case in.Members != nil:
+		b.Members = *in.Members
+	case in.Number == 0:
+	case in.Number != b.Count+1:
+		return fmt.Errorf("entry %v has the number %d after %d", e.Place, in.Number, b.Count)
+	case e.Local != nil && e.Local != in:
+		return fmt.Errorf("entry %v comes with another proposal: %v", e.Place, e.Local)
+	case b.leader != b && b.leader.n.Runs() && b.leader.term == b.n.Member.Status().Term && b.leader.Count < in.Number:
+		return fmt.Errorf("entry %v is applied here before its leader has applied it", e.Place)
+	default:
+		if b.Count++; b.Count > uint64(len(b.authors)) {
+			b.authors = append(b.authors, in.Author)
+		}
+		writes = append(writes, entity.Write{Key: fmt.Append(nil, in.Number), Val: fmt.Append(nil, in.Author)})
+	}
+	return b.n.DB.Apply(append(writes, entity.Write{Key: balanceKey, Val: text(b.balance)}))
+}
+
+func (b *book) Sync() error { return b.n.DB.Sync() }
+
+func (b *book) changed() {
+	if s := b.n.Member.Status(); s.Leading && s.Term != b.term {
+		b.term, b.leader = s.Term, b
+		b.clerks++
+		(&clerk{book: b, author: b.clerks, term: s.Term, number: b.Count}).work()
+	}
+}
+
+// read asks again and again whether the node has everything.
+func (b *book) read() {
+	if b.n.After(b.w.Within(400*time.Millisecond), b.read); !b.open {
+		return
+	}
+	want, answer := b.acked, b.once()
+	b.n.Member.Confirm(func(sure bool) {
+		if answer(); sure && b.n.Runs() {
+			if b.w.Counts["confirmed reads"]++; b.Count < want {
+				b.w.Fail("node %d has confirmed a read at the number %d, but %d was acknowledged before", b.n.ID, b.Count, want)
+			}
+		}
+	})
+	b.n.Stir()
+}
+
+// once returns a function that has to be called exactly once.
+func (l *ledger) once() func() {
+	l.waiting++
+	called := false
+	return func() {
+		if called {
+			l.w.Fail("a proposal or a read was answered twice")
+		}
+		called = true
+		l.waiting--
+	}
+}
+
+// A clerk proposes in one term. It goes on for a while after that, as a goroutine may that has not been told yet.
+type clerk struct {
+	*book
+	author       int
+	term         uint64
+	number, last uint64 // proposed, and acknowledged
+	lost         int
+}
+
+func (c *clerk) work() {
+	if pause := 60 * time.Millisecond; c.lost == 0 {
+		c.n.After(c.w.Within(pause), c.work)
+	} else if c.lost < 30 {
+		c.n.After(c.w.Within(10*pause), c.work)
+	}
+	for more := c.open; more; more = c.w.OneIn(4) {
+		c.propose()
+	}
+}
+
+func (c *clerk) propose() {
+	c.number++
+	in, answer := line{Number: c.number, Author: c.author}, c.once()
+	if c.w.OneIn(20) {
+		in.Filler = strings.Repeat("x", c.w.Rand.IntN(2000)) // Several sectors.
+	}
+	c.n.Member.Propose(c.term, text(in), in, func(err error) {
+		switch answer(); {
+		case !c.n.Runs():
+		case errors.Is(err, raft.ErrLost):
+			c.lost++
+		case err != nil:
+			c.w.Fail("the number %d was refused: %w", in.Number, err)
+		case c.Count < in.Number || c.authors[in.Number-1] != c.author:
+			c.w.Fail("node %d has acknowledged the number %d, and has not applied it", c.n.ID, in.Number)
+		case in.Number <= c.last:
+			c.w.Fail("node %d has acknowledged the number %d after %d", c.n.ID, in.Number, c.last)
+		default:
+			c.w.Counts["acknowledged"]++
+			if c.last = in.Number; in.Number > c.acked {
+				c.acked, c.ackedBy = in.Number, c.n.ID
+			}
+		}
+	})
+	c.n.Stir()
+}
+
+func newLedger(w *rafttest.World) *ledger {
+	l := &ledger{w: w, open: true}
+	w.Found(l, rafttest.NewDisk())
+	return l
+}
+
+// stormFor is how long the faults of one seed go on.
+const stormFor = 15 * time.Second
+
+func simulate(w *rafttest.World) error {
+	return w.Run(func() {
+		l := newLedger(w)
+		w.Storm()
+		w.Pass(stormFor)
+		w.Calm()
+		before := l.acked
+		w.Await("something is acknowledged after the faults", func() bool { return l.acked > before+10 })
+		l.open = false
+		w.Settle("all proposals and reads are answered", func() bool { return l.waiting == 0 })
+		if w.Err() != nil {
+			return
+		}
+		if b, err := readBalance(w.Leader().DB); w.Check(err) && b.Count < l.acked {
+			w.Fail("the count is %d at the end, but %d was acknowledged", b.Count, l.acked)
+		}
+	})
+}
+
+func TestSimulatedFaultsLoseNothing(t *testing.T) {
+	rafttest.Seeds(t, "./actors/cluster/raft", 4, func(o rafttest.Options) error { return simulate(rafttest.New(t, o)) })
+}
+
+func TestSimulatedRunsRepeatWithTheirSeed(t *testing.T) {
+	var digests []uint64
+	for _, seed := range []uint64{1, 1} {
+		w := rafttest.New(t, rafttest.Options{Seed: seed})
+		if err := simulate(w); err != nil {
+			t.Fatal(err)
+		}
+		digests = append(digests, w.Digest())
+	}
+	if digests[0] != digests[1] {
+		t.Errorf("the traces have the hashes %x, want the same twice", digests)
+	}
+}
+
+func TestSimulatedBugsAreFound(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		rafttest.Options
+	}{
+		{"log not synced", rafttest.Options{Seed: 5, Planted: raft.LogNotSynced}},
+		{"no quorum", rafttest.Options{Seed: 1, Planted: raft.NoQuorum}},
+		{"stale term", rafttest.Options{Seed: 1, Planted: raft.StaleTerm}},
+		{"leads early", rafttest.Options{Seed: 1, Planted: raft.LeadsEarly}},
+		{"unsynced trim", rafttest.Options{Seed: 1, Planted: raft.UnsyncedTrim}},
+		{"vote not kept", rafttest.Options{Seed: 16, Planted: raft.VoteNotKept}},
+		{"unconfirmed read", rafttest.Options{Seed: 1, Planted: raft.UnconfirmedRead}},
+		{"follower ahead", rafttest.Options{Seed: 1, Planted: raft.FollowerAhead}},
+		{"empty under its old id", rafttest.Options{Seed: 48, EmptyReturns: true}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			rafttest.Find(t, c.Seed, func(seed uint64) error {
+				c.Seed = seed
+				return simulate(rafttest.New(t, c.Options))
+			})
+		})
+	}
+}
+
+// The time is from the leader's power cut until another node acknowledges something.
+func TestSimulatedFailoversAreQuick(t *testing.T) {
+	const perSeed, wantMedian, wantWorst = 10, 800 * time.Millisecond, 1500 * time.Millisecond
+	var took []time.Duration
+	rafttest.Seeds(t, "./actors/cluster/raft", 3, func(o rafttest.Options) error {
+		o.Voters = []int{5, 3, 3}[o.Seed%3]
+		w := rafttest.New(t, o)
+		return w.Run(func() {
+			l := newLedger(w)
+			for i := 0; i < perSeed && w.Await("a node leads", func() bool { return w.Leader() != nil }); i++ {
+				w.Pass(300*time.Millisecond + w.Within(100*time.Millisecond))
+				old, began, before := w.Leader(), w.Now(), uint64(len(l.authors))
+				term := w.Last().Term
+				old.Cut(time.Hour)
+				w.Await("another node acknowledges", func() bool { return l.acked > before && l.ackedBy != old.ID })
+				took = append(took, w.Now()-began)
+				if w.Now()-began > time.Second {
+					t.Logf("seed %d: a failover took %v, from term %d to %d", o.Seed, w.Now()-began, term, w.Last().Term)
+				}
+				w.SwitchOn(old.ID)
+			}
+		})
+	})
+	slices.Sort(took)
+	median, worst := took[len(took)/2], took[len(took)-1]
+	t.Logf("%d failovers: median %v, 99 %% within %v, worst %v", len(took), median, took[len(took)*99/100], worst)
+	if median > wantMedian || worst > wantWorst {
+		t.Errorf("median %v and worst %v, want at most %v and %v", median, worst, wantMedian, wantWorst)
+	}
+}

@@ -1,0 +1,129 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"strings"
+
+	"kith/actors/cluster/raft"
+	"kith/storage"
+)
+
+// A standing is what a running node tells one that may be its last survivor.
+type standing struct {
+	ID, Leader uint64
+	Last       raft.Place
+}
+
+// A Recovery says what Recover is going to do.
+type Recovery struct {
+	Name    string   // of this node
+	Lost    []string // the other members
+	Entries int      // of its log that its store did not have yet
+	HasLog  bool
+}
+
+// Recover makes the folder of a stopped member a cluster of one, when most of its cluster is lost for ever. It keeps everything
+// that its log has. What the others have acknowledged without it is lost, so the store gets a new incarnation: clients load
+// everything again, and old members are refused. Nothing changes unless agree returns nil.
+func Recover(ctx context.Context, s Settings, f Folders, db *storage.DB, log *slog.Logger, agree func(Recovery) error) error {
+	c, err := f.readCard()
+	if err != nil {
+		return err
+	}
+	if c == nil || c.Cluster == 0 {
+		return recoverWithoutCard(db, s, agree)
+	}
+	r, applied, err := readRoster(db, c.Cluster)
+	if r == nil {
+		return errors.Join(err, errNoMember)
+	}
+	plan, own := Recovery{Name: s.name()}, applied
+	logStore, entries, err := f.openLog(c, log)
+	if plan.HasLog = err == nil; plan.HasLog {
+		defer logStore.Close() //nolint:errcheck // It is deleted, or was only read.
+		own = entries.Last()
+		plan.Entries = int(max(own.Index, applied.Index) - applied.Index)
+	}
+	for _, m := range r.Members {
+		if m.ID != c.ID {
+			plan.Lost = append(plan.Lost, m.Name)
+		}
+	}
+	if err := requireNoMajority(ctx, c, r, own); err != nil {
+		return err
+	}
+	if err := agree(plan); err != nil {
+		return err
+	}
+	if plan.HasLog {
+		m := &machine{db: db, applied: func(uint64, *entry) {}}
+		if err := entries.Rest(applied, m.Apply); err != nil && !errors.Is(err, ErrBehind) {
+			return err
+		}
+	}
+	return refound(f, db, c)
+}
+
+var errNoMember = errors.New("this data folder is no member of a cluster, so there is nothing to recover; start it with kith serve")
+
+// recoverWithoutCard makes a single server of a store whose member is lost.
+func recoverWithoutCard(db *storage.DB, s Settings, agree func(Recovery) error) error {
+	if r, _, err := readRoster(db, db.Incarnation()); r == nil {
+		return cmp.Or(err, errNoMember)
+	}
+	if err := agree(Recovery{Name: s.name()}); err != nil {
+		return err
+	}
+	return db.Reincarnate()
+}
+
+// requireNoMajority asks the other members. To recover beside a cluster that lives would make two.
+func requireNoMajority(ctx context.Context, c *card, r *roster, own raft.Place) error {
+	l, err := newLink(c.Key)
+	if err != nil {
+		return err
+	}
+	defer l.close()
+	l.cluster, l.id = c.Cluster, c.ID
+	running, names := map[uint64]bool{c.ID: true}, []string{}
+	for _, m := range r.Members {
+		var s standing
+		asking, cancel := context.WithTimeout(ctx, connectFor)
+		if m.ID != c.ID {
+			err = l.ask(asking, address{addr: m.Addr}, "/standing", struct{}{}, &s)
+		}
+		switch cancel(); {
+		case m.ID == c.ID:
+		case statusOf(err) != 0:
+			return fmt.Errorf("%s is running, and has gone on without this node (%w). Do not recover a second time: move this folder aside, and let it join", m.Name, err)
+		case err != nil:
+		case s.Leader != 0:
+			return fmt.Errorf("the cluster is working: %s has a leader. Start this node with kith serve, or move its folder aside and let it join", m.Name)
+		case s.Last.Term > own.Term || s.Last.Term == own.Term && s.Last.Index > own.Index:
+			return fmt.Errorf("%s is running, and has more than this node; stop it, and recover there", m.Name)
+		default:
+			running[m.ID], names = true, append(names, m.Name)
+		}
+	}
+	if len(names) > 0 && r.spare(func(id uint64) bool { return running[id] }) >= 0 {
+		return fmt.Errorf("with %s, this node is a majority, and nothing has to be given up: start it with kith serve", strings.Join(names, " and "))
+	}
+	return nil
+}
+
+// refound leaves a single server, which founds a cluster with the same key and address when it starts. If it is
+// interrupted, the folder is refused until it is recovered again.
+func refound(f Folders, db *storage.DB, old *card) error {
+	if err := cmp.Or(db.Sync(), db.Reincarnate()); err != nil {
+		return err
+	}
+	if err := f.writeCard(&card{ID: newID(), Key: old.Key, Listen: old.Listen, Recovered: true, Replaces: old.Cluster}); err != nil {
+		return err
+	}
+	return os.RemoveAll(f.own("log"))
+}

@@ -1,0 +1,126 @@
+package cluster
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"slices"
+	"time"
+
+	"kith/actors/cluster/raft"
+	"kith/actors/entity"
+)
+
+// A roster says who is in a cluster. It is a row of the store, and is only ever replaced as a whole, by an entry of the log.
+type roster struct {
+	Cluster     uint64    `json:"cluster"`            // the incarnation of the store; a restored one has another, and no cluster
+	Replaces    uint64    `json:"replaces,omitempty"` // the cluster from which it was recovered
+	Contract    uint32    `json:"contract"`           // the lowest entity.Contract that a member may have
+	Members     []member  `json:"members"`
+	Removed     []uint64  `json:"removed,omitempty"` // the last maxRemoved
+	Invitations []invited `json:"invitations,omitempty"`
+}
+
+// A member is a data folder: one that comes back empty is another member, because it has forgotten what it has promised.
+type member struct {
+	ID    uint64 `json:"id"`
+	Name  string `json:"name"`
+	Addr  string `json:"addr"`
+	Voter bool   `json:"voter"`
+}
+
+// invited is what the cluster keeps of an invitation.
+type invited struct {
+	Hash   []byte    `json:"hash"` // of its secret
+	Until  time.Time `json:"until"`
+	UsedBy uint64    `json:"used_by,omitempty"` // who may use it again, after a join that was interrupted
+}
+
+const (
+	// maxMembers bounds a cluster, because the leader sends everything to each of them.
+	maxMembers = 16
+	// maxRemoved bounds the members who are told that they were removed. Raft ignores older ones.
+	maxRemoved = 256
+	// maxInvitations bounds those that have not expired.
+	maxInvitations = 64
+)
+
+// The names of the cluster's rows.
+const rosterRow, appliedRow = "roster", "applied"
+
+// readRoster returns the roster of a store and the last entry that it has, or nil if the store is in no cluster.
+func readRoster(rows entity.Reader, incarnation uint64) (*roster, raft.Place, error) {
+	text, err := entity.ReadClusterRow(rows, rosterRow)
+	place, placeErr := entity.ReadClusterRow(rows, appliedRow)
+	if err = errors.Join(err, placeErr); err != nil || text == nil {
+		return nil, raft.Place{}, err
+	}
+	r, err := decodeRoster(text)
+	if err != nil || len(place) != 16 {
+		return nil, raft.Place{}, errors.New("the store's rows about its cluster are damaged")
+	}
+	if r.Cluster != incarnation {
+		return nil, raft.Place{}, nil
+	}
+	return r, raft.Place{Index: binary.BigEndian.Uint64(place), Term: binary.BigEndian.Uint64(place[8:])}, nil
+}
+
+func placeRow(p raft.Place) entity.Write {
+	return entity.ClusterRow(appliedRow, binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, p.Index), p.Term))
+}
+
+func (r *roster) text() []byte {
+	text, _ := json.Marshal(r) // It cannot fail.
+	return text
+}
+
+func (r *roster) clone() *roster {
+	return &roster{r.Cluster, r.Replaces, r.Contract, slices.Clone(r.Members), slices.Clone(r.Removed), slices.Clone(r.Invitations)}
+}
+
+// find returns a member, or nil.
+func (r *roster) find(is func(member) bool) *member {
+	if i := slices.IndexFunc(r.Members, is); i >= 0 {
+		return &r.Members[i]
+	}
+	return nil
+}
+
+func (r *roster) byID(id uint64) *member { return r.find(func(m member) bool { return m.ID == id }) }
+
+func (r *roster) byName(name string) *member {
+	return r.find(func(m member) bool { return m.Name == name })
+}
+
+// ids returns the members with a vote, or those without.
+func (r *roster) ids(voters bool) (ids []uint64) {
+	for _, m := range r.Members {
+		if m.Voter == voters {
+			ids = append(ids, m.ID)
+		}
+	}
+	return ids
+}
+
+// spare returns by how many the voters of whom something is true are more than a majority; negative: they are none.
+func (r *roster) spare(is func(id uint64) bool) int {
+	voters := r.ids(true)
+	majority := len(voters)/2 + 1
+	return len(slices.DeleteFunc(voters, func(id uint64) bool { return !is(id) })) - majority
+}
+
+func (r *roster) without(id uint64) *roster {
+	next := r.clone()
+	next.Members = slices.DeleteFunc(next.Members, func(m member) bool { return m.ID == id })
+	next.Removed = append(next.Removed[max(0, len(next.Removed)+1-maxRemoved):], id)
+	return next
+}
+
+// decodeRoster returns nil for no text.
+func decodeRoster(text []byte) (*roster, error) {
+	if len(text) == 0 {
+		return nil, nil
+	}
+	r := &roster{}
+	return r, json.Unmarshal(text, r)
+}

@@ -1,0 +1,322 @@
+package cluster
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/cluster/raft"
+	"kith/actors/cluster/raft/rafttest"
+	"kith/actors/entity"
+	"kith/actors/host"
+	"kith/actors/sim"
+)
+
+// A simNode is a group in one thread. Its machine, router, courier and reception are real. It replaces the goroutines of
+// group.go and lead.go by tasks and events, and their streams by those below.
+type simNode struct {
+	*rafttest.Node
+	s    *simulation
+	host *sim.Node
+
+	machine  machine
+	router   router
+	courier  courier
+	errands  []errand
+	carrier  *rafttest.Task
+	applying raft.Entry
+
+	part   raft.Status // as steer knows it
+	term   *simTerm    // nil: it does not lead
+	stream *simStream  // to the leader; nil: there is none
+}
+
+// Start implements rafttest.App.
+func (s *simulation) Start(at *rafttest.Node) (_ raft.Machine, err error) {
+	n := &simNode{Node: at, s: s}
+	if n.host, err = s.cluster.Start(at.DB, n); err != nil {
+		return nil, err
+	}
+	_, applied, err := readRoster(at.DB, s.incarnation)
+	n.router.id = at.Rand.Uint64() | 1
+	n.machine.db, n.machine.router, n.machine.replica, n.machine.applied = at.DB, n.router.id, n.host.Replica, n.applied
+	n.courier = courier{replica: n.host.Replica, router: &n.router, index: applied.Index}
+	n.carrier, at.Changed, at.Ended, s.nodes[at.ID] = at.Go(n.carry), n.steer, n.host.End, n
+	n.checkTouch(at.Now())
+	return n, err
+}
+
+func (n *simNode) String() string { return fmt.Sprint("node ", n.ID) }
+
+func (n *simNode) Submit(call *entity.Call, done func(entity.Result)) *entity.Error {
+	return n.router.submit(call, done)
+}
+
+func (n *simNode) Confirm(done func(bool)) {
+	n.After(0, func() {
+		n.Member.Confirm(func(sure bool) { n.After(0, func() { done(sure) }) })
+		n.Stir()
+	})
+}
+
+func (n *simNode) Idle() bool { return len(n.errands) == 0 }
+
+func (n *simNode) Apply(e raft.Entry) error {
+	n.applying = e
+	return n.machine.Apply(e)
+}
+
+func (n *simNode) Sync() error { return n.machine.Sync() }
+
+func (n *simNode) applied(index uint64, e *entry) {
+	if t := n.s.terms[n.applying.Term]; t != nil && len(t.proposed) > 0 && bytes.Equal(t.proposed, n.applying.Data) {
+		t.host.Applied(n.host)
+	}
+	if n.s.bug == untold && n.applying.Term < n.Member.Status().Term {
+		for i := range e.bulletin.Notices {
+			e.bulletin.Notices[i].Events = nil
+		}
+	}
+	n.errand(errand{index: index, entry: e})
+}
+
+func (n *simNode) errand(e errand) {
+	n.errands = append(n.errands, e)
+	n.carrier.Wake()
+}
+
+func (n *simNode) carry(t *rafttest.Task) {
+	for t.Wait() {
+		for len(n.errands) > 0 && t.Sleep(n.Moment()) {
+			n.courier.take(n.errands[0])
+			n.errands = n.errands[1:]
+		}
+	}
+}
+
+// simAwayAfter is awayAfter, for faults that last three seconds at most.
+const simAwayAfter = 1500 * time.Millisecond
+
+func (n *simNode) checkTouch(touched time.Duration) {
+	if _, attached, _ := n.router.state(); attached {
+		touched = n.Now()
+	}
+	if cut := n.Now()-touched > simAwayAfter; cut != n.router.closed {
+		if n.router.refuse(cut); cut {
+			n.Counts["nodes that sent their clients away"]++
+		}
+	}
+	n.After(pulseEvery, func() { n.checkTouch(touched) })
+}
+
+func (n *simNode) steer() {
+	s := n.Member.Status()
+	if s.Applied = (raft.Place{}); s == n.part {
+		return
+	}
+	if n.term != nil {
+		n.term.host.End()
+	}
+	n.part, n.term, n.stream = s, nil, nil
+	n.router.detach()
+	switch {
+	case s.Leading:
+		n.lead(s.Term)
+	case s.Leader != 0 && s.Leader != n.ID:
+		n.dial()
+	}
+}
+
+func (n *simNode) attach(index uint64, l line, ended func() bool) {
+	if n.s.bug == outOfOrder {
+		l = &backwards{line: l, n: n}
+	}
+	if n.s.bug == attachesEarly {
+		index = 0
+	}
+	n.errand(errand{index: index, do: func() { n.router.attach(l, ended) }})
+}
+
+// A simTerm is the time in which a node leads.
+type simTerm struct {
+	n         *simNode
+	number    uint64
+	host      *sim.Term
+	reception reception
+	committer *rafttest.Task
+	open      bool         // its entities have begun to run
+	proposed  []byte       // the data of its last entry
+	arriving  *entity.Call // the one that is being ordered, as its client has sent it
+}
+
+func (n *simNode) lead(number uint64) {
+	t := &simTerm{n: n, number: number}
+	t.reception = reception{registry: n.host.Registry, propose: t.propose, signal: func([]*entity.Event) {}, signOuts: &n.machine.signOuts, runner: t}
+	t.committer = n.Go(t.commit)
+	t.host = n.host.Lead(number, t.committer.Wake)
+	n.term, n.s.terms[number] = t, t
+}
+
+func (t *simTerm) commit(task *rafttest.Task) {
+	n := t.n
+	var err error
+	if t.open, err = t.host.Open(&t.reception); t.open {
+		n.attach(n.Member.Status().Applied.Index, &t.reception, func() bool { return n.term != t })
+		for err = t.host.Commit(); err == nil && task.Wait(); {
+			err = t.host.Commit()
+		}
+	}
+	if !errors.Is(err, raft.ErrLost) {
+		n.Check(err)
+	}
+}
+
+func (t *simTerm) propose(e *entry) (err error) {
+	if t.proposed, err = e.encode(); err != nil {
+		return err
+	}
+	if t.n.s.bug == viewAhead {
+		t.n.Check(t.n.DB.Apply(e.writes))
+	}
+	over := false
+	t.n.Member.Propose(t.number, t.proposed, e, func(result error) {
+		over, err = true, result
+		t.committer.Wake()
+	})
+	for t.n.Stir(); !over; {
+		if !t.committer.Wait() {
+			return raft.ErrLost
+		}
+	}
+	return err
+}
+
+// Order checks a call that was decoded, and orders the original, by which the oracle knows it.
+func (t *simTerm) Order(call *entity.Call, ticket host.Ticket) {
+	if sent := t.arriving; sent != nil {
+		if call.Method != sent.Method || call.To != sent.To || call.Caller != sent.Caller || call.RequestID != sent.RequestID || !proto.Equal(call.Req, sent.Req) {
+			t.n.Fail("the call %+v has arrived as %+v", sent, call)
+		}
+		call = sent
+	}
+	t.host.Order(call, ticket)
+}
+
+func (t *simTerm) Refuse(_ host.Ticket, why *entity.Error) {
+	t.n.Fail("a call cannot be read: %w", why)
+}
+
+// A simStream takes commands to the leader. Like TCP, it keeps their order, holds them during a partition, and still
+// delivers them when its sender has given it up.
+type simStream struct {
+	from    *simNode
+	to      *simTerm // nil until the leader has accepted it
+	in      *intake
+	waiting []ticketed
+	broken  bool // nothing more arrives
+}
+
+// breakOneIn is how many frames a stream carries in a storm, on average.
+const breakOneIn = 60
+
+// dial opens a stream to the leader.
+func (n *simNode) dial() {
+	s, leader, term := &simStream{from: n}, n.s.nodes[n.part.Leader], n.part.Term
+	n.stream = s
+	n.World.After(n.Latency(), func() { s.accept(leader, term) })
+}
+
+// accept is readCalls.
+func (s *simStream) accept(leader *simNode, term uint64) {
+	n := s.from
+	if s.to = leader.term; !leader.Runs() || s.to == nil || !s.to.open || s.to.number != term || !n.Reaches(n.ID, leader.ID) || !n.Reaches(leader.ID, n.ID) {
+		s.redial()
+		return
+	}
+	if n.s.bug == forgetsStream {
+		s.to.reception.intakes = nil
+	}
+	if s.in = s.to.reception.takeOver(n.router.id, s.end); s.in == nil {
+		n.World.After(time.Millisecond, func() { s.accept(leader, term) })
+		return
+	}
+	index := leader.Member.Status().Applied.Index
+	n.After(n.Latency(), func() { n.attach(index, s, func() bool { return n.stream != s }) })
+}
+
+// end ends the stream at the leader.
+func (s *simStream) end() {
+	if !s.broken {
+		s.broken = true
+		s.to.n.After(s.from.Moment(), func() { s.to.reception.leave(s.in) })
+		s.redial()
+	}
+}
+
+// redial lets the sender give the stream up, and open another one.
+func (s *simStream) redial() {
+	n := s.from
+	n.After(n.Latency(), func() {
+		if n.stream != s {
+			return
+		}
+		n.stream = nil
+		n.router.detach()
+		part := n.part
+		n.After(n.Within(pollEvery), func() {
+			if n.stream == nil && n.part == part {
+				n.dial()
+			}
+		})
+	})
+}
+
+func (s *simStream) send(call *entity.Call, t host.Ticket, seen uint64) {
+	if s.waiting = append(s.waiting, ticketed{call, t.Number, seen}); len(s.waiting) == 1 {
+		s.deliver(s.from.Latency())
+	}
+	if n := s.from; n.Stormy() && n.OneIn(breakOneIn) {
+		n.Counts["streams given up"]++
+		s.redial()
+	}
+}
+
+func (s *simStream) deliver(after time.Duration) {
+	n := s.from
+	s.to.n.After(after, func() {
+		switch {
+		case s.broken:
+		case s.to.n.term != s.to, n.Stormy() && n.OneIn(breakOneIn):
+			n.Counts["streams broken"]++
+			s.end()
+		case !n.Reaches(n.ID, s.to.n.ID):
+			s.deliver(n.Within(200 * time.Millisecond))
+		default:
+			frame, err := s.waiting[0].appendTo(nil)
+			s.to.arriving = s.waiting[0].call
+			n.Check(errors.Join(err, s.to.reception.order(s.in, n.router.id, frame)))
+			if s.to.arriving, s.waiting = nil, s.waiting[1:]; len(s.waiting) > 0 {
+				s.deliver(n.Moment())
+			}
+		}
+	})
+}
+
+// backwards is a line with a bug: of the commands that it gets at once, it sends the last one first.
+type backwards struct {
+	line
+	n    *simNode
+	held []func()
+}
+
+func (b *backwards) send(call *entity.Call, t host.Ticket, seen uint64) {
+	b.held = append(b.held, func() { b.line.send(call, t, seen) })
+	b.n.After(0, func() {
+		last := len(b.held) - 1
+		b.held[last]()
+		b.held = b.held[:last]
+	})
+}

@@ -1,0 +1,133 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+	"testing"
+
+	"kith"
+	"kith/internal/server"
+)
+
+// asProgram makes this test binary the program that it tests. Its value is the version.
+const asProgram = "KITH_TEST_AS_PROGRAM"
+
+// The earlier version has no to-do lists yet.
+const earlier, current = "1.0", "1.1"
+
+// refused is the exit code of `kith call` if the server has refused the request.
+const refused = 4
+
+func TestMain(m *testing.M) {
+	if os.Getenv(asProgram) == "" {
+		os.Exit(m.Run())
+	}
+	node.Version = os.Getenv(asProgram)
+	if err := os.Unsetenv(asProgram); err != nil {
+		panic(err)
+	}
+	if node.Version == earlier {
+		kith.Main()
+	} else {
+		main()
+	}
+}
+
+// program runs the program in a folder.
+func program(t *testing.T, dir string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(t.Context(), os.Args[0], args...)
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), asProgram+"="+current)
+	cmd.Stderr = os.Stderr
+	return cmd
+}
+
+// says runs the program to its end and checks that its output contains all the words.
+func says(t *testing.T, dir string, words []string, args ...string) string {
+	t.Helper()
+	out, err := program(t, dir, args...).Output()
+	if err != nil {
+		t.Fatalf("%q: %v\n%s", args, err, out)
+	}
+	for _, word := range words {
+		if !bytes.Contains(out, []byte(word)) {
+			t.Errorf("%q lacks %q:\n%s", args, word, out)
+		}
+	}
+	return string(out)
+}
+
+// A server is a running program.
+type server struct {
+	HTTP, WebSocket, TCP, Internal string
+	stop                           func()
+}
+
+// serve starts a version of the server in a folder.
+func serve(t *testing.T, dir, version string, set ...string) (s server) {
+	t.Helper()
+	args := []string{"serve", "--json"}
+	for _, setting := range append(set, "listen.ws=127.0.0.1:0", "listen.tcp=127.0.0.1:0", "listen.internal=127.0.0.1:0") {
+		args = append(args, "--set", setting)
+	}
+	cmd := program(t, dir, args...)
+	cmd.Env = append(cmd.Env, asProgram+"="+version)
+	out, err := cmd.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	if err := json.NewDecoder(out).Decode(&s); err != nil {
+		t.Fatal(err)
+	}
+	s.stop = func() {
+		t.Helper()
+		if err := cmd.Process.Signal(syscall.SIGTERM); err != nil {
+			t.Fatal(err)
+		}
+		if err := cmd.Wait(); err != nil {
+			t.Error(err)
+		}
+	}
+	return s
+}
+
+// An additional feature is available everywhere where Kith's own features are.
+func TestAFeatureOfOnesOwnIsServed(t *testing.T) {
+	dir := t.TempDir()
+	says(t, dir, []string{"Todos.Add", "Todos.Finish"}, "call", "Todos.")
+	says(t, dir, []string{"#max_todos = 50"}, "config", "init")
+
+	s := serve(t, dir, current, "tenants.demo.policy.max_todos=1")
+	doors := []string{s.HTTP, s.WebSocket, s.TCP}
+	opened := says(t, dir, nil, "call", "Directs.Open", `{"user_id":"bob"}`, "--as", "ann", "--addr", doors[0], "--json")
+	var direct struct {
+		ID json.Number `json:"conversation_id"`
+	}
+	if err := json.Unmarshal([]byte(opened), &direct); err != nil {
+		t.Fatal(err)
+	}
+	here := `{"conversation_id":` + direct.ID.String()
+	for i, door := range doors {
+		text := fmt.Sprintf("sweep%d", i)
+		added := says(t, dir, []string{`"seq"`}, "call", "Todos.Add", here+`,"text":"`+text+`"}`, "--as", "ann", "--addr", door, "--json")
+		says(t, dir, []string{text}, "call", "Todos.List", here+"}", "--as", "bob", "--addr", door, "--json")
+		second := program(t, dir, "call", "Todos.Add", here+`,"text":"cook"}`, "--as", "ann", "--addr", door, "--json")
+		if out, err := second.Output(); second.ProcessState.ExitCode() != refused {
+			t.Errorf("a second todo was added, although max_todos is 1: %v %s", err, out)
+		}
+		if i < len(doors)-1 {
+			says(t, dir, nil, "call", "Todos.Finish", here+","+strings.TrimPrefix(strings.TrimSpace(added), "{"), "--as", "bob", "--addr", door, "--json")
+		}
+	}
+	s.stop()
+
+	says(t, dir, []string{"problems: 0"}, "verify")
+	says(t, dir, []string{"Todo ", "sweep2"}, "rows", "c:"+direct.ID.String(), "--table", "Todo")
+}

@@ -1,0 +1,61 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/json"
+	"log/slog"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	"kith/gateway/httpapi"
+	"kith/internal/datadir"
+	"kith/storage"
+)
+
+// The machine's clock has gone on by a year since the last commit, and its count of the
+// time has not. Nobody is locked out, and an operator decides without a restart.
+func TestAnOperatorAcceptsTheClockOfARunningServer(t *testing.T) {
+	dir := t.TempDir()
+	serve(t, dir).end(t)
+	db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, datadir.Store), MustExist: true, Logger: slog.New(slog.DiscardHandler)})
+	must(t, err)
+	view := db.Snapshot()
+	stamp, last, err := entity.ReadStamp(view)
+	must(t, err)
+	must(t, view.Close())
+	last.At, last.Vouched = last.At.AddDate(-1, 0, 0), true // Of this boot: it was counted.
+	must(t, db.Commit([]entity.Write{entity.StampRow(stamp, last)}))
+	must(t, db.Close())
+
+	s := serve(t, dir)
+	clock := func(run func(*bytes.Buffer) error) (c httpapi.Clock) {
+		t.Helper()
+		var out bytes.Buffer
+		must(t, run(&out))
+		must(t, json.Unmarshal(out.Bytes(), &c))
+		return c
+	}
+	show := func(out *bytes.Buffer) error { return (&ClockShowCmd{AdminFlags: s.admin(), JSON: true}).run(out) }
+	if c := clock(show); c.Followed || c.Machine.Sub(c.Time) < 300*24*time.Hour {
+		t.Errorf("the clock is believed: %+v", c)
+	}
+	var opened struct {
+		ConversationID uint64 `json:"conversation_id"`
+	}
+	s.do(t, "ann", "Directs.Open", `{"user_id":"bob","request_id":"1"}`, &opened)
+	if opened.ConversationID == 0 {
+		t.Error("nothing was opened")
+	}
+	accept := func(out *bytes.Buffer) error { return (&ClockAcceptCmd{AdminFlags: s.admin(), JSON: true}).run(out) }
+	if c := clock(accept); !c.Followed || c.Machine.Sub(c.Time).Abs() > time.Minute {
+		t.Errorf("the clock is not believed: %+v", c)
+	}
+	var text bytes.Buffer
+	must(t, (&ClockShowCmd{AdminFlags: s.admin()}).run(&text))
+	if !strings.HasSuffix(text.String(), "; the server uses it\n") {
+		t.Errorf("it prints %s", text.String())
+	}
+}

@@ -1,0 +1,126 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"kith/internal/config"
+)
+
+// ConfigCmd creates, checks and shows configurations.
+type ConfigCmd struct {
+	Init  ConfigInitCmd  `cmd:"" help:"Print a configuration file with every setting, its default and an explanation."`
+	Check ConfigCheckCmd `cmd:"" help:"Report all errors in a configuration. The exit code is 1 if there are any."`
+	Show  ConfigShowCmd  `cmd:"" help:"Print the settings that a server would use, from the file, the environment and flags."`
+}
+
+// ConfigInitCmd prints a configuration file with all settings.
+type ConfigInitCmd struct {
+	File string `arg:"" optional:"" help:"File to create. It must not exist yet. Default: print to standard output."`
+}
+
+// Help is what `kith config init --help` says below its first line.
+func (ConfigInitCmd) Help() string {
+	return "Examples:\n\n  kith config init kith.toml\n  kith config init | less\n\n" +
+		"All settings are commented out. A setting that is not in the file has the default of the installed version."
+}
+
+// Run prints or creates the file.
+func (c *ConfigInitCmd) Run() error {
+	if c.File == "" {
+		_, err := io.WriteString(os.Stdout, settings.Template())
+		return err
+	}
+	f, err := os.OpenFile(c.File, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if errors.Is(err, os.ErrExist) {
+		return fmt.Errorf("%s already exists and was not changed", c.File)
+	}
+	if err != nil {
+		return err
+	}
+	_, err = io.WriteString(f, settings.Template())
+	return errors.Join(err, f.Close())
+}
+
+// ConfigCheckCmd reports errors in a configuration.
+type ConfigCheckCmd struct {
+	settings.Flags
+
+	Path string `arg:"" optional:"" help:"Configuration file to check. Default: that of --config or $$KITH_CONFIG."`
+	JSON bool   `name:"json" help:"Print the errors as one line of JSON."`
+}
+
+// Help is what `kith config check --help` says below its first line.
+func (ConfigCheckCmd) Help() string {
+	return "Examples:\n\n  kith config check /etc/kith.toml\n  kith config check --config kith.toml --set listen.http=:8080\n\n" +
+		"It also checks the environment, the flags, and the files with keys and certificates."
+}
+
+// Run checks the configuration, and returns an error if it has any.
+func (c *ConfigCheckCmd) Run() error { return c.run(os.Stdout, os.Environ()) }
+
+func (c *ConfigCheckCmd) run(out io.Writer, environ []string) error {
+	if c.Path != "" && c.File != "" {
+		return usage("specify only one file, as an argument or with --config")
+	}
+	flags := c.Flags
+	if c.Path != "" {
+		flags.File = c.Path
+	}
+	file, faults := settings.Check(flags, environ)
+	if c.JSON {
+		if err := printJSON(out, struct {
+			OK       bool             `json:"ok"`
+			File     string           `json:"file,omitempty"`
+			Problems []settings.Fault `json:"problems"`
+		}{len(faults) == 0, file, faults}); err != nil {
+			return err
+		}
+	} else {
+		for _, f := range faults {
+			if _, err := fmt.Fprintln(out, f); err != nil {
+				return err
+			}
+		}
+	}
+	switch {
+	case len(faults) == 1:
+		return errors.New("the configuration has an error")
+	case len(faults) > 1:
+		return fmt.Errorf("the configuration has %d errors", len(faults))
+	case !c.JSON:
+		_, err := fmt.Fprintln(out, "the configuration is valid")
+		return err
+	}
+	return nil
+}
+
+// ConfigShowCmd shows the effective configuration.
+type ConfigShowCmd struct {
+	settings.Flags
+
+	JSON bool `name:"json" help:"Print it as one line of JSON."`
+}
+
+// Help is what `kith config show --help` says below its first line.
+func (ConfigShowCmd) Help() string {
+	return "Examples:\n\n  kith config show --config kith.toml\n  kith config show --json | jq .tenants.demo.policy\n\n" +
+		"Secrets are not shown. What is printed is a configuration file, but for them."
+}
+
+// Run shows it.
+func (c *ConfigShowCmd) Run() error { return c.run(os.Stdout, os.Environ()) }
+
+func (c *ConfigShowCmd) run(out io.Writer, environ []string) error {
+	config, err := settings.Load(c.Flags, environ)
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return printJSON(out, settings.Tree(config))
+	}
+	_, err = io.WriteString(out, settings.Text(config))
+	return err
+}

@@ -1,0 +1,57 @@
+package cli
+
+import (
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"kith/internal/config"
+)
+
+func TestSystemdHearsWhenAServerIsReadyAndWhenItStops(t *testing.T) {
+	socket := "@kith-test-" + filepath.Base(filepath.Dir(t.TempDir()))
+	systemd, err := net.ListenPacket("unixgram", socket)
+	must(t, err)
+	defer systemd.Close()
+	must(t, systemd.SetDeadline(time.Now().Add(2*patience)))
+	server := exec.CommandContext(t.Context(), os.Args[0], "serve", "--data-dir="+filepath.Join(t.TempDir(), "data"), "--log-level=error",
+		"--listen-ws=127.0.0.1:0", "--listen-internal=127.0.0.1:0", "--set=storage.min_free_bytes=0")
+	server.Env, server.Stderr = append(os.Environ(), "RUN_AS_KITH=1", "NOTIFY_SOCKET="+socket), os.Stderr
+	must(t, server.Start())
+	hears := func(want string) {
+		got := make([]byte, 100)
+		if n, _, err := systemd.ReadFrom(got); string(got[:max(0, n)]) != want {
+			t.Fatalf("systemd hears %q (%v), want %q", got[:max(0, n)], err, want)
+		}
+	}
+	hears("READY=1")
+	must(t, server.Process.Signal(syscall.SIGTERM))
+	hears("STOPPING=1")
+	must(t, server.Wait())
+}
+
+// internal/tools/deploy checks the rest of the manifests.
+func TestTheSettingsInTheManifestsAreValid(t *testing.T) {
+	text, err := os.ReadFile("../../deploy/kubernetes.yaml")
+	must(t, err)
+	_, toml, _ := strings.Cut(string(text), "kith.toml: |\n")
+	toml, _, _ = strings.Cut(toml, "\n---\n")
+	file := filepath.Join(t.TempDir(), "kith.toml")
+	must(t, os.WriteFile(file, []byte(toml), 0o600))
+	var environ []string
+	for _, v := range regexp.MustCompile(`name: (KITH_\w+), (?:value: "?([^"}]*))?`).FindAllStringSubmatch(string(text), -1) {
+		value := strings.NewReplacer("$(KITH_CLUSTER__NAME)", "kith-1", "/etc/kith/kith.toml", file).Replace(v[2])
+		environ = append(environ, v[1]+"="+value)
+	}
+	config, err := settings.Load(settings.Flags{}, environ)
+	must(t, err)
+	if c := config.Cluster; len(c.Join) != 3 || c.Advertise != c.Join[1] {
+		t.Errorf("kith-1 is at %q, and the others look for it among %q", c.Advertise, c.Join)
+	}
+}

@@ -1,0 +1,145 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"io"
+	"math"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"kith/geo"
+	"kith/internal/config"
+)
+
+func TestAServerShowsPeopleOnTheMapOfItsOperator(t *testing.T) {
+	const farm, district = "8826f5303bfffff", "8526f533fffffff"
+	dir := t.TempDir()
+	c := GeoAreasCmd{Census: filepath.Join(dir, "census.csv"), Map: filepath.Join(dir, "ours.areas")}
+	must(t, os.WriteFile(c.Census, []byte("# A town that the built-in map does not know.\n200000,38.6,-99.2\n"), 0o600))
+	var out bytes.Buffer
+	if err := c.run(&out); err == nil || !strings.Contains(err.Error(), "add --towns") {
+		t.Fatalf("a whole town in one cell gives %v", err)
+	}
+	c.Towns = true
+	must(t, c.run(&out))
+	for want, settings := range map[string][]string{district: nil, farm: {"tenants.demo.areas=" + c.Map}} {
+		s := serve(t, t.TempDir(), settings...)
+		var shown struct{ Area string }
+		s.do(t, "ann", "Consents.Give", `{"purpose": "nearby", "version": 1}`, &shown)
+		if s.do(t, "ann", "Nearby.Show", `{"cell": "`+farm+`"}`, &shown); shown.Area != want {
+			t.Errorf("with %v she is shown in %s, want %s", settings, shown.Area, want)
+		}
+	}
+
+	must(t, os.WriteFile(c.Census, []byte("900 38.6 -99.2\n"), 0o600))
+	if c.Check = true; !strings.Contains(c.run(&out).Error(), "breaks its promise") {
+		t.Error("the map passes although the town has shrunk")
+	}
+	must(t, os.Truncate(c.Map, 1000))
+	if _, err := tryToServe(t, t.TempDir(), "tenants.demo.areas="+c.Map); err == nil || !strings.Contains(err.Error(), "not a whole map") {
+		t.Errorf("a server with a truncated map gives %v", err)
+	}
+}
+
+// formsOf returns an area as text, as the number in a request, as its order in a key, and its district, as in the
+// address of an entity.
+func formsOf(a geo.Area) []string {
+	return []string{
+		a.String(), string(binary.LittleEndian.AppendUint64(nil, uint64(a))), string(binary.BigEndian.AppendUint64(nil, a.Order())),
+		string(binary.BigEndian.AppendUint64(nil, a.District())),
+	}
+}
+
+// She is shown in one city, then in another, and a move to a third waits. Bob stays, so the search must find him.
+func TestNoFileSaysWhereSomebodyWasWhoHasHidden(t *testing.T) {
+	at := func(lat, lng float64) geo.Area { return geo.At(geo.Point{Lat: lat, Lng: lng}, geo.Finest) }
+	first, second, third, bobs := at(48.861, 2.336), at(41.39, 2.17), at(52.52, 13.4), at(51.51, -0.12)
+	hers := slices.Concat(formsOf(first), formsOf(second), formsOf(third))
+	for _, restarts := range []bool{false, true} {
+		s, ignored := serve(t, t.TempDir()), new(json.RawMessage)
+		for _, user := range []string{"ann", "bob"} {
+			s.do(t, user, "Consents.Give", `{"purpose": "nearby", "version": 1}`, ignored)
+		}
+		s.do(t, "bob", "Nearby.Show", `{"cell": "`+bobs.String()+`"}`, ignored)
+		s.do(t, "ann", "Nearby.Show", `{"cell": "`+first.String()+`"}`, ignored)
+		s.do(t, "ann", "Nearby.Show", `{"cell": "`+second.String()+`"}`, ignored)
+		s.do(t, "ann", "Nearby.Move", `{"cell": "`+third.String()+`"}`, ignored)
+		s.do(t, "ann", "Nearby.Find", `{}`, ignored)
+		s.settled()
+		for _, form := range append(formsOf(second), third.String()) {
+			if len(leftIn(t, s.dir, form)) == 0 {
+				t.Fatalf("the test does not find %q, which is there", form)
+			}
+		}
+		if restarts { // Then her rows are in tables, and their keys in a manifest.
+			s.end(t)
+			s = serve(t, s.dir)
+		}
+		s.do(t, "ann", "Nearby.Hide", `{}`, ignored)
+		s.purgesAfter(t, 24*time.Hour)
+		if left := leftIn(t, s.dir, hers...); len(left) > 0 {
+			t.Errorf("restarts: %v; there is still %q", restarts, left)
+		}
+		if text, order := formsOf(bobs)[0], formsOf(bobs)[2]; len(leftIn(t, s.dir, text)) == 0 || len(leftIn(t, s.dir, order)) == 0 {
+			t.Errorf("restarts: %v; after the purge the test does not find somebody who is shown", restarts)
+		}
+	}
+}
+
+// The census counts on a grid of 1 km, which is turned as those of real projections are. Where in a square its people
+// live, only the test knows.
+func TestAMapFromAGridKeepsThePromiseWhereverInASquarePeopleLive(t *testing.T) {
+	at := func(x, y float64) geo.Point {
+		sin, cos := math.Sincos(.3)
+		lat := 10 + (y*cos+x*sin)/111.195
+		return geo.Point{Lat: lat, Lng: 20 + (x*cos-y*sin)/111.195/math.Cos(lat*math.Pi/180)}
+	}
+	for name, land := range map[string]struct{ people, houses int }{"evenly": {1100, 100}, "in villages": {400, 1}, "in towers": {9000, 1}} {
+		r, truth, lines := rand.New(rand.NewPCG(1, 1)), map[geo.Area]int{}, ""
+		for i := range 30 * 30 {
+			x, y := float64(i/30), float64(i%30)
+			lines += fmt.Sprintln(land.people, at(x, y).Lat, at(x, y).Lng)
+			for range land.houses {
+				truth[geo.At(at(x+r.Float64()-.5, y+r.Float64()-.5), geo.Finest)] += land.people / land.houses
+			}
+		}
+		dir := t.TempDir()
+		c := GeoAreasCmd{Census: filepath.Join(dir, "census.csv"), Map: filepath.Join(dir, "ours.areas")}
+		must(t, os.WriteFile(c.Census, []byte(lines), 0o600))
+		must(t, c.run(io.Discard))
+		m, err := settings.ReadAreas(c.Map)
+		must(t, err)
+		people, small, broken := map[geo.Area]int{}, 0, 0
+		for cell, n := range truth {
+			people[m.Shown(cell)] += n
+		}
+		for i := range 150 * 150 { // Also where nobody lives.
+			people[m.Shown(geo.At(at(float64(i/150)/5, float64(i%150)/5), geo.Finest))] += 0
+		}
+		for a, n := range people {
+			if a.Res() > geo.Coarsest {
+				if small++; n < geo.Residents {
+					broken++
+				}
+			}
+		}
+		if broken > 0 || small < 10 {
+			t.Errorf("if people live %s, %d of %d areas below a district have too few; want none of at least 10", name, broken, small)
+		}
+
+		// This map takes the people of each square to live at its centre.
+		c.Towns = true
+		must(t, c.run(io.Discard))
+		if c.Towns, c.Check = false, true; land.people > geo.Residents && c.run(io.Discard) == nil {
+			t.Errorf("if people live %s, the check passes areas that are smaller than a square", name)
+		}
+	}
+}

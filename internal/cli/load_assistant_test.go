@@ -1,0 +1,48 @@
+package cli
+
+import (
+	"bytes"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"kith/internal/llm/fake"
+	"kith/loadtest"
+	"kith/loadtest/features"
+)
+
+func loadOfAnswers(t *testing.T, model *standin.Server) (*loadtest.Report, error) {
+	model.Pace = 5 * time.Millisecond
+	provider := httptest.NewServer(model)
+	t.Cleanup(provider.Close)
+	plan := loadtest.Plan{Kind: "assistant", Users: 5, Pieces: 200, Pace: model.Pace}
+	return features.Assistant(t.Context(), serve(t, t.TempDir(), loadAssistant(provider.URL, plan.Users)...).loaded(t), plan, model)
+}
+
+func TestALoadOfAnswersMeasuresStreamsAndPieces(t *testing.T) {
+	report, err := loadOfAnswers(t, standin.New())
+	must(t, err)
+	hasFiguresOf(t, "assistant", report)
+	var table bytes.Buffer
+	must(t, report.WriteTable(&table, false))
+	if r := report.Details.(*features.AssistantReport); r.Signals < 1 || r.FirstP50Ms == nil || r.RSS == 0 || !strings.Contains(table.String(), "stopped, short and long 5") {
+		t.Errorf("the report is\n%s", table.String())
+	}
+}
+
+func TestALoadOfAnswersFindsAWrongOne(t *testing.T) {
+	_, err := loadOfAnswers(t, &standin.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool {
+		body, _ := io.ReadAll(r.Body)
+		wrong := bytes.Contains(body, []byte("count to 200"))
+		if wrong {
+			says(modelDone, manyWords)(w, r)
+		}
+		return wrong
+	}})
+	if err == nil || !strings.Contains(err.Error(), "is not what the model has said") {
+		t.Errorf("the error is %v, want the wrong answer", err)
+	}
+}

@@ -1,0 +1,165 @@
+package cli
+
+import (
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"kith/actors/entity"
+	"kith/gateway/wire"
+	"kith/internal/server"
+	"kith/storage"
+)
+
+// RowsCmd prints the rows about a user or a conversation.
+type RowsCmd struct {
+	StoreFlags
+
+	Entity string `arg:"" help:"u:<user id>, c:<conversation id>, or an address from the output of kith verify."`
+	Dir    string `arg:"" optional:"" help:"Store, backup or data folder. Default: the data folder of the configuration."`
+	Tenant string `placeholder:"NAME" help:"Tenant of the user or the conversation. Default: the only one in the store."`
+	Table  string `placeholder:"NAME" help:"Print only the rows of this table, for example Member."`
+	Most   int    `default:"100" placeholder:"N" help:"Print at most N rows."`
+	After  string `placeholder:"PLACE" help:"Begin after this place, which the last page has printed at its end."`
+	JSON   bool   `name:"json" help:"Print each row as one line of JSON."`
+}
+
+// Help is what `kith rows --help` says below its first line.
+func (RowsCmd) Help() string {
+	return `Examples:
+
+  kith rows u:ann                                     the store in ./data of a stopped server
+  kith rows c:4503599627370495 --table Member
+  kith rows 1/CONVERSATION/17 /backups/2026-03-01     a backup
+
+It prints everything, including messages and names, without checking permissions. Each line is a row: its
+table, the parts of its key, and its contents.`
+}
+
+// Run prints rows.
+func (c *RowsCmd) Run() error { return c.run(os.Stdout, os.Stderr) }
+
+func (c *RowsCmd) run(out, notes io.Writer) (err error) {
+	after, err := hex.DecodeString(c.After)
+	if err != nil {
+		return usage(fmt.Sprintf("--after %q is invalid; use the place that the last page has printed", c.After))
+	}
+	if c.After == "" {
+		after = nil
+	}
+	registry, err := node.Registry()
+	if err != nil {
+		return err
+	}
+	dir, err := c.store(c.Dir)
+	if err != nil {
+		return err
+	}
+	db, err := storage.Open(storage.Config{Dir: dir, MustExist: true, Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	view := db.View()
+	defer func() { err = errors.Join(err, view.Close()) }()
+	ref, err := c.ref(registry, view)
+	if err != nil {
+		return err
+	}
+	return c.show(registry, view, ref, after, out, notes)
+}
+
+// show prints a page, and where the next one begins.
+func (c *RowsCmd) show(registry *entity.Registry, rows entity.Reader, ref entity.Ref, after []byte, out, notes io.Writer) error {
+	var broken error
+	shown, more := 0, false
+	err := registry.Show(rows, ref, c.Table, after, func(row entity.ShownRow) bool {
+		if more = shown == c.Most; more {
+			return false
+		}
+		shown++
+		after = row.Place
+		broken = c.print(out, row)
+		return broken == nil
+	})
+	switch {
+	case err != nil || broken != nil:
+		return errors.Join(err, broken)
+	case shown == 0:
+		_, err = fmt.Fprintf(notes, "%s has no rows here\n", c.Entity)
+	case more:
+		_, err = fmt.Fprintf(notes, "there are more rows: --after %x\n", after)
+	}
+	return err
+}
+
+// print prints a row.
+func (c *RowsCmd) print(out io.Writer, row entity.ShownRow) error {
+	says := []byte("null")
+	if row.Fault == "" {
+		var err error
+		if says, err = wire.AppendJSON(nil, row.Row); err != nil {
+			says, row.Fault = []byte("null"), err.Error()
+		}
+	}
+	if c.JSON {
+		key := map[string]string{}
+		for _, p := range row.Key {
+			key[p.Name] = p.Value
+		}
+		return printJSON(out, struct {
+			Table string            `json:"table"`
+			Key   map[string]string `json:"key"`
+			Row   json.RawMessage   `json:"row"`
+			Fault string            `json:"fault,omitempty"`
+		}{row.Table, key, says, row.Fault})
+	}
+	words := []string{row.Table}
+	for _, p := range row.Key {
+		words = append(words, p.Name+"="+p.Value)
+	}
+	if row.Fault != "" {
+		says = []byte("cannot be read: " + row.Fault)
+	}
+	_, err := fmt.Fprintln(out, printable(strings.Join(append(words, string(says)), " ")))
+	return err
+}
+
+// ref returns the address of the entity.
+func (c *RowsCmd) ref(registry *entity.Registry, rows entity.Reader) (entity.Ref, error) {
+	if ref, ok := entity.ParseRef(c.Entity); ok {
+		return ref, nil
+	}
+	tenant, err := c.tenant(rows)
+	if err != nil {
+		return entity.Ref{}, err
+	}
+	if ref, ok := registry.Named(tenant, c.Entity); ok {
+		return ref, nil
+	}
+	return entity.Ref{}, usage(fmt.Sprintf("%q is invalid; use u:<user id> or c:<conversation id>", c.Entity))
+}
+
+// tenant returns the number of the tenant in this store.
+func (c *RowsCmd) tenant(rows entity.Reader) (entity.Tenant, error) {
+	known, err := entity.ReadTenants(rows)
+	if err != nil {
+		return 0, err
+	}
+	names := slices.Sorted(maps.Keys(known))
+	name := c.Tenant
+	if name == "" && len(names) == 1 {
+		name = names[0]
+	}
+	if number, ok := known[name]; ok {
+		return number, nil
+	}
+	return 0, usage("specify a tenant with --tenant; the store has " + strings.Join(names, ", "))
+}

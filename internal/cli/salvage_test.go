@@ -1,0 +1,196 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"kith/actors/entity"
+	"kith/internal/datadir"
+)
+
+// spoiled is the data folder of a stopped server in which one block of the messages of
+// a conversation is damaged; there is another.
+func spoiled(t *testing.T) (dir string, bad, good json.Number) {
+	t.Helper()
+	dir = t.TempDir()
+	s := serve(t, dir)
+	bad = s.direct(t)
+	var other struct {
+		ID json.Number `json:"conversation_id"`
+	}
+	s.do(t, "bob", "Directs.Open", `{"user_id":"cat"}`, &other)
+	good = other.ID
+	noise := rand.NewChaCha8([32]byte{})
+	for range 100 {
+		text := make([]byte, 600)
+		_, _ = noise.Read(text) // It never fails.
+		s.say(t, "ann", bad, base64.StdEncoding.EncodeToString(text))
+	}
+	s.say(t, "bob", good, "hello")
+	s.spoil(t)
+	return dir, bad, good
+}
+
+// spoil stops a server, and damages a block in the middle of its store.
+func (s *served) spoil(t *testing.T) {
+	t.Helper()
+	s.end(t)
+	serve(t, s.dir).end(t) // Which writes the log into a table.
+	tables, err := filepath.Glob(filepath.Join(s.dir, datadir.Store, "*.sst"))
+	must(t, err)
+	var largest []byte
+	var name string
+	for _, table := range tables {
+		b, err := os.ReadFile(table)
+		must(t, err)
+		if len(b) > len(largest) {
+			largest, name = b, table
+		}
+	}
+	largest[len(largest)/2] ^= 1
+	must(t, os.WriteFile(name, largest, 0o600))
+}
+
+// One bad block: who reads it gets an error, everybody else goes on, the operator
+// hears of it at every place, and the rest can be saved.
+func TestABadBlockCostsWhatIsInIt(t *testing.T) {
+	dir, bad, good := spoiled(t)
+	s := serve(t, dir)
+	refused := 0
+	for after := range 100 {
+		_, err := s.call("ann", "Messages.History", fmt.Sprintf(`{"conversation_id":%s,"after":%d,"limit":1}`, bad, after))
+		if err != nil && !strings.Contains(err.Error(), "damaged") {
+			t.Errorf("the history after %d: %v", after, err)
+		}
+		if err != nil {
+			refused++
+		}
+	}
+	if refused == 0 || refused > 40 {
+		t.Errorf("%d pages of 100 are refused", refused)
+	}
+	if texts := s.history(t, good); len(texts) == 0 {
+		t.Error("the other conversation cannot be read")
+	}
+	s.say(t, "ann", bad, "we go on")
+	if err := (&BackupCmd{AdminFlags: s.admin(), Name: "now"}).run(io.Discard); err == nil || !strings.Contains(err.Error(), "damaged") {
+		t.Errorf("kith backup = %v, want a failure", err)
+	}
+	resp, err := http.Get("http://" + s.InternalPort.Addr().String() + "/readyz")
+	must(t, err)
+	var ready struct {
+		Ready  bool
+		Checks map[string]string
+	}
+	must(t, json.NewDecoder(resp.Body).Decode(&ready))
+	must(t, resp.Body.Close())
+	if !ready.Ready || !strings.Contains(ready.Checks["store"], ".sst") {
+		t.Errorf("/readyz says %+v, want ready, and the file", ready)
+	}
+	s.end(t)
+
+	var out bytes.Buffer
+	err = (&VerifyCmd{Dir: dir, Most: 100}).run(&out, &out)
+	if err == nil || !strings.Contains(err.Error(), "kith restore --salvage") {
+		t.Errorf("kith verify = %v", err)
+	}
+	if want := fmt.Sprintf(".sst is damaged: rows of 1/CONVERSATION/%s cannot be read\n", bad); !strings.Contains(out.String(), want) {
+		t.Errorf("%q is not in\n%s", want, out.String())
+	}
+	to := filepath.Join(t.TempDir(), "saved")
+	if err := (&RestoreCmd{Src: dir, Dest: to}).run(&out, &out); err == nil || !strings.Contains(err.Error(), "--salvage") {
+		t.Errorf("kith restore = %v", err)
+	}
+	out.Reset()
+	must(t, (&RestoreCmd{Src: dir, Dest: to, Salvage: true, JSON: true}).run(&out, &out))
+	if !strings.Contains(out.String(), `"lost":["`) {
+		t.Errorf("kith restore --salvage printed %s", out.String())
+	}
+	acceptNewKeys(t, to)
+	again := serve(t, to)
+	if n := len(again.history(t, bad)); n < 60 || n > 101 {
+		t.Errorf("%d messages are left of 101", n)
+	}
+	again.say(t, "ann", bad, "and on")
+}
+
+func TestAStoreThatHasLostItsOwnRowsIsNotServed(t *testing.T) {
+	for what, row := range map[string]entity.Write{"tenant": entity.TenantRow("demo", 1, 0), "last commit": entity.StampRow(1, entity.Moment{})} {
+		s := serve(t, t.TempDir())
+		s.direct(t)
+		s.end(t)
+		db, err := s.Config.OpenStore(s.Log)
+		must(t, err)
+		must(t, db.Commit([]entity.Write{{Key: row.Key}}))
+		must(t, db.Close())
+		if err := (&RestoreCmd{Src: s.dir, Dest: t.TempDir(), Salvage: true}).run(io.Discard, io.Discard); !errors.Is(err, entity.ErrNodeLost) {
+			t.Errorf("a salvage without the %s: %v, want a failure", what, err)
+		}
+		if _, err := tryToServe(t, s.dir, "tenants.acme.profile=bench"); !errors.Is(err, entity.ErrNodeLost) {
+			t.Errorf("a start without the %s: %v, want a refusal", what, err)
+		}
+	}
+}
+
+func TestASalvageThatSavesNothingFails(t *testing.T) {
+	s := serve(t, t.TempDir())
+	s.direct(t)
+	s.end(t)
+	serve(t, s.dir).end(t) // Which writes the log into a table.
+	tables, err := filepath.Glob(filepath.Join(s.dir, datadir.Store, "*.sst"))
+	must(t, err)
+	for _, table := range tables {
+		must(t, os.WriteFile(table, make([]byte, len(bytesIn(t, table))), 0o600))
+	}
+	if err := (&RestoreCmd{Src: s.dir, Dest: t.TempDir(), Salvage: true}).run(io.Discard, io.Discard); !errors.Is(err, entity.ErrNodeLost) {
+		t.Errorf("the salvage: %v, want a failure", err)
+	}
+}
+
+// The latest table has rows of everybody, so without it nothing is certain.
+func TestASalvageCanTakeOlderRows(t *testing.T) {
+	for name, spoil := range map[string]func(table string) error{
+		"is missing": os.Remove,
+		"is empty":   func(table string) error { return os.WriteFile(table, make([]byte, len(bytesIn(t, table))), 0o600) },
+	} {
+		s := serve(t, t.TempDir())
+		id := s.direct(t)
+		s.say(t, "ann", id, "old")
+		must(t, s.DB.Purge(t.Context())) // Which moves everything to the last level.
+		s.say(t, "ann", id, "lost")
+		s.end(t)
+		db, err := s.Config.OpenStore(s.Log) // Which writes the log into a table.
+		must(t, err)
+		lost, _, err := entity.ReadStamp(db)
+		must(t, errors.Join(err, db.Close()))
+		tables, err := filepath.Glob(filepath.Join(s.dir, datadir.Store, "*.sst"))
+		must(t, errors.Join(err, spoil(tables[len(tables)-1])))
+
+		to := t.TempDir()
+		if err := (&RestoreCmd{Src: s.dir, Dest: t.TempDir(), Salvage: true}).run(io.Discard, io.Discard); err == nil || !strings.Contains(err.Error(), "--older") {
+			t.Errorf("the table %s; a salvage: %v, want a failure that names --older", name, err)
+		}
+		must(t, (&RestoreCmd{Src: s.dir, Dest: to, Salvage: true, Older: true}).run(io.Discard, io.Discard))
+		acceptNewKeys(t, to)
+		again := serve(t, to)
+		again.say(t, "ann", id, "new")
+		if got := again.history(t, id); got[2] != "old" || got[3] != "new" {
+			t.Errorf("the table %s; the conversation has %v", name, got)
+		}
+		if stamp, _, err := entity.ReadStamp(again.DB); err != nil || stamp < lost+skippedCommits/2 {
+			t.Errorf("the last commit is %d (%v), and %d was used before", stamp, err, lost)
+		}
+		again.end(t)
+		must(t, (&VerifyCmd{Dir: to, Most: 10}).run(io.Discard, io.Discard))
+	}
+}

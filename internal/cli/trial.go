@@ -1,0 +1,77 @@
+package cli
+
+import (
+	"crypto/rand"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"kith/actors/entity"
+	"kith/internal/config"
+	"kith/internal/server"
+)
+
+// A browser signs in by an address. A token fits into one (#token=…), behind the sign that
+// browsers keep to themselves. On a terminal that is five lines, so there an address has a
+// code, and the server answers it with the other one.
+const (
+	signInPath = "/in/"
+	tokenMark  = "/#token="
+
+	// signInChars is the length of a code: 60 bits, so that nobody on this machine finds one
+	// by trying.
+	signInChars = 12
+
+	// trialLife is how long a browser stays signed in, if the tenant accepts such tokens.
+	trialLife = 30 * 24 * time.Hour
+)
+
+// signInLinks returns a line for each user with an address: whoever opens it in a browser
+// is that user, for as long as the node runs. It returns nothing if out is not for a person
+// on this machine, or if there is no page.
+func signInLinks(n *node.Node, out io.Writer, users ...string) string {
+	tenant := trialTenant(n, out)
+	if tenant == "" || !n.Config.Web {
+		return ""
+	}
+	width := 0
+	for _, user := range users {
+		width = max(width, len(user))
+	}
+	var lines strings.Builder
+	for _, user := range users {
+		path := signInPath + strings.ToLower(rand.Text()[:signInChars])
+		n.Door.Lead(path, func() (string, error) {
+			token, err := trialToken(n, tenant, user)
+			return tokenMark + token, err
+		})
+		fmt.Fprintf(&lines, "  %-*s   %s\n", width, user, n.HTTPURL()+path)
+	}
+	return lines.String()
+}
+
+// trialTenant is the first tenant for which the server signs tokens, if out may show some.
+// What a service prints is kept in a log, which others read. And where others can come in,
+// a token is for somebody, and for no screen.
+func trialTenant(n *node.Node, out io.Writer) string { return trialTenantOf(n.Config, out) }
+
+func trialTenantOf(config settings.Config, out io.Writer) string {
+	if !onTerminal(out) || config.PublicDoor() != "" {
+		return ""
+	}
+	for _, name := range slices.Sorted(maps.Keys(config.Tenants)) {
+		if !config.Tenants[name].Keys.Set() {
+			return name
+		}
+	}
+	return ""
+}
+
+func trialToken(n *node.Node, tenant, user string) (string, error) {
+	t := n.Config.Tenants[tenant]
+	life := min(trialLife, entity.TokenMaxLife.Of(&t.Policy))
+	return (&TokenCmd{Tenant: tenant, User: user, Device: "laptop", TTL: life.String()}).issue(n.Config, n.Host.Now())
+}

@@ -1,0 +1,112 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+
+	"kith/actors/entity"
+	"kith/gateway/socket"
+	"kith/internal/config"
+	"kith/internal/server"
+)
+
+// people are for trying out a new server.
+var people = []string{"ann", "bob", "cat"}
+
+// A welcome is what a node says when it is ready.
+type welcome struct {
+	WebSocket string `json:"websocket"`
+	TCP       string `json:"tcp,omitempty"`
+	HTTP      string `json:"http"`
+	Internal  string `json:"internal"`
+
+	operator string // the socket
+	docs     string
+}
+
+// welcome says that the node is ready: to a person with addresses to open in a browser, to
+// whoever else looks with those of its doors.
+func (c *ServeCmd) welcome(out io.Writer, n *node.Node) error {
+	w := welcome{
+		WebSocket: n.WebSocketURL(),
+		HTTP:      n.HTTPURL(),
+		Internal:  "http://" + n.InternalPort.Addr().String(),
+		operator:  n.OperatorSocket.Addr().String(),
+	}
+	if addr := n.Socket.Addr(socket.Stream); addr != nil {
+		w.TCP = n.Config.URLOf("tcp", addr.String())
+	}
+	if n.Config.Docs {
+		w.docs = "\nThe API and a guide to your first app: " + w.HTTP + "/docs\n"
+	}
+	if c.JSON {
+		return json.NewEncoder(out).Encode(w)
+	}
+	links := signInLinks(n, out, people...)
+	if links == "" {
+		return w.print(out)
+	}
+	if n.Config.Mailbox != nil && n.Config.HasAccounts(trialTenant(n, out)) {
+		links += "\nOr sign up at " + n.SignInURL() + " with any address; its code appears here.\n"
+	}
+	_, err := fmt.Fprintf(out, "\nKith is ready. Open it in a browser, each tab as somebody else:\n\n%s\n%sCtrl-C stops it.\n",
+		links+w.docs, c.suggestions(n.Config, trialTenant(n, out)))
+	return err
+}
+
+// suggestions returns lines with commands for another terminal, which have the flags that lead them to this node.
+func (c *ServeCmd) suggestions(config settings.Config, tenant string) string {
+	flags := ""
+	add := func(flag, prefix, value string) {
+		if value != "" {
+			flags += " " + flag + " " + shellWord(prefix+value)
+		}
+	}
+	add("--config", "", c.File)
+	add("--data-dir", "", c.DataDir)
+	for _, setting := range c.Set {
+		add("--set", "", setting)
+	}
+	add("--set", "listen.ws=", c.ListenWS)
+	add("--set", "listen.http=", c.ListenHTTP)
+	if len(config.Tenants) > 1 {
+		add("--tenant", "", tenant)
+	}
+	if config.ClockSpeed <= 1 {
+		return "More people: kith token NAME --link" + flags + "\nPrograms: kith examples" + flags + "\n"
+	}
+	// These commands go by the machine's clock. So a token needs a long life, which those of the examples do not have.
+	policy := config.Tenants[tenant].Policy
+	add("--ttl", "", settings.DurationText(entity.TokenMaxLife.Of(&policy)))
+	return "More people: kith token NAME --link" + flags + "\nThat works until the server's clock is ahead by the --ttl.\n"
+}
+
+var plainWord = regexp.MustCompile(`^[\w./:=,@+-]+$`)
+
+// shellWord returns text in a form that a shell takes as one word.
+func shellWord(text string) string {
+	if plainWord.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}
+
+func (w *welcome) print(out io.Writer) error {
+	tcp := w.TCP
+	if tcp == "" {
+		tcp = "closed; --listen-tcp opens it"
+	}
+	_, err := fmt.Fprintf(out, `
+Kith %s is ready.
+
+  WebSocket   %s
+  Raw TCP     %s
+  HTTP        %s
+  Internal    %s   (/healthz /readyz /version)
+  Operator    %s   (and /metrics /debug/pprof/)
+%s`, node.Version, w.WebSocket, tcp, w.HTTP, w.Internal, w.operator, w.docs)
+	return err
+}

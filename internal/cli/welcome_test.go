@@ -1,0 +1,65 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"kith/gateway/client"
+	"kith/internal/config"
+)
+
+// seenOnTerminal returns the few lines that print writes to standard output if that is a terminal.
+func seenOnTerminal(t *testing.T, print func() error) string {
+	t.Helper()
+	screen, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
+	must(t, err)
+	defer screen.Close()
+	must(t, unix.IoctlSetPointerInt(int(screen.Fd()), unix.TIOCSPTLCK, 0))
+	number, err := unix.IoctlGetInt(int(screen.Fd()), unix.TIOCGPTN)
+	must(t, err)
+	out, err := os.OpenFile(fmt.Sprint("/dev/pts/", number), os.O_WRONLY|unix.O_NOCTTY, 0)
+	must(t, err)
+	out, os.Stdout = os.Stdout, out
+	err = print()
+	out, os.Stdout = os.Stdout, out
+	must(t, err)
+	must(t, out.Close())
+	text, _ := io.ReadAll(screen) // A terminal ends with an error.
+	return string(text)
+}
+
+func TestTheCommandThatDevSuggestsSignsSomebodyIn(t *testing.T) {
+	for clock, ahead := range map[uint16]time.Duration{1: 0, maxClockSpeed: 20 * 24 * time.Hour} {
+		s := serve(t, filepath.Join(t.TempDir(), "ann's folder"))
+		s.Config.ClockSpeed = clock
+		dev := DevCmd{Flags: settings.Flags{ListenWS: "127.0.0.1:8123"}, Clock: clock, Logs: t.TempDir()}
+		banner := seenOnTerminal(t, func() error { return dev.people(t.Context(), s.Node) })
+		command := regexp.MustCompile(`kith token (NAME --link[^\r]*?)(\. |\r)`).FindStringSubmatch(banner)
+		if command == nil {
+			t.Fatalf("it says %s", banner)
+		}
+		args, err := exec.Command("sh", "-c", `printf '%s\n' `+strings.Replace(command[1], "NAME", "dan", 1)).Output()
+		must(t, err)
+		link, err := mintWith(t, time.Now().Add(-ahead), strings.Split(strings.TrimSpace(string(args)), "\n")...)
+		must(t, err)
+		token, ok := strings.CutPrefix(strings.TrimSpace(link), "http://127.0.0.1:8123"+tokenMark)
+		if !ok {
+			t.Fatalf("%s prints %s", command[0], link)
+		}
+		c, err := client.Dial(t.Context(), client.Config{URL: s.WebSocketURL(), Token: token})
+		must(t, err)
+		c.Close()
+		if strings.Contains(banner, "kith examples --data-dir") != (clock == 1) { // Their tokens are for an hour.
+			t.Errorf("with --clock %d it says %s", clock, banner)
+		}
+	}
+}

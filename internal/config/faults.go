@@ -1,0 +1,142 @@
+package settings
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"kith/gateway/auth"
+	"kith/internal/service/signin"
+)
+
+// A Fault is an error in a configuration.
+type Fault struct {
+	File string `json:"file,omitempty"`
+	Line int    `json:"line,omitempty"` // 0: not in the file
+	Text string `json:"text"`
+}
+
+func (f Fault) String() string {
+	switch {
+	case f.Line != 0:
+		return fmt.Sprintf("%s:%d: %s", f.File, f.Line, f.Text)
+	default:
+		return f.Text
+	}
+}
+
+// Check returns the name of the configuration file, and all that is wrong with the settings and with the files that they name.
+func Check(flags Flags, environ []string) (file string, faults []Fault) {
+	config, err := Load(flags, environ)
+	if err == nil {
+		err = config.ReadFiles()
+	}
+	l, _ := fileLayer(flags.File, environ) // If it cannot be read, err says so.
+	return l.name, placeFaults(l.name, err)
+}
+
+// ReadFiles checks the files with keys, certificates, tokens and terms.
+func (c Config) ReadFiles() error {
+	_, _, err := c.Policies()
+	errs := []error{c.TLS.Check(time.Now()), err}
+	if file := c.Operator.MetricsTokenFile; file != "" {
+		if _, err := auth.ReadSecret(file); err != nil {
+			errs = append(errs, fmt.Errorf("operator.metrics_token_file: %w", err))
+		}
+	}
+	if err := c.Files.S3.CheckSecret(); err != nil {
+		errs = append(errs, fmt.Errorf("files.s3.secret_key_file: %w", err))
+	}
+	known := map[string][]auth.Key{}
+	for _, name := range slices.Sorted(maps.Keys(c.Tenants)) {
+		keys, err := c.Tenants[name].Keys.Load()
+		for _, other := range slices.Sorted(maps.Keys(known)) {
+			if auth.SharedSecret(keys, known[other]) {
+				errs = append(errs, fmt.Errorf("tenants.%s.keys: hs256 has the same secret as tenant %s, so each could sign tokens for users of the other", name, other))
+			}
+		}
+		known[name] = keys
+		if err := c.Tenants[name].Push.CheckFiles(); err != nil {
+			errs = append(errs, fmt.Errorf("tenants.%s.push.%w", name, err))
+		}
+		if err := c.Translating(name).CheckFiles(); err != nil {
+			errs = append(errs, fmt.Errorf("tenants.%s.%w", name, err))
+		}
+		if _, err := signin.ReadNetworkMaps(c.Tenants[name].SignIn.NetworkMaps); err != nil {
+			errs = append(errs, fmt.Errorf("tenants.%s.sign_in.network_maps: %w", name, err))
+		}
+		if err != nil {
+			for line := range strings.Lines(err.Error()) {
+				errs = append(errs, fmt.Errorf("tenants.%s.keys: %s", name, strings.TrimSpace(line)))
+			}
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// placeFaults splits an error into its lines, and finds the line of the file for each.
+func placeFaults(file string, err error) []Fault {
+	faults := []Fault{}
+	if err == nil {
+		return faults
+	}
+	text, _ := os.ReadFile(file) // Without it there are no lines.
+	lines := keyLines(string(text))
+	for line := range strings.Lines(err.Error()) {
+		line = strings.TrimSpace(line)
+		f := Fault{Text: line}
+		said := strings.TrimPrefix(line, file+": ")
+		key, _, _ := strings.Cut(said, " ")
+		// Errors in the environment or in flags begin with another name, which is not found.
+		if n := lineOf(lines, strings.TrimSuffix(key, ":")); n != 0 && file != "" {
+			f.File, f.Line, f.Text = file, n, said
+		}
+		faults = append(faults, f)
+	}
+	return faults
+}
+
+// keyLines returns the line numbers of the keys and sections of a TOML file.
+func keyLines(text string) map[string]int {
+	at, section, n := map[string]int{}, "", 0
+	for line := range strings.Lines(text) {
+		n++
+		line = strings.TrimSpace(line)
+		if name, ok := strings.CutPrefix(line, "["); ok {
+			name, _, _ = strings.Cut(name, "]")
+			section = bare(name)
+			at[section] = n
+			continue
+		}
+		if key, _, ok := strings.Cut(line, "="); ok && !strings.HasPrefix(line, "#") {
+			at[join(section, bare(key))] = n
+		}
+	}
+	return at
+}
+
+// bare is a key without quotes and spaces.
+func bare(key string) string {
+	return strings.Map(func(r rune) rune {
+		if strings.ContainsRune("\"' \t", r) {
+			return -1
+		}
+		return r
+	}, key)
+}
+
+// lineOf is the line of a key, or else that of the section around it. The problems
+// of a policy are about its profile, too, if they are about a default.
+func lineOf(lines map[string]int, key string) int {
+	for key != "" {
+		if n := lines[key]; n != 0 {
+			return n
+		}
+		key = key[:max(0, strings.LastIndexByte(key, '.'))]
+	}
+	return 0
+}

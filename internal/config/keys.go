@@ -1,0 +1,96 @@
+package settings
+
+import (
+	"crypto/ed25519"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"kith/gateway/auth"
+	"kith/internal/datadir"
+	"kith/storage/keyfile"
+)
+
+// Set reports whether there are any files.
+func (f KeyFiles) Set() bool { return f != KeyFiles{} }
+
+// Load reads the keys. Every error names its file.
+func (f KeyFiles) Load() ([]auth.Key, error) {
+	var keys []auth.Key
+	var errs []error
+	for _, public := range []struct{ algorithm, path string }{{auth.EdDSA, f.EdDSA}, {auth.RS256, f.RS256}, {auth.ES256, f.ES256}} {
+		if public.path != "" {
+			key, err := auth.ReadPublicKey(public.algorithm, public.path)
+			keys, errs = append(keys, key), append(errs, err)
+		}
+	}
+	if f.HS256 != "" {
+		key, err := auth.ReadSecretKey(f.HS256)
+		keys, errs = append(keys, key), append(errs, err)
+	}
+	if f.JWKS != "" {
+		set, err := auth.ReadJWKS(f.JWKS)
+		keys, errs = append(keys, set...), append(errs, err)
+	}
+	if err := errors.Join(errs...); err != nil {
+		return nil, err
+	}
+	return keys, nil
+}
+
+// VerifierKeys returns the keys that verify the tokens of a tenant: the configured ones, or
+// else the one in the data folder, which is created at the first start.
+func (c Config) VerifierKeys(tenant string) ([]auth.Key, error) {
+	if files := c.Tenants[tenant].Keys; files.Set() {
+		return files.Load()
+	}
+	private, err := c.OwnKey(tenant)
+	if err != nil {
+		return nil, err
+	}
+	return []auth.Key{auth.OwnKey(private)}, nil
+}
+
+// OwnKey returns the key that the server has made for a tenant, or makes the first one. It refuses another key than
+// last time: that would sign everybody out, and a damaged key is still a valid one.
+func (c Config) OwnKey(tenant string) (ed25519.PrivateKey, error) {
+	path, noted := auth.OwnKeyPath(c.DataDir, tenant), filepath.Join(c.DataDir, datadir.Fingerprints, tenant)
+	want, err := keyfile.Read(noted)
+	first := errors.Is(err, fs.ErrNotExist)
+	if first {
+		err = auth.MakeOwnKey(path)
+	}
+	if err != nil {
+		return nil, err
+	}
+	key, err := auth.ReadOwnKey(path)
+	switch {
+	case err == nil && first:
+		return key, keyfile.Make(noted, []byte(datadir.Fingerprint(key)))
+	case err == nil && datadir.Fingerprint(key) != string(want), errors.Is(err, fs.ErrNotExist):
+		return nil, fmt.Errorf("%s is missing, damaged or another key than before; put the old one back, "+
+			"or delete %s to go on with a new key, which signs everybody out", path, noted)
+	}
+	return key, err
+}
+
+// HasHadOwnKey reports whether the server has ever used a key of its own for a tenant.
+func (c Config) HasHadOwnKey(tenant string) bool {
+	_, err := os.Lstat(filepath.Join(c.DataDir, datadir.Fingerprints, tenant))
+	return err == nil
+}
+
+// KeyFileStates returns the times and sizes of the files with keys of each tenant.
+func (c Config) KeyFileStates() map[string]string {
+	all := map[string]string{}
+	for name, t := range c.Tenants {
+		for _, path := range []string{t.Keys.EdDSA, t.Keys.RS256, t.Keys.ES256, t.Keys.HS256, t.Keys.JWKS} {
+			if info, err := os.Stat(path); err == nil {
+				all[name] += fmt.Sprintln(path, info.ModTime().UnixNano(), info.Size())
+			}
+		}
+	}
+	return all
+}

@@ -1,0 +1,76 @@
+package settings
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"kith/internal/legal/processors"
+)
+
+// assistantPrefix begins the id of the party that runs an assistant.
+const assistantPrefix = "assistant_"
+
+// Parties returns all to whom the settings let data of a tenant leave. A test finds a setting with an address that is missing here.
+func (c Config) Parties(tenant string) (all []processors.Party) {
+	t := c.Tenants[tenant]
+	named := func(id string, use *processors.Use, address string, usual processors.Label) {
+		all = append(all, processors.Party{ID: id, Use: use, Address: address, Label: t.Processors[id].Over(usual)})
+	}
+	add := func(id string, use *processors.Use, address string) {
+		if address != "" {
+			named(id, use, address, processors.Label{})
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Assistants)) {
+		if a := c.Assistants[name]; a.Serves(tenant) {
+			item := a.Item(name)
+			named(assistantPrefix+name, processors.Assistant(item.Scopes), a.URL, processors.Label{Name: a.Provider, Privacy: a.Privacy, Elsewhere: a.Relayed})
+			all[len(all)-1].Called = item.Name
+		}
+	}
+	add("review_moderation", processors.Moderation, t.Review.Moderation.URL)
+	add("review_webhook", processors.Reviewer, t.Review.Webhook.URL)
+	add(processors.TranslatorID, processors.Translator, t.Translator.URL)
+	add(processors.TranscriberID, processors.Transcriber, t.Transcriber.URL)
+	add("webhook", processors.Webhook, t.Webhook.URL)
+	if t.Webhook.Check != "" {
+		named("webhook_check", processors.Checker, t.Webhook.URL, t.Processors["webhook"])
+	}
+	add("files", processors.Storage, c.Files.S3.URL)
+	add("scanner", processors.Scanner, t.Scanner.URL)
+	named("push_web", processors.WebPush, "", processors.Label{Name: processors.Browsers})
+	if t.Push.FCM.KeyFile != "" {
+		named("push_fcm", processors.Push, "", processors.Label{Name: "Google (Firebase Cloud Messaging)", Privacy: "https://firebase.google.com/support/privacy"})
+	}
+	if t.Push.APNs.KeyFile != "" {
+		named("push_apns", processors.Push, "", processors.Label{Name: "Apple (Push Notification service)", Privacy: "https://www.apple.com/legal/privacy/"})
+	}
+	add("push_webhook", processors.PushWebhook, t.Push.Webhook.URL)
+	if !c.HasAccounts(tenant) {
+		return all
+	}
+	add("mail", processors.Mail, t.SignIn.Mail.Server)
+	add("phone", processors.Phone, t.SignIn.Phone.URL)
+	add("breached_passwords", processors.Passwords, t.SignIn.BreachedPasswords)
+	for _, name := range slices.Sorted(maps.Keys(t.SignIn.Providers)) {
+		p := t.SignIn.Providers[name]
+		named("sign_in_"+name, processors.SignIn, p.Issuer, processors.Label{Name: p.Title})
+	}
+	return all
+}
+
+// recipientsOf returns who gets a tenant's data, by the purposes for which people are told that before they agree.
+func (c Config) recipientsOf(tenant string) map[string][]string {
+	all := map[string][]string{}
+	for _, p := range c.Parties(tenant) {
+		purpose := map[string]string{processors.TranslatorID: "translation", processors.TranscriberID: "transcription"}[p.ID]
+		if strings.HasPrefix(p.ID, assistantPrefix) {
+			purpose = "assistants"
+		}
+		if purpose != "" && !slices.Contains(all[purpose], p.Identity()) {
+			all[purpose] = append(all[purpose], p.Identity())
+		}
+	}
+	return all
+}

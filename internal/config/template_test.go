@@ -1,0 +1,236 @@
+package settings
+
+import (
+	"flag"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"os"
+	"reflect"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+)
+
+var rewrite = flag.Bool("rewrite", false, "write template.toml from the comments and the defaults of the code")
+
+// configSources are the files in which the structs of the configuration are
+// declared.
+var configSources = []string{
+	"settings.go", "../../gateway/certs/config.go", "../service/files/config.go", "../../gateway/httpapi/config.go", "../outbound/webhook.go",
+	"../service/signin/config.go", "../service/translate/config.go", "../service/assistants/config.go", "../llm/moderation/config.go",
+	"../llm/client.go", "../../storage/objects/s3.go", "../../actors/cluster/settings.go",
+}
+
+// documented returns what the comments say about each field, by "package.Type.Field", and
+// the key of each field's name.
+func documented(t *testing.T) (comments, keys map[string]string) {
+	t.Helper()
+	comments, keys = map[string]string{}, map[string]string{}
+	for _, path := range configSources {
+		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.ParseComments|parser.SkipObjectResolution)
+		must(t, err)
+		ast.Inspect(file, func(n ast.Node) bool {
+			spec, ok := n.(*ast.TypeSpec)
+			if !ok {
+				return true
+			}
+			fields, ok := spec.Type.(*ast.StructType)
+			if !ok {
+				return false
+			}
+			for _, f := range fields.Fields.List {
+				if f.Tag == nil || !strings.Contains(f.Tag.Value, "koanf:") {
+					continue
+				}
+				tag := reflect.StructTag(strings.Trim(f.Tag.Value, "`"))
+				for _, name := range f.Names {
+					comments[file.Name.Name+"."+spec.Name.Name+"."+name.Name] = f.Doc.Text()
+					keys[name.Name] = tag.Get("koanf")
+				}
+			}
+			return false
+		})
+	}
+	return comments, keys
+}
+
+// template writes the file that `kith config init` prints.
+func template(t *testing.T) string {
+	comments, keys := documented(t)
+	var b strings.Builder
+	b.WriteString(`# The configuration of a Kith server. Every setting is here with its default;
+# those that begin with # keep it. KITH_LISTEN__WS in the environment is ws of
+# [listen], and flags override both. "kith config check FILE" says what is wrong.
+#
+# A public server needs two settings, which may be its whole file:
+#
+#     listen.ws = ":443"
+#     tls.domains = ["chat.example.com"]
+#
+# Here they are ws below [listen], and domains below [tls].
+#
+# An assistant is a section of its own; /docs/assistants has all its settings:
+#
+#     [assistants.ask]
+#     url = "http://127.0.0.1:11434/v1"
+#     model = "llama3.2"
+#
+# Durations are "30s", "5m", "24h", "30d", or "unlimited" where there may be no
+# limit; sizes whose name ends in _bytes are numbers, or "64KiB", "256MiB", "1GiB".
+
+`)
+	w := templateWriter{&b, comments, keys}
+	w.section(reflect.TypeFor[Config](), sectionOf(reflect.ValueOf(Default()), ""))
+	return b.String()
+}
+
+type templateWriter struct {
+	b              *strings.Builder
+	comments, keys map[string]string
+}
+
+var goName = regexp.MustCompile(`\b[A-Z][A-Za-z0-9]+\b`)
+
+// about writes a comment, in which keys are called as they are in the file.
+func (w templateWriter) about(text string) {
+	text = goName.ReplaceAllStringFunc(text, func(name string) string {
+		if key, ok := w.keys[name]; ok && key != "-" && !plainWords[name] {
+			return key
+		}
+		return name
+	})
+	for line := range strings.Lines(text) {
+		fmt.Fprintf(w.b, "# %s\n", strings.TrimSpace(line))
+	}
+}
+
+// plainWords are names of fields that are also words, or names of other things.
+var plainWords = map[string]bool{"HTTP": true, "TCP": true, "TLS": true, "WS": true, "JWKS": true, "Name": true, "Level": true, "Format": true, "Storage": true, "Log": true, "Keys": true, "Policy": true}
+
+// section writes a section and those in it. The keys of policies are written by
+// policyTemplate.
+func (w templateWriter) section(of reflect.Type, s section) {
+	if of == reflect.TypeFor[entity.Policy]() {
+		return
+	}
+	for _, v := range s.values {
+		if text := w.comments[of.String()+"."+v.field.Name]; text != "" {
+			w.b.WriteByte('\n')
+			w.about(strings.Replace(text, v.field.Name+" ", v.name+" ", 1))
+		}
+		fmt.Fprintf(w.b, "#%s = %s\n", v.name, v.toml())
+	}
+	for _, below := range s.below {
+		fmt.Fprintf(w.b, "\n[%s]\n", below.key)
+		w.section(typeOfSection(of, below.key), below)
+	}
+}
+
+// typeOfSection is the struct that a section is.
+func typeOfSection(of reflect.Type, key string) reflect.Type {
+	last := key[strings.LastIndexByte(key, '.')+1:]
+	for i := range of.NumField() {
+		switch f := of.Field(i); {
+		case f.Tag.Get("koanf") == last:
+			return f.Type
+		case f.Type == reflect.TypeFor[map[string]Tenant]() && strings.HasPrefix(key, "tenants."):
+			return reflect.TypeFor[Tenant]()
+		}
+	}
+	panic("no section " + key)
+}
+
+func TestTheFileToBeginWithIsWhatTheCodeSays(t *testing.T) {
+	want := template(t)
+	if *rewrite {
+		must(t, os.WriteFile("template.toml", []byte(want), 0o644))
+		return
+	}
+	if configInit != want {
+		t.Error("template.toml is not what the comments and defaults of the code say: go test ./internal/config -run TestTheFileToBeginWith -rewrite")
+	}
+}
+
+// uncomment takes the # from what are settings.
+func uncomment(text string) string {
+	return regexp.MustCompile(`(?m)^#([a-z])`).ReplaceAllString(text, "$1")
+}
+
+func TestTheFileToBeginWithIsGoodAndHasEveryDefault(t *testing.T) {
+	for name, text := range map[string]string{"as it is": Template(), "with every setting": uncomment(Template())} {
+		c, err := Load(Flags{File: write(t, text)}, nil)
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+			continue
+		}
+		if !reflect.DeepEqual(normal(c), normal(Default())) {
+			t.Errorf("%s it is\n%+v, want\n%+v", name, c, Default())
+		}
+	}
+	lines, all := keyLines(uncomment(Template())), sectionOf(reflect.ValueOf(Default()), "")
+	for todo := []section{all}; len(todo) > 0; todo = todo[1:] {
+		for _, v := range todo[0].values {
+			if key := join(todo[0].key, v.name); lines[key] == 0 {
+				t.Errorf("%s is not in it", key)
+			}
+		}
+		todo = append(todo, todo[0].below...)
+	}
+}
+
+// normal makes empty lists none.
+func normal(c Config) Config {
+	none := func(lists ...*[]string) {
+		for _, list := range lists {
+			if len(*list) == 0 {
+				*list = nil
+			}
+		}
+	}
+	none(&c.Origins, &c.TLS.Domains, &c.Operator.Names, &c.TrustedProxies, &c.Cluster.Join)
+	for name, t := range c.Tenants {
+		none(&t.SignIn.PasskeyOrigins, &t.SignIn.NetworkMaps, &t.SignIn.DataCentres, &t.SignIn.Phone.Countries, &t.Translator.Languages)
+		c.Tenants[name] = t
+	}
+	return c
+}
+
+func TestWhatIsShownCanBeRead(t *testing.T) {
+	path := write(t, full)
+	c, err := Load(Flags{File: path}, nil)
+	must(t, err)
+	shown := Text(c)
+	again, err := Load(Flags{File: write(t, shown)}, nil)
+	if err != nil || !reflect.DeepEqual(normal(again), normal(c)) {
+		t.Errorf("it was shown as\n%s\nwhich is %+v (%v), want %+v", shown, again, err, c)
+	}
+}
+
+func TestSecretsAreNotShown(t *testing.T) {
+	for _, c := range []struct{ name, value, want string }{
+		{"webhook_secret", "hunter2", redacted},
+		{"password", "hunter2", redacted},
+		{"secret", "", ""},
+		{"url", "https://ann:hunter2@example.org/x", "https://not-shown@example.org/x"},
+		{"url", "https://example.org/x?key=hunter2", "https://example.org/x?not-shown"},
+		{"url", "https://example.org/x", "https://example.org/x"},
+		{"hs256", "/etc/kith/secret", "/etc/kith/secret"},
+	} {
+		if got := withoutSecret(c.name, c.value); got != c.want {
+			t.Errorf("%s = %q is shown as %q, want %q", c.name, c.value, got, c.want)
+		}
+	}
+}
+
+func TestDurationsAreShownAsTheyAreWritten(t *testing.T) {
+	for _, d := range []time.Duration{0, -1, time.Millisecond, 1500 * time.Millisecond, time.Second, 90 * time.Second, time.Hour, 36 * time.Hour, 720 * time.Hour, time.Second + 1} {
+		if got, ok := ParseDuration(DurationText(d)); !ok || got != d {
+			t.Errorf("%v is written %q, which is %v (%v)", d, DurationText(d), got, ok)
+		}
+	}
+}

@@ -1,0 +1,43 @@
+package datadir
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"kith/storage/keyfile"
+)
+
+// CopyFingerprints copies the fingerprints of keys between data folders and backups, and returns their tenants.
+// Those that are there already stay: the operator may have changed a key since.
+func CopyFingerprints(from, to string) (tenants []string, err error) {
+	from, to = filepath.Join(from, Fingerprints), filepath.Join(to, Fingerprints)
+	files, err := os.ReadDir(from)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	for _, f := range files {
+		if strings.HasPrefix(f.Name(), keyfile.DraftPrefix) {
+			continue
+		}
+		text, err := keyfile.Read(filepath.Join(from, f.Name()))
+		if err == nil {
+			err = keyfile.Make(filepath.Join(to, f.Name()), text)
+		}
+		if err != nil {
+			return nil, err
+		}
+		tenants = append(tenants, f.Name())
+	}
+	return tenants, err
+}
+
+// Fingerprint identifies a secret without revealing it.
+func Fingerprint(secret []byte) string {
+	sum := sha256.Sum256(append([]byte("fingerprint "), secret...))
+	return fmt.Sprintf("%x", sum[:8])
+}

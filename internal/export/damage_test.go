@@ -1,0 +1,67 @@
+package archive_test
+
+import (
+	"bytes"
+	"io"
+	"testing"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/internal/export"
+)
+
+// A badBlock is a disk on which the row with a text cannot be read.
+type badBlock struct {
+	entity.Reader
+	text string
+}
+
+func (b badBlock) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
+	bad := false
+	err := b.Reader.Scan(lower, upper, reverse, func(key, val []byte) bool {
+		bad = bytes.Contains(val, []byte(b.text))
+		return !bad && yield(key, val)
+	})
+	if bad {
+		return entity.Errorf(entity.Damaged, "a block is damaged")
+	}
+	return err
+}
+
+func (b badBlock) Get(key []byte) ([]byte, bool, error) {
+	val, ok, err := b.Reader.Get(key)
+	if bytes.Contains(val, []byte(b.text)) {
+		return nil, false, entity.Errorf(entity.Damaged, "a block is damaged")
+	}
+	return val, ok, err
+}
+
+func TestACopyDoesNotHideDamage(t *testing.T) {
+	s := newTown(t)
+	team := do[*pb.CreateGroupResponse](s, "ann", "Groups.Create", &pb.CreateGroupRequest{Name: "team"}).ConversationId
+	for _, text := range []string{"one", "tulips", "three", "four"} {
+		s.say("ann", team, text)
+	}
+	s.wantDamage("tulips")
+}
+
+func TestACopyDoesNotHideDamageToWhatATribeSaysAboutItself(t *testing.T) {
+	s := newTown(t)
+	do[*pb.CreateTribeResponse](s, "ann", "Tribes.Create", &pb.CreateTribeRequest{Name: "Harbour", Rules: "tulips"})
+	s.wantDamage("tulips")
+}
+
+// wantDamage writes ann's copy while the rows with a text cannot be read.
+func (s *town) wantDamage(text string) {
+	s.t.Helper()
+	policy, _ := entity.Profile("dev")
+	err := archive.Archive{Who: person("ann"), Language: "en", Source: func(look func(*entity.View)) error {
+		if out := s.reg.Look(badBlock{s.Rows(), text}, person("ann"), entity.Turn{Now: s.Now(), Policy: &policy}, look); out.Err != nil {
+			return out.Err
+		}
+		return nil
+	}}.Write(io.Discard)
+	if err == nil {
+		s.t.Error("the copy is written without an error, want the damage")
+	}
+}

@@ -1,0 +1,234 @@
+package archive
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/gateway/wire"
+	"kith/internal/legal"
+)
+
+// rows adds what an entity has about the person to a book.
+func (w *writer) rows(b *book, ref entity.Ref) error {
+	last := ""
+	for from, more := entity.Key(nil), true; more; more = from != nil {
+		var page []entity.ExportedRow
+		err := w.Source(func(v *entity.View) {
+			from = v.Export(ref, from, func(r entity.ExportedRow) { page = append(page, r) })
+		})
+		if err != nil {
+			return err
+		}
+		for _, r := range page {
+			if err := w.prepare(r); err != nil {
+				return err
+			}
+			if err := b.turn(); err != nil {
+				return err
+			}
+			if r.Table != last || !b.open {
+				b.begin(r)
+				last = r.Table
+			}
+			if err := b.row(r); err != nil {
+				return err
+			}
+		}
+	}
+	b.endSection()
+	return nil
+}
+
+// begin begins the section of a table.
+func (b *book) begin(r entity.ExportedRow) {
+	b.endSection()
+	title := capital(b.w.say(policies.TitleOf(r.Place)))
+	s := section{title: title, reason: b.w.say("Stored") + " " + b.w.say(r.Purpose), anchor: r.Table, page: b.page}
+	if !slices.ContainsFunc(b.sections, func(other section) bool { return other.anchor == s.anchor }) {
+		b.sections = append(b.sections, s)
+	}
+	b.html = b.html.raw(`<section id="`).text(s.anchor).raw(`"><h2>`).text(s.title).raw(`</h2><p class="soft">`).text(s.reason).raw("</p>")
+	b.open = true
+}
+
+func (b *book) endSection() {
+	if b.open {
+		b.html = b.html.raw("</section>")
+	}
+	b.open = false
+}
+
+// row adds a row to the page.
+func (b *book) row(r entity.ExportedRow) error {
+	text, err := wire.AppendJSON(nil, r.Row)
+	if err != nil {
+		return fmt.Errorf("encode a row of %s: %w", r.Table, err)
+	}
+	key := map[string]string{}
+	for _, p := range r.Key {
+		key[p.Name] = p.Value
+	}
+	b.data.Rows = append(b.data.Rows, row{r.Table, r.Place, r.Purpose, key, json.RawMessage(text)})
+	b.data.bytes += len(text) + len(r.Purpose)
+	before := len(b.html)
+	b.html = b.html.raw("<dl>")
+	empty := len(b.html)
+	for _, p := range r.Key {
+		if !slices.Contains(numbers, p.Name) {
+			b.html = b.html.raw("<dt>").text(b.w.label(p.Name)).raw(`</dt><dd dir="auto">`).text(b.w.keyValue(p)).raw("</dd>")
+		}
+	}
+	b.fields(r.Row.ProtoReflect())
+	if len(b.html) == empty {
+		b.html = b.html[:before] // Only programs can read it.
+		return nil
+	}
+	b.html = b.html.raw("</dl>")
+	return nil
+}
+
+// numbers are parts of keys that say nothing to people. They are in the JSON.
+var numbers = []string{"hour", "small", "user", "seq", "room", "number", "id"}
+
+// prepare learns the names that a row needs.
+func (w *writer) prepare(r entity.ExportedRow) error {
+	for _, p := range r.Key {
+		if id, err := strconv.ParseUint(p.Value, 10, entity.NumberBits); err == nil && p.Name == conversation {
+			if err := w.entitle(id); err != nil {
+				return err
+			}
+		}
+	}
+	return w.meet(named(r.Row.ProtoReflect())...)
+}
+
+// conversation is the name of a part of a key with the number of a conversation.
+const conversation = "conversation"
+
+// keyValue returns a part of a key for people.
+func (w *writer) keyValue(p entity.KeyPart) string {
+	switch p.Name {
+	case conversation:
+		id, _ := strconv.ParseUint(p.Value, 10, entity.NumberBits)
+		return w.titles[id]
+	case "act":
+		n, _ := strconv.Atoi(p.Value)
+		return w.constant(pb.Act_name[int32(n)])
+	}
+	return p.Value
+}
+
+// saysMuch reports whether a field says something to people. Numbers without a sign are positions,
+// counts and numbers of entities; lists have numbers of options.
+func saysMuch(f protoreflect.FieldDescriptor) bool {
+	switch f.Kind() {
+	case protoreflect.Uint64Kind, protoreflect.Fixed64Kind, protoreflect.BytesKind:
+		return false
+	case protoreflect.Uint32Kind:
+		return f.IsList()
+	}
+	return true
+}
+
+// fields adds the fields of a message that say something to people.
+func (b *book) fields(m protoreflect.Message) {
+	all := m.Descriptor().Fields()
+	for i := range all.Len() {
+		f := all.Get(i)
+		if !m.Has(f) || !saysMuch(f) {
+			continue
+		}
+		values := []protoreflect.Value{m.Get(f)}
+		if f.IsList() {
+			values = nil
+			for j := range m.Get(f).List().Len() {
+				values = append(values, m.Get(f).List().Get(j))
+			}
+		}
+		for _, v := range values {
+			if content, ok := v.Interface().(protoreflect.Message); ok && isContent(f) {
+				text := b.w.gist(&pb.MessageSent{Content: content.Interface().(*pb.Content)})
+				b.html = b.html.raw("<dt>").text(b.w.label("text")).raw(`</dt><dd dir="auto">`).text(text).raw("</dd>")
+				continue
+			}
+			if f.Message() != nil {
+				b.fields(v.Message())
+				continue
+			}
+			b.html = b.html.raw("<dt>").text(b.w.label(string(f.Name()))).raw(`</dt><dd dir="auto">`)
+			b.html = b.w.value(b.html, f, v).raw("</dd>")
+		}
+	}
+}
+
+// isContent reports whether a field has the content of a message.
+func isContent(f protoreflect.FieldDescriptor) bool {
+	return f.Message() != nil && f.Message().FullName() == (&pb.Content{}).ProtoReflect().Descriptor().FullName()
+}
+
+// label returns the name of a field for people.
+func (w *writer) label(name string) string {
+	return capital(w.say(strings.ReplaceAll(name, "_", " ")))
+}
+
+func capital(words string) string {
+	first, size := utf8.DecodeRuneInString(words)
+	return string(unicode.ToUpper(first)) + words[size:]
+}
+
+// seconds is more than any Unix time in seconds, and less than one in milliseconds.
+const seconds = 1e11
+
+// value appends the value of a field.
+func (w *writer) value(m markup, f protoreflect.FieldDescriptor, v protoreflect.Value) markup {
+	switch f.Kind() {
+	case protoreflect.BoolKind:
+		return m.text(w.say("yes")) // Fields that are false are absent.
+	case protoreflect.Int64Kind:
+		if v.Int() < seconds {
+			return m.moment(v.Int() * 1000) // As in tokens.
+		}
+		return m.moment(v.Int())
+	case protoreflect.EnumKind:
+		if value := f.Enum().Values().ByNumber(v.Enum()); value != nil {
+			return m.text(w.constant(string(value.Name())))
+		}
+	case protoreflect.StringKind:
+		if isPerson(f) {
+			if v.String() != w.Who.User { // Their own id is stored about them, and not their name.
+				return m.text(w.name(v.String()))
+			}
+		}
+	}
+	return m.text(v.String())
+}
+
+// constant returns the name of a value of an enum for people.
+func (w *writer) constant(name string) string {
+	return w.say(strings.ToLower(strings.ReplaceAll(name, "_", " ")))
+}
+
+// isPerson reports whether a field has the id of a user.
+func isPerson(f protoreflect.FieldDescriptor) bool {
+	return f.Kind() == protoreflect.StringKind && slices.Contains([]protoreflect.Name{"user_id", "peer", "by"}, f.Name())
+}
+
+// named returns the people whom a row names.
+func named(m protoreflect.Message) (ids []string) {
+	m.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
+		if isPerson(f) && !f.IsList() {
+			ids = append(ids, v.String())
+		}
+		return true
+	})
+	return ids
+}

@@ -1,0 +1,136 @@
+package policies
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	_ "kith/actors/feature" // It declares the policy keys that tables name.
+	"kith/actors/pb"
+)
+
+func policy(t *testing.T) *entity.Policy {
+	p, ok := entity.Profile("kaliu")
+	if !ok {
+		t.Fatal("there is no profile kaliu")
+	}
+	return &p
+}
+
+func TestKithsOwnTermsAreWholeInEachLanguage(t *testing.T) {
+	terms, err := Load("", policy(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, v := range *terms {
+		var languages []string
+		for _, text := range v.Texts {
+			languages = append(languages, text.Language)
+			if strings.Contains(text.Text, "{{") || !strings.Contains(text.Text, "- ") {
+				t.Errorf("version %d in %s has no list of what is stored", v.Number, text.Language)
+			}
+		}
+		if got := strings.Join(languages, " "); got != "en ru zh" {
+			t.Errorf("version %d is in %s, want en ru zh", v.Number, got)
+		}
+	}
+}
+
+// Who adds a table also says in Russian and Chinese what it is for.
+func TestEachPurposeIsTranslated(t *testing.T) {
+	for _, language := range []string{"ru", "zh"} {
+		translate := Words(language)
+		missing := map[string]bool{}
+		for _, d := range data(policy(t)) {
+			for _, english := range []string{d.title, d.purpose} {
+				if translate(english) == english {
+					missing[english] = true
+				}
+			}
+		}
+		for _, english := range []string{withAccount, withConversation, withMessage, forDays} {
+			if translate(english) == english {
+				missing[english] = true
+			}
+		}
+		for english := range maps.Keys(missing) {
+			t.Errorf("internal/legal/words/%s.txt needs a line: %s = …", language, english)
+		}
+	}
+}
+
+func TestTheListNamesWhatIsStored(t *testing.T) {
+	p := policy(t)
+	entity.RequestWindow.Set(p, 5*24*time.Hour)
+	list := Stored("en", p)
+	for _, want := range []string{
+		"**As long as your account**", "- your profile: ", "to show others who the user is",
+		"**As long as the message**", "**For 6 days at most**\n\n- technical data: to answer a retried request",
+	} {
+		if !strings.Contains(list, want) {
+			t.Errorf("the list has no %q:\n%s", want, list)
+		}
+	}
+	easemob, _ := entity.Profile("easemob")
+	for _, want := range []string{"**For 180 days at most**\n\n- messages: ", "**For 365 days after the last use**\n\n- your devices: "} {
+		if list := Stored("en", &easemob); !strings.Contains(list, want) {
+			t.Errorf("the list of easemob has no %q:\n%s", want, list)
+		}
+	}
+	if strings.Contains(list, "to number tells") {
+		t.Error("the list has data that is about nobody")
+	}
+}
+
+func TestTheFolderOfAnOperator(t *testing.T) {
+	const from = "from = 2027-01-01\n"
+	for _, c := range []struct {
+		name  string
+		files map[string]string
+		want  string // in the error; empty: it is valid
+	}{
+		{"two versions", map[string]string{"1/version.toml": from, "1/de.md": "Hallo", "2/version.toml": "from = 2027-02-01\nmaterial = true", "2/de.md": "Hallo!"}, ""},
+		{"nothing", nil, "it has 0 versions"},
+		{"no text", map[string]string{"1/version.toml": from}, "1 has no text"},
+		{"no date", map[string]string{"1/version.toml": "material = true", "1/en.md": "a"}, "needs from"},
+		{"a typing error", map[string]string{"1/version.toml": from + "materiel = true", "1/en.md": "a"}, "needs from"},
+		{"no version file", map[string]string{"1/en.md": "a"}, "version.toml"},
+		{"an earlier second version", map[string]string{"1/version.toml": from, "1/en.md": "a", "2/version.toml": from, "2/en.md": "b"}, "must apply later"},
+		{"a book", map[string]string{"1/version.toml": from, "1/en.md": strings.Repeat("a", maxTextBytes+1)}, "too long"},
+		{"many paragraphs", map[string]string{"1/version.toml": from, "1/en.md": strings.Repeat("a\n\n", maxParagraphs+1)}, "too long"},
+	} {
+		folder := t.TempDir()
+		for name, text := range c.files {
+			path := filepath.Join(folder, name)
+			if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+				t.Fatal(err)
+			}
+			if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		terms, err := Load(folder, policy(t))
+		switch {
+		case c.want == "" && (err != nil || len(*terms) != 2 || !(*terms)[1].Material || (*terms)[0].Texts[0].Text != "Hallo"):
+			t.Errorf("%s: %v, %v", c.name, terms, err)
+		case c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)):
+			t.Errorf("%s: %v, want an error with %q", c.name, err, c.want)
+		}
+	}
+}
+
+func TestMessagesThatStayAreNotPromisedToGo(t *testing.T) {
+	policy, _ := entity.Profile("dev")
+	log := proto.GetExtension((&pb.Log{}).ProtoReflect().Descriptor().Options(), pb.E_Table).(*pb.Table)
+	for life, want := range map[time.Duration]string{entity.Unlimited: "As long as the conversation", 72 * time.Hour: "For 3 days at most"} {
+		if entity.MessageLife.Set(&policy, life); LifeOf(log, &policy) != want {
+			t.Errorf("messages live %v: %q, want %q", life, LifeOf(log, &policy), want)
+		}
+	}
+}

@@ -1,0 +1,315 @@
+package models_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+	"unicode/utf8"
+
+	"kith/internal/llm"
+	"kith/internal/llm/fake"
+)
+
+const (
+	key = "sk-the-key"
+	// secret is what misbehaving servers say. It must be in no error.
+	secret = "what-the-provider-said"
+)
+
+// connect returns a client of a stand-in. When the test ends, the server waits for its handlers: so each test also
+// checks that the client has hung up.
+func connect(t *testing.T, s *standin.Server, l models.Limits) *models.Client {
+	t.Helper()
+	s.Key = key
+	server := httptest.NewServer(s)
+	t.Cleanup(server.Close)
+	file := filepath.Join(t.TempDir(), "key")
+	if err := os.WriteFile(file, []byte(key+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c, err := models.New(models.Endpoint{URL: server.URL + "/" + secret + "/v1/", Model: "m", KeyFile: file}, l)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.Close)
+	return c
+}
+
+func scripted(h http.HandlerFunc) *standin.Server {
+	return &standin.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool { h(w, r); return true }}
+}
+
+func question(text string) models.Request {
+	return models.Request{Messages: []models.Message{{Role: "user", Content: text}}}
+}
+
+func chat(t *testing.T, c *models.Client, req models.Request) (string, models.Result, error) {
+	var text strings.Builder
+	r, err := c.Chat(t.Context(), req, func(piece string) error {
+		if piece == "" || !utf8.ValidString(piece) {
+			t.Errorf("piece = %q, want whole characters", piece)
+		}
+		text.WriteString(piece)
+		return nil
+	})
+	return text.String(), r, err
+}
+
+func piece(content string) string {
+	return `data: {"choices":[{"delta":{"content":"` + content + `"}}]}` + "\n\n"
+}
+
+const (
+	finished = `data: {"choices":[{"delta":{},"finish_reason":"stop"}]}` + "\n\n"
+	done     = "data: [DONE]\n\n"
+)
+
+// streams sends a beginning, and then the rest again and again until the client hangs up. Without a rest it ends.
+func streams(beginning string, rest ...string) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "text/event-stream")
+		fmt.Fprint(w, beginning)
+		for w.(http.Flusher).Flush(); len(rest) > 0 && r.Context().Err() == nil; w.(http.Flusher).Flush() {
+			if fmt.Fprint(w, rest[0]); rest[0] == "" {
+				<-r.Context().Done()
+			}
+		}
+	}
+}
+
+func answers(status int, kind, body string, fields ...string) http.HandlerFunc {
+	return func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", kind)
+		if len(fields) > 0 {
+			w.Header().Set(fields[0], fields[1])
+		}
+		w.WriteHeader(status)
+		fmt.Fprint(w, body)
+	}
+}
+
+func hangsUp(after http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		after(w, r)
+		panic(http.ErrAbortHandler)
+	}
+}
+
+// sameError compares errors, and checks that nothing of the provider is in them.
+func sameError(t *testing.T, got, want error) {
+	t.Helper()
+	var f, wanted *models.Failure
+	if errors.As(want, &wanted) && errors.As(got, &f) {
+		if f.Status != wanted.Status || f.Passing != wanted.Passing || f.RetryAfter != wanted.RetryAfter {
+			t.Errorf("failure = %#v, want %#v", f, wanted)
+		}
+	} else if !errors.Is(got, want) {
+		t.Errorf("error = %v, want %v", got, want)
+	}
+	if text := fmt.Sprintf("%v %#v", got, got); strings.Contains(text, secret) || strings.Contains(text, key) {
+		t.Errorf("error = %s, want nothing of the provider in it", text)
+	}
+}
+
+func TestServersThatMisbehave(t *testing.T) {
+	const jsonType, complaint = "application/json", `{"error":{"message":"` + secret + key + `"}}`
+	brokenOff, malformed := &models.Failure{Status: 200, Passing: true}, &models.Failure{Status: 200}
+	cases := []struct {
+		name   string
+		server http.HandlerFunc
+		text   string
+		err    error
+	}{
+		{"never stops", streams("", piece("aé")), strings.Repeat("aé", 33) + "a", models.ErrTooLarge},
+		{"the limit is inside a character", streams("", piece("世")), strings.Repeat("世", 33), models.ErrTooLarge},
+		{"exactly the limit", streams(piece(strings.Repeat("a", 100)) + done), strings.Repeat("a", 100), nil},
+		{"never stops thinking", streams("", `data: {"choices":[{"delta":{"reasoning_content":"hm"}}]}`+"\n\n"), "", models.ErrTooLarge},
+		{"never stops calling", streams("", `data: {"choices":[{"delta":{"tool_calls":[{}]}}]}`+"\n\n"), "", models.ErrTooLarge},
+		{"endless arguments", streams("", `data: {"choices":[{"delta":{"tool_calls":[{"index":0,"function":{"arguments":"a"}}]}}]}`+"\n\n"), "", models.ErrTooLarge},
+		{"no header", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }, "", models.ErrSilent},
+		{"falls silent", streams(piece("a"), ""), "a", models.ErrSilent},
+		{"only comments", streams(piece("a"), ": ping\n\n"), "a", models.ErrSilent},
+		{"only empty pieces", streams(piece("a"), piece("")), "a", models.ErrSilent},
+		{"the same call for ever", streams("", `data: {"choices":[{"delta":{"tool_calls":[{"index":0,"id":"a"}]}}]}`+"\n\n"), "", models.ErrSilent},
+		{"stays after the last piece", streams(piece("a")+finished, ""), "a", nil},
+		{"stays after the end", streams(piece("a")+done, ""), "a", nil},
+		{"no DONE", streams(piece("a") + finished), "a", nil},
+		{"other spellings", streams("\xef\xbb\xbfdata:{\"choices\":\r\ndata: [{\"delta\":{\"content\":\"a\\n\"}}],\"error\":null}\r\nid: 1\r\n\r\ndata:[DONE]"), "a\n", nil},
+		{"a second choice", streams(`data: {"choices":[{"index":1,"delta":{"content":"b"}}]}` + "\n\n" + piece("a") + done), "a", nil},
+		{"a refusal", streams(`data: {"choices":[{"delta":{"content":null,"refusal":"No."}}]}` + "\n\n" + done), "No.", nil},
+
+		{"broken JSON", streams(piece("a") + "data: {" + secret + "\n\n" + piece("b") + done), "a", malformed},
+		{"content of another type", streams(`data: {"choices":[{"delta":{"content":7}}]}` + "\n\n" + done), "", malformed},
+		{"an endless line", streams(piece("a")+"data: ", strings.Repeat("x", 1<<16)), "a", malformed},
+		{"an endless event", streams(piece("a"), "data: "+strings.Repeat("x", 1<<16)+"\n"), "a", malformed},
+		{"an error in the stream", streams(piece("a") + "data: " + complaint + "\n\n" + done), "a", brokenOff},
+		{"ends in the middle", streams(piece("a")), "a", brokenOff},
+		{"cut in a line", hangsUp(streams(piece("a") + `data: {"choi`)), "a", brokenOff},
+		{"cut before the header", hangsUp(func(http.ResponseWriter, *http.Request) {}), "", &models.Failure{Passing: true}},
+
+		{"an emoji in two halves", streams(piece(`a\ud83d`) + piece("") + piece(`\ude00b`) + done), "a😀b", nil},
+		{"an emoji in four bytes", streams(piece("a\xf0") + piece("\x9f") + piece("\x98") + piece("\x80b") + done), "a😀b", nil},
+		{"halves that stay alone", streams(piece(`\ud83da\ude00\ud83d`) + piece(`\ud83d\ude00`) + piece("\xf0\x9f") + piece("b") + done), "�a��😀�b", nil},
+		{"half an emoji at the end", streams(piece(`a\ud83d`) + done), "a�", nil},
+
+		{"401", answers(401, jsonType, complaint), "", &models.Failure{Status: 401}},
+		{"429", answers(429, jsonType, complaint, "Retry-After", "7"), "", &models.Failure{Status: 429, Passing: true, RetryAfter: 7 * time.Second}},
+		{"429 for ever", answers(429, jsonType, complaint, "Retry-After", "99999999999"), "", &models.Failure{Status: 429, Passing: true, RetryAfter: time.Hour}},
+		{"500", answers(500, "text/html", secret), "", &models.Failure{Status: 500, Passing: true}},
+		{"a redirect", answers(307, "text/html", secret, "Location", "/v1/chat/completions"), "", &models.Failure{Status: 307}},
+		{"a page of HTML", answers(200, "text/html", "<h1>"+secret), "", malformed},
+		{"HTML that says it is JSON", answers(200, jsonType, "<h1>"+secret), "", malformed},
+		{"JSON without an answer", answers(200, jsonType, "{}"), "", malformed},
+		{"an error with 200", answers(200, jsonType, complaint), "", brokenOff},
+		{"a whole reply", answers(200, jsonType, `{"choices":[{"message":{"content":"whole"},"finish_reason":"stop"}]}`), "whole", nil},
+	}
+	for _, c := range cases {
+		t.Run(c.name, func(t *testing.T) {
+			l := models.Limits{Bytes: 100, Total: time.Minute}
+			if c.err == models.ErrSilent || strings.HasPrefix(c.name, "stays") {
+				l.Silence = time.Second
+				t.Parallel()
+			}
+			s := scripted(c.server)
+			text, r, err := chat(t, connect(t, s, l), question("hello"))
+			if sameError(t, err, c.err); text != c.text || (r.Finish == "") != (err != nil) || len(s.Requests()) != 1 {
+				t.Errorf("text = %q, result = %+v after %d requests, want %q after one", text, r, len(s.Requests()), c.text)
+			}
+		})
+	}
+}
+
+func TestALineOfAGigabyteIsNotRead(t *testing.T) {
+	var sent atomic.Int64
+	t.Cleanup(func() { // After the server has ended.
+		if sent.Load() > 64<<20 {
+			t.Errorf("the server could send %d bytes, want only what fits into buffers", sent.Load())
+		}
+	})
+	c := connect(t, scripted(func(w http.ResponseWriter, r *http.Request) {
+		streams("data: ")(w, r)
+		for err := error(nil); err == nil && sent.Add(1<<16) < 1<<30; {
+			_, err = io.WriteString(w, strings.Repeat("x", 1<<16))
+		}
+	}), models.Limits{})
+	_, _, err := chat(t, c, question("hello"))
+	sameError(t, err, &models.Failure{Status: 200})
+}
+
+func TestAnAnswerThatDripsEndsInTime(t *testing.T) {
+	text, r, err := chat(t, connect(t, &standin.Server{Pace: time.Millisecond}, models.Limits{Total: time.Second}), question("never stop"))
+	if sameError(t, err, models.ErrTooLong); !strings.HasPrefix(text, standin.Preface+" 1 2") || r.CompletionTokens == 0 || r.PromptTokens == 0 {
+		t.Errorf("text = %.50q, result = %+v, want the beginning and estimated tokens", text, r)
+	}
+}
+
+func TestASlowReaderIsNotASilentModel(t *testing.T) {
+	const silence = 500 * time.Millisecond
+	c, first := connect(t, &standin.Server{Pace: time.Millisecond}, models.Limits{Silence: silence}), true
+	_, err := c.Chat(t.Context(), question("count to 3"), func(string) error {
+		if first {
+			first = false
+			<-time.After(2 * silence)
+		}
+		return nil
+	})
+	sameError(t, err, nil)
+}
+
+func TestTheCallerCanEndAnAnswer(t *testing.T) {
+	c, enough := connect(t, standin.New(), models.Limits{}), errors.New("enough")
+	_, err := c.Chat(t.Context(), question("never stop"), func(string) error { return enough })
+	sameError(t, err, enough)
+	ctx, cancel := context.WithCancelCause(t.Context())
+	pieces := 0
+	_, err = c.Chat(ctx, question("never stop"), func(string) error { pieces++; cancel(enough); return nil })
+	if sameError(t, err, enough); pieces != 1 {
+		t.Errorf("pieces = %d, want none after the end", pieces)
+	}
+}
+
+func TestOnlyTheRequestAndTheKeyLeave(t *testing.T) {
+	s := standin.New()
+	req := models.Request{MaxTokens: 50, Messages: []models.Message{
+		{Role: "user", Content: `{"source":1,"from":"Ann","text":"The ferry leaves at nine"}` + "\n" + `{"source":2,"from":"Bob","text":"Bring tea"}`},
+		{Role: "user", Content: "When is the ferry?"},
+	}}
+	text, r, err := chat(t, connect(t, s, models.Limits{}), req)
+	if want := standin.Preface + " This is closest to your question:\n\nAnn: “The ferry leaves at nine” [1]"; text != want || err != nil {
+		t.Errorf("answer = %q, %v, want %q", text, err, want)
+	}
+	if want := (models.Result{Finish: "stop", PromptTokens: 11, CompletionTokens: 19}); !reflect.DeepEqual(r, want) {
+		t.Errorf("result = %+v, want %+v", r, want)
+	}
+	left := s.Requests()[0]
+	messages, _ := json.Marshal(req.Messages)
+	if want := `{"model":"m","messages":` + string(messages) + `,"max_tokens":50,"stream":true,"stream_options":{"include_usage":true}}`; string(left.Body) != want {
+		t.Errorf("body = %s, want %s", left.Body, want)
+	}
+	left.Header.Del("Content-Length")
+	if want := (http.Header{"Authorization": {"Bearer " + key}, "Content-Type": {"application/json"}, "User-Agent": {"Kith"}}); !reflect.DeepEqual(left.Header, want) {
+		t.Errorf("header = %v, want %v", left.Header, want)
+	}
+}
+
+func TestCallsOfToolsArePutTogether(t *testing.T) {
+	req := question(`weather {"city":"Tromsø","days":2} and clock {"zone":"😀"}`)
+	req.Tools = []models.Tool{{Function: models.Function{Name: "weather"}}, {Function: models.Function{Name: "clock"}}, {Function: models.Function{Name: "other"}}}
+	_, r, err := chat(t, connect(t, standin.New(), models.Limits{}), req)
+	want := `tool_calls [{call_1_0 function {weather {"city":"Tromsø","days":2}}} {call_1_1 function {clock {"zone":"😀"}}}] <nil>`
+	if got := fmt.Sprint(r.Finish, " ", r.ToolCalls, err); got != want {
+		t.Errorf("result = %s, want %s", got, want)
+	}
+}
+
+func TestAThousandAnswersStreamAtOnce(t *testing.T) {
+	const streams = 1000
+	var arrived atomic.Int32
+	all := make(chan struct{})
+	c := connect(t, &standin.Server{Forgetful: true, Script: func(_ int, _ http.ResponseWriter, r *http.Request) bool {
+		if arrived.Add(1) == streams {
+			close(all)
+		}
+		select {
+		case <-all:
+		case <-r.Context().Done():
+		}
+		return false
+	}}, models.Limits{})
+	var wg sync.WaitGroup
+	for i := range streams {
+		wg.Go(func() {
+			want := fmt.Sprint("this is ", i)
+			if text, _, err := chat(t, c, question("repeat: "+want)); text != want || err != nil {
+				t.Errorf("answer = %q, %v, want %q", text, err, want)
+			}
+		})
+	}
+	wg.Wait()
+}
+
+func TestAModelReadsNoLettersThatPeopleAndRulesCannotSee(t *testing.T) {
+	bodies := make(chan string, 1)
+	c := connect(t, scripted(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body) // A part fails the test.
+		bodies <- string(body)
+	}), models.Limits{})
+	req := question("he\U000E0062\U000E0061\U000E0064\U000E0100llo ❤️ \\udb40\\udc62")
+	req.ResponseFormat = json.RawMessage(`{"title":"fo\uDB40\udc62rm"}`)
+	_, _, _ = chat(t, c, req) // The server gives no answer.
+	if got := <-bodies; !strings.Contains(got, `"hello ❤️ \\udb40\\udc62"`) || !strings.Contains(got, `"form"`) {
+		t.Errorf("the model got %+q, want only what can be seen", got)
+	}
+}

@@ -1,0 +1,187 @@
+// Package models is the client for servers that speak the OpenAI API: chat, embeddings, moderations and
+// transcriptions.
+//
+// The operator chooses the server, so it may be on a private network, but nothing that it sends is trusted. Every
+// wait and every size has a limit, redirects are not followed, and text is valid UTF-8 whatever arrives. No error
+// contains the key, the URL's path or anything that the server has sent, because its errors often repeat the question.
+//
+// The client is written by hand. Those of the providers decode each piece by itself, which turns an emoji that is
+// split over two pieces into two question marks, and they count a comment that keeps the connection alive as progress.
+package models
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"kith/internal/outbound"
+	"kith/storage/keyfile"
+)
+
+// An Endpoint says where a model is.
+type Endpoint struct {
+	// URL is the base of the API, which usually ends in /v1.
+	URL string `koanf:"url"`
+	// Model is the server's name for the model. A server with only one model may need none.
+	Model string `koanf:"model"`
+	// KeyFile has the key of the API, and only its owner can read it (mode 0600). Without it no key is sent.
+	KeyFile string `koanf:"key_file"`
+}
+
+// Validate reports what is wrong with e. The error begins with a key. It does not read the key file.
+func (e Endpoint) Validate() error {
+	u, err := url.Parse(e.URL)
+	switch {
+	case err != nil, u.Scheme != "http" && u.Scheme != "https", u.Hostname() == "":
+		return errors.New("url must be the base of an API, such as https://api.example.com/v1")
+	case u.User != nil, strings.ContainsAny(e.URL, "?#"):
+		return errors.New("url must have no password, query or fragment; put the key into key_file")
+	}
+	return nil
+}
+
+// Limits bound one request. A field that is zero has its default.
+type Limits struct {
+	// Silence bounds the wait for the next piece of an answer, and for the whole reply of Embed and Moderate. 30 s.
+	Silence time.Duration
+	// Total bounds a whole answer, and a transcription. 30 minutes.
+	Total time.Duration
+	// Bytes bounds the text of an answer together with its calls of tools, and a transcript. 128 KB.
+	Bytes int
+}
+
+const (
+	defaultSilence = 30 * time.Second
+	defaultTotal   = 30 * time.Minute
+	defaultBytes   = 128 << 10
+
+	// maxRetryAfter bounds the wait that a server can ask for.
+	maxRetryAfter = time.Hour
+)
+
+// The errors of the three limits. The text up to the limit was written.
+var (
+	ErrSilent   = errors.New("the model was silent for too long")
+	ErrTooLong  = errors.New("the model took too long")
+	ErrTooLarge = errors.New("the model's answer is too large")
+)
+
+// A Failure is every error of a provider except those of the limits.
+type Failure struct {
+	Status     int           // of the response; 0: there was none
+	Passing    bool          // another attempt may succeed: 408, 429, 5xx, the network, a stream that breaks off
+	RetryAfter time.Duration // the wait that the server asks for; 0: it did not say
+
+	reason string // our own words
+}
+
+func (f *Failure) Error() string {
+	return "the provider failed: " + cmp.Or(f.reason, "it answered "+strconv.Itoa(f.Status))
+}
+
+func brokenOff() *Failure {
+	return &Failure{Status: http.StatusOK, Passing: true, reason: "its reply broke off"}
+}
+
+func malformed(how string) *Failure {
+	return &Failure{Status: http.StatusOK, reason: "its reply " + how}
+}
+
+// A Client calls one model. Any number of goroutines may use it at once; each request has a connection of its own.
+type Client struct {
+	base      string
+	model     string
+	key       string
+	limits    Limits
+	transport *http.Transport
+}
+
+// New reads the key and returns a client. It makes no request.
+func New(e Endpoint, l Limits) (*Client, error) {
+	if err := e.Validate(); err != nil {
+		return nil, err
+	}
+	if l.Silence < 0 || l.Total < 0 || l.Bytes < 0 {
+		return nil, errors.New("the limits of a model must not be negative")
+	}
+	c := &Client{
+		base: strings.TrimRight(e.URL, "/"), model: e.Model, transport: outbound.NewTransport(true),
+		limits: Limits{cmp.Or(l.Silence, defaultSilence), cmp.Or(l.Total, defaultTotal), cmp.Or(l.Bytes, defaultBytes)},
+	}
+	c.transport.ResponseHeaderTimeout = 0 // A model may think before it sends a header. The Limits bound that.
+	c.transport.MaxIdleConnsPerHost = outbound.MaxIdleConnections
+	if e.KeyFile == "" {
+		return c, nil
+	}
+	text, err := keyfile.ReadPrivate(e.KeyFile)
+	if err != nil {
+		return nil, fmt.Errorf("read key_file: %w", err)
+	}
+	c.key = strings.TrimSpace(string(text))
+	if c.key == "" || strings.ContainsFunc(c.key, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		return nil, fmt.Errorf("key_file %s must have the key, and nothing else", e.KeyFile)
+	}
+	return c, nil
+}
+
+// Limits returns the limits of the client, with their defaults.
+func (c *Client) Limits() Limits { return c.limits }
+
+// Close closes the idle connections. Requests in progress end with their contexts.
+func (c *Client) Close() { c.transport.CloseIdleConnections() }
+
+// post sends a request once, and returns the response if its status is 200.
+func (c *Client) post(ctx context.Context, path, contentType string, body io.Reader, size int) (*http.Response, error) {
+	return c.send(ctx, http.MethodPost, path, contentType, body, size)
+}
+
+func (c *Client) send(ctx context.Context, method, path, contentType string, body io.Reader, size int) (*http.Response, error) {
+	req, err := http.NewRequestWithContext(ctx, method, c.base+path, body)
+	if err != nil {
+		return nil, &Failure{reason: "its URL cannot be used"} // The original error would contain the URL.
+	}
+	req.ContentLength = int64(size)
+	req.Header.Set("Content-Type", contentType)
+	req.Header.Set("User-Agent", "Kith")
+	req.Header["Idempotency-Key"] = nil // Not sent. With it, a request is repeated if the server has just closed an idle connection.
+	if c.key != "" {
+		req.Header.Set("Authorization", "Bearer "+c.key)
+	}
+	resp, err := c.transport.RoundTrip(req)
+	if err != nil {
+		_, why := outbound.Explain(err)
+		return nil, ended(ctx, &Failure{Passing: true, reason: why.Error()})
+	}
+	status := resp.StatusCode
+	if status == http.StatusOK {
+		return resp, nil
+	}
+	_ = resp.Body.Close() // Only the connection is lost.
+	passing := status == http.StatusRequestTimeout || status == http.StatusTooManyRequests || status >= http.StatusInternalServerError
+	return nil, &Failure{Status: status, Passing: passing, RetryAfter: outbound.RetryAfter(resp.Header, time.Now(), maxRetryAfter)}
+}
+
+// ended returns why a request has ended: a limit or its caller, or else the failure.
+func ended(ctx context.Context, failure error) error { return cmp.Or(context.Cause(ctx), failure) }
+
+// decode reads a whole reply of at most most bytes.
+func decode(ctx context.Context, body io.Reader, most int, into any) error {
+	text, err := io.ReadAll(io.LimitReader(body, int64(most)+1))
+	switch {
+	case err != nil:
+		return ended(ctx, brokenOff())
+	case len(text) > most:
+		return malformed("is too large")
+	case json.Unmarshal(text, into) != nil:
+		return malformed("is not the JSON of its API")
+	}
+	return nil
+}

@@ -1,0 +1,203 @@
+package review
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"kith/internal/legal/processors"
+	"kith/internal/llm"
+	"kith/internal/outbound"
+)
+
+const (
+	// attemptTimeout bounds one request to a remote reviewer.
+	attemptTimeout = 10 * time.Second
+	// The pause between attempts doubles from firstPause to longestPause.
+	firstPause   = 100 * time.Millisecond
+	longestPause = 5 * time.Second
+	// maxInquiryBytes bounds the text of a request, because models for moderation overlook or refuse the end of a long one.
+	// The parts of a longer text overlap by what is held back.
+	maxInquiryBytes = 16 << 10
+	overlapBytes    = heldChars * utf8.UTFMax
+	// maxVerdictBytes bounds the answer of a webhook.
+	maxVerdictBytes = 16 << 10
+	// strictScore is the score from which a text is blocked for minors, although the moderation endpoint has not flagged it.
+	strictScore = 0.25
+)
+
+// A remote is a reviewer on another server. Its errors contain nothing that the server has sent.
+type remote interface {
+	judge(context.Context, inquiry) (Verdict, error)
+	close()
+}
+
+// An inquiry is what a remote reviewer is asked.
+type inquiry struct {
+	Text      string    `json:"text"`
+	Direction direction `json:"direction"`
+	Strict    bool      `json:"strict"`
+}
+
+// ask returns the verdict of all remote reviewers.
+func (r *Reviewer) ask(ctx context.Context, q inquiry) (sum Verdict, err error) {
+	for rest := q.Text; ; rest = rest[runeStart(rest, len(q.Text)-overlapBytes):] {
+		q.Text = rest[:runeStart(rest, maxInquiryBytes)]
+		for _, remote := range r.remotes {
+			v, err := r.insist(ctx, remote, q)
+			if sum = sum.with(v); err != nil || sum.Blocked {
+				return sum, err
+			}
+		}
+		if len(q.Text) == len(rest) {
+			return sum, nil
+		}
+	}
+}
+
+// runeStart returns the last place up to a byte at which a text can be cut.
+func runeStart(text string, at int) int {
+	for back := 0; at < len(text) && back < utf8.UTFMax && !utf8.RuneStart(text[at]); back++ {
+		at--
+	}
+	return min(at, len(text))
+}
+
+// insist asks a reviewer until it gives a verdict, or the wait is over.
+func (r *Reviewer) insist(ctx context.Context, remote remote, q inquiry) (Verdict, error) {
+	giveUp := time.Now().Add(r.wait)
+	for pause := firstPause; ctx.Err() == nil; pause = min(2*pause, longestPause) {
+		attempt, cancel := context.WithTimeout(ctx, attemptTimeout)
+		v, err := remote.judge(attempt, q)
+		cancel()
+		left := time.Until(giveUp)
+		switch {
+		case err == nil:
+			return v, nil
+		case left <= 0 && ctx.Err() == nil:
+			// The cause is not wrapped, or the caller would take it for a failure of the model.
+			return Verdict{}, fmt.Errorf("%w: %s", ErrDown, err.Error())
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(min(pause, left)):
+		}
+		if r.still != nil && ctx.Err() == nil {
+			if err := r.still(); err != nil {
+				return Verdict{}, err
+			}
+		}
+	}
+	return Verdict{}, context.Cause(ctx)
+}
+
+// A moderator is an endpoint of the OpenAI API.
+type moderator struct{ client *models.Client }
+
+// moderated has the categories of that API, except self-harm. Their finer kinds follow after a slash.
+var moderated = []string{"sexual", "violence", "hate", "harassment", "illicit"}
+
+func (m moderator) close() { m.client.Close() }
+
+func (m moderator) judge(ctx context.Context, q inquiry) (Verdict, error) {
+	req := models.ModerateRequest{Text: q.Text}
+	if err := processors.Moderation.Admit(req); err != nil {
+		return Verdict{}, err
+	}
+	said, err := m.client.Moderate(ctx, req)
+	if err != nil {
+		return Verdict{}, fmt.Errorf("moderation: %w", err)
+	}
+	found := map[string]bool{}
+	for name, is := range said.Categories {
+		if kind, _, _ := strings.Cut(name, "/"); is || q.Strict && said.Scores[name] >= strictScore {
+			found[kind] = true
+		}
+	}
+	v := Verdict{SelfHarm: found["self-harm"]}
+	if v.SelfHarm && len(found) == 1 { // A person who speaks of it is not refused, unless they ask how.
+		v.Blocked, v.Category = q.Direction == answer || said.Categories["self-harm/instructions"], SelfHarm
+		return v, nil
+	}
+	if v.Blocked = said.Flagged || len(found) > 0; v.Blocked {
+		v.Category = "moderation"
+	}
+	for _, kind := range moderated {
+		if found[kind] {
+			v.Category = kind
+			break
+		}
+	}
+	return v, nil
+}
+
+// A webhook is a server of the tenant.
+type webhook struct {
+	hook       outbound.Webhook
+	transport  *http.Transport
+	categories map[string]Rule
+}
+
+func (w *webhook) close() { w.transport.CloseIdleConnections() }
+
+func (w *webhook) judge(ctx context.Context, q inquiry) (Verdict, error) {
+	body, err := w.post(ctx, q)
+	if err != nil {
+		return Verdict{}, fmt.Errorf("webhook: %w", err)
+	}
+	var said struct {
+		Blocked  *bool  `json:"blocked"`
+		SelfHarm bool   `json:"self_harm"`
+		Category string `json:"category"`
+	}
+	if json.Unmarshal(body, &said) != nil || said.Blocked == nil {
+		return Verdict{}, errors.New(`webhook: the answer is not JSON with "blocked"`)
+	}
+	v := Verdict{Blocked: *said.Blocked, SelfHarm: said.SelfHarm}
+	switch _, known := w.categories[said.Category]; {
+	case v.Blocked && known: // Any other name could be a piece of the text, and would be kept in the audit.
+		v.Category = said.Category
+	case v.SelfHarm:
+		v.Category = SelfHarm
+	case v.Blocked:
+		v.Category = "webhook"
+	}
+	return v, nil
+}
+
+func (w *webhook) post(ctx context.Context, q inquiry) ([]byte, error) {
+	now := time.Now()
+	body, err := json.Marshal(map[string]any{"type": "assistant.review", "timestamp": now.UTC().Truncate(time.Millisecond), "data": q})
+	if err = errors.Join(err, processors.Reviewer.Admit(q)); err != nil {
+		return nil, err
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, w.hook.URL, bytes.NewReader(body))
+	if err != nil {
+		return nil, errors.New("the URL cannot be used") // The original error would contain the URL.
+	}
+	req.Header.Set("Content-Type", "application/json")
+	if err := w.hook.Sign(req.Header, "review_"+rand.Text(), now, body); err != nil {
+		return nil, err
+	}
+	resp, err := w.transport.RoundTrip(req)
+	if err == nil {
+		defer resp.Body.Close()
+		body, err = io.ReadAll(io.LimitReader(resp.Body, maxVerdictBytes))
+	}
+	switch {
+	case err != nil:
+		_, err = outbound.Explain(err)
+		return nil, err
+	case resp.StatusCode != http.StatusOK:
+		return nil, fmt.Errorf("the endpoint answered %d", resp.StatusCode)
+	}
+	return body, nil
+}

@@ -1,0 +1,60 @@
+package node
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"kith/gateway/httpapi"
+	"kith/internal/config"
+	"kith/internal/service/signin"
+)
+
+// openDesk lets people sign in.
+func (n *Node) openDesk() error {
+	n.Desk = signin.New(signin.Deps{
+		Registry: n.Host.Registry, Node: n.Host, Secret: n.DB.Secret(), Steady: steady, Post: n.Webhooks.Post, Mailbox: n.Config.Mailbox, Log: n.Log,
+	})
+	if err := n.setAccounts(n.Config); err != nil {
+		return fmt.Errorf("sign-in: %w", err)
+	}
+	return nil
+}
+
+// setAccounts gives the Desk the settings and the keys of the tenants that have had accounts since the
+// start.
+func (n *Node) setAccounts(config settings.Config) error {
+	var errs []error
+	for name, t := range config.Tenants {
+		number, served := n.Host.Tenant(name)
+		if !served || !n.Config.HasAccounts(name) {
+			continue
+		}
+		key, err := n.Config.OwnKey(name)
+		maps, unread := signin.ReadNetworkMaps(t.SignIn.NetworkMaps)
+		if errs = append(errs, err, unread); err == nil && unread == nil {
+			n.Desk.Set(signin.Tenant{Config: t.SignIn, Name: name, Number: number, Policy: n.Host.Policy(number), Audience: t.Audience, Key: key, Maps: maps, Page: n.SignInURL})
+			n.inForce.change(name, func(is *settings.Tenant) { is.SignIn = t.SignIn })
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// sites returns the tenants with their addresses, in the order of their names.
+func (n *Node) sites() (all []httpapi.Site) {
+	tenants := n.shown.Load().Tenants
+	for _, name := range slices.Sorted(maps.Keys(tenants)) {
+		if number, served := n.Host.Tenant(name); served {
+			all = append(all, httpapi.Site{Tenant: number, URL: cmp.Or(tenants[name].SignIn.URL, n.HTTPURL())})
+		}
+	}
+	return all
+}
+
+// SignInURL returns the address of the web client with a name, because passkeys refuse an IP address.
+func (n *Node) SignInURL() string {
+	return strings.Replace(n.HTTPURL(), "//127.0.0.1:", "//localhost:", 1)
+}

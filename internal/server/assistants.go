@@ -1,0 +1,50 @@
+package node
+
+import (
+	"slices"
+
+	"kith/actors/entity"
+	"kith/internal/legal/processors"
+	"kith/internal/llm/moderation"
+	"kith/internal/service/assistants"
+	"kith/internal/service/translate"
+)
+
+// openAssistants prepares the answering of questions. It begins with Serve.
+func (n *Node) openAssistants(registry *entity.Registry) (err error) {
+	tenants := map[string]review.Config{}
+	for name, t := range n.Config.Tenants {
+		tenants[name] = t.Review
+	}
+	n.assist, err = assist.New(assist.Deps{
+		Registry: registry, Secret: n.DB.Secret(), Assistants: n.Config.Assistants, Tenants: tenants, Log: n.Log, Metrics: n.Metrics,
+		Reviewers: n.reviewersOf,
+	})
+	return err
+}
+
+// reviewersOf returns the names of a tenant's reviewers that are not on this machine, as its register has them.
+func (n *Node) reviewersOf(tenant entity.Tenant) (names []string) {
+	for _, p := range n.register(tenant).Parties {
+		if p.Use != processors.Moderation && p.Use != processors.Reviewer {
+			continue
+		}
+		if shown := p.Describe(func(english string) string { return english }); !shown.Local && !slices.Contains(names, shown.Name) {
+			names = append(names, shown.Name)
+		}
+	}
+	return names
+}
+
+// openTranslations lets people have messages translated and transcribed.
+func (n *Node) openTranslations() (err error) {
+	tenants := map[entity.Tenant]translate.Tenant{}
+	for name := range n.Config.Tenants {
+		number, _ := n.Host.Tenant(name) // All tenants got one at the start.
+		tenants[number] = n.Config.Translating(name)
+	}
+	n.translations, err = translate.New(translate.Deps{
+		Registry: n.Host.Registry, Node: n.Host, Depot: n.Depot, Register: n.register, Reviewer: n.assist.Reviewer, Steady: steady, Log: n.Log,
+	}, tenants)
+	return err
+}

@@ -1,0 +1,261 @@
+package node
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"kith/actors/cluster"
+	"kith/actors/entity"
+	feature "kith/actors/feature/files"
+	"kith/actors/host"
+	"kith/gateway/auth"
+	"kith/gateway/httpapi"
+	"kith/gateway/session"
+	"kith/internal/config"
+	"kith/internal/monitor"
+	"kith/internal/service/files"
+	"kith/storage"
+	"kith/storage/objects"
+)
+
+// This file has what the parts of a server do differently in a cluster.
+
+// Prepare lets an empty data folder join its cluster, or fetches the store for a node that is too far behind. It comes
+// before New, and waits for the other nodes until ctx ends.
+func Prepare(ctx context.Context, config settings.Config, log *slog.Logger) error {
+	keepFilesPrivate()
+	return cluster.Prepare(ctx, config.Cluster, config.ClusterFolders(), log)
+}
+
+// newHost returns what runs the calls. It does nothing before it is opened.
+func (n *Node) newHost(registry *entity.Registry, hub *session.Hub) *cluster.Node {
+	n.settingsHash = hashOfSettings(n.Config)
+	h := cluster.New(cluster.Config{
+		Settings: n.Config.Cluster, Folders: n.Config.ClusterFolders(), DB: n.DB, Version: Version, Sessions: hub,
+		Leads: n.lead, Yields: n.yield, Describe: func() cluster.About { return n.about(hub) },
+		Met: func() {
+			n.stock.doubts.Add(1)
+			select {
+			case n.met <- struct{}{}:
+			default: // keepUp has been told.
+			}
+		},
+		Fail: func(err error) { n.Failed <- err },
+	}, registry, n.Log)
+	n.tail = cluster.AtLeader(h, "tail", n.tailAtLeader)
+	return h
+}
+
+// overdueFor is how old a timer must be to hold up a new leader. Then the whole cluster was down.
+const overdueFor = 10 * time.Second
+
+func (n *Node) lead(ctx context.Context, h *host.Host) {
+	h.BeginTimers()
+	n.catchUp(ctx, h, h.Now().Add(-overdueFor))
+}
+
+// yield drops the work that the next leader begins again.
+func (n *Node) yield() {
+	n.Webhooks.Yield()
+	n.push.Yield()
+	n.assist.Yield()
+}
+
+func (n *Node) about(hub *session.Hub) cluster.About {
+	about := cluster.About{
+		Settings: n.settingsHash, FilesAt: n.stock.at.Load(), HasFiles: n.stock.whole(), Connections: hub.Sessions(), FreeBytes: n.DB.FreeBytes(),
+	}
+	for _, m := range n.Console.Monitor.Marks() {
+		if m.What == monitor.Backup {
+			about.Backup = m.At
+		}
+	}
+	return about
+}
+
+// hashOfSettings covers what a Step or a token depends on, the bucket for files, and whether the leader calls a webhook, a scanner or push services.
+func hashOfSettings(config settings.Config) string {
+	flat, hash := settings.Flat(config), sha256.New()
+	for _, key := range slices.Sorted(maps.Keys(flat)) {
+		parts := strings.Split(key, ".")
+		if parts[0] == "assistants" || parts[0] == "tenants" && slices.Contains([]string{"profile", "policy", "accounts", "audience", "keys"}, parts[2]) {
+			fmt.Fprintln(hash, key, flat[key])
+		}
+		if parts[0] == "tenants" && slices.Contains([]string{"webhook", "scanner", "push"}, parts[2]) {
+			fmt.Fprintln(hash, key, fmt.Sprint(flat[key]) != "") // Addresses and paths may differ between machines.
+		}
+	}
+	fmt.Fprintln(hash, config.Files.S3.Bucket)
+	return fmt.Sprintf("%x", hash.Sum(nil)[:4])
+}
+
+// deriveKeys gives a tenant that is new to a cluster the same key on all nodes, whichever starts first.
+func (n *Node) deriveKeys() (err error) {
+	for name := range n.Config.Tenants {
+		if seed := n.Host.SharedKey("key of tenant " + name); seed != nil && !n.Config.HasHadOwnKey(name) {
+			err = errors.Join(err, auth.MakeOwnKeyFrom(auth.OwnKeyPath(n.Config.DataDir, name), seed))
+		}
+	}
+	return err
+}
+
+// shareLinks lets a link to a file work on every node.
+func (n *Node) shareLinks() error {
+	if key := n.Host.SharedKey("links to files"); key != nil {
+		return n.Door.ShareLinks(key)
+	}
+	return nil
+}
+
+// A stock says whether a node has all files.
+type stock struct {
+	doubts, answered atomic.Uint64 // counts the occasions on which it may have missed one; and those that a look has followed
+	at               atomic.Uint64 // as cluster.About.FilesAt
+}
+
+func (s *stock) whole() bool { return s.at.Load() > 0 && s.answered.Load() == s.doubts.Load() }
+
+// take returns what to call when a look has found or fetched all files.
+func (s *stock) take(doubts, entry uint64) (hasAll func()) {
+	return func() {
+		s.at.Store(entry)
+		s.answered.Store(doubts)
+	}
+}
+
+// The rest after a look at all files is ten times as long as the look, within these bounds. Operators wait for the next one.
+const leastKeepUpRest, maxKeepUpRest = 500 * time.Millisecond, 10 * time.Second
+
+// keepUp gets the files and the erasures that this node has missed, and deletes the files that others have deleted
+// meanwhile: whenever it meets another node, and every hour. It ends when the node stops.
+func (n *Node) keepUp() {
+	ctx, cancel := n.untilDraining()
+	defer cancel()
+	for wait := tidyEvery; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-n.met:
+		case <-time.After(wait):
+		}
+		if !n.Host.Clustered() {
+			continue
+		}
+		doubts := n.stock.doubts.Load()
+		began, err := time.Now(), n.Host.CatchUp()
+		if wait = time.Second; err != nil {
+			continue
+		}
+		if wait, err = tidyEvery, errors.Join(n.Erasures.share(), n.mendFiles(ctx, doubts)); err != nil && ctx.Err() == nil {
+			wait = time.Minute
+			n.Log.Warn("this node may lack files, or have some that were deleted; that is tried again in a minute", "error", err)
+		}
+		n.linger(min(max(leastKeepUpRest, 10*time.Since(began)), maxKeepUpRest))
+	}
+}
+
+// mendFiles makes the folder of objects what the rows say. doubts are those from before the rows caught up.
+func (n *Node) mendFiles(ctx context.Context, doubts uint64) error {
+	hasAll := n.stock.take(doubts, n.Host.Applied())
+	if n.Config.Files.S3.Set() {
+		hasAll()
+		return n.Depot.DeleteLeftovers(n.unfinishedUploads)
+	}
+	fetched, failed := int64(0), error(nil)
+	err := feature.Objects(n.Host.Registry, n.DB, func(o feature.Object) error {
+		if o.Bytes == 0 {
+			return ctx.Err()
+		}
+		switch got, err := n.mendObject(ctx, o); {
+		case errors.Is(err, objects.ErrNotFound): // It was deleted meanwhile, or `kith files check` reports it.
+		case err != nil:
+			failed = err
+		case got:
+			fetched++
+		}
+		return ctx.Err()
+	})
+	if err == nil && failed == nil {
+		hasAll()
+	}
+	settled := time.Now()
+	if err == nil {
+		err = n.Host.CatchUp() // A node that is behind would take new objects for deleted ones.
+	}
+	if err != nil {
+		return err
+	}
+	checked, err := n.checkFiles(true, settled)
+	if fetched+checked.Deleted > 0 {
+		n.Log.Info("the files of this node are those of the cluster again", "fetched", fetched, "deleted", checked.Deleted)
+	}
+	return errors.Join(failed, err, n.Depot.DeleteLeftovers(n.unfinishedUploads))
+}
+
+// mendObject gets an object from another node, if it is missing here or known to be damaged.
+func (n *Node) mendObject(ctx context.Context, o feature.Object) (fetched bool, err error) {
+	name, bytes := files.Name(o.Tenant, o.Name), int64(o.Bytes)
+	if !n.Depot.Changed(name) || o.Has == nil {
+		return n.files.Fetch(ctx, name, bytes, o.Has)
+	}
+	if err := n.files.Replace(ctx, name, bytes, o.Has); err != nil {
+		return false, err
+	}
+	return true, n.Depot.Reread(name, bytes, o.Has, &files.Finding{}) // This ends the warning.
+}
+
+// Cluster implements httpapi.Admin.
+func (o Operator) Cluster(req httpapi.ClusterRequest) (answer any, err error) {
+	switch req.Do {
+	case httpapi.ClusterInvite:
+		if o.Config.Rehearsal {
+			return nil, entity.Errorf(entity.Conflict, "a rehearsal cannot be part of a cluster")
+		}
+		invitation, err := o.Host.Invite(req.Listen)
+		if err == nil {
+			err = o.shareLinks()
+		}
+		return httpapi.Invitation{Join: invitation}, err
+	case httpapi.ClusterCheck:
+		return o.Host.Compare()
+	case httpapi.ClusterRemove:
+		err = o.Host.Remove(req.Name)
+	case httpapi.ClusterLead:
+		err = o.Host.GiveLead(req.Name)
+	case "":
+		return o.Host.StatusNow(), nil
+	default:
+		return nil, entity.Errorf(entity.Invalid, "do is one of invite, check, remove and lead")
+	}
+	if err == nil {
+		_ = o.Host.CatchUp() // So that the status shows it. A node that has removed itself cannot.
+	}
+	return o.Host.StatusNow(), err
+}
+
+// here is for the followers of the journal, which run on the leader: their queries need not ask the other nodes.
+type here struct{ *cluster.Node }
+
+// Submit implements inward.Submitter.
+func (h here) Submit(c *entity.Call, done func(entity.Result)) { h.SubmitHere(c, done) }
+
+// Recover makes the data folder of a stopped node a cluster of one, if agree returns nil.
+func Recover(config settings.Config, log *slog.Logger, agree func(cluster.Recovery) error) error {
+	keepFilesPrivate()
+	if is, _ := storage.IsStore(config.ClusterFolders().Store); !is { // Opening would create one.
+		return fmt.Errorf("%s has no store; name the data folder of the node that is left", config.DataDir)
+	}
+	db, err := config.OpenStore(log)
+	if err != nil {
+		return err
+	}
+	return errors.Join(cluster.Recover(context.Background(), config.Cluster, config.ClusterFolders(), db, log, agree), db.Close())
+}

@@ -1,0 +1,95 @@
+package node
+
+import (
+	"cmp"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"kith/actors/entity"
+	"kith/gateway/httpapi"
+	"kith/internal/config"
+	"kith/internal/datadir"
+	"kith/internal/monitor"
+	"kith/internal/service/console"
+	"kith/web"
+)
+
+// openConsole is called when all metrics are registered.
+func (n *Node) openConsole(socket string) httpapi.Console {
+	machine, _ := os.Hostname() // It is only shown.
+	n.shown.Store(new(n.Config))
+	n.Console = &console.Console{
+		Server: console.Server{
+			Name: cmp.Or(n.Config.Cluster.Name, machine), Version: Version, Started: time.Now().UTC(), Tenants: slices.Sorted(maps.Keys(n.Config.Tenants)), Socket: socket, Mailbox: n.Config.Mailbox != nil,
+		},
+		Host: n.Host, Admin: Operator{n}, Notices: n.Notices, Log: n.logged, Webhooks: n.Webhooks, Depot: n.Depot, BackupDir: n.BackupDir, Settings: n.settings, Mailbox: n.Config.Mailbox,
+		Monitor: monitor.Open(filepath.Join(n.Config.DataDir, datadir.FiguresFile), n.Metrics, n.Log, time.Now),
+	}
+	return httpapi.Console{Files: web.Console(), Questions: n.Console.Questions(), Now: steady}
+}
+
+// Notices returns what is wrong with the process and its configuration.
+func (n *Node) Notices() (all []monitor.Notice) {
+	for _, check := range n.checks() {
+		if err := check.Ready(); err != nil {
+			all = append(all, monitor.Notice{What: "The check “" + check.Name + "” fails", Why: "It says: " + err.Error() + ".", Page: "log"})
+		}
+	}
+	if n.backupFailed.Load() {
+		all = append(all, monitor.Notice{What: "The last backup has failed", Why: "The log says why.", Page: "log"})
+	}
+	if n.ReloadFailed.Load() {
+		all = append(all, monitor.Notice{What: "Some changed settings are not in effect", Why: "They had an error at the last SIGHUP. The log names them.", Page: "configuration"})
+	}
+	if later := n.restartDue.Load(); later != nil && len(*later) > 0 {
+		all = append(all, monitor.Notice{What: "Some changed settings need a restart", Why: strings.Join(*later, ", "), Page: "configuration"})
+	}
+	for _, warning := range n.Host.Status().Warnings {
+		what, why, _ := strings.Cut(warning, ". ")
+		all = append(all, monitor.Notice{What: strings.TrimSuffix(what, "."), Why: why, Page: "cluster"})
+	}
+	return append(all, n.remains()...)
+}
+
+// urlPath finds what follows the host of an address. Some webhooks have their secret there.
+var urlPath = regexp.MustCompile(`(://[^/?"]+)[/?].*"`)
+
+// settings returns the configuration that is in effect, and what waits for a restart.
+func (n *Node) settings() (all []console.Setting) {
+	latest := *n.shown.Load()
+	var profiles []string
+	for name, t := range n.Config.Tenants {
+		profiles = append(profiles, "tenants."+name+".profile="+t.Profile)
+	}
+	plain, _ := settings.Load(settings.Flags{Set: profiles}, nil) // It has only profiles that the server has accepted.
+	started, read, defaults := settings.Flat(n.Config), settings.Flat(latest), settings.Flat(plain)
+	keys := slices.AppendSeq(slices.Collect(maps.Keys(started)), maps.Keys(read))
+	slices.Sort(keys)
+	for _, key := range slices.Compact(keys) {
+		s, parts := console.Setting{Key: key, Value: started[key]}, strings.Split(key, ".")
+		ofTenant := parts[0] == "tenants"
+		ofPolicy := ofTenant && parts[2] == "policy"
+		switch {
+		case !ofPolicy && (!ofTenant || n.Config.Tenants[parts[1]].Profile != "") && reloadable(n.Config, latest, parts):
+			s.Value = read[key]
+		case read[key] != s.Value:
+			s.Next = read[key]
+		}
+		if defaults[key] != s.Value {
+			s.Default = cmp.Or(defaults[key], `""`)
+		}
+		if strings.HasSuffix(key, ".url") {
+			s.Value, s.Next = urlPath.ReplaceAllString(s.Value, `$1/…"`), urlPath.ReplaceAllString(s.Next, `$1/…"`)
+		}
+		if ofPolicy {
+			s.About = parts[3] + " " + entity.PolicyKeyOf(parts[3]).About
+		}
+		all = append(all, s)
+	}
+	return all
+}

@@ -1,0 +1,59 @@
+package node
+
+import (
+	"fmt"
+	"syscall"
+
+	"kith/actors/cluster"
+	"kith/gateway/httpapi"
+	"kith/internal/config"
+	"kith/internal/service/files"
+	"kith/internal/service/push"
+	"kith/internal/service/webhooks"
+	"kith/storage"
+	"kith/storage/objects"
+)
+
+// spareFiles is the number of file descriptors that are not counted one by one: for logs of
+// the store, files that it is writing, listeners, and Go itself.
+const spareFiles = 500
+
+// MostConnections returns the highest max_connections with which a server starts, under this process's limit of open files.
+func MostConnections(c settings.Config) (int, error) {
+	var limit syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
+		return 0, fmt.Errorf("read the limit of open files: %w", err)
+	}
+	return min(int(min(limit.Cur, 1<<30))-otherFiles(c), settings.MostConnections), nil
+}
+
+// otherFiles returns how many file descriptors everything except the sockets may need, so
+// that connections of clients can never use these.
+func otherFiles(c settings.Config) (n int) {
+	for name, t := range c.Tenants {
+		n += c.Translating(name).Connections()
+		if c.HasAccounts(name) {
+			n += t.SignIn.Connections()
+		}
+	}
+	for _, a := range c.Assistants {
+		n += a.Connections()
+	}
+	if c.Cluster.Listen != "" || c.ClusterFolders().IsMember() { // A server that founds one while it runs has the spare ones.
+		n += cluster.Descriptors
+	}
+	return n + depotFiles(c) + c.HTTP.MaxConns + httpapi.InternalConns + webhooks.MaxConnections + push.MaxConnections + storage.DefaultMaxOpenFiles + indexFiles + spareFiles
+}
+
+// depotFiles returns how many file descriptors the depot may need.
+func depotFiles(c settings.Config) (n int) {
+	for _, t := range c.Tenants {
+		if t.Scanner.URL != "" {
+			n += files.MaxScans
+		}
+	}
+	if c.Files.S3.Set() {
+		n += objects.MaxS3Connections
+	}
+	return n + files.Descriptors(c.MaxTransfers())
+}

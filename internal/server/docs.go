@@ -1,0 +1,21 @@
+package node
+
+import (
+	"kith/actors/entity"
+	"kith/docs"
+	"kith/gateway/httpapi"
+	"kith/internal/config"
+)
+
+// docsOf returns the documentation of a server with this configuration, or nil if it is turned off.
+func docsOf(c settings.Config, registry *entity.Registry) httpapi.Docs {
+	if !c.Docs {
+		return nil
+	}
+	server := docs.Server{Registry: registry, Development: c.PublicDoor() == "" && len(c.TrustedProxies) == 0}
+	for _, t := range c.Tenants {
+		server.Policies = append(server.Policies, &t.Policy)
+		server.Development = server.Development && t.Policy.Name == settings.DemoProfile
+	}
+	return docs.Files(server)
+}

@@ -1,0 +1,144 @@
+package node
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"slices"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/gateway/httpapi"
+	"kith/internal/export"
+	"kith/internal/service/files"
+)
+
+// Exporter implements httpapi.Exporter.
+type Exporter struct{ *Node }
+
+// Permit implements httpapi.Exporter.
+func (e Exporter) Permit(who entity.Caller) error { return e.take(who, &pb.TakeExportRequest{}) }
+
+// Export implements httpapi.Exporter.
+func (e Exporter) Export(to io.Writer, who entity.Caller, language string, allowed func() error) error {
+	return e.write(to, who, language, func(v *entity.View) error {
+		if err := allowed(); err != nil {
+			return err
+		}
+		now, err := entity.Ask[*pb.ExportedResponse](v, &pb.ExportedRequest{})
+		if err == nil && now.Times == nil {
+			err = errors.New("the copy was stopped")
+		}
+		return err
+	})
+}
+
+// take tells a person's devices about a copy, or returns why there is none.
+func (n *Node) take(who entity.Caller, req *pb.TakeExportRequest) error {
+	_, err := n.CallAs(who, "Accounts.TakeExport", req)
+	return err
+}
+
+const (
+	// busyPause and busyTries are how long an export waits if the server has too many queries. 30 s.
+	busyPause = 250 * time.Millisecond
+	busyTries = 120
+)
+
+// write writes the copy of everything about a person. It calls allowed for each page.
+func (n *Node) write(to io.Writer, who entity.Caller, language string, allowed func(v *entity.View) error) error {
+	if !slices.Contains(archive.Languages, language) {
+		language = archive.Languages[0]
+	}
+	source := func(look func(v *entity.View)) error {
+		var refused error
+		err := n.patiently(func() error {
+			if busy := n.Host.Look(who, func(v *entity.View) {
+				if refused = allowed(v); refused == nil {
+					look(v)
+				}
+			}); busy != nil {
+				return busy
+			}
+			return nil
+		}, isBusy)
+		return cmp.Or(err, refused)
+	}
+	fetch := func(place *pb.FilePlace) (*archive.Fetched, error) {
+		return n.fetchForCopy(who, place, func() error { return source(func(*entity.View) {}) })
+	}
+	return archive.Archive{Who: who, Language: language, At: n.Host.Now(), Source: source, Fetch: fetch}.Write(to)
+}
+
+// fetchForCopy opens a file as a download does. It waits for a place among the transfers, but not for a store
+// that is down. allowed is called twice a second.
+func (n *Node) fetchForCopy(who entity.Caller, place *pb.FilePlace, allowed func() error) (fetched *archive.Fetched, err error) {
+	err = n.patiently(func() error {
+		f, err := n.Depot.Find(who, place, files.Whole)
+		if err != nil {
+			return err
+		}
+		body, err := f.Open(0, f.Bytes, allowed)
+		if err == nil {
+			fetched = &archive.Fetched{ReadCloser: losable{body}, Kind: f.Kind, Mime: f.Mime, Name: f.Name}
+		}
+		return err
+	}, func(err error) bool { return isBusy(err) && n.Depot.Warning() == nil })
+	if errors.Is(err, files.ErrLost) {
+		err = archive.ErrLost
+	}
+	return fetched, err
+}
+
+// A losable is a file for a copy, which may turn out to be damaged at its end.
+type losable struct{ io.ReadCloser }
+
+// Read implements io.Reader.
+func (l losable) Read(b []byte) (int, error) {
+	n, err := l.ReadCloser.Read(b)
+	if errors.Is(err, files.ErrLost) {
+		err = archive.ErrLost
+	}
+	return n, err
+}
+
+// patiently calls try again while its error is one that passes.
+func (n *Node) patiently(try func() error, passes func(error) bool) (err error) {
+	for range busyTries {
+		if err := n.running(); err != nil {
+			return err
+		}
+		if err = try(); err == nil || !passes(err) {
+			break
+		}
+		time.Sleep(busyPause)
+	}
+	return err
+}
+
+func isBusy(err error) bool {
+	code := entity.Public(err).Code
+	return code == entity.Overloaded || code == entity.Exhausted
+}
+
+// Permit implements httpapi.Admin.
+func (o Operator) Permit(req httpapi.ExportRequest) (who entity.Caller, err error) {
+	if who, err = o.Person(req.Tenant, req.User); err != nil {
+		return who, err
+	}
+	if err := o.take(who, &pb.TakeExportRequest{Operator: true, Silent: req.Silent}); err != nil {
+		return who, err
+	}
+	o.Log.Warn("an operator exports everything about a user", "user", who.Ref().String(), "silent", req.Silent)
+	return who, nil
+}
+
+// Export implements httpapi.Admin.
+func (o Operator) Export(to io.Writer, who entity.Caller, language string) error {
+	err := o.write(to, who, language, func(*entity.View) error { return nil })
+	if err != nil {
+		o.Log.Warn("an operator's export has broken off", "user", who.Ref().String(), "error", err)
+	}
+	return err
+}

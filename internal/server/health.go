@@ -1,0 +1,81 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"kith/gateway/httpapi"
+	"kith/internal/monitor"
+)
+
+// FilesCheck is the check that warns while the store of files fails.
+const FilesCheck = "files"
+
+// checks returns the checks of /readyz.
+func (n *Node) checks() []httpapi.Check {
+	return append([]httpapi.Check{
+		{Name: "serving", Ready: n.running},
+		{Name: "cluster", Ready: n.Host.Ready},
+		{Name: "disk", Ready: func() error {
+			if n.DB.Low() {
+				return errors.New("the disk is nearly full: writes are refused")
+			}
+			return nil
+		}},
+		{Name: "store", Warns: true, Ready: n.damage},
+		{Name: "clock", Warns: true, Ready: func() error {
+			if n.Host.ClockOff() == 0 {
+				return nil
+			}
+			return errors.New("the machine's clock has jumped and is not used: see `kith clock`, and correct or accept it")
+		}},
+		{Name: "certificate", Warns: true, Ready: n.certs.Warning},
+		{Name: "erasures", Warns: true, Ready: n.Erasures.Warning},
+		{Name: FilesCheck, Warns: true, Ready: n.Depot.Warning},
+		{Name: "objects", Warns: true, Ready: n.Depot.LossWarning},
+		{Name: "uploads", Warns: true, Ready: n.Depot.RoomWarning},
+		{Name: "codes", Warns: true, Ready: n.Desk.Warning},
+	}, n.rehearsalChecks()...)
+}
+
+// damage returns an error if the store is known to be damaged.
+func (n *Node) damage() error {
+	if bad := n.DB.Damaged(); len(bad) > 0 {
+		return fmt.Errorf("parts of %s are damaged and cannot be read; stop the server and run kith verify, which says what is lost and what to do", strings.Join(bad, ", "))
+	}
+	return nil
+}
+
+// Two things can outlast an erasure, and only the operator can prevent it: a user id that says who the
+// person was, and a backup.
+
+// backupLife is how long a backup should be kept at most. 30 d: people expect to be gone from backups within a month.
+const backupLife = 30 * 24 * time.Hour
+
+const personalWhy = "A bare user id can outlast an erasure, for example in the blocks of others. Give people random ids."
+
+// personalIDs warns once of a tenant whose user ids are mail addresses or phone numbers.
+func (n *Node) personalIDs(tenant string) {
+	if _, said := n.personal.LoadOrStore(tenant, true); !said {
+		n.Log.Warn("user ids look like mail addresses or phone numbers. "+personalWhy, "tenant", tenant)
+	}
+}
+
+func (n *Node) remains() (all []monitor.Notice) {
+	for _, tenant := range n.Console.Server.Tenants {
+		if _, personal := n.personal.Load(tenant); personal {
+			all = append(all, monitor.Notice{What: "User ids of " + tenant + " look like mail addresses or phone numbers", Why: personalWhy})
+		}
+	}
+	folders, _ := os.ReadDir(n.BackupDir) // Then there are none.
+	for _, f := range folders {
+		if info, err := f.Info(); err == nil && f.IsDir() && time.Since(info.ModTime()) > backupLife {
+			why := fmt.Sprintf("%s still has everybody who was erased since. Delete it when you have a newer one.", f.Name())
+			return append(all, monitor.Notice{What: "A backup is older than 30 days", Why: why, Page: "backups"})
+		}
+	}
+	return all
+}

@@ -1,0 +1,34 @@
+package node
+
+import (
+	"log/slog"
+	"os"
+
+	"kith/internal/config"
+	"kith/internal/monitor"
+)
+
+// logLevel is the least that this process logs. SIGHUP may change it.
+var logLevel slog.LevelVar
+
+// NewLog returns the logger that the configuration asks for, on standard error.
+func NewLog(c settings.Log) *slog.Logger {
+	logLevel.Set(c.Level)
+	options := &slog.HandlerOptions{Level: &logLevel}
+	if c.Format == "json" {
+		return slog.New(slog.NewJSONHandler(os.Stderr, options))
+	}
+	return slog.New(slog.NewTextHandler(os.Stderr, options))
+}
+
+// keeping returns a logger whose latest lines are also kept for the console.
+func keeping(log *slog.Logger) (*slog.Logger, *monitor.Log) {
+	kept := &monitor.Log{}
+	options := &slog.HandlerOptions{Level: &logLevel, ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
+		if a.Value.Kind() == slog.KindDuration {
+			return slog.String(a.Key, a.Value.String())
+		}
+		return a
+	}}
+	return slog.New(slog.NewMultiHandler(log.Handler(), slog.NewJSONHandler(kept, options))), kept
+}

@@ -1,0 +1,81 @@
+package node
+
+import (
+	"io/fs"
+	"runtime/debug"
+	"runtime/metrics"
+	"time"
+
+	"kith/internal/config"
+)
+
+// gcPercent is how much garbage may accumulate, in percent of the live heap. A message
+// creates 2.5 KB of garbage and the live heap is small, so with Go's default of 100 the
+// garbage collector takes a sixth of a busy server's CPU. 18 → 15 µs per message, kith
+// load direct --spawn; 400 is not better.
+const gcPercent = 200
+
+// TuneMemory configures the garbage collector, unless Go's environment variables do.
+func TuneMemory(getenv func(string) string, root fs.FS) {
+	if getenv("GOGC") == "" {
+		debug.SetGCPercent(gcPercent)
+	}
+	if memory := settings.MemoryOf(root); getenv("GOMEMLIMIT") == "" && memory > 0 {
+		debug.SetMemoryLimit(memory / settings.GoShare)
+	}
+}
+
+const (
+	// calmEvery is the time between two checks whether the server is idle, and calmTicks the
+	// necessary number of positive ones in a row. After 5 s, entities that were loaded for a
+	// moment are unloaded again.
+	calmEvery = 2500 * time.Millisecond
+	calmTicks = 2
+	// calmBytes is the most that an idle server allocates between two checks. 5 MiB: a look at the metrics,
+	// which takes half of it, and the pings of 10,000 silent clients.
+	calmBytes = 5 << 20
+	// busyBytes is how much must have been allocated since the last collection to make another
+	// one useful: 16 MiB.
+	busyBytes = 16 << 20
+)
+
+// A calm decides when to return memory to the system after a busy time. Otherwise Go only
+// collects garbage when the heap has tripled, or after two minutes, so that it stays large
+// after everybody has reconnected. For 15,000 silent connections it lowered the memory of
+// each from 4.3-5.7 to 2.7-3.0 KiB (kith load idle --spawn).
+type calm struct {
+	allocated, collected uint64 // total allocated bytes at the last check and at the last collection
+	ticks                int    // number of checks in a row at which the server was idle
+}
+
+// look takes the total of allocated bytes, and reports whether it is time to collect.
+func (c *calm) look(allocated uint64) bool {
+	if allocated-c.allocated > calmBytes {
+		c.ticks = 0
+	} else {
+		c.ticks++
+	}
+	c.allocated = allocated
+	if c.ticks < calmTicks || allocated-c.collected < busyBytes {
+		return false
+	}
+	c.collected = allocated
+	return true
+}
+
+// GiveBackMemory returns unused memory to the system, until the node begins to stop.
+func (n *Node) GiveBackMemory() {
+	tick := time.NewTicker(calmEvery)
+	defer tick.Stop()
+	allocs := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
+	for c := (calm{}); ; {
+		select {
+		case <-n.Draining:
+			return
+		case <-tick.C:
+		}
+		if metrics.Read(allocs); c.look(allocs[0].Value.Uint64()) {
+			debug.FreeOSMemory()
+		}
+	}
+}

@@ -1,0 +1,508 @@
+// Package node is a running server. It opens the stores, puts the host and the parts of the gateway together, starts
+// and stops them in order, and does what the operator asks: backups, erasures, reloads.
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"net"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+
+	"kith/actors/cluster"
+	"kith/actors/entity"
+	"kith/actors/feature"
+	"kith/actors/host"
+	"kith/gateway/auth"
+	"kith/gateway/certs"
+	"kith/gateway/httpapi"
+	"kith/gateway/ratelimit"
+	"kith/gateway/session"
+	"kith/gateway/socket"
+	"kith/gateway/wire"
+	"kith/internal/config"
+	"kith/internal/datadir"
+	"kith/internal/monitor"
+	"kith/internal/service/aiapi"
+	"kith/internal/service/assistants"
+	"kith/internal/service/console"
+	"kith/internal/service/files"
+	"kith/internal/service/push"
+	"kith/internal/service/signin"
+	"kith/internal/service/translate"
+	"kith/internal/service/webhooks"
+	"kith/storage"
+	"kith/web"
+)
+
+// Version is set by the linker in releases.
+var Version = "dev"
+
+// Features are the features of the server. Main adds to them before anything reads them.
+var Features = feature.All
+
+// Registry returns that of Features. It is built once, so they must be set before.
+var Registry = sync.OnceValues(func() (*entity.Registry, error) {
+	registry, err := entity.New(Features...)
+	if err != nil {
+		return nil, fmt.Errorf("the features contradict each other: %w", err)
+	}
+	return registry, nil
+})
+
+// A Node is a server with all of its parts. Its fields are set by New and Start, and only read afterwards.
+type Node struct {
+	Config  settings.Config // as it was at the start
+	Log     *slog.Logger
+	Metrics *prometheus.Registry
+	brief   *prometheus.Registry // those of the process, the sockets, the host and the store
+
+	// What is stored, and who runs the entities.
+	DB    *storage.DB
+	Index *storage.Scratch // nil: search is off
+	Depot *files.Depot
+	Host  *cluster.Node
+
+	// What clients talk to.
+	Socket       *socket.Server
+	Door         *httpapi.Door
+	Desk         *signin.Desk
+	translations *translate.Desk
+	Verifier     *auth.Verifier
+	certs        *certs.Source
+	requests     *limit.Requests // the budgets of users, over HTTP and WebSocket together
+
+	// Those who follow the journal.
+	Webhooks *webhooks.Worker
+	push     *push.Worker
+	assist   *assist.Worker
+
+	// What the operator talks to, and what it does for them.
+	InternalPort   net.Listener
+	OperatorSocket net.Listener
+	internal       *httpapi.Internal
+	Console        *console.Console
+	logged         *monitor.Log
+	BackupDir      string
+	backingUp      sync.Mutex  // held while a backup is made
+	backupFailed   atomic.Bool // the last one
+	checking       sync.Mutex  // held while the files are checked
+	Erasures       *erasureList
+	purger         *purger
+	personal       sync.Map // has the names of the tenants whose user ids say who people are
+
+	// For a cluster.
+	files        *cluster.Files
+	stock        stock
+	met          chan struct{} // it may have missed something; for keepUp
+	settingsHash string
+	tail         func(tailQuestion) (httpapi.TailResult, error)
+
+	Draining   chan struct{}  // closed when the node begins to stop
+	Failed     chan error     // errors that end the node
+	background sync.WaitGroup // goroutines that end with Draining
+
+	// Reloads.
+	Reread   func() (settings.Config, error) // reads the configuration again; may be set before Start
+	hangups  hangups
+	latest   settings.Config     // as it was read last; only used by reloads
+	keyFiles map[string]string   // the last KeyFileStates; likewise
+	pause    func(time.Duration) // linger, except in tests
+	inForce  inForce
+
+	// What the console says about the last reload.
+	shown        atomic.Pointer[settings.Config]
+	restartDue   atomic.Pointer[[]string]
+	ReloadFailed atomic.Bool
+}
+
+// New opens the store and creates all parts. Nothing listens yet.
+func New(config settings.Config, log *slog.Logger, clockRight bool) (n *Node, err error) {
+	keepFilesPrivate()
+	log, logged := keeping(log)
+	n = &Node{
+		Config: config, Log: log, logged: logged, Metrics: prometheus.NewRegistry(), brief: prometheus.NewRegistry(),
+		Draining: make(chan struct{}), Failed: make(chan error, 8), met: make(chan struct{}, 1),
+		Reread: func() (settings.Config, error) { return config, nil }, latest: config, inForce: inForce{config: config},
+	}
+	n.pause = n.linger
+	n.hangups.listen()             // First, because until then the signal would end the process.
+	signal.Ignore(syscall.SIGPIPE) // The reader of the log may go away.
+	n.alsoBrief().MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), monitor.Machine())
+	registry, err := Registry()
+	if err != nil {
+		return nil, err
+	}
+	n.DB, err = config.OpenStore(log)
+	if err != nil {
+		return nil, err
+	}
+	registry = registry.Keyed(n.DB.Secret())
+	opened := n // n is nil when an error is returned.
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, opened.closeStores())
+		}
+	}()
+	tenants, hooks, err := config.Policies()
+	if err != nil {
+		return nil, err
+	}
+	n.requests = limit.NewRequests()
+	// The hub comes before the host, which publishes events as soon as it runs: it delivers
+	// tells that were not delivered before the last stop.
+	hub, err := session.NewHub(session.Config{
+		Registry: registry, Version: Version, Log: n.Log, Metrics: n.Metrics,
+		Requests: n.requests, AuthTimeout: config.AuthTimeout(), Now: steady,
+		After: func(d time.Duration, f func()) { time.AfterFunc(d, f) },
+	})
+	if err != nil {
+		return nil, err
+	}
+	n.Webhooks, err = webhooks.New(webhooks.Config{Registry: registry, Webhooks: hooks, Version: Version, Log: log, Metrics: n.Metrics, SignedAt: n.likelyTime})
+	if err != nil {
+		return nil, err
+	}
+	n.Host = n.newHost(registry, hub)
+	n.BackupDir, err = config.BackupDir()
+	if err = errors.Join(err, n.openDepot(registry), n.openIndex(), n.openPush(registry), n.openAssistants(registry)); err != nil {
+		return nil, err
+	}
+	return n.openHost(hub, tenants, clockRight)
+}
+
+// keepFilesPrivate lets only the user who runs the node read its files, from their creation on.
+func keepFilesPrivate() { syscall.Umask(0o077) }
+
+// openHost begins to run calls, and creates the parts that make them.
+func (n *Node) openHost(hub *session.Hub, tenants map[string]*entity.Policy, clockRight bool) (*Node, error) {
+	registry := n.Host.Registry
+	n.purger = newPurger(n.Config, n.DB, n.purgeBeside, n.Log)
+	n.Erasures = &erasureList{webhooks: n.tenantsServer(), data: n.Config.DataDir, backups: n.BackupDir, db: n.DB, purger: n.purger, log: n.Log}
+	n.Erasures.toOthers = cluster.ToAll(n.Host, "erased", n.Erasures.take)
+	err := n.Host.Open(host.Config{
+		Registry: registry, Listener: hub, Adviser: n.Erasures, Online: hub.Online, Guests: hub, Log: n.Log, Tenants: tenants,
+		Followers: n.followers(), Index: n.indexStore(),
+		Clock: n.Config.Clock, ClockRight: clockRight, ClockSpeed: n.Config.ClockSpeed,
+		MaxUnreleasedBytes: settings.UnreleasedBytes(settings.MemoryOf(os.DirFS("/"))),
+		MaxLoadedBytes:     settings.LoadedBytes(settings.MemoryOf(os.DirFS("/"))), Brief: registry.Brief, Restored: n.restoredAt(), TimersWait: true,
+		Fatal: n.fatal,
+	})
+	if err != nil {
+		return nil, err
+	}
+	deliver := n.Webhooks.Defer() // Events that wait may be of people who are erased again.
+	if err = n.deriveKeys(); err == nil {
+		err = n.wire(registry, hub)
+	}
+	if err == nil {
+		err = n.eraseAgain()
+	}
+	if err == nil {
+		err = n.resume(deliver)
+	}
+	if err != nil {
+		n.Webhooks.Stop(context.Background())
+		n.assist.Stop()
+		n.Depot.Stop()
+		return nil, errors.Join(err, n.Host.Stop(context.Background()))
+	}
+	return n, nil
+}
+
+// resume lets out what has waited for the start, once it is certain that nothing of it is erased or has expired.
+func (n *Node) resume(deliver func()) error {
+	n.dropUnfinishedAtStart()
+	n.Depot.Serve(n.Host, n.scannerLink)
+	n.files.Serve(n.Depot)
+	if h := n.Host.Leading(); h != nil {
+		h.BeginTimers()
+		n.catchUp(context.Background(), h, h.Now())
+	}
+	deliver()
+	n.push.Serve(here{n.Host})
+	n.assist.Serve(n.Host)
+	return cmp.Or(n.Host.Begin(), n.shareLinks())
+}
+
+// catchUpFor bounds the wait for overdue timers. 30 s: a third of the time that systemd gives a service to start.
+const catchUpFor = 30 * time.Second
+
+// catchUp runs the timers that became due while the server was down, and their tells. Otherwise the
+// clients that reconnect first would get expired messages, their copies and their files.
+func (n *Node) catchUp(ctx context.Context, h *host.Host, at time.Time) {
+	since := time.Now()
+	if !h.FireOverdue(at) {
+		return
+	}
+	for ctx.Err() == nil && (h.FireOverdue(at) || !h.Settled()) {
+		if time.Since(since) >= catchUpFor {
+			n.Log.Warn("the server starts before all overdue timers have run; messages that have expired may be readable until then")
+			return
+		}
+		time.Sleep(settleEvery)
+	}
+}
+
+func (n *Node) fatal(err error) {
+	n.Log.Error("the store has failed; the server stops", "error", err)
+	os.Exit(storage.ExitFault)
+}
+
+// wire creates everything that clients and operators connect to.
+func (n *Node) wire(registry *entity.Registry, hub *session.Hub) error {
+	var err error
+	if n.Verifier, err = n.verifier(); err != nil {
+		return err
+	}
+	// Clients use the same token many times, over HTTP and WebSocket.
+	tokens := auth.NewCache(n.Verifier, auth.CacheTokens)
+	hub.Serve(backend{n.Host, n.Host.SubmitHere, n.Depot}, lasting{tokens, n.Host.Now})
+	proxies, err := limit.ParseProxies(n.Config.TrustedProxies)
+	if err != nil {
+		return fmt.Errorf("the trusted proxies: %w", err)
+	}
+	n.certs, err = certs.New(n.Config.TLS, certs.Deps{
+		Dir: filepath.Join(n.Config.DataDir, datadir.Certificates), Now: n.Host.Now, Log: n.Log, Metrics: n.Metrics,
+	})
+	if err != nil {
+		return fmt.Errorf("the certificates: %w", err)
+	}
+	n.Socket, err = socket.New(socket.Config{
+		Hub: hub, Listen: n.Config.Listen.Listeners(), Origins: n.Config.Origins,
+		TLS: n.certs.Config(), Insecure: n.Config.Listen.Insecure, Shared: n.Config.Listen.Shared,
+		MaxConnections: n.Config.MaxConnections, FileReserve: otherFiles(n.Config),
+		MaxPerAddress: n.Config.MaxConnectionsPerAddress, MaxUnauthenticated: n.Config.MaxUnauthenticated, Proxies: proxies,
+		Now: steady, Log: n.Log, Metrics: n.alsoBrief(),
+	})
+	if err != nil {
+		return fmt.Errorf("the listener for sockets: %w", err)
+	}
+	limits := n.Config.HTTP
+	limits.Origins, limits.Proxies = n.Config.Origins, proxies
+	var page fs.FS
+	if n.Config.Web {
+		page = web.Files()
+	}
+	if err := errors.Join(n.openDesk(), n.openTranslations()); err != nil {
+		return err
+	}
+	n.Door, err = httpapi.New(limits, httpapi.Deps{
+		Registry: registry, Submitter: backend{n.Host, n.Host.Submit, n.Depot}, Tokens: tokens, Requests: n.requests, SignOuts: hub.SignOuts,
+		Policy: n.Host.Policy, Now: steady, Metrics: n.Metrics, Log: n.Log, Page: page,
+		Exporter: Exporter{n}, Desk: n.Desk, Tenant: n.Host.Tenant, Docs: docsOf(n.Config, registry), Depot: n.Depot, Sites: n.sites,
+		Desks: map[string]httpapi.Desk{"Translations": n.translations, "Processors": registrar{n}}, Register: n.register,
+		AI: &aiapi.API{Worker: n.assist, Now: n.Host.Now, Log: n.Log},
+	})
+	if err != nil {
+		return fmt.Errorf("the HTTP server: %w", err)
+	}
+	if box := n.Config.Mailbox; box != nil {
+		n.Door.ShowHere(signin.MailboxPath, box.Text)
+	}
+	if err := n.Webhooks.Serve(here{n.Host}); err != nil {
+		return fmt.Errorf("webhooks: %w", err)
+	}
+	n.Host.Register(n.alsoBrief())
+	n.alsoBrief().MustRegister(n.DB.Collector())
+	n.Metrics.MustRegister(n.Host.Collector(), n.purger.collector(), n.storedFiles())
+	n.Metrics.MustRegister(n.waitingReports()...)
+	socket, err := n.Config.OperatorSocket()
+	if err != nil {
+		return err
+	}
+	n.internal, err = httpapi.NewInternal(httpapi.InternalDeps{
+		Checks: n.checks(), Metrics: n.Metrics, Brief: n.brief, Admin: Operator{n}, Console: n.openConsole(socket), Version: Version, Log: n.Log,
+		Socket: socket, Names: n.Config.Operator.Names, MetricsTokenFile: n.Config.Operator.MetricsTokenFile,
+	})
+	return err
+}
+
+// verifier returns the verifier of tokens, with the keys of all tenants.
+func (n *Node) verifier() (*auth.Verifier, error) {
+	var tenants []auth.Tenant
+	for name := range n.Config.Tenants {
+		t, err := n.authTenant(n.Config, name)
+		if err != nil {
+			return nil, fmt.Errorf("the keys of tenant %s: %w", name, err)
+		}
+		tenants = append(tenants, t)
+	}
+	v, err := auth.NewVerifier(tenants, n.Host.Now)
+	if err == nil {
+		v.Latest, v.Personal = n.Host.Latest, n.personalIDs
+	}
+	return v, err
+}
+
+// followers returns all followers of the journal, by name.
+func (n *Node) followers() map[string]host.Follower {
+	all := map[string]host.Follower{webhooks.Follower: n.Webhooks, push.Follower: n.push, assist.Follower: n.assist}
+	for name, f := range n.Depot.Followers() {
+		all[name] = f
+	}
+	if n.Config.Rehearsal {
+		n.keepToItself(all)
+	}
+	return all
+}
+
+// Start starts to listen. Later errors are sent to n.failed.
+func (n *Node) Start() error {
+	var err error
+	if n.InternalPort, err = net.Listen("tcp", n.Config.Listen.Internal); err != nil {
+		return fmt.Errorf("listen for operators: %w", err)
+	}
+	if n.OperatorSocket, err = n.listenOperator(); err != nil {
+		return errors.Join(fmt.Errorf("listen for the operator (operator.socket): %w", err), n.InternalPort.Close())
+	}
+	go n.reloads() // Until the node is stopped.
+	n.serve("the listener for sockets", n.Socket.Run)
+	n.serve("the HTTP server", func() error { return n.Door.Serve(n.Socket.HTTP()) })
+	n.serve("the internal listener", func() error { return n.internal.Serve(n.InternalPort) })
+	n.serve("the operator's socket", func() error { return n.internal.ServeOperator(n.OperatorSocket) })
+	if err := n.awaitSockets(); err != nil {
+		return err
+	}
+	if err := n.reserveLocalhost(); err != nil {
+		return err
+	}
+	go n.certify() // Until the node is stopped.
+	n.Console.Monitor.Mark(monitor.Start, Version, 0)
+	n.background.Go(func() { n.Console.Monitor.Run(n.Draining) })
+	n.background.Go(func() { n.purger.run(n.Draining) })
+	n.background.Go(n.tidyFiles)
+	n.background.Go(n.keepUp)
+	return nil
+}
+
+// awaitSockets returns when clients can connect. A node that is behind or out starts all the same, and fails afterwards: its
+// process may go on, and only Stop releases everything.
+func (n *Node) awaitSockets() error {
+	select {
+	case <-n.Socket.Started():
+		return nil
+	case err := <-n.Failed:
+		if cluster.IsVerdict(err) {
+			defer func() { n.Failed <- err }()
+			return n.awaitSockets()
+		}
+		if errors.Is(err, syscall.EACCES) {
+			err = fmt.Errorf("%w; only root may open ports below 1024, and services with AmbientCapabilities=CAP_NET_BIND_SERVICE", err)
+		}
+		return err
+	}
+}
+
+// certify renews the certificates.
+func (n *Node) certify() {
+	expected := slices.ContainsFunc(n.Config.Listen.Listeners(), func(l socket.Listener) bool { return strings.HasSuffix(l.Addr, ":443") })
+	if !expected && len(n.Config.TLS.Domains) > 0 && n.Config.TLS.ACMEDirectory == "" {
+		n.Log.Warn("Let's Encrypt connects to port 443 of each domain, which must lead to listen.ws", "listen.ws", n.Config.Listen.WS)
+	}
+	ctx, cancel := n.untilDraining()
+	defer cancel()
+	n.certs.Run(ctx)
+}
+
+// untilDraining returns a context that ends when the node begins to stop.
+func (n *Node) untilDraining() (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() { // It ends with the context.
+		select {
+		case <-n.Draining:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, cancel
+}
+
+// WebSocketURL returns the URL for WebSockets.
+func (n *Node) WebSocketURL() string {
+	return n.Config.URLOf("ws", n.Socket.Addr(socket.WebSocket).String()) + wire.SocketPath
+}
+
+// HTTPURL returns the URL for HTTP.
+func (n *Node) HTTPURL() string { return n.Config.URLOf("http", n.Socket.Addr(socket.HTTP).String()) }
+
+func (n *Node) listenOperator() (net.Listener, error) {
+	path, err := n.Config.OperatorSocket()
+	if err != nil {
+		return nil, err
+	}
+	return httpapi.ListenOperator(path)
+}
+
+// serve runs a part in a goroutine. If it ends before the node is stopped, the node fails.
+func (n *Node) serve(what string, run func() error) {
+	go func() {
+		err := run()
+		if n.running() != nil {
+			return
+		}
+		if err == nil {
+			err = errors.New("it has stopped")
+		}
+		n.Failed <- fmt.Errorf("%s: %w", what, err)
+	}()
+}
+
+// running returns an error once the node has begun to stop.
+func (n *Node) running() error {
+	select {
+	case <-n.Draining:
+		return errors.New("the server is stopping")
+	default:
+		return nil
+	}
+}
+
+// keptForEnd is the part of shutdown_timeout that is reserved for finishing accepted calls,
+// after all clients have been disconnected. 2 s: a few of the slowest commits.
+const keptForEnd = 2 * time.Second
+
+// Stop stops the node: it tells clients to reconnect, finishes accepted calls, and closes the
+// store.
+func (n *Node) Stop(ctx context.Context) error {
+	close(n.Draining)
+	n.Host.Leave()
+	doors, cancel := context.WithTimeout(ctx, n.Config.ShutdownTimeout-min(keptForEnd, n.Config.ShutdownTimeout/2))
+	defer cancel()
+	n.Depot.Stop()
+	n.translations.Stop()
+	sockets := make(chan error, 1)
+	go func() { sockets <- n.Socket.Drain(doors) }()
+	closed := errors.Join(n.Door.Shutdown(doors), <-sockets)
+	n.assist.Stop()
+	n.push.Stop(ctx)
+	n.Webhooks.Stop(ctx) // Before the host, which stores the results of its attempts.
+	n.background.Wait()
+	return errors.Join(
+		closed,
+		n.Host.Stop(ctx),
+		n.internal.Shutdown(ctx),
+		n.closeStores(),
+	)
+}
+
+func (n *Node) closeStores() error {
+	if n.Index == nil {
+		return n.DB.Close()
+	}
+	return errors.Join(n.Index.Close(), n.DB.Close())
+}

@@ -1,0 +1,36 @@
+package node
+
+import (
+	"log/slog"
+	"strings"
+	"testing"
+
+	"kith/internal/config"
+)
+
+// A process that runs out of descriptors loses every connection, so the sum of
+// all limits must fit.
+func TestTheDefaultsFitIntoTwentyThousandFiles(t *testing.T) {
+	c := settings.Default()
+	if n := c.MaxConnections + otherFiles(c); n > 20_000 {
+		t.Errorf("the defaults may need %d files", n)
+	}
+	fewer := c
+	fewer.HTTP.MaxConns -= 100
+	if got, want := otherFiles(fewer), otherFiles(c)-100; got != want {
+		t.Errorf("otherFiles = %d, want %d: HTTP connections count", got, want)
+	}
+}
+
+func TestConnectionsThatTheSystemDoesNotGrantAreRefusedAtStart(t *testing.T) {
+	c, err := settings.Load(settings.Flags{DataDir: t.TempDir(), Set: []string{"max_connections=1000000", "http.max_conns=1048576", "storage.min_free_bytes=0"}}, nil)
+	must(t, err)
+	n, err := New(c, slog.New(slog.DiscardHandler), false)
+	if err == nil {
+		must(t, n.DB.Close())
+		t.Skip("this system grants millions of files")
+	}
+	if !strings.Contains(err.Error(), "the limit of open files is") || !strings.Contains(err.Error(), "ulimit -n") {
+		t.Errorf("newNode = %v, want a sentence about open files", err)
+	}
+}

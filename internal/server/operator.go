@@ -1,0 +1,137 @@
+package node
+
+import (
+	"strings"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/gateway/auth"
+	"kith/gateway/httpapi"
+	"kith/gateway/ratelimit"
+)
+
+// An Operator does what the operator's commands ask of a node. It implements httpapi.Admin.
+type Operator struct{ *Node }
+
+// DeadLetters implements httpapi.Admin.
+func (o Operator) DeadLetters(limit int) ([]entity.Parked, int, error) {
+	return o.Host.DeadLetters(limit)
+}
+
+// ReplayDeadLetters implements httpapi.Admin.
+func (o Operator) ReplayDeadLetters() (int, error) {
+	n, err := o.Host.ReplayDeadLetters()
+	if err == nil {
+		o.Log.Info("dead letters are being delivered again", "letters", n)
+	}
+	return n, err
+}
+
+// Clock implements httpapi.Admin.
+func (o Operator) Clock() httpapi.Clock {
+	return httpapi.Clock{Time: o.Host.Now().UTC(), Machine: time.Now().UTC(), Followed: o.Host.ClockOff() == 0}
+}
+
+// AcceptClock implements httpapi.Admin.
+func (o Operator) AcceptClock() (httpapi.Clock, error) {
+	err := o.Host.AcceptClock()
+	return o.Clock(), err
+}
+
+// Person returns the user of a tenant whom an operator has named.
+func (o Operator) Person(tenant, user string) (who entity.Caller, err error) {
+	number, ok := o.Host.Tenant(tenant)
+	if !ok {
+		return who, entity.Errorf(entity.NotFound, "there is no tenant %s", tenant)
+	}
+	if !entity.ValidUserID(user) {
+		return who, entity.Errorf(entity.Invalid, "user id: %s", entity.UserIDRule)
+	}
+	return entity.UserCaller(number, user, ""), nil
+}
+
+// noMark is the name of MARK_UNSPECIFIED for operators.
+const noMark = "none"
+
+// Mark implements httpapi.Admin.
+func (o Operator) Mark(req httpapi.MarkRequest) (before string, err error) {
+	name, err := o.Config.TenantNamed(req.Tenant)
+	if err != nil {
+		return "", entity.Errorf(entity.Invalid, "%s", err)
+	}
+	tenant, _ := o.Host.Tenant(name)
+	mark, ok := pb.Mark_value[strings.ToUpper(req.Mark)]
+	if !ok && req.Mark != noMark {
+		return "", entity.Errorf(entity.Invalid, "there is no mark %q: choose verified, staff, scam, fake or none", req.Mark)
+	}
+	who := entity.UserCaller(tenant, req.User, "")
+	reply, err := o.CallAs(who, "Marks.Set", &pb.SetMarkRequest{UserId: req.User, Mark: pb.Mark(mark), Reason: req.Reason})
+	if err != nil {
+		return "", err
+	}
+	if was := reply.(*pb.SetMarkResponse).Before; was != pb.Mark_MARK_UNSPECIFIED {
+		return strings.ToLower(was.String()), nil
+	}
+	return noMark, nil
+}
+
+// Keys implements httpapi.Admin.
+func (o Operator) Keys(req httpapi.KeysRequest) (all httpapi.Keys, err error) {
+	name, err := o.Config.TenantNamed(req.Tenant)
+	if err != nil {
+		return all, entity.Errorf(entity.Invalid, "%s", err)
+	}
+	tenant, _ := o.Host.Tenant(name)
+	keys, server := entity.Office(tenant), entity.Caller{Tenant: tenant}
+	if req.Create != "" {
+		var key *pb.ServerKey
+		if key, err = o.describeKey(req); err == nil {
+			all.Key, key.Hash = auth.NewServerKey(name)
+			_, err = o.CallOn(keys, server, "Keys.Create", &pb.CreateKeyRequest{Key: key})
+		}
+	} else if req.Revoke != "" {
+		_, err = o.CallOn(keys, server, "Keys.Revoke", &pb.RevokeKeyRequest{Name: req.Revoke, Seconds: req.Seconds})
+	}
+	if err != nil {
+		return httpapi.Keys{}, err
+	}
+	list, err := o.CallOn(keys, server, "Keys.List", &pb.ListKeysRequest{})
+	if err != nil {
+		return httpapi.Keys{}, err
+	}
+	all.Keys = []httpapi.Key{}
+	for _, k := range list.(*pb.ListKeysResponse).Keys {
+		all.Keys = append(all.Keys, shownKey(k))
+	}
+	return all, nil
+}
+
+func (o Operator) describeKey(req httpapi.KeysRequest) (*pb.ServerKey, error) {
+	key := &pb.ServerKey{Name: req.Create, Networks: req.From}
+	if _, err := limit.ParseProxies(req.From); err != nil {
+		return nil, entity.Errorf(entity.Invalid, "%s", err)
+	}
+	for _, name := range req.Scopes {
+		scope := pb.Op_Scope(pb.Op_Scope_value[strings.ToUpper(name)])
+		if scope == pb.Op_SCOPE_UNSPECIFIED {
+			return nil, entity.Errorf(entity.Invalid, "there is no scope %q: choose read, write, users, sign_in, system or moderate", name)
+		}
+		key.Scopes = append(key.Scopes, scope)
+	}
+	if req.Seconds != 0 {
+		key.Until = o.Host.Now().Add(time.Duration(req.Seconds) * time.Second).UnixMilli()
+	}
+	return key, nil
+}
+
+func shownKey(k *pb.ServerKey) httpapi.Key {
+	shown := httpapi.Key{Name: k.Name, From: k.Networks, Created: time.UnixMilli(k.CreatedAt).UTC()}
+	if k.Until != 0 {
+		shown.Until = time.UnixMilli(k.Until).UTC()
+	}
+	for _, scope := range k.Scopes {
+		shown.Scopes = append(shown.Scopes, httpapi.ScopeName(scope))
+	}
+	return shown
+}

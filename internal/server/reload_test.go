@@ -1,0 +1,304 @@
+package node
+
+import (
+	"bytes"
+	"context"
+	"crypto/ed25519"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/golang-jwt/jwt/v5"
+
+	"kith/gateway/client"
+	"kith/internal/config"
+)
+
+// A logged is a log that a test reads while it is written.
+type logged struct {
+	mu   sync.Mutex // guards what is below
+	text bytes.Buffer
+}
+
+func (l *logged) Write(b []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.Write(b)
+}
+
+// await waits until the log says something, and takes what there is.
+func (l *logged) await(t *testing.T, words string) string {
+	t.Helper()
+	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(time.Millisecond) {
+		l.mu.Lock()
+		text := l.text.String()
+		if strings.Contains(text, words) {
+			l.text.Reset()
+			l.mu.Unlock()
+			return text
+		}
+		l.mu.Unlock()
+	}
+	t.Fatalf("the log does not say %q but\n%s", words, l.text.String())
+	return ""
+}
+
+// An issuer signs tokens of a tenant with keys that a JWKS file has.
+type issuer map[string]ed25519.PrivateKey
+
+func newIssuer(t *testing.T, ids ...string) issuer {
+	t.Helper()
+	i := issuer{}
+	for _, id := range ids {
+		_, private, err := ed25519.GenerateKey(nil)
+		must(t, err)
+		i[id] = private
+	}
+	return i
+}
+
+func (i issuer) publish(t *testing.T, path string, ids ...string) {
+	t.Helper()
+	var keys []string
+	for _, id := range ids {
+		x := base64.RawURLEncoding.EncodeToString(i[id].Public().(ed25519.PublicKey))
+		keys = append(keys, fmt.Sprintf(`{"kty":"OKP","crv":"Ed25519","kid":%q,"x":%q}`, id, x))
+	}
+	must(t, os.WriteFile(path, []byte(`{"keys":[`+strings.Join(keys, ",")+`]}`), 0o600))
+}
+
+func (i issuer) token(t *testing.T, user, id string) string {
+	t.Helper()
+	claims := jwt.MapClaims{"sub": user, "device": "phone", "exp": time.Now().Add(time.Hour).Unix()}
+	token := jwt.NewWithClaims(jwt.SigningMethodEdDSA, claims)
+	token.Header["kid"] = id
+	text, err := token.SignedString(i[id])
+	must(t, err)
+	return text
+}
+
+// reloadableNode starts a node on a configuration file, which SIGHUP has it read again.
+func reloadableNode(t *testing.T, text string) (n *Node, log *logged, file string) {
+	t.Helper()
+	file = filepath.Join(t.TempDir(), "kith.toml")
+	must(t, os.WriteFile(file, []byte(text), 0o600))
+	flags := settings.Flags{File: file, DataDir: t.TempDir(), Set: []string{
+		"listen.ws=127.0.0.1:0", "listen.http=127.0.0.1:0", "listen.internal=127.0.0.1:0", "max_connections=200", "http.max_conns=200", "storage.min_free_bytes=0",
+	}}
+	config, err := settings.Load(flags, nil)
+	must(t, err)
+	log = &logged{}
+	n, err = New(config, slog.New(slog.NewTextHandler(log, nil)), false)
+	must(t, err)
+	n.Reread = func() (settings.Config, error) { return settings.Load(flags, nil) }
+	n.hangups.terminal = false // Whatever the tests run in.
+	n.pause = func(time.Duration) {}
+	must(t, n.Start())
+	t.Cleanup(func() {
+		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		defer cancel()
+		must(t, n.Stop(ctx))
+	})
+	return n, log, file
+}
+
+// A stolen key is taken out of its file: nobody comes in by it, at neither door and
+// with no token that is remembered, and who is in by it is out.
+func TestAKeyThatIsTakenOutOfItsFileIsGone(t *testing.T) {
+	keys, jwks := newIssuer(t, "kept", "stolen", "new"), filepath.Join(t.TempDir(), "jwks.json")
+	keys.publish(t, jwks, "kept", "stolen")
+	const tenant = "[tenants.acme]\nprofile = \"bench\"\n[tenants.acme.keys]\njwks = %q\n"
+	n, log, file := reloadableNode(t, fmt.Sprintf(tenant, jwks))
+	dial := func(token string) (*client.Client, error) {
+		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		defer cancel()
+		return client.Dial(ctx, client.Config{URL: n.WebSocketURL(), Token: token})
+	}
+	call := func(token string) error {
+		_, err := client.Post(t.Context(), n.HTTPURL(), token, "Dialogs.List", []byte("{}"))
+		return err
+	}
+	own, stolen := keys.token(t, "ann", "kept"), keys.token(t, "ann", "stolen")
+	ann, err := dial(own)
+	must(t, err)
+	defer ann.Close()
+	thief, err := dial(stolen)
+	must(t, err)
+	defer thief.Close()
+	must(t, call(own))
+	must(t, call(stolen))
+
+	hangUp := func() { must(t, syscall.Kill(os.Getpid(), syscall.SIGHUP)) }
+	must(t, os.WriteFile(jwks, []byte(`{"keys":`), 0o600)) // Somebody is still writing it.
+	hangUp()
+	log.await(t, "the keys of a tenant were not changed because of an error")
+	must(t, call(stolen))
+
+	keys.publish(t, jwks, "kept", "new")
+	must(t, os.WriteFile(file, []byte("surprise = 1"), 0o600)) // What else is wrong is no excuse.
+	hangUp()
+	if text := log.await(t, "keys=2 new=1 gone=1"); !strings.Contains(text, "surprise is not a setting") {
+		t.Errorf("the log says\n%s", text)
+	}
+	for range 2 {
+		var refused *client.Error
+		if err := call(stolen); !errors.As(err, &refused) || refused.Name() != "unauthorized" {
+			t.Errorf("a call with the stolen key: %v", err)
+		}
+	}
+	if c, err := dial(stolen); err == nil {
+		c.Close()
+		t.Error("somebody has connected with the stolen key")
+	}
+	for end := time.Now().Add(patience); ; time.Sleep(time.Millisecond) {
+		if _, err := thief.CallJSON(t.Context(), "Dialogs.List", []byte("{}")); err != nil {
+			break
+		}
+		if time.Now().After(end) {
+			t.Fatal("who had connected with the stolen key still is")
+		}
+	}
+	must(t, call(own))
+	must(t, call(keys.token(t, "bob", "new")))
+	if _, err := ann.CallJSON(t.Context(), "Dialogs.List", []byte("{}")); err != nil {
+		t.Errorf("who had connected with another key: %v", err)
+	}
+}
+
+// Half a secret may be long enough to be one.
+func TestASecretThatIsBeingWrittenIsNotTaken(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "secret")
+	secrets := []string{strings.Repeat("old secret", 8), strings.Repeat("a new one ", 4), strings.Repeat("a new one ", 8)}
+	put := func(secret string) { must(t, os.WriteFile(path, []byte(secret), 0o600)) }
+	put(secrets[0])
+	n, log, _ := reloadableNode(t, fmt.Sprintf("[tenants.acme]\nprofile = \"bench\"\n[tenants.acme.keys]\nhs256 = %q\n", path))
+	opens := func(want int) {
+		t.Helper()
+		for i, secret := range secrets {
+			claims := jwt.MapClaims{"sub": "ann", "device": "phone", "exp": time.Now().Add(time.Hour).Unix()}
+			token, err := jwt.NewWithClaims(jwt.SigningMethodHS256, claims).SignedString([]byte(secret))
+			must(t, err)
+			_, err = client.Post(t.Context(), n.HTTPURL(), token, "Dialogs.List", []byte("{}"))
+			if (err == nil) != (i == want) {
+				t.Errorf("secret %d: %v; %d is the one that counts", i, err, want)
+			}
+		}
+	}
+	opens(0)
+	put(secrets[1])
+	n.pause = func(time.Duration) {
+		put(secrets[2])
+		n.pause = func(time.Duration) {}
+	}
+	n.Reload()
+	opens(2)
+	growing := secrets[0]
+	put(growing)
+	n.pause = func(time.Duration) {
+		growing += "x"
+		put(growing)
+	}
+	n.Reload()
+	log.await(t, "its files keep changing")
+	opens(2)
+}
+
+func TestAReloadSaysWhatItDidAndWhatItCannot(t *testing.T) {
+	const before = `
+[tenants.acme]
+profile = "bench"
+[tenants.acme.webhook]
+url = "https://hooks.example.com/a"
+secret = "whsec_MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDE="
+[tenants.bolt]
+profile = "bench"
+[tenants.dusk]
+profile = "bench"
+`
+	defer logLevel.Set(logLevel.Level())
+	n, log, file := reloadableNode(t, before)
+	after := strings.Replace(before, "/a\"", "/b\"", 1)
+	after = strings.Replace(after, "[tenants.bolt]\nprofile = \"bench\"", "[tenants.bolt]\nprofile = \"dev\"", 1)
+	after = strings.Replace(after, "[tenants.dusk]\nprofile = \"bench\"", "[tenants.cove]\nprofile = \"dev\"", 1)
+	// Whether there is TLS is decided at the start.
+	must(t, os.WriteFile(file, []byte("shutdown_timeout = \"7s\"\ntls.cert = \"a\"\ntls.key = \"b\"\n[log]\nlevel = \"warn\"\n"+after), 0o600))
+	n.Reload()
+	text := log.await(t, "setting=tls.key")
+	for _, want := range []string{
+		`msg="the keys were read again and have not changed" tenants=3`, `msg="the webhook of a tenant has changed" tenant=acme`,
+		`msg="the log level has changed" level=WARN`, "setting=shutdown_timeout", "setting=tenants.bolt.profile",
+		"setting=tenants.cove", "setting=tenants.dusk", "setting=tls.cert", "setting=tls.key",
+	} {
+		if strings.Count(text, want) != 1 {
+			t.Errorf("%q is not there once in\n%s", want, text)
+		}
+	}
+	if lines := strings.Count(text, "setting="); lines != 6 || strings.Contains(text, "whsec") {
+		t.Errorf("the log says\n%s", text)
+	}
+	n.Reload() // Nothing has changed since, and what waits for the next start still does.
+	if text := log.await(t, "setting=tls.key"); strings.Count(text, "setting=") != 6 || strings.Contains(text, "webhook") {
+		t.Errorf("then the log says\n%s", text)
+	}
+}
+
+// Somebody is still writing the configuration: what there is of it is valid, and names no
+// keys. The server's own key would lock out everybody.
+func TestHalfAConfigurationTakesNoKeysAway(t *testing.T) {
+	keys, jwks := newIssuer(t, "old", "new"), filepath.Join(t.TempDir(), "jwks.json")
+	keys.publish(t, jwks, "old")
+	const half = "[tenants.acme]\nprofile = \"bench\"\n"
+	n, log, file := reloadableNode(t, fmt.Sprintf("%s[tenants.acme.keys]\njwks = %q\n", half, jwks))
+	call := func(key string) error {
+		_, err := client.Post(t.Context(), n.HTTPURL(), keys.token(t, "ann", key), "Dialogs.List", []byte("{}"))
+		return err
+	}
+	for _, text := range []string{half, "[tenants.bolt]\nprofile = \"bench\"\n", half} {
+		must(t, os.WriteFile(file, []byte(text), 0o600))
+		n.Reload()
+		if err := call("old"); err != nil {
+			t.Fatalf("after the configuration was\n%s: %v", text, err)
+		}
+	}
+	log.await(t, "the keys of a tenant were removed from the configuration")
+
+	keys.publish(t, jwks, "new") // Its files are read all the same.
+	n.Reload()
+	must(t, call("new"))
+	if call("old") == nil {
+		t.Error("a key counts that was taken out of its file")
+	}
+}
+
+// A webhook can be added and removed while the server runs, unless it checks messages.
+func TestAReloadAddsAndRemovesWebhooks(t *testing.T) {
+	const (
+		none = "[tenants.acme]\nprofile = \"bench\"\n"
+		hook = "[tenants.acme.webhook]\nurl = \"https://hooks.example.com/a\"\nsecret = \"whsec_MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDE=\"\n"
+	)
+	n, log, file := reloadableNode(t, none)
+	number, _ := n.Host.Tenant("acme")
+	for _, c := range []struct {
+		config, says string
+		wants        bool
+	}{
+		{none + hook, `msg="the webhook of a tenant has changed" tenant=acme`, true},
+		{none + hook + "check = \"refuse\"\n", "setting=tenants.acme.webhook.check", true},
+		{none, `msg="the webhook of a tenant was removed; its events are no longer sent" tenant=acme`, false},
+	} {
+		must(t, os.WriteFile(file, []byte(c.config), 0o600))
+		n.Reload()
+		log.await(t, c.says)
+		if got := n.Webhooks.Wants(number); got != c.wants {
+			t.Errorf("after %q, events are wanted: %v", c.says, got)
+		}
+	}
+}

@@ -1,0 +1,89 @@
+// Package aiapi lets programs that speak the OpenAI API ask Kith's assistants: /v1/chat/completions, /v1/models,
+// /v1/embeddings and /v1/moderations. Package httpapi is its door, and checks tokens and limits as for every method.
+//
+// A question takes the same assist.Course as one in a conversation. It is admitted and recorded by the person's entity (use.go), and passes
+// the reviewer both ways (chat.go). No message is stored. The model reads nothing of Kith unless the request asks for Kith's
+// tools, and these read only what the person has granted to the assistant, through Assistants.Read (tools.go).
+//
+// Questions and answers are never logged.
+package aiapi
+
+import (
+	"context"
+	"encoding/json"
+	"log/slog"
+	"net/http"
+	"strings"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/gateway/httpapi"
+	"kith/internal/service/assistants"
+)
+
+// An API implements httpapi.AI. All fields are required.
+type API struct {
+	Worker *assist.Worker
+	Now    func() time.Time
+	Log    *slog.Logger
+}
+
+type object = map[string]any
+
+var errNoModel = &httpapi.AIError{
+	Status: http.StatusNotFound, Code: "model_not_found", Param: "model",
+	Message: "model must be the name of an assistant; GET /v1/models lists them",
+}
+
+// Models answers /v1/models with the tenant's assistants, or with one of them.
+func (api *API) Models(_ context.Context, q *httpapi.Inquiry) (any, error) {
+	if q.Model != "" {
+		a, err := api.assistant(q, q.Model)
+		if err != nil {
+			return nil, err
+		}
+		return model(a.Item), nil
+	}
+	list, err := assist.Call[*pb.ListAssistantsResponse](q.Call, &pb.ListAssistantsRequest{})
+	all := []object{}
+	for _, item := range list.GetAssistants() {
+		all = append(all, model(item))
+	}
+	return object{"object": "list", "data": all}, err
+}
+
+// model describes an assistant. Nobody knows when it was created.
+func model(item *pb.AssistantItem) object {
+	return object{"id": nameOf(item), "object": "model", "created": 0, "owned_by": item.Provider, "name": item.Name, "description": item.About}
+}
+
+func nameOf(item *pb.AssistantItem) string {
+	return strings.TrimPrefix(item.UserId, entity.AssistantPrefix)
+}
+
+func (api *API) assistant(q *httpapi.Inquiry, name string) (*assist.Assistant, error) {
+	if a := api.Worker.Assistant(q.Caller.Tenant, name); a != nil {
+		return a, nil
+	}
+	return nil, errNoModel
+}
+
+func (api *API) firstAssistant(q *httpapi.Inquiry) (*assist.Assistant, error) {
+	list, err := assist.Call[*pb.ListAssistantsResponse](q.Call, &pb.ListAssistantsRequest{})
+	switch {
+	case err != nil:
+		return nil, err
+	case len(list.Assistants) == 0:
+		return nil, errNoModel
+	}
+	return api.assistant(q, list.Assistants[0].UserId)
+}
+
+func encode(v any) []byte {
+	b, err := json.Marshal(v)
+	if err != nil {
+		panic(err) // Not possible: it has only strings and numbers.
+	}
+	return b
+}

@@ -1,0 +1,182 @@
+package aiapi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/gateway/httpapi"
+	"kith/internal/legal/processors"
+	"kith/internal/llm"
+	"kith/internal/llm/moderation"
+	"kith/internal/service/assistants"
+)
+
+const (
+	// checkEvery is how often an answer asks whether it may go on: a model may be silent when its person signs out or takes
+	// their consent back. What rests on a grant is also checked before each piece.
+	checkEvery = 500 * time.Millisecond
+	// roomWithin bounds the wait for room at a model.
+	roomWithin = 30 * time.Second
+)
+
+// help is for somebody whose question has signs of self-harm.
+const help = "If you are going through something very hard, a person can help more than an assistant: " +
+	"please talk to somebody whom you trust, or find a helpline at findahelpline.com. If you are in danger now, call your emergency number."
+
+var (
+	errNoScope = entity.Errorf(entity.Denied, "kith_tools needs a key with the scope read")
+	errNoRoom  = entity.Errorf(entity.Overloaded, "this assistant is writing too many answers; try again")
+)
+
+// refusals has the errors for the refusals of Assistants.Admit and of the reviewer.
+var refusals = map[pb.Generated_Ending]*httpapi.AIError{
+	pb.Generated_NOT_AGREED: {Status: http.StatusForbidden, Code: "consent_required",
+		Message: `agree to the purpose "assistants" first: in the app, or with Consents.Give`},
+	pb.Generated_REFUSED: {Status: http.StatusForbidden, Code: entity.Denied.String(), Message: "this account cannot ask assistants now"},
+	pb.Generated_NONE_LEFT: {Status: http.StatusTooManyRequests, Code: "insufficient_quota", Final: true,
+		Message: "you have used up your questions for now; they come back one by one, and Assistants.List says how many there are"},
+	pb.Generated_BUSY: {Status: http.StatusTooManyRequests, Code: entity.Exhausted.String(), RetryAfter: time.Second,
+		Message: "too many of your questions are open; wait for some answers"},
+	pb.Generated_BLOCKED:    {Status: http.StatusBadRequest, Code: "content_filter", Message: "the reviewer has refused this text"},
+	pb.Generated_SELF_HARM:  {Status: http.StatusBadRequest, Code: "self_harm", Message: help},
+	pb.Generated_WITHDRAWN:  {Status: http.StatusForbidden, Code: "withdrawn", Message: "a grant or the consent was taken back during the answer"},
+	pb.Generated_UNREVIEWED: {Status: http.StatusServiceUnavailable, Code: "reviewer_down", Message: "the reviewer cannot be reached, and nothing passes unreviewed"},
+	pb.Generated_SILENT:     {Status: http.StatusGatewayTimeout, Code: "model_silent", Message: "the model was silent for too long"},
+}
+
+// A use is a question that was admitted. It must be settled.
+type use struct {
+	*assist.Course
+	api  *API
+	q    *httpapi.Inquiry
+	stop func() // ends the checks
+
+	texts pb.UseTexts
+	tools []string // of Kith, which were run
+}
+
+// A receipt says what a model was shown. Its fields are those of pb.AnswerReceipt, and Kith's tools that were run.
+type receipt struct {
+	Provider  string             `json:"provider"`
+	Model     string             `json:"model"`
+	Local     bool               `json:"local"`
+	Fields    []string           `json:"fields"`
+	Reviewers []string           `json:"reviewers,omitempty"`
+	Tools     []string           `json:"tools,omitempty"`
+	Sources   []*pb.AnswerSource `json:"sources,omitempty"`
+	Grants    []uint64           `json:"grants,omitempty"`
+	LeftOut   uint32             `json:"left_out,omitempty"`
+	Partial   bool               `json:"partial,omitempty"`
+}
+
+// admit counts a question and begins its record. The context that it returns also ends when the question may not go on.
+func (api *API) admit(ctx context.Context, q *httpapi.Inquiry, a *assist.Assistant, withTools bool) (context.Context, *use, error) {
+	course := api.Worker.Course(a, q.Caller, q.Call)
+	switch refusal, err := course.Admit(&pb.AdmitQuestionRequest{WithTools: withTools}); {
+	case err != nil:
+		return nil, nil, err
+	case refusal != 0:
+		return nil, nil, cmp.Or(refusals[refusal], refusals[pb.Generated_REFUSED])
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	checked := make(chan struct{})
+	u := &use{Course: course, api: api, q: q, stop: func() { cancel(nil); <-checked }}
+	go func() { // It ends with stop, or with the inquiry.
+		defer close(checked)
+		for tick := time.Tick(checkEvery); ; {
+			select {
+			case <-ctx.Done():
+				return
+			case <-tick:
+			}
+			if err := u.holds(); err != nil && !passing(err) {
+				cancel(err)
+			}
+		}
+	}()
+	return ctx, u, nil
+}
+
+// passing reports whether a check could not be made. One of those between the pieces may be missed, because one follows the last.
+func passing(err error) bool {
+	return hasStatus(err, http.StatusServiceUnavailable, http.StatusTooManyRequests)
+}
+
+// hasStatus reports whether a call was refused in one of some ways.
+func hasStatus(err error, one, other int) bool {
+	var refused *httpapi.AIError
+	return errors.As(err, &refused) && (refused.Status == one || refused.Status == other)
+}
+
+// holds fails if the question may not go on.
+func (u *use) holds() error {
+	if err := u.q.Allowed(); err != nil {
+		return err
+	}
+	return u.Holds()
+}
+
+// review fails if a text must not go to the model.
+func (u *use) review(ctx context.Context, text string) error {
+	ending, err := u.Review(ctx, text, nil) // The checks end ctx.
+	if u.Outcome.Ending = ending; ending != 0 {
+		return cmp.Or(refusals[ending], refusals[pb.Generated_REFUSED])
+	}
+	return err
+}
+
+// enter waits for room at the model, which conversations use too.
+func (u *use) enter(ctx context.Context) (leave func(), err error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, roomWithin, errNoRoom)
+	defer cancel()
+	return u.Enter(ctx)
+}
+
+// show notes what the model is about to be shown, unless that may not be any more.
+func (u *use) show(messages []models.Message) error {
+	if err := cmp.Or(u.q.Allowed(), processors.Assistant(u.Assistant.Item.Scopes).Admit([]string{"api"})); err != nil {
+		return err
+	}
+	return u.Show(messages)
+}
+
+func (u *use) receipt() receipt {
+	r := u.Receipt
+	shown := receipt{r.Provider, r.Model, r.Local, nil, r.Reviewers, u.tools, r.Sources, r.Grants, r.LeftOut, r.Partial}
+	for _, field := range r.Fields {
+		shown.Fields = append(shown.Fields, field.String())
+	}
+	return shown
+}
+
+// settle completes the record of a question that has ended with err, and returns the error for the client.
+func (u *use) settle(err error) error {
+	u.stop()
+	ending, _ := u.Ending(review.Verdict{}, models.Result{}, err) // Any other error has stopped it.
+	if failure, ok := errors.AsType[*models.Failure](err); ok {
+		u.api.Log.Warn("a model has failed", "assistant", u.Assistant.Item.UserId, "error", failure)
+		ending, err = pb.Generated_FAILED, failed(failure)
+	} else if refusals[ending] != nil {
+		err = refusals[ending]
+	}
+	u.Outcome.Ending = cmp.Or(u.Outcome.Ending, ending, pb.Generated_STOPPED)
+	u.Settle(&u.texts)
+	return err
+}
+
+// failed returns the error for a failure of the provider. Its status is not passed on: a 401 would say that the caller's token is wrong.
+func failed(f *models.Failure) error {
+	e := &httpapi.AIError{Status: http.StatusBadGateway, Code: "model_failed", Message: "the model has failed", RetryAfter: f.RetryAfter, Final: !f.Passing}
+	switch f.Status {
+	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
+		e.Status, e.Code, e.Message = http.StatusBadRequest, "model_refused", "the model has refused the request; it may be too long, or have a field that this model lacks"
+	case http.StatusTooManyRequests:
+		e.Status, e.Code, e.Message = http.StatusServiceUnavailable, entity.Overloaded.String(), "the model is overloaded; try again"
+	}
+	return e
+}

@@ -1,0 +1,111 @@
+package console
+
+import (
+	"strings"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+	"kith/internal/monitor"
+)
+
+// An age is what is known and said about how old somebody is.
+type age struct {
+	Band        string      `json:"band"`
+	Checked     bool        `json:"checked"`
+	FrozenUntil time.Time   `json:"frozen_until,omitzero"`
+	Doubted     bool        `json:"doubted"`
+	Reports     []ageReport `json:"reports"`
+}
+
+type ageReport struct {
+	By     string    `json:"by"`
+	At     time.Time `json:"at"`
+	Reason string    `json:"reason"`
+	Close  bool      `json:"close"`
+}
+
+// age returns nil if the tenant does not ask for ages.
+func (t tenant) age(id string) (*age, error) {
+	if !t.asksAge() {
+		return nil, nil
+	}
+	reply, err := t.call("", &pb.AgeReportsRequest{UserId: id})
+	if err != nil {
+		return nil, err
+	}
+	said := reply.(*pb.AgeReportsResponse)
+	a := &age{Band: strings.ToLower(said.Band.String()), Checked: said.Checked, Doubted: said.Doubted, FrozenUntil: moment(said.FrozenUntil), Reports: []ageReport{}}
+	for _, r := range said.Reports {
+		a.Reports = append(a.Reports, ageReport{r.UserId, moment(r.At), r.Reason, r.Close})
+	}
+	return a, nil
+}
+
+func (t tenant) asksAge() bool { return user.AskAge.Of(t.Host.Policy(t.number)) }
+
+type doubted struct {
+	ID      string    `json:"id"`
+	Since   time.Time `json:"since"`
+	Reports uint32    `json:"reports"`
+	Frozen  bool      `json:"frozen"`
+}
+
+// doubted lists the people who were reported as too young.
+func (c *Console) doubted(operator string, req listRequest) (page[doubted], error) {
+	p := page[doubted]{Items: []doubted{}}
+	t, err := c.tenant(operator, req.in)
+	if err == nil {
+		err = t.recordLook("listed people who may be too young", entity.Ref{})
+	}
+	if err != nil {
+		return p, err
+	}
+	reply, err := t.call("", &pb.ListDoubtedRequest{Cursor: entity.Cursor(req.After), Limit: pageSize})
+	if err != nil {
+		return p, err
+	}
+	list := reply.(*pb.ListDoubtedResponse)
+	for _, d := range list.People {
+		p.Items = append(p.Items, doubted{d.UserId, moment(d.Since), d.Reports, d.Frozen})
+		if list.Cursor != "" {
+			p.Next = entity.UserNumber(t.number, d.UserId)
+		}
+	}
+	return p, nil
+}
+
+// ageNotices says that somebody waits for a decision. It names nobody, so it is no look at people.
+func (t tenant) ageNotices() []monitor.Notice {
+	if !t.asksAge() {
+		return nil
+	}
+	n := monitor.Notice{What: "Somebody in " + t.name + " may be too young", Why: "People have reported them. Check their age.", Page: "ages", Tenant: t.name}
+	switch reply, err := t.call("", &pb.ListDoubtedRequest{Limit: 1}); {
+	case err != nil:
+		n.What, n.Why = "The reports about ages in "+t.name+" cannot be read", err.Error()
+	case len(reply.(*pb.ListDoubtedResponse).People) == 0:
+		return nil
+	}
+	return []monitor.Notice{n}
+}
+
+type correctAgeRequest struct {
+	userRequest
+	BirthDate string `json:"birth_date"`
+	Country   string `json:"country"`
+	Erase     bool   `json:"erase"` // if they are too young
+}
+
+func (c *Console) correctAge(operator string, req correctAgeRequest) (none, error) {
+	what := "correct an age"
+	if req.Erase {
+		what = "erase a child"
+	}
+	return c.act(operator, req.userRequest, what, "", &pb.CorrectAgeRequest{UserId: req.User, BirthDate: req.BirthDate, Country: req.Country, Erase: req.Erase})
+}
+
+func (c *Console) dismissReports(operator string, req userRequest) (none, error) {
+	return c.act(operator, req, "dismiss reports about an age", "", &pb.DismissAgeReportsRequest{UserId: req.User})
+}

@@ -1,0 +1,151 @@
+// Package console answers the questions of the page for operators (web/src/console). Package httpapi
+// decides who may ask. No answer has the content of a message, unless it was reported to the operator. Each look at data about people is recorded
+// before it is answered, and no question costs more in a larger store.
+package console
+
+import (
+	"strings"
+	"time"
+
+	"kith/actors/cluster"
+	"kith/actors/entity"
+	"kith/gateway/httpapi"
+	"kith/internal/monitor"
+	"kith/internal/service/files"
+	"kith/internal/service/signin"
+	"kith/internal/service/webhooks"
+)
+
+// A Server is what does not change while a server runs.
+type Server struct {
+	Name    string    `json:"name"` // of its machine
+	Version string    `json:"version"`
+	Started time.Time `json:"started"`
+	Tenants []string  `json:"tenants"` // sorted
+	Socket  string    `json:"socket"`  // the operator's
+	Mailbox bool      `json:"mailbox"` // it is a development server that has one
+}
+
+// A Setting is a key of the configuration, without secrets.
+type Setting struct {
+	Key     string `json:"key"`
+	Value   string `json:"value"`             // as in the file
+	Default string `json:"default,omitempty"` // if it differs
+	Next    string `json:"next,omitempty"`    // after a restart, if it differs
+	About   string `json:"about,omitempty"`
+}
+
+// A Console has the parts of a server that it shows. It is safe for concurrent use.
+type Console struct {
+	Server    Server
+	Host      *cluster.Node
+	Admin     httpapi.Admin
+	Notices   func() []monitor.Notice // about the process
+	Monitor   *monitor.Monitor
+	Log       *monitor.Log
+	Webhooks  *webhooks.Worker
+	Depot     *files.Depot
+	BackupDir string
+	Settings  func() []Setting
+	Mailbox   *signin.Mailbox // may be nil
+
+	looks  looks
+	census census
+}
+
+// none is a request or an answer without fields.
+type none = struct{}
+
+// Questions returns everything that can be asked, by its path.
+func (c *Console) Questions() map[string]httpapi.Question {
+	return map[string]httpapi.Question{
+		"overview":             httpapi.Asks(c.overview),
+		"users":                httpapi.Asks(c.users),
+		"user":                 httpapi.Asks(c.user),
+		"user/sign-out":        httpapi.Asks(c.signOut),
+		"user/suspend":         httpapi.Asks(c.suspend),
+		"user/reinstate":       httpapi.Asks(c.reinstate),
+		"user/age":             httpapi.Asks(c.correctAge),
+		"user/dismiss-reports": httpapi.Asks(c.dismissReports),
+		"ages":                 httpapi.Asks(c.doubted),
+		"reports":              httpapi.Asks(c.reports),
+		"reports/case":         httpapi.Asks(c.report),
+		"reports/file":         httpapi.Asks(c.reportedFile),
+		"reports/decide":       httpapi.Asks(c.decide),
+		"conversations":        httpapi.Asks(c.conversations),
+		"conversation":         httpapi.Asks(c.conversation),
+		"live":                 httpapi.Asks(c.live),
+		"webhooks":             httpapi.Asks(c.webhooks),
+		"webhooks/again":       httpapi.Asks(c.sendAgain),
+		"storage":              httpapi.Asks(c.storage),
+		"backups":              httpapi.Asks(c.backups),
+		"log":                  listOf("lines", c.Log.Lines),
+		"configuration":        listOf("settings", c.Settings),
+		"mailbox":              listOf("codes", c.Mailbox.Codes),
+	}
+}
+
+func listOf[T any](name string, all func() []T) httpapi.Question {
+	return httpapi.Asks(func(string, none) (map[string][]T, error) { return map[string][]T{name: all()}, nil })
+}
+
+// An OverviewRequest is the body of POST /admin/overview.
+type OverviewRequest struct {
+	Span string `json:"span"` // of the chart: "hour", "day" or "month"; empty: no chart
+}
+
+// An Overview is the response of POST /admin/overview.
+type Overview struct {
+	Server      Server `json:"server"`
+	DeadLetters int    `json:"dead_letters"` // at most maxCounted
+	monitor.Report
+}
+
+// maxCounted bounds the dead letters that the overview counts, every few seconds.
+const maxCounted = 1000
+
+func (c *Console) overview(_ string, req OverviewRequest) (o Overview, err error) {
+	o.Server = c.Server
+	if o.Report, err = c.Monitor.Report(req.Span); err != nil {
+		return o, err
+	}
+	o.Notices = append(o.Notices, c.Notices()...)
+	for _, name := range c.Server.Tenants {
+		number, _ := c.Host.Tenant(name)
+		if s, _ := c.Webhooks.Status(number); s.Failures > 0 {
+			o.Notices = append(o.Notices, monitor.Notice{What: "The webhook of " + name + " fails", Why: s.Host + ": " + s.Error + ".", Page: "webhooks", Tenant: name})
+		}
+		t := tenant{Console: c, name: name, number: number}
+		o.Notices = append(append(o.Notices, t.reportNotices()...), t.ageNotices()...)
+	}
+	switch o.DeadLetters, err = c.Host.CountDeadLetters(maxCounted); {
+	case err != nil: // The rest is needed most when the store is damaged.
+		o.Notices = append(o.Notices, monitor.Notice{What: "The dead letters cannot be read", Why: err.Error(), Page: "log"})
+	case o.DeadLetters > 0:
+		o.Notices = append(o.Notices, monitor.Notice{What: "There are dead letters", Why: "They could not be delivered, and wait until you replay them.", Page: "deadletters"})
+	}
+	return o, nil
+}
+
+// in is the part of a request that names a tenant.
+type in struct {
+	Tenant string `json:"tenant"` // empty: the only one
+}
+
+// A tenant is the one that an operator asks about.
+type tenant struct {
+	*Console
+	operator, name string
+	number         entity.Tenant
+}
+
+func (c *Console) tenant(operator string, req in) (tenant, error) {
+	if req.Tenant == "" && len(c.Server.Tenants) == 1 {
+		req.Tenant = c.Server.Tenants[0]
+	}
+	number, ok := c.Host.Tenant(req.Tenant)
+	if !ok {
+		return tenant{}, entity.Errorf(entity.NotFound, "tenant must be one of: %s", strings.Join(c.Server.Tenants, ", "))
+	}
+	return tenant{c, operator, req.Tenant, number}, nil
+}

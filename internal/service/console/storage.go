@@ -1,0 +1,153 @@
+package console
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/internal/legal"
+	"kith/internal/monitor"
+	"kith/storage"
+)
+
+const (
+	// censusRows is how many rows one question counts. So counting stops when nobody looks. 250,000 take
+	// about 50 ms (BenchmarkCrowd).
+	censusRows = 250_000
+	// censusLife is for how long a count is shown, for each question that it has taken. A large store is
+	// counted rarely.
+	censusLife = 10 * time.Second
+	// maxBackups bounds the list of backups. The size of each takes a look at all of its files.
+	maxBackups = 100
+)
+
+type census struct {
+	mu sync.Mutex // guards what is below, and is held while rows are counted
+	entity.Census
+	pieces int
+	at     time.Time // of the last piece
+}
+
+type tables struct {
+	Counted float64   `json:"counted"` // the share of the store. Below 1 the sizes are estimates: ask again
+	At      time.Time `json:"at"`
+	Tables  []table   `json:"tables"` // of all tenants together, the largest first
+}
+
+type table struct {
+	Name     string `json:"name"`
+	Rows     int64  `json:"rows"`
+	Bytes    int64  `json:"bytes"`
+	Purpose  string `json:"purpose"`
+	Kept     string `json:"kept"` // by the policy of the tenant in the request
+	Exported bool   `json:"exported"`
+	Erased   bool   `json:"erased"`
+}
+
+func (c *Console) storage(operator string, req in) (all tables, err error) {
+	t, err := c.tenant(operator, req)
+	if err != nil {
+		return all, err
+	}
+	n := &c.census
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.Done && time.Since(n.at) > time.Duration(n.pieces)*censusLife {
+		n.Census, n.pieces = entity.Census{}, 0
+	}
+	if !n.Done {
+		rows := c.Host.Storage.Snapshot()
+		err, n.at = errors.Join(n.Count(rows, censusRows), rows.Close()), time.Now()
+		n.pieces++
+	}
+	if all.At, all.Counted = n.at.UTC(), float64(n.Shards)/(entity.Shards+1); n.Done { // The server's own rows come last.
+		all.Counted = 1
+	}
+	for name, d := range c.Host.Registry.Declarations() {
+		size, policy := n.Size(d), c.Host.Policy(t.number)
+		all.Tables = append(all.Tables, table{name, size.Rows, size.Bytes, d.Purpose, kept(d, policy), d.Export != "", erased(name, d, policy)})
+	}
+	slices.SortFunc(all.Tables, func(a, b table) int { return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Name, b.Name)) })
+	return all, err
+}
+
+// kept says when a row goes at the latest, in the words that people read if they read about the table.
+func kept(d *pb.Table, policy *entity.Policy) string {
+	switch {
+	case d.Keep == "" && d.At != "":
+		return "Until its own end, if it has one"
+	case d.Keep == "" && d.Life == pb.Table_WITH_ENTITY && d.Export == "":
+		return "No time limit"
+	}
+	return strings.Replace(policies.LifeOf(d, policy), "your", "the", 1)
+}
+
+// erased reports whether what a table has about somebody goes with them.
+func erased(name string, d *pb.Table, policy *entity.Policy) bool {
+	return d.Erase == pb.Erase_DELETE || name == "Log" && entity.PolicyKeyOf("account_delete_messages").Value(policy) == true
+}
+
+type backups struct {
+	Dir     string   `json:"dir"`
+	Total   int      `json:"total"`
+	Backups []backup `json:"backups"` // the latest first
+}
+
+type backup struct {
+	Name   string    `json:"name"`
+	At     time.Time `json:"at"`
+	Bytes  int64     `json:"bytes"`
+	TookMs *int64    `json:"took_ms,omitempty"` // missing: it is not known any more
+}
+
+func (c *Console) backups(string, none) (backups, error) {
+	all := backups{Dir: c.BackupDir, Backups: []backup{}}
+	folders, err := os.ReadDir(c.BackupDir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return all, err
+	}
+	took := map[string]*int64{}
+	for _, m := range c.Monitor.Marks() {
+		if m.What == monitor.Backup {
+			took[m.Name] = &m.TookMs
+		}
+	}
+	for _, f := range folders {
+		complete, _ := storage.IsStore(filepath.Join(c.BackupDir, f.Name())) // What cannot be read is no backup.
+		if info, err := f.Info(); err == nil && complete {
+			all.Backups = append(all.Backups, backup{Name: f.Name(), At: info.ModTime().UTC(), TookMs: took[f.Name()]})
+		}
+	}
+	slices.SortFunc(all.Backups, func(a, b backup) int { return b.At.Compare(a.At) })
+	all.Total, all.Backups = len(all.Backups), all.Backups[:min(len(all.Backups), maxBackups)]
+	for i, b := range all.Backups {
+		all.Backups[i].Bytes = sizeOf(filepath.Join(c.BackupDir, b.Name))
+	}
+	return all, nil
+}
+
+// BackupFileBytes is the file in a backup that has the size of its objects, which are too many to look at.
+// It is not among them, so that it also shows that a backup had objects when their folder is lost.
+const BackupFileBytes = "sizes/files.txt"
+
+func sizeOf(dir string) (bytes int64) {
+	if text, err := os.ReadFile(filepath.Join(dir, BackupFileBytes)); err == nil {
+		bytes, _ = strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64) // Then they are not counted.
+	}
+	files, _ := os.ReadDir(dir) // It may have been deleted meanwhile.
+	for _, f := range files {
+		if info, err := f.Info(); err == nil && !f.IsDir() {
+			bytes += info.Size()
+		}
+	}
+	return bytes
+}

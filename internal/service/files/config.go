@@ -1,0 +1,67 @@
+package files
+
+import (
+	"fmt"
+
+	"kith/internal/media"
+	"kith/internal/outbound"
+	"kith/storage/objects"
+)
+
+// A Config says where files are stored.
+type Config struct {
+	// Dir is the folder for files, and for unfinished uploads also with S3. Default: files in data_dir.
+	Dir string `koanf:"dir"`
+	// S3 stores files in a bucket instead. Default: none.
+	S3 objects.S3Config `koanf:"s3"`
+	// MaxTransfers bounds the uploads and downloads at one time. Default 512: each takes a buffer of 64 KiB
+	// and one of http.max_conns, of which they never take more than half. With S3 there are at most 256.
+	// Visitors of public pages get a quarter of them at most.
+	MaxTransfers int `koanf:"max_transfers"`
+	// MemoryBytes bounds what making thumbnails and cleaning films take together; small ones can have a sixth more. A picture that needs more is
+	// refused: a photo takes about 6 bytes a pixel. Until Go has collected what they leave behind, the process
+	// can have two or three times as much. Default 512 MiB, or a quarter of the memory if that is less.
+	MemoryBytes int64 `koanf:"memory_bytes"`
+}
+
+// DefaultConfig returns the defaults.
+func DefaultConfig() Config { return Config{MaxTransfers: 512, MemoryBytes: media.DefaultMemoryBytes} }
+
+const (
+	mostTransfers = 100_000
+	// LeastMemoryBytes is enough for a picture of two million pixels.
+	LeastMemoryBytes = 32 << 20
+)
+
+// Validate reports what is wrong with c, apart from S3. The error begins with a key.
+func (c Config) Validate() error {
+	if c.MaxTransfers < 1 || c.MaxTransfers > mostTransfers {
+		return fmt.Errorf("max_transfers is %d; it must be from 1 to %d", c.MaxTransfers, mostTransfers)
+	}
+	if c.MemoryBytes < LeastMemoryBytes {
+		return fmt.Errorf("memory_bytes is %d; it must be at least %d", c.MemoryBytes, LeastMemoryBytes)
+	}
+	return nil
+}
+
+// A Scanner is a tenant's server that looks at each file before others can fetch it.
+type Scanner struct {
+	// URL receives a POST with the address of each file, and answers {"refused": false} or {"refused": true}.
+	// After any other answer it is asked again later. Default: none; files are not held back.
+	URL string `koanf:"url"`
+	// Secret signs the requests, as that of a webhook does.
+	Secret string `koanf:"secret"`
+}
+
+// webhook trusts the address, because only the operator can set it, and a scanner is usually next door.
+func (s Scanner) webhook() outbound.Webhook {
+	return outbound.Webhook{URL: s.URL, Secret: s.Secret, InsecureHTTP: true, InsecurePrivateAddresses: true}
+}
+
+// Validate reports everything that is wrong with s. Each line begins with a key.
+func (s Scanner) Validate() error {
+	if s == (Scanner{}) {
+		return nil
+	}
+	return s.webhook().Validate()
+}

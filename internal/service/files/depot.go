@@ -1,0 +1,206 @@
+// Package files moves the bytes of files: from a client to a folder or a bucket, and back. It decides
+// nothing and remembers nothing: the feature files says who may do what, and where each upload stands.
+//
+//	upload     Begin ▶ Write, Write, … ▶ clean ▶ store ▶ Files.Finish     (upload.go, finish.go)
+//	download   Files.Locate ▶ read, and ask again twice a second          (download.go)
+//	followers  delete discarded objects; ask a tenant's scanner           (followers.go, scan.go)
+//	check      compare the store with the rows                            (check.go, losses.go)
+//
+// An unfinished upload is a file in a folder of this machine, of which its row says how much is durable.
+// Package httpapi speaks tus and HTTP ranges for it.
+package files
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/gateway/ratelimit"
+	"kith/internal/media"
+	"kith/internal/outbound"
+	"kith/internal/workgroup"
+	"kith/storage/objects"
+)
+
+// A Node runs calls. host.Host is one.
+type Node interface {
+	Await(c *entity.Call) (proto.Message, error)
+	Tenant(name string) (entity.Tenant, bool)
+}
+
+// Deps are the dependencies of a Depot.
+type Deps struct {
+	Registry     *entity.Registry
+	Store        objects.Store
+	Peers        Peers  // may be nil
+	Dir          string // for unfinished uploads
+	KeepFree     uint64 // bytes of its disk that uploads leave to messages
+	MaxTransfers int
+	MemoryBytes  int64              // for cleaning
+	Scanners     map[string]Scanner // by the name of their tenant
+	Post         func(ctx context.Context, hook outbound.Webhook, id string, body []byte) ([]byte, error)
+	Log          *slog.Logger
+	Metrics      prometheus.Registerer
+}
+
+// A Depot receives, stores and returns files.
+type Depot struct {
+	Deps
+	opened    time.Time
+	cleaner   media.Cleaner
+	metrics   *metrics
+	transfers transfers
+	locks     locks
+	losses    losses
+	keeping   sync.RWMutex // held by Keeping, and for reading by each deletion
+
+	crew     *crew.Crew
+	node     Node // set by Serve, like the next two
+	scanners map[entity.Tenant]*scanner
+	link     func(owner entity.Caller, ref string) string
+
+	failure atomic.Pointer[error] // of the last use of the store
+}
+
+// New returns a Depot. It does nothing before Serve.
+func New(deps Deps) (*Depot, error) {
+	if err := os.MkdirAll(deps.Dir, 0o700); err != nil {
+		return nil, fmt.Errorf("create the folder for uploads: %w", err)
+	}
+	m, err := newMetrics(deps.Metrics)
+	if err != nil {
+		return nil, err
+	}
+	d := &Depot{Deps: deps, opened: time.Now(), metrics: m, crew: crew.New(deps.Log)}
+	d.cleaner.MemoryBytes, d.losses.objects = deps.MemoryBytes, map[string]loss{}
+	d.transfers = transfers{most: deps.MaxTransfers, metrics: m, holdUps: limit.NewBuckets[limit.User](), of: map[limit.User]*sharer{}}
+	return d, nil
+}
+
+// Serve begins the work. link returns the address at which a scanner can fetch a file.
+func (d *Depot) Serve(node Node, link func(owner entity.Caller, ref string) string) {
+	d.node, d.link, d.scanners = node, link, map[entity.Tenant]*scanner{}
+	for name, s := range d.Scanners {
+		t, _ := node.Tenant(name) // Both come from one configuration.
+		d.scanners[t] = &scanner{Scanner: s, tenant: name, places: make(chan struct{}, MaxScans)}
+	}
+	d.crew.Serve()
+	d.crew.Go(d.probe) // Until the store answers, or Stop.
+}
+
+// Stop interrupts all transfers, which clients can resume, and waits for the followers.
+func (d *Depot) Stop() { d.crew.Stop(context.Background(), 0) }
+
+// Warning returns an error if the last use of the store has failed.
+func (d *Depot) Warning() error {
+	if err := d.failure.Load(); err != nil {
+		return fmt.Errorf("files cannot be stored or read: %w", *err)
+	}
+	return nil
+}
+
+// call runs a method that may be internal.
+func call[Resp proto.Message](d *Depot, who entity.Caller, req proto.Message) (resp Resp, err error) {
+	c, refused := d.Registry.OwnCall(who, req)
+	if refused != nil {
+		return resp, refused
+	}
+	return await[Resp](d, c)
+}
+
+func await[Resp proto.Message](d *Depot, c *entity.Call) (resp Resp, err error) {
+	reply, err := d.node.Await(c)
+	resp, _ = reply.(Resp)
+	return resp, err
+}
+
+// Name returns the name of an object in the store.
+func Name(t entity.Tenant, object string) string { return fmt.Sprintf("%d/%s", t, object) }
+
+// partial returns the path of an unfinished upload.
+func (d *Depot) partial(name string) string {
+	return filepath.Join(d.Dir, strings.Replace(name, "/", "-", 1))
+}
+
+// stored notes the result of a use of the store, and returns what a client may know of it. The log says
+// only when the store begins to fail and when it works again.
+func (d *Depot) stored(err error) error {
+	switch {
+	case err == nil:
+		if d.failure.Swap(nil) != nil {
+			d.Log.Info("the store of files works again")
+		}
+		return nil
+	case d.crew.Working().Err() != nil:
+		return errStopping
+	case isFull(err):
+		return d.metrics.problem(diskFull, ErrDiskFull)
+	}
+	if d.failure.Swap(&err) == nil {
+		d.Log.Error("the store of files fails; uploads and deletions wait", "error", err)
+	}
+	return d.metrics.problem(storeDown, entity.Errorf(entity.Overloaded, "files cannot be stored or read just now; try again later"))
+}
+
+var errStopping = entity.Errorf(entity.Overloaded, "the server is stopping; try again")
+
+// probeEvery is how long a warning from the start can outlast its cause.
+const probeEvery = time.Minute
+
+// probe asks the store for an object that does not exist, so that wrong settings show before the first upload.
+func (d *Depot) probe() {
+	for {
+		r, err := d.Store.Open(d.crew.Working(), Name(0, strings.Repeat("0", 32)), 0, 1)
+		if err == nil {
+			err = r.Close()
+		} else if errors.Is(err, objects.ErrNotFound) {
+			err = nil
+		}
+		if d.stored(err) == nil || !crew.Sleep(d.crew.Working(), probeEvery) {
+			return
+		}
+	}
+}
+
+// DeleteLeftovers deletes the uploads that are not needed any more, because the store was restored, or the server stopped
+// just after their end. unfinished calls keep with the object of each unfinished upload. Its row is older than its
+// file, so one that the rows do not name after the folder was read is never needed again.
+func (d *Depot) DeleteLeftovers(unfinished func(keep func(name string)) error) error {
+	all, err := os.ReadDir(d.Dir)
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	kept := map[string]bool{}
+	if err := unfinished(func(name string) { kept[d.partial(name)] = true }); err != nil {
+		return err
+	}
+	for _, e := range all {
+		if path := filepath.Join(d.Dir, e.Name()); uploadFile.MatchString(e.Name()) && !kept[strings.TrimSuffix(strings.TrimSuffix(path, cleaned), vouched)] {
+			err = errors.Join(err, remove(path))
+		}
+	}
+	return err
+}
+
+// uploadFile matches how the names from partial begin.
+var uploadFile = regexp.MustCompile(`^[0-9]+-[0-9a-f]{32}`)
+
+// remove deletes a file, if there is one.
+func remove(path string) error {
+	if err := os.Remove(path); !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	return nil
+}

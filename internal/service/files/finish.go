@@ -1,0 +1,162 @@
+package files
+
+import (
+	"bufio"
+	"crypto/sha256"
+	"errors"
+	"hash/crc32"
+	"io"
+	"os"
+	"strings"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/internal/media"
+)
+
+// cleaned ends the name of a picture without its metadata, beside its upload.
+const cleaned = ".clean"
+
+// finish makes a file of an upload that has all its bytes.
+func (u *upload) finish() error {
+	path := u.partial(u.name)
+	defer remove(path + cleaned) //nolint:errcheck // It goes with the object at the latest.
+	facts, object, err := u.clean()
+	if err != nil {
+		return err
+	}
+	sum, err := measure(object, facts)
+	if err != nil {
+		return u.stored(err)
+	}
+	if err := u.requireTurn(); err != nil {
+		return err
+	}
+	switch _, err := call[*pb.FileProgressResponse](u.Depot, u.who, &pb.FileProgressRequest{Ref: u.ref, Received: u.durable, Hash: sum}); {
+	case err != nil && entity.Public(err).Code == entity.Invalid:
+		return u.refuse(wrongChecksum, err)
+	case err != nil:
+		return err
+	}
+	if err := u.stored(u.Store.Put(u.crew.Working(), u.name, object)); err != nil {
+		return err
+	}
+	switch _, err := call[*pb.FinishFileResponse](u.Depot, u.who, &pb.FinishFileRequest{Ref: u.ref, Facts: facts, Hash: sum}); {
+	case err != nil && entity.Public(err).Code == entity.TooLarge:
+		return u.refuse(overLimit, err)
+	case err != nil:
+		return err
+	}
+	u.durable = u.row.Length
+	u.metrics.uploads.Inc()
+	_ = errors.Join(remove(path+vouched), remove(path)) // They go at the next start at the latest.
+	return nil
+}
+
+// clean finds out what an upload is and removes its metadata. It returns the path of the result.
+func (u *upload) clean() (facts *pb.FileFacts, path string, err error) {
+	facts = &pb.FileFacts{Mime: "application/octet-stream", Bytes: u.row.Length}
+	if u.row.Original {
+		return facts, u.file.Name(), nil
+	}
+	kind, mime := media.Sniff(u.file, int64(u.row.Length))
+	switch claimed, _, _ := strings.Cut(u.row.ClaimedMime, "/"); {
+	case claimed == "image" && kind != media.Picture:
+		return nil, "", u.refuse(falseType, errNoPicture)
+	case (claimed == "audio" || claimed == "video") && kind != media.Sound && kind != media.Film:
+		return nil, "", u.refuse(falseType, errNoFilm)
+	case kind == media.Document:
+		return facts, u.file.Name(), nil
+	}
+	facts.Mime = mime
+	path, err = u.cleanInTurn(kind, facts)
+	switch {
+	case err == nil, errors.Is(err, ErrDiskFull):
+		return facts, path, err
+	case errors.Is(err, media.ErrNotPicture):
+		err = u.refuse(falseType, errNoPicture)
+	case errors.Is(err, media.ErrNotFilm):
+		err = u.refuse(falseType, errNoFilm)
+	case errors.Is(err, media.ErrTooManyPixels):
+		err = u.refuse(tooManyPixels, entity.Errorf(entity.TooLarge, "this picture has too many pixels; make it smaller, or send it as a document"))
+	case errors.Is(err, media.ErrBusy):
+		err = u.metrics.problem(crowded, entity.Errorf(entity.Overloaded, "too many files are being prepared; try again"))
+	default:
+		err = u.stored(err)
+	}
+	return nil, "", err
+}
+
+var (
+	errNoPicture = entity.Errorf(entity.Invalid, "this is not a whole picture in JPEG, PNG, GIF or WebP; send it as a document")
+	errNoFilm    = entity.Errorf(entity.Invalid, "this is not a whole sound or film in a format that browsers play; send it as a document")
+)
+
+func (u *upload) cleanInTurn(kind media.Kind, facts *pb.FileFacts) (path string, err error) {
+	end, err := u.owner.turn(u.crew.Working())
+	if err != nil {
+		return "", err
+	}
+	defer end()
+	if !u.transfers.holdUp(u.who, 0) {
+		return "", media.ErrBusy
+	}
+	switch kind {
+	case media.Picture:
+		facts.Kind, path = pb.FileFacts_PICTURE, u.file.Name()+cleaned
+		return path, u.cleanPicture(path, facts)
+	case media.Sound:
+		facts.Kind = pb.FileFacts_SOUND
+	default:
+		facts.Kind = pb.FileFacts_FILM
+	}
+	worked, err := u.cleaner.Film(u.crew.Working(), u.file)
+	u.transfers.holdUp(u.who, worked)
+	return u.file.Name(), err
+}
+
+func (u *upload) cleanPicture(path string, facts *pb.FileFacts) error {
+	if err := remove(path); err != nil { // It may be a link to the object of an earlier try.
+		return err
+	}
+	if err := u.requireRoom(u.row.Length); err != nil {
+		return err
+	}
+	out, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	w := bufio.NewWriterSize(out, bufferBytes)
+	p, err := u.cleaner.Picture(u.crew.Working(), w, u.file, int64(u.row.Length))
+	u.transfers.holdUp(u.who, p.HeldUp)
+	facts.Width, facts.Height, facts.Blur, facts.ThumbnailMime = uint32(p.Width), uint32(p.Height), p.Blur, p.ThumbnailType
+	facts.Bytes, facts.MediumBytes, facts.SmallBytes = uint64(p.Bytes), uint64(p.MediumBytes), uint64(p.SmallBytes)
+	return errors.Join(err, w.Flush(), out.Close())
+}
+
+// refuse deletes an upload that can never be completed.
+func (u *upload) refuse(p problem, why error) error {
+	if _, err := call[*pb.DeleteFileResponse](u.Depot, u.who, &pb.DeleteFileRequest{Ref: u.ref}); err != nil {
+		return err
+	}
+	u.deleted = true
+	return u.metrics.problem(p, why)
+}
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// measure returns the hash of an object, and adds the checksums of its parts to the facts.
+func measure(path string, facts *pb.FileFacts) ([]byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	buffer, whole := buffers.Get().(*[bufferBytes]byte), sha256.New()
+	defer buffers.Put(buffer)
+	for _, bytes := range []uint64{facts.Bytes, facts.MediumBytes, facts.SmallBytes} {
+		part := crc32.New(castagnoli)
+		_, failed := io.CopyBuffer(io.MultiWriter(whole, part), io.LimitReader(f, int64(bytes)), buffer[:])
+		facts.Checksums, err = append(facts.Checksums, part.Sum32()), errors.Join(err, failed)
+	}
+	return whole.Sum(nil), errors.Join(err, f.Close())
+}

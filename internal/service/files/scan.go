@@ -1,0 +1,94 @@
+package files
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/internal/legal/processors"
+)
+
+const (
+	// MaxScans bounds the questions to one tenant's scanner at a time.
+	MaxScans = 8
+	// scanTimeout bounds one of them. A scanner that needs longer answers without a verdict.
+	scanTimeout = 10 * time.Second
+)
+
+// A scanner is a Scanner at work.
+type scanner struct {
+	Scanner
+	tenant string
+	places chan struct{}
+	down   atomic.Bool
+}
+
+// A scanRequest is what a scanner gets, in the format of Standard Webhooks.
+type scanRequest struct {
+	Type      string    `json:"type"`
+	Timestamp time.Time `json:"timestamp"`
+	Data      scanData  `json:"data"`
+}
+
+type scanData struct {
+	Tenant string `json:"tenant"`
+	UserID string `json:"user_id"`
+	Ref    string `json:"ref"`
+	Name   string `json:"name"`
+	Mime   string `json:"mime"`
+	Bytes  uint64 `json:"bytes"`
+	URL    string `json:"url"`
+}
+
+// scan asks the tenant's scanner about a file. Without a verdict, the owner's entity has it asked again later.
+func (d *Depot) scan(e entity.Entry) error {
+	waits, err := await[*pb.UnscannedResponse](d, d.about(e, "Files.Unscanned", &pb.UnscannedRequest{Seq: e.Seq}))
+	if err != nil || waits.File == nil {
+		return err
+	}
+	s, f, owner := d.scanners[e.Ref.Tenant], waits.File, entity.Caller{Tenant: e.Ref.Tenant, User: waits.UserId, Number: e.Ref.ID}
+	s.places <- struct{}{}
+	refused, err := d.verdict(s, scanRequest{"file.scan", time.UnixMilli(f.At).UTC(), scanData{
+		Tenant: s.tenant, UserID: owner.User, Ref: f.Ref, Name: f.Name, Mime: f.Mime, Bytes: f.Bytes, URL: d.link(owner, f.Ref),
+	}})
+	<-s.places
+	judged := &pb.JudgeFileRequest{Ref: f.Ref, Undecided: refused == nil, Refused: refused != nil && *refused}
+	switch wasDown := s.down.Swap(err != nil); {
+	case d.crew.Working().Err() != nil:
+		return errStopping
+	case err != nil:
+		if d.metrics.count(scannerDown); !wasDown {
+			d.Log.Warn("a scanner fails; new files are held back", "tenant", s.tenant, "error", err)
+		}
+	case judged.Refused:
+		d.metrics.count(scanRefused)
+	}
+	_, err = await[*pb.JudgeFileResponse](d, d.about(e, "Files.Judge", judged))
+	return err
+}
+
+// verdict returns nil if the scanner does not know yet.
+func (d *Depot) verdict(s *scanner, req scanRequest) (refused *bool, err error) {
+	if err := processors.Scanner.Admit(req.Data); err != nil {
+		return nil, err
+	}
+	body, err := json.Marshal(req)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(d.crew.Working(), scanTimeout)
+	defer cancel()
+	answer, err := d.Post(ctx, s.webhook(), req.Data.Ref, body)
+	if err != nil || len(answer) == 0 {
+		return nil, err
+	}
+	var verdict struct{ Refused *bool }
+	if json.Unmarshal(answer, &verdict) != nil || verdict.Refused == nil {
+		return nil, errors.New(`its answer is not empty, {"refused": true} or {"refused": false}`)
+	}
+	return verdict.Refused, nil
+}

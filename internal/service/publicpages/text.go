@@ -1,0 +1,111 @@
+package showcase
+
+import (
+	"cmp"
+	"fmt"
+	"hash/crc32"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf16"
+
+	"kith/actors/pb"
+	"kith/internal/legal"
+)
+
+// A Language has the words of the pages.
+type Language struct {
+	Code string
+	Say  func(english string) string
+
+	name     string // in itself
+	day      string // the layout of a date
+	weekdays []string
+}
+
+// Languages are those of the pages. The first is the default.
+var Languages = []*Language{
+	{"en", policies.Words("en"), "English", "2 January 2006", strings.Fields("Sun Mon Tue Wed Thu Fri Sat")},
+	{"ru", policies.Words("ru"), "Русский", "02.01.2006", strings.Fields("Вс Пн Вт Ср Чт Пт Сб")},
+	{"zh", policies.Words("zh"), "中文", "2006年1月2日", strings.Fields("周日 周一 周二 周三 周四 周五 周六")},
+}
+
+// Count translates a text with a number.
+func (l *Language) Count(english string, n int) string { return fmt.Sprintf(l.Say(english), n) }
+
+// Day formats a date.
+func (l *Language) Day(t time.Time) string { return t.Format(l.day) }
+
+// A span is a part of a text, which may be a link.
+type span struct{ Text, Link string }
+
+// maxSpans bounds the links of a text to about 50, since each takes two. Further ones stay words: a link takes far longer to render.
+const maxSpans = 100
+
+// written finds the addresses in a text, without the punctuation after them.
+var written = regexp.MustCompile(`(?i)https?://[^\s<>"]*[^\s<>".,;:!?)»”’。，]`)
+
+// spans cuts a text at its links: those that its author has marked, and the addresses in the rest.
+func spans(text *pb.Text) (all []span) {
+	units, done := utf16.Encode([]rune(text.Text)), 0
+	for _, e := range slices.SortedFunc(slices.Values(text.Entities), func(a, b *pb.TextEntity) int { return cmp.Compare(a.Offset, b.Offset) }) {
+		from, to := int(e.Offset), int(e.Offset)+int(e.Length)
+		address := webAddress(e.Value)
+		if e.Type != "link" || address == nil || from < done || to > len(units) {
+			continue
+		}
+		if all, done = appendPlain(all, string(utf16.Decode(units[done:from]))), from; len(all) >= maxSpans {
+			break
+		}
+		all, done = append(all, span{string(utf16.Decode(units[from:to])), address.String()}), to
+	}
+	return appendPlain(all, string(utf16.Decode(units[done:])))
+}
+
+func appendPlain(all []span, text string) []span {
+	done := 0
+	for _, at := range written.FindAllStringIndex(text, max(0, maxSpans-len(all))/2) {
+		if address := webAddress(text[at[0]:at[1]]); address != nil {
+			all, done = append(all, span{Text: text[done:at[0]]}, span{text[at[0]:at[1]], address.String()}), at[1]
+		}
+	}
+	if done < len(text) {
+		all = append(all, span{Text: text[done:]})
+	}
+	return all
+}
+
+// webAddress returns the address of a web page, or nil. One with a user name would seem to lead to another host.
+func webAddress(text string) *url.URL {
+	u, err := url.Parse(text)
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil {
+		return nil
+	}
+	return u
+}
+
+// summary returns the beginning of a text, in one line.
+func summary(text string) string {
+	line := []rune(strings.Join(strings.Fields(text), " "))
+	if len(line) > summaryChars {
+		line = append(line[:summaryChars-1], '…')
+	}
+	return string(line)
+}
+
+func initial(name string) string {
+	for _, r := range name {
+		if unicode.IsLetter(r) || unicode.IsDigit(r) {
+			return string(unicode.ToUpper(r))
+		}
+	}
+	return ""
+}
+
+// hues is the number of colours in the stylesheet. The content security policy allows no styles in the page.
+const hues = 8
+
+func hue(name string) int { return int(crc32.ChecksumIEEE([]byte(name)) % hues) }

@@ -1,0 +1,203 @@
+package push
+
+import (
+	"cmp"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/rsa"
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/golang-jwt/jwt/v5"
+	signer "github.com/standard-webhooks/standard-webhooks/libraries/go"
+
+	"kith/actors/pb"
+	"kith/internal/legal"
+)
+
+func inPEM(t *testing.T, key any) string {
+	t.Helper()
+	der, err := x509.MarshalPKCS8PrivateKey(key)
+	must(t, err)
+	return string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
+}
+
+func inFile(t *testing.T, text string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "key")
+	must(t, os.WriteFile(path, []byte(text), 0o600))
+	return path
+}
+
+func shownJSON(id, seq uint64, body string, badge int) string {
+	return fmt.Sprintf(`{"type":"show","tag":"c:%d","conversation_id":%[1]d,"seq":%d,"title":"ann","body":%q,"badge":%d}`, id, seq, body, badge)
+}
+
+// The formats are those of firebase.google.com/docs/reference/fcm/rest/v1/projects.messages, and of
+// developers.google.com/identity/protocols/oauth2/service-account.
+func TestFCMGetsItsPublishedFormat(t *testing.T) {
+	s := newService(t, true)
+	key, err := rsa.GenerateKey(rand.Reader, 2048)
+	must(t, err)
+	account, err := json.Marshal(serviceAccount{"acme-1", "key-1", inPEM(t, key), "push@acme-1.example", s.URL + "/token"})
+	must(t, err)
+	w := newWorld(t, Config{FCM: FCM{KeyFile: inFile(t, string(account))}}, func(w *Worker) {
+		s.trusted(w)
+		w.byName["acme"].providers[pb.PushAddress_FCM].(*fcm).url = s.URL
+	})
+	w.register("bob", &pb.PushAddress{Provider: pb.PushAddress_FCM, Token: "bob:APA91"})
+	id := w.direct("bob")
+	seq := w.say(id, "Lunch?")
+
+	form, err := url.ParseQuery(string(s.next().reply(http.StatusOK, `{"access_token":"ya29.x","expires_in":3599,"token_type":"Bearer"}`).body))
+	must(t, err)
+	assertion, err := jwt.Parse(form.Get("assertion"), func(*jwt.Token) (any, error) { return &key.PublicKey, nil },
+		jwt.WithValidMethods([]string{"RS256"}), jwt.WithIssuer("push@acme-1.example"), jwt.WithAudience(s.URL+"/token"), jwt.WithExpirationRequired())
+	must(t, err)
+	if scope := assertion.Claims.(jwt.MapClaims)["scope"]; scope != "https://www.googleapis.com/auth/firebase.messaging" ||
+		form.Get("grant_type") != "urn:ietf:params:oauth:grant-type:jwt-bearer" || assertion.Header["kid"] != "key-1" {
+		t.Errorf("the request for a token is %v with %v", form, assertion.Claims)
+	}
+	r := s.next().reply(http.StatusOK, `{"name":"projects/acme-1/messages/1"}`)
+	if r.wantHeader(t, "Authorization", "Bearer ya29.x"); r.URL.Path != "/v1/projects/acme-1/messages:send" {
+		t.Errorf("the path is %s", r.URL.Path)
+	}
+	var sent struct {
+		Message struct {
+			Android struct {
+				Key string `json:"collapse_key"`
+			}
+		}
+	}
+	must(t, json.Unmarshal(r.body, &sent))
+	wantJSON(t, r.body, fmt.Sprintf(`{"message":{"token":"bob:APA91","data":{"kith":%q},"android":{"priority":"HIGH","ttl":"2419200s","collapse_key":%q}}}`,
+		shownJSON(id, seq, "Lunch?", 1), sent.Message.Android.Key))
+
+	w.say(id, "the access token is used again")
+	s.next().reply(http.StatusNotFound, `{"error":{"code":404,"status":"NOT_FOUND","details":[
+		{"@type":"type.googleapis.com/google.firebase.fcm.v1.FcmError","errorCode":"UNREGISTERED"}]}}`).wantHeader(t, "Authorization", "Bearer ya29.x")
+	if w.counted("fcm", gone, 1); w.registered("bob") {
+		t.Error("a token that is unregistered was kept")
+	}
+
+	w.register("cat", &pb.PushAddress{Provider: pb.PushAddress_FCM, Token: "cat:APA91"})
+	w.say(w.direct("cat"), "the project is wrong")
+	s.next().reply(http.StatusNotFound, `{"error":{"code":404,"status":"NOT_FOUND","message":"cat:APA91"}}`, "Retry-After", "3600")
+	if w.counted("fcm", unauthorized, 1); !w.registered("cat") {
+		t.Error("a wrong project has ended a token")
+	}
+	if log := w.logged.String(); !strings.Contains(log, "a provider of notifications fails") || strings.Contains(log, "APA91") {
+		t.Errorf("the log is %q, want a warning without a token", log)
+	}
+}
+
+// The format is that of developer.apple.com/documentation/usernotifications/sending-notification-requests-to-apns.
+func TestAPNsGetsItsPublishedFormat(t *testing.T) {
+	s := newService(t, true)
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	must(t, err)
+	w := newWorld(t, Config{APNs: APNs{KeyFile: inFile(t, inPEM(t, key)), KeyID: "ABC123DEFG", TeamID: "DEF123GHIJ", Topic: "example.acme"}}, func(w *Worker) {
+		s.trusted(w)
+		w.byName["acme"].providers[pb.PushAddress_APNS].(*apns).url = s.URL
+	})
+	w.register("bob", &pb.PushAddress{Provider: pb.PushAddress_APNS, Token: "00FC13AD"})
+	id := w.direct("bob")
+	seq := w.say(id, "Lunch?")
+
+	r := s.next().reply(http.StatusOK, "")
+	if r.ProtoMajor != 2 || r.URL.Path != "/3/device/00fc13ad" || r.Header.Get("apns-collapse-id") == "" || r.Header.Get("apns-expiration") == "" {
+		t.Errorf("the request is %s %s with %v", r.Proto, r.URL.Path, r.Header)
+	}
+	r.wantHeader(t, "apns-topic", "example.acme")
+	r.wantHeader(t, "apns-push-type", "alert")
+	r.wantHeader(t, "apns-priority", "10")
+	token, err := jwt.Parse(strings.TrimPrefix(r.Header.Get("authorization"), "bearer "), func(*jwt.Token) (any, error) { return &key.PublicKey, nil },
+		jwt.WithValidMethods([]string{"ES256"}), jwt.WithIssuer("DEF123GHIJ"))
+	if must(t, err); token.Header["kid"] != "ABC123DEFG" || token.Claims.(jwt.MapClaims)["iat"] == nil {
+		t.Errorf("the token has %v and %v", token.Header, token.Claims)
+	}
+	wantJSON(t, r.body, fmt.Sprintf(`{"aps":{"alert":{"title":"ann","body":"Lunch?"},"badge":1,"sound":"default","thread-id":"c:%d"},"kith":%s}`,
+		id, shownJSON(id, seq, "Lunch?", 1)))
+
+	w.call("ann", &pb.RevokeRequest{ConversationId: id, Seq: seq})
+	back := s.next().reply(http.StatusGone, `{"reason":"Unregistered","timestamp":1767225600000}`)
+	back.wantHeader(t, "apns-collapse-id", r.Header.Get("apns-collapse-id"))
+	back.wantHeader(t, "authorization", r.Header.Get("authorization"))
+	wantJSON(t, back.body, fmt.Sprintf(`{
+		"aps":{"alert":{"body":%[3]q},"badge":0,"thread-id":"c:%[1]d","content-available":1,"interruption-level":"passive"},
+		"kith":{"type":"take_back","tag":"c:%[1]d","conversation_id":%[1]d,"seq":%[2]d,"body":%[3]q}}`, id, seq, "This message was deleted."))
+	if w.counted("apns", gone, 1); w.registered("bob") {
+		t.Error("a token that is unregistered was kept")
+	}
+}
+
+func TestAWebhookGetsSignedNotificationsWithTheBadgeOfAllDialogs(t *testing.T) {
+	s, secret := newService(t, false), "whsec_"+strings.Repeat("c2VjcmV0", 6)
+	w := newWorld(t, Config{Webhook: Webhook{URL: s.URL, Secret: secret, InsecureHTTP: true, InsecurePrivateAddresses: true}}, nil)
+	id, muted, other := w.direct("bob"), w.group("bob"), w.group("bob")
+	w.call("bob", &pb.SetMutedRequest{ConversationId: muted, Until: 1 << 50})
+	w.say(muted, "not counted")
+	w.say(other, "counted")
+	w.register("bob", &pb.PushAddress{Provider: pb.PushAddress_WEBHOOK, Token: "huawei:1"})
+	seq := w.say(id, "Lunch?")
+
+	r := s.next().reply(http.StatusGone, "")
+	verifier, err := signer.NewWebhook(secret)
+	must(t, err)
+	must(t, verifier.Verify(r.body, r.Header))
+	var got struct {
+		Type string
+		Data json.RawMessage
+	}
+	if must(t, json.Unmarshal(r.body, &got)); got.Type != "push.show" {
+		t.Errorf("type = %q, want push.show", got.Type)
+	}
+	wantJSON(t, got.Data, `{"tenant":"acme","user_id":"bob","device_id":"phone","token":"huawei:1","notification":`+shownJSON(id, seq, "Lunch?", 2)+`}`)
+	if w.counted("webhook", gone, 1); w.registered("bob") {
+		t.Error("a token that is gone was kept")
+	}
+}
+
+func TestWrongSettingsAreNamed(t *testing.T) {
+	for want, c := range map[string]Config{
+		"wait is":                  {Wait: maxWait + 1},
+		"contact must":             {Contact: "help@acme.example"},
+		"apns needs":               {APNs: APNs{Topic: "example.acme"}},
+		"webhook.url is http":      {Webhook: Webhook{URL: "http://acme.example"}},
+		"fcm.key_file: it is not":  {FCM: FCM{KeyFile: inFile(t, "{}")}},
+		"apns.key_file: it is no ": {APNs: APNs{KeyFile: inFile(t, "key"), KeyID: "k", TeamID: "t", Topic: "a"}},
+	} {
+		if err := cmp.Or(c.Validate(), c.CheckFiles()); err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("the error is %v, want %q", err, want)
+		}
+	}
+}
+
+func TestEachPhraseIsTranslated(t *testing.T) {
+	phrase := regexp.MustCompile(`(?:return|return "",|Message +=) "([A-Z][^"]+)"`)
+	for _, file := range []string{"compose.go", "conversations.go"} {
+		source, err := os.ReadFile("../../../actors/feature/push/" + file)
+		must(t, err)
+		all := phrase.FindAllStringSubmatch(string(source), -1)
+		if len(all) == 0 {
+			t.Errorf("%s has no phrases", file)
+		}
+		for _, language := range []string{"ru", "zh"} {
+			for _, found := range all {
+				if policies.Words(language)(found[1]) == found[1] {
+					t.Errorf("internal/legal/words/%s.txt needs a line: %s = …", language, found[1])
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,213 @@
+package push
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/invoke"
+	"kith/actors/pb"
+)
+
+const (
+	// maxRounds is the number of conversations whose members are asked at one time. Most of a round is the wait for a commit.
+	maxRounds = 32
+	// hurryAbove is the number of waiting events from which on rounds begin at once, so that the follower does not fall behind.
+	hurryAbove = entity.MaxTogether / 2
+	// youngPart is the part of the wait that a message has at least: one that is younger is left for the next round.
+	youngPart = 3
+	// overloadPause is the time until a round is repeated that the server had no room for.
+	overloadPause = time.Second
+)
+
+// A line has the events of one entity that wait for a round, in their order. Worker.mu guards it. It always
+// waits for its timer, or is in Worker.ready, or has a round in progress.
+type line struct {
+	ref    entity.Ref
+	wait   time.Duration
+	events []event
+
+	// A round that the server had no room for goes on with the same events, at the same page of members. Only that round uses these.
+	again  int
+	cursor uint64
+}
+
+type event struct {
+	seq  uint64
+	sent bool // it is a new message
+	came time.Time
+	done func(error)
+	era  uint64 // Worker.era when it came
+}
+
+// Wants implements host.Follower. The host leaves out the tenants in which nobody has ever had a token.
+func (*Worker) Wants(entity.Tenant) bool { return true }
+
+// Handle implements host.Follower.
+func (w *Worker) Handle(e entity.Entry, done func(error)) {
+	if e.Type == w.givenUpType {
+		w.metrics.givenUp.Inc()
+		go done(nil) // It ends when done returns.
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	l, waits := w.lines[e.Ref]
+	if !waits {
+		l = &line{ref: e.Ref}
+		if t := w.tenants[e.Ref.Tenant]; t != nil && e.Ref.Kind == pb.Kind_CONVERSATION {
+			l.wait = t.wait
+		}
+		w.lines[e.Ref] = l
+	}
+	l.events = append(l.events, event{e.Seq, e.Type == w.sentType, time.Now(), done, w.era.Load()})
+	w.events++
+	if !waits {
+		w.schedule(l, l.wait)
+	}
+}
+
+// Yield drops the events that wait, because another node leads now and handles them.
+func (w *Worker) Yield() { w.era.Add(1) }
+
+// schedule lets the next round of a line begin after a time. w.mu is held.
+func (w *Worker) schedule(l *line, after time.Duration) {
+	if after <= 0 || w.events > hurryAbove {
+		after = 0
+	}
+	time.AfterFunc(after, func() {
+		select {
+		case w.ready <- l:
+		case <-w.crew.Working().Done():
+		}
+	})
+}
+
+func (w *Worker) runRounds() {
+	for {
+		select {
+		case <-w.crew.Working().Done():
+			return
+		case l := <-w.ready:
+			w.round(l)
+		}
+	}
+}
+
+// round handles the events of a line that have waited long enough.
+func (w *Worker) round(l *line) {
+	events := w.ripe(l)
+	err := w.crew.Try(func() error {
+		own := slices.DeleteFunc(slices.Clone(events), func(e event) bool { return e.era != w.era.Load() })
+		switch {
+		case len(own) == 0:
+			return nil
+		case l.ref.Kind == pb.Kind_USER:
+			return w.sendDue(l.ref)
+		}
+		return w.tellMembers(l, newsOf(own))
+	})
+	if transient(err) {
+		l.again = len(events)
+		time.AfterFunc(overloadPause, func() { w.ended(l, 0) })
+		return
+	}
+	l.again, l.cursor = 0, 0
+	if err != nil {
+		w.metrics.unread.Inc()
+	}
+	for _, e := range events {
+		e.done(nil)
+	}
+	w.ended(l, len(events))
+}
+
+// ripe returns the first event of a line, and those after it that are old enough.
+func (w *Worker) ripe(l *line) []event {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	n, now := max(1, l.again), time.Now()
+	for l.again == 0 && n < len(l.events) && (now.Sub(l.events[n].came) >= l.wait/youngPart || w.events > hurryAbove) {
+		n++
+	}
+	return l.events[:n:n]
+}
+
+// ended removes the first events of a line.
+func (w *Worker) ended(l *line, events int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.events -= events
+	if l.events = slices.Delete(l.events, 0, events); len(l.events) == 0 {
+		delete(w.lines, l.ref)
+		return
+	}
+	w.schedule(l, l.wait)
+}
+
+func transient(err error) bool {
+	refusal, ok := errors.AsType[*entity.Error](err)
+	return ok && refusal.Code == entity.Overloaded || errors.Is(err, context.Canceled)
+}
+
+func newsOf(events []event) *pb.PushNews {
+	news := &pb.PushNews{}
+	for _, e := range events {
+		switch {
+		case !e.sent:
+			news.Deleted = true
+		case news.Through == 0:
+			news.After, news.Through = e.seq-1, e.seq
+		default:
+			news.Through = e.seq
+		}
+	}
+	return news
+}
+
+// tellMembers lets each member whom news may concern note what their devices are owed.
+func (w *Worker) tellMembers(l *line, news *pb.PushNews) error {
+	for of := l.ref; ; {
+		page, err := await[*pb.PushReceiversResponse](w, w.start(of.Tenant, "", &pb.PushReceiversRequest{ConversationId: of.ID, News: news, Cursor: l.cursor}))
+		if err != nil {
+			return err
+		}
+		if err := w.tellPage(of, news, page.UserIds); err != nil {
+			return err
+		}
+		if l.cursor = page.Cursor; l.cursor == 0 {
+			return nil
+		}
+	}
+}
+
+// tellPage makes its calls together, so that they share a commit. One that is refused for good stops no other.
+func (w *Worker) tellPage(of entity.Ref, news *pb.PushNews, users []string) (failure error) {
+	results := make([]inward.Pending, len(users))
+	for i, user := range users {
+		results[i] = w.start(of.Tenant, user, &pb.OwePushRequest{ConversationId: of.ID, News: news})
+	}
+	for i, user := range users {
+		switch owed, err := await[*pb.OwePushResponse](w, results[i]); {
+		case transient(err):
+			failure = err
+		case err != nil:
+			w.metrics.unread.Inc()
+		default:
+			w.metrics.slowed.Add(float64(owed.Slowed))
+			w.dispatch(of.Tenant, user, owed.Due)
+		}
+	}
+	return failure
+}
+
+// sendDue sends what a user's devices are owed.
+func (w *Worker) sendDue(user entity.Ref) error {
+	due, err := await[*pb.DuePushResponse](w, w.start(user.Tenant, "", &pb.DuePushRequest{User: user.ID}))
+	if err == nil {
+		w.dispatch(user.Tenant, due.UserId, due.Due)
+	}
+	return err
+}

@@ -1,0 +1,50 @@
+package push
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"time"
+
+	"kith/internal/legal/processors"
+	"kith/internal/outbound"
+)
+
+// webhook sends to a server of the tenant, in the format of Standard Webhooks. It answers 410 for a token that is dead.
+type webhook struct {
+	net  *network
+	hook outbound.Webhook
+}
+
+func (w *webhook) send(ctx context.Context, p *parcel) answer {
+	now := w.net.now()
+	data := map[string]any{
+		"tenant": p.tenant, "user_id": p.errand.user, "device_id": p.errand.device, "token": p.Address.Token, "notification": json.RawMessage(p.text),
+	}
+	body, err := json.Marshal(map[string]any{"type": "push." + p.Notification.Type, "timestamp": now.UTC().Truncate(time.Millisecond), "data": data})
+	if err = cmp.Or(err, processors.PushWebhook.Admit(data), processors.PushWebhook.Admit(p.Notification)); err != nil {
+		return failed(err)
+	}
+	header := http.Header{"Content-Type": {"application/json"}}
+	if err := w.hook.Sign(header, deliveryID(p), now, body); err != nil {
+		return failed(err)
+	}
+	switch a := w.net.post(ctx, w.hook.InsecurePrivateAddresses, w.hook.URL, header, body); {
+	case a.status == http.StatusGone:
+		return a.asGone()
+	case a.status == http.StatusUnauthorized, a.status == http.StatusForbidden, a.status == http.StatusNotFound:
+		return a.asUnauthorized()
+	default:
+		return a
+	}
+}
+
+// deliveryID is the same in each attempt at the same notification.
+func deliveryID(p *parcel) string {
+	const idBytes = 16
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %s %s %d %d", p.errand.device, p.CollapseKey, p.Notification.Type, p.Notification.Seq, p.Notice.OwedAt))
+	return fmt.Sprintf("push_%x", sum[:idBytes])
+}

@@ -1,0 +1,162 @@
+package push
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/invoke"
+	"kith/actors/pb"
+	"kith/internal/legal"
+	"kith/internal/outbound"
+	"kith/internal/workgroup"
+)
+
+// Follower is the name under which a Worker follows the journal.
+const Follower = "push"
+
+const (
+	// MaxConnections is the maximum number of connections that a Worker has open: those in use, and the idle ones of
+	// both transports.
+	MaxConnections = maxInFlight + 2*outbound.MaxIdleConnections
+
+	// stopGrace is how long attempts may go on when the server shuts down. One that is cut off is made again.
+	stopGrace = time.Second
+)
+
+// Deps has what a Worker needs.
+type Deps struct {
+	Registry *entity.Registry
+	Secret   entity.Secret
+	Tenants  map[string]Config // by name; validated
+	Version  string            // of the server, for the User-Agent header
+	Now      func() time.Time  // the time in signatures
+	Log      *slog.Logger
+	Metrics  prometheus.Registerer
+}
+
+// A Node runs the calls of a Worker. host.Host is one.
+type Node interface {
+	inward.Node
+	// Look calls look with a View of somebody's own entity, and waits until it returns.
+	Look(who entity.Caller, look func(v *entity.View)) *entity.Error
+}
+
+// A Worker sends the notifications of all tenants. It implements host.Follower. Events wait until Serve is called.
+type Worker struct {
+	deps        Deps
+	net         *network
+	metrics     *metrics
+	byName      map[string]*tenant
+	words       map[string]func(string) string // by language
+	sentType    uint32                         // the number of MessageSent
+	givenUpType uint32                         // and that of PushGivenUp
+	badges      badges
+	node        Node // set by Serve
+	inFlight    slots
+	ready       chan *line // lines whose round can begin; each has an event, so there is always room
+	attemptFor  time.Duration
+
+	crew *crew.Crew
+
+	era atomic.Uint64 // counts the calls of Yield
+
+	mu       sync.Mutex // guards the fields below
+	tenants  map[entity.Tenant]*tenant
+	lines    map[entity.Ref]*line
+	events   int // in all lines
+	couriers map[errand]*courier
+	lanes    map[laneKey]*lane
+}
+
+// A tenant has what the Worker knows of one.
+type tenant struct {
+	name      string
+	wait      time.Duration
+	providers map[pb.PushAddress_Provider]provider
+	web       *webPush
+	browsers  slots // attempts at services of Web Push that answer
+	doubtful  slots // attempts at providers that are new or do not answer
+	doubters  int   // couriers that wait for these; Worker.mu guards it
+
+	receivers map[string]*receiver // by user id; Worker.mu guards it
+}
+
+// New reads the keys of the providers.
+func New(deps Deps) (*Worker, error) {
+	w := &Worker{
+		deps: deps, net: newNetwork(deps), byName: map[string]*tenant{}, attemptFor: attemptTimeout,
+		words:    map[string]func(string) string{"ru": policies.Words("ru"), "zh": policies.Words("zh")},
+		sentType: numberOf(&pb.MessageSent{}), givenUpType: numberOf(&pb.PushGivenUp{}),
+		inFlight: make(slots, maxInFlight), ready: make(chan *line, entity.MaxTogether),
+		lines: map[entity.Ref]*line{}, couriers: map[errand]*courier{}, lanes: map[laneKey]*lane{},
+	}
+	for name, c := range deps.Tenants {
+		providers, err := c.providers(w.net)
+		if err != nil {
+			return nil, fmt.Errorf("tenants.%s.push.%w", name, err)
+		}
+		w.byName[name] = &tenant{
+			name: name, wait: cmp.Or(c.Wait, defaultWait), providers: providers, web: providers[pb.PushAddress_WEB_PUSH].(*webPush),
+			browsers: make(slots, maxToBrowsers), doubtful: make(slots, maxDoubtful), receivers: map[string]*receiver{},
+		}
+	}
+	var err error
+	w.metrics, err = newMetrics(deps.Metrics)
+	for _, t := range w.byName { // So that the alert has something to divide by.
+		for kind := range t.providers {
+			w.metrics.attempts.WithLabelValues(t.name, label(kind), accepted)
+		}
+	}
+	w.crew = crew.New(deps.Log)
+	return w, err
+}
+
+func numberOf(event proto.Message) uint32 {
+	return proto.GetExtension(event.ProtoReflect().Descriptor().Options(), pb.E_Event).(*pb.EventType).Number
+}
+
+// Serve begins to send. Call it once.
+func (w *Worker) Serve(node Node) {
+	tenants := map[entity.Tenant]*tenant{}
+	for name, t := range w.byName {
+		if number, ok := node.Tenant(name); ok {
+			tenants[number], t.web.key = t, w.deps.Secret.PushKey(number)
+		}
+	}
+	w.mu.Lock()
+	w.node, w.tenants = node, tenants
+	w.mu.Unlock()
+	for range maxRounds {
+		w.crew.Go(w.runRounds)
+	}
+	w.crew.Go(w.ageBadges)
+}
+
+// Stop ends all work. Events that wait are not reported as done, so they come again after the next start.
+func (w *Worker) Stop(ctx context.Context) {
+	w.crew.Stop(ctx, stopGrace)
+	w.net.close()
+}
+
+// start makes a call of the server, as a user or, without one, in nobody's name.
+func (w *Worker) start(t entity.Tenant, user string, req proto.Message) inward.Pending {
+	caller := entity.Caller{Tenant: t}
+	if user != "" {
+		caller = entity.UserCaller(t, user, "")
+	}
+	return inward.Start(w.node, w.deps.Registry, caller, req)
+}
+
+// await returns the reply of a call.
+func await[Resp proto.Message](w *Worker, call inward.Pending) (Resp, error) {
+	return inward.Await[Resp](w.crew.Finishing(), call)
+}

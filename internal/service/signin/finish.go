@@ -1,0 +1,270 @@
+package signin
+
+import (
+	"cmp"
+	"crypto/rand"
+	"encoding/base32"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strings"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+	"kith/gateway/ratelimit"
+)
+
+// An account is what a name leads to. Without a user it leads nowhere.
+type account struct {
+	user   string
+	stale  string   // the user who has given the name up, if it does not know that yet
+	former []string // the users whose accounts it may be able to bring back
+	// barred says why the name cannot go to another account now, if it cannot.
+	barred error
+	*pb.LookAtLoginResponse
+}
+
+// look returns the account of a user. It does the same work if there is none.
+func (v *visit) look(userID string) (account, error) {
+	who := v.as(userID)
+	if userID == "" {
+		who = limit.Stranger(v.Number, v.From)
+	}
+	seen, err := call[*pb.LookAtLoginResponse](v, who, &pb.LookAtLoginRequest{})
+	return account{user: userID, LookAtLoginResponse: seen}, err
+}
+
+// lookUp returns the account that has a credential.
+func (v *visit) lookUp(c *pb.Credential) (found account, err error) {
+	holder, err := call[*pb.NameHolderResponse](v, limit.Stranger(v.Number, v.From), &pb.NameHolderRequest{Name: c.Name})
+	if err != nil {
+		return account{}, err
+	}
+	defer func() { found.former = holder.FormerUserIds }()
+	switch at, err := v.look(holder.UserId); {
+	case err != nil || pb.FindCredential(at.Credentials, c.Way, c.Name) != nil:
+		return at, err
+	case holder.BarredUntil != 0:
+		return account{barred: entity.Errorf(entity.Denied, "this belonged to an account that was not allowed here; it can be used again from %s", user.Instant(holder.BarredUntil))}, nil
+	case at.Erased: // The name has not heard of it yet, and may be about to be barred.
+		return account{stale: holder.UserId, barred: errBeingDeleted()}, nil
+	case holder.Reserved:
+		return account{}, nil
+	}
+	return account{stale: holder.UserId}, nil
+}
+
+// A wayBack is the row with which a name can take back an account that it has left.
+type wayBack struct {
+	user string
+	*pb.FormerName
+}
+
+// lookBack is lookUp for a name that was proved. It also returns its ways back, to the account that got it first
+// and then to later ones. If one of these users is kept out, the name is barred like their others.
+func (v *visit) lookBack(c *pb.Credential) (at account, ways []wayBack, err error) {
+	if at, err = v.lookUp(c); err != nil {
+		return at, nil, err
+	}
+	for _, id := range at.former {
+		left, err := v.look(id)
+		switch {
+		case err != nil:
+			return at, nil, err
+		case left.Erased && at.user == "" && at.barred == nil:
+			at.barred = errBeingDeleted()
+		case left.KeptOut && at.user == "" && id != v.Caller.User:
+			at.barred = entity.Errorf(entity.Denied, "this belonged to an account that is not allowed here; it cannot be used for another one yet")
+		}
+		if left.Former.GetCredential().GetName() == c.Name {
+			ways = append(ways, wayBack{id, left.Former})
+		}
+	}
+	return at, ways, nil
+}
+
+// chosen returns the user whose account a request wants to take back by one of its ways; empty: there is none. Unless it
+// says which, that is the account that got the name first. So a repeat does not go on to the next one.
+func chosen(req *pb.FinishSignInRequest, ways []wayBack) string {
+	for _, w := range ways {
+		named := (req.UserId == "" || req.UserId == w.user) && (req.AddedAt == 0 || req.AddedAt == w.Credential.AddedAt)
+		if req.TakeBack && !req.IgnoreFormer && named {
+			return w.user
+		}
+	}
+	return ""
+}
+
+func errOtherAccount() error {
+	return entity.Errorf(entity.Conflict, "this belongs to another account")
+}
+
+func errBeingDeleted() error {
+	return entity.Errorf(entity.Overloaded, "this belonged to an account that is being deleted; try again in a moment")
+}
+
+// yields reports whether somebody else may take a credential from the account: a number that may have a
+// new owner.
+func (a account) yields(c *pb.Credential) bool { return c.Way == pb.Credential_PHONE && a.GetDormant() }
+
+// An entry is everything with which somebody wants to get into an account.
+type entry struct {
+	user          string // empty: nobody has approved the link yet
+	first, second *pb.Proved
+	create        bool
+	offer         *pb.FormerOffer // they have to choose first
+	takeBack      bool
+	replaces      string // with takeBack: the user who loses the name
+}
+
+func (v *visit) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse, error) {
+	if err := user.ValidateDevice(v.installation.Model, v.installation.Os, v.installation.App); err != nil {
+		return nil, err // Before a name is taken.
+	}
+	if req.TakeBack && req.SignUp {
+		return nil, entity.Errorf(entity.Invalid, "a new account cannot be taken back: set take_back or sign_up, not both")
+	}
+	in, err := v.entry(req)
+	if err != nil {
+		return nil, err
+	}
+	if in.takeBack = in.takeBack || req.TakeBack; in.takeBack && req.UserId != "" && in.user != req.UserId {
+		return nil, errOtherAccount()
+	}
+	if in.offer != nil {
+		return &pb.FinishSignInResponse{Next: &pb.FinishSignInResponse_Former{Former: in.offer}}, nil
+	}
+	if in.user == "" {
+		return &pb.FinishSignInResponse{Next: &pb.FinishSignInResponse_Link{Link: v.link(in.first)}}, nil
+	}
+	from := v.Maps.find(v.From)
+	entered, err := call[*pb.EnterResponse](v, v.as(in.user), &pb.EnterRequest{
+		First: in.first, Second: in.second, Create: in.create, TakeBack: in.takeBack, Replaces: in.replaces,
+		Model: v.installation.Model, Os: v.installation.Os, App: v.installation.App,
+		Network: v.network(), City: from.city(), Region: from.region(), DataCentre: from.Anonymous || slices.Contains(v.DataCentres, fmt.Sprint("AS", from.ASN)),
+	})
+	if err != nil {
+		return nil, err
+	}
+	resp := &pb.FinishSignInResponse{Created: entered.Created, Dormant: entered.Dormant}
+	if more := entered.SecondFactor; more != nil {
+		t := v.ticket(pb.Ticket_SECOND, in.first)
+		if t.UserId = in.user; in.takeBack {
+			t.Notes = []string{in.replaces}
+		}
+		more.Ticket, resp.Next = v.tickets.close(t), &pb.FinishSignInResponse_SecondFactor{SecondFactor: more}
+	}
+	if entered.IssuedAt == 0 {
+		return resp, nil
+	}
+	tokens, err := v.tokens(&pb.Ticket{Use: pb.Ticket_REFRESH, UserId: in.user, Device: v.device, Proves: &pb.Proved{Id: in.first.Id}}, entered.IssuedAt, req.Cookie)
+	resp.Next = &pb.FinishSignInResponse_Tokens{Tokens: tokens}
+	return resp, err
+}
+
+// entry checks the proof of a request, and finds its user.
+func (v *visit) entry(req *pb.FinishSignInRequest) (entry, error) {
+	if req.Ticket != "" {
+		t, err := v.redeem(req.Ticket, pb.Ticket_SECOND)
+		if err != nil {
+			return entry{}, err
+		}
+		second, err := v.checkFor(t.UserId, t.Proves.Credential, req.Proof)
+		return entry{user: t.UserId, first: t.Proves, second: second, takeBack: len(t.Notes) > 0, replaces: cmp.Or(t.Notes...)}, err
+	}
+	if req.Proof.GetChallenge() == "" {
+		in, err := v.byPassword(req)
+		if err == nil && req.RequestId != "" { // A password has no challenge by which a repeat could be known.
+			in.first.Id = binary.BigEndian.Uint64(v.tickets.mac("proof", fmt.Appendf(nil, "%q %q %q", v.device, in.user, req.RequestId)))
+		}
+		return in, err
+	}
+	in, err := v.check(req.Proof, "", pb.Ticket_CODE, pb.Ticket_PASSKEY, pb.Ticket_PROVIDER, pb.Ticket_WAIT)
+	if err != nil || in.user != "" {
+		return in, err
+	}
+	c := in.first.Credential
+	at, ways, err := v.lookBack(c)
+	if held := pb.FindCredential(at.GetCredentials(), c.Way, c.Name); held != nil && req.UserId == "" { // Later accounts may be a thief's.
+		ways = slices.DeleteFunc(ways, func(w wayBack) bool { return w.Credential.AddedAt > held.AddedAt })
+	}
+	back := chosen(req, ways)
+	switch in.user = at.user; {
+	case back != "":
+		return entry{user: back, first: in.first, replaces: cmp.Or(at.user, at.stale)}, nil
+	case !req.TakeBack && !req.IgnoreFormer && len(ways) > 0:
+		offer := &pb.FormerOffer{OtherAccount: at.user != ""}
+		for _, w := range ways {
+			offer.Accounts = append(offer.Accounts, &pb.FormerOffer_Account{AddedAt: w.Credential.AddedAt, LeftAt: w.LeftAt})
+		}
+		return entry{offer: offer}, nil
+	case err != nil, c.Way == pb.Credential_OTHER_DEVICE, at.user != "" && !(req.SignUp && at.yields(c)):
+		return in, err
+	case req.TakeBack && req.UserId != "" && len(ways) > 0:
+		return in, errOtherAccount()
+	case req.TakeBack:
+		return in, entity.Errorf(entity.NotFound, "this is in no account, and is the anchor of none that it has left")
+	case at.barred != nil:
+		return in, at.barred
+	case !user.CreateUsers.Of(v.Policy):
+		return in, entity.Errorf(entity.Denied, "you have no account here, and this server lets nobody sign up")
+	}
+	held, err := call[*pb.HoldNameResponse](v, v.as(v.newUserID(rand.Text())), &pb.HoldNameRequest{Name: c.Name, Replaces: cmp.Or(at.user, at.stale), Reserve: true})
+	return entry{user: held.GetUserId(), first: in.first, create: true}, err
+}
+
+// newUserID returns an id that says nothing about its user. 60 bits are more than their number has.
+func (v *visit) newUserID(from ...string) string {
+	const letters = 12
+	return strings.ToLower(base32.StdEncoding.EncodeToString(v.tickets.mac("user", fmt.Appendf(nil, "%q %q", v.device, from)))[:letters])
+}
+
+// check checks the answer to a challenge. Only a passkey says whose it is.
+func (v *visit) check(proof *pb.Proof, userID string, uses ...pb.Ticket_Use) (in entry, err error) {
+	t, err := v.redeem(proof.GetChallenge(), uses...)
+	if err != nil {
+		return in, err
+	}
+	switch t.Use {
+	case pb.Ticket_PASSKEY:
+		return v.checkPasskey(t, proof.Answer, userID)
+	case pb.Ticket_CODE:
+		in.first, err = v.checkCode(t, proof.Answer)
+	case pb.Ticket_NEW_PASSKEY:
+		in.first, err = v.checkNewPasskey(t, proof.Answer)
+	case pb.Ticket_PROVIDER:
+		in.first, err = v.checkProvider(t, proof.Answer)
+	case pb.Ticket_WAIT, pb.Ticket_APPROVAL:
+		in.first = t.Proves
+	}
+	return in, err
+}
+
+// checkFor checks a further proof of a user. A password is the second one, if they have that. Each first
+// factor has guesses of its own, so that whoever has one cannot use up those that follow the anchor. first may be nil.
+func (v *visit) checkFor(userID string, first *pb.Credential, proof *pb.Proof) (*pb.Proved, error) {
+	if proof.GetChallenge() != "" {
+		in, err := v.check(proof, userID, pb.Ticket_CODE, pb.Ticket_PASSKEY, pb.Ticket_PROVIDER)
+		return in.first, err
+	}
+	at, err := v.look(userID)
+	if err != nil {
+		return nil, err
+	}
+	way := cmp.Or(pb.FindCredential(at.Credentials, pb.Credential_SECOND_PASSWORD, "").GetWay(), pb.Credential_PASSWORD)
+	after := ""
+	if first.GetWay() != pb.Credential_OTHER_DEVICE { // Each link has another name.
+		after = first.GetName()
+	}
+	return v.checkPassword("of "+userID+" after "+after, at, way, proof.GetAnswer())
+}
+
+func (v *visit) reset(req *pb.ResetSignInRequest) (*pb.ResetSignInResponse, error) {
+	t, err := v.redeem(req.Ticket, pb.Ticket_SECOND)
+	if err != nil {
+		return nil, err
+	}
+	asked, err := call[*pb.AskResetResponse](v, v.as(t.UserId), &pb.AskResetRequest{First: t.Proves})
+	return &pb.ResetSignInResponse{ResetAt: asked.GetResetAt(), NumberOnly: asked.GetNumberOnly()}, err
+}

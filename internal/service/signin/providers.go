@@ -1,0 +1,105 @@
+package signin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"golang.org/x/oauth2"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/internal/legal/processors"
+)
+
+// web is the client for the services that an operator has named.
+var web = &http.Client{Timeout: patience}
+
+// A provider is asked for its addresses when it is first needed, so the server also starts while it is
+// down.
+type provider struct {
+	Provider
+	outside
+	found atomic.Pointer[oidc.Provider]
+}
+
+// ask calls do with the settings of the provider that a ticket names. Kith asks for no address and no
+// name, only for who it is.
+func (v *visit) ask(t *pb.Ticket, do func(context.Context, *provider, *oauth2.Config) error) error {
+	p, back := v.providers[t.Notes[0]], t.Notes[1]
+	switch {
+	case p == nil:
+		return entity.Errorf(entity.NotFound, "there is no such provider; SignIn.Ways lists them")
+	case back != v.url()+"/" && !slices.Contains(p.ReturnURLs, back):
+		return entity.Errorf(entity.Invalid, "return_to is not among the return_urls of this provider")
+	}
+	return v.reach(p.outside, func(ctx context.Context) error {
+		if ctx = oidc.ClientContext(ctx, web); p.found.Load() == nil {
+			found, err := oidc.NewProvider(ctx, p.Issuer)
+			if err != nil {
+				return err
+			}
+			p.found.Store(found)
+		}
+		return do(ctx, p, &oauth2.Config{
+			ClientID: p.ClientID, ClientSecret: p.ClientSecret, Endpoint: p.found.Load().Endpoint(), RedirectURL: back, Scopes: []string{oidc.ScopeOpenID},
+		})
+	})
+}
+
+// secrets returns what ties the provider's answer to a ticket.
+func (v *visit) secrets(t *pb.Ticket) (state, nonce, verifier string) {
+	text := func(purpose string) string { return encoding.EncodeToString(v.tickets.derive("provider "+purpose, t)) }
+	return text("state"), text("nonce"), text("verifier")
+}
+
+func (v *visit) useProvider(req *pb.UseProviderRequest) (*pb.UseProviderResponse, error) {
+	t := v.ticket(pb.Ticket_PROVIDER, challenge(&pb.Credential{Way: pb.Credential_PROVIDER}), req.Provider, cmp.Or(req.ReturnTo, v.url()+"/"))
+	resp := &pb.UseProviderResponse{Challenge: v.tickets.close(t)}
+	return resp, v.ask(t, func(_ context.Context, _ *provider, client *oauth2.Config) error {
+		state, nonce, verifier := v.secrets(t)
+		resp.Url = client.AuthCodeURL(state, oidc.Nonce(nonce), oauth2.S256ChallengeOption(verifier))
+		added, err := url.ParseQuery(strings.TrimPrefix(resp.Url, client.Endpoint.AuthURL)[1:]) // After what the provider has asked for itself.
+		return cmp.Or(err, processors.SignIn.Admit(added))
+	})
+}
+
+// checkProvider takes the address to which a provider has sent somebody back. Their name here is the
+// issuer with the subject, never a mail address that the provider claims. Its tokens are not kept.
+func (v *visit) checkProvider(t *pb.Ticket, answer string) (*pb.Proved, error) {
+	return t.Proves, v.ask(t, func(ctx context.Context, p *provider, client *oauth2.Config) error {
+		denied := entity.Errorf(entity.Denied, "%s has not confirmed who you are; begin again", p.Title)
+		state, nonce, verifier := v.secrets(t)
+		back, err := url.Parse(answer)
+		if err != nil {
+			return denied
+		}
+		said := back.Query()
+		if said.Get("state") != state || !said.Has("code") || cmp.Or(said.Get("iss"), p.Issuer) != p.Issuer {
+			return denied
+		}
+		tokens, err := client.Exchange(ctx, said.Get("code"), oauth2.VerifierOption(verifier))
+		switch refused, answered := errors.AsType[*oauth2.RetrieveError](err); {
+		case answered && refused.ErrorCode == "invalid_grant":
+			return denied
+		case answered:
+			return fmt.Errorf("it has answered %d %.40s", refused.Response.StatusCode, refused.ErrorCode)
+		case err != nil:
+			return err
+		}
+		signed, _ := tokens.Extra("id_token").(string)
+		id, err := p.found.Load().Verifier(&oidc.Config{ClientID: p.ClientID, Now: v.Node.Now}).Verify(ctx, signed)
+		if err != nil || id.Nonce != nonce || id.Subject == "" {
+			return denied
+		}
+		t.Proves.Credential.Name, t.Proves.Credential.Label = v.sealed("subject", p.Issuer, id.Subject), p.Title
+		return nil
+	})
+}

@@ -1,0 +1,239 @@
+package signin
+
+import (
+	"bytes"
+	"crypto/ed25519"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"kith/actors/entity"
+	"kith/actors/feature"
+	"kith/actors/pb"
+	"kith/actors/sim"
+	"kith/gateway/auth"
+	"kith/gateway/httpapi"
+	"kith/internal/service/webhooks"
+)
+
+const (
+	page = "https://chat.example"
+	day  = 24 * time.Hour
+
+	annMail   = "ann@example.org"
+	annNumber = "+447700900123"
+	password  = "correct horse"
+)
+
+// A world is a Desk with the real entities behind it, and a clock that a test can advance. Each call of
+// an entity takes a second.
+type world struct {
+	*Desk
+	t      *testing.T
+	tenant Tenant
+	logged bytes.Buffer
+
+	mu     sync.Mutex // guards what is below
+	server *sim.Server
+	calls  []string // the methods of entities that were called
+	heard  []byte   // their requests, from which tells and timers are made
+	stops  string   // the method before which the server stops, once
+}
+
+// newWorld returns a world with the limits of a real product.
+func newWorld(t *testing.T, keys ...any) *world {
+	t.Parallel()
+	policy, _ := entity.Profile("chatters")
+	for pair := range slices.Chunk(keys, 2) {
+		entity.PolicyKeyOf(pair[0].(string)).Set(&policy, pair[1])
+	}
+	reg, err := entity.New(feature.All...)
+	must(t, err)
+	hooks, err := webhooks.New(webhooks.Config{Registry: reg, Metrics: prometheus.NewRegistry()})
+	must(t, err)
+	_, key, err := ed25519.GenerateKey(nil)
+	must(t, err)
+	w := &world{t: t, server: sim.NewServer(reg), tenant: Tenant{Config: Config{URL: page}, Name: "acme", Number: 1, Policy: &policy, Key: key}}
+	w.server.Policy(policy)
+	w.Desk = New(Deps{Registry: reg, Node: w, Steady: w.Now, Post: hooks.Post, Mailbox: &Mailbox{}, Log: slog.New(slog.NewTextHandler(&w.logged, nil))})
+	w.Set(w.tenant)
+	return w
+}
+
+func (w *world) configure(c Config) {
+	c.URL = page
+	must(w.t, c.Validate())
+	w.tenant.Config = c
+	w.Set(w.tenant)
+}
+
+func (w *world) Submit(c *entity.Call, done func(entity.Result)) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.calls = append(w.calls, c.Method.Name)
+	w.heard = fmt.Appendln(w.heard, c.Req)
+	if c.Method.Name == w.stops {
+		w.stops = ""
+		done(entity.Result{Err: entity.Errorf(entity.Unknown, "the server has stopped")})
+		return
+	}
+	out, err := w.server.Call(c)
+	if err != nil || out.Panic != "" {
+		w.t.Errorf("%s: %v %s", c.Method.Name, err, out.Panic)
+	}
+	done(entity.Result{Reply: out.Reply, Err: out.Err})
+}
+
+func (w *world) Now() time.Time {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.server.Now()
+}
+
+func (w *world) pass(d time.Duration) { must(w.t, w.server.Advance(d)) }
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// An app is one installation.
+type app struct {
+	*world
+	is     *pb.Installation
+	from   netip.Addr
+	tokens *pb.Tokens // nil: it has not signed in
+}
+
+func (w *world) app() *app {
+	return &app{world: w, is: &pb.Installation{Secret: rand.Text(), Model: "Pixel"}, from: netip.MustParseAddr("192.0.2.1")}
+}
+
+// stranger returns an app in another network.
+func (w *world) stranger(n int) *app {
+	a := w.app()
+	a.from = netip.AddrFrom4([4]byte{10, byte(n >> 8), byte(n), 1})
+	return a
+}
+
+// try calls a method as the HTTP door does.
+func (a *app) try(req proto.Message) (proto.Message, error) {
+	r := req.ProtoReflect()
+	if f := r.Descriptor().Fields().ByName("installation"); f != nil {
+		r.Set(f, protoreflect.ValueOfMessage(a.is.ProtoReflect()))
+	}
+	all := a.Registry.Offered()
+	m := all[slices.IndexFunc(all, func(m *entity.Method) bool { return m.New().ProtoReflect().Descriptor() == r.Descriptor() })]
+	v := &visit{Desk: a.Desk, ctx: a.t.Context(), Visit: &httpapi.Visit{From: a.from, Cookie: func(string) string { return "" }}}
+	if !m.Open {
+		claims := a.claims()
+		v.Caller = entity.UserCaller(1, claims.User, claims.Device)
+		if _, err := call[proto.Message](v, v.Caller, &pb.ConnectDeviceRequest{IssuedAt: claims.IssuedAt}); err != nil {
+			return nil, err
+		}
+	}
+	if m.Gateway {
+		return a.Answer(v.Visit, req)
+	}
+	return call[proto.Message](v, v.Caller, req)
+}
+
+func (a *app) claims() (c auth.Claims) {
+	text, err := encoding.DecodeString(strings.Split(a.tokens.AccessToken, ".")[1])
+	must(a.t, errors.Join(err, json.Unmarshal(text, &c)))
+	return c
+}
+
+func (a *app) do(req proto.Message) proto.Message {
+	a.t.Helper()
+	reply, err := a.try(req)
+	must(a.t, err)
+	return reply
+}
+
+func (a *app) refused(req proto.Message, want entity.Code) string {
+	a.t.Helper()
+	reply, err := a.try(req)
+	if err == nil || entity.Public(err).Code != want {
+		a.t.Fatalf("%T = %v, %v; want %s", req, reply, err, want)
+	}
+	return err.Error()
+}
+
+// code asks for a code, and reads it.
+func (a *app) code(to string) *pb.Proof {
+	a.t.Helper()
+	sent := a.do(&pb.SendCodeRequest{To: to}).(*pb.SendCodeResponse)
+	if sent.LongCode {
+		return &pb.Proof{Challenge: sent.Challenge, Answer: sixteenDigits.FindString(a.Mailbox.Text())}
+	}
+	return &pb.Proof{Challenge: sent.Challenge, Answer: sixDigits.FindString(a.Mailbox.Text())}
+}
+
+var (
+	sixDigits     = regexp.MustCompile(`\b\d{6}\b`)
+	sixteenDigits = regexp.MustCompile(`\b\d{4}( ?\d{4}){3}\b`)
+)
+
+func with(p *pb.Proof) *pb.FinishSignInRequest { return &pb.FinishSignInRequest{Proof: p} }
+
+func wrong(p *pb.Proof) *pb.Proof {
+	return &pb.Proof{Challenge: p.Challenge, Name: p.Name, Answer: "wrong"}
+}
+
+func (a *app) finish(req *pb.FinishSignInRequest) *pb.FinishSignInResponse {
+	a.t.Helper()
+	resp := a.do(req).(*pb.FinishSignInResponse)
+	a.tokens = resp.GetTokens()
+	return resp
+}
+
+// signIn signs in with a code, as far as that is enough.
+func (a *app) signIn(to string) *app {
+	a.t.Helper()
+	a.finish(with(a.code(to)))
+	return a
+}
+
+// second returns the request that adds a second proof to a first one.
+func (a *app) second(first, second *pb.Proof) *pb.FinishSignInRequest {
+	a.t.Helper()
+	more := a.finish(with(first)).GetSecondFactor()
+	if more == nil {
+		a.t.Fatal("one factor was enough")
+	}
+	return &pb.FinishSignInRequest{Ticket: more.Ticket, Proof: second}
+}
+
+// inside checks whether the app is in the account of another one.
+func (a *app) inside(owner *app, want bool) {
+	a.t.Helper()
+	if got := a.tokens.GetUserId() == owner.tokens.UserId; got != want {
+		a.t.Fatalf("it is in the account: %v, want %v", got, want)
+	}
+}
+
+func (a *app) list() *pb.ListCredentialsResponse {
+	a.t.Helper()
+	return a.do(&pb.ListCredentialsRequest{}).(*pb.ListCredentialsResponse)
+}
+
+func (a *app) signOut(other *app) {
+	a.t.Helper()
+	a.do(&pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_DeviceId{DeviceId: other.claims().Device}})
+}

@@ -1,0 +1,309 @@
+// Package translate has messages translated and voice transcribed by other servers, for one reader at a time.
+//
+// A client names a message, and never sends a text. Feature translations says whether the caller has agreed, and may
+// read it and send it away. That is asked before anything leaves, again after any wait for a turn, and again before the result is returned.
+// The other server gets a question or a recording and nothing else. What it answers is bounded, and is only text: a model
+// has no tools and no other messages, so instructions in a message can spoil its own translation at most. That is reviewed like an answer.
+package translate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+	"unicode"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/invoke"
+	"kith/actors/pb"
+	"kith/gateway/httpapi"
+	"kith/internal/legal/processors"
+	"kith/internal/llm"
+	"kith/internal/llm/moderation"
+	"kith/internal/service/files"
+)
+
+const (
+	// maxTranslating and maxTranscribing bound the requests to one tenant's servers at a time.
+	maxTranslating, maxTranscribing = 16, 4
+	// maxOwn bounds the requests of one person at a time, so that nobody takes all turns.
+	maxOwn = 3
+	// maxVisits bounds those of a tenant, with the ones that wait. Each holds one of http.max_conns.
+	maxVisits = 128
+	// turnTime bounds the wait for a turn, and callTime that for an entity.
+	turnTime, callTime = 10 * time.Second, 10 * time.Second
+)
+
+// Deps are the dependencies of a Desk.
+type Deps struct {
+	Registry *entity.Registry
+	Node     inward.Submitter
+	Depot    *files.Depot
+	Register func(entity.Tenant) processors.Register
+	Reviewer func(tenant string) *review.Reviewer
+	Steady   func() time.Time
+	Log      *slog.Logger
+}
+
+// A Desk answers the methods of the service Translations. It is safe for concurrent use.
+type Desk struct {
+	Deps
+	tenants map[entity.Tenant]*tenant // does not change
+	cache   *cache
+	flights sync.Map // the translations in progress: a *flight by the name of its entry
+	ctx     context.Context
+	stop    context.CancelFunc
+}
+
+type tenant struct {
+	Tenant
+	translator                translator     // nil: there is none
+	transcriber               *models.Client // nil: there is none
+	translating, transcribing outside
+	languages                 listing
+
+	mu     sync.Mutex // guards the fields below
+	visits map[uint64]int
+	all    int
+}
+
+// An outside is another server.
+type outside struct {
+	name    string
+	timeout time.Duration
+	turns   chan struct{}
+	down    atomic.Bool
+}
+
+// New reads the keys of the tenants. It makes no request.
+func New(deps Deps, tenants map[entity.Tenant]Tenant) (*Desk, error) {
+	d := &Desk{Deps: deps, tenants: map[entity.Tenant]*tenant{}, cache: newCache()}
+	for number, t := range tenants {
+		opened, err := t.open()
+		if err != nil {
+			return nil, fmt.Errorf("tenants.%s.%w", t.Name, err)
+		}
+		d.tenants[number] = opened
+	}
+	d.ctx, d.stop = context.WithCancel(context.Background())
+	return d, nil
+}
+
+func (t Tenant) open() (_ *tenant, err error) {
+	opened := &tenant{
+		Tenant: t, visits: map[uint64]int{},
+		translating:  outside{name: "the translator", timeout: cmp.Or(t.Translator.Timeout, translationTime), turns: make(chan struct{}, maxTranslating)},
+		transcribing: outside{name: "the transcriber", timeout: cmp.Or(t.Transcriber.Timeout, maxTime), turns: make(chan struct{}, maxTranscribing)},
+	}
+	if t.Translator.URL != "" {
+		if opened.translator, err = t.Translator.open(); err != nil {
+			return nil, fmt.Errorf("translator: %w", err)
+		}
+	}
+	if t.Transcriber.URL != "" {
+		if opened.transcriber, err = models.New(t.Transcriber.endpoint(), models.Limits{Bytes: maxTranscriptBytes}); err != nil {
+			return nil, fmt.Errorf("transcriber: %w", err)
+		}
+	}
+	return opened, nil
+}
+
+// Stop ends the requests in progress.
+func (d *Desk) Stop() {
+	d.stop()
+	for _, t := range d.tenants {
+		if t.translator != nil {
+			t.translator.Close()
+		}
+		if t.transcriber != nil {
+			t.transcriber.Close()
+		}
+	}
+}
+
+// A visit is one request.
+type visit struct {
+	*Desk
+	*tenant
+	caller  entity.Caller
+	allowed func() error // fails once the device was signed out, or the key revoked
+	place   *pb.OriginalRequest
+	voice   bool
+	strict  bool // they are a minor
+}
+
+// Answer implements httpapi.Desk.
+func (d *Desk) Answer(from *httpapi.Visit, req proto.Message) (proto.Message, error) {
+	v := &visit{Desk: d, tenant: d.tenants[from.Caller.Tenant], caller: from.Caller, allowed: from.Allowed}
+	if req, ok := req.(*pb.TranslationOfferRequest); ok {
+		return v.offer(req), nil
+	}
+	if !from.MayRead {
+		return nil, entity.Errorf(entity.Denied, "this shows a message, so it also needs a key with the scope read")
+	}
+	if !v.count(1) {
+		return nil, entity.Errorf(entity.Exhausted, "too much is being translated at once; try again in a moment")
+	}
+	defer v.count(-1)
+	switch req := req.(type) {
+	case *pb.TranslateRequest:
+		v.place = &pb.OriginalRequest{ConversationId: req.ConversationId, Seq: req.Seq}
+		return v.translate(req.Language)
+	case *pb.TranscribeRequest:
+		v.place, v.voice = &pb.OriginalRequest{ConversationId: req.ConversationId, Seq: req.Seq}, true
+		return v.transcribe()
+	}
+	return nil, fmt.Errorf("nothing answers a %T", req)
+}
+
+func (v *visit) offer(req *pb.TranslationOfferRequest) *pb.TranslationOfferResponse {
+	list := v.Register(v.caller.Tenant).List(req.Language)
+	resp := &pb.TranslationOfferResponse{Path: list.Path}
+	for _, p := range list.Processors {
+		switch p.Id {
+		case processors.TranslatorID:
+			resp.Translator = p
+			resp.Languages, _ = v.targets() // The log has the error.
+		case processors.TranscriberID:
+			resp.Transcriber = p
+		}
+	}
+	return resp
+}
+
+// count counts a request that begins or ends, unless there would be too many.
+func (v *visit) count(change int) bool {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	own := v.visits[v.caller.Number] + change
+	if own > maxOwn || v.all+change > maxVisits {
+		return false
+	}
+	if v.visits[v.caller.Number], v.all = own, v.all+change; own == 0 {
+		delete(v.visits, v.caller.Number)
+	}
+	return true
+}
+
+// read returns the message, if the caller may have it sent away now.
+func (v *visit) read() (*pb.OriginalResponse, error) {
+	if err := v.allowed(); err != nil {
+		return nil, err
+	}
+	allowed, err := call[*pb.TranslationAllowedResponse](v, &pb.TranslationAllowedRequest{Voice: v.voice})
+	if err != nil {
+		return nil, err
+	}
+	v.strict = allowed.Strict
+	return call[*pb.OriginalResponse](v, v.place)
+}
+
+// still returns an error unless read would return the same as before.
+func (v *visit) still(was *pb.OriginalResponse) error {
+	is, err := v.read()
+	if err == nil && !proto.Equal(is, was) {
+		return entity.Errorf(entity.Conflict, "the message was edited meanwhile; ask again")
+	}
+	return err
+}
+
+// errForbidden is not Denied, because it is about one message, like the refusal of a translator.
+var errForbidden = entity.Errorf(entity.Invalid, "the rules of this server do not let a machine pass on this text")
+
+// forbids reports whether the tenant's rules keep a text from leaving, or from being shown. It sends nothing anywhere.
+func (v *visit) forbids(text string) bool { return v.Reviewer(v.Name).Forbids(text, v.strict) }
+
+// scope returns what makes a result that of this message, and with own that of this reader.
+func (v *visit) scope(language string, own bool) string {
+	var reader uint64
+	if own {
+		reader = v.caller.Number
+	}
+	return fmt.Sprintln(v.place.ConversationId, v.place.Seq, language, reader)
+}
+
+// spend takes an amount from the caller's quota.
+func (v *visit) spend(amount int) error {
+	_, err := call[*pb.SpendTranslationResponse](v, &pb.SpendTranslationRequest{Voice: v.voice, Amount: uint32(amount)})
+	return err
+}
+
+// paid spends an amount, and gives it back if the other server is out of order. An answer that is endless or late, or
+// that refuses this message, has cost the operator something, and a sender can provoke it.
+func (v *visit) paid(amount int, do func() error) error {
+	if err := v.spend(amount); err != nil {
+		return err
+	}
+	err := do()
+	if _, free := errors.AsType[unspent](err); free {
+		_, _ = call[*pb.SpendTranslationResponse](v, &pb.SpendTranslationRequest{Voice: v.voice, Amount: uint32(amount), Back: true}) // At worst it stays spent.
+	}
+	return err
+}
+
+// unspent is the error of a request for which nobody has worked.
+type unspent struct{ error }
+
+func (u unspent) Unwrap() error { return u.error }
+
+// turn waits until another server can take a request.
+func (v *visit) turn(o *outside) (end func(), err error) {
+	select {
+	case o.turns <- struct{}{}:
+		return func() { <-o.turns }, nil
+	case <-time.After(turnTime):
+	case <-v.ctx.Done():
+	}
+	return nil, unspent{entity.Errorf(entity.Overloaded, "%s is busy; try again in a moment", o.name)}
+}
+
+// reach calls another server. People are told only that it has failed, and the log says how, once.
+func (v *visit) reach(o *outside, do func(context.Context) error) error {
+	ctx, cancel := context.WithTimeoutCause(v.ctx, o.timeout, models.ErrTooLong)
+	defer cancel()
+	err := do(ctx)
+	useless := entity.Errorf(entity.Invalid, "%s has made nothing useful of this message", o.name)
+	if errors.Is(err, models.ErrTooLarge) {
+		return useless
+	}
+	if _, ours := errors.AsType[*entity.Error](err); ours || err == nil {
+		o.down.Store(false)
+		return err
+	}
+	if !o.down.Swap(true) && v.ctx.Err() == nil {
+		v.Log.Warn("a server for translations or transcripts fails", "tenant", v.Name, "server", o.name, "error", err)
+	}
+	failed := entity.Errorf(entity.Overloaded, "%s does not answer; try again later", o.name)
+	switch f, ok := errors.AsType[*models.Failure](err); {
+	case !ok || f.Status == http.StatusOK:
+		return failed
+	case f.Status == http.StatusBadRequest, f.Status == http.StatusRequestEntityTooLarge, f.Status == http.StatusUnprocessableEntity:
+		return useless // A sender can provoke these from a filter, and must not stop the translation of a whole chat.
+	}
+	return unspent{failed}
+}
+
+func call[Resp proto.Message](v *visit, req proto.Message) (Resp, error) {
+	ctx, cancel := context.WithTimeoutCause(context.Background(), callTime, entity.Errorf(entity.Overloaded, "there was no answer in time; try again"))
+	defer cancel()
+	return inward.Call[Resp](ctx, v.Node, v.Registry, v.caller, req)
+}
+
+// plain returns a text without what could steer a terminal or turn the text around it.
+func plain(text string) string {
+	return strings.TrimSpace(strings.Map(func(r rune) rune {
+		if (unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r)) && !slices.Contains([]rune("\n\t"), r) {
+			return -1
+		}
+		return r
+	}, text))
+}

@@ -1,0 +1,122 @@
+package translate
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/internal/legal/processors"
+	"kith/internal/llm"
+	"kith/internal/media"
+	"kith/internal/service/files"
+)
+
+const (
+	// maxVoice bounds a recording. A recorder that stops then writes up to overrun more.
+	maxVoice, overrun = 5 * time.Minute, time.Second
+	// maxVoiceBytes bounds its file, which is in memory a few times: five minutes at 256 kbit/s.
+	maxVoiceBytes = 10 << 20
+	// leastSeconds is what each request costs that has its file fetched, whatever comes of it.
+	leastSeconds = 10
+	// maxTranscriptBytes is four times what the fastest speaker says in five minutes.
+	maxTranscriptBytes = 64 << 10
+)
+
+// A recording is all that a transcriber gets.
+type recording struct {
+	Sound media.Speech `json:"sound"`
+}
+
+var errTooLong = entity.Errorf(entity.TooLarge, "a voice message of more than five minutes or 10 MB cannot be transcribed")
+
+func (v *visit) transcribe() (*pb.TranscribeResponse, error) {
+	if v.transcriber == nil {
+		return nil, entity.Errorf(entity.Unsupported, "this server does not transcribe")
+	}
+	original, err := v.read()
+	switch {
+	case err != nil:
+		return nil, err
+	case !conversation.IsFile(original.Voice):
+		return nil, entity.Errorf(entity.Invalid, "this is not a voice message whose sound is on this server")
+	case time.Duration(original.DurationMs)*time.Millisecond > maxVoice+overrun:
+		return nil, errTooLong
+	}
+	end, err := v.turn(&v.transcribing) // First, because the turns also bound the memory.
+	if err != nil {
+		return nil, err
+	}
+	defer end()
+	if err := v.spend(leastSeconds); err != nil {
+		return nil, err
+	}
+	sound, err := v.listen(original.Voice)
+	if err != nil {
+		return nil, err
+	}
+	own := v.cache.key(v.caller.Tenant, sound.Data, v.scope("", true))
+	r, known := v.cache.get(own, v.Steady())
+	if !known {
+		seconds := int(min(sound.Length, maxVoice).Round(time.Second) / time.Second)
+		err = v.paid(max(seconds-leastSeconds, 0), func() (err error) {
+			if err := v.still(original); err != nil {
+				return unspent{err}
+			}
+			r.text, err = v.hear(recording{sound})
+			return err
+		})
+	}
+	if err == nil {
+		err = v.still(original)
+	}
+	if err == nil && v.forbids(r.text) {
+		err = errForbidden
+	}
+	if err != nil {
+		return nil, err
+	}
+	v.cache.put(own, r, v.Steady())
+	return &pb.TranscribeResponse{Text: r.text}, nil
+}
+
+// listen fetches the sound as the caller would, and takes its tags away.
+func (v *visit) listen(ref string) (none media.Speech, err error) {
+	f, err := v.Depot.Find(v.caller, &pb.FilePlace{Ref: ref, ConversationId: v.place.ConversationId, Seq: v.place.Seq}, files.Whole)
+	if err != nil {
+		return none, err
+	}
+	if f.Bytes > maxVoiceBytes {
+		return none, errTooLong
+	}
+	body, err := f.Open(0, f.Bytes, func() error { return nil })
+	if err != nil {
+		return none, err
+	}
+	defer body.Close()
+	file := make([]byte, f.Bytes)
+	if _, err := io.ReadFull(body, file); err != nil {
+		return none, err
+	}
+	sound, err := media.SpeechOf(file)
+	switch {
+	case err != nil:
+		return none, entity.Errorf(entity.Invalid, "this cannot be transcribed: %v", err)
+	case sound.Length > maxVoice+overrun:
+		return none, errTooLong
+	}
+	return sound, nil
+}
+
+func (v *visit) hear(r recording) (text string, err error) {
+	if err := processors.Transcriber.Admit(r); err != nil {
+		return "", err
+	}
+	err = v.reach(&v.transcribing, func(ctx context.Context) (err error) {
+		text, err = v.transcriber.Transcribe(ctx, models.Audio{Data: r.Sound.Data, Name: "voice." + r.Sound.Ending, Type: r.Sound.Mime})
+		return err
+	})
+	return plain(text), err
+}

@@ -1,0 +1,202 @@
+package webhooks
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/invoke"
+	"kith/actors/pb"
+	"kith/gateway/wire"
+	"kith/internal/legal/processors"
+	"kith/internal/outbound"
+)
+
+const (
+	// These methods return an event as it is to be sent.
+	showMethod        = "Webhooks.Show"
+	showAccountMethod = "Webhooks.ShowAccount"
+	showReportMethod  = "Webhooks.ShowReport"
+
+	// attemptTimeout bounds an attempt, from reading the event to the end of the
+	// response. 10 s: an endpoint that needs longer should respond first and process
+	// the event afterwards.
+	attemptTimeout = 10 * time.Second
+)
+
+// An endpoint is the webhook of one tenant. It never changes.
+type endpoint struct {
+	hook      outbound.Webhook
+	tenant    string // its name
+	url       string
+	agent     string
+	transport *http.Transport
+	now       func() time.Time // for signatures
+}
+
+// attempt tries once to deliver an event.
+func (w *Worker) attempt(e *endpoint, event entity.Entry) (how outcome, err error) {
+	if e == nil {
+		return unconfigured, nil
+	}
+	ctx, cancel := context.WithTimeout(w.crew.Finishing(), w.attemptTimeout)
+	defer cancel()
+	shown, err := w.read(ctx, event)
+	switch {
+	case err != nil && w.crew.Finishing().Err() != nil:
+		return interrupted, errStopping
+	case err != nil:
+		return unread, err
+	case shown.Event == nil:
+		return vanished, nil
+	}
+	a := Attempt{At: time.Now(), Type: shown.Type, Seq: event.Seq}
+	if event.Ref.Kind == pb.Kind_CONVERSATION {
+		a.ConversationID = event.Ref.ID
+	}
+	body, err := envelope(e.tenant, a.ConversationID, shown)
+	if err != nil {
+		return unread, err
+	}
+	how, a.Status, err = e.post(ctx, messageID(event.Ref.ID, shown.Event), body, io.Discard)
+	w.remember(event.Ref.Tenant, a, err)
+	if err != nil && w.crew.Finishing().Err() != nil {
+		return interrupted, errStopping
+	}
+	return how, err
+}
+
+// read returns the event in its current state.
+func (w *Worker) read(ctx context.Context, event entity.Entry) (*pb.ShowWebhookResponse, error) {
+	call := &entity.Call{
+		Method: w.show, To: event.Ref, Caller: entity.Caller{Tenant: event.Ref.Tenant},
+		Req: &pb.ShowWebhookRequest{ConversationId: event.Ref.ID, Seq: event.Seq},
+	}
+	switch event.Ref.Kind {
+	case pb.Kind_USER:
+		call.Method, call.Req = w.showAccount, &pb.ShowAccountWebhookRequest{Seq: event.Seq}
+	case pb.Kind_NAME:
+		call.Method, call.Req = w.showReport, &pb.ShowReportWebhookRequest{Seq: event.Seq}
+	}
+	shown, err := inward.Await[*pb.ShowWebhookResponse](ctx, inward.Submit(w.node, call))
+	if err != nil {
+		return nil, fmt.Errorf("read the event: %w", err)
+	}
+	return shown, nil
+}
+
+// messageID identifies a delivery. It is the same in each attempt. It contains the
+// time, because after a restore another event may get the same seq.
+func messageID(of uint64, e *pb.Event) string {
+	return fmt.Sprintf("msg_%d_%d_%s", of, e.Seq, strconv.FormatInt(e.At, 36))
+}
+
+// A message is the body of a delivery.
+type message struct {
+	Type      string    `json:"type"`
+	Timestamp time.Time `json:"timestamp"` // of the event
+	Data      data      `json:"data"`
+}
+
+type data struct {
+	Tenant         string          `json:"tenant"`
+	ConversationID uint64          `json:"conversation_id,omitempty"`
+	UserID         string          `json:"user_id,omitempty"` // instead, for an event of an account
+	HiddenFrom     []string        `json:"hidden_from,omitempty"`
+	In             *setting        `json:"in,omitempty"`
+	Event          json.RawMessage `json:"event"` // as clients receive it
+}
+
+// A setting says where something is written, and for whom.
+type setting struct {
+	Type    string `json:"type"`
+	Under   uint64 `json:"under,omitempty"`
+	Post    uint64 `json:"post,omitempty"`
+	Readers string `json:"readers,omitempty"`
+}
+
+func settingOf(s *pb.WebhookSetting) *setting {
+	if s == nil {
+		return nil
+	}
+	out := &setting{Type: s.Type.String(), Under: s.Under, Post: s.Post}
+	if s.Readers != 0 {
+		out.Readers = s.Readers.String()
+	}
+	return out
+}
+
+func envelope(tenant string, conversation uint64, shown *pb.ShowWebhookResponse) ([]byte, error) {
+	event, err := wire.AppendJSON(nil, shown.Event)
+	if err != nil {
+		return nil, fmt.Errorf("encode the event: %w", err)
+	}
+	leaves := data{tenant, conversation, shown.UserId, shown.HiddenFrom, settingOf(shown.Setting), event}
+	if err := processors.Webhook.Admit(leaves); err != nil {
+		return nil, err
+	}
+	body, err := json.Marshal(message{shown.Type, time.UnixMilli(shown.Event.At).UTC(), leaves})
+	if err != nil {
+		return nil, fmt.Errorf("encode the delivery: %w", err)
+	}
+	return body, nil
+}
+
+// post sends a body once. The answer's body is written to answer.
+func (e *endpoint) post(ctx context.Context, id string, body []byte, answer io.Writer) (how outcome, status int, err error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, e.url, bytes.NewReader(body))
+	if err != nil {
+		return unread, 0, errors.New("the URL cannot be used") // The original error would contain the URL.
+	}
+	if err := e.hook.Sign(req.Header, id, e.now(), body); err != nil {
+		return unread, 0, err
+	}
+	req.Header.Set("Content-Type", "application/json")
+	req.Header.Set("User-Agent", e.agent)
+	resp, err := e.transport.RoundTrip(req)
+	if err != nil {
+		label, err := outbound.Explain(err)
+		return outcome(label), 0, err
+	}
+	// The status alone decides. If the body ends early or late, or if Close fails, only
+	// the connection is lost.
+	_, _ = io.CopyN(answer, resp.Body, outbound.MaxAnswerBytes)
+	_ = resp.Body.Close()
+	how, err = judge(resp.StatusCode)
+	return how, resp.StatusCode, err
+}
+
+// judge returns the outcome for a status.
+func judge(status int) (outcome, error) {
+	err := fmt.Errorf("the endpoint answered %d", status)
+	switch {
+	case status >= 200 && status <= 299:
+		return delivered, nil
+	case status >= 300 && status <= 399:
+		return redirected, fmt.Errorf("%w, a redirect, which is not followed", err)
+	case status == http.StatusGone:
+		return gone, fmt.Errorf("%w, which says that it wants no more events", err)
+	case status >= 400 && status <= 499:
+		return refused, err
+	default:
+		return broken, err
+	}
+}
+
+// Post signs a body and sends it to a webhook once, at once. It is for what must not be stored, and is
+// useless later.
+func (w *Worker) Post(ctx context.Context, hook outbound.Webhook, id string, body []byte) ([]byte, error) {
+	var answer bytes.Buffer
+	e, err := w.endpoint("", hook)
+	if err == nil {
+		_, _, err = e.post(ctx, id, body, &answer)
+	}
+	return answer.Bytes(), err
+}

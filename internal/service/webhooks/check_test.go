@@ -1,0 +1,158 @@
+package webhooks
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/internal/outbound"
+)
+
+// checked has the webhook check one of ann's messages.
+func (w *world) checked(text string) entity.Outcome {
+	w.t.Helper()
+	return wait(w.t, w.beginCheck("ann", text))
+}
+
+func (w *world) beginCheck(user, text string) <-chan entity.Outcome {
+	q := &entity.Question{
+		To: entity.Ref{Tenant: 1, Kind: pb.Kind_OUTSIDE}, Caller: entity.Caller{Tenant: 1, User: user},
+		Req: &pb.CheckMessageRequest{ConversationId: conversation, Content: pb.TextContent(text)},
+	}
+	over := make(chan entity.Outcome, 1)
+	w.Answer(q, func() { over <- q.Outcome() })
+	return over
+}
+
+func TestATenantChecksMessages(t *testing.T) {
+	answers := map[string]http.HandlerFunc{
+		"fine":   status(204),
+		"polite": func(rw http.ResponseWriter, _ *http.Request) { _, _ = rw.Write([]byte("{}")) },
+		"bad": func(rw http.ResponseWriter, _ *http.Request) {
+			_, _ = rw.Write([]byte(`{"refused":true,"reason":"no"}`))
+		},
+		"nonsense": func(rw http.ResponseWriter, _ *http.Request) { _, _ = rw.Write([]byte("<html>")) },
+		"foreign":  func(rw http.ResponseWriter, _ *http.Request) { _, _ = rw.Write([]byte(`{"valid":false}`)) },
+		"broken":   status(500),
+		"large":    status(413),
+		"slow": func(_ http.ResponseWriter, r *http.Request) {
+			select {
+			case <-r.Context().Done():
+			case <-time.After(patience):
+			}
+		},
+	}
+	var said atomic.Value // the name of the endpoint's next answer
+	server, got := endpointOf(t, func(rw http.ResponseWriter, r *http.Request) { answers[said.Load().(string)](rw, r) })
+	w := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
+	for _, c := range []struct{ text, want string }{
+		{"fine", "accepted"}, {"polite", "accepted"}, {"bad", "refused: no"}, {"large", "refused: "},
+		{"nonsense", "unanswered"}, {"foreign", "unanswered"}, {"broken", "unanswered"}, {"slow", "unanswered"}, {"fine", "accepted"},
+	} {
+		said.Store(c.text)
+		out, how := w.checked(c.text), "accepted"
+		if out.Err != nil {
+			how = "unanswered"
+		} else if resp := out.Reply.(*pb.CheckMessageResponse); resp.Refused {
+			how = "refused: " + resp.Reason
+		}
+		if how != c.want {
+			t.Errorf("after the answer %s a message is %s, want %s", c.text, how, c.want)
+		}
+		if body := wait(t, got).body; !strings.Contains(body, `"user_id":"ann"`) || !strings.Contains(body, c.text) {
+			t.Errorf("the endpoint got %s", body)
+		}
+	}
+}
+
+func TestWhoHasNoWebhookHasNoCheck(t *testing.T) {
+	if out := serving(t, nil).checked("hello"); out.Err == nil {
+		t.Errorf("there was the answer %v, want none", out.Reply)
+	}
+}
+
+func TestAnEndpointThatAnswersIsAskedWhateverItHasRefused(t *testing.T) {
+	var code atomic.Int64
+	server, _ := endpointOf(t, func(rw http.ResponseWriter, _ *http.Request) { rw.WriteHeader(int(code.Load())) })
+	for what, fail := range map[string]func(*world){
+		"events": func(w *world) { wait(t, w.begin(1, 1)) },
+		"checks": func(w *world) { w.checked("odd") },
+	} {
+		w := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
+		w.now = func() time.Time { return time.Unix(1, 0) }
+		w.says(1, "odd")
+		code.Store(404)
+		for range breakAfter {
+			fail(w)
+		}
+		code.Store(204)
+		if out := w.checked("hello"); out.Err != nil {
+			t.Errorf("after refused %s: %v, want an answer", what, out.Err)
+		}
+	}
+}
+
+func TestABurstOfChecksIsRefusedAndLeavesRoomForOthers(t *testing.T) {
+	w := serving(t, map[string]outbound.Webhook{"acme": local("http://127.0.0.1:1")})
+	w.checks, w.shares[sender{1, "ann"}] = maxChecks/2, &share{checks: maxChecks / 2}
+	for user, want := range map[string]bool{"ann": true, "bob": false} {
+		if resp, _ := wait(t, w.beginCheck(user, "hello")).Reply.(*pb.CheckMessageResponse); resp.GetBusy() != want {
+			t.Errorf("for %s the server is busy: %t, want %t", user, !want, want)
+		}
+	}
+}
+
+func TestOneSenderCannotMakeAnEndpointCountAsDown(t *testing.T) {
+	var asked atomic.Int32
+	var working atomic.Bool
+	free := make(chan struct{})
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		asked.Add(1)
+		if <-free; !working.Load() {
+			panic(http.ErrAbortHandler)
+		}
+	}))
+	defer server.Close()
+	w := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
+	w.now = func() time.Time { return time.Unix(1, 0) }
+	var burst []<-chan entity.Outcome
+	for range 100 {
+		burst = append(burst, w.beginCheck("ann", "slow"))
+	}
+	for _, over := range burst {
+		wait(t, over)
+	}
+	if close(free); asked.Load() > breakAfter {
+		t.Errorf("the endpoint has got %d checks of one sender at once", asked.Load())
+	}
+	for range 2 * breakAfter {
+		w.checked("what the endpoint fails at")
+	}
+	working.Store(true)
+	if out := wait(t, w.beginCheck("bob", "hello")); out.Err != nil {
+		t.Errorf("somebody else gets %v, want an answer", out.Err)
+	}
+}
+
+func TestAnEndpointGetsOneCheckOfASenderAtATime(t *testing.T) {
+	var working atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		defer working.Add(-1)
+		if working.Add(1) > 1 {
+			t.Error("it gets several")
+		}
+		time.Sleep(20 * time.Millisecond)
+	}))
+	defer server.Close()
+	w := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
+	for range 2 { // Also after quick answers: the next texts may be longer.
+		for _, over := range []<-chan entity.Outcome{w.beginCheck("ann", "one"), w.beginCheck("ann", "two")} {
+			wait(t, over)
+		}
+	}
+}

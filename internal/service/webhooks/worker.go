@@ -1,0 +1,442 @@
+package webhooks
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"kith/actors/entity"
+	"kith/actors/invoke"
+	"kith/internal/outbound"
+	"kith/internal/workgroup"
+)
+
+const (
+	// maxInFlight bounds the concurrent attempts of all tenants. 256: each takes a
+	// goroutine and a connection. A tenant whose endpoint is down is soon limited to
+	// one attempt, so it takes 256 such tenants to delay the others.
+	maxInFlight = 256
+	// maxInFlightPerTenant bounds the concurrent attempts of one tenant. 16: an
+	// endpoint that responds in 100 ms receives 160 events a second.
+	maxInFlightPerTenant = 16
+	// maxWaiting bounds the tasks of one tenant that wait here. Further tasks go back
+	// to the host, which retries them later. 10,000: each takes about 100 bytes.
+	maxWaiting = 10_000
+	// breakAfter is the number of consecutive failures after which an endpoint counts as down.
+	// Its tasks then fail without an attempt: otherwise a thousand conversations would try it
+	// a hundred times a second. 20: a restart of the endpoint causes fewer. While it still answers,
+	// each event has its first attempt, because somebody may have provoked the errors.
+	breakAfter = 20
+	// holdFirst is the first pause after an endpoint counts as down. After the pause one
+	// attempt is made. If it fails, the pause doubles, up to holdMost, which is also the
+	// longest time until a recovered endpoint is noticed.
+	holdFirst = time.Second
+	holdMost  = 30 * time.Second
+	// stopGrace is how long attempts in progress may continue when the server shuts
+	// down. 1 s: most responses arrive in that time. An interrupted event may be
+	// delivered twice.
+	stopGrace = time.Second
+
+	// MaxConnections is the maximum number of connections that a Worker has open, each with a
+	// file descriptor: those in use, and the idle ones of both transports.
+	MaxConnections = maxInFlight + maxChecks + 2*outbound.MaxIdleConnections
+)
+
+// Follower is the name under which a Worker follows the journal.
+const Follower = "webhooks"
+
+// Config is the configuration of a Worker.
+type Config struct {
+	Registry *entity.Registry
+	Webhooks map[string]outbound.Webhook // by tenant name; validated
+	Version  string                      // of the server, for the User-Agent header
+	Log      *slog.Logger
+	Metrics  prometheus.Registerer
+	SignedAt func() time.Time // the time in signatures; nil: the machine's
+}
+
+// A Worker makes one attempt at each event that it is given. Events wait until Serve is
+// called; then tenants take turns.
+type Worker struct {
+	config      Config
+	show        *entity.Method // reads an event
+	showAccount *entity.Method // reads one of a user
+	showReport  *entity.Method // reads one of a tenant
+	guarded     *http.Transport
+	open        *http.Transport // may also connect to addresses that are not public
+	metrics     *metrics
+
+	// These are the constants of the same names and time.Now, except in tests.
+	attemptTimeout                     time.Duration
+	now                                func() time.Time
+	maxInFlight, perTenant, maxWaiting int
+
+	crew *crew.Crew // attempts and checks
+
+	wanted atomic.Pointer[map[entity.Tenant]bool] // the tenants that have a webhook; nil before Serve
+
+	mu        sync.Mutex // guards the fields below
+	endpoints map[string]*endpoint
+	node      inward.Node // nil before Serve
+	stopped   bool
+	deferred  bool // events wait; messages are checked
+	lines     map[entity.Tenant]*line
+	turns     []*line // lines that may start an attempt; the next one comes first
+	inFlight  int
+	checks    int // in progress
+	shares    map[sender]*share
+}
+
+// A line is the queue of one tenant. Worker.mu guards it.
+type line struct {
+	endpoint       *endpoint // nil: the tenant has no webhook
+	waiting        []task
+	inFlight       int
+	listed         bool      // set while the line is in Worker.turns
+	dropping       bool      // the log says that events are dropped
+	events, checks health    // apart, because an endpoint may refuse events and still check messages
+	checked        string    // the user whose check has ended last
+	attempts       []Attempt // the latest ones, the oldest first
+}
+
+// A health says how an endpoint has answered one kind of request.
+type health struct {
+	failures int       // consecutive; 0 after a success
+	held     time.Time // no attempts are made before this time
+	last     error     // of the last failure
+	answers  bool      // the last failure was a status for an event
+	// failed has the entities whose last attempt has failed, at most maxWaiting. It is nil for checks.
+	failed map[entity.Ref]bool
+}
+
+// A task is an event to deliver, with the function that receives the outcome.
+type task struct {
+	event entity.Entry
+	done  func(error)
+}
+
+var (
+	errCrowded  = errors.New("too many deliveries of this tenant are waiting")
+	errStopping = errors.New("the server is shutting down")
+)
+
+// New returns a Worker. It makes no attempts before Serve.
+func New(cfg Config) (*Worker, error) {
+	if cfg.SignedAt == nil {
+		cfg.SignedAt = time.Now
+	}
+	w := &Worker{
+		config: cfg, attemptTimeout: attemptTimeout, now: time.Now,
+		maxInFlight: maxInFlight, perTenant: maxInFlightPerTenant, maxWaiting: maxWaiting,
+		guarded: outbound.NewTransport(false), open: outbound.NewTransport(true),
+		endpoints: map[string]*endpoint{}, lines: map[entity.Tenant]*line{}, shares: map[sender]*share{},
+	}
+	if w.show = cfg.Registry.ByName(showMethod); w.show == nil {
+		return nil, fmt.Errorf("no feature has the method %s", showMethod)
+	}
+	w.showAccount, w.showReport = cfg.Registry.ByName(showAccountMethod), cfg.Registry.ByName(showReportMethod) // The same feature has them.
+	for name, hook := range cfg.Webhooks {
+		if !hook.Set() {
+			continue
+		}
+		e, err := w.endpoint(name, hook)
+		if err != nil {
+			return nil, fmt.Errorf("the webhook of tenant %s: %w", name, err)
+		}
+		w.endpoints[name] = e
+	}
+	var err error
+	w.metrics, err = newMetrics(cfg.Metrics)
+	w.crew = crew.New(cfg.Log)
+	return w, err
+}
+
+// endpoint returns the endpoint for a webhook.
+func (w *Worker) endpoint(tenant string, hook outbound.Webhook) (*endpoint, error) {
+	if err := hook.Validate(); err != nil {
+		return nil, err
+	}
+	e := &endpoint{hook: hook, tenant: tenant, url: hook.URL, agent: "kith/" + w.config.Version, transport: w.guarded, now: w.config.SignedAt}
+	if hook.InsecurePrivateAddresses {
+		e.transport = w.open
+	}
+	return e, nil
+}
+
+// Change adds, replaces or removes the webhook of a tenant, from the next attempt on. Failures
+// of the old endpoint do not count for the new one. A new webhook gets the events that happen from
+// now on. Call it after Serve.
+func (w *Worker) Change(tenant string, hook outbound.Webhook) (changed bool, err error) {
+	var e *endpoint
+	if hook.Set() {
+		if e, err = w.endpoint(tenant, hook); err != nil {
+			return false, err
+		}
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	old := w.endpoints[tenant]
+	if old == nil && e == nil || old != nil && old.hook == hook {
+		return false, nil
+	}
+	if w.endpoints[tenant] = e; e == nil {
+		delete(w.endpoints, tenant)
+	}
+	return true, w.assign(tenant, e)
+}
+
+// assign gives the line of a tenant its endpoint. w.mu is held.
+func (w *Worker) assign(tenant string, e *endpoint) error {
+	number, ok := w.node.Tenant(tenant)
+	if !ok {
+		return fmt.Errorf("tenant %s has no number", tenant)
+	}
+	l := w.line(number)
+	l.endpoint, l.events, l.checks, l.dropping = e, health{}, health{}, false
+	wanted := map[entity.Tenant]bool{}
+	for t, l := range w.lines {
+		wanted[t] = l.endpoint != nil
+	}
+	w.wanted.Store(&wanted)
+	return nil
+}
+
+// Wants reports whether a tenant has a webhook. Before Serve it is not known which one has.
+func (w *Worker) Wants(t entity.Tenant) bool {
+	wanted := w.wanted.Load()
+	return wanted == nil || (*wanted)[t]
+}
+
+// Serve starts the attempts, first at the events that are already waiting. Call it once.
+func (w *Worker) Serve(node inward.Node) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.node = node
+	w.wanted.Store(&map[entity.Tenant]bool{})
+	for name, e := range w.endpoints {
+		if err := w.assign(name, e); err != nil {
+			return err
+		}
+	}
+	w.dispatch()
+	return nil
+}
+
+// Defer makes events wait until deliver is called. Messages are still checked.
+func (w *Worker) Defer() (deliver func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.deferred = true
+	return func() {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.deferred = false
+		w.dispatch()
+	}
+}
+
+// Handle queues one attempt to deliver an event and returns at once. done is called on another
+// goroutine, with nil if the event is delivered or is not wanted any more.
+func (w *Worker) Handle(e entity.Entry, done func(error)) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	l := w.line(e.Ref.Tenant)
+	switch {
+	case w.stopped:
+		go done(errStopping) // It ends when done returns.
+	case len(l.waiting) >= w.maxWaiting:
+		w.count(l, crowded)
+		go done(errCrowded)
+	default:
+		l.waiting = append(l.waiting, task{e, done})
+		w.metrics.waiting.Inc()
+		w.list(l)
+		w.dispatch()
+	}
+}
+
+// Stop starts no more attempts. Those in progress have stopGrace to finish, or until
+// ctx ends; then they are interrupted. done of every task is called before Stop
+// returns.
+func (w *Worker) Stop(ctx context.Context) {
+	w.mu.Lock()
+	w.stopped = true
+	w.mu.Unlock()
+	w.Yield()
+	w.crew.Stop(ctx, stopGrace)
+	w.guarded.CloseIdleConnections()
+	w.open.CloseIdleConnections()
+}
+
+// Yield fails the attempts that have not begun, because another node leads now and makes them.
+func (w *Worker) Yield() {
+	w.mu.Lock()
+	var left []task
+	for _, l := range w.lines {
+		left = append(left, l.waiting...)
+		l.waiting = nil
+	}
+	w.metrics.waiting.Set(0)
+	w.mu.Unlock()
+	for _, t := range left {
+		t.done(errStopping)
+	}
+}
+
+// line returns the queue of a tenant. w.mu is held.
+func (w *Worker) line(t entity.Tenant) *line {
+	if w.lines[t] == nil {
+		w.lines[t] = &line{}
+	}
+	return w.lines[t]
+}
+
+// list adds a line to the turns if it may start an attempt and is not there yet. w.mu
+// is held.
+func (w *Worker) list(l *line) {
+	if !l.listed && w.ready(l) {
+		l.listed = true
+		w.turns = append(w.turns, l)
+	}
+}
+
+// ready reports whether a line may start an attempt. Each consecutive failure lowers
+// the number of concurrent attempts by one, down to one.
+func (w *Worker) ready(l *line) bool {
+	return len(l.waiting) > 0 && l.inFlight < max(1, w.perTenant-l.events.failures)
+}
+
+// dispatch starts attempts up to the limit. Tenants take turns. w.mu is held.
+func (w *Worker) dispatch() {
+	for w.node != nil && !w.stopped && !w.deferred && w.inFlight < w.maxInFlight && len(w.turns) > 0 {
+		l := w.turns[0]
+		w.turns = w.turns[1:]
+		if l.listed = false; !w.ready(l) {
+			continue // Since it was listed, the endpoint has failed or another attempt has started.
+		}
+		t := l.waiting[0]
+		l.waiting[0] = task{} // The array behind the slice stays alive; this releases the task.
+		l.waiting = l.waiting[1:]
+		l.inFlight++
+		w.inFlight++
+		w.metrics.waiting.Dec()
+		w.metrics.inFlight.Inc()
+		w.list(l)
+		w.crew.Go(func() { w.perform(l, t) }) // It ends within attemptTimeout.
+	}
+}
+
+// perform makes an attempt and reports the outcome.
+func (w *Worker) perform(l *line, t task) {
+	endpoint, err := w.reach(l, &l.events, t.event.Ref)
+	how := held
+	if err == nil {
+		begun := time.Now()
+		how = unread // It stays so after a panic.
+		err = w.crew.Try(func() (err error) {
+			how, err = w.attempt(endpoint, t.event)
+			return err
+		})
+		w.metrics.took.Observe(time.Since(begun).Seconds())
+	}
+	w.ended(l, t.event.Ref, how, err)
+	t.done(err)
+}
+
+// reach returns the endpoint of a line, or an error if no attempt for an entity is made there at
+// the moment.
+func (w *Worker) reach(l *line, h *health, of entity.Ref) (*endpoint, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.now().Before(h.held) && (!h.answers || h.failed[of]) {
+		return nil, h.last
+	}
+	return l.endpoint, nil
+}
+
+// ended records the outcome and starts the next attempts. To keep the log short, it
+// logs only when an endpoint starts to fail and when it has recovered.
+func (w *Worker) ended(l *line, of entity.Ref, how outcome, err error) {
+	report := w.learn(l, &l.events, how, err)
+	w.mu.Lock()
+	l.events.note(of, err != nil && (how != held || l.events.failed[of]), w.maxWaiting)
+	w.metrics.inFlight.Dec()
+	l.inFlight--
+	w.inFlight--
+	w.list(l)
+	w.dispatch()
+	w.mu.Unlock()
+	report()
+}
+
+// note records whether the last attempt for an entity has failed. Events that the host has given up are
+// never reported, so it forgets all when there are too many; each then gets one more attempt.
+func (h *health) note(of entity.Ref, failed bool, most int) {
+	if !failed {
+		delete(h.failed, of)
+		return
+	}
+	if h.failed == nil || len(h.failed) >= most && !h.failed[of] {
+		h.failed = map[entity.Ref]bool{}
+	}
+	h.failed[of] = true
+}
+
+// learn updates the state of an endpoint after an outcome. It returns a function that logs the
+// change, which is to be called without w.mu.
+func (w *Worker) learn(l *line, h *health, how outcome, err error) (report func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.count(l, how)
+	failures := h.failures
+	switch how {
+	case delivered:
+		h.failures, h.held = 0, time.Time{}
+	case vanished, unconfigured, unread, interrupted, held: // These say nothing about the endpoint.
+	default:
+		h.failures++
+		h.last = err
+		h.answers = h == &l.events && (how == redirected || how == refused || how == gone || how == broken)
+		// A sender may be able to provoke an error, and must not switch off the checks with it.
+		down := h == &l.events || how == late || how == unreachable
+		if more := h.failures - breakAfter; more >= 0 && down {
+			h.held = w.now().Add(min(holdFirst<<min(more, 16), holdMost))
+		}
+	}
+	first, well := failures == 0 && h.failures == 1, failures > 0 && h.failures == 0
+	tenant, drops := l.tenant(), how == unconfigured && !l.dropping
+	l.dropping = l.dropping || drops
+	return func() {
+		switch {
+		case how == unread:
+			w.config.Log.Error("an event for a webhook could not be read", "error", err)
+		case drops:
+			w.config.Log.Warn("events that waited for a webhook are dropped, because their tenant has none now")
+		case first:
+			w.config.Log.Warn("the webhook of a tenant fails; deliveries are retried", "tenant", tenant, "error", err)
+		case well:
+			w.config.Log.Info("the webhook of a tenant works again", "tenant", tenant, "failures", failures)
+		}
+	}
+}
+
+// count increments the metric for an outcome.
+func (w *Worker) count(l *line, how outcome) {
+	w.metrics.attempts.WithLabelValues(l.tenant(), string(how)).Inc()
+}
+
+// tenant returns the name of the line's tenant, or an empty string if the tenant has no
+// webhook. w.mu is held.
+func (l *line) tenant() string {
+	if l.endpoint == nil {
+		return ""
+	}
+	return l.endpoint.tenant
+}

@@ -1,0 +1,218 @@
+package webhooks
+
+import (
+	"bytes"
+	"context"
+	"encoding/base64"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"kith/actors/entity"
+	"kith/actors/feature"
+	"kith/actors/pb"
+	"kith/internal/outbound"
+)
+
+// patience is how long a test waits for something that should happen.
+const patience = 20 * time.Second
+
+// tenantNames are the tenants of a world. Their numbers are their positions, starting
+// with 1.
+var tenantNames = []string{"acme", "bolt", "core"}
+
+// Two secrets in binary. secret returns them as a configuration has them.
+var (
+	firstKey  = bytes.Repeat([]byte("first"), 6)
+	secondKey = bytes.Repeat([]byte("second"), 6)
+)
+
+func secret(key []byte) string { return "whsec_" + base64.StdEncoding.EncodeToString(key) }
+
+// local returns a webhook that leads to a server of the test.
+func local(url string) outbound.Webhook {
+	return outbound.Webhook{URL: url, Secret: secret(firstKey), InsecureHTTP: true, InsecurePrivateAddresses: true}
+}
+
+// A world is a Worker with its own log, and a node that answers from a map.
+type world struct {
+	*Worker
+	t       testing.TB
+	metrics *prometheus.Registry
+	log     *lockedBuffer
+
+	mu    sync.Mutex // guards the fields below
+	shown map[uint64]*pb.ShowWebhookResponse
+	fails *entity.Error
+}
+
+// newWorld makes a Worker that does not serve yet. It is stopped when the test ends.
+func newWorld(t testing.TB, hooks map[string]outbound.Webhook) *world {
+	t.Helper()
+	registry, err := entity.New(feature.All...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w := &world{t: t, metrics: prometheus.NewRegistry(), log: &lockedBuffer{}, shown: map[uint64]*pb.ShowWebhookResponse{}}
+	w.Worker, err = New(Config{
+		Registry: registry, Webhooks: hooks, Version: "test", Metrics: w.metrics,
+		Log: slog.New(slog.NewTextHandler(w.log, nil)),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { w.Stop(context.Background()) })
+	return w
+}
+
+// serving returns a world that serves.
+func serving(t testing.TB, hooks map[string]outbound.Webhook) *world {
+	t.Helper()
+	w := newWorld(t, hooks)
+	w.serve()
+	return w
+}
+
+func (w *world) serve() {
+	w.t.Helper()
+	if err := w.Serve(w); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+// Submit returns what the webhooks feature would return.
+func (w *world) Submit(call *entity.Call, done func(entity.Result)) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	resp := w.shown[call.Req.(*pb.ShowWebhookRequest).Seq]
+	if resp == nil {
+		resp = &pb.ShowWebhookResponse{}
+	}
+	r := entity.Result{Reply: resp, Err: w.fails}
+	go done(r)
+}
+
+// Tenant returns the number of a tenant in tenantNames.
+func (w *world) Tenant(name string) (entity.Tenant, bool) {
+	for i, n := range tenantNames {
+		if n == name {
+			return entity.Tenant(i + 1), true
+		}
+	}
+	return 0, false
+}
+
+// says adds a message to the log.
+func (w *world) says(seq uint64, text string) {
+	w.t.Helper()
+	body, err := (&pb.MessageSent{Content: pb.TextContent(text)}).MarshalVT()
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.shown[seq] = &pb.ShowWebhookResponse{Type: "message.sent", Event: &pb.Event{Type: 0x10, Seq: seq, At: 1_700_000_000_123, By: "ann", Body: body}}
+}
+
+// conversation has all events.
+const conversation = 4711
+
+// begin starts the delivery of an event. The channel receives the outcome.
+func (w *world) begin(tenant entity.Tenant, seq uint64) <-chan error {
+	how := make(chan error, 1)
+	w.Handle(entity.Entry{Ref: entity.Conversation(tenant, conversation), Seq: seq}, func(err error) { how <- err })
+	return how
+}
+
+// perform delivers an event and waits for the outcome.
+func (w *world) perform(tenant entity.Tenant, seq uint64) error {
+	w.t.Helper()
+	return wait(w.t, w.begin(tenant, seq))
+}
+
+// wait receives a value from a channel, and fails after patience.
+func wait[T any](t testing.TB, from <-chan T) T {
+	t.Helper()
+	select {
+	case v := <-from:
+		return v
+	case <-time.After(patience):
+		t.Fatalf("nothing happened for %v", patience)
+		panic("unreachable")
+	}
+}
+
+// counted returns how many attempts of a tenant had an outcome.
+func (w *world) counted(tenant string, how outcome) int {
+	w.t.Helper()
+	families, err := w.metrics.Gather()
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	for _, f := range families {
+		if f.GetName() != "kith_webhook_attempts_total" {
+			continue
+		}
+		for _, m := range f.Metric {
+			labels := fmt.Sprint(m.Label[0].GetValue(), " ", m.Label[1].GetValue()) // outcome, tenant
+			if labels == fmt.Sprint(how, " ", tenant) {
+				return int(m.Counter.GetValue())
+			}
+		}
+	}
+	return 0
+}
+
+// A delivery is a request that an endpoint received.
+type delivery struct {
+	header http.Header
+	body   string
+}
+
+// endpointOf returns a server that responds with answer, and a channel with what it
+// receives.
+func endpointOf(t testing.TB, answer http.HandlerFunc) (*httptest.Server, <-chan delivery) {
+	t.Helper()
+	got := make(chan delivery, 1000) // More than any test sends.
+	s := httptest.NewServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
+		body, err := io.ReadAll(r.Body)
+		if err != nil {
+			return // The attempt was interrupted.
+		}
+		got <- delivery{r.Header, string(body)}
+		answer(rw, r)
+	}))
+	t.Cleanup(s.Close)
+	return s, got
+}
+
+// status responds with a status and nothing else.
+func status(code int) http.HandlerFunc {
+	return func(rw http.ResponseWriter, _ *http.Request) { rw.WriteHeader(code) }
+}
+
+// A lockedBuffer is a log that can be read while it is written.
+type lockedBuffer struct {
+	mu   sync.Mutex // guards the fields below
+	text strings.Builder
+}
+
+func (b *lockedBuffer) Write(p []byte) (int, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.text.Write(p)
+}
+
+func (b *lockedBuffer) String() string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.text.String()
+}

@@ -1,0 +1,225 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"go/ast"
+	"go/constant"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"golang.org/x/tools/go/packages"
+	"golang.org/x/tools/go/types/typeutil"
+)
+
+const (
+	kernel = module + "/actors/entity"
+
+	// The methods with the option gateway have no Feature. This function has a branch for each.
+	deskDir    = "internal/service/signin"
+	deskAnswer = "(*" + module + "/" + deskDir + ".Desk).Answer"
+
+	// definitions is the key in code.parts of what features pass to entity.Define.
+	definitions = "definitions"
+)
+
+// code is the Go code of all features, with its types.
+type code struct {
+	contract
+	bodies map[types.Object]piece  // of functions, and the values of package variables
+	keys   map[types.Object]string // the names of policy keys, by their variables
+	parts  map[string][]piece      // handlers and hooks, by the Go type of their request or event
+}
+
+// A piece is a piece of code.
+type piece struct {
+	node ast.Node
+	pkg  *packages.Package
+}
+
+func (p piece) inDesk() bool { return p.pkg.PkgPath == module+"/"+deskDir }
+
+// loadCode reads the features as they are with the fresh files. It returns nil if there are none.
+// It accepts code that does not compile, because handlers are written after their types are generated.
+func loadCode(root string, c contract, fresh map[string][]byte) (*code, error) {
+	root, err := filepath.Abs(root)
+	if err != nil {
+		return nil, err
+	}
+	dirs, err := featureDirs(root)
+	if err != nil || len(dirs) == 0 {
+		return nil, err
+	}
+	config := &packages.Config{Mode: packages.LoadAllSyntax, Dir: root, Env: append(os.Environ(), "CGO_ENABLED=0"), Overlay: map[string][]byte{}, ParseFile: parse}
+	for name, text := range fresh {
+		if present, err := os.ReadFile(filepath.Join(root, name)); err != nil || !bytes.Equal(present, text) {
+			config.Overlay[filepath.Join(root, name)] = text
+		}
+	}
+	loaded, err := packages.Load(config, dirs...)
+	if err != nil {
+		return nil, fmt.Errorf("read the handlers: %w", err)
+	}
+	all := &code{c, map[types.Object]piece{}, map[types.Object]string{}, map[string][]piece{}}
+	for pkg := range packages.Postorder(loaded) {
+		for _, file := range pkg.Syntax {
+			if strings.HasPrefix(pkg.PkgPath, module+"/") && !ast.IsGenerated(file) {
+				all.index(pkg, file)
+			}
+		}
+	}
+	return all, nil
+}
+
+// featureDirs returns the folders that have handlers.
+func featureDirs(root string) (dirs []string, err error) {
+	files, err := find(root, ".go")
+	for _, name := range files {
+		if strings.HasSuffix(name, "_test.go") || !strings.HasPrefix(name, "actors/feature/") && !customServer.MatchString(name) && path.Dir(name) != deskDir {
+			continue
+		}
+		text, err := os.ReadFile(filepath.Join(root, name))
+		if err != nil {
+			return nil, err
+		}
+		if bytes.Contains(text, []byte(`"`+kernel+`"`)) {
+			dirs = append(dirs, "./"+path.Dir(name))
+		}
+	}
+	return dirs, err
+}
+
+// parse drops the bodies of functions in libraries and in generated code. Checking their types would
+// take most of the time.
+func parse(set *token.FileSet, name string, text []byte) (*ast.File, error) {
+	file, err := parser.ParseFile(set, name, text, parser.ParseComments|parser.SkipObjectResolution)
+	if file == nil || !strings.HasSuffix(name, generatedSuffix) && !isLibrary(name) {
+		return file, err
+	}
+	for _, d := range file.Decls {
+		if f, ok := d.(*ast.FuncDecl); ok {
+			f.Body = nil
+		}
+	}
+	return file, err
+}
+
+// ownFolder matches the paths of the code that handlers can call.
+var ownFolder = regexp.MustCompile(`/(actors|gateway|internal/(service|legal|outbound)|docs/example|servers)/`)
+
+func isLibrary(name string) bool {
+	name = filepath.ToSlash(name)
+	return !ownFolder.MatchString(name)
+}
+
+func (c *code) index(pkg *packages.Package, file *ast.File) {
+	ast.Inspect(file, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.FuncDecl:
+			if f, ok := pkg.TypesInfo.Defs[n.Name].(*types.Func); ok && n.Body != nil {
+				c.function(f, piece{n.Body, pkg})
+			}
+		case *ast.ValueSpec:
+			for i, value := range n.Values[:min(len(n.Values), len(n.Names))] {
+				if v := pkg.TypesInfo.Defs[n.Names[i]]; v != nil && v.Parent() == pkg.Types.Scope() {
+					c.variable(v, piece{value, pkg})
+				}
+			}
+		case *ast.CallExpr:
+			c.part(pkg, n)
+		}
+		return true
+	})
+}
+
+func (c *code) function(f *types.Func, body piece) {
+	// What the kernel's machinery refuses is the same for all methods. Helpers such as Paging count.
+	if body.pkg.PkgPath != kernel || f.Exported() && f.Signature().Recv() == nil {
+		c.bodies[f] = body
+	}
+	if f.FullName() != deskAnswer {
+		return
+	}
+	for request, m := range c.requests {
+		if m.gateway {
+			c.parts[request] = branch(body, request)
+		}
+	}
+}
+
+// branch returns the statements of the gateway's function that run for a type of request.
+func branch(body piece, request string) (run []piece) {
+	is := func(e ast.Expr) bool { return goType(body.pkg.TypesInfo.TypeOf(e)) == request }
+	for _, s := range body.node.(*ast.BlockStmt).List {
+		switch s := s.(type) {
+		case *ast.TypeSwitchStmt:
+			for _, clause := range s.Body.List {
+				if list := clause.(*ast.CaseClause).List; len(list) == 1 && is(list[0]) {
+					return append(run, piece{clause, body.pkg})
+				}
+			}
+			continue
+		case *ast.IfStmt:
+			if init, ok := s.Init.(*ast.AssignStmt); ok {
+				if test, ok := init.Rhs[0].(*ast.TypeAssertExpr); ok && is(test.Type) {
+					return append(run, piece{s, body.pkg})
+				} else if ok {
+					continue
+				}
+			}
+		}
+		run = append(run, piece{s, body.pkg})
+	}
+	return nil // Another desk answers it.
+}
+
+func (c *code) variable(v types.Object, value piece) {
+	if call, ok := value.node.(*ast.CallExpr); ok && len(call.Args) > 0 {
+		switch kernelCall(value.pkg.TypesInfo, call) {
+		case "NewCount", "NewSpan", "NewSwitch":
+			if name := value.pkg.TypesInfo.Types[call.Args[0]].Value; name != nil {
+				c.keys[v] = constant.StringVal(name)
+			}
+			return
+		}
+	}
+	c.bodies[v] = value
+}
+
+// part notes a call that makes a handler, a hook or a definition.
+func (c *code) part(pkg *packages.Package, call *ast.CallExpr) {
+	if goType(pkg.TypesInfo.TypeOf(call)) != kernel+".Part" || len(call.Args) == 0 {
+		return
+	}
+	switch kernelCall(pkg.TypesInfo, call) {
+	case "Command", "Query", "Before", "After":
+		if f, ok := pkg.TypesInfo.TypeOf(call.Args[0]).(*types.Signature); ok && f.Params().Len() == 2 {
+			on := goType(f.Params().At(1).Type())
+			c.parts[on] = append(c.parts[on], piece{call.Args[0], pkg})
+		}
+	case "Define", "": // Shared code wraps Define: conversation.Content.
+		c.parts[definitions] = append(c.parts[definitions], piece{call, pkg})
+	}
+}
+
+// kernelCall returns the name of the kernel's function or method that is called, or "".
+func kernelCall(info *types.Info, call *ast.CallExpr) string {
+	if f := typeutil.Callee(info, call); f != nil && f.Pkg() != nil && f.Pkg().Path() == kernel {
+		return f.Name()
+	}
+	return ""
+}
+
+// goType returns the full name of a type, or of the type to which it points.
+func goType(t types.Type) string {
+	if t == nil {
+		return ""
+	}
+	return strings.TrimPrefix(t.String(), "*")
+}

@@ -1,0 +1,43 @@
+package crew_test
+
+import (
+	"errors"
+	"log/slog"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"kith/internal/workgroup"
+)
+
+func TestAPanicIsLoggedWithoutItsValue(t *testing.T) {
+	var log strings.Builder
+	c := crew.New(slog.New(slog.NewTextHandler(&log, nil)))
+	if err := c.Try(func() error { panic("a secret") }); !errors.Is(err, crew.ErrPanicked) {
+		t.Errorf("Try returns %v", err)
+	}
+	c.Go(func() { panic("a secret") })
+	c.Stop(t.Context(), 0)
+	if got := log.String(); strings.Count(got, "a follower panicked") != 2 || strings.Contains(got, "secret") {
+		t.Errorf("the log has %s", got)
+	}
+}
+
+func TestStopWaitsForTheGraceAndBeginsNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, began := crew.New(slog.New(slog.DiscardHandler)), time.Now()
+		var served bool
+		var worked, finished time.Duration
+		c.Go(func() {
+			served = c.Served() || crew.Sleep(c.Working(), time.Hour)
+			worked = time.Since(began)
+			<-c.Finishing().Done()
+			finished = time.Since(began)
+		})
+		c.Stop(t.Context(), time.Second)
+		if served || worked != 0 || finished != time.Second || c.Go(func() {}) {
+			t.Errorf("served %v, worked for %v, finished after %v", served, worked, finished)
+		}
+	})
+}

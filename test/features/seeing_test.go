@@ -1,0 +1,385 @@
+package feature_test
+
+import (
+	"archive/zip"
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"google.golang.org/protobuf/encoding/prototext"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/internal/export"
+)
+
+// The .seen file in the folder of a feature contains what its queries show to each kind of
+// viewer, in a group and in a channel, where subscribers do not see each other. The words are
+// those of the events in seeing.live. "." means nothing, "-" means that the query is refused,
+// and zoe is also a person who joined, where events show that. A query for "nobody" is one
+// that no user can call.
+//
+//	group  Polls.Voters  zoe  zoe  -  -  zoe  -  -
+//
+// If a query shows something only after other calls, the file also contains these calls: each
+// is made by a person before some people were away, or during that time. $stays and $edited
+// are messages; $it is the message that the feature has sent, and $file the ref of a file of the owner.
+//
+//	away  zoe  Polls.Vote  seq: $it options: 1
+//
+// If a query needs more than the usual fields, the file has its requests. It shows what all of them show together.
+//
+//	asked  Search.Within  sought{words: "stays"}
+
+// viewers are the columns. The newcomer may not see what was sent before they joined.
+var viewers = []string{"owner", "member", "left", "removed", "returned", "newcomer", "stranger"}
+
+// refusal means that the query is refused.
+const refusal = "-"
+
+// A seen is a line of such a file: its feature and its words.
+type seen struct {
+	feature string
+	words   []string
+}
+
+func readSeen(t *testing.T) (all []seen) {
+	files, err := filepath.Glob("*/*.seen")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("there is no .seen file: %v", err)
+	}
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for line := range strings.Lines(string(text)) {
+			if words := strings.Fields(line); len(words) > 0 && words[0] != "#" {
+				all = append(all, seen{filepath.Dir(file), words})
+			}
+		}
+	}
+	return all
+}
+
+// shown returns what a query shows to each viewer in a group or a channel, or nil if no file
+// contains it.
+func shown(all []seen, where, query string) []string {
+	for _, s := range all {
+		if len(s.words) < 2 || s.words[1] != query || !slices.Contains([]string{where, "both", "nobody"}, s.words[0]) {
+			continue
+		}
+		cells := make([]string, len(s.words)-2)
+		for i, cell := range s.words[2:] {
+			cells[i] = strings.ReplaceAll(strings.TrimPrefix(cell, "."), "+", " ")
+		}
+		return cells
+	}
+	return nil
+}
+
+// TestWhoSeesWhat calls every query that shows something of a conversation, as every kind of
+// viewer.
+func TestWhoSeesWhat(t *testing.T) {
+	files := readSeen(t)
+	for _, name := range []string{"group", "channel"} {
+		t.Run(name, func(t *testing.T) {
+			s := &seeing{server: newServer(t), heard: map[string]string{}, sent: map[string]uint64{}, files: files}
+			s.live(name == "channel")
+			for _, m := range s.reg.Methods() {
+				if !showsConversations(m) {
+					continue
+				}
+				want := shown(files, name, m.Name)
+				if want == nil {
+					t.Errorf("%s shows something of a conversation: add to %s/%s.seen what it shows to whom", m.Name, m.Feature, m.Feature)
+				}
+				for i := range want {
+					s.compare(m.Name, viewers[i], s.ask(m, viewers[i]), want[i])
+				}
+			}
+			for i, want := range shown(files, name, "recovery") {
+				s.compare("recovery", viewers[i], s.recover(viewers[i]), want)
+			}
+			for i, want := range shown(files, name, "copy") {
+				s.compare("the copy", viewers[i], s.copy(viewers[i]), want)
+			}
+		})
+	}
+}
+
+// showsConversations reports whether a method is a query of a conversation, or has events in
+// its reply.
+func showsConversations(m *entity.Method) bool {
+	return m.ReadOnly() && (m.On == pb.Kind_CONVERSATION || hasEvents(m.NewReply().ProtoReflect().Descriptor(), nil))
+}
+
+func hasEvents(d protoreflect.MessageDescriptor, within []protoreflect.FullName) bool {
+	if d.FullName() == (&pb.Event{}).ProtoReflect().Descriptor().FullName() {
+		return true
+	}
+	for i := range d.Fields().Len() {
+		inner := d.Fields().Get(i).Message()
+		if inner != nil && !slices.Contains(within, inner.FullName()) && hasEvents(inner, append(within, d.FullName())) {
+			return true
+		}
+	}
+	return false
+}
+
+// A seeing is a conversation that people have joined and left.
+type seeing struct {
+	*server
+	id    uint64
+	seqs  []uint64          // of its messages: "stays", "edited" and others
+	sent  map[string]uint64 // the seq of the message that a feature has sent, by its name
+	files []seen
+	ref   string            // of a file of the owner
+	heard map[string]string // everything that a person received live
+}
+
+// live creates the events of the conversation. While some people were away, one message was
+// edited and another one sent.
+func (s *seeing) live(channel bool) {
+	owner := caller(1, "owner")
+	if channel {
+		s.id = do[*pb.CreateChannelResponse](s.server, owner, "Channels.Create", &pb.CreateChannelRequest{Name: "news", Public: true}).ConversationId
+	} else {
+		s.id = s.openGroup(owner)
+	}
+	hidden := true
+	s.say("owner", "Groups.Change", &pb.ChangeGroupRequest{HistoryHidden: &hidden})
+	for _, user := range []string{"member", "left", "removed", "returned", "zoe"} {
+		s.say(user, "Groups.Join", &pb.JoinRequest{})
+	}
+	s.ref = s.upload(owner)
+	s.post("stays")
+	edited := s.post("before")
+	s.happens("before")
+
+	s.say("left", "Groups.Leave", &pb.LeaveRequest{})
+	s.say("returned", "Groups.Leave", &pb.LeaveRequest{})
+	s.say("owner", "Groups.Remove", &pb.RemoveRequest{UserId: "removed"})
+	s.say("owner", "Messages.Edit", &pb.EditRequest{Seq: edited, Content: say("edited")})
+	s.happens("away")
+	s.post("later")
+
+	s.say("returned", "Groups.Join", &pb.JoinRequest{})
+	s.say("newcomer", "Groups.Join", &pb.JoinRequest{})
+	name := "renamed"
+	s.say("owner", "Groups.Change", &pb.ChangeGroupRequest{Name: &name})
+	s.post("last")
+}
+
+// happens makes the calls in the .seen files for a period.
+func (s *seeing) happens(when string) {
+	s.t.Helper()
+	for _, line := range s.files {
+		if line.words[0] != when {
+			continue
+		}
+		m := s.reg.ByName(line.words[2])
+		if m == nil {
+			s.t.Fatalf("%s.seen: there is no method %s", line.feature, line.words[2])
+		}
+		text := strings.NewReplacer("$stays", fmt.Sprint(s.seqs[0]), "$edited", fmt.Sprint(s.seqs[1]), "$it", fmt.Sprint(s.sent[line.feature]), "$file", s.ref).
+			Replace(strings.Join(line.words[3:], " "))
+		req := m.New()
+		if err := prototext.Unmarshal([]byte(text), req); err != nil {
+			s.t.Fatalf("%s.seen: %v", line.feature, err)
+		}
+		sent := len(s.seqs)
+		if s.say(line.words[1], m.Name, req); len(s.seqs) > sent {
+			s.sent[line.feature] = s.seqs[sent]
+		}
+	}
+}
+
+// upload stores a file, as the gateway does, and returns its ref.
+func (s *seeing) upload(who entity.Caller) string {
+	ref := do[*pb.BeginFileResponse](s.server, who, "Files.Begin", &pb.BeginFileRequest{Bytes: 1}).Ref
+	finish := &pb.FinishFileRequest{Ref: ref, Facts: &pb.FileFacts{Bytes: 1}}
+	if out, err := s.Call(&entity.Call{Method: s.reg.ByName("Files.Finish"), To: who.Ref(), Caller: who, Req: finish}); err != nil || out.Err != nil {
+		s.t.Fatalf("Files.Finish: %v %v", err, out.Err)
+	}
+	return ref
+}
+
+// post sends a message from the owner, and returns its seq.
+func (s *seeing) post(text string) uint64 {
+	return s.say("owner", "Messages.Send", &pb.SendRequest{Content: say(text)}).(*pb.SendResponse).Seq
+}
+
+// say calls a command as a user, and records who receives what.
+func (s *seeing) say(user, method string, req proto.Message) proto.Message {
+	s.t.Helper()
+	r := req.ProtoReflect()
+	s.requests++
+	r.Set(r.Descriptor().Fields().ByName("conversation_id"), protoreflect.ValueOfUint64(s.id))
+	r.Set(r.Descriptor().Fields().ByName("request_id"), protoreflect.ValueOfString(fmt.Sprint("said", s.requests)))
+	call, refused := s.reg.NewCall(s.reg.ByName(method), caller(1, user), req)
+	if refused != nil {
+		s.t.Fatalf("%s of %s: %v", method, user, refused)
+	}
+	out, err := s.Call(call)
+	if err != nil || out.Err != nil {
+		s.t.Fatalf("%s of %s: %v %v", method, user, err, out.Err)
+	}
+	for _, e := range slices.Concat(out.Events, out.Signals) {
+		if _, ok := e.Body.(*pb.MessageSent); ok {
+			s.seqs = append(s.seqs, e.Seq)
+		}
+		for _, hearer := range viewers {
+			if slices.Contains(e.Audience.Users, entity.UserNumber(1, hearer)) {
+				s.heard[hearer] += words(s.t, e.Body) + " "
+			}
+		}
+	}
+	return out.Reply
+}
+
+// words returns the words of the test that a message contains, at any depth.
+func words(t *testing.T, m proto.Message) string {
+	raw, err := proto.Marshal(m)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var found []string
+	for _, word := range []string{"stays", "before", "edited", "later", "last", "early", "late", "zoe", "renamed"} {
+		for at := 0; ; at += len(word) {
+			next := bytes.Index(raw[at:], []byte(word))
+			if next < 0 {
+				break
+			}
+			if at += next; word != "late" || !bytes.HasPrefix(raw[at:], []byte("later")) {
+				found = append(found, word)
+				break
+			}
+		}
+	}
+	return strings.Join(found, " ")
+}
+
+// ask makes a query as a user, about everything that exists.
+func (s *seeing) ask(m *entity.Method, user string) string {
+	var shown []string
+	for _, line := range s.files {
+		if line.words[0] != "asked" || line.words[1] != m.Name {
+			continue
+		}
+		req := m.New()
+		if err := prototext.Unmarshal([]byte(strings.Join(line.words[2:], " ")), req); err != nil {
+			s.t.Fatalf("%s.seen: %v", line.feature, err)
+		}
+		shown = append(shown, s.askWith(m, user, req.ProtoReflect()))
+	}
+	if shown == nil {
+		return s.askWith(m, user, m.New().ProtoReflect())
+	}
+	return strings.Join(slices.Compact(strings.Fields(strings.Join(shown, " "))), " ")
+}
+
+func (s *seeing) askWith(m *entity.Method, user string, req protoreflect.Message) string {
+	fields := req.Descriptor().Fields()
+	for name, value := range map[protoreflect.Name]any{
+		"conversation_id": s.id, "seq": cmp.Or(s.sent[m.Feature], s.seqs[0]), "limit": uint32(50), "since": uint64(1), "until": uint64(1 << 60), "people": true,
+		"ref": s.ref, "question": s.seqs[0],
+	} {
+		if fd := fields.ByName(name); fd != nil && fd.Kind() != protoreflect.Int64Kind { // That `since` is a time, and no commit.
+			req.Set(fd, protoreflect.ValueOf(value))
+		}
+	}
+	if fd := fields.ByName("seqs"); fd != nil {
+		for _, seq := range s.seqs {
+			req.Mutable(fd).List().Append(protoreflect.ValueOfUint64(seq))
+		}
+	}
+	who := caller(1, user)
+	call := &entity.Call{Method: m, To: who.Ref(), Caller: who, Req: req.Interface()}
+	if m.On == pb.Kind_CONVERSATION {
+		call.To = entity.Conversation(1, s.id)
+	}
+	out, err := s.Call(call)
+	if err != nil || out.Panic != "" {
+		s.t.Fatalf("%s of %s: %v %s", m.Name, user, err, out.Panic)
+	}
+	if out.Err != nil {
+		return refusal
+	}
+	return words(s.t, out.Reply)
+}
+
+// recover returns what a device receives that was away from the beginning.
+func (s *seeing) recover(user string) string {
+	policy, _ := entity.Profile("dev")
+	ref := entity.Conversation(1, s.id)
+	if s.reg.Position(s.Rows(), ref, caller(1, user), &policy, 1).Err != nil {
+		return refusal
+	}
+	all := &pb.HistoryResponse{}
+	for _, e := range s.reg.Replay(s.Rows(), ref, caller(1, user), &policy, 0, 1000).Events {
+		all.Events = append(all.Events, e.Wire())
+	}
+	return words(s.t, all)
+}
+
+// copy returns the words in the copy of somebody's data.
+func (s *seeing) copy(user string) string {
+	var out bytes.Buffer
+	err := archive.Archive{Who: caller(1, user), Language: "en", Source: func(look func(v *entity.View)) error {
+		if out := s.Look(caller(1, user), look); out.Err != nil {
+			return out.Err
+		}
+		return nil
+	}}.Write(&out)
+	if refused := (*entity.Error)(nil); errors.As(err, &refused) && refused.Code == entity.NotFound {
+		return refusal
+	}
+	if err != nil {
+		s.t.Fatalf("the copy for %s: %v", user, err)
+	}
+	files, err := zip.NewReader(bytes.NewReader(out.Bytes()), int64(out.Len()))
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	var all []byte
+	for _, file := range files.File {
+		r, err := file.Open()
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		content, err := io.ReadAll(r)
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		if strings.HasSuffix(file.Name, ".json") { // The pages also have words of their own.
+			all = append(all, content...)
+		}
+	}
+	return words(s.t, &pb.Text{Text: string(all)})
+}
+
+// compare checks what a person is shown: exactly what the table contains, and nothing that
+// they did not receive when it happened.
+func (s *seeing) compare(what, user, got, want string) {
+	if got != want {
+		s.t.Errorf("%s shows %s %q, want %q", what, user, got, want)
+	}
+	for _, word := range strings.Fields(got) {
+		if open := what == "Groups.Get" || what == "Places.Get"; open && word == "renamed" {
+			continue // People who may join the conversation see its current name.
+		}
+		if word != refusal && word != "zoe" && !slices.Contains(strings.Fields(s.heard[user]), word) {
+			s.t.Errorf("%s shows %s %q, which happened when they were away", what, user, word)
+		}
+	}
+}
