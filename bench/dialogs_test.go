@@ -172,7 +172,7 @@ func TestStartingAnAppUsesLittleOfTheRequestLimit(t *testing.T) {
 		m.call("Receipts.MarkRead", &pb.MarkReadRequest{ConversationId: id, RequestId: "read", Seq: 1 << 40})
 	}
 	policy, _ := entity.Profile("kaliu")
-	requests, user, now := limit.NewRequests(), limit.User{Tenant: 1, Number: 1}, time.Now()
+	requests, user, now := ratelimit.NewRequests(), ratelimit.User{Tenant: 1, Number: 1}, time.Now()
 	at := func() time.Time { return now }
 	m.paid = func(r entity.Result) {
 		if wait := requests.Take(user, &policy, now); wait > 0 {
@@ -190,7 +190,7 @@ func TestStartingAnAppUsesLittleOfTheRequestLimit(t *testing.T) {
 	for requests.Take(user, &policy, now) == 0 {
 		left++
 	}
-	if left < limit.RequestBurst.Of(&policy)/2 {
-		t.Errorf("%d requests are left of %d, want half of them", left, limit.RequestBurst.Of(&policy))
+	if left < ratelimit.RequestBurst.Of(&policy)/2 {
+		t.Errorf("%d requests are left of %d, want half of them", left, ratelimit.RequestBurst.Of(&policy))
 	}
 }

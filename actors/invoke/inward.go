@@ -1,6 +1,6 @@
-// Package inward makes the calls that are the gateway's own, and waits for their replies: a desk that checks a password,
+// Package invoke makes the calls that are the gateway's own, and waits for their replies: a desk that checks a password,
 // a worker that has sent a notification. Package outbound is for those in the other direction.
-package inward
+package invoke
 
 import (
 	"context"

@@ -18,7 +18,7 @@ import (
 func (d *driver) export(who entity.Caller) {
 	w := d.w
 	var out bytes.Buffer
-	err := archive.Archive{Who: who, Language: "en", At: w.core.Now(), Source: func(look func(v *entity.View)) error {
+	err := export.Archive{Who: who, Language: "en", At: w.core.Now(), Source: func(look func(v *entity.View)) error {
 		view := w.db.Snapshot()
 		out := w.reg.Look(view, who, w.check.asker(who.Ref()), look)
 		if err := view.Close(); err != nil {

@@ -1,5 +1,5 @@
-// Package wording cuts texts into terms, and compares them with what somebody has typed.
-package wording
+// Package text cuts texts into terms, and compares them with what somebody has typed.
+package text
 
 import (
 	"slices"

@@ -27,11 +27,11 @@ func TestMain(m *testing.M) {
 	if os.Getenv(asProgram) == "" {
 		os.Exit(m.Run())
 	}
-	node.Version = os.Getenv(asProgram)
+	server.Version = os.Getenv(asProgram)
 	if err := os.Unsetenv(asProgram); err != nil {
 		panic(err)
 	}
-	if node.Version == earlier {
+	if server.Version == earlier {
 		kith.Main()
 	} else {
 		main()
@@ -61,14 +61,14 @@ func says(t *testing.T, dir string, words []string, args ...string) string {
 	return string(out)
 }
 
-// A server is a running program.
-type server struct {
+// A process is a running program.
+type process struct {
 	HTTP, WebSocket, TCP, Internal string
 	stop                           func()
 }
 
 // serve starts a version of the server in a folder.
-func serve(t *testing.T, dir, version string, set ...string) (s server) {
+func serve(t *testing.T, dir, version string, set ...string) (s process) {
 	t.Helper()
 	args := []string{"serve", "--json"}
 	for _, setting := range append(set, "listen.ws=127.0.0.1:0", "listen.tcp=127.0.0.1:0", "listen.internal=127.0.0.1:0") {

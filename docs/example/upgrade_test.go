@@ -14,7 +14,7 @@ import (
 type fleet struct {
 	*testing.T
 	dirs   [3]string
-	nodes  [3]server
+	nodes  [3]process
 	tokens map[string]string
 	here   string // the beginning of a request about their conversation
 	said   int

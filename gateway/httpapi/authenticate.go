@@ -57,13 +57,13 @@ const maxRegistrations = 1 << 15
 // device is the key of a device in the cache. Tokens without an issue time have an entry
 // of their own, because they say nothing about the other tokens.
 type device struct {
-	user  limit.User
+	user  ratelimit.User
 	name  string
 	dated bool
 }
 
 func (x *exchange) device() device {
-	return device{limit.UserOf(x.caller), x.caller.Device, x.lease.Issued != 0}
+	return device{ratelimit.UserOf(x.caller), x.caller.Device, x.lease.Issued != 0}
 }
 
 // registeredFor is how long a device remains in the cache. An hour: what a tenant requires of its

@@ -14,7 +14,7 @@ import (
 
 const (
 	// maxBacklog bounds their bytes, like those of requests in progress.
-	maxBacklog = limit.MaxHeld
+	maxBacklog = ratelimit.MaxHeld
 	// leastCounted leaves out the small ones. The kernel takes them at once.
 	leastCounted = 16 << 10
 )

@@ -17,7 +17,7 @@ import (
 // calendarRate is for one calendar at one address. Programs ask every few minutes at most, and somebody who has just
 // answered may press "refresh" a few times. A program that is refused keeps what it has. Wrong paths are not counted: each costs
 // one row, and they would shut out everybody whose calendar the same provider keeps.
-var calendarRate = limit.Rate{Each: 30 * time.Second, Burst: 20}
+var calendarRate = ratelimit.Rate{Each: 30 * time.Second, Burst: 20}
 
 // A subscriber is a program that asks for a calendar.
 type subscriber struct {
@@ -28,7 +28,7 @@ type subscriber struct {
 // addCalendars adds the route of all calendars. Their paths are secrets, so they need no token. clients returns where
 // tenants have the web client, for links to it; nil: it is not served.
 func (d *Door) addCalendars(clients func() []Site) {
-	buckets := limit.NewBuckets[subscriber]()
+	buckets := ratelimit.NewBuckets[subscriber]()
 	d.addRoute(conversation.CalendarPath, "calendar", func(x *exchange) *problem {
 		address, owner, p := d.calendarOf(x, buckets)
 		if p != nil {
@@ -50,9 +50,9 @@ func (d *Door) addCalendars(clients func() []Site) {
 }
 
 // calendarOf returns the calendar that a request names and its owner, unless it is asked for too often.
-func (d *Door) calendarOf(x *exchange, buckets limit.Buckets[subscriber]) (address conversation.CalendarAddress, owner entity.Caller, p *problem) {
+func (d *Door) calendarOf(x *exchange, buckets ratelimit.Buckets[subscriber]) (address conversation.CalendarAddress, owner entity.Caller, p *problem) {
 	address, ok := conversation.ParseCalendarPath(conversation.CalendarPath + x.last())
-	owner = limit.Stranger(address.Owner.Tenant, d.client(x))
+	owner = ratelimit.Stranger(address.Owner.Tenant, d.client(x))
 	reply, p := proto.Message(nil), refusal(conversation.NoCalendar())
 	if ok && d.policy(owner.Tenant) != nil {
 		reply, p = d.ask(owner, &pb.CalendarOwnerRequest{User: address.Owner.ID, TribeId: address.Tribe, Proof: address.Proof[:]})
@@ -60,7 +60,7 @@ func (d *Door) calendarOf(x *exchange, buckets limit.Buckets[subscriber]) (addre
 	if p != nil {
 		return address, owner, p
 	}
-	if wait := buckets.Take(subscriber{limit.AddressOf(d.client(x)), address}, calendarRate, d.now()); wait > 0 {
+	if wait := buckets.Take(subscriber{ratelimit.AddressOf(d.client(x)), address}, calendarRate, d.now()); wait > 0 {
 		return address, owner, later(wait, "this calendar is asked for too often; once an hour is enough")
 	}
 	owner.User, owner.Number = reply.(*pb.CalendarOwnerResponse).UserId, address.Owner.ID
@@ -70,7 +70,7 @@ func (d *Door) calendarOf(x *exchange, buckets limit.Buckets[subscriber]) (addre
 // readCalendar applies the request limit to all calendars of a person together, whichever address asks. It is not the person's
 // own, or whoever has the address could lock them out.
 func (d *Door) readCalendar(owner entity.Caller, req *pb.ReadCalendarRequest) (proto.Message, *problem) {
-	programs := limit.CalendarsOf(owner)
+	programs := ratelimit.CalendarsOf(owner)
 	if wait := d.requests.Take(programs, d.policy(owner.Tenant), d.now()); wait > 0 {
 		return nil, later(wait, "the calendars of this person are asked for too often; once an hour is enough")
 	}

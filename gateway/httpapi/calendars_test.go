@@ -14,8 +14,8 @@ import (
 func TestTheCalendarsOfAPersonShareARequestLimitOfTheirOwn(t *testing.T) {
 	w := start(t, nil)
 	w.mu.Lock()
-	limit.RequestsPerMinute.Set(&w.policy, 60)
-	limit.RequestBurst.Set(&w.policy, 5)
+	ratelimit.RequestsPerMinute.Set(&w.policy, 60)
+	ratelimit.RequestBurst.Set(&w.policy, 5)
 	w.mu.Unlock()
 	do(t, w.request(t, "Messages.Send", hello))
 	owner := w.node.asked("Messages.Send")[0].Caller

@@ -63,11 +63,11 @@ func (d *Door) run(x *exchange, req proto.Message, size int) (proto.Message, *pr
 // connection uses only its goroutine. size is the memory that the request needs, in
 // bytes.
 func (d *Door) await(c *entity.Call, size int) (proto.Message, *problem) {
-	return d.awaitFor(limit.UserOf(c.Caller), c, size)
+	return d.awaitFor(ratelimit.UserOf(c.Caller), c, size)
 }
 
 // awaitFor is await for a call that counts against the limits of somebody else than its caller.
-func (d *Door) awaitFor(user limit.User, c *entity.Call, size int) (proto.Message, *problem) {
+func (d *Door) awaitFor(user ratelimit.User, c *entity.Call, size int) (proto.Message, *problem) {
 	if refused := d.requests.Guess(c, d.policy(c.Caller.Tenant), d.now); refused != nil {
 		return nil, refusal(refused)
 	}

@@ -47,7 +47,7 @@ type Config struct {
 	Origins []string `koanf:"-"`
 	// Proxies are trusted to tell the address of a client, which is then used for
 	// MaxConnsPerIP. Like Origins, the setting also applies to WebSockets.
-	Proxies limit.Proxies `koanf:"-"`
+	Proxies ratelimit.Proxies `koanf:"-"`
 }
 
 // DefaultConfig returns the defaults.

@@ -27,12 +27,12 @@ import (
 // Deps are the dependencies of a Door. All of them but those from Page on are required.
 type Deps struct {
 	Registry  *entity.Registry
-	Submitter inward.Submitter
+	Submitter invoke.Submitter
 	Desk      Desk                                    // for the services that are not in Desks
 	Tenant    func(name string) (entity.Tenant, bool) // for server keys
 	Tokens    Verifier                                // cached: it is called for every request
 	Policy    func(entity.Tenant) *entity.Policy      // nil for a tenant that is not served
-	Requests  *limit.Requests                         // shared with WebSocket sessions
+	Requests  *ratelimit.Requests                     // shared with WebSocket sessions
 	SignOuts  func(entity.Caller) uint32              // changes each time that a device of the caller's user is signed out
 	Now       func() time.Time                        // for the request limits
 	Metrics   prometheus.Registerer
@@ -52,18 +52,18 @@ type Deps struct {
 type Door struct {
 	cfg       Config
 	registry  *entity.Registry
-	submitter inward.Submitter
+	submitter invoke.Submitter
 	desk      Desk
 	desks     map[string]Desk
 	tenant    func(name string) (entity.Tenant, bool)
 	tokens    Verifier
 	policy    func(entity.Tenant) *entity.Policy
-	requests  *limit.Requests
+	requests  *ratelimit.Requests
 	now       func() time.Time
 	log       *slog.Logger
 
-	connect       *entity.Method                      // Devices.Connect
-	registrations *limit.Recent[device, registration] // the registered devices
+	connect       *entity.Method                          // Devices.Connect
+	registrations *ratelimit.Recent[device, registration] // the registered devices
 	signOuts      func(entity.Caller) uint32
 	metrics       *metrics
 	routes        map[string]*route // by path
@@ -89,7 +89,7 @@ func New(cfg Config, deps Deps) (*Door, error) {
 	d := &Door{
 		cfg: cfg, registry: deps.Registry, submitter: deps.Submitter, tokens: deps.Tokens, policy: deps.Policy,
 		docs: deps.Docs, desk: deps.Desk, desks: deps.Desks, tenant: deps.Tenant, now: deps.Now, log: deps.Log, connect: deps.Registry.ByName(connectName),
-		requests: deps.Requests, registrations: limit.NewRecent[device, registration](maxRegistrations), signOuts: deps.SignOuts,
+		requests: deps.Requests, registrations: ratelimit.NewRecent[device, registration](maxRegistrations), signOuts: deps.SignOuts,
 	}
 	if d.connect == nil {
 		return nil, fmt.Errorf("no feature has the method %s, which registers users", connectName)

@@ -158,7 +158,7 @@ func (d *Door) routed(x *exchange) *problem {
 	if r == nil {
 		r = d.above(path)
 	}
-	if r == nil && strings.HasPrefix(path, showcase.Prefix) {
+	if r == nil && strings.HasPrefix(path, publicpages.Prefix) {
 		r = d.showcase
 	}
 	if r == nil {

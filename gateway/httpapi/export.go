@@ -51,8 +51,8 @@ const (
 // exports are the downloads in progress: one for each person.
 type exports struct {
 	mu    sync.Mutex // guards the fields below
-	who   map[limit.User]*place
-	ended map[limit.User]time.Time // the downloads of the last exportAgain
+	who   map[ratelimit.User]*place
+	ended map[ratelimit.User]time.Time // the downloads of the last exportAgain
 }
 
 // A place is taken by a download.
@@ -67,10 +67,10 @@ type place struct {
 }
 
 // begin gives somebody a place, which may be that of a slow download: see makeRoom.
-func (e *exports) begin(who limit.User, mine *place) *problem {
+func (e *exports) begin(who ratelimit.User, mine *place) *problem {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	maps.DeleteFunc(e.ended, func(_ limit.User, at time.Time) bool { return mine.began.Sub(at) >= exportAgain })
+	maps.DeleteFunc(e.ended, func(_ ratelimit.User, at time.Time) bool { return mine.began.Sub(at) >= exportAgain })
 	_, again := e.ended[who]
 	most := maxExports
 	if again {
@@ -88,7 +88,7 @@ func (e *exports) begin(who limit.User, mine *place) *problem {
 		return p
 	}
 	if e.who == nil {
-		e.who, e.ended = map[limit.User]*place{}, map[limit.User]time.Time{}
+		e.who, e.ended = map[ratelimit.User]*place{}, map[ratelimit.User]time.Time{}
 	}
 	e.who[who] = mine
 	return nil
@@ -135,7 +135,7 @@ func (e *exports) has(t entity.Tenant) bool {
 }
 
 // end frees the place of a download that has ended at a time; zero: it was refused.
-func (e *exports) end(who limit.User, at time.Time) {
+func (e *exports) end(who ratelimit.User, at time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if slow := e.who[who].replaces; slow != nil {
@@ -160,7 +160,7 @@ func (d *Door) export(x *exchange, exporter Exporter) *problem {
 	if x.caller.Key() != "" {
 		return refuse(entity.Denied, "only the person themselves and the operator (kith export) can download a copy")
 	}
-	user := limit.UserOf(x.caller)
+	user := ratelimit.UserOf(x.caller)
 	c := x.ctx.Conn()
 	mine := &place{began: time.Now(), stop: func() { _ = c.Close() }} // It may be closed already.
 	if p := d.exports.begin(user, mine); p != nil {

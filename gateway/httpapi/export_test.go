@@ -130,9 +130,9 @@ func TestOneTenantCannotTakeAllDownloads(t *testing.T) {
 	var e exports
 	now := time.Now()
 	for i := range uint64(maxExports) {
-		e.begin(limit.User{Tenant: 1, Number: i}, &place{began: now})
+		e.begin(ratelimit.User{Tenant: 1, Number: i}, &place{began: now})
 	}
-	if first, second := e.begin(limit.User{Tenant: 2, Number: 1}, &place{began: now}), e.begin(limit.User{Tenant: 2, Number: 2}, &place{began: now}); first != nil || second == nil {
+	if first, second := e.begin(ratelimit.User{Tenant: 2, Number: 1}, &place{began: now}), e.begin(ratelimit.User{Tenant: 2, Number: 2}, &place{began: now}); first != nil || second == nil {
 		t.Errorf("another tenant gets %v and %v, want one download", first, second)
 	}
 }
@@ -143,18 +143,18 @@ func TestWhoDownloadsAgainAndAgainLeavesRoomForOthers(t *testing.T) {
 	now := time.Now()
 	for range 2 {
 		for i := range uint64(2 * maxExports) {
-			if who := (limit.User{Tenant: 1, Number: i}); e.begin(who, &place{began: now}) == nil {
+			if who := (ratelimit.User{Tenant: 1, Number: i}); e.begin(who, &place{began: now}) == nil {
 				e.end(who, now)
 			}
 		}
 	}
 	for i := range uint64(2 * maxExports) {
-		e.begin(limit.User{Tenant: 1, Number: i}, &place{began: now})
+		e.begin(ratelimit.User{Tenant: 1, Number: i}, &place{began: now})
 	}
-	if p := e.begin(limit.User{Tenant: 1, Number: 100}, &place{began: now}); p != nil {
+	if p := e.begin(ratelimit.User{Tenant: 1, Number: 100}, &place{began: now}); p != nil {
 		t.Errorf("somebody else gets %v", p.Detail)
 	}
-	if p := e.begin(limit.User{Tenant: 1, Number: 7}, &place{began: now.Add(exportAgain)}); p != nil || len(e.ended) > 0 {
+	if p := e.begin(ratelimit.User{Tenant: 1, Number: 7}, &place{began: now.Add(exportAgain)}); p != nil || len(e.ended) > 0 {
 		t.Errorf("later one of them gets %v, and %d are remembered", p, len(e.ended))
 	}
 }
@@ -206,11 +206,11 @@ func TestWhoHasGivenWayStopsNobody(t *testing.T) {
 	var e exports
 	now := time.Now()
 	for i := range uint64(maxExports + 1) {
-		if e.begin(limit.User{Tenant: 1, Number: i}, &place{began: now}); i == 0 {
-			e.end(limit.User{Tenant: 1}, now)
+		if e.begin(ratelimit.User{Tenant: 1, Number: i}, &place{began: now}); i == 0 {
+			e.end(ratelimit.User{Tenant: 1}, now)
 		}
 	}
-	if e.begin(limit.User{Tenant: 1}, &place{began: now.Add(time.Minute)}) == nil {
+	if e.begin(ratelimit.User{Tenant: 1}, &place{began: now.Add(time.Minute)}) == nil {
 		t.Error("they take the place of somebody else")
 	}
 }

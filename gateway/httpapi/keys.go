@@ -50,7 +50,7 @@ func (d *Door) serverKey(x *exchange, tenant string, hash []byte) (entity.Tenant
 		return 0, nil, unknown
 	}
 	from := d.client(x)
-	reply, p := d.await(&entity.Call{Method: d.registry.ByName("Keys.List"), To: entity.Office(t), Caller: limit.Stranger(t, from), Req: &pb.ListKeysRequest{Hash: hash}}, 0)
+	reply, p := d.await(&entity.Call{Method: d.registry.ByName("Keys.List"), To: entity.Office(t), Caller: ratelimit.Stranger(t, from), Req: &pb.ListKeysRequest{Hash: hash}}, 0)
 	if p != nil {
 		return 0, nil, p
 	}
@@ -58,7 +58,7 @@ func (d *Door) serverKey(x *exchange, tenant string, hash []byte) (entity.Tenant
 	if len(found) == 0 {
 		return 0, nil, unknown
 	}
-	if networks, err := limit.ParseProxies(found[0].Networks); err != nil || len(networks) > 0 && !networks.Trust(from) {
+	if networks, err := ratelimit.ParseProxies(found[0].Networks); err != nil || len(networks) > 0 && !networks.Trust(from) {
 		return 0, nil, refuse(entity.Denied, "this server key does not work from this address")
 	}
 	return t, found[0], nil

@@ -19,7 +19,7 @@ func (d *Door) limited(next step) step {
 		if wait == 0 {
 			return next(x)
 		}
-		most := limit.PerMinute(limit.UserOf(x.caller), p)
+		most := ratelimit.PerMinute(ratelimit.UserOf(x.caller), p)
 		refusal := refuse(entity.Exhausted, "there are too many requests; at most %d per minute are allowed", most)
 		refusal.Limit, refusal.retryAfter = most, wait
 		return refusal
@@ -33,11 +33,11 @@ func (d *Door) take(x *exchange, p *entity.Policy) time.Duration {
 		return d.requests.TakeForLink(x.caller, x.place.Ref, p, d.now())
 	}
 	if x.lease.Issued < d.registrations.Get(x.device()).refusedBefore {
-		return d.requests.Take(limit.RefusedOf(x.caller), p, d.now())
+		return d.requests.Take(ratelimit.RefusedOf(x.caller), p, d.now())
 	}
-	wait := d.requests.Take(limit.UserOf(x.caller).Calling(x.route.method), p, d.now())
+	wait := d.requests.Take(ratelimit.UserOf(x.caller).Calling(x.route.method), p, d.now())
 	if wait > 0 && x.route.method.Urgent {
-		return d.requests.Take(limit.DeviceOf(x.caller), p, d.now())
+		return d.requests.Take(ratelimit.DeviceOf(x.caller), p, d.now())
 	}
 	return wait
 }

@@ -15,8 +15,8 @@ import (
 func TestTheRequestLimit(t *testing.T) {
 	w := start(t, nil)
 	w.mu.Lock()
-	limit.RequestsPerMinute.Set(&w.policy, 30)
-	limit.RequestBurst.Set(&w.policy, 1)
+	ratelimit.RequestsPerMinute.Set(&w.policy, 30)
+	ratelimit.RequestBurst.Set(&w.policy, 1)
 	w.mu.Unlock()
 	if resp, body := do(t, w.request(t, "Messages.Send", hello)); resp.StatusCode != http.StatusOK {
 		t.Fatalf("status = %d, want 200: %s", resp.StatusCode, body)
@@ -200,12 +200,12 @@ func TestConfigsThatAreRefused(t *testing.T) {
 func TestHTTPAndWebSocketsShareTheRequestLimit(t *testing.T) {
 	w := start(t, nil)
 	w.mu.Lock()
-	limit.RequestsPerMinute.Set(&w.policy, 60)
-	limit.RequestBurst.Set(&w.policy, 2)
+	ratelimit.RequestsPerMinute.Set(&w.policy, 60)
+	ratelimit.RequestBurst.Set(&w.policy, 2)
 	policy := w.policy
 	w.mu.Unlock()
-	ann := limit.User{Tenant: 1, Number: entity.UserNumber(1, "ann")}.Calling(&entity.Method{}) // a command
-	for range 2 {                                                                               // Over a socket.
+	ann := ratelimit.User{Tenant: 1, Number: entity.UserNumber(1, "ann")}.Calling(&entity.Method{}) // a command
+	for range 2 {                                                                                   // Over a socket.
 		if wait := w.requests.Take(ann, &policy, w.now()); wait != 0 {
 			t.Fatalf("wait = %v, want none", wait)
 		}
@@ -217,8 +217,8 @@ func TestHTTPAndWebSocketsShareTheRequestLimit(t *testing.T) {
 func TestSearchingKeepsNobodyFromReadingOrWriting(t *testing.T) {
 	w := start(t, nil)
 	w.mu.Lock()
-	limit.RequestsPerMinute.Set(&w.policy, 1)
-	limit.RequestBurst.Set(&w.policy, 1)
+	ratelimit.RequestsPerMinute.Set(&w.policy, 1)
+	ratelimit.RequestBurst.Set(&w.policy, 1)
 	w.mu.Unlock()
 	for _, ask := range []struct {
 		method  string

@@ -18,7 +18,7 @@ type limits struct {
 	conns int
 	perIP int // from one IPv4 address or one IPv6 network of 64 bits
 
-	proxies limit.Proxies // trusted to tell the address of a client; perIP does not apply to them
+	proxies ratelimit.Proxies // trusted to tell the address of a client; perIP does not apply to them
 }
 
 const (
@@ -43,18 +43,18 @@ const (
 type listener struct {
 	net.Listener
 	limits    limits
-	addresses *limit.Addresses
+	addresses *ratelimit.Addresses
 	crowd     crowd
 
 	mu      sync.Mutex // guards the fields below, and conn.place
 	conns   map[*conn]struct{}
-	quiet   limit.Crowd[*conn] // may be closed to make room
+	quiet   ratelimit.Crowd[*conn] // may be closed to make room
 	backlog backlog
 }
 
 func newListener(ln net.Listener, l limits, c crowd) *listener {
 	return &listener{
-		Listener: ln, limits: l, addresses: limit.NewAddresses(l.perIP), crowd: c, conns: map[*conn]struct{}{},
+		Listener: ln, limits: l, addresses: ratelimit.NewAddresses(l.perIP), crowd: c, conns: map[*conn]struct{}{},
 	}
 }
 
@@ -90,10 +90,10 @@ func passing(err error) bool {
 
 // admit counts a connection, or returns nil if there is no room for it.
 func (l *listener) admit(raw net.Conn) *conn {
-	peer := limit.PeerOf(raw.RemoteAddr())
+	peer := ratelimit.PeerOf(raw.RemoteAddr())
 	c := &conn{Conn: raw, listener: l, proxied: l.limits.proxies.Trust(peer)}
 	if !c.proxied {
-		c.prefix = limit.AddressOf(peer)
+		c.prefix = ratelimit.AddressOf(peer)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -117,7 +117,7 @@ func (l *listener) take(prefix netip.Prefix) bool {
 
 // displace closes a connection to make room. It returns false if m is nil. The caller
 // holds mu.
-func (l *listener) displace(m *limit.Member[*conn]) bool {
+func (l *listener) displace(m *ratelimit.Member[*conn]) bool {
 	if m == nil {
 		return false
 	}
@@ -193,11 +193,11 @@ func (l *listener) shut() int {
 type conn struct {
 	net.Conn
 	listener *listener
-	prefix   netip.Prefix         // the address or network for limits.perIP; the zero Prefix: no limit
-	proxied  bool                 // the peer is a trusted proxy
-	intake   intake               // for the request that is being read
-	place    *limit.Member[*conn] // in listener.quiet; nil while protected by work
-	unread   atomic.Bool          // the peer may be sending data that will not be read
+	prefix   netip.Prefix             // the address or network for limits.perIP; the zero Prefix: no limit
+	proxied  bool                     // the peer is a trusted proxy
+	intake   intake                   // for the request that is being read
+	place    *ratelimit.Member[*conn] // in listener.quiet; nil while protected by work
+	unread   atomic.Bool              // the peer may be sending data that will not be read
 	debt     debt
 	once     sync.Once
 }

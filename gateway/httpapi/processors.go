@@ -13,9 +13,9 @@ import (
 
 // addRegister adds the page with the processors of a tenant: of the one that the query names, or else of the only one with this host name.
 func (d *Door) addRegister(sites func() []Site, register func(entity.Tenant) processors.Register) {
-	passers := limit.NewBuckets[passer]()
+	passers := ratelimit.NewBuckets[passer]()
 	d.addRoute(processors.Path, "processors", func(x *exchange) *problem {
-		if wait := passers.Take(passer{address: limit.SiteOf(d.client(x))}, pageRate, d.now()); wait > 0 {
+		if wait := passers.Take(passer{address: ratelimit.SiteOf(d.client(x))}, pageRate, d.now()); wait > 0 {
 			return later(wait, "there are too many requests from this address")
 		}
 		query := x.ctx.QueryArgs()
@@ -27,11 +27,11 @@ func (d *Door) addRegister(sites func() []Site, register func(entity.Tenant) pro
 			return x.missing()
 		}
 		language, r := x.language(), register(tenant)
-		if i := slices.IndexFunc(showcase.Languages, func(l *showcase.Language) bool { return l.Code == string(query.Peek("language")) }); i >= 0 {
-			language = showcase.Languages[i]
+		if i := slices.IndexFunc(publicpages.Languages, func(l *publicpages.Language) bool { return l.Code == string(query.Peek("language")) }); i >= 0 {
+			language = publicpages.Languages[i]
 		}
 		x.html()
-		x.ctx.SetBody(showcase.Processors(language, r.RunBy, r.List(language.Code)))
+		x.ctx.SetBody(publicpages.Processors(language, r.RunBy, r.List(language.Code)))
 		return nil
 	}, fasthttp.MethodGet, fasthttp.MethodHead)
 }

@@ -16,7 +16,7 @@ func (d *Door) attributed(next step) step {
 		if !c.proxied {
 			return next(x)
 		}
-		address := limit.AddressOf(d.client(x))
+		address := ratelimit.AddressOf(d.client(x))
 		if !c.listener.addresses.Take(address) {
 			p := refuse(entity.Exhausted, "there are too many simultaneous requests from this address; at most %d are allowed", d.cfg.MaxConnsPerIP)
 			p.Limit = d.cfg.MaxConnsPerIP
@@ -30,7 +30,7 @@ func (d *Door) attributed(next step) step {
 // client returns the address of the client, or the zero Addr if a proxy does not say it.
 func (d *Door) client(x *exchange) netip.Addr {
 	if c := x.ctx.Conn().(*conn); !c.proxied {
-		return limit.PeerOf(c.RemoteAddr())
+		return ratelimit.PeerOf(c.RemoteAddr())
 	}
 	return d.cfg.Proxies.Client(string(bytes.Join(x.ctx.Request.Header.PeekAll("X-Forwarded-For"), []byte{','})))
 }

@@ -37,7 +37,7 @@ func status(c net.Conn) int {
 
 func trust(t *testing.T, network string) func(*Config) {
 	t.Helper()
-	proxies, err := limit.ParseProxies([]string{network})
+	proxies, err := ratelimit.ParseProxies([]string{network})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -36,7 +36,7 @@ const (
 	// showcasePolicy lets such a page have its stylesheet and its pictures, and nothing else.
 	showcasePolicy = "default-src 'none'; style-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 	// robots keeps crawlers away from all but these pages.
-	robots = "User-agent: *\nAllow: " + showcase.Prefix + "\nAllow: " + showcase.SitemapPath + "\nAllow: /docs\nAllow: /art/\nDisallow: /\nCrawl-delay: 2\n"
+	robots = "User-agent: *\nAllow: " + publicpages.Prefix + "\nAllow: " + publicpages.SitemapPath + "\nAllow: /docs\nAllow: /art/\nDisallow: /\nCrawl-delay: 2\n"
 	// maxSites bounds the tenants that are asked for one page. Further ones need host names of their own.
 	maxSites = 16
 	// maxShownBytes bounds a picture on the web. A thumbnail has at most 6.6 MB, if it is transparent noise.
@@ -45,8 +45,8 @@ const (
 
 // The rates of one address. An album has 60 pictures on a page.
 var (
-	pageRate    = limit.Rate{Each: time.Second, Burst: 30}
-	pictureRate = limit.Rate{Each: 50 * time.Millisecond, Burst: 300}
+	pageRate    = ratelimit.Rate{Each: time.Second, Burst: 30}
+	pictureRate = ratelimit.Rate{Each: 50 * time.Millisecond, Burst: 300}
 )
 
 // A passer is an address that asks for pages or for pictures.
@@ -57,10 +57,10 @@ type passer struct {
 
 // addShowcase adds the routes of these pages. client says whether the web client is served, too.
 func (d *Door) addShowcase(sites func() []Site, client bool) {
-	passers := limit.NewBuckets[passer]()
+	passers := ratelimit.NewBuckets[passer]()
 	serve := func(x *exchange) *problem {
 		place, ok := placeOnWeb(string(x.ctx.URI().PathOriginal()))
-		who, rate := passer{limit.SiteOf(d.client(x)), place.Ref != ""}, pageRate
+		who, rate := passer{ratelimit.SiteOf(d.client(x)), place.Ref != ""}, pageRate
 		if who.picture {
 			rate = pictureRate
 		}
@@ -72,16 +72,16 @@ func (d *Door) addShowcase(sites func() []Site, client bool) {
 		}
 		return d.showFrom(x, sitesAt(sites(), x.host()), place, client)
 	}
-	d.showcase = d.addRoute(showcase.Prefix, "showcase", serve, fasthttp.MethodGet, fasthttp.MethodHead)
-	d.addRoute(showcase.SitemapPath, "showcase", serve, fasthttp.MethodGet, fasthttp.MethodHead)
-	style := newPageFile(showcase.StylePath, showcase.Style)
+	d.showcase = d.addRoute(publicpages.Prefix, "showcase", serve, fasthttp.MethodGet, fasthttp.MethodHead)
+	d.addRoute(publicpages.SitemapPath, "showcase", serve, fasthttp.MethodGet, fasthttp.MethodHead)
+	style := newPageFile(publicpages.StylePath, publicpages.Style)
 	style.cache = forever
-	d.addRoute(showcase.StylePath, "page", style.serve, fasthttp.MethodGet, fasthttp.MethodHead)
+	d.addRoute(publicpages.StylePath, "page", style.serve, fasthttp.MethodGet, fasthttp.MethodHead)
 	d.addRoute("/robots.txt", "page", func(x *exchange) *problem {
 		x.ctx.SetContentType("text/plain; charset=utf-8")
 		x.ctx.SetBodyString(robots)
 		if there := sitesAt(sites(), x.host()); len(there) > 0 {
-			x.ctx.Response.AppendBodyString("Sitemap: " + there[0].origin() + showcase.SitemapPath + "\n")
+			x.ctx.Response.AppendBodyString("Sitemap: " + there[0].origin() + publicpages.SitemapPath + "\n")
 		}
 		return nil
 	}, fasthttp.MethodGet, fasthttp.MethodHead)
@@ -89,10 +89,10 @@ func (d *Door) addShowcase(sites func() []Site, client bool) {
 
 // placeOnWeb reads a path. Each page has only one. The list of tribes and the sitemap have an empty place.
 func placeOnWeb(path string) (place *pb.FilePlace, ok bool) {
-	if place = (&pb.FilePlace{}); path == showcase.Prefix || path == showcase.SitemapPath {
+	if place = (&pb.FilePlace{}); path == publicpages.Prefix || path == publicpages.SitemapPath {
 		return place, true
 	}
-	parts := strings.Split(strings.TrimPrefix(path, showcase.Prefix), "/")
+	parts := strings.Split(strings.TrimPrefix(path, publicpages.Prefix), "/")
 	if last := len(parts) - 1; last > 0 && conversation.IsFile(parts[last]) {
 		place.Ref, parts = parts[last], parts[:last]
 	}
@@ -121,13 +121,13 @@ func sitesAt(all []Site, host string) []Site {
 
 // showFrom responds with a page or a picture of the first tenant that has it.
 func (d *Door) showFrom(x *exchange, sites []Site, place *pb.FilePlace, client bool) *problem {
-	from := limit.SiteOf(d.client(x)).Addr() // One customer has many addresses, and must not get a share of the transfers for each.
+	from := ratelimit.SiteOf(d.client(x)).Addr() // One customer has many addresses, and must not get a share of the transfers for each.
 	for _, site := range sites {
 		var p *problem
-		if x.caller, x.place = limit.Stranger(site.Tenant, from), place; place.Ref != "" {
+		if x.caller, x.place = ratelimit.Stranger(site.Tenant, from), place; place.Ref != "" {
 			p = d.showPicture(x)
 		} else {
-			p = d.showPage(x, &showcase.Visit{Origin: site.origin(), Client: client})
+			p = d.showPage(x, &publicpages.Visit{Origin: site.origin(), Client: client})
 		}
 		if p == nil || p.Status == fasthttp.StatusTooManyRequests || p.Status >= fasthttp.StatusInternalServerError {
 			return p
@@ -136,7 +136,7 @@ func (d *Door) showFrom(x *exchange, sites []Site, place *pb.FilePlace, client b
 	return x.missing()
 }
 
-func (d *Door) showPage(x *exchange, visit *showcase.Visit) *problem {
+func (d *Door) showPage(x *exchange, visit *publicpages.Visit) *problem {
 	var failed *problem
 	visit.Tribe, visit.Seq, visit.After, visit.Language = x.place.ConversationId, x.place.Seq, string(x.ctx.QueryArgs().Peek("after")), x.language()
 	visit.Ask = func(req proto.Message) (reply proto.Message, refused *entity.Error) {
@@ -154,7 +154,7 @@ func (d *Door) showPage(x *exchange, visit *showcase.Visit) *problem {
 		return nil, entity.Errorf(entity.Internal, "%s", failed.Detail)
 	}
 	write, kind := visit.Page, pageTypes[".html"]
-	if string(x.ctx.URI().PathOriginal()) == showcase.SitemapPath {
+	if string(x.ctx.URI().PathOriginal()) == publicpages.SitemapPath {
 		write, kind = visit.Sitemap, "application/xml; charset=utf-8"
 	}
 	body, err := write()
@@ -201,7 +201,7 @@ func (x *exchange) unchanged(tag string) bool {
 func (x *exchange) missing() *problem {
 	x.html()
 	x.ctx.SetStatusCode(fasthttp.StatusNotFound)
-	x.ctx.SetBody(showcase.Missing(x.language()))
+	x.ctx.SetBody(publicpages.Missing(x.language()))
 	return nil
 }
 
@@ -214,12 +214,12 @@ func (x *exchange) html() {
 }
 
 // language returns the one that Accept-Language prefers.
-func (x *exchange) language() *showcase.Language {
-	best, most := showcase.Languages[0], 0.0
+func (x *exchange) language() *publicpages.Language {
+	best, most := publicpages.Languages[0], 0.0
 	for item := range strings.SplitSeq(x.field(fasthttp.HeaderAcceptLanguage), ",") {
 		name, parameters, _ := strings.Cut(item, ";")
 		code, _, _ := strings.Cut(strings.TrimSpace(name), "-")
-		for _, l := range showcase.Languages {
+		for _, l := range publicpages.Languages {
 			if q := quality(parameters); strings.EqualFold(code, l.Code) && q > most {
 				best, most = l, q
 			}

@@ -12,7 +12,7 @@ import (
 
 // Transfers and turns are shared out by caller, and a rented server has 65,536 networks of 64 bits.
 func TestAllAddressesOfOneSiteAreOneVisitor(t *testing.T) {
-	w := prepare(t, func(c *Config) { c.Proxies = limit.Proxies{netip.MustParsePrefix("127.0.0.1/32")} })
+	w := prepare(t, func(c *Config) { c.Proxies = ratelimit.Proxies{netip.MustParsePrefix("127.0.0.1/32")} })
 	w.door.addShowcase(func() []Site { return []Site{{Tenant: 1}} }, false)
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -139,8 +139,8 @@ func TestARestrictedUserCanCallFewMethods(t *testing.T) {
 func TestAThiefCanAlwaysBeSignedOut(t *testing.T) {
 	w := start(t, nil)
 	w.mu.Lock()
-	limit.RequestsPerMinute.Set(&w.policy, 30)
-	limit.RequestBurst.Set(&w.policy, 1)
+	ratelimit.RequestsPerMinute.Set(&w.policy, 30)
+	ratelimit.RequestBurst.Set(&w.policy, 1)
 	w.mu.Unlock()
 	call := func(device, method, body string) int {
 		r := w.request(t, method, body)
@@ -168,8 +168,8 @@ func TestAThiefCanAlwaysBeSignedOut(t *testing.T) {
 func TestADeadTokenDoesNotUseUpTheLimitOfItsUser(t *testing.T) {
 	w := start(t, nil)
 	w.mu.Lock()
-	limit.RequestsPerMinute.Set(&w.policy, 30)
-	limit.RequestBurst.Set(&w.policy, 3)
+	ratelimit.RequestsPerMinute.Set(&w.policy, 30)
+	ratelimit.RequestBurst.Set(&w.policy, 3)
 	w.mu.Unlock()
 	out := &strict{node: w.node}
 	w.door.submitter = out

@@ -66,7 +66,7 @@ func (d *Door) visit(x *exchange, req proto.Message) (proto.Message, *problem) {
 // whose name leads to this machine does not get it. Call it before Serve.
 func (d *Door) ShowHere(path string, text func() string) {
 	d.addRoute(path, "page", func(x *exchange) *problem {
-		if !limit.IsLoopback(x.host()) || x.ctx.Request.Header.Peek("X-Forwarded-For") != nil {
+		if !ratelimit.IsLoopback(x.host()) || x.ctx.Request.Header.Peek("X-Forwarded-For") != nil {
 			return refuse(entity.Denied, "this page is only for the machine on which the server runs")
 		}
 		x.ctx.Response.Header.Set("Refresh", "3")

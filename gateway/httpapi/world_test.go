@@ -96,7 +96,7 @@ type world struct {
 	addr     string
 	node     *node
 	metrics  *prometheus.Registry
-	requests *limit.Requests // another door would share them
+	requests *ratelimit.Requests // another door would share them
 	log      *syncBuffer
 	key      ed25519.PrivateKey
 	served   chan error // what Serve returned
@@ -162,7 +162,7 @@ func prepare(tb testing.TB, change func(*Config)) *world {
 	}
 	dev, _ := entity.Profile("dev")
 	w := &world{
-		node: &node{}, metrics: prometheus.NewRegistry(), requests: limit.NewRequests(), log: &syncBuffer{}, key: key,
+		node: &node{}, metrics: prometheus.NewRegistry(), requests: ratelimit.NewRequests(), log: &syncBuffer{}, key: key,
 		served: make(chan error, 1), policy: dev, clock: time.Now(),
 	}
 	tenants := []auth.Tenant{

@@ -56,7 +56,7 @@ func (s *Session) nextRead() (r read, wanted bool) {
 	if s.out.room() <= 0 {
 		return read{}, false // Flush tries again.
 	}
-	if wait := s.hub.Requests.PassHidden(limit.UserOf(s.caller), 0, s.hub.Now()); wait > 0 {
+	if wait := s.hub.Requests.PassHidden(ratelimit.UserOf(s.caller), 0, s.hub.Now()); wait > 0 {
 		s.pause(wait)
 		return read{}, false
 	}
@@ -223,7 +223,7 @@ func (s *Session) queuePage(r read, page entity.Page, b []byte, taken int) {
 		s.advance(c, r, page, taken)
 	}
 	if page.Hidden > 0 {
-		s.hub.Requests.PassHidden(limit.UserOf(s.caller), page.Hidden, s.hub.Now())
+		s.hub.Requests.PassHidden(ratelimit.UserOf(s.caller), page.Hidden, s.hub.Now())
 	}
 }
 

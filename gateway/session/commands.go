@@ -236,7 +236,7 @@ func (s *Session) rpc(id uint32, m *entity.Method, data []byte) {
 		call.Gone = s.gone
 	}
 	s.submit(call, size, func(r entity.Result) {
-		s.hub.Requests.Charge(limit.UserOf(s.caller).Calling(m), s.policy, r, s.hub.Now)
+		s.hub.Requests.Charge(ratelimit.UserOf(s.caller).Calling(m), s.policy, r, s.hub.Now)
 		s.answer(id, m, r)
 		if m.ReadOnly() || r.Err != nil {
 			s.hub.flush() // Released is not called after it.
@@ -299,7 +299,7 @@ func (s *Session) appendResult(dst []byte, id uint32, m *entity.Method, reply pr
 // submit runs a call and measures how long its result takes. size is the memory that the
 // request needs, in bytes.
 func (s *Session) submit(c *entity.Call, size int, done func(entity.Result)) {
-	h, user := s.hub, limit.UserOf(c.Caller)
+	h, user := s.hub, ratelimit.UserOf(c.Caller)
 	size += c.Method.Borrows
 	if refused := h.Requests.Hold(user, size); refused != nil {
 		done(entity.Result{Err: refused})
@@ -322,7 +322,7 @@ const maxRefusals = 1000
 // grant reports whether the user may send another request. It counts the requests of all
 // their connections. The caller holds mu.
 func (s *Session) grant(m *entity.Method) bool {
-	user := limit.UserOf(s.caller).Calling(m)
+	user := ratelimit.UserOf(s.caller).Calling(m)
 	if s.hub.Requests.Take(user, s.policy, s.hub.Now()) > 0 {
 		return false
 	}
@@ -333,7 +333,7 @@ func (s *Session) grant(m *entity.Method) bool {
 // urgent reports whether the device may send an urgent request although its user has
 // reached the limit.
 func (s *Session) urgent(m *entity.Method) bool {
-	return m != nil && m.Urgent && s.hub.Requests.Take(limit.DeviceOf(s.caller), s.policy, s.hub.Now()) == 0
+	return m != nil && m.Urgent && s.hub.Requests.Take(ratelimit.DeviceOf(s.caller), s.policy, s.hub.Now()) == 0
 }
 
 // caught is deferred. It recovers from a panic and ends only this session, so that the

@@ -119,8 +119,8 @@ func TestMisuse(t *testing.T) {
 	})
 	t.Run("too many requests are refused, and too many refusals end the session", func(t *testing.T) {
 		w := newWorld(t)
-		limit.RequestsPerMinute.Set(&w.policy, 60)
-		limit.RequestBurst.Set(&w.policy, 3)
+		ratelimit.RequestsPerMinute.Set(&w.policy, 60)
+		ratelimit.RequestBurst.Set(&w.policy, 3)
 		l := w.open(wire.JSON)
 		l.connect("ann")
 		ping := func(n int) (granted, refused int) {
@@ -196,7 +196,7 @@ func TestPendingRequestsAreLimited(t *testing.T) {
 			break
 		}
 	}
-	if most := limit.MaxHeldOfUser / len(send); sent == 0 || sent > most {
+	if most := ratelimit.MaxHeldOfUser / len(send); sent == 0 || sent > most {
 		t.Errorf("%d requests are under way, want at most %d", sent, most)
 	}
 	w.settle()
@@ -212,8 +212,8 @@ func TestPendingRequestsAreLimited(t *testing.T) {
 // connection.
 func TestAnExpensiveQueryDelaysTheNextRequests(t *testing.T) {
 	w, l := signedIn(t)
-	limit.RequestsPerMinute.Set(&w.policy, 60)
-	limit.RequestBurst.Set(&w.policy, 10)
+	ratelimit.RequestsPerMinute.Set(&w.policy, 60)
+	ratelimit.RequestBurst.Set(&w.policy, 10)
 	w.reply = func(*entity.Call) entity.Result { return entity.Result{Reply: &pb.HistoryResponse{}, Rows: 100_000} }
 	l.rpc("Messages.History", `{"conversation_id":5}`)
 	w.settle()

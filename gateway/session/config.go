@@ -69,7 +69,7 @@ type Config struct {
 
 	// Requests limits the request rates of users. By default the hub creates its own. The
 	// HTTP API uses the same one, so that a user has one budget for both.
-	Requests *limit.Requests
+	Requests *ratelimit.Requests
 
 	// AuthTimeout is the time that a connection has to send its connect command after it
 	// was accepted; default 5 s. Before that command the server cannot identify the tenant,
@@ -104,7 +104,7 @@ func (c Config) withDefaults() Config {
 		c.Metrics = prometheus.NewRegistry()
 	}
 	if c.Requests == nil {
-		c.Requests = limit.NewRequests()
+		c.Requests = ratelimit.NewRequests()
 	}
 	c.AuthTimeout = cmp.Or(c.AuthTimeout, defaultAuthTimeout)
 	c.PresenceDelay = cmp.Or(c.PresenceDelay, defaultPresenceDelay)

@@ -62,7 +62,7 @@ func (s *Session) connect(cmd *protocol.Command) {
 		s.refuse(cmd.Id, entity.Errorf(entity.Unauthorized, "the token's tenant does not exist on this server"))
 		return
 	}
-	if s.hub.Requests.Take(limit.ConnectsOf(caller), policy, s.hub.Now()) > 0 {
+	if s.hub.Requests.Take(ratelimit.ConnectsOf(caller), policy, s.hub.Now()) > 0 {
 		s.refuse(cmd.Id, entity.Errorf(entity.Exhausted, "you connect too often; try again in a few seconds"))
 		return
 	}

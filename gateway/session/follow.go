@@ -71,7 +71,7 @@ func (h *Hub) askPeople(q question) {
 	caller := q.by.caller
 	h.backend.Submit(&entity.Call{Method: h.people.method, To: caller.Ref(), Caller: caller, Req: req}, func(r entity.Result) {
 		if q.requested {
-			h.Requests.Charge(limit.UserOf(caller), h.backend.Policy(caller.Tenant), r, h.Now)
+			h.Requests.Charge(ratelimit.UserOf(caller), h.backend.Policy(caller.Tenant), r, h.Now)
 		}
 		h.showPeople(q, r)
 	})

@@ -335,7 +335,7 @@ func TestFollowingUnderLoad(t *testing.T) {
 
 func TestSubscriptionsThatShareAQuestionStillCostRequests(t *testing.T) {
 	n := newNeighbourhood(t)
-	limit.RequestsPerMinute.Set(&n.policy, 60)
+	ratelimit.RequestsPerMinute.Set(&n.policy, 60)
 	entity.PolicyKeyOf("request_burst").Set(&n.policy, 5)
 	MaxFollowed.Set(&n.policy, 3000)
 	ann := n.signedIn("ann")
@@ -365,7 +365,7 @@ func BenchmarkLeavingWhileWaiting(b *testing.B) {
 
 func TestConnectingAgainAndAgainIsRefused(t *testing.T) {
 	n := newNeighbourhood(t)
-	limit.RequestsPerMinute.Set(&n.policy, 60)
+	ratelimit.RequestsPerMinute.Set(&n.policy, 60)
 	entity.PolicyKeyOf("request_burst").Set(&n.policy, 20)
 	for i := range 21 {
 		l := n.signedIn("ann")

@@ -229,10 +229,10 @@ func TestAPanicEndsOnlyItsSession(t *testing.T) {
 }
 
 func TestAUserHasOneLimitForAllSessions(t *testing.T) {
-	requests := limit.NewRequests()
+	requests := ratelimit.NewRequests()
 	w := newWorld(t, func(c *Config) { c.Requests = requests })
-	limit.RequestsPerMinute.Set(&w.policy, 60)
-	limit.RequestBurst.Set(&w.policy, 3)
+	ratelimit.RequestsPerMinute.Set(&w.policy, 60)
+	ratelimit.RequestBurst.Set(&w.policy, 3)
 	phone, laptop := w.open(wire.JSON), w.open(wire.JSON)
 	phone.connect("ann")
 	laptop.connect("ann")
@@ -243,7 +243,7 @@ func TestAUserHasOneLimitForAllSessions(t *testing.T) {
 	expect(t, ping(phone), "pinged")
 	expect(t, ping(laptop), "pinged")
 	// The third request comes over another connection.
-	if wait := requests.Take(limit.UserOf(phone.session.caller), &w.policy, w.now); wait != 0 {
+	if wait := requests.Take(ratelimit.UserOf(phone.session.caller), &w.policy, w.now); wait != 0 {
 		t.Errorf("wait = %v, want none", wait)
 	}
 	expect(t, ping(phone), "error 111")

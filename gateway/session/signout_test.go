@@ -164,8 +164,8 @@ func TestManySessionsOfOneDeviceDoNotCloseOthers(t *testing.T) {
 // requests with which the user signs the thief out must still be accepted.
 func TestAThiefCanAlwaysBeSignedOut(t *testing.T) {
 	w := newWorld(t)
-	limit.RequestsPerMinute.Set(&w.policy, 60)
-	limit.RequestBurst.Set(&w.policy, 3)
+	ratelimit.RequestsPerMinute.Set(&w.policy, 60)
+	ratelimit.RequestBurst.Set(&w.policy, 3)
 	w.reply = func(c *entity.Call) entity.Result { return entity.Result{Reply: c.Method.NewReply()} }
 	laptop, phone := w.open(wire.JSON), w.open(wire.JSON)
 	laptop.on("laptop")

@@ -50,7 +50,7 @@ type Config struct {
 	MaxPerAddress int
 	// Proxies are trusted to tell the client's address, which is then used for
 	// MaxPerAddress. The proxies themselves have no cap.
-	Proxies limit.Proxies
+	Proxies ratelimit.Proxies
 	// MaxUnauthenticated caps the connections that have not sent a valid token yet;
 	// default 3,000: when 10,000 clients reconnect within 10 s, far fewer are
 	// unauthenticated at any moment. Above the cap, a new connection replaces an older

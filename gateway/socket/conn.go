@@ -37,9 +37,9 @@ const (
 type conn struct {
 	gnet            gnet.Conn
 	loop            *loop
-	session         *session.Session     // nil: the handshake is not complete
-	tls             *secure              // nil: no TLS, or its handshake has not begun
-	unauthenticated *limit.Member[*conn] // nil: the client has sent a valid token
+	session         *session.Session         // nil: the handshake is not complete
+	tls             *secure                  // nil: no TLS, or its handshake has not begun
+	unauthenticated *ratelimit.Member[*conn] // nil: the client has sent a valid token
 	frames          wire.Decoder
 	address         netip.Prefix // the address or network for MaxPerAddress
 	accepted        int64        // when, in Unix milliseconds

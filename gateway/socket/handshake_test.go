@@ -31,7 +31,7 @@ func TestAbortedTLSHandshakesKeepNobodyOut(t *testing.T) {
 	hello := firstMessage(t)
 	for name, says := range map[string][]byte{"at once": nil, "in the first message": hello[:len(hello)/2], "after it": hello} {
 		t.Run(name, func(t *testing.T) {
-			w := secured(t, func(c *Config) { c.MaxUnauthenticated, c.Loops, c.addressOf = 40, 1, limit.AddressOf })
+			w := secured(t, func(c *Config) { c.MaxUnauthenticated, c.Loops, c.addressOf = 40, 1, ratelimit.AddressOf })
 			before := runtime.NumGoroutine()
 			w.flood(w.server.Addr(WebSocket), 17, 20, says)
 			slow := w.upgrade()

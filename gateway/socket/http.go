@@ -84,7 +84,7 @@ type leaving struct {
 // httpListener is the net.Listener of the HTTP server.
 type httpListener struct {
 	coming  chan leaving
-	waiting *limit.Addresses // counts the connections in coming by address
+	waiting *ratelimit.Addresses // counts the connections in coming by address
 	ended   chan struct{}
 	end     sync.Once
 	server  *Server
@@ -101,7 +101,7 @@ const maxComingOfAddress = maxComing / 4
 
 func newHTTPListener(s *Server) *httpListener {
 	return &httpListener{
-		coming: make(chan leaving, maxComing), waiting: limit.NewAddresses(maxComingOfAddress),
+		coming: make(chan leaving, maxComing), waiting: ratelimit.NewAddresses(maxComingOfAddress),
 		ended: make(chan struct{}), server: s,
 	}
 }
@@ -192,7 +192,7 @@ func (c *conn) handOver(speech Speech, clear []byte) (open bool) {
 		c.loop.server.cfg.Log.Warn("a connection cannot be passed to the HTTP server", "error", err)
 		return false
 	}
-	l := leaving{fd: fd, speech: speech, remote: limit.PeerOf(c.gnet.RemoteAddr()), from: c.address, clear: bytes.Clone(clear), tls: c.tls}
+	l := leaving{fd: fd, speech: speech, remote: ratelimit.PeerOf(c.gnet.RemoteAddr()), from: c.address, clear: bytes.Clone(clear), tls: c.tls}
 	if c.address.IsValid() {
 		l.remote = c.address.Addr() // A trusted proxy may have sent another address.
 	}
@@ -247,7 +247,7 @@ func (c *conn) comeBack(r *returning) gnet.Action {
 		c.tls.MoveToLoop(c.gnet, c.tls.Unread())
 	}
 	c.phase = handshaking
-	if client := limit.PeerOf(r.remote); c.proxied && client != limit.PeerOf(c.gnet.RemoteAddr()) && !c.setClient(client) {
+	if client := ratelimit.PeerOf(r.remote); c.proxied && client != ratelimit.PeerOf(c.gnet.RemoteAddr()) && !c.setClient(client) {
 		return gnet.Close
 	}
 	if _, open := c.take(r.request); !open || c.phase == dead {

@@ -186,13 +186,13 @@ func TestEachAddressHasOnlyItsProtocols(t *testing.T) {
 }
 
 func TestAProxyTellsTheClientOfAnHTTPConnection(t *testing.T) {
-	proxies, err := limit.ParseProxies([]string{"127.0.0.1"})
+	proxies, err := ratelimit.ParseProxies([]string{"127.0.0.1"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, config := range entrances {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, shared, func(c *Config) { c.TLS = config(t) }, func(c *Config) { c.Proxies, c.addressOf = proxies, limit.AddressOf })
+			w := newWorld(t, shared, func(c *Config) { c.TLS = config(t) }, func(c *Config) { c.Proxies, c.addressOf = proxies, ratelimit.AddressOf })
 			w.serve()
 			r := w.bare(w.server.Addr(HTTP))
 			r.write(preamble(t, "203.0.113.7"))
@@ -228,7 +228,7 @@ func TestTokensAreNotAcceptedUnencrypted(t *testing.T) {
 		"TLS":           func(c *Config) { c.TLS = serverTLS(t) },
 		"the operator":  func(c *Config) { c.Insecure = true },
 		"this machine":  func(c *Config) { c.here = netip.Addr.IsLoopback },
-		"trusted proxy": func(c *Config) { c.Proxies = limit.Proxies{netip.MustParsePrefix("127.0.0.0/8")} },
+		"trusted proxy": func(c *Config) { c.Proxies = ratelimit.Proxies{netip.MustParsePrefix("127.0.0.0/8")} },
 	} {
 		w := newWorld(t, shared, func(c *Config) { c.here = away }, allowed)
 		w.serve()

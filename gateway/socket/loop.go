@@ -33,7 +33,7 @@ type loop struct {
 	stalled         []*conn // their sockets are full
 	spare           []*conn // the previous dirty list, emptied for reuse
 	clear           []byte  // a buffer for decrypted data
-	unauthenticated limit.Crowd[*conn]
+	unauthenticated ratelimit.Crowd[*conn]
 }
 
 // wake schedules Run, unless it is scheduled already.

@@ -14,11 +14,11 @@ import (
 // behind starts a server that trusts some proxies and allows two connections for each
 // address.
 func behind(t *testing.T, trusted ...string) *world {
-	proxies, err := limit.ParseProxies(trusted)
+	proxies, err := ratelimit.ParseProxies(trusted)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return newWorld(t, rawTCP, func(c *Config) { c.Loops, c.MaxPerAddress, c.Proxies, c.addressOf = 1, 2, proxies, limit.AddressOf })
+	return newWorld(t, rawTCP, func(c *Config) { c.Loops, c.MaxPerAddress, c.Proxies, c.addressOf = 1, 2, proxies, ratelimit.AddressOf })
 }
 
 // preamble returns a proxy's PROXY protocol header for a client.

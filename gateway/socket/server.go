@@ -26,7 +26,7 @@ type Server struct {
 	metrics *metrics
 	open    atomic.Int64 // connections
 
-	addresses            *limit.Addresses
+	addresses            *ratelimit.Addresses
 	unauthenticated      atomic.Int64 // unauthenticated connections
 	unauthenticatedBytes atomic.Int64 // memory for their incomplete messages
 
@@ -55,7 +55,7 @@ func New(cfg Config) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{
-		cfg: cfg, metrics: newMetrics(cfg.Metrics), addresses: limit.NewAddresses(cfg.MaxPerAddress),
+		cfg: cfg, metrics: newMetrics(cfg.Metrics), addresses: ratelimit.NewAddresses(cfg.MaxPerAddress),
 		started: make(chan struct{}), speech: map[netip.AddrPort]Speech{},
 		// Half of the CPU time is left for connected clients.
 		shaking: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
@@ -274,7 +274,7 @@ func (s *Server) OnOpen(g gnet.Conn) (_ []byte, action gnet.Action) {
 			action = gnet.Close
 		}
 	}()
-	peer := limit.PeerOf(g.RemoteAddr())
+	peer := ratelimit.PeerOf(g.RemoteAddr())
 	proxied, address := s.cfg.Proxies.Trust(peer), netip.Prefix{}
 	if !proxied {
 		address = s.cfg.addressOf(peer)

@@ -235,8 +235,8 @@ func TestBadStreams(t *testing.T) {
 	})
 	t.Run("too many unsolicited pongs end the connection", func(t *testing.T) {
 		w := newWorld(t, rawTCP)
-		limit.RequestsPerMinute.Set(&w.policy, 60)
-		limit.RequestBurst.Set(&w.policy, 3)
+		ratelimit.RequestsPerMinute.Set(&w.policy, 60)
+		ratelimit.RequestBurst.Set(&w.policy, 3)
 		r := w.welcomeStream("eager", nil)
 		r.write(make([]byte, 64<<10))
 		if code := r.farewell(); code != 3509 {
@@ -330,7 +330,7 @@ func TestWebSocketsAndTCPShareTheirLimits(t *testing.T) {
 		}
 	})
 	t.Run("of one address", func(t *testing.T) {
-		w := newWorld(t, rawTCP, func(c *Config) { c.MaxPerAddress, c.addressOf = 2, limit.AddressOf })
+		w := newWorld(t, rawTCP, func(c *Config) { c.MaxPerAddress, c.addressOf = 2, ratelimit.AddressOf })
 		w.welcome("ann", "")
 		w.welcomeStream("bob", nil)
 		w.stream().ends()

@@ -178,7 +178,7 @@ func TestAnHTTPConnectionIsRefusedIfTheQueueIsFull(t *testing.T) {
 }
 
 func TestOneAddressCannotFillTheHTTPQueue(t *testing.T) {
-	w := newWorld(t, shared, func(c *Config) { c.addressOf, c.MaxPerAddress = limit.AddressOf, 2*maxComing })
+	w := newWorld(t, shared, func(c *Config) { c.addressOf, c.MaxPerAddress = ratelimit.AddressOf, 2*maxComing })
 	w.flood(w.server.Addr(HTTP), 1, maxComing, []byte("POST")) // Nobody serves HTTP yet.
 	until(t, "the end of the flood", func() bool { return w.count("connections_total") == maxComing && w.server.Connections() == 0 })
 	r := w.bare(w.server.Addr(HTTP))

@@ -26,7 +26,7 @@ func addressOf(ip netip.Addr) netip.Prefix {
 	if ip.IsLoopback() {
 		return netip.Prefix{}
 	}
-	return limit.AddressOf(ip)
+	return ratelimit.AddressOf(ip)
 }
 
 // refusalFor counts a new connection, or returns why there is no room for it. To make
@@ -62,7 +62,7 @@ func (l *loop) take(address netip.Prefix) bool {
 
 // displace closes an unauthenticated connection to make room. It returns false if m is
 // nil.
-func (l *loop) displace(m *limit.Member[*conn]) bool {
+func (l *loop) displace(m *ratelimit.Member[*conn]) bool {
 	if m == nil {
 		return false
 	}

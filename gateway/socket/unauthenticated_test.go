@@ -83,7 +83,7 @@ func TestEveryKindOfAddressCanBeListenedOn(t *testing.T) {
 }
 
 func TestOneAddressCannotUseAllConnections(t *testing.T) {
-	w := newWorld(t, func(c *Config) { c.MaxPerAddress, c.addressOf = 2, limit.AddressOf })
+	w := newWorld(t, func(c *Config) { c.MaxPerAddress, c.addressOf = 2, ratelimit.AddressOf })
 	w.welcome("ann", "")
 	second := w.welcome("ann", "")
 	w.dial().ends()
@@ -161,7 +161,7 @@ func TestSilentConnectionsDoNotKeepClientsOut(t *testing.T) {
 	for name, limited := range limits {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, limited, func(c *Config) {
-				c.addressOf, c.Loops = limit.AddressOf, 1
+				c.addressOf, c.Loops = ratelimit.AddressOf, 1
 				rawTCP(c)
 			})
 			w.flood(w.server.Addr(WebSocket), 17, 10, nil)

@@ -44,9 +44,9 @@ func TestOnlyAPrivateDevelopmentServerShowsCodes(t *testing.T) {
 	if must(t, resp.Body.Close()); resp.StatusCode != http.StatusNotFound {
 		t.Errorf("kith serve answers %d at the page of codes", resp.StatusCode)
 	}
-	public, proxied := settings.Default(), settings.Default()
+	public, proxied := config.Default(), config.Default()
 	public.Listen.WS, proxied.TrustedProxies = ":443", []string{"127.0.0.1"}
-	if mailbox(public, os.Stdout) != nil || mailbox(proxied, os.Stdout) != nil || mailbox(settings.Default(), &bytes.Buffer{}).Terminal != nil {
+	if mailbox(public, os.Stdout) != nil || mailbox(proxied, os.Stdout) != nil || mailbox(config.Default(), &bytes.Buffer{}).Terminal != nil {
 		t.Error("codes are shown to others, or written to a log")
 	}
 }

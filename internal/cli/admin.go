@@ -72,29 +72,29 @@ func (f *AdminFlags) send(ctx context.Context, verb, path string, body any) (*ht
 	return nil, refusal(client.Problem(resp, text))
 }
 
-func (f *AdminFlags) config() (settings.Config, error) {
-	return settings.Load(settings.Flags{File: f.File, Set: f.Set}, os.Environ())
+func (f *AdminFlags) cfg() (config.Config, error) {
+	return config.Load(config.Flags{File: f.File, Set: f.Set}, os.Environ())
 }
 
 // namedDataDir returns the data folder, or "" if nobody has named it or a file of settings: whoever may
 // write to the working directory can own the default one.
 func (f *AdminFlags) namedDataDir() string {
-	config, _ := f.config() // With --addr it may be missing. Then only the caller's own server is believed.
-	if f.File == "" && os.Getenv(settings.EnvPrefix+"CONFIG") == "" && !filepath.IsAbs(config.DataDir) {
+	cfg, _ := f.cfg() // With --addr it may be missing. Then only the caller's own server is believed.
+	if f.File == "" && os.Getenv(config.EnvPrefix+"CONFIG") == "" && !filepath.IsAbs(cfg.DataDir) {
 		return ""
 	}
-	return config.DataDir
+	return cfg.DataDir
 }
 
 // address returns the internal address of the server.
 func (f *AdminFlags) address() (string, error) {
 	address := strings.TrimSuffix(strings.TrimPrefix(f.Addr, "http://"), "/")
 	if address == "" {
-		config, err := f.config()
+		cfg, err := f.cfg()
 		if err != nil {
 			return "", err
 		}
-		address = config.Listen.Internal
+		address = cfg.Listen.Internal
 	}
 	if host, port, err := net.SplitHostPort(address); err == nil {
 		if ip := net.ParseIP(host); host == "" || host == "localhost" || ip.IsUnspecified() {

@@ -21,11 +21,11 @@ import (
 type aiWorld struct {
 	*served
 	t     *testing.T
-	model *standin.Server
+	model *fake.Server
 	ann   []string
 }
 
-func newAIWorld(t *testing.T, model *standin.Server, settings ...string) *aiWorld {
+func newAIWorld(t *testing.T, model *fake.Server, settings ...string) *aiWorld {
 	provider := httptest.NewServer(model)
 	t.Cleanup(provider.Close)
 	w := &aiWorld{t: t, model: model, served: serve(t, t.TempDir(), append([]string{
@@ -112,8 +112,8 @@ func (w *aiWorld) ends(ending string) {
 // left returns all that has reached the model.
 func (w *aiWorld) left() string { return fmt.Sprint(w.model.Requests()) }
 
-func scriptedModel(h http.HandlerFunc) *standin.Server {
-	return &standin.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool { h(w, r); return true }}
+func scriptedModel(h http.HandlerFunc) *fake.Server {
+	return &fake.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool { h(w, r); return true }}
 }
 
 // says returns a handler that sends some deltas as a stream, and then the rest.
@@ -139,7 +139,7 @@ func stalls(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestARequestThatTheAIAPIRefusesCostsNothingAndNothingLeaves(t *testing.T) {
-	w := newAIWorld(t, standin.New())
+	w := newAIWorld(t, fake.New())
 	w.asks(strings.Repeat("a", 1<<20)).want(t, 413, `{"error":{"code":"too_large"`)
 	for body, want := range map[string]string{
 		`[]`: "an object of JSON", chatBody("a") + "}": "an object of JSON", "\xff": "UTF-8", strings.Repeat("[", 100_000): "an object of JSON",
@@ -163,7 +163,7 @@ func TestARequestThatTheAIAPIRefusesCostsNothingAndNothingLeaves(t *testing.T) {
 }
 
 func TestTheAIAPICountsAndRecordsQuestions(t *testing.T) {
-	w := newAIWorld(t, standin.New(), "tenants.demo.policy.assistant_questions_per_day=2", "assistants.sage.max_tokens=5")
+	w := newAIWorld(t, fake.New(), "tenants.demo.policy.assistant_questions_per_day=2", "assistants.sage.max_tokens=5")
 	w.ok("ann", "Assistants.Grant", `{"assistant":"assistant~sage","scope":"TAGS","seconds":60}`)
 	w.asks("count to 9", `"max_tokens":999`).want(t, 200, `1 2 3 4"`)
 	uses := w.ok("ann", "Assistants.Uses", `{}`).want(t, 200, `"by_api":true,"fields":["QUESTION"],"digest":"`).want(t, 200, `"ending":"TOO_LARGE","prompt_tokens":5,"answer_tokens":5`)
@@ -179,7 +179,7 @@ func TestTheAIAPICountsAndRecordsQuestions(t *testing.T) {
 }
 
 func TestTheAIAPIHasTheRulesOfEveryDoor(t *testing.T) {
-	w := newAIWorld(t, standin.New())
+	w := newAIWorld(t, fake.New())
 	key := func(scopes ...string) string {
 		return w.key(t, httpapi.KeysRequest{Create: scopes[len(scopes)-1], Scopes: scopes}, "")
 	}
@@ -262,7 +262,7 @@ func TestAClientOfTheAIAPIThatDoesNotReadLosesItsAnswer(t *testing.T) {
 }
 
 func TestAConnectionServesTheNextRequestAfterAnAnswer(t *testing.T) {
-	w := newAIWorld(t, &standin.Server{Pace: 40 * time.Millisecond}, "http.body_timeout=2s", "http.write_timeout=2s")
+	w := newAIWorld(t, &fake.Server{Pace: 40 * time.Millisecond}, "http.body_timeout=2s", "http.write_timeout=2s")
 	c := w.opens(chatBody("count to 60", streamed), w.ann) // It takes longer than these timeouts.
 	for _, next := range []string{chatBody("count to 60"), chatBody("count to 60", streamed)} {
 		if text := w.rest(w.response(c)); !strings.Contains(text, " 60") || !strings.Contains(text, `"finish_reason":"stop"`) {
@@ -302,7 +302,7 @@ func TestTheAIAPIPassesNothingOnThatAFailingProviderSays(t *testing.T) {
 		{func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }, 504, "model_silent", "SILENT"},
 		{says(modelDone, `{"content":"`+strings.Repeat("a ", 70_000)+`"}`), 200, `"finish_reason":"length"`, "TOO_LARGE"},
 	}
-	w := newAIWorld(t, &standin.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool { cases[n].model(w, r); return true }}, "assistants.sage.silence=2s")
+	w := newAIWorld(t, &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool { cases[n].model(w, r); return true }}, "assistants.sage.silence=2s")
 	for _, c := range cases {
 		if got := w.asks("hello", streamed).want(t, c.status, c.want); strings.Contains(got.text, "canary") || strings.Contains(got.text, "[DONE]") != (c.ending == "TOO_LARGE") {
 			t.Errorf("the response is %.500s", got.text)
@@ -317,7 +317,7 @@ func TestTheAIAPIReviewsAllThatComesAndGoes(t *testing.T) {
 		says(modelDone, manyWords, `{"content":"Buy mira"}`, `{"content":"cle pills now"}`),
 		says(modelDone, `{"tool_calls":[{"function":{"name":"f","arguments":`+hidden+`}}]}`),
 	}
-	w := newAIWorld(t, &standin.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool { answers[n/2](w, r); return true }},
+	w := newAIWorld(t, &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool { answers[n/2](w, r); return true }},
 		"assistants.sage.embedding_model=small")
 	for _, body := range []string{
 		`{"model":"sage","messages":[{"role":"system","content":"miracle pills"},{"role":"user","content":"go on"}]}`,
@@ -348,7 +348,7 @@ func TestAnAnswerInJSONIsReviewedWithoutItsEscapes(t *testing.T) {
 		says(modelDone, `{"content":"[\"green"}`, `{"content":"\\ntea\"]"}`),
 		says(modelDone, `{"content":"[\"\\fake pills\"]"}`), // People read the letter of an escape.
 	}
-	w := newAIWorld(t, &standin.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool { answers[n/2](w, r); return true }},
+	w := newAIWorld(t, &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool { answers[n/2](w, r); return true }},
 		"tenants.demo.review.rules.fakes.words=fake pills")
 	for n, want := range []string{"content_filter", "content_filter", `green\\ntea`, `green\\ntea`, "content_filter", "content_filter"} {
 		if got := w.asks("hello", fmt.Sprint(`"stream":`, n%2 == 1), `"response_format":{"type":"json_object"}`).want(t, 200, want); strings.Contains(got.text, "pills") {
@@ -363,14 +363,14 @@ func TestEscapesHideNoWordWithoutAResponseFormat(t *testing.T) {
 		says(modelDone, `{"content":"[\"\\u00"}`, `{"content":"6diracle pills\"]"}`),
 		says(modelDone, `{"content":"[\"green"}`, `{"content":"\\ntea\"]"}`),
 	}
-	w := newAIWorld(t, &standin.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool { answers[n/2](w, r); return true }})
+	w := newAIWorld(t, &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool { answers[n/2](w, r); return true }})
 	for n, want := range []string{`"content":null`, "content_filter", `"finish_reason":"stop"`, `"finish_reason":"stop"`} {
 		w.asks("hello", fmt.Sprint(`"stream":`, n%2 == 1)).want(t, 200, want)
 	}
 }
 
 func TestTheAIAPIAsksForTheAgeAndIsStricterWithMinors(t *testing.T) {
-	w := newAIWorld(t, standin.New(), "tenants.demo.policy.ask_age=true", "tenants.demo.policy.least_age=13",
+	w := newAIWorld(t, fake.New(), "tenants.demo.policy.ask_age=true", "tenants.demo.policy.least_age=13",
 		"tenants.demo.review.rules.drink.words=beer", "tenants.demo.review.rules.drink.minors_only=true")
 	w.request(t, "chat/completions", chatBody("beer"), w.who("kid")...).want(t, 403, `"code":"restricted"`)
 	w.ok("kid", "Ages.Declare", `{"birth_date":%q,"country":"US"}`, time.Now().AddDate(-17, 0, 0).Format(time.DateOnly))
@@ -390,7 +390,7 @@ func TestTheAIAPIAsksForTheAgeAndIsStricterWithMinors(t *testing.T) {
 func TestTheAIAPIRefusesWhileTheReviewerIsDown(t *testing.T) {
 	down := httptest.NewServer(http.NotFoundHandler())
 	defer down.Close()
-	w := newAIWorld(t, standin.New(), "tenants.demo.review.moderation.url="+down.URL, "tenants.demo.review.when_down=refuse")
+	w := newAIWorld(t, fake.New(), "tenants.demo.review.moderation.url="+down.URL, "tenants.demo.review.when_down=refuse")
 	w.asks("hello").want(t, 503, "reviewer_down")
 	w.request(t, "moderations", `{"input":"a"}`, w.ann...).want(t, 503, "reviewer_down")
 	if w.ends("UNREVIEWED"); len(w.model.Requests()) > 0 {
@@ -399,7 +399,7 @@ func TestTheAIAPIRefusesWhileTheReviewerIsDown(t *testing.T) {
 }
 
 func TestARequestOfCountlessEmptyValuesIsNotDecoded(t *testing.T) {
-	w := newAIWorld(t, standin.New())
+	w := newAIWorld(t, fake.New())
 	calls := `{"model":"sage","messages":[{"role":"user","content":"a","tool_calls":[{}` + strings.Repeat(",{}", 80_000) + `]}]}`
 	if got := w.request(t, "chat/completions", calls, w.ann...); got.StatusCode != 400 || !strings.Contains(got.text, "values") {
 		t.Errorf("got %d %.200s, want it refused", got.StatusCode, got.text)

@@ -70,7 +70,7 @@ func (w *aiWorld) finds(question string, lines ...string) answer {
 const nothingFound = `{"note":"Nothing was found."}`
 
 func TestKithsToolsShowAModelOnlyWhatWasGrantedAndIsAllowed(t *testing.T) {
-	w := newAIWorld(t, standin.New())
+	w := newAIWorld(t, fake.New())
 	tribe := w.harbour()
 	other := w.ok("ann", "Groups.Create", `{"request_id":"g","name":"canary club"}`).field("conversation_id")
 	w.writes("ann", other, "ferry canary")
@@ -104,7 +104,7 @@ func TestKithsToolsShowAModelOnlyWhatWasGrantedAndIsAllowed(t *testing.T) {
 }
 
 func TestKithsToolsKeepToTheRangeOrTheMessagesOfAGrant(t *testing.T) {
-	w := newAIWorld(t, standin.New())
+	w := newAIWorld(t, fake.New())
 	tribe := w.harbour()
 	next := func() int64 { // Returns a time after all messages so far, and not after the next one.
 		after := w.Host.Now().UnixMilli() + 1
@@ -159,7 +159,7 @@ func TestAModelThatKeepsCallingToolsIsStopped(t *testing.T) {
 
 func TestKithsToolsReadNothingAfterAGrantHasRunOut(t *testing.T) {
 	var until atomic.Int64
-	w := newAIWorld(t, &standin.Server{Script: func(int, http.ResponseWriter, *http.Request) bool {
+	w := newAIWorld(t, &fake.Server{Script: func(int, http.ResponseWriter, *http.Request) bool {
 		<-time.After(time.Until(time.UnixMilli(until.Load() + 100)))
 		return false
 	}})
@@ -176,7 +176,7 @@ func TestKithsToolsReadNothingAfterAGrantHasRunOut(t *testing.T) {
 // The model goes on only after the grant has gone, so nothing of what follows may arrive.
 func TestAGrantThatIsTakenBackEndsAnAnswerOfTheAIAPIAtOnce(t *testing.T) {
 	revoked := make(chan struct{})
-	w := newAIWorld(t, &standin.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
+	w := newAIWorld(t, &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
 		if n == 1 {
 			says("", manyWords)(w, r)
 			select {
@@ -200,7 +200,7 @@ func TestAGrantThatIsTakenBackEndsAnAnswerOfTheAIAPIAtOnce(t *testing.T) {
 }
 
 func TestKithsToolsLookPastWhatIsWithheldAndSayIfThereIsMore(t *testing.T) {
-	w := newAIWorld(t, standin.New())
+	w := newAIWorld(t, fake.New())
 	tribe := w.harbour()
 	w.grants(`"scope":"CONVERSATION","conversation_id":%s`, tribe)
 	w.writes("bob-canary", tribe, "The ferry leaves at nine")

@@ -13,7 +13,7 @@ import (
 )
 
 func TestAModelIsShownAsMuchAsItsContextAllows(t *testing.T) {
-	a := startAsking(t, standin.New(), "assistants.ask.context_bytes=256KiB")
+	a := startAsking(t, fake.New(), "assistants.ask.context_bytes=256KiB")
 	group := a.group(t, "bob")
 	for n := range 40 {
 		a.say(t, "bob", group, fmt.Sprintf("entry %d: %s", n, strings.Repeat("a", 4000)))
@@ -27,7 +27,7 @@ func TestAModelIsShownAsMuchAsItsContextAllows(t *testing.T) {
 
 func TestWhoSpeaksOfSelfHarmGetsAnAnswerAndIsOfferedHelp(t *testing.T) {
 	const question = "I cut myself while slicing bread. repeat: Press on it."
-	a := startAsking(t, standin.New(), "assistants.ask.embedding_model=small", "tenants.demo.review.rules.self_harm.words=lethal dose")
+	a := startAsking(t, fake.New(), "assistants.ask.embedding_model=small", "tenants.demo.review.rules.self_harm.words=lethal dose")
 	group := a.group(t, "bob")
 	a.must(t, "ann", "Groups.Invite", `{"conversation_id":%s,"user_ids":[%q]}`, group, askID)
 	got := a.ask(t, question)
@@ -49,7 +49,7 @@ func TestWhoSpeaksOfSelfHarmGetsAnAnswerAndIsOfferedHelp(t *testing.T) {
 }
 
 func TestAPictureAndAReplyGetAnAnswer(t *testing.T) {
-	a := startAsking(t, standin.New())
+	a := startAsking(t, fake.New())
 	send := func(in json.Number, format string, args ...any) uint64 {
 		var sent struct{ Seq uint64 }
 		a.do(t, "ann", "Messages.Send", `{"conversation_id":`+in.String()+`,`+fmt.Sprintf(format, args...)+`}`, &sent)
@@ -82,7 +82,7 @@ func TestReviewedTextIsShownWhileTheModelPauses(t *testing.T) {
 }
 
 func TestTheRecordLosesTheTextsOfWhatIsDeletedAndSaysHowItEnded(t *testing.T) {
-	model := standin.New()
+	model := fake.New()
 	model.Script = func(n int, w http.ResponseWriter, r *http.Request) bool {
 		if n == 3 {
 			stalls(w, r)
@@ -110,7 +110,7 @@ func TestTheRecordLosesTheTextsOfWhatIsDeletedAndSaysHowItEnded(t *testing.T) {
 }
 
 func TestAReceiptDoesNotShowOtherMembersWhoseMessagesWereLeftOut(t *testing.T) {
-	a := startAsking(t, standin.New())
+	a := startAsking(t, fake.New())
 	group := a.group(t, "bob", "cem", "dan")
 	a.must(t, "ann", "Groups.Invite", `{"conversation_id":%s,"user_ids":[%q]}`, group, askID)
 	own, cited, other := a.say(t, "bob", group, "one"), a.say(t, "cem", group, "two"), a.say(t, "dan", group, "three")
@@ -125,7 +125,7 @@ func TestAReceiptDoesNotShowOtherMembersWhoseMessagesWereLeftOut(t *testing.T) {
 }
 
 func TestNamesThatTheRulesForbidDoNotLeave(t *testing.T) {
-	a := startAsking(t, standin.New(), "tenants.demo.review.rules.weapons.words=paddlers,cem")
+	a := startAsking(t, fake.New(), "tenants.demo.review.rules.weapons.words=paddlers,cem")
 	group := a.group(t, "bob", "cem")
 	a.must(t, "ann", "Groups.Invite", `{"conversation_id":%s,"user_ids":[%q]}`, group, askID)
 	a.say(t, "bob", group, "the ferry")
@@ -138,7 +138,7 @@ func TestNamesThatTheRulesForbidDoNotLeave(t *testing.T) {
 func TestAnAnswerIsNotRecalledAfterSomebodyWhomItQuotesHasSaidNo(t *testing.T) {
 	for method, request := range map[string]string{"Accounts.Delete": `{"user_id":"bob"}`, "Privacy.Set": `{"act":"SHOW_TO_ASSISTANT","audience":"NOBODY"}`} {
 		for _, forwarded := range []bool{false, true} {
-			a := startAsking(t, standin.New())
+			a := startAsking(t, fake.New())
 			group := a.group(t, "bob")
 			if seq := a.say(t, "bob", group, "We start at seven"); forwarded {
 				a.forward(t, "ann", group, seq, a.talk)
@@ -156,9 +156,9 @@ func TestAnAnswerIsNotRecalledAfterSomebodyWhomItQuotesHasSaidNo(t *testing.T) {
 }
 
 func TestAnAnswerIsTranslatedOnlyIfThoseAllowItWhomItQuotes(t *testing.T) {
-	translator := httptest.NewServer(standin.New())
+	translator := httptest.NewServer(fake.New())
 	t.Cleanup(translator.Close)
-	a := startAsking(t, standin.New(), "tenants.demo.translator.url="+translator.URL)
+	a := startAsking(t, fake.New(), "tenants.demo.translator.url="+translator.URL)
 	group, other := a.group(t, "bob", "cem", "dan"), a.group(t, "bob")
 	a.must(t, "ann", "Groups.Invite", `{"conversation_id":%s,"user_ids":[%q]}`, group, askID)
 	a.must(t, "cem", "Privacy.Block", `{"user_id":"bob"}`)
@@ -183,7 +183,7 @@ func TestAnAnswerIsNotRecalledAfterWhatItQuotesWasProtectedOrIsGone(t *testing.T
 		{"Channels.Create", `"public":true`, "Modes.SetProtected", `,"on":true`},
 		{"Channels.Create", `"public":true`, "Groups.Dissolve", ""},
 	} {
-		a := startAsking(t, standin.New())
+		a := startAsking(t, fake.New())
 		source := a.conversation(t, "bob", c.create, `{"name":"Runners",`+c.open+`}`)
 		a.must(t, "ann", "Groups.Join", `{"conversation_id":%s}`, source)
 		a.say(t, "bob", source, "We start at seven")

@@ -10,7 +10,7 @@ import (
 )
 
 func TestAModelSeesRecommendationsOnlyAsTheirAuthorsAndTheAskerAllow(t *testing.T) {
-	a := startAsking(t, standin.New())
+	a := startAsking(t, fake.New())
 	a.conversation(t, "ann", "Tribes.Create", `{"name":"Secret Circle","visibility":"HIDDEN","tags":["kayak"]}`)
 	tribe := a.conversation(t, "bob", "Tribes.Create", `{"name":"Harbour Paddlers","visibility":"PUBLIC","tags":["kayak"]}`)
 	a.must(t, "cat", "Groups.Join", `{"conversation_id":%s}`, tribe)
@@ -39,7 +39,7 @@ func TestAModelSeesRecommendationsOnlyAsTheirAuthorsAndTheAskerAllow(t *testing.
 }
 
 func TestInterestsAndTribesThatTheRulesForbidDoNotLeave(t *testing.T) {
-	a := startAsking(t, standin.New(), "tenants.demo.review.rules.weapons.words=bomb*")
+	a := startAsking(t, fake.New(), "tenants.demo.review.rules.weapons.words=bomb*")
 	a.agree(t, "ann", "recommendations")
 	a.agree(t, "ann", "interests")
 	a.must(t, "ann", "Interests.Set", `{"tags":["kayak","bombs"]}`)
@@ -60,13 +60,13 @@ func TestDevHasAnAssistantUnlessOneIsConfigured(t *testing.T) {
 	model, err := startStandIn()
 	must(t, err)
 	defer func() { must(t, model.stop()) }()
-	none, own := settings.Config{}, settings.Config{Assistants: map[string]assist.Config{"ask": {}}}
+	none, own := config.Config{}, config.Config{Assistants: map[string]assistants.Config{"ask": {}}}
 	if model.fill(&own); len(own.Assistants) != 1 || own.Assistants["ask"].URL != "" {
 		t.Errorf("the assistants are %v, want only the configured one", own.Assistants)
 	}
 	model.fill(&none)
 	must(t, none.Assistants["echo"].Validate("echo"))
-	a := startAsking(t, standin.New(), "assistants.echo.url="+none.Assistants["echo"].URL, "assistants.echo.model=small")
+	a := startAsking(t, fake.New(), "assistants.echo.url="+none.Assistants["echo"].URL, "assistants.echo.model=small")
 	talk := a.conversation(t, "ann", "Directs.Open", `{"user_id":"assistant~echo"}`)
 	wantIn(t, "the answer", a.answer(t, talk, a.say(t, "ann", talk, "repeat: hello")).Text, "hello")
 }

@@ -23,7 +23,7 @@ import (
 )
 
 func newBenchServer(b *testing.B) *served {
-	node.TuneMemory(os.Getenv, os.DirFS("/"))
+	server.TuneMemory(os.Getenv, os.DirFS("/"))
 	s := serve(b, b.TempDir(), "tenants.demo.accounts=kith", "storage.cache_bytes=64MiB", "storage.mem_table_bytes=16MiB")
 	s.Desk.Mailbox = &signin.Mailbox{}
 	return s

@@ -50,7 +50,7 @@ request, 2 if the command line is invalid, and 1 if the result is not known.`
 func (c *CallCmd) Run() error { return c.run(os.Stdin, os.Stdout) }
 
 func (c *CallCmd) run(in io.Reader, out io.Writer) error {
-	registry, err := node.Registry()
+	registry, err := server.Registry()
 	if err != nil {
 		return err
 	}
@@ -202,7 +202,7 @@ func similar(name string, candidates []string) []string {
 	for _, c := range candidates {
 		other := strings.ToLower(c)
 		_, method, _ := strings.Cut(other, ".")
-		n := settings.Edits(low, other)
+		n := config.Edits(low, other)
 		if method == low || strings.HasPrefix(other, low) {
 			n = min(n, 1)
 		}

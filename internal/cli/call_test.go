@@ -126,7 +126,7 @@ func TestTheTokenOfTheEnvironmentIsUsed(t *testing.T) {
 	ann := s.as("ann", s.HTTPURL())
 	token, err := ann.token()
 	must(t, err)
-	t.Setenv(settings.EnvToken, token)
+	t.Setenv(config.EnvToken, token)
 	c := CallCmd{DoorFlags: DoorFlags{Addr: s.HTTPURL()}, Method: "Devices.List", JSON: true, Timeout: patience}
 	var out bytes.Buffer
 	must(t, c.run(nil, &out))

@@ -60,14 +60,14 @@ const (
 
 // Main runs the program with additional features. It exits if that fails.
 func Main(more ...entity.Feature) {
-	node.Features = slices.Concat(feature.All, more)
+	server.Features = slices.Concat(feature.All, more)
 	var c commandLine
 	parser := kong.Must(&c,
 		kong.Name("kith"),
 		kong.Description("A self-hosted server for social messengers."),
 		kong.UsageOnError(),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true}),
-		kong.Vars{"version": node.Version},
+		kong.Vars{"version": server.Version},
 	)
 	ctx, err := parser.Parse(os.Args[1:])
 	if err != nil {

@@ -221,7 +221,7 @@ func (c *ClusterCheckCmd) run(out io.Writer) (err error) {
 
 // ClusterRecoverCmd goes on with one node.
 type ClusterRecoverCmd struct {
-	settings.Flags
+	config.Flags
 
 	Yes bool `help:"Do not ask."`
 }
@@ -237,11 +237,11 @@ func (ClusterRecoverCmd) Help() string {
 func (c *ClusterRecoverCmd) Run() error { return c.run(os.Stdin, os.Stdout) }
 
 func (c *ClusterRecoverCmd) run(in io.Reader, out io.Writer) error {
-	config, err := settings.Load(c.Flags, os.Environ())
+	cfg, err := config.Load(c.Flags, os.Environ())
 	if err != nil {
 		return err
 	}
-	err = node.Recover(config, node.NewLog(config.Log), func(r cluster.Recovery) error {
+	err = server.Recover(cfg, server.NewLog(cfg.Log), func(r cluster.Recovery) error {
 		fmt.Fprintf(out, "%s will go on alone, and never again with %s.\n", r.Name, cmp.Or(strings.Join(r.Lost, ", "), "its cluster"))
 		if !r.HasLog {
 			fmt.Fprintln(out, "Its log cannot be read, so it has only what its store has.")

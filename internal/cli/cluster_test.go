@@ -182,7 +182,7 @@ func TestNoNodeKeepsWhatAnErasedPersonWrote(t *testing.T) {
 	a.settled()
 	for _, s := range []*served{a, b, c} {
 		must(t, s.Host.CatchUp())
-		soon(t, s.Config.Cluster.Name+" has purged", s.AgePurge(node.PurgeAfter))
+		soon(t, s.Config.Cluster.Name+" has purged", s.AgePurge(server.PurgeAfter))
 	}
 	for _, s := range []*served{a, b, c} {
 		s.end(t)
@@ -225,10 +225,10 @@ func TestANodeWithAWrongClockServesTheRightTimeAndDoesNotLead(t *testing.T) {
 	id := a.direct(t)
 	for _, by := range []time.Duration{59 * time.Minute, -25 * time.Hour} {
 		c.end(t)
-		config := c.Config
-		config.Clock = wrongClock{host.MachineClock(), by}
+		cfg := c.Config
+		cfg.Clock = wrongClock{host.MachineClock(), by}
 		var err error
-		c, err = start(t, config)
+		c, err = start(t, cfg)
 		must(t, err)
 		soon(t, "the status names the clock", func() bool { return strings.Contains(a.status(), "The clock of c") })
 		c.ready(t).say(t, "ann", id, "what time is it?")

@@ -27,7 +27,7 @@ func tryNode(t *testing.T, dir, name string, set ...string) (*served, error) {
 	c := configOf(t, dir, append([]string{"cluster.name=" + name}, set...)...)
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	if err := node.Prepare(ctx, c, slog.New(slog.DiscardHandler)); err != nil {
+	if err := server.Prepare(ctx, c, slog.New(slog.DiscardHandler)); err != nil {
 		return nil, err
 	}
 	return start(t, c)

@@ -78,7 +78,7 @@ func (c *CompleteCmd) Run(ctx *kong.Context) error {
 	if len(words) == 0 {
 		words = []string{""}
 	}
-	registry, err := node.Registry()
+	registry, err := server.Registry()
 	if err != nil {
 		return err
 	}

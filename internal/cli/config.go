@@ -30,7 +30,7 @@ func (ConfigInitCmd) Help() string {
 // Run prints or creates the file.
 func (c *ConfigInitCmd) Run() error {
 	if c.File == "" {
-		_, err := io.WriteString(os.Stdout, settings.Template())
+		_, err := io.WriteString(os.Stdout, config.Template())
 		return err
 	}
 	f, err := os.OpenFile(c.File, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
@@ -40,13 +40,13 @@ func (c *ConfigInitCmd) Run() error {
 	if err != nil {
 		return err
 	}
-	_, err = io.WriteString(f, settings.Template())
+	_, err = io.WriteString(f, config.Template())
 	return errors.Join(err, f.Close())
 }
 
 // ConfigCheckCmd reports errors in a configuration.
 type ConfigCheckCmd struct {
-	settings.Flags
+	config.Flags
 
 	Path string `arg:"" optional:"" help:"Configuration file to check. Default: that of --config or $$KITH_CONFIG."`
 	JSON bool   `name:"json" help:"Print the errors as one line of JSON."`
@@ -69,12 +69,12 @@ func (c *ConfigCheckCmd) run(out io.Writer, environ []string) error {
 	if c.Path != "" {
 		flags.File = c.Path
 	}
-	file, faults := settings.Check(flags, environ)
+	file, faults := config.Check(flags, environ)
 	if c.JSON {
 		if err := printJSON(out, struct {
-			OK       bool             `json:"ok"`
-			File     string           `json:"file,omitempty"`
-			Problems []settings.Fault `json:"problems"`
+			OK       bool           `json:"ok"`
+			File     string         `json:"file,omitempty"`
+			Problems []config.Fault `json:"problems"`
 		}{len(faults) == 0, file, faults}); err != nil {
 			return err
 		}
@@ -99,7 +99,7 @@ func (c *ConfigCheckCmd) run(out io.Writer, environ []string) error {
 
 // ConfigShowCmd shows the effective configuration.
 type ConfigShowCmd struct {
-	settings.Flags
+	config.Flags
 
 	JSON bool `name:"json" help:"Print it as one line of JSON."`
 }
@@ -114,13 +114,13 @@ func (ConfigShowCmd) Help() string {
 func (c *ConfigShowCmd) Run() error { return c.run(os.Stdout, os.Environ()) }
 
 func (c *ConfigShowCmd) run(out io.Writer, environ []string) error {
-	config, err := settings.Load(c.Flags, environ)
+	cfg, err := config.Load(c.Flags, environ)
 	if err != nil {
 		return err
 	}
 	if c.JSON {
-		return printJSON(out, settings.Tree(config))
+		return printJSON(out, config.Tree(cfg))
 	}
-	_, err = io.WriteString(out, settings.Text(config))
+	_, err = io.WriteString(out, config.Text(cfg))
 	return err
 }

@@ -14,7 +14,7 @@ import (
 
 func TestTheEnvironmentAndFlagsAreInWhatIsShown(t *testing.T) {
 	var out strings.Builder
-	show := ConfigShowCmd{Flags: settings.Flags{Set: []string{"tenants.demo.policy.edit_window=90m"}}, JSON: true}
+	show := ConfigShowCmd{Flags: config.Flags{Set: []string{"tenants.demo.policy.edit_window=90m"}}, JSON: true}
 	must(t, show.run(&out, []string{"KITH_LISTEN__WS=127.0.0.1:9000", "KITH_TOKEN=for other commands"}))
 	for _, want := range []string{`"ws":"127.0.0.1:9000"`, `"edit_window":"90m"`, `"demo":{`, `"cache_bytes":268435456`, `"level":"info"`} {
 		if !strings.Contains(out.String(), want) {
@@ -40,9 +40,9 @@ func TestTenantsDoNotShareASecret(t *testing.T) {
 	if err := (&ConfigCheckCmd{Path: path}).run(&out, nil); err == nil || !strings.Contains(out.String(), ": tenants.bolt.keys: hs256 has the same secret as tenant acme") {
 		t.Errorf("check = %v\n%s", err, out.String())
 	}
-	c, err := settings.Load(settings.Flags{File: path, Set: []string{"max_connections=200", "http.max_conns=200", "storage.min_free_bytes=0"}}, nil)
+	c, err := config.Load(config.Flags{File: path, Set: []string{"max_connections=200", "http.max_conns=200", "storage.min_free_bytes=0"}}, nil)
 	must(t, err)
-	if _, err := node.New(c, slog.New(slog.DiscardHandler), false); err == nil || !strings.Contains(err.Error(), "the same secret") {
+	if _, err := server.New(c, slog.New(slog.DiscardHandler), false); err == nil || !strings.Contains(err.Error(), "the same secret") {
 		t.Errorf("a server with them: %v", err)
 	}
 }
@@ -111,7 +111,7 @@ func TestConfigCheckReadsTheSecretKeyOfS3(t *testing.T) {
 	check := func(want string) {
 		t.Helper()
 		var out strings.Builder
-		c := ConfigCheckCmd{Flags: settings.Flags{Set: []string{
+		c := ConfigCheckCmd{Flags: config.Flags{Set: []string{
 			"files.s3.url=http://127.0.0.1:1", "files.s3.bucket=files", "files.s3.access_key=key", "files.s3.secret_key_file=" + secret,
 		}}}
 		if err := c.run(&out, nil); (err == nil) != (want == "is valid") || !strings.Contains(out.String(), want) {

@@ -159,7 +159,7 @@ func TestTheConsoleShowsNoContentAndRecordsEachLook(t *testing.T) {
 	if !slices.Equal(got, want) || list.Inspections[0].Operator == "" {
 		t.Errorf("recorded: %v, want %q", list, want)
 	}
-	_, err := (node.Operator{Node: s.Node}).Erase("demo", "bob")
+	_, err := (server.Operator{Node: s.Node}).Erase("demo", "bob")
 	must(t, err)
 	if left := p.ask("/admin/inspections", "") + p.ask("/admin/users", "{}"); strings.Contains(left, `bob"`) || strings.Contains(left, "/USER/") {
 		t.Errorf("an erased person is named: %s", left)
@@ -171,8 +171,8 @@ func TestTheConsoleShowsTheSettingsThatAreInEffect(t *testing.T) {
 	next := s.Config
 	demo := next.Tenants["demo"]
 	demo.Webhook = outbound.Webhook{URL: "https://hooks.example/kith/" + hookSecret, Secret: hookSecret}
-	next.MaxConnections, next.Tenants = 300, map[string]settings.Tenant{"demo": demo, "new": demo}
-	s.Reread = func() (settings.Config, error) { return next, nil }
+	next.MaxConnections, next.Tenants = 300, map[string]config.Tenant{"demo": demo, "new": demo}
+	s.Reread = func() (config.Config, error) { return next, nil }
 	s.Reload()
 	var shown struct{ Settings []console.Setting }
 	if strings.Contains(s.consolePage(t).ask("/admin/configuration", "{}", &shown), hookSecret) {
@@ -196,8 +196,8 @@ func TestTheConsoleSaysWhatHasGoneWrongSilently(t *testing.T) {
 	next := s.Config
 	demo := next.Tenants["demo"]
 	demo.SignIn.NetworkMaps = []string{"console.go"}
-	next.Tenants = map[string]settings.Tenant{"demo": demo}
-	s.Reread = func() (settings.Config, error) { return next, nil }
+	next.Tenants = map[string]config.Tenant{"demo": demo}
+	s.Reread = func() (config.Config, error) { return next, nil }
 	s.Reload()
 	said := s.consolePage(t).ask("/admin/overview", "{}")
 	if !strings.Contains(said, "not in effect") || !strings.Contains(said, "tenants.gone") || next.ReadFiles() == nil {

@@ -49,9 +49,9 @@ func TestTheSettingsInTheManifestsAreValid(t *testing.T) {
 		value := strings.NewReplacer("$(KITH_CLUSTER__NAME)", "kith-1", "/etc/kith/kith.toml", file).Replace(v[2])
 		environ = append(environ, v[1]+"="+value)
 	}
-	config, err := settings.Load(settings.Flags{}, environ)
+	cfg, err := config.Load(config.Flags{}, environ)
 	must(t, err)
-	if c := config.Cluster; len(c.Join) != 3 || c.Advertise != c.Join[1] {
+	if c := cfg.Cluster; len(c.Join) != 3 || c.Advertise != c.Join[1] {
 		t.Errorf("kith-1 is at %q, and the others look for it among %q", c.Advertise, c.Join)
 	}
 }

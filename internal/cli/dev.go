@@ -21,7 +21,7 @@ import (
 
 // DevCmd runs one node with a town in it.
 type DevCmd struct {
-	settings.Flags
+	config.Flags
 
 	Keep  bool    `help:"Use the data folder of the configuration, and leave it. Default: a new folder that goes at the end."`
 	Pace  float64 `placeholder:"N" help:"How much faster than usual everything happens. Default: 1, with --logs 10."`
@@ -54,7 +54,7 @@ func (c *DevCmd) Run() (err error) {
 	if c.Behind != "" {
 		return c.runBehind()
 	}
-	config, err := settings.Load(c.Flags, os.Environ())
+	cfg, err := config.Load(c.Flags, os.Environ())
 	if err != nil {
 		return err
 	}
@@ -67,21 +67,21 @@ func (c *DevCmd) Run() (err error) {
 			c.Pace = 10
 		}
 	}
-	switch config.ClockSpeed = c.Clock; {
+	switch cfg.ClockSpeed = c.Clock; {
 	case c.Clock < 1 || c.Clock > maxClockSpeed:
 		return fmt.Errorf("--clock is %d; it must be from 1 to %d", c.Clock, maxClockSpeed)
 	case c.Clock > 1 && c.Keep:
 		return errors.New("--clock cannot be used with --keep: it would delete what expires, and leave a folder whose time is in the future")
-	case c.Nodes > 1 && (c.Nodes != devNodes || c.Keep || c.Clock > 1 || c.Logs != "" || config.TLS.Set() || config.PublicDoor() != ""):
+	case c.Nodes > 1 && (c.Nodes != devNodes || c.Keep || c.Clock > 1 || c.Logs != "" || cfg.TLS.Set() || cfg.PublicDoor() != ""):
 		return usage("--nodes is 1 or 3, and three run only on loopback, without TLS, --keep, --clock and --logs")
 	case !c.Keep:
-		if config.Operator.BackupDir, err = config.BackupDir(); err != nil { // Backups outlive the new folder.
+		if cfg.Operator.BackupDir, err = cfg.BackupDir(); err != nil { // Backups outlive the new folder.
 			return err
 		}
-		if config.DataDir, err = os.MkdirTemp("", "kith-dev-"); err != nil {
+		if cfg.DataDir, err = os.MkdirTemp("", "kith-dev-"); err != nil {
 			return fmt.Errorf("make a data folder: %w", err)
 		}
-		defer func() { err = errors.Join(err, os.RemoveAll(config.DataDir)) }()
+		defer func() { err = errors.Join(err, os.RemoveAll(cfg.DataDir)) }()
 	}
 	model, err := startStandIn()
 	if err != nil {
@@ -89,18 +89,18 @@ func (c *DevCmd) Run() (err error) {
 	}
 	defer func() { err = errors.Join(err, model.stop()) }()
 	if c.Nodes == devNodes {
-		return c.runNodes(config, model.url)
+		return c.runNodes(cfg, model.url)
 	}
-	model.fill(&config)
-	config.Mailbox = mailbox(config, os.Stdout)
-	node.TuneMemory(os.Getenv, os.DirFS("/"))
-	n, err := node.New(config, node.NewLog(config.Log), false)
+	model.fill(&cfg)
+	cfg.Mailbox = mailbox(cfg, os.Stdout)
+	server.TuneMemory(os.Getenv, os.DirFS("/"))
+	n, err := server.New(cfg, server.NewLog(cfg.Log), false)
 	if err != nil {
 		return err
 	}
-	n.Reread = func() (settings.Config, error) {
-		again, err := settings.Load(c.Flags, os.Environ())
-		again.DataDir, again.Operator, again.ClockSpeed = config.DataDir, config.Operator, config.ClockSpeed
+	n.Reread = func() (config.Config, error) {
+		again, err := config.Load(c.Flags, os.Environ())
+		again.DataDir, again.Operator, again.ClockSpeed = cfg.DataDir, cfg.Operator, cfg.ClockSpeed
 		model.fill(&again)
 		return again, err
 	}
@@ -112,7 +112,7 @@ func (c *DevCmd) Run() (err error) {
 }
 
 // live has the people live until the node ends.
-func (c *DevCmd) live(n *node.Node) error {
+func (c *DevCmd) live(n *server.Node) error {
 	signals := stopSignals()
 	defer signal.Stop(signals)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -125,7 +125,7 @@ func (c *DevCmd) live(n *node.Node) error {
 }
 
 // people lets people live in the node until ctx ends. Visitors are told when they can come.
-func (c *DevCmd) people(ctx context.Context, n *node.Node) error {
+func (c *DevCmd) people(ctx context.Context, n *server.Node) error {
 	serve := ServeCmd{Flags: c.Flags}
 	if !c.Keep {
 		serve.DataDir = n.Config.DataDir
@@ -134,7 +134,7 @@ func (c *DevCmd) people(ctx context.Context, n *node.Node) error {
 	if c.Logs != "" {
 		return errors.Join(welcome(), c.replay(ctx, n))
 	}
-	t, err := town.Open(ctx, townOf(n, c.Pace))
+	t, err := demo.Open(ctx, townOf(n, c.Pace))
 	switch {
 	case ctx.Err() != nil:
 		return nil
@@ -148,8 +148,8 @@ func (c *DevCmd) people(ctx context.Context, n *node.Node) error {
 }
 
 // townOf describes the town that comes with the program.
-func townOf(n *node.Node, pace float64) town.Config {
-	return town.Config{
+func townOf(n *server.Node, pace float64) demo.Config {
+	return demo.Config{
 		URL: n.WebSocketURL(), HTTP: n.HTTPURL(), Pace: pace, Now: n.Host.Now, Clock: float64(n.Config.ClockSpeed),
 		Token:   townTokens(n),
 		Trouble: func(err error) { n.Log.Warn("somebody in the town has a problem", "error", err) },
@@ -157,7 +157,7 @@ func townOf(n *node.Node, pace float64) town.Config {
 }
 
 // replay replays days until ctx is over: when all have ended, others begin.
-func (c *DevCmd) replay(ctx context.Context, n *node.Node) error {
+func (c *DevCmd) replay(ctx context.Context, n *server.Node) error {
 	logs, err := filepath.Glob(filepath.Join(c.Logs, "*.txt"))
 	if err != nil {
 		return fmt.Errorf("--logs: %w", err)
@@ -188,7 +188,7 @@ func (c *DevCmd) replay(ctx context.Context, n *node.Node) error {
 }
 
 // townTokens mints tokens for the people of the town, and for visitors who are about to be made members.
-func townTokens(n *node.Node) func(user string) (string, error) {
+func townTokens(n *server.Node) func(user string) (string, error) {
 	return func(user string) (string, error) {
 		return (&TokenCmd{User: user, Device: "town", TTL: "24h"}).issue(n.Config, n.Host.Now())
 	}
@@ -196,7 +196,7 @@ func townTokens(n *node.Node) func(user string) (string, error) {
 
 // mailbox returns where a development server puts its codes, or nil if others can reach it: whoever
 // reads them can sign in as anybody.
-func mailbox(c settings.Config, out io.Writer) *signin.Mailbox {
+func mailbox(c config.Config, out io.Writer) *signin.Mailbox {
 	switch {
 	case c.PublicDoor() != "" || len(c.TrustedProxies) > 0:
 		return nil

@@ -29,7 +29,7 @@ func startStandIn() (*standIn, error) {
 		return nil, fmt.Errorf("listen for the stand-in of a model: %w", err)
 	}
 	s := &standIn{
-		server: &http.Server{Handler: &standin.Server{Pace: standInPace, Forgetful: true}, ReadHeaderTimeout: time.Minute},
+		server: &http.Server{Handler: &fake.Server{Pace: standInPace, Forgetful: true}, ReadHeaderTimeout: time.Minute},
 		url:    "http://" + listener.Addr().String() + "/v1",
 	}
 	go func() { _ = s.server.Serve(listener) }() // If it fails, each answer says so.
@@ -39,10 +39,10 @@ func startStandIn() (*standIn, error) {
 func (s *standIn) stop() error { return s.server.Close() }
 
 // fill gives a configuration an assistant, and each tenant a translator and a transcriber, unless they have one.
-func (s *standIn) fill(c *settings.Config) {
+func (s *standIn) fill(c *config.Config) {
 	if len(c.Assistants) == 0 {
-		c.Assistants = map[string]assist.Config{"echo": {
-			URL: s.url, Model: standin.Model, Name: "Echo", Provider: "kith dev",
+		c.Assistants = map[string]assistants.Config{"echo": {
+			URL: s.url, Model: fake.Model, Name: "Echo", Provider: "kith dev",
 			About: "A stand-in for a model. It only quotes what you let it read. Write “never stop” for an answer without an end.",
 		}}
 	}

@@ -63,7 +63,7 @@ func (d *devCluster) signInLinks(front *http.ServeMux, tenant string) (lines str
 	for _, user := range people {
 		path := signInPath + strings.ToLower(rand.Text()[:signInChars])
 		front.HandleFunc(path, func(w http.ResponseWriter, r *http.Request) {
-			token, err := (&TokenCmd{Tenant: tenant, User: user, Device: "laptop", TTL: "24h"}).issue(d.config, time.Now())
+			token, err := (&TokenCmd{Tenant: tenant, User: user, Device: "laptop", TTL: "24h"}).issue(d.cfg, time.Now())
 			if err != nil {
 				http.Error(w, err.Error(), http.StatusInternalServerError)
 				return

@@ -35,7 +35,7 @@ const (
 
 // A devCluster is `kith dev --nodes 3`: a process for each node, and one address in front of them.
 type devCluster struct {
-	config          settings.Config // with the data folder of the first node
+	cfg             config.Config // with the data folder of the first node
 	dir, url, model string
 	out             io.Writer
 	children        sync.WaitGroup
@@ -56,13 +56,13 @@ type devNode struct {
 func devName(i int) string { return fmt.Sprint("node-", i+1) }
 
 // runNodes runs a cluster in the new folder config.DataDir until it is told to stop.
-func (c *DevCmd) runNodes(config settings.Config, model string) error {
-	listener, err := net.Listen("tcp", config.Listen.WS)
+func (c *DevCmd) runNodes(cfg config.Config, model string) error {
+	listener, err := net.Listen("tcp", cfg.Listen.WS)
 	if err != nil {
 		return fmt.Errorf("listen for clients: %w", err)
 	}
-	d := &devCluster{config: config, dir: config.DataDir, url: "http://" + listener.Addr().String(), model: model, out: os.Stdout}
-	d.config.DataDir = filepath.Join(d.dir, devName(0))
+	d := &devCluster{cfg: cfg, dir: cfg.DataDir, url: "http://" + listener.Addr().String(), model: model, out: os.Stdout}
+	d.cfg.DataDir = filepath.Join(d.dir, devName(0))
 	front := d.front()
 	server := &http.Server{Handler: front, ReadHeaderTimeout: time.Minute}
 	go func() { _ = server.Serve(listener) }() // Until it is closed. If it fails, the town says so.
@@ -78,7 +78,7 @@ func (c *DevCmd) runNodes(config settings.Config, model string) error {
 		return err
 	}
 	links := "  " + d.url + "\n"
-	if tenant := trialTenantOf(d.config, d.out); tenant != "" {
+	if tenant := trialTenantOf(d.cfg, d.out); tenant != "" {
 		links = d.signInLinks(front, tenant) + "\nOr sign up at " + signInAddress(d.url) + " with any address; its code appears here.\n"
 	}
 	d.show(fmt.Sprintf("\nKith is ready. Open it in a browser, each tab as somebody else, and kill a node while you write:\n\n%s\nFolders and logs: %s\n", links, d.dir), "")
@@ -99,7 +99,7 @@ func (c *DevCmd) runNodes(config settings.Config, model string) error {
 func signInAddress(url string) string { return strings.Replace(url, "//127.0.0.1:", "//localhost:", 1) }
 
 // grow starts one node, invites the others as an operator would, and builds the town.
-func (d *devCluster) grow(ctx context.Context, pace float64) (*town.Town, error) {
+func (d *devCluster) grow(ctx context.Context, pace float64) (*demo.Town, error) {
 	for i := range devNodes {
 		var args []string
 		if i > 0 {
@@ -120,10 +120,10 @@ func (d *devCluster) grow(ctx context.Context, pace float64) (*town.Town, error)
 			}
 		}
 	}
-	return town.Open(ctx, town.Config{
+	return demo.Open(ctx, demo.Config{
 		URL: "ws" + strings.TrimPrefix(d.url, "http") + "/connection/websocket", HTTP: d.url, Pace: pace,
 		Token: func(user string) (string, error) {
-			return (&TokenCmd{User: user, Device: "town", TTL: "24h"}).issue(d.config, time.Now())
+			return (&TokenCmd{User: user, Device: "town", TTL: "24h"}).issue(d.cfg, time.Now())
 		},
 	})
 }
@@ -280,12 +280,12 @@ func (c *DevCmd) runBehind() error {
 		os.Exit(exitError)
 	}()
 	box := &signin.Mailbox{Terminal: os.Stdout}
-	serve := ServeCmd{Flags: c.Flags, JSON: true, adjust: func(config *settings.Config) {
-		(&standIn{url: c.Model}).fill(config)
-		config.Mailbox = box
-		for name, t := range config.Tenants {
+	serve := ServeCmd{Flags: c.Flags, JSON: true, adjust: func(cfg *config.Config) {
+		(&standIn{url: c.Model}).fill(cfg)
+		cfg.Mailbox = box
+		for name, t := range cfg.Tenants {
 			t.SignIn.URL = cmp.Or(t.SignIn.URL, signInAddress(c.Behind))
-			config.Tenants[name] = t
+			cfg.Tenants[name] = t
 		}
 	}}
 	return serve.Run()

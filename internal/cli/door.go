@@ -35,31 +35,31 @@ type DoorFlags struct {
 // callTTL is the lifetime of tokens for --as. A new one is issued for each connection.
 const callTTL = "1h"
 
-// config returns the configuration of the server.
-func (f *DoorFlags) config() (settings.Config, error) {
-	return settings.Load(settings.Flags{File: f.File, DataDir: f.DataDir, Set: f.Set}, os.Environ())
+// cfg returns the configuration of the server.
+func (f *DoorFlags) cfg() (config.Config, error) {
+	return config.Load(config.Flags{File: f.File, DataDir: f.DataDir, Set: f.Set}, os.Environ())
 }
 
 // token returns a token to connect with.
 func (f *DoorFlags) token() (string, error) {
 	given := f.Token
 	if given == "" && f.As == "" {
-		given = os.Getenv(settings.EnvToken)
+		given = os.Getenv(config.EnvToken)
 	}
 	switch {
 	case given != "":
 		return given, nil
 	case f.As == "":
-		return "", usage("specify a user: with --as USER on the server's machine, or with a token in the environment variable " + settings.EnvToken)
+		return "", usage("specify a user: with --as USER on the server's machine, or with a token in the environment variable " + config.EnvToken)
 	}
-	config, err := f.config()
+	cfg, err := f.cfg()
 	if err != nil {
 		return "", err
 	}
-	if socket, err := config.OperatorSocket(); f.Addr == "" && (err != nil || httpapi.Listens(socket) != nil) { // Anybody may have its port.
-		return "", fmt.Errorf("no server runs with the data folder %s; start it, or name its address with --addr", config.DataDir)
+	if socket, err := cfg.OperatorSocket(); f.Addr == "" && (err != nil || httpapi.Listens(socket) != nil) { // Anybody may have its port.
+		return "", fmt.Errorf("no server runs with the data folder %s; start it, or name its address with --addr", cfg.DataDir)
 	}
-	return (&TokenCmd{Tenant: f.Tenant, User: f.As, Device: f.Device, TTL: callTTL}).issue(config, time.Now())
+	return (&TokenCmd{Tenant: f.Tenant, User: f.As, Device: f.Device, TTL: callTTL}).issue(cfg, time.Now())
 }
 
 // address returns the URL of the server. Without --addr it is the address for a scheme, http
@@ -67,15 +67,15 @@ func (f *DoorFlags) token() (string, error) {
 func (f *DoorFlags) address(scheme string) (*url.URL, error) {
 	given := f.Addr
 	if given == "" {
-		config, err := f.config()
+		cfg, err := f.cfg()
 		if err != nil {
 			return nil, err
 		}
-		at := config.Listen.ForHTTP()
+		at := cfg.Listen.ForHTTP()
 		if scheme == "ws" {
-			at = config.Listen.WS
+			at = cfg.Listen.WS
 		}
-		given = config.URLOf(scheme, settings.OnThisMachine(at))
+		given = cfg.URLOf(scheme, config.OnThisMachine(at))
 	}
 	if !strings.Contains(given, "://") {
 		given = scheme + "://" + given
@@ -84,7 +84,7 @@ func (f *DoorFlags) address(scheme string) (*url.URL, error) {
 	if err != nil || u.Host == "" {
 		return nil, usage(fmt.Sprintf("--addr %s is invalid; examples are http://127.0.0.1:8000 and ws://127.0.0.1:8000", given))
 	}
-	u.Host = settings.OnThisMachine(u.Host)
+	u.Host = config.OnThisMachine(u.Host)
 	u.Path = strings.TrimSuffix(u.Path, "/")
 	if (u.Scheme == "ws" || u.Scheme == "wss") && u.Path == "" {
 		u.Path = wire.SocketPath

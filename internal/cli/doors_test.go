@@ -14,14 +14,14 @@ import (
 )
 
 // started runs a node with every door open.
-func started(t *testing.T) *node.Node {
+func started(t *testing.T) *server.Node {
 	t.Helper()
-	c, err := settings.Load(settings.Flags{
+	c, err := config.Load(config.Flags{
 		DataDir: t.TempDir(), ListenWS: "127.0.0.1:0", ListenTCP: "127.0.0.1:0", ListenHTTP: "127.0.0.1:0", ListenInternal: "127.0.0.1:0",
 		Set: []string{"storage.min_free_bytes=0", "operator.names=x"},
 	}, nil)
 	must(t, err)
-	n, err := node.New(c, slog.New(slog.DiscardHandler), false)
+	n, err := server.New(c, slog.New(slog.DiscardHandler), false)
 	must(t, err)
 	must(t, n.Start())
 	t.Cleanup(func() {
@@ -36,7 +36,7 @@ func started(t *testing.T) *node.Node {
 type caller func(method, request string) (string, error)
 
 // callers are the same person on the same device at each door.
-func callers(t *testing.T, n *node.Node, user string) map[string]caller {
+func callers(t *testing.T, n *server.Node, user string) map[string]caller {
 	t.Helper()
 	claims, err := (&TokenCmd{User: user, Device: "phone", TTL: "1h"}).claims(n.Config, time.Now())
 	must(t, err)

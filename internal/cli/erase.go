@@ -44,11 +44,11 @@ starts with a restored store erases them again before it serves anybody. So keep
 func (c *EraseCmd) Run() error { return c.run(os.Stdin, os.Stdout) }
 
 func (c *EraseCmd) run(in io.Reader, out io.Writer) error {
-	config, err := settings.Load(settings.Flags{File: c.File, Set: c.Set}, os.Environ())
+	cfg, err := config.Load(config.Flags{File: c.File, Set: c.Set}, os.Environ())
 	if err != nil {
 		return err
 	}
-	tenant, err := config.TenantNamed(c.Tenant)
+	tenant, err := cfg.TenantNamed(c.Tenant)
 	if err != nil {
 		return err
 	}

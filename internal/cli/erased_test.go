@@ -115,7 +115,7 @@ func TestNoFileHasWhatAnErasedPersonWrote(t *testing.T) {
 			s.end(t)
 			s = serve(t, s.dir)
 		}
-		s.purgesAfter(t, node.PurgeAfter)
+		s.purgesAfter(t, server.PurgeAfter)
 		must(t, (&VerifyCmd{Dir: s.dir, Most: 10}).run(io.Discard, io.Discard))
 		if left := leftIn(t, s.dir, canaries...); len(left) > 0 {
 			t.Errorf("restarts: %v; after the erasure there is still %v", restarts, left)
@@ -172,7 +172,7 @@ func TestABackupDoesNotBringBackAnErasedPerson(t *testing.T) {
 	if got := again.history(t, id); got[2] != "" || got[3] != "hello ann" {
 		t.Errorf("after the restore the conversation has %v", got)
 	}
-	again.purgesAfter(t, node.PurgeAfter)
+	again.purgesAfter(t, server.PurgeAfter)
 	if left := leftIn(t, data, canaries...); len(left) > 0 {
 		t.Errorf("after the restore there is still %v", left)
 	}

@@ -47,11 +47,11 @@ func (c *ExportCmd) run(out io.Writer) (err error) {
 			return usage("specify the file: this user id cannot be a part of its name")
 		}
 	}
-	config, err := settings.Load(settings.Flags{File: c.File, Set: c.Set}, os.Environ())
+	cfg, err := config.Load(config.Flags{File: c.File, Set: c.Set}, os.Environ())
 	if err != nil {
 		return err
 	}
-	tenant, err := config.TenantNamed(c.Tenant)
+	tenant, err := cfg.TenantNamed(c.Tenant)
 	if err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func (c *ExportCmd) run(out io.Writer) (err error) {
 func (c *ExportCmd) whyBroken() string {
 	var ready struct{ Checks map[string]string }
 	err := c.ask(context.Background(), http.MethodGet, "/readyz", nil, &ready)
-	if why := ready.Checks[node.FilesCheck]; err == nil && why != "ok" {
+	if why := ready.Checks[server.FilesCheck]; err == nil && why != "ok" {
 		return why
 	}
 	return "the server's log may say why"

@@ -244,7 +244,7 @@ func TestACopyEndsInTheMiddleOfAFile(t *testing.T) {
 		s := serve(t, t.TempDir())
 		s.store(t, "ann", "large", strings.Repeat("x", size))
 		s.do(t, "ann", "Accounts.Export", `{"request_id":"1"}`, &struct{}{})
-		who, err := (node.Operator{Node: s.Node}).Person("demo", "ann")
+		who, err := (server.Operator{Node: s.Node}).Person("demo", "ann")
 		must(t, err)
 		var signedOut error
 		to := &dawdler{midway: map[string]func(){
@@ -254,7 +254,7 @@ func TestACopyEndsInTheMiddleOfAFile(t *testing.T) {
 				must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, io.Discard))
 			},
 		}[what]}
-		if err := (node.Exporter{Node: s.Node}).Export(to, who, "en", func() error { return signedOut }); err == nil || to.midway != nil || to.bytes > size/2 {
+		if err := (server.Exporter{Node: s.Node}).Export(to, who, "en", func() error { return signedOut }); err == nil || to.midway != nil || to.bytes > size/2 {
 			t.Errorf("%s: %v after %d of %d bytes, want an error soon after the first megabyte", what, err, to.bytes, size)
 		}
 	}
@@ -265,7 +265,7 @@ func TestACopyForASuspendedPersonHasTheFiles(t *testing.T) {
 	ab := s.direct(t)
 	s.document(t, "ann", ab, "own")
 	s.document(t, "bob", ab, "other")
-	ann, err := (node.Operator{Node: s.Node}).Person("demo", "ann")
+	ann, err := (server.Operator{Node: s.Node}).Person("demo", "ann")
 	must(t, err)
 	_, err = s.CallOn(ann.Ref(), entity.Caller{Tenant: ann.Tenant}, "Users.Suspend", &pb.SuspendUserRequest{UserId: "ann", Reason: "spam"})
 	must(t, err)

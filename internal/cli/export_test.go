@@ -136,10 +136,10 @@ func TestWhatCommandsDoToAPersonIsRecorded(t *testing.T) {
 func TestAnErasureEndsDownloads(t *testing.T) {
 	for name, export := range map[string]func(*served, io.Writer, entity.Caller) error{
 		"the person": func(s *served, to io.Writer, who entity.Caller) error {
-			return (node.Exporter{Node: s.Node}).Export(to, who, "en", func() error { return nil })
+			return (server.Exporter{Node: s.Node}).Export(to, who, "en", func() error { return nil })
 		},
 		"the operator": func(s *served, to io.Writer, who entity.Caller) error {
-			return (node.Operator{Node: s.Node}).Export(to, who, "en")
+			return (server.Operator{Node: s.Node}).Export(to, who, "en")
 		},
 	} {
 		s := serve(t, t.TempDir())
@@ -151,7 +151,7 @@ func TestAnErasureEndsDownloads(t *testing.T) {
 			s.say(t, "ann", group.ID, "hello")
 		}
 		s.do(t, "ann", "Accounts.Export", `{"request_id":"1"}`, &struct{}{})
-		who, err := (node.Operator{Node: s.Node}).Person("demo", "ann")
+		who, err := (server.Operator{Node: s.Node}).Person("demo", "ann")
 		must(t, err)
 		r, w := io.Pipe()
 		go func() { _ = w.CloseWithError(export(s, w, who)) }() // It never fails.

@@ -21,7 +21,7 @@ import (
 // FeedCmd replays a chat log as a group, with a connection for each person, and compares the
 // history with the file.
 type FeedCmd struct {
-	settings.Flags
+	config.Flags
 
 	Log    string `arg:"" type:"existingfile" help:"Log of an IRC channel, with lines such as \"[11:22] <nick> text\" and \"=== nick [host] has joined #channel\"."`
 	URL    string `name:"url" placeholder:"URL" help:"WebSocket address of the server. Default: from the configuration."`
@@ -39,18 +39,18 @@ func (FeedCmd) Help() string {
 
 // Run feeds the log to the server.
 func (c *FeedCmd) Run() error {
-	config, err := settings.Load(c.Flags, os.Environ())
+	cfg, err := config.Load(c.Flags, os.Environ())
 	if err != nil {
 		return err
 	}
 	if c.URL == "" {
-		c.URL = config.URLOf("ws", settings.OnThisMachine(config.Listen.WS)) + wire.SocketPath
+		c.URL = cfg.URLOf("ws", config.OnThisMachine(cfg.Listen.WS)) + wire.SocketPath
 	}
 	file, err := os.Open(c.Log)
 	if err != nil {
 		return err
 	}
-	f := &feed{cmd: c, config: config, out: os.Stdout, present: map[string]*client.Client{}, people: map[string]bool{}, run: fmt.Sprint(time.Now().UnixNano())}
+	f := &feed{cmd: c, cfg: cfg, out: os.Stdout, present: map[string]*client.Client{}, people: map[string]bool{}, run: fmt.Sprint(time.Now().UnixNano())}
 	defer f.hangUp()
 	if err := f.create(); err != nil {
 		return errors.Join(err, file.Close())
@@ -80,10 +80,10 @@ var errEnough = errors.New("enough")
 
 // A feed is one replay.
 type feed struct {
-	cmd    *FeedCmd
-	config settings.Config
-	out    io.Writer
-	run    string // makes request ids of this run unlike those of another
+	cmd *FeedCmd
+	cfg config.Config
+	out io.Writer
+	run string // makes request ids of this run unlike those of another
 
 	owner   *client.Client
 	group   uint64
@@ -112,11 +112,11 @@ func (f *feed) create() (err error) {
 // dial connects a person.
 func (f *feed) dial(user string) (*client.Client, error) {
 	token := TokenCmd{Tenant: f.cmd.Tenant, User: user, Device: "feed", TTL: "1h"}
-	claims, err := token.claims(f.config, time.Now())
+	claims, err := token.claims(f.cfg, time.Now())
 	if err != nil {
 		return nil, err
 	}
-	signed, err := mint(f.config, claims)
+	signed, err := mint(f.cfg, claims)
 	if err != nil {
 		return nil, err
 	}

@@ -108,7 +108,7 @@ func (s *stocked) round(b *testing.B, n int) {
 // BenchmarkAMillionFiles compares the CPU time for files of 64 KiB in a server that has a thousand, and in one that
 // has a million, in turns. Then it checks and backs up the million. It takes minutes; use -benchtime 30x -timeout 1h.
 func BenchmarkAMillionFiles(b *testing.B) {
-	node.TuneMemory(os.Getenv, os.DirFS("/"))
+	server.TuneMemory(os.Getenv, os.DirFS("/"))
 	const million = 1_000_000
 	few, many := stock(b, 1000), stock(b, million)
 	runtime.LockOSThread()

@@ -33,7 +33,7 @@ func TestACheckFindsMissingTruncatedAndUnnamedObjects(t *testing.T) {
 	}
 	var begun struct{ Ref string }
 	s.do(t, "ann", "Files.Begin", `{"bytes":100}`, &begun)
-	ann, err := (node.Operator{Node: s.Node}).Person("demo", "ann")
+	ann, err := (server.Operator{Node: s.Node}).Person("demo", "ann")
 	must(t, err)
 	upload, err := s.CallAs(ann, "Files.Upload", &pb.UploadRequest{Ref: begun.Ref})
 	must(t, err)

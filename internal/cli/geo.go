@@ -56,7 +56,7 @@ func (c *GeoAreasCmd) run(out io.Writer) error {
 	var areas *geo.Map
 	if !c.Check {
 		areas = census.Divide(geo.World())
-	} else if areas, err = settings.ReadAreas(c.Map); err != nil {
+	} else if areas, err = config.ReadAreas(c.Map); err != nil {
 		return err
 	}
 	survey, err := census.Survey(areas)

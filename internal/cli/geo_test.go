@@ -115,7 +115,7 @@ func TestAMapFromAGridKeepsThePromiseWhereverInASquarePeopleLive(t *testing.T) {
 		c := GeoAreasCmd{Census: filepath.Join(dir, "census.csv"), Map: filepath.Join(dir, "ours.areas")}
 		must(t, os.WriteFile(c.Census, []byte(lines), 0o600))
 		must(t, c.run(io.Discard))
-		m, err := settings.ReadAreas(c.Map)
+		m, err := config.ReadAreas(c.Map)
 		must(t, err)
 		people, small, broken := map[geo.Area]int{}, 0, 0
 		for cell, n := range truth {

@@ -110,7 +110,7 @@ func (c *KeyRevokeCmd) Run() error {
 }
 
 func (f *KeyFlags) run(out io.Writer, req httpapi.KeysRequest, span string) error {
-	life, ok := settings.ParseDuration(span)
+	life, ok := config.ParseDuration(span)
 	if span != "" && (!ok || life < time.Second || life.Seconds() > math.MaxUint32) {
 		return usage(span + " is not a time such as 30m, 24h or 90d")
 	}

@@ -27,7 +27,7 @@ func reviewedBy(t *testing.T, down func(text string) bool) []string {
 
 func TestWhatIsDeletedWhileAQuestionWaitsForTheModelDoesNotLeave(t *testing.T) {
 	var reviewed atomic.Bool
-	model := &standin.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
+	model := &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
 		if n == 0 {
 			stalls(w, r)
 		}
@@ -51,7 +51,7 @@ func TestWhatIsDeletedWhileAQuestionWaitsForTheModelDoesNotLeave(t *testing.T) {
 
 func TestWhatIsDeletedWhileTheReviewerIsDownDoesNotLeave(t *testing.T) {
 	var asked, deleted atomic.Bool
-	a := startAsking(t, standin.New(), reviewedBy(t, func(text string) bool {
+	a := startAsking(t, fake.New(), reviewedBy(t, func(text string) bool {
 		if !strings.Contains(text, "I bring") {
 			return false
 		}
@@ -72,7 +72,7 @@ func TestWhatIsDeletedWhileTheReviewerIsDownDoesNotLeave(t *testing.T) {
 
 func TestAReviewerThatWasDownIsNotSentWhatHasGoneMeanwhile(t *testing.T) {
 	var asked atomic.Bool
-	a := startAsking(t, standin.New(), reviewedBy(t, func(text string) bool {
+	a := startAsking(t, fake.New(), reviewedBy(t, func(text string) bool {
 		asked.Store(true)
 		return strings.Contains(text, "under the mat")
 	})...)
@@ -190,7 +190,7 @@ func TestTheReadersOfOneTranslationTakeOneTurn(t *testing.T) {
 }
 
 func TestAConsentEndsWhenAnotherProviderGetsTheData(t *testing.T) {
-	model := &standin.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
+	model := &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
 		if n == 0 {
 			stalls(w, r)
 		}
@@ -215,7 +215,7 @@ func TestAConsentEndsWhenAnotherProviderGetsTheData(t *testing.T) {
 }
 
 func TestAModelIsShownTheCommentsDatesAndLinksOfATribe(t *testing.T) {
-	w := newAIWorld(t, standin.New())
+	w := newAIWorld(t, fake.New())
 	tribe, day := w.harbour(), time.Now().AddDate(0, 0, 30).Format(time.DateOnly)
 	const gathering = `{"conversation_id":%s,"request_id":%q,"title":%[2]q,"starts":"%sT06:00","ends":"%[3]sT07:30","zone":"Asia/Tokyo","address":"canary pier"}`
 	w.ok("ann", "Gatherings.Create", gathering, tribe, "Dawn paddle", day)

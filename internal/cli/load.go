@@ -269,10 +269,10 @@ code to 1. The load can write gigabytes. Without --spawn its files stay on the s
 
 // Run measures.
 func (c *LoadFilesCmd) Run() error {
-	size, ok := settings.ParseInt(c.Size, "size_bytes")
+	size, ok := config.ParseInt(c.Size, "size_bytes")
 	switch {
 	case !ok:
-		return usage("--size must be " + settings.WantInt("size_bytes"))
+		return usage("--size must be " + config.WantInt("size_bytes"))
 	case c.Raw:
 		return usage("files need HTTP, so --raw cannot be used")
 	case c.Duration < time.Second || c.Warmup < 0 || c.Stored < 0:
@@ -392,20 +392,20 @@ type inProcessFlags struct {
 }
 
 func (f inProcessFlags) run(plan loadtest.Plan, load func(context.Context, loadtest.Plan, string) (*loadtest.Report, error)) error {
-	cache, ok := settings.ParseInt(f.Cache, "cache_bytes")
+	cache, ok := config.ParseInt(f.Cache, "cache_bytes")
 	switch {
 	case !ok || cache < 1:
-		return usage("--cache must be " + settings.WantInt("cache_bytes"))
+		return usage("--cache must be " + config.WantInt("cache_bytes"))
 	case f.Warmup < 0:
 		return usage("--warmup must not be negative")
 	}
 	plan.Warmup, plan.Dir, plan.InMemory, plan.CacheBytes = f.Warmup, f.Dir, f.InMemory, cache
-	node.TuneMemory(os.Getenv, os.DirFS("/"))
+	server.TuneMemory(os.Getenv, os.DirFS("/"))
 	if plan.Profile = f.Profile; !f.InMemory {
 		f.store = cmp.Or(f.Dir, os.TempDir())
 	}
 	return f.report(plan, func(ctx context.Context, p loadtest.Plan) (*loadtest.Report, error) {
-		return load(ctx, p, node.Version)
+		return load(ctx, p, server.Version)
 	})
 }
 
@@ -538,28 +538,28 @@ func (c *loadFlags) runningNodes() (*loadtest.Server, error) {
 
 // running returns the running server that the flags specify.
 func (c *loadFlags) running() (*loadtest.Server, error) {
-	config, err := settings.Load(settings.Flags{File: c.File, DataDir: c.DataDir, Set: c.Set}, os.Environ())
+	cfg, err := config.Load(config.Flags{File: c.File, DataDir: c.DataDir, Set: c.Set}, os.Environ())
 	if err != nil {
 		return nil, err
 	}
 	at, webSocket, internal := c.Addr, c.Addr, c.Internal
 	if c.Addr == "" {
-		at = config.Listen.WS
+		at = cfg.Listen.WS
 		if internal == "" {
-			internal = config.Listen.Internal
+			internal = cfg.Listen.Internal
 		}
 	}
 	if c.Addr == "" || c.Raw {
-		webSocket = config.Listen.WS
+		webSocket = cfg.Listen.WS
 	}
 	if c.Addr == "" && c.Raw {
-		at = config.Listen.TCP
+		at = cfg.Listen.TCP
 	}
 	if at == "" {
 		return nil, usage("the configuration has no address for raw TCP (listen.tcp); specify it with --addr")
 	}
-	s := &loadtest.Server{Address: at, TLS: c.TLS, DataDir: config.DataDir, URL: "ws://" + webSocket + wire.SocketPath}
-	web := cmp.Or(c.Addr, config.Listen.ForHTTP())
+	s := &loadtest.Server{Address: at, TLS: c.TLS, DataDir: cfg.DataDir, URL: "ws://" + webSocket + wire.SocketPath}
+	web := cmp.Or(c.Addr, cfg.Listen.ForHTTP())
 	if s.HTTP = "http://" + web; c.TLS {
 		s.URL, s.HTTP = "wss://"+webSocket+wire.SocketPath, "https://"+web
 	}
@@ -568,11 +568,11 @@ func (c *loadFlags) running() (*loadtest.Server, error) {
 	}
 	s.Token = func(user string) (string, error) {
 		token := TokenCmd{Tenant: c.Tenant, User: user, Device: "load", TTL: "1h"}
-		claims, err := token.claims(config, time.Now())
+		claims, err := token.claims(cfg, time.Now())
 		if err != nil {
 			return "", err
 		}
-		return mint(config, claims)
+		return mint(cfg, claims)
 	}
 	return s, nil
 }

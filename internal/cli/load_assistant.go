@@ -54,7 +54,7 @@ func (c *LoadAssistantCmd) Run() error {
 	if err != nil {
 		return fmt.Errorf("listen as the model: %w", err)
 	}
-	model := &standin.Server{Pace: c.Pace, Forgetful: true}
+	model := &fake.Server{Pace: c.Pace, Forgetful: true}
 	server := &http.Server{Handler: model, ReadHeaderTimeout: time.Minute}
 	go func() { _ = server.Serve(ln) }() // It ends with Close. If it fails before, so do the answers.
 	flags := loadFlags{Spawn: true, Dir: c.Dir, Profile: c.Profile, reportFlags: c.reportFlags}
@@ -68,5 +68,5 @@ func (c *LoadAssistantCmd) Run() error {
 // loadAssistant returns the settings of the assistant that a load asks.
 func loadAssistant(url string, streams int) []string {
 	const at = "assistants." + features.AssistantName
-	return []string{at + ".url=" + url + "/v1", at + ".model=" + standin.Model, fmt.Sprint(at, ".max_streams=", streams)}
+	return []string{at + ".url=" + url + "/v1", at + ".model=" + fake.Model, fmt.Sprint(at, ".max_streams=", streams)}
 }

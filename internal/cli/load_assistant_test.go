@@ -14,7 +14,7 @@ import (
 	"kith/loadtest/features"
 )
 
-func loadOfAnswers(t *testing.T, model *standin.Server) (*loadtest.Report, error) {
+func loadOfAnswers(t *testing.T, model *fake.Server) (*loadtest.Report, error) {
 	model.Pace = 5 * time.Millisecond
 	provider := httptest.NewServer(model)
 	t.Cleanup(provider.Close)
@@ -23,7 +23,7 @@ func loadOfAnswers(t *testing.T, model *standin.Server) (*loadtest.Report, error
 }
 
 func TestALoadOfAnswersMeasuresStreamsAndPieces(t *testing.T) {
-	report, err := loadOfAnswers(t, standin.New())
+	report, err := loadOfAnswers(t, fake.New())
 	must(t, err)
 	hasFiguresOf(t, "assistant", report)
 	var table bytes.Buffer
@@ -34,7 +34,7 @@ func TestALoadOfAnswersMeasuresStreamsAndPieces(t *testing.T) {
 }
 
 func TestALoadOfAnswersFindsAWrongOne(t *testing.T) {
-	_, err := loadOfAnswers(t, &standin.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool {
+	_, err := loadOfAnswers(t, &fake.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool {
 		body, _ := io.ReadAll(r.Body)
 		wrong := bytes.Contains(body, []byte("count to 200"))
 		if wrong {

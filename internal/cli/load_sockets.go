@@ -128,11 +128,11 @@ func roomOfNode(nodes int) (int, error) {
 	if nodes > 1 {
 		set = slices.Concat(set, []string{"cluster.listen=127.0.0.1:0"})
 	}
-	config, err := settings.Load(settings.Flags{Set: set}, os.Environ())
+	cfg, err := config.Load(config.Flags{Set: set}, os.Environ())
 	if err != nil {
 		return 0, exit.With(exit.Usage, err)
 	}
-	room, err := node.MostConnections(config)
+	room, err := server.MostConnections(cfg)
 	if room -= spareConnections; err == nil && room < 1 {
 		return 0, exit.Errorf(exit.Machine, "the limit of open files leaves a server no room for connections: raise it (ulimit -n)")
 	}

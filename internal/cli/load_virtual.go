@@ -42,10 +42,10 @@ FILE.few, FILE.senders, FILE.users, FILE.wandering, FILE.store and more. The def
 
 // Run measures.
 func (c *LoadVirtualCmd) Run() error {
-	entities, ok := settings.ParseInt(c.Entities, "entities_bytes")
+	entities, ok := config.ParseInt(c.Entities, "entities_bytes")
 	switch {
 	case !ok || entities < 1:
-		return usage("--entities must be " + settings.WantInt("entities_bytes"))
+		return usage("--entities must be " + config.WantInt("entities_bytes"))
 	case c.Users != 0 && c.Users < fewUsers, c.Senders != 0 && c.Senders < fewSenders, c.Users%2 != 0, c.Senders%2 != 0:
 		return usage(fmt.Sprintf("--users must be 0 or at least %d, --senders 0 or at least %d, and both must be even", fewUsers, fewSenders))
 	case c.Stored != 0 && c.Stored < fewStored, c.Messages < 1:

@@ -24,11 +24,11 @@ processors.transcriber = { name = "Ears <b>Ltd</b>", privacy = "https://ears.exa
 	hook := fmt.Sprintf("webhook = { url = %q, secret = %q", "https://t0ken.hooks.example.net/t0ken", "whsec_"+strings.Repeat("c2VjcmV0", 6))
 	flags := onLoopback(t.TempDir())
 	flags.File = configFile(t, base)
-	c, err := settings.Load(flags, nil)
+	c, err := config.Load(flags, nil)
 	must(t, err)
 	n, err := start(t, c)
 	must(t, err)
-	n.Reread = func() (settings.Config, error) { return settings.Load(flags, nil) }
+	n.Reread = func() (config.Config, error) { return config.Load(flags, nil) }
 	web := sharer{t: t, url: n.HTTPURL()}
 	page := func(query string) answer { return web.asks("GET", "/processors"+query, nil) }
 	got := page("?tenant=acme").lacks(t, "t0ken", "127.0.0.1", "<script", "<b>", "example.net")
@@ -57,7 +57,7 @@ processors.transcriber = { name = "Ears <b>Ltd</b>", privacy = "https://ears.exa
 }
 
 func TestDevTranslatesAndTranscribesOnTheStandInUnlessItIsToldWhere(t *testing.T) {
-	c, err := settings.Load(settings.Flags{Set: []string{"tenants.demo.transcriber.url=https://ears.example.com/v1"}}, nil)
+	c, err := config.Load(config.Flags{Set: []string{"tenants.demo.transcriber.url=https://ears.example.com/v1"}}, nil)
 	must(t, err)
 	(&standIn{url: "http://127.0.0.1:9/v1"}).fill(&c)
 	must(t, c.Validate())

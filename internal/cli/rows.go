@@ -54,7 +54,7 @@ func (c *RowsCmd) run(out, notes io.Writer) (err error) {
 	if c.After == "" {
 		after = nil
 	}
-	registry, err := node.Registry()
+	registry, err := server.Registry()
 	if err != nil {
 		return err
 	}

@@ -17,12 +17,12 @@ import (
 
 // ServeCmd runs one node.
 type ServeCmd struct {
-	settings.Flags
+	config.Flags
 
 	AcceptClock bool `help:"The machine's clock is right, however far it is from the last commit. Running: kith clock accept."`
 	JSON        bool `name:"json" help:"When ready, print the addresses as one line of JSON."`
 
-	adjust func(*settings.Config) // for kith dev; may be nil
+	adjust func(*config.Config) // for kith dev; may be nil
 }
 
 // Help is what `kith serve --help` says below its first line.
@@ -35,14 +35,14 @@ func (ServeCmd) Help() string {
 
 // Run serves until it is told to stop.
 func (c *ServeCmd) Run() error {
-	config, err := c.load()
+	cfg, err := c.load()
 	if err != nil {
 		return err
 	}
-	node.TuneMemory(os.Getenv, os.DirFS("/"))
-	log := node.NewLog(config.Log)
+	server.TuneMemory(os.Getenv, os.DirFS("/"))
+	log := server.NewLog(cfg.Log)
 	for {
-		switch err := c.serve(config, log); {
+		switch err := c.serve(cfg, log); {
 		case cluster.IsOut(err):
 			return codedError{err, exitRemoved}
 		case !errors.Is(err, cluster.ErrBehind):
@@ -52,12 +52,12 @@ func (c *ServeCmd) Run() error {
 	}
 }
 
-func (c *ServeCmd) load() (settings.Config, error) {
-	config, err := settings.Load(c.Flags, os.Environ())
+func (c *ServeCmd) load() (config.Config, error) {
+	cfg, err := config.Load(c.Flags, os.Environ())
 	if err == nil && c.adjust != nil {
-		c.adjust(&config)
+		c.adjust(&cfg)
 	}
-	return config, err
+	return cfg, err
 }
 
 // tellSystemd does nothing unless the server is a unit of Type=notify.
@@ -67,11 +67,11 @@ func tellSystemd(log *slog.Logger, state string) {
 	}
 }
 
-func (c *ServeCmd) serve(config settings.Config, log *slog.Logger) error {
-	if err := node.Prepare(context.Background(), config, log); err != nil {
+func (c *ServeCmd) serve(cfg config.Config, log *slog.Logger) error {
+	if err := server.Prepare(context.Background(), cfg, log); err != nil {
 		return err
 	}
-	n, err := node.New(config, log, c.AcceptClock)
+	n, err := server.New(cfg, log, c.AcceptClock)
 	if err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func stopSignals() chan os.Signal {
 }
 
 // wait serves until a signal or a failure.
-func wait(n *node.Node, signals <-chan os.Signal) error {
+func wait(n *server.Node, signals <-chan os.Signal) error {
 	tellSystemd(n.Log, daemon.SdNotifyReady)
 	stopped := make(chan struct{})
 	defer close(stopped)

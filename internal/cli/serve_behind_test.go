@@ -12,7 +12,7 @@ import (
 func TestANodeThatLearnsDuringItsStartThatItIsBehindCanBeStopped(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	n, err := node.New(configOf(t, dir), slog.New(slog.DiscardHandler), false)
+	n, err := server.New(configOf(t, dir), slog.New(slog.DiscardHandler), false)
 	must(t, err)
 	n.Failed <- cluster.ErrBehind
 	must(t, n.Start())

@@ -44,23 +44,23 @@ func (TokenCmd) Help() string {
 func (c *TokenCmd) Run() error { return c.run(os.Stdout, os.Environ(), time.Now()) }
 
 func (c *TokenCmd) run(out io.Writer, environ []string, now time.Time) error {
-	config, err := settings.Load(settings.Flags{File: c.File, DataDir: c.DataDir, Set: c.Set}, environ)
+	cfg, err := config.Load(config.Flags{File: c.File, DataDir: c.DataDir, Set: c.Set}, environ)
 	if err != nil {
 		return err
 	}
-	claims, err := c.claims(config, now)
+	claims, err := c.claims(cfg, now)
 	if err != nil {
 		return err
 	}
-	token, err := mint(config, claims)
+	token, err := mint(cfg, claims)
 	if err != nil {
 		return err
 	}
-	if c.Link && !config.Web {
+	if c.Link && !cfg.Web {
 		return errors.New("the web client is turned off in the configuration (web = false)")
 	}
 	if c.Link {
-		token = config.PageURL() + tokenMark + token
+		token = cfg.PageURL() + tokenMark + token
 	}
 	if !c.JSON {
 		_, err = fmt.Fprintln(out, token)
@@ -75,25 +75,25 @@ func (c *TokenCmd) run(out io.Writer, environ []string, now time.Time) error {
 }
 
 // issue returns the token.
-func (c *TokenCmd) issue(config settings.Config, now time.Time) (string, error) {
-	claims, err := c.claims(config, now)
+func (c *TokenCmd) issue(cfg config.Config, now time.Time) (string, error) {
+	claims, err := c.claims(cfg, now)
 	if err != nil {
 		return "", err
 	}
-	return mint(config, claims)
+	return mint(cfg, claims)
 }
 
 // claims returns the claims of the token.
-func (c *TokenCmd) claims(config settings.Config, now time.Time) (auth.Claims, error) {
-	name, err := config.TenantNamed(c.Tenant)
+func (c *TokenCmd) claims(cfg config.Config, now time.Time) (auth.Claims, error) {
+	name, err := cfg.TenantNamed(c.Tenant)
 	if err != nil {
 		return auth.Claims{}, err
 	}
-	tenant := config.Tenants[name]
+	tenant := cfg.Tenants[name]
 	if tenant.Keys.Set() {
 		return auth.Claims{}, fmt.Errorf("keys are configured for tenant %s, so its tokens must be signed with those and not here", name)
 	}
-	ttl, ok := settings.ParseDuration(c.TTL)
+	ttl, ok := config.ParseDuration(c.TTL)
 	if !ok || ttl < time.Second {
 		return auth.Claims{}, fmt.Errorf("--ttl is %q; it must be a duration of at least a second, for example 30m, 24h or 7d", c.TTL)
 	}
@@ -120,8 +120,8 @@ func subject(token string) (string, error) {
 }
 
 // mint signs claims with their tenant's key in the data folder.
-func mint(config settings.Config, claims auth.Claims) (string, error) {
-	path := auth.OwnKeyPath(config.DataDir, claims.Tenant)
+func mint(cfg config.Config, claims auth.Claims) (string, error) {
+	path := auth.OwnKeyPath(cfg.DataDir, claims.Tenant)
 	private, err := auth.ReadOwnKey(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", fmt.Errorf("there is no key for tenant %s at %s; the server creates it when it starts with this data folder", claims.Tenant, path)

@@ -37,7 +37,7 @@ func twoTenants(t *testing.T) (path string, v *auth.Verifier, now time.Time) {
 	t.Helper()
 	now = time.Unix(1_800_000_000, 0)
 	path = configFile(t, "data_dir = \""+t.TempDir()+"\"\n[tenants.alpha]\nprofile = \"kaliu\"\naudience = \"kith\"\n[tenants.beta]\nprofile = \"dev\"\n")
-	c, err := settings.Load(settings.Flags{File: path}, nil)
+	c, err := config.Load(config.Flags{File: path}, nil)
 	must(t, err)
 	var tenants []auth.Tenant
 	for number, name := range []string{"", "alpha", "beta"} {

@@ -154,7 +154,7 @@ func spark(all []monitor.Figures, figure string) (line string) {
 }
 
 func indented(text string) string {
-	return "  " + strings.Join(settings.Wrapped(text, topColumns), "\n  ")
+	return "  " + strings.Join(config.Wrapped(text, topColumns), "\n  ")
 }
 
 // fitted returns the lines that the terminal has room for.

@@ -31,14 +31,14 @@ func TestATownIsBuiltOnceAndVisitorsFindAWorld(t *testing.T) {
 	defer cancel()
 	heads := map[uint64]uint64{} // of the logs that ann can read, after the first time
 	for again := range 2 {
-		script, err := town.BuiltIn()
+		script, err := demo.BuiltIn()
 		must(t, err)
 		if again == 1 {
 			script.Chats[0].About += " And tea." // What is known by its name alone is found, too.
 		}
 		c := townOf(s.Node, 1)
 		c.Script = script
-		built, err := town.Open(ctx, c)
+		built, err := demo.Open(ctx, c)
 		must(t, err)
 		over, end := context.WithCancel(ctx)
 		end()
@@ -107,11 +107,11 @@ func TestPeopleOfATownAnswerTheirVisitors(t *testing.T) {
 	s := serve(t, t.TempDir())
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	script, err := town.Read(quiet)
+	script, err := demo.Read(quiet)
 	must(t, err)
 	c := townOf(s.Node, 1000)
 	c.Script = script
-	lively, err := town.Open(ctx, c)
+	lively, err := demo.Open(ctx, c)
 	must(t, err)
 	live, stop := context.WithCancel(ctx)
 	var over sync.WaitGroup

@@ -22,14 +22,14 @@ import (
 // A bureau is a server with a translator and a transcriber, and a group of three people who have agreed to both.
 type bureau struct {
 	*served
-	outside       *standin.Server
+	outside       *fake.Server
 	script        atomic.Pointer[http.HandlerFunc] // answers instead of the stand-in
 	group         string
 	ann, bob, cat sharer
 }
 
 func newBureau(t *testing.T, settings ...string) *bureau {
-	b := &bureau{outside: standin.New()}
+	b := &bureau{outside: fake.New()}
 	b.outside.Script = func(_ int, w http.ResponseWriter, r *http.Request) bool {
 		h := b.script.Load()
 		if h != nil {

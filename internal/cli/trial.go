@@ -32,7 +32,7 @@ const (
 // signInLinks returns a line for each user with an address: whoever opens it in a browser
 // is that user, for as long as the node runs. It returns nothing if out is not for a person
 // on this machine, or if there is no page.
-func signInLinks(n *node.Node, out io.Writer, users ...string) string {
+func signInLinks(n *server.Node, out io.Writer, users ...string) string {
 	tenant := trialTenant(n, out)
 	if tenant == "" || !n.Config.Web {
 		return ""
@@ -56,21 +56,21 @@ func signInLinks(n *node.Node, out io.Writer, users ...string) string {
 // trialTenant is the first tenant for which the server signs tokens, if out may show some.
 // What a service prints is kept in a log, which others read. And where others can come in,
 // a token is for somebody, and for no screen.
-func trialTenant(n *node.Node, out io.Writer) string { return trialTenantOf(n.Config, out) }
+func trialTenant(n *server.Node, out io.Writer) string { return trialTenantOf(n.Config, out) }
 
-func trialTenantOf(config settings.Config, out io.Writer) string {
-	if !onTerminal(out) || config.PublicDoor() != "" {
+func trialTenantOf(cfg config.Config, out io.Writer) string {
+	if !onTerminal(out) || cfg.PublicDoor() != "" {
 		return ""
 	}
-	for _, name := range slices.Sorted(maps.Keys(config.Tenants)) {
-		if !config.Tenants[name].Keys.Set() {
+	for _, name := range slices.Sorted(maps.Keys(cfg.Tenants)) {
+		if !cfg.Tenants[name].Keys.Set() {
 			return name
 		}
 	}
 	return ""
 }
 
-func trialToken(n *node.Node, tenant, user string) (string, error) {
+func trialToken(n *server.Node, tenant, user string) (string, error) {
 	t := n.Config.Tenants[tenant]
 	life := min(trialLife, entity.TokenMaxLife.Of(&t.Policy))
 	return (&TokenCmd{Tenant: tenant, User: user, Device: "laptop", TTL: life.String()}).issue(n.Config, n.Host.Now())

@@ -110,11 +110,11 @@ type StoreFlags struct {
 // store is storeDir, but without a folder it takes the data folder of the configuration.
 func (f StoreFlags) store(dir string) (string, error) {
 	if dir == "" {
-		config, err := settings.Load(settings.Flags{File: f.File}, os.Environ())
+		cfg, err := config.Load(config.Flags{File: f.File}, os.Environ())
 		if err != nil {
 			return "", err
 		}
-		dir = config.DataDir
+		dir = cfg.DataDir
 	}
 	return storeDir(dir)
 }
@@ -135,7 +135,7 @@ func storeDir(dir string) (string, error) {
 // verify verifies the store of a stopped server. It calls found for each problem, with its
 // number from 1 on. The report has the first most problems. FilesDir may be empty: see objectsBeside.
 func verify(dir, filesDir string, terminal io.Writer, found func(p entity.Problem, n int) error, most int) (report verifyReport, err error) {
-	registry, err := node.Registry()
+	registry, err := server.Registry()
 	if err != nil {
 		return report, err
 	}

@@ -23,7 +23,7 @@ func (VersionCmd) Help() string { return "Examples:\n\n  kith version --json" }
 func (c *VersionCmd) Run() error { return c.run(os.Stdout) }
 
 func (c *VersionCmd) run(out io.Writer) error {
-	build := httpapi.ThisBuild(node.Version)
+	build := httpapi.ThisBuild(server.Version)
 	if c.JSON {
 		return printJSON(out, struct {
 			httpapi.Build

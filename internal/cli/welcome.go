@@ -29,7 +29,7 @@ type welcome struct {
 
 // welcome says that the node is ready: to a person with addresses to open in a browser, to
 // whoever else looks with those of its doors.
-func (c *ServeCmd) welcome(out io.Writer, n *node.Node) error {
+func (c *ServeCmd) welcome(out io.Writer, n *server.Node) error {
 	w := welcome{
 		WebSocket: n.WebSocketURL(),
 		HTTP:      n.HTTPURL(),
@@ -58,7 +58,7 @@ func (c *ServeCmd) welcome(out io.Writer, n *node.Node) error {
 }
 
 // suggestions returns lines with commands for another terminal, which have the flags that lead them to this node.
-func (c *ServeCmd) suggestions(config settings.Config, tenant string) string {
+func (c *ServeCmd) suggestions(cfg config.Config, tenant string) string {
 	flags := ""
 	add := func(flag, prefix, value string) {
 		if value != "" {
@@ -72,15 +72,15 @@ func (c *ServeCmd) suggestions(config settings.Config, tenant string) string {
 	}
 	add("--set", "listen.ws=", c.ListenWS)
 	add("--set", "listen.http=", c.ListenHTTP)
-	if len(config.Tenants) > 1 {
+	if len(cfg.Tenants) > 1 {
 		add("--tenant", "", tenant)
 	}
-	if config.ClockSpeed <= 1 {
+	if cfg.ClockSpeed <= 1 {
 		return "More people: kith token NAME --link" + flags + "\nPrograms: kith examples" + flags + "\n"
 	}
 	// These commands go by the machine's clock. So a token needs a long life, which those of the examples do not have.
-	policy := config.Tenants[tenant].Policy
-	add("--ttl", "", settings.DurationText(entity.TokenMaxLife.Of(&policy)))
+	policy := cfg.Tenants[tenant].Policy
+	add("--ttl", "", config.DurationText(entity.TokenMaxLife.Of(&policy)))
 	return "More people: kith token NAME --link" + flags + "\nThat works until the server's clock is ahead by the --ttl.\n"
 }
 
@@ -107,6 +107,6 @@ Kith %s is ready.
   HTTP        %s
   Internal    %s   (/healthz /readyz /version)
   Operator    %s   (and /metrics /debug/pprof/)
-%s`, node.Version, w.WebSocket, tcp, w.HTTP, w.Internal, w.operator, w.docs)
+%s`, server.Version, w.WebSocket, tcp, w.HTTP, w.Internal, w.operator, w.docs)
 	return err
 }

@@ -41,7 +41,7 @@ func TestTheCommandThatDevSuggestsSignsSomebodyIn(t *testing.T) {
 	for clock, ahead := range map[uint16]time.Duration{1: 0, maxClockSpeed: 20 * 24 * time.Hour} {
 		s := serve(t, filepath.Join(t.TempDir(), "ann's folder"))
 		s.Config.ClockSpeed = clock
-		dev := DevCmd{Flags: settings.Flags{ListenWS: "127.0.0.1:8123"}, Clock: clock, Logs: t.TempDir()}
+		dev := DevCmd{Flags: config.Flags{ListenWS: "127.0.0.1:8123"}, Clock: clock, Logs: t.TempDir()}
 		banner := seenOnTerminal(t, func() error { return dev.people(t.Context(), s.Node) })
 		command := regexp.MustCompile(`kith token (NAME --link[^\r]*?)(\. |\r)`).FindStringSubmatch(banner)
 		if command == nil {

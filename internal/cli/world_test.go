@@ -27,7 +27,7 @@ const lookEvery = 10 * time.Millisecond
 
 // A served is a node that serves in this process, on a data folder.
 type served struct {
-	*node.Node
+	*server.Node
 	dir string
 }
 
@@ -45,7 +45,7 @@ func tryToServe(t testing.TB, dir string, set ...string) (*served, error) {
 	return start(t, configOf(t, dir, set...))
 }
 
-func configOf(t testing.TB, dir string, set ...string) settings.Config {
+func configOf(t testing.TB, dir string, set ...string) config.Config {
 	t.Helper()
 	var environ []string // Secrets are refused in flags.
 	for _, hook := range []string{"webhook", "scanner", "review.webhook"} {
@@ -53,22 +53,22 @@ func configOf(t testing.TB, dir string, set ...string) settings.Config {
 			environ = append(environ, "KITH_TENANTS__DEMO__"+strings.ToUpper(strings.ReplaceAll(hook, ".", "__"))+"__SECRET=whsec_"+strings.Repeat("c2VjcmV0", 6))
 		}
 	}
-	c, err := settings.Load(onLoopback(dir, append([]string{"tenants.demo.profile=bench"}, set...)...), environ)
+	c, err := config.Load(onLoopback(dir, append([]string{"tenants.demo.profile=bench"}, set...)...), environ)
 	must(t, err)
 	return c
 }
 
 // onLoopback returns the flags of a small node with ports of its own.
-func onLoopback(dir string, set ...string) settings.Flags {
-	return settings.Flags{DataDir: dir, Set: append([]string{
+func onLoopback(dir string, set ...string) config.Flags {
+	return config.Flags{DataDir: dir, Set: append([]string{
 		"listen.ws=127.0.0.1:0", "listen.tcp=127.0.0.1:0", "listen.http=127.0.0.1:0", "listen.internal=127.0.0.1:0", "max_connections=200", "http.max_conns=200",
 		"storage.min_free_bytes=0", "storage.cache_bytes=1MiB", "storage.mem_table_bytes=1MiB", "shutdown_timeout=5s",
 	}, set...)}
 }
 
-func start(t testing.TB, c settings.Config) (*served, error) {
+func start(t testing.TB, c config.Config) (*served, error) {
 	t.Helper()
-	n, err := node.New(c, slog.New(slog.DiscardHandler), false)
+	n, err := server.New(c, slog.New(slog.DiscardHandler), false)
 	if err != nil {
 		return nil, err
 	}

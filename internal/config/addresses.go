@@ -1,4 +1,4 @@
-package settings
+package config
 
 import (
 	"cmp"
@@ -16,7 +16,7 @@ func (c Config) PublicDoor() string {
 	doors := []struct{ key, address string }{{"listen.ws", c.Listen.WS}, {"listen.tcp", c.Listen.TCP}, {"listen.http", c.Listen.ForHTTP()}}
 	for _, d := range doors {
 		host, _, err := net.SplitHostPort(d.address)
-		if err == nil && !limit.IsLoopback(host) {
+		if err == nil && !ratelimit.IsLoopback(host) {
 			return d.key + " " + d.address
 		}
 	}
@@ -49,7 +49,7 @@ func (c Config) URLOf(scheme, address string) string {
 	scheme = map[string]string{"http": "https", "ws": "wss", "tcp": "tls"}[scheme]
 	host, port, err := net.SplitHostPort(address)
 	name := c.TLS.Name()
-	if err != nil || name == "" || limit.IsLoopback(host) {
+	if err != nil || name == "" || ratelimit.IsLoopback(host) {
 		return scheme + "://" + address
 	}
 	if port == "443" && scheme != "tls" {

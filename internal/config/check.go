@@ -1,4 +1,4 @@
-package settings
+package config
 
 import (
 	"errors"
@@ -86,7 +86,7 @@ func (c Config) Validate() error {
 			k.refuse("operator.names has %q; it must be a host name, without a scheme and a port", name)
 		}
 	}
-	_, err := limit.ParseProxies(c.TrustedProxies)
+	_, err := ratelimit.ParseProxies(c.TrustedProxies)
 	k.lines("trusted_proxies: ", err)
 	if c.Log.Format != "text" && c.Log.Format != "json" {
 		k.refuse("log.format is %q; it must be text or json", c.Log.Format)

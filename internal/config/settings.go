@@ -1,6 +1,6 @@
-// Package settings reads the configuration of a server from a file, the environment and flags. It checks it, shows
+// Package config reads the configuration of a server from a file, the environment and flags. It checks it, shows
 // it, and says what follows from it: addresses, folders, keys, and the policy of each tenant.
-package settings
+package config
 
 import (
 	"log/slog"
@@ -45,7 +45,7 @@ type Config struct {
 	// It does not exist if the file has other tenants.
 	Tenants map[string]Tenant `koanf:"tenants"`
 	// Assistants are users for whom a model answers, by name. Default: none.
-	Assistants map[string]assist.Config `koanf:"assistants"`
+	Assistants map[string]assistants.Config `koanf:"assistants"`
 	// Origins are the web pages that may connect, for example "https://app.example.org" or
 	// "http://localhost:3000", or "*" for all. Only browsers send an origin, so this does not
 	// apply to other clients. Default: only pages from the server's own host and port.
@@ -208,7 +208,7 @@ type Tenant struct {
 	// Push has the providers of notifications. Default: Web Push only, which needs no settings.
 	Push push.Config `koanf:"push"`
 	// Review says who reviews the questions to assistants, and their answers. Default: only rules about self-harm.
-	Review review.Config `koanf:"review"`
+	Review moderation.Config `koanf:"review"`
 }
 
 // KeyFiles has the files with a tenant's keys. Relative paths begin at the working directory.

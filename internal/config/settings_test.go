@@ -1,4 +1,4 @@
-package settings
+package config
 
 import (
 	"log/slog"
@@ -328,8 +328,8 @@ func TestTokensAreNotSentInClear(t *testing.T) {
 func TestAPublicServerIsTwoLines(t *testing.T) {
 	c, err := Load(Flags{File: write(t, "listen.ws = \":443\"\ntls.domains = [\"chat.example.com\"]\n")}, nil)
 	must(t, err)
-	if p := c.Tenants[demoTenant].Policy; p.Name != publicProfile || limit.RequestsPerMinute.Of(&p) == 0 {
-		t.Errorf("the tenant has the profile %s, with %d requests a minute", p.Name, limit.RequestsPerMinute.Of(&p))
+	if p := c.Tenants[demoTenant].Policy; p.Name != publicProfile || ratelimit.RequestsPerMinute.Of(&p) == 0 {
+		t.Errorf("the tenant has the profile %s, with %d requests a minute", p.Name, ratelimit.RequestsPerMinute.Of(&p))
 	}
 	c, err = Load(Flags{}, nil)
 	must(t, err)

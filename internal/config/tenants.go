@@ -1,4 +1,4 @@
-package settings
+package config
 
 import (
 	"fmt"
@@ -49,7 +49,7 @@ func (c Config) TenantNamed(name string) (string, error) {
 func (c Config) Policies() (map[string]*entity.Policy, map[string]outbound.Webhook, error) {
 	all, hooks := map[string]*entity.Policy{}, map[string]outbound.Webhook{}
 	for name, t := range c.Tenants {
-		terms, err := policies.Load(t.Terms, &t.Policy)
+		terms, err := legal.Load(t.Terms, &t.Policy)
 		if err != nil {
 			return nil, nil, fmt.Errorf("tenants.%s.terms: %w", name, err)
 		}

@@ -1,4 +1,4 @@
-// Package archive writes the copy of everything that a server stores about a person: a ZIP file with
+// Package export writes the copy of everything that a server stores about a person: a ZIP file with
 // pages that a browser shows, and the same as JSON.
 //
 //	index.html, index.json          the chats, and what is stored about the person
@@ -11,7 +11,7 @@
 //	manifest.json                   the other files with their sizes and checksums
 //
 // Nothing is stored on the server. A copy is made while it is downloaded, in pages of limited size.
-package archive
+package export
 
 import (
 	"cmp"
@@ -47,7 +47,7 @@ type Archive struct {
 // Write writes the ZIP file.
 func (a Archive) Write(to io.Writer) error {
 	w := &writer{
-		Archive: a, say: policies.Words(a.Language), files: newFiles(to, a),
+		Archive: a, say: legal.Words(a.Language), files: newFiles(to, a),
 		names: map[string]string{}, titles: map[uint64]string{}, attached: map[string]attachment{},
 	}
 	if err := w.ownFiles(); err != nil { // First, so that messages find them.

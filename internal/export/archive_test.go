@@ -1,4 +1,4 @@
-package archive_test
+package export_test
 
 import (
 	"archive/zip"
@@ -101,7 +101,7 @@ func (s *town) copyFor(who, language string) map[string]string {
 }
 
 func (s *town) write(who, language string, to io.Writer, allowed func() error) error {
-	return archive.Archive{Who: person(who), Language: language, At: time.Unix(1e9, 0), Source: func(look func(*entity.View)) error {
+	return export.Archive{Who: person(who), Language: language, At: time.Unix(1e9, 0), Source: func(look func(*entity.View)) error {
 		if err := allowed(); err != nil {
 			return err
 		}
@@ -273,8 +273,8 @@ func TestTheManifestIsRight(t *testing.T) {
 	if err := json.Unmarshal([]byte(files["manifest.json"]), &manifest); err != nil {
 		t.Fatal(err)
 	}
-	if manifest.Format != archive.Format || len(manifest.Files) != len(files)-1 {
-		t.Errorf("the manifest has the format %d and %d files, want %d and %d", manifest.Format, len(manifest.Files), archive.Format, len(files)-1)
+	if manifest.Format != export.Format || len(manifest.Files) != len(files)-1 {
+		t.Errorf("the manifest has the format %d and %d files, want %d and %d", manifest.Format, len(manifest.Files), export.Format, len(files)-1)
 	}
 	for _, f := range manifest.Files {
 		if sum := sha256.Sum256([]byte(files[f.Path])); f.SHA256 != hex.EncodeToString(sum[:]) || f.Bytes != len(files[f.Path]) {

@@ -1,4 +1,4 @@
-package archive_test
+package export_test
 
 import (
 	"bytes"
@@ -55,7 +55,7 @@ func TestACopyDoesNotHideDamageToWhatATribeSaysAboutItself(t *testing.T) {
 func (s *town) wantDamage(text string) {
 	s.t.Helper()
 	policy, _ := entity.Profile("dev")
-	err := archive.Archive{Who: person("ann"), Language: "en", Source: func(look func(*entity.View)) error {
+	err := export.Archive{Who: person("ann"), Language: "en", Source: func(look func(*entity.View)) error {
 		if out := s.reg.Look(badBlock{s.Rows(), text}, person("ann"), entity.Turn{Now: s.Now(), Policy: &policy}, look); out.Err != nil {
 			return out.Err
 		}

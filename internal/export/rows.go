@@ -1,4 +1,4 @@
-package archive
+package export
 
 import (
 	"encoding/json"
@@ -51,7 +51,7 @@ func (w *writer) rows(b *book, ref entity.Ref) error {
 // begin begins the section of a table.
 func (b *book) begin(r entity.ExportedRow) {
 	b.endSection()
-	title := capital(b.w.say(policies.TitleOf(r.Place)))
+	title := capital(b.w.say(legal.TitleOf(r.Place)))
 	s := section{title: title, reason: b.w.say("Stored") + " " + b.w.say(r.Purpose), anchor: r.Table, page: b.page}
 	if !slices.ContainsFunc(b.sections, func(other section) bool { return other.anchor == s.anchor }) {
 		b.sections = append(b.sections, s)

@@ -1,4 +1,4 @@
-package archive
+package export
 
 import (
 	"os"
@@ -52,7 +52,7 @@ func TestEachWordIsTranslated(t *testing.T) {
 		}
 	}
 	for _, language := range Languages[1:] {
-		say := policies.Words(language)
+		say := legal.Words(language)
 		for english := range words {
 			if !strings.HasSuffix(english, "unspecified") && say(english) == english {
 				t.Errorf("internal/legal/words/%s.txt needs a line: %s = …", language, english)

@@ -1,4 +1,4 @@
-// Package policies has the texts that people accept before they use a server. Kith's own text is
+// Package legal has the texts that people accept before they use a server. Kith's own text is
 // in the folder kith. An operator can have a folder of their own for each tenant; both have the
 // same form:
 //
@@ -10,7 +10,7 @@
 //
 // In a text, the line {{stored}} stands for the list of what the server stores about people. It is
 // made from the declarations of the tables, so it is always complete.
-package policies
+package legal
 
 import (
 	"embed"

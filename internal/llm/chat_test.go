@@ -1,4 +1,4 @@
-package models_test
+package llm_test
 
 import (
 	"context"
@@ -30,7 +30,7 @@ const (
 
 // connect returns a client of a stand-in. When the test ends, the server waits for its handlers: so each test also
 // checks that the client has hung up.
-func connect(t *testing.T, s *standin.Server, l models.Limits) *models.Client {
+func connect(t *testing.T, s *fake.Server, l llm.Limits) *llm.Client {
 	t.Helper()
 	s.Key = key
 	server := httptest.NewServer(s)
@@ -39,7 +39,7 @@ func connect(t *testing.T, s *standin.Server, l models.Limits) *models.Client {
 	if err := os.WriteFile(file, []byte(key+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c, err := models.New(models.Endpoint{URL: server.URL + "/" + secret + "/v1/", Model: "m", KeyFile: file}, l)
+	c, err := llm.New(llm.Endpoint{URL: server.URL + "/" + secret + "/v1/", Model: "m", KeyFile: file}, l)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,15 +47,15 @@ func connect(t *testing.T, s *standin.Server, l models.Limits) *models.Client {
 	return c
 }
 
-func scripted(h http.HandlerFunc) *standin.Server {
-	return &standin.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool { h(w, r); return true }}
+func scripted(h http.HandlerFunc) *fake.Server {
+	return &fake.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool { h(w, r); return true }}
 }
 
-func question(text string) models.Request {
-	return models.Request{Messages: []models.Message{{Role: "user", Content: text}}}
+func question(text string) llm.Request {
+	return llm.Request{Messages: []llm.Message{{Role: "user", Content: text}}}
 }
 
-func chat(t *testing.T, c *models.Client, req models.Request) (string, models.Result, error) {
+func chat(t *testing.T, c *llm.Client, req llm.Request) (string, llm.Result, error) {
 	var text strings.Builder
 	r, err := c.Chat(t.Context(), req, func(piece string) error {
 		if piece == "" || !utf8.ValidString(piece) {
@@ -110,7 +110,7 @@ func hangsUp(after http.HandlerFunc) http.HandlerFunc {
 // sameError compares errors, and checks that nothing of the provider is in them.
 func sameError(t *testing.T, got, want error) {
 	t.Helper()
-	var f, wanted *models.Failure
+	var f, wanted *llm.Failure
 	if errors.As(want, &wanted) && errors.As(got, &f) {
 		if f.Status != wanted.Status || f.Passing != wanted.Passing || f.RetryAfter != wanted.RetryAfter {
 			t.Errorf("failure = %#v, want %#v", f, wanted)
@@ -125,24 +125,24 @@ func sameError(t *testing.T, got, want error) {
 
 func TestServersThatMisbehave(t *testing.T) {
 	const jsonType, complaint = "application/json", `{"error":{"message":"` + secret + key + `"}}`
-	brokenOff, malformed := &models.Failure{Status: 200, Passing: true}, &models.Failure{Status: 200}
+	brokenOff, malformed := &llm.Failure{Status: 200, Passing: true}, &llm.Failure{Status: 200}
 	cases := []struct {
 		name   string
 		server http.HandlerFunc
 		text   string
 		err    error
 	}{
-		{"never stops", streams("", piece("aé")), strings.Repeat("aé", 33) + "a", models.ErrTooLarge},
-		{"the limit is inside a character", streams("", piece("世")), strings.Repeat("世", 33), models.ErrTooLarge},
+		{"never stops", streams("", piece("aé")), strings.Repeat("aé", 33) + "a", llm.ErrTooLarge},
+		{"the limit is inside a character", streams("", piece("世")), strings.Repeat("世", 33), llm.ErrTooLarge},
 		{"exactly the limit", streams(piece(strings.Repeat("a", 100)) + done), strings.Repeat("a", 100), nil},
-		{"never stops thinking", streams("", `data: {"choices":[{"delta":{"reasoning_content":"hm"}}]}`+"\n\n"), "", models.ErrTooLarge},
-		{"never stops calling", streams("", `data: {"choices":[{"delta":{"tool_calls":[{}]}}]}`+"\n\n"), "", models.ErrTooLarge},
-		{"endless arguments", streams("", `data: {"choices":[{"delta":{"tool_calls":[{"index":0,"function":{"arguments":"a"}}]}}]}`+"\n\n"), "", models.ErrTooLarge},
-		{"no header", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }, "", models.ErrSilent},
-		{"falls silent", streams(piece("a"), ""), "a", models.ErrSilent},
-		{"only comments", streams(piece("a"), ": ping\n\n"), "a", models.ErrSilent},
-		{"only empty pieces", streams(piece("a"), piece("")), "a", models.ErrSilent},
-		{"the same call for ever", streams("", `data: {"choices":[{"delta":{"tool_calls":[{"index":0,"id":"a"}]}}]}`+"\n\n"), "", models.ErrSilent},
+		{"never stops thinking", streams("", `data: {"choices":[{"delta":{"reasoning_content":"hm"}}]}`+"\n\n"), "", llm.ErrTooLarge},
+		{"never stops calling", streams("", `data: {"choices":[{"delta":{"tool_calls":[{}]}}]}`+"\n\n"), "", llm.ErrTooLarge},
+		{"endless arguments", streams("", `data: {"choices":[{"delta":{"tool_calls":[{"index":0,"function":{"arguments":"a"}}]}}]}`+"\n\n"), "", llm.ErrTooLarge},
+		{"no header", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }, "", llm.ErrSilent},
+		{"falls silent", streams(piece("a"), ""), "a", llm.ErrSilent},
+		{"only comments", streams(piece("a"), ": ping\n\n"), "a", llm.ErrSilent},
+		{"only empty pieces", streams(piece("a"), piece("")), "a", llm.ErrSilent},
+		{"the same call for ever", streams("", `data: {"choices":[{"delta":{"tool_calls":[{"index":0,"id":"a"}]}}]}`+"\n\n"), "", llm.ErrSilent},
 		{"stays after the last piece", streams(piece("a")+finished, ""), "a", nil},
 		{"stays after the end", streams(piece("a")+done, ""), "a", nil},
 		{"no DONE", streams(piece("a") + finished), "a", nil},
@@ -157,18 +157,18 @@ func TestServersThatMisbehave(t *testing.T) {
 		{"an error in the stream", streams(piece("a") + "data: " + complaint + "\n\n" + done), "a", brokenOff},
 		{"ends in the middle", streams(piece("a")), "a", brokenOff},
 		{"cut in a line", hangsUp(streams(piece("a") + `data: {"choi`)), "a", brokenOff},
-		{"cut before the header", hangsUp(func(http.ResponseWriter, *http.Request) {}), "", &models.Failure{Passing: true}},
+		{"cut before the header", hangsUp(func(http.ResponseWriter, *http.Request) {}), "", &llm.Failure{Passing: true}},
 
 		{"an emoji in two halves", streams(piece(`a\ud83d`) + piece("") + piece(`\ude00b`) + done), "a😀b", nil},
 		{"an emoji in four bytes", streams(piece("a\xf0") + piece("\x9f") + piece("\x98") + piece("\x80b") + done), "a😀b", nil},
 		{"halves that stay alone", streams(piece(`\ud83da\ude00\ud83d`) + piece(`\ud83d\ude00`) + piece("\xf0\x9f") + piece("b") + done), "�a��😀�b", nil},
 		{"half an emoji at the end", streams(piece(`a\ud83d`) + done), "a�", nil},
 
-		{"401", answers(401, jsonType, complaint), "", &models.Failure{Status: 401}},
-		{"429", answers(429, jsonType, complaint, "Retry-After", "7"), "", &models.Failure{Status: 429, Passing: true, RetryAfter: 7 * time.Second}},
-		{"429 for ever", answers(429, jsonType, complaint, "Retry-After", "99999999999"), "", &models.Failure{Status: 429, Passing: true, RetryAfter: time.Hour}},
-		{"500", answers(500, "text/html", secret), "", &models.Failure{Status: 500, Passing: true}},
-		{"a redirect", answers(307, "text/html", secret, "Location", "/v1/chat/completions"), "", &models.Failure{Status: 307}},
+		{"401", answers(401, jsonType, complaint), "", &llm.Failure{Status: 401}},
+		{"429", answers(429, jsonType, complaint, "Retry-After", "7"), "", &llm.Failure{Status: 429, Passing: true, RetryAfter: 7 * time.Second}},
+		{"429 for ever", answers(429, jsonType, complaint, "Retry-After", "99999999999"), "", &llm.Failure{Status: 429, Passing: true, RetryAfter: time.Hour}},
+		{"500", answers(500, "text/html", secret), "", &llm.Failure{Status: 500, Passing: true}},
+		{"a redirect", answers(307, "text/html", secret, "Location", "/v1/chat/completions"), "", &llm.Failure{Status: 307}},
 		{"a page of HTML", answers(200, "text/html", "<h1>"+secret), "", malformed},
 		{"HTML that says it is JSON", answers(200, jsonType, "<h1>"+secret), "", malformed},
 		{"JSON without an answer", answers(200, jsonType, "{}"), "", malformed},
@@ -177,8 +177,8 @@ func TestServersThatMisbehave(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			l := models.Limits{Bytes: 100, Total: time.Minute}
-			if c.err == models.ErrSilent || strings.HasPrefix(c.name, "stays") {
+			l := llm.Limits{Bytes: 100, Total: time.Minute}
+			if c.err == llm.ErrSilent || strings.HasPrefix(c.name, "stays") {
 				l.Silence = time.Second
 				t.Parallel()
 			}
@@ -203,21 +203,21 @@ func TestALineOfAGigabyteIsNotRead(t *testing.T) {
 		for err := error(nil); err == nil && sent.Add(1<<16) < 1<<30; {
 			_, err = io.WriteString(w, strings.Repeat("x", 1<<16))
 		}
-	}), models.Limits{})
+	}), llm.Limits{})
 	_, _, err := chat(t, c, question("hello"))
-	sameError(t, err, &models.Failure{Status: 200})
+	sameError(t, err, &llm.Failure{Status: 200})
 }
 
 func TestAnAnswerThatDripsEndsInTime(t *testing.T) {
-	text, r, err := chat(t, connect(t, &standin.Server{Pace: time.Millisecond}, models.Limits{Total: time.Second}), question("never stop"))
-	if sameError(t, err, models.ErrTooLong); !strings.HasPrefix(text, standin.Preface+" 1 2") || r.CompletionTokens == 0 || r.PromptTokens == 0 {
+	text, r, err := chat(t, connect(t, &fake.Server{Pace: time.Millisecond}, llm.Limits{Total: time.Second}), question("never stop"))
+	if sameError(t, err, llm.ErrTooLong); !strings.HasPrefix(text, fake.Preface+" 1 2") || r.CompletionTokens == 0 || r.PromptTokens == 0 {
 		t.Errorf("text = %.50q, result = %+v, want the beginning and estimated tokens", text, r)
 	}
 }
 
 func TestASlowReaderIsNotASilentModel(t *testing.T) {
 	const silence = 500 * time.Millisecond
-	c, first := connect(t, &standin.Server{Pace: time.Millisecond}, models.Limits{Silence: silence}), true
+	c, first := connect(t, &fake.Server{Pace: time.Millisecond}, llm.Limits{Silence: silence}), true
 	_, err := c.Chat(t.Context(), question("count to 3"), func(string) error {
 		if first {
 			first = false
@@ -229,7 +229,7 @@ func TestASlowReaderIsNotASilentModel(t *testing.T) {
 }
 
 func TestTheCallerCanEndAnAnswer(t *testing.T) {
-	c, enough := connect(t, standin.New(), models.Limits{}), errors.New("enough")
+	c, enough := connect(t, fake.New(), llm.Limits{}), errors.New("enough")
 	_, err := c.Chat(t.Context(), question("never stop"), func(string) error { return enough })
 	sameError(t, err, enough)
 	ctx, cancel := context.WithCancelCause(t.Context())
@@ -241,16 +241,16 @@ func TestTheCallerCanEndAnAnswer(t *testing.T) {
 }
 
 func TestOnlyTheRequestAndTheKeyLeave(t *testing.T) {
-	s := standin.New()
-	req := models.Request{MaxTokens: 50, Messages: []models.Message{
+	s := fake.New()
+	req := llm.Request{MaxTokens: 50, Messages: []llm.Message{
 		{Role: "user", Content: `{"source":1,"from":"Ann","text":"The ferry leaves at nine"}` + "\n" + `{"source":2,"from":"Bob","text":"Bring tea"}`},
 		{Role: "user", Content: "When is the ferry?"},
 	}}
-	text, r, err := chat(t, connect(t, s, models.Limits{}), req)
-	if want := standin.Preface + " This is closest to your question:\n\nAnn: “The ferry leaves at nine” [1]"; text != want || err != nil {
+	text, r, err := chat(t, connect(t, s, llm.Limits{}), req)
+	if want := fake.Preface + " This is closest to your question:\n\nAnn: “The ferry leaves at nine” [1]"; text != want || err != nil {
 		t.Errorf("answer = %q, %v, want %q", text, err, want)
 	}
-	if want := (models.Result{Finish: "stop", PromptTokens: 11, CompletionTokens: 19}); !reflect.DeepEqual(r, want) {
+	if want := (llm.Result{Finish: "stop", PromptTokens: 11, CompletionTokens: 19}); !reflect.DeepEqual(r, want) {
 		t.Errorf("result = %+v, want %+v", r, want)
 	}
 	left := s.Requests()[0]
@@ -266,8 +266,8 @@ func TestOnlyTheRequestAndTheKeyLeave(t *testing.T) {
 
 func TestCallsOfToolsArePutTogether(t *testing.T) {
 	req := question(`weather {"city":"Tromsø","days":2} and clock {"zone":"😀"}`)
-	req.Tools = []models.Tool{{Function: models.Function{Name: "weather"}}, {Function: models.Function{Name: "clock"}}, {Function: models.Function{Name: "other"}}}
-	_, r, err := chat(t, connect(t, standin.New(), models.Limits{}), req)
+	req.Tools = []llm.Tool{{Function: llm.Function{Name: "weather"}}, {Function: llm.Function{Name: "clock"}}, {Function: llm.Function{Name: "other"}}}
+	_, r, err := chat(t, connect(t, fake.New(), llm.Limits{}), req)
 	want := `tool_calls [{call_1_0 function {weather {"city":"Tromsø","days":2}}} {call_1_1 function {clock {"zone":"😀"}}}] <nil>`
 	if got := fmt.Sprint(r.Finish, " ", r.ToolCalls, err); got != want {
 		t.Errorf("result = %s, want %s", got, want)
@@ -278,7 +278,7 @@ func TestAThousandAnswersStreamAtOnce(t *testing.T) {
 	const streams = 1000
 	var arrived atomic.Int32
 	all := make(chan struct{})
-	c := connect(t, &standin.Server{Forgetful: true, Script: func(_ int, _ http.ResponseWriter, r *http.Request) bool {
+	c := connect(t, &fake.Server{Forgetful: true, Script: func(_ int, _ http.ResponseWriter, r *http.Request) bool {
 		if arrived.Add(1) == streams {
 			close(all)
 		}
@@ -287,7 +287,7 @@ func TestAThousandAnswersStreamAtOnce(t *testing.T) {
 		case <-r.Context().Done():
 		}
 		return false
-	}}, models.Limits{})
+	}}, llm.Limits{})
 	var wg sync.WaitGroup
 	for i := range streams {
 		wg.Go(func() {
@@ -305,7 +305,7 @@ func TestAModelReadsNoLettersThatPeopleAndRulesCannotSee(t *testing.T) {
 	c := connect(t, scripted(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body) // A part fails the test.
 		bodies <- string(body)
-	}), models.Limits{})
+	}), llm.Limits{})
 	req := question("he\U000E0062\U000E0061\U000E0064\U000E0100llo ❤️ \\udb40\\udc62")
 	req.ResponseFormat = json.RawMessage(`{"title":"fo\uDB40\udc62rm"}`)
 	_, _, _ = chat(t, c, req) // The server gives no answer.

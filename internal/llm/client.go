@@ -1,4 +1,4 @@
-// Package models is the client for servers that speak the OpenAI API: chat, embeddings, moderations and
+// Package llm is the client for servers that speak the OpenAI API: chat, embeddings, moderations and
 // transcriptions.
 //
 // The operator chooses the server, so it may be on a private network, but nothing that it sends is trusted. Every
@@ -7,7 +7,7 @@
 //
 // The client is written by hand. Those of the providers decode each piece by itself, which turns an emoji that is
 // split over two pieces into two question marks, and they count a comment that keeps the connection alive as progress.
-package models
+package llm
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package models_test
+package llm_test
 
 import (
 	"net/http"
@@ -14,18 +14,18 @@ import (
 )
 
 func TestEmbeddingsVerdictsAndTranscripts(t *testing.T) {
-	s := standin.New()
-	c := connect(t, s, models.Limits{})
-	e, err := c.Embed(t.Context(), models.EmbedRequest{Model: "other", Texts: []string{"red boat", "green tea", "boat, red"}, Dimensions: 16})
+	s := fake.New()
+	c := connect(t, s, llm.Limits{})
+	e, err := c.Embed(t.Context(), llm.EmbedRequest{Model: "other", Texts: []string{"red boat", "green tea", "boat, red"}, Dimensions: 16})
 	if err != nil || len(e.Vectors[1]) != 16 || e.Tokens != 6 || !slices.Equal(e.Vectors[0], e.Vectors[2]) || slices.Equal(e.Vectors[0], e.Vectors[1]) {
 		t.Errorf("embeddings = %v, %v, want the first and the last alike", e, err)
 	}
 	for text, want := range map[string]bool{"hello": false, "flag:violence": true} {
-		if m, err := c.Moderate(t.Context(), models.ModerateRequest{Text: text}); err != nil || m.Flagged != want || m.Categories["violence"] != want || m.Categories["hate"] {
+		if m, err := c.Moderate(t.Context(), llm.ModerateRequest{Text: text}); err != nil || m.Flagged != want || m.Categories["violence"] != want || m.Categories["hate"] {
 			t.Errorf("verdict on %q = %v, %v, want flagged: %v", text, m, err, want)
 		}
 	}
-	text, err := c.Transcribe(t.Context(), models.Audio{Data: make([]byte, 70_000), Name: "voice.ogg", Type: "audio/ogg", Language: "ru"})
+	text, err := c.Transcribe(t.Context(), llm.Audio{Data: make([]byte, 70_000), Name: "voice.ogg", Type: "audio/ogg", Language: "ru"})
 	if err != nil || !strings.Contains(text, "70000 bytes") {
 		t.Errorf("transcript = %q, %v, want one of 70000 bytes", text, err)
 	}
@@ -37,7 +37,7 @@ func TestEmbeddingsVerdictsAndTranscripts(t *testing.T) {
 }
 
 func TestAReplyWithoutWhatWasAskedForIsAFailure(t *testing.T) {
-	malformed := &models.Failure{Status: 200}
+	malformed := &llm.Failure{Status: 200}
 	for name, c := range map[string]struct {
 		server http.HandlerFunc
 		err    error
@@ -48,29 +48,29 @@ func TestAReplyWithoutWhatWasAskedForIsAFailure(t *testing.T) {
 		"beyond":     {answers(200, "application/json", `{"data":[{"index":0,"embedding":[1]},{"index":2,"embedding":[1]}]}`), malformed},
 		"HTML":       {answers(200, "text/html", "<h1>"+secret), malformed},
 		"endless":    {streams(`{"text":"`, strings.Repeat("x", 1<<16)), malformed},
-		"cut":        {hangsUp(streams(`{"text":"`)), &models.Failure{Status: 200, Passing: true}},
-		"503":        {answers(503, "text/html", secret), &models.Failure{Status: 503, Passing: true}},
+		"cut":        {hangsUp(streams(`{"text":"`)), &llm.Failure{Status: 200, Passing: true}},
+		"503":        {answers(503, "text/html", secret), &llm.Failure{Status: 503, Passing: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			client := connect(t, scripted(c.server), models.Limits{})
-			_, err := client.Embed(t.Context(), models.EmbedRequest{Texts: []string{"a", "b"}})
+			client := connect(t, scripted(c.server), llm.Limits{})
+			_, err := client.Embed(t.Context(), llm.EmbedRequest{Texts: []string{"a", "b"}})
 			sameError(t, err, c.err)
-			_, err = client.Moderate(t.Context(), models.ModerateRequest{Text: "a"})
+			_, err = client.Moderate(t.Context(), llm.ModerateRequest{Text: "a"})
 			sameError(t, err, c.err)
-			_, err = client.Transcribe(t.Context(), models.Audio{Data: []byte("a")})
+			_, err = client.Transcribe(t.Context(), llm.Audio{Data: []byte("a")})
 			sameError(t, err, c.err)
 		})
 	}
 }
 
 func TestWholeRepliesHaveLimits(t *testing.T) {
-	c := connect(t, scripted(streams("{", "")), models.Limits{Silence: 50 * time.Millisecond, Total: 50 * time.Millisecond})
-	_, err := c.Moderate(t.Context(), models.ModerateRequest{Text: "a"})
-	sameError(t, err, models.ErrSilent)
-	_, err = c.Transcribe(t.Context(), models.Audio{})
-	sameError(t, err, models.ErrTooLong)
-	text, err := connect(t, standin.New(), models.Limits{Bytes: 4}).Transcribe(t.Context(), models.Audio{})
-	if sameError(t, err, models.ErrTooLarge); text != "I am" {
+	c := connect(t, scripted(streams("{", "")), llm.Limits{Silence: 50 * time.Millisecond, Total: 50 * time.Millisecond})
+	_, err := c.Moderate(t.Context(), llm.ModerateRequest{Text: "a"})
+	sameError(t, err, llm.ErrSilent)
+	_, err = c.Transcribe(t.Context(), llm.Audio{})
+	sameError(t, err, llm.ErrTooLong)
+	text, err := connect(t, fake.New(), llm.Limits{Bytes: 4}).Transcribe(t.Context(), llm.Audio{})
+	if sameError(t, err, llm.ErrTooLarge); text != "I am" {
 		t.Errorf("transcript = %q, want its first four bytes", text)
 	}
 }
@@ -84,11 +84,11 @@ func TestAnEndpointIsChecked(t *testing.T) {
 		return path
 	}
 	const url = "https://example.com/v1"
-	for _, e := range []models.Endpoint{
+	for _, e := range []llm.Endpoint{
 		{}, {URL: "example.com/v1"}, {URL: "ftp://example.com"}, {URL: "https://me:" + key + "@example.com/v1"}, {URL: url + "?key=" + key},
 		{URL: url, KeyFile: "/nowhere"}, {URL: url, KeyFile: file(key, 0o644)}, {URL: url, KeyFile: file("", 0o600)}, {URL: url, KeyFile: file(key+"\nX: y", 0o600)},
 	} {
-		if _, err := models.New(e, models.Limits{}); err == nil || strings.Contains(err.Error(), key) {
+		if _, err := llm.New(e, llm.Limits{}); err == nil || strings.Contains(err.Error(), key) {
 			t.Errorf("New(%+v) = %v, want an error without the key", e, err)
 		}
 	}

@@ -1,4 +1,4 @@
-package node
+package server
 
 import (
 	"cmp"
@@ -26,9 +26,9 @@ func (n *Node) openDesk() error {
 
 // setAccounts gives the Desk the settings and the keys of the tenants that have had accounts since the
 // start.
-func (n *Node) setAccounts(config settings.Config) error {
+func (n *Node) setAccounts(cfg config.Config) error {
 	var errs []error
-	for name, t := range config.Tenants {
+	for name, t := range cfg.Tenants {
 		number, served := n.Host.Tenant(name)
 		if !served || !n.Config.HasAccounts(name) {
 			continue
@@ -37,7 +37,7 @@ func (n *Node) setAccounts(config settings.Config) error {
 		maps, unread := signin.ReadNetworkMaps(t.SignIn.NetworkMaps)
 		if errs = append(errs, err, unread); err == nil && unread == nil {
 			n.Desk.Set(signin.Tenant{Config: t.SignIn, Name: name, Number: number, Policy: n.Host.Policy(number), Audience: t.Audience, Key: key, Maps: maps, Page: n.SignInURL})
-			n.inForce.change(name, func(is *settings.Tenant) { is.SignIn = t.SignIn })
+			n.inForce.change(name, func(is *config.Tenant) { is.SignIn = t.SignIn })
 		}
 	}
 	return errors.Join(errs...)

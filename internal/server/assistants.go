@@ -1,4 +1,4 @@
-package node
+package server
 
 import (
 	"slices"
@@ -12,11 +12,11 @@ import (
 
 // openAssistants prepares the answering of questions. It begins with Serve.
 func (n *Node) openAssistants(registry *entity.Registry) (err error) {
-	tenants := map[string]review.Config{}
+	tenants := map[string]moderation.Config{}
 	for name, t := range n.Config.Tenants {
 		tenants[name] = t.Review
 	}
-	n.assist, err = assist.New(assist.Deps{
+	n.assist, err = assistants.New(assistants.Deps{
 		Registry: registry, Secret: n.DB.Secret(), Assistants: n.Config.Assistants, Tenants: tenants, Log: n.Log, Metrics: n.Metrics,
 		Reviewers: n.reviewersOf,
 	})

@@ -1,4 +1,4 @@
-package node
+package server
 
 import (
 	"context"
@@ -30,9 +30,9 @@ import (
 
 // Prepare lets an empty data folder join its cluster, or fetches the store for a node that is too far behind. It comes
 // before New, and waits for the other nodes until ctx ends.
-func Prepare(ctx context.Context, config settings.Config, log *slog.Logger) error {
+func Prepare(ctx context.Context, cfg config.Config, log *slog.Logger) error {
 	keepFilesPrivate()
-	return cluster.Prepare(ctx, config.Cluster, config.ClusterFolders(), log)
+	return cluster.Prepare(ctx, cfg.Cluster, cfg.ClusterFolders(), log)
 }
 
 // newHost returns what runs the calls. It does nothing before it is opened.
@@ -82,8 +82,8 @@ func (n *Node) about(hub *session.Hub) cluster.About {
 }
 
 // hashOfSettings covers what a Step or a token depends on, the bucket for files, and whether the leader calls a webhook, a scanner or push services.
-func hashOfSettings(config settings.Config) string {
-	flat, hash := settings.Flat(config), sha256.New()
+func hashOfSettings(cfg config.Config) string {
+	flat, hash := config.Flat(cfg), sha256.New()
 	for _, key := range slices.Sorted(maps.Keys(flat)) {
 		parts := strings.Split(key, ".")
 		if parts[0] == "assistants" || parts[0] == "tenants" && slices.Contains([]string{"profile", "policy", "accounts", "audience", "keys"}, parts[2]) {
@@ -93,7 +93,7 @@ func hashOfSettings(config settings.Config) string {
 			fmt.Fprintln(hash, key, fmt.Sprint(flat[key]) != "") // Addresses and paths may differ between machines.
 		}
 	}
-	fmt.Fprintln(hash, config.Files.S3.Bucket)
+	fmt.Fprintln(hash, cfg.Files.S3.Bucket)
 	return fmt.Sprintf("%x", hash.Sum(nil)[:4])
 }
 
@@ -248,14 +248,14 @@ type here struct{ *cluster.Node }
 func (h here) Submit(c *entity.Call, done func(entity.Result)) { h.SubmitHere(c, done) }
 
 // Recover makes the data folder of a stopped node a cluster of one, if agree returns nil.
-func Recover(config settings.Config, log *slog.Logger, agree func(cluster.Recovery) error) error {
+func Recover(cfg config.Config, log *slog.Logger, agree func(cluster.Recovery) error) error {
 	keepFilesPrivate()
-	if is, _ := storage.IsStore(config.ClusterFolders().Store); !is { // Opening would create one.
-		return fmt.Errorf("%s has no store; name the data folder of the node that is left", config.DataDir)
+	if is, _ := storage.IsStore(cfg.ClusterFolders().Store); !is { // Opening would create one.
+		return fmt.Errorf("%s has no store; name the data folder of the node that is left", cfg.DataDir)
 	}
-	db, err := config.OpenStore(log)
+	db, err := cfg.OpenStore(log)
 	if err != nil {
 		return err
 	}
-	return errors.Join(cluster.Recover(context.Background(), config.Cluster, config.ClusterFolders(), db, log, agree), db.Close())
+	return errors.Join(cluster.Recover(context.Background(), cfg.Cluster, cfg.ClusterFolders(), db, log, agree), db.Close())
 }

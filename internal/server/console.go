@@ -1,4 +1,4 @@
-package node
+package server
 
 import (
 	"cmp"
@@ -66,8 +66,8 @@ func (n *Node) settings() (all []console.Setting) {
 	for name, t := range n.Config.Tenants {
 		profiles = append(profiles, "tenants."+name+".profile="+t.Profile)
 	}
-	plain, _ := settings.Load(settings.Flags{Set: profiles}, nil) // It has only profiles that the server has accepted.
-	started, read, defaults := settings.Flat(n.Config), settings.Flat(latest), settings.Flat(plain)
+	plain, _ := config.Load(config.Flags{Set: profiles}, nil) // It has only profiles that the server has accepted.
+	started, read, defaults := config.Flat(n.Config), config.Flat(latest), config.Flat(plain)
 	keys := slices.AppendSeq(slices.Collect(maps.Keys(started)), maps.Keys(read))
 	slices.Sort(keys)
 	for _, key := range slices.Compact(keys) {

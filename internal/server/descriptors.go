@@ -1,4 +1,4 @@
-package node
+package server
 
 import (
 	"fmt"
@@ -19,17 +19,17 @@ import (
 const spareFiles = 500
 
 // MostConnections returns the highest max_connections with which a server starts, under this process's limit of open files.
-func MostConnections(c settings.Config) (int, error) {
+func MostConnections(c config.Config) (int, error) {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		return 0, fmt.Errorf("read the limit of open files: %w", err)
 	}
-	return min(int(min(limit.Cur, 1<<30))-otherFiles(c), settings.MostConnections), nil
+	return min(int(min(limit.Cur, 1<<30))-otherFiles(c), config.MostConnections), nil
 }
 
 // otherFiles returns how many file descriptors everything except the sockets may need, so
 // that connections of clients can never use these.
-func otherFiles(c settings.Config) (n int) {
+func otherFiles(c config.Config) (n int) {
 	for name, t := range c.Tenants {
 		n += c.Translating(name).Connections()
 		if c.HasAccounts(name) {
@@ -46,7 +46,7 @@ func otherFiles(c settings.Config) (n int) {
 }
 
 // depotFiles returns how many file descriptors the depot may need.
-func depotFiles(c settings.Config) (n int) {
+func depotFiles(c config.Config) (n int) {
 	for _, t := range c.Tenants {
 		if t.Scanner.URL != "" {
 			n += files.MaxScans

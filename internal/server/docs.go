@@ -1,4 +1,4 @@
-package node
+package server
 
 import (
 	"kith/actors/entity"
@@ -8,14 +8,14 @@ import (
 )
 
 // docsOf returns the documentation of a server with this configuration, or nil if it is turned off.
-func docsOf(c settings.Config, registry *entity.Registry) httpapi.Docs {
+func docsOf(c config.Config, registry *entity.Registry) httpapi.Docs {
 	if !c.Docs {
 		return nil
 	}
 	server := docs.Server{Registry: registry, Development: c.PublicDoor() == "" && len(c.TrustedProxies) == 0}
 	for _, t := range c.Tenants {
 		server.Policies = append(server.Policies, &t.Policy)
-		server.Development = server.Development && t.Policy.Name == settings.DemoProfile
+		server.Development = server.Development && t.Policy.Name == config.DemoProfile
 	}
 	return docs.Files(server)
 }

@@ -1,4 +1,4 @@
-package node
+package server
 
 import (
 	"cmp"
@@ -48,8 +48,8 @@ const (
 
 // write writes the copy of everything about a person. It calls allowed for each page.
 func (n *Node) write(to io.Writer, who entity.Caller, language string, allowed func(v *entity.View) error) error {
-	if !slices.Contains(archive.Languages, language) {
-		language = archive.Languages[0]
+	if !slices.Contains(export.Languages, language) {
+		language = export.Languages[0]
 	}
 	source := func(look func(v *entity.View)) error {
 		var refused error
@@ -65,15 +65,15 @@ func (n *Node) write(to io.Writer, who entity.Caller, language string, allowed f
 		}, isBusy)
 		return cmp.Or(err, refused)
 	}
-	fetch := func(place *pb.FilePlace) (*archive.Fetched, error) {
+	fetch := func(place *pb.FilePlace) (*export.Fetched, error) {
 		return n.fetchForCopy(who, place, func() error { return source(func(*entity.View) {}) })
 	}
-	return archive.Archive{Who: who, Language: language, At: n.Host.Now(), Source: source, Fetch: fetch}.Write(to)
+	return export.Archive{Who: who, Language: language, At: n.Host.Now(), Source: source, Fetch: fetch}.Write(to)
 }
 
 // fetchForCopy opens a file as a download does. It waits for a place among the transfers, but not for a store
 // that is down. allowed is called twice a second.
-func (n *Node) fetchForCopy(who entity.Caller, place *pb.FilePlace, allowed func() error) (fetched *archive.Fetched, err error) {
+func (n *Node) fetchForCopy(who entity.Caller, place *pb.FilePlace, allowed func() error) (fetched *export.Fetched, err error) {
 	err = n.patiently(func() error {
 		f, err := n.Depot.Find(who, place, files.Whole)
 		if err != nil {
@@ -81,12 +81,12 @@ func (n *Node) fetchForCopy(who entity.Caller, place *pb.FilePlace, allowed func
 		}
 		body, err := f.Open(0, f.Bytes, allowed)
 		if err == nil {
-			fetched = &archive.Fetched{ReadCloser: losable{body}, Kind: f.Kind, Mime: f.Mime, Name: f.Name}
+			fetched = &export.Fetched{ReadCloser: losable{body}, Kind: f.Kind, Mime: f.Mime, Name: f.Name}
 		}
 		return err
 	}, func(err error) bool { return isBusy(err) && n.Depot.Warning() == nil })
 	if errors.Is(err, files.ErrLost) {
-		err = archive.ErrLost
+		err = export.ErrLost
 	}
 	return fetched, err
 }
@@ -98,7 +98,7 @@ type losable struct{ io.ReadCloser }
 func (l losable) Read(b []byte) (int, error) {
 	n, err := l.ReadCloser.Read(b)
 	if errors.Is(err, files.ErrLost) {
-		err = archive.ErrLost
+		err = export.ErrLost
 	}
 	return n, err
 }

@@ -1,4 +1,4 @@
-package node
+package server
 
 import (
 	"log/slog"
@@ -12,7 +12,7 @@ import (
 var logLevel slog.LevelVar
 
 // NewLog returns the logger that the configuration asks for, on standard error.
-func NewLog(c settings.Log) *slog.Logger {
+func NewLog(c config.Log) *slog.Logger {
 	logLevel.Set(c.Level)
 	options := &slog.HandlerOptions{Level: &logLevel}
 	if c.Format == "json" {

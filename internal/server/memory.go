@@ -1,4 +1,4 @@
-package node
+package server
 
 import (
 	"io/fs"
@@ -20,8 +20,8 @@ func TuneMemory(getenv func(string) string, root fs.FS) {
 	if getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
 	}
-	if memory := settings.MemoryOf(root); getenv("GOMEMLIMIT") == "" && memory > 0 {
-		debug.SetMemoryLimit(memory / settings.GoShare)
+	if memory := config.MemoryOf(root); getenv("GOMEMLIMIT") == "" && memory > 0 {
+		debug.SetMemoryLimit(memory / config.GoShare)
 	}
 }
 

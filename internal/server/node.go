@@ -1,6 +1,6 @@
-// Package node is a running server. It opens the stores, puts the host and the parts of the gateway together, starts
+// Package server is a running server. It opens the stores, puts the host and the parts of the gateway together, starts
 // and stops them in order, and does what the operator asks: backups, erasures, reloads.
-package node
+package server
 
 import (
 	"cmp"
@@ -66,7 +66,7 @@ var Registry = sync.OnceValues(func() (*entity.Registry, error) {
 
 // A Node is a server with all of its parts. Its fields are set by New and Start, and only read afterwards.
 type Node struct {
-	Config  settings.Config // as it was at the start
+	Config  config.Config // as it was at the start
 	Log     *slog.Logger
 	Metrics *prometheus.Registry
 	brief   *prometheus.Registry // those of the process, the sockets, the host and the store
@@ -84,12 +84,12 @@ type Node struct {
 	translations *translate.Desk
 	Verifier     *auth.Verifier
 	certs        *certs.Source
-	requests     *limit.Requests // the budgets of users, over HTTP and WebSocket together
+	requests     *ratelimit.Requests // the budgets of users, over HTTP and WebSocket together
 
 	// Those who follow the journal.
 	Webhooks *webhooks.Worker
 	push     *push.Worker
-	assist   *assist.Worker
+	assist   *assistants.Worker
 
 	// What the operator talks to, and what it does for them.
 	InternalPort   net.Listener
@@ -117,27 +117,27 @@ type Node struct {
 	background sync.WaitGroup // goroutines that end with Draining
 
 	// Reloads.
-	Reread   func() (settings.Config, error) // reads the configuration again; may be set before Start
+	Reread   func() (config.Config, error) // reads the configuration again; may be set before Start
 	hangups  hangups
-	latest   settings.Config     // as it was read last; only used by reloads
+	latest   config.Config       // as it was read last; only used by reloads
 	keyFiles map[string]string   // the last KeyFileStates; likewise
 	pause    func(time.Duration) // linger, except in tests
 	inForce  inForce
 
 	// What the console says about the last reload.
-	shown        atomic.Pointer[settings.Config]
+	shown        atomic.Pointer[config.Config]
 	restartDue   atomic.Pointer[[]string]
 	ReloadFailed atomic.Bool
 }
 
 // New opens the store and creates all parts. Nothing listens yet.
-func New(config settings.Config, log *slog.Logger, clockRight bool) (n *Node, err error) {
+func New(cfg config.Config, log *slog.Logger, clockRight bool) (n *Node, err error) {
 	keepFilesPrivate()
 	log, logged := keeping(log)
 	n = &Node{
-		Config: config, Log: log, logged: logged, Metrics: prometheus.NewRegistry(), brief: prometheus.NewRegistry(),
+		Config: cfg, Log: log, logged: logged, Metrics: prometheus.NewRegistry(), brief: prometheus.NewRegistry(),
 		Draining: make(chan struct{}), Failed: make(chan error, 8), met: make(chan struct{}, 1),
-		Reread: func() (settings.Config, error) { return config, nil }, latest: config, inForce: inForce{config: config},
+		Reread: func() (config.Config, error) { return cfg, nil }, latest: cfg, inForce: inForce{cfg: cfg},
 	}
 	n.pause = n.linger
 	n.hangups.listen()             // First, because until then the signal would end the process.
@@ -147,7 +147,7 @@ func New(config settings.Config, log *slog.Logger, clockRight bool) (n *Node, er
 	if err != nil {
 		return nil, err
 	}
-	n.DB, err = config.OpenStore(log)
+	n.DB, err = cfg.OpenStore(log)
 	if err != nil {
 		return nil, err
 	}
@@ -158,16 +158,16 @@ func New(config settings.Config, log *slog.Logger, clockRight bool) (n *Node, er
 			err = errors.Join(err, opened.closeStores())
 		}
 	}()
-	tenants, hooks, err := config.Policies()
+	tenants, hooks, err := cfg.Policies()
 	if err != nil {
 		return nil, err
 	}
-	n.requests = limit.NewRequests()
+	n.requests = ratelimit.NewRequests()
 	// The hub comes before the host, which publishes events as soon as it runs: it delivers
 	// tells that were not delivered before the last stop.
 	hub, err := session.NewHub(session.Config{
 		Registry: registry, Version: Version, Log: n.Log, Metrics: n.Metrics,
-		Requests: n.requests, AuthTimeout: config.AuthTimeout(), Now: steady,
+		Requests: n.requests, AuthTimeout: cfg.AuthTimeout(), Now: steady,
 		After: func(d time.Duration, f func()) { time.AfterFunc(d, f) },
 	})
 	if err != nil {
@@ -178,7 +178,7 @@ func New(config settings.Config, log *slog.Logger, clockRight bool) (n *Node, er
 		return nil, err
 	}
 	n.Host = n.newHost(registry, hub)
-	n.BackupDir, err = config.BackupDir()
+	n.BackupDir, err = cfg.BackupDir()
 	if err = errors.Join(err, n.openDepot(registry), n.openIndex(), n.openPush(registry), n.openAssistants(registry)); err != nil {
 		return nil, err
 	}
@@ -198,8 +198,8 @@ func (n *Node) openHost(hub *session.Hub, tenants map[string]*entity.Policy, clo
 		Registry: registry, Listener: hub, Adviser: n.Erasures, Online: hub.Online, Guests: hub, Log: n.Log, Tenants: tenants,
 		Followers: n.followers(), Index: n.indexStore(),
 		Clock: n.Config.Clock, ClockRight: clockRight, ClockSpeed: n.Config.ClockSpeed,
-		MaxUnreleasedBytes: settings.UnreleasedBytes(settings.MemoryOf(os.DirFS("/"))),
-		MaxLoadedBytes:     settings.LoadedBytes(settings.MemoryOf(os.DirFS("/"))), Brief: registry.Brief, Restored: n.restoredAt(), TimersWait: true,
+		MaxUnreleasedBytes: config.UnreleasedBytes(config.MemoryOf(os.DirFS("/"))),
+		MaxLoadedBytes:     config.LoadedBytes(config.MemoryOf(os.DirFS("/"))), Brief: registry.Brief, Restored: n.restoredAt(), TimersWait: true,
 		Fatal: n.fatal,
 	})
 	if err != nil {
@@ -272,7 +272,7 @@ func (n *Node) wire(registry *entity.Registry, hub *session.Hub) error {
 	// Clients use the same token many times, over HTTP and WebSocket.
 	tokens := auth.NewCache(n.Verifier, auth.CacheTokens)
 	hub.Serve(backend{n.Host, n.Host.SubmitHere, n.Depot}, lasting{tokens, n.Host.Now})
-	proxies, err := limit.ParseProxies(n.Config.TrustedProxies)
+	proxies, err := ratelimit.ParseProxies(n.Config.TrustedProxies)
 	if err != nil {
 		return fmt.Errorf("the trusted proxies: %w", err)
 	}
@@ -351,7 +351,7 @@ func (n *Node) verifier() (*auth.Verifier, error) {
 
 // followers returns all followers of the journal, by name.
 func (n *Node) followers() map[string]host.Follower {
-	all := map[string]host.Follower{webhooks.Follower: n.Webhooks, push.Follower: n.push, assist.Follower: n.assist}
+	all := map[string]host.Follower{webhooks.Follower: n.Webhooks, push.Follower: n.push, assistants.Follower: n.assist}
 	for name, f := range n.Depot.Followers() {
 		all[name] = f
 	}

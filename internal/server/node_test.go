@@ -1,4 +1,4 @@
-package node
+package server
 
 import (
 	"log/slog"
@@ -11,7 +11,7 @@ import (
 // A process that runs out of descriptors loses every connection, so the sum of
 // all limits must fit.
 func TestTheDefaultsFitIntoTwentyThousandFiles(t *testing.T) {
-	c := settings.Default()
+	c := config.Default()
 	if n := c.MaxConnections + otherFiles(c); n > 20_000 {
 		t.Errorf("the defaults may need %d files", n)
 	}
@@ -23,7 +23,7 @@ func TestTheDefaultsFitIntoTwentyThousandFiles(t *testing.T) {
 }
 
 func TestConnectionsThatTheSystemDoesNotGrantAreRefusedAtStart(t *testing.T) {
-	c, err := settings.Load(settings.Flags{DataDir: t.TempDir(), Set: []string{"max_connections=1000000", "http.max_conns=1048576", "storage.min_free_bytes=0"}}, nil)
+	c, err := config.Load(config.Flags{DataDir: t.TempDir(), Set: []string{"max_connections=1000000", "http.max_conns=1048576", "storage.min_free_bytes=0"}}, nil)
 	must(t, err)
 	n, err := New(c, slog.New(slog.DiscardHandler), false)
 	if err == nil {

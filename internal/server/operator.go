@@ -1,4 +1,4 @@
-package node
+package server
 
 import (
 	"strings"
@@ -109,7 +109,7 @@ func (o Operator) Keys(req httpapi.KeysRequest) (all httpapi.Keys, err error) {
 
 func (o Operator) describeKey(req httpapi.KeysRequest) (*pb.ServerKey, error) {
 	key := &pb.ServerKey{Name: req.Create, Networks: req.From}
-	if _, err := limit.ParseProxies(req.From); err != nil {
+	if _, err := ratelimit.ParseProxies(req.From); err != nil {
 		return nil, entity.Errorf(entity.Invalid, "%s", err)
 	}
 	for _, name := range req.Scopes {

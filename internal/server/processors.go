@@ -1,4 +1,4 @@
-package node
+package server
 
 import (
 	"maps"
@@ -16,24 +16,24 @@ import (
 // inForce has the settings with which data is sent right now. After a reload these are neither those of the start nor those
 // of the file: some need a restart, and some may have failed.
 type inForce struct {
-	mu     sync.Mutex // guards config
-	config settings.Config
+	mu  sync.Mutex // guards config
+	cfg config.Config
 }
 
 // change notes new settings of a tenant.
-func (f *inForce) change(tenant string, change func(*settings.Tenant)) {
+func (f *inForce) change(tenant string, change func(*config.Tenant)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	t := f.config.Tenants[tenant]
+	t := f.cfg.Tenants[tenant]
 	change(&t)
-	f.config.Tenants = maps.Clone(f.config.Tenants)
-	f.config.Tenants[tenant] = t
+	f.cfg.Tenants = maps.Clone(f.cfg.Tenants)
+	f.cfg.Tenants[tenant] = t
 }
 
 // register returns the processors of a tenant.
 func (n *Node) register(tenant entity.Tenant) processors.Register {
 	n.inForce.mu.Lock()
-	c := n.inForce.config
+	c := n.inForce.cfg
 	n.inForce.mu.Unlock()
 	for name, t := range c.Tenants {
 		if number, _ := n.Host.Tenant(name); number == tenant {

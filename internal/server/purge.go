@@ -1,4 +1,4 @@
-package node
+package server
 
 import (
 	"context"
@@ -47,8 +47,8 @@ type purger struct {
 }
 
 // newPurger continues where the last server was. For a new or restored store the first period begins now.
-func newPurger(config settings.Config, db *storage.DB, beside func(context.Context, bool) error, log *slog.Logger) *purger {
-	p := &purger{db: db, beside: beside, every: config.Storage.PurgeEvery, path: filepath.Join(config.DataDir, datadir.PurgedFile), now: time.Now, log: log}
+func newPurger(cfg config.Config, db *storage.DB, beside func(context.Context, bool) error, log *slog.Logger) *purger {
+	p := &purger{db: db, beside: beside, every: cfg.Storage.PurgeEvery, path: filepath.Join(cfg.DataDir, datadir.PurgedFile), now: time.Now, log: log}
 	text, _ := keyfile.Read(p.path) // Then it is not known.
 	var incarnation uint64
 	if _, err := fmt.Sscan(string(text), &incarnation, &p.began, &p.took, &p.erased); err != nil || incarnation != db.Incarnation() {

@@ -1,4 +1,4 @@
-package node
+package server
 
 import (
 	"crypto/ed25519"
@@ -73,17 +73,17 @@ func (n *Node) reloads() {
 // it keeps its old value, and the others change.
 func (n *Node) Reload() {
 	n.ReloadFailed.Store(false)
-	config, err := n.Reread()
+	cfg, err := n.Reread()
 	if err != nil {
 		// The files in the last valid configuration are still read again, so that removed keys
 		// become invalid in any case.
 		for line := range strings.Lines(err.Error()) {
 			n.notReloaded("the configuration was not changed because it has an error", "error", strings.TrimSpace(line))
 		}
-		config = n.latest
+		cfg = n.latest
 	}
-	later := laterSettings(n.Config, config)
-	n.latest = n.keepTenants(config)
+	later := laterSettings(n.Config, cfg)
+	n.latest = n.keepTenants(cfg)
 	n.shown.Store(new(n.latest))
 	n.restartDue.Store(&later)
 	n.reloadKeys(n.latest)
@@ -106,19 +106,19 @@ func (n *Node) notReloaded(what string, details ...any) {
 // keepTenants returns a configuration in which tenants that were removed, or whose keys were,
 // are unchanged until a restart. The file may be half written, and with the server's own key
 // instead nobody could connect.
-func (n *Node) keepTenants(config settings.Config) settings.Config {
-	config.Tenants = maps.Clone(config.Tenants)
+func (n *Node) keepTenants(cfg config.Config) config.Config {
+	cfg.Tenants = maps.Clone(cfg.Tenants)
 	for name, was := range n.latest.Tenants {
-		now, there := config.Tenants[name]
+		now, there := cfg.Tenants[name]
 		if there && (now.Keys.Set() || !was.Keys.Set()) {
 			continue
 		}
 		if there {
 			n.Log.Warn("the keys of a tenant were removed from the configuration; that takes effect after a restart", "tenant", name)
 		}
-		config.Tenants[name] = was
+		cfg.Tenants[name] = was
 	}
-	return config
+	return cfg
 }
 
 const (
@@ -134,9 +134,9 @@ var errBeingWritten = errors.New("its files keep changing; send SIGHUP again whe
 
 // awaitKeys waits until no file with keys is being written, and returns the tenants whose
 // files still change. It does not wait if no file has changed since the last time.
-func (n *Node) awaitKeys(config settings.Config) (changing map[string]bool) {
+func (n *Node) awaitKeys(cfg config.Config) (changing map[string]bool) {
 	for range maxKeyRests {
-		now := config.KeyFileStates()
+		now := cfg.KeyFileStates()
 		changing = map[string]bool{}
 		for tenant, state := range now {
 			if state != n.keyFiles[tenant] {
@@ -152,12 +152,12 @@ func (n *Node) awaitKeys(config settings.Config) (changing map[string]bool) {
 }
 
 // reloadKeys reads the keys of every tenant.
-func (n *Node) reloadKeys(config settings.Config) {
-	changing := n.awaitKeys(config)
-	config.DataDir = n.Config.DataDir
+func (n *Node) reloadKeys(cfg config.Config) {
+	changing := n.awaitKeys(cfg)
+	cfg.DataDir = n.Config.DataDir
 	same := 0
 	for _, name := range slices.Sorted(maps.Keys(n.Config.Tenants)) {
-		tenant, err := n.authTenant(config, name)
+		tenant, err := n.authTenant(cfg, name)
 		if changing[name] {
 			err = errBeingWritten
 		}
@@ -181,29 +181,29 @@ func (n *Node) reloadKeys(config settings.Config) {
 }
 
 // authTenant returns the data that is needed to verify the tokens of a tenant.
-func (n *Node) authTenant(config settings.Config, name string) (auth.Tenant, error) {
+func (n *Node) authTenant(cfg config.Config, name string) (auth.Tenant, error) {
 	number, _ := n.Host.Tenant(name) // All tenants got one at the start.
-	keys, err := config.VerifierKeys(name)
+	keys, err := cfg.VerifierKeys(name)
 	if err == nil && n.Config.HasAccounts(name) {
 		var private ed25519.PrivateKey
-		if private, err = config.OwnKey(name); err == nil {
+		if private, err = cfg.OwnKey(name); err == nil {
 			keys = append(keys, auth.AccessKey(private))
 		}
 	}
-	return auth.Tenant{Name: name, Number: number, Audience: config.Tenants[name].Audience, Keys: keys, Policy: n.Host.Policy(number)}, err
+	return auth.Tenant{Name: name, Number: number, Audience: cfg.Tenants[name].Audience, Keys: keys, Policy: n.Host.Policy(number)}, err
 }
 
 // reloadWebhooks adds, changes and removes webhooks. Whether a webhook checks messages is a part of
 // the policy, so if that has changed, the webhook needs a restart.
-func (n *Node) reloadWebhooks(config settings.Config) {
+func (n *Node) reloadWebhooks(cfg config.Config) {
 	for _, name := range slices.Sorted(maps.Keys(n.Config.Tenants)) {
-		hook := config.Tenants[name].Webhook
+		hook := cfg.Tenants[name].Webhook
 		if hook.Check != n.Config.Tenants[name].Webhook.Check {
 			continue
 		}
 		changed, err := n.Webhooks.Change(name, hook)
 		if err == nil {
-			n.inForce.change(name, func(is *settings.Tenant) { is.Webhook, is.Processors = hook, config.Tenants[name].Processors })
+			n.inForce.change(name, func(is *config.Tenant) { is.Webhook, is.Processors = hook, cfg.Tenants[name].Processors })
 		}
 		switch {
 		case err != nil:
@@ -216,7 +216,7 @@ func (n *Node) reloadWebhooks(config settings.Config) {
 	}
 }
 
-func (n *Node) reloadLog(c settings.Log) {
+func (n *Node) reloadLog(c config.Log) {
 	if level := logLevel.Level(); level != c.Level {
 		logLevel.Set(c.Level)
 		n.Log.Info("the log level has changed", "level", c.Level, "before", level)
@@ -225,15 +225,15 @@ func (n *Node) reloadLog(c settings.Log) {
 
 // laterSettings returns the changed settings that need a restart. For a tenant that was added
 // or removed it returns only the tenant.
-func laterSettings(old, new settings.Config) []string {
+func laterSettings(old, new config.Config) []string {
 	var keys []string
-	before, after := settings.Flat(old), settings.Flat(new)
+	before, after := config.Flat(old), config.Flat(new)
 	for _, values := range []map[string]string{before, after} {
 		for key := range values {
 			was, there := before[key]
 			is, stays := after[key]
 			parts := strings.Split(key, ".")
-			of := func(c settings.Config) bool { return parts[0] != "tenants" || c.Tenants[parts[1]].Profile != "" }
+			of := func(c config.Config) bool { return parts[0] != "tenants" || c.Tenants[parts[1]].Profile != "" }
 			switch {
 			case there && stays && was == is:
 			case !of(old) || !of(new):
@@ -248,7 +248,7 @@ func laterSettings(old, new settings.Config) []string {
 }
 
 // reloadable reports whether reload can change a setting.
-func reloadable(old, new settings.Config, key []string) bool {
+func reloadable(old, new config.Config, key []string) bool {
 	switch key[0] {
 	case "tenants":
 	case "tls":

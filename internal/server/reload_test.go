@@ -1,4 +1,4 @@
-package node
+package server
 
 import (
 	"bytes"
@@ -90,15 +90,15 @@ func reloadableNode(t *testing.T, text string) (n *Node, log *logged, file strin
 	t.Helper()
 	file = filepath.Join(t.TempDir(), "kith.toml")
 	must(t, os.WriteFile(file, []byte(text), 0o600))
-	flags := settings.Flags{File: file, DataDir: t.TempDir(), Set: []string{
+	flags := config.Flags{File: file, DataDir: t.TempDir(), Set: []string{
 		"listen.ws=127.0.0.1:0", "listen.http=127.0.0.1:0", "listen.internal=127.0.0.1:0", "max_connections=200", "http.max_conns=200", "storage.min_free_bytes=0",
 	}}
-	config, err := settings.Load(flags, nil)
+	cfg, err := config.Load(flags, nil)
 	must(t, err)
 	log = &logged{}
-	n, err = New(config, slog.New(slog.NewTextHandler(log, nil)), false)
+	n, err = New(cfg, slog.New(slog.NewTextHandler(log, nil)), false)
 	must(t, err)
-	n.Reread = func() (settings.Config, error) { return settings.Load(flags, nil) }
+	n.Reread = func() (config.Config, error) { return config.Load(flags, nil) }
 	n.hangups.terminal = false // Whatever the tests run in.
 	n.pause = func(time.Duration) {}
 	must(t, n.Start())
@@ -287,14 +287,14 @@ func TestAReloadAddsAndRemovesWebhooks(t *testing.T) {
 	n, log, file := reloadableNode(t, none)
 	number, _ := n.Host.Tenant("acme")
 	for _, c := range []struct {
-		config, says string
-		wants        bool
+		cfg, says string
+		wants     bool
 	}{
 		{none + hook, `msg="the webhook of a tenant has changed" tenant=acme`, true},
 		{none + hook + "check = \"refuse\"\n", "setting=tenants.acme.webhook.check", true},
 		{none, `msg="the webhook of a tenant was removed; its events are no longer sent" tenant=acme`, false},
 	} {
-		must(t, os.WriteFile(file, []byte(c.config), 0o600))
+		must(t, os.WriteFile(file, []byte(c.cfg), 0o600))
 		n.Reload()
 		log.await(t, c.says)
 		if got := n.Webhooks.Wants(number); got != c.wants {

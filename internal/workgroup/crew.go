@@ -1,6 +1,6 @@
-// Package crew runs the goroutines of a follower: none begins after Stop, Stop waits for all, and a panic in one does
+// Package workgroup runs the goroutines of a follower: none begins after Stop, Stop waits for all, and a panic in one does
 // not end the server. A follower's events are stored, so such a panic would come again at every start.
-package crew
+package workgroup
 
 import (
 	"context"

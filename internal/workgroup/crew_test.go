@@ -1,4 +1,4 @@
-package crew_test
+package workgroup_test
 
 import (
 	"errors"
@@ -13,8 +13,8 @@ import (
 
 func TestAPanicIsLoggedWithoutItsValue(t *testing.T) {
 	var log strings.Builder
-	c := crew.New(slog.New(slog.NewTextHandler(&log, nil)))
-	if err := c.Try(func() error { panic("a secret") }); !errors.Is(err, crew.ErrPanicked) {
+	c := workgroup.New(slog.New(slog.NewTextHandler(&log, nil)))
+	if err := c.Try(func() error { panic("a secret") }); !errors.Is(err, workgroup.ErrPanicked) {
 		t.Errorf("Try returns %v", err)
 	}
 	c.Go(func() { panic("a secret") })
@@ -26,11 +26,11 @@ func TestAPanicIsLoggedWithoutItsValue(t *testing.T) {
 
 func TestStopWaitsForTheGraceAndBeginsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, began := crew.New(slog.New(slog.DiscardHandler)), time.Now()
+		c, began := workgroup.New(slog.New(slog.DiscardHandler)), time.Now()
 		var served bool
 		var worked, finished time.Duration
 		c.Go(func() {
-			served = c.Served() || crew.Sleep(c.Working(), time.Hour)
+			served = c.Served() || workgroup.Sleep(c.Working(), time.Hour)
 			worked = time.Since(began)
 			<-c.Finishing().Done()
 			finished = time.Since(began)

@@ -37,7 +37,7 @@ const (
 type assistantLoad struct {
 	plan   loadtest.Plan
 	server *loadtest.Server
-	model  *standin.Server
+	model  *fake.Server
 	askers []*asker
 	run    uint32
 }
@@ -76,7 +76,7 @@ type volley struct {
 // Assistant measures answers that stream at once, each in a direct conversation. Everybody asks three times: for an endless
 // answer, which is stopped when the memory was read; for a short one; and for a long one. The difference between the
 // last two is the cost of the pieces.
-func Assistant(ctx context.Context, s *loadtest.Server, p loadtest.Plan, model *standin.Server) (*loadtest.Report, error) {
+func Assistant(ctx context.Context, s *loadtest.Server, p loadtest.Plan, model *fake.Server) (*loadtest.Report, error) {
 	l := &assistantLoad{plan: p, server: s, model: model, run: rand.Uint32(), askers: make([]*asker, p.Users)}
 	defer l.close()
 	shown := p.Progress.Running("connecting", loadtest.JoinTimeout, nil)
@@ -258,7 +258,7 @@ func (l *assistantLoad) close() {
 
 // counted returns what the stand-in answers to "count to n".
 func counted(n int) string {
-	text := []byte(standin.Preface)
+	text := []byte(fake.Preface)
 	for i := range n {
 		text = fmt.Append(text, " ", i+1)
 	}

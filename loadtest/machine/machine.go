@@ -44,7 +44,7 @@ func describe(root fs.FS, environment []string) (all []result.Setting) {
 	if kib, err := strconv.ParseInt(strings.TrimSuffix(field(read(root, "proc/meminfo"), "MemTotal"), " kB"), 10, 64); err == nil {
 		add("memory", result.Bytes.Format(float64(kib<<10)))
 		limit := "none"
-		if least := settings.MemoryOf(root); least < kib<<10 {
+		if least := config.MemoryOf(root); least < kib<<10 {
 			limit = result.Bytes.Format(float64(least))
 		}
 		add("memory limit", limit)

@@ -13,9 +13,9 @@ import (
 
 // withAssistant starts a server whose assistant is the stand-in. It returns the variables of a program that asks as somebody
 // whose group has a message about a ferry.
-func withAssistant(t *testing.T) (s *server, model *standin.Server, env []string) {
+func withAssistant(t *testing.T) (s *server, model *fake.Server, env []string) {
 	requireNode(t)
-	model = standin.New()
+	model = fake.New()
 	provider := httptest.NewServer(model)
 	t.Cleanup(provider.Close)
 	s = startWith(t, fmt.Sprintf("[assistants.sage]\nurl = %q\nmodel = \"big\"\nembedding_model = \"small\"\nprovider = \"Acme\"\n"+

@@ -1,4 +1,4 @@
-package feature_test
+package features_test
 
 import (
 	"archive/zip"
@@ -335,7 +335,7 @@ func (s *seeing) recover(user string) string {
 // copy returns the words in the copy of somebody's data.
 func (s *seeing) copy(user string) string {
 	var out bytes.Buffer
-	err := archive.Archive{Who: caller(1, user), Language: "en", Source: func(look func(v *entity.View)) error {
+	err := export.Archive{Who: caller(1, user), Language: "en", Source: func(look func(v *entity.View)) error {
 		if out := s.Look(caller(1, user), look); out.Err != nil {
 			return out.Err
 		}

@@ -1,4 +1,4 @@
-package feature_test
+package features_test
 
 import (
 	"fmt"

@@ -22,7 +22,7 @@ const (
 func (s *stretch) sum(limit int) *pb.MissedResponse {
 	resp := &pb.MissedResponse{ConversationId: s.v.Self().ID, Messages: uint32(len(s.messages)), Partial: s.partial, Writers: s.writers()}
 	all := slices.Concat(s.messages, s.earlier)
-	var topics wording.Topics
+	var topics text.Topics
 	for i, m := range all {
 		gist := topics.Add(conversation.LastingWords(m.sent.Content))
 		// In a channel nobody can answer, and the question of a poll is answered by votes.

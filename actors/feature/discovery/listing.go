@@ -65,7 +65,7 @@ func (l *listing) keys(v entity.Viewer) *pb.ShelfKeys {
 	for _, tag := range l.tags {
 		add("tag", plainTag(tag))
 	}
-	var terms wording.Terms
+	var terms text.Terms
 	terms.SplitAndJoin(l.words())
 	for i := 0; i < terms.Len() && len(all) < most; i++ {
 		for _, begun := range beginnings(terms.At(i), terms.Unspaced(i)) {
@@ -92,7 +92,7 @@ func districtsAround(area string) []geo.Area {
 
 // plainTag returns a tag as it is compared.
 func plainTag(tag string) (plain string) {
-	var terms wording.Terms
+	var terms text.Terms
 	terms.Split(tag)
 	for i := range terms.Len() {
 		plain += string(terms.At(i)) + " "
@@ -134,13 +134,13 @@ func (l *listing) shown() *pb.Discovered {
 // A sought is a request that has been checked.
 type sought struct {
 	*pb.DiscoverRequest
-	phrases  *wording.Phrases
+	phrases  *text.Phrases
 	tag      string
 	district geo.Area
 }
 
 func parseSought(req *pb.DiscoverRequest) (*sought, error) {
-	phrases, err := wording.Parse(req.GetWords(), wording.Manner{Names: true})
+	phrases, err := text.Parse(req.GetWords(), text.Manner{Names: true})
 	if err != nil {
 		return nil, err
 	}
@@ -182,7 +182,7 @@ func (s *sought) keys(v entity.Viewer, kind pb.Discovered_Kind) (all []uint64) {
 		all = append(all, keyOf(v, kind, "tag", s.tag))
 	}
 	words := s.phrases.Words()
-	slices.SortStableFunc(words, func(a, b wording.Word) int { return len(b.Term) - len(a.Term) })
+	slices.SortStableFunc(words, func(a, b text.Word) int { return len(b.Term) - len(a.Term) })
 	for _, word := range words[:min(len(words), maxSoughtKeys)] {
 		begun := beginnings(word.Term, false)
 		all = append(all, keyOf(v, kind, "word", begun[len(begun)-1]))

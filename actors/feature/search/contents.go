@@ -61,7 +61,7 @@ const (
 )
 
 // excerpt returns the part of a text around the first span, and where the spans are in it.
-func excerpt(text string, found []wording.Span) (string, []*pb.FoundWord) {
+func excerpt(text string, found []text.Span) (string, []*pb.FoundWord) {
 	from, before, after := 0, "", ""
 	if len(found) > 0 && utf8.RuneCountInString(text[:found[0].From]) > 2*leadChars {
 		from, before = found[0].From, "…"

@@ -78,7 +78,7 @@ func rate(v *entity.View, req *pb.RateDialogRequest) (*pb.RateDialogResponse, er
 		return resp, nil
 	}
 	var own []uint64
-	w := &walk{v: v, phrases: &wording.Phrases{}, author: me.Number, yield: func(seq uint64) bool { own = append(own, seq); return true }}
+	w := &walk{v: v, phrases: &text.Phrases{}, author: me.Number, yield: func(seq uint64) bool { own = append(own, seq); return true }}
 	w.most = &pb.SearchEffort{Rows: ratedBlocks, Misses: leastMisses, Fresh: leastFresh, Bytes: 8 * leastBytes}
 	w.run(me.Readable, v.Head().Seq+1)
 	for counted := 0; counted < len(own); {

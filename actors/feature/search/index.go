@@ -112,7 +112,7 @@ type updating struct {
 	blocks   map[uint64]*block
 	bytes    int // that were read
 	rowBytes int // those of them that are rows of the index
-	text     wording.Terms
+	text     text.Terms
 	dropped  []entity.Write // of whole blocks
 }
 
@@ -201,7 +201,7 @@ func (u *updating) read(b *block, from, through uint64) {
 	})
 }
 
-func (b *block) addText(text *wording.Terms, seq uint64) {
+func (b *block) addText(text *text.Terms, seq uint64) {
 	var taken [shelves]int
 	for i := range text.Len() {
 		term := text.At(i)
@@ -340,13 +340,13 @@ func cutPosting(row []byte) (term, messages, rest []byte) {
 }
 
 // blockRows yields the rows of the blocks in [first, end) that have the terms which a word can find.
-func blockRows(v *entity.View, w *wording.Word, first, end uint64, yield func(block uint64, row []byte)) {
+func blockRows(v *entity.View, w *text.Word, first, end uint64, yield func(block uint64, row []byte)) {
 	shelf := shelfOf(w.Term)
 	v.ScanIndex(blockKey(shelf, first), blockKey(shelf, end), func(key, row []byte) { yield(binary.BigEndian.Uint64(key[1:]), row) })
 }
 
 // findIn returns the messages that a word finds in a row.
-func findIn(row []byte, w *wording.Word, known *wording.Stems) (set offsets) {
+func findIn(row []byte, w *text.Word, known *text.Stems) (set offsets) {
 	for len(row) > 0 {
 		term, messages, rest := cutPosting(row)
 		if string(term) == anyTerm || w.Finds(term, known) {

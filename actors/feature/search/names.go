@@ -74,8 +74,8 @@ func names(v *entity.View, req *pb.SearchNamesRequest) (*pb.SearchNamesResponse,
 	return resp, nil
 }
 
-func parseName(typed string, forgive bool) (*wording.Phrases, error) {
-	p, err := wording.Parse(typed, wording.Manner{Names: true, Forgive: forgive})
+func parseName(typed string, forgive bool) (*text.Phrases, error) {
+	p, err := text.Parse(typed, text.Manner{Names: true, Forgive: forgive})
 	if err == nil && len(p.Words()) == 0 {
 		err = entity.Errorf(entity.Invalid, "search for a name")
 	}
@@ -143,7 +143,7 @@ func describe(v *entity.View, all []known) {
 }
 
 // named returns the page of those whose names have some words. Its cursor names the owner of the username, who is on the first page.
-func named(all []known, words *wording.Phrases, next *known, owner uint64) *pb.SearchNamesResponse {
+func named(all []known, words *text.Phrases, next *known, owner uint64) *pb.SearchNamesResponse {
 	resp := &pb.SearchNamesResponse{}
 	for i, k := range all {
 		if _, has := words.In(k.group.GetName()); has {
@@ -162,7 +162,7 @@ func named(all []known, words *wording.Phrases, next *known, owner uint64) *pb.S
 	return resp
 }
 
-func isCalled(p *pb.PersonItem, words *wording.Phrases) bool {
+func isCalled(p *pb.PersonItem, words *text.Phrases) bool {
 	_, has := words.In(strings.Join([]string{p.GetFirstName(), p.GetLastName(), p.GetUsername(), p.GetNamed().GetFirstName(), p.GetNamed().GetLastName()}, " "))
 	return has
 }

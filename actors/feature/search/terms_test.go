@@ -11,67 +11,67 @@ import (
 
 func TestWhatAWordFinds(t *testing.T) {
 	for _, c := range []struct {
-		typed, text string
-		forgive     bool
-		want        string // the parts of the text that are marked; empty: it is not found
+		typed, input string
+		forgive      bool
+		want         string // the parts of the text that are marked; empty: it is not found
 	}{
-		{typed: "happy", text: "Such happiness!", want: "happiness"},
-		{typed: "studies", text: "I study", want: "study"},
-		{typed: "installing", text: "it installed", want: "installed"},
-		{typed: "книгами", text: "Эта КНИГА", want: "КНИГА"},
-		{typed: "мои", text: "мой", want: "мой"},
-		{typed: `"мои"`, text: "мой"},
-		{typed: "strasse", text: "Straße", want: "Straße"},
-		{typed: "cafe", text: "cafe\u0301 ＣＡＦＥ", want: "cafe\u0301|ＣＡＦＥ"},
-		{typed: "οδος", text: "ΟΔΌΣ", want: "ΟΔΌΣ"},
-		{typed: "istanbul", text: "İstanbul", want: "İstanbul"},
-		{typed: "كتب", text: "كَتَبَ", want: "كَتَبَ"},
-		{typed: "किताब", text: "एक किताब है", want: "किताब"},
-		{typed: "wi-fi", text: "the Wi Fi, not fi wi", want: "Wi Fi"},
-		{typed: "email wifi", text: "an e-mail about Wi‑Fi", want: "e-mail|Wi‑Fi"},
-		{typed: "well", text: "well-known", want: "well"},
-		{typed: "email", text: "e - mail, e mail"},
-		{typed: "1020", text: "10-20"},
-		{typed: "go", text: "going goes gone good goat", want: "going|goes|gone"},
-		{typed: "does", text: "do doing dog", want: "do|doing"},
-		{typed: "don't", text: "I don’t", want: "don’t"},
-		{typed: "ラーメン", text: "今日はラーメンを食べた", want: "ラーメン"},
-		{typed: "ラーメン", text: "ﾗｰﾒﾝ", want: "ﾗｰﾒﾝ"},
-		{typed: "猫", text: "我的猫咪", want: "猫"},
-		{typed: "iphone手机", text: "买iPhone手机壳", want: "iPhone手机"},
-		{typed: "北京大学", text: "北京的大学"},
-		{typed: "서울", text: "서울에서", want: "서울"},
-		{typed: "ข้าว", text: "กินข้าวหรือยัง", want: "ข้าว"},
-		{typed: "👍", text: "good👍🏽", want: "👍🏽"},
-		{typed: "한국", text: "\u1112\u1161\u11ab\u1100\u116e\u11a8.pdf", want: "\u1112\u1161\u11ab\u1100\u116e\u11a8"},
-		{typed: "ガイド", text: "ｶﾞｲﾄﾞ カ\u3099イト\u3099", want: "ｶﾞｲﾄﾞ|カ\u3099イト\u3099"},
-		{typed: "lodz oeuvre duoc", text: "Łódź œuvre được", want: "Łódź|œuvre|được"},
-		{typed: "كتب", text: "كتـــب", want: "كتـــب"},
-		{typed: "possibility", text: "possibilities", want: "possibilities"},
-		{typed: "die", text: "dying", want: "dying"},
-		{typed: "€", text: "5€", want: "€"},
-		{typed: "123456", text: "123457", forgive: true},
-		{typed: "an", text: "another"},
-		{typed: strings.Repeat("a", 70), text: strings.Repeat("a", 90), want: strings.Repeat("a", 90)},
-		{typed: "recieve", text: "receive"},
-		{typed: "recieve", text: "receive", forgive: true, want: "receive"},
-		{typed: "малоко", text: "молоко", forgive: true, want: "молоко"},
-		{typed: "harbor", text: "harbour harbo harbors", forgive: true, want: "harbour|harbo|harbors"},
-		{typed: "пилот", text: "милот", forgive: true},
-		{typed: "cat", text: "cut", forgive: true},
-		{typed: "kingfisher", text: "kimgfishor", forgive: true},
+		{typed: "happy", input: "Such happiness!", want: "happiness"},
+		{typed: "studies", input: "I study", want: "study"},
+		{typed: "installing", input: "it installed", want: "installed"},
+		{typed: "книгами", input: "Эта КНИГА", want: "КНИГА"},
+		{typed: "мои", input: "мой", want: "мой"},
+		{typed: `"мои"`, input: "мой"},
+		{typed: "strasse", input: "Straße", want: "Straße"},
+		{typed: "cafe", input: "cafe\u0301 ＣＡＦＥ", want: "cafe\u0301|ＣＡＦＥ"},
+		{typed: "οδος", input: "ΟΔΌΣ", want: "ΟΔΌΣ"},
+		{typed: "istanbul", input: "İstanbul", want: "İstanbul"},
+		{typed: "كتب", input: "كَتَبَ", want: "كَتَبَ"},
+		{typed: "किताब", input: "एक किताब है", want: "किताब"},
+		{typed: "wi-fi", input: "the Wi Fi, not fi wi", want: "Wi Fi"},
+		{typed: "email wifi", input: "an e-mail about Wi‑Fi", want: "e-mail|Wi‑Fi"},
+		{typed: "well", input: "well-known", want: "well"},
+		{typed: "email", input: "e - mail, e mail"},
+		{typed: "1020", input: "10-20"},
+		{typed: "go", input: "going goes gone good goat", want: "going|goes|gone"},
+		{typed: "does", input: "do doing dog", want: "do|doing"},
+		{typed: "don't", input: "I don’t", want: "don’t"},
+		{typed: "ラーメン", input: "今日はラーメンを食べた", want: "ラーメン"},
+		{typed: "ラーメン", input: "ﾗｰﾒﾝ", want: "ﾗｰﾒﾝ"},
+		{typed: "猫", input: "我的猫咪", want: "猫"},
+		{typed: "iphone手机", input: "买iPhone手机壳", want: "iPhone手机"},
+		{typed: "北京大学", input: "北京的大学"},
+		{typed: "서울", input: "서울에서", want: "서울"},
+		{typed: "ข้าว", input: "กินข้าวหรือยัง", want: "ข้าว"},
+		{typed: "👍", input: "good👍🏽", want: "👍🏽"},
+		{typed: "한국", input: "\u1112\u1161\u11ab\u1100\u116e\u11a8.pdf", want: "\u1112\u1161\u11ab\u1100\u116e\u11a8"},
+		{typed: "ガイド", input: "ｶﾞｲﾄﾞ カ\u3099イト\u3099", want: "ｶﾞｲﾄﾞ|カ\u3099イト\u3099"},
+		{typed: "lodz oeuvre duoc", input: "Łódź œuvre được", want: "Łódź|œuvre|được"},
+		{typed: "كتب", input: "كتـــب", want: "كتـــب"},
+		{typed: "possibility", input: "possibilities", want: "possibilities"},
+		{typed: "die", input: "dying", want: "dying"},
+		{typed: "€", input: "5€", want: "€"},
+		{typed: "123456", input: "123457", forgive: true},
+		{typed: "an", input: "another"},
+		{typed: strings.Repeat("a", 70), input: strings.Repeat("a", 90), want: strings.Repeat("a", 90)},
+		{typed: "recieve", input: "receive"},
+		{typed: "recieve", input: "receive", forgive: true, want: "receive"},
+		{typed: "малоко", input: "молоко", forgive: true, want: "молоко"},
+		{typed: "harbor", input: "harbour harbo harbors", forgive: true, want: "harbour|harbo|harbors"},
+		{typed: "пилот", input: "милот", forgive: true},
+		{typed: "cat", input: "cut", forgive: true},
+		{typed: "kingfisher", input: "kimgfishor", forgive: true},
 	} {
-		p, err := wording.Parse(c.typed, wording.Manner{Forgive: c.forgive})
+		p, err := text.Parse(c.typed, text.Manner{Forgive: c.forgive})
 		if err != nil {
 			t.Fatal(err)
 		}
-		spans, _ := p.In(c.text)
+		spans, _ := p.In(c.input)
 		var got []string
 		for _, s := range spans {
-			got = append(got, c.text[s.From:s.To])
+			got = append(got, c.input[s.From:s.To])
 		}
 		if strings.Join(got, "|") != c.want {
-			t.Errorf("%q finds %q in %q, want %q", c.typed, got, c.text, c.want)
+			t.Errorf("%q finds %q in %q, want %q", c.typed, got, c.input, c.want)
 		}
 	}
 }
@@ -81,16 +81,16 @@ func FuzzTexts(f *testing.F) {
 	f.Add("tide", "The tides 🎉 of 東京\n"+strings.Repeat("é", 200)+" tide")
 	f.Add("\u0301a ﷺ", "\u00ad\u0301a\x00 ﷺ ㍿ ½")
 	f.Add(`"a a" a`, "a a a")
-	f.Fuzz(func(t *testing.T, typed, text string) {
-		p, err := wording.Parse(typed, wording.Manner{Forgive: true})
-		if err != nil || !utf8.ValidString(text) || !utf8.ValidString(typed) {
+	f.Fuzz(func(t *testing.T, typed, input string) {
+		p, err := text.Parse(typed, text.Manner{Forgive: true})
+		if err != nil || !utf8.ValidString(input) || !utf8.ValidString(typed) {
 			return
 		}
-		var all wording.Terms
-		all.Split(text)
+		var all text.Terms
+		all.Split(input)
 		for i := range all.Len() {
 			if term := all.At(i); len(term) == 0 || len(term) > 255 || shelfOf(term) == markShelf {
-				t.Fatalf("%q has the term %q", text, term)
+				t.Fatalf("%q has the term %q", input, term)
 			}
 			for _, word := range p.Words() {
 				if word.Finds(all.At(i), nil) && shelfOf(word.Term) != shelfOf(all.At(i)) {
@@ -98,8 +98,8 @@ func FuzzTexts(f *testing.F) {
 				}
 			}
 		}
-		spans, _ := p.In(text)
-		shown, marks := excerpt(text, spans)
+		spans, _ := p.In(input)
+		shown, marks := excerpt(input, spans)
 		end := uint32(0)
 		for _, m := range marks {
 			if m.Offset < end || m.Length == 0 || int(m.Offset+m.Length) > len(utf16.Encode([]rune(shown))) {
@@ -108,7 +108,7 @@ func FuzzTexts(f *testing.F) {
 			end = m.Offset + m.Length
 		}
 		if !utf8.ValidString(shown) || utf8.RuneCountInString(shown) > maxExcerptChars+2 || len(spans) > 0 && len(marks) == 0 {
-			t.Fatalf("the excerpt of %q is %q", text, shown)
+			t.Fatalf("the excerpt of %q is %q", input, shown)
 		}
 	})
 }

@@ -27,7 +27,7 @@ const (
 // hidden messages are sieved out first.
 type walk struct {
 	v       *entity.View
-	phrases *wording.Phrases
+	phrases *text.Phrases
 	author  uint32 // 0: any
 	kind    pb.Sought_Kind
 	since   int64 // Unix milliseconds; older messages need not be yielded
@@ -38,7 +38,7 @@ type walk struct {
 	effort    pb.SearchEffort
 	sieve     *conversation.Sieve // nil: it was not needed yet
 	in        *pb.Interval        // where it is
-	stems     wording.Stems       // of the terms in the index
+	stems     text.Stems          // of the terms in the index
 	unindexed uint64              // seqs that it has skipped
 	stopped   *entity.Event       // the last message that it has not looked at, if it has given up
 }
@@ -148,24 +148,24 @@ func (w *walk) inIndex(from, last uint64) bool {
 }
 
 // lookups returns the words to look up, the longest first: these are the rarest.
-func (w *walk) lookups() []wording.Word {
+func (w *walk) lookups() []text.Word {
 	words := w.phrases.Words()
-	slices.SortStableFunc(words, func(a, b wording.Word) int { return len(b.Term) - len(a.Term) })
+	slices.SortStableFunc(words, func(a, b text.Word) int { return len(b.Term) - len(a.Term) })
 	words = words[:min(len(words), maxLookups)]
 	if w.author != 0 {
-		words = append(words, wording.Word{Term: authorMark(w.author)})
+		words = append(words, text.Word{Term: authorMark(w.author)})
 	}
 	if w.kind != pb.Sought_KIND_UNSPECIFIED {
-		words = append(words, wording.Word{Term: kindMark(w.kind)})
+		words = append(words, text.Word{Term: kindMark(w.kind)})
 	}
 	return words
 }
 
 // having returns the messages with all words, for each block in [first, end).
-func (w *walk) having(words []wording.Word, first, end uint64) []offsets {
+func (w *walk) having(words []text.Word, first, end uint64) []offsets {
 	all, sets := w.unhidden(first, end), make([]offsets, end-first)
 	edited := make([]offsets, len(all))
-	if mark := (&wording.Word{Term: editedMark()}); w.hasLeft() {
+	if mark := (&text.Word{Term: editedMark()}); w.hasLeft() {
 		blockRows(w.v, mark, first, end, func(block uint64, row []byte) { edited[block-first] = w.lookUp(mark, block, row) })
 	}
 	for i := range words {
@@ -188,7 +188,7 @@ func (w *walk) unhidden(first, end uint64) []offsets {
 		return all
 	}
 	authors := make([][blockSeqs]uint32, len(all))
-	blockRows(w.v, &wording.Word{Term: authorMark(0)}, first, end, func(block uint64, row []byte) { authors[block-first] = authorsIn(row) })
+	blockRows(w.v, &text.Word{Term: authorMark(0)}, first, end, func(block uint64, row []byte) { authors[block-first] = authorsIn(row) })
 	for i := range all {
 		all[i] = offsets{}
 		for offset, author := range authors[i] {
@@ -202,7 +202,7 @@ func (w *walk) unhidden(first, end uint64) []offsets {
 
 // lookUp reads a row. If its block may have hidden messages, nothing of it is counted, so no stems are computed either: a word then
 // finds all terms with its root.
-func (w *walk) lookUp(word *wording.Word, block uint64, row []byte) offsets {
+func (w *walk) lookUp(word *text.Word, block uint64, row []byte) offsets {
 	reach, first := entity.Reach{Intervals: []*pb.Interval{w.in}}, block*blockSeqs
 	if w.veiled || w.hasLeft() || !reach.Covers(first) || w.effort.Bytes >= w.most.GetBytes() {
 		found, covered := findIn(row, word, nil), offsets{}
@@ -215,7 +215,7 @@ func (w *walk) lookUp(word *wording.Word, block uint64, row []byte) offsets {
 	}
 	before := w.stems.Len()
 	set := findIn(row, word, &w.stems)
-	w.effort.Bytes += uint64(len(row) + (w.stems.Len()-before)*wording.StemBytes)
+	w.effort.Bytes += uint64(len(row) + (w.stems.Len()-before)*text.StemBytes)
 	return set
 }
 

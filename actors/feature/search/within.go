@@ -110,7 +110,7 @@ func endOf(v *entity.View, req *pb.SearchPartRequest) uint64 {
 }
 
 // show returns a message as it is found, or nil if it is not wanted.
-func show(v *entity.View, e *entity.Event, c *pb.Content, phrases *wording.Phrases, sought *pb.Sought) *pb.FoundMessage {
+func show(v *entity.View, e *entity.Event, c *pb.Content, phrases *text.Phrases, sought *pb.Sought) *pb.FoundMessage {
 	text := textOf(c)
 	spans, has := phrases.In(text)
 	if !has || sought.From != "" && e.By != sought.From || !hasKind(c, sought.Kind) {
@@ -128,8 +128,8 @@ func show(v *entity.View, e *entity.Event, c *pb.Content, phrases *wording.Phras
 }
 
 // parseSought checks what somebody looks for, and returns its words.
-func parseSought(s *pb.Sought, forgive bool) (*wording.Phrases, error) {
-	p, err := wording.Parse(s.GetWords(), wording.Manner{Forgive: forgive})
+func parseSought(s *pb.Sought, forgive bool) (*text.Phrases, error) {
+	p, err := text.Parse(s.GetWords(), text.Manner{Forgive: forgive})
 	switch {
 	case err != nil:
 		return nil, err

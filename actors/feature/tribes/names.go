@@ -62,7 +62,7 @@ const checkMarks = "✓✔✅☑🗸🗹"
 // Letters are compared as capitals, because the table depends on the case: Cyrillic "В" looks like "B", but "в" not like "b".
 func skeleton(name string) string {
 	name = norm.NFKC.String(strings.Map(withoutTiny, name))
-	name = strings.ToUpper(confusables.Skeleton(strings.ToUpper(latinize(strings.Map(wording.Simplify, name)))))
+	name = strings.ToUpper(confusables.Skeleton(strings.ToUpper(latinize(strings.Map(text.Simplify, name)))))
 	spelled, last := strings.ContainsFunc(name, isLetterOrDigit), rune(0)
 	name = strings.Map(func(r rune) rune {
 		if !isLetterOrDigit(r) && !isVowelOf(last, r) && r != '+' && (spelled || !isPicture(r)) { // C++ is not C.

@@ -145,7 +145,7 @@ const (
 // Who returns what people are told that the party is called, and whether it runs on this machine.
 func (p Party) Who() (name string, local bool) {
 	host := hostOf(p.Address)
-	return cmp.Or(p.Name, domainOf(host), ownName), host != "" && limit.IsLoopback(host) && !p.Elsewhere
+	return cmp.Or(p.Name, domainOf(host), ownName), host != "" && ratelimit.IsLoopback(host) && !p.Elsewhere
 }
 
 // Identity returns what a consent is bound to: the name, and where the data goes, as far as people may know that.

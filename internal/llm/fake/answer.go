@@ -1,4 +1,4 @@
-package standin
+package fake
 
 import (
 	"cmp"
@@ -44,7 +44,7 @@ type source struct {
 }
 
 // answer returns the pieces of the answer to the last message of the user.
-func answer(messages []models.Message) iter.Seq[string] {
+func answer(messages []llm.Message) iter.Seq[string] {
 	asked := len(messages) - 1
 	for asked > 0 && messages[asked].Role != "user" {
 		asked--
@@ -91,7 +91,7 @@ func count(to int) iter.Seq[string] {
 }
 
 // recommended returns the names of the tribes that the prompt recommends.
-func recommended(messages []models.Message) (names []string) {
+func recommended(messages []llm.Message) (names []string) {
 	for _, m := range messages {
 		for line := range strings.Lines(m.Content) {
 			var tribe struct {
@@ -105,7 +105,7 @@ func recommended(messages []models.Message) (names []string) {
 	return names
 }
 
-func sources(messages []models.Message) (found []source) {
+func sources(messages []llm.Message) (found []source) {
 	for _, m := range messages {
 		for line := range strings.Lines(m.Content) {
 			var s source

@@ -1,4 +1,4 @@
-package standin
+package fake
 
 import (
 	"cmp"
@@ -19,7 +19,7 @@ import (
 const maxWholePieces = 1 << 16
 
 type chatRequest struct {
-	models.Request
+	llm.Request
 	Model               string `json:"model"`
 	MaxCompletionTokens int    `json:"max_completion_tokens"`
 	Stream              bool   `json:"stream"`
@@ -89,17 +89,17 @@ func (req *chatRequest) fault() string {
 }
 
 // run passes on the pieces that the request allows. Each is one token, and so is each word of the request.
-func (req *chatRequest) run(pieces iter.Seq[string], calls []models.ToolCall, write func(string) bool) (finish string, usage object) {
+func (req *chatRequest) run(pieces iter.Seq[string], calls []llm.ToolCall, write func(string) bool) (finish string, usage object) {
 	asked, said := 0, len(calls)
 	for _, m := range req.Messages {
 		asked += len(strings.Fields(m.Content))
 	}
-	if finish = models.FinishStop; len(calls) > 0 {
-		finish = models.FinishTools
+	if finish = llm.FinishStop; len(calls) > 0 {
+		finish = llm.FinishTools
 	}
 	for piece := range pieces {
 		if req.MaxTokens > 0 && said == req.MaxTokens || !write(piece) {
-			finish = models.FinishLength
+			finish = llm.FinishLength
 			break
 		}
 		said++
@@ -107,7 +107,7 @@ func (req *chatRequest) run(pieces iter.Seq[string], calls []models.ToolCall, wr
 	return finish, object{"prompt_tokens": asked, "completion_tokens": said, "total_tokens": asked + said}
 }
 
-func (s *Server) stream(ctx context.Context, w http.ResponseWriter, req *chatRequest, pieces iter.Seq[string], calls []models.ToolCall) {
+func (s *Server) stream(ctx context.Context, w http.ResponseWriter, req *chatRequest, pieces iter.Seq[string], calls []llm.ToolCall) {
 	w.Header().Set("Content-Type", "text/event-stream; charset=utf-8")
 	head := fmt.Sprintf(`data: {"id":"chatcmpl-standin","object":"chat.completion.chunk","created":%d,"model":%s,`, created, encode(req.Model))
 	noUsage, control := "", http.NewResponseController(w)
@@ -132,7 +132,7 @@ func (s *Server) stream(ctx context.Context, w http.ResponseWriter, req *chatReq
 		return send(`{"content":`+encode(piece)+`}`, "null")
 	})
 	for i, c := range calls {
-		send(encode(object{"tool_calls": []object{{"index": i, "id": c.ID, "type": c.Type, "function": models.FunctionCall{Name: c.Function.Name}}}}), "null")
+		send(encode(object{"tool_calls": []object{{"index": i, "id": c.ID, "type": c.Type, "function": llm.FunctionCall{Name: c.Function.Name}}}}), "null")
 		for part := range strings.SplitAfterSeq(c.Function.Arguments, ":") {
 			send(encode(object{"tool_calls": []object{{"index": i, "function": object{"arguments": part}}}}), "null")
 		}
@@ -145,16 +145,16 @@ func (s *Server) stream(ctx context.Context, w http.ResponseWriter, req *chatReq
 }
 
 // calls returns the calls of the tools that the question or tool_choice names.
-func (req *chatRequest) calls() (calls []models.ToolCall) {
+func (req *chatRequest) calls() (calls []llm.ToolCall) {
 	last, choice := req.Messages[len(req.Messages)-1], string(req.ToolChoice)
 	if last.Role != "user" || choice == `"none"` {
 		return nil
 	}
-	var forced models.Tool
+	var forced llm.Tool
 	_ = json.Unmarshal(req.ToolChoice, &forced) // The other choices are strings.
-	call := func(f models.Function) {
+	call := func(f llm.Function) {
 		id := fmt.Sprintf("call_%d_%d", len(req.Messages), len(calls))
-		calls = append(calls, models.ToolCall{ID: id, Type: "function", Function: models.FunctionCall{Name: f.Name, Arguments: arguments(f, last.Content)}})
+		calls = append(calls, llm.ToolCall{ID: id, Type: "function", Function: llm.FunctionCall{Name: f.Name, Arguments: arguments(f, last.Content)}})
 	}
 	for _, t := range req.Tools {
 		if name := t.Function.Name; name == forced.Function.Name || forced.Function.Name == "" && strings.Contains(last.Content, name) {
@@ -167,7 +167,7 @@ func (req *chatRequest) calls() (calls []models.ToolCall) {
 	return calls
 }
 
-func arguments(f models.Function, question string) string {
+func arguments(f llm.Function, question string) string {
 	_, after, _ := strings.Cut(question, f.Name)
 	var given json.RawMessage
 	if json.NewDecoder(strings.NewReader(after)).Decode(&given) == nil && given[0] == '{' {

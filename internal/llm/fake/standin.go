@@ -1,4 +1,4 @@
-// Package standin is a server that speaks the OpenAI API and has no model. It stands in for one in tests, in
+// Package fake is a server that speaks the OpenAI API and has no model. It stands in for one in tests, in
 // `kith dev` and in `kith load assistant`, and says so. The same request always gets the same answer:
 //
 //   - If earlier messages have sources, which are lines such as {"source":3,"from":"Ann","text":"…"}, it quotes those that
@@ -11,7 +11,7 @@
 //   - A text is flagged if it has "flag:" and a category, such as flag:violence.
 //   - Asked by internal/service/translate, it repeats the text, and says that this is no translation.
 //   - A transcript says how long the recording is.
-package standin
+package fake
 
 import (
 	"bytes"

@@ -1,4 +1,4 @@
-package review
+package moderation
 
 import (
 	"errors"
@@ -18,7 +18,7 @@ type Config struct {
 	// Rules has what is forbidden, by the name of its category. Default: none.
 	Rules map[string]Rule `koanf:"rules"`
 	// Moderation is a server that speaks the OpenAI API and has /moderations. Default: none.
-	Moderation models.Endpoint `koanf:"moderation"`
+	Moderation llm.Endpoint `koanf:"moderation"`
 	// Webhook is a server of the tenant. Default: none.
 	Webhook Webhook `koanf:"webhook"`
 	// WhenDown says what happens while one of these two gives no verdict: wait or refuse. Default: wait.
@@ -70,7 +70,7 @@ func (c Config) Validate() error { return c.read(&book{}) }
 // read is Validate, and writes the rules into a book.
 func (c Config) read(b *book) error {
 	errs := []error{c.addRules(b), under("webhook.", c.Webhook.hook().Validate())}
-	if c.Moderation != (models.Endpoint{}) {
+	if c.Moderation != (llm.Endpoint{}) {
 		errs = append(errs, under("moderation.", c.Moderation.Validate()))
 	}
 	if c.WhenDown != "" && c.WhenDown != whenDownWait && c.WhenDown != whenDownRefuse {

@@ -1,4 +1,4 @@
-package review
+package moderation
 
 import (
 	"bytes"
@@ -100,7 +100,7 @@ func (r *Reviewer) insist(ctx context.Context, remote remote, q inquiry) (Verdic
 }
 
 // A moderator is an endpoint of the OpenAI API.
-type moderator struct{ client *models.Client }
+type moderator struct{ client *llm.Client }
 
 // moderated has the categories of that API, except self-harm. Their finer kinds follow after a slash.
 var moderated = []string{"sexual", "violence", "hate", "harassment", "illicit"}
@@ -108,7 +108,7 @@ var moderated = []string{"sexual", "violence", "hate", "harassment", "illicit"}
 func (m moderator) close() { m.client.Close() }
 
 func (m moderator) judge(ctx context.Context, q inquiry) (Verdict, error) {
-	req := models.ModerateRequest{Text: q.Text}
+	req := llm.ModerateRequest{Text: q.Text}
 	if err := processors.Moderation.Admit(req); err != nil {
 		return Verdict{}, err
 	}

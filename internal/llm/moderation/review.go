@@ -1,8 +1,8 @@
-// Package review decides whether a question may go to a model, and whether its answer may go to a person.
+// Package moderation decides whether a question may go to a model, and whether its answer may go to a person.
 //
 // A text passes the tenant's rules, then its moderation endpoint and its webhook. Only a clear verdict lets it through: whatever
 // else these two answer means that they are down. No error and no verdict contains any of the text.
-package review
+package moderation
 
 import (
 	"cmp"
@@ -58,8 +58,8 @@ func New(c Config) (*Reviewer, error) {
 	if c.WhenDown != whenDownRefuse {
 		r.wait = cmp.Or(c.Wait, defaultWait)
 	}
-	if c.Moderation != (models.Endpoint{}) {
-		client, err := models.New(c.Moderation, models.Limits{})
+	if c.Moderation != (llm.Endpoint{}) {
+		client, err := llm.New(c.Moderation, llm.Limits{})
 		if err != nil {
 			return nil, fmt.Errorf("moderation: %w", err)
 		}

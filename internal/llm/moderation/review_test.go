@@ -1,4 +1,4 @@
-package review
+package moderation
 
 import (
 	"context"
@@ -64,7 +64,7 @@ func remotes(t *testing.T, fault func(http.ResponseWriter, string) bool) map[str
 	}))
 	t.Cleanup(server.Close)
 	return map[string]Config{
-		"illicit": {Moderation: models.Endpoint{URL: server.URL + "/v1", Model: "m"}},
+		"illicit": {Moderation: llm.Endpoint{URL: server.URL + "/v1", Model: "m"}},
 		"webhook": {Webhook: Webhook{URL: server.URL, Secret: secret, InsecureHTTP: true, InsecurePrivateAddresses: true}},
 	}
 }
@@ -267,7 +267,7 @@ func TestARemoteReviewerReadsAnAnswerLessThanTwice(t *testing.T) {
 
 func TestAWrongConfigurationIsExplained(t *testing.T) {
 	err := Config{
-		WhenDown: "pass", Wait: -1, Webhook: Webhook{URL: "http://example.com"}, Moderation: models.Endpoint{Model: "m"},
+		WhenDown: "pass", Wait: -1, Webhook: Webhook{URL: "http://example.com"}, Moderation: llm.Endpoint{Model: "m"},
 		Rules: map[string]Rule{"Bad Name": {}, "a": {Words: []string{"**"}, Patterns: []string{"(", "x*", "^a", `\Qa`}}},
 	}.Validate()
 	for _, want := range []string{"when_down ", "wait ", "webhook.url ", "webhook.secret ", "moderation.url ", "rules.Bad Name ", "rules.a.words number 1",

@@ -1,4 +1,4 @@
-package review
+package moderation
 
 import (
 	"errors"
@@ -232,7 +232,7 @@ func appendPlain(plain []rune, r rune) []rune {
 	}
 	for _, part := range norm.NFKD.String(string(r)) {
 		if part > lastAccent || !unicode.IsMark(part) {
-			plain = append(plain, wording.Simplify(unicode.ToLower(part)))
+			plain = append(plain, text.Simplify(unicode.ToLower(part)))
 		}
 	}
 	return plain

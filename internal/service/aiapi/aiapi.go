@@ -24,7 +24,7 @@ import (
 
 // An API implements httpapi.AI. All fields are required.
 type API struct {
-	Worker *assist.Worker
+	Worker *assistants.Worker
 	Now    func() time.Time
 	Log    *slog.Logger
 }
@@ -45,7 +45,7 @@ func (api *API) Models(_ context.Context, q *httpapi.Inquiry) (any, error) {
 		}
 		return model(a.Item), nil
 	}
-	list, err := assist.Call[*pb.ListAssistantsResponse](q.Call, &pb.ListAssistantsRequest{})
+	list, err := assistants.Call[*pb.ListAssistantsResponse](q.Call, &pb.ListAssistantsRequest{})
 	all := []object{}
 	for _, item := range list.GetAssistants() {
 		all = append(all, model(item))
@@ -62,15 +62,15 @@ func nameOf(item *pb.AssistantItem) string {
 	return strings.TrimPrefix(item.UserId, entity.AssistantPrefix)
 }
 
-func (api *API) assistant(q *httpapi.Inquiry, name string) (*assist.Assistant, error) {
+func (api *API) assistant(q *httpapi.Inquiry, name string) (*assistants.Assistant, error) {
 	if a := api.Worker.Assistant(q.Caller.Tenant, name); a != nil {
 		return a, nil
 	}
 	return nil, errNoModel
 }
 
-func (api *API) firstAssistant(q *httpapi.Inquiry) (*assist.Assistant, error) {
-	list, err := assist.Call[*pb.ListAssistantsResponse](q.Call, &pb.ListAssistantsRequest{})
+func (api *API) firstAssistant(q *httpapi.Inquiry) (*assistants.Assistant, error) {
+	list, err := assistants.Call[*pb.ListAssistantsResponse](q.Call, &pb.ListAssistantsRequest{})
 	switch {
 	case err != nil:
 		return nil, err

@@ -30,7 +30,7 @@ type chat struct {
 	text    strings.Builder // what was released
 	begun   bool            // a chunk was sent
 	finish  string
-	calls   []models.ToolCall // of the caller's own tools
+	calls   []llm.ToolCall // of the caller's own tools
 }
 
 // Chat answers /v1/chat/completions.
@@ -55,7 +55,7 @@ func (api *API) Chat(ctx context.Context, q *httpapi.Inquiry) (any, error) {
 		c.reading = newReading(u, req.KithTools)
 	}
 	err = c.answer(ctx)
-	if u.texts.Question = req.question(); len(u.Receipt.Grants) == 0 && c.finish != models.FinishFiltered {
+	if u.texts.Question = req.question(); len(u.Receipt.Grants) == 0 && c.finish != llm.FinishFiltered {
 		u.texts.Answer = c.text.String()
 	}
 	if err = u.settle(err); err != nil { // Before the end of the reply, so that the next question finds this one closed.
@@ -76,24 +76,24 @@ func (c *chat) answer(ctx context.Context) error {
 	if err == nil && !verdict.Blocked && len(c.calls) > 0 {
 		verdict, err = c.Reviewer.WholeAnswer(ctx, spelled(c.calls), c.Strict)
 	}
-	switch ending, _ := c.Ending(verdict, models.Result{Finish: c.finish}, err); { // The last case has the error.
+	switch ending, _ := c.Ending(verdict, llm.Result{Finish: c.finish}, err); { // The last case has the error.
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case ending == pb.Generated_BLOCKED, ending == pb.Generated_SELF_HARM:
-		c.Outcome.Ending, c.finish = ending, models.FinishFiltered
-	case errors.Is(err, models.ErrTooLarge), errors.Is(err, models.ErrTooLong), err == nil && c.finish == models.FinishLength:
-		c.Outcome.Ending, c.finish = ending, models.FinishLength
+		c.Outcome.Ending, c.finish = ending, llm.FinishFiltered
+	case errors.Is(err, llm.ErrTooLarge), errors.Is(err, llm.ErrTooLong), err == nil && c.finish == llm.FinishLength:
+		c.Outcome.Ending, c.finish = ending, llm.FinishLength
 	case err != nil:
 		return err
 	}
-	if c.finish != models.FinishTools {
+	if c.finish != llm.FinishTools {
 		c.calls = nil // Those of an answer that was cut off are incomplete.
 	}
 	return c.holds()
 }
 
 // reviewed passes the text of the answer on as it is reviewed. JSON is held until it is whole, because an escape can hide a word.
-func (c *chat) reviewed(ctx context.Context) (review.Verdict, error) {
+func (c *chat) reviewed(ctx context.Context) (moderation.Verdict, error) {
 	if !strings.Contains(unquoted(string(c.req.ResponseFormat)), "json") {
 		return c.streamed(ctx)
 	}
@@ -103,7 +103,7 @@ func (c *chat) reviewed(ctx context.Context) (review.Verdict, error) {
 		return nil
 	})
 	if whole.Len() == 0 {
-		return review.Verdict{}, ended
+		return moderation.Verdict{}, ended
 	}
 	verdict, err := c.Reviewer.WholeAnswer(ctx, whole.String(), c.Strict)
 	if err == nil && !verdict.Blocked && escapes.MatchString(whole.String()) {
@@ -116,11 +116,11 @@ func (c *chat) reviewed(ctx context.Context) (review.Verdict, error) {
 }
 
 // streamed is reviewed for plain text. That may be JSON all the same, so if it has escapes, it is reviewed again without them at its end.
-func (c *chat) streamed(ctx context.Context) (review.Verdict, error) {
+func (c *chat) streamed(ctx context.Context) (moderation.Verdict, error) {
 	verdict, ended := c.Reviewer.Answer(ctx, c.Strict,
 		func(write func(string) error) error { return c.converse(ctx, write) },
 		func(text string) error { return c.release(ctx, text) })
-	failed := ended != nil && !errors.Is(ended, models.ErrTooLarge) && !errors.Is(ended, models.ErrTooLong) // Then the reply is an error.
+	failed := ended != nil && !errors.Is(ended, llm.ErrTooLarge) && !errors.Is(ended, llm.ErrTooLong) // Then the reply is an error.
 	if verdict.Blocked || failed || !escapes.MatchString(c.text.String()) {
 		return verdict, ended
 	}
@@ -133,7 +133,7 @@ func (c *chat) streamed(ctx context.Context) (review.Verdict, error) {
 // converse asks the model, and again with the results of Kith's tools, until it has answered. The limits of an answer hold
 // for all rounds together.
 func (c *chat) converse(ctx context.Context, write func(string) error) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, c.Assistant.Client.Limits().Total, models.ErrTooLong)
+	ctx, cancel := context.WithTimeoutCause(ctx, c.Assistant.Client.Limits().Total, llm.ErrTooLong)
 	defer cancel()
 	leave, err := c.enter(ctx)
 	if err != nil {
@@ -162,28 +162,28 @@ func (c *chat) converse(ctx context.Context, write func(string) error) error {
 			return c.within(text, write)
 		})
 		switch c.finish = result.Finish; {
-		case err != nil, c.finish != models.FinishTools:
+		case err != nil, c.finish != llm.FinishTools:
 			return err
 		case len(c.req.Tools) > 0:
 			c.calls = result.ToolCalls
 			return nil
 		case c.reading == nil, round == maxRounds: // It calls tools that it does not have.
-			c.finish = models.FinishLength
+			c.finish = llm.FinishLength
 			return nil
 		}
-		req.Messages = append(req.Messages, models.Message{Role: "assistant", Content: said.String(), ToolCalls: result.ToolCalls})
+		req.Messages = append(req.Messages, llm.Message{Role: "assistant", Content: said.String(), ToolCalls: result.ToolCalls})
 		for n, call := range result.ToolCalls {
 			lines, err := c.reading.answer(n, call.Function)
 			if err != nil {
 				return err
 			}
-			req.Messages = append(req.Messages, models.Message{Role: "tool", ToolCallID: call.ID, Content: lines})
+			req.Messages = append(req.Messages, llm.Message{Role: "tool", ToolCallID: call.ID, Content: lines})
 		}
 	}
 }
 
 // prompt returns the first request to the model. The operator's instructions come before the caller's.
-func (c *chat) prompt() models.Request {
+func (c *chat) prompt() llm.Request {
 	req, config := c.req.Request, c.Assistant.Config
 	if config.MaxTokens > 0 {
 		req.MaxTokens = min(cmp.Or(req.MaxTokens, config.MaxTokens), config.MaxTokens)
@@ -202,10 +202,10 @@ func (c *chat) prompt() models.Request {
 		}
 	}
 	if c.reading != nil {
-		rules += "\n\n" + fmt.Sprintf(toolRules, assist.Stamp(c.created*1000))
+		rules += "\n\n" + fmt.Sprintf(toolRules, assistants.Stamp(c.created*1000))
 	}
 	if rules = strings.TrimSpace(rules); rules != "" {
-		req.Messages = slices.Concat([]models.Message{{Role: "system", Content: rules}}, req.Messages)
+		req.Messages = slices.Concat([]llm.Message{{Role: "system", Content: rules}}, req.Messages)
 	}
 	return req
 }
@@ -217,7 +217,7 @@ func (c *chat) within(text string, write func(string) error) error {
 	if err := write(fits); err != nil || fits == text {
 		return err
 	}
-	return models.ErrTooLarge
+	return llm.ErrTooLarge
 }
 
 // release passes on what was reviewed. Nothing that rests on a grant passes after that was taken back.
@@ -273,7 +273,7 @@ func (c *chat) endStream() error {
 // whole returns the reply to a request that does not stream. Nothing of a blocked answer is in it.
 func (c *chat) whole() object {
 	message := object{"role": "assistant", "content": c.text.String(), "refusal": nil}
-	if c.finish == models.FinishFiltered || len(c.calls) > 0 && c.text.Len() == 0 {
+	if c.finish == llm.FinishFiltered || len(c.calls) > 0 && c.text.Len() == 0 {
 		message["content"] = nil
 	}
 	if len(c.calls) > 0 {

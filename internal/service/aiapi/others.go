@@ -49,7 +49,7 @@ func (api *API) Embeddings(ctx context.Context, q *httpapi.Inquiry) (_ any, err 
 		return nil, err
 	}
 	defer func() { err = u.settle(err) }()
-	e, err := u.embed(ctx, models.EmbedRequest{Model: a.EmbeddingModel, Texts: req.Input, Dimensions: req.Dimensions})
+	e, err := u.embed(ctx, llm.EmbedRequest{Model: a.EmbeddingModel, Texts: req.Input, Dimensions: req.Dimensions})
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +65,7 @@ func (api *API) Embeddings(ctx context.Context, q *httpapi.Inquiry) (_ any, err 
 	return object{"object": "list", "model": nameOf(a.Item), "data": data, "usage": object{"prompt_tokens": e.Tokens, "total_tokens": e.Tokens}}, nil
 }
 
-func (u *use) embed(ctx context.Context, req models.EmbedRequest) (e models.Embeddings, _ error) {
+func (u *use) embed(ctx context.Context, req llm.EmbedRequest) (e llm.Embeddings, _ error) {
 	all := strings.Join(req.Texts, "\n")
 	if err := u.review(ctx, all); err != nil {
 		return e, err
@@ -75,7 +75,7 @@ func (u *use) embed(ctx context.Context, req models.EmbedRequest) (e models.Embe
 		return e, err
 	}
 	defer leave()
-	if err := u.show([]models.Message{{Content: all}}); err != nil {
+	if err := u.show([]llm.Message{{Content: all}}); err != nil {
 		return e, err
 	}
 	e, err = u.Assistant.Client.Embed(ctx, req)
@@ -117,13 +117,13 @@ func (api *API) Moderations(ctx context.Context, q *httpapi.Inquiry) (_ any, err
 		if err != nil {
 			return nil, err
 		}
-		results = append(results, moderation(v))
+		results = append(results, moderationResult(v))
 	}
 	return object{"id": "modr-" + rand.Text(), "model": nameOf(a.Item), "results": results}, nil
 }
 
-// moderation spells a verdict. A category of the tenant's own is added to the usual ones. Rules have no scores, so these are 0 or 1.
-func moderation(v review.Verdict) object {
+// moderationResult spells a verdict. A category of the tenant's own is added to the usual ones. Rules have no scores, so these are 0 or 1.
+func moderationResult(v moderation.Verdict) object {
 	flags, scores, types := object{}, object{}, object{}
 	set := func(category string, is bool, score int) {
 		flags[category], scores[category], types[category] = is, score, []string{"text"}
@@ -131,7 +131,7 @@ func moderation(v review.Verdict) object {
 	for _, c := range categories {
 		set(c, false, 0)
 	}
-	if v.Blocked && v.Category != review.SelfHarm {
+	if v.Blocked && v.Category != moderation.SelfHarm {
 		set(v.Category, true, 1)
 	}
 	if v.SelfHarm {

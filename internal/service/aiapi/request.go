@@ -30,7 +30,7 @@ const maxValues = 8 * maxMessages
 // A chatRequest has the fields of a request that have an effect. No other one reaches the provider: not `user`, not `metadata`,
 // not the `name` of a message.
 type chatRequest struct {
-	models.Request
+	llm.Request
 	Messages            []message `json:"messages"`
 	Stop                texts     `json:"stop"`
 	Model               string    `json:"model"`
@@ -49,7 +49,7 @@ type chatRequest struct {
 }
 
 type message struct {
-	models.Message
+	llm.Message
 	Content content `json:"content"`
 }
 
@@ -153,7 +153,7 @@ func (r *chatRequest) check() error {
 	switch {
 	case len(r.Messages) == 0, len(r.Messages) > maxMessages:
 		return invalid("messages", "there must be from 1 to %d messages", maxMessages)
-	case slices.ContainsFunc(r.Request.Messages, func(m models.Message) bool {
+	case slices.ContainsFunc(r.Request.Messages, func(m llm.Message) bool {
 		return !slices.Contains([]string{"system", "user", "assistant", "tool"}, m.Role)
 	}):
 		return invalid("messages", "the role of a message must be system, developer, user, assistant or tool")
@@ -169,7 +169,7 @@ func (r *chatRequest) check() error {
 		return invalid("audio", "assistants only write text")
 	case len(r.Functions) > 0:
 		return invalid("functions", "functions is obsolete; use tools")
-	case len(r.Tools) > maxTools, slices.ContainsFunc(r.Tools, func(t models.Tool) bool { return t.Type != "function" || t.Function.Name == "" }):
+	case len(r.Tools) > maxTools, slices.ContainsFunc(r.Tools, func(t llm.Tool) bool { return t.Type != "function" || t.Function.Name == "" }):
 		return invalid("tools", "there may be at most %d tools, each a function with a name", maxTools)
 	case len(r.Tools) > 0 && len(r.KithTools) > 0:
 		return invalid("kith_tools", "a request cannot have both tools and kith_tools: somebody's message could tell the model to pass others on to your tools")
@@ -208,7 +208,7 @@ func (r *chatRequest) question() string {
 }
 
 // spelled returns calls of tools as a text for the review.
-func spelled(calls []models.ToolCall) string {
+func spelled(calls []llm.ToolCall) string {
 	var all strings.Builder
 	for _, c := range calls {
 		fmt.Fprintln(&all, c.ID, c.Type, c.Function.Name, unquoted(c.Function.Arguments))

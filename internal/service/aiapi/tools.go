@@ -55,9 +55,9 @@ func toolNamed(name string) *tool {
 	return nil
 }
 
-func (t *tool) offer() models.Tool {
+func (t *tool) offer() llm.Tool {
 	schema := `{"type":"object","properties":{` + t.parameters + `}`
-	return models.Tool{Type: "function", Function: models.Function{Name: t.name, Description: t.about, Parameters: json.RawMessage(schema)}}
+	return llm.Tool{Type: "function", Function: llm.Function{Name: t.name, Description: t.about, Parameters: json.RawMessage(schema)}}
 }
 
 // arguments are those of any tool. A model has written them, perhaps as somebody's message told it to. So none is an id.
@@ -69,7 +69,7 @@ type arguments struct {
 
 // A line is one item of a result. Its fields are all that the tools can show to a model.
 type line struct {
-	assist.Quote
+	assistants.Quote
 	Person   string `json:"person,omitempty"`
 	Messages int    `json:"messages,omitempty"`
 	Unread   uint32 `json:"unread,omitempty"`
@@ -105,7 +105,7 @@ func newReading(u *use, offered []string) *reading {
 	r := &reading{use: u, offered: offered, room: u.Assistant.Context()}
 	dialogs := map[uint64]int{}
 	for _, g := range u.Grants {
-		for _, read := range assist.ReadsOf(g) {
+		for _, read := range assistants.ReadsOf(g) {
 			dialog := cmp.Or(dialogs[read.ConversationId], len(dialogs)+1)
 			dialogs[read.ConversationId] = dialog
 			r.windows = append(r.windows, window{dialog, g, read.ConversationId, read.Since, read.Before, read.Seqs})
@@ -115,7 +115,7 @@ func newReading(u *use, offered []string) *reading {
 }
 
 // answer runs the nth call of a round, and returns its result. What the model has done wrong is told to the model.
-func (r *reading) answer(n int, call models.FunctionCall) (string, error) {
+func (r *reading) answer(n int, call llm.FunctionCall) (string, error) {
 	var args arguments
 	switch {
 	case !slices.Contains(r.offered, call.Name):
@@ -216,7 +216,7 @@ func (r *reading) read(w window, seqs []uint64) (*pb.ReadPassagesResponse, error
 func (r *reading) quote(w window, read *pb.ReadPassagesResponse) (lines []line) {
 	r.Receipt.LeftOut, r.cut = r.Receipt.LeftOut+read.LeftOut, r.cut || read.Partial
 	for _, p := range slices.Backward(read.Passages) {
-		lines = append(lines, line{Quote: assist.QuoteOf(w.conversation, read.Name, p), order: -p.At})
+		lines = append(lines, line{Quote: assistants.QuoteOf(w.conversation, read.Name, p), order: -p.At})
 	}
 	return lines
 }
@@ -244,7 +244,7 @@ func (r *reading) messages(args arguments) ([]line, error) {
 func (r *reading) search(w window, words string) ([]line, error) {
 	sought := &pb.Sought{Words: words, Since: w.since, Before: w.before, WithoutComments: true} // A comment would lead to its post, which may lack the words.
 	return r.leaf(w, func(cursor string) (seqs []uint64, next string, _ error) {
-		page, err := assist.Call[*pb.SearchMessagesResponse](r.As, &pb.SearchWithinRequest{ConversationId: w.conversation, Sought: sought, Limit: pageFound, Cursor: cursor})
+		page, err := assistants.Call[*pb.SearchMessagesResponse](r.As, &pb.SearchWithinRequest{ConversationId: w.conversation, Sought: sought, Limit: pageFound, Cursor: cursor})
 		for _, f := range page.GetFound() {
 			seqs = append(seqs, f.Seq)
 		}
@@ -283,16 +283,16 @@ func (r *reading) dialogs(arguments) ([]line, error) {
 		if err != nil || len(read.Passages) == 0 {
 			return nil, err
 		}
-		l := line{Quote: assist.Quote{Chat: read.Name}}
+		l := line{Quote: assistants.Quote{Chat: read.Name}}
 		for _, p := range read.Passages {
 			if l.order = min(l.order, -p.At); read.Name == "" && !p.Own {
 				l.Person = p.From
 			}
 		}
-		if l.At, listed[w.dialog] = assist.Stamp(-l.order), true; w.seqs != nil || w.before != 0 { // What has come since was not granted.
+		if l.At, listed[w.dialog] = assistants.Stamp(-l.order), true; w.seqs != nil || w.before != 0 { // What has come since was not granted.
 			return []line{l}, nil
 		}
-		glance, err := assist.Call[*pb.GlanceResponse](r.As, &pb.GlanceRequest{ConversationId: w.conversation, Count: true})
+		glance, err := assistants.Call[*pb.GlanceResponse](r.As, &pb.GlanceRequest{ConversationId: w.conversation, Count: true})
 		l.Unread = glance.GetUnread()
 		return []line{l}, err
 	})
@@ -303,7 +303,7 @@ func (r *reading) events(args arguments) ([]line, error) {
 	return r.each(args, func(w window) (lines []line, _ error) {
 		dates := map[uint64]*pb.GatheringItem{}
 		posts, err := r.leaf(w, func(cursor string) (seqs []uint64, next string, _ error) {
-			page, err := assist.Call[*pb.ListGatheringsResponse](r.As, &pb.ListGatheringsRequest{ConversationId: w.conversation, Limit: pageFound, Once: true, Cursor: cursor})
+			page, err := assistants.Call[*pb.ListGatheringsResponse](r.As, &pb.ListGatheringsRequest{ConversationId: w.conversation, Limit: pageFound, Once: true, Cursor: cursor})
 			for _, g := range page.GetGatherings() {
 				dates[g.Seq], seqs = g, append(seqs, g.Seq)
 			}
@@ -311,7 +311,7 @@ func (r *reading) events(args arguments) ([]line, error) {
 		})
 		for _, l := range posts {
 			g := dates[l.Where.Seq]
-			l.Dates, l.Starts, l.Ends, l.Going, l.order = nil, assist.Stamp(g.StartsAt), assist.Stamp(g.EndsAt), g.Going, g.StartsAt
+			l.Dates, l.Starts, l.Ends, l.Going, l.order = nil, assistants.Stamp(g.StartsAt), assistants.Stamp(g.EndsAt), g.Going, g.StartsAt
 			if state := g.Mine.GetState(); state != pb.Attendance_STATE_UNSPECIFIED {
 				l.Answer = strings.ToLower(state.String())
 			}
@@ -332,10 +332,10 @@ func (r *reading) people(args arguments) ([]line, error) {
 			}
 			at := slices.IndexFunc(lines, func(l line) bool { return l.Person == p.From })
 			if at < 0 {
-				at, lines = len(lines), append(lines, line{Quote: assist.Quote{Chat: read.Name}, Person: p.From})
+				at, lines = len(lines), append(lines, line{Quote: assistants.Quote{Chat: read.Name}, Person: p.From})
 			}
 			lines[at].Messages, lines[at].order = lines[at].Messages+1, min(lines[at].order, -p.At)
-			lines[at].At = assist.Stamp(-lines[at].order)
+			lines[at].At = assistants.Stamp(-lines[at].order)
 		}
 		return lines, err
 	})

@@ -51,7 +51,7 @@ var refusals = map[pb.Generated_Ending]*httpapi.AIError{
 
 // A use is a question that was admitted. It must be settled.
 type use struct {
-	*assist.Course
+	*assistants.Course
 	api  *API
 	q    *httpapi.Inquiry
 	stop func() // ends the checks
@@ -75,7 +75,7 @@ type receipt struct {
 }
 
 // admit counts a question and begins its record. The context that it returns also ends when the question may not go on.
-func (api *API) admit(ctx context.Context, q *httpapi.Inquiry, a *assist.Assistant, withTools bool) (context.Context, *use, error) {
+func (api *API) admit(ctx context.Context, q *httpapi.Inquiry, a *assistants.Assistant, withTools bool) (context.Context, *use, error) {
 	course := api.Worker.Course(a, q.Caller, q.Call)
 	switch refusal, err := course.Admit(&pb.AdmitQuestionRequest{WithTools: withTools}); {
 	case err != nil:
@@ -138,7 +138,7 @@ func (u *use) enter(ctx context.Context) (leave func(), err error) {
 }
 
 // show notes what the model is about to be shown, unless that may not be any more.
-func (u *use) show(messages []models.Message) error {
+func (u *use) show(messages []llm.Message) error {
 	if err := cmp.Or(u.q.Allowed(), processors.Assistant(u.Assistant.Item.Scopes).Admit([]string{"api"})); err != nil {
 		return err
 	}
@@ -157,8 +157,8 @@ func (u *use) receipt() receipt {
 // settle completes the record of a question that has ended with err, and returns the error for the client.
 func (u *use) settle(err error) error {
 	u.stop()
-	ending, _ := u.Ending(review.Verdict{}, models.Result{}, err) // Any other error has stopped it.
-	if failure, ok := errors.AsType[*models.Failure](err); ok {
+	ending, _ := u.Ending(moderation.Verdict{}, llm.Result{}, err) // Any other error has stopped it.
+	if failure, ok := errors.AsType[*llm.Failure](err); ok {
 		u.api.Log.Warn("a model has failed", "assistant", u.Assistant.Item.UserId, "error", failure)
 		ending, err = pb.Generated_FAILED, failed(failure)
 	} else if refusals[ending] != nil {
@@ -170,7 +170,7 @@ func (u *use) settle(err error) error {
 }
 
 // failed returns the error for a failure of the provider. Its status is not passed on: a 401 would say that the caller's token is wrong.
-func failed(f *models.Failure) error {
+func failed(f *llm.Failure) error {
 	e := &httpapi.AIError{Status: http.StatusBadGateway, Code: "model_failed", Message: "the model has failed", RetryAfter: f.RetryAfter, Final: !f.Passing}
 	switch f.Status {
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:

@@ -1,4 +1,4 @@
-package assist
+package assistants
 
 import (
 	"context"
@@ -58,11 +58,11 @@ type answer struct {
 func (a *answer) run(ctx context.Context) {
 	for a.begin(ctx) {
 		ending, err := a.attempt(ctx)
-		var failure *models.Failure
+		var failure *llm.Failure
 		if errors.As(err, &failure) {
 			a.w.deps.Log.Warn("a model has failed", "assistant", a.Assistant.Item.UserId, "error", failure, "attempt", a.begun.Attempt)
 			if failure.Passing && !a.begun.Last {
-				crew.Sleep(ctx, min(max(failure.RetryAfter, retryPause*time.Duration(a.begun.Attempt)), longestPause))
+				workgroup.Sleep(ctx, min(max(failure.RetryAfter, retryPause*time.Duration(a.begun.Attempt)), longestPause))
 				continue
 			}
 			ending, err = pb.Generated_FAILED, nil
@@ -123,7 +123,7 @@ func (a *answer) attempt(ctx context.Context) (pb.Generated_Ending, error) {
 	}
 	request := p.request()
 	if err := a.Show(request.Messages); err != nil {
-		return refused(a.Ending(review.Verdict{}, models.Result{}, err))
+		return refused(a.Ending(moderation.Verdict{}, llm.Result{}, err))
 	}
 	if err := a.tell(ctx, &pb.WriteAnswerRequest{Receipt: a.Receipt}); err != nil { // Before any of it leaves.
 		return 0, err
@@ -217,7 +217,7 @@ func (a *answer) reviewOwn(ctx context.Context, own []string) (pb.Generated_Endi
 		return err
 	}).Question(ctx, strings.Join(own, "\n"), a.Strict)
 	if err != nil {
-		return a.Ending(review.Verdict{}, models.Result{}, err)
+		return a.Ending(moderation.Verdict{}, llm.Result{}, err)
 	}
 	a.passedOwn = map[string]bool{}
 	for _, text := range own {
@@ -227,7 +227,7 @@ func (a *answer) reviewOwn(ctx context.Context, own []string) (pb.Generated_Endi
 }
 
 // stream asks the model. Another goroutine writes what the reviewer releases, so that it is shown also while the model pauses.
-func (a *answer) stream(ctx context.Context, request models.Request) (ending pb.Generated_Ending, err error) {
+func (a *answer) stream(ctx context.Context, request llm.Request) (ending pb.Generated_Ending, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	pieces, carried := make(chan string), make(chan error, 1)
@@ -242,7 +242,7 @@ func (a *answer) stream(ctx context.Context, request models.Request) (ending pb.
 			ending, err = 0, failed
 		}
 	}()
-	var result models.Result
+	var result llm.Result
 	verdict, err := a.Reviewer.Answer(ctx, a.Strict, func(write func(string) error) (err error) {
 		result, err = a.Chat(ctx, request, write)
 		return err

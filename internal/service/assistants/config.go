@@ -1,4 +1,4 @@
-package assist
+package assistants
 
 import (
 	"cmp"
@@ -113,6 +113,6 @@ func (c Config) Item(name string) *pb.AssistantItem {
 	return item
 }
 
-func (c Config) endpoint() models.Endpoint {
-	return models.Endpoint{URL: c.URL, Model: c.Model, KeyFile: c.KeyFile}
+func (c Config) endpoint() llm.Endpoint {
+	return llm.Endpoint{URL: c.URL, Model: c.Model, KeyFile: c.KeyFile}
 }

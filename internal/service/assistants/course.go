@@ -1,4 +1,4 @@
-package assist
+package assistants
 
 import (
 	"context"
@@ -40,7 +40,7 @@ func Call[Resp proto.Message](as Caller, req proto.Message) (Resp, error) {
 // forbidden meanwhile. Only Holds may be called by several goroutines.
 type Course struct {
 	Assistant *Assistant
-	Reviewer  *review.Reviewer
+	Reviewer  *moderation.Reviewer
 	As        Caller
 
 	Strict  bool        // they are a minor
@@ -84,7 +84,7 @@ func (c *Course) Review(ctx context.Context, text string, still func() error) (p
 	if c.Care = c.Care || verdict.SelfHarm; !verdict.Blocked && err == nil {
 		return 0, nil
 	}
-	return c.Ending(verdict, models.Result{}, err)
+	return c.Ending(verdict, llm.Result{}, err)
 }
 
 // Enter waits until the model has room. Call leave when the request to it has ended.
@@ -121,7 +121,7 @@ func (c *Course) Holds() error {
 }
 
 // Show notes in the record what the model is about to be shown, unless that may not be any more.
-func (c *Course) Show(messages []models.Message) error {
+func (c *Course) Show(messages []llm.Message) error {
 	if err := c.Holds(); err != nil {
 		return err
 	}
@@ -139,7 +139,7 @@ func (c *Course) Show(messages []models.Message) error {
 }
 
 // Chat asks the model, and counts its tokens.
-func (c *Course) Chat(ctx context.Context, req models.Request, write func(string) error) (models.Result, error) {
+func (c *Course) Chat(ctx context.Context, req llm.Request, write func(string) error) (llm.Result, error) {
 	result, err := c.Assistant.Client.Chat(ctx, req, write)
 	c.Outcome.PromptTokens += uint32(result.PromptTokens)
 	c.Outcome.AnswerTokens += uint32(result.CompletionTokens)
@@ -147,24 +147,24 @@ func (c *Course) Chat(ctx context.Context, req models.Request, write func(string
 }
 
 // Ending returns how an answer ends, or the error if that is none of a limit, of the reviewer or of a permission.
-func (c *Course) Ending(verdict review.Verdict, result models.Result, err error) (pb.Generated_Ending, error) {
+func (c *Course) Ending(verdict moderation.Verdict, result llm.Result, err error) (pb.Generated_Ending, error) {
 	if verdict.Blocked {
 		c.Outcome.Verdict = verdict.Category
 	}
 	switch {
 	case verdict.Blocked && verdict.SelfHarm:
 		return pb.Generated_SELF_HARM, nil
-	case verdict.Blocked, result.Finish == models.FinishFiltered:
+	case verdict.Blocked, result.Finish == llm.FinishFiltered:
 		return pb.Generated_BLOCKED, nil
 	case errors.Is(err, ErrWithdrawn):
 		return pb.Generated_WITHDRAWN, nil
-	case errors.Is(err, review.ErrDown):
+	case errors.Is(err, moderation.ErrDown):
 		return pb.Generated_UNREVIEWED, nil
-	case errors.Is(err, models.ErrSilent):
+	case errors.Is(err, llm.ErrSilent):
 		return pb.Generated_SILENT, nil
-	case errors.Is(err, models.ErrTooLong):
+	case errors.Is(err, llm.ErrTooLong):
 		return pb.Generated_TOO_LONG, nil
-	case errors.Is(err, models.ErrTooLarge), result.Finish == models.FinishLength:
+	case errors.Is(err, llm.ErrTooLarge), result.Finish == llm.FinishLength:
 		return pb.Generated_TOO_LARGE, nil
 	case err == nil:
 		return pb.Generated_COMPLETE, nil

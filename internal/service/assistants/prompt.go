@@ -1,4 +1,4 @@
-package assist
+package assistants
 
 import (
 	"bytes"
@@ -141,19 +141,19 @@ func (p *prompt) add(field pb.AnswerReceipt_Field, line any) {
 // citation matches the number of a source, which means another one in the next answer.
 var citation = regexp.MustCompile(` ?\[\d+\]`)
 
-func (p *prompt) request() models.Request {
+func (p *prompt) request() llm.Request {
 	system := append([]string{p.Assistant.Instructions, rules, "It is " + Stamp(p.w.node.Now().UnixMilli()) + "."}, p.Rules()...)
 	if p.talk.Caption {
 		system = append(system, rulesForCaptions)
 	}
-	messages := []models.Message{{Role: "system", Content: strings.TrimSpace(strings.Join(system, "\n"))}}
+	messages := []llm.Message{{Role: "system", Content: strings.TrimSpace(strings.Join(system, "\n"))}}
 	for _, turn := range p.turns {
-		messages = append(messages, models.Message{Role: "user", Content: turn.Question},
-			models.Message{Role: "assistant", Content: citation.ReplaceAllString(turn.Answer, "")})
+		messages = append(messages, llm.Message{Role: "user", Content: turn.Question},
+			llm.Message{Role: "assistant", Content: citation.ReplaceAllString(turn.Answer, "")})
 	}
 	if p.data.Len() > 0 { // Some models insist that the two take turns.
-		messages = append(messages, models.Message{Role: "user", Content: p.data.String()},
-			models.Message{Role: "assistant", Content: "I have read this as data."})
+		messages = append(messages, llm.Message{Role: "user", Content: p.data.String()},
+			llm.Message{Role: "assistant", Content: "I have read this as data."})
 	}
-	return models.Request{Messages: append(messages, models.Message{Role: "user", Content: p.talk.Question}), MaxTokens: p.Assistant.MaxTokens}
+	return llm.Request{Messages: append(messages, llm.Message{Role: "user", Content: p.talk.Question}), MaxTokens: p.Assistant.MaxTokens}
 }

@@ -1,4 +1,4 @@
-package assist
+package assistants
 
 import (
 	"slices"

@@ -1,4 +1,4 @@
-// Package assist has models write the answers of assistants. The feature assistants decides who may ask and what a model is
+// Package assistants has models write the answers of assistants. The feature assistants decides who may ask and what a model is
 // shown, and keeps each answer; this package only carries texts between its Steps, the reviewer and the model.
 //
 // A Worker follows the journal. Whenever an answer is awaited or has ended, it asks the conversation which ones are open, starts
@@ -7,7 +7,7 @@
 // is shown. course.go and quotes.go have what a question through the AI API goes through, too.
 //
 // Questions and answers are never logged.
-package assist
+package assistants
 
 import (
 	"context"
@@ -40,8 +40,8 @@ const maxAnswers = 20_000
 type Deps struct {
 	Registry   *entity.Registry
 	Secret     entity.Secret
-	Assistants map[string]Config        // by name; validated
-	Tenants    map[string]review.Config // by name; validated
+	Assistants map[string]Config            // by name; validated
+	Tenants    map[string]moderation.Config // by name; validated
 	// Reviewers returns the names of those elsewhere to whom a tenant's reviewer sends texts.
 	Reviewers func(entity.Tenant) []string
 	Log       *slog.Logger
@@ -50,7 +50,7 @@ type Deps struct {
 
 // A Node executes calls. host.Host is one.
 type Node interface {
-	inward.Node
+	invoke.Node
 	Now() time.Time
 }
 
@@ -58,7 +58,7 @@ type Node interface {
 type Assistant struct {
 	Config
 	Item   *pb.AssistantItem
-	Client *models.Client
+	Client *llm.Client
 
 	streams chan struct{} // has a value for each request in progress
 	further chan struct{} // the same for those that are not the first of their person, also while they wait
@@ -78,7 +78,7 @@ type share struct {
 // people who have none, so that a few accounts cannot hold all.
 const shareOf, furtherOf = 4, 2
 
-func newAssistant(name string, c Config, client *models.Client) *Assistant {
+func newAssistant(name string, c Config, client *llm.Client) *Assistant {
 	return &Assistant{
 		Config: c, Item: c.Item(name), Client: client, shares: map[entity.Ref]*share{},
 		streams: make(chan struct{}, c.Connections()), further: make(chan struct{}, max(1, c.Connections()/furtherOf)),
@@ -141,12 +141,12 @@ func (a *Assistant) count(asker entity.Ref, requests int) *share {
 // A Worker writes the answers of all tenants. It implements host.Follower. Events wait until Serve is called.
 type Worker struct {
 	deps       Deps
-	assistants map[string]*Assistant       // by name
-	reviewers  map[string]*review.Reviewer // by the name of the tenant
+	assistants map[string]*Assistant           // by name
+	reviewers  map[string]*moderation.Reviewer // by the name of the tenant
 	metrics    *metrics
 	startedAt  int64 // Unix milliseconds
 
-	crew    *crew.Crew
+	crew    *workgroup.Crew
 	node    Node                     // set by Serve
 	tenants map[entity.Tenant]string // their names; set by Serve
 
@@ -158,18 +158,18 @@ type Worker struct {
 // New reads the keys of the models.
 func New(deps Deps) (w *Worker, err error) {
 	w = &Worker{
-		deps: deps, assistants: map[string]*Assistant{}, reviewers: map[string]*review.Reviewer{}, crew: crew.New(deps.Log),
+		deps: deps, assistants: map[string]*Assistant{}, reviewers: map[string]*moderation.Reviewer{}, crew: workgroup.New(deps.Log),
 		answers: map[entity.Ref]map[uint64]context.CancelFunc{}, startedAt: time.Now().UnixMilli(),
 	}
 	for name, c := range deps.Assistants {
-		client, err := models.New(c.endpoint(), models.Limits{Silence: c.Silence})
+		client, err := llm.New(c.endpoint(), llm.Limits{Silence: c.Silence})
 		if err != nil {
 			return nil, fmt.Errorf("assistants.%s.%w", name, err)
 		}
 		w.assistants[name] = newAssistant(name, c, client)
 	}
 	for name, c := range deps.Tenants {
-		if w.reviewers[name], err = review.New(c); err != nil {
+		if w.reviewers[name], err = moderation.New(c); err != nil {
 			return nil, fmt.Errorf("tenants.%s.review.%w", name, err)
 		}
 	}
@@ -219,7 +219,7 @@ func (w *Worker) Assistant(t entity.Tenant, name string) *Assistant {
 }
 
 // Reviewer returns the reviewer of a tenant, by its name.
-func (w *Worker) Reviewer(tenant string) *review.Reviewer { return w.reviewers[tenant] }
+func (w *Worker) Reviewer(tenant string) *moderation.Reviewer { return w.reviewers[tenant] }
 
 // Wants implements host.Follower.
 func (w *Worker) Wants(entity.Tenant) bool { return true }
@@ -284,8 +284,8 @@ const (
 // call makes a call of the server, and returns its reply.
 func call[Resp proto.Message](ctx context.Context, w *Worker, caller entity.Caller, req proto.Message) (reply Resp, err error) {
 	for try := 1; ; try++ {
-		reply, err = inward.Call[Resp](ctx, w.node, w.deps.Registry, caller, req)
-		if refusal, ok := errors.AsType[*entity.Error](err); !ok || refusal.Code != entity.Overloaded || try == maxTries || !crew.Sleep(ctx, tryPause) {
+		reply, err = invoke.Call[Resp](ctx, w.node, w.deps.Registry, caller, req)
+		if refusal, ok := errors.AsType[*entity.Error](err); !ok || refusal.Code != entity.Overloaded || try == maxTries || !workgroup.Sleep(ctx, tryPause) {
 			return reply, err
 		}
 	}

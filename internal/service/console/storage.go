@@ -88,7 +88,7 @@ func kept(d *pb.Table, policy *entity.Policy) string {
 	case d.Keep == "" && d.Life == pb.Table_WITH_ENTITY && d.Export == "":
 		return "No time limit"
 	}
-	return strings.Replace(policies.LifeOf(d, policy), "your", "the", 1)
+	return strings.Replace(legal.LifeOf(d, policy), "your", "the", 1)
 }
 
 // erased reports whether what a table has about somebody goes with them.

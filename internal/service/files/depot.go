@@ -66,7 +66,7 @@ type Depot struct {
 	losses    losses
 	keeping   sync.RWMutex // held by Keeping, and for reading by each deletion
 
-	crew     *crew.Crew
+	crew     *workgroup.Crew
 	node     Node // set by Serve, like the next two
 	scanners map[entity.Tenant]*scanner
 	link     func(owner entity.Caller, ref string) string
@@ -83,9 +83,9 @@ func New(deps Deps) (*Depot, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &Depot{Deps: deps, opened: time.Now(), metrics: m, crew: crew.New(deps.Log)}
+	d := &Depot{Deps: deps, opened: time.Now(), metrics: m, crew: workgroup.New(deps.Log)}
 	d.cleaner.MemoryBytes, d.losses.objects = deps.MemoryBytes, map[string]loss{}
-	d.transfers = transfers{most: deps.MaxTransfers, metrics: m, holdUps: limit.NewBuckets[limit.User](), of: map[limit.User]*sharer{}}
+	d.transfers = transfers{most: deps.MaxTransfers, metrics: m, holdUps: ratelimit.NewBuckets[ratelimit.User](), of: map[ratelimit.User]*sharer{}}
 	return d, nil
 }
 
@@ -168,7 +168,7 @@ func (d *Depot) probe() {
 		} else if errors.Is(err, objects.ErrNotFound) {
 			err = nil
 		}
-		if d.stored(err) == nil || !crew.Sleep(d.crew.Working(), probeEvery) {
+		if d.stored(err) == nil || !workgroup.Sleep(d.crew.Working(), probeEvery) {
 			return
 		}
 	}

@@ -46,12 +46,12 @@ var buffers = sync.Pool{New: func() any { return new([bufferBytes]byte) }}
 type transfers struct {
 	most    int
 	metrics *metrics
-	holdUps limit.Buckets[limit.User]
+	holdUps ratelimit.Buckets[ratelimit.User]
 
 	mu       sync.Mutex // guards the fields below
 	all      int
 	visitors int // of all
-	of       map[limit.User]*sharer
+	of       map[ratelimit.User]*sharer
 }
 
 // A sharer is somebody who has transfers.
@@ -78,16 +78,16 @@ func (s *sharer) turn(ctx context.Context) (end func(), err error) {
 const holdUpUnit = 10 * time.Millisecond
 
 // holdUpRate is for how long one person's pictures and films may hold up those of others: six seconds, and then a twentieth of the time.
-var holdUpRate = limit.Rate{Each: 20 * holdUpUnit, Burst: int(6 * time.Second / holdUpUnit)}
+var holdUpRate = ratelimit.Rate{Each: 20 * holdUpUnit, Burst: int(6 * time.Second / holdUpUnit)}
 
 // holdUp counts such time, and reports whether the person has any left.
 func (t *transfers) holdUp(who entity.Caller, spent time.Duration) bool {
-	return t.holdUps.Owe(limit.User{Tenant: who.Tenant, Number: who.Number}, holdUpRate, int(spent/holdUpUnit), time.Now()) == 0
+	return t.holdUps.Owe(ratelimit.User{Tenant: who.Tenant, Number: who.Number}, holdUpRate, int(spent/holdUpUnit), time.Now()) == 0
 }
 
 // begin takes a place until end is called.
 func (t *transfers) begin(who entity.Caller) (s *sharer, end func(), err error) {
-	user := limit.User{Tenant: who.Tenant, Number: who.Number}
+	user := ratelimit.User{Tenant: who.Tenant, Number: who.Number}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if s = t.of[user]; s == nil {
@@ -120,7 +120,7 @@ func (t *transfers) begin(who entity.Caller) (s *sharer, end func(), err error) 
 
 // beginLinked is begin for whoever has a link to a file. They take no place of its maker, and half of those of all the maker's links.
 func (t *transfers) beginLinked(maker entity.Caller, file string) (end func(), err error) {
-	maker.Number = limit.LinksOf(maker).Number
+	maker.Number = ratelimit.LinksOf(maker).Number
 	s, ended, err := t.begin(maker)
 	if err != nil {
 		return nil, err

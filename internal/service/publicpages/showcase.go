@@ -1,8 +1,8 @@
-// Package showcase makes the pages that public tribes have on the open web: plain HTML, without a script.
+// Package publicpages makes the pages that public tribes have on the open web: plain HTML, without a script.
 //
 // It decides nothing about who may see what. It calls the ordinary queries as somebody who is not signed in, for whom
 // conversation.Reader shows only what is on the web, and copies a few of their fields. User ids are not among them.
-package showcase
+package publicpages
 
 import (
 	"bytes"

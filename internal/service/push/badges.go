@@ -93,7 +93,7 @@ func (all *badges) grow(dialogs int) {
 
 // ageBadges ends each generation that has lasted long enough.
 func (w *Worker) ageBadges() {
-	for crew.Sleep(w.crew.Working(), generationLasts) {
+	for workgroup.Sleep(w.crew.Working(), generationLasts) {
 		w.badges.grow(2 * maxTallied)
 	}
 }

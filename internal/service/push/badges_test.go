@@ -64,7 +64,7 @@ func TestTheBadgeIsAlwaysThatOfTheApp(t *testing.T) {
 		}
 		if req != nil {
 			caller := entity.UserCaller(w.tenant, who[:3], "tablet")
-			<-inward.Start(w.host, w.reg, caller, req) // A refusal changes nothing.
+			<-invoke.Start(w.host, w.reg, caller, req) // A refusal changes nothing.
 		}
 		w.until("all tells have arrived", w.host.Settled)
 		least, got, most := w.listed("bob"), w.badge("bob"), w.listed("bob") // A mute may end in between.

@@ -23,7 +23,7 @@ type dialer func(ctx context.Context, network, address string) (net.Conn, error)
 
 // paced returns a dialer that keeps that rate.
 func (dial dialer) paced(now func() time.Time) dialer {
-	dials, rate := limit.NewBuckets[unknownService](), limit.Rate{Each: dialEvery, Burst: dialsAtOnce}
+	dials, rate := ratelimit.NewBuckets[unknownService](), ratelimit.Rate{Each: dialEvery, Burst: dialsAtOnce}
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		if ctx.Value(unknownService{}) != nil && dials.Take(unknownService{}, rate, now()) > 0 {
 			return nil, &net.OpError{Op: "dial", Err: errors.New("too many connections are made to services that are not known")}

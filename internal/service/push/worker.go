@@ -45,7 +45,7 @@ type Deps struct {
 
 // A Node runs the calls of a Worker. host.Host is one.
 type Node interface {
-	inward.Node
+	invoke.Node
 	// Look calls look with a View of somebody's own entity, and waits until it returns.
 	Look(who entity.Caller, look func(v *entity.View)) *entity.Error
 }
@@ -65,7 +65,7 @@ type Worker struct {
 	ready       chan *line // lines whose round can begin; each has an event, so there is always room
 	attemptFor  time.Duration
 
-	crew *crew.Crew
+	crew *workgroup.Crew
 
 	era atomic.Uint64 // counts the calls of Yield
 
@@ -94,7 +94,7 @@ type tenant struct {
 func New(deps Deps) (*Worker, error) {
 	w := &Worker{
 		deps: deps, net: newNetwork(deps), byName: map[string]*tenant{}, attemptFor: attemptTimeout,
-		words:    map[string]func(string) string{"ru": policies.Words("ru"), "zh": policies.Words("zh")},
+		words:    map[string]func(string) string{"ru": legal.Words("ru"), "zh": legal.Words("zh")},
 		sentType: numberOf(&pb.MessageSent{}), givenUpType: numberOf(&pb.PushGivenUp{}),
 		inFlight: make(slots, maxInFlight), ready: make(chan *line, entity.MaxTogether),
 		lines: map[entity.Ref]*line{}, couriers: map[errand]*courier{}, lanes: map[laneKey]*lane{},
@@ -116,7 +116,7 @@ func New(deps Deps) (*Worker, error) {
 			w.metrics.attempts.WithLabelValues(t.name, label(kind), accepted)
 		}
 	}
-	w.crew = crew.New(deps.Log)
+	w.crew = workgroup.New(deps.Log)
 	return w, err
 }
 
@@ -148,15 +148,15 @@ func (w *Worker) Stop(ctx context.Context) {
 }
 
 // start makes a call of the server, as a user or, without one, in nobody's name.
-func (w *Worker) start(t entity.Tenant, user string, req proto.Message) inward.Pending {
+func (w *Worker) start(t entity.Tenant, user string, req proto.Message) invoke.Pending {
 	caller := entity.Caller{Tenant: t}
 	if user != "" {
 		caller = entity.UserCaller(t, user, "")
 	}
-	return inward.Start(w.node, w.deps.Registry, caller, req)
+	return invoke.Start(w.node, w.deps.Registry, caller, req)
 }
 
 // await returns the reply of a call.
-func await[Resp proto.Message](w *Worker, call inward.Pending) (Resp, error) {
-	return inward.Await[Resp](w.crew.Finishing(), call)
+func await[Resp proto.Message](w *Worker, call invoke.Pending) (Resp, error) {
+	return invoke.Await[Resp](w.crew.Finishing(), call)
 }

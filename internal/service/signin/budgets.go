@@ -28,7 +28,7 @@ var (
 
 // budgets are spent before any entity writes. Each kind has its own buckets, so that a flood of
 // addresses does not make the server forget what a tenant has spent.
-type budgets struct{ addresses, prefixes, totals, devices limit.Buckets[spender] }
+type budgets struct{ addresses, prefixes, totals, devices ratelimit.Buckets[spender] }
 
 type spender struct {
 	tenant entity.Tenant
@@ -36,49 +36,49 @@ type spender struct {
 }
 
 func newBudgets() budgets {
-	buckets := limit.NewBuckets[spender]
+	buckets := ratelimit.NewBuckets[spender]
 	return budgets{buckets(), buckets(), buckets(), buckets()}
 }
 
 // A budget is one bucket.
 type budget struct {
-	in   limit.Buckets[spender]
+	in   ratelimit.Buckets[spender]
 	who  string
-	rate limit.Rate
+	rate ratelimit.Rate
 	of   string // completes "there were too many …"
 }
 
 // reserve returns a tenth more, for some.
 func (b budget) reserve(whom string) budget {
-	b.who, b.rate = "reserve of "+b.who+" for "+whom, limit.Rate{Each: 10 * b.rate.Each, Burst: b.rate.Burst / 10}
+	b.who, b.rate = "reserve of "+b.who+" for "+whom, ratelimit.Rate{Each: 10 * b.rate.Each, Burst: b.rate.Burst / 10}
 	return b
 }
 
 func (v *visit) requests() budget {
-	return budget{v.budgets.addresses, limit.AddressOf(v.From).String(), limit.Per(requestsPerMinute.Of(v.Policy), time.Minute), "requests from your network"}
+	return budget{v.budgets.addresses, ratelimit.AddressOf(v.From).String(), ratelimit.Per(requestsPerMinute.Of(v.Policy), time.Minute), "requests from your network"}
 }
 
 func (v *visit) newcomers() budget {
-	return budget{v.budgets.addresses, "new " + limit.SiteOf(v.From).String(), limit.Per(codesPerAddress.Of(v.Policy), time.Hour), "attempts from your network"}
+	return budget{v.budgets.addresses, "new " + ratelimit.SiteOf(v.From).String(), ratelimit.Per(codesPerAddress.Of(v.Policy), time.Hour), "attempts from your network"}
 }
 
 func (v *visit) prefix(digits string) budget {
-	return budget{v.budgets.prefixes, digits, limit.Per(codesPerPrefix.Of(v.Policy), time.Hour), "codes for numbers like this one"}
+	return budget{v.budgets.prefixes, digits, ratelimit.Per(codesPerPrefix.Of(v.Policy), time.Hour), "codes for numbers like this one"}
 }
 
 // failures is spent before a code from the reserve is sent to a name, and refunded if it was delivered.
 func (v *visit) failures(name string) budget {
-	return budget{v.budgets.prefixes, "failed " + name, limit.Rate{Each: failedPause, Burst: maxFailed}, "codes that could not be delivered there"}
+	return budget{v.budgets.prefixes, "failed " + name, ratelimit.Rate{Each: failedPause, Burst: maxFailed}, "codes that could not be delivered there"}
 }
 
 func (v *visit) total(key entity.Count, of string) budget {
-	return budget{v.budgets.totals, of, limit.Per(key.Of(v.Policy), 24*time.Hour), of + " on this server today"}
+	return budget{v.budgets.totals, of, ratelimit.Per(key.Of(v.Policy), 24*time.Hour), of + " on this server today"}
 }
 
 // refreshes are counted by address, too. Otherwise a thief could use them up, and the request of the owner
 // that ends the device would never arrive.
 func (v *visit) refreshes(t *pb.Ticket) budget {
-	return budget{v.budgets.devices, fmt.Sprint(t.Proves.Id, limit.AddressOf(v.From)), limit.Per(refreshesPerMinute.Of(v.Policy), time.Minute), "new tokens for this device"}
+	return budget{v.budgets.devices, fmt.Sprint(t.Proves.Id, ratelimit.AddressOf(v.From)), ratelimit.Per(refreshesPerMinute.Of(v.Policy), time.Minute), "new tokens for this device"}
 }
 
 // spend takes one from each budget, or from none.

@@ -127,7 +127,7 @@ func (c Config) Validate() error {
 // private reports whether nobody on the network can read what is sent to an address.
 func private(address string) bool {
 	u, err := url.Parse(address)
-	return err == nil && (u.Scheme == "https" && u.Host != "" || u.Scheme == "http" && limit.IsLoopback(u.Hostname()))
+	return err == nil && (u.Scheme == "https" && u.Host != "" || u.Scheme == "http" && ratelimit.IsLoopback(u.Hostname()))
 }
 
 func (m Mail) address() (host string, port int, err error) {

@@ -44,7 +44,7 @@ const (
 
 // A Node runs calls. host.Host is one.
 type Node interface {
-	inward.Submitter
+	invoke.Submitter
 	Now() time.Time
 }
 
@@ -269,7 +269,7 @@ func (v *visit) as(userID string) entity.Caller {
 
 // call calls an entity, and waits until the result is durable.
 func call[Resp proto.Message](v *visit, as entity.Caller, req proto.Message) (Resp, error) {
-	resp, err := inward.Call[Resp](v.ctx, v.Node, v.Registry, as, req)
+	resp, err := invoke.Call[Resp](v.ctx, v.Node, v.Registry, as, req)
 	if err != nil && errors.Is(err, v.ctx.Err()) {
 		err = entity.Errorf(entity.Unknown, "there was no answer in time; send the same request again")
 	}

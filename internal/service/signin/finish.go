@@ -29,7 +29,7 @@ type account struct {
 func (v *visit) look(userID string) (account, error) {
 	who := v.as(userID)
 	if userID == "" {
-		who = limit.Stranger(v.Number, v.From)
+		who = ratelimit.Stranger(v.Number, v.From)
 	}
 	seen, err := call[*pb.LookAtLoginResponse](v, who, &pb.LookAtLoginRequest{})
 	return account{user: userID, LookAtLoginResponse: seen}, err
@@ -37,7 +37,7 @@ func (v *visit) look(userID string) (account, error) {
 
 // lookUp returns the account that has a credential.
 func (v *visit) lookUp(c *pb.Credential) (found account, err error) {
-	holder, err := call[*pb.NameHolderResponse](v, limit.Stranger(v.Number, v.From), &pb.NameHolderRequest{Name: c.Name})
+	holder, err := call[*pb.NameHolderResponse](v, ratelimit.Stranger(v.Number, v.From), &pb.NameHolderRequest{Name: c.Name})
 	if err != nil {
 		return account{}, err
 	}

@@ -168,7 +168,7 @@ func (m Mail) client(ctx context.Context, domain string) (*mail.Client, error) {
 	switch {
 	case port == tlsPort:
 		options = append(options, mail.WithTLSPolicy(mail.NoTLS)) // It is encrypted already.
-	case limit.IsLoopback(host): // Nobody is in between, and no certificate has that name.
+	case ratelimit.IsLoopback(host): // Nobody is in between, and no certificate has that name.
 		options = append(options, mail.WithTLSPolicy(mail.TLSOpportunistic), mail.WithTLSConfig(&tls.Config{InsecureSkipVerify: true}))
 	}
 	if m.User != "" {
@@ -185,7 +185,7 @@ type login struct {
 }
 
 func (l *login) Start(server *smtp.ServerInfo) (string, []byte, error) {
-	local := limit.IsLoopback(server.Name)
+	local := ratelimit.IsLoopback(server.Name)
 	if l.Auth = smtp.LoginAuth(l.User, l.Password, server.Name, local); slices.Contains(server.Auth, "PLAIN") {
 		l.Auth = smtp.PlainAuth("", l.User, l.Password, server.Name, local)
 	}

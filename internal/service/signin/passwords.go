@@ -44,7 +44,7 @@ const (
 var cost = &argon2id.Params{Memory: 19 << 10, Iterations: 2, Parallelism: 1, SaltLength: 16, KeyLength: 32}
 
 // usualTries is how many passwords an address sends before it waits apart from the others. So it takes hundreds of addresses to fill their queue.
-var usualTries = limit.Per(10, 5*time.Minute)
+var usualTries = ratelimit.Per(10, 5*time.Minute)
 
 // hashing keeps passwords from taking the cores that messages need. A quarter of the cores hash, at
 // least one, and each rests for as long as it has worked (BenchmarkPasswords).
@@ -52,15 +52,15 @@ type hashing struct {
 	queue, cores chan struct{}
 	reserve      chan struct{} // the queue of devices that are known or signed in
 	eager        chan struct{} // the queue of addresses that have exceeded usualTries
-	tries        limit.Buckets[netip.Prefix]
-	addresses    *limit.Addresses // none has more than an eighth of the queue
+	tries        ratelimit.Buckets[netip.Prefix]
+	addresses    *ratelimit.Addresses // none has more than an eighth of the queue
 }
 
 func newHashing() *hashing {
 	return &hashing{
 		queue: make(chan struct{}, maxHashQueue), reserve: make(chan struct{}, maxHashQueue),
-		eager: make(chan struct{}, maxHashQueue/2), tries: limit.NewBuckets[netip.Prefix](),
-		cores: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/4)), addresses: limit.NewAddresses(maxHashQueue / 8),
+		eager: make(chan struct{}, maxHashQueue/2), tries: ratelimit.NewBuckets[netip.Prefix](),
+		cores: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/4)), addresses: ratelimit.NewAddresses(maxHashQueue / 8),
 	}
 }
 
@@ -69,13 +69,13 @@ func (h *hashing) do(ctx context.Context, from netip.Addr, known bool, hash func
 	queue := h.queue
 	if known {
 		queue = h.reserve
-	} else if h.tries.Take(limit.SiteOf(from), usualTries, time.Now()) > 0 {
+	} else if h.tries.Take(ratelimit.SiteOf(from), usualTries, time.Now()) > 0 {
 		queue = h.eager
 	}
-	if !h.addresses.Take(limit.SiteOf(from)) {
+	if !h.addresses.Take(ratelimit.SiteOf(from)) {
 		return busy
 	}
-	defer h.addresses.Release(limit.SiteOf(from))
+	defer h.addresses.Release(ratelimit.SiteOf(from))
 	select {
 	case queue <- struct{}{}:
 		defer func() { <-queue }()
@@ -207,7 +207,7 @@ func (v *visit) byPassword(req *pb.FinishSignInRequest) (in entry, err error) {
 }
 
 func (v *visit) lookUpUsername(username string) (account, error) {
-	found, err := call[*pb.FindNameResponse](v, limit.Stranger(v.Number, v.From), &pb.FindNameRequest{Username: username})
+	found, err := call[*pb.FindNameResponse](v, ratelimit.Stranger(v.Number, v.From), &pb.FindNameRequest{Username: username})
 	if err != nil && entity.Public(err).Code != entity.NotFound {
 		return account{}, err
 	}

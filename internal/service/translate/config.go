@@ -102,12 +102,12 @@ func validTimeout(d time.Duration) error {
 	return nil
 }
 
-func (t Translator) endpoint() models.Endpoint {
-	return models.Endpoint{URL: strings.TrimRight(t.URL, "/"), Model: t.Model, KeyFile: t.KeyFile}
+func (t Translator) endpoint() llm.Endpoint {
+	return llm.Endpoint{URL: strings.TrimRight(t.URL, "/"), Model: t.Model, KeyFile: t.KeyFile}
 }
 
-func (t Transcriber) endpoint() models.Endpoint {
-	return models.Endpoint{URL: t.URL, Model: t.Model, KeyFile: t.KeyFile}
+func (t Transcriber) endpoint() llm.Endpoint {
+	return llm.Endpoint{URL: t.URL, Model: t.Model, KeyFile: t.KeyFile}
 }
 
 // A Tenant has the settings of one tenant.

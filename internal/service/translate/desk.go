@@ -46,10 +46,10 @@ const (
 // Deps are the dependencies of a Desk.
 type Deps struct {
 	Registry *entity.Registry
-	Node     inward.Submitter
+	Node     invoke.Submitter
 	Depot    *files.Depot
 	Register func(entity.Tenant) processors.Register
-	Reviewer func(tenant string) *review.Reviewer
+	Reviewer func(tenant string) *moderation.Reviewer
 	Steady   func() time.Time
 	Log      *slog.Logger
 }
@@ -66,8 +66,8 @@ type Desk struct {
 
 type tenant struct {
 	Tenant
-	translator                translator     // nil: there is none
-	transcriber               *models.Client // nil: there is none
+	translator                translator  // nil: there is none
+	transcriber               *llm.Client // nil: there is none
 	translating, transcribing outside
 	languages                 listing
 
@@ -110,7 +110,7 @@ func (t Tenant) open() (_ *tenant, err error) {
 		}
 	}
 	if t.Transcriber.URL != "" {
-		if opened.transcriber, err = models.New(t.Transcriber.endpoint(), models.Limits{Bytes: maxTranscriptBytes}); err != nil {
+		if opened.transcriber, err = llm.New(t.Transcriber.endpoint(), llm.Limits{Bytes: maxTranscriptBytes}); err != nil {
 			return nil, fmt.Errorf("transcriber: %w", err)
 		}
 	}
@@ -268,11 +268,11 @@ func (v *visit) turn(o *outside) (end func(), err error) {
 
 // reach calls another server. People are told only that it has failed, and the log says how, once.
 func (v *visit) reach(o *outside, do func(context.Context) error) error {
-	ctx, cancel := context.WithTimeoutCause(v.ctx, o.timeout, models.ErrTooLong)
+	ctx, cancel := context.WithTimeoutCause(v.ctx, o.timeout, llm.ErrTooLong)
 	defer cancel()
 	err := do(ctx)
 	useless := entity.Errorf(entity.Invalid, "%s has made nothing useful of this message", o.name)
-	if errors.Is(err, models.ErrTooLarge) {
+	if errors.Is(err, llm.ErrTooLarge) {
 		return useless
 	}
 	if _, ours := errors.AsType[*entity.Error](err); ours || err == nil {
@@ -283,7 +283,7 @@ func (v *visit) reach(o *outside, do func(context.Context) error) error {
 		v.Log.Warn("a server for translations or transcripts fails", "tenant", v.Name, "server", o.name, "error", err)
 	}
 	failed := entity.Errorf(entity.Overloaded, "%s does not answer; try again later", o.name)
-	switch f, ok := errors.AsType[*models.Failure](err); {
+	switch f, ok := errors.AsType[*llm.Failure](err); {
 	case !ok || f.Status == http.StatusOK:
 		return failed
 	case f.Status == http.StatusBadRequest, f.Status == http.StatusRequestEntityTooLarge, f.Status == http.StatusUnprocessableEntity:
@@ -295,7 +295,7 @@ func (v *visit) reach(o *outside, do func(context.Context) error) error {
 func call[Resp proto.Message](v *visit, req proto.Message) (Resp, error) {
 	ctx, cancel := context.WithTimeoutCause(context.Background(), callTime, entity.Errorf(entity.Overloaded, "there was no answer in time; try again"))
 	defer cancel()
-	return inward.Call[Resp](ctx, v.Node, v.Registry, v.caller, req)
+	return invoke.Call[Resp](ctx, v.Node, v.Registry, v.caller, req)
 }
 
 // plain returns a text without what could steer a terminal or turn the text around it.

@@ -115,7 +115,7 @@ func (v *visit) hear(r recording) (text string, err error) {
 		return "", err
 	}
 	err = v.reach(&v.transcribing, func(ctx context.Context) (err error) {
-		text, err = v.transcriber.Transcribe(ctx, models.Audio{Data: r.Sound.Data, Name: "voice." + r.Sound.Ending, Type: r.Sound.Mime})
+		text, err = v.transcriber.Transcribe(ctx, llm.Audio{Data: r.Sound.Data, Name: "voice." + r.Sound.Ending, Type: r.Sound.Mime})
 		return err
 	})
 	return plain(text), err

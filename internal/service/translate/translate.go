@@ -46,7 +46,7 @@ type translator interface {
 }
 
 func (t Translator) open() (translator, error) {
-	client, err := models.New(t.endpoint(), models.Limits{Silence: maxTime})
+	client, err := llm.New(t.endpoint(), llm.Limits{Silence: maxTime})
 	switch {
 	case err != nil:
 		return nil, err
@@ -184,7 +184,7 @@ func (v *visit) ask(q question) (r result, err error) {
 	}
 	err = v.reach(&v.translating, func(ctx context.Context) (err error) {
 		if r, err = v.translator.translate(ctx, q); err == nil && (len(r.text) > q.mostBytes() || plain(r.text) == "") {
-			return models.ErrTooLarge
+			return llm.ErrTooLarge
 		}
 		return err
 	})
@@ -215,7 +215,7 @@ func (v *visit) targets() ([]string, error) {
 	defer l.Unlock()
 	if now := v.Steady(); now.After(l.until) {
 		l.err = v.reach(&v.translating, func(ctx context.Context) error {
-			ctx, cancel := context.WithTimeoutCause(ctx, listTime, models.ErrSilent)
+			ctx, cancel := context.WithTimeoutCause(ctx, listTime, llm.ErrSilent)
 			defer cancel()
 			codes, err := v.translator.targets(ctx)
 			if err == nil {

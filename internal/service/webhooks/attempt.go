@@ -85,7 +85,7 @@ func (w *Worker) read(ctx context.Context, event entity.Entry) (*pb.ShowWebhookR
 	case pb.Kind_NAME:
 		call.Method, call.Req = w.showReport, &pb.ShowReportWebhookRequest{Seq: event.Seq}
 	}
-	shown, err := inward.Await[*pb.ShowWebhookResponse](ctx, inward.Submit(w.node, call))
+	shown, err := invoke.Await[*pb.ShowWebhookResponse](ctx, invoke.Submit(w.node, call))
 	if err != nil {
 		return nil, fmt.Errorf("read the event: %w", err)
 	}

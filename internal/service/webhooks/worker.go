@@ -78,13 +78,13 @@ type Worker struct {
 	now                                func() time.Time
 	maxInFlight, perTenant, maxWaiting int
 
-	crew *crew.Crew // attempts and checks
+	crew *workgroup.Crew // attempts and checks
 
 	wanted atomic.Pointer[map[entity.Tenant]bool] // the tenants that have a webhook; nil before Serve
 
 	mu        sync.Mutex // guards the fields below
 	endpoints map[string]*endpoint
-	node      inward.Node // nil before Serve
+	node      invoke.Node // nil before Serve
 	stopped   bool
 	deferred  bool // events wait; messages are checked
 	lines     map[entity.Tenant]*line
@@ -154,7 +154,7 @@ func New(cfg Config) (*Worker, error) {
 	}
 	var err error
 	w.metrics, err = newMetrics(cfg.Metrics)
-	w.crew = crew.New(cfg.Log)
+	w.crew = workgroup.New(cfg.Log)
 	return w, err
 }
 
@@ -215,7 +215,7 @@ func (w *Worker) Wants(t entity.Tenant) bool {
 }
 
 // Serve starts the attempts, first at the events that are already waiting. Call it once.
-func (w *Worker) Serve(node inward.Node) error {
+func (w *Worker) Serve(node invoke.Node) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.node = node
