@@ -13,26 +13,26 @@ import (
 // Settings are the section "cluster" of the configuration. A single server needs none of them.
 type Settings struct {
 	// Name is what operators call this node. Default: the name of the machine.
-	Name string `koanf:"name"`
+	Name string `toml:"name"`
 	// Listen is the address for the other nodes, for example "10.0.0.1:8004". Default: what it was at the last start, or
 	// what `kith cluster invite --listen` has said.
-	Listen string `koanf:"listen"`
+	Listen string `toml:"listen"`
 	// Advertise is the address at which the others reach it, if that is not Listen.
-	Advertise string `koanf:"advertise"`
+	Advertise string `toml:"advertise"`
 	// Join is for a node with an empty data folder: an invitation, or with SecretFile the addresses of some nodes.
-	Join []string `koanf:"join"`
+	Join []string `toml:"join"`
 	// SecretFile is a file with a secret of at least 32 bytes that only its owner can read. Nodes that have the same one
 	// need no invitations. It must be there when the cluster is founded.
-	SecretFile string `koanf:"secret_file"`
+	SecretFile string `toml:"secret_file"`
 	// Founder is the name of the node that founds the cluster if no node in Join answers. Remove it afterwards: if that
 	// node loses its disk while the others are down, it would found another one.
-	Founder string `koanf:"founder"`
+	Founder string `toml:"founder"`
 	// Voters is how many nodes have a vote: 3 or 5. The cluster works while most of them do. Further nodes have
 	// everything, and get a vote when one is removed. Default 3.
-	Voters int `koanf:"voters"`
+	Voters int `toml:"voters"`
 	// KeptLogBytes is how much of the log is kept for a node that is away. After that it fetches a copy of the whole store.
 	// Default 256 MiB: some 400,000 messages, which take seconds to apply.
-	KeptLogBytes int64 `koanf:"kept_log_bytes"`
+	KeptLogBytes int64 `toml:"kept_log_bytes"`
 }
 
 // DefaultSettings returns the settings of a single server.

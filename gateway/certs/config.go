@@ -20,18 +20,18 @@ type Config struct {
 	// server gets and renews their certificates from an ACME server. Port 443 of each
 	// domain must lead to listen.ws. Setting this accepts the terms of Let's Encrypt
 	// (letsencrypt.org/repository) or of the server in ACMEDirectory. Default: none.
-	Domains []string `koanf:"domains"`
+	Domains []string `toml:"domains"`
 	// Cert is a PEM file with the server's certificate, followed by those of its
 	// issuers (certbot: fullchain.pem). Set it instead of Domains to use an existing
 	// certificate. The file is read again when it changes. Default: none.
-	Cert string `koanf:"cert"`
+	Cert string `toml:"cert"`
 	// Key is the PEM file with the certificate's private key: RSA, ECDSA or Ed25519.
-	Key string `koanf:"key"`
+	Key string `toml:"key"`
 	// ACMEDirectory is the address of an ACME server other than Let's Encrypt, such as
 	// "https://ca.example/directory". ACMERoots is a PEM file with the certificates
 	// that its certificate is checked against, if those of the system are not enough.
-	ACMEDirectory string `koanf:"acme_directory"`
-	ACMERoots     string `koanf:"acme_roots"`
+	ACMEDirectory string `toml:"acme_directory"`
+	ACMERoots     string `toml:"acme_roots"`
 }
 
 // Name returns a name by which clients can connect: the first domain, or the first name

@@ -15,39 +15,39 @@ type Config struct {
 	// MaxHeaderBytes bounds a request's first line and header fields. 8 KiB: the usual
 	// limit of proxies. Each connection that is sending a request has a buffer of this
 	// size.
-	MaxHeaderBytes int `koanf:"max_header_bytes"`
+	MaxHeaderBytes int `toml:"max_header_bytes"`
 
 	// HeaderTimeout bounds the time until the header and the first byte of the body have
 	// arrived. It starts with a new connection, and on an idle connection with the first
 	// byte of a request. 5 s.
-	HeaderTimeout time.Duration `koanf:"header_timeout"`
+	HeaderTimeout time.Duration `toml:"header_timeout"`
 	// BodyTimeout is how long the body may take after the header. 15 s.
-	BodyTimeout time.Duration `koanf:"body_timeout"`
+	BodyTimeout time.Duration `toml:"body_timeout"`
 	// IdleTimeout is how long a connection may wait for its next request. 60 s.
-	IdleTimeout time.Duration `koanf:"idle_timeout"`
+	IdleTimeout time.Duration `toml:"idle_timeout"`
 	// WriteTimeout is how long the client may take to read the response. 15 s.
-	WriteTimeout time.Duration `koanf:"write_timeout"`
+	WriteTimeout time.Duration `toml:"write_timeout"`
 	// CallTimeout is how long a call may take. 10 s: a result waits for only a few
 	// fsyncs, so a longer wait means that the disk has a problem, and the client should
 	// try again.
-	CallTimeout time.Duration `koanf:"call_timeout"`
+	CallTimeout time.Duration `toml:"call_timeout"`
 
 	// MaxConns bounds the open connections. 2,048: each takes up to 48 KiB, and
 	// larger bodies and responses 64 MiB together. They count towards the process's limit of open files.
-	MaxConns int `koanf:"max_conns"`
+	MaxConns int `toml:"max_conns"`
 	// MaxConnsPerIP bounds the connections from one IPv4 address or one IPv6 network of
 	// 64 bits, which is what one customer has. 200. Behind a trusted proxy it bounds the
 	// simultaneous requests of one client.
-	MaxConnsPerIP int `koanf:"max_conns_per_ip"`
+	MaxConnsPerIP int `toml:"max_conns_per_ip"`
 
 	// Origins are the websites whose pages may call the API ("https://app.example.com");
 	// "*" allows all. None by default. No cookie works by itself, so a page of another
 	// website can do no more than anybody without a token. The setting also applies to
 	// WebSockets, so it is not a key of this section.
-	Origins []string `koanf:"-"`
+	Origins []string `toml:"-"`
 	// Proxies are trusted to tell the address of a client, which is then used for
 	// MaxConnsPerIP. Like Origins, the setting also applies to WebSockets.
-	Proxies ratelimit.Proxies `koanf:"-"`
+	Proxies ratelimit.Proxies `toml:"-"`
 }
 
 // DefaultConfig returns the defaults.

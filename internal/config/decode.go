@@ -24,7 +24,7 @@ type problem struct {
 	nearest string // the key that was perhaps meant
 }
 
-// decode fills c from a tree of settings, by the koanf tags. It accepts no key
+// decode fills c from a tree of settings, by the toml tags. It accepts no key
 // that is not a field, and of each kind of value only what a person would mean:
 // libraries that convert everything turn 1.5 into 1 and a typing error into 0.
 func decode(c *Config, tree map[string]any) []problem {
@@ -163,7 +163,7 @@ func sameName(name string) string {
 	root := reflect.TypeFor[Config]()
 	for i := range root.NumField() {
 		f := root.Field(i)
-		section := f.Tag.Get("koanf")
+		section := f.Tag.Get("toml")
 		short := strings.TrimPrefix(name, section+"_")
 		if isSection(f.Type) && slices.Contains(keysBelow(f.Type), short) {
 			return join(section, short)
@@ -175,7 +175,7 @@ func sameName(name string) string {
 // fieldOf is the field of a struct that has the key name.
 func fieldOf(v reflect.Value, name string) (reflect.Value, bool) {
 	for i := range v.NumField() {
-		if tag := v.Type().Field(i).Tag.Get("koanf"); tag == name && tag != "-" {
+		if tag := v.Type().Field(i).Tag.Get("toml"); tag == name && tag != "-" {
 			return v.Field(i), true
 		}
 	}
@@ -192,7 +192,7 @@ func keysBelow(t reflect.Type) []string {
 		return keys
 	}
 	for i := range t.NumField() {
-		if tag := t.Field(i).Tag.Get("koanf"); tag != "-" {
+		if tag := t.Field(i).Tag.Get("toml"); tag != "-" {
 			keys = append(keys, tag)
 		}
 	}

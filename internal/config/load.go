@@ -9,9 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/knadh/koanf/parsers/toml/v2"
-	"github.com/knadh/koanf/v2"
-	gotoml "github.com/pelletier/go-toml/v2"
+	"github.com/pelletier/go-toml/v2"
 )
 
 const (
@@ -61,18 +59,16 @@ func Load(flags Flags, environ []string) (Config, error) {
 
 // compose applies layers to the defaults. Later layers override earlier ones.
 func compose(layers ...layer) (Config, error) {
-	all := koanf.New(".")
+	all := map[string]any{}
 	var errs []error
 	for _, l := range layers {
 		errs = append(errs, l.check()...)
-		if err := all.Load(l, nil); err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", l.name, err))
-		}
+		merge(all, l.values)
 	}
 	if err := errors.Join(errs...); err != nil {
 		return Config{}, err
 	}
-	merged := layer{name: "configuration", values: all.Raw(), spell: dotted}
+	merged := layer{name: "configuration", values: all, spell: dotted}
 	addDemo(merged.values, profileFor(merged.values))
 	c := Default()
 	c.fit(MemoryOf(os.DirFS("/")))
@@ -81,6 +77,21 @@ func compose(layers ...layer) (Config, error) {
 	}
 	c.rehearseIfMarked()
 	return c, c.Validate()
+}
+
+// merge copies src into dst. Sections are merged key by key; other values are replaced.
+func merge(dst, src map[string]any) {
+	for key, value := range src {
+		if section, ok := value.(map[string]any); ok {
+			merged, ok := dst[key].(map[string]any)
+			if !ok {
+				merged = map[string]any{}
+			}
+			merge(merged, section)
+			value = merged
+		}
+		dst[key] = value
+	}
 }
 
 // profileFor returns the default profile of the tenant "demo", which depends on whether other
@@ -110,16 +121,12 @@ func addDemo(values map[string]any, profile string) {
 	values["tenants"] = map[string]any{demoTenant: demo}
 }
 
-// A layer is a source of settings. It implements koanf's Provider.
+// A layer is a source of settings.
 type layer struct {
 	name   string // for error messages
 	values map[string]any
 	spell  func(key string) string // returns the name of a setting in this source
 }
-
-func (l layer) Read() (map[string]any, error) { return l.values, nil }
-
-func (l layer) ReadBytes() ([]byte, error) { return nil, errors.ErrUnsupported }
 
 // check returns the errors in this layer, with the names of settings that it uses.
 func (l layer) check() []error {
@@ -162,8 +169,9 @@ func fileLayer(path string, environ []string) (layer, error) {
 
 // parse parses a configuration file. Errors have the position.
 func parse(path string, text []byte) (map[string]any, error) {
-	values, err := toml.Parser().Unmarshal(text)
-	var syntax *gotoml.DecodeError
+	var values map[string]any
+	err := toml.Unmarshal(text, &values)
+	var syntax *toml.DecodeError
 	if errors.As(err, &syntax) {
 		row, column := syntax.Position()
 		return nil, fmt.Errorf("%s:%d:%d: %w", path, row, column, err)

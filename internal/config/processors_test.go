@@ -26,7 +26,7 @@ func eachText(of reflect.Type, key string, build func(reflect.Value) Config, f f
 		}, f)
 	case reflect.Struct:
 		for field := range of.Fields() {
-			if name := field.Tag.Get("koanf"); name != "-" && (name != "" || field.Anonymous) {
+			if name := field.Tag.Get("toml"); name != "-" && (name != "" || field.Anonymous) {
 				eachText(field.Type, join(key, name), func(v reflect.Value) Config {
 					s := reflect.New(of).Elem()
 					s.FieldByIndex(field.Index).Set(v)

@@ -21,101 +21,101 @@ import (
 	"kith/internal/service/translate"
 )
 
-// Config has the settings of a server. The koanf tags are the keys in the TOML file. The
+// Config has the settings of a server. The toml tags are the keys in the TOML file. The
 // environment overrides the file, and flags override the environment. Every setting has a
 // default: see Default.
 type Config struct {
 	// DataDir is the folder of the store and of the keys that the server creates. Default
 	// "data", in the working directory.
-	DataDir string `koanf:"data_dir"`
+	DataDir string `toml:"data_dir"`
 	// Listen has the addresses on which the server listens.
-	Listen Listen `koanf:"listen"`
+	Listen Listen `toml:"listen"`
 	// TLS configures certificates.
-	TLS certs.Config `koanf:"tls"`
+	TLS certs.Config `toml:"tls"`
 	// Operator has settings for those who run the server.
-	Operator Operator `koanf:"operator"`
+	Operator Operator `toml:"operator"`
 	// Storage has the sizes of the store.
-	Storage Storage `koanf:"storage"`
+	Storage Storage `toml:"storage"`
 	// Cluster is for servers with several nodes. A single one needs none of it: `kith cluster invite` makes it the
 	// first node of a cluster while it runs.
-	Cluster cluster.Settings `koanf:"cluster"`
+	Cluster cluster.Settings `toml:"cluster"`
 	// Files says where pictures, voice, films and documents are stored.
-	Files files.Config `koanf:"files"`
+	Files files.Config `toml:"files"`
 	// Tenants are isolated customers, by name. Default: one, "demo", with the profile "dev".
 	// It does not exist if the file has other tenants.
-	Tenants map[string]Tenant `koanf:"tenants"`
+	Tenants map[string]Tenant `toml:"tenants"`
 	// Assistants are users for whom a model answers, by name. Default: none.
-	Assistants map[string]assistants.Config `koanf:"assistants"`
+	Assistants map[string]assistants.Config `toml:"assistants"`
 	// Origins are the web pages that may connect, for example "https://app.example.org" or
 	// "http://localhost:3000", or "*" for all. Only browsers send an origin, so this does not
 	// apply to other clients. Default: only pages from the server's own host and port.
-	Origins []string `koanf:"origins"`
+	Origins []string `toml:"origins"`
 	// Web turns on the web client, at the address for HTTP. Default true.
-	Web bool `koanf:"web"`
+	Web bool `toml:"web"`
 	// Docs turns on the API reference and the guides: /docs, /openapi.json and /llms.txt. Default true.
-	Docs bool `koanf:"docs"`
+	Docs bool `toml:"docs"`
 	// Search turns on the index of messages, in the folder "index" of data_dir. Without it, a search
 	// only finds the latest messages of each conversation. Default true.
-	Search bool `koanf:"search"`
+	Search bool `toml:"search"`
 	// MaxConnections bounds open WebSockets and raw TCP connections together. Default 10,000,
 	// or one for each 64 KiB of memory if that is less. The limit of open files
 	// (RLIMIT_NOFILE) must be large enough for these, for http.max_conns, for the store and
 	// for the internal listener; otherwise the server does not start.
-	MaxConnections int `koanf:"max_connections"`
+	MaxConnections int `toml:"max_connections"`
 	// MaxConnectionsPerAddress bounds those of one IPv4 address or one IPv6 network of 64
 	// bits. Default 200: an office behind one address. It does not apply to loopback. All
 	// connections through a proxy have its address, unless it is in trusted_proxies.
-	MaxConnectionsPerAddress int `koanf:"max_connections_per_address"`
+	MaxConnectionsPerAddress int `toml:"max_connections_per_address"`
 	// TrustedProxies are the addresses and networks of proxies in front of this server, for
 	// example "10.0.0.7" or "10.0.0.0/8". The server uses the client addresses that they send,
 	// with the PROXY protocol (version 2) or in X-Forwarded-For, for limits by address. It
 	// refuses the PROXY protocol from others, and ignores their X-Forwarded-For. Default: none.
-	TrustedProxies []string `koanf:"trusted_proxies"`
+	TrustedProxies []string `toml:"trusted_proxies"`
 	// MaxUnauthenticated bounds connections that have not sent a valid token yet. Default
 	// 3,000. They are closed after the longest tenants.*.policy.auth_timeout. If there are too
 	// many, each new one replaces the oldest one of the network that has the most.
-	MaxUnauthenticated int `koanf:"max_unauthenticated"`
+	MaxUnauthenticated int `toml:"max_unauthenticated"`
 	// HTTP has limits for HTTP.
-	HTTP httpapi.Config `koanf:"http"`
+	HTTP httpapi.Config `toml:"http"`
 	// Log configures the log, which goes to standard error.
-	Log Log `koanf:"log"`
+	Log Log `toml:"log"`
 	// ShutdownTimeout is how long a stopping server waits for clients to disconnect. Default
 	// 10 s: orchestrators kill after 30. Nothing that was acknowledged is lost if it is short.
-	ShutdownTimeout time.Duration `koanf:"shutdown_timeout"`
+	ShutdownTimeout time.Duration `toml:"shutdown_timeout"`
 
 	// Mailbox and ClockSpeed are set by kith dev alone.
-	Mailbox    *signin.Mailbox `koanf:"-"`
-	ClockSpeed uint16          `koanf:"-"`
+	Mailbox    *signin.Mailbox `toml:"-"`
+	ClockSpeed uint16          `toml:"-"`
 	// Clock is set by tests that need a machine with a wrong one.
-	Clock host.Clock `koanf:"-"`
+	Clock host.Clock `toml:"-"`
 	// Rehearsal says that the data folder is marked as a copy to try out.
-	Rehearsal bool `koanf:"-"`
+	Rehearsal bool `toml:"-"`
 }
 
 // Listen has addresses in the form "host:port". An empty host means all addresses of the
 // machine; port 0 means any free port. By default the server only listens on loopback.
 type Listen struct {
 	// WS is for WebSockets, at /connection/websocket. Default "127.0.0.1:8000".
-	WS string `koanf:"ws"`
+	WS string `toml:"ws"`
 	// TCP is for Kith's own clients, which use the same protocol over raw TCP. Default: none.
 	// The documentation uses "127.0.0.1:8003".
-	TCP string `koanf:"tcp"`
+	TCP string `toml:"tcp"`
 	// HTTP is for the web client and for methods over HTTP. It also accepts WebSockets.
 	// Default: the same address as ws.
-	HTTP string `koanf:"http"`
+	HTTP string `toml:"http"`
 	// Internal is for load balancers (/healthz, /readyz and /version need no token), for
 	// Prometheus (/metrics needs one), and for the operator's commands, which ask there for
 	// the path of operator.socket. Default "127.0.0.1:8002".
-	Internal string `koanf:"internal"`
+	Internal string `toml:"internal"`
 	// Insecure allows clients on other machines to send tokens without TLS and without a
 	// trusted proxy. Anybody on the network path can then read the tokens and act as those
 	// users. Default false.
-	Insecure bool `koanf:"insecure"`
+	Insecure bool `toml:"insecure"`
 	// Shared lets several nodes of one cluster on one machine listen at the same ws, tcp and
 	// http, for more connections than one process may have. Linux spreads new connections
 	// over them (SO_REUSEPORT). All must run as the same user. Default false: a server whose
 	// address is taken does not start.
-	Shared bool `koanf:"shared"`
+	Shared bool `toml:"shared"`
 }
 
 // Operator has settings for those who run the server. Only they have access to backups, dead
@@ -123,18 +123,18 @@ type Listen struct {
 type Operator struct {
 	// Socket is the Unix socket for the operator's commands. Only root and the server's own
 	// user can use it. Default: operator.sock in data_dir.
-	Socket string `koanf:"socket"`
+	Socket string `toml:"socket"`
 	// Names are host names, for example "kith", that requests to listen.internal may use, in
 	// addition to IP addresses and localhost. Others are refused, so that web pages cannot
 	// use the operator's browser to send requests. Default: none.
-	Names []string `koanf:"names"`
+	Names []string `toml:"names"`
 	// MetricsTokenFile is a file with a secret of at least 32 bytes that only its owner can
 	// read (mode 0600). Requests with this secret as a bearer token can read /metrics.
 	// Default: none; then metrics are only at the socket.
-	MetricsTokenFile string `koanf:"metrics_token_file"`
+	MetricsTokenFile string `toml:"metrics_token_file"`
 	// BackupDir is the only folder for backups. On the same disk as data_dir they take
 	// milliseconds. Default: backups in data_dir.
-	BackupDir string `koanf:"backup_dir"`
+	BackupDir string `toml:"backup_dir"`
 }
 
 // Storage configures the store. Sizes in bytes can be written as "64MiB" or "1GiB".
@@ -142,27 +142,27 @@ type Storage struct {
 	// CacheBytes is the memory for cached data from the disk. Default 256 MiB, enough for
 	// about a million messages, or an eighth of the memory of the machine or the cgroup if
 	// that is less.
-	CacheBytes int64 `koanf:"cache_bytes"`
+	CacheBytes int64 `toml:"cache_bytes"`
 	// MemTableBytes is the amount of writes that are collected in memory before they go to a
 	// file. Default 64 MiB, or a sixty-fourth of the memory if that is less. Up to four times
 	// as much is used while files are being written.
-	MemTableBytes int64 `koanf:"mem_table_bytes"`
+	MemTableBytes int64 `toml:"mem_table_bytes"`
 	// MinFreeBytes is the free disk space below which the server refuses writes. Default
 	// 1 GiB, which compactions may need. With 0 it never refuses, and stops when the disk is
 	// full.
-	MinFreeBytes int64 `koanf:"min_free_bytes"`
+	MinFreeBytes int64 `toml:"min_free_bytes"`
 	// PurgeEvery is how often the bytes of everything that was erased, revoked or has expired are
 	// removed from the files of the store, from 1h to 30d. That rewrites most of the store. After an
 	// erasure it happens earlier, as far as a hundredth of a core allows. Default 24h.
-	PurgeEvery time.Duration `koanf:"purge_every"`
+	PurgeEvery time.Duration `toml:"purge_every"`
 }
 
 // Log configures the log.
 type Log struct {
 	// Level is the lowest level that is logged: debug, info, warn or error. Default info.
-	Level slog.Level `koanf:"level"`
+	Level slog.Level `toml:"level"`
 	// Format is "text" or "json". Default text.
-	Format string `koanf:"format"`
+	Format string `toml:"format"`
 }
 
 // A Tenant is one isolated customer.
@@ -170,60 +170,60 @@ type Tenant struct {
 	// Profile is the built-in policy profile. It is required, except for a single tenant
 	// "demo", whose default is "dev", which has no rate limits, or "kaliu" if other machines
 	// can reach the server.
-	Profile string `koanf:"profile"`
+	Profile string `toml:"profile"`
 	// Policy has the settings of the profile, which can be changed one by one.
-	Policy entity.Policy `koanf:"policy"`
+	Policy entity.Policy `toml:"policy"`
 	// Accounts says who knows the users: "own" if your app signs their tokens, "kith" if people sign up
 	// and in here, as the section sign_in says. Default: "own", but "kith" with `kith dev`.
-	Accounts string `koanf:"accounts"`
+	Accounts string `toml:"accounts"`
 	// SignIn says how.
-	SignIn signin.Config `koanf:"sign_in"`
+	SignIn signin.Config `toml:"sign_in"`
 	// Audience must be in the claim "aud" of tokens. Default: the claim is not checked. Set
 	// it if the issuer also signs tokens for other servers.
-	Audience string `koanf:"audience"`
+	Audience string `toml:"audience"`
 	// Keys verify the tenant's tokens. Default: a key that the server creates in
 	// <data_dir>/keys, and that `kith token` uses on the server's machine.
-	Keys KeyFiles `koanf:"keys"`
+	Keys KeyFiles `toml:"keys"`
 	// Terms is a folder with the texts that people accept, by version and language. Package
 	// policies describes its form. Default: Kith's own text about privacy. It is read at the
 	// start; policy.accept_terms says whether people have to accept it.
-	Terms string `koanf:"terms"`
+	Terms string `toml:"terms"`
 	// Areas is a file from `kith geo areas`, with the areas in which people nearby are shown. It is
 	// read at the start. Default: a map that is built in.
-	Areas string `koanf:"areas"`
+	Areas string `toml:"areas"`
 	// RunBy says who runs the server and how to reach them, for example "Harbour Club,
 	// help@harbour.example". People see it while they are suspended, frozen or too young.
-	RunBy string `koanf:"run_by"`
+	RunBy string `toml:"run_by"`
 	// Webhook receives the events of the tenant's conversations. Default: none.
-	Webhook outbound.Webhook `koanf:"webhook"`
+	Webhook outbound.Webhook `toml:"webhook"`
 	// Scanner looks at each file before others can fetch it. Default: none.
-	Scanner files.Scanner `koanf:"scanner"`
+	Scanner files.Scanner `toml:"scanner"`
 	// Translator translates messages for people who turn that on. Default: none.
-	Translator translate.Translator `koanf:"translator"`
+	Translator translate.Translator `toml:"translator"`
 	// Transcriber writes down voice messages for people who turn that on. Default: none.
-	Transcriber translate.Transcriber `koanf:"transcriber"`
+	Transcriber translate.Transcriber `toml:"transcriber"`
 	// Processors has the names and the privacy policies of those who get data, by their ids in the
 	// register. Who is in the register follows from the other settings.
-	Processors map[string]processors.Label `koanf:"processors"`
+	Processors map[string]processors.Label `toml:"processors"`
 	// Push has the providers of notifications. Default: Web Push only, which needs no settings.
-	Push push.Config `koanf:"push"`
+	Push push.Config `toml:"push"`
 	// Review says who reviews the questions to assistants, and their answers. Default: only rules about self-harm.
-	Review moderation.Config `koanf:"review"`
+	Review moderation.Config `toml:"review"`
 }
 
 // KeyFiles has the files with a tenant's keys. Relative paths begin at the working directory.
 // A token must use the algorithm for which its key is listed.
 type KeyFiles struct {
 	// EdDSA, RS256 and ES256 are public keys in PEM.
-	EdDSA string `koanf:"eddsa"`
-	RS256 string `koanf:"rs256"`
-	ES256 string `koanf:"es256"`
+	EdDSA string `toml:"eddsa"`
+	RS256 string `toml:"rs256"`
+	ES256 string `toml:"es256"`
 	// HS256 is a file with a secret of at least 32 bytes that only its owner can read (mode
 	// 0600).
-	HS256 string `koanf:"hs256"`
+	HS256 string `toml:"hs256"`
 	// JWKS is a file with a set of public keys, selected by the key id (kid) of tokens. Like
 	// the others it is read at the start and on SIGHUP; removed keys are invalid at once.
-	JWKS string `koanf:"jwks"`
+	JWKS string `toml:"jwks"`
 }
 
 // Default returns the default configuration.

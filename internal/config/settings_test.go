@@ -372,7 +372,7 @@ func TestEachFieldHasAKindThatCanBeSet(t *testing.T) {
 	walk = func(v reflect.Value) {
 		for i := range v.NumField() {
 			f := v.Type().Field(i)
-			tag := f.Tag.Get("koanf")
+			tag := f.Tag.Get("toml")
 			switch {
 			case tag == "-", f.Type == reflect.TypeFor[entity.Policy](): // Its keys are no fields.
 			case tag == "":

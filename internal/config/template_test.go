@@ -44,13 +44,13 @@ func documented(t *testing.T) (comments, keys map[string]string) {
 				return false
 			}
 			for _, f := range fields.Fields.List {
-				if f.Tag == nil || !strings.Contains(f.Tag.Value, "koanf:") {
+				if f.Tag == nil || !strings.Contains(f.Tag.Value, "toml:") {
 					continue
 				}
 				tag := reflect.StructTag(strings.Trim(f.Tag.Value, "`"))
 				for _, name := range f.Names {
 					comments[file.Name.Name+"."+spec.Name.Name+"."+name.Name] = f.Doc.Text()
-					keys[name.Name] = tag.Get("koanf")
+					keys[name.Name] = tag.Get("toml")
 				}
 			}
 			return false
@@ -136,7 +136,7 @@ func typeOfSection(of reflect.Type, key string) reflect.Type {
 	last := key[strings.LastIndexByte(key, '.')+1:]
 	for i := range of.NumField() {
 		switch f := of.Field(i); {
-		case f.Tag.Get("koanf") == last:
+		case f.Tag.Get("toml") == last:
 			return f.Type
 		case f.Type == reflect.TypeFor[map[string]Tenant]() && strings.HasPrefix(key, "tenants."):
 			return reflect.TypeFor[Tenant]()

@@ -42,7 +42,7 @@ func sectionOf(v reflect.Value, key string) section {
 	}
 	for i := range v.NumField() {
 		f := v.Type().Field(i)
-		name := f.Tag.Get("koanf")
+		name := f.Tag.Get("toml")
 		switch {
 		case name == "-":
 		case f.Type.Kind() == reflect.Map:

@@ -29,11 +29,11 @@ import (
 // An Endpoint says where a model is.
 type Endpoint struct {
 	// URL is the base of the API, which usually ends in /v1.
-	URL string `koanf:"url"`
+	URL string `toml:"url"`
 	// Model is the server's name for the model. A server with only one model may need none.
-	Model string `koanf:"model"`
+	Model string `toml:"model"`
 	// KeyFile has the key of the API, and only its owner can read it (mode 0600). Without it no key is sent.
-	KeyFile string `koanf:"key_file"`
+	KeyFile string `toml:"key_file"`
 }
 
 // Validate reports what is wrong with e. The error begins with a key. It does not read the key file.

@@ -18,24 +18,24 @@ import (
 // zero value means no webhook.
 type Webhook struct {
 	// URL receives a POST for each event. It must be https. Default: none.
-	URL string `koanf:"url"`
+	URL string `toml:"url"`
 	// Secret signs the requests: "whsec_" followed by 24 to 64 bytes in base64. To
 	// change it without an interruption, set several, separated by spaces; each of them
 	// signs. Required with a URL.
-	Secret string `koanf:"secret"`
+	Secret string `toml:"secret"`
 	// InsecureHTTP allows an http URL, whose events can be read by anybody on the
 	// network path. Default: false.
-	InsecureHTTP bool `koanf:"insecure_http"`
+	InsecureHTTP bool `toml:"insecure_http"`
 	// InsecurePrivateAddresses allows a URL that leads to loopback, private networks and other
 	// addresses that are not public. Anybody who can choose the URL can then make this server
 	// send requests inside its own network. Default: false.
-	InsecurePrivateAddresses bool `koanf:"insecure_private_addresses"`
+	InsecurePrivateAddresses bool `toml:"insecure_private_addresses"`
 	// Check sends every message to the URL before it is accepted, as "message.check". The
 	// answer {"refused": true, "reason": "…"} refuses it, and so do the statuses 400, 403, 413 and 422.
 	// After another error, or if there is no answer within a
 	// second, the value decides: accept or refuse. Default: none; messages are not checked. A
 	// change needs a restart.
-	Check string `koanf:"check"`
+	Check string `toml:"check"`
 }
 
 const (

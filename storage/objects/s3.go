@@ -32,17 +32,17 @@ const (
 // outlast Delete.
 type S3Config struct {
 	// URL is the server without the bucket, such as https://s3.eu-central-1.amazonaws.com.
-	URL string `koanf:"url"`
+	URL string `toml:"url"`
 	// Bucket must exist, and must not keep versions.
-	Bucket string `koanf:"bucket"`
+	Bucket string `toml:"bucket"`
 	// Prefix is a folder in the bucket, so that several servers can share it.
-	Prefix string `koanf:"prefix"`
+	Prefix string `toml:"prefix"`
 	// Region is by default the one in an address of Amazon, or else us-east-1.
-	Region string `koanf:"region"`
+	Region string `toml:"region"`
 	// AccessKey may put, get, delete and list objects there.
-	AccessKey string `koanf:"access_key"`
+	AccessKey string `toml:"access_key"`
 	// SecretKeyFile has the secret of that key. Only its owner may have access to it.
-	SecretKeyFile string `koanf:"secret_key_file"`
+	SecretKeyFile string `toml:"secret_key_file"`
 }
 
 // Set reports whether any of the settings is there.

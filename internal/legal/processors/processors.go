@@ -97,11 +97,11 @@ func (u *Use) Fields() (fields []Field) {
 // A Label is what the operator says about a processor.
 type Label struct {
 	// Name says who it is, for example "Example Ltd, Ireland". Default: the domain of its address.
-	Name string `koanf:"name"`
+	Name string `toml:"name"`
 	// Privacy is the address of its privacy policy. Default: none.
-	Privacy string `koanf:"privacy"`
+	Privacy string `toml:"privacy"`
 	// Elsewhere says that an address on this machine is only a proxy or a tunnel. Default: false.
-	Elsewhere bool `koanf:"elsewhere"`
+	Elsewhere bool `toml:"elsewhere"`
 }
 
 // maxNameBytes bounds a name to a line, and maxLinkBytes a link to what browsers accept.

@@ -16,37 +16,37 @@ import (
 // Config says who reviews the questions and answers of a tenant. The zero value has the built-in rules about self-harm.
 type Config struct {
 	// Rules has what is forbidden, by the name of its category. Default: none.
-	Rules map[string]Rule `koanf:"rules"`
+	Rules map[string]Rule `toml:"rules"`
 	// Moderation is a server that speaks the OpenAI API and has /moderations. Default: none.
-	Moderation llm.Endpoint `koanf:"moderation"`
+	Moderation llm.Endpoint `toml:"moderation"`
 	// Webhook is a server of the tenant. Default: none.
-	Webhook Webhook `koanf:"webhook"`
+	Webhook Webhook `toml:"webhook"`
 	// WhenDown says what happens while one of these two gives no verdict: wait or refuse. Default: wait.
-	WhenDown string `koanf:"when_down"`
+	WhenDown string `toml:"when_down"`
 	// Wait is how long a text waits for a verdict before it is refused after all. Default: 2m.
-	Wait time.Duration `koanf:"wait"`
+	Wait time.Duration `toml:"wait"`
 }
 
 // A Rule forbids the texts of one category.
 type Rule struct {
 	// Words has whole words and phrases; one that ends in * also finds longer words. They are found in spite of capitals,
 	// accents, repeated letters, look-alikes, digits for letters, and what stands between their letters. Chinese ones are found in both their forms.
-	Words []string `koanf:"words"`
+	Words []string `toml:"words"`
 	// Patterns has regular expressions (RE2). They see the text in small letters, without accents and invisible characters,
 	// and with one space for each gap. In an answer they are sure to find matches of up to 200 characters.
 	// Mind that \b knows only Latin letters and digits.
-	Patterns []string `koanf:"patterns"`
+	Patterns []string `toml:"patterns"`
 	// MinorsOnly limits the rule to minors. Default: false.
-	MinorsOnly bool `koanf:"minors_only"`
+	MinorsOnly bool `toml:"minors_only"`
 }
 
 // Webhook gets "assistant.review" with a text, and nothing about who has asked. It answers 200 with {"blocked": false} or
 // {"blocked": true}, and may add "self_harm" and the "category" of a rule. Its settings are those of outbound.Webhook.
 type Webhook struct {
-	URL                      string `koanf:"url"`
-	Secret                   string `koanf:"secret"`
-	InsecureHTTP             bool   `koanf:"insecure_http"`
-	InsecurePrivateAddresses bool   `koanf:"insecure_private_addresses"`
+	URL                      string `toml:"url"`
+	Secret                   string `toml:"secret"`
+	InsecureHTTP             bool   `toml:"insecure_http"`
+	InsecurePrivateAddresses bool   `toml:"insecure_private_addresses"`
 }
 
 const (

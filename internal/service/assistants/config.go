@@ -18,39 +18,39 @@ import (
 // Config describes one assistant.
 type Config struct {
 	// URL is the base of a server that speaks the OpenAI API. It usually ends in /v1.
-	URL string `koanf:"url"`
+	URL string `toml:"url"`
 	// Model is that server's name for the model.
-	Model string `koanf:"model"`
+	Model string `toml:"model"`
 	// EmbeddingModel is its name for the model that answers /v1/embeddings of the AI API. Default: there is none.
-	EmbeddingModel string `koanf:"embedding_model"`
+	EmbeddingModel string `toml:"embedding_model"`
 	// KeyFile has the key for that server, and only its owner can read it (mode 0600). Default: no key is sent.
-	KeyFile string `koanf:"key_file"`
+	KeyFile string `toml:"key_file"`
 	// Name is what people call the assistant, and About what its card says. Default: the name of its section, and nothing.
-	Name  string `koanf:"name"`
-	About string `koanf:"about"`
+	Name  string `toml:"name"`
+	About string `toml:"about"`
 	// Instructions come before each question.
-	Instructions string `koanf:"instructions"`
+	Instructions string `toml:"instructions"`
 	// Provider says who runs the model, and Privacy links to their privacy policy. People see both before they ask. Default:
 	// the domain of the URL, and no link.
-	Provider string `koanf:"provider"`
-	Privacy  string `koanf:"privacy"`
+	Provider string `toml:"provider"`
+	Privacy  string `toml:"privacy"`
 	// Relayed says that a URL on this machine leads on to a model elsewhere. Default: false, so people are told that the
 	// model runs on this server. A reviewer may still be elsewhere; receipts name it.
-	Relayed bool `koanf:"relayed"`
+	Relayed bool `toml:"relayed"`
 	// Withhold lists what people cannot let it read: conversation, messages, tags, area, recommendations. Default: nothing.
-	Withhold []string `koanf:"withhold"`
+	Withhold []string `toml:"withhold"`
 	// Tenants are those that have it. Default: all.
-	Tenants []string `koanf:"tenants"`
+	Tenants []string `toml:"tenants"`
 	// MaxStreams bounds the answers that it writes at once; others wait. One person gets a quarter of them, and half are kept for
 	// people who have none. Default 100.
-	MaxStreams int `koanf:"max_streams"`
+	MaxStreams int `toml:"max_streams"`
 	// MaxTokens bounds an answer. Default: only the server's limit of 128 KB does.
-	MaxTokens int `koanf:"max_tokens"`
+	MaxTokens int `toml:"max_tokens"`
 	// ContextBytes bounds the messages that it is shown for one question. Default 32 KiB, about 10,000 tokens.
 	// It is never shown more than 500.
-	ContextBytes int64 `koanf:"context_bytes"`
+	ContextBytes int64 `toml:"context_bytes"`
 	// Silence is how long it may take for the next piece of an answer, up to 30s, which is the default.
-	Silence time.Duration `koanf:"silence"`
+	Silence time.Duration `toml:"silence"`
 }
 
 const (

@@ -11,17 +11,17 @@ import (
 // A Config says where files are stored.
 type Config struct {
 	// Dir is the folder for files, and for unfinished uploads also with S3. Default: files in data_dir.
-	Dir string `koanf:"dir"`
+	Dir string `toml:"dir"`
 	// S3 stores files in a bucket instead. Default: none.
-	S3 objects.S3Config `koanf:"s3"`
+	S3 objects.S3Config `toml:"s3"`
 	// MaxTransfers bounds the uploads and downloads at one time. Default 512: each takes a buffer of 64 KiB
 	// and one of http.max_conns, of which they never take more than half. With S3 there are at most 256.
 	// Visitors of public pages get a quarter of them at most.
-	MaxTransfers int `koanf:"max_transfers"`
+	MaxTransfers int `toml:"max_transfers"`
 	// MemoryBytes bounds what making thumbnails and cleaning films take together; small ones can have a sixth more. A picture that needs more is
 	// refused: a photo takes about 6 bytes a pixel. Until Go has collected what they leave behind, the process
 	// can have two or three times as much. Default 512 MiB, or a quarter of the memory if that is less.
-	MemoryBytes int64 `koanf:"memory_bytes"`
+	MemoryBytes int64 `toml:"memory_bytes"`
 }
 
 // DefaultConfig returns the defaults.
@@ -48,9 +48,9 @@ func (c Config) Validate() error {
 type Scanner struct {
 	// URL receives a POST with the address of each file, and answers {"refused": false} or {"refused": true}.
 	// After any other answer it is asked again later. Default: none; files are not held back.
-	URL string `koanf:"url"`
+	URL string `toml:"url"`
 	// Secret signs the requests, as that of a webhook does.
-	Secret string `koanf:"secret"`
+	Secret string `toml:"secret"`
 }
 
 // webhook trusts the address, because only the operator can set it, and a scanner is usually next door.

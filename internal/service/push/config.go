@@ -14,46 +14,46 @@ import (
 type Config struct {
 	// Wait is how long a message may stay unread before it is pushed. A conversation pushes at most once in this time.
 	// Default: 3s.
-	Wait time.Duration `koanf:"wait"`
+	Wait time.Duration `toml:"wait"`
 	// Contact tells the services of Web Push whom to turn to: a mailto: or https: address. Default: the first of
 	// tls.domains, or an address that leads to nobody.
-	Contact string `koanf:"contact"`
+	Contact string `toml:"contact"`
 	// InsecureEndpoints allows endpoints of Web Push that are http, or that are not public. Every user can then make
 	// this server send requests inside its own network, so it is for tests. Default: false.
-	InsecureEndpoints bool `koanf:"insecure_endpoints"`
+	InsecureEndpoints bool `toml:"insecure_endpoints"`
 	// FCM reaches Android. Default: none.
-	FCM FCM `koanf:"fcm"`
+	FCM FCM `toml:"fcm"`
 	// APNs reaches Apple's devices. Default: none.
-	APNs APNs `koanf:"apns"`
+	APNs APNs `toml:"apns"`
 	// Webhook gets the notifications for all other vendors. Default: none.
-	Webhook Webhook `koanf:"webhook"`
+	Webhook Webhook `toml:"webhook"`
 }
 
 // FCM is a project of Firebase Cloud Messaging.
 type FCM struct {
 	// KeyFile is the JSON key of a service account, which only its owner can read (mode 0600).
-	KeyFile string `koanf:"key_file"`
+	KeyFile string `toml:"key_file"`
 }
 
 // APNs is an app at the Apple Push Notification service.
 type APNs struct {
 	// KeyFile is the .p8 file with the signing key, which only its owner can read (mode 0600).
-	KeyFile string `koanf:"key_file"`
+	KeyFile string `toml:"key_file"`
 	// KeyID and TeamID are those of the key.
-	KeyID  string `koanf:"key_id"`
-	TeamID string `koanf:"team_id"`
+	KeyID  string `toml:"key_id"`
+	TeamID string `toml:"team_id"`
 	// Topic is the bundle id of the app.
-	Topic string `koanf:"topic"`
+	Topic string `toml:"topic"`
 	// Sandbox sends to development builds of the app. Default: false.
-	Sandbox bool `koanf:"sandbox"`
+	Sandbox bool `toml:"sandbox"`
 }
 
 // Webhook is a server of the tenant that passes notifications on. Its settings are those of outbound.Webhook.
 type Webhook struct {
-	URL                      string `koanf:"url"`
-	Secret                   string `koanf:"secret"`
-	InsecureHTTP             bool   `koanf:"insecure_http"`
-	InsecurePrivateAddresses bool   `koanf:"insecure_private_addresses"`
+	URL                      string `toml:"url"`
+	Secret                   string `toml:"secret"`
+	InsecureHTTP             bool   `toml:"insecure_http"`
+	InsecurePrivateAddresses bool   `toml:"insecure_private_addresses"`
 }
 
 const (

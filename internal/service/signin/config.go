@@ -21,62 +21,62 @@ import (
 type Config struct {
 	// URL is where people open the web client, for example "https://chat.example.com". Passkeys belong
 	// to its host name, and stop working if that changes. Default: the server's own address.
-	URL string `koanf:"url"`
+	URL string `toml:"url"`
 	// PasskeyOrigins are other pages below that host name, and apps, that may use passkeys. Default: none.
-	PasskeyOrigins []string `koanf:"passkey_origins"`
+	PasskeyOrigins []string `toml:"passkey_origins"`
 	// BreachedPasswords is a service that knows stolen passwords, which are then refused, for example
 	// "https://api.pwnedpasswords.com/range/". It gets five characters of a hash. Default: none.
-	BreachedPasswords string `koanf:"breached_passwords"`
+	BreachedPasswords string `toml:"breached_passwords"`
 	// NetworkMaps are .mmdb files, such as GeoLite2 City and ASN, or those of DB-IP. With them people see the
 	// city of a sign-in, and one from too far away is unusual. They are held in memory. Default: none.
-	NetworkMaps []string `koanf:"network_maps"`
+	NetworkMaps []string `toml:"network_maps"`
 	// DataCentres are networks from which a sign-in is unusual, for example "AS16509". A map must have
 	// these numbers. Default: only those that a map calls anonymous.
-	DataCentres []string `koanf:"data_centres"`
+	DataCentres []string `toml:"data_centres"`
 	// Mail sends codes to mail addresses.
-	Mail Mail `koanf:"mail"`
+	Mail Mail `toml:"mail"`
 	// Phone sends codes to phone numbers.
-	Phone Phone `koanf:"phone"`
+	Phone Phone `toml:"phone"`
 	// Providers are other services at which people can sign in, by name.
-	Providers map[string]Provider `koanf:"providers"`
+	Providers map[string]Provider `toml:"providers"`
 }
 
 // Mail is an SMTP server.
 type Mail struct {
 	// Server is "host:port". The connection must be encrypted, except to this machine: from its
 	// beginning at port 465, and otherwise with STARTTLS. Default: none.
-	Server string `koanf:"server"`
+	Server string `toml:"server"`
 	// From is the sender, for example "Example <codes@example.com>".
-	From string `koanf:"from"`
+	From string `toml:"from"`
 	// User and Password are for a server that asks for them.
-	User     string `koanf:"user"`
-	Password string `koanf:"password"`
+	User     string `toml:"user"`
+	Password string `toml:"password"`
 }
 
 // Phone is a webhook that sends SMS and makes calls.
 type Phone struct {
 	// URL receives a signed POST for each code. It must be https, except on this machine. Default: none.
-	URL string `koanf:"url"`
+	URL string `toml:"url"`
 	// Secret signs the requests, like that of the webhook for events.
-	Secret string `koanf:"secret"`
+	Secret string `toml:"secret"`
 	// Countries are the beginnings of the numbers that get codes, for example "+44". Default: all.
-	Countries []string `koanf:"countries"`
+	Countries []string `toml:"countries"`
 	// CallsFrom is the beginning of the numbers from which the webhook can call, for example "+44208".
 	// The six digits of the code follow. Default: none; it makes no calls.
-	CallsFrom string `koanf:"calls_from"`
+	CallsFrom string `toml:"calls_from"`
 }
 
 // A Provider is a service that speaks OpenID Connect.
 type Provider struct {
 	// Title is what people read. Default: its name.
-	Title string `koanf:"title"`
+	Title string `toml:"title"`
 	// Issuer is its address, for example "https://accounts.google.com".
-	Issuer string `koanf:"issuer"`
+	Issuer string `toml:"issuer"`
 	// ClientID and ClientSecret are what it has given to this server.
-	ClientID     string `koanf:"client_id"`
-	ClientSecret string `koanf:"client_secret"`
+	ClientID     string `toml:"client_id"`
+	ClientSecret string `toml:"client_secret"`
 	// ReturnURLs are addresses of apps to which it may send people back, besides the web client.
-	ReturnURLs []string `koanf:"return_urls"`
+	ReturnURLs []string `toml:"return_urls"`
 }
 
 // Connections returns how many file descriptors a tenant may need for other servers.

@@ -16,30 +16,30 @@ import (
 // A Translator is the server that translates for a tenant.
 type Translator struct {
 	// Kind is the protocol: openai, libretranslate or apertium. Default: openai.
-	Kind string `koanf:"kind"`
+	Kind string `toml:"kind"`
 	// URL is the base of its API. That of openai usually ends in /v1. Default: none; nothing is translated.
-	URL string `koanf:"url"`
+	URL string `toml:"url"`
 	// Model is the server's name for the model, with openai.
-	Model string `koanf:"model"`
+	Model string `toml:"model"`
 	// KeyFile has the key of the API, and only its owner can read it (mode 0600). Default: none.
-	KeyFile string `koanf:"key_file"`
+	KeyFile string `toml:"key_file"`
 	// Languages are those that people can choose, such as "es". Default: those that the server names, and with openai
 	// twenty that are widely spoken.
-	Languages []string `koanf:"languages"`
+	Languages []string `toml:"languages"`
 	// Timeout bounds one translation. Default: 30s.
-	Timeout time.Duration `koanf:"timeout"`
+	Timeout time.Duration `toml:"timeout"`
 }
 
 // A Transcriber is the server that writes down voice messages for a tenant. It speaks the OpenAI API.
 type Transcriber struct {
 	// URL is the base of its API, which usually ends in /v1. Default: none; nothing is transcribed.
-	URL string `koanf:"url"`
+	URL string `toml:"url"`
 	// Model is the server's name for the model, such as "whisper-1".
-	Model string `koanf:"model"`
+	Model string `toml:"model"`
 	// KeyFile has the key of the API, and only its owner can read it (mode 0600). Default: none.
-	KeyFile string `koanf:"key_file"`
+	KeyFile string `toml:"key_file"`
 	// Timeout bounds one transcription. Default and most: 2m.
-	Timeout time.Duration `koanf:"timeout"`
+	Timeout time.Duration `toml:"timeout"`
 }
 
 // The values of Translator.Kind.
