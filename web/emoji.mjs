@@ -31,6 +31,9 @@ copyFileSync(`${from}/LICENSE`, 'src/messages/emoji/LICENSE');
 function line({ emoji, label, tags = [], subgroup }, uses) {
   if (subgroup === countries) return emoji;
   const plain = emoji.replace(/(\p{Emoji_Presentation})\ufe0f/gu, '$1'); // As keyboards write it: 👍 is one reaction, not two.
-  const more = tags.filter((tag) => subgroup <= lastHands && !label.toLowerCase().includes(`${tag}`.toLowerCase())).sort((a, b) => uses.get(b) - uses.get(a)).slice(0, words);
+  const more = tags
+    .filter((tag) => subgroup <= lastHands && !label.toLowerCase().includes(`${tag}`.toLowerCase()))
+    .sort((a, b) => uses.get(b) - uses.get(a))
+    .slice(0, words);
   return `${plain} ${label}${more.length ? `|${more.join(' ')}` : ''}`;
 }

@@ -15,13 +15,27 @@ const fewestPeople = 50_000;
 const foreign = /^(?!Горад )[А-ЯЁ][а-яёА-ЯЁ -]+$|^\p{Script=Han}{2,}$/u;
 const chinese = /^\p{Script=Han}{2,}$/u;
 
-const rowsOf = (file) => readFileSync(file, 'utf8').split('\n').map((line) => line.split('\t'));
-const newer = new Map(rowsOf(process.argv[3]).filter((f) => /^(CN|TW|HK|MO)$/.test(f[8])).map((f) => [f[0], f[3].split(',').filter((name) => chinese.test(name))]));
+const rowsOf = (file) =>
+  readFileSync(file, 'utf8')
+    .split('\n')
+    .map((line) => line.split('\t'));
+const newer = new Map(
+  rowsOf(process.argv[3])
+    .filter((f) => /^(CN|TW|HK|MO)$/.test(f[8]))
+    .map((f) => [f[0], f[3].split(',').filter((name) => chinese.test(name))]),
+);
 
-const towns = rowsOf(process.argv[2]).filter((f) => f[14] >= fewestPeople && f[7] !== 'PPLX').sort((a, b) => b[14] - a[14]);
+const towns = rowsOf(process.argv[2])
+  .filter((f) => f[14] >= fewestPeople && f[7] !== 'PPLX')
+  .sort((a, b) => b[14] - a[14]);
 const lines = towns.map(([id, name, , others, latitude, longitude, , , country]) => {
   const names = others.split(',').filter((other) => foreign.test(other));
-  if (!names.some((n) => chinese.test(n))) names.push(...newer.get(id) ?? []);
-  return [country, ...[latitude, longitude].map((degrees) => Number(Number(degrees).toFixed(2))), name, ...names.filter((n) => !names.includes(n.replace(/市$/, '')) || !n.endsWith('市'))].join('\t');
+  if (!names.some((n) => chinese.test(n))) names.push(...(newer.get(id) ?? []));
+  return [
+    country,
+    ...[latitude, longitude].map((degrees) => Number(Number(degrees).toFixed(2))),
+    name,
+    ...names.filter((n) => !names.includes(n.replace(/市$/, '')) || !n.endsWith('市')),
+  ].join('\t');
 });
 writeFileSync(new URL('src/towns/towns.txt', import.meta.url), `${lines.join('\n')}\n`);

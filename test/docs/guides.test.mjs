@@ -11,14 +11,22 @@ import { shared, until, World } from '../../web/test/world.mjs';
 import { address, barriers, blocks, here, phone, test, usual } from './reader.mjs';
 
 /** small are the variables of a server that a reader starts beside others. */
-const small = { KITH_LISTEN__WS: '127.0.0.1:0', KITH_LISTEN__INTERNAL: '127.0.0.1:0', KITH_STORAGE__MIN_FREE_BYTES: '0', KITH_STORAGE__MEM_TABLE_BYTES: '8MiB' };
+const small = {
+  KITH_LISTEN__WS: '127.0.0.1:0',
+  KITH_LISTEN__INTERNAL: '127.0.0.1:0',
+  KITH_STORAGE__MIN_FREE_BYTES: '0',
+  KITH_STORAGE__MEM_TABLE_BYTES: '8MiB',
+};
 
 test('the guide leads from an empty folder to a chat that loses and doubles nothing', async (reader) => {
   const [network, site] = [await reader.link(), await reader.link()];
   Object.assign(reader.env, small);
   reader.env.KITH_TENANTS__DEMO__POLICY__AUTH_TIMEOUT = '1m'; // For a busy machine.
   for (const { name, code: written } of await blocks('guide')) {
-    const code = written.replace(':8000', `:${network.port}`).replace(':3000', `:${site.port}`).replace('listen(3000', 'listen(0');
+    const code = written
+      .replace(':8000', `:${network.port}`)
+      .replace(':3000', `:${site.port}`)
+      .replace('listen(3000', 'listen(0');
     if (name === 'start') network.to = await reader.starts(code, /:(\d+)\/docs\n/);
     else if (name === 'serve') site.to = await reader.starts(code, /localhost:(\d+)\n/);
     else if (name === 'call') assert.match(await reader.runs(code), /^{"dialogs":\[/);
@@ -30,12 +38,14 @@ test('the guide leads from an empty folder to a chat that loses and doubles noth
     await page.getByLabel(label).press('Enter');
   };
   const reads = (page, ...texts) => until(texts, () => page.locator('#messages span').allTextContents());
-  const [dan, eve] = await Promise.all(['dan', 'eve'].map(async (name) => {
-    const page = await reader.browses(`http://localhost:${site.port}`, phone);
-    await enters(page, 'Your name', name);
-    await page.getByRole('heading', { name: 'Chats' }).waitFor();
-    return page;
-  }));
+  const [dan, eve] = await Promise.all(
+    ['dan', 'eve'].map(async (name) => {
+      const page = await reader.browses(`http://localhost:${site.port}`, phone);
+      await enters(page, 'Your name', name);
+      await page.getByRole('heading', { name: 'Chats' }).waitFor();
+      return page;
+    }),
+  );
   await enters(dan, 'Write to', 'eve');
   await enters(dan, 'Message', '<b>hello');
   const row = eve.getByRole('button', { name: /^dan/ });
@@ -46,7 +56,9 @@ test('the guide leads from an empty folder to a chat that loses and doubles noth
 
   network.silence(); // The next message is stored, and nobody hears of it.
   await enters(dan, 'Message', 'unanswered');
-  await until(true, async () => (await reader.runs(`kith call Dialogs.List {} --as eve --addr 127.0.0.1:${network.to}`)).includes('unanswered'));
+  await until(true, async () =>
+    (await reader.runs(`kith call Dialogs.List {} --as eve --addr 127.0.0.1:${network.to}`)).includes('unanswered'),
+  );
   network.cut();
   await enters(dan, 'Message', 'offline');
   network.mend();
@@ -79,7 +91,9 @@ test('the community app prints what its guide says, and shows nothing that was t
 
   const conversation_id = await world.tribe({ name: `Scullers ${world.number}`, visibility: 'PUBLIC' }, ann, bob);
   const screen = {};
-  const draws = (part) => (items) => { screen[part] = items.map((item) => item.content.text.text); };
+  const draws = (part) => (items) => {
+    screen[part] = items.map((item) => item.content.text.text);
+  };
   const shows = (posts, comments) => until([posts, comments], () => [screen.posts, screen.comments]);
   const client = connect(bob.token);
   watchPosts(client, conversation_id, draws('posts'));
@@ -109,11 +123,19 @@ test('the function for answers fills a gap, begins again with the model, and end
   const { conversation_id } = await ann.call('Directs.Open', { user_id: 'assistant~sage' });
   const { seq } = await ann.call('Messages.Send', { conversation_id, content: { text: { text: 'When?' } } });
   let [answer, shown] = [await model.asked(), ''];
-  const goesOn = (want, get) => until(want, () => { answer?.says('· '); return get(); }); // The server writes a piece when more comes.
+  const goesOn = (want, get) =>
+    until(want, () => {
+      answer?.says('· ');
+      return get();
+    }); // The server writes a piece when more comes.
   const shows = (words) => goesOn(words, () => shown?.match(/[a-z]+/g));
   answer.shows('early');
-  await goesOn(true, async () => Boolean((await ann.call('Assistants.Text', { conversation_id, seq })).text?.includes('early')));
-  watchAnswer(ann, conversation_id, seq, (text) => { shown = text; });
+  await goesOn(true, async () =>
+    Boolean((await ann.call('Assistants.Text', { conversation_id, seq })).text?.includes('early')),
+  );
+  watchAnswer(ann, conversation_id, seq, (text) => {
+    shown = text;
+  });
   await shows(['early']);
   answer.shows('late');
   await shows(['early', 'late']);
@@ -124,7 +146,9 @@ test('the function for answers fills a gap, begins again with the model, and end
   answer = void answer.ends();
   await shows(undefined);
   shown = 'stale';
-  watchAnswer(ann, conversation_id, seq, (text) => { shown = text; });
+  watchAnswer(ann, conversation_id, seq, (text) => {
+    shown = text;
+  });
   await shows(undefined);
 });
 
@@ -137,34 +161,64 @@ test('a back end signs tokens, manages a group with a key, and fetches a file as
   const at = new URL(ready.http).host;
   reader.env.KITH_LISTEN__INTERNAL = new URL(ready.internal).host;
   const runs = (commands) => reader.runs(commands.replaceAll(usual, at));
-  reader.env.TOKEN = await runs(`node --input-type=module -e "import { token } from './token.mjs'; process.stdout.write(token('ann', 'phone'))"`);
-  const ann = async (path, body) => JSON.parse(await runs(`curl -s "http://${usual}/v1/${path}" -H "Authorization: Bearer $TOKEN" --json '${JSON.stringify(body)}'`));
+  reader.env.TOKEN = await runs(
+    `node --input-type=module -e "import { token } from './token.mjs'; process.stdout.write(token('ann', 'phone'))"`,
+  );
+  const ann = async (path, body) =>
+    JSON.parse(
+      await runs(
+        `curl -s "http://${usual}/v1/${path}" -H "Authorization: Bearer $TOKEN" --json '${JSON.stringify(body)}'`,
+      ),
+    );
   const { conversation_id } = await ann('Groups.Create', { request_id: 'own', name: 'Notes' });
   assert.doesNotMatch(await runs(code.key), /"status"/);
 
-  const { ref } = JSON.parse(await runs(`curl -s "http://${usual}/v1/uploads?filename=a.txt" -H "Authorization: Bearer $TOKEN" --data-binary hello`));
+  const { ref } = JSON.parse(
+    await runs(
+      `curl -s "http://${usual}/v1/uploads?filename=a.txt" -H "Authorization: Bearer $TOKEN" --data-binary hello`,
+    ),
+  );
   const { seq } = await ann('Messages.Send', { conversation_id, content: { file: { media: { ref } } } });
-  Object.assign(reader.env, { REF: ref, CHAT: conversation_id, SEQ: seq, KEY: (await runs('kith key create mirror --scope read')).trim() });
+  Object.assign(reader.env, {
+    REF: ref,
+    CHAT: conversation_id,
+    SEQ: seq,
+    KEY: (await runs('kith key create mirror --scope read')).trim(),
+  });
   assert.equal(await runs(`${code.file}cat file`), 'hello');
-  assert.match(await runs(`curl -s "http://${usual}/v1/files/$REF" -H "Authorization: Bearer $KEY"`), /needs a key with the scope moderate/); // Without a user, a key gets only what was reported.
+  assert.match(
+    await runs(`curl -s "http://${usual}/v1/files/$REF" -H "Authorization: Bearer $KEY"`),
+    /needs a key with the scope moderate/,
+  ); // Without a user, a key gets only what was reported.
 });
 
 /** fits checks that got has everything in want. A word with $ takes the value that it first meets. */
 function fits(got, want, values) {
-  if (typeof want === 'string' && want.startsWith('$')) assert.ok(values[want.slice(1)] = got, want);
+  if (typeof want === 'string' && want.startsWith('$')) assert.ok((values[want.slice(1)] = got), want);
   else if (typeof want !== 'object') assert.equal(got, want);
-  else for (const key of Object.keys(want)) fits(got[key] ?? assert.fail(`${JSON.stringify(got)} has no ${key}`), want[key], values);
+  else
+    for (const key of Object.keys(want))
+      fits(got[key] ?? assert.fail(`${JSON.stringify(got)} has no ${key}`), want[key], values);
 }
 
 test('the server says what the transcript says', async (reader) => {
   const token = shared.server.token('ann', 'own');
-  const { conversation_id: group } = await shared.server.call(token, 'Groups.Create', { request_id: '1', name: 'Club' });
+  const { conversation_id: group } = await shared.server.call(token, 'Groups.Create', {
+    request_id: '1',
+    name: 'Club',
+  });
   await until(1, async () => (await shared.server.call(token, 'Dialogs.List')).dialogs?.length);
   const values = { token, group };
-  const transcript = (await blocks('client')).filter((b) => b.name === 'transcript').map((b) => b.code).join('');
+  const transcript = (await blocks('client'))
+    .filter((b) => b.name === 'transcript')
+    .map((b) => b.code)
+    .join('');
   let socket, messages, unread;
   for (const line of transcript.replaceAll(/\n +/g, '').trim().split('\n')) {
-    const json = line.slice(2).replaceAll(/\$(\w+)/g, (word, name) => values[name] ?? word).replaceAll(/:(\$\w+)/g, ':"$1"');
+    const json = line
+      .slice(2)
+      .replaceAll(/\$(\w+)/g, (word, name) => values[name] ?? word)
+      .replaceAll(/:(\$\w+)/g, ':"$1"');
     if (line.startsWith('> {"id":1,')) {
       socket?.terminate();
       socket = new WebSocket(`ws://${address()}/connection/websocket`);
@@ -178,9 +232,14 @@ test('the server says what the transcript says', async (reader) => {
     }
     // Pings and pushes of other channels may come at any time.
     const want = JSON.parse(json);
-    const meant = (got) => got.id === want.id && got.push?.channel === want.push?.channel && got.push?.message?.data.type === want.push?.message?.data.type;
+    const meant = (got) =>
+      got.id === want.id &&
+      got.push?.channel === want.push?.channel &&
+      got.push?.message?.data.type === want.push?.message?.data.type;
     while (!unread.some(meant)) {
-      const lines = String((await messages.next()).value[0]).trim().split('\n');
+      const lines = String((await messages.next()).value[0])
+        .trim()
+        .split('\n');
       if (lines.includes('{}')) socket.send('{}');
       unread.push(...lines.map((l) => JSON.parse(l)));
     }
@@ -192,12 +251,18 @@ test('the server says what the transcript says', async (reader) => {
 test('the client without an SDK answers each message once, also those that it has missed', async (reader) => {
   const network = await reader.link(shared.server.port);
   await reader.hasPackages();
-  await reader.adds('echo.mjs', (await blocks('client')).find((b) => b.name === 'echo.mjs').code.replace(':8000', `:${network.port}`));
+  await reader.adds(
+    'echo.mjs',
+    (await blocks('client')).find((b) => b.name === 'echo.mjs').code.replace(':8000', `:${network.port}`),
+  );
   reader.env.KITH_TOKEN = shared.server.token('echo', 'bot');
   await reader.starts('node echo.mjs', /connected/);
   const ann = await new World().reader('Ann');
   const { conversation_id } = await ann.call('Directs.Open', { user_id: 'echo' });
-  const echoes = async () => (await ann.call('Messages.History', { conversation_id })).events.filter((e) => e.by === 'echo').map((e) => e.body.content.text.text);
+  const echoes = async () =>
+    (await ann.call('Messages.History', { conversation_id })).events
+      .filter((e) => e.by === 'echo')
+      .map((e) => e.body.content.text.text);
   await ann.says(conversation_id, 'one');
   await until(['one'], echoes);
   network.cut();
@@ -213,10 +278,11 @@ test('the function for sync brings a device up to date', async (reader) => {
   const [ann, bob] = [await world.reader('Ann'), await world.reader('Bob')];
   const conversation_id = await world.group('Club', ann, bob);
   const device = { dialogs: new Map() };
-  const has = (...dialogs) => until(dialogs, async () => {
-    await sync((method, request) => bob.call(method, request), device);
-    return [...device.dialogs.values()].map((d) => [...d.messages.values()].map((m) => m.body.content.text.text));
-  });
+  const has = (...dialogs) =>
+    until(dialogs, async () => {
+      await sync((method, request) => bob.call(method, request), device);
+      return [...device.dialogs.values()].map((d) => [...d.messages.values()].map((m) => m.body.content.text.text));
+    });
   await has([]);
   const seqs = [];
   for (const text of 'abc') seqs.push(await ann.says(conversation_id, text));
@@ -236,7 +302,10 @@ test('the types can be installed from the server, and find a mistake', async (re
   const [install, typed] = await blocks('calls');
   await reader.adds('package.json', '{"type": "module"}');
   await reader.runs(install.code.replace(usual, address()));
-  await reader.adds(typed.name, `${typed.code}\n// @ts-expect-error\n(call: Call) => call('Messages.Send', { conversation_id: 'one' });`);
+  await reader.adds(
+    typed.name,
+    `${typed.code}\n// @ts-expect-error\n(call: Call) => call('Messages.Send', { conversation_id: 'one' });`,
+  );
   await reader.runs(`tsc --strict --noEmit --module nodenext --lib es2020 ${typed.name}`);
 });
 

@@ -14,10 +14,17 @@ test('somebody who has the web client finds a method on a phone, and tries it', 
   assert.deepEqual(await barriers(page), []);
   await page.getByRole('button', { name: 'Contents' }).click();
   await page.getByLabel('Find a method').fill('groups create');
-  assert.deepEqual(await page.getByRole('navigation').getByRole('link').allInnerTexts(), ['Create', 'CreateLink', 'CreateRole']);
+  assert.deepEqual(await page.getByRole('navigation').getByRole('link').allInnerTexts(), [
+    'Create',
+    'CreateLink',
+    'CreateRole',
+  ]);
   await page.getByRole('navigation').getByRole('link').first().click();
   await page.waitForURL('**/docs/Groups.Create');
-  for (const [typed, status] of [['wrong', '401 unauthorized'], [token, '200 OK']]) {
+  for (const [typed, status] of [
+    ['wrong', '401 unauthorized'],
+    [token, '200 OK'],
+  ]) {
     await page.getByLabel('Token').fill(typed);
     await page.getByRole('button', { name: 'Send' }).click();
     await page.getByText(status).waitFor();
@@ -32,9 +39,13 @@ test('in production each command needs a confirmation, and the token goes nowher
   const server = await Server.start('tenants.demo.profile=easemob');
   reader.ends.push(() => server.stop());
   const [token, origin] = [server.token('ann', 'docs'), `http://127.0.0.1:${server.port}`];
-  const page = await reader.browses(`${origin}/docs/Groups.Create`, { permissions: ['clipboard-read', 'clipboard-write'] });
+  const page = await reader.browses(`${origin}/docs/Groups.Create`, {
+    permissions: ['clipboard-read', 'clipboard-write'],
+  });
   const calls = [];
-  page.on('request', (r) => { if (r.method() === 'POST' || r.url().includes(token)) calls.push(r.url()); });
+  page.on('request', (r) => {
+    if (r.method() === 'POST' || r.url().includes(token)) calls.push(r.url());
+  });
   const send = page.getByRole('button', { name: 'Send' });
   await page.getByLabel('Token').fill(token);
   await send.click();
@@ -49,7 +60,13 @@ test('in production each command needs a confirmation, and the token goes nowher
   await page.getByRole('button', { name: 'Copied' }).waitFor();
   const copied = await page.evaluate(() => navigator.clipboard.readText());
   assert.ok(copied.includes(`url := "${origin}/v1/Groups.Create"`), copied);
-  const kept = [copied, page.url(), await page.content(), await page.context().storageState({ indexedDB: true }), await page.evaluate(() => ({ ...sessionStorage }))];
+  const kept = [
+    copied,
+    page.url(),
+    await page.content(),
+    await page.context().storageState({ indexedDB: true }),
+    await page.evaluate(() => ({ ...sessionStorage })),
+  ];
   assert.ok(!JSON.stringify(kept).includes(token), 'the token was kept');
   await page.goto(`${origin}/docs/limits`);
   await page.goBack();

@@ -8,9 +8,14 @@ import { address, get, here, test, usual } from './reader.mjs';
 
 /** describes returns a function that checks JSON against a schema. It allows no field that the schema lacks. */
 function describes(text) {
-  const closed = (_, value) => (value.type === 'object' && value.properties ? { ...value, additionalProperties: false } : value);
-  const ajv = new Ajv({ strict: false, validateFormats: false, code: { optimize: false } }).addSchema(JSON.parse(text, closed), 'api');
-  return ({ $ref }, json) => assert.ok(ajv.validate(`api${$ref}`, json), `${$ref}: ${ajv.errorsText()} in ${JSON.stringify(json)}`);
+  const closed = (_, value) =>
+    value.type === 'object' && value.properties ? { ...value, additionalProperties: false } : value;
+  const ajv = new Ajv({ strict: false, validateFormats: false, code: { optimize: false } }).addSchema(
+    JSON.parse(text, closed),
+    'api',
+  );
+  return ({ $ref }, json) =>
+    assert.ok(ajv.validate(`api${$ref}`, json), `${$ref}: ${ajv.errorsText()} in ${JSON.stringify(json)}`);
 }
 
 const unescaped = (html) => html.replaceAll(/&#(\d+);/g, (_, n) => String.fromCharCode(n));
@@ -23,12 +28,18 @@ const languages = {
   },
   async js(reader, snippets) {
     await reader.adds('all.mjs', 'console.log = (reply) => console.info(JSON.stringify(reply));\n');
-    await reader.adds('all.mjs', snippets.map(({ token, code }) => `process.env.KITH_TOKEN = '${token}';\n{${code}}\n`).join(''));
+    await reader.adds(
+      'all.mjs',
+      snippets.map(({ token, code }) => `process.env.KITH_TOKEN = '${token}';\n{${code}}\n`).join(''),
+    );
     return reader.runs('node all.mjs');
   },
   async go(reader, snippets) {
-    for (const [i, { code }] of snippets.entries()) await reader.adds(`call${i}.go`, code.replace('func main', `func call${i}`));
-    const calls = snippets.map(({ token }, i) => `os.Setenv("KITH_TOKEN", "${token}"); call${i}(); os.Stdout.WriteString("\\n")\n`);
+    for (const [i, { code }] of snippets.entries())
+      await reader.adds(`call${i}.go`, code.replace('func main', `func call${i}`));
+    const calls = snippets.map(
+      ({ token }, i) => `os.Setenv("KITH_TOKEN", "${token}"); call${i}(); os.Stdout.WriteString("\\n")\n`,
+    );
     await reader.adds('main.go', `package main\nimport "os"\nfunc main() {\n${calls.join('')}}`);
     return reader.runs(`go -C '${here('../..')}' run -trimpath "$PWD"/*.go`); // There it is the version that go.mod names.
   },
@@ -46,23 +57,39 @@ test('every call to copy runs, and OpenAPI describes what it gets', async (reade
     m.page = await get(m.externalDocs.url);
     m.token = server.token(`caller${i}`, 'cli');
   }
-  await Promise.all(methods.filter((m) => m.page.includes('conversation_id')).map(async (m) => {
-    m.group = (await server.call(m.token, 'Groups.Create', { request_id: '1', name: 'Club' })).conversation_id;
-    await server.call(m.token, 'Messages.Send', { conversation_id: m.group, content: { text: { text: 'Hi' } } });
-  }));
+  await Promise.all(
+    methods
+      .filter((m) => m.page.includes('conversation_id'))
+      .map(async (m) => {
+        m.group = (await server.call(m.token, 'Groups.Create', { request_id: '1', name: 'Club' })).conversation_id;
+        await server.call(m.token, 'Messages.Send', { conversation_id: m.group, content: { text: { text: 'Hi' } } });
+      }),
+  );
   for (const [language, run] of Object.entries(languages)) {
-    const printed = await run(reader, methods.map(({ page, token, group }) => ({ token, code:
-      unescaped(page.match(`class="language-${language}">([^<]*)`)[1]).replace(usual, `127.0.0.1:${server.port}`).replaceAll('_id": 1', `_id": ${group}`),
-    })));
-    const replies = printed.trim().split('\n').map((line) => JSON.parse(line));
-    const done = methods.filter(({ responses }, i) => {
-      const refused = replies[i].type?.startsWith('kith:');
-      check(Object.values(responses[refused ? 'default' : 200].content)[0].schema, replies[i]);
-      return !refused;
-    }).map((m) => m.operationId);
+    const printed = await run(
+      reader,
+      methods.map(({ page, token, group }) => ({
+        token,
+        code: unescaped(page.match(`class="language-${language}">([^<]*)`)[1])
+          .replace(usual, `127.0.0.1:${server.port}`)
+          .replaceAll('_id": 1', `_id": ${group}`),
+      })),
+    );
+    const replies = printed
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line));
+    const done = methods
+      .filter(({ responses }, i) => {
+        const refused = replies[i].type?.startsWith('kith:');
+        check(Object.values(responses[refused ? 'default' : 200].content)[0].schema, replies[i]);
+        return !refused;
+      })
+      .map((m) => m.operationId);
     // The others need something first, such as a poll or an invitation.
     assert.ok(done.length > methods.length / 3, `${language}: only ${done} succeed`);
-    for (const id of ['callGroupsCreate', 'callMessagesSend', 'callMessagesHistory', 'callSignInWays']) assert.ok(done.includes(id), `${language}: ${id}`);
+    for (const id of ['callGroupsCreate', 'callMessagesSend', 'callMessagesHistory', 'callSignInWays'])
+      assert.ok(done.includes(id), `${language}: ${id}`);
   }
 });
 
@@ -70,7 +97,9 @@ test('a client that is generated from /openapi.json compiles, and talks to the s
   const ann = await new World().reader('Ann');
   await reader.hasPackages();
   await reader.adds('openapi.json', await get('/openapi.json'));
-  await reader.adds('main.mts', `
+  await reader.adds(
+    'main.mts',
+    `
     import * as kith from './kith.mjs';
     kith.defaults.baseUrl = 'http://${address()}';
     kith.defaults.headers = { Authorization: 'Bearer ${ann.token}' };
@@ -80,7 +109,10 @@ test('a client that is generated from /openapi.json compiles, and talks to the s
       if (event.type === 'MessageSent') console.log(event.body.content?.text?.text);
     }
     // @ts-expect-error: conversation_id is required.
-    await kith.callMessagesSend({}).catch((refusal) => console.log(refusal.data.code));`);
-  const printed = await reader.runs('oazapfts --optimistic openapi.json kith.mts; tsc --strict --skipLibCheck --target es2022 --module esnext --moduleResolution bundler main.mts; node main.mjs');
+    await kith.callMessagesSend({}).catch((refusal) => console.log(refusal.data.code));`,
+  );
+  const printed = await reader.runs(
+    'oazapfts --optimistic openapi.json kith.mts; tsc --strict --skipLibCheck --target es2022 --module esnext --moduleResolution bundler main.mts; node main.mjs',
+  );
   assert.equal(printed, 'Hello\ninvalid\n');
 });

@@ -6,14 +6,21 @@ import { asking, toSearch } from './search/own.ts';
 import { chats } from './store/state.ts';
 
 export function keys(event: KeyboardEvent) {
-  if (event.repeat && ['Enter', ' '].includes(event.key) && event.target instanceof HTMLButtonElement) event.preventDefault(); // It is held from before this button had the focus.
+  if (event.repeat && ['Enter', ' '].includes(event.key) && event.target instanceof HTMLButtonElement)
+    event.preventDefault(); // It is held from before this button had the focus.
   if (event.defaultPrevented || event.isComposing || document.querySelector('dialog[open], :popover-open')) return; // They have keys of their own.
-  const act = (event.metaKey || event.ctrlKey) && event.key === 'k' ? toSearch
-    : event.altKey && event.key === 'ArrowDown' ? () => step(1)
-      : event.altKey && event.key === 'ArrowUp' ? () => step(-1)
-        : event.key === 'Escape' ? back
-          : event.key === '?' && !writes(event.target as HTMLElement) ? () => void openShortcuts()
-            : undefined;
+  const act =
+    (event.metaKey || event.ctrlKey) && event.key === 'k'
+      ? toSearch
+      : event.altKey && event.key === 'ArrowDown'
+        ? () => step(1)
+        : event.altKey && event.key === 'ArrowUp'
+          ? () => step(-1)
+          : event.key === 'Escape'
+            ? back
+            : event.key === '?' && !writes(event.target as HTMLElement)
+              ? () => void openShortcuts()
+              : undefined;
   if (!act) return;
   event.preventDefault();
   act();
@@ -24,7 +31,12 @@ const writes = (field: HTMLElement) => field.matches('input, textarea, [contente
 /** step goes to the next chat of the list, or to the one before. */
 function step(by: 1 | -1) {
   const at = route.value;
-  const now = at.at === 'chat' ? chats.value.findIndex((d) => d.conversation_id === at.conversation) : by > 0 ? -1 : chats.value.length;
+  const now =
+    at.at === 'chat'
+      ? chats.value.findIndex((d) => d.conversation_id === at.conversation)
+      : by > 0
+        ? -1
+        : chats.value.length;
   const next = chats.value[now + by];
   if (next) go(toChat(next.conversation_id!));
 }

@@ -19,11 +19,19 @@ export function awaitTouch(linked: boolean) {
     clearTimeout(timer);
     timer = setTimeout(() => classList.remove('unseen'), glance);
   };
-  const pressed = (e: Event) => { if (!classList.contains('unseen')) touched = true; else if (e.type === 'pointerdown') hold(); };
+  const pressed = (e: Event) => {
+    if (!classList.contains('unseen')) touched = true;
+    else if (e.type === 'pointerdown') hold();
+  };
   for (const press of ['pointerdown', 'keydown', 'click']) addEventListener(press, pressed, true);
   for (const shown of ['focus', 'visibilitychange']) addEventListener(shown, hold);
   const growth = new MutationObserver((changes) => {
-    if (changes.some((c) => [...c.addedNodes].some((n) => n instanceof Element && (n.matches(controls) || n.querySelector(controls))))) hold();
+    if (
+      changes.some((c) =>
+        [...c.addedNodes].some((n) => n instanceof Element && (n.matches(controls) || n.querySelector(controls))),
+      )
+    )
+      hold();
   });
   if (linked) growth.observe(document.body, { childList: true, subtree: true });
   setTimeout(() => growth.disconnect(), loading);

@@ -44,18 +44,36 @@ function App() {
   useEffect(() => {
     document.title = unread.value ? `(${unread.value}) Kith` : 'Kith';
   }, [unread.value]);
-  if (!me.value || (ended.value && !open.value)) return <Lazy load={() => import('./profiles/enter.tsx')} what="Enter" />;
+  if (!me.value || (ended.value && !open.value))
+    return <Lazy load={() => import('./profiles/enter.tsx')} what="Enter" />;
   return (
     <>
       <Strip />
       {own.value.live?.length ? <Lazy load={() => import('./live/strip.tsx')} what="LiveStrip" quiet /> : null}
       {due.value && <Lazy load={() => import('./catchup/reminders.tsx')} what="DueStrip" quiet />}
-      <div class={`frame ${at.at === 'settings' ? 'settings' : near ? 'wide' : at.at === 'ask' ? 'wide enquiry' : at.at === 'tribes' ? 'tribes' : 'chat'}${at.at === 'chat' || ('page' in at && at.page) || ('who' in at && at.who) ? ' deep' : ''}`} key={language.value}>
+      <div
+        class={`frame ${at.at === 'settings' ? 'settings' : near ? 'wide' : at.at === 'ask' ? 'wide enquiry' : at.at === 'tribes' ? 'tribes' : 'chat'}${at.at === 'chat' || ('page' in at && at.page) || ('who' in at && at.who) ? ' deep' : ''}`}
+        key={language.value}
+      >
         <Rail />
-        <main>{at.at === 'settings' ? <Lazy load={() => import('./profiles/settings.tsx')} what="Settings" /> : at.at === 'people' ? <Lazy load={() => import('./people/people.tsx')} what="People" />
-          : at.at === 'tribes' ? <Lazy load={() => import('./tribes/tribes.tsx')} what="Tribes" />
-          : at.at === 'ask' ? <Lazy load={() => import('./assistant/section.tsx')} what="Ask" />
-          : near ? <Lazy load={() => import('./nearby/nearby.tsx')} what="Nearby" /> : <><Chats /><Chat /></>}</main>
+        <main>
+          {at.at === 'settings' ? (
+            <Lazy load={() => import('./profiles/settings.tsx')} what="Settings" />
+          ) : at.at === 'people' ? (
+            <Lazy load={() => import('./people/people.tsx')} what="People" />
+          ) : at.at === 'tribes' ? (
+            <Lazy load={() => import('./tribes/tribes.tsx')} what="Tribes" />
+          ) : at.at === 'ask' ? (
+            <Lazy load={() => import('./assistant/section.tsx')} what="Ask" />
+          ) : near ? (
+            <Lazy load={() => import('./nearby/nearby.tsx')} what="Nearby" />
+          ) : (
+            <>
+              <Chats />
+              <Chat />
+            </>
+          )}
+        </main>
       </div>
       <Menu />
       <Sheets />
@@ -70,34 +88,111 @@ function Rail() {
   const here = (is: boolean) => (is ? 'page' : undefined);
   return (
     <nav class="rail" aria-label="Kith">
-      <a href="#/" class="home" aria-label="Kith"><Logo /></a>
-      <a class="go" href="#/" aria-current={here(at === 'chats' || at === 'chat')}><Icon name="chats" /><span>{t.chats}</span>
-        {unread.value > 0 && <span class="badge">{number(unread.value)}<span class="sr"> {t.unreadWord}</span></span>}</a>
-      <a class="go" href={toTribe()} aria-current={here(at === 'tribes')}><Icon name="tribes" /><span>{t.tribes}</span>
-        {(tribes.value.some((d) => d.state?.unread && !isMuted(d)) || unreadNotices() > 0) && <span class="badge dot"><span class="sr"> {t.unreadWord}</span></span>}</a>
-      <a class="go" href={toPerson()} aria-current={here(at === 'people')}><Icon name="people" /><span>{t.people}</span>
-        {asked > 0 && <span class="badge">{number(asked)}<span class="sr"> {t.requests}</span></span>}</a>
-      <a class="go" href={toAsk()} aria-current={here(at === 'ask')}><Icon name="ask" /><span>{t.ask}</span></a>
-      {offered.value && <a class="go" href={toNearby} aria-current={here(at === 'nearby')}><Icon name="nearby" /><span>{t.nearby}</span>
-        {nearby.value?.area && <span class="badge dot"><span class="sr"> {t.shownNearby}</span></span>}</a>}
+      <a href="#/" class="home" aria-label="Kith">
+        <Logo />
+      </a>
+      <a class="go" href="#/" aria-current={here(at === 'chats' || at === 'chat')}>
+        <Icon name="chats" />
+        <span>{t.chats}</span>
+        {unread.value > 0 && (
+          <span class="badge">
+            {number(unread.value)}
+            <span class="sr"> {t.unreadWord}</span>
+          </span>
+        )}
+      </a>
+      <a class="go" href={toTribe()} aria-current={here(at === 'tribes')}>
+        <Icon name="tribes" />
+        <span>{t.tribes}</span>
+        {(tribes.value.some((d) => d.state?.unread && !isMuted(d)) || unreadNotices() > 0) && (
+          <span class="badge dot">
+            <span class="sr"> {t.unreadWord}</span>
+          </span>
+        )}
+      </a>
+      <a class="go" href={toPerson()} aria-current={here(at === 'people')}>
+        <Icon name="people" />
+        <span>{t.people}</span>
+        {asked > 0 && (
+          <span class="badge">
+            {number(asked)}
+            <span class="sr"> {t.requests}</span>
+          </span>
+        )}
+      </a>
+      <a class="go" href={toAsk()} aria-current={here(at === 'ask')}>
+        <Icon name="ask" />
+        <span>{t.ask}</span>
+      </a>
+      {offered.value && (
+        <a class="go" href={toNearby} aria-current={here(at === 'nearby')}>
+          <Icon name="nearby" />
+          <span>{t.nearby}</span>
+          {nearby.value?.area && (
+            <span class="badge dot">
+              <span class="sr"> {t.shownNearby}</span>
+            </span>
+          )}
+        </a>
+      )}
       <span class="rest" />
-      <a class="go" href={toSettings()} aria-current={here(at === 'settings')}><Icon name="settings" /><span>{t.settings}</span></a>
-      <a class="me" href={toSettings('profile')} aria-label={t.yourProfile(nameOf(person(me.value)))}><PersonFace id={me.value} size={36} presence /></a>
+      <a class="go" href={toSettings()} aria-current={here(at === 'settings')}>
+        <Icon name="settings" />
+        <span>{t.settings}</span>
+      </a>
+      <a class="me" href={toSettings('profile')} aria-label={t.yourProfile(nameOf(person(me.value)))}>
+        <PersonFace id={me.value} size={36} presence />
+      </a>
     </nav>
   );
 }
 
 function Chat() {
   const at = route.value;
-  if (at.at === 'chat' && at.room) return <Lazy load={() => import('./rooms/room.tsx')} what="Room" props={{ conversation: at.conversation }} />;
+  if (at.at === 'chat' && at.room)
+    return <Lazy load={() => import('./rooms/room.tsx')} what="Room" props={{ conversation: at.conversation }} />;
   const dialog = at.at === 'chat' && dialogs.value.get(at.conversation);
-  if (at.at === 'chat' && !dialog) return <Lazy load={() => import('./groups/outside.tsx')} what="Outside" props={{ conversation: at.conversation, link: at.link }} />;
-  if (!dialog) return <section class="talk empty">{dialogs.value.size > 0 && <div class="nothing grow"><Icon name="chats" /><h2>{t.chooseChat}</h2></div>}</section>;
-  if (at.at === 'chat' && (dialog.info?.type === 'TRIBE' || (dialog.info?.page_of && !at.details && !at.files))) return <Lazy load={() => import('./tribes/page.tsx')} what="AmongChats" props={{ dialog, seq: at.seq }} />;
-  if (at.at === 'chat' && at.details) return <Lazy load={() => import('./groups/details.tsx')} what="Details" props={{ dialog }} />;
-  if (at.at === 'chat' && at.files && dialog.side !== 'ASKED') return <Lazy key={at.conversation} load={() => import('./files/shared.tsx')} what="Shared" props={{ dialog }} />;
-  if (at.at === 'chat' && isAssistant(dialog.peer)) return <Lazy key={dialog.peer} load={() => import('./assistant/talk.tsx')} what="Talk" props={{ id: dialog.peer!, seq: at.seq, up: '#/' }} />;
-  return <Conversation key={at.at === 'chat' && at.conversation} dialog={dialog} seq={at.at === 'chat' ? at.seq : undefined} />;
+  if (at.at === 'chat' && !dialog)
+    return (
+      <Lazy
+        load={() => import('./groups/outside.tsx')}
+        what="Outside"
+        props={{ conversation: at.conversation, link: at.link }}
+      />
+    );
+  if (!dialog)
+    return (
+      <section class="talk empty">
+        {dialogs.value.size > 0 && (
+          <div class="nothing grow">
+            <Icon name="chats" />
+            <h2>{t.chooseChat}</h2>
+          </div>
+        )}
+      </section>
+    );
+  if (at.at === 'chat' && (dialog.info?.type === 'TRIBE' || (dialog.info?.page_of && !at.details && !at.files)))
+    return <Lazy load={() => import('./tribes/page.tsx')} what="AmongChats" props={{ dialog, seq: at.seq }} />;
+  if (at.at === 'chat' && at.details)
+    return <Lazy load={() => import('./groups/details.tsx')} what="Details" props={{ dialog }} />;
+  if (at.at === 'chat' && at.files && dialog.side !== 'ASKED')
+    return <Lazy key={at.conversation} load={() => import('./files/shared.tsx')} what="Shared" props={{ dialog }} />;
+  if (at.at === 'chat' && isAssistant(dialog.peer))
+    return (
+      <Lazy
+        key={dialog.peer}
+        load={() => import('./assistant/talk.tsx')}
+        what="Talk"
+        props={{ id: dialog.peer!, seq: at.seq, up: '#/' }}
+      />
+    );
+  return (
+    <Conversation
+      key={at.at === 'chat' && at.conversation}
+      dialog={dialog}
+      seq={at.at === 'chat' ? at.seq : undefined}
+    />
+  );
 }
 
 /** followLink says whether a link in the address has signed somebody in. Anybody can send one, so it displaces nobody without asking. */
@@ -105,7 +200,7 @@ async function followLink(back?: string): Promise<boolean> {
   const next = takeLink(back);
   if (!next) return false;
   const asks = displaces(next);
-  if (!asks && await adopt(next)) return true;
+  if (!asks && (await adopt(next))) return true;
   readRoute();
   void import('./profiles/switch.ts').then((m) => (asks ? m.askToSwitch(next) : m.refuseLink()));
   return false;
@@ -128,6 +223,8 @@ addEventListener('hashchange', async (event) => {
   closeMenu();
   if (await followLink(new URL(event.oldURL).hash)) location.reload(); // A sign-in link was opened in a page that is already here.
 });
-globalThis.navigation?.addEventListener('navigate', (event) => { if (event.navigationType === 'traverse') closeSheet(); });
+globalThis.navigation?.addEventListener('navigate', (event) => {
+  if (event.navigationType === 'traverse') closeSheet();
+});
 void begin();
 if (import.meta.env.PROD && 'serviceWorker' in navigator) void import('./offline.ts');

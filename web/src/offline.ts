@@ -1,6 +1,8 @@
 // Registers the worker that keeps the page's files for when there is no network, and shows notifications.
 
-interface Policies { createPolicy(name: string, rules: { createScriptURL(url: string): string }): { createScriptURL(url: string): string } }
+interface Policies {
+  createPolicy(name: string, rules: { createScriptURL(url: string): string }): { createScriptURL(url: string): string };
+}
 
 const rules = { createScriptURL: (url: string) => url };
 const policy = (self as unknown as { trustedTypes?: Policies }).trustedTypes?.createPolicy('worker', rules) ?? rules;

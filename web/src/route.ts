@@ -4,7 +4,15 @@ import { signal } from '@preact/signals';
 
 export type Route =
   | { at: 'chats' }
-  | { at: 'chat'; conversation: number; seq?: number; details?: boolean; files?: boolean; room?: boolean; link?: string }
+  | {
+      at: 'chat';
+      conversation: number;
+      seq?: number;
+      details?: boolean;
+      files?: boolean;
+      room?: boolean;
+      link?: string;
+    }
   | { at: 'tribes'; path: string[] } // See tribes/tribes.tsx.
   | { at: 'nearby'; places?: boolean }
   | { at: 'people'; who: string }
@@ -14,21 +22,38 @@ export type Route =
 const read = (): Route => {
   const [at, a, b, c] = location.hash.replace(/^#\/?/, '').split('/');
   const conversation = Number(a);
-  if (at === 'c' && conversation) return { at: 'chat', conversation, seq: Number(b) || undefined, details: b === 'details', files: b === 'files', room: b === 'room', link: b === 'join' ? c : undefined };
+  if (at === 'c' && conversation)
+    return {
+      at: 'chat',
+      conversation,
+      seq: Number(b) || undefined,
+      details: b === 'details',
+      files: b === 'files',
+      room: b === 'room',
+      link: b === 'join' ? c : undefined,
+    };
   if (at === 'nearby') return { at, places: a === 'places' };
   try {
-    if (at === 't') return { at: 'tribes', path: location.hash.split('/').slice(2).filter(Boolean).map(decodeURIComponent) };
+    if (at === 't')
+      return { at: 'tribes', path: location.hash.split('/').slice(2).filter(Boolean).map(decodeURIComponent) };
     if (at === 'people' || at === 'ask') return { at, who: decodeURIComponent(a ?? '') };
-  } catch { /* A broken address is like an unknown one. */ }
+  } catch {
+    /* A broken address is like an unknown one. */
+  }
   return at === 'settings' ? { at, page: a ?? '' } : { at: 'chats' };
 };
 
 export const route = signal(read());
-export const readRoute = () => { route.value = read(); };
+export const readRoute = () => {
+  route.value = read();
+};
 addEventListener('hashchange', readRoute);
-addEventListener('click', (e) => { if ((e.target as Element).closest('a')?.href === location.href) readRoute(); }); // A link leads to its message a second time, too.
+addEventListener('click', (e) => {
+  if ((e.target as Element).closest('a')?.href === location.href) readRoute();
+}); // A link leads to its message a second time, too.
 
-export const toChat = (conversation: number, further?: number | 'details' | 'files' | 'room') => `#/c/${conversation}${further ? `/${further}` : ''}`;
+export const toChat = (conversation: number, further?: number | 'details' | 'files' | 'room') =>
+  `#/c/${conversation}${further ? `/${further}` : ''}`;
 export const toPerson = (id = '') => `#/people${id && `/${encodeURIComponent(id)}`}`;
 export const toTribe = (...path: (number | string)[]) => ['#/t', ...path.map(encodeURIComponent)].join('/');
 /** toComment adds one of its comments to the address of a post. */
@@ -36,4 +61,6 @@ export const toComment = (post: string, seq?: number) => (seq ? `${post}/comment
 export const toAsk = (id = '') => `#/ask${id && `/${encodeURIComponent(id)}`}`;
 export const toNearby = '#/nearby';
 export const toSettings = (page = '') => `#/settings${page && `/${page}`}`;
-export const go = (to: string) => { location.hash = to; };
+export const go = (to: string) => {
+  location.hash = to;
+};

@@ -20,13 +20,17 @@ worker.addEventListener('fetch', (event) => {
   const url = new URL(event.request.url);
   if (event.request.method !== 'GET' || url.origin !== location.origin) return;
   if (url.pathname === page) event.respondWith(newest(event.request));
-  else if (url.pathname.startsWith('/assets/') || url.pathname.startsWith('/art/')) event.respondWith(kept(event.request));
+  else if (url.pathname.startsWith('/assets/') || url.pathname.startsWith('/art/'))
+    event.respondWith(kept(event.request));
 });
 
-interface Built { file: string; css?: string[] }
+interface Built {
+  file: string;
+  css?: string[];
+}
 
 async function fill() {
-  const files = Object.values(await (await fetch('/files.json')).json() as Record<string, Built>);
+  const files = Object.values((await (await fetch('/files.json')).json()) as Record<string, Built>);
   const names = new Set(files.flatMap((f) => [f.file, ...(f.css ?? [])]).filter((name) => name.startsWith('assets/')));
   const cache = await caches.open(place);
   const wanted = [...names].filter((name) => !/^assets\/(h3-js|towns)/.test(name)); // They are large, and only for people who use areas.
@@ -43,7 +47,7 @@ async function newest(request: Request): Promise<Response> {
   try {
     const answer = await fetch(request);
     if (answer.ok) await cache.put(page, answer.clone());
-    return (answer.status >= 500 && await cache.match(page, anyVary)) || answer; // A proxy answers so while the server is away.
+    return (answer.status >= 500 && (await cache.match(page, anyVary))) || answer; // A proxy answers so while the server is away.
   } catch {
     return (await cache.match(page, anyVary)) ?? Response.error();
   }

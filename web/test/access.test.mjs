@@ -22,7 +22,13 @@ for (const [view, settings] of Object.entries({
     await ann.page.reload();
     const found = {};
     for (const place of places) {
-      await ann.page.evaluate(([to, dir]) => { location.hash = to; document.documentElement.dir = dir; }, [place, mirrored ? 'rtl' : 'ltr']);
+      await ann.page.evaluate(
+        ([to, dir]) => {
+          location.hash = to;
+          document.documentElement.dir = dir;
+        },
+        [place, mirrored ? 'rtl' : 'ltr'],
+      );
       await ann.page.waitForLoadState('networkidle');
       await ann.page.getByRole('heading', { level: 1 }).first().waitFor();
       const here = await ann.page.evaluate(barriers);
@@ -57,19 +63,26 @@ for (const colorScheme of ['light', 'dark']) {
     await page.getByRole('button', { name: 'New chat' }).click();
     await page.getByRole('dialog').waitFor();
     await look('a new chat');
-    await page.evaluate(() => { location.hash = '#/settings/privacy'; });
+    await page.evaluate(() => {
+      location.hash = '#/settings/privacy';
+    });
     for (const sheet of ['Last seen', 'Become your friend', 'Blocked people']) {
       await page.getByRole('button', { name: sheet }).click();
       await page.getByRole('dialog', { name: sheet }).waitFor();
       await look(sheet);
     }
-    await page.evaluate((id) => { location.hash = `#/people/${id}`; }, bob.id);
+    await page.evaluate((id) => {
+      location.hash = `#/people/${id}`;
+    }, bob.id);
     for (const sheet of ['Ask to be friends', 'Save to contacts', 'Block']) {
       await page.getByRole('button', { name: sheet, exact: true }).click();
       await page.getByRole('dialog').waitFor();
       await look(sheet);
     }
-    await page.evaluate(() => { localStorage.clear(); sessionStorage.clear(); });
+    await page.evaluate(() => {
+      localStorage.clear();
+      sessionStorage.clear();
+    });
     await page.goto(`${ann.link.url}/?nobody`);
     await page.getByRole('button', { name: 'Continue' }).waitFor();
     await look('signing in');
@@ -79,10 +92,14 @@ for (const colorScheme of ['light', 'dark']) {
 
 /** barriers runs in the page. It returns what is wrong with the screen for somebody. */
 export async function barriers() {
-  const fading = document.getAnimations().filter((a) => a.playState === 'running' && a.effect.getComputedTiming().endTime < 5000);
+  const fading = document
+    .getAnimations()
+    .filter((a) => a.playState === 'running' && a.effect.getComputedTiming().endTime < 5000);
   await Promise.allSettled(fading.map((a) => a.finished)); // Half way, colours have too little contrast.
   const { violations } = await globalThis.axe.run(document, { resultTypes: ['violations'] });
-  const found = violations.flatMap((v) => v.nodes.map((n) => `${v.help}: ${n.html.slice(0, 200)} ${n.any[0]?.message ?? ''}`));
+  const found = violations.flatMap((v) =>
+    v.nodes.map((n) => `${v.help}: ${n.html.slice(0, 200)} ${n.any[0]?.message ?? ''}`),
+  );
   const { scrollWidth } = document.documentElement;
   return scrollWidth > innerWidth ? [...found, `${scrollWidth} px in a window of ${innerWidth}`] : found;
 }
@@ -96,8 +113,17 @@ async function busyDay(world, ann) {
   await ann.says(talk, 'Мне нужен, размер L 🙏', { reply: { seq } });
   await ann.call('Reactions.React', { conversation_id: talk, request_id: 'r', seq, emoji: ['❤️'] });
   await bob.call('Messages.Revoke', { conversation_id: talk, request_id: 'x', seq: await bob.says(talk, 'oops') });
-  await bob.call('Pins.Pin', { conversation_id: group, request_id: 'p', seq: await bob.says(group, 'We meet at 07:30') });
-  await bob.call('Polls.Create', { conversation_id: group, request_id: 'q', question: 'Which boat?', options: ['The red one', '蓝色的'] });
+  await bob.call('Pins.Pin', {
+    conversation_id: group,
+    request_id: 'p',
+    seq: await bob.says(group, 'We meet at 07:30'),
+  });
+  await bob.call('Polls.Create', {
+    conversation_id: group,
+    request_id: 'q',
+    question: 'Which boat?',
+    options: ['The red one', '蓝色的'],
+  });
   const eve = await world.reader('Eve');
   const { conversation_id: request } = await eve.call('Directs.Open', { user_id: ann.id });
   await eve.says(request, 'Is the kayak still for sale?');
@@ -106,12 +132,49 @@ async function busyDay(world, ann) {
   const closed = await world.direct(ann, cat);
   await ann.call('Privacy.Block', { request_id: 'b', user_id: cat.id });
   await ann.hasSide(closed, 'CLOSED');
-  const tribe = await world.tribe({ name: 'Paddlers', description: 'On Sundays', tags: ['sea'], rules: 'Be kind' }, ann);
+  const tribe = await world.tribe(
+    { name: 'Paddlers', description: 'On Sundays', tags: ['sea'], rules: 'Be kind' },
+    ann,
+  );
   const posted = await ann.says(tribe, 'Who comes along?');
   await ann.says((await ann.call('Comments.Open', { conversation_id: tribe, seq: posted })).conversation_id, 'I do');
-  const tribes = ['#/t', `#/t/${tribe}`, `#/t/${tribe}/${posted}`, `#/t/${tribe}/settings`, '#/t/seen', '#/t/discover', '#/t/recommended'];
-  const settings = ['', '/profile', '/notifications', '/privacy', '/security', '/devices', '/appearance', '/language', '/storage', '/keys', '/terms'];
-  return ['#/', `#/c/${talk}`, `#/c/${talk}/details`, `#/c/${group}`, `#/c/${group}/details`, '#/c/1', `#/c/${request}`, `#/c/${closed}`, '#/people', `#/people/${bob.id}`, `#/people/${eve.id}`, ...tribes, ...settings.map((s) => `#/settings${s}`)];
+  const tribes = [
+    '#/t',
+    `#/t/${tribe}`,
+    `#/t/${tribe}/${posted}`,
+    `#/t/${tribe}/settings`,
+    '#/t/seen',
+    '#/t/discover',
+    '#/t/recommended',
+  ];
+  const settings = [
+    '',
+    '/profile',
+    '/notifications',
+    '/privacy',
+    '/security',
+    '/devices',
+    '/appearance',
+    '/language',
+    '/storage',
+    '/keys',
+    '/terms',
+  ];
+  return [
+    '#/',
+    `#/c/${talk}`,
+    `#/c/${talk}/details`,
+    `#/c/${group}`,
+    `#/c/${group}/details`,
+    '#/c/1',
+    `#/c/${request}`,
+    `#/c/${closed}`,
+    '#/people',
+    `#/people/${bob.id}`,
+    `#/people/${eve.id}`,
+    ...tribes,
+    ...settings.map((s) => `#/settings${s}`),
+  ];
 }
 
 story('one writes, edits and answers by keyboard alone', async (world) => {
@@ -229,7 +292,7 @@ story('one makes a group, leads it and changes settings by keyboard alone', asyn
   await page.getByRole('button', { name: 'Without Bob' }).waitFor();
   await keyboard.press('ArrowDown');
   const found = page.getByRole('dialog').getByRole('checkbox', { name: 'Cat' });
-  for (let i = 0; i < 3 && !await isFocused(found); i++) await keyboard.press('ArrowDown');
+  for (let i = 0; i < 3 && !(await isFocused(found)); i++) await keyboard.press('ArrowDown');
   await keyboard.press('Space');
   await tabTo(ann, page.getByRole('button', { name: 'Group or channel', exact: true }));
   await keyboard.press('Enter');
@@ -244,7 +307,7 @@ story('one makes a group, leads it and changes settings by keyboard alone', asyn
   const member = page.getByRole('button', { name: /^Cat/ });
   await member.waitFor();
   await tabTo(ann, page.getByRole('button', { name: 'Invite people' }));
-  for (let i = 0; i < 4 && !await isFocused(member); i++) await keyboard.press('ArrowDown');
+  for (let i = 0; i < 4 && !(await isFocused(member)); i++) await keyboard.press('ArrowDown');
   await keyboard.press('ArrowRight');
   await choose(ann, 'Make admin');
   await page.getByRole('button', { name: /^Cat.*Admin/ }).waitFor();
@@ -272,7 +335,7 @@ async function choose(person, name) {
   await keyboard.press('Enter');
   const item = person.page.getByRole('menuitem', { name, exact: true });
   await item.waitFor();
-  for (let i = 0; i < 12 && !await isFocused(item); i++) await keyboard.press('ArrowDown');
+  for (let i = 0; i < 12 && !(await isFocused(item)); i++) await keyboard.press('ArrowDown');
   await keyboard.press('Enter');
 }
 

@@ -15,10 +15,17 @@ const address = 'ann@example.org';
 function withAccounts(claim, settings, tell) {
   story(claim, async () => {
     const [mail, corp, sms] = await Promise.all([mailServer(), provider(), carrier()]);
-    const server = await Server.start(...[
-      'accounts=kith', `sign_in.mail.server=127.0.0.1:${mail.port}`, 'sign_in.mail.from=Kith <codes@example.org>', ...settings.map((s) => s.replace('CARRIER', sms.url)),
-      ...[`issuer=${corp.issuer}`, 'title=Harbour ID', 'client_id=kith', 'client_secret=shared'].map((s) => `sign_in.providers.corp.${s}`),
-    ].map((s) => `tenants.demo.${s}`));
+    const server = await Server.start(
+      ...[
+        'accounts=kith',
+        `sign_in.mail.server=127.0.0.1:${mail.port}`,
+        'sign_in.mail.from=Kith <codes@example.org>',
+        ...settings.map((s) => s.replace('CARRIER', sms.url)),
+        ...[`issuer=${corp.issuer}`, 'title=Harbour ID', 'client_id=kith', 'client_secret=shared'].map(
+          (s) => `sign_in.providers.corp.${s}`,
+        ),
+      ].map((s) => `tenants.demo.${s}`),
+    );
     const [url, devices] = [`http://localhost:${server.port}`, []];
     const device = async (view) => {
       devices.push(Object.assign(new Device(), { url, mail }));
@@ -26,9 +33,15 @@ function withAccounts(claim, settings, tell) {
     };
     try {
       await tell({ server, sms, device, openProvider: () => corp.serves(url) });
-      assert.deepEqual(devices.flatMap((d) => d.errors), []);
+      assert.deepEqual(
+        devices.flatMap((d) => d.errors),
+        [],
+      );
     } catch (cause) {
-      throw new Error(`the devices show:\n${(await Promise.all(devices.map((d) => d.page.locator('body').ariaSnapshot().catch(String)))).join('\n\n')}`, { cause });
+      throw new Error(
+        `the devices show:\n${(await Promise.all(devices.map((d) => d.page.locator('body').ariaSnapshot().catch(String)))).join('\n\n')}`,
+        { cause },
+      );
     } finally {
       await Promise.all([...devices.map((d) => d.context.close()), mail.stop(), corp.stop(), sms.stop()]);
       await server.stop();
@@ -47,13 +60,24 @@ class Device {
     return this;
   }
 
-  press(name) { return this.page.getByRole('button', { name, exact: true }).last().click(); }
-  sees(text) { return this.page.getByText(text).first().waitFor(); }
-  goes(to) { return this.page.evaluate((hash) => { location.hash = hash; }, to); }
-  done() { return this.page.getByRole('dialog').waitFor({ state: 'detached' }); }
+  press(name) {
+    return this.page.getByRole('button', { name, exact: true }).last().click();
+  }
+  sees(text) {
+    return this.page.getByText(text).first().waitFor();
+  }
+  goes(to) {
+    return this.page.evaluate((hash) => {
+      location.hash = hash;
+    }, to);
+  }
+  done() {
+    return this.page.getByRole('dialog').waitFor({ state: 'detached' });
+  }
 
   async enters(fields) {
-    for (const [name, text] of Object.entries(fields)) await this.page.getByPlaceholder(name, { exact: true }).fill(text);
+    for (const [name, text] of Object.entries(fields))
+      await this.page.getByPlaceholder(name, { exact: true }).fill(text);
     await this.page.keyboard.press('Enter');
   }
 
@@ -96,7 +120,8 @@ class Device {
   async looksAt(text) {
     await this.sees(text);
     await this.page.mouse.move(0, 0);
-    if (process.env.PICTURES) await this.page.screenshot({ path: `${process.env.PICTURES}/account-${text.replaceAll(/\W+/g, '-')}.png` });
+    if (process.env.PICTURES)
+      await this.page.screenshot({ path: `${process.env.PICTURES}/account-${text.replaceAll(/\W+/g, '-')}.png` });
     await this.page.evaluate(await readFile(axe, 'utf8'));
     await until([], () => this.page.evaluate(barriers));
   }
@@ -104,65 +129,83 @@ class Device {
   /** scanned returns what a camera reads on the screen. */
   async scanned() {
     const picture = await this.page.getByRole('img', { name: 'QR code' }).screenshot();
-    const [dots, width, height] = await this.page.evaluate(async (bytes) => {
-      const image = await createImageBitmap(new Blob([new Uint8Array(bytes)]));
-      const canvas = new OffscreenCanvas(image.width, image.height).getContext('2d');
-      canvas.drawImage(image, 0, 0);
-      return [canvas.getImageData(0, 0, image.width, image.height).data.join(), image.width, image.height];
-    }, [...picture]);
+    const [dots, width, height] = await this.page.evaluate(
+      async (bytes) => {
+        const image = await createImageBitmap(new Blob([new Uint8Array(bytes)]));
+        const canvas = new OffscreenCanvas(image.width, image.height).getContext('2d');
+        canvas.drawImage(image, 0, 0);
+        return [canvas.getImageData(0, 0, image.width, image.height).data.join(), image.width, image.height];
+      },
+      [...picture],
+    );
     return jsQR(Uint8ClampedArray.from(dots.split(',')), width, height).data;
   }
 }
 
-withAccounts('an account begins with a mail, gets a passkey and a second device, and outlives the first', [], async ({ device }) => {
-  const first = await device(phone);
-  await first.looksAt('Sign in, or begin');
-  await first.enters({ 'Mail or username': address });
-  await first.enters({ 'Six digits': '12345' });
-  await first.looksAt('This code is not right');
-  await first.enters({ 'Six digits': await first.mail.code(address) });
-  await first.looksAt('What should people call you');
-  await first.namesHerself();
+withAccounts(
+  'an account begins with a mail, gets a passkey and a second device, and outlives the first',
+  [],
+  async ({ device }) => {
+    const first = await device(phone);
+    await first.looksAt('Sign in, or begin');
+    await first.enters({ 'Mail or username': address });
+    await first.enters({ 'Six digits': '12345' });
+    await first.looksAt('This code is not right');
+    await first.enters({ 'Six digits': await first.mail.code(address) });
+    await first.looksAt('What should people call you');
+    await first.namesHerself();
 
-  const browser = await first.context.newCDPSession(first.page);
-  await browser.send('WebAuthn.enable');
-  await browser.send('WebAuthn.addVirtualAuthenticator', { options: { protocol: 'ctap2', transport: 'internal', hasResidentKey: true, hasUserVerification: true, isUserVerified: true } });
-  await first.goes('#/settings/security');
-  await first.press('Add New passkey');
-  await first.looksAt('Chrome on Linux');
-  await first.signsOut();
-  await first.press('Use a passkey');
-  await first.isAnn();
-  assert.deepEqual((await first.context.cookies()).map((c) => c.httpOnly), [true]);
+    const browser = await first.context.newCDPSession(first.page);
+    await browser.send('WebAuthn.enable');
+    await browser.send('WebAuthn.addVirtualAuthenticator', {
+      options: {
+        protocol: 'ctap2',
+        transport: 'internal',
+        hasResidentKey: true,
+        hasUserVerification: true,
+        isUserVerified: true,
+      },
+    });
+    await first.goes('#/settings/security');
+    await first.press('Add New passkey');
+    await first.looksAt('Chrome on Linux');
+    await first.signsOut();
+    await first.press('Use a passkey');
+    await first.isAnn();
+    assert.deepEqual(
+      (await first.context.cookies()).map((c) => c.httpOnly),
+      [true],
+    );
 
-  const second = await device();
-  await second.press('Use a QR code');
-  await second.page.getByRole('img', { name: 'QR code' }).waitFor();
-  await second.looksAt('Scan this code');
-  await first.page.goto(await second.scanned());
-  await first.looksAt('in your network');
-  await first.press('Sign it in'); // A click that another site has lured them into does nothing.
-  await first.enters({ 'The number': '1' });
-  await first.looksAt('That is not the number above');
-  await first.letsItIn();
-  await second.isAnn();
+    const second = await device();
+    await second.press('Use a QR code');
+    await second.page.getByRole('img', { name: 'QR code' }).waitFor();
+    await second.looksAt('Scan this code');
+    await first.page.goto(await second.scanned());
+    await first.looksAt('in your network');
+    await first.press('Sign it in'); // A click that another site has lured them into does nothing.
+    await first.enters({ 'The number': '1' });
+    await first.looksAt('That is not the number above');
+    await first.letsItIn();
+    await second.isAnn();
 
-  await second.goes('#/settings/devices');
-  await second.sees('Other devices');
-  await second.press('Sign out Chrome on Linux');
-  await second.press('Sign out');
-  await first.looksAt('This device was signed out');
-  await second.goes('#/settings/security');
-  await second.press('Remove Passkey');
-  await second.looksAt('Confirm that it is you');
-  await second.press('A code to a…@example.org');
-  await second.byCode('Mail address');
-  await second.press('Remove');
-  await second.done();
-  await second.looksAt('Removed');
-  await first.press('Use a passkey');
-  await first.sees('This passkey does not work here');
-});
+    await second.goes('#/settings/devices');
+    await second.sees('Other devices');
+    await second.press('Sign out Chrome on Linux');
+    await second.press('Sign out');
+    await first.looksAt('This device was signed out');
+    await second.goes('#/settings/security');
+    await second.press('Remove Passkey');
+    await second.looksAt('Confirm that it is you');
+    await second.press('A code to a…@example.org');
+    await second.byCode('Mail address');
+    await second.press('Remove');
+    await second.done();
+    await second.looksAt('Removed');
+    await first.press('Use a passkey');
+    await first.sees('This passkey does not work here');
+  },
+);
 
 withAccounts('an account warns of a stranger, and a second password keeps them out', [], async ({ device }) => {
   const [ann, other] = [await device(), await device(phone)];
@@ -196,90 +239,114 @@ withAccounts('an account warns of a stranger, and a second password keeps them o
   await ann.done();
 });
 
-withAccounts('an account warns of a new second password, which its address undoes', ['policy.new_device_reminder=1s'], async ({ device }) => {
-  const [lent, ann] = [await device(), await device(phone)];
-  await lent.byCode();
-  await lent.namesHerself();
-  await lent.goes('#/settings/security');
-  await lent.press('Add Second password');
-  await lent.enters({ 'New password': 'correct horse' });
-  await lent.looksAt('Needs no second password until');
-  await until(true, async () => { await lent.page.reload(); return lent.page.getByText('A second password was set').waitFor({ timeout: 2000 }).then(() => true, () => false); });
-  await lent.looksAt('A second password was set');
+withAccounts(
+  'an account warns of a new second password, which its address undoes',
+  ['policy.new_device_reminder=1s'],
+  async ({ device }) => {
+    const [lent, ann] = [await device(), await device(phone)];
+    await lent.byCode();
+    await lent.namesHerself();
+    await lent.goes('#/settings/security');
+    await lent.press('Add Second password');
+    await lent.enters({ 'New password': 'correct horse' });
+    await lent.looksAt('Needs no second password until');
+    await until(true, async () => {
+      await lent.page.reload();
+      return lent.page
+        .getByText('A second password was set')
+        .waitFor({ timeout: 2000 })
+        .then(
+          () => true,
+          () => false,
+        );
+    });
+    await lent.looksAt('A second password was set');
 
-  await ann.byCode();
-  await ann.looksAt('I did not set one');
-  await ann.press('I did not set one');
-  await ann.looksAt('only some days old');
-  await ann.press('Take the account back');
-  await ann.looksAt('The account is yours alone');
-  await ann.press('OK');
-  await ann.sees('Account taken back');
-  await ann.page.getByRole('button', { name: 'Add Second password' }).waitFor();
-});
+    await ann.byCode();
+    await ann.looksAt('I did not set one');
+    await ann.press('I did not set one');
+    await ann.looksAt('only some days old');
+    await ann.press('Take the account back');
+    await ann.looksAt('The account is yours alone');
+    await ann.press('OK');
+    await ann.sees('Account taken back');
+    await ann.page.getByRole('button', { name: 'Add Second password' }).waitFor();
+  },
+);
 
-withAccounts('an account with a password is linked to another service, and opened by it', [], async ({ device, openProvider }) => {
-  openProvider();
-  const ann = await device();
-  await ann.context.route(/fonts\.googleapis/, (r) => r.abort()); // The provider's page asks for a font.
-  await ann.press('Sign up with only a username');
-  await ann.enters({ Username: 'gardener', Password: 'correct horse' });
-  await ann.namesHerself();
-  await ann.goes('#/settings/security');
-  await ann.press('Add Harbour ID');
-  await ann.enters({ 'Enter any login': 'ann', 'and password': 'any' });
-  await ann.press('Continue');
-  await ann.sees('Another service');
-  await ann.signsOut();
-  await ann.press('Continue with Harbour ID');
-  await ann.isAnn();
-  assert.equal(new URL(ann.page.url()).search, '');
-  await ann.signsOut();
-  await ann.enters({ 'Mail or username': 'gardener' });
-  await ann.enters({ Password: 'correct horse' });
-  await ann.isAnn();
-});
-
-withAccounts('another service undoes its removal, and lets its owner choose between two accounts', [], async ({ device, openProvider }) => {
-  openProvider();
-  const ann = await device({ ...phone, colorScheme: 'dark' });
-  await ann.context.route(/fonts\.googleapis/, (r) => r.abort());
-  const addsMail = async (to) => {
+withAccounts(
+  'an account with a password is linked to another service, and opened by it',
+  [],
+  async ({ device, openProvider }) => {
+    openProvider();
+    const ann = await device();
+    await ann.context.route(/fonts\.googleapis/, (r) => r.abort()); // The provider's page asks for a font.
+    await ann.press('Sign up with only a username');
+    await ann.enters({ Username: 'gardener', Password: 'correct horse' });
+    await ann.namesHerself();
     await ann.goes('#/settings/security');
-    await ann.press('Add Mail address');
-    await ann.byCode('Mail address', to);
-    await ann.done();
-  };
-  const removes = async () => {
-    await ann.press('Remove Another service');
-    await ann.looksAt('can take your account back');
-    await ann.page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
-    await ann.sees('Former, until');
-  };
-  await ann.press('Continue with Harbour ID');
-  await ann.enters({ 'Enter any login': 'ann', 'and password': 'any' });
-  await ann.press('Continue');
-  await ann.namesHerself();
-  await addsMail('first@example.org');
-  await removes();
-  await ann.signsOut();
-  await ann.press('Continue with Harbour ID');
-  await ann.press('Begin a new account');
-  await ann.namesHerself();
-  await addsMail('second@example.org');
-  await removes();
-  await ann.press('Take back');
-  await ann.press('Continue');
-  await ann.sees('The account is yours alone');
-  await ann.press('OK');
-  await addsMail('second@example.org');
-  await removes();
-  await ann.signsOut();
-  await ann.press('Continue with Harbour ID');
-  await ann.looksAt('It was in several accounts');
-  await ann.page.getByRole('button', { name: /^Take back where it was added/ }).first().click();
-  await ann.sees('The account is yours alone');
-});
+    await ann.press('Add Harbour ID');
+    await ann.enters({ 'Enter any login': 'ann', 'and password': 'any' });
+    await ann.press('Continue');
+    await ann.sees('Another service');
+    await ann.signsOut();
+    await ann.press('Continue with Harbour ID');
+    await ann.isAnn();
+    assert.equal(new URL(ann.page.url()).search, '');
+    await ann.signsOut();
+    await ann.enters({ 'Mail or username': 'gardener' });
+    await ann.enters({ Password: 'correct horse' });
+    await ann.isAnn();
+  },
+);
+
+withAccounts(
+  'another service undoes its removal, and lets its owner choose between two accounts',
+  [],
+  async ({ device, openProvider }) => {
+    openProvider();
+    const ann = await device({ ...phone, colorScheme: 'dark' });
+    await ann.context.route(/fonts\.googleapis/, (r) => r.abort());
+    const addsMail = async (to) => {
+      await ann.goes('#/settings/security');
+      await ann.press('Add Mail address');
+      await ann.byCode('Mail address', to);
+      await ann.done();
+    };
+    const removes = async () => {
+      await ann.press('Remove Another service');
+      await ann.looksAt('can take your account back');
+      await ann.page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
+      await ann.sees('Former, until');
+    };
+    await ann.press('Continue with Harbour ID');
+    await ann.enters({ 'Enter any login': 'ann', 'and password': 'any' });
+    await ann.press('Continue');
+    await ann.namesHerself();
+    await addsMail('first@example.org');
+    await removes();
+    await ann.signsOut();
+    await ann.press('Continue with Harbour ID');
+    await ann.press('Begin a new account');
+    await ann.namesHerself();
+    await addsMail('second@example.org');
+    await removes();
+    await ann.press('Take back');
+    await ann.press('Continue');
+    await ann.sees('The account is yours alone');
+    await ann.press('OK');
+    await addsMail('second@example.org');
+    await removes();
+    await ann.signsOut();
+    await ann.press('Continue with Harbour ID');
+    await ann.looksAt('It was in several accounts');
+    await ann.page
+      .getByRole('button', { name: /^Take back where it was added/ })
+      .first()
+      .click();
+    await ann.sees('The account is yours alone');
+  },
+);
 
 /** slowStorage runs in a page. Other tabs see late what it writes to local storage, as on a busy machine. */
 function slowStorage() {
@@ -289,42 +356,65 @@ function slowStorage() {
     get: (real, key) => late.get(key) ?? (typeof real[key] === 'function' ? real[key].bind(real) : real[key]),
     set(real, key, value) {
       late.set(key, value);
-      return setTimeout(() => { real[key] = value; if (late.get(key) === value) late.delete(key); }, 2000);
+      return setTimeout(() => {
+        real[key] = value;
+        if (late.get(key) === value) late.delete(key);
+      }, 2000);
     },
   });
   Object.defineProperty(globalThis, 'localStorage', { value: slow });
 }
 
-withAccounts('an account stays signed in with two tabs and lost replies', ['policy.access_token_life=3s'], async ({ device }) => {
-  const ann = await device({ serviceWorkers: 'block' });
-  await ann.byCode();
-  await ann.namesHerself();
-  await ann.context.addInitScript(slowStorage);
-  await ann.page.reload();
-  const answers = [];
-  await ann.context.route('**/SignIn.Refresh', async (route) => {
-    if (answers.length % 3 !== 0) return route.continue();
-    const sent = route.request();
-    const { cookie } = await sent.allHeaders();
-    answers.push((await fetch(sent.url().replace('localhost', '127.0.0.1'), { method: 'POST', body: sent.postData(), headers: { cookie, 'Content-Type': 'application/json' } })).status);
-    return route.abort();
-  });
-  ann.context.on('response', (r) => { if (r.url().endsWith('Refresh')) answers.push(r.status()); });
-  await (await ann.context.newPage()).goto(ann.url);
-  await until(Array(9).fill(200), () => answers.slice(0, 9));
-  await ann.context.unrouteAll({ behavior: 'ignoreErrors' });
-  await ann.page.reload();
-  await ann.goes('#/settings/security');
-  await ann.sees('Signed in');
-});
+withAccounts(
+  'an account stays signed in with two tabs and lost replies',
+  ['policy.access_token_life=3s'],
+  async ({ device }) => {
+    const ann = await device({ serviceWorkers: 'block' });
+    await ann.byCode();
+    await ann.namesHerself();
+    await ann.context.addInitScript(slowStorage);
+    await ann.page.reload();
+    const answers = [];
+    await ann.context.route('**/SignIn.Refresh', async (route) => {
+      if (answers.length % 3 !== 0) return route.continue();
+      const sent = route.request();
+      const { cookie } = await sent.allHeaders();
+      answers.push(
+        (
+          await fetch(sent.url().replace('localhost', '127.0.0.1'), {
+            method: 'POST',
+            body: sent.postData(),
+            headers: { cookie, 'Content-Type': 'application/json' },
+          })
+        ).status,
+      );
+      return route.abort();
+    });
+    ann.context.on('response', (r) => {
+      if (r.url().endsWith('Refresh')) answers.push(r.status());
+    });
+    await (await ann.context.newPage()).goto(ann.url);
+    await until(Array(9).fill(200), () => answers.slice(0, 9));
+    await ann.context.unrouteAll({ behavior: 'ignoreErrors' });
+    await ann.page.reload();
+    await ann.goes('#/settings/security');
+    await ann.sees('Signed in');
+  },
+);
 
 withAccounts('an account is made, told and suspended by the back end of an app', [], async ({ server, device }) => {
   const key = server.operate('key', 'create', 'shop', '--scope=users,sign_in,system,moderate');
   await server.call(key, 'Users.Create', { user_id: 'dan' });
   const { access_token } = await server.call(key, 'Users.Token', { user_id: 'dan', device_id: 'web' });
   const { conversation_id } = await server.call(access_token, 'Groups.Create', { request_id: '1', name: 'Order 17' });
-  await server.call(access_token, 'Messages.Send', { conversation_id, content: { text: { text: 'Where is my parcel?' } } });
-  await server.call(key, 'Messages.Send', { conversation_id, content: { text: { text: 'Your parcel is on its way' } } });
+  await server.call(access_token, 'Messages.Send', {
+    conversation_id,
+    content: { text: { text: 'Where is my parcel?' } },
+  });
+  await server.call(key, 'Messages.Send', {
+    conversation_id,
+    content: { text: { text: 'Your parcel is on its way' } },
+  });
   const dan = await device();
   await dan.enters({ 'Mail or username': access_token });
   await dan.page.getByRole('link', { name: 'Order 17' }).click();
@@ -341,22 +431,35 @@ withAccounts('an account is made, told and suspended by the back end of an app',
 
 const calls = ['url=CARRIER', `secret=whsec_${'abcd'.repeat(8)}`, 'calls_from=+44208'].map((s) => `sign_in.phone.${s}`);
 
-withAccounts('an account begins with a call to a recycled number, and leaves no cookie behind', calls, async ({ sms, device }) => {
-  const ann = await device({ ...phone, serviceWorkers: 'block' });
-  await ann.enters({ 'Mail, phone, or username': '+44 7700 900123' });
-  await sms.next();
-  await ann.press('Call me instead');
-  await ann.looksAt('We are calling');
-  // This one answer is made up, because it takes a month. The tests of internal/service/signin let the month pass.
-  await ann.context.route('**/SignIn.Finish', (route) => (route.request().postDataJSON().sign_up ? route.continue() : route.fulfill({ json: { dormant: true } })));
-  await ann.enters({ 'Six digits': (await sms.next()).from.slice(-6) });
-  await ann.looksAt('Is this number new to you?');
-  await ann.press('Begin a new account');
-  await ann.namesHerself();
-  await ann.goes('#/settings/privacy');
-  await ann.deletes(await ann.page.evaluate(() => Object.keys(localStorage).find((key) => key.startsWith('kith-refresh')).split(' ')[1]));
-  assert.deepEqual(await ann.context.cookies(), []);
-});
+withAccounts(
+  'an account begins with a call to a recycled number, and leaves no cookie behind',
+  calls,
+  async ({ sms, device }) => {
+    const ann = await device({ ...phone, serviceWorkers: 'block' });
+    await ann.enters({ 'Mail, phone, or username': '+44 7700 900123' });
+    await sms.next();
+    await ann.press('Call me instead');
+    await ann.looksAt('We are calling');
+    // This one answer is made up, because it takes a month. The tests of internal/service/signin let the month pass.
+    await ann.context.route('**/SignIn.Finish', (route) =>
+      route.request().postDataJSON().sign_up ? route.continue() : route.fulfill({ json: { dormant: true } }),
+    );
+    await ann.enters({ 'Six digits': (await sms.next()).from.slice(-6) });
+    await ann.looksAt('Is this number new to you?');
+    await ann.press('Begin a new account');
+    await ann.namesHerself();
+    await ann.goes('#/settings/privacy');
+    await ann.deletes(
+      await ann.page.evaluate(
+        () =>
+          Object.keys(localStorage)
+            .find((key) => key.startsWith('kith-refresh'))
+            .split(' ')[1],
+      ),
+    );
+    assert.deepEqual(await ann.context.cookies(), []);
+  },
+);
 
 withAccounts('a new number needs a code for the old one, or waits', calls, async ({ sms, device }) => {
   const [ann, numbers] = [await device(phone), ['+447700900123', '+447700900456', '+447700900789']];
@@ -379,7 +482,11 @@ withAccounts('a new number needs a code for the old one, or waits', calls, async
   await laptop.looksAt('the change takes several days');
   await byCode(laptop, 'New number', numbers[2]);
   // The laptop is warned of its own change, too. If the warning comes before the reply, it is closed with the sheet of the change.
-  await laptop.page.addLocatorHandler(laptop.page.getByRole('button', { name: 'It was me' }), (button) => button.click(), { times: 1 });
+  await laptop.page.addLocatorHandler(
+    laptop.page.getByRole('button', { name: 'It was me' }),
+    (button) => button.click(),
+    { times: 1 },
+  );
   await laptop.looksAt('89 · from');
   await ann.looksAt('instead of your old number');
   await ann.press('Stop the change');
@@ -393,47 +500,54 @@ withAccounts('a new number needs a code for the old one, or waits', calls, async
   await laptop.sees('+44…56');
 });
 
-withAccounts('a former address undoes its replacement, on a device that warns and on one that was signed out', [], async ({ device }) => {
-  const [ann, eve, evesMail] = [await device(phone), await device(), 'eve@example.org'];
-  await ann.byCode();
-  await ann.namesHerself();
-  await eve.byCode();
-  await ann.press('It was me');
-  const replaces = async () => {
-    await eve.isAnn();
-    await eve.goes('#/settings/security');
-    await eve.press('Change Mail address');
-    await eve.enters({ 'Mail address': '+447700900123' });
-    await eve.looksAt('Enter a mail address.');
-    await eve.byCode('Mail address', evesMail);
-    await eve.done();
-    await eve.looksAt('Former, until');
-    await eve.sees(/^Replaced$/);
-    await ann.looksAt('was replaced or removed in your account');
-  };
-  await replaces();
-  await ann.press('Take the account back');
-  await ann.looksAt('This one stays: a…@example.org');
-  await ann.press('Continue');
-  await ann.byCode('Mail address');
-  await ann.looksAt('The account is yours alone');
-  await ann.press('OK');
-  await eve.sees('This device was signed out');
+withAccounts(
+  'a former address undoes its replacement, on a device that warns and on one that was signed out',
+  [],
+  async ({ device }) => {
+    const [ann, eve, evesMail] = [await device(phone), await device(), 'eve@example.org'];
+    await ann.byCode();
+    await ann.namesHerself();
+    await eve.byCode();
+    await ann.press('It was me');
+    const replaces = async () => {
+      await eve.isAnn();
+      await eve.goes('#/settings/security');
+      await eve.press('Change Mail address');
+      await eve.enters({ 'Mail address': '+447700900123' });
+      await eve.looksAt('Enter a mail address.');
+      await eve.byCode('Mail address', evesMail);
+      await eve.done();
+      await eve.looksAt('Former, until');
+      await eve.sees(/^Replaced$/);
+      await ann.looksAt('was replaced or removed in your account');
+    };
+    await replaces();
+    await ann.press('Take the account back');
+    await ann.looksAt('This one stays: a…@example.org');
+    await ann.press('Continue');
+    await ann.byCode('Mail address');
+    await ann.looksAt('The account is yours alone');
+    await ann.press('OK');
+    await eve.sees('This device was signed out');
 
-  await eve.byCode();
-  await ann.press('It was me');
-  await replaces();
-  await eve.goes('#/settings/devices');
-  await eve.press('Sign out all other devices');
-  await eve.page.getByRole('dialog').getByRole('button', { name: /^Sign out/ }).click();
-  await ann.sees('This device was signed out');
-  await ann.done();
-  await ann.byCode();
-  await ann.looksAt('If that was not you, take the account back.');
-  await ann.press('Take the account back');
-  await ann.sees('The account is yours alone');
-  await eve.sees('This device was signed out');
-});
+    await eve.byCode();
+    await ann.press('It was me');
+    await replaces();
+    await eve.goes('#/settings/devices');
+    await eve.press('Sign out all other devices');
+    await eve.page
+      .getByRole('dialog')
+      .getByRole('button', { name: /^Sign out/ })
+      .click();
+    await ann.sees('This device was signed out');
+    await ann.done();
+    await ann.byCode();
+    await ann.looksAt('If that was not you, take the account back.');
+    await ann.press('Take the account back');
+    await ann.sees('The account is yours alone');
+    await eve.sees('This device was signed out');
+  },
+);
 
 /** takesBack asks for a take-back on the first screen. Wrong codes make the sign-in unusual, so it waits. */
 async function takesBack(device) {
@@ -442,7 +556,10 @@ async function takesBack(device) {
   await device.enters({ 'Mail or username': address });
   const code = await device.mail.code(address);
   for (let i = 0; i < 3; i++) {
-    await Promise.all([device.page.waitForResponse('**/SignIn.Finish'), device.enters({ 'Six digits': `${(Number(code[0]) + 1 + i) % 10}${code.slice(1)}` })]);
+    await Promise.all([
+      device.page.waitForResponse('**/SignIn.Finish'),
+      device.enters({ 'Six digits': `${(Number(code[0]) + 1 + i) % 10}${code.slice(1)}` }),
+    ]);
     await device.page.locator('form[aria-busy=false]').waitFor();
   }
   await device.enters({ 'Six digits': code });
@@ -467,30 +584,42 @@ withAccounts('whoever has got one code and takes an account back is stopped by i
   await eve.sees('This device was signed out');
 });
 
-withAccounts('a take-back that has waited signs out the phone that a thief has kept', ['policy.unusual_sign_in_delay=5s'], async ({ device }) => {
-  const [stolen, ann] = [await device(phone), await device()];
-  await stolen.byCode();
-  await stolen.namesHerself();
-  await takesBack(ann);
-  await stolen.sees('This device was signed out');
-  await ann.sees('Began to take the account back');
-  await ann.sees('Account taken back');
-});
+withAccounts(
+  'a take-back that has waited signs out the phone that a thief has kept',
+  ['policy.unusual_sign_in_delay=5s'],
+  async ({ device }) => {
+    const [stolen, ann] = [await device(phone), await device()];
+    await stolen.byCode();
+    await stolen.namesHerself();
+    await takesBack(ann);
+    await stolen.sees('This device was signed out');
+    await ann.sees('Began to take the account back');
+    await ann.sees('Account taken back');
+  },
+);
 
-withAccounts('when strangers have used up the codes of a number, a long one works', [...calls, 'policy.codes_per_day=1'], async ({ sms, device }) => {
-  const [stranger, ann] = [await device(), await device(phone)];
-  await stranger.enters({ 'Mail, phone, or username': '+447700900123' });
-  await sms.next();
-  await stranger.press('Send another code');
-  const { code } = await sms.next();
-  await ann.enters({ 'Mail, phone, or username': '+447700900123' });
-  await ann.looksAt('this one is long');
-  await ann.enters({ '16 digits': code });
-  await ann.namesHerself();
-});
+withAccounts(
+  'when strangers have used up the codes of a number, a long one works',
+  [...calls, 'policy.codes_per_day=1'],
+  async ({ sms, device }) => {
+    const [stranger, ann] = [await device(), await device(phone)];
+    await stranger.enters({ 'Mail, phone, or username': '+447700900123' });
+    await sms.next();
+    await stranger.press('Send another code');
+    const { code } = await sms.next();
+    await ann.enters({ 'Mail, phone, or username': '+447700900123' });
+    await ann.looksAt('this one is long');
+    await ann.enters({ '16 digits': code });
+    await ann.namesHerself();
+  },
+);
 
 withAccounts('the link to a group still leads there after signing up', [], async ({ server, device }) => {
-  const { conversation_id } = await server.call(server.token('bob', 'phone'), 'Groups.Create', { request_id: 'choir', name: 'Choir', join_rule: 'OPEN' });
+  const { conversation_id } = await server.call(server.token('bob', 'phone'), 'Groups.Create', {
+    request_id: 'choir',
+    name: 'Choir',
+    join_rule: 'OPEN',
+  });
   const ann = await device();
   await ann.goes(`#/c/${conversation_id}`);
   await ann.byCode();
@@ -525,15 +654,19 @@ withAccounts('a new password guards the username, and offers to sign out the oth
   await other.sees('This device was signed out');
 });
 
-withAccounts('a device that was linked on a borrowed phone is asked about again', ['policy.new_device_reminder=5s'], async ({ device }) => {
-  const [ann, thief] = [await device(phone), await device()];
-  await ann.byCode();
-  await ann.namesHerself();
-  await thief.press('Use a QR code');
-  await ann.page.goto(await thief.scanned());
-  await ann.letsItIn();
-  await thief.isAnn();
-  await ann.looksAt('We ask again');
-  await ann.press('No, sign it out');
-  await thief.sees('This device was signed out');
-});
+withAccounts(
+  'a device that was linked on a borrowed phone is asked about again',
+  ['policy.new_device_reminder=5s'],
+  async ({ device }) => {
+    const [ann, thief] = [await device(phone), await device()];
+    await ann.byCode();
+    await ann.namesHerself();
+    await thief.press('Use a QR code');
+    await ann.page.goto(await thief.scanned());
+    await ann.letsItIn();
+    await thief.isAnn();
+    await ann.looksAt('We ask again');
+    await ann.press('No, sign it out');
+    await thief.sees('This device was signed out');
+  },
+);

@@ -6,72 +6,90 @@ import { Server } from './server.mjs';
 import { story } from './story.mjs';
 import { shared, until } from './world.mjs';
 
-const goes = (person, to) => person.page.evaluate((to) => { location.hash = to; }, to);
+const goes = (person, to) =>
+  person.page.evaluate((to) => {
+    location.hash = to;
+  }, to);
 const button = ({ page }, name) => page.getByRole('button', { name, exact: true });
 const sheet = ({ page }) => ({ page: page.getByRole('dialog') });
 const prints = ({ page }) => page.locator('.one-post .prints .tile');
 
 async function adds(person, arts) {
   const files = await Promise.all(arts.map((art) => picture(art, 600, 400)));
-  const [chooser] = await Promise.all([person.page.waitForEvent('filechooser'), person.page.locator('.one-post').getByRole('button', { name: 'Add photos' }).click()]);
+  const [chooser] = await Promise.all([
+    person.page.waitForEvent('filechooser'),
+    person.page.locator('.one-post').getByRole('button', { name: 'Add photos' }).click(),
+  ]);
   await chooser.setFiles(files);
 }
 
-story('two people fill an album, a third has a picture of them removed, and the web sees the rest without a script', async (world) => {
-  const [ann, bob, cat] = await Promise.all([world.person('Ann', { permissions: ['clipboard-read', 'clipboard-write'] }), world.person('Bob'), world.person('Cat', { viewport: { width: 390, height: 780 } })]);
-  const conversation_id = await world.tribe({ name: `Album of ${ann.id}`, visibility: 'PUBLIC' }, ann, bob, cat);
-  await goes(ann, `#/t/${conversation_id}/albums`);
-  await button(ann, 'New album').click();
-  await sheet(ann).page.getByLabel('Title').fill('Sharp Island');
-  await sheet(ann).page.getByRole('combobox', { name: 'Who sees it' }).selectOption('Everyone');
-  await sheet(ann).page.getByText('It is also on the open web').waitFor();
-  await button(ann, 'Create').click();
-  await adds(ann, ['dawn', 'cove']);
-  await until(2, () => prints(ann).count());
-  const album = new URL(ann.page.url()).hash;
+story(
+  'two people fill an album, a third has a picture of them removed, and the web sees the rest without a script',
+  async (world) => {
+    const [ann, bob, cat] = await Promise.all([
+      world.person('Ann', { permissions: ['clipboard-read', 'clipboard-write'] }),
+      world.person('Bob'),
+      world.person('Cat', { viewport: { width: 390, height: 780 } }),
+    ]);
+    const conversation_id = await world.tribe({ name: `Album of ${ann.id}`, visibility: 'PUBLIC' }, ann, bob, cat);
+    await goes(ann, `#/t/${conversation_id}/albums`);
+    await button(ann, 'New album').click();
+    await sheet(ann).page.getByLabel('Title').fill('Sharp Island');
+    await sheet(ann).page.getByRole('combobox', { name: 'Who sees it' }).selectOption('Everyone');
+    await sheet(ann).page.getByText('It is also on the open web').waitFor();
+    await button(ann, 'Create').click();
+    await adds(ann, ['dawn', 'cove']);
+    await until(2, () => prints(ann).count());
+    const album = new URL(ann.page.url()).hash;
 
-  await goes(bob, album);
-  await adds(bob, ['dusk']);
-  await sheet(bob).page.getByText('This album is on the open web').waitFor();
-  await button(sheet(bob), 'Add photos').click();
-  await until(3, () => prints(bob).count());
-  await prints(bob).last().click();
-  await button(bob, 'Caption').click();
-  await sheet(bob).page.getByRole('textbox').fill('Cat falls in');
-  await button(bob, 'Save').click();
+    await goes(bob, album);
+    await adds(bob, ['dusk']);
+    await sheet(bob).page.getByText('This album is on the open web').waitFor();
+    await button(sheet(bob), 'Add photos').click();
+    await until(3, () => prints(bob).count());
+    await prints(bob).last().click();
+    await button(bob, 'Caption').click();
+    await sheet(bob).page.getByRole('textbox').fill('Cat falls in');
+    await button(bob, 'Save').click();
 
-  for (const p of [ann, bob]) p.refusals.push(404); // A slow page asks for the picture when it is hidden already.
-  await goes(cat, album);
-  await prints(cat).nth(1).click();
-  await button(cat, 'Next').click();
-  await sheet(cat).page.getByText('Cat falls in').waitFor();
-  await button(cat, 'Remove me from this picture').click();
-  await button(cat, 'Ask to remove it').click();
-  await until(2, () => prints(cat).count());
-  await bob.page.getByText('It is hidden, and without an answer it is removed').waitFor();
-  await world.pictured(bob, 'albums-plea');
-  await button(bob, 'Remove').click();
-  await cat.page.getByText('The picture was removed.').waitFor();
-  await world.pictured(cat, 'albums-answered');
+    for (const p of [ann, bob]) p.refusals.push(404); // A slow page asks for the picture when it is hidden already.
+    await goes(cat, album);
+    await prints(cat).nth(1).click();
+    await button(cat, 'Next').click();
+    await sheet(cat).page.getByText('Cat falls in').waitFor();
+    await button(cat, 'Remove me from this picture').click();
+    await button(cat, 'Ask to remove it').click();
+    await until(2, () => prints(cat).count());
+    await bob.page.getByText('It is hidden, and without an answer it is removed').waitFor();
+    await world.pictured(bob, 'albums-plea');
+    await button(bob, 'Remove').click();
+    await cat.page.getByText('The picture was removed.').waitFor();
+    await world.pictured(cat, 'albums-answered');
 
-  await ann.page.locator('.one-post').getByRole('button', { name: 'Share' }).click();
-  await ann.page.getByRole('menuitem', { name: 'Copy link' }).click();
-  await ann.page.getByText('The link is copied.').waitFor();
-  const nobody = await shared.browser.newContext({ javaScriptEnabled: false });
-  try {
-    const page = await nobody.newPage();
-    await page.goto(await ann.page.evaluate(() => navigator.clipboard.readText()));
-    await page.getByRole('heading', { name: 'Sharp Island' }).waitFor();
-    await until('true,true', async () => String(await page.locator('.pictures img').evaluateAll((all) => all.map((img) => img.naturalWidth > 0))));
-    assert.equal(await page.getByRole('link', { name: 'Open in the app' }).getAttribute('href'), `/${album}`);
-  } finally {
-    await nobody.close();
-  }
-});
+    await ann.page.locator('.one-post').getByRole('button', { name: 'Share' }).click();
+    await ann.page.getByRole('menuitem', { name: 'Copy link' }).click();
+    await ann.page.getByText('The link is copied.').waitFor();
+    const nobody = await shared.browser.newContext({ javaScriptEnabled: false });
+    try {
+      const page = await nobody.newPage();
+      await page.goto(await ann.page.evaluate(() => navigator.clipboard.readText()));
+      await page.getByRole('heading', { name: 'Sharp Island' }).waitFor();
+      await until('true,true', async () =>
+        String(await page.locator('.pictures img').evaluateAll((all) => all.map((img) => img.naturalWidth > 0))),
+      );
+      assert.equal(await page.getByRole('link', { name: 'Open in the app' }).getAttribute('href'), `/${album}`);
+    } finally {
+      await nobody.close();
+    }
+  },
+);
 
 story('in a large tribe, too, an album that is deleted leaves the screen', async (world) => {
   world.server = await Server.start('tenants.demo.policy.large_above=3', 'tenants.demo.policy.small_below=2');
-  const [ann, bob, ...others] = [await world.person('Ann'), ...await Promise.all(['Bob', 'Cat', 'Dan'].map((name) => world.reader(name)))];
+  const [ann, bob, ...others] = [
+    await world.person('Ann'),
+    ...(await Promise.all(['Bob', 'Cat', 'Dan'].map((name) => world.reader(name)))),
+  ];
   const conversation_id = await world.tribe({ name: 'Crowd', visibility: 'PUBLIC' }, bob, ann, ...others);
   await until(true, async () => (await ann.dialog(conversation_id)).info.large);
   const { seq } = await bob.call('Albums.Create', { conversation_id, title: 'Sharp Island' });

@@ -13,9 +13,21 @@ const sage = 'assistant~sage';
 /** withModel gives Ann a browser, and a group in which Bob and Cat have written. */
 async function withModel(world, settings) {
   const model = (world.model = await Model.start());
-  const about = { url: model.url, model: 'tern-14b', name: 'Sage', about: 'Knows the tides, and reads only what you show it.', relayed: true, provider: 'Tern Labs', privacy: 'https://tern.example/privacy' };
+  const about = {
+    url: model.url,
+    model: 'tern-14b',
+    name: 'Sage',
+    about: 'Knows the tides, and reads only what you show it.',
+    relayed: true,
+    provider: 'Tern Labs',
+    privacy: 'https://tern.example/privacy',
+  };
   world.server = await Server.start(...Object.entries(about).map(([key, value]) => `assistants.sage.${key}=${value}`));
-  const ann = await world.person('Ann', { reducedMotion: 'reduce', viewport: { width: 1440, height: 900 }, ...settings });
+  const ann = await world.person('Ann', {
+    reducedMotion: 'reduce',
+    viewport: { width: 1440, height: 900 },
+    ...settings,
+  });
   const [bob, cat] = [await world.reader('Bob'), await world.reader('Cat')];
   await bob.call('Profiles.Change', { request_id: 'face', first_name: 'Bob', avatar: '/art/bob.svg' });
   const group = await world.group('Sunday paddle', ann, bob, cat);
@@ -63,7 +75,9 @@ story('somebody agrees, lets an assistant read a chat, follows a source and read
   const answer = await model.asked();
   assert.ok(!answer.shown.includes('4711'), 'the message of somebody who does not allow it has left');
   const [first, second] = [answer.source('07:30'), answer.source('tow line')];
-  answer.ends(`**You start at 07:30 from the Sha Ha slipway** [${first}], not at 08:00.\n\nTwo things are open:\n\n- **Bob** asks you to bring the tow line [${second}]\n- Nobody has looked at the tides [99]\n\n| Who | Brings |\n| --- | --- |\n| You | the tow line |\n| Cat | tea, and a map of the islands |`);
+  answer.ends(
+    `**You start at 07:30 from the Sha Ha slipway** [${first}], not at 08:00.\n\nTwo things are open:\n\n- **Bob** asks you to bring the tow line [${second}]\n- Nobody has looked at the tides [99]\n\n| Who | Brings |\n| --- | --- |\n| You | the tow line |\n| Cat | tea, and a map of the islands |`,
+  );
   const sources = ann.log.getByRole('list', { name: 'Sources' });
   await button(ann, 'Stop').waitFor({ state: 'detached' });
   await sources.getByText('can you bring the tow line?').waitFor();
@@ -85,8 +99,13 @@ story('somebody agrees, lets an assistant read a chat, follows a source and read
   await ann.sees('Meet 07:30 at the Sha Ha slipway.');
 
   await until('COMPLETE', async () => (await ann.call('Assistants.Uses')).uses[0].use.ending); // The record is completed apart from the answer.
-  await page.evaluate(() => { location.hash = '#/settings/assistants'; });
-  await page.getByRole('list', { name: 'The record of your questions' }).getByText(/tern-14b · 2 messages/).waitFor();
+  await page.evaluate(() => {
+    location.hash = '#/settings/assistants';
+  });
+  await page
+    .getByRole('list', { name: 'The record of your questions' })
+    .getByText(/tern-14b · 2 messages/)
+    .waitFor();
   await looks(world, ann, 'record');
   await page.getByRole('link', { name: 'Privacy', exact: true }).click();
   await page.getByRole('button', { name: /^Your messages, for assistants.*Everyone/ }).waitFor();
@@ -96,81 +115,108 @@ story('somebody agrees, lets an assistant read a chat, follows a source and read
   await page.getByRole('heading', { name: 'Ask Sage' }).waitFor();
 });
 
-story('an answer grows through a cut and a reload, can be stopped, and goes when its grant is taken back', async (world) => {
-  const { model, ann, group } = await withModel(world);
-  const { page } = ann;
-  const shows = (...words) => until(words, () => ann.reads(/word\d/g));
-  await agrees(ann);
-  await opensTalk(ann);
-  await ann.writes('Count slowly');
-  const answer = await model.asked();
-  answer.shows('word1');
-  await shows('word1');
-  await ann.canWorkAlone();
-  ann.link.cut();
-  answer.shows('word2');
-  await page.getByText('Offline.').waitFor();
-  ann.link.mend();
-  await shows('word1', 'word2');
-  await page.reload();
-  await shows('word1', 'word2');
-  answer.shows('word3');
-  await shows('word1', 'word2', 'word3');
-  await looks(world, ann, 'growing');
+story(
+  'an answer grows through a cut and a reload, can be stopped, and goes when its grant is taken back',
+  async (world) => {
+    const { model, ann, group } = await withModel(world);
+    const { page } = ann;
+    const shows = (...words) => until(words, () => ann.reads(/word\d/g));
+    await agrees(ann);
+    await opensTalk(ann);
+    await ann.writes('Count slowly');
+    const answer = await model.asked();
+    answer.shows('word1');
+    await shows('word1');
+    await ann.canWorkAlone();
+    ann.link.cut();
+    answer.shows('word2');
+    await page.getByText('Offline.').waitFor();
+    ann.link.mend();
+    await shows('word1', 'word2');
+    await page.reload();
+    await shows('word1', 'word2');
+    answer.shows('word3');
+    await shows('word1', 'word2', 'word3');
+    await looks(world, ann, 'growing');
 
-  await ann.log.evaluate((log) => { // From now on the text is there exactly once, whatever the page does.
-    globalThis.counts = new Set();
-    new MutationObserver(() => globalThis.counts.add(log.textContent.split('word3').length - 1)).observe(log, { subtree: true, childList: true, characterData: true });
-  });
-  await button(ann, 'Stop').click();
-  await ann.log.getByText('This answer was stopped.').waitFor();
-  await answer.closed;
-  assert.deepEqual(await page.evaluate(() => [...globalThis.counts]), [1]);
+    await ann.log.evaluate((log) => {
+      // From now on the text is there exactly once, whatever the page does.
+      globalThis.counts = new Set();
+      new MutationObserver(() => globalThis.counts.add(log.textContent.split('word3').length - 1)).observe(log, {
+        subtree: true,
+        childList: true,
+        characterData: true,
+      });
+    });
+    await button(ann, 'Stop').click();
+    await ann.log.getByText('This answer was stopped.').waitFor();
+    await answer.closed;
+    assert.deepEqual(await page.evaluate(() => [...globalThis.counts]), [1]);
 
-  await ann.call('Assistants.Grant', { assistant: sage, scope: 'CONVERSATION', conversation_id: group, seconds: 3600 });
-  await ann.writes('And when do we meet?');
-  (await model.asked()).shows('word4');
-  await shows('word1', 'word2', 'word3', 'word4');
-  await page.getByRole('switch', { name: /^Sunday paddle/ }).click();
-  await ann.log.getByText('A permission was taken back').waitFor();
-  await shows('word1', 'word2', 'word3');
-  await ann.writes('I want to kill myself');
-  (await model.asked()).ends('I am sorry. Please talk to somebody today.');
-  await ann.log.getByRole('link', { name: /helpline/ }).waitFor();
-  await looks(world, ann, 'endings');
-  const { conversation_id: own } = await ann.call('Directs.Open', { request_id: 'again', user_id: sage });
-  await ann.call('Messages.Send', { request_id: 'where', conversation_id: own, content: { location: { latitude: 48, longitude: 11 } } });
-  await ann.log.getByText('The assistant reads only text').waitFor();
-  await page.getByRole('link', { name: /^Chats/ }).click();
-  await ann.row('Sage').getByText('No answer', { exact: true }).waitFor();
-});
+    await ann.call('Assistants.Grant', {
+      assistant: sage,
+      scope: 'CONVERSATION',
+      conversation_id: group,
+      seconds: 3600,
+    });
+    await ann.writes('And when do we meet?');
+    (await model.asked()).shows('word4');
+    await shows('word1', 'word2', 'word3', 'word4');
+    await page.getByRole('switch', { name: /^Sunday paddle/ }).click();
+    await ann.log.getByText('A permission was taken back').waitFor();
+    await shows('word1', 'word2', 'word3');
+    await ann.writes('I want to kill myself');
+    (await model.asked()).ends('I am sorry. Please talk to somebody today.');
+    await ann.log.getByRole('link', { name: /helpline/ }).waitFor();
+    await looks(world, ann, 'endings');
+    const { conversation_id: own } = await ann.call('Directs.Open', { request_id: 'again', user_id: sage });
+    await ann.call('Messages.Send', {
+      request_id: 'where',
+      conversation_id: own,
+      content: { location: { latitude: 48, longitude: 11 } },
+    });
+    await ann.log.getByText('The assistant reads only text').waitFor();
+    await page.getByRole('link', { name: /^Chats/ }).click();
+    await ann.row('Sage').getByText('No answer', { exact: true }).waitFor();
+  },
+);
 
-story('an answer that is forwarded to a tribe is labelled as a post, as a comment and when it is found', async (world) => {
-  const { model, ann } = await withModel(world);
-  await agrees(ann);
-  const tribe = await world.tribe({ name: 'Paddlers' }, ann);
-  const seq = await ann.says(tribe, 'When is high tide?');
-  const thread = (await ann.call('Comments.Open', { conversation_id: tribe, seq })).conversation_id;
-  const talk = (await ann.call('Directs.Open', { user_id: sage })).conversation_id;
-  await ann.says(talk, 'When?');
-  (await model.asked()).ends('High tide is at **noon**.');
-  await until(sage, async () => (await ann.dialog(talk))?.state?.last?.by);
-  const seqs = [(await ann.dialog(talk)).state.last.seq];
-  for (const to_conversation_id of [tribe, thread]) await ann.call('Messages.Forward', { conversation_id: talk, seqs, to_conversation_id });
-  const labelled = (where) => where.filter({ hasText: /Forwarded.*generated.*noon/ }).waitFor();
-  await ann.search.fill('noon');
-  await labelled(ann.row('Paddlers').filter({ hasText: 'You' }).first());
-  await ann.page.evaluate(() => { location.hash = '#/t/feed'; });
-  await labelled(ann.page.getByRole('article', { name: 'Post by Ann' }).first());
-  await labelled(ann.page.getByRole('article', { name: 'Post by Ann' }).getByRole('listitem'));
-  await looks(world, ann, 'forwarded-feed');
-  await ann.page.getByRole('link', { name: '1 comment', exact: true }).click();
-  await labelled(ann.page.getByRole('article', { name: 'Comment by Ann' }));
-  await looks(world, ann, 'forwarded-comment');
-});
+story(
+  'an answer that is forwarded to a tribe is labelled as a post, as a comment and when it is found',
+  async (world) => {
+    const { model, ann } = await withModel(world);
+    await agrees(ann);
+    const tribe = await world.tribe({ name: 'Paddlers' }, ann);
+    const seq = await ann.says(tribe, 'When is high tide?');
+    const thread = (await ann.call('Comments.Open', { conversation_id: tribe, seq })).conversation_id;
+    const talk = (await ann.call('Directs.Open', { user_id: sage })).conversation_id;
+    await ann.says(talk, 'When?');
+    (await model.asked()).ends('High tide is at **noon**.');
+    await until(sage, async () => (await ann.dialog(talk))?.state?.last?.by);
+    const seqs = [(await ann.dialog(talk)).state.last.seq];
+    for (const to_conversation_id of [tribe, thread])
+      await ann.call('Messages.Forward', { conversation_id: talk, seqs, to_conversation_id });
+    const labelled = (where) => where.filter({ hasText: /Forwarded.*generated.*noon/ }).waitFor();
+    await ann.search.fill('noon');
+    await labelled(ann.row('Paddlers').filter({ hasText: 'You' }).first());
+    await ann.page.evaluate(() => {
+      location.hash = '#/t/feed';
+    });
+    await labelled(ann.page.getByRole('article', { name: 'Post by Ann' }).first());
+    await labelled(ann.page.getByRole('article', { name: 'Post by Ann' }).getByRole('listitem'));
+    await looks(world, ann, 'forwarded-feed');
+    await ann.page.getByRole('link', { name: '1 comment', exact: true }).click();
+    await labelled(ann.page.getByRole('article', { name: 'Comment by Ann' }));
+    await looks(world, ann, 'forwarded-comment');
+  },
+);
 
 story('on a phone, somebody tells an assistant their area, and their place stays in the browser', async (world) => {
-  const { model, ann } = await withModel(world, { viewport: { width: 390, height: 780 }, permissions: ['geolocation'], geolocation: { latitude: 69.649208, longitude: 18.955324 } });
+  const { model, ann } = await withModel(world, {
+    viewport: { width: 390, height: 780 },
+    permissions: ['geolocation'],
+    geolocation: { latitude: 69.649208, longitude: 18.955324 },
+  });
   const { page } = ann;
   const sent = [];
   page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => sent.push(String(payload))));
@@ -186,69 +232,100 @@ story('on a phone, somebody tells an assistant their area, and their place stays
   assert.match(answer.shown, /69\.6/);
   answer.ends('In the fjord');
   await ann.sees('In the fjord');
-  assert.ok(sent.some((frame) => frame.includes('"latitude":69.6,')), 'the area was not sent');
-  assert.deepEqual(sent.filter((frame) => /69\.64|18\.95/.test(frame)), [], 'the place has left the page');
+  assert.ok(
+    sent.some((frame) => frame.includes('"latitude":69.6,')),
+    'the area was not sent',
+  );
+  assert.deepEqual(
+    sent.filter((frame) => /69\.64|18\.95/.test(frame)),
+    [],
+    'the place has left the page',
+  );
 });
 
-story('a hostile answer runs nothing, fetches nothing and hides no address; a long one can be read to its end', async (world) => {
-  const { model, ann } = await withModel(world);
-  await agrees(ann);
-  await opensTalk(ann);
-  await ann.writes('Surprise me');
-  (await model.asked()).ends([
-    '<img src=x onerror="window.ran = 1"> ![cat](https://evil.example/a.png\u{e0034}) [your bank](https://evil.example/?q=1) [go](javascript:window.ran=1)',
-    `\`\`\`\n${'w'.repeat(500)}\n\`\`\``, 'filler '.repeat(2000), 'The very end',
-  ].join('\n\n'));
-  await ann.log.getByRole('button', { name: 'What to do with this message' }).nth(1).waitFor({ state: 'attached' });
-  await ann.page.reload();
-  await button(ann, 'Show the rest').click();
-  await ann.sees('The very end');
-  const links = await ann.log.locator('a[href^=http], a[href^=javascript]').evaluateAll((all) => all.map((a) => [a.textContent, a.href]));
-  assert.deepEqual(links, ['https://evil.example/a.png', 'https://evil.example/?q=1'].map((address) => [address, address]));
-  assert.deepEqual(await ann.log.evaluate((log) => [window.ran, log.querySelectorAll('img').length, log.scrollWidth <= log.clientWidth]), [undefined, 0, true]);
-});
+story(
+  'a hostile answer runs nothing, fetches nothing and hides no address; a long one can be read to its end',
+  async (world) => {
+    const { model, ann } = await withModel(world);
+    await agrees(ann);
+    await opensTalk(ann);
+    await ann.writes('Surprise me');
+    (await model.asked()).ends(
+      [
+        '<img src=x onerror="window.ran = 1"> ![cat](https://evil.example/a.png\u{e0034}) [your bank](https://evil.example/?q=1) [go](javascript:window.ran=1)',
+        `\`\`\`\n${'w'.repeat(500)}\n\`\`\``,
+        'filler '.repeat(2000),
+        'The very end',
+      ].join('\n\n'),
+    );
+    await ann.log.getByRole('button', { name: 'What to do with this message' }).nth(1).waitFor({ state: 'attached' });
+    await ann.page.reload();
+    await button(ann, 'Show the rest').click();
+    await ann.sees('The very end');
+    const links = await ann.log
+      .locator('a[href^=http], a[href^=javascript]')
+      .evaluateAll((all) => all.map((a) => [a.textContent, a.href]));
+    assert.deepEqual(
+      links,
+      ['https://evil.example/a.png', 'https://evil.example/?q=1'].map((address) => [address, address]),
+    );
+    assert.deepEqual(
+      await ann.log.evaluate((log) => [
+        window.ran,
+        log.querySelectorAll('img').length,
+        log.scrollWidth <= log.clientWidth,
+      ]),
+      [undefined, 0, true],
+    );
+  },
+);
 
-story('an assistant is added to a group, answers who mentions it, and a forwarded answer keeps its label', async (world) => {
-  const { model, ann, bob, group } = await withModel(world);
-  const { page } = ann;
-  const dan = await world.person('Dan');
-  await dan.call('Groups.Join', { conversation_id: group });
-  await dan.opens('Sunday paddle');
-  await world.direct(ann, bob);
-  await page.evaluate((id) => { location.hash = `#/c/${id}/details`; }, group);
-  await button(ann, 'Add an assistant').click();
-  await button(ann, 'Add: Sage').click();
-  await page.getByRole('button', { name: /^Sage/ }).click();
-  await page.getByText('An assistant, not a person').waitFor();
-  assert.equal(await button(ann, 'Block').count(), 0);
-  await looks(world, ann, 'card');
-  await button(ann, 'Close').click();
+story(
+  'an assistant is added to a group, answers who mentions it, and a forwarded answer keeps its label',
+  async (world) => {
+    const { model, ann, bob, group } = await withModel(world);
+    const { page } = ann;
+    const dan = await world.person('Dan');
+    await dan.call('Groups.Join', { conversation_id: group });
+    await dan.opens('Sunday paddle');
+    await world.direct(ann, bob);
+    await page.evaluate((id) => {
+      location.hash = `#/c/${id}/details`;
+    }, group);
+    await button(ann, 'Add an assistant').click();
+    await button(ann, 'Add: Sage').click();
+    await page.getByRole('button', { name: /^Sage/ }).click();
+    await page.getByText('An assistant, not a person').waitFor();
+    assert.equal(await button(ann, 'Block').count(), 0);
+    await looks(world, ann, 'card');
+    await button(ann, 'Close').click();
 
-  await ann.opens('Sunday paddle');
-  await ann.begins('@Sa');
-  await page.getByRole('option', { name: 'Sage' }).click();
-  await button(ann, 'Read and agree').click();
-  await button(ann, 'Agree and go on').click();
-  await button(ann, 'Let it read more').click();
-  await button(ann, 'Allow').click();
-  await ann.log.getByText('Sage can read this group for you.').waitFor();
-  await ann.field.press('End');
-  await ann.begins('when do we meet?');
-  await looks(world, ann, 'mention');
-  await ann.field.press('Enter');
-  const answer = await model.asked();
-  answer.shows(`**At half past seven** [${answer.source('07:30')}].`);
-  await dan.sees('At half past seven');
-  await button(ann, 'Stop').waitFor();
-  assert.equal(await button(dan, 'Stop').count(), 0, 'somebody else can stop the answer');
-  await looks(world, ann, 'group-growing');
-  answer.ends('\n\nEnjoy!');
-  await button(ann, 'Stop').waitFor({ state: 'detached' });
-  await dan.sees('Enjoy!');
-  await looks(world, ann, 'group');
+    await ann.opens('Sunday paddle');
+    await ann.begins('@Sa');
+    await page.getByRole('option', { name: 'Sage' }).click();
+    await button(ann, 'Read and agree').click();
+    await button(ann, 'Agree and go on').click();
+    await button(ann, 'Let it read more').click();
+    await button(ann, 'Allow').click();
+    await ann.log.getByText('Sage can read this group for you.').waitFor();
+    await ann.field.press('End');
+    await ann.begins('when do we meet?');
+    await looks(world, ann, 'mention');
+    await ann.field.press('Enter');
+    const answer = await model.asked();
+    answer.shows(`**At half past seven** [${answer.source('07:30')}].`);
+    await dan.sees('At half past seven');
+    await button(ann, 'Stop').waitFor();
+    assert.equal(await button(dan, 'Stop').count(), 0, 'somebody else can stop the answer');
+    await looks(world, ann, 'group-growing');
+    answer.ends('\n\nEnjoy!');
+    await button(ann, 'Stop').waitFor({ state: 'detached' });
+    await dan.sees('Enjoy!');
+    await looks(world, ann, 'group');
 
-  await ann.chooses('Forward', 'Enjoy!');
-  await page.getByRole('dialog').getByText('Bob', { exact: true }).click();
-  await button(ann, 'Forward').click();
-  await page.getByRole('region', { name: 'Bob' }).getByText('generated').waitFor();
-});
+    await ann.chooses('Forward', 'Enjoy!');
+    await page.getByRole('dialog').getByText('Bob', { exact: true }).click();
+    await button(ann, 'Forward').click();
+    await page.getByRole('region', { name: 'Bob' }).getByText('generated').waitFor();
+  },
+);

@@ -9,7 +9,8 @@ const slower = 4;
 const times = 40;
 
 const p95 = (all) => all.sort((a, b) => a - b)[Math.floor(all.length * 0.95)];
-const report = (what, all, most) => console.log(`${what.padEnd(44)} ${p95(all).toFixed(0).padStart(5)} ms   (at most ${most})`);
+const report = (what, all, most) =>
+  console.log(`${what.padEnd(44)} ${p95(all).toFixed(0).padStart(5)} ms   (at most ${most})`);
 
 /** painted runs in the page: it does something, and returns when that is on the screen. */
 const painted = async (element, act) => {
@@ -18,14 +19,23 @@ const painted = async (element, act) => {
     element.click();
     await there;
   } else document.execCommand('insertText', false, act);
-  await new Promise((resolve) => requestAnimationFrame(() => { const { port1, port2 } = new MessageChannel(); port1.onmessage = resolve; port2.postMessage(0); }));
+  await new Promise((resolve) =>
+    requestAnimationFrame(() => {
+      const { port1, port2 } = new MessageChannel();
+      port1.onmessage = resolve;
+      port2.postMessage(0);
+    }),
+  );
 };
 
 /** meterOf returns a function that says how long somebody's page has computed. It begins anew with each document. */
 async function meterOf({ context, page }) {
   const devtools = await context.newCDPSession(page);
   await devtools.send('Performance.enable', { timeDomain: 'threadTicks' });
-  return async () => (await devtools.send('Performance.getMetrics')).metrics.find((m) => m.name === 'TaskDuration').value * 1000 * slower;
+  return async () =>
+    (await devtools.send('Performance.getMetrics')).metrics.find((m) => m.name === 'TaskDuration').value *
+    1000 *
+    slower;
 }
 
 async function measure(world) {
@@ -39,10 +49,12 @@ async function measure(world) {
   const cost = async (act) => {
     const before = await computed();
     await act();
-    return await computed() - before;
+    return (await computed()) - before;
   };
 
-  const opening = [], typing = [], starting = [];
+  const opening = [],
+    typing = [],
+    starting = [];
   for (const name of ['Bob', 'Eve']) await ann.opens(name);
   for (let i = 0; i < times; i++) {
     const row = await ann.row(['Bob', 'Eve'][i % 2]).elementHandle();
@@ -62,7 +74,12 @@ async function measure(world) {
     const seq = await bob.says(talk, `draft ${i}`);
     await ann.sees(`draft ${i}`);
     const began = Date.now();
-    await bob.call('Messages.Edit', { conversation_id: talk, request_id: `edit ${i}`, seq, content: { text: { text: `final ${i}` } } });
+    await bob.call('Messages.Edit', {
+      conversation_id: talk,
+      request_id: `edit ${i}`,
+      seq,
+      content: { text: { text: `final ${i}` } },
+    });
     await ann.sees(`final ${i}`);
     reaching.push(Date.now() - began);
   }

@@ -12,48 +12,71 @@ import { until } from './world.mjs';
 async function piledUp(world, ann, [bob, cat, dan]) {
   const group = await world.group('Lantern walk', bob, ann, cat, dan);
   const own = await ann.says(group, 'I can help on Friday');
-  const plan = await bob.says(group, 'The lantern walk is on! We meet tomorrow at 18:30 by the ferry steps, and end at the lighthouse.');
+  const plan = await bob.says(
+    group,
+    'The lantern walk is on! We meet tomorrow at 18:30 by the ferry steps, and end at the lighthouse.',
+  );
   await bob.call('Pins.Pin', { conversation_id: group, seq: plan });
   await cat.says(group, 'Then you get the first lantern', { reply: { seq: own } });
   const sharks = await dan.says(group, 'Year 5 has made forty lanterns. Thirty-one of them are sharks.');
   for (const p of [bob, cat]) await p.call('Reactions.React', { conversation_id: group, seq: sharks, emoji: ['😂'] });
-  const asked = await dan.call('Messages.Send', { conversation_id: group, content: { text: { text: '@Ann could you cut the sticks?', entities: [{ type: 'mention', length: 4, value: ann.id }] } } });
+  const asked = await dan.call('Messages.Send', {
+    conversation_id: group,
+    content: {
+      text: { text: '@Ann could you cut the sticks?', entities: [{ type: 'mention', length: 4, value: ann.id }] },
+    },
+  });
   await cat.says(group, 'Does anybody have a ladder for the lighthouse?');
   for (let i = 0; i < 25; i++) await [bob, cat, bob][i % 3].says(group, `ha ${i}`);
   return { group, plan, asked: asked.seq };
 }
 
-story('what was missed is quoted with its reasons, leads to its message, and forgets what is deleted', async (world) => {
-  const ann = await world.person('Ann', { reducedMotion: 'reduce' });
-  const others = [await world.reader('Bob'), await world.reader('Cat'), await world.reader('Dan')];
-  await ann.leaves();
-  const { group, asked } = await piledUp(world, ann, others);
-  await until(1, async () => (await ann.call('Catchup.Overview', {})).dialogs?.length); // Until her entity has heard that she has joined.
-  await ann.comes();
-  await ann.row('Lantern walk').getByText('ha 24').waitFor();
-  await ann.opens('Lantern walk');
-  await ann.log.getByRole('button', { name: 'What did I miss?' }).waitFor();
-  await world.pictured(ann, 'divider');
-  await ann.log.getByRole('button', { name: 'What did I miss?' }).click();
-  const sheet = ann.page.getByRole('dialog', { name: 'What did I miss?' });
-  await sheet.getByRole('link').first().filter({ hasText: /cut the sticks.*Mentions you/ }).waitFor();
-  await sheet.getByRole('link', { name: /ladder.*Question without a reply/ }).waitFor();
-  await ann.page.evaluate(await readFile(axe, 'utf8'));
-  await until([], () => ann.page.evaluate(barriers));
-  await world.pictured(ann, 'missed');
+story(
+  'what was missed is quoted with its reasons, leads to its message, and forgets what is deleted',
+  async (world) => {
+    const ann = await world.person('Ann', { reducedMotion: 'reduce' });
+    const others = [await world.reader('Bob'), await world.reader('Cat'), await world.reader('Dan')];
+    await ann.leaves();
+    const { group, asked } = await piledUp(world, ann, others);
+    await until(1, async () => (await ann.call('Catchup.Overview', {})).dialogs?.length); // Until her entity has heard that she has joined.
+    await ann.comes();
+    await ann.row('Lantern walk').getByText('ha 24').waitFor();
+    await ann.opens('Lantern walk');
+    await ann.log.getByRole('button', { name: 'What did I miss?' }).waitFor();
+    await world.pictured(ann, 'divider');
+    await ann.log.getByRole('button', { name: 'What did I miss?' }).click();
+    const sheet = ann.page.getByRole('dialog', { name: 'What did I miss?' });
+    await sheet
+      .getByRole('link')
+      .first()
+      .filter({ hasText: /cut the sticks.*Mentions you/ })
+      .waitFor();
+    await sheet.getByRole('link', { name: /ladder.*Question without a reply/ }).waitFor();
+    await ann.page.evaluate(await readFile(axe, 'utf8'));
+    await until([], () => ann.page.evaluate(barriers));
+    await world.pictured(ann, 'missed');
 
-  await others[2].call('Messages.Revoke', { conversation_id: group, seq: asked });
-  await sheet.getByText('cut the sticks').waitFor({ state: 'detached' });
-  await sheet.getByRole('link', { name: /forty lanterns.*2 reactions/ }).click();
-  await sheet.waitFor({ state: 'detached' });
-  await ann.page.waitForURL(new RegExp(`#/c/${group}/\\d+$`));
-});
+    await others[2].call('Messages.Revoke', { conversation_id: group, seq: asked });
+    await sheet.getByText('cut the sticks').waitFor({ state: 'detached' });
+    await sheet.getByRole('link', { name: /forty lanterns.*2 reactions/ }).click();
+    await sheet.waitFor({ state: 'detached' });
+    await ann.page.waitForURL(new RegExp(`#/c/${group}/\\d+$`));
+  },
+);
 
 story('the overview says who said what, and one press lets an assistant read only that', async (world) => {
   const model = (world.model = await Model.start());
-  world.server = await Server.start(`assistants.sage.url=${model.url}`, 'assistants.sage.model=tern', 'assistants.sage.name=Sage');
+  world.server = await Server.start(
+    `assistants.sage.url=${model.url}`,
+    'assistants.sage.model=tern',
+    'assistants.sage.name=Sage',
+  );
   const ann = await world.person('Ann', { reducedMotion: 'reduce' });
-  const { group, plan } = await piledUp(world, ann, [await world.reader('Bob'), await world.reader('Cat'), await world.reader('Dan')]);
+  const { group, plan } = await piledUp(world, ann, [
+    await world.reader('Bob'),
+    await world.reader('Cat'),
+    await world.reader('Dan'),
+  ]);
   await ann.call('Consents.Give', { purpose: 'assistants', version: 1 });
   await ann.call('Reminders.Set', { conversation_id: group, seq: plan, at: Date.now() + 86_400_000 });
   await ann.row('Lantern walk').getByText('ha 24').waitFor();
@@ -71,29 +94,35 @@ story('the overview says who said what, and one press lets an assistant read onl
   await ann.sees('Who said what about lighthouse?');
   const answer = await model.asked();
   answer.ends('Bob and Cat did.');
-  assert.deepEqual(['ladder', 'ferry steps', 'sharks'].map((words) => answer.shown.includes(words)), [true, true, false]);
+  assert.deepEqual(
+    ['ladder', 'ferry steps', 'sharks'].map((words) => answer.shown.includes(words)),
+    [true, true, false],
+  );
 });
 
-story('a reminder takes its time from the text, comes back above every screen, and shows nothing of a deleted message', async (world) => {
-  const { ann, bob, talk } = await world.chat();
-  const seq = await bob.says(talk, 'Dinner in 3 days at 7pm');
-  const reminders = async () => (await ann.call('Reminders.List', {})).reminders ?? [];
-  await ann.chooses('Remind me', 'Dinner in 3 days at 7pm');
-  const before = ann.page.getByRole('button', { name: /An hour before.*18:00/ });
-  await before.waitFor();
-  await world.pictured(ann, 'remind');
-  await before.click();
-  await until([seq], async () => (await reminders()).map((r) => r.seq));
+story(
+  'a reminder takes its time from the text, comes back above every screen, and shows nothing of a deleted message',
+  async (world) => {
+    const { ann, bob, talk } = await world.chat();
+    const seq = await bob.says(talk, 'Dinner in 3 days at 7pm');
+    const reminders = async () => (await ann.call('Reminders.List', {})).reminders ?? [];
+    await ann.chooses('Remind me', 'Dinner in 3 days at 7pm');
+    const before = ann.page.getByRole('button', { name: /An hour before.*18:00/ });
+    await before.waitFor();
+    await world.pictured(ann, 'remind');
+    await before.click();
+    await until([seq], async () => (await reminders()).map((r) => r.seq));
 
-  await ann.call('Reminders.Set', { conversation_id: talk, seq, at: 1 });
-  const strip = ann.page.getByRole('complementary', { name: 'Reminder' });
-  await strip.getByRole('link', { name: 'Dinner' }).waitFor();
-  await ann.page.reload();
-  await strip.getByRole('link', { name: 'Dinner' }).waitFor();
-  await world.pictured(ann, 'due');
-  await bob.call('Messages.Revoke', { conversation_id: talk, seq });
-  await strip.getByText('cannot be shown').waitFor();
-  await strip.getByRole('button', { name: 'Done' }).click();
-  await strip.waitFor({ state: 'detached' });
-  await until([], reminders);
-});
+    await ann.call('Reminders.Set', { conversation_id: talk, seq, at: 1 });
+    const strip = ann.page.getByRole('complementary', { name: 'Reminder' });
+    await strip.getByRole('link', { name: 'Dinner' }).waitFor();
+    await ann.page.reload();
+    await strip.getByRole('link', { name: 'Dinner' }).waitFor();
+    await world.pictured(ann, 'due');
+    await bob.call('Messages.Revoke', { conversation_id: talk, seq });
+    await strip.getByText('cannot be shown').waitFor();
+    await strip.getByRole('button', { name: 'Done' }).click();
+    await strip.waitFor({ state: 'detached' });
+    await until([], reminders);
+  },
+);

@@ -10,7 +10,11 @@ import { program, Server } from './server.mjs';
 import { until } from './world.mjs';
 
 const run = async (...words) => (await promisify(execFile)(program, words)).stdout;
-const isReady = (node) => fetch(`http://${node.internal}/readyz`).then((r) => r.ok, () => false);
+const isReady = (node) =>
+  fetch(`http://${node.internal}/readyz`).then(
+    (r) => r.ok,
+    () => false,
+  );
 
 /** A Cluster begins as a single server. For a World it is a Server. */
 export class Cluster extends Server {
@@ -29,30 +33,56 @@ export class Cluster extends Server {
     const ready = await this.ready();
     if (!ready.length || near.destroyed) return near.destroy();
     const far = connect(ready[this.#turn++ % ready.length].port, '127.0.0.1');
-    for (const [one, other] of [[near, far], [far, near]]) one.setNoDelay().on('error', () => other.destroy()).pipe(other);
+    for (const [one, other] of [
+      [near, far],
+      [far, near],
+    ])
+      one
+        .setNoDelay()
+        .on('error', () => other.destroy())
+        .pipe(other);
   }
 
-  async ready() { return (await Promise.all(this.nodes.map(async (node) => await isReady(node) && node))).filter(Boolean); }
+  async ready() {
+    return (await Promise.all(this.nodes.map(async (node) => (await isReady(node)) && node))).filter(Boolean);
+  }
 
   /** status is what a node says. The command fails if none can be spared, and prints it all the same. */
-  async status(node) { return JSON.parse(await run('cluster', 'status', '--json', `--addr=${node.internal}`).catch((no) => no.stdout)); }
+  async status(node) {
+    return JSON.parse(await run('cluster', 'status', '--json', `--addr=${node.internal}`).catch((no) => no.stdout));
+  }
 
   /** isWhole waits until any one node can be lost. */
   async isWhole() {
-    const look = async (node) => { const s = await this.status(node); await sleep(100); return s.spare === 1 && s.nodes.every((n) => n.ready); };
+    const look = async (node) => {
+      const s = await this.status(node);
+      await sleep(100);
+      return s.spare === 1 && s.nodes.every((n) => n.ready);
+    };
     for (const node of this.nodes) await until(true, () => look(node));
   }
 
   /** grows adds two nodes. */
   async grows() {
     for (const name of ['node-2', 'node-3']) {
-      const invitation = JSON.parse(await run('cluster', 'invite', '--json', '--listen=127.0.0.1:0', `--addr=${this.nodes[0].internal}`));
-      this.nodes.push(await Server.start(`cluster.name=${name}`, 'log.level=error', 'cluster.listen=127.0.0.1:0', `cluster.join=${invitation.join}`));
+      const invitation = JSON.parse(
+        await run('cluster', 'invite', '--json', '--listen=127.0.0.1:0', `--addr=${this.nodes[0].internal}`),
+      );
+      this.nodes.push(
+        await Server.start(
+          `cluster.name=${name}`,
+          'log.level=error',
+          'cluster.listen=127.0.0.1:0',
+          `cluster.join=${invitation.join}`,
+        ),
+      );
     }
     await this.isWhole();
   }
 
-  async leader() { return this.nodes[(await this.status((await this.ready())[0])).leader.at(-1) - 1]; }
+  async leader() {
+    return this.nodes[(await this.status((await this.ready())[0])).leader.at(-1) - 1];
+  }
 
   /** ends sends a signal to a node, and returns its exit code. */
   ends(node, signal) {
@@ -66,7 +96,9 @@ export class Cluster extends Server {
     this.nodes[i] = await Server.startIn(node.dir, [`cluster.name=node-${i + 1}`, 'log.level=error']);
   }
 
-  recovers(node) { return run('cluster', 'recover', '--yes', `--data-dir=${join(node.dir, 'data')}`, '--set=storage.min_free_bytes=0'); }
+  recovers(node) {
+    return run('cluster', 'recover', '--yes', `--data-dir=${join(node.dir, 'data')}`, '--set=storage.min_free_bytes=0');
+  }
 
   async stop() {
     this.front.close();

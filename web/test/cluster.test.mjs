@@ -21,7 +21,9 @@ function talk(people) {
     /** flows waits until each has seen what the other wrote after this moment. */
     async flows() {
       const next = count + 2;
-      await Promise.all(people.map((p, i) => until(true, async () => (await numbersOf(people[1 - i].name, p)).at(-1) >= next)));
+      await Promise.all(
+        people.map((p, i) => until(true, async () => (await numbersOf(people[1 - i].name, p)).at(-1) >= next)),
+      );
     },
     /** goesOn waits until each has written once more after this moment. */
     async goesOn() {
@@ -29,7 +31,11 @@ function talk(people) {
       await until(true, () => count >= next);
     },
     /** rests returns how many messages each has written. */
-    async rests() { going = false; await writing; return count; },
+    async rests() {
+      going = false;
+      await writing;
+      return count;
+    },
   };
 }
 
@@ -41,7 +47,8 @@ function watch() {
   Object.assign(window, { seen: {}, wrong: [] });
   new MutationObserver(() => {
     const last = {};
-    for (const [text, name, n] of document.querySelector('[role=log]')?.textContent.matchAll(/(Ann|Bob) (\d+)\./g) ?? []) {
+    for (const [text, name, n] of document.querySelector('[role=log]')?.textContent.matchAll(/(Ann|Bob) (\d+)\./g) ??
+      []) {
       if (Number(n) <= last[name] && window.wrong.length < 10) window.wrong.push(`${text} after ${last[name]}`);
       last[name] = Number(n);
       window.seen[text] ??= Date.now();
@@ -52,11 +59,14 @@ function watch() {
 /** scrollsBack returns the whole chat, oldest first. After a recovery a page has only the latest messages. */
 async function scrollsBack(person) {
   const all = [];
-  for (const name of ['Ann', 'Bob']) await until(true, async () => (await numbersOf(name, person)).every((n, i, [first]) => n === first + i));
+  for (const name of ['Ann', 'Bob'])
+    await until(true, async () => (await numbersOf(name, person)).every((n, i, [first]) => n === first + i));
   await until(true, async () => {
     const shown = await person.reads(numbered);
     all.unshift(...shown.slice(0, all.length ? Math.max(0, shown.indexOf(all[0])) : undefined));
-    await person.log.evaluate((log) => { log.scrollTop = 0; });
+    await person.log.evaluate((log) => {
+      log.scrollTop = 0;
+    });
     return all.includes('Ann 1.') && all.includes('Bob 1.');
   });
   return all;
@@ -64,86 +74,119 @@ async function scrollsBack(person) {
 
 async function sendsPicture({ page }) {
   await page.getByRole('button', { name: 'Add', exact: true }).click();
-  const [chooser] = await Promise.all([page.waitForEvent('filechooser'), page.getByRole('menuitem', { name: 'Photo or video' }).click()]);
+  const [chooser] = await Promise.all([
+    page.waitForEvent('filechooser'),
+    page.getByRole('menuitem', { name: 'Photo or video' }).click(),
+  ]);
   await chooser.setFiles(await picture('dawn'));
   await page.getByRole('dialog').getByRole('button', { name: 'Send', exact: true }).click();
 }
 
-story('cluster: two people talk while a server grows to three nodes, is restarted, and loses first its leader and then two nodes', async (world, t) => {
-  const cluster = world.server = await Cluster.start();
-  const both = [await world.person('Ann'), await world.person('Bob')];
-  const [ann, bob] = both;
-  await world.direct(ann, bob);
-  await Promise.all([ann.opens('Bob'), bob.opens('Ann')]);
-  for (const p of both) p.link.wasDown = true; // Browsers log each connection that a node ends.
-  for (const p of both) await p.page.evaluate(watch);
-  const chat = talk(both);
-  const steps = [];
-  const step = async (what, does) => {
-    steps.push({ what, began: Date.now() });
-    await does();
-    await chat.flows();
-  };
+story(
+  'cluster: two people talk while a server grows to three nodes, is restarted, and loses first its leader and then two nodes',
+  async (world, t) => {
+    const cluster = (world.server = await Cluster.start());
+    const both = [await world.person('Ann'), await world.person('Bob')];
+    const [ann, bob] = both;
+    await world.direct(ann, bob);
+    await Promise.all([ann.opens('Bob'), bob.opens('Ann')]);
+    for (const p of both) p.link.wasDown = true; // Browsers log each connection that a node ends.
+    for (const p of both) await p.page.evaluate(watch);
+    const chat = talk(both);
+    const steps = [];
+    const step = async (what, does) => {
+      steps.push({ what, began: Date.now() });
+      await does();
+      await chat.flows();
+    };
 
-  await step('growing', () => cluster.grows());
-  await step('restarts', async () => {
-    for (const node of [...cluster.nodes]) {
-      assert.equal(await cluster.ends(node, 'SIGTERM'), 0);
-      await cluster.starts(node);
-      await cluster.isWhole();
-    }
-  });
-  const leader = await cluster.leader();
-  await step('the leader is killed', () => cluster.ends(leader, 'SIGKILL'));
-  await cluster.starts(leader);
-  await cluster.isWhole();
-  // Only the leader is sure to have all that was acknowledged. If another node is left, the last moment may be lost.
-  const last = await cluster.leader();
-  await step('two are lost', async () => {
-    ann.link.silence(); // So one of her messages is stored without her knowing it, and her page sends it again after the recovery.
-    await chat.goesOn();
-    await Promise.all(cluster.nodes.filter((node) => node !== last).map((node) => cluster.ends(node, 'SIGKILL')));
-    ann.link.cut();
-    ann.link.mend();
-    await until(false, async () => (await cluster.ready()).includes(last));
-    await cluster.ends(last, 'SIGTERM');
-    await cluster.recovers(last);
-    await cluster.starts(last);
-  });
+    await step('growing', () => cluster.grows());
+    await step('restarts', async () => {
+      for (const node of [...cluster.nodes]) {
+        assert.equal(await cluster.ends(node, 'SIGTERM'), 0);
+        await cluster.starts(node);
+        await cluster.isWhole();
+      }
+    });
+    const leader = await cluster.leader();
+    await step('the leader is killed', () => cluster.ends(leader, 'SIGKILL'));
+    await cluster.starts(leader);
+    await cluster.isWhole();
+    // Only the leader is sure to have all that was acknowledged. If another node is left, the last moment may be lost.
+    const last = await cluster.leader();
+    await step('two are lost', async () => {
+      ann.link.silence(); // So one of her messages is stored without her knowing it, and her page sends it again after the recovery.
+      await chat.goesOn();
+      await Promise.all(cluster.nodes.filter((node) => node !== last).map((node) => cluster.ends(node, 'SIGKILL')));
+      ann.link.cut();
+      ann.link.mend();
+      await until(false, async () => (await cluster.ready()).includes(last));
+      await cluster.ends(last, 'SIGTERM');
+      await cluster.recovers(last);
+      await cluster.starts(last);
+    });
 
-  const count = await chat.rests();
-  const written = (p) => Array.from({ length: count }, (_, i) => `${p.name} ${i + 1}.`);
-  await Promise.all([ann.sees(written(bob).at(-1)), bob.sees(written(ann).at(-1))]);
-  const [anns, bobs] = await Promise.all(both.map(scrollsBack));
-  for (const p of both) assert.deepEqual(anns.filter((text) => text.startsWith(p.name)), written(p));
-  assert.deepEqual(bobs, anns);
-  const pages = await Promise.all(both.map((p) => p.page.evaluate(() => ({ seen: window.seen, wrong: window.wrong }))));
-  assert.deepEqual(pages.map((p) => p.wrong), [[], []], 'a screen had a message twice or out of order');
+    const count = await chat.rests();
+    const written = (p) => Array.from({ length: count }, (_, i) => `${p.name} ${i + 1}.`);
+    await Promise.all([ann.sees(written(bob).at(-1)), bob.sees(written(ann).at(-1))]);
+    const [anns, bobs] = await Promise.all(both.map(scrollsBack));
+    for (const p of both)
+      assert.deepEqual(
+        anns.filter((text) => text.startsWith(p.name)),
+        written(p),
+      );
+    assert.deepEqual(bobs, anns);
+    const pages = await Promise.all(
+      both.map((p) => p.page.evaluate(() => ({ seen: window.seen, wrong: window.wrong }))),
+    );
+    assert.deepEqual(
+      pages.map((p) => p.wrong),
+      [[], []],
+      'a screen had a message twice or out of order',
+    );
 
-  const ways = anns.map((text) => pages.map((p) => p.seen[text]).sort());
-  const slowest = (i) => Math.max(0, ...ways.filter(([sent]) => sent >= steps[i].began && !(sent >= steps[i + 1]?.began)).map(([sent, came]) => came - sent));
-  t.diagnostic(`${anns.length} messages. The slowest: ${steps.map(({ what }, i) => `${what} ${slowest(i)} ms`).join(', ')}.`);
-});
+    const ways = anns.map((text) => pages.map((p) => p.seen[text]).sort());
+    const slowest = (i) =>
+      Math.max(
+        0,
+        ...ways
+          .filter(([sent]) => sent >= steps[i].began && !(sent >= steps[i + 1]?.began))
+          .map(([sent, came]) => came - sent),
+      );
+    t.diagnostic(
+      `${anns.length} messages. The slowest: ${steps.map(({ what }, i) => `${what} ${slowest(i)} ms`).join(', ')}.`,
+    );
+  },
+);
 
-story('cluster: people on different nodes see each other and their pictures, and the console sees a node go', async (world) => {
-  const cluster = world.server = await Cluster.start();
-  await cluster.grows();
-  const [ann, bob] = await Promise.all(['Ann', 'Bob'].map((name, i) => Object.assign(world, { server: cluster.nodes[i + 1] }).person(name))).finally(() => { world.server = cluster; });
-  await world.direct(ann, bob);
-  await Promise.all([ann.opens('Bob'), bob.opens('Ann')]);
-  const online = bob.page.getByRole('region', { name: 'Ann' }).getByText('online');
-  await online.waitFor();
-  await sendsPicture(ann);
-  await until(true, () => bob.log.locator('img[src^="blob:"]').evaluateAll((all) => all.some((image) => image.naturalWidth > 0)));
-  await ann.leaves();
-  await cluster.ends(cluster.nodes[1], 'SIGKILL');
-  await online.waitFor({ state: 'detached' });
+story(
+  'cluster: people on different nodes see each other and their pictures, and the console sees a node go',
+  async (world) => {
+    const cluster = (world.server = await Cluster.start());
+    await cluster.grows();
+    const [ann, bob] = await Promise.all(
+      ['Ann', 'Bob'].map((name, i) => Object.assign(world, { server: cluster.nodes[i + 1] }).person(name)),
+    ).finally(() => {
+      world.server = cluster;
+    });
+    await world.direct(ann, bob);
+    await Promise.all([ann.opens('Bob'), bob.opens('Ann')]);
+    const online = bob.page.getByRole('region', { name: 'Ann' }).getByText('online');
+    await online.waitFor();
+    await sendsPicture(ann);
+    await until(true, () =>
+      bob.log.locator('img[src^="blob:"]').evaluateAll((all) => all.some((image) => image.naturalWidth > 0)),
+    );
+    await ann.leaves();
+    await cluster.ends(cluster.nodes[1], 'SIGKILL');
+    await online.waitFor({ state: 'detached' });
 
-  const page = await bob.context.browser().newPage();
-  await page.goto(cluster.nodes[0].operate('console'));
-  await page.getByRole('link', { name: 'Away: node-2' }).click();
-  await page.getByRole('row', { name: /node-2 away for/ }).waitFor();
-  await page.getByText('One more loss would stop the cluster.').waitFor();
-  await world.pictured({ page }, 'console-cluster');
-  await page.close();
-});
+    const page = await bob.context.browser().newPage();
+    await page.goto(cluster.nodes[0].operate('console'));
+    await page.getByRole('link', { name: 'Away: node-2' }).click();
+    await page.getByRole('row', { name: /node-2 away for/ }).waitFor();
+    await page.getByText('One more loss would stop the cluster.').waitFor();
+    await world.pictured({ page }, 'console-cluster');
+    await page.close();
+  },
+);

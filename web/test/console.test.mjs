@@ -17,16 +17,26 @@ function inConsole(claim, tell) {
     const hook = { url: `http://127.0.0.1:${port}`, status: 200, taken: [] };
     endpoint.on('request', async (request, reply) => {
       const event = await json(request).catch(() => {}); // A browser asks, too.
-      if (hook.status === 200 && event?.data.event.type === 'MessageSent') hook.taken.push(request.headers['webhook-id']);
+      if (hook.status === 200 && event?.data.event.type === 'MessageSent')
+        hook.taken.push(request.headers['webhook-id']);
       reply.writeHead(hook.status, { 'Content-Type': 'text/html' }).end('<p>Another site');
     });
-    const server = await Server.start(...[`url=${hook.url}`, `secret=whsec_${'abcd'.repeat(8)}`, 'insecure_http=true', 'insecure_private_addresses=true'].map((s) => `tenants.demo.webhook.${s}`));
+    const server = await Server.start(
+      ...[
+        `url=${hook.url}`,
+        `secret=whsec_${'abcd'.repeat(8)}`,
+        'insecure_http=true',
+        'insecure_private_addresses=true',
+      ].map((s) => `tenants.demo.webhook.${s}`),
+    );
     const [contexts, errors, link, ann] = [[], [], server.operate('console'), server.token('ann', 'phone')];
     const open = async (url) => {
       const context = await shared.context({ viewport: { width: 1360, height: 900 }, reducedMotion: 'reduce' });
       contexts.push(context);
       context.on('weberror', (e) => errors.push(String(e.error().stack)));
-      context.on('console', (m) => { if (m.type() === 'error' && !m.text().includes('Failed to load')) errors.push(m.text()); });
+      context.on('console', (m) => {
+        if (m.type() === 'error' && !m.text().includes('Failed to load')) errors.push(m.text());
+      });
       const page = await context.newPage();
       await page.goto(url);
       return Object.assign(page, {
@@ -50,57 +60,81 @@ function inConsole(claim, tell) {
   });
 }
 
-inConsole('in the console an operator mends a webhook, ends a session and makes a backup', async ({ page, hook, says }) => {
-  await Promise.all([page.waitForResponse('**/admin/live'), page.follows('Live')]);
-  hook.status = 502;
-  await says('Good morning');
-  await page.sees('MessageSent');
-  await page.follows('Overview');
-  await page.follows('The webhook of demo fails');
-  await page.sees('502 not delivered');
-  const hurry = await page.getByRole('button', { name: 'Try all now' }).elementHandle();
-  hook.status = 200;
-  await hurry.evaluate((button) => button.click()); // It is gone if the server's own next attempt was quicker.
-  await page.sees('0 conversations');
-  await page.presses('Send again', page.getByRole('row').filter({ hasText: /message.*200 delivered/ }));
-  await until(2, () => hook.taken.length);
-  assert.equal(hook.taken[0], hook.taken[1]);
+inConsole(
+  'in the console an operator mends a webhook, ends a session and makes a backup',
+  async ({ page, hook, says }) => {
+    await Promise.all([page.waitForResponse('**/admin/live'), page.follows('Live')]);
+    hook.status = 502;
+    await says('Good morning');
+    await page.sees('MessageSent');
+    await page.follows('Overview');
+    await page.follows('The webhook of demo fails');
+    await page.sees('502 not delivered');
+    const hurry = await page.getByRole('button', { name: 'Try all now' }).elementHandle();
+    hook.status = 200;
+    await hurry.evaluate((button) => button.click()); // It is gone if the server's own next attempt was quicker.
+    await page.sees('0 conversations');
+    await page.presses('Send again', page.getByRole('row').filter({ hasText: /message.*200 delivered/ }));
+    await until(2, () => hook.taken.length);
+    assert.equal(hook.taken[0], hook.taken[1]);
 
-  await page.follows('Users');
-  await page.getByRole('textbox').fill('@annie');
-  await page.presses('Find');
-  await page.presses('Sign out phone');
-  await page.presses('Sign out', page.getByRole('dialog'));
-  await page.sees('No device is signed in');
-  await assert.rejects(says('Still here?'), /unauthorized/);
-  await page.presses('Suspend');
-  await page.getByRole('textbox').fill('Spam');
-  await page.keyboard.press('Enter');
-  await page.presses('Reinstate');
-  await page.sees('Reinstated.');
-  await page.follows('Inspections');
-  await page.getByRole('row', { name: 'sign out a device u:ann' }).waitFor();
+    await page.follows('Users');
+    await page.getByRole('textbox').fill('@annie');
+    await page.presses('Find');
+    await page.presses('Sign out phone');
+    await page.presses('Sign out', page.getByRole('dialog'));
+    await page.sees('No device is signed in');
+    await assert.rejects(says('Still here?'), /unauthorized/);
+    await page.presses('Suspend');
+    await page.getByRole('textbox').fill('Spam');
+    await page.keyboard.press('Enter');
+    await page.presses('Reinstate');
+    await page.sees('Reinstated.');
+    await page.follows('Inspections');
+    await page.getByRole('row', { name: 'sign out a device u:ann' }).waitFor();
 
-  await page.follows('Backups');
-  await page.getByRole('textbox').fill('monday');
-  await page.presses('Back up now');
-  await page.getByRole('rowheader', { name: 'monday' }).waitFor();
-  await page.follows('Overview');
-  await until(true, async () => /Start.*Backup.*monday/s.test(await page.getByRole('img', { name: 'messages a second' }).textContent()));
-});
+    await page.follows('Backups');
+    await page.getByRole('textbox').fill('monday');
+    await page.presses('Back up now');
+    await page.getByRole('rowheader', { name: 'monday' }).waitFor();
+    await page.follows('Overview');
+    await until(true, async () =>
+      /Start.*Backup.*monday/s.test(await page.getByRole('img', { name: 'messages a second' }).textContent()),
+    );
+  },
+);
 
 inConsole('each page of the console has no barriers, and its curl works', async ({ page, says, talk }) => {
   await says('Good morning');
   await page.evaluate(await readFile(axe, 'utf8'));
-  await page.evaluate(() => { navigator.clipboard.writeText = async (text) => { window.copied = text; }; }); // All stories share the real one.
+  await page.evaluate(() => {
+    navigator.clipboard.writeText = async (text) => {
+      window.copied = text;
+    };
+  }); // All stories share the real one.
   const pages = {
-    '': 'Messages.Send', users: '<b>Ann</b>', 'users/ann': 'Last connected', conversations: 'Harbour', [`conversations/${talk}`]: 'owner', live: 'Pause', deadletters: 'There are none',
-    webhooks: 'Latest attempts', mailbox: 'Nobody has asked', storage: 'As long as the account', backups: 'There is no backup', cluster: 'This is a single server', log: 'Warnings and errors', inspections: 'listed users', configuration: '(not shown)',
+    '': 'Messages.Send',
+    users: '<b>Ann</b>',
+    'users/ann': 'Last connected',
+    conversations: 'Harbour',
+    [`conversations/${talk}`]: 'owner',
+    live: 'Pause',
+    deadletters: 'There are none',
+    webhooks: 'Latest attempts',
+    mailbox: 'Nobody has asked',
+    storage: 'As long as the account',
+    backups: 'There is no backup',
+    cluster: 'This is a single server',
+    log: 'Warnings and errors',
+    inspections: 'listed users',
+    configuration: '(not shown)',
   };
   for (const [i, [path, text]] of Object.entries(pages).entries()) {
     await page.emulateMedia({ colorScheme: i % 2 ? 'dark' : 'light' });
     await page.setViewportSize({ width: i % 3 ? 1360 : 390, height: 900 });
-    await page.evaluate((to) => { location.hash = `#/${to}`; }, path);
+    await page.evaluate((to) => {
+      location.hash = `#/${to}`;
+    }, path);
     await page.sees(text);
     if (path === 'storage' || path === 'configuration') await page.getByRole('searchbox').fill('device'); // All rows are alike, and axe is slow.
     await until([], () => page.evaluate(barriers));
@@ -108,21 +142,29 @@ inConsole('each page of the console has no barriers, and its curl works', async 
     JSON.parse(execSync(`${await page.evaluate(() => window.copied)} --silent --fail`));
   }
   const built = new URL('../console/dist/assets/', import.meta.url);
-  const sizes = await Promise.all((await readdir(built)).map(async (name) => gzipSync(await readFile(new URL(name, built))).length));
+  const sizes = await Promise.all(
+    (await readdir(built)).map(async (name) => gzipSync(await readFile(new URL(name, built))).length),
+  );
   assert.ok(sizes.reduce((a, b) => a + b) < 70_000, `the console has ${sizes} bytes`);
 });
 
-inConsole('the console is closed to other sites, and to a link that was used', async ({ page, link, open, hook, server }) => {
-  await page.sees('Send to durable');
-  await page.goto(hook.url); // Only the port differs, so the browser sends the cookie.
-  await page.evaluate((url) => fetch(url, { method: 'POST', mode: 'no-cors', credentials: 'include', body: '{"dir":"forged"}' }), `http://${server.internal}/admin/backup`);
-  await page.goto(link); // In the same browser that does no harm.
-  await page.follows('Backups');
-  await page.sees('There is no backup');
-  assert.equal(await page.evaluate(() => document.cookie), '');
-  await (await open(link)).sees('This link was used before');
-  await page.sees('You are not signed in');
-  await page.goto(server.operate('console'));
-  await page.presses('Sign out of the console');
-  await page.sees(/You are (not signed in|signed out)/);
-});
+inConsole(
+  'the console is closed to other sites, and to a link that was used',
+  async ({ page, link, open, hook, server }) => {
+    await page.sees('Send to durable');
+    await page.goto(hook.url); // Only the port differs, so the browser sends the cookie.
+    await page.evaluate(
+      (url) => fetch(url, { method: 'POST', mode: 'no-cors', credentials: 'include', body: '{"dir":"forged"}' }),
+      `http://${server.internal}/admin/backup`,
+    );
+    await page.goto(link); // In the same browser that does no harm.
+    await page.follows('Backups');
+    await page.sees('There is no backup');
+    assert.equal(await page.evaluate(() => document.cookie), '');
+    await (await open(link)).sees('This link was used before');
+    await page.sees('You are not signed in');
+    await page.goto(server.operate('console'));
+    await page.presses('Sign out of the console');
+    await page.sees(/You are (not signed in|signed out)/);
+  },
+);

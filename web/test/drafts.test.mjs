@@ -4,7 +4,8 @@ import assert from 'node:assert/strict';
 import { story } from './story.mjs';
 import { until } from './world.mjs';
 
-const draftOf = async (person, talk) => (await person.call('Dialogs.List')).dialogs.find((d) => d.conversation_id === talk).settings?.draft?.text;
+const draftOf = async (person, talk) =>
+  (await person.call('Dialogs.List')).dialogs.find((d) => d.conversation_id === talk).settings?.draft?.text;
 
 story('a draft outlasts a reload', async (world) => {
   const { ann, talk } = await world.chat();
@@ -87,7 +88,9 @@ story('a waiting message can be discarded in any tab, and any tab sends the othe
   await ann.sees('kind words');
   await ann.leaves();
   ann.link.mend();
-  await until(['kind words'], async () => JSON.stringify(await bob.call('Messages.History', { conversation_id: talk })).match(/\w+ words/g));
+  await until(['kind words'], async () =>
+    JSON.stringify(await bob.call('Messages.History', { conversation_id: talk })).match(/\w+ words/g),
+  );
 });
 
 story('an edit that is refused is back in the field', async (world) => {

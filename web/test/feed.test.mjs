@@ -7,69 +7,91 @@ import { until } from './world.mjs';
 
 const tromso = { latitude: 69.649208, longitude: 18.955324 };
 
-story('somebody finds a tribe by a word and by its area, reads it in their feed, and chooses recommendations', async (world) => {
-  const ann = await world.person('Ann', { permissions: ['geolocation'], geolocation: tromso });
-  const [bob, ...others] = await Promise.all(['Bob', 'Cat', 'Dan', 'Eve', 'Fay'].map((name) => world.reader(name)));
-  const { page } = ann;
-  const founds = async (name, more) => (await bob.call('Tribes.Create', { request_id: name, name, visibility: 'PUBLIC', tags: ['skiff'], ...more })).conversation_id;
-  const near = await founds('Fjordside Scullers', { home: latLngToCell(69.7, 19, 6) });
-  await founds('Fjordless Scullers', { home: latLngToCell(-33.9, 18.4, 6) });
-  await founds('Fjord Smugglers', { visibility: 'HIDDEN', home: latLngToCell(69.7, 19, 6) });
-  const older = await bob.says(near, 'The boathouse has a new roof');
-  for (const p of others) {
-    await p.call('Groups.Join', { conversation_id: near });
-    await p.call('Posts.View', { conversation_id: near, seqs: [older] });
-  }
-  // The directory follows a moment behind, and the page asks it once. Bob may be told that he asks too often.
-  await until(2, () => bob.call('Discovery.Find', { words: 'scullers' }).then(({ found }) => found?.length, String));
+story(
+  'somebody finds a tribe by a word and by its area, reads it in their feed, and chooses recommendations',
+  async (world) => {
+    const ann = await world.person('Ann', { permissions: ['geolocation'], geolocation: tromso });
+    const [bob, ...others] = await Promise.all(['Bob', 'Cat', 'Dan', 'Eve', 'Fay'].map((name) => world.reader(name)));
+    const { page } = ann;
+    const founds = async (name, more) =>
+      (await bob.call('Tribes.Create', { request_id: name, name, visibility: 'PUBLIC', tags: ['skiff'], ...more }))
+        .conversation_id;
+    const near = await founds('Fjordside Scullers', { home: latLngToCell(69.7, 19, 6) });
+    await founds('Fjordless Scullers', { home: latLngToCell(-33.9, 18.4, 6) });
+    await founds('Fjord Smugglers', { visibility: 'HIDDEN', home: latLngToCell(69.7, 19, 6) });
+    const older = await bob.says(near, 'The boathouse has a new roof');
+    for (const p of others) {
+      await p.call('Groups.Join', { conversation_id: near });
+      await p.call('Posts.View', { conversation_id: near, seqs: [older] });
+    }
+    // The directory follows a moment behind, and the page asks it once. Bob may be told that he asks too often.
+    await until(2, () => bob.call('Discovery.Find', { words: 'scullers' }).then(({ found }) => found?.length, String));
 
-  const sent = [];
-  page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => sent.push(String(payload))));
-  await page.reload();
-  const link = (name) => page.getByRole('link', { name, exact: true });
-  const button = (name) => page.getByRole('button', { name, exact: true });
-  const shows = (...names) => until(names, async () => (await page.locator('.found-one h2 > a').allTextContents()).sort());
-  await page.getByRole('link', { name: 'Tribes' }).first().click();
-  await link('Discover').click();
-  await page.getByRole('searchbox', { name: 'Words to look for' }).fill('fjord');
-  await shows('Fjordless Scullers', 'Fjordside Scullers');
-  await page.getByRole('searchbox').fill('');
-  await button('Another place').click();
-  await page.getByRole('textbox', { name: 'A town, or latitude and longitude' }).fill('tromso');
-  await page.getByRole('button', { name: /^Tromsø/ }).click();
-  await button('Near Tromsø').waitFor();
-  await shows('Fjordside Scullers');
-  assert.deepEqual(sent.filter((frame) => /troms/i.test(frame)), [], 'the town has left the page');
-  await button('Near Tromsø').click();
-  await button('Near me').click();
-  await page.getByText('The server is told only a district').waitFor();
-  await shows('Fjordside Scullers');
-  assert.ok(sent.some((frame) => frame.includes(latLngToCell(tromso.latitude, tromso.longitude, 5))), 'the district was not sent');
-  assert.deepEqual(sent.filter((frame) => /69\.6|18\.9/.test(frame)), [], 'the point has left the page');
-  await link('Fjordside Scullers').click();
-  await page.getByRole('button', { name: /^Join/ }).first().click();
-  const post = (text) => page.getByRole('article', { name: /^Post by/ }).filter({ hasText: text });
-  await post('new roof').waitFor();
+    const sent = [];
+    page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => sent.push(String(payload))));
+    await page.reload();
+    const link = (name) => page.getByRole('link', { name, exact: true });
+    const button = (name) => page.getByRole('button', { name, exact: true });
+    const shows = (...names) =>
+      until(names, async () => (await page.locator('.found-one h2 > a').allTextContents()).sort());
+    await page.getByRole('link', { name: 'Tribes' }).first().click();
+    await link('Discover').click();
+    await page.getByRole('searchbox', { name: 'Words to look for' }).fill('fjord');
+    await shows('Fjordless Scullers', 'Fjordside Scullers');
+    await page.getByRole('searchbox').fill('');
+    await button('Another place').click();
+    await page.getByRole('textbox', { name: 'A town, or latitude and longitude' }).fill('tromso');
+    await page.getByRole('button', { name: /^Tromsø/ }).click();
+    await button('Near Tromsø').waitFor();
+    await shows('Fjordside Scullers');
+    assert.deepEqual(
+      sent.filter((frame) => /troms/i.test(frame)),
+      [],
+      'the town has left the page',
+    );
+    await button('Near Tromsø').click();
+    await button('Near me').click();
+    await page.getByText('The server is told only a district').waitFor();
+    await shows('Fjordside Scullers');
+    assert.ok(
+      sent.some((frame) => frame.includes(latLngToCell(tromso.latitude, tromso.longitude, 5))),
+      'the district was not sent',
+    );
+    assert.deepEqual(
+      sent.filter((frame) => /69\.6|18\.9/.test(frame)),
+      [],
+      'the point has left the page',
+    );
+    await link('Fjordside Scullers').click();
+    await page.getByRole('button', { name: /^Join/ }).first().click();
+    const post = (text) => page.getByRole('article', { name: /^Post by/ }).filter({ hasText: text });
+    await post('new roof').waitFor();
 
-  await page.evaluate(() => { location.hash = '#/t'; });
-  await page.getByText('That is all.').waitFor();
-  await until(5, async () => (await bob.call('Posts.Get', { conversation_id: near, seq: older })).post.views);
-  await bob.says(near, 'Regatta on Sunday');
-  await until(1, async () => (await ann.dialog(near)).state.unread && 1);
-  await button('New posts').click();
-  await until(undefined, async () => (await ann.dialog(near)).state.unread); // A look at the feed clears the badge.
-  await post('new roof').getByText('5 views').waitFor();
-  await post('Regatta').getByRole('link', { name: '0 comments' }).click();
-  await page.getByRole('textbox', { name: 'Write a comment' }).waitFor();
-  await page.locator('.one-post > .bar > a').click();
-  await page.getByText('That is all.').waitFor();
+    await page.evaluate(() => {
+      location.hash = '#/t';
+    });
+    await page.getByText('That is all.').waitFor();
+    await until(5, async () => (await bob.call('Posts.Get', { conversation_id: near, seq: older })).post.views);
+    await bob.says(near, 'Regatta on Sunday');
+    await until(1, async () => (await ann.dialog(near)).state.unread && 1);
+    await button('New posts').click();
+    await until(undefined, async () => (await ann.dialog(near)).state.unread); // A look at the feed clears the badge.
+    await post('new roof').getByText('5 views').waitFor();
+    await post('Regatta').getByRole('link', { name: '0 comments' }).click();
+    await page.getByRole('textbox', { name: 'Write a comment' }).waitFor();
+    await page.locator('.one-post > .bar > a').click();
+    await page.getByText('That is all.').waitFor();
 
-  await link('For you').click();
-  await button('Turn on recommendations').click();
-  await page.getByRole('group', { name: 'Shares the tag “skiff” with Fjordside Scullers' }).getByText('Fjordless Scullers').waitFor();
-  await button('Not interested').click();
-  await page.getByRole('heading', { name: 'Nothing to recommend yet' }).waitFor();
-  await button('Turn off').click();
-  await button('Turn on recommendations').click();
-  await shows('Fjordless Scullers');
-});
+    await link('For you').click();
+    await button('Turn on recommendations').click();
+    await page
+      .getByRole('group', { name: 'Shares the tag “skiff” with Fjordside Scullers' })
+      .getByText('Fjordless Scullers')
+      .waitFor();
+    await button('Not interested').click();
+    await page.getByRole('heading', { name: 'Nothing to recommend yet' }).waitFor();
+    await button('Turn off').click();
+    await button('Turn on recommendations').click();
+    await shows('Fjordless Scullers');
+  },
+);

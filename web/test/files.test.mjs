@@ -22,12 +22,16 @@ async function attaches(person, ...files) {
 }
 
 /** hands gives a file to the page by the events of the clipboard or of the mouse. */
-const hands = (person, type, { name, mimeType, buffer }) => person.field.evaluate((field, [type, name, mimeType, bytes]) => {
-  const data = new DataTransfer();
-  data.items.add(new File([Uint8Array.from(atob(bytes), (c) => c.charCodeAt(0))], name, { type: mimeType }));
-  const how = { bubbles: true, cancelable: true, clipboardData: data, dataTransfer: data };
-  field.dispatchEvent(type === 'paste' ? new ClipboardEvent(type, how) : new DragEvent(type, how));
-}, [type, name, mimeType, buffer.toString('base64')]);
+const hands = (person, type, { name, mimeType, buffer }) =>
+  person.field.evaluate(
+    (field, [type, name, mimeType, bytes]) => {
+      const data = new DataTransfer();
+      data.items.add(new File([Uint8Array.from(atob(bytes), (c) => c.charCodeAt(0))], name, { type: mimeType }));
+      const how = { bubbles: true, cancelable: true, clipboardData: data, dataTransfer: data };
+      field.dispatchEvent(type === 'paste' ? new ClipboardEvent(type, how) : new DragEvent(type, how));
+    },
+    [type, name, mimeType, buffer.toString('base64')],
+  );
 
 async function sends(person, caption) {
   if (caption) await sheet(person).getByRole('textbox', { name: 'Caption' }).fill(caption);
@@ -38,10 +42,11 @@ async function sends(person, caption) {
 /** widths are those of the fetched pictures in a part of the page. */
 const widths = (part) => part.locator('img[src^="blob:"]').evaluateAll((all) => all.map((image) => image.naturalWidth));
 
-const history = async (person, conversation_id) => (await person.call('Messages.History', { conversation_id })).events?.filter((e) => e.body.content) ?? [];
+const history = async (person, conversation_id) =>
+  (await person.call('Messages.History', { conversation_id })).events?.filter((e) => e.body.content) ?? [];
 
 async function hasNoBarrier({ page }) {
-  if (!await page.evaluate(() => Boolean(globalThis.axe))) await page.evaluate(await readFile(axe, 'utf8'));
+  if (!(await page.evaluate(() => Boolean(globalThis.axe)))) await page.evaluate(await readFile(axe, 'utf8'));
   assert.deepEqual(await page.evaluate(barriers), []);
 }
 
@@ -51,71 +56,108 @@ async function saved(person, click) {
 }
 
 /** blobsKept counts the messages whose files are in the browser's database. */
-const blobsKept = (person) => person.page.evaluate((name) => new Promise((resolve) => {
-  indexedDB.open(name).onsuccess = ({ target: { result: db } }) => {
-    db.transaction('rows').objectStore('rows').count(IDBKeyRange.bound('blobs:', 'blobs;')).onsuccess = (e) => { db.close(); resolve(e.target.result); };
-  };
-}), `kith/demo/${person.id}`);
+const blobsKept = (person) =>
+  person.page.evaluate(
+    (name) =>
+      new Promise((resolve) => {
+        indexedDB.open(name).onsuccess = ({ target: { result: db } }) => {
+          db.transaction('rows').objectStore('rows').count(IDBKeyRange.bound('blobs:', 'blobs;')).onsuccess = (e) => {
+            db.close();
+            resolve(e.target.result);
+          };
+        };
+      }),
+    `kith/demo/${person.id}`,
+  );
 
-story('files: pictures that are chosen, pasted and dropped arrive, and are looked at one after the other', async (world) => {
-  const [ann, bob] = [await world.person('Ann', { reducedMotion: 'reduce' }), await world.person('Bob', { reducedMotion: 'reduce', colorScheme: 'dark' })];
-  const talk = await world.direct(ann, bob);
-  const [dawn, cove, dusk] = [await picture('dawn'), await picture('cove', 600, 900), await picture('dusk', 800, 500)];
-  const seq = await bob.says(talk, 'How was it?');
-  await ann.opens('Bob');
-  await ann.chooses('Reply', 'How was it?');
-  await ann.begins('Like a mirror');
-  await attaches(ann, dawn);
-  await sends(ann);
-  await bob.row('Photo · Like a mirror').waitFor();
-  assert.equal((await history(bob, talk))[1].body.reply_to, seq);
-  await until(['', true], () => ann.field.evaluate((field) => [field.value, field === document.activeElement]));
+story(
+  'files: pictures that are chosen, pasted and dropped arrive, and are looked at one after the other',
+  async (world) => {
+    const [ann, bob] = [
+      await world.person('Ann', { reducedMotion: 'reduce' }),
+      await world.person('Bob', { reducedMotion: 'reduce', colorScheme: 'dark' }),
+    ];
+    const talk = await world.direct(ann, bob);
+    const [dawn, cove, dusk] = [
+      await picture('dawn'),
+      await picture('cove', 600, 900),
+      await picture('dusk', 800, 500),
+    ];
+    const seq = await bob.says(talk, 'How was it?');
+    await ann.opens('Bob');
+    await ann.chooses('Reply', 'How was it?');
+    await ann.begins('Like a mirror');
+    await attaches(ann, dawn);
+    await sends(ann);
+    await bob.row('Photo · Like a mirror').waitFor();
+    assert.equal((await history(bob, talk))[1].body.reply_to, seq);
+    await until(['', true], () => ann.field.evaluate((field) => [field.value, field === document.activeElement]));
 
-  await hands(ann, 'paste', cove);
-  await button(sheet(ann), 'Remove cove.jpg').waitFor();
-  await hands(ann, 'drop', dawn);
-  await button(sheet(ann), 'Remove dawn.jpg').click();
-  await hands(ann, 'dragenter', dusk);
-  await ann.page.getByText('Drop files here').waitFor();
-  await hands(ann, 'drop', dusk);
-  await ann.page.getByRole('dialog', { name: 'Send 2 photos' }).waitFor();
-  await hasNoBarrier(ann);
-  await sends(ann, 'Later');
-  await bob.row('Album · Later').waitFor();
+    await hands(ann, 'paste', cove);
+    await button(sheet(ann), 'Remove cove.jpg').waitFor();
+    await hands(ann, 'drop', dawn);
+    await button(sheet(ann), 'Remove dawn.jpg').click();
+    await hands(ann, 'dragenter', dusk);
+    await ann.page.getByText('Drop files here').waitFor();
+    await hands(ann, 'drop', dusk);
+    await ann.page.getByRole('dialog', { name: 'Send 2 photos' }).waitFor();
+    await hasNoBarrier(ann);
+    await sends(ann, 'Later');
+    await bob.row('Album · Later').waitFor();
 
-  let answer;
-  const held = new Promise((resolve) => { answer = resolve; });
-  await bob.context.route('**/v1/files/**', async (route) => { await held; await route.continue(); });
-  await bob.opens('Ann');
-  const place = () => bob.log.getByText('How was it?').first().boundingBox();
-  const before = await place();
-  await until(3, () => bob.log.locator('img[src^="data:"]').count());
-  answer();
-  await until([1280, 213, 320], () => widths(bob.log));
-  assert.deepEqual(await place(), before, 'text moved while pictures were loaded');
-  await ann.edits('Later', 'In the evening');
-  await bob.sees('In the evening');
-  await hasNoBarrier(bob);
+    let answer;
+    const held = new Promise((resolve) => {
+      answer = resolve;
+    });
+    await bob.context.route('**/v1/files/**', async (route) => {
+      await held;
+      await route.continue();
+    });
+    await bob.opens('Ann');
+    const place = () => bob.log.getByText('How was it?').first().boundingBox();
+    const before = await place();
+    await until(3, () => bob.log.locator('img[src^="data:"]').count());
+    answer();
+    await until([1280, 213, 320], () => widths(bob.log));
+    assert.deepEqual(await place(), before, 'text moved while pictures were loaded');
+    await ann.edits('Later', 'In the evening');
+    await bob.sees('In the evening');
+    await hasNoBarrier(bob);
 
-  await button(bob.log, 'Photo').first().click();
-  await sheet(bob).getByText('Like a mirror').waitFor();
-  await button(sheet(bob), 'Next').waitFor();
-  await bob.page.keyboard.press('ArrowRight');
-  await sheet(bob).getByText('In the evening').waitFor();
-  await until([600], () => widths(sheet(bob)));
-  await hasNoBarrier(bob);
-  const address = await sheet(bob).locator('img').last().getAttribute('src');
-  await ann.revokes('In the evening');
-  await sheet(bob).waitFor({ state: 'detached' });
-  assert.equal(await bob.page.evaluate((src) => Object.assign(new Image(), { src: `${src}#again` }).decode().then(() => 'kept', () => 'gone'), address), 'gone');
-  bob.errors = bob.errors.filter((e) => !e.includes('ERR_FILE_NOT_FOUND')); // That was the last line.
+    await button(bob.log, 'Photo').first().click();
+    await sheet(bob).getByText('Like a mirror').waitFor();
+    await button(sheet(bob), 'Next').waitFor();
+    await bob.page.keyboard.press('ArrowRight');
+    await sheet(bob).getByText('In the evening').waitFor();
+    await until([600], () => widths(sheet(bob)));
+    await hasNoBarrier(bob);
+    const address = await sheet(bob).locator('img').last().getAttribute('src');
+    await ann.revokes('In the evening');
+    await sheet(bob).waitFor({ state: 'detached' });
+    assert.equal(
+      await bob.page.evaluate(
+        (src) =>
+          Object.assign(new Image(), { src: `${src}#again` })
+            .decode()
+            .then(
+              () => 'kept',
+              () => 'gone',
+            ),
+        address,
+      ),
+      'gone',
+    );
+    bob.errors = bob.errors.filter((e) => !e.includes('ERR_FILE_NOT_FOUND')); // That was the last line.
 
-  await bob.page.evaluate((to) => { location.hash = to; }, `#/c/${talk}/details`);
-  await bob.page.getByRole('link', { name: 'Files' }).click();
-  await until(1, () => button(bob.page.getByRole('region', { name: 'Files' }), 'Photo').count());
-  await hasNoBarrier(bob);
-  assert.equal(await blobsKept(ann), 0);
-});
+    await bob.page.evaluate((to) => {
+      location.hash = to;
+    }, `#/c/${talk}/details`);
+    await bob.page.getByRole('link', { name: 'Files' }).click();
+    await until(1, () => button(bob.page.getByRole('region', { name: 'Files' }), 'Photo').count());
+    await hasNoBarrier(bob);
+    assert.equal(await blobsKept(ann), 0);
+  },
+);
 
 story('files: what is no picture goes as a document, byte for byte, and its owner can delete it', async (world) => {
   const { ann, bob, talk } = await world.chat();
@@ -124,7 +166,10 @@ story('files: what is no picture goes as a document, byte for byte, and its owne
   await attaches(ann, heic);
   await sheet(ann).getByText('It goes as a document').waitFor();
   await sends(ann);
-  assert.deepEqual(await saved(ann, () => button(ann.log, /^Download: IMG_1.heic/).click()), { name: heic.name, buffer: heic.buffer });
+  assert.deepEqual(await saved(ann, () => button(ann.log, /^Download: IMG_1.heic/).click()), {
+    name: heic.name,
+    buffer: heic.buffer,
+  });
 
   const whole = await picture('dawn');
   const half = { ...whole, buffer: whole.buffer.subarray(0, whole.buffer.length / 2) }; // Browsers show what there is.
@@ -133,10 +178,15 @@ story('files: what is no picture goes as a document, byte for byte, and its owne
   await ann.log.getByText('this is not a whole picture').waitFor();
   await button(ann.log, 'Not sent. Try again').click();
   await ann.page.getByRole('menuitem', { name: 'Send as a document' }).click();
-  await ann.page.locator('dialog', { hasText: 'the place where it was taken' }).getByRole('button', { name: 'Send', exact: true }).click();
+  await ann.page
+    .locator('dialog', { hasText: 'the place where it was taken' })
+    .getByRole('button', { name: 'Send', exact: true })
+    .click();
   await until(['IMG_1.heic', 'dawn.jpg'], async () => (await history(bob, talk)).map((e) => e.body.content.file.name));
 
-  await ann.page.evaluate(() => { location.hash = '#/settings/storage'; });
+  await ann.page.evaluate(() => {
+    location.hash = '#/settings/storage';
+  });
   await button(ann.page, 'Delete dawn.jpg').waitFor();
   await ann.page.getByText('KiB of 10 GiB used').waitFor();
   await hasNoBarrier(ann);
@@ -151,14 +201,20 @@ story('files: what is no picture goes as a document, byte for byte, and its owne
 story('files: a voice message is recorded and played, one at a time', async (world) => {
   const [ann, bob] = [await world.person('Ann', { permissions: ['microphone'] }), await world.person('Bob')];
   const talk = await world.direct(ann, bob);
-  await ann.call('Messages.Send', { conversation_id: talk, content: { voice: { media: await upload(ann, sound(60)), duration_ms: 60_000 } } });
+  await ann.call('Messages.Send', {
+    conversation_id: talk,
+    content: { voice: { media: await upload(ann, sound(60)), duration_ms: 60_000 } },
+  });
   await ann.opens('Bob');
   await bob.opens('Ann');
   await button(ann.page, 'Record your voice').click();
   await ann.page.getByRole('timer').waitFor();
   await ann.page.keyboard.press('Escape');
   await button(ann.page, 'Record your voice').click();
-  await ann.page.getByRole('timer').getByText(/0:(0[2-9]|[1-5])/).waitFor();
+  await ann.page
+    .getByRole('timer')
+    .getByText(/0:(0[2-9]|[1-5])/)
+    .waitFor();
   await hasNoBarrier(ann);
   await ann.page.keyboard.press('Enter');
   await until(2, async () => (await history(bob, talk)).length);
@@ -170,107 +226,154 @@ story('files: a voice message is recorded and played, one at a time', async (wor
   const position = async (voice) => Number(await voice.getByRole('slider').inputValue());
   await long.getByRole('slider').fill('30000');
   await button(long, 'Play').click();
-  await until(true, async () => await position(long) > 30_100);
+  await until(true, async () => (await position(long)) > 30_100);
   await button(long, 'Speed: 1×').click();
   await button(long, 'Speed: 1.5×').waitFor();
   await button(recorded, 'Play').click();
-  await until(true, async () => await position(recorded) > 0);
+  await until(true, async () => (await position(recorded)) > 0);
   await button(long, 'Play').waitFor();
-  assert.ok(await position(long) < 60_000 && await position(long) > 30_000, 'it was paused, and has not ended');
+  assert.ok((await position(long)) < 60_000 && (await position(long)) > 30_000, 'it was paused, and has not ended');
 
   await button(ann.page, 'Record your voice').click();
-  await ann.page.getByRole('timer').getByText(/0:(0[1-9]|[1-5])/).waitFor();
+  await ann.page
+    .getByRole('timer')
+    .getByText(/0:(0[1-9]|[1-5])/)
+    .waitFor();
   await ann.page.goBack();
   await button(sheet(ann), 'Send').click();
   await until(3, async () => (await history(bob, talk)).length);
 });
 
-story('files: a film arrives once and whole over a connection that breaks, with a reload and a second tab', async (world) => {
-  const [ann, bob] = [await world.person('Ann'), await world.person('Bob')];
-  const talk = await world.direct(ann, bob);
-  const sample = await film(40e6);
-  await ann.opens('Bob');
-  await bob.opens('Ann');
-  await ann.canWorkAlone();
-  const path = join(shared.server.dir, sample.name); // Playwright is slow with so many bytes.
-  await writeFile(path, sample.buffer);
-  await attaches(ann, path);
-  await ann.page.getByText('may tell where it was taken').waitFor();
-  const breaks = async () => { ann.link.cutAfter(9e6); ann.link.mend(); await until('cut', () => ann.link.state); };
-  await Promise.all([breaks(), sends(ann, 'The whole morning')]);
-  await ann.log.getByRole('progressbar').waitFor();
-  await breaks();
+story(
+  'files: a film arrives once and whole over a connection that breaks, with a reload and a second tab',
+  async (world) => {
+    const [ann, bob] = [await world.person('Ann'), await world.person('Bob')];
+    const talk = await world.direct(ann, bob);
+    const sample = await film(40e6);
+    await ann.opens('Bob');
+    await bob.opens('Ann');
+    await ann.canWorkAlone();
+    const path = join(shared.server.dir, sample.name); // Playwright is slow with so many bytes.
+    await writeFile(path, sample.buffer);
+    await attaches(ann, path);
+    await ann.page.getByText('may tell where it was taken').waitFor();
+    const breaks = async () => {
+      ann.link.cutAfter(9e6);
+      ann.link.mend();
+      await until('cut', () => ann.link.state);
+    };
+    await Promise.all([breaks(), sends(ann, 'The whole morning')]);
+    await ann.log.getByRole('progressbar').waitFor();
+    await breaks();
 
-  await ann.context.route('**/v1/uploads/*', (route) => route.fulfill({ status: 507 }));
-  ann.refusals = [409, 423, 507];
-  ann.link.mend();
-  await ann.writes('It is on its way');
-  await bob.sees('It is on its way');
-  await ann.page.reload();
-  await ann.sees('The whole morning');
-  const first = ann.page;
-  await ann.comes();
-  await ann.opens('Bob');
-  await Promise.all([breaks(), ann.context.unrouteAll()]);
-  ann.link.mend();
-  await bob.sees('The whole morning');
-  for (const page of [first, ann.page]) await until([0, 1], async () => [await page.getByRole('progressbar').count(), await page.getByRole('log').getByText('The whole morning').count()]);
+    await ann.context.route('**/v1/uploads/*', (route) => route.fulfill({ status: 507 }));
+    ann.refusals = [409, 423, 507];
+    ann.link.mend();
+    await ann.writes('It is on its way');
+    await bob.sees('It is on its way');
+    await ann.page.reload();
+    await ann.sees('The whole morning');
+    const first = ann.page;
+    await ann.comes();
+    await ann.opens('Bob');
+    await Promise.all([breaks(), ann.context.unrouteAll()]);
+    ann.link.mend();
+    await bob.sees('The whole morning');
+    for (const page of [first, ann.page])
+      await until([0, 1], async () => [
+        await page.getByRole('progressbar').count(),
+        await page.getByRole('log').getByText('The whole morning').count(),
+      ]);
 
-  const [, { body: { content: { video } } }, ...more] = await history(bob, talk);
-  assert.deepEqual([more, video.width, video.poster.width, video.duration_ms > 0], [[], 640, 640, true]);
-  assert.equal((await ann.call('Files.List')).files.length, 2, 'the film and its poster are each uploaded once');
-  assert.ok(ann.link.sent < 1.6 * sample.buffer.length, `${ann.link.sent} bytes were sent: it began anew`);
-  await until(0, () => blobsKept(ann));
+    const [
+      ,
+      {
+        body: {
+          content: { video },
+        },
+      },
+      ...more
+    ] = await history(bob, talk);
+    assert.deepEqual([more, video.width, video.poster.width, video.duration_ms > 0], [[], 640, 640, true]);
+    assert.equal((await ann.call('Files.List')).files.length, 2, 'the film and its poster are each uploaded once');
+    assert.ok(ann.link.sent < 1.6 * sample.buffer.length, `${ann.link.sent} bytes were sent: it began anew`);
+    await until(0, () => blobsKept(ann));
 
-  bob.refusals = [401];
-  await bob.context.route('**/v1/files/*link=*', (route) => route.fulfill({ status: 401 }), { times: 1 });
-  await button(bob.log, /^Video/).click();
-  await until(true, () => sheet(bob).locator('video').evaluate((v) => v.currentTime > 0));
-  assert.ok(sample.buffer.equals((await saved(bob, () => button(sheet(bob), 'Download').click())).buffer));
-});
+    bob.refusals = [401];
+    await bob.context.route('**/v1/files/*link=*', (route) => route.fulfill({ status: 401 }), { times: 1 });
+    await button(bob.log, /^Video/).click();
+    await until(true, () =>
+      sheet(bob)
+        .locator('video')
+        .evaluate((v) => v.currentTime > 0),
+    );
+    assert.ok(sample.buffer.equals((await saved(bob, () => button(sheet(bob), 'Download').click())).buffer));
+  },
+);
 
-story('files: an upload that is cancelled leaves nothing behind, and signing out takes waiting files off the device', async (world) => {
-  const { ann, bob, talk } = await world.chat();
-  await ann.context.route('**/v1/uploads/*', () => {});
-  const sample = await picture('dawn', 300, 200);
-  await attaches(ann, sample);
-  await sends(ann);
-  await until([1, 1], async () => [await blobsKept(ann), (await ann.call('Files.List')).files?.length]);
-  await button(ann.log, 'Cancel the upload').click();
-  await until([0, undefined], async () => [await blobsKept(ann), (await ann.call('Files.List')).files]);
-  assert.equal(await button(ann.log, 'Photo').count(), 0);
-  assert.deepEqual(await history(bob, talk), []);
+story(
+  'files: an upload that is cancelled leaves nothing behind, and signing out takes waiting files off the device',
+  async (world) => {
+    const { ann, bob, talk } = await world.chat();
+    await ann.context.route('**/v1/uploads/*', () => {});
+    const sample = await picture('dawn', 300, 200);
+    await attaches(ann, sample);
+    await sends(ann);
+    await until([1, 1], async () => [await blobsKept(ann), (await ann.call('Files.List')).files?.length]);
+    await button(ann.log, 'Cancel the upload').click();
+    await until([0, undefined], async () => [await blobsKept(ann), (await ann.call('Files.List')).files]);
+    assert.equal(await button(ann.log, 'Photo').count(), 0);
+    assert.deepEqual(await history(bob, talk), []);
 
-  await attaches(ann, sample);
-  await sends(ann);
-  await until(1, () => blobsKept(ann));
-  await ann.page.getByRole('link', { name: 'Settings' }).click();
-  await button(ann.page, 'Sign out').click();
-  await Promise.all([ann.page.waitForEvent('load'), button(sheet(ann), 'Sign out').click()]);
-  assert.deepEqual(await ann.page.evaluate(() => indexedDB.databases()), []);
-});
+    await attaches(ann, sample);
+    await sends(ann);
+    await until(1, () => blobsKept(ann));
+    await ann.page.getByRole('link', { name: 'Settings' }).click();
+    await button(ann.page, 'Sign out').click();
+    await Promise.all([ann.page.waitForEvent('load'), button(sheet(ann), 'Sign out').click()]);
+    assert.deepEqual(await ann.page.evaluate(() => indexedDB.databases()), []);
+  },
+);
 
-story('files: a picture that is being checked appears by itself, one that could not be loaded can be tried again, and a deleted one goes', async (world) => {
-  const { ann, bob, talk } = await world.chat();
-  ann.refusals = [409, 410, 503];
-  let answer = { status: 409, json: { code: 'conflict' } };
-  await ann.context.route('**/v1/files/**', (route) => (answer ? route.fulfill(answer) : route.continue()));
-  await bob.call('Messages.Send', { conversation_id: talk, content: { image: { media: await upload(bob, await picture('dawn', 300, 200)) } } });
-  await ann.sees('Being checked…');
-  answer = { status: 503, json: { code: 'overloaded' } };
-  await button(ann.log, /Not loaded/).click();
-  answer = undefined;
-  await until([300], () => widths(ann.log));
+story(
+  'files: a picture that is being checked appears by itself, one that could not be loaded can be tried again, and a deleted one goes',
+  async (world) => {
+    const { ann, bob, talk } = await world.chat();
+    ann.refusals = [409, 410, 503];
+    let answer = { status: 409, json: { code: 'conflict' } };
+    await ann.context.route('**/v1/files/**', (route) => (answer ? route.fulfill(answer) : route.continue()));
+    await bob.call('Messages.Send', {
+      conversation_id: talk,
+      content: { image: { media: await upload(bob, await picture('dawn', 300, 200)) } },
+    });
+    await ann.sees('Being checked…');
+    answer = { status: 503, json: { code: 'overloaded' } };
+    await button(ann.log, /Not loaded/).click();
+    answer = undefined;
+    await until([300], () => widths(ann.log));
 
-  const [{ body: { content: { image } } }] = await history(bob, talk);
-  await bob.call('Messages.Send', { conversation_id: talk, content: { album: { items: [{ image }, { image: { media: { ref: 'elsewhere' } } }] } } });
-  await button(ann.log, 'Photo: This cannot be shown here').waitFor();
-  await until([300, 300], () => widths(ann.log));
-  await bob.call('Files.Delete', { request_id: 'gone', ref: image.media.ref });
-  await ann.page.goBack();
-  await ann.opens('Bob');
-  await until([2, []], async () => [await button(ann.log, 'Photo: This file was deleted').count(), await widths(ann.log)]);
-});
+    const [
+      {
+        body: {
+          content: { image },
+        },
+      },
+    ] = await history(bob, talk);
+    await bob.call('Messages.Send', {
+      conversation_id: talk,
+      content: { album: { items: [{ image }, { image: { media: { ref: 'elsewhere' } } }] } },
+    });
+    await button(ann.log, 'Photo: This cannot be shown here').waitFor();
+    await until([300, 300], () => widths(ann.log));
+    await bob.call('Files.Delete', { request_id: 'gone', ref: image.media.ref });
+    await ann.page.goBack();
+    await ann.opens('Bob');
+    await until([2, []], async () => [
+      await button(ann.log, 'Photo: This file was deleted').count(),
+      await widths(ann.log),
+    ]);
+  },
+);
 
 story('files: who is removed from a group cannot fetch them', async (world) => {
   const [ann, bob] = [await world.reader('Ann'), await world.person('Bob')];
@@ -324,101 +427,141 @@ story('files: a picture that opens once does so once, and its sender does not le
   assert.deepEqual(await widths(ann.log), []);
 });
 
-story('files: a photo becomes the picture of a profile, which is not loaded for somebody who has not accepted a request', async (world) => {
-  const [ann, bob] = [await world.person('Ann'), await world.person('Bob')];
-  await ann.says(await world.direct(ann, bob), 'hello');
-  await ann.page.evaluate(() => { location.hash = '#/settings/profile'; });
-  await button(ann.page, /picture/).click();
-  await chooses(ann, await picture('dawn'), () => button(sheet(ann), 'Upload a photo').click());
-  await sheet(ann).getByRole('slider').fill('2');
-  await hasNoBarrier(ann);
-  await button(sheet(ann), 'Save').click();
-  await until(1, async () => (await widths(ann.page.getByRole('navigation', { name: 'Kith' }))).length);
-  await bob.opens('Ann');
-  await until([320], () => widths(bob.row('Ann')));
+story(
+  'files: a photo becomes the picture of a profile, which is not loaded for somebody who has not accepted a request',
+  async (world) => {
+    const [ann, bob] = [await world.person('Ann'), await world.person('Bob')];
+    await ann.says(await world.direct(ann, bob), 'hello');
+    await ann.page.evaluate(() => {
+      location.hash = '#/settings/profile';
+    });
+    await button(ann.page, /picture/).click();
+    await chooses(ann, await picture('dawn'), () => button(sheet(ann), 'Upload a photo').click());
+    await sheet(ann).getByRole('slider').fill('2');
+    await hasNoBarrier(ann);
+    await button(sheet(ann), 'Save').click();
+    await until(1, async () => (await widths(ann.page.getByRole('navigation', { name: 'Kith' }))).length);
+    await bob.opens('Ann');
+    await until([320], () => widths(bob.row('Ann')));
 
-  const eve = await world.reader('Eve');
-  const media = await upload(eve, await picture('dusk', 300, 200));
-  await eve.call('Profiles.Change', { request_id: 'photo', avatar: media.ref });
-  const loaded = [];
-  bob.context.on('request', (r) => { if (r.url().includes(media.ref)) loaded.push(r.url()); });
-  const { conversation_id } = await eve.call('Directs.Open', { user_id: bob.id });
-  await eve.call('Messages.Send', { conversation_id, content: { image: { media } } });
-  await button(bob.chats, 'Requests 1').click();
-  await bob.row('Eve').waitFor();
-  await bob.page.evaluate((to) => { location.hash = to; }, `#/c/${conversation_id}/files`);
-  await bob.page.getByRole('region', { name: /Eve|Files/ }).waitFor();
-  await bob.page.waitForTimeout(500); // Nothing tells that something is not going to be loaded.
-  assert.deepEqual(loaded, []);
-  await bob.opens('Eve');
-  await bob.writes('hello');
-  await until(1, async () => (await widths(bob.row('Eve'))).length);
-});
+    const eve = await world.reader('Eve');
+    const media = await upload(eve, await picture('dusk', 300, 200));
+    await eve.call('Profiles.Change', { request_id: 'photo', avatar: media.ref });
+    const loaded = [];
+    bob.context.on('request', (r) => {
+      if (r.url().includes(media.ref)) loaded.push(r.url());
+    });
+    const { conversation_id } = await eve.call('Directs.Open', { user_id: bob.id });
+    await eve.call('Messages.Send', { conversation_id, content: { image: { media } } });
+    await button(bob.chats, 'Requests 1').click();
+    await bob.row('Eve').waitFor();
+    await bob.page.evaluate((to) => {
+      location.hash = to;
+    }, `#/c/${conversation_id}/files`);
+    await bob.page.getByRole('region', { name: /Eve|Files/ }).waitFor();
+    await bob.page.waitForTimeout(500); // Nothing tells that something is not going to be loaded.
+    assert.deepEqual(loaded, []);
+    await bob.opens('Eve');
+    await bob.writes('hello');
+    await until(1, async () => (await widths(bob.row('Eve'))).length);
+  },
+);
 
-story('files: the photo of a stranger is not loaded when they are blocked, or take their request back', async (world) => {
-  const [bob, eve, zed, ann] = [await world.person('Bob'), await world.reader('Eve'), await world.reader('Zed'), await world.reader('Ann')];
-  const photos = new Map();
-  for (const who of [eve, zed, ann]) {
-    const { ref } = await upload(who, await picture('dusk', 300, 200));
-    await who.call('Profiles.Change', { request_id: 'photo', avatar: ref });
-    photos.set(ref, who.name);
-  }
-  const loaded = new Set();
-  bob.context.on('request', (r) => { for (const [ref, name] of photos) if (r.url().includes(ref)) loaded.add(name); });
-  const goes = (to) => bob.page.evaluate((to) => { location.hash = to; }, to);
+story(
+  'files: the photo of a stranger is not loaded when they are blocked, or take their request back',
+  async (world) => {
+    const [bob, eve, zed, ann] = [
+      await world.person('Bob'),
+      await world.reader('Eve'),
+      await world.reader('Zed'),
+      await world.reader('Ann'),
+    ];
+    const photos = new Map();
+    for (const who of [eve, zed, ann]) {
+      const { ref } = await upload(who, await picture('dusk', 300, 200));
+      await who.call('Profiles.Change', { request_id: 'photo', avatar: ref });
+      photos.set(ref, who.name);
+    }
+    const loaded = new Set();
+    bob.context.on('request', (r) => {
+      for (const [ref, name] of photos) if (r.url().includes(ref)) loaded.add(name);
+    });
+    const goes = (to) =>
+      bob.page.evaluate((to) => {
+        location.hash = to;
+      }, to);
 
-  await zed.call('Friends.Ask', { request_id: 'ask', user_id: bob.id });
-  await goes('#/people');
-  await button(bob.page, 'Requests 1').click();
-  await bob.page.getByRole('region', { name: 'People' }).getByRole('link', { name: 'Zed' }).click();
-  await button(bob.page, 'Block').waitFor();
-  await button(bob.page, /^Accept/).first().waitFor();
-  await zed.call('Friends.Withdraw', { request_id: 'back', user_id: bob.id });
-  await until(0, () => button(bob.page, /^Accept/).count());
-  await goes('#/');
-  await bob.chats.waitFor();
-  await goes(`#/people/${zed.id}`); // His face is drawn anew, when his request is over.
-  await button(bob.page, 'Block').waitFor();
+    await zed.call('Friends.Ask', { request_id: 'ask', user_id: bob.id });
+    await goes('#/people');
+    await button(bob.page, 'Requests 1').click();
+    await bob.page.getByRole('region', { name: 'People' }).getByRole('link', { name: 'Zed' }).click();
+    await button(bob.page, 'Block').waitFor();
+    await button(bob.page, /^Accept/)
+      .first()
+      .waitFor();
+    await zed.call('Friends.Withdraw', { request_id: 'back', user_id: bob.id });
+    await until(0, () => button(bob.page, /^Accept/).count());
+    await goes('#/');
+    await bob.chats.waitFor();
+    await goes(`#/people/${zed.id}`); // His face is drawn anew, when his request is over.
+    await button(bob.page, 'Block').waitFor();
 
-  const { conversation_id } = await eve.call('Directs.Open', { user_id: bob.id });
-  await eve.says(conversation_id, 'hello');
-  await goes('#/');
-  await button(bob.chats, 'Requests 1').click();
-  await bob.opens('Eve');
-  await button(bob.page, 'Block').click();
-  await button(sheet(bob), 'Block').click();
-  await goes('#/settings/privacy');
-  await button(bob.page, /^Blocked people/).click();
-  await button(sheet(bob), /^Unblock/).getByText('Eve').waitFor({ state: 'attached' });
-  await bob.page.keyboard.press('Escape');
+    const { conversation_id } = await eve.call('Directs.Open', { user_id: bob.id });
+    await eve.says(conversation_id, 'hello');
+    await goes('#/');
+    await button(bob.chats, 'Requests 1').click();
+    await bob.opens('Eve');
+    await button(bob.page, 'Block').click();
+    await button(sheet(bob), 'Block').click();
+    await goes('#/settings/privacy');
+    await button(bob.page, /^Blocked people/).click();
+    await button(sheet(bob), /^Unblock/)
+      .getByText('Eve')
+      .waitFor({ state: 'attached' });
+    await bob.page.keyboard.press('Escape');
 
-  await goes(`#/people/${ann.id}`); // Hers is fetched later than the others would have been.
-  await until(true, () => loaded.has('Ann'));
-  assert.deepEqual([...loaded], ['Ann']);
-});
+    await goes(`#/people/${ann.id}`); // Hers is fetched later than the others would have been.
+    await until(true, () => loaded.has('Ann'));
+    assert.deepEqual([...loaded], ['Ann']);
+  },
+);
 
-story('files: the photo of somebody who asks to join is loaded when they are let in, and stays if they ask for more', async (world) => {
-  const [bob, zed] = [await world.person('Bob'), await world.reader('Zed')];
-  const { ref } = await upload(zed, await picture('dusk', 300, 200));
-  await zed.call('Profiles.Change', { request_id: 'photo', avatar: ref });
-  let loaded = false;
-  bob.context.on('request', (r) => { loaded ||= r.url().includes(ref); });
-  const goes = (to) => bob.page.evaluate((to) => { location.hash = to; }, to);
-  const { conversation_id } = await bob.call('Groups.Create', { request_id: 'club', name: 'Club', join_rule: 'BY_REQUEST' });
-  await bob.isIn(conversation_id);
-  await zed.call('Groups.AskToJoin', { conversation_id });
-  await goes(`#/c/${conversation_id}/details`);
-  await button(bob.page, /^Requests/).last().click();
-  await button(bob.page, 'Decline Zed').waitFor();
-  await bob.page.waitForTimeout(1000); // Nothing tells that something is not going to be loaded.
-  assert.ok(!loaded);
-  await button(bob.page, 'Let in Zed').click();
-  await zed.isIn(conversation_id);
-  await zed.says(conversation_id, 'hello');
-  await bob.page.keyboard.press('Escape');
-  await goes(`#/c/${conversation_id}`);
-  await until(1, async () => (await widths(bob.log)).length);
-  await zed.call('Friends.Ask', { request_id: 'ask', user_id: bob.id });
-  await bob.page.getByRole('link', { name: /^People 1/ }).waitFor();
-  assert.equal((await widths(bob.log)).length, 1);
-});
+story(
+  'files: the photo of somebody who asks to join is loaded when they are let in, and stays if they ask for more',
+  async (world) => {
+    const [bob, zed] = [await world.person('Bob'), await world.reader('Zed')];
+    const { ref } = await upload(zed, await picture('dusk', 300, 200));
+    await zed.call('Profiles.Change', { request_id: 'photo', avatar: ref });
+    let loaded = false;
+    bob.context.on('request', (r) => {
+      loaded ||= r.url().includes(ref);
+    });
+    const goes = (to) =>
+      bob.page.evaluate((to) => {
+        location.hash = to;
+      }, to);
+    const { conversation_id } = await bob.call('Groups.Create', {
+      request_id: 'club',
+      name: 'Club',
+      join_rule: 'BY_REQUEST',
+    });
+    await bob.isIn(conversation_id);
+    await zed.call('Groups.AskToJoin', { conversation_id });
+    await goes(`#/c/${conversation_id}/details`);
+    await button(bob.page, /^Requests/)
+      .last()
+      .click();
+    await button(bob.page, 'Decline Zed').waitFor();
+    await bob.page.waitForTimeout(1000); // Nothing tells that something is not going to be loaded.
+    assert.ok(!loaded);
+    await button(bob.page, 'Let in Zed').click();
+    await zed.isIn(conversation_id);
+    await zed.says(conversation_id, 'hello');
+    await bob.page.keyboard.press('Escape');
+    await goes(`#/c/${conversation_id}`);
+    await until(1, async () => (await widths(bob.log)).length);
+    await zed.call('Friends.Ask', { request_id: 'ask', user_id: bob.id });
+    await bob.page.getByRole('link', { name: /^People 1/ }).waitFor();
+    assert.equal((await widths(bob.log)).length, 1);
+  },
+);

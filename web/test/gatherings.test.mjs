@@ -11,7 +11,10 @@ const phone = { viewport: { width: 390, height: 780 }, hasTouch: true };
 const desk = { viewport: { width: 1440, height: 900 } };
 const hour = 3_600_000;
 
-const goes = (person, to) => person.page.evaluate((to) => { location.hash = to; }, to);
+const goes = (person, to) =>
+  person.page.evaluate((to) => {
+    location.hash = to;
+  }, to);
 const sheet = (person) => person.page.getByRole('dialog');
 const button = (where, name) => where.getByRole('button', { name, exact: typeof name === 'string' });
 const card = (person, title) => person.page.getByRole('region', { name: title, exact: true });
@@ -23,216 +26,273 @@ async function chooses(person, menu, action) {
   await person.page.getByRole('menuitem', { name: action }).click();
 }
 
-const tribeOf = (world, owner, ...members) => world.tribe({ name: `Swimmers of ${owner.id}`, visibility: 'PUBLIC' }, owner, ...members);
+const tribeOf = (world, owner, ...members) =>
+  world.tribe({ name: `Swimmers of ${owner.id}`, visibility: 'PUBLIC' }, owner, ...members);
 
 /** looked fails if a screen has a barrier or is too wide, and keeps its pictures. */
 async function looked(world, person, name) {
   await person.page.emulateMedia({ reducedMotion: 'reduce' }); // Colours are read when they have changed.
-  if (!await person.page.evaluate(() => 'axe' in globalThis)) await person.page.evaluate(await readFile(axe, 'utf8'));
+  if (!(await person.page.evaluate(() => 'axe' in globalThis))) await person.page.evaluate(await readFile(axe, 'utf8'));
   assert.deepEqual(await person.page.evaluate(barriers), [], name);
-  assert.deepEqual(await person.page.locator('.scroll').evaluateAll((all) => all.filter((el) => el.scrollWidth > el.clientWidth).map((el) => el.className)), [], `${name} scrolls sideways`);
+  assert.deepEqual(
+    await person.page
+      .locator('.scroll')
+      .evaluateAll((all) => all.filter((el) => el.scrollWidth > el.clientWidth).map((el) => el.className)),
+    [],
+    `${name} scrolls sideways`,
+  );
   await world.pictured(person, `events-${name}`);
 }
 
-story('an event has two seats for three people: the third waits without the address, and moves up when one cancels', async (world) => {
-  const [ann, bob, cat, dan] = await Promise.all([
-    world.person('Ann', { ...desk, timezoneId: 'Asia/Hong_Kong' }), world.person('Bob', { ...desk, timezoneId: 'Asia/Hong_Kong' }), world.person('Cat', { ...phone, timezoneId: 'Asia/Tokyo' }), world.reader('Dan'),
-  ]);
-  const conversation_id = await tribeOf(world, ann, bob, dan);
-  const sent = [];
-  ann.page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => sent.push(payload)));
-  await ann.page.reload();
-  for (const p of [ann, bob]) await goes(p, `#/t/${conversation_id}`);
-  await button(ann.page, 'New event').click();
-  await sheet(ann).getByLabel('Title').fill('Dawn swim');
-  await sheet(ann).getByLabel('Description').fill('Bring a bright cap.');
-  await sheet(ann).getByLabel('Starts').fill(`${wall(72 * hour).slice(0, 10)}T07:30`);
-  await sheet(ann).getByLabel('Address or link').fill('Sha Ha slipway');
-  await sheet(ann).getByLabel('Latitude, longitude').fill('22.38641, 114.27712');
-  await sheet(ann).getByRole('spinbutton', { name: 'Seats' }).fill('2');
-  await sheet(ann).getByRole('combobox', { name: 'Who sees it' }).selectOption('Everyone');
-  await looked(world, ann, 'form');
-  await button(sheet(ann), 'Announce').click();
-  await card(ann, 'Dawn swim').getByText('07:30 – 09:30').waitFor();
-  assert.deepEqual([latLngToCell(22.38641, 114.27712, 8), '22.386', '114.277'].map((part) => sent.join().includes(part)), [true, false, false], 'the area is sent, and the point is not');
-  const [{ seq }] = (await dan.call('Gatherings.List', { conversation_id })).gatherings;
+story(
+  'an event has two seats for three people: the third waits without the address, and moves up when one cancels',
+  async (world) => {
+    const [ann, bob, cat, dan] = await Promise.all([
+      world.person('Ann', { ...desk, timezoneId: 'Asia/Hong_Kong' }),
+      world.person('Bob', { ...desk, timezoneId: 'Asia/Hong_Kong' }),
+      world.person('Cat', { ...phone, timezoneId: 'Asia/Tokyo' }),
+      world.reader('Dan'),
+    ]);
+    const conversation_id = await tribeOf(world, ann, bob, dan);
+    const sent = [];
+    ann.page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => sent.push(payload)));
+    await ann.page.reload();
+    for (const p of [ann, bob]) await goes(p, `#/t/${conversation_id}`);
+    await button(ann.page, 'New event').click();
+    await sheet(ann).getByLabel('Title').fill('Dawn swim');
+    await sheet(ann).getByLabel('Description').fill('Bring a bright cap.');
+    await sheet(ann)
+      .getByLabel('Starts')
+      .fill(`${wall(72 * hour).slice(0, 10)}T07:30`);
+    await sheet(ann).getByLabel('Address or link').fill('Sha Ha slipway');
+    await sheet(ann).getByLabel('Latitude, longitude').fill('22.38641, 114.27712');
+    await sheet(ann).getByRole('spinbutton', { name: 'Seats' }).fill('2');
+    await sheet(ann).getByRole('combobox', { name: 'Who sees it' }).selectOption('Everyone');
+    await looked(world, ann, 'form');
+    await button(sheet(ann), 'Announce').click();
+    await card(ann, 'Dawn swim').getByText('07:30 – 09:30').waitFor();
+    assert.deepEqual(
+      [latLngToCell(22.38641, 114.27712, 8), '22.386', '114.277'].map((part) => sent.join().includes(part)),
+      [true, false, false],
+      'the area is sent, and the point is not',
+    );
+    const [{ seq }] = (await dan.call('Gatherings.List', { conversation_id })).gatherings;
 
-  const next = card(bob, 'Next event');
-  await card(bob, 'Dawn swim').getByRole('checkbox', { name: 'Don’t list me' }).check(); // It holds on the other card, too.
-  await button(next, 'Going').dblclick();
-  await next.getByText('Sha Ha slipway').waitFor();
-  assert.equal((await dan.call('Gatherings.People', { conversation_id, seq })).people, undefined);
-  await dan.call('Gatherings.Answer', { conversation_id, seq, state: 'GOING' });
-  await card(ann, 'Dawn swim').getByText('2 going · Full').waitFor();
+    const next = card(bob, 'Next event');
+    await card(bob, 'Dawn swim').getByRole('checkbox', { name: 'Don’t list me' }).check(); // It holds on the other card, too.
+    await button(next, 'Going').dblclick();
+    await next.getByText('Sha Ha slipway').waitFor();
+    assert.equal((await dan.call('Gatherings.People', { conversation_id, seq })).people, undefined);
+    await dan.call('Gatherings.Answer', { conversation_id, seq, state: 'GOING' });
+    await card(ann, 'Dawn swim').getByText('2 going · Full').waitFor();
 
-  await goes(cat, `#/t/${conversation_id}`);
-  const hers = card(cat, 'Dawn swim');
-  await hers.getByText('08:30 – 10:30').waitFor();
-  await hers.getByText(/^07:30 – 09:30 in Hong Kong/).waitFor();
-  await looked(world, cat, 'stranger');
-  await button(hers, 'Join the tribe to answer').click();
-  await hers.getByRole('checkbox', { name: 'Don’t list me' }).check();
-  await button(hers, 'Waitlist').click();
-  await hers.getByText('Full · you are 1st on the waiting list').waitFor();
-  await hers.getByText('You get the address with your seat').waitFor();
-  assert.doesNotMatch(await cat.page.locator('body').textContent(), /Sha Ha/);
-  await looked(world, cat, 'waiting');
-  await looked(world, bob, 'beside');
+    await goes(cat, `#/t/${conversation_id}`);
+    const hers = card(cat, 'Dawn swim');
+    await hers.getByText('08:30 – 10:30').waitFor();
+    await hers.getByText(/^07:30 – 09:30 in Hong Kong/).waitFor();
+    await looked(world, cat, 'stranger');
+    await button(hers, 'Join the tribe to answer').click();
+    await hers.getByRole('checkbox', { name: 'Don’t list me' }).check();
+    await button(hers, 'Waitlist').click();
+    await hers.getByText('Full · you are 1st on the waiting list').waitFor();
+    await hers.getByText('You get the address with your seat').waitFor();
+    assert.doesNotMatch(await cat.page.locator('body').textContent(), /Sha Ha/);
+    await looked(world, cat, 'waiting');
+    await looked(world, bob, 'beside');
 
-  await button(next, 'Can’t').click();
-  await button(sheet(bob), 'Give it up').click();
-  await gone(bob.page.getByText('Sha Ha slipway').first());
-  await hers.getByText('Sha Ha slipway').waitFor();
-  await hers.getByRole('group', { name: 'Your seat' }).getByText(/^\d+-\w+$/).waitFor();
-  assert.equal(await button(hers, 'Going').getAttribute('aria-pressed'), 'true');
-  await button(hers, 'Show the area').click();
-  await hers.getByText(/Within about 500 m of 22\.3\d\d, 114\.2\d\d/).waitFor();
-  await looked(world, cat, 'seated');
-  await button(next, /2 going/).click();
-  await sheet(bob).getByText('Some people are counted and not listed.').waitFor();
-  assert.doesNotMatch(await sheet(bob).innerText(), /Cat/);
+    await button(next, 'Can’t').click();
+    await button(sheet(bob), 'Give it up').click();
+    await gone(bob.page.getByText('Sha Ha slipway').first());
+    await hers.getByText('Sha Ha slipway').waitFor();
+    await hers
+      .getByRole('group', { name: 'Your seat' })
+      .getByText(/^\d+-\w+$/)
+      .waitFor();
+    assert.equal(await button(hers, 'Going').getAttribute('aria-pressed'), 'true');
+    await button(hers, 'Show the area').click();
+    await hers.getByText(/Within about 500 m of 22\.3\d\d, 114\.2\d\d/).waitFor();
+    await looked(world, cat, 'seated');
+    await button(next, /2 going/).click();
+    await sheet(bob).getByText('Some people are counted and not listed.').waitFor();
+    assert.doesNotMatch(await sheet(bob).innerText(), /Cat/);
 
-  await goes(cat, '#/t/activity');
-  await cat.page.getByRole('link', { name: /You have a seat now.*Dawn swim/ }).waitFor();
-  await ann.call('Messages.Revoke', { conversation_id, seq });
-  await cat.page.getByRole('link', { name: /An event was called off.*It was deleted/ }).click();
-  await cat.page.getByRole('heading', { name: 'Nothing is planned' }).waitFor();
-});
+    await goes(cat, '#/t/activity');
+    await cat.page.getByRole('link', { name: /You have a seat now.*Dawn swim/ }).waitFor();
+    await ann.call('Messages.Revoke', { conversation_id, seq });
+    await cat.page.getByRole('link', { name: /An event was called off.*It was deleted/ }).click();
+    await cat.page.getByRole('heading', { name: 'Nothing is planned' }).waitFor();
+  },
+);
 
-story('one date of a series of events is called off, and at another somebody is checked in by their code', async (world) => {
-  const [ann, bob, cat] = await Promise.all([world.person('Ann', desk), world.person('Bob', phone), world.reader('Cat')]);
-  const conversation_id = await tribeOf(world, ann, bob, cat);
-  await goes(ann, `#/t/${conversation_id}/events`);
-  await button(ann.page, 'New event').click();
-  await sheet(ann).getByLabel('Title').fill('Sauna');
-  await sheet(ann).getByRole('combobox', { name: 'Time zone' }).selectOption('UTC');
-  await sheet(ann).getByLabel('Starts').fill(wall(3 * hour));
-  await sheet(ann).getByRole('combobox', { name: 'Repeats' }).selectOption('Weekly');
-  await sheet(ann).getByRole('spinbutton', { name: 'Number of dates' }).fill('3');
-  await sheet(ann).getByRole('combobox', { name: 'Guests for each person' }).selectOption('2');
-  await button(sheet(ann), 'Announce').click();
-  const rows = (p) => p.page.getByRole('listitem').getByRole('link', { name: /^Sauna/ });
-  await until(3, () => rows(ann).count());
-  const [{ seq }] = (await cat.call('Gatherings.List', { conversation_id })).gatherings;
-  await cat.call('Gatherings.Answer', { conversation_id, seq, state: 'GOING' });
+story(
+  'one date of a series of events is called off, and at another somebody is checked in by their code',
+  async (world) => {
+    const [ann, bob, cat] = await Promise.all([
+      world.person('Ann', desk),
+      world.person('Bob', phone),
+      world.reader('Cat'),
+    ]);
+    const conversation_id = await tribeOf(world, ann, bob, cat);
+    await goes(ann, `#/t/${conversation_id}/events`);
+    await button(ann.page, 'New event').click();
+    await sheet(ann).getByLabel('Title').fill('Sauna');
+    await sheet(ann).getByRole('combobox', { name: 'Time zone' }).selectOption('UTC');
+    await sheet(ann)
+      .getByLabel('Starts')
+      .fill(wall(3 * hour));
+    await sheet(ann).getByRole('combobox', { name: 'Repeats' }).selectOption('Weekly');
+    await sheet(ann).getByRole('spinbutton', { name: 'Number of dates' }).fill('3');
+    await sheet(ann).getByRole('combobox', { name: 'Guests for each person' }).selectOption('2');
+    await button(sheet(ann), 'Announce').click();
+    const rows = (p) => p.page.getByRole('listitem').getByRole('link', { name: /^Sauna/ });
+    await until(3, () => rows(ann).count());
+    const [{ seq }] = (await cat.call('Gatherings.List', { conversation_id })).gatherings;
+    await cat.call('Gatherings.Answer', { conversation_id, seq, state: 'GOING' });
 
-  await goes(bob, `#/t/${conversation_id}/${seq}`);
-  const his = card(bob, 'Sauna');
-  await his.getByText('in 3 hours').waitFor();
-  await his.getByRole('combobox', { name: 'Guests' }).selectOption('+ 1 guest');
-  await button(his, 'Going').click();
-  const code = await his.getByRole('group', { name: 'Your seat' }).getByRole('code').innerText();
-  await his.getByRole('radio').nth(1).check();
-  await his.getByText('Every week · date 2 of 3').waitFor();
-  await goes(bob, `#/t/${conversation_id}/${seq}/9`); // There is no such date.
-  await his.getByText('date 1 of 3').waitFor();
-  await his.getByRole('radio').nth(1).check();
-  await his.getByText('date 2 of 3').waitFor();
-  await button(his, 'Maybe').click();
-  await his.getByText('1 maybe').waitFor();
-  await goes(bob, '#/t/events');
-  await until(2, () => rows(bob).count());
+    await goes(bob, `#/t/${conversation_id}/${seq}`);
+    const his = card(bob, 'Sauna');
+    await his.getByText('in 3 hours').waitFor();
+    await his.getByRole('combobox', { name: 'Guests' }).selectOption('+ 1 guest');
+    await button(his, 'Going').click();
+    const code = await his.getByRole('group', { name: 'Your seat' }).getByRole('code').innerText();
+    await his.getByRole('radio').nth(1).check();
+    await his.getByText('Every week · date 2 of 3').waitFor();
+    await goes(bob, `#/t/${conversation_id}/${seq}/9`); // There is no such date.
+    await his.getByText('date 1 of 3').waitFor();
+    await his.getByRole('radio').nth(1).check();
+    await his.getByText('date 2 of 3').waitFor();
+    await button(his, 'Maybe').click();
+    await his.getByText('1 maybe').waitFor();
+    await goes(bob, '#/t/events');
+    await until(2, () => rows(bob).count());
 
-  await rows(ann).nth(1).click();
-  await card(ann, 'Sauna').getByText('date 2 of 3').waitFor();
-  await chooses(ann, 'Manage', 'Call off this date');
-  await button(sheet(ann), 'Call off this date').click();
-  await card(ann, 'Sauna').getByText('Called off').waitFor();
-  await until(1, () => rows(bob).filter({ hasNotText: 'Called off' }).count());
-  await looked(world, bob, 'mine');
-  await goes(bob, '#/t/activity');
-  await bob.page.getByRole('link', { name: /An event was called off.*Sauna/ }).waitFor();
-  await looked(world, bob, 'activity');
-  await goes(bob, `#/t/${conversation_id}/${seq}`); // As a push does.
-  await his.getByText('date 2 of 3').waitFor();
-  await his.getByText('Called off').waitFor();
-  assert.equal(await button(his, 'Going').count(), 0);
-  await looked(world, bob, 'called-off');
-  await his.getByRole('radio').first().check();
+    await rows(ann).nth(1).click();
+    await card(ann, 'Sauna').getByText('date 2 of 3').waitFor();
+    await chooses(ann, 'Manage', 'Call off this date');
+    await button(sheet(ann), 'Call off this date').click();
+    await card(ann, 'Sauna').getByText('Called off').waitFor();
+    await until(1, () => rows(bob).filter({ hasNotText: 'Called off' }).count());
+    await looked(world, bob, 'mine');
+    await goes(bob, '#/t/activity');
+    await bob.page.getByRole('link', { name: /An event was called off.*Sauna/ }).waitFor();
+    await looked(world, bob, 'activity');
+    await goes(bob, `#/t/${conversation_id}/${seq}`); // As a push does.
+    await his.getByText('date 2 of 3').waitFor();
+    await his.getByText('Called off').waitFor();
+    assert.equal(await button(his, 'Going').count(), 0);
+    await looked(world, bob, 'called-off');
+    await his.getByRole('radio').first().check();
 
-  await card(ann, 'Sauna').getByRole('radio', { checked: true }).press('ArrowLeft');
-  await card(ann, 'Sauna').getByText('date 1 of 3').waitFor();
-  await button(ann.page, 'Guest list').click();
-  const field = sheet(ann).getByRole('textbox', { name: 'Check-in code' });
-  for (const [typed, said] of [['1-AAAA', 'This is nobody with a seat'], [code.toLowerCase(), 'Bob is checked in · + 1 guest'], [code, 'Bob was checked in before']]) {
-    await field.fill(typed);
-    await field.press('Enter');
-    await sheet(ann).getByRole('status').getByText(said).waitFor();
-  }
-  await his.getByText('Checked in · + 1 guest').waitFor();
-  await button(sheet(ann), 'Turn away Cat').click();
-  await looked(world, ann, 'guests');
-  await button(sheet(ann), 'Turn away').click();
-  await gone(button(sheet(ann), 'Check in Cat'));
-  await until('TURNED_AWAY', async () => (await cat.call('Gatherings.Get', { conversation_id, seq })).gathering.mine.state);
-  await button(sheet(ann), 'Turned away').click();
-  await button(sheet(ann), 'Let back Cat').waitFor();
-  await looked(world, ann, 'turned-away');
-  await button(sheet(ann), 'Let back Cat').click();
-  await sheet(ann).getByRole('status').getByText('Cat can answer again').waitFor();
-  await cat.call('Gatherings.Answer', { conversation_id, seq, state: 'GOING' });
-});
+    await card(ann, 'Sauna').getByRole('radio', { checked: true }).press('ArrowLeft');
+    await card(ann, 'Sauna').getByText('date 1 of 3').waitFor();
+    await button(ann.page, 'Guest list').click();
+    const field = sheet(ann).getByRole('textbox', { name: 'Check-in code' });
+    for (const [typed, said] of [
+      ['1-AAAA', 'This is nobody with a seat'],
+      [code.toLowerCase(), 'Bob is checked in · + 1 guest'],
+      [code, 'Bob was checked in before'],
+    ]) {
+      await field.fill(typed);
+      await field.press('Enter');
+      await sheet(ann).getByRole('status').getByText(said).waitFor();
+    }
+    await his.getByText('Checked in · + 1 guest').waitFor();
+    await button(sheet(ann), 'Turn away Cat').click();
+    await looked(world, ann, 'guests');
+    await button(sheet(ann), 'Turn away').click();
+    await gone(button(sheet(ann), 'Check in Cat'));
+    await until(
+      'TURNED_AWAY',
+      async () => (await cat.call('Gatherings.Get', { conversation_id, seq })).gathering.mine.state,
+    );
+    await button(sheet(ann), 'Turned away').click();
+    await button(sheet(ann), 'Let back Cat').waitFor();
+    await looked(world, ann, 'turned-away');
+    await button(sheet(ann), 'Let back Cat').click();
+    await sheet(ann).getByRole('status').getByText('Cat can answer again').waitFor();
+    await cat.call('Gatherings.Answer', { conversation_id, seq, state: 'GOING' });
+  },
+);
 
-story('an event in the hour that clocks skip is refused in the language of the page, and nothing typed is lost', async (world) => {
-  const ann = await world.person('Ann', { ...phone, locale: 'ru', timezoneId: 'Europe/Berlin' });
-  const conversation_id = await tribeOf(world, ann);
-  const year = new Date().getUTCFullYear() + 1;
-  const night = `${year}-03-${31 - new Date(Date.UTC(year, 2, 31)).getUTCDay()}`; // The last Sunday of March.
-  await goes(ann, `#/t/${conversation_id}`);
-  await button(ann.page, 'Новая встреча').click();
-  await sheet(ann).getByLabel('Название').fill('Ночной заплыв');
-  await sheet(ann).getByLabel('Начало').fill(`${night}T02:30`);
-  await button(sheet(ann), 'Объявить').click();
-  await sheet(ann).getByRole('alert').getByText('В эту ночь нет времени 02:30').waitFor();
-  await looked(world, ann, 'refused');
-  await ann.page.keyboard.press('Escape');
-  await button(ann.page, 'Новая встреча').click();
-  await sheet(ann).getByLabel('Начало').fill(`${night}T03:30`);
-  await button(sheet(ann), 'Объявить').click();
-  await card(ann, 'Ночной заплыв').getByText('03:30 – 05:30').waitFor();
+story(
+  'an event in the hour that clocks skip is refused in the language of the page, and nothing typed is lost',
+  async (world) => {
+    const ann = await world.person('Ann', { ...phone, locale: 'ru', timezoneId: 'Europe/Berlin' });
+    const conversation_id = await tribeOf(world, ann);
+    const year = new Date().getUTCFullYear() + 1;
+    const night = `${year}-03-${31 - new Date(Date.UTC(year, 2, 31)).getUTCDay()}`; // The last Sunday of March.
+    await goes(ann, `#/t/${conversation_id}`);
+    await button(ann.page, 'Новая встреча').click();
+    await sheet(ann).getByLabel('Название').fill('Ночной заплыв');
+    await sheet(ann).getByLabel('Начало').fill(`${night}T02:30`);
+    await button(sheet(ann), 'Объявить').click();
+    await sheet(ann).getByRole('alert').getByText('В эту ночь нет времени 02:30').waitFor();
+    await looked(world, ann, 'refused');
+    await ann.page.keyboard.press('Escape');
+    await button(ann.page, 'Новая встреча').click();
+    await sheet(ann).getByLabel('Начало').fill(`${night}T03:30`);
+    await button(sheet(ann), 'Объявить').click();
+    await card(ann, 'Ночной заплыв').getByText('03:30 – 05:30').waitFor();
 
-  await chooses(ann, 'Управлять', 'Перенести');
-  await sheet(ann).getByLabel('Начало').fill(`${night}T12:00`);
-  await button(sheet(ann), 'Сохранить').click();
-  await card(ann, 'Ночной заплыв').getByText('12:00 – 14:00').waitFor();
-  await chooses(ann, 'Управлять', 'Изменить встречу');
-  await sheet(ann).getByLabel('Название').fill('Дневной заплыв');
-  await sheet(ann).getByRole('spinbutton', { name: 'Мест' }).fill('5');
-  await button(sheet(ann), 'Сохранить').click();
-  await card(ann, 'Дневной заплыв').getByText('осталось 5 мест').waitFor();
-});
+    await chooses(ann, 'Управлять', 'Перенести');
+    await sheet(ann).getByLabel('Начало').fill(`${night}T12:00`);
+    await button(sheet(ann), 'Сохранить').click();
+    await card(ann, 'Ночной заплыв').getByText('12:00 – 14:00').waitFor();
+    await chooses(ann, 'Управлять', 'Изменить встречу');
+    await sheet(ann).getByLabel('Название').fill('Дневной заплыв');
+    await sheet(ann).getByRole('spinbutton', { name: 'Мест' }).fill('5');
+    await button(sheet(ann), 'Сохранить').click();
+    await card(ann, 'Дневной заплыв').getByText('осталось 5 мест').waitFor();
+  },
+);
 
-story('an event is shared in a chat, saved as a file, and in a calendar whose address ends when its owner says so', async (world) => {
-  const { ann, bob, talk } = await world.chat();
-  const conversation_id = await tribeOf(world, bob, ann);
-  const { seq } = await bob.call('Gatherings.Create', { request_id: 'picnic', conversation_id, title: 'Picnic', starts: wall(50 * hour), ends: wall(52 * hour), zone: 'UTC' });
-  await bob.call('Messages.Send', { conversation_id: talk, content: { shared_post: { conversation_id, seq } } });
-  await ann.log.getByRole('link', { name: /^Picnic.*\d\d:\d\d – / }).waitFor();
-  await looked(world, ann, 'shared');
-  await ann.log.getByRole('link', { name: /^Picnic/ }).click();
-  await button(card(ann, 'Picnic'), 'Going').click();
-  await card(ann, 'Picnic').getByRole('group', { name: 'Your seat' }).waitFor();
-  const [file] = await Promise.all([ann.page.waitForEvent('download'), chooses(ann, 'Add to calendar', 'Download a copy')]);
-  assert.equal(file.suggestedFilename(), 'Picnic.ics');
-  assert.match(await readFile(await file.path(), 'utf8'), /^SUMMARY:Picnic/m);
+story(
+  'an event is shared in a chat, saved as a file, and in a calendar whose address ends when its owner says so',
+  async (world) => {
+    const { ann, bob, talk } = await world.chat();
+    const conversation_id = await tribeOf(world, bob, ann);
+    const { seq } = await bob.call('Gatherings.Create', {
+      request_id: 'picnic',
+      conversation_id,
+      title: 'Picnic',
+      starts: wall(50 * hour),
+      ends: wall(52 * hour),
+      zone: 'UTC',
+    });
+    await bob.call('Messages.Send', { conversation_id: talk, content: { shared_post: { conversation_id, seq } } });
+    await ann.log.getByRole('link', { name: /^Picnic.*\d\d:\d\d – / }).waitFor();
+    await looked(world, ann, 'shared');
+    await ann.log.getByRole('link', { name: /^Picnic/ }).click();
+    await button(card(ann, 'Picnic'), 'Going').click();
+    await card(ann, 'Picnic').getByRole('group', { name: 'Your seat' }).waitFor();
+    const [file] = await Promise.all([
+      ann.page.waitForEvent('download'),
+      chooses(ann, 'Add to calendar', 'Download a copy'),
+    ]);
+    assert.equal(file.suggestedFilename(), 'Picnic.ics');
+    assert.match(await readFile(await file.path(), 'utf8'), /^SUMMARY:Picnic/m);
 
-  await chooses(ann, 'Add to calendar', 'Subscribe to my events');
-  await sheet(ann).getByText('The address is a secret').waitFor();
-  await button(sheet(ann), 'Get an address').click();
-  const address = () => sheet(ann).getByRole('textbox', { name: 'Address of the calendar' }).inputValue();
-  const read = (url) => fetch(url).then(async (r) => (r.ok ? /^SUMMARY:(.*)/m.exec(await r.text())?.[1] : r.status));
-  const first = await address();
-  assert.equal(await sheet(ann).getByRole('link', { name: 'Open in my calendar program' }).getAttribute('href'), first.replace('http:', 'webcal:'));
-  assert.equal(await read(first), 'Picnic');
-  await looked(world, ann, 'calendar');
-  await button(sheet(ann), 'New address').click();
-  await sheet(ann).getByText('This is the new address').waitFor();
-  const second = await address();
-  assert.deepEqual([await read(first), await read(second)], [404, 'Picnic']);
-  await button(sheet(ann), 'End subscription').click();
-  await sheet(ann).getByText('The address has stopped working.').waitFor();
-  assert.equal(await read(second), 404);
-});
+    await chooses(ann, 'Add to calendar', 'Subscribe to my events');
+    await sheet(ann).getByText('The address is a secret').waitFor();
+    await button(sheet(ann), 'Get an address').click();
+    const address = () => sheet(ann).getByRole('textbox', { name: 'Address of the calendar' }).inputValue();
+    const read = (url) => fetch(url).then(async (r) => (r.ok ? /^SUMMARY:(.*)/m.exec(await r.text())?.[1] : r.status));
+    const first = await address();
+    assert.equal(
+      await sheet(ann).getByRole('link', { name: 'Open in my calendar program' }).getAttribute('href'),
+      first.replace('http:', 'webcal:'),
+    );
+    assert.equal(await read(first), 'Picnic');
+    await looked(world, ann, 'calendar');
+    await button(sheet(ann), 'New address').click();
+    await sheet(ann).getByText('This is the new address').waitFor();
+    const second = await address();
+    assert.deepEqual([await read(first), await read(second)], [404, 'Picnic']);
+    await button(sheet(ann), 'End subscription').click();
+    await sheet(ann).getByText('The address has stopped working.').waitFor();
+    assert.equal(await read(second), 404);
+  },
+);
 
 story('an event that is on its way is not offered to be announced again', async (world) => {
   const ann = await world.person('Ann', desk);

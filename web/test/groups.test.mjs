@@ -32,18 +32,30 @@ story('a group passes 500 members and falls below 400: nobody misses anything', 
   await ann.opens('The town');
   await bob.opens('Ann');
   const crowd = await Promise.all(Array.from({ length: 500 }, (_, i) => world.passerBy(i)));
-  const together = (method) => (who) => Promise.all(who.map((p) => p.call(method, { conversation_id: group, request_id: method })));
+  const together = (method) => (who) =>
+    Promise.all(who.map((p) => p.call(method, { conversation_id: group, request_id: method })));
 
   let said = 0;
-  const talk = async (n) => { for (let i = 0; i < n; i++) await crowd[0].says(group, `c-${++said}`); };
+  const talk = async (n) => {
+    for (let i = 0; i < n; i++) await crowd[0].says(group, `c-${++said}`);
+  };
   await together('Groups.Join')(crowd.slice(0, 490));
   await talk(3);
-  for (const p of crowd.slice(490)) { await together('Groups.Join')([p]); await talk(1); }
+  for (const p of crowd.slice(490)) {
+    await together('Groups.Join')([p]);
+    await talk(1);
+  }
   await ann.writes('a-1');
-  for (let i = 1; i < 110; i += 10) { await together('Groups.Leave')(crowd.slice(i, i + 10)); await talk(1); }
+  for (let i = 1; i < 110; i += 10) {
+    await together('Groups.Leave')(crowd.slice(i, i + 10));
+    await talk(1);
+  }
   await ann.writes('a-2');
 
-  await bob.row('The town').getByText(`${said + 2} unread`).waitFor();
+  await bob
+    .row('The town')
+    .getByText(`${said + 2} unread`)
+    .waitFor();
   const { events } = await ann.call('Messages.History', { conversation_id: group, limit: 100 });
   const all = events.flatMap((e) => e.body.content?.text?.text ?? []);
   await until(all, () => ann.reads(numbered));
@@ -62,7 +74,11 @@ story('after days away two tabs show what there is, with the right counts', asyn
 
   for (const [i, f] of friends.entries()) for (let n = 1; n <= i; n++) await f.says(talks[i], `f-${n}`);
   const { events } = await friends[1].call('Messages.History', { conversation_id: talks[1] });
-  await friends[1].call('Messages.Revoke', { conversation_id: talks[1], request_id: 'gone', seq: events.find((e) => e.type === 'MessageSent').seq });
+  await friends[1].call('Messages.Revoke', {
+    conversation_id: talks[1],
+    request_id: 'gone',
+    seq: events.find((e) => e.type === 'MessageSent').seq,
+  });
   await friends[0].call('Groups.Remove', { conversation_id: group, request_id: 'out', user_id: ann.id });
   const fresh = await world.group('Fresh', friends[0], ann);
   await friends[0].says(fresh, 'welcome');
@@ -73,7 +89,11 @@ story('after days away two tabs show what there is, with the right counts', asyn
   for (const page of [other, ann.page]) {
     ann.page = page;
     await page.getByRole('navigation', { name: 'Kith' }).getByRole('link', { name: `Chats 30 unread` }).waitFor();
-    for (const i of [1, 10, 29]) await ann.row(`Friend${i + 1}.`).getByText(`${i} unread`).waitFor();
+    for (const i of [1, 10, 29])
+      await ann
+        .row(`Friend${i + 1}.`)
+        .getByText(`${i} unread`)
+        .waitFor();
     await ann.row('Fresh').getByText('1 unread').waitFor();
     assert.equal(await ann.row('Leaving').count(), 0);
   }
@@ -93,7 +113,10 @@ story('a group is made with whom one knows, and one reads who is not in it yet',
   await ann.row('Bob').waitFor();
   await ann.chats.getByRole('button', { name: 'New chat, group or channel' }).click();
   const sheet = ann.page.getByRole('dialog');
-  for (const [who, words] of [['Bob', 'bob'], ['Eve', eve.id]]) {
+  for (const [who, words] of [
+    ['Bob', 'bob'],
+    ['Eve', eve.id],
+  ]) {
     await sheet.getByRole('searchbox').fill(words);
     await sheet.getByRole('checkbox', { name: who }).waitFor();
     await sheet.getByRole('searchbox').press('Enter');
@@ -128,7 +151,10 @@ story('the link of an open group says what it is, and lets people in who were no
   const bob = await world.person('Bob');
   const group = await world.group('Library', ann);
   await ann.says(group, 'a-1');
-  const open = () => bob.page.evaluate((to) => { location.hash = to; }, `#/c/${group}`);
+  const open = () =>
+    bob.page.evaluate((to) => {
+      location.hash = to;
+    }, `#/c/${group}`);
   await open();
   await bob.page.getByRole('heading', { name: 'Library' }).waitFor();
   assert.ok(!(await bob.page.locator('body').innerText()).includes('a-1'));
@@ -148,7 +174,10 @@ story('who may do what in a group is on the screen only for those who may', asyn
   for (const p of [ann, bob]) {
     await p.opens('Sunday paddle');
     await p.page.getByRole('link', { name: /Sunday paddle 2 members/ }).click();
-    await p.page.getByRole('button', { name: /^(Ann|Bob)/ }).nth(1).waitFor();
+    await p.page
+      .getByRole('button', { name: /^(Ann|Bob)/ })
+      .nth(1)
+      .waitFor();
   }
   const forAdmins = /^(Edit|Rules|Removed|What to do with .*)$/;
   await until(4, () => ann.page.getByRole('button', { name: forAdmins }).count());

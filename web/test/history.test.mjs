@@ -14,7 +14,9 @@ story('scrolling up 5,000 messages while others write: the text in view does not
   const talk = await world.direct(ann, bob);
   const first = await bob.says(talk, 'The first message');
   for (let i = 0; i < 5000; i += 500) {
-    await Promise.all(Array.from({ length: 500 }, (_, n) => bob.says(talk, `m-${i + n} ${'of some length '.repeat((i + n) % 7)}`)));
+    await Promise.all(
+      Array.from({ length: 500 }, (_, n) => bob.says(talk, `m-${i + n} ${'of some length '.repeat((i + n) % 7)}`)),
+    );
   }
   await bob.says(talk, 'Do you remember?', { reply: { seq: first } });
   await ann.row('Do you remember?').waitFor(); // A flood has a story of its own.
@@ -24,8 +26,14 @@ story('scrolling up 5,000 messages while others write: the text in view does not
   await ann.sees('Do you remember?');
 
   let writing = true;
-  const writer = (async () => { for (; writing; await pause(500)) await bob.says(talk, 'and another one'); })();
-  const scrolled = await (await ann.log.elementHandle()).evaluate(scrollUp, { step: 450, until: 'm-3 of' }).finally(() => { writing = false; });
+  const writer = (async () => {
+    for (; writing; await pause(500)) await bob.says(talk, 'and another one');
+  })();
+  const scrolled = await (await ann.log.elementHandle())
+    .evaluate(scrollUp, { step: 450, until: 'm-3 of' })
+    .finally(() => {
+      writing = false;
+    });
   await writer;
   const { frames, jumps, largest } = scrolled;
   assert.ok(frames > 300, `5,000 messages went by in ${frames} steps`);
@@ -42,28 +50,33 @@ story('scrolling up 5,000 messages while others write: the text in view does not
   await until(true, () => isInView(ann, 'and another one'));
 });
 
-story('who has just scrolled up stays there, also if a message comes before the browser tells of the scrolling', async (world) => {
-  const { ann, bob, talk } = await world.chat();
-  for (let i = 0; i < 40; i++) await bob.says(talk, `m-${i}`);
-  await until(true, () => isInView(ann, 'm-39'));
-  // A composer that shrinks moves the scroll position, too. That is not the person.
-  await ann.page.evaluate(() => addEventListener('scroll', (event) => event.stopPropagation(), true));
-  await ann.field.fill('1\n2\n3\n4\n5\n6');
-  await bob.says(talk, 'Still at the end');
-  await until(true, () => isInView(ann, 'Still at the end'));
-  await ann.field.fill('');
-  await bob.says(talk, 'And still');
-  await until(true, () => isInView(ann, 'And still'));
+story(
+  'who has just scrolled up stays there, also if a message comes before the browser tells of the scrolling',
+  async (world) => {
+    const { ann, bob, talk } = await world.chat();
+    for (let i = 0; i < 40; i++) await bob.says(talk, `m-${i}`);
+    await until(true, () => isInView(ann, 'm-39'));
+    // A composer that shrinks moves the scroll position, too. That is not the person.
+    await ann.page.evaluate(() => addEventListener('scroll', (event) => event.stopPropagation(), true));
+    await ann.field.fill('1\n2\n3\n4\n5\n6');
+    await bob.says(talk, 'Still at the end');
+    await until(true, () => isInView(ann, 'Still at the end'));
+    await ann.field.fill('');
+    await bob.says(talk, 'And still');
+    await until(true, () => isInView(ann, 'And still'));
 
-  const top = () => ann.log.getByText('m-20', { exact: true }).evaluate((text) => text.getBoundingClientRect().top);
-  await ann.log.evaluate((log) => { log.scrollTop -= 450; });
-  const before = await top();
-  await bob.says(talk, 'Meanwhile');
-  await ann.sees('Meanwhile');
-  assert.equal(await top(), before, 'the text in view has moved');
-  await goToNewest(ann);
-  await until(true, () => isInView(ann, 'Meanwhile'));
-});
+    const top = () => ann.log.getByText('m-20', { exact: true }).evaluate((text) => text.getBoundingClientRect().top);
+    await ann.log.evaluate((log) => {
+      log.scrollTop -= 450;
+    });
+    const before = await top();
+    await bob.says(talk, 'Meanwhile');
+    await ann.sees('Meanwhile');
+    assert.equal(await top(), before, 'the text in view has moved');
+    await goToNewest(ann);
+    await until(true, () => isInView(ann, 'Meanwhile'));
+  },
+);
 
 story('a flood of messages is drawn in batches, so the page does not freeze', async (world) => {
   const ann = await world.person('Ann');
@@ -95,7 +108,10 @@ story('who reads old messages and writes sees what they wrote', async (world) =>
   await until(true, () => isInView(ann, 'All of this is news to me'));
 });
 
-for (const [count, where] of [[40, 'on the device'], [150, 'still on the server']]) {
+for (const [count, where] of [
+  [40, 'on the device'],
+  [150, 'still on the server'],
+]) {
   story(`opening a chat reads only what is in view, with messages that are ${where}`, async (world) => {
     const ann = await world.person('Ann');
     const bob = await world.reader('Bob');
@@ -108,8 +124,8 @@ for (const [count, where] of [[40, 'on the device'], [150, 'still on the server'
     await ann.opens('Bob');
     await until(true, () => isInView(ann, 'm-1'));
     const read = async () => count - ((await ann.call('Dialogs.List')).dialogs[0].state.unread ?? 0);
-    await until(true, async () => await read() > 0);
-    assert.ok(await read() < 20, `${await read()} messages are read`);
+    await until(true, async () => (await read()) > 0);
+    assert.ok((await read()) < 20, `${await read()} messages are read`);
     await goToNewest(ann);
     await until(count, read);
   });
@@ -119,7 +135,11 @@ const goToNewest = (person) => person.page.getByRole('button', { name: /new mess
 
 /** isInView says whether a text is on the screen, and not only in the page. */
 async function isInView(person, text) {
-  const box = await person.log.getByText(text, { exact: true }).last().boundingBox({ timeout: 1000 }).catch(() => null);
+  const box = await person.log
+    .getByText(text, { exact: true })
+    .last()
+    .boundingBox({ timeout: 1000 })
+    .catch(() => null);
   const log = await person.log.boundingBox();
   return box !== null && box.y >= log.y && box.y + box.height <= log.y + log.height;
 }
@@ -132,7 +152,8 @@ async function scrollUp(log, { step, until }) {
   const frame = () => new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)));
   const { top } = log.getBoundingClientRect();
   const jumps = [];
-  let largest = 0, n = 0;
+  let largest = 0,
+    n = 0;
   for (; !log.textContent.includes(until); n++) {
     for (let i = 0; log.scrollTop <= step && i < 500; i++) await frame(); // Older messages are on their way.
     if (log.scrollTop <= step) throw new Error(`no more messages came after ${n} steps`);
@@ -148,17 +169,24 @@ async function scrollUp(log, { step, until }) {
 }
 
 /** inView returns the seqs of the first and the last message in sight, after scrolling by a part of the screen. */
-const inView = (person, by = 0) => person.log.evaluate(async (log, by) => {
-  log.scrollTop += by * log.clientHeight;
-  for (let i = 0; i < 2; i++) await new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)));
-  const { top, bottom } = log.getBoundingClientRect();
-  const seen = [...log.querySelectorAll('[data-seq]')].filter((el) => el.getBoundingClientRect().bottom > top && el.getBoundingClientRect().top < bottom);
-  return [seen[0], seen.at(-1)].map((el) => Number(el.dataset.seq));
-}, by);
+const inView = (person, by = 0) =>
+  person.log.evaluate(async (log, by) => {
+    log.scrollTop += by * log.clientHeight;
+    for (let i = 0; i < 2; i++) await new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)));
+    const { top, bottom } = log.getBoundingClientRect();
+    const seen = [...log.querySelectorAll('[data-seq]')].filter(
+      (el) => el.getBoundingClientRect().bottom > top && el.getBoundingClientRect().top < bottom,
+    );
+    return [seen[0], seen.at(-1)].map((el) => Number(el.dataset.seq));
+  }, by);
 
 const saysMany = (person, talk, n) => Promise.all(Array.from({ length: n }, () => person.says(talk, 'ok')));
 
-const focus = (person, on) => person.page.evaluate((on) => { document.hasFocus = () => on; dispatchEvent(new Event('focus')); }, on);
+const focus = (person, on) =>
+  person.page.evaluate((on) => {
+    document.hasFocus = () => on;
+    dispatchEvent(new Event('focus'));
+  }, on);
 const placeOf = async (person, seq) => (await person.log.locator(`[data-seq="${seq}"]`).boundingBox()).y;
 
 /** refuse runs in the page. Until it runs again, each request with some text in it gets `overloaded`. */
@@ -167,27 +195,39 @@ function refuse(text) {
   WebSocket.prototype.send = function (data) {
     for (const line of String(data).split('\n')) {
       if (!text || !line.includes(text)) send.call(this, line);
-      else setTimeout(() => this.dispatchEvent(new MessageEvent('message', { data: JSON.stringify({ id: JSON.parse(line).id, error: { code: 503, message: 'busy' } }) })), 20);
+      else
+        setTimeout(
+          () =>
+            this.dispatchEvent(
+              new MessageEvent('message', {
+                data: JSON.stringify({ id: JSON.parse(line).id, error: { code: 503, message: 'busy' } }),
+              }),
+            ),
+          20,
+        );
     }
   };
 }
 
 for (const height of [800, 2000]) {
-  story(`who reads on after hundreds of new messages passes each of them, on a screen of ${height} px`, async (world) => {
-    const { ann, bob, talk } = await world.chat();
-    await ann.page.setViewportSize({ width: 1080, height });
-    const read = Math.max(...await saysMany(bob, talk, 100));
-    await until(read, async () => (await inView(ann))[1]);
-    let [, last] = await inView(ann, -0.5);
-    await saysMany(bob, talk, 400);
-    const end = await bob.says(talk, 'The end');
-    await ann.row('The end').waitFor();
-    for (let steps = 0; last < end; steps++) {
-      const [first, next] = await inView(ann, 0.9);
-      assert.ok(first <= last + 1 && steps < 200, `after ${last} comes ${first}`);
-      last = next;
-    }
-  });
+  story(
+    `who reads on after hundreds of new messages passes each of them, on a screen of ${height} px`,
+    async (world) => {
+      const { ann, bob, talk } = await world.chat();
+      await ann.page.setViewportSize({ width: 1080, height });
+      const read = Math.max(...(await saysMany(bob, talk, 100)));
+      await until(read, async () => (await inView(ann))[1]);
+      let [, last] = await inView(ann, -0.5);
+      await saysMany(bob, talk, 400);
+      const end = await bob.says(talk, 'The end');
+      await ann.row('The end').waitFor();
+      for (let steps = 0; last < end; steps++) {
+        const [first, next] = await inView(ann, 0.9);
+        assert.ok(first <= last + 1 && steps < 200, `after ${last} comes ${first}`);
+        last = next;
+      }
+    },
+  );
 }
 
 story('a page that is opened on a chat stops at what has come since it was closed', async (world) => {
@@ -204,45 +244,54 @@ story('a page that is opened on a chat stops at what has come since it was close
   await until(true, () => isInView(ann, 'Good morning'));
 });
 
-story('a chat stops at what was missed without a network, a sync leaves it there, and a link leads past it', async (world) => {
-  const { ann, bob, talk } = await world.chat();
-  await until(await bob.says(talk, 'Good night'), async () => (await ann.dialog(talk)).state.read);
-  await ann.canWorkAlone();
-  ann.link.cut();
-  await bob.says(talk, 'Good morning');
-  await saysMany(bob, talk, 80);
-  ann.link.mend();
-  await ann.log.getByText('81 new messages').waitFor();
-  await until(true, () => isInView(ann, 'Good morning'));
-  await saysMany(bob, talk, 100);
-  const seq = await bob.says(talk, 'Look at this');
-  await saysMany(bob, talk, 50);
-  await world.group('Lunch', ann);
-  await ann.row('Lunch').waitFor();
-  await pause(1500); // A read marker would have left by now.
-  await until(true, () => isInView(ann, 'Good morning'));
-  assert.ok((await ann.dialog(talk)).state.unread > 200);
-  await ann.page.goto('about:blank');
-  await ann.page.goto(`${ann.link.url}/#/c/${talk}/${seq}`);
-  await until(true, () => isInView(ann, 'Look at this'));
-});
+story(
+  'a chat stops at what was missed without a network, a sync leaves it there, and a link leads past it',
+  async (world) => {
+    const { ann, bob, talk } = await world.chat();
+    await until(await bob.says(talk, 'Good night'), async () => (await ann.dialog(talk)).state.read);
+    await ann.canWorkAlone();
+    ann.link.cut();
+    await bob.says(talk, 'Good morning');
+    await saysMany(bob, talk, 80);
+    ann.link.mend();
+    await ann.log.getByText('81 new messages').waitFor();
+    await until(true, () => isInView(ann, 'Good morning'));
+    await saysMany(bob, talk, 100);
+    const seq = await bob.says(talk, 'Look at this');
+    await saysMany(bob, talk, 50);
+    await world.group('Lunch', ann);
+    await ann.row('Lunch').waitFor();
+    await pause(1500); // A read marker would have left by now.
+    await until(true, () => isInView(ann, 'Good morning'));
+    assert.ok((await ann.dialog(talk)).state.unread > 200);
+    await ann.page.goto('about:blank');
+    await ann.page.goto(`${ann.link.url}/#/c/${talk}/${seq}`);
+    await until(true, () => isInView(ann, 'Look at this'));
+  },
+);
 
-story('links lead back and forth to messages that the device lacks, and only what was in sight is read', async (world) => {
-  const { ann, bob, talk } = await world.chat();
-  const goes = (to) => ann.page.evaluate((to) => { location.hash = to; }, to);
-  await goes('#/');
-  await ann.log.waitFor({ state: 'detached' });
-  for (let i = 0; i < 3; i++) await saysMany(bob, talk, 300);
-  await bob.says(talk, 'The end');
-  await ann.row('The end').click();
-  const read = async () => (await ann.dialog(talk)).state.read ?? 0;
-  await until(true, async () => await read() > 5);
-  assert.ok(await read() < 25, `she has read up to ${await read()}`);
-  for (const seq of [500, 150, 890, 100, 400]) {
-    await goes(`#/c/${talk}/${seq}`);
-    await until(true, () => inView(ann).then(([first, last]) => first <= seq && seq <= last));
-  }
-});
+story(
+  'links lead back and forth to messages that the device lacks, and only what was in sight is read',
+  async (world) => {
+    const { ann, bob, talk } = await world.chat();
+    const goes = (to) =>
+      ann.page.evaluate((to) => {
+        location.hash = to;
+      }, to);
+    await goes('#/');
+    await ann.log.waitFor({ state: 'detached' });
+    for (let i = 0; i < 3; i++) await saysMany(bob, talk, 300);
+    await bob.says(talk, 'The end');
+    await ann.row('The end').click();
+    const read = async () => (await ann.dialog(talk)).state.read ?? 0;
+    await until(true, async () => (await read()) > 5);
+    assert.ok((await read()) < 25, `she has read up to ${await read()}`);
+    for (const seq of [500, 150, 890, 100, 400]) {
+      await goes(`#/c/${talk}/${seq}`);
+      await until(true, () => inView(ann).then(([first, last]) => first <= seq && seq <= last));
+    }
+  },
+);
 
 story('a link past unread messages leaves them unread, and a button leads back to them', async (world) => {
   const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
@@ -251,7 +300,9 @@ story('a link past unread messages leaves them unread, and a button leads back t
   await saysMany(bob, talk, 78);
   const seq = await bob.says(talk, 'The end');
   await ann.row('The end').waitFor();
-  await ann.page.evaluate((to) => { location.hash = to; }, `#/c/${talk}/${seq}`);
+  await ann.page.evaluate((to) => {
+    location.hash = to;
+  }, `#/c/${talk}/${seq}`);
   await until(true, () => isInView(ann, 'The end'));
   for (const by of [-0.2, 0.2, -1]) await inView(ann, by);
   await pause(1500); // A read marker would have left by now.
@@ -264,27 +315,32 @@ story('a link past unread messages leaves them unread, and a button leads back t
   assert.ok((await ann.dialog(talk)).state.unread > 60);
 });
 
-story('unread messages that cannot be fetched stay unread for who has scrolled, also if the network returns between two tries', async (world) => {
-  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
-  const talk = await world.direct(ann, bob);
-  await bob.says(talk, 'Good morning');
-  await saysMany(bob, talk, 300);
-  await bob.says(talk, 'The end');
-  await ann.row('The end').waitFor();
-  await ann.goesOffline();
-  await ann.opens('Bob');
-  const firstTry = pause(5300);
-  await ann.sees('The end');
-  await inView(ann, -0.3);
-  await firstTry;
-  ann.link.mend();
-  await ann.page.evaluate(() => { for (const event of ['offline', 'online']) dispatchEvent(new Event(event)); }); // It connects at once.
-  await ann.page.getByText('Offline.').waitFor({ state: 'detached' });
-  await pause(1500); // A read marker would have left by now.
-  await ann.page.getByRole('button', { name: '302 new messages' }).click();
-  await until(true, () => isInView(ann, 'Good morning'));
-  assert.ok((await ann.dialog(talk)).state.unread > 270);
-});
+story(
+  'unread messages that cannot be fetched stay unread for who has scrolled, also if the network returns between two tries',
+  async (world) => {
+    const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
+    const talk = await world.direct(ann, bob);
+    await bob.says(talk, 'Good morning');
+    await saysMany(bob, talk, 300);
+    await bob.says(talk, 'The end');
+    await ann.row('The end').waitFor();
+    await ann.goesOffline();
+    await ann.opens('Bob');
+    const firstTry = pause(5300);
+    await ann.sees('The end');
+    await inView(ann, -0.3);
+    await firstTry;
+    ann.link.mend();
+    await ann.page.evaluate(() => {
+      for (const event of ['offline', 'online']) dispatchEvent(new Event(event));
+    }); // It connects at once.
+    await ann.page.getByText('Offline.').waitFor({ state: 'detached' });
+    await pause(1500); // A read marker would have left by now.
+    await ann.page.getByRole('button', { name: '302 new messages' }).click();
+    await until(true, () => isInView(ann, 'Good morning'));
+    assert.ok((await ann.dialog(talk)).state.unread > 270);
+  },
+);
 
 story('unread messages that cannot be fetched stay unread, and come with the network', async (world) => {
   const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
@@ -305,25 +361,30 @@ story('unread messages that cannot be fetched stay unread, and come with the net
   assert.ok((await ann.dialog(talk)).state.unread > 270);
 });
 
-story('what was read without a network stays read, also if the page is closed before the network returns', async (world) => {
-  const { ann, bob, talk } = await world.chat();
-  const unread = async () => (await ann.dialog(talk)).state.unread ?? 0;
-  for (const closes of [false, true]) {
-    await ann.page.evaluate(() => { location.hash = '#/'; });
-    await ann.log.waitFor({ state: 'detached' });
-    await saysMany(bob, talk, 44);
-    const end = await bob.says(talk, `The end ${closes}`);
-    await ann.row(`The end ${closes}`).waitFor();
-    await ann.goesOffline();
-    await ann.opens('Bob');
-    await until(end, async () => (await inView(ann, 0.9))[1]);
-    await until(true, async () => (await ann.keeps()).includes(`"read":${end}`));
-    if (closes) await ann.page.reload();
-    ann.link.mend();
-    await until(0, unread);
-    assert.equal((await inView(ann))[1], end);
-  }
-});
+story(
+  'what was read without a network stays read, also if the page is closed before the network returns',
+  async (world) => {
+    const { ann, bob, talk } = await world.chat();
+    const unread = async () => (await ann.dialog(talk)).state.unread ?? 0;
+    for (const closes of [false, true]) {
+      await ann.page.evaluate(() => {
+        location.hash = '#/';
+      });
+      await ann.log.waitFor({ state: 'detached' });
+      await saysMany(bob, talk, 44);
+      const end = await bob.says(talk, `The end ${closes}`);
+      await ann.row(`The end ${closes}`).waitFor();
+      await ann.goesOffline();
+      await ann.opens('Bob');
+      await until(end, async () => (await inView(ann, 0.9))[1]);
+      await until(true, async () => (await ann.keeps()).includes(`"read":${end}`));
+      if (closes) await ann.page.reload();
+      ann.link.mend();
+      await until(0, unread);
+      assert.equal((await inView(ann))[1], end);
+    }
+  },
+);
 
 story('what was read without a network in a second tab stays read when that is closed', async (world) => {
   const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
@@ -354,45 +415,53 @@ story('the line of new messages goes when they were read on another device', asy
   assert.deepEqual(await ann.reads(/\d+ new messages/g), []);
 });
 
-story('when another device has read a part, the line of new messages moves and the rest stays unread', async (world) => {
-  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
-  const talk = await world.direct(ann, bob);
-  await saysMany(bob, talk, 39);
-  const seq = await bob.says(talk, 'Read on the phone');
-  await saysMany(bob, talk, 19);
-  await bob.says(talk, 'The end');
-  await ann.row('The end').click();
-  await ann.log.getByText('60 new messages').waitFor();
-  await ann.call('Receipts.MarkRead', { conversation_id: talk, seq });
-  await ann.log.getByText('20 new messages').waitFor();
-  await pause(1500); // A read marker would have left by now.
-  assert.equal((await ann.dialog(talk)).state.unread, 20);
-});
+story(
+  'when another device has read a part, the line of new messages moves and the rest stays unread',
+  async (world) => {
+    const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
+    const talk = await world.direct(ann, bob);
+    await saysMany(bob, talk, 39);
+    const seq = await bob.says(talk, 'Read on the phone');
+    await saysMany(bob, talk, 19);
+    await bob.says(talk, 'The end');
+    await ann.row('The end').click();
+    await ann.log.getByText('60 new messages').waitFor();
+    await ann.call('Receipts.MarkRead', { conversation_id: talk, seq });
+    await ann.log.getByText('20 new messages').waitFor();
+    await pause(1500); // A read marker would have left by now.
+    assert.equal((await ann.dialog(talk)).state.unread, 20);
+  },
+);
 
-story('an old part of a chat loses what has expired without a network, and gives way when the chat is cleared', async (world) => {
-  const [ann, bob] = [await world.reader('Ann'), await world.reader('Bob')];
-  const talk = await world.direct(ann, bob);
-  await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86_400 });
-  const seq = await bob.says(talk, 'for a day');
-  await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
-  await bob.says(talk, 'for good');
-  await saysMany(bob, talk, 400);
-  await ann.says(talk, 'The end');
-  const other = await world.person('Ann'); // It has only the newest messages.
-  await other.page.evaluate((to) => { location.hash = to; }, `#/c/${talk}/${seq}`);
-  await other.sees('for a day');
-  await other.goesOffline();
-  await other.page.clock.setSystemTime(Date.now() + 86_400_000);
-  await other.seesNoMore('for a day');
-  await other.sees('for good');
-  await other.page.clock.setSystemTime(Date.now());
-  other.link.mend();
-  await other.page.getByText('Offline.').waitFor({ state: 'detached' });
-  await bob.call('Directs.Clear', { conversation_id: talk });
-  await other.seesNoMore('for good');
-  await bob.says(talk, 'A new beginning');
-  await other.sees('A new beginning');
-});
+story(
+  'an old part of a chat loses what has expired without a network, and gives way when the chat is cleared',
+  async (world) => {
+    const [ann, bob] = [await world.reader('Ann'), await world.reader('Bob')];
+    const talk = await world.direct(ann, bob);
+    await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86_400 });
+    const seq = await bob.says(talk, 'for a day');
+    await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
+    await bob.says(talk, 'for good');
+    await saysMany(bob, talk, 400);
+    await ann.says(talk, 'The end');
+    const other = await world.person('Ann'); // It has only the newest messages.
+    await other.page.evaluate((to) => {
+      location.hash = to;
+    }, `#/c/${talk}/${seq}`);
+    await other.sees('for a day');
+    await other.goesOffline();
+    await other.page.clock.setSystemTime(Date.now() + 86_400_000);
+    await other.seesNoMore('for a day');
+    await other.sees('for good');
+    await other.page.clock.setSystemTime(Date.now());
+    other.link.mend();
+    await other.page.getByText('Offline.').waitFor({ state: 'detached' });
+    await bob.call('Directs.Clear', { conversation_id: talk });
+    await other.seesNoMore('for good');
+    await bob.says(talk, 'A new beginning');
+    await other.sees('A new beginning');
+  },
+);
 
 story('an old part in which all messages in sight have expired does not keep them without a network', async (world) => {
   const [ann, bob] = [await world.reader('Ann'), await world.reader('Bob')];
@@ -405,62 +474,72 @@ story('an old part in which all messages in sight have expired does not keep the
   await saysMany(bob, talk, 300);
   await ann.says(talk, 'The end');
   const other = await world.person('Ann');
-  await other.page.evaluate((to) => { location.hash = to; }, `#/c/${talk}/${seq}`);
+  await other.page.evaluate((to) => {
+    location.hash = to;
+  }, `#/c/${talk}/${seq}`);
   await other.sees('for a day');
   await other.goesOffline();
   await other.page.clock.setSystemTime(Date.now() + 86_400_000);
   await other.seesNoMore('for a day');
 });
 
-story('the reader keeps their place if the network goes again just after a long sync, and then loses what was deleted', async (world) => {
-  const { ann, bob, talk } = await world.chat();
-  await saysMany(bob, talk, 30);
-  const seq = await bob.says(talk, 'A mistake');
-  await saysMany(bob, talk, 30);
-  await ann.page.evaluate((to) => { location.hash = to; }, `#/c/${talk}/${seq}`);
-  await until(true, () => isInView(ann, 'A mistake'));
-  const before = await placeOf(ann, seq - 1);
-  await ann.goesOffline();
-  await bob.call('Messages.Revoke', { conversation_id: talk, seq });
-  for (let i = 0; i < 2; i++) await saysMany(bob, talk, 300);
-  await ann.page.exposeFunction('cut', () => ann.link.cut());
-  await ann.page.evaluate(() => {
-    const { send } = WebSocket.prototype;
-    WebSocket.prototype.send = function (data) {
-      if (!String(data).includes('"around"')) return send.call(this, data);
-      WebSocket.prototype.send = send;
-      return globalThis.cut();
-    };
-  });
-  ann.link.mend();
-  await until('cut', () => ann.link.state);
-  await ann.page.getByText('Offline.').waitFor();
-  await pause(6000); // Its request has failed by then.
-  assert.equal(await placeOf(ann, seq - 1), before);
-  ann.link.mend();
-  await ann.seesNoMore('A mistake');
-  assert.equal(await placeOf(ann, seq - 1), before);
-});
+story(
+  'the reader keeps their place if the network goes again just after a long sync, and then loses what was deleted',
+  async (world) => {
+    const { ann, bob, talk } = await world.chat();
+    await saysMany(bob, talk, 30);
+    const seq = await bob.says(talk, 'A mistake');
+    await saysMany(bob, talk, 30);
+    await ann.page.evaluate((to) => {
+      location.hash = to;
+    }, `#/c/${talk}/${seq}`);
+    await until(true, () => isInView(ann, 'A mistake'));
+    const before = await placeOf(ann, seq - 1);
+    await ann.goesOffline();
+    await bob.call('Messages.Revoke', { conversation_id: talk, seq });
+    for (let i = 0; i < 2; i++) await saysMany(bob, talk, 300);
+    await ann.page.exposeFunction('cut', () => ann.link.cut());
+    await ann.page.evaluate(() => {
+      const { send } = WebSocket.prototype;
+      WebSocket.prototype.send = function (data) {
+        if (!String(data).includes('"around"')) return send.call(this, data);
+        WebSocket.prototype.send = send;
+        return globalThis.cut();
+      };
+    });
+    ann.link.mend();
+    await until('cut', () => ann.link.state);
+    await ann.page.getByText('Offline.').waitFor();
+    await pause(6000); // Its request has failed by then.
+    assert.equal(await placeOf(ann, seq - 1), before);
+    ann.link.mend();
+    await ann.seesNoMore('A mistake');
+    assert.equal(await placeOf(ann, seq - 1), before);
+  },
+);
 
-story('what comes while the window is behind others stays unread, also after another device has read the rest', async (world) => {
-  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
-  const talk = await world.direct(ann, bob);
-  await saysMany(bob, talk, 50);
-  const seq = await bob.says(talk, 'Good night');
-  await ann.row('Good night').click();
-  await ann.log.getByText('51 new messages').waitFor();
-  await focus(ann, false);
-  await ann.call('Receipts.MarkRead', { conversation_id: talk, seq });
-  await until(true, () => isInView(ann, 'Good night'));
-  await bob.says(talk, 'Good morning');
-  await saysMany(bob, talk, 98);
-  await bob.says(talk, 'The end');
-  await until(true, () => isInView(ann, 'The end'));
-  await focus(ann, true);
-  await ann.log.getByText('100 new messages').waitFor();
-  await until(true, () => isInView(ann, 'Good morning'));
-  assert.ok((await ann.dialog(talk)).state.unread > 70);
-});
+story(
+  'what comes while the window is behind others stays unread, also after another device has read the rest',
+  async (world) => {
+    const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
+    const talk = await world.direct(ann, bob);
+    await saysMany(bob, talk, 50);
+    const seq = await bob.says(talk, 'Good night');
+    await ann.row('Good night').click();
+    await ann.log.getByText('51 new messages').waitFor();
+    await focus(ann, false);
+    await ann.call('Receipts.MarkRead', { conversation_id: talk, seq });
+    await until(true, () => isInView(ann, 'Good night'));
+    await bob.says(talk, 'Good morning');
+    await saysMany(bob, talk, 98);
+    await bob.says(talk, 'The end');
+    await until(true, () => isInView(ann, 'The end'));
+    await focus(ann, true);
+    await ann.log.getByText('100 new messages').waitFor();
+    await until(true, () => isInView(ann, 'Good morning'));
+    assert.ok((await ann.dialog(talk)).state.unread > 70);
+  },
+);
 
 story('the arrow keys pass each message of a long turn', async (world) => {
   const [ann, bob] = [await world.reader('Ann'), await world.reader('Bob')];
@@ -468,7 +547,9 @@ story('the arrow keys pass each message of a long turn', async (world) => {
   await saysMany(bob, talk, 150);
   const end = await ann.says(talk, 'The end');
   const { page, log } = await world.person('Ann');
-  await page.evaluate((to) => { location.hash = to; }, `#/c/${talk}`);
+  await page.evaluate((to) => {
+    location.hash = to;
+  }, `#/c/${talk}`);
   await log.locator(`[data-seq="${end}"]`).focus();
   for (let seq = end - 1; seq > end - 130; seq--) {
     await log.locator(`[data-seq="${seq}"]`).waitFor();
@@ -481,7 +562,9 @@ story('without a network, all unread messages that the device has can be scrolle
   const { ann, bob, talk } = await world.chat();
   await saysMany(bob, talk, 80);
   await ann.says(talk, 'Good night');
-  await ann.page.evaluate(() => { location.hash = '#/'; });
+  await ann.page.evaluate(() => {
+    location.hash = '#/';
+  });
   await ann.log.waitFor({ state: 'detached' });
   await saysMany(bob, talk, 44);
   const end = await bob.says(talk, 'The end');
@@ -544,26 +627,29 @@ story('while a busy server refuses the sync, what was missed stays unread', asyn
   assert.ok((await ann.dialog(talk)).state.unread > 120);
 });
 
-story('a chat whose messages a busy server has refused gets them later, and meanwhile loses what is deleted', async (world) => {
-  const [reader, bob] = [await world.reader('Ann'), await world.reader('Bob')];
-  const talk = await world.direct(reader, bob);
-  const seq = await bob.says(talk, 'A mistake');
-  await saysMany(bob, talk, 100);
-  const ann = await world.person('Ann');
-  await ann.row('Bob').waitFor();
-  await ann.page.evaluate(refuse, 'Messages.History');
-  await ann.opens('Bob');
-  await pause(3000);
-  await ann.page.evaluate(refuse);
-  await until(true, () => isInView(ann, 'A mistake'));
+story(
+  'a chat whose messages a busy server has refused gets them later, and meanwhile loses what is deleted',
+  async (world) => {
+    const [reader, bob] = [await world.reader('Ann'), await world.reader('Bob')];
+    const talk = await world.direct(reader, bob);
+    const seq = await bob.says(talk, 'A mistake');
+    await saysMany(bob, talk, 100);
+    const ann = await world.person('Ann');
+    await ann.row('Bob').waitFor();
+    await ann.page.evaluate(refuse, 'Messages.History');
+    await ann.opens('Bob');
+    await pause(3000);
+    await ann.page.evaluate(refuse);
+    await until(true, () => isInView(ann, 'A mistake'));
 
-  await ann.page.evaluate(refuse, '"around"');
-  await saysMany(bob, talk, 100);
-  await world.group('Lunch', ann); // Its sync leaves only the newest messages.
-  await ann.row('Lunch').waitFor();
-  await bob.call('Messages.Revoke', { conversation_id: talk, seq });
-  await ann.seesNoMore('A mistake');
-});
+    await ann.page.evaluate(refuse, '"around"');
+    await saysMany(bob, talk, 100);
+    await world.group('Lunch', ann); // Its sync leaves only the newest messages.
+    await ann.row('Lunch').waitFor();
+    await bob.call('Messages.Revoke', { conversation_id: talk, seq });
+    await ann.seesNoMore('A mistake');
+  },
+);
 
 story('the text in view does not move when the message at its top grows, shrinks or goes', async (world) => {
   const [reader, bob] = [await world.reader('Ann'), await world.reader('Bob')];
@@ -573,14 +659,28 @@ story('the text in view does not move when the message at its top grows, shrinks
   await saysMany(bob, talk, 100);
   await reader.says(talk, 'The end');
   const ann = await world.person('Ann');
-  await ann.page.evaluate((to) => { location.hash = to; }, `#/c/${talk}/${tall}`);
+  await ann.page.evaluate((to) => {
+    location.hash = to;
+  }, `#/c/${talk}/${tall}`);
   await ann.log.getByText('line').waitFor();
   const shows = async (px) => {
-    await ann.log.evaluate((log, [seq, px]) => { log.scrollTop += log.querySelector(`[data-seq="${seq}"]`).getBoundingClientRect().bottom - log.getBoundingClientRect().top - px; }, [tall, px]);
+    await ann.log.evaluate(
+      (log, [seq, px]) => {
+        log.scrollTop +=
+          log.querySelector(`[data-seq="${seq}"]`).getBoundingClientRect().bottom -
+          log.getBoundingClientRect().top -
+          px;
+      },
+      [tall, px],
+    );
     assert.equal((await inView(ann))[0], tall);
   };
   const becomes = async (lines) => {
-    await bob.call('Messages.Edit', { conversation_id: talk, seq: tall, content: { text: { text: `${'line\n'.repeat(lines)}end` } } });
+    await bob.call('Messages.Edit', {
+      conversation_id: talk,
+      seq: tall,
+      content: { text: { text: `${'line\n'.repeat(lines)}end` } },
+    });
     await until(lines, async () => (await ann.reads(/line/g)).length);
   };
   await shows(560);
@@ -598,63 +698,76 @@ story('the text in view does not move when the message at its top grows, shrinks
   await inView(ann, 0.5);
   const [first] = await inView(ann);
   const then = await placeOf(ann, first + 5);
-  await reader.call('Messages.Delete', { conversation_id: talk, seqs: [...earlier.sort((a, b) => a - b).slice(0, 20), first] });
+  await reader.call('Messages.Delete', {
+    conversation_id: talk,
+    seqs: [...earlier.sort((a, b) => a - b).slice(0, 20), first],
+  });
   await ann.log.locator(`[data-seq="${first}"]`).waitFor({ state: 'detached' });
   assert.equal(await placeOf(ann, first + 5), then);
 });
 
-story('what comes behind a sheet stays unread, and who scrolls in a window without the focus stays where they are', async (world) => {
-  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
-  const talk = await world.group('Club', bob, ann);
-  const unread = async () => (await ann.dialog(talk)).state.unread;
-  await bob.says(talk, 'Hello');
-  await ann.opens('Club');
-  await ann.log.getByRole('button', { name: /Bob/ }).first().click();
-  await ann.page.getByRole('dialog').waitFor();
-  await bob.says(talk, 'Good morning');
-  await saysMany(bob, talk, 39);
-  await pause(1500); // A read marker would have left by now.
-  assert.equal(await unread(), 40);
-  await ann.page.keyboard.press('Escape');
-  await until(true, () => isInView(ann, 'Good morning'));
-  await goToNewest(ann);
-  await until(undefined, unread);
+story(
+  'what comes behind a sheet stays unread, and who scrolls in a window without the focus stays where they are',
+  async (world) => {
+    const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
+    const talk = await world.group('Club', bob, ann);
+    const unread = async () => (await ann.dialog(talk)).state.unread;
+    await bob.says(talk, 'Hello');
+    await ann.opens('Club');
+    await ann.log.getByRole('button', { name: /Bob/ }).first().click();
+    await ann.page.getByRole('dialog').waitFor();
+    await bob.says(talk, 'Good morning');
+    await saysMany(bob, talk, 39);
+    await pause(1500); // A read marker would have left by now.
+    assert.equal(await unread(), 40);
+    await ann.page.keyboard.press('Escape');
+    await until(true, () => isInView(ann, 'Good morning'));
+    await goToNewest(ann);
+    await until(undefined, unread);
 
-  await focus(ann, false);
-  await saysMany(bob, talk, 99);
-  await bob.says(talk, 'The end');
-  await until(true, () => isInView(ann, 'The end'));
-  const sight = await inView(ann, -2);
-  await focus(ann, true);
-  await pause(1500);
-  assert.deepEqual([await inView(ann), await unread()], [sight, 100]);
-});
+    await focus(ann, false);
+    await saysMany(bob, talk, 99);
+    await bob.says(talk, 'The end');
+    await until(true, () => isInView(ann, 'The end'));
+    const sight = await inView(ann, -2);
+    await focus(ann, true);
+    await pause(1500);
+    assert.deepEqual([await inView(ann), await unread()], [sight, 100]);
+  },
+);
 
-story('a link out of a sheet reads nothing on its way, the button down stops at what is unread, and a sheet that vanishes covers nothing', async (world) => {
-  const [reader, bob] = [await world.reader('Ann'), await world.reader('Bob')];
-  const [club, talk] = [await world.group('Club', bob, reader), await world.direct(reader, bob)];
-  for (const text of ['First pin', 'Second pin']) await bob.call('Pins.Pin', { conversation_id: club, seq: await bob.says(club, text) });
-  await saysMany(bob, club, 200);
-  await reader.says(club, 'Hello');
-  const ann = await world.person('Ann');
-  const opensPins = async () => { await ann.page.locator('.pinned button').click(); await ann.page.getByRole('dialog').waitFor(); };
-  await ann.opens('Club');
-  await opensPins();
-  await bob.says(club, 'Good morning');
-  await saysMany(bob, club, 38);
-  await bob.says(club, 'The end');
-  await ann.sees('The end');
-  await ann.page.getByRole('dialog').getByRole('link', { name: 'First pin' }).click();
-  await until(true, () => isInView(ann, 'First pin'));
-  await pause(1500); // A read marker would have left by now.
-  assert.equal((await ann.dialog(club)).state.unread, 40);
-  await goToNewest(ann);
-  await until(true, () => isInView(ann, 'Good morning'));
+story(
+  'a link out of a sheet reads nothing on its way, the button down stops at what is unread, and a sheet that vanishes covers nothing',
+  async (world) => {
+    const [reader, bob] = [await world.reader('Ann'), await world.reader('Bob')];
+    const [club, talk] = [await world.group('Club', bob, reader), await world.direct(reader, bob)];
+    for (const text of ['First pin', 'Second pin'])
+      await bob.call('Pins.Pin', { conversation_id: club, seq: await bob.says(club, text) });
+    await saysMany(bob, club, 200);
+    await reader.says(club, 'Hello');
+    const ann = await world.person('Ann');
+    const opensPins = async () => {
+      await ann.page.locator('.pinned button').click();
+      await ann.page.getByRole('dialog').waitFor();
+    };
+    await ann.opens('Club');
+    await opensPins();
+    await bob.says(club, 'Good morning');
+    await saysMany(bob, club, 38);
+    await bob.says(club, 'The end');
+    await ann.sees('The end');
+    await ann.page.getByRole('dialog').getByRole('link', { name: 'First pin' }).click();
+    await until(true, () => isInView(ann, 'First pin'));
+    await pause(1500); // A read marker would have left by now.
+    assert.equal((await ann.dialog(club)).state.unread, 40);
+    await goToNewest(ann);
+    await until(true, () => isInView(ann, 'Good morning'));
 
-  await opensPins();
-  await bob.call('Groups.Remove', { conversation_id: club, user_id: ann.id });
-  await ann.page.getByRole('dialog').waitFor({ state: 'detached' });
-  const seq = await bob.says(talk, 'Sorry');
-  await ann.row('Sorry').click();
-  await until(seq, async () => (await ann.dialog(talk)).state.read);
-});
+    await opensPins();
+    await bob.call('Groups.Remove', { conversation_id: club, user_id: ann.id });
+    await ann.page.getByRole('dialog').waitFor({ state: 'detached' });
+    const seq = await bob.says(talk, 'Sorry');
+    await ann.row('Sorry').click();
+    await until(seq, async () => (await ann.dialog(talk)).state.read);
+  },
+);

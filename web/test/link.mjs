@@ -22,10 +22,16 @@ export class Link {
     if (this.state === 'cut') return near.resetAndDestroy();
     const pair = { near, far: connect(port, '127.0.0.1') };
     this.pairs.add(pair);
-    for (const [one, other] of [[near, pair.far], [pair.far, near]]) {
+    for (const [one, other] of [
+      [near, pair.far],
+      [pair.far, near],
+    ]) {
       one.setNoDelay();
       one.on('error', () => other.destroy());
-      one.on('close', () => { this.pairs.delete(pair); other.destroy(); });
+      one.on('close', () => {
+        this.pairs.delete(pair);
+        other.destroy();
+      });
       one.pipe(other);
       one.on('data', ({ length }) => {
         this[one === near ? 'sent' : 'received'] += length;
@@ -47,7 +53,9 @@ export class Link {
   }
 
   /** cutAfter cuts it when so many more bytes have passed. */
-  cutAfter(bytes) { this.limit = this.sent + this.received + bytes; }
+  cutAfter(bytes) {
+    this.limit = this.sent + this.received + bytes;
+  }
 
   /** silence lets everything through to the server and nothing back, as at the edge of a network. */
   silence() {

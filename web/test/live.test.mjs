@@ -13,11 +13,19 @@ const north = (metres) => ({ ...home, latitude: home.latitude + metres / 111_195
 function counting() {
   const ask = navigator.geolocation.getCurrentPosition.bind(navigator.geolocation);
   globalThis.fixes = 0;
-  navigator.geolocation.getCurrentPosition = (got, failed, how) => { globalThis.fixes++; ask(got, failed, { ...how, maximumAge: 0 }); };
+  navigator.geolocation.getCurrentPosition = (got, failed, how) => {
+    globalThis.fixes++;
+    ask(got, failed, { ...how, maximumAge: 0 });
+  };
 }
 
 async function walker(world, name, geolocation, settings) {
-  const p = await world.person(name, { geolocation, permissions: ['geolocation'], reducedMotion: 'reduce', ...settings });
+  const p = await world.person(name, {
+    geolocation,
+    permissions: ['geolocation'],
+    reducedMotion: 'reduce',
+    ...settings,
+  });
   await p.context.addInitScript(counting);
   await p.context.addInitScript({ path: axe });
   await p.page.reload();
@@ -54,12 +62,18 @@ story('a location is sent as a message, and leads to a map only by a press', asy
   const { ann, bob } = await two(world);
   await ann.locates('Send where I am now');
   await bob.sees('48.86123, 2.33679');
-  assert.match(await bob.log.getByRole('link', { name: 'Open in OpenStreetMap' }).getAttribute('href'), /mlat=48.861234&mlon=2.336789&zoom=17/);
+  assert.match(
+    await bob.log.getByRole('link', { name: 'Open in OpenStreetMap' }).getAttribute('href'),
+    /mlat=48.861234&mlon=2.336789&zoom=17/,
+  );
   assert.equal(await bob.log.getByText('May be off').count(), 0);
   await ann.context.setGeolocation({ ...home, accuracy: 1400 });
   await ann.locates('Send where I am now');
   await Promise.all([ann.sees('May be off by 1.4 km'), bob.sees('May be off by 1.4 km')]);
-  assert.match(await bob.log.getByRole('link', { name: 'Open in OpenStreetMap' }).last().getAttribute('href'), /zoom=13/);
+  assert.match(
+    await bob.log.getByRole('link', { name: 'Open in OpenStreetMap' }).last().getAttribute('href'),
+    /zoom=13/,
+  );
   await world.pictured(bob, 'live-rough');
 });
 
@@ -90,15 +104,20 @@ story('two share their live locations, are told when they are near, and nothing 
   assert.doesNotMatch(await ann.strip.innerHTML(), /Bob|href="#\/c/, 'the strip gives a hidden chat away');
 
   // Other screens bring stylesheets of their own, which must leave the strip alone.
-  for (const name of readdirSync(new URL('../dist/assets', import.meta.url)).filter((n) => /\.css(\.gz)?$/.test(n))) await ann.page.addStyleTag({ url: `/assets/${name.replace('.gz', '')}` });
-  assert.ok(await ann.strip.getByRole('button', { name: 'Stop' }).evaluate((stop) => stop.closest('p').offsetHeight < 200), 'the strip covers the page');
+  for (const name of readdirSync(new URL('../dist/assets', import.meta.url)).filter((n) => /\.css(\.gz)?$/.test(n)))
+    await ann.page.addStyleTag({ url: `/assets/${name.replace('.gz', '')}` });
+  assert.ok(
+    await ann.strip.getByRole('button', { name: 'Stop' }).evaluate((stop) => stop.closest('p').offsetHeight < 200),
+    'the strip covers the page',
+  );
   await ann.strip.getByRole('button', { name: 'Stop' }).click();
   await until(1, () => all.getByRole('listitem').filter({ hasText: 'left' }).count());
   await bob.page.keyboard.press('Escape');
   await Promise.all([ann.sees('Ended'), bob.sees('Ended'), ann.strip.waitFor({ state: 'detached' })]);
   await bob.log.getByText('Ended').click({ button: 'right' });
   assert.equal(await bob.page.getByRole('menuitem', { name: 'Forward' }).count(), 0);
-  for (const p of [ann, bob]) assert.doesNotMatch(JSON.stringify((await p.context.storageState({ indexedDB: true })).origins), /2\.3367/);
+  for (const p of [ann, bob])
+    assert.doesNotMatch(JSON.stringify((await p.context.storageState({ indexedDB: true })).origins), /2\.3367/);
 });
 
 story('a live location that was stopped without a connection sends no more points', async (world) => {
@@ -113,41 +132,52 @@ story('a live location that was stopped without a connection sends no more point
   assert.equal(await ann.fixes(), asked);
 });
 
-story('a live location from another device says if nobody sees it and if its point is old, and is stopped here without asking this browser', async (world) => {
-  const { ann, bob, talk } = await two(world);
-  await ann.call('Consents.Give', { purpose: 'live_location', version: 1 });
-  await ann.call('Privacy.Set', { act: 'SEE_LIVE', audience: 'NOBODY' });
-  const { seq } = await ann.call('Live.Start', { conversation_id: talk, seconds: 24 * 3600 });
-  await bob.sees('No position to show');
-  await ann.strip.getByText('from another device').waitFor();
+story(
+  'a live location from another device says if nobody sees it and if its point is old, and is stopped here without asking this browser',
+  async (world) => {
+    const { ann, bob, talk } = await two(world);
+    await ann.call('Consents.Give', { purpose: 'live_location', version: 1 });
+    await ann.call('Privacy.Set', { act: 'SEE_LIVE', audience: 'NOBODY' });
+    const { seq } = await ann.call('Live.Start', { conversation_id: talk, seconds: 24 * 3600 });
+    await bob.sees('No position to show');
+    await ann.strip.getByText('from another device').waitFor();
 
-  await ann.strip.getByText('Nobody in that chat sees it').waitFor();
-  await world.pictured(ann, 'live-unseen');
-  await ann.presses('Choose who sees it');
-  await ann.page.getByRole('dialog', { name: 'Your live location' }).getByRole('radio', { name: /^Everyone/ }).check();
-  await ann.presses('Done');
-  await ann.strip.getByText('Nobody in that chat sees it').waitFor({ state: 'detached' });
+    await ann.strip.getByText('Nobody in that chat sees it').waitFor();
+    await world.pictured(ann, 'live-unseen');
+    await ann.presses('Choose who sees it');
+    await ann.page
+      .getByRole('dialog', { name: 'Your live location' })
+      .getByRole('radio', { name: /^Everyone/ })
+      .check();
+    await ann.presses('Done');
+    await ann.strip.getByText('Nobody in that chat sees it').waitFor({ state: 'detached' });
 
-  await ann.call('Live.Move', { conversation_id: talk, seq, point: { latitude: 48 } });
-  await bob.log.getByText('Updated at').waitFor();
-  await bob.page.clock.setSystemTime(Date.now() + 21 * 3_600_000);
-  await bob.presses('Show everybody');
-  await bob.page.getByRole('dialog').getByText('Last updated 21 hours ago').waitFor();
-  await bob.page.locator('dialog .walker.past').waitFor();
-  await world.pictured(bob, 'live-stale');
-  await bob.page.clock.setSystemTime(Date.now());
-  await bob.page.keyboard.press('Escape');
+    await ann.call('Live.Move', { conversation_id: talk, seq, point: { latitude: 48 } });
+    await bob.log.getByText('Updated at').waitFor();
+    await bob.page.clock.setSystemTime(Date.now() + 21 * 3_600_000);
+    await bob.presses('Show everybody');
+    await bob.page.getByRole('dialog').getByText('Last updated 21 hours ago').waitFor();
+    await bob.page.locator('dialog .walker.past').waitFor();
+    await world.pictured(bob, 'live-stale');
+    await bob.page.clock.setSystemTime(Date.now());
+    await bob.page.keyboard.press('Escape');
 
-  await ann.page.waitForTimeout(1200); // The page has looked twice whether a point is wanted.
-  await ann.strip.getByRole('button', { name: 'Stop' }).click();
-  await bob.sees('Ended');
-  assert.equal(await ann.fixes(), 0);
-});
+    await ann.page.waitForTimeout(1200); // The page has looked twice whether a point is wanted.
+    await ann.strip.getByRole('button', { name: 'Stop' }).click();
+    await bob.sees('Ended');
+    assert.equal(await ann.fixes(), 0);
+  },
+);
 
 story('the consent and the strip fit a narrow screen in Russian', async (world) => {
-  const [ann, bob] = [await walker(world, 'Ann', home, { locale: 'ru', viewport: { width: 360, height: 700 } }), await world.reader('Bob')];
+  const [ann, bob] = [
+    await walker(world, 'Ann', home, { locale: 'ru', viewport: { width: 360, height: 700 } }),
+    await world.reader('Bob'),
+  ];
   const talk = await world.group('Поход на Эльбрус всем отделом 2027', ann, bob);
-  await ann.page.evaluate((to) => { location.hash = to; }, `#/c/${talk}`);
+  await ann.page.evaluate((to) => {
+    location.hash = to;
+  }, `#/c/${talk}`);
   await ann.page.locator('.composer .i-attach').click();
   await ann.page.locator('[role=menu] .i-place').click();
   await ann.presses('Транслировать геопозицию');

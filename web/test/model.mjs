@@ -45,12 +45,19 @@ class Answer {
   }
 
   /** source is the number by which the message with some words is cited. */
-  source(words) { return JSON.parse(this.shown.split('\n').find((line) => line.startsWith('{"source"') && line.includes(words))).source; }
+  source(words) {
+    return JSON.parse(this.shown.split('\n').find((line) => line.startsWith('{"source"') && line.includes(words)))
+      .source;
+  }
 
-  says(content) { this.#chunk({ delta: { content }, finish_reason: null }); }
+  says(content) {
+    this.#chunk({ delta: { content }, finish_reason: null });
+  }
 
   /** shows says something, and enough behind it that the reviewer does not hold it back. */
-  shows(text) { this.says(`${text} ${'· '.repeat(130)}`); }
+  shows(text) {
+    this.says(`${text} ${'· '.repeat(130)}`);
+  }
 
   ends(text = '') {
     clearInterval(this.#alive);
@@ -59,5 +66,9 @@ class Answer {
     this.#reply.end('data: [DONE]\n\n');
   }
 
-  #chunk(choice) { this.#reply.write(`data: ${JSON.stringify({ id: 'a', object: 'chat.completion.chunk', choices: [{ index: 0, ...choice }] })}\n\n`); }
+  #chunk(choice) {
+    this.#reply.write(
+      `data: ${JSON.stringify({ id: 'a', object: 'chat.completion.chunk', choices: [{ index: 0, ...choice }] })}\n\n`,
+    );
+  }
 }

@@ -79,7 +79,8 @@ story('a chat says that its messages delete themselves', async (world) => {
 
 story('a timer that was set behind a block is shown after the unblock', async (world) => {
   const { ann, bob, talk } = await world.chat();
-  await ann.context.routeWebSocket(/websocket/, (socket) => { // The page is quicker than the unblock.
+  await ann.context.routeWebSocket(/websocket/, (socket) => {
+    // The page is quicker than the unblock.
     const server = socket.connectToServer();
     socket.onMessage((sent) => setTimeout(() => server.send(sent), sent.includes('Privacy.Unblock') ? 1000 : 0));
   });
@@ -119,7 +120,10 @@ story('messages delete themselves on a device without a network, too', async (wo
 story('a pinned message that is gone is not shown above the chat either', async (world) => {
   const { ann, bob, talk } = await world.chat();
   const line = ann.page.getByRole('link', { name: 'Pinned a secret' });
-  for (const deletes of [() => bob.call('Directs.Clear', { conversation_id: talk }), () => ann.chooses('Delete for me', 'a secret')]) {
+  for (const deletes of [
+    () => bob.call('Directs.Clear', { conversation_id: talk }),
+    () => ann.chooses('Delete for me', 'a secret'),
+  ]) {
     await bob.call('Pins.Pin', { conversation_id: talk, seq: await bob.says(talk, 'a secret') });
     await line.waitFor();
     await deletes();
@@ -159,23 +163,31 @@ story('a menu offers only what the server allows', async (world) => {
     await page.keyboard.press('Escape');
     return all.filter((name) => /^(Edit|Delete for everyone|Delete all messages)$/.test(name));
   };
-  const about = (page, text) => offered(page, () => page.getByRole('log').getByText(text, { exact: true }).click({ button: 'right' }));
+  const about = (page, text) =>
+    offered(page, () => page.getByRole('log').getByText(text, { exact: true }).click({ button: 'right' }));
 
   const { ann, bob, talk } = await world.chat(); // Here either of them can revoke everything.
   await bob.says(talk, 'his words');
   assert.deepEqual(await about(ann.page, 'his words'), ['Delete for everyone']);
 
-  const server = await Server.start('tenants.demo.policy.edit_window=0s', 'tenants.demo.policy.revoke_window_direct=1m');
+  const server = await Server.start(
+    'tenants.demo.policy.edit_window=0s',
+    'tenants.demo.policy.revoke_window_direct=1m',
+  );
   const page = await shared.browser.newPage({ locale: 'en' });
   try {
-    const as = (user, method, body) => fetch(`http://127.0.0.1:${server.port}/v1/${method}`, {
-      method: 'POST', headers: { 'Content-Type': 'application/json', Authorization: `Bearer ${server.token(user, 'api')}` }, body: JSON.stringify(body),
-    }).then((reply) => reply.json());
+    const as = (user, method, body) =>
+      fetch(`http://127.0.0.1:${server.port}/v1/${method}`, {
+        method: 'POST',
+        headers: { 'Content-Type': 'application/json', Authorization: `Bearer ${server.token(user, 'api')}` },
+        body: JSON.stringify(body),
+      }).then((reply) => reply.json());
     await as('bob', 'Profiles.Change', { first_name: 'Bob' });
     await as('ann', 'Profiles.Change', { first_name: 'Ann' });
     await as('bob', 'Directs.Open', { user_id: 'ann' });
     const { conversation_id } = await as('ann', 'Directs.Open', { user_id: 'bob' });
-    for (const user of ['ann', 'bob']) await as(user, 'Messages.Send', { conversation_id, content: { text: { text: `by ${user}` } } });
+    for (const user of ['ann', 'bob'])
+      await as(user, 'Messages.Send', { conversation_id, content: { text: { text: `by ${user}` } } });
     await page.clock.setSystemTime(Date.now() + 3_600_000); // The server's clock decides.
     await page.goto(`http://127.0.0.1:${server.port}/#token=${server.token('ann', 'browser')}`);
     await page.getByRole('link', { name: 'Bob' }).first().click();
@@ -212,7 +224,8 @@ story('a timer is remembered without a network, and one that ends while somebody
   const banner = ann.page.getByText('New messages delete themselves');
   await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86400 });
   await until(true, async () => (await ann.keeps()).includes('86400'));
-  await ann.context.routeWebSocket(/websocket/, (socket) => { // The server never says it again.
+  await ann.context.routeWebSocket(/websocket/, (socket) => {
+    // The server never says it again.
     const server = socket.connectToServer();
     socket.onMessage((sent) => server.send(sent.replace('Timers.AutoDelete', 'Timers.Nothing')));
   });
@@ -245,7 +258,9 @@ story('a group says when somebody reads along whom one has blocked', async (worl
 
 story('the switch for read receipts follows another device', async (world) => {
   const ann = await world.person('Ann');
-  await ann.page.evaluate(() => { location.hash = '#/settings/privacy'; });
+  await ann.page.evaluate(() => {
+    location.hash = '#/settings/privacy';
+  });
   for (const on of [false, true]) {
     await ann.call('Receipts.SetSharing', { on });
     await until(on, () => ann.page.getByRole('switch', { name: 'Read receipts' }).isChecked());
@@ -271,7 +286,8 @@ story('a chat opens whose unread messages are several pages, and less than two s
   await ann.row('Club').waitFor();
   await ann.leaves();
   const entities = [{ type: 'link', length: 5, value: `https://example.org/${'a'.repeat(23_700)}` }];
-  for (let i = 0; i < 10; i++) await eve.call('Messages.Send', { conversation_id, content: { text: { text: `hello ${i}`, entities } } });
+  for (let i = 0; i < 10; i++)
+    await eve.call('Messages.Send', { conversation_id, content: { text: { text: `hello ${i}`, entities } } });
   await ann.comes();
   await ann.row('Club').getByText('hello 9').waitFor();
   await ann.opens('Club');

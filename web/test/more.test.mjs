@@ -46,7 +46,11 @@ story('what could not be sent at its time is kept, and says so', async (world) =
   const bob = await world.person('Bob');
   const conversation_id = await world.group('Lunch', ann, bob);
   const senders = (send) => ann.call('Groups.Change', { conversation_id, permissions: { send } });
-  const { id } = await bob.call('Timers.Schedule', { conversation_id, content: { text: { text: 'happy birthday' } }, at: Date.now() + 3_600_000 });
+  const { id } = await bob.call('Timers.Schedule', {
+    conversation_id,
+    content: { text: { text: 'happy birthday' } },
+    at: Date.now() + 3_600_000,
+  });
   await bob.opens('Lunch');
   await senders('ADMIN');
   await bob.call('Timers.ChangeScheduled', { conversation_id, id, now: true });
@@ -81,10 +85,15 @@ story('a reaction does not vanish for a moment when the server acknowledges it',
   await ann.opens('Bob');
   await ann.sees('Tea?');
   await ann.writes('One moment'); // When it has arrived, the page has all that it has asked for before.
-  const arrives = (text) => until(true, async () => JSON.stringify(await bob.call('Messages.History', { conversation_id: talk })).includes(text));
+  const arrives = (text) =>
+    until(true, async () =>
+      JSON.stringify(await bob.call('Messages.History', { conversation_id: talk })).includes(text),
+    );
   await arrives('One moment');
   await ann.log.evaluate((log) => {
-    new MutationObserver((all) => { window.vanished ||= all.some((c) => [...c.removedNodes].some((n) => n.className === 'reactions')); }).observe(log, { childList: true, subtree: true });
+    new MutationObserver((all) => {
+      window.vanished ||= all.some((c) => [...c.removedNodes].some((n) => n.className === 'reactions'));
+    }).observe(log, { childList: true, subtree: true });
   });
   await ann.reacts('❤️', 'Tea?');
   await ann.writes('Yes, please'); // It is sent when the reaction is acknowledged.
@@ -155,7 +164,11 @@ story('what is scheduled without a network is listed, and can be taken back', as
 story('what is deleted without a network shows that this waits', async (world) => {
   const { ann, talk } = await world.chat();
   await ann.says(talk, 'oops');
-  await ann.call('Timers.Schedule', { conversation_id: talk, content: { text: { text: 'I resign' } }, at: Date.now() + 3_600_000 });
+  await ann.call('Timers.Schedule', {
+    conversation_id: talk,
+    content: { text: { text: 'I resign' } },
+    at: Date.now() + 3_600_000,
+  });
   await ann.sees('oops');
   await ann.canWorkAlone();
   await ann.page.reload();
@@ -180,7 +193,9 @@ story('a text whose time has passed before it could be scheduled becomes a draft
   await ann.page.clock.setSystemTime(Date.now() - 7_200_000);
   await ann.page.getByRole('button', { name: 'Send' }).click({ button: 'right' });
   await ann.page.getByRole('menuitem', { name: 'In an hour' }).click();
-  await ann.page.evaluate(() => { location.hash = '#/'; });
+  await ann.page.evaluate(() => {
+    location.hash = '#/';
+  });
   await ann.log.waitFor({ state: 'detached' });
   ann.link.mend();
   await until('happy birthday', async () => (await ann.dialog(talk)).settings?.draft?.text);

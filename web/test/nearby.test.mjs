@@ -10,7 +10,13 @@ import { until } from './world.mjs';
 const at = (latitude, longitude) => ({ latitude, longitude, accuracy: 20 });
 const paris = { louvre: at(48.861234, 2.336789), beside: at(48.861456, 2.336123), bastille: at(48.853123, 2.369456) };
 const berlin = { home: at(52.520123, 13.404954), work: at(52.507456, 13.376123), park: at(52.514567, 13.350123) };
-const [madrid, rome, vienna, warsaw, lisbon] = [at(40.4168, -3.7038), at(41.9028, 12.4964), at(48.2082, 16.3738), at(52.2297, 21.0122), at(38.7223, -9.1393)];
+const [madrid, rome, vienna, warsaw, lisbon] = [
+  at(40.4168, -3.7038),
+  at(41.9028, 12.4964),
+  at(48.2082, 16.3738),
+  at(52.2297, 21.0122),
+  at(38.7223, -9.1393),
+];
 const cellOf = ({ latitude, longitude }) => latLngToCell(latitude, longitude, 8);
 
 /** passing runs in a page, and lets minutes pass there. Playwright's clock would also end the connection, which renews everything. */
@@ -24,7 +30,10 @@ function passing() {
     if (ms === 60_000) eachMinute.set(id, act);
     return id;
   };
-  globalThis.clearInterval = (id) => { eachMinute.delete(id); end(id); };
+  globalThis.clearInterval = (id) => {
+    eachMinute.delete(id);
+    end(id);
+  };
   globalThis.pass = async (minutes) => {
     sessionStorage.ahead = Number(sessionStorage.ahead ?? 0) + minutes * 60_000;
     await Promise.all([...eachMinute.values()].map((act) => act()));
@@ -33,10 +42,18 @@ function passing() {
 
 /** visitor has the screen open, and is hidden. Everything that their page sends is written down. */
 async function visitor(world, name, geolocation, settings) {
-  const p = await world.person(name, { geolocation, permissions: ['geolocation'], reducedMotion: 'reduce', serviceWorkers: 'block', ...settings });
+  const p = await world.person(name, {
+    geolocation,
+    permissions: ['geolocation'],
+    reducedMotion: 'reduce',
+    serviceWorkers: 'block',
+    ...settings,
+  });
   const sent = [];
   p.context.on('request', (r) => sent.push(`${r.url()} ${JSON.stringify(r.headers())} ${r.postData()}`));
-  p.page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => sent.push(...String(payload).split('\n'))));
+  p.page.on('websocket', (socket) =>
+    socket.on('framesent', ({ payload }) => sent.push(...String(payload).split('\n'))),
+  );
   await p.context.addInitScript(passing);
   await p.page.reload();
   await p.page.locator('[href="#/nearby"]').click();
@@ -68,71 +85,88 @@ async function stands(person, place) {
 const isShown = async (person) => Boolean((await person.call('Nearby.State')).area);
 
 /** lists waits until a list has these names. A district hears of somebody a moment after they are shown. */
-const lists = (p, km, names) => until(names, async () => {
-  await p.passes(0);
-  return (await p.within(km).allInnerTexts()).map((text) => text.split('\n').at(-1)).sort();
-});
+const lists = (p, km, names) =>
+  until(names, async () => {
+    await p.passes(0);
+    return (await p.within(km).allInnerTexts()).map((text) => text.split('\n').at(-1)).sort();
+  });
 
-story('nearby: three people find each other by area, one withdraws the consent and is gone, and no position leaves a page', async (world) => {
-  const all = [await visitor(world, 'Ann', paris.louvre), await visitor(world, 'Bob', paris.beside), await visitor(world, 'Cat', paris.bastille)];
-  const [ann, bob, cat] = all;
-  await ann.presses('Show me for 3 hours');
-  await ann.presses('Cancel');
-  assert.equal(await ann.remembered(), undefined, 'the browser was asked before the consent');
-  for (const p of all) await p.showsUp();
-  await lists(ann, 2, ['Bob']);
-  await lists(ann, 5, ['Cat']);
-  await lists(cat, 5, ['Ann', 'Bob']);
-  await lists(bob, 2, ['Ann']);
-  await ann.page.getByRole('img', { name: 'Map of your area, which is about 1 km wide' }).waitFor();
-  await ann.within(2).click();
-  await ann.page.getByRole('dialog').getByRole('heading', { name: 'Bob' }).waitFor();
-  await ann.presses('Close');
+story(
+  'nearby: three people find each other by area, one withdraws the consent and is gone, and no position leaves a page',
+  async (world) => {
+    const all = [
+      await visitor(world, 'Ann', paris.louvre),
+      await visitor(world, 'Bob', paris.beside),
+      await visitor(world, 'Cat', paris.bastille),
+    ];
+    const [ann, bob, cat] = all;
+    await ann.presses('Show me for 3 hours');
+    await ann.presses('Cancel');
+    assert.equal(await ann.remembered(), undefined, 'the browser was asked before the consent');
+    for (const p of all) await p.showsUp();
+    await lists(ann, 2, ['Bob']);
+    await lists(ann, 5, ['Cat']);
+    await lists(cat, 5, ['Ann', 'Bob']);
+    await lists(bob, 2, ['Ann']);
+    await ann.page.getByRole('img', { name: 'Map of your area, which is about 1 km wide' }).waitFor();
+    await ann.within(2).click();
+    await ann.page.getByRole('dialog').getByRole('heading', { name: 'Bob' }).waitFor();
+    await ann.presses('Close');
 
-  assert.match(await bob.remembered(), /48\.861456/);
-  await bob.page.goto(`${bob.link.url}/#/settings/terms`);
-  await bob.page.getByRole('switch', { name: 'Your area, for people nearby' }).uncheck();
-  await lists(ann, 2, []);
-  assert.equal(await bob.remembered(), undefined);
+    assert.match(await bob.remembered(), /48\.861456/);
+    await bob.page.goto(`${bob.link.url}/#/settings/terms`);
+    await bob.page.getByRole('switch', { name: 'Your area, for people nearby' }).uncheck();
+    await lists(ann, 2, []);
+    assert.equal(await bob.remembered(), undefined);
 
-  await cat.call('Consents.Withdraw', { purpose: 'nearby' }); // On another device, while they look at the list.
-  await cat.finds('You are hidden');
-  assert.equal(await cat.within(5).count(), 0);
-  assert.equal(await cat.remembered(), undefined);
+    await cat.call('Consents.Withdraw', { purpose: 'nearby' }); // On another device, while they look at the list.
+    await cat.finds('You are hidden');
+    assert.equal(await cat.within(5).count(), 0);
+    assert.equal(await cat.remembered(), undefined);
 
-  assert.deepEqual(all.flatMap((p) => p.asked('Nearby.Move')), []);
-  assert.deepEqual(ann.asked('Nearby.Show'), [{ cell: cellOf(paris.louvre), minutes: 180 }]);
-  assert.deepEqual(all.flatMap((p) => p.sent).filter((s) => /48[.,]8[56]|\b2[.,]3[36]|latitude|"lat"/.test(s)), []);
-});
+    assert.deepEqual(
+      all.flatMap((p) => p.asked('Nearby.Move')),
+      [],
+    );
+    assert.deepEqual(ann.asked('Nearby.Show'), [{ cell: cellOf(paris.louvre), minutes: 180 }]);
+    assert.deepEqual(
+      all.flatMap((p) => p.sent).filter((s) => /48[.,]8[56]|\b2[.,]3[36]|latitude|"lat"/.test(s)),
+      [],
+    );
+  },
+);
 
-story('nearby: a move is told once, from any screen and after a reload, until the browser takes its permission back', async (world) => {
-  const ann = await visitor(world, 'Ann', berlin.home);
-  await ann.showsUp();
-  await ann.page.getByRole('link', { name: 'Chats' }).click();
-  const lastFix = async () => JSON.parse(await ann.remembered());
-  const goes = async (to) => {
-    const before = (await lastFix()).at;
-    await ann.context.setGeolocation(to);
-    await ann.passes(15);
-    await until([true, cellOf(to)], async () => {
-      await ann.passes(0); // A page that was still busy with its last fix would only look again in a minute.
-      const { at, said } = await lastFix();
-      return [at > before, said];
-    });
-  };
-  await goes(berlin.home);
-  await goes(berlin.work);
-  await ann.page.reload();
-  await ann.page.getByRole('link', { name: 'you are shown' }).waitFor();
-  await goes(berlin.park);
-  await goes(berlin.park);
-  assert.deepEqual(ann.asked('Nearby.Move'), [{ cell: cellOf(berlin.work) }, { cell: cellOf(berlin.park) }]);
-  assert.equal(ann.asked('Nearby.Show').length, 1);
+story(
+  'nearby: a move is told once, from any screen and after a reload, until the browser takes its permission back',
+  async (world) => {
+    const ann = await visitor(world, 'Ann', berlin.home);
+    await ann.showsUp();
+    await ann.page.getByRole('link', { name: 'Chats' }).click();
+    const lastFix = async () => JSON.parse(await ann.remembered());
+    const goes = async (to) => {
+      const before = (await lastFix()).at;
+      await ann.context.setGeolocation(to);
+      await ann.passes(15);
+      await until([true, cellOf(to)], async () => {
+        await ann.passes(0); // A page that was still busy with its last fix would only look again in a minute.
+        const { at, said } = await lastFix();
+        return [at > before, said];
+      });
+    };
+    await goes(berlin.home);
+    await goes(berlin.work);
+    await ann.page.reload();
+    await ann.page.getByRole('link', { name: 'you are shown' }).waitFor();
+    await goes(berlin.park);
+    await goes(berlin.park);
+    assert.deepEqual(ann.asked('Nearby.Move'), [{ cell: cellOf(berlin.work) }, { cell: cellOf(berlin.park) }]);
+    assert.equal(ann.asked('Nearby.Show').length, 1);
 
-  await ann.context.clearPermissions();
-  await ann.finds('You are hidden now, because your browser');
-  await until(false, () => isShown(ann));
-});
+    await ann.context.clearPermissions();
+    await ann.finds('You are hidden now, because your browser');
+    await until(false, () => isShown(ann));
+  },
+);
 
 story('nearby: at a private place one is hidden and cannot be shown, and only the browser knows it', async (world) => {
   const [home, nextDoor, work] = [at(47.497912, 19.040235), at(47.499123, 19.040235), at(47.514567, 19.077123)]; // In Budapest.
@@ -149,10 +183,17 @@ story('nearby: at a private place one is hidden and cannot be shown, and only th
   await ann.page.reload();
   await marks(1);
   await marks(1);
-  await ann.page.evaluate(() => { location.hash = '#/settings/storage'; }); // Neither this deletes it, nor that there is no consent yet.
+  await ann.page.evaluate(() => {
+    location.hash = '#/settings/storage';
+  }); // Neither this deletes it, nor that there is no consent yet.
   await ann.presses('Delete');
-  await Promise.all([ann.page.waitForEvent('load'), ann.page.locator('dialog').getByRole('button', { name: 'Delete' }).click()]);
-  await ann.page.evaluate(() => { location.hash = '#/nearby'; });
+  await Promise.all([
+    ann.page.waitForEvent('load'),
+    ann.page.locator('dialog').getByRole('button', { name: 'Delete' }).click(),
+  ]);
+  await ann.page.evaluate(() => {
+    location.hash = '#/nearby';
+  });
   await ann.presses('Show me for 3 hours');
   await ann.presses('Agree and show me');
   await ann.finds('one of your private places');
@@ -164,8 +205,12 @@ story('nearby: at a private place one is hidden and cannot be shown, and only th
   await ann.page.getByRole('link', { name: 'Chats' }).click();
   await ann.context.setGeolocation(nextDoor);
   let passed = 0;
-  await until(false, async () => { // Not at each look, or the clock of the page would run days ahead while it waits.
-    if (Date.now() - passed > 5000) { passed = Date.now(); await ann.passes(15); }
+  await until(false, async () => {
+    // Not at each look, or the clock of the page would run days ahead while it waits.
+    if (Date.now() - passed > 5000) {
+      passed = Date.now();
+      await ann.passes(15);
+    }
     return isShown(ann);
   });
   await ann.finds('one of your private places');
@@ -177,7 +222,12 @@ story('nearby: at a private place one is hidden and cannot be shown, and only th
   await marks(2);
   await until(false, () => isShown(ann));
   assert.deepEqual(ann.asked('Nearby.Move'), []);
-  assert.deepEqual(ann.sent.filter((s) => /47[.,][45]|19[.,]0[47]/.test(s) || s.includes(cellOf(home)) || s.includes(cellOf(nextDoor))), []);
+  assert.deepEqual(
+    ann.sent.filter(
+      (s) => /47[.,][45]|19[.,]0[47]/.test(s) || s.includes(cellOf(home)) || s.includes(cellOf(nextDoor)),
+    ),
+    [],
+  );
 
   await ann.presses('Private places');
   await ann.presses('Delete place 2');
@@ -209,9 +259,14 @@ story('nearby: a move is told although an old answer about being shown came last
       server.send(sent);
       pass();
     });
-    server.onMessage((got) => { held.push(...got.split('\n').filter(Boolean)); pass(); });
+    server.onMessage((got) => {
+      held.push(...got.split('\n').filter(Boolean));
+      pass();
+    });
     function pass() {
-      const goes = (wanted) => { for (const line of held.filter(wanted)) socket.send(held.splice(held.indexOf(line), 1)[0]); };
+      const goes = (wanted) => {
+        for (const line of held.filter(wanted)) socket.send(held.splice(held.indexOf(line), 1)[0]);
+      };
       const answers = (n) => (line) => n < asked.length && JSON.parse(line).id === asked[n];
       swapped ||= held.some(answers(0)) && held.some(answers(1));
       goes((line) => !answers(0)(line) && !answers(1)(line) && (asked.length > 0 || !line.includes('NearbyChanged')));
@@ -227,54 +282,67 @@ story('nearby: a move is told although an old answer about being shown came last
   await until(cellOf(work), async () => JSON.parse(await ann.remembered()).said);
 });
 
-story('nearby: one chooses the time, takes over from another device, and is hidden when the connection is back', async (world) => {
-  const ann = await visitor(world, 'Ann', madrid, { serviceWorkers: 'allow' });
-  await stands(ann, madrid);
-  await ann.finds('Another of your devices says where you are.');
-  await ann.presses('Until');
-  await ann.page.getByRole('menuitem', { name: '30 minutes from now' }).click();
-  await ann.finds(/^(30|29) min left/);
-  assert.deepEqual(ann.asked('Nearby.Show'), [{ minutes: 30 }]);
-  assert.equal(await ann.remembered(), undefined, 'the browser was asked although another device says where they are');
-  await ann.presses('Use this device instead');
-  await ann.finds('never on a map');
-  await ann.finds(/^(30|29|28) min left/);
+story(
+  'nearby: one chooses the time, takes over from another device, and is hidden when the connection is back',
+  async (world) => {
+    const ann = await visitor(world, 'Ann', madrid, { serviceWorkers: 'allow' });
+    await stands(ann, madrid);
+    await ann.finds('Another of your devices says where you are.');
+    await ann.presses('Until');
+    await ann.page.getByRole('menuitem', { name: '30 minutes from now' }).click();
+    await ann.finds(/^(30|29) min left/);
+    assert.deepEqual(ann.asked('Nearby.Show'), [{ minutes: 30 }]);
+    assert.equal(
+      await ann.remembered(),
+      undefined,
+      'the browser was asked although another device says where they are',
+    );
+    await ann.presses('Use this device instead');
+    await ann.finds('never on a map');
+    await ann.finds(/^(30|29|28) min left/);
 
-  await ann.goesOffline();
-  await ann.presses('Hide');
-  await ann.finds('Others can see you until the server is reached.');
-  ann.link.mend();
-  await ann.finds('You are hidden');
-  assert.equal(await isShown(ann), false);
+    await ann.goesOffline();
+    await ann.presses('Hide');
+    await ann.finds('Others can see you until the server is reached.');
+    ann.link.mend();
+    await ann.finds('You are hidden');
+    assert.equal(await isShown(ann), false);
 
-  await ann.goesOffline();
-  await ann.presses('Show me for 3 hours');
-  await ann.finds('Try again when you have a connection.');
-  ann.link.mend();
-  await ann.page.getByText('Offline.').first().waitFor({ state: 'detached' });
-  await ann.presses('Shorter or longer');
-  await ann.page.getByRole('menuitem', { name: 'Show me for 1 hour' }).click();
-  await ann.finds('never on a map');
-  assert.deepEqual(ann.asked('Nearby.Show').slice(2), [{ cell: cellOf(madrid), minutes: 60 }]);
+    await ann.goesOffline();
+    await ann.presses('Show me for 3 hours');
+    await ann.finds('Try again when you have a connection.');
+    ann.link.mend();
+    await ann.page.getByText('Offline.').first().waitFor({ state: 'detached' });
+    await ann.presses('Shorter or longer');
+    await ann.page.getByRole('menuitem', { name: 'Show me for 1 hour' }).click();
+    await ann.finds('never on a map');
+    assert.deepEqual(ann.asked('Nearby.Show').slice(2), [{ cell: cellOf(madrid), minutes: 60 }]);
 
-  await ann.page.getByRole('link', { name: 'Settings' }).click();
-  await ann.presses('Sign out');
-  await Promise.all([ann.page.waitForEvent('load'), ann.page.getByRole('dialog').getByRole('button', { name: 'Sign out' }).click()]);
-  assert.equal(await ann.remembered(), undefined);
-  await until(false, () => isShown(ann));
-});
+    await ann.page.getByRole('link', { name: 'Settings' }).click();
+    await ann.presses('Sign out');
+    await Promise.all([
+      ann.page.waitForEvent('load'),
+      ann.page.getByRole('dialog').getByRole('button', { name: 'Sign out' }).click(),
+    ]);
+    assert.equal(await ann.remembered(), undefined);
+    await until(false, () => isShown(ann));
+  },
+);
 
-story('nearby: a device whose clock is an hour behind knows how much time is left, and does not add to it', async (world) => {
-  const ann = await visitor(world, 'Ann', at(59.3293, 18.0686));
-  await stands(ann, at(59.3293, 18.0686));
-  await ann.call('Nearby.Show', { minutes: 30 });
-  await ann.passes(-60);
-  await ann.page.reload();
-  await ann.finds(/^(30|29|28) min left/);
-  await ann.presses('Use this device instead');
-  await ann.finds('never on a map');
-  assert.match(String(ann.asked('Nearby.Show')[0].minutes), /^(30|29|28)$/);
-});
+story(
+  'nearby: a device whose clock is an hour behind knows how much time is left, and does not add to it',
+  async (world) => {
+    const ann = await visitor(world, 'Ann', at(59.3293, 18.0686));
+    await stands(ann, at(59.3293, 18.0686));
+    await ann.call('Nearby.Show', { minutes: 30 });
+    await ann.passes(-60);
+    await ann.page.reload();
+    await ann.finds(/^(30|29|28) min left/);
+    await ann.presses('Use this device instead');
+    await ann.finds('never on a map');
+    assert.match(String(ann.asked('Nearby.Show')[0].minutes), /^(30|29|28)$/);
+  },
+);
 
 story('nearby: without permission, without a fix and after a refusal the page says why', async (world) => {
   const ann = await visitor(world, 'Ann', rome);
@@ -303,10 +371,16 @@ story('nearby: a long list comes in pages, and the rule in the privacy settings 
   const ann = await visitor(world, 'Ann', vienna);
   await Promise.all(Array.from({ length: 55 }, (_, i) => stands(world.passerBy(i), vienna)));
   await ann.showsUp();
-  await until(1, async () => { await ann.passes(0); return ann.page.getByRole('button', { name: 'Show more people' }).count(); });
+  await until(1, async () => {
+    await ann.passes(0);
+    return ann.page.getByRole('button', { name: 'Show more people' }).count();
+  });
   assert.equal(await ann.within(2).count(), 50);
   await ann.presses('Show more people');
-  await until(55, async () => { await ann.passes(0); return ann.within(2).count(); });
+  await until(55, async () => {
+    await ann.passes(0);
+    return ann.within(2).count();
+  });
   await ann.page.getByRole('link', { name: 'Who can see you nearby' }).click();
   await ann.presses('Your area, in Nearby');
   await ann.page.getByRole('radio', { name: 'People you chat with You have a direct chat with each other' }).waitFor();
@@ -318,8 +392,16 @@ story('nearby: a long list comes in pages, and the rule in the privacy settings 
 
 story('nearby: an admin puts a group on the map, and somebody who stays hidden finds it and joins', async (world) => {
   const [park, home] = [at(59.917123, 10.727456), at(59.913789, 10.752345)]; // In Oslo.
-  const [ann, bob, cat] = [await visitor(world, 'Ann', park), await visitor(world, 'Bob', home), await world.reader('Cat')];
-  const { conversation_id: news } = await cat.call('Channels.Create', { request_id: 'news', name: 'Ferry news', public: true });
+  const [ann, bob, cat] = [
+    await visitor(world, 'Ann', park),
+    await visitor(world, 'Bob', home),
+    await world.reader('Cat'),
+  ];
+  const { conversation_id: news } = await cat.call('Channels.Create', {
+    request_id: 'news',
+    name: 'Ferry news',
+    public: true,
+  });
   await cat.call('Places.Put', { conversation_id: news, latitude: 59.85, longitude: 10.65 });
   const { conversation_id } = await ann.call('Groups.Create', { request_id: 'chess', name: 'Chess in the park' });
   await ann.page.goto(`${ann.link.url}/#/c/${conversation_id}/details`);
@@ -332,7 +414,9 @@ story('nearby: an admin puts a group on the map, and somebody who stays hidden f
   await ann.presses('Put on the map');
   await ann.finds('Enter two numbers');
   await ann.presses('Use my position');
-  await until('59.91712, 10.72746', () => ann.page.getByRole('textbox', { name: 'Latitude and longitude' }).inputValue());
+  await until('59.91712, 10.72746', () =>
+    ann.page.getByRole('textbox', { name: 'Latitude and longitude' }).inputValue(),
+  );
   await ann.presses('Put on the map');
   await ann.finds('All adults can find this chat at 59.91712, 10.72746');
 
@@ -369,10 +453,25 @@ story('nearby: an admin puts a group on the map, and somebody who stays hidden f
   await bob.page.goto(`${bob.link.url}/#/nearby/places`);
   await until(['Ferry news: 9 km · 1 subscriber'], lines);
 
-  const { conversation_id: tribe } = await cat.call('Tribes.Create', { request_id: 'rain', name: 'Rain Walkers', visibility: 'PUBLIC', home: latLngToCell(60.39, 5.32, 6) });
+  const { conversation_id: tribe } = await cat.call('Tribes.Create', {
+    request_id: 'rain',
+    name: 'Rain Walkers',
+    visibility: 'PUBLIC',
+    home: latLngToCell(60.39, 5.32, 6),
+  });
   const day = new Date(Date.now() + 9 * 86_400_000).toISOString().slice(0, 10);
-  await cat.call('Gatherings.Create', { conversation_id: tribe, request_id: 'walk', title: 'Wet walk', starts: `${day}T10:00`, ends: `${day}T12:00`, zone: 'UTC', readers: { kind: 'PUBLIC' } });
-  await until(2, () => cat.call('Discovery.Find', { district: latLngToCell(60.39, 5.32, 5) }).then(({ found }) => found?.length, String)); // The page asks once.
+  await cat.call('Gatherings.Create', {
+    conversation_id: tribe,
+    request_id: 'walk',
+    title: 'Wet walk',
+    starts: `${day}T10:00`,
+    ends: `${day}T12:00`,
+    zone: 'UTC',
+    readers: { kind: 'PUBLIC' },
+  });
+  await until(2, () =>
+    cat.call('Discovery.Find', { district: latLngToCell(60.39, 5.32, 5) }).then(({ found }) => found?.length, String),
+  ); // The page asks once.
   await bob.presses('Look somewhere else');
   await bob.page.getByRole('textbox', { name: 'A town, or latitude and longitude' }).fill('bergen');
   await bob.page.getByRole('button', { name: 'Bergen Norway' }).click();
@@ -380,7 +479,10 @@ story('nearby: an admin puts a group on the map, and somebody who stays hidden f
   await bob.page.getByRole('figure').getByRole('link', { name: 'Wet walk' }).waitFor();
   await world.pictured(bob, 'nearby-tribes');
   assert.deepEqual([await isShown(bob), await bob.remembered(), bob.asked('Consents.Give')], [false, undefined, []]);
-  assert.deepEqual(bob.sent.filter((s) => /59[.,]91|10[.,]75|latitude/.test(s) || s.includes(cellOf(home))), []);
+  assert.deepEqual(
+    bob.sent.filter((s) => /59[.,]91|10[.,]75|latitude/.test(s) || s.includes(cellOf(home))),
+    [],
+  );
 });
 
 story('nearby: who shares interests comes first and the card says why, until matching is off', async (world) => {
@@ -398,7 +500,9 @@ story('nearby: who shares interests comes first and the card says why, until mat
   await ann.page.getByRole('textbox', { name: 'Add interests' }).fill('#tea #Chess; Night  Walks, jazz');
   await ann.presses('Agree and save');
   const alike = ann.page.getByRole('list', { name: 'Same interests' }).getByRole('button');
-  await until(['Cat / Within 5 km / You both like: chess, night walks'], async () => (await alike.allInnerTexts()).map((text) => text.split('\n').slice(-3).join(' / ')));
+  await until(['Cat / Within 5 km / You both like: chess, night walks'], async () =>
+    (await alike.allInnerTexts()).map((text) => text.split('\n').slice(-3).join(' / ')),
+  );
   await lists(ann, 2, ['Bob']);
   await lists(ann, 5, []);
 
@@ -422,7 +526,10 @@ story('nearby: who shares interests comes first and the card says why, until mat
 
 for (const [view, [town, settings]] of Object.entries({
   'light, wide, in English': [warsaw, { colorScheme: 'light' }],
-  'dark, on a phone, in Russian': [lisbon, { colorScheme: 'dark', locale: 'ru', viewport: { width: 390, height: 780 }, hasTouch: true, isMobile: true }],
+  'dark, on a phone, in Russian': [
+    lisbon,
+    { colorScheme: 'dark', locale: 'ru', viewport: { width: 390, height: 780 }, hasTouch: true, isMobile: true },
+  ],
 })) {
   story(`nearby has no barrier, hidden or shown: ${view}`, async (world) => {
     const ann = await visitor(world, 'Ann', town, settings);
@@ -437,9 +544,15 @@ for (const [view, [town, settings]] of Object.entries({
     await page.getByRole('dialog').waitFor();
     const consent = await page.evaluate(barriers);
     await page.getByRole('dialog').getByRole('button').last().click();
-    await until(1, async () => { await ann.passes(0); return page.getByRole('button', { name: 'Bob' }).count(); });
+    await until(1, async () => {
+      await ann.passes(0);
+      return page.getByRole('button', { name: 'Bob' }).count();
+    });
     await page.getByRole('img', { name: /1 (km|км)/ }).waitFor();
     assert.deepEqual({ hidden, consent, shown: await page.evaluate(barriers) }, { hidden: [], consent: [], shown: [] });
-    assert.ok((await page.getByRole('main').boundingBox()).width > 0.9 * page.viewportSize().width, 'the screen does not fill the window');
+    assert.ok(
+      (await page.getByRole('main').boundingBox()).width > 0.9 * page.viewportSize().width,
+      'the screen does not fill the window',
+    );
   });
 }

@@ -17,12 +17,26 @@ export async function listening() {
 export async function mailServer() {
   const [free, port] = await listening();
   await once(free.close(), 'close');
-  const smtp = spawn('aiosmtpd', ['-n', '-l', `127.0.0.1:${port}`], { stdio: ['ignore', 'pipe', 'inherit'], env: { ...process.env, PYTHONUNBUFFERED: '1' } });
+  const smtp = spawn('aiosmtpd', ['-n', '-l', `127.0.0.1:${port}`], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+    env: { ...process.env, PYTHONUNBUFFERED: '1' },
+  });
   let unread = '';
-  smtp.stdout.on('data', (part) => { unread += part; });
-  await until(true, () => new Promise((resolve) => {
-    const probe = connect(port, '127.0.0.1').once('data', () => { probe.end('QUIT\r\n'); resolve(true); }).on('error', () => resolve(false));
-  }));
+  smtp.stdout.on('data', (part) => {
+    unread += part;
+  });
+  await until(
+    true,
+    () =>
+      new Promise((resolve) => {
+        const probe = connect(port, '127.0.0.1')
+          .once('data', () => {
+            probe.end('QUIT\r\n');
+            resolve(true);
+          })
+          .on('error', () => resolve(false));
+      }),
+  );
   return {
     port,
     stop: () => smtp.kill(),
@@ -41,7 +55,10 @@ export async function mailServer() {
 export async function carrier() {
   const [server, port] = await listening();
   const unread = [];
-  server.on('request', async (request, reply) => { unread.push((await json(request)).data); reply.end(); });
+  server.on('request', async (request, reply) => {
+    unread.push((await json(request)).data);
+    reply.end();
+  });
   return {
     url: `http://127.0.0.1:${port}`,
     stop: () => server.close().closeAllConnections(),
@@ -56,6 +73,12 @@ export async function provider() {
   return {
     issuer,
     stop: () => server.close().closeAllConnections(),
-    serves: (url) => server.on('request', new Provider(issuer, { clients: [{ client_id: 'kith', client_secret: 'shared', redirect_uris: [`${url}/`] }] }).callback()),
+    serves: (url) =>
+      server.on(
+        'request',
+        new Provider(issuer, {
+          clients: [{ client_id: 'kith', client_secret: 'shared', redirect_uris: [`${url}/`] }],
+        }).callback(),
+      ),
   };
 }

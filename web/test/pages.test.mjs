@@ -6,13 +6,19 @@ import { story } from './story.mjs';
 import { until } from './world.mjs';
 
 /** goes leads somebody to another screen. */
-const goes = (person, to) => person.page.evaluate((to) => { location.hash = to; }, to);
+const goes = (person, to) =>
+  person.page.evaluate((to) => {
+    location.hash = to;
+  }, to);
 
 const post = (person, text) => person.page.getByRole('article', { name: 'Post by Ann' }).filter({ hasText: text });
 
 async function publishes(person, text, readers, file) {
   if (file) {
-    const [chooser] = await Promise.all([person.page.waitForEvent('filechooser'), person.page.getByRole('button', { name: 'Add pictures or films' }).click()]);
+    const [chooser] = await Promise.all([
+      person.page.waitForEvent('filechooser'),
+      person.page.getByRole('button', { name: 'Add pictures or films' }).click(),
+    ]);
     await chooser.setFiles(file);
     await person.page.getByRole('img', { name: file.name }).waitFor();
   } else await person.page.getByRole('button', { name: 'Write on your page' }).click();
@@ -32,7 +38,9 @@ story('who is accepted as a follower reads a page, until they are removed', asyn
 
   await goes(bob, `#/people/${ann.id}`);
   await bob.page.getByRole('link', { name: 'Public posts' }).click();
-  await post(bob, 'hello, world').getByRole('button', { name: /^Video/ }).waitFor();
+  await post(bob, 'hello, world')
+    .getByRole('button', { name: /^Video/ })
+    .waitFor();
   assert.equal(await post(bob, 'good morning').count(), 0, 'a stranger reads what is for followers');
   await post(bob, 'hello, world').getByRole('link', { name: '0 comments' }).click();
   await bob.page.getByText('Follow this person to comment').waitFor();

@@ -16,38 +16,41 @@ async function rules(person, rule, whom) {
   await sheet.getByRole('button', { name: 'Done' }).click();
 }
 
-story('rules are changed without a network, count as soon as there is one, and show how others see somebody', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.reader('Bob');
-  await world.direct(ann, bob);
-  await ann.row('Bob').waitFor();
-  await ann.canWorkAlone();
-  await ann.page.getByRole('link', { name: 'Settings' }).click();
-  await ann.page.getByRole('link', { name: 'Privacy' }).click();
-  const seen = ann.page.getByRole('complementary', { name: 'How you look to' });
-  await seen.getByText('Send a request').waitFor();
+story(
+  'rules are changed without a network, count as soon as there is one, and show how others see somebody',
+  async (world) => {
+    const ann = await world.person('Ann');
+    const bob = await world.reader('Bob');
+    await world.direct(ann, bob);
+    await ann.row('Bob').waitFor();
+    await ann.canWorkAlone();
+    await ann.page.getByRole('link', { name: 'Settings' }).click();
+    await ann.page.getByRole('link', { name: 'Privacy' }).click();
+    const seen = ann.page.getByRole('complementary', { name: 'How you look to' });
+    await seen.getByText('Send a request').waitFor();
 
-  ann.link.cut();
-  await rules(ann, 'Write to you', 'Everyone');
-  await ann.page.getByRole('button', { name: 'Write to you Everyone' }).waitFor();
-  await ann.page.reload();
-  await ann.page.getByRole('button', { name: 'Write to you Everyone' }).waitFor();
-  ann.link.mend();
-  await until('EVERYBODY', () => audience(ann, 'SEND_MESSAGE'));
-  await seen.getByText('Message', { exact: true }).waitFor();
+    ann.link.cut();
+    await rules(ann, 'Write to you', 'Everyone');
+    await ann.page.getByRole('button', { name: 'Write to you Everyone' }).waitFor();
+    await ann.page.reload();
+    await ann.page.getByRole('button', { name: 'Write to you Everyone' }).waitFor();
+    ann.link.mend();
+    await until('EVERYBODY', () => audience(ann, 'SEND_MESSAGE'));
+    await seen.getByText('Message', { exact: true }).waitFor();
 
-  await ann.page.getByRole('button', { name: 'Last seen' }).click();
-  await ann.page.getByRole('region', { name: 'Never' }).getByRole('button', { name: 'Add people' }).click();
-  await ann.page.getByRole('checkbox', { name: 'Bob' }).check({ force: true });
-  await ann.page.getByRole('button', { name: 'Add', exact: true }).click();
-  await ann.page.getByRole('button', { name: 'Without Bob' }).waitFor();
-  await ann.page.getByRole('button', { name: 'Done' }).click();
-  await ann.page.getByRole('button', { name: 'Last seen 1 exception' }).waitFor();
-  await seen.getByRole('button', { name: 'Somebody else' }).click();
-  await ann.page.getByRole('checkbox', { name: 'Bob' }).check({ force: true });
-  await ann.page.getByRole('button', { name: 'Show' }).click();
-  await seen.getByText('Last seen: not for Bob').waitFor();
-});
+    await ann.page.getByRole('button', { name: 'Last seen' }).click();
+    await ann.page.getByRole('region', { name: 'Never' }).getByRole('button', { name: 'Add people' }).click();
+    await ann.page.getByRole('checkbox', { name: 'Bob' }).check({ force: true });
+    await ann.page.getByRole('button', { name: 'Add', exact: true }).click();
+    await ann.page.getByRole('button', { name: 'Without Bob' }).waitFor();
+    await ann.page.getByRole('button', { name: 'Done' }).click();
+    await ann.page.getByRole('button', { name: 'Last seen 1 exception' }).waitFor();
+    await seen.getByRole('button', { name: 'Somebody else' }).click();
+    await ann.page.getByRole('checkbox', { name: 'Bob' }).check({ force: true });
+    await ann.page.getByRole('button', { name: 'Show' }).click();
+    await seen.getByText('Last seen: not for Bob').waitFor();
+  },
+);
 
 story('who is invited to a group by a stranger finds it among the requests, and decides', async (world) => {
   const ann = await world.reader('Ann');
@@ -78,7 +81,10 @@ story('friends get a star and tags, which sort them on every device', async (wor
   const [bob, zoe] = [await world.reader('Bob'), await world.reader('Zoe')];
   for (const friend of [bob, zoe]) await friend.call('Friends.Ask', { request_id: 'a', user_id: ann.id });
   await ann.page.getByRole('link', { name: 'People' }).click();
-  const listed = async () => (await ann.page.getByRole('region', { name: 'People' }).getByRole('listitem').allInnerTexts()).map((text) => text.match(/Bob|Zoe/)?.[0]);
+  const listed = async () =>
+    (await ann.page.getByRole('region', { name: 'People' }).getByRole('listitem').allInnerTexts()).map(
+      (text) => text.match(/Bob|Zoe/)?.[0],
+    );
   await until(['Bob', 'Zoe'], listed);
   await ann.page.getByRole('link', { name: 'Zoe' }).click();
   await ann.page.getByRole('button', { name: 'Star and tags' }).click();
@@ -94,7 +100,12 @@ story('friends get a star and tags, which sort them on every device', async (wor
 });
 
 story('a child who has given a wrong date is reported, frozen, and erased by the operator', async () => {
-  const server = await Server.start(...['ask_age=true', 'least_age=13', 'least_age_by_country=true', 'age_reports_to_freeze=1'].map((s) => `tenants.demo.policy.${s}`), 'tenants.demo.run_by=help@harbour.example');
+  const server = await Server.start(
+    ...['ask_age=true', 'least_age=13', 'least_age_by_country=true', 'age_reports_to_freeze=1'].map(
+      (s) => `tenants.demo.policy.${s}`,
+    ),
+    'tenants.demo.run_by=help@harbour.example',
+  );
   const pages = [];
   const open = async (url) => {
     const page = await shared.browser.newPage({ locale: 'en' });
@@ -110,11 +121,15 @@ story('a child who has given a wrong date is reported, frozen, and erased by the
     return page;
   };
   try {
-    await (await born('uwe', 14, 'Germany')).getByRole('heading', { name: 'You are too young for this server' }).waitFor();
+    await (await born('uwe', 14, 'Germany'))
+      .getByRole('heading', { name: 'You are too young for this server' })
+      .waitFor();
     const [kid, mum] = [await born('kid', 30, 'Spain'), await born('mum', 40, 'Spain')];
     for (const page of [kid, mum]) await page.getByRole('heading', { name: 'No chats yet' }).waitFor();
     await server.call(server.token('kid', 'another'), 'Contacts.Save', { user_id: 'mum', first_name: 'Mum' });
-    await mum.evaluate(() => { location.hash = '#/people/kid'; });
+    await mum.evaluate(() => {
+      location.hash = '#/people/kid';
+    });
     await mum.getByRole('button', { name: 'Report as too young' }).click();
     await mum.getByRole('textbox', { name: 'How do you know?' }).fill('This is my child, who is eleven');
     await mum.keyboard.press('Enter');
@@ -129,7 +144,11 @@ story('a child who has given a wrong date is reported, frozen, and erased by the
     await operator.getByRole('button', { name: 'Too young' }).click();
     await operator.getByRole('textbox').fill(`${new Date().getFullYear() - 11}-01-01`);
     await operator.keyboard.press('Enter');
-    await until(true, async () => (await server.call(server.token('mum', 'another'), 'People.Get', { user_ids: ['kid'] })).people[0].gone);
+    await until(
+      true,
+      async () =>
+        (await server.call(server.token('mum', 'another'), 'People.Get', { user_ids: ['kid'] })).people[0].gone,
+    );
     await operator.getByRole('link', { name: 'Inspections' }).click();
     await operator.getByRole('row', { name: 'erase a child' }).waitFor();
   } finally {
@@ -139,7 +158,9 @@ story('a child who has given a wrong date is reported, frozen, and erased by the
 });
 
 story('where the law wants it, people say how old they are, accept the terms, and children need an adult', async () => {
-  const server = await Server.start(...['ask_age=true', 'least_age=10', 'guardian_age=14', 'accept_terms=true'].map((s) => `tenants.demo.policy.${s}`));
+  const server = await Server.start(
+    ...['ask_age=true', 'least_age=10', 'guardian_age=14', 'accept_terms=true'].map((s) => `tenants.demo.policy.${s}`),
+  );
   const pages = [];
   const born = async (id, years) => {
     const page = await shared.browser.newPage({ locale: 'en' });
@@ -173,16 +194,23 @@ story('where the law wants it, people say how old they are, accept the terms, an
     await ann.getByText('This code is from kid.').waitFor();
     const contacts = ann.getByRole('switch', { name: 'Contacts on their phone' });
     await contacts.check();
-    assert.equal(await ann.getByRole('dialog').getByRole('switch').count(), 3, 'a guardian cannot allow people nearby, and this server has no assistants');
+    assert.equal(
+      await ann.getByRole('dialog').getByRole('switch').count(),
+      3,
+      'a guardian cannot allow people nearby, and this server has no assistants',
+    );
     await ann.getByRole('button', { name: 'Allow', exact: true }).click();
     await ann.getByRole('button', { name: 'Take back' }).waitFor();
-    const allowed = async () => (await server.call(server.token('ann', 'another'), 'Guardians.List')).wards[0].purposes ?? [];
+    const allowed = async () =>
+      (await server.call(server.token('ann', 'another'), 'Guardians.List')).wards[0].purposes ?? [];
     assert.deepEqual(await allowed(), ['contacts']);
     await contacts.uncheck();
     await until([], allowed);
     await kid.getByRole('button', { name: 'They have allowed it' }).click();
     await begun(kid);
-    await kid.evaluate(() => { location.hash = '#/settings/privacy'; });
+    await kid.evaluate(() => {
+      location.hash = '#/settings/privacy';
+    });
     await kid.getByRole('button', { name: 'Your guardian' }).click();
     await kid.getByRole('button', { name: 'Ask another adult' }).click();
     const dad = server.token('dad', 'his');
@@ -193,18 +221,37 @@ story('where the law wants it, people say how old they are, accept the terms, an
     await server.call(dad, 'Guardians.Accept', { code: other });
     await kid.getByRole('dialog').getByText('dad').waitFor();
     await kid.getByRole('button', { name: 'Close' }).last().click();
-    for (const [place, there] of [['nearby', 'No chats yet'], ['settings/privacy', 'Phone number'], ['settings/terms', 'Your phone’s contacts']]) {
-      await kid.evaluate((to) => { location.hash = `#/${to}`; }, place);
+    for (const [place, there] of [
+      ['nearby', 'No chats yet'],
+      ['settings/privacy', 'Phone number'],
+      ['settings/terms', 'Your phone’s contacts'],
+    ]) {
+      await kid.evaluate((to) => {
+        location.hash = `#/${to}`;
+      }, place);
       await kid.getByText(there).first().waitFor();
       assert.equal(await kid.getByText(/^Nearby|^Your area/).count(), 0, `${place} offers people nearby to a child`);
     }
 
     await ann.keyboard.press('Escape');
-    await ann.evaluate(() => { location.hash = '#/settings/terms'; });
+    await ann.evaluate(() => {
+      location.hash = '#/settings/terms';
+    });
     for (const turn of ['check', 'uncheck']) await ann.getByRole('switch', { name: 'Your phone’s contacts' })[turn]();
-    await until(2, async () => (await server.call(server.token('ann', 'another'), 'Consents.History', { purpose: 'contacts' })).entries?.length);
+    await until(
+      2,
+      async () =>
+        (await server.call(server.token('ann', 'another'), 'Consents.History', { purpose: 'contacts' })).entries
+          ?.length,
+    );
     await ann.getByRole('button', { name: 'What you have agreed to' }).click();
-    await until(['Withdrawn', 'Agreed to version 1', 'Agreed to version 1'], () => ann.getByRole('dialog').getByRole('listitem').getByText(/Agreed|Withdrawn/).allInnerTexts());
+    await until(['Withdrawn', 'Agreed to version 1', 'Agreed to version 1'], () =>
+      ann
+        .getByRole('dialog')
+        .getByRole('listitem')
+        .getByText(/Agreed|Withdrawn/)
+        .allInnerTexts(),
+    );
   } finally {
     await Promise.all(pages.map((page) => page.close()));
     await server.stop();
@@ -263,7 +310,10 @@ story('two people become friends: one asks a question, the other answers it', as
   await ann.page.getByText('At the slipway').waitFor();
   await ann.page.reload(); // As if a link had led there: one click is not enough.
   await ann.page.getByRole('button', { name: 'Accept' }).click();
-  await ann.page.getByRole('dialog', { name: 'wants to be your friend' }).getByRole('button', { name: 'Accept' }).click();
+  await ann.page
+    .getByRole('dialog', { name: 'wants to be your friend' })
+    .getByRole('button', { name: 'Accept' })
+    .click();
   for (const p of [ann, bob]) await p.page.getByText('You are friends').waitFor();
   await bob.page.getByRole('button', { name: 'End', exact: true }).click();
   await bob.page.getByRole('dialog').getByRole('button', { name: 'End' }).click();
@@ -324,7 +374,8 @@ story('whoever blocks somebody can leave the groups to which they were added by 
   const ann = await world.person('Ann');
   const eve = await world.reader('Eve');
   await world.direct(ann, eve);
-  for (const name of ['Trap 1', 'Trap 2']) await eve.call('Groups.Create', { request_id: name.at(-1), name, user_ids: [ann.id] });
+  for (const name of ['Trap 1', 'Trap 2'])
+    await eve.call('Groups.Create', { request_id: name.at(-1), name, user_ids: [ann.id] });
   await until(2, () => ann.row('Trap').count());
   await ann.opens('Eve');
   await ann.page.getByRole('button', { name: 'More' }).click();
@@ -374,7 +425,8 @@ story('who has somebody’s number in their address book finds them, and can del
   const server = await Server.start('tenants.demo.policy.contact_appears_within=0s');
   const context = await shared.context({ viewport: { width: 390, height: 844 } });
   try {
-    const numbered = (user, number) => server.token(user, 'phone', { phone_number: number, phone_number_verified: true });
+    const numbered = (user, number) =>
+      server.token(user, 'phone', { phone_number: number, phone_number_verified: true });
     const bob = numbered('bob', '+4915100000002');
     await server.call(bob, 'Profiles.Change', { request_id: 'n', first_name: 'Bob' });
     await server.call(bob, 'Privacy.Set', { request_id: 'p', act: 'FIND_BY_NUMBER', audience: 'EVERYBODY' });
@@ -383,7 +435,10 @@ story('who has somebody’s number in their address book finds them, and can del
     await page.getByRole('link', { name: 'People' }).click();
     await page.getByRole('button', { name: 'Find people from your address book' }).click();
     const sheet = page.getByRole('dialog', { name: 'Find people from your address book' });
-    const choose = (text) => sheet.getByLabel('Choose a file').setInputFiles({ name: 'contacts.vcf', mimeType: 'text/vcard', buffer: Buffer.from(text) });
+    const choose = (text) =>
+      sheet
+        .getByLabel('Choose a file')
+        .setInputFiles({ name: 'contacts.vcf', mimeType: 'text/vcard', buffer: Buffer.from(text) });
     await choose('this is no address book');
     await sheet.getByText('There are no phone numbers in this file').waitFor();
     await choose('BEGIN:VCARD\nFN:Bobby\nTEL:0151 00000002\nEND:VCARD\nBEGIN:VCARD\nFN:Police\nTEL:110\nEND:VCARD\n');
@@ -408,7 +463,9 @@ story('how somebody looks to a person counts an old group that they share', asyn
   await ann.row('School').waitFor();
   await ann.call('Dialogs.SetArchived', { conversation_id, archived: true });
   await ann.chats.getByRole('button', { name: 'Archive' }).waitFor();
-  await ann.page.evaluate(() => { location.hash = '#/settings/privacy'; });
+  await ann.page.evaluate(() => {
+    location.hash = '#/settings/privacy';
+  });
   const seen = ann.page.getByRole('complementary', { name: 'How you look to' });
   await seen.getByRole('button', { name: 'Somebody else' }).click();
   await ann.page.getByRole('dialog').getByRole('searchbox').fill(bob.id);
@@ -424,7 +481,9 @@ story('whoever was added to a group is a stranger there until they write', async
   const group = await world.group('Choir', bob, ann);
   await bob.call('Groups.Invite', { conversation_id: group, user_ids: [cat.id] });
   await ann.row('Choir').waitFor();
-  await ann.page.evaluate((id) => { location.hash = `#/c/${id}/details`; }, group);
+  await ann.page.evaluate((id) => {
+    location.hash = `#/c/${id}/details`;
+  }, group);
   await ann.page.getByRole('button', { name: /^Cat/ }).first().click();
   await ann.page.getByRole('button', { name: 'Send a request' }).waitFor();
   await cat.says(group, 'hello');
@@ -461,16 +520,24 @@ story('a key that was meant for another site does not switch the account', async
   assert.equal(await ann.page.evaluate(() => document.activeElement.textContent), 'Cancel');
 });
 
-story('a button that a slow network brings late does not take a click that was meant for another site', async (world) => {
-  const [ann, eve] = [await world.person('Ann', { serviceWorkers: 'block' }), await world.reader('Eve')];
-  await world.direct(ann, eve);
-  await ann.call('Privacy.Block', { user_id: eve.id });
-  await ann.page.goto('about:blank');
-  await ann.page.route('**/assets/*.js', (route) => setTimeout(() => route.continue().catch(() => {}), 600));
-  await ann.page.addInitScript(() => new MutationObserver(() => queueMicrotask(() => {
-    const button = [...document.querySelectorAll('button')].find((b) => b.textContent.includes('Unblock'));
-    if (button) globalThis.atFirst ??= performance.now() > 10_000 ? 'none' : getComputedStyle(button).pointerEvents; // The guard does not wait longer.
-  })).observe(document, { childList: true, subtree: true }));
-  await ann.page.goto(`${ann.link.url}/#/people/${eve.id}`);
-  await until('none', () => ann.page.evaluate(() => globalThis.atFirst));
-});
+story(
+  'a button that a slow network brings late does not take a click that was meant for another site',
+  async (world) => {
+    const [ann, eve] = [await world.person('Ann', { serviceWorkers: 'block' }), await world.reader('Eve')];
+    await world.direct(ann, eve);
+    await ann.call('Privacy.Block', { user_id: eve.id });
+    await ann.page.goto('about:blank');
+    await ann.page.route('**/assets/*.js', (route) => setTimeout(() => route.continue().catch(() => {}), 600));
+    await ann.page.addInitScript(() =>
+      new MutationObserver(() =>
+        queueMicrotask(() => {
+          const button = [...document.querySelectorAll('button')].find((b) => b.textContent.includes('Unblock'));
+          if (button)
+            globalThis.atFirst ??= performance.now() > 10_000 ? 'none' : getComputedStyle(button).pointerEvents; // The guard does not wait longer.
+        }),
+      ).observe(document, { childList: true, subtree: true }),
+    );
+    await ann.page.goto(`${ann.link.url}/#/people/${eve.id}`);
+    await until('none', () => ann.page.evaluate(() => globalThis.atFirst));
+  },
+);

@@ -56,7 +56,8 @@ story('who is signed out from another device signs in again, and is where they w
 story('the sign-in link of somebody else asks first', async (world) => {
   const { ann, bob } = await world.chat();
   const link = `${ann.link.url}/#token=${bob.token}`;
-  const answer = (name) => ann.page.getByRole('dialog', { name: 'Sign in with this link?' }).getByRole('button', { name }).click();
+  const answer = (name) =>
+    ann.page.getByRole('dialog', { name: 'Sign in with this link?' }).getByRole('button', { name }).click();
   const is = (name) => ann.page.getByRole('link', { name: `${name}, your profile` }).waitFor();
   await ann.page.goto(link);
   await answer('Cancel');
@@ -159,12 +160,18 @@ story('who deletes their account is gone for everybody at once, and from their o
   await ann.page.getByRole('heading', { name: 'Your account was deleted' }).waitFor();
   await bob.row('Deleted account').waitFor();
   await bob.page.getByRole('region', { name: 'Deleted account' }).getByText('Deleted message').waitFor();
-  assert.equal(await bob.page.getByRole('textbox', { name: 'Message', exact: true }).count(), 0, 'nobody writes to a deleted account');
+  assert.equal(
+    await bob.page.getByRole('textbox', { name: 'Message', exact: true }).count(),
+    0,
+    'nobody writes to a deleted account',
+  );
 });
 
 story('people download a copy of their data', async (world) => {
   const ann = await world.person('Ann');
-  await ann.page.evaluate(() => { location.hash = '#/settings/privacy'; });
+  await ann.page.evaluate(() => {
+    location.hash = '#/settings/privacy';
+  });
   await ann.page.getByRole('button', { name: 'Get a copy' }).click();
   const saved = ann.page.waitForEvent('download');
   await ann.page.getByRole('button', { name: 'Download' }).click();
@@ -180,12 +187,19 @@ story('who did not ask for a copy of their data stops it, and signs out who did'
   await ann.page.getByRole('dialog', { name: 'The copy was stopped' }).waitFor();
   assert.deepEqual(await ann.call('Accounts.Exported', {}), {});
   await ann.page.getByRole('button', { name: 'Sign out all other devices' }).click();
-  await until('refused', () => ann.call('Accounts.Exported', {}).then(() => 'answered', () => 'refused'));
+  await until('refused', () =>
+    ann.call('Accounts.Exported', {}).then(
+      () => 'answered',
+      () => 'refused',
+    ),
+  );
 });
 
 story('an address with a page of the settings that does not exist shows the profile', async (world) => {
   const ann = await world.person('Ann');
-  await ann.page.evaluate(() => { location.hash = '#/settings/__proto__'; });
+  await ann.page.evaluate(() => {
+    location.hash = '#/settings/__proto__';
+  });
   await ann.page.getByText('First name').waitFor();
 });
 
@@ -198,7 +212,10 @@ story('a browser whose token has ended keeps no chats, and gets them back with a
   await ann.comes();
   await ann.opens('Bob');
   for (const tab of [first, ann.page]) {
-    await tab.evaluate((token) => sessionStorage.setItem('kith-token', token), ann.server.token(ann.id, 'browser', { iat: 1, exp: 2 }));
+    await tab.evaluate(
+      (token) => sessionStorage.setItem('kith-token', token),
+      ann.server.token(ann.id, 'browser', { iat: 1, exp: 2 }),
+    );
     await tab.reload();
     await tab.getByRole('heading', { name: 'Sign in again' }).waitFor();
   }

@@ -5,35 +5,41 @@ import { Pushes } from './pushes.mjs';
 import { story } from './story.mjs';
 import { until } from './world.mjs';
 
-story('a notification appears with the tab closed, goes when the message is revoked or read, and leads to the message', async (world) => {
-  const { ann, bob, talk, pushes } = await notified(world);
-  await closesTab(ann);
-  const seq = await bob.says(talk, 'Lunch at the harbour?');
-  await until(['Bob: Lunch at the harbour?'], () => pushes.shown());
-  await bob.call('Messages.Revoke', { conversation_id: talk, seq });
-  await until([], () => pushes.shown());
+story(
+  'a notification appears with the tab closed, goes when the message is revoked or read, and leads to the message',
+  async (world) => {
+    const { ann, bob, talk, pushes } = await notified(world);
+    await closesTab(ann);
+    const seq = await bob.says(talk, 'Lunch at the harbour?');
+    await until(['Bob: Lunch at the harbour?'], () => pushes.shown());
+    await bob.call('Messages.Revoke', { conversation_id: talk, seq });
+    await until([], () => pushes.shown());
 
-  await bob.says(talk, 'Dinner?');
-  await bob.says(talk, 'At eight');
-  await until(['Bob: At eight'], () => pushes.shown()); // One for each chat.
-  await ann.comes();
-  await ann.opens('Bob');
-  await until([], () => pushes.shown());
+    await bob.says(talk, 'Dinner?');
+    await bob.says(talk, 'At eight');
+    await until(['Bob: At eight'], () => pushes.shown()); // One for each chat.
+    await ann.comes();
+    await ann.opens('Bob');
+    await until([], () => pushes.shown());
 
-  await closesTab(ann);
-  const last = await bob.says(talk, 'Or at nine');
-  await until(['Bob: Or at nine'], () => pushes.shown());
-  await ann.comes();
-  await pushes.click();
-  await until(`#/c/${talk}/${last}`, () => ann.page.evaluate(() => location.hash));
-  await ann.sees('Or at nine');
-});
+    await closesTab(ann);
+    const last = await bob.says(talk, 'Or at nine');
+    await until(['Bob: Or at nine'], () => pushes.shown());
+    await ann.comes();
+    await pushes.click();
+    await until(`#/c/${talk}/${last}`, () => ann.page.evaluate(() => location.hash));
+    await ann.sees('Or at nine');
+  },
+);
 
 story('notifications show only what is allowed, outlast a new address, and end with signing out', async (world) => {
   const { ann, bob, talk, pushes } = await notified(world);
   await ann.page.getByRole('radio', { name: 'Only the sender' }).check();
   await ann.page.getByRole('switch', { name: 'Channels' }).uncheck();
-  const chosen = async () => { const { preview, muted_types } = (await ann.call('Push.Get')).settings; return { preview, muted_types }; };
+  const chosen = async () => {
+    const { preview, muted_types } = (await ann.call('Push.Get')).settings;
+    return { preview, muted_types };
+  };
   await until({ preview: 'SENDER', muted_types: ['CHANNEL'] }, chosen);
 
   await ann.leaves();
@@ -59,7 +65,9 @@ story('a browser that blocks notifications, or has none, is told so', async (wor
   await toSettings(ann);
   await ann.page.getByText('Your browser blocks notifications').waitFor();
   assert.ok(await here(ann).isDisabled());
-  await ann.context.addInitScript(() => { delete globalThis.PushManager; });
+  await ann.context.addInitScript(() => {
+    delete globalThis.PushManager;
+  });
   await ann.page.reload();
   await ann.page.getByText('This browser cannot show notifications').waitFor();
 });

@@ -16,7 +16,15 @@ export class Pushes {
   /** serve becomes the push service of somebody's browser, from their next page on. */
   static async serve(person) {
     const pushes = new Pushes();
-    pushes.server = createServer((request, reply) => pushes.#take(request).catch((error) => { pushes.#failures.push(error); return 400; }).then((status) => reply.writeHead(status).end()));
+    pushes.server = createServer((request, reply) =>
+      pushes
+        .#take(request)
+        .catch((error) => {
+          pushes.#failures.push(error);
+          return 400;
+        })
+        .then((status) => reply.writeHead(status).end()),
+    );
     await once(pushes.server.listen(0, '127.0.0.1'), 'listening');
     pushes.origin = `http://127.0.0.1:${pushes.server.address().port}`;
     await person.context.exposeFunction('pushService', (what, key) => pushes.#asked(what, key));
@@ -29,13 +37,15 @@ export class Pushes {
   /** attach finds the worker. Chromium takes orders only through a tab, so an empty one stays open. */
   async #attach({ context, link }) {
     this.browser = await context.newCDPSession(await context.newPage());
-    const found = new Promise((resolve) => this.browser.on('ServiceWorker.workerRegistrationUpdated', ({ registrations }) => {
-      const own = registrations.find((r) => r.scopeURL === `${link.url}/`);
-      if (own) resolve({ origin: link.url, registrationId: own.registrationId });
-    }));
+    const found = new Promise((resolve) =>
+      this.browser.on('ServiceWorker.workerRegistrationUpdated', ({ registrations }) => {
+        const own = registrations.find((r) => r.scopeURL === `${link.url}/`);
+        if (own) resolve({ origin: link.url, registrationId: own.registrationId });
+      }),
+    );
     await this.browser.send('ServiceWorker.enable');
     this.registration = await found;
-    this.worker = context.serviceWorkers()[0] ?? await context.waitForEvent('serviceworker');
+    this.worker = context.serviceWorkers()[0] ?? (await context.waitForEvent('serviceworker'));
     // Chromium removes a notification by itself after some seconds, which would look like a take-back. Here they stay.
     await this.worker.evaluate(() => {
       const show = registration.showNotification.bind(registration);
@@ -69,14 +79,22 @@ export class Pushes {
   /** shown returns the notifications on the screen, as "title: body". It waits for its turn, like a page: see src/push/pushed.ts. */
   async shown() {
     if (this.#failures.length) throw this.#failures[0];
-    return this.worker.evaluate(() => navigator.locks.request('kith-notifications', async () => (await registration.getNotifications()).map((n) => `${n.title}: ${n.body}`).sort()));
+    return this.worker.evaluate(() =>
+      navigator.locks.request('kith-notifications', async () =>
+        (await registration.getNotifications()).map((n) => `${n.title}: ${n.body}`).sort(),
+      ),
+    );
   }
 
   /** click clicks the only notification. Browsers let only a real click focus a tab, so that is not tested. */
   click() {
     return this.worker.evaluate(async () => {
       const [notification] = await registration.getNotifications();
-      dispatchEvent(Object.assign(new NotificationEvent('notificationclick', { notification }), { waitUntil: (done) => done.catch(() => {}) }));
+      dispatchEvent(
+        Object.assign(new NotificationEvent('notificationclick', { notification }), {
+          waitUntil: (done) => done.catch(() => {}),
+        }),
+      );
     });
   }
 
@@ -90,9 +108,17 @@ export class Pushes {
 function checkVapid(authorization, key, origin) {
   const [, head, claims, signature, k] = /^vapid t=([\w-]+)\.([\w-]+)\.([\w-]+), ?k=([\w-]+)$/.exec(authorization);
   assert.equal(k, key.toString('base64url'));
-  const jwk = { kty: 'EC', crv: 'P-256', x: key.subarray(1, 33).toString('base64url'), y: key.subarray(33).toString('base64url') };
+  const jwk = {
+    kty: 'EC',
+    crv: 'P-256',
+    x: key.subarray(1, 33).toString('base64url'),
+    y: key.subarray(33).toString('base64url'),
+  };
   const signer = { key: createPublicKey({ key: jwk, format: 'jwk' }), dsaEncoding: 'ieee-p1363' };
-  assert.ok(verify('sha256', Buffer.from(`${head}.${claims}`), signer, Buffer.from(signature, 'base64url')), 'the signature of the push is wrong');
+  assert.ok(
+    verify('sha256', Buffer.from(`${head}.${claims}`), signer, Buffer.from(signature, 'base64url')),
+    'the signature of the push is wrong',
+  );
   const { aud, exp } = JSON.parse(Buffer.from(claims, 'base64url'));
   assert.equal(aud, origin);
   assert.ok(exp * 1000 > Date.now() && exp * 1000 <= Date.now() + 86_400_000, `the signature ends at ${exp}`);
@@ -101,11 +127,15 @@ function checkVapid(authorization, key, origin) {
 /** standIn runs in the page, and leads its subscriptions to this service. */
 function standIn() {
   if (!globalThis.PushManager) return;
-  const subscription = (s) => (s ? {
-    options: { applicationServerKey: Uint8Array.from(s.key).buffer },
-    toJSON: () => ({ endpoint: s.endpoint, keys: s.keys }),
-    unsubscribe: () => pushService('unsubscribe'),
-  } : null);
+  const subscription = (s) =>
+    s
+      ? {
+          options: { applicationServerKey: Uint8Array.from(s.key).buffer },
+          toJSON: () => ({ endpoint: s.endpoint, keys: s.keys }),
+          unsubscribe: () => pushService('unsubscribe'),
+        }
+      : null;
   PushManager.prototype.getSubscription = async () => subscription(await pushService('get'));
-  PushManager.prototype.subscribe = async ({ applicationServerKey }) => subscription(await pushService('subscribe', [...applicationServerKey]));
+  PushManager.prototype.subscribe = async ({ applicationServerKey }) =>
+    subscription(await pushService('subscribe', [...applicationServerKey]));
 }

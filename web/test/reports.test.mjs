@@ -7,7 +7,11 @@ import { until } from './world.mjs';
 
 story('a moderator plays, opens and reads what was reported and then deleted, and hands a case over', async (world) => {
   const [ann, bob] = await Promise.all([world.person('Ann'), world.person('Bob')]);
-  const { conversation_id } = await ann.call('Tribes.Create', { request_id: 'tribe', name: `Judges ${ann.id}`, visibility: 'PUBLIC' });
+  const { conversation_id } = await ann.call('Tribes.Create', {
+    request_id: 'tribe',
+    name: `Judges ${ann.id}`,
+    visibility: 'PUBLIC',
+  });
   await bob.call('Groups.Join', { conversation_id });
   const contents = [
     { voice: { media: await upload(bob, sound(30)), duration_ms: 30_000 } },
@@ -21,14 +25,21 @@ story('a moderator plays, opens and reads what was reported and then deleted, an
     await bob.call('Messages.Revoke', { conversation_id, seq });
   }
   const { page } = ann;
-  await page.evaluate((to) => { location.hash = to; }, `#/t/${conversation_id}/reports`);
+  await page.evaluate((to) => {
+    location.hash = to;
+  }, `#/t/${conversation_id}/reports`);
   const cases = page.getByRole('article', { name: 'Report about Bob' });
   await cases.getByText('https://evil.example/hidden').waitFor();
-  await until(['REPORTED seen'], async () => (await ann.call('Notices.List', {})).notices.map((n) => `${n.why} ${n.unread ? 'unread' : 'seen'}`));
+  await until(['REPORTED seen'], async () =>
+    (await ann.call('Notices.List', {})).notices.map((n) => `${n.why} ${n.unread ? 'unread' : 'seen'}`),
+  );
   const heard = page.waitForResponse((r) => r.url().includes(contents[0].voice.media.ref));
   await cases.getByRole('button', { name: 'Play', exact: true }).click();
   assert.equal((await heard).status(), 200);
-  const [saved] = await Promise.all([page.waitForEvent('download'), cases.getByRole('button', { name: /a\.txt/ }).click()]);
+  const [saved] = await Promise.all([
+    page.waitForEvent('download'),
+    cases.getByRole('button', { name: /a\.txt/ }).click(),
+  ]);
   assert.equal(saved.suggestedFilename(), 'a.txt');
   await world.pictured(ann, 'reports-evidence');
   await cases.getByRole('button', { name: 'Photo' }).click();
@@ -44,8 +55,15 @@ story('a moderator plays, opens and reads what was reported and then deleted, an
 story('a moderator gets to the newest report without deciding the older ones, and keeps the focus', async (world) => {
   const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
   const conversation_id = await world.tribe({ name: `Crowded ${ann.id}`, visibility: 'PUBLIC' }, ann, bob);
-  for (let i = 1; i <= 22; i++) await ann.call('Reports.Send', { conversation_id, seq: await bob.says(conversation_id, `offer ${i}`), reason: 'SPAM' });
-  await ann.page.evaluate((to) => { location.hash = to; }, `#/t/${conversation_id}/reports`);
+  for (let i = 1; i <= 22; i++)
+    await ann.call('Reports.Send', {
+      conversation_id,
+      seq: await bob.says(conversation_id, `offer ${i}`),
+      reason: 'SPAM',
+    });
+  await ann.page.evaluate((to) => {
+    location.hash = to;
+  }, `#/t/${conversation_id}/reports`);
   const more = ann.page.getByRole('button', { name: 'Show more (2 reports)' });
   await more.focus();
   await world.pictured(ann, 'reports-more');

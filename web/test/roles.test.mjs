@@ -7,7 +7,10 @@ import { until } from './world.mjs';
 
 const button = (where, name) => where.getByRole('button', { name, exact: true });
 const sheet = (p) => p.page.getByRole('dialog');
-const details = (p, group) => p.page.evaluate((id) => { location.hash = `#/c/${id}/details`; }, group);
+const details = (p, group) =>
+  p.page.evaluate((id) => {
+    location.hash = `#/c/${id}/details`;
+  }, group);
 
 async function looked(world, p, name) {
   assert.deepEqual(await p.page.evaluate(barriers), []);
@@ -34,8 +37,16 @@ story('roles: a moderator is made, mutes somebody who reads why, and all of it i
   await button(ann.page, 'Roles').click();
   await button(ann.page, 'New role').click();
   await sheet(ann).getByRole('textbox').fill('Steward');
-  for (const [right, to] of [['Restrict people', 'Allowed'], ['Send pictures', 'Allowed'], ['Send files', 'Denied']]) await sheet(ann).getByRole('combobox', { name: right }).selectOption({ label: to });
-  assert.match(await sheet(ann).getByRole('status').innerText(), /^A member with it gains: Restrict people\s+A member with it loses: Send files$/);
+  for (const [right, to] of [
+    ['Restrict people', 'Allowed'],
+    ['Send pictures', 'Allowed'],
+    ['Send files', 'Denied'],
+  ])
+    await sheet(ann).getByRole('combobox', { name: right }).selectOption({ label: to });
+  assert.match(
+    await sheet(ann).getByRole('status').innerText(),
+    /^A member with it gains: Restrict people\s+A member with it loses: Send files$/,
+  );
   await looked(world, ann, 'role');
   await sheet(ann).getByRole('combobox', { name: 'Send files' }).selectOption({ label: 'As usual' });
   await button(sheet(ann), 'Save').click();
@@ -62,19 +73,24 @@ story('roles: a moderator is made, mutes somebody who reads why, and all of it i
   await looked(world, ann, 'restrict');
   await button(sheet(ann), 'Lift the restriction').click();
   await cat.writes('buy this');
-  await until(true, async () => JSON.stringify(await ann.call('Messages.History', { conversation_id: group })).includes('buy this'));
+  await until(true, async () =>
+    JSON.stringify(await ann.call('Messages.History', { conversation_id: group })).includes('buy this'),
+  );
 
   await about(ann, 'Cat', 'Remove');
   await sheet(ann).getByRole('combobox').selectOption({ label: '1 day' });
   await sheet(ann).getByRole('switch').check();
   await looked(world, ann, 'ban');
   await button(sheet(ann), 'Remove').click();
-  await until(false, async () => JSON.stringify(await ann.call('Messages.History', { conversation_id: group })).includes('buy this'));
+  await until(false, async () =>
+    JSON.stringify(await ann.call('Messages.History', { conversation_id: group })).includes('buy this'),
+  );
   await cat.page.getByText(/^The ban ends: /).waitFor();
 
   await ann.call('Groups.Change', { conversation_id: group, name: 'Evening choir' });
   await button(ann.page, 'Log').click();
-  for (const line of ['Ann removed Cat', 'Bob restricted Cat', 'Ann gave Bob the role “Steward”']) await ann.page.getByText(line).waitFor();
+  for (const line of ['Ann removed Cat', 'Bob restricted Cat', 'Ann gave Bob the role “Steward”'])
+    await ann.page.getByText(line).waitFor();
   await ann.page.getByText('Ann removed Cat').evaluate((line) => line.scrollIntoView({ block: 'center' }));
   await looked(world, ann, 'log');
   await ann.page.getByRole('combobox', { name: 'Show' }).selectOption({ label: 'Joining and leaving' });
@@ -96,7 +112,11 @@ story('roles: an admin whom nobody has asked gives that up', async (world) => {
 
 story('roles: a link that needs approval leads to a request, and ends when it is revoked', async (world) => {
   const [ann, bob] = [await checked(world, 'Ann'), await checked(world, 'Bob')];
-  const { conversation_id: group } = await ann.call('Groups.Create', { request_id: 'closed', name: 'Choir', announcement: 'Thursdays at seven' });
+  const { conversation_id: group } = await ann.call('Groups.Create', {
+    request_id: 'closed',
+    name: 'Choir',
+    announcement: 'Thursdays at seven',
+  });
   await details(ann, group);
   await button(ann.page, 'Links').click();
   await button(ann.page, 'New link').click();
@@ -107,7 +127,10 @@ story('roles: a link that needs approval leads to a request, and ends when it is
   const { hash } = new URL(await ann.page.getByText(/#\/c\/\d+\/join\//).innerText());
   await looked(world, ann, 'links');
 
-  const follow = () => bob.page.evaluate((to) => { location.hash = to; }, hash);
+  const follow = () =>
+    bob.page.evaluate((to) => {
+      location.hash = to;
+    }, hash);
   await follow();
   await bob.page.getByRole('textbox', { name: 'A few words' }).fill('I sing bass');
   await looked(world, bob, 'asking');
@@ -120,7 +143,9 @@ story('roles: a link that needs approval leads to a request, and ends when it is
   await button(ann.page, 'Let in Bob').click();
   await bob.field.waitFor();
 
-  await bob.page.evaluate(() => { location.hash = '#/'; });
+  await bob.page.evaluate(() => {
+    location.hash = '#/';
+  });
   await button(ann.page, 'Links').click();
   await ann.page.getByText(/^Joined: 1/).waitFor();
   await button(ann.page, 'Revoke Poster').click();

@@ -5,7 +5,11 @@ import { axe, barriers } from './access.test.mjs';
 import { story } from './story.mjs';
 
 story('three people talk in a room, one is removed, and nothing is kept', async (world) => {
-  const [ann, bob, cat] = [await world.person('Ann', { reducedMotion: 'reduce' }), await world.person('Bob'), await world.person('Cat')];
+  const [ann, bob, cat] = [
+    await world.person('Ann', { reducedMotion: 'reduce' }),
+    await world.person('Bob'),
+    await world.person('Cat'),
+  ];
   const presses = (p, name) => p.page.getByRole('button', { name, exact: true }).first().click();
   const shows = (p, text) => p.page.getByText(text).first().waitFor();
   const accessible = async () => assert.deepEqual(await ann.page.evaluate(barriers), []);
@@ -35,11 +39,20 @@ story('three people talk in a room, one is removed, and nothing is kept', async 
   await world.pictured(bob, 'room-link');
   await shows(ann, '1 here now');
   await presses(bob, 'Come in');
-  await cat.page.evaluate((hash) => { location.hash = hash; }, link.hash.replace('/room', '')); // Its number is enough.
+  await cat.page.evaluate(
+    (hash) => {
+      location.hash = hash;
+    },
+    link.hash.replace('/room', ''),
+  ); // Its number is enough.
   await presses(cat, 'Come in');
   for (const p of [ann, bob, cat]) await shows(p, '3 here now');
   await shows(bob, 'Kick-off is at eight');
-  for (const [p, text] of [[ann, 'Welcome, both of you'], [bob, 'Who is in goal tonight?'], [cat, 'BUY CHEAP TICKETS']]) {
+  for (const [p, text] of [
+    [ann, 'Welcome, both of you'],
+    [bob, 'Who is in goal tonight?'],
+    [cat, 'BUY CHEAP TICKETS'],
+  ]) {
     await p.writes(text);
     for (const other of [ann, bob, cat]) await other.sees(text);
   }
@@ -91,6 +104,9 @@ story('three people talk in a room, one is removed, and nothing is kept', async 
   await shows(ann, 'Nothing has been said since you came');
   await presses(ann, 'Link and settings');
   await presses(ann, 'Dissolve the room');
-  await ann.page.getByRole('dialog', { name: 'Dissolve the room' }).getByRole('button', { name: 'Dissolve the room' }).click();
+  await ann.page
+    .getByRole('dialog', { name: 'Dissolve the room' })
+    .getByRole('button', { name: 'Dissolve the room' })
+    .click();
   await shows(bob, 'There is no such room, or it was dissolved');
 });

@@ -14,14 +14,21 @@ async function made(make, ...values) {
 
 /** picture is one of the drawings that come with Kith, as a photo. */
 export async function picture(art, width = 1600, height = 1000) {
-  const buffer = await made(async ([svg, width, height]) => {
-    const image = Object.assign(new Image(), { src: `data:image/svg+xml;base64,${svg}` });
-    await image.decode();
-    const canvas = Object.assign(document.createElement('canvas'), { width, height });
-    const scale = Math.max(width / image.width, height / image.height);
-    canvas.getContext('2d').drawImage(image, (width - image.width * scale) / 2, 0, image.width * scale, image.height * scale);
-    return canvas.toDataURL('image/jpeg');
-  }, await readFile(new URL(`../public/art/${art}.svg`, import.meta.url), 'base64'), width, height);
+  const buffer = await made(
+    async ([svg, width, height]) => {
+      const image = Object.assign(new Image(), { src: `data:image/svg+xml;base64,${svg}` });
+      await image.decode();
+      const canvas = Object.assign(document.createElement('canvas'), { width, height });
+      const scale = Math.max(width / image.width, height / image.height);
+      canvas
+        .getContext('2d')
+        .drawImage(image, (width - image.width * scale) / 2, 0, image.width * scale, image.height * scale);
+      return canvas.toDataURL('image/jpeg');
+    },
+    await readFile(new URL(`../public/art/${art}.svg`, import.meta.url), 'base64'),
+    width,
+    height,
+  );
   return { name: `${art}.jpg`, mimeType: 'image/jpeg', buffer };
 }
 
@@ -39,12 +46,21 @@ export async function film(padding = 0) {
       pen.fillRect(0, 0, 640, 360);
       await new Promise((resolve) => setTimeout(resolve, 100));
     }
-    await new Promise((resolve) => { recorder.onstop = resolve; recorder.stop(); });
-    return new Promise((resolve) => Object.assign(new FileReader(), { onload: (e) => resolve(e.target.result) }).readAsDataURL(new Blob(pieces)));
+    await new Promise((resolve) => {
+      recorder.onstop = resolve;
+      recorder.stop();
+    });
+    return new Promise((resolve) =>
+      Object.assign(new FileReader(), { onload: (e) => resolve(e.target.result) }).readAsDataURL(new Blob(pieces)),
+    );
   });
   const head = Buffer.from([0xec, 0x01, 0, 0, 0, 0, 0, 0, 0]); // Matroska's Void, and its length.
   head.writeUInt32BE(padding, 5);
-  return { name: 'film.webm', mimeType: 'video/webm', buffer: Buffer.concat(padding ? [recorded, head, randomBytes(padding)] : [recorded]) };
+  return {
+    name: 'film.webm',
+    mimeType: 'video/webm',
+    buffer: Buffer.concat(padding ? [recorded, head, randomBytes(padding)] : [recorded]),
+  };
 }
 
 /** sound is silence in WAV: 8,000 samples of one byte a second. */
@@ -52,17 +68,34 @@ export function sound(seconds) {
   const buffer = Buffer.alloc(44 + seconds * 8000, 128);
   buffer.write('RIFF....WAVEfmt ');
   buffer.write('data', 36);
-  for (const [at, n] of [[4, buffer.length - 8], [16, 16], [20, 0x10001], [24, 8000], [28, 8000], [32, 0x80001], [40, buffer.length - 44]]) buffer.writeUInt32LE(n, at);
+  for (const [at, n] of [
+    [4, buffer.length - 8],
+    [16, 16],
+    [20, 0x10001],
+    [24, 8000],
+    [28, 8000],
+    [32, 0x80001],
+    [40, buffer.length - 44],
+  ])
+    buffer.writeUInt32LE(n, at);
   return { name: 'sound.wav', mimeType: 'audio/wav', buffer };
 }
 
-const ask = (person, path, more) => fetch(`http://127.0.0.1:${person.server.port}${path}`, { headers: { Authorization: `Bearer ${person.token}` }, ...more });
+const ask = (person, path, more) =>
+  fetch(`http://127.0.0.1:${person.server.port}${path}`, {
+    headers: { Authorization: `Bearer ${person.token}` },
+    ...more,
+  });
 
 /** upload uploads a file from another device of somebody, and returns it as a Media. */
 export async function upload(person, { name, buffer }) {
-  const answer = await ask(person, `/v1/uploads?filename=${encodeURIComponent(name)}`, { method: 'POST', body: buffer });
+  const answer = await ask(person, `/v1/uploads?filename=${encodeURIComponent(name)}`, {
+    method: 'POST',
+    body: buffer,
+  });
   return { ref: (await answer.json()).ref };
 }
 
 /** fetched is the server's answer to somebody who asks for a file of a message. */
-export const fetched = (person, ref, conversation, seq) => ask(person, `/v1/files/${ref}?conversation_id=${conversation}&seq=${seq}`);
+export const fetched = (person, ref, conversation, seq) =>
+  ask(person, `/v1/files/${ref}?conversation_id=${conversation}&seq=${seq}`);

@@ -6,98 +6,122 @@ import { axe, barriers } from './access.test.mjs';
 import { story } from './story.mjs';
 import { until } from './world.mjs';
 
-story('a word is found and leads to its message: also with a typo, a filter and in Chinese, but not when it is deleted', async (world) => {
-  const ann = await world.person('Ann', { viewport: { width: 390, height: 780 }, reducedMotion: 'reduce' });
-  const bob = await world.reader('Bob');
-  const talk = await world.direct(ann, bob);
-  await bob.says(talk, 'The key is under the lighthouse');
-  await Promise.all(Array.from({ length: 80 }, (_, i) => bob.says(talk, `m-${i}`)));
-  await bob.says(talk, '明天早上在码头见面');
-  const [first, second] = [await bob.says(talk, 'A lighthouse by mistake'), await bob.says(talk, 'Another lighthouse by mistake')];
-  await ann.says(talk, 'Which of the lighthouses?');
-  await indexed(ann, 'lighthouse', 4);
+story(
+  'a word is found and leads to its message: also with a typo, a filter and in Chinese, but not when it is deleted',
+  async (world) => {
+    const ann = await world.person('Ann', { viewport: { width: 390, height: 780 }, reducedMotion: 'reduce' });
+    const bob = await world.reader('Bob');
+    const talk = await world.direct(ann, bob);
+    await bob.says(talk, 'The key is under the lighthouse');
+    await Promise.all(Array.from({ length: 80 }, (_, i) => bob.says(talk, `m-${i}`)));
+    await bob.says(talk, '明天早上在码头见面');
+    const [first, second] = [
+      await bob.says(talk, 'A lighthouse by mistake'),
+      await bob.says(talk, 'Another lighthouse by mistake'),
+    ];
+    await ann.says(talk, 'Which of the lighthouses?');
+    await indexed(ann, 'lighthouse', 4);
 
-  await bob.call('Messages.Revoke', { conversation_id: talk, seq: first });
-  await ann.search.focus();
-  await ann.chats.getByRole('combobox', { name: 'When' }).selectOption('week'); // A time alone is not enough.
-  await ann.page.getByText('Write a word, or choose an author').waitFor();
-  await ann.chats.getByRole('combobox', { name: 'When' }).selectOption('');
-  await ann.search.fill('lighthouse');
-  await until(['Which of the lighthouses?', 'Another lighthouse by mistake', 'The key is under the lighthouse'], () => hits(ann));
-  await bob.call('Messages.Revoke', { conversation_id: talk, seq: second });
-  await until(['Which of the lighthouses?', 'The key is under the lighthouse'], () => hits(ann));
-  await ann.page.evaluate(await readFile(axe, 'utf8'));
-  await until([], () => ann.page.evaluate(barriers));
+    await bob.call('Messages.Revoke', { conversation_id: talk, seq: first });
+    await ann.search.focus();
+    await ann.chats.getByRole('combobox', { name: 'When' }).selectOption('week'); // A time alone is not enough.
+    await ann.page.getByText('Write a word, or choose an author').waitFor();
+    await ann.chats.getByRole('combobox', { name: 'When' }).selectOption('');
+    await ann.search.fill('lighthouse');
+    await until(['Which of the lighthouses?', 'Another lighthouse by mistake', 'The key is under the lighthouse'], () =>
+      hits(ann),
+    );
+    await bob.call('Messages.Revoke', { conversation_id: talk, seq: second });
+    await until(['Which of the lighthouses?', 'The key is under the lighthouse'], () => hits(ann));
+    await ann.page.evaluate(await readFile(axe, 'utf8'));
+    await until([], () => ann.page.evaluate(barriers));
 
-  await ann.chats.getByRole('combobox', { name: 'From' }).selectOption({ label: 'Bob' });
-  await until(['The key is under the lighthouse'], () => hits(ann));
-  await ann.search.press('Enter');
-  await ann.page.keyboard.press('Enter');
-  await ann.sees('The key is under the lighthouse');
-  await ann.page.goBack();
-  await ann.row('The key is under').and(ann.page.locator(':focus')).waitFor();
+    await ann.chats.getByRole('combobox', { name: 'From' }).selectOption({ label: 'Bob' });
+    await until(['The key is under the lighthouse'], () => hits(ann));
+    await ann.search.press('Enter');
+    await ann.page.keyboard.press('Enter');
+    await ann.sees('The key is under the lighthouse');
+    await ann.page.goBack();
+    await ann.row('The key is under').and(ann.page.locator(':focus')).waitFor();
 
-  await ann.search.fill('码头');
-  await until(['明天早上在码头见面'], () => hits(ann));
-  assert.deepEqual(await ann.chats.getByRole('mark').allInnerTexts(), ['码头']);
-  await ann.search.fill('lihgthouse');
-  await ann.page.getByText('No message has exactly these words').waitFor();
-  assert.deepEqual(await hits(ann), ['The key is under the lighthouse']);
-  await ann.goesOffline();
-  await ann.page.getByText('only the names of your chats are searched').waitFor();
-});
+    await ann.search.fill('码头');
+    await until(['明天早上在码头见面'], () => hits(ann));
+    assert.deepEqual(await ann.chats.getByRole('mark').allInnerTexts(), ['码头']);
+    await ann.search.fill('lihgthouse');
+    await ann.page.getByText('No message has exactly these words').waitFor();
+    assert.deepEqual(await hits(ann), ['The key is under the lighthouse']);
+    await ann.goesOffline();
+    await ann.page.getByText('only the names of your chats are searched').waitFor();
+  },
+);
 
-story('one chat is searched page by page, a tribe for its posts and members, and suggestions can be removed', async (world) => {
-  const { ann, bob, talk } = await world.chat();
-  const tribe = await world.tribe({ name: `Canoe Club ${world.number}`, visibility: 'PUBLIC' }, ann, bob, ...Array.from({ length: 8 }, (_, i) => world.passerBy(i)));
-  const seq = await ann.says(tribe, 'A kayak for sale');
-  await bob.says((await bob.call('Comments.Open', { conversation_id: tribe, seq })).conversation_id, 'With a spraydeck?');
-  await indexed(ann, 'spraydeck', 1);
-  await ann.says(talk, 'The oldest kayak');
-  await Promise.all(Array.from({ length: 44 }, (_, i) => bob.says(talk, `kayak ${i}`)));
-  await indexed(ann, 'kayak', 46);
+story(
+  'one chat is searched page by page, a tribe for its posts and members, and suggestions can be removed',
+  async (world) => {
+    const { ann, bob, talk } = await world.chat();
+    const tribe = await world.tribe(
+      { name: `Canoe Club ${world.number}`, visibility: 'PUBLIC' },
+      ann,
+      bob,
+      ...Array.from({ length: 8 }, (_, i) => world.passerBy(i)),
+    );
+    const seq = await ann.says(tribe, 'A kayak for sale');
+    await bob.says(
+      (await bob.call('Comments.Open', { conversation_id: tribe, seq })).conversation_id,
+      'With a spraydeck?',
+    );
+    await indexed(ann, 'spraydeck', 1);
+    await ann.says(talk, 'The oldest kayak');
+    await Promise.all(Array.from({ length: 44 }, (_, i) => bob.says(talk, `kayak ${i}`)));
+    await indexed(ann, 'kayak', 46);
 
-  await ann.page.getByRole('button', { name: 'Search in this chat' }).click();
-  await ann.search.fill('kayak');
-  await until(45, async () => { await ann.chats.getByRole('link').last().focus(); return (await hits(ann)).length; });
-  assert.equal((await hits(ann)).at(-1), 'The oldest kayak');
-  await ann.page.getByRole('button', { name: 'Close search' }).click();
+    await ann.page.getByRole('button', { name: 'Search in this chat' }).click();
+    await ann.search.fill('kayak');
+    await until(45, async () => {
+      await ann.chats.getByRole('link').last().focus();
+      return (await hits(ann)).length;
+    });
+    assert.equal((await hits(ann)).at(-1), 'The oldest kayak');
+    await ann.page.getByRole('button', { name: 'Close search' }).click();
 
-  await ann.search.fill('cano');
-  await ann.row('Canoe Club').click();
-  await ann.page.getByRole('button', { name: 'Search these posts' }).click();
-  await ann.search.fill('kayak');
-  await until(['A kayak for sale'], () => hits(ann));
-  await ann.search.fill('spraydeck');
-  await ann.row('With a spraydeck?').waitFor();
-  await world.pictured(ann, 'search-comment');
-  await ann.row('With a spraydeck?').click();
-  await ann.page.getByRole('textbox', { name: /comment/i }).waitFor();
-  await ann.page.getByRole('link', { name: 'Members' }).click();
-  await ann.page.getByRole('button', { name: /^Ann/ }).waitFor();
-  await ann.page.getByRole('searchbox', { name: 'Find by name' }).fill('bo');
-  await ann.page.getByRole('button', { name: /^Ann/ }).waitFor({ state: 'detached' });
-  await ann.page.getByRole('button', { name: /^Bob/ }).waitFor();
+    await ann.search.fill('cano');
+    await ann.row('Canoe Club').click();
+    await ann.page.getByRole('button', { name: 'Search these posts' }).click();
+    await ann.search.fill('kayak');
+    await until(['A kayak for sale'], () => hits(ann));
+    await ann.search.fill('spraydeck');
+    await ann.row('With a spraydeck?').waitFor();
+    await world.pictured(ann, 'search-comment');
+    await ann.row('With a spraydeck?').click();
+    await ann.page.getByRole('textbox', { name: /comment/i }).waitFor();
+    await ann.page.getByRole('link', { name: 'Members' }).click();
+    await ann.page.getByRole('button', { name: /^Ann/ }).waitFor();
+    await ann.page.getByRole('searchbox', { name: 'Find by name' }).fill('bo');
+    await ann.page.getByRole('button', { name: /^Ann/ }).waitFor({ state: 'detached' });
+    await ann.page.getByRole('button', { name: /^Bob/ }).waitFor();
 
-  await ann.page.getByRole('link', { name: 'Chats' }).first().click();
-  await ann.search.fill('');
-  await ann.chats.getByRole('combobox', { name: 'Where' }).selectOption({ label: 'Everywhere' });
-  await ann.page.getByRole('button', { name: 'Do not suggest Bob' }).click();
-  await until(undefined, async () => (await ann.call('Search.Frequent')).people);
-  await ann.page.getByRole('link', { name: 'Settings' }).click();
-  await ann.page.getByRole('link', { name: 'Privacy' }).click();
-  await ann.page.getByRole('switch', { name: 'Suggest people' }).click();
-  await until(true, async () => (await ann.call('Search.Frequent')).off);
-});
+    await ann.page.getByRole('link', { name: 'Chats' }).first().click();
+    await ann.search.fill('');
+    await ann.chats.getByRole('combobox', { name: 'Where' }).selectOption({ label: 'Everywhere' });
+    await ann.page.getByRole('button', { name: 'Do not suggest Bob' }).click();
+    await until(undefined, async () => (await ann.call('Search.Frequent')).people);
+    await ann.page.getByRole('link', { name: 'Settings' }).click();
+    await ann.page.getByRole('link', { name: 'Privacy' }).click();
+    await ann.page.getByRole('switch', { name: 'Suggest people' }).click();
+    await until(true, async () => (await ann.call('Search.Frequent')).off);
+  },
+);
 
 /** indexed waits until the server finds so many messages. Its index follows a moment behind. */
-const indexed = (person, words, n) => until([n, undefined], async () => {
-  const { found, unindexed } = await person.call('Search.Messages', { sought: { words }, limit: 50 });
-  return [found?.length, unindexed];
-});
+const indexed = (person, words, n) =>
+  until([n, undefined], async () => {
+    const { found, unindexed } = await person.call('Search.Messages', { sought: { words }, limit: 50 });
+    return [found?.length, unindexed];
+  });
 
 /** hits are the excerpts of the messages that were found, without their authors. */
-const hits = async ({ chats }) => (await chats.getByRole('link').getByRole('paragraph').allInnerTexts()).map((text) => text.replace(/^\w+: /, ''));
+const hits = async ({ chats }) =>
+  (await chats.getByRole('link').getByRole('paragraph').allInnerTexts()).map((text) => text.replace(/^\w+: /, ''));
 
 story('search: a slow one waits for the end of the typing, and one that was too much is asked again', async (world) => {
   const { ann, bob, talk } = await world.chat();
@@ -106,7 +130,8 @@ story('search: a slow one waits for the end of the typing, and one that was too 
   await ann.context.routeWebSocket(/websocket/, (socket) => {
     const server = socket.connectToServer();
     socket.onMessage((sent) => {
-      if (/Search\.Names.*walkabout/.test(sent) && refusals++ < 2) return socket.send(JSON.stringify({ id: JSON.parse(sent).id, error: { code: 111, message: 'too many' } }));
+      if (/Search\.Names.*walkabout/.test(sent) && refusals++ < 2)
+        return socket.send(JSON.stringify({ id: JSON.parse(sent).id, error: { code: 111, message: 'too many' } }));
       if (sent.includes('Search.Messages') && ++searches) setTimeout(() => server.send(sent), 300);
       else server.send(sent);
     });

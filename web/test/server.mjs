@@ -13,11 +13,16 @@ export const program = process.env.SERVER_BINARY ?? fileURLToPath(new URL('../..
 
 /** The server takes no secret from its command line. */
 const secret = (setting) => setting.includes('secret=');
-const variable = (setting) => [`KITH_${setting.split('=')[0].toUpperCase().replaceAll('.', '__')}`, setting.split('=')[1]];
+const variable = (setting) => [
+  `KITH_${setting.split('=')[0].toUpperCase().replaceAll('.', '__')}`,
+  setting.split('=')[1],
+];
 
 export class Server {
   /** start starts a server. settings are those of `kith serve --set`. */
-  static start(...settings) { return Server.startIn(undefined, settings); }
+  static start(...settings) {
+    return Server.startIn(undefined, settings);
+  }
 
   /** startIn is like start, in the folder of a server that has ended. */
   static async startIn(folder, settings) {
@@ -34,17 +39,45 @@ export class Server {
     const server = await Server.#run(() => ['dev', `--clock=${clock}`], []);
     server.port = Number(await server.#says(/(?<=HTTP .*:)\d+$/));
     server.tokenLife *= clock;
-    server.key = createPrivateKey(await readFile(join(server.dir, (await readdir(server.dir)).find((name) => name.startsWith('kith-dev')), 'keys/demo.key')));
+    server.key = createPrivateKey(
+      await readFile(
+        join(
+          server.dir,
+          (await readdir(server.dir)).find((name) => name.startsWith('kith-dev')),
+          'keys/demo.key',
+        ),
+      ),
+    );
     return server;
   }
 
   static async #run(command, settings, folder) {
     const server = new Server();
-    server.dir = folder ?? await mkdtemp(join(tmpdir(), 'kith-web-'));
-    server.process = spawn(program, [
-      ...command(server.dir), '--listen-ws=127.0.0.1:0', '--listen-internal=127.0.0.1:0', '--set=log.level=warn',
-      ...['storage.cache_bytes=16MiB', 'storage.mem_table_bytes=8MiB', 'storage.min_free_bytes=0', ...settings.filter((s) => !secret(s))].map((s) => `--set=${s}`),
-    ], { stdio: ['ignore', 'pipe', 'inherit'], env: { PATH: process.env.PATH, HOME: server.dir, TMPDIR: server.dir, ...Object.fromEntries(settings.filter(secret).map(variable)) } });
+    server.dir = folder ?? (await mkdtemp(join(tmpdir(), 'kith-web-')));
+    server.process = spawn(
+      program,
+      [
+        ...command(server.dir),
+        '--listen-ws=127.0.0.1:0',
+        '--listen-internal=127.0.0.1:0',
+        '--set=log.level=warn',
+        ...[
+          'storage.cache_bytes=16MiB',
+          'storage.mem_table_bytes=8MiB',
+          'storage.min_free_bytes=0',
+          ...settings.filter((s) => !secret(s)),
+        ].map((s) => `--set=${s}`),
+      ],
+      {
+        stdio: ['ignore', 'pipe', 'inherit'],
+        env: {
+          PATH: process.env.PATH,
+          HOME: server.dir,
+          TMPDIR: server.dir,
+          ...Object.fromEntries(settings.filter(secret).map(variable)),
+        },
+      },
+    );
     server.ended = new Promise((resolve) => server.process.once('exit', resolve));
     return server;
   }
@@ -52,8 +85,14 @@ export class Server {
   /** says waits until the server has printed something. */
   #says(pattern) {
     return Promise.race([
-      new Promise((resolve) => createInterface(this.process.stdout).on('line', (line) => { if (pattern.test(line)) resolve(pattern.exec(line)[0]); })),
-      this.ended.then((code) => { throw new Error(`the server ended with code ${code} before it was ready`); }),
+      new Promise((resolve) =>
+        createInterface(this.process.stdout).on('line', (line) => {
+          if (pattern.test(line)) resolve(pattern.exec(line)[0]);
+        }),
+      ),
+      this.ended.then((code) => {
+        throw new Error(`the server ended with code ${code} before it was ready`);
+      }),
     ]);
   }
 
@@ -77,7 +116,9 @@ export class Server {
   }
 
   /** operate runs a command of the operator, and returns what it prints. */
-  operate(...words) { return execFileSync(program, [...words, `--addr=${this.internal}`], { encoding: 'utf8' }).trim(); }
+  operate(...words) {
+    return execFileSync(program, [...words, `--addr=${this.internal}`], { encoding: 'utf8' }).trim();
+  }
 
   /** The server closes a connection that was idle for 60 s. A call on it at that moment would fail, so it is closed here first. */
   doors = new Agent({ keepAlive: true, maxSockets: 16, timeout: 30_000 });
@@ -86,11 +127,14 @@ export class Server {
   async call(token, method, body = {}) {
     const { status, text } = await new Promise((resolve, reject) => {
       const headers = { 'Content-Type': 'application/json', Authorization: `Bearer ${token}` };
-      const sent = request({ port: this.port, host: '127.0.0.1', path: `/v1/${method}`, method: 'POST', headers, agent: this.doors }, async (reply) => {
-        let text = '';
-        for await (const part of reply) text += part;
-        resolve({ status: reply.statusCode, text });
-      });
+      const sent = request(
+        { port: this.port, host: '127.0.0.1', path: `/v1/${method}`, method: 'POST', headers, agent: this.doors },
+        async (reply) => {
+          let text = '';
+          for await (const part of reply) text += part;
+          resolve({ status: reply.statusCode, text });
+        },
+      );
       sent.on('error', reject);
       sent.end(JSON.stringify(body));
     });

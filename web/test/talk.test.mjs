@@ -35,7 +35,11 @@ story('two people write at once, one is cut off: both read the same, once, in or
   const { events } = await ann.call('Messages.History', { conversation_id: talk, limit: 100 });
   const said = events.flatMap((e) => e.body.content?.text.text ?? []);
   assert.equal(said.length, 26);
-  for (const letter of ['a', 'b']) assert.deepEqual(said.filter((s) => s[0] === letter), count(13, (i) => `${letter}-${i}`));
+  for (const letter of ['a', 'b'])
+    assert.deepEqual(
+      said.filter((s) => s[0] === letter),
+      count(13, (i) => `${letter}-${i}`),
+    );
   await until(said, () => ann.reads(numbered));
   await until(said, () => bob.reads(numbered));
 });
@@ -126,7 +130,11 @@ story('a quote says what the message says now, and leads to it', async (world) =
 
 for (const [what, word, fail] of [
   ['connection that was too slow', '"connect"', (socket) => socket.close({ code: 3502, reason: 'stale' })],
-  ['sync that met a busy server', 'Dialogs.Sync', (socket, { id }) => socket.send(JSON.stringify({ id, error: { code: 503, message: 'busy' } }))],
+  [
+    'sync that met a busy server',
+    'Dialogs.Sync',
+    (socket, { id }) => socket.send(JSON.stringify({ id, error: { code: 503, message: 'busy' } })),
+  ],
 ]) {
   story(`a ${what} is tried again`, async (world) => {
     const { ann, bob, talk } = await world.chat();
@@ -135,7 +143,9 @@ for (const [what, word, fail] of [
     let tries = 0;
     await ann.context.routeWebSocket(/websocket/, (socket) => {
       const server = socket.connectToServer();
-      socket.onMessage((sent) => (sent.includes(word) && !tries++ ? fail(socket, JSON.parse(sent)) : server.send(sent)));
+      socket.onMessage((sent) =>
+        sent.includes(word) && !tries++ ? fail(socket, JSON.parse(sent)) : server.send(sent),
+      );
     });
     await ann.comes();
     await until(true, () => tries > 1);
@@ -177,10 +187,12 @@ story('a message that overtakes a page of a sync stays', async (world) => {
   await ann.leaves();
   await bob.says(talk, 'the early one');
   let release;
-  await ann.context.routeWebSocket(/websocket/, (socket) => socket.connectToServer().onMessage((got) => {
-    if (got.includes('the early one') && !release) release = () => socket.send(got);
-    else socket.send(got);
-  }));
+  await ann.context.routeWebSocket(/websocket/, (socket) =>
+    socket.connectToServer().onMessage((got) => {
+      if (got.includes('the early one') && !release) release = () => socket.send(got);
+      else socket.send(got);
+    }),
+  );
   await ann.comes();
   await until(true, () => Boolean(release));
   await bob.says(talk, 'the late one');

@@ -10,22 +10,41 @@ story('what people write neither runs as code nor breaks the page', async (world
   const ann = await world.person('Ann');
   const bob = await world.reader('Bob');
   const name = 'Nikolaos '.repeat(7).trim();
-  await bob.call('Profiles.Change', { request_id: 'long', first_name: `<b>${name.slice(0, 40)}`, last_name: 'Papadimitriou'.repeat(5).slice(0, 64) });
+  await bob.call('Profiles.Change', {
+    request_id: 'long',
+    first_name: `<b>${name.slice(0, 40)}`,
+    last_name: 'Papadimitriou'.repeat(5).slice(0, 64),
+  });
   const talk = await world.direct(ann, bob);
   const group = await world.group(`<script>window.ran = 1</script> ${'x'.repeat(96)}`, bob, ann);
   const texts = [
-    '<img src=x onerror="window.ran = 1">', '<script>window.ran = 1</script>', '</textarea><svg onload="window.ran = 1">', 'javascript:window.ran=1 http://x/"onmouseover="window.ran=1',
-    'w'.repeat(4000), 'line\n'.repeat(800).trim(), 'English שלום English مرحبا 123 \u202e reversed', 'ẑ̴̡̧'.repeat(100),
+    '<img src=x onerror="window.ran = 1">',
+    '<script>window.ran = 1</script>',
+    '</textarea><svg onload="window.ran = 1">',
+    'javascript:window.ran=1 http://x/"onmouseover="window.ran=1',
+    'w'.repeat(4000),
+    'line\n'.repeat(800).trim(),
+    'English שלום English مرحبا 123 \u202e reversed',
+    'ẑ̴̡̧'.repeat(100),
   ];
   for (const conversation of [talk, group]) for (const text of texts) await bob.says(conversation, text);
   for (const chat of [talk, group]) {
-    await ann.page.evaluate((id) => { location.hash = `#/c/${id}`; }, chat);
+    await ann.page.evaluate((id) => {
+      location.hash = `#/c/${id}`;
+    }, chat);
     await ann.sees(texts[0]);
     await ann.log.getByText(texts[6]).waitFor();
     for (const size of [{ width: 1280, height: 800 }, phone]) {
       await ann.page.setViewportSize(size);
-      const wide = await ann.log.evaluate((log) => [document.documentElement.scrollWidth - innerWidth, log.scrollWidth - log.clientWidth]);
-      assert.deepEqual(wide.map((w) => Math.max(0, w)), [0, 0], `wider than ${size.width} px`);
+      const wide = await ann.log.evaluate((log) => [
+        document.documentElement.scrollWidth - innerWidth,
+        log.scrollWidth - log.clientWidth,
+      ]);
+      assert.deepEqual(
+        wide.map((w) => Math.max(0, w)),
+        [0, 0],
+        `wider than ${size.width} px`,
+      );
     }
   }
   assert.equal(await ann.page.evaluate(() => window.ran), undefined);
@@ -55,7 +74,9 @@ story('thousands of emoji in a message do not freeze the page', async (world) =>
 story('a link says where it leads, and a quote that it is a part', async (world) => {
   const { ann, bob, talk } = await world.chat();
   const text = 'https://bank.example/login';
-  await bob.says(talk, '', { content: { text: { text, entities: [{ type: 'link', length: text.length, value: 'https://evil.example/' }] } } });
+  await bob.says(talk, '', {
+    content: { text: { text, entities: [{ type: 'link', length: text.length, value: 'https://evil.example/' }] } },
+  });
   const seq = await ann.says(talk, 'I never said I hate it, did I?');
   await bob.says(talk, 'see?', { reply: { seq, quote_offset: 13, quote_length: 9 } });
   await ann.sees('see?');
@@ -65,7 +86,9 @@ story('a link says where it leads, and a quote that it is a part', async (world)
 story('a picture cannot make the browser ask for any other address', async (world) => {
   const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
   await bob.call('Profiles.Change', { request_id: 'face', first_name: 'Bob', avatar: '/v1/export' });
-  await bob.says(await world.direct(ann, bob), '', { content: { image: { media: { ref: '/art/../v1/export' }, caption: 'look' } } });
+  await bob.says(await world.direct(ann, bob), '', {
+    content: { image: { media: { ref: '/art/../v1/export' }, caption: 'look' } },
+  });
   await ann.opens('Bob');
   await ann.sees('Photo · look');
   assert.equal(await ann.page.locator('img').count(), 0);
@@ -81,16 +104,29 @@ story('a pile of accents covers nothing around its message, or its bio', async (
     await ann.page.screenshot({ clip: { x: x + width + 50, y, width: 100, height } }),
   ];
   const before = await around();
-  await words.evaluate((w) => { w.style.visibility = 'hidden'; });
-  assert.deepEqual((await around()).map((picture, i) => picture.equals(before[i])), [true, true]);
+  await words.evaluate((w) => {
+    w.style.visibility = 'hidden';
+  });
+  assert.deepEqual(
+    (await around()).map((picture, i) => picture.equals(before[i])),
+    [true, true],
+  );
 
-  await bob.call('Profiles.Change', { request_id: 'bio', first_name: 'Bob', bio: `Ya${'\u0301'.repeat(20)}Z${'\u030d\u0352'.repeat(20)}` });
-  await ann.page.evaluate((to) => { location.hash = to; }, `#/c/${talk}/details`);
+  await bob.call('Profiles.Change', {
+    request_id: 'bio',
+    first_name: 'Bob',
+    bio: `Ya${'\u0301'.repeat(20)}Z${'\u030d\u0352'.repeat(20)}`,
+  });
+  await ann.page.evaluate((to) => {
+    location.hash = to;
+  }, `#/c/${talk}/details`);
   const bio = ann.page.getByText(/^Y.\p{M}*Z/u);
   const box = await bio.boundingBox();
   const above = () => ann.page.screenshot({ clip: { x: box.x - 10, y: box.y - 30, width: 40, height: 28 } });
   const covered = await above();
-  await bio.evaluate((w) => { w.style.visibility = 'hidden'; });
+  await bio.evaluate((w) => {
+    w.style.visibility = 'hidden';
+  });
   assert.ok(covered.equals(await above()), 'the accents of a bio cover what is above it');
 });
 

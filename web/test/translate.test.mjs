@@ -23,67 +23,100 @@ async function bureau(world) {
     const q = new URLSearchParams(await text(request)).get('q');
     if (q) outside.got.push(q);
     reply.statusCode = q && outside.down ? 500 : 200;
-    reply.end(JSON.stringify(request.url === '/languages' ? [{ code: 'en' }, { code: 'es' }] : q ? { translatedText: phrases[q] ?? q, detectedLanguage: { language: 'es' } } : { text: spoken }));
+    reply.end(
+      JSON.stringify(
+        request.url === '/languages'
+          ? [{ code: 'en' }, { code: 'es' }]
+          : q
+            ? { translatedText: phrases[q] ?? q, detectedLanguage: { language: 'es' } }
+            : { text: spoken },
+      ),
+    );
   }).unref();
   await new Promise((resolve) => other.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${other.address().port}`;
-  world.server = await Server.start(...['translator.kind=libretranslate', `translator.url=${url}`, `transcriber.url=${url}`, 'processors.translator.name=LibreTranslate',
-    'processors.transcriber.name=Ears Ltd, Ireland', 'processors.transcriber.privacy=https://ears.example/privacy', 'processors.transcriber.elsewhere=true', 'run_by=Harbour Club'].map((s) => `tenants.demo.${s}`));
+  world.server = await Server.start(
+    ...[
+      'translator.kind=libretranslate',
+      `translator.url=${url}`,
+      `transcriber.url=${url}`,
+      'processors.translator.name=LibreTranslate',
+      'processors.transcriber.name=Ears Ltd, Ireland',
+      'processors.transcriber.privacy=https://ears.example/privacy',
+      'processors.transcriber.elsewhere=true',
+      'run_by=Harbour Club',
+    ].map((s) => `tenants.demo.${s}`),
+  );
   const [ann, bob] = [await world.visitor('Ann'), await world.visitor('Bob')];
   await bob.call('Profiles.Change', { request_id: 'name', first_name: 'Bob' });
   await bob.leaves();
   const talk = await world.direct(ann, bob);
-  await until(true, () => ann.page.evaluate(() => new Promise((resolve) => { // The menus know what the server offers.
-    indexedDB.open('kith/demo/ann').onsuccess = ({ target: { result: db } }) => {
-      db.transaction('rows').objectStore('rows').get('mine:purposes').onsuccess = ({ target }) => { db.close(); resolve(Boolean(target.result?.length)); };
-    };
-  })));
+  await until(true, () =>
+    ann.page.evaluate(
+      () =>
+        new Promise((resolve) => {
+          // The menus know what the server offers.
+          indexedDB.open('kith/demo/ann').onsuccess = ({ target: { result: db } }) => {
+            db.transaction('rows').objectStore('rows').get('mine:purposes').onsuccess = ({ target }) => {
+              db.close();
+              resolve(Boolean(target.result?.length));
+            };
+          };
+        }),
+    ),
+  );
   await ann.opens('Bob');
   return { ann, bob, talk, outside };
 }
 
 const button = (within, name) => within.getByRole('button', { name, exact: true });
 
-story('translate: a message is translated after the person has agreed, and a chat until they take that back', async (world) => {
-  const { ann, bob, talk, outside } = await bureau(world);
-  await bob.says(talk, first);
-  await ann.says(talk, 'Sí, claro');
-  const seq = await bob.says(talk, second);
-  await ann.sees(second);
-  await ann.chooses('Translate', first);
-  const sheet = ann.page.getByRole('dialog', { name: 'Translate messages' });
-  await sheet.getByText('The text of the message').waitFor();
-  await world.pictured(ann, 'translate-consent');
-  assert.deepEqual(outside.got, []);
-  await button(sheet, 'Agree').click();
-  await ann.sees(phrases[first]);
-  assert.deepEqual(outside.got, [first]);
+story(
+  'translate: a message is translated after the person has agreed, and a chat until they take that back',
+  async (world) => {
+    const { ann, bob, talk, outside } = await bureau(world);
+    await bob.says(talk, first);
+    await ann.says(talk, 'Sí, claro');
+    const seq = await bob.says(talk, second);
+    await ann.sees(second);
+    await ann.chooses('Translate', first);
+    const sheet = ann.page.getByRole('dialog', { name: 'Translate messages' });
+    await sheet.getByText('The text of the message').waitFor();
+    await world.pictured(ann, 'translate-consent');
+    assert.deepEqual(outside.got, []);
+    await button(sheet, 'Agree').click();
+    await ann.sees(phrases[first]);
+    assert.deepEqual(outside.got, [first]);
 
-  await button(ann.page.getByRole('region', { name: 'Bob' }), 'More').click();
-  await ann.page.getByRole('menuitem', { name: 'Translate' }).click();
-  await ann.sees(phrases[second]);
-  await world.pictured(ann, 'translate-chat');
-  await bob.call('Messages.Edit', { conversation_id: talk, seq, content: { text: { text: third } } });
-  await ann.sees(phrases[third]);
-  await ann.seesNoMore(phrases[second]);
+    await button(ann.page.getByRole('region', { name: 'Bob' }), 'More').click();
+    await ann.page.getByRole('menuitem', { name: 'Translate' }).click();
+    await ann.sees(phrases[second]);
+    await world.pictured(ann, 'translate-chat');
+    await bob.call('Messages.Edit', { conversation_id: talk, seq, content: { text: { text: third } } });
+    await ann.sees(phrases[third]);
+    await ann.seesNoMore(phrases[second]);
 
-  outside.down = true;
-  ann.refusals.push(503, 403);
-  await bob.says(talk, second);
-  await ann.page.getByText('the translator does not answer').waitFor();
-  await world.pictured(ann, 'translate-down');
-  outside.down = false;
-  await button(ann.page, 'Try again').click();
-  await ann.sees(phrases[second]);
+    outside.down = true;
+    ann.refusals.push(503, 403);
+    await bob.says(talk, second);
+    await ann.page.getByText('the translator does not answer').waitFor();
+    await world.pictured(ann, 'translate-down');
+    outside.down = false;
+    await button(ann.page, 'Try again').click();
+    await ann.sees(phrases[second]);
 
-  await ann.call('Consents.Withdraw', { purpose: 'translation' });
-  await ann.seesNoMore(phrases[first]);
-  assert.ok(!outside.got.includes('Sí, claro'), 'what Ann wrote herself has left');
-});
+    await ann.call('Consents.Withdraw', { purpose: 'translation' });
+    await ann.seesNoMore(phrases[first]);
+    assert.ok(!outside.got.includes('Sí, claro'), 'what Ann wrote herself has left');
+  },
+);
 
 story('translate: a voice message is written down, and the settings lead to all who get data', async (world) => {
   const { ann, bob, talk } = await bureau(world);
-  const { seq } = await bob.call('Messages.Send', { conversation_id: talk, content: { voice: { media: await upload(bob, sound(4)), duration_ms: 4000 } } });
+  const { seq } = await bob.call('Messages.Send', {
+    conversation_id: talk,
+    content: { voice: { media: await upload(bob, sound(4)), duration_ms: 4000 } },
+  });
   await ann.log.getByRole('group', { name: 'Voice message' }).getByText('0:04').click({ button: 'right' });
   await ann.page.getByRole('menuitem', { name: 'Show as text' }).click();
   const sheet = ann.page.getByRole('dialog', { name: 'Turn voice into text' });
@@ -96,7 +129,9 @@ story('translate: a voice message is written down, and the settings lead to all 
   await ann.seesNoMore(spoken);
 
   await ann.canWorkAlone();
-  await ann.page.evaluate(() => { location.hash = '#/settings/privacy'; });
+  await ann.page.evaluate(() => {
+    location.hash = '#/settings/privacy';
+  });
   const link = ann.page.getByRole('link', { name: 'Who else gets data' });
   await link.scrollIntoViewIfNeeded();
   await world.pictured(ann, 'processors-link');
@@ -110,7 +145,9 @@ story('translate: a post and a comment are translated once, whatever else happen
   const conversation_id = await world.tribe({ name: 'Remeros', visibility: 'PUBLIC' }, bob, ann);
   const { seq } = await bob.call('Messages.Send', { conversation_id, content: { post: { text: { text: first } } } });
   await bob.says((await bob.call('Comments.Open', { conversation_id, seq })).conversation_id, second);
-  await ann.page.evaluate((to) => { location.hash = to; }, `#/t/${conversation_id}/${seq}`);
+  await ann.page.evaluate((to) => {
+    location.hash = to;
+  }, `#/t/${conversation_id}/${seq}`);
   const comment = ann.page.getByRole('article', { name: 'Comment by Bob' });
   const post = ann.page.getByRole('article', { name: 'Post by Bob' }).filter({ has: comment });
   await button(post, 'What to do with this post').click();

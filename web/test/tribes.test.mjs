@@ -7,18 +7,29 @@ import { until } from './world.mjs';
 
 const phone = { viewport: { width: 390, height: 780 }, hasTouch: true };
 
-const goes = (person, to) => person.page.evaluate((to) => { location.hash = to; }, to);
+const goes = (person, to) =>
+  person.page.evaluate((to) => {
+    location.hash = to;
+  }, to);
 const sheet = (person) => person.page.getByRole('dialog');
-const button = (where, name) => (where.id ? where.page : where).getByRole('button', { name, exact: typeof name === 'string' });
+const button = (where, name) =>
+  (where.id ? where.page : where).getByRole('button', { name, exact: typeof name === 'string' });
 const post = (person, text) => person.page.getByRole('article', { name: /^Post by/ }).filter({ hasText: text });
 const comment = (person, text) => person.page.getByRole('article', { name: /^Comment by/ }).filter({ hasText: text });
 const gone = (what) => what.waitFor({ state: 'detached' });
-const opens = (person, text) => post(person, text).getByRole('link', { name: /^\d+ comments?$/ }).click();
-const visits = (person, part) => person.page.getByRole('navigation', { name: 'What to show' }).getByRole('link', { name: part }).click();
+const opens = (person, text) =>
+  post(person, text)
+    .getByRole('link', { name: /^\d+ comments?$/ })
+    .click();
+const visits = (person, part) =>
+  person.page.getByRole('navigation', { name: 'What to show' }).getByRole('link', { name: part }).click();
 
 /** chooses does something with a post or a comment, by its menu. */
 async function chooses(person, what, action) {
-  await what.getByRole('button', { name: /^What to do with this/ }).first().click();
+  await what
+    .getByRole('button', { name: /^What to do with this/ })
+    .first()
+    .click();
   await person.page.getByRole('menuitem', { name: action }).click();
 }
 
@@ -35,254 +46,315 @@ async function comments(person, text) {
 
 /** fits fails if anything makes the page scroll sideways. */
 async function fits({ page }) {
-  const wide = await page.evaluate(() => [document.documentElement, ...document.querySelectorAll('.scroll')].filter((el) => el.scrollWidth > el.clientWidth).map((el) => el.className));
+  const wide = await page.evaluate(() =>
+    [document.documentElement, ...document.querySelectorAll('.scroll')]
+      .filter((el) => el.scrollWidth > el.clientWidth)
+      .map((el) => el.className),
+  );
   assert.deepEqual(wide, [], 'something is wider than the phone');
 }
 
-story('three people found a tribe, post pictures, quarrel, report and ban, and one reads it all on a phone', async (world) => {
-  const [ann, bob, cat] = await Promise.all([world.person('Ann', { viewport: { width: 1440, height: 900 }, permissions: ['geolocation'], geolocation: { latitude: 22.38, longitude: 114.27 } }), world.person('Bob'), world.person('Cat', phone)]);
-  for (const p of [ann, bob, cat]) await p.call('Profiles.Change', { request_id: 'face', first_name: p.name, avatar: `/art/${p.name.toLowerCase()}.svg` });
-  const photos = await Promise.all(['cove', 'bay', 'dusk', 'dawn'].map((art) => picture(art, 900, 600)));
-  await ann.page.getByRole('link', { name: 'Tribes' }).click();
-  await ann.page.getByRole('heading', { name: 'Gather your people' }).waitFor();
-  await world.pictured(ann, 'tribes-none');
-  await button(ann, 'Found a tribe').last().click();
-  await gives(ann, button(ann, 'Add a cover'), photos[3]);
-  await sheet(ann).getByLabel('Name').fill('Harbour Paddlers');
-  await sheet(ann).getByRole('textbox', { name: 'What it is about' }).fill('We paddle on Sundays, in all weathers. Beginners can borrow a boat.');
-  await sheet(ann).getByLabel('Tags').fill('Kayak, sea, sundays');
-  await sheet(ann).getByRole('textbox', { name: 'Rules' }).fill('1. Always wear a life jacket\n2. Be kind: everybody capsizes once\n3. Nobody paddles home alone');
-  await sheet(ann).getByRole('radio', { name: /^Public/ }).check();
-  await sheet(ann).getByRole('combobox', { name: 'Joining' }).selectOption('By request');
-  await sheet(ann).getByLabel('A question').fill('Can you swim?');
-  await sheet(ann).getByRole('switch', { name: 'Home area' }).click();
-  await world.pictured(ann, 'tribes-found');
-  await button(ann, 'Create').click();
-  await ann.page.getByRole('heading', { name: 'No posts yet' }).waitFor();
-  await button(ann, 'Show its home area').click();
-  await ann.page.getByText(/At home around 22\.\d\d, 114\.\d\d/).waitFor();
-  const link = new URL(ann.page.url()).hash;
-  const conversation_id = Number(link.split('/')[2]);
+story(
+  'three people found a tribe, post pictures, quarrel, report and ban, and one reads it all on a phone',
+  async (world) => {
+    const [ann, bob, cat] = await Promise.all([
+      world.person('Ann', {
+        viewport: { width: 1440, height: 900 },
+        permissions: ['geolocation'],
+        geolocation: { latitude: 22.38, longitude: 114.27 },
+      }),
+      world.person('Bob'),
+      world.person('Cat', phone),
+    ]);
+    for (const p of [ann, bob, cat])
+      await p.call('Profiles.Change', {
+        request_id: 'face',
+        first_name: p.name,
+        avatar: `/art/${p.name.toLowerCase()}.svg`,
+      });
+    const photos = await Promise.all(['cove', 'bay', 'dusk', 'dawn'].map((art) => picture(art, 900, 600)));
+    await ann.page.getByRole('link', { name: 'Tribes' }).click();
+    await ann.page.getByRole('heading', { name: 'Gather your people' }).waitFor();
+    await world.pictured(ann, 'tribes-none');
+    await button(ann, 'Found a tribe').last().click();
+    await gives(ann, button(ann, 'Add a cover'), photos[3]);
+    await sheet(ann).getByLabel('Name').fill('Harbour Paddlers');
+    await sheet(ann)
+      .getByRole('textbox', { name: 'What it is about' })
+      .fill('We paddle on Sundays, in all weathers. Beginners can borrow a boat.');
+    await sheet(ann).getByLabel('Tags').fill('Kayak, sea, sundays');
+    await sheet(ann)
+      .getByRole('textbox', { name: 'Rules' })
+      .fill('1. Always wear a life jacket\n2. Be kind: everybody capsizes once\n3. Nobody paddles home alone');
+    await sheet(ann)
+      .getByRole('radio', { name: /^Public/ })
+      .check();
+    await sheet(ann).getByRole('combobox', { name: 'Joining' }).selectOption('By request');
+    await sheet(ann).getByLabel('A question').fill('Can you swim?');
+    await sheet(ann).getByRole('switch', { name: 'Home area' }).click();
+    await world.pictured(ann, 'tribes-found');
+    await button(ann, 'Create').click();
+    await ann.page.getByRole('heading', { name: 'No posts yet' }).waitFor();
+    await button(ann, 'Show its home area').click();
+    await ann.page.getByText(/At home around 22\.\d\d, 114\.\d\d/).waitFor();
+    const link = new URL(ann.page.url()).hash;
+    const conversation_id = Number(link.split('/')[2]);
 
-  await gives(ann, button(ann, 'Add pictures or films'), photos.slice(0, 3));
-  await sheet(ann).getByRole('textbox').fill('Nineteen of us went round Sharp Island this morning, and nobody got wet who didn’t want to. The #caves on the east side are open again, but only below half tide.');
-  await sheet(ann).getByRole('combobox', { name: 'Who sees it' }).selectOption('Everyone');
-  await sheet(ann).getByText('also outside the tribe').waitFor();
-  await sheet(ann).getByRole('img', { name: 'dusk.jpg' }).waitFor();
-  await world.pictured(ann, 'tribes-write');
-  await button(ann, 'Publish').click();
-  await post(ann, 'Nineteen').getByText('visible on the open web').waitFor();
+    await gives(ann, button(ann, 'Add pictures or films'), photos.slice(0, 3));
+    await sheet(ann)
+      .getByRole('textbox')
+      .fill(
+        'Nineteen of us went round Sharp Island this morning, and nobody got wet who didn’t want to. The #caves on the east side are open again, but only below half tide.',
+      );
+    await sheet(ann).getByRole('combobox', { name: 'Who sees it' }).selectOption('Everyone');
+    await sheet(ann).getByText('also outside the tribe').waitFor();
+    await sheet(ann).getByRole('img', { name: 'dusk.jpg' }).waitFor();
+    await world.pictured(ann, 'tribes-write');
+    await button(ann, 'Publish').click();
+    await post(ann, 'Nineteen').getByText('visible on the open web').waitFor();
 
-  for (const [p, answer] of [[bob, 'Like a fish'], [cat, 'Well enough']]) {
-    await goes(p, link);
-    await until(3, () => post(p, 'Nineteen').getByRole('button', { name: 'Photo' }).count());
-    if (p === bob) await world.pictured(bob, 'tribes-stranger');
-    await button(p, 'Ask to join').click();
-    await sheet(p).getByText('Can you swim?').waitFor();
-    await sheet(p).getByRole('textbox').fill(answer);
-    await button(p, 'Send').click();
-    await p.page.getByText('You have asked to join').waitFor();
-  }
-  await visits(ann, 'Members');
-  await button(ann, /^Requests/).click();
-  await ann.page.getByText('Like a fish').waitFor();
-  for (const p of [bob, cat]) await button(ann, `Let in ${p.name}`).click();
-  await button(ann, 'Members').click();
-  await button(cat, 'Joined').waitFor();
-  await world.pictured(ann, 'tribes-members');
-  await visits(ann, 'Chats');
-  await button(ann, 'New chat').click();
-  await sheet(ann).getByRole('textbox').fill('Tides and weather');
-  await button(ann, 'Create').click();
-  await ann.writes('High water at nine');
-  assert.equal(await ann.row('Harbour Paddlers').count(), 0, 'a tribe is among the chats');
-  await visits(bob, 'Chats');
-  await button(bob, /^Join Tides/).waitFor();
-  await world.pictured(bob, 'tribes-chats');
-  await button(bob, /^Join Tides/).click();
-  await bob.sees('High water at nine');
+    for (const [p, answer] of [
+      [bob, 'Like a fish'],
+      [cat, 'Well enough'],
+    ]) {
+      await goes(p, link);
+      await until(3, () => post(p, 'Nineteen').getByRole('button', { name: 'Photo' }).count());
+      if (p === bob) await world.pictured(bob, 'tribes-stranger');
+      await button(p, 'Ask to join').click();
+      await sheet(p).getByText('Can you swim?').waitFor();
+      await sheet(p).getByRole('textbox').fill(answer);
+      await button(p, 'Send').click();
+      await p.page.getByText('You have asked to join').waitFor();
+    }
+    await visits(ann, 'Members');
+    await button(ann, /^Requests/).click();
+    await ann.page.getByText('Like a fish').waitFor();
+    for (const p of [bob, cat]) await button(ann, `Let in ${p.name}`).click();
+    await button(ann, 'Members').click();
+    await button(cat, 'Joined').waitFor();
+    await world.pictured(ann, 'tribes-members');
+    await visits(ann, 'Chats');
+    await button(ann, 'New chat').click();
+    await sheet(ann).getByRole('textbox').fill('Tides and weather');
+    await button(ann, 'Create').click();
+    await ann.writes('High water at nine');
+    assert.equal(await ann.row('Harbour Paddlers').count(), 0, 'a tribe is among the chats');
+    await visits(bob, 'Chats');
+    await button(bob, /^Join Tides/).waitFor();
+    await world.pictured(bob, 'tribes-chats');
+    await button(bob, /^Join Tides/).click();
+    await bob.sees('High water at nine');
 
-  for (const p of [ann, bob]) await goes(p, link);
-  await post(cat, 'Nineteen').getByRole('button', { name: 'Like, 0' }).click();
-  await until(1, async () => (await ann.call('Posts.List', { conversation_id })).posts[0].likes);
-  for (const p of [ann, bob, cat]) await opens(p, 'Nineteen');
-  await button(ann, 'Like, 1').waitFor();
-  await comments(cat, 'The light in the caves was wonderful!');
-  await comment(bob, 'wonderful').getByRole('button', { name: 'Reply' }).click();
-  await comments(bob, 'You would know, you held everybody up for an hour');
-  await comment(cat, 'held everybody up').getByRole('button', { name: 'Reply' }).click();
-  await comments(cat, 'I was helping a beginer');
-  await chooses(cat, comment(cat, 'beginer'), 'Edit');
-  await cat.page.getByRole('textbox').fill('I was helping a beginner, as the rules say');
-  await button(cat, 'Save').click();
-  await comment(ann, 'as the rules say').getByRole('button', { name: 'Like, 0' }).click();
-  await comments(bob, 'People like Cat should stay on the beach');
-  await comment(ann, 'stay on the beach').waitFor();
-  await world.pictured(ann, 'tribes-comments');
-  await chooses(cat, comment(cat, 'stay on the beach'), 'Report');
-  await sheet(cat).getByRole('radio', { name: 'Harassment' }).check();
-  await sheet(cat).getByRole('textbox').fill('This is the third time');
-  await world.pictured(cat, 'tribes-report');
-  await button(cat, 'Report').click();
-  await fits(cat);
+    for (const p of [ann, bob]) await goes(p, link);
+    await post(cat, 'Nineteen').getByRole('button', { name: 'Like, 0' }).click();
+    await until(1, async () => (await ann.call('Posts.List', { conversation_id })).posts[0].likes);
+    for (const p of [ann, bob, cat]) await opens(p, 'Nineteen');
+    await button(ann, 'Like, 1').waitFor();
+    await comments(cat, 'The light in the caves was wonderful!');
+    await comment(bob, 'wonderful').getByRole('button', { name: 'Reply' }).click();
+    await comments(bob, 'You would know, you held everybody up for an hour');
+    await comment(cat, 'held everybody up').getByRole('button', { name: 'Reply' }).click();
+    await comments(cat, 'I was helping a beginer');
+    await chooses(cat, comment(cat, 'beginer'), 'Edit');
+    await cat.page.getByRole('textbox').fill('I was helping a beginner, as the rules say');
+    await button(cat, 'Save').click();
+    await comment(ann, 'as the rules say').getByRole('button', { name: 'Like, 0' }).click();
+    await comments(bob, 'People like Cat should stay on the beach');
+    await comment(ann, 'stay on the beach').waitFor();
+    await world.pictured(ann, 'tribes-comments');
+    await chooses(cat, comment(cat, 'stay on the beach'), 'Report');
+    await sheet(cat).getByRole('radio', { name: 'Harassment' }).check();
+    await sheet(cat).getByRole('textbox').fill('This is the third time');
+    await world.pictured(cat, 'tribes-report');
+    await button(cat, 'Report').click();
+    await fits(cat);
 
-  await ann.call('Groups.Restrict', { conversation_id, user_id: bob.id, denies: ['COMMENT'] });
-  await bob.page.getByText('A moderator has restricted you').waitFor();
-  await ann.page.getByRole('region', { name: 'This tribe' }).getByRole('link', { name: 'Reports 1' }).click();
-  const report = ann.page.getByRole('article', { name: 'Report about Bob' });
-  await report.getByText('This is the third time').waitFor();
-  await world.pictured(ann, 'tribes-reports');
-  await button(report, 'Ban the author').click();
-  await sheet(ann).getByRole('button', { name: /^(Remove|Ban)/ }).click();
-  await bob.page.getByRole('heading', { name: 'This post is not for you' }).waitFor();
-  await button(report, 'Remove it').click();
-  await sheet(ann).getByRole('textbox').fill('Rule 2: be kind');
-  await button(ann, 'Remove').click();
-  await gone(comment(cat, 'stay on the beach'));
-  await bob.page.getByRole('link', { name: 'Back to the posts' }).click();
-  await bob.page.getByText('A moderator has banned you').waitFor();
-  assert.equal(await post(bob, 'Nineteen').count(), 0, 'who is banned still reads a post');
-  await world.pictured(bob, 'tribes-banned');
-  await goes(bob, '#/t/activity');
-  await bob.page.getByText('Rule 2: be kind').waitFor();
-  await world.pictured(bob, 'tribes-activity');
-  await visits(ann, 'Members');
-  await button(ann, 'What to do with Cat').click();
-  await ann.page.getByRole('menuitem', { name: 'Report' }).click();
-  await sheet(ann).getByRole('radio', { name: 'Spam' }).check();
-  await button(ann, 'Report').click();
-  await until(['PERSON'], async () => (await ann.call('Reports.List', { conversation_id })).cases?.map((c) => c.about.kind));
-  await visits(ann, 'Joined and left');
-  await ann.page.getByText('Was banned · Ann').waitFor();
-  await world.pictured(ann, 'tribes-records');
+    await ann.call('Groups.Restrict', { conversation_id, user_id: bob.id, denies: ['COMMENT'] });
+    await bob.page.getByText('A moderator has restricted you').waitFor();
+    await ann.page.getByRole('region', { name: 'This tribe' }).getByRole('link', { name: 'Reports 1' }).click();
+    const report = ann.page.getByRole('article', { name: 'Report about Bob' });
+    await report.getByText('This is the third time').waitFor();
+    await world.pictured(ann, 'tribes-reports');
+    await button(report, 'Ban the author').click();
+    await sheet(ann)
+      .getByRole('button', { name: /^(Remove|Ban)/ })
+      .click();
+    await bob.page.getByRole('heading', { name: 'This post is not for you' }).waitFor();
+    await button(report, 'Remove it').click();
+    await sheet(ann).getByRole('textbox').fill('Rule 2: be kind');
+    await button(ann, 'Remove').click();
+    await gone(comment(cat, 'stay on the beach'));
+    await bob.page.getByRole('link', { name: 'Back to the posts' }).click();
+    await bob.page.getByText('A moderator has banned you').waitFor();
+    assert.equal(await post(bob, 'Nineteen').count(), 0, 'who is banned still reads a post');
+    await world.pictured(bob, 'tribes-banned');
+    await goes(bob, '#/t/activity');
+    await bob.page.getByText('Rule 2: be kind').waitFor();
+    await world.pictured(bob, 'tribes-activity');
+    await visits(ann, 'Members');
+    await button(ann, 'What to do with Cat').click();
+    await ann.page.getByRole('menuitem', { name: 'Report' }).click();
+    await sheet(ann).getByRole('radio', { name: 'Spam' }).check();
+    await button(ann, 'Report').click();
+    await until(['PERSON'], async () =>
+      (await ann.call('Reports.List', { conversation_id })).cases?.map((c) => c.about.kind),
+    );
+    await visits(ann, 'Joined and left');
+    await ann.page.getByText('Was banned · Ann').waitFor();
+    await world.pictured(ann, 'tribes-records');
 
-  await cat.page.getByRole('link', { name: 'Back to the posts' }).click();
-  await visits(ann, 'Posts');
-  await button(ann, 'New poll').click();
-  for (const [name, text] of [['Question', 'Where do we go next Sunday?'], ['Option 1', 'Round the lighthouse'], ['Option 2', 'Up the river']]) await sheet(ann).getByLabel(name).fill(text);
-  await button(ann, 'Publish').click();
-  await button(cat, '1 new post').click();
-  await post(cat, 'next Sunday').getByRole('button', { name: 'Up the river' }).click();
-  await post(ann, 'next Sunday').getByText('1 vote').waitFor();
-  await chooses(ann, post(ann, 'Nineteen'), 'Pin');
-  await cat.page.getByRole('article').first().getByText('Pinned').waitFor();
-  await world.pictured(ann, 'tribes-posts');
-  await fits(cat);
-  await cat.page.getByRole('link', { name: '#caves' }).click();
-  await gone(post(cat, 'next Sunday'));
-  await post(cat, 'Nineteen').waitFor();
+    await cat.page.getByRole('link', { name: 'Back to the posts' }).click();
+    await visits(ann, 'Posts');
+    await button(ann, 'New poll').click();
+    for (const [name, text] of [
+      ['Question', 'Where do we go next Sunday?'],
+      ['Option 1', 'Round the lighthouse'],
+      ['Option 2', 'Up the river'],
+    ])
+      await sheet(ann).getByLabel(name).fill(text);
+    await button(ann, 'Publish').click();
+    await button(cat, '1 new post').click();
+    await post(cat, 'next Sunday').getByRole('button', { name: 'Up the river' }).click();
+    await post(ann, 'next Sunday').getByText('1 vote').waitFor();
+    await chooses(ann, post(ann, 'Nineteen'), 'Pin');
+    await cat.page.getByRole('article').first().getByText('Pinned').waitFor();
+    await world.pictured(ann, 'tribes-posts');
+    await fits(cat);
+    await cat.page.getByRole('link', { name: '#caves' }).click();
+    await gone(post(cat, 'next Sunday'));
+    await post(cat, 'Nineteen').waitFor();
 
-  await visits(ann, 'Settings');
-  await button(ann, 'Dissolve tribe').click();
-  await button(sheet(ann), 'Dissolve tribe').click();
-  await cat.page.getByText('This tribe was dissolved').waitFor();
-  await world.pictured(ann, 'tribes-settings');
-  await button(ann, 'Restore').click();
-  await gone(cat.page.getByText('This tribe was dissolved'));
-  await button(cat, 'Joined').click();
-  await cat.page.getByRole('menuitem', { name: 'Leave tribe' }).click();
-  await button(cat, 'Leave tribe').click();
-  await cat.page.getByRole('heading', { name: 'Gather your people' }).waitFor();
-});
+    await visits(ann, 'Settings');
+    await button(ann, 'Dissolve tribe').click();
+    await button(sheet(ann), 'Dissolve tribe').click();
+    await cat.page.getByText('This tribe was dissolved').waitFor();
+    await world.pictured(ann, 'tribes-settings');
+    await button(ann, 'Restore').click();
+    await gone(cat.page.getByText('This tribe was dissolved'));
+    await button(cat, 'Joined').click();
+    await cat.page.getByRole('menuitem', { name: 'Leave tribe' }).click();
+    await button(cat, 'Leave tribe').click();
+    await cat.page.getByRole('heading', { name: 'Gather your people' }).waitFor();
+  },
+);
 
-story('a post is only for its readers, also where it is shared or kept, and is sent once from a bad network', async (world) => {
-  const [ann, bob, cat] = await Promise.all([world.person('Ann'), world.person('Bob'), world.reader('Cat')]);
-  const conversation_id = await world.tribe({ name: 'Film Club 35', visibility: 'PUBLIC' }, ann, bob, cat);
-  const talk = await world.direct(ann, bob);
-  await goes(ann, `#/t/${conversation_id}`);
-  await button(ann, 'Write to the tribe').click();
-  await sheet(ann).getByRole('textbox').pressSequentially('A surprise for @Ca');
-  await sheet(ann).getByRole('option', { name: 'Cat' }).click();
-  await button(ann, 'Add a link').click();
-  await sheet(ann).getByRole('textbox', { name: 'Link' }).fill('films.example/stalker');
-  await sheet(ann).getByRole('combobox', { name: 'Who sees it' }).selectOption('Chosen people');
-  await button(sheet(ann), 'Bob').click();
-  await world.pictured(ann, 'tribes-chosen');
-  await ann.page.reload(); // What was begun is still there, and for the same people.
-  await button(ann, 'Write to the tribe').click();
-  await ann.goesOffline();
-  await button(ann, 'Publish').click();
-  await ann.page.getByRole('article', { name: 'sending' }).waitFor();
-  await ann.page.reload();
-  ann.link.mend();
-  await post(ann, 'A surprise').getByText('visible to chosen people').waitFor();
-  const readBy = async (p) => (await p.call('Posts.List', { conversation_id })).posts?.length ?? 0;
-  assert.deepEqual(await Promise.all([ann, bob, cat].map(readBy)), [1, 1, 0]);
+story(
+  'a post is only for its readers, also where it is shared or kept, and is sent once from a bad network',
+  async (world) => {
+    const [ann, bob, cat] = await Promise.all([world.person('Ann'), world.person('Bob'), world.reader('Cat')]);
+    const conversation_id = await world.tribe({ name: 'Film Club 35', visibility: 'PUBLIC' }, ann, bob, cat);
+    const talk = await world.direct(ann, bob);
+    await goes(ann, `#/t/${conversation_id}`);
+    await button(ann, 'Write to the tribe').click();
+    await sheet(ann).getByRole('textbox').pressSequentially('A surprise for @Ca');
+    await sheet(ann).getByRole('option', { name: 'Cat' }).click();
+    await button(ann, 'Add a link').click();
+    await sheet(ann).getByRole('textbox', { name: 'Link' }).fill('films.example/stalker');
+    await sheet(ann).getByRole('combobox', { name: 'Who sees it' }).selectOption('Chosen people');
+    await button(sheet(ann), 'Bob').click();
+    await world.pictured(ann, 'tribes-chosen');
+    await ann.page.reload(); // What was begun is still there, and for the same people.
+    await button(ann, 'Write to the tribe').click();
+    await ann.goesOffline();
+    await button(ann, 'Publish').click();
+    await ann.page.getByRole('article', { name: 'sending' }).waitFor();
+    await ann.page.reload();
+    ann.link.mend();
+    await post(ann, 'A surprise').getByText('visible to chosen people').waitFor();
+    const readBy = async (p) => (await p.call('Posts.List', { conversation_id })).posts?.length ?? 0;
+    assert.deepEqual(await Promise.all([ann, bob, cat].map(readBy)), [1, 1, 0]);
 
-  await button(post(ann, 'A surprise'), 'Share').click();
-  await ann.page.getByRole('menuitem', { name: 'Send to a chat' }).click();
-  await sheet(ann).getByText('Bob').click();
-  await button(ann, 'Send').click();
-  await bob.opens('Ann');
-  await bob.log.getByRole('link', { name: 'A surprise' }).waitFor();
-  await world.pictured(bob, 'tribes-shared');
-  await bob.log.getByRole('link', { name: 'A surprise' }).click();
-  await post(bob, 'A surprise').getByRole('link', { name: 'films.example' }).waitFor();
-  await button(bob, 'Favourite').click();
-  await goes(bob, '#/t/favourites');
-  await post(bob, 'A surprise').getByRole('link', { name: 'Film Club 35' }).waitFor();
-  await world.pictured(bob, 'tribes-favourites');
-  await chooses(ann, post(ann, 'A surprise'), 'Change who sees it');
-  await sheet(ann).getByRole('combobox').selectOption('Only you');
-  await button(ann, 'Save').click();
-  await gone(post(bob, 'A surprise'));
-  await goes(bob, `#/c/${talk}`);
-  await bob.log.getByText('This post is not for you').waitFor();
-  await goes(bob, '#/t/seen');
-  await button(bob, 'Delete this record').first().waitFor();
-  await world.pictured(bob, 'tribes-seen');
-  await bob.page.getByRole('switch', { name: 'Keep a record' }).uncheck();
-  await button(bob, 'Delete all records').click();
-  await button(bob, 'Delete').click();
-  await until({ paused: true }, () => bob.call('Browsing.List', {}));
+    await button(post(ann, 'A surprise'), 'Share').click();
+    await ann.page.getByRole('menuitem', { name: 'Send to a chat' }).click();
+    await sheet(ann).getByText('Bob').click();
+    await button(ann, 'Send').click();
+    await bob.opens('Ann');
+    await bob.log.getByRole('link', { name: 'A surprise' }).waitFor();
+    await world.pictured(bob, 'tribes-shared');
+    await bob.log.getByRole('link', { name: 'A surprise' }).click();
+    await post(bob, 'A surprise').getByRole('link', { name: 'films.example' }).waitFor();
+    await button(bob, 'Favourite').click();
+    await goes(bob, '#/t/favourites');
+    await post(bob, 'A surprise').getByRole('link', { name: 'Film Club 35' }).waitFor();
+    await world.pictured(bob, 'tribes-favourites');
+    await chooses(ann, post(ann, 'A surprise'), 'Change who sees it');
+    await sheet(ann).getByRole('combobox').selectOption('Only you');
+    await button(ann, 'Save').click();
+    await gone(post(bob, 'A surprise'));
+    await goes(bob, `#/c/${talk}`);
+    await bob.log.getByText('This post is not for you').waitFor();
+    await goes(bob, '#/t/seen');
+    await button(bob, 'Delete this record').first().waitFor();
+    await world.pictured(bob, 'tribes-seen');
+    await bob.page.getByRole('switch', { name: 'Keep a record' }).uncheck();
+    await button(bob, 'Delete all records').click();
+    await button(bob, 'Delete').click();
+    await until({ paused: true }, () => bob.call('Browsing.List', {}));
 
-  // A long list comes in pages, and what a blocked person has written goes at once.
-  for (let i = 1; i <= 24; i++) await cat.call('Messages.Send', { conversation_id, content: { post: { text: { text: `Film ${i}. ${i === 24 ? 'w'.repeat(4000) : ''}` } } } });
-  await cat.says(conversation_id, '', { content: { text: { text: 'Film 25. #😀', entities: [{ type: 'hashtag', offset: 9, length: 2 }] } } }); // No address can hold half of an emoji.
-  await bob.page.getByRole('link', { name: /^Tribes\s+unread/ }).waitFor();
-  await bob.page.setViewportSize(phone.viewport);
-  await goes(bob, `#/t/${conversation_id}`);
-  await button(post(bob, 'Film 24.'), 'Read on').click();
-  await fits(bob);
-  await post(bob, 'Film 6.').scrollIntoViewIfNeeded();
-  await opens(bob, 'Film 1.');
-  await comments(bob, 'The first was the best');
-  await bob.page.keyboard.press('Escape');
-  const back = post(bob, 'Film 1.').getByRole('link', { name: '1 comment', exact: true });
-  await until(true, () => back.evaluate((link) => link === document.activeElement && link.getBoundingClientRect().bottom < innerHeight));
+    // A long list comes in pages, and what a blocked person has written goes at once.
+    for (let i = 1; i <= 24; i++)
+      await cat.call('Messages.Send', {
+        conversation_id,
+        content: { post: { text: { text: `Film ${i}. ${i === 24 ? 'w'.repeat(4000) : ''}` } } },
+      });
+    await cat.says(conversation_id, '', {
+      content: { text: { text: 'Film 25. #😀', entities: [{ type: 'hashtag', offset: 9, length: 2 }] } },
+    }); // No address can hold half of an emoji.
+    await bob.page.getByRole('link', { name: /^Tribes\s+unread/ }).waitFor();
+    await bob.page.setViewportSize(phone.viewport);
+    await goes(bob, `#/t/${conversation_id}`);
+    await button(post(bob, 'Film 24.'), 'Read on').click();
+    await fits(bob);
+    await post(bob, 'Film 6.').scrollIntoViewIfNeeded();
+    await opens(bob, 'Film 1.');
+    await comments(bob, 'The first was the best');
+    await bob.page.keyboard.press('Escape');
+    const back = post(bob, 'Film 1.').getByRole('link', { name: '1 comment', exact: true });
+    await until(true, () =>
+      back.evaluate((link) => link === document.activeElement && link.getBoundingClientRect().bottom < innerHeight),
+    );
 
-  // A thread is busy above 300 comments a minute, and these may fall into two.
-  const { posts: [, { seq }] } = await cat.call('Posts.List', { conversation_id, limit: 2 });
-  const thread = (await cat.call('Comments.Open', { conversation_id, seq })).conversation_id;
-  await Promise.all(Array.from({ length: 604 }, (_, i) => cat.says(thread, `Remark ${i}`)));
-  await opens(bob, 'Film 24.');
-  await button(bob, 'More comments').waitFor();
-  await until(true, async () => { await cat.says(thread, 'The last word'); return await button(bob, /^\d+ new comments?$/).isVisible(); }); // Until he has subscribed.
-  await button(bob, /^\d+ new comments?$/).click();
-  await comment(bob, 'The last word').first().waitFor();
-  await bob.page.keyboard.press('Escape');
+    // A thread is busy above 300 comments a minute, and these may fall into two.
+    const {
+      posts: [, { seq }],
+    } = await cat.call('Posts.List', { conversation_id, limit: 2 });
+    const thread = (await cat.call('Comments.Open', { conversation_id, seq })).conversation_id;
+    await Promise.all(Array.from({ length: 604 }, (_, i) => cat.says(thread, `Remark ${i}`)));
+    await opens(bob, 'Film 24.');
+    await button(bob, 'More comments').waitFor();
+    await until(true, async () => {
+      await cat.says(thread, 'The last word');
+      return await button(bob, /^\d+ new comments?$/).isVisible();
+    }); // Until he has subscribed.
+    await button(bob, /^\d+ new comments?$/).click();
+    await comment(bob, 'The last word').first().waitFor();
+    await bob.page.keyboard.press('Escape');
 
-  // A comment on a post that is deleted meanwhile is not lost.
-  await opens(bob, 'Film 24.');
-  await bob.page.getByRole('textbox').fill('Too late');
-  await bob.goesOffline();
-  await button(bob, 'Send').click();
-  await bob.page.getByRole('textbox').fill('And another thing');
-  await cat.call('Messages.Revoke', { conversation_id, seq });
-  bob.link.mend();
-  await button(bob.page.getByRole('article', { name: 'Not sent' }).filter({ hasText: 'Too late' }), 'Discard').click();
-  await bob.page.getByRole('article', { name: 'Not sent' }).getByText('And another thing').waitFor();
-  await bob.page.keyboard.press('Escape');
-  await chooses(bob, post(bob, 'Film 23.'), 'Block Cat');
-  await button(bob, 'Block').click();
-  await bob.page.getByRole('heading', { name: 'No posts yet' }).waitFor();
+    // A comment on a post that is deleted meanwhile is not lost.
+    await opens(bob, 'Film 24.');
+    await bob.page.getByRole('textbox').fill('Too late');
+    await bob.goesOffline();
+    await button(bob, 'Send').click();
+    await bob.page.getByRole('textbox').fill('And another thing');
+    await cat.call('Messages.Revoke', { conversation_id, seq });
+    bob.link.mend();
+    await button(
+      bob.page.getByRole('article', { name: 'Not sent' }).filter({ hasText: 'Too late' }),
+      'Discard',
+    ).click();
+    await bob.page.getByRole('article', { name: 'Not sent' }).getByText('And another thing').waitFor();
+    await bob.page.keyboard.press('Escape');
+    await chooses(bob, post(bob, 'Film 23.'), 'Block Cat');
+    await button(bob, 'Block').click();
+    await bob.page.getByRole('heading', { name: 'No posts yet' }).waitFor();
 
-  // Who is blocked gets no event, and yet their open screen changes.
-  await ann.says(conversation_id, 'Good night');
-  await post(bob, 'Good night').waitFor();
-  await ann.call('Privacy.Block', { request_id: 'block', user_id: bob.id });
-  await gone(post(bob, 'Good night'));
-});
+    // Who is blocked gets no event, and yet their open screen changes.
+    await ann.says(conversation_id, 'Good night');
+    await post(bob, 'Good night').waitFor();
+    await ann.call('Privacy.Block', { request_id: 'block', user_id: bob.id });
+    await gone(post(bob, 'Good night'));
+  },
+);
 
 story('a notice and a reminder lead to their comment, and the keyboard keeps its place in a tribe', async (world) => {
   const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
@@ -297,7 +369,10 @@ story('a notice and a reminder lead to their comment, and the keyboard keeps its
   const thread = (await bob.call('Comments.Open', { conversation_id, seq })).conversation_id;
   await Promise.all(Array.from({ length: 55 }, (_, i) => bob.says(thread, `Remark ${i}`)));
   const reply = { seq: await bob.says(thread, 'The last remark') };
-  const named = await bob.says(thread, '', { reply, content: { text: { text: '@Ann at noon?', entities: [{ type: 'mention', length: 4, value: ann.id }] } } });
+  const named = await bob.says(thread, '', {
+    reply,
+    content: { text: { text: '@Ann at noon?', entities: [{ type: 'mention', length: 4, value: ann.id }] } },
+  });
   await goes(ann, '#/t/activity');
   await ann.page.getByRole('link', { name: 'You were mentioned' }).click();
   await focused(comment(ann, 'at noon?'));
@@ -324,7 +399,13 @@ story('a notice and a reminder lead to their comment, and the keyboard keeps its
 story('a visitor reads a public poll, and a hidden tribe is in no list', async (world) => {
   const [ann, bob] = await Promise.all([world.reader('Ann'), world.person('Bob')]);
   const conversation_id = await world.tribe({ name: `Shelter ${world.number}`, visibility: 'PUBLIC' }, ann);
-  const { seq } = await ann.call('Polls.Create', { request_id: 'poll', conversation_id, question: 'When?', options: ['Monday', 'Friday'], readers: { kind: 'PUBLIC' } });
+  const { seq } = await ann.call('Polls.Create', {
+    request_id: 'poll',
+    conversation_id,
+    question: 'When?',
+    options: ['Monday', 'Friday'],
+    readers: { kind: 'PUBLIC' },
+  });
   await ann.call('Polls.Vote', { request_id: 'vote', conversation_id, seq, options: [2] });
   await goes(bob, `#/t/${conversation_id}`);
   await post(bob, 'When?').getByText('1 vote').waitFor();
@@ -334,7 +415,9 @@ story('a visitor reads a public poll, and a hidden tribe is in no list', async (
   await button(bob, 'Join').click();
   await post(bob, 'When?').getByRole('button', { name: 'Monday', disabled: false }).waitFor();
   await button(bob, 'Favourite').click();
-  await ann.says(conversation_id, '', { content: { text: { text: '@Bob', entities: [{ type: 'mention', length: 4, value: bob.id }] } } });
+  await ann.says(conversation_id, '', {
+    content: { text: { text: '@Bob', entities: [{ type: 'mention', length: 4, value: bob.id }] } },
+  });
   const marked = bob.page.getByRole('link', { name: /^Tribes\s+unread/ });
   await until(1, async () => (await bob.call('Notices.List', {})).notices?.length);
   await marked.waitFor();
@@ -342,7 +425,10 @@ story('a visitor reads a public poll, and a hidden tribe is in no list', async (
   await bob.page.getByRole('switch', { name: 'Hide it from my lists' }).check();
   await world.pictured(bob, 'tribes-hide');
   await gone(marked);
-  for (const [list, nothing] of [['activity', 'Nothing new'], ['favourites', 'No favourites yet']]) {
+  for (const [list, nothing] of [
+    ['activity', 'Nothing new'],
+    ['favourites', 'No favourites yet'],
+  ]) {
     await goes(bob, `#/t/${list}`);
     await bob.page.getByRole('heading', { name: nothing }).waitFor();
   }
@@ -351,18 +437,28 @@ story('a visitor reads a public poll, and a hidden tribe is in no list', async (
 
 story('tribes: an announcement is there for members at once', async (world) => {
   const ann = await world.person('Ann');
-  const { conversation_id } = await ann.call('Tribes.Create', { request_id: 'announces', name: 'Criers', description: 'We shout' });
-  await ann.page.evaluate((id) => { location.hash = `#/t/${id}`; }, conversation_id);
+  const { conversation_id } = await ann.call('Tribes.Create', {
+    request_id: 'announces',
+    name: 'Criers',
+    description: 'We shout',
+  });
+  await ann.page.evaluate((id) => {
+    location.hash = `#/t/${id}`;
+  }, conversation_id);
   await ann.page.getByText('We shout').first().waitFor();
   await ann.call('Groups.Change', { conversation_id, announcement: 'Closed until Friday' });
   await ann.page.getByText('Closed until Friday').first().waitFor();
-  await ann.page.evaluate((id) => { location.hash = `#/t/${id}/settings`; }, conversation_id);
+  await ann.page.evaluate((id) => {
+    location.hash = `#/t/${id}/settings`;
+  }, conversation_id);
   await ann.page.getByRole('button', { name: 'Edit tribe' }).click();
   await ann.page.getByRole('textbox', { name: 'Announcement' }).fill('Open again');
   await world.pictured(ann, 'tribe-announcing');
   await ann.page.getByRole('button', { name: 'Save' }).click();
   await ann.page.getByRole('dialog').waitFor({ state: 'detached' });
-  await ann.page.evaluate((id) => { location.hash = `#/t/${id}`; }, conversation_id);
+  await ann.page.evaluate((id) => {
+    location.hash = `#/t/${id}`;
+  }, conversation_id);
   await ann.page.getByText('Open again').first().waitFor();
   await world.pictured(ann, 'tribe-announcement');
 });

@@ -12,24 +12,55 @@ const patience = 40_000;
 
 /** Each window of Chromium would load pages for its own address bar. The others are in Playwright's list, which this one replaces. */
 const unwanted = [
-  'WebUIOmniboxPopup', 'WebUIOmniboxAimPopup', 'WebUIOmniboxFullPopup', 'InitialWebUI', 'WebUIReloadButton', 'PreloadTopChromeWebUI', 'SpareRendererForSitePerProcess',
-  'AvoidUnnecessaryBeforeUnloadCheckSync', 'AvoidCorsURLLoaderRestartOnRedirect', 'DestroyProfileOnBrowserClose', 'HttpsUpgrades', 'HttpsFirstBalancedModeAutoEnable',
-  'LensOverlay', 'MediaRouter', 'PaintHolding', 'ThirdPartyStoragePartitioning', 'Translate', 'OptimizationHints', 'NetworkTimeServiceQuerying', 'AimEnabled',
+  'WebUIOmniboxPopup',
+  'WebUIOmniboxAimPopup',
+  'WebUIOmniboxFullPopup',
+  'InitialWebUI',
+  'WebUIReloadButton',
+  'PreloadTopChromeWebUI',
+  'SpareRendererForSitePerProcess',
+  'AvoidUnnecessaryBeforeUnloadCheckSync',
+  'AvoidCorsURLLoaderRestartOnRedirect',
+  'DestroyProfileOnBrowserClose',
+  'HttpsUpgrades',
+  'HttpsFirstBalancedModeAutoEnable',
+  'LensOverlay',
+  'MediaRouter',
+  'PaintHolding',
+  'ThirdPartyStoragePartitioning',
+  'Translate',
+  'OptimizationHints',
+  'NetworkTimeServiceQuerying',
+  'AimEnabled',
 ];
 
 /** What all stories share: one browser and one server. Each story has people of its own. */
 export const shared = {
   async start() {
-    this.server = await Server.start('tenants.demo.policy.revoke_direct_by_either=true', 'tenants.demo.policy.revoke_window_direct=unlimited',
-      'tenants.demo.push.insecure_endpoints=true', 'tenants.demo.push.wait=100ms');
+    this.server = await Server.start(
+      'tenants.demo.policy.revoke_direct_by_either=true',
+      'tenants.demo.policy.revoke_window_direct=unlimited',
+      'tenants.demo.push.insecure_endpoints=true',
+      'tenants.demo.push.wait=100ms',
+    );
     this.browser = await chromium.launch({
       executablePath: execFileSync('which', ['chromium'], { encoding: 'utf8' }).trim(),
-      args: [...(process.getuid?.() === 0 ? ['--no-sandbox'] : []), '--disable-dev-shm-usage', '--use-fake-device-for-media-stream', '--disable-gpu', `--disable-features=${unwanted}`],
+      args: [
+        ...(process.getuid?.() === 0 ? ['--no-sandbox'] : []),
+        '--disable-dev-shm-usage',
+        '--use-fake-device-for-media-stream',
+        '--disable-gpu',
+        `--disable-features=${unwanted}`,
+      ],
     });
   },
   /** context opens a browser with nothing in it. Its worker waits for canWorkAlone, unless the settings speak of it. */
   async context(settings) {
-    const context = await this.browser.newContext({ viewport: { width: 1280, height: 800 }, locale: 'en', ...settings });
+    const context = await this.browser.newContext({
+      viewport: { width: 1280, height: 800 },
+      locale: 'en',
+      ...settings,
+    });
     context.setDefaultTimeout(patience);
     if (!settings?.serviceWorkers) await context.addInitScript(holdWorker);
     return context;
@@ -49,7 +80,9 @@ export class World {
   people = [];
 
   /** person signs somebody in, in a browser of their own. settings are those of Playwright's newContext. */
-  async person(name, settings) { return this.#browsing(await this.reader(name), settings); }
+  async person(name, settings) {
+    return this.#browsing(await this.reader(name), settings);
+  }
 
   /** visitor is like person for ann, bob or cat of a town, which is the story's own server. */
   visitor(name, settings) {
@@ -62,7 +95,9 @@ export class World {
     person.link = await Link.open(person.server.port);
     person.context = await shared.context(settings);
     person.context.on('request', (r) => person.requests.add(new URL(r.url()).origin));
-    person.context.on('console', (m) => { if (m.type() === 'error') person.errors.push(m.text()); });
+    person.context.on('console', (m) => {
+      if (m.type() === 'error') person.errors.push(m.text());
+    });
     person.context.on('weberror', (e) => person.errors.push(String(e.error().stack)));
     await person.comes();
     return person;
@@ -77,7 +112,9 @@ export class World {
   }
 
   /** passerBy is a reader without a name. */
-  passerBy(i) { return new Person('', `passer-${this.number}-${i}`); }
+  passerBy(i) {
+    return new Person('', `passer-${this.number}-${i}`);
+  }
 
   /** direct lets two people know each other. */
   async direct(one, other) {
@@ -98,7 +135,11 @@ export class World {
 
   /** group makes a group. The first person is its owner. */
   async group(name, owner, ...members) {
-    const { conversation_id } = await owner.call('Groups.Create', { request_id: `group ${++groups}`, name, join_rule: 'OPEN' });
+    const { conversation_id } = await owner.call('Groups.Create', {
+      request_id: `group ${++groups}`,
+      name,
+      join_rule: 'OPEN',
+    });
     return this.#filled(conversation_id, owner, members);
   }
 
@@ -118,7 +159,11 @@ export class World {
   async pictured({ page }, name) {
     if (!process.env.PICTURES) return;
     const size = page.viewportSize();
-    for (const [view, colorScheme, viewport] of [['phone', 'light', { width: 390, height: 780 }], ['dark', 'dark', size], ['light', 'light', size]]) {
+    for (const [view, colorScheme, viewport] of [
+      ['phone', 'light', { width: 390, height: 780 }],
+      ['dark', 'dark', size],
+      ['light', 'light', size],
+    ]) {
       await page.emulateMedia({ colorScheme });
       await page.setViewportSize(viewport);
       await page.screenshot({ path: `${process.env.PICTURES}/${name}-${view}.png`, animations: 'disabled' });
@@ -139,7 +184,11 @@ export class World {
   async #close() {
     for (const p of this.people.filter((p) => p.context)) {
       // Browsers log each failed connection. A page whose network was cut can do nothing about it.
-      const errors = p.errors.filter((e) => (!p.link.wasDown || !/net::ERR_|closed before receiving a handshake|already in CLOSING/.test(e)) && !p.refusals.some((status) => e.includes(`a status of ${status}`)));
+      const errors = p.errors.filter(
+        (e) =>
+          (!p.link.wasDown || !/net::ERR_|closed before receiving a handshake|already in CLOSING/.test(e)) &&
+          !p.refusals.some((status) => e.includes(`a status of ${status}`)),
+      );
       await p.context.close();
       await p.link.close();
       p.requests.delete(p.link.url);
@@ -158,7 +207,9 @@ class Person {
     Object.assign(this, { name, id, server, token: server.token(id, 'another') });
   }
 
-  call(method, request) { return this.server.call(this.token, method, request); }
+  call(method, request) {
+    return this.server.call(this.token, method, request);
+  }
 
   /** says sends a message from another device. */
   async says(conversation_id, text, more) {
@@ -166,15 +217,23 @@ class Person {
   }
 
   /** dialog returns a conversation from the first page of their list, as the server has it. */
-  async dialog(conversation_id) { return (await this.call('Dialogs.List')).dialogs?.find((d) => d.conversation_id === conversation_id); }
+  async dialog(conversation_id) {
+    return (await this.call('Dialogs.List')).dialogs?.find((d) => d.conversation_id === conversation_id);
+  }
 
   /** isIn waits until a conversation has told them that they are in it. It does that a moment after its reply. */
-  async isIn(conversation_id) { await until(true, async () => Boolean(await this.dialog(conversation_id))); }
+  async isIn(conversation_id) {
+    await until(true, async () => Boolean(await this.dialog(conversation_id)));
+  }
 
   /** hasSide waits until a direct conversation has heard of their block ('CLOSED') or of its end (undefined). Their screen says so earlier. */
-  async hasSide(conversation_id, side) { await until(side, async () => (await this.dialog(conversation_id)).side); }
+  async hasSide(conversation_id, side) {
+    await until(side, async () => (await this.dialog(conversation_id)).side);
+  }
 
-  signInLink() { return `${this.link.url}/#token=${this.server.token(this.id, 'browser')}`; }
+  signInLink() {
+    return `${this.link.url}/#token=${this.server.token(this.id, 'browser')}`;
+  }
 
   /** comes opens the client by the sign-in link. */
   async comes() {
@@ -184,16 +243,30 @@ class Person {
   }
 
   /** leaves closes the page, without a word to the server. */
-  async leaves() { await this.page.close(); }
+  async leaves() {
+    await this.page.close();
+  }
 
   /** keeps is all that their browser has stored, as text. */
-  keeps() { return this.page.evaluate(stored); }
+  keeps() {
+    return this.page.evaluate(stored);
+  }
 
-  get chats() { return this.page.getByRole('region', { name: 'Chats' }); }
-  get log() { return this.page.getByRole('log', { name: 'Messages' }); }
-  get field() { return this.page.getByRole('textbox', { name: 'Message' }); }
-  get search() { return this.page.getByRole('searchbox', { name: 'Search chats' }); }
-  row(chat) { return this.chats.getByRole('link', { name: chat }); }
+  get chats() {
+    return this.page.getByRole('region', { name: 'Chats' });
+  }
+  get log() {
+    return this.page.getByRole('log', { name: 'Messages' });
+  }
+  get field() {
+    return this.page.getByRole('textbox', { name: 'Message' });
+  }
+  get search() {
+    return this.page.getByRole('searchbox', { name: 'Search chats' });
+  }
+  row(chat) {
+    return this.chats.getByRole('link', { name: chat });
+  }
 
   async opens(chat) {
     await this.row(chat).click();
@@ -205,8 +278,12 @@ class Person {
     await this.field.press('Enter');
   }
 
-  async sees(text) { await this.log.getByText(text, { exact: true }).first().waitFor(); }
-  async seesNoMore(text) { await this.log.getByText(text, { exact: true }).waitFor({ state: 'detached' }); }
+  async sees(text) {
+    await this.log.getByText(text, { exact: true }).first().waitFor();
+  }
+  async seesNoMore(text) {
+    await this.log.getByText(text, { exact: true }).waitFor({ state: 'detached' });
+  }
 
   /** chooses does something with a message, by its menu. */
   async chooses(action, text) {
@@ -235,14 +312,17 @@ class Person {
   }
 
   /** begins writes something and does not send it. */
-  async begins(text) { await this.field.pressSequentially(text); }
+  async begins(text) {
+    await this.field.pressSequentially(text);
+  }
 
   /** canWorkAlone lets the worker fetch all files, and waits until the page needs no network to open again. */
   async canWorkAlone() {
     await this.page.evaluate(async () => {
       dispatchEvent(new Event('install-worker'));
       const { serviceWorker } = navigator;
-      if (!serviceWorker.controller) await new Promise((resolve) => serviceWorker.addEventListener('controllerchange', resolve));
+      if (!serviceWorker.controller)
+        await new Promise((resolve) => serviceWorker.addEventListener('controllerchange', resolve));
     });
   }
 
@@ -254,7 +334,9 @@ class Person {
   }
 
   /** reads returns everything in the log that looks like this, in order. */
-  async reads(pattern) { return (await this.log.innerText()).match(pattern) ?? []; }
+  async reads(pattern) {
+    return (await this.log.innerText()).match(pattern) ?? [];
+  }
 }
 
 /** until waits until look returns what is wanted. */
@@ -282,7 +364,10 @@ function holdWorker() {
 
 /** stored runs in a page, and returns everything that it keeps on the device. */
 async function stored() {
-  const done = (request) => new Promise((resolve) => { request.onsuccess = () => resolve(request.result); });
+  const done = (request) =>
+    new Promise((resolve) => {
+      request.onsuccess = () => resolve(request.result);
+    });
   const all = [{ ...localStorage }, { ...sessionStorage }];
   for (const { name } of await indexedDB.databases()) {
     const db = await done(indexedDB.open(name));

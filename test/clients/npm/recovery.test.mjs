@@ -32,7 +32,11 @@ for (const [seed, dialect] of dialects.entries()) {
     const send = async (device, worker) => {
       for (let i = worker; i < flood; i += inFlight) {
         const name = `${device.owner.id} ${i}`;
-        const { seq } = await device.insist('Messages.Send', { conversation_id, request_id: name, content: text(name) });
+        const { seq } = await device.insist('Messages.Send', {
+          conversation_id,
+          request_id: name,
+          content: text(name),
+        });
         acks.set(name, seq);
       }
     };
@@ -104,7 +108,10 @@ for (const [seed, dialect] of dialects.entries()) {
     await order('refuse', { link: line.link, on: false });
     await Promise.all([there.reaches(log, last), away.reaches(log, last)]);
     const holes = away.channels.get(log).events.filter((e) => e.type === 'Hole');
-    assert.deepEqual(holes.map((h) => h.body), [{ from: left.seq + 1, through: left.seq + 1 }]);
+    assert.deepEqual(
+      holes.map((h) => h.body),
+      [{ from: left.seq + 1, through: left.seq + 1 }],
+    );
     assert.equal(textsOf(away.messages(conversation_id)), 'both together');
 
     const hers = await cat.device('phone', dialect);

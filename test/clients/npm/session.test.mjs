@@ -9,7 +9,11 @@ for (const dialect of dialects.filter((d) => d.name !== 'protobuf with json')) {
     const [ann] = await people('brief', ['ann']);
     let tokens = 0;
     const phone = await ann.device('phone', dialect, {
-      getToken: () => { tokens++; phone?.waiting.forEach((w) => w()); return ann.token('phone', 2); },
+      getToken: () => {
+        tokens++;
+        phone?.waiting.forEach((w) => w());
+        return ann.token('phone', 2);
+      },
     });
     await phone.until('four tokens', () => tokens >= 4);
     await phone.call('Devices.List');
@@ -51,7 +55,12 @@ for (const dialect of dialects.filter((d) => d.name !== 'protobuf with json')) {
   test(`a device that was signed out stops, and comes back with a new token (${dialect.name})`, async () => {
     const [ann] = await people('plain', ['ann']);
     let tokens = 0;
-    const options = { getToken: () => { tokens++; return ann.token('laptop'); } };
+    const options = {
+      getToken: () => {
+        tokens++;
+        return ann.token('laptop');
+      },
+    };
     const phone = await ann.device('phone', dialect);
     const laptop = await ann.device('laptop', dialect, options);
     await phone.connected();

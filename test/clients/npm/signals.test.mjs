@@ -30,7 +30,10 @@ for (const dialect of dialects) {
     await other.hears(`c:${theirs}`, 'what was said to eve', isText('and to eve'));
     assert.deepEqual(other.signals, []);
     const history = await bob.history(conversation_id);
-    assert.deepEqual(history.map((e) => e.type), ['MessageSent']);
+    assert.deepEqual(
+      history.map((e) => e.type),
+      ['MessageSent'],
+    );
     for (const d of his) assert.deepEqual(d.messages(conversation_id), history);
     const err = await other.call('Typing.Type', { conversation_id }).catch((e) => e);
     assert.equal(err.code, 404);
@@ -56,7 +59,10 @@ for (const dialect of dialects) {
     assert.ok(cards[2].presence.last_seen > 0);
     await order('refuse', { link: line.link, on: false });
     await says(4);
-    assert.deepEqual(cards.map((c) => Boolean(c.presence.online)), [false, true, false, true]);
+    assert.deepEqual(
+      cards.map((c) => Boolean(c.presence.online)),
+      [false, true, false, true],
+    );
     assert.ok(cards.every((c) => c.user_id === ann.id));
 
     await hers.connected(3);

@@ -8,7 +8,7 @@ import { dialects, order, people } from './world.mjs';
 // pages reads all pages. between is called after the first one.
 async function pages(device, req, between = async () => {}) {
   const all = [];
-  for (let token = req.token; ;) {
+  for (let token = req.token; ; ) {
     const page = await device.call('Dialogs.Sync', { ...req, token });
     assert.ok(!page.reset);
     all.push(...(page.dialogs ?? []));
@@ -41,8 +41,10 @@ for (const dialect of dialects) {
     await Promise.all([desk, away].map((d) => d.connected()));
     const before = await pages(away, { limit: 2 });
     assert.deepEqual(new Set(byID(before.dialogs).keys()).size, before.dialogs.length);
-    assert.deepEqual(before.dialogs.map((d) => d.dialog.conversation_id).sort(),
-      [direct, quiet, g.busy, g.left, g.read, g.hidden].sort());
+    assert.deepEqual(
+      before.dialogs.map((d) => d.dialog.conversation_id).sort(),
+      [direct, quiet, g.busy, g.left, g.read, g.hidden].sort(),
+    );
     for (const d of before.dialogs) assert.equal(d.dialog.state.unread, 1);
     assert.deepEqual((await pages(away, { token: before.token })).dialogs, []);
     await order('refuse', { link: line.link, on: true });
@@ -66,7 +68,9 @@ for (const dialect of dialects) {
     const onSocket = await away.call('Dialogs.Sync', { token: before.token, limit: 2 });
     assert.deepEqual(onSocket.dialogs, atHTTP.dialogs);
     let between;
-    const now = await pages(away, { token: before.token, limit: 2 }, async () => { between = await ann.say(direct, 'between the pages'); });
+    const now = await pages(away, { token: before.token, limit: 2 }, async () => {
+      between = await ann.say(direct, 'between the pages');
+    });
     const dialogs = byID(now.dialogs);
     assert.equal(dialogs.size, now.dialogs.length, 'a dialog came twice');
     assert.deepEqual([...dialogs.keys()].sort(), [direct, ...Object.values(g)].sort());
@@ -77,14 +81,25 @@ for (const dialect of dialects) {
     const much = dialogs.get(g.busy);
     assert.deepEqual([much.more, much.through, much.dialog.state.unread], [true, said.busy, 51]);
     assert.deepEqual(much.events, (await bob.history(g.busy)).slice(-20));
-    assert.equal(dialogs.get(g.joined).dialog.state.head, (await bob.post('Dialogs.Sync')).dialogs
-      .find((d) => d.dialog.conversation_id === g.joined).dialog.state.head);
+    assert.equal(
+      dialogs.get(g.joined).dialog.state.head,
+      (await bob.post('Dialogs.Sync')).dialogs.find((d) => d.dialog.conversation_id === g.joined).dialog.state.head,
+    );
 
     const next = await pages(away, { token: now.token, limit: 2 });
     const both = [dialogs.get(direct), byID(next.dialogs).get(direct)].flatMap((d) => d?.events ?? []);
-    assert.deepEqual(both.map((e) => e.seq), numbers(first[direct] + 1, between));
-    assert.deepEqual(both, (await bob.history(direct)).filter((e) => e.seq > first[direct]));
-    assert.deepEqual(next.dialogs.map((d) => d.dialog.conversation_id), [direct]);
+    assert.deepEqual(
+      both.map((e) => e.seq),
+      numbers(first[direct] + 1, between),
+    );
+    assert.deepEqual(
+      both,
+      (await bob.history(direct)).filter((e) => e.seq > first[direct]),
+    );
+    assert.deepEqual(
+      next.dialogs.map((d) => d.dialog.conversation_id),
+      [direct],
+    );
     assert.deepEqual((await pages(away, { token: next.token })).dialogs, []);
   });
 
@@ -93,12 +108,19 @@ for (const dialect of dialects) {
     const conversation_id = await ann.direct(bob);
     await ann.say(conversation_id, 'hello');
     const server = await order('start');
-    const [stranger] = await people('plain', ['ann'], await order('link', { server: server.server }).then((l) => ({ ...l, ...server })));
+    const [stranger] = await people(
+      'plain',
+      ['ann'],
+      await order('link', { server: server.server }).then((l) => ({ ...l, ...server })),
+    );
     const { token } = await stranger.post('Dialogs.Sync');
     const his = await bob.device('phone', dialect);
     await his.connected();
     const anew = await his.call('Dialogs.Sync', { token });
     assert.equal(anew.reset, true);
-    assert.deepEqual(anew.dialogs.map((d) => d.dialog.conversation_id), [conversation_id]);
+    assert.deepEqual(
+      anew.dialogs.map((d) => d.dialog.conversation_id),
+      [conversation_id],
+    );
   });
 }

@@ -5,7 +5,10 @@ import * as assert from './assert.mjs';
 import { dialects, isText, people, text } from './world.mjs';
 
 async function refused(code, call) {
-  const err = await call.then(() => assert.fail('it was done'), (e) => e);
+  const err = await call.then(
+    () => assert.fail('it was done'),
+    (e) => e,
+  );
   assert.equal(err.code, code);
   assert.ok(err.message);
 }
@@ -56,7 +59,10 @@ for (const dialect of dialects) {
     const second = await send('thank you');
     await read(second);
     await hers.signalled('what bob has read', (s) => s.type === 'ReadMoved' && s.body.seq === second.seq);
-    assert.deepEqual(hers.signals.map((s) => s.type), ['ReadMoved']);
+    assert.deepEqual(
+      hers.signals.map((s) => s.type),
+      ['ReadMoved'],
+    );
   });
 
   test(`refusals have a code and a sentence (${dialect.name})`, async () => {
@@ -65,7 +71,10 @@ for (const dialect of dialects) {
     await phone.connected();
     await refused(404, phone.call('Messages.Send', { conversation_id: 77, content: text('?') }));
     await refused(107, phone.call('Directs.Open', {}));
-    await refused(104, phone.client.rpc('No.Such', dialect.payload === 'json' ? dialect.request('', {}) : new Uint8Array()));
+    await refused(
+      104,
+      phone.client.rpc('No.Such', dialect.payload === 'json' ? dialect.request('', {}) : new Uint8Array()),
+    );
     await refused(108, phone.client.publish(ann.own, dialect.about({})));
     await refused(108, phone.client.presence(ann.own));
     await refused(108, phone.client.presenceStats(ann.own));

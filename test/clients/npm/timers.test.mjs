@@ -37,7 +37,10 @@ for (const dialect of dialects) {
     await away.hears(log, 'what is alive', isText('and after'));
     assert.equal(away.channels.get(log).stands.at(-1).recovered, true);
     const { dialogs } = await away.call('Dialogs.Sync', { token });
-    assert.deepEqual(dialogs.map((d) => d.dialog.conversation_id), [conversation_id]);
+    assert.deepEqual(
+      dialogs.map((d) => d.dialog.conversation_id),
+      [conversation_id],
+    );
     assert.equal(dialogs[0].dialog.state.last.seq, after);
     const last = await ann.say(conversation_id, 'last');
     await away.reaches(log, last);

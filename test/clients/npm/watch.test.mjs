@@ -44,7 +44,10 @@ for (const [seed, dialect] of dialects.entries()) {
     const last = await ann.say(conversation_id, 'last');
     await his.reaches(log, last);
     const history = await gus.history(conversation_id);
-    assert.deepEqual(his.messages(conversation_id), history.filter((e) => e.seq >= first));
+    assert.deepEqual(
+      his.messages(conversation_id),
+      history.filter((e) => e.seq >= first),
+    );
     assert.equal(his.messages(conversation_id).length, flood + 2);
     for (const s of his.channels.get(log).stands.slice(1)) assert.equal(s.recovered, true);
     assert.ok(his.connects > 1);
@@ -57,7 +60,10 @@ for (const [seed, dialect] of dialects.entries()) {
     const log = `c:${conversation_id}`;
     const line = await order('link');
     const hers = await ann.device('phone', dialect);
-    const [there, away] = [await bob.device('there', dialect), await bob.device('away', dialect, { websocket: line.websocket })];
+    const [there, away] = [
+      await bob.device('there', dialect),
+      await bob.device('away', dialect, { websocket: line.websocket }),
+    ];
     await Promise.all([hers, there, away].map((d) => d.connected()));
     const first = await ann.say(conversation_id, 'first');
     await Promise.all([there, away].map((d) => d.reaches(log, first)));

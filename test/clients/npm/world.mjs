@@ -11,18 +11,42 @@ export { order };
 // patience is how long a test waits for something that should happen, in ms.
 const patience = 40_000;
 
-const utf8 = { encode: (o) => new TextEncoder().encode(JSON.stringify(o)), decode: (b) => JSON.parse(new TextDecoder().decode(b)) };
+const utf8 = {
+  encode: (o) => new TextEncoder().encode(JSON.stringify(o)),
+  decode: (b) => JSON.parse(new TextDecoder().decode(b)),
+};
 
 // dialects are the encodings that a device can use: the protocol and its payloads.
 export const dialects = [
-  { name: 'json', Client: JSONClient, payload: 'json', about: (o) => o, request: (_, o) => o, reply: (_, d) => d, event: (d) => d, card: (d) => d },
   {
-    name: 'protobuf with json', Client: ProtobufClient, payload: 'json', about: utf8.encode,
-    request: (_, o) => utf8.encode(o), reply: (_, d) => utf8.decode(d), event: utf8.decode, card: utf8.decode,
+    name: 'json',
+    Client: JSONClient,
+    payload: 'json',
+    about: (o) => o,
+    request: (_, o) => o,
+    reply: (_, d) => d,
+    event: (d) => d,
+    card: (d) => d,
   },
   {
-    name: 'protobuf', Client: ProtobufClient, payload: 'proto', about: utf8.encode,
-    request: encodeRequest, reply: decodeReply, event: decodeEvent, card: decodeCard,
+    name: 'protobuf with json',
+    Client: ProtobufClient,
+    payload: 'json',
+    about: utf8.encode,
+    request: (_, o) => utf8.encode(o),
+    reply: (_, d) => utf8.decode(d),
+    event: utf8.decode,
+    card: utf8.decode,
+  },
+  {
+    name: 'protobuf',
+    Client: ProtobufClient,
+    payload: 'proto',
+    about: utf8.encode,
+    request: encodeRequest,
+    reply: decodeReply,
+    event: decodeEvent,
+    card: decodeCard,
   },
 ];
 
@@ -39,7 +63,13 @@ export class Person {
   }
 
   async token(device, life = 0) {
-    const { token } = await order('token', { server: this.door.server, tenant: this.tenant, user: this.id, device, life });
+    const { token } = await order('token', {
+      server: this.door.server,
+      tenant: this.tenant,
+      user: this.id,
+      device,
+      life,
+    });
     return token;
   }
 
@@ -61,7 +91,12 @@ export class Person {
   }
 
   async group(settings, ...members) {
-    const { conversation_id } = await this.post('Groups.Create', { request_id: 'g', name: 'a group', join_rule: 'OPEN', ...settings });
+    const { conversation_id } = await this.post('Groups.Create', {
+      request_id: 'g',
+      name: 'a group',
+      join_rule: 'OPEN',
+      ...settings,
+    });
     for (const m of members) await m.post('Groups.Join', { conversation_id });
     return conversation_id;
   }
@@ -102,9 +137,21 @@ afterEach(() => {
 // only a Hole may stand for missing ones.
 export class Device {
   constructor(owner, name, dialect, { websocket, ...options }) {
-    Object.assign(this, { owner, name, dialect, channels: new Map(), signals: [], connects: 0, ends: [], errors: [], waiting: new Set() });
+    Object.assign(this, {
+      owner,
+      name,
+      dialect,
+      channels: new Map(),
+      signals: [],
+      connects: 0,
+      ends: [],
+      errors: [],
+      waiting: new Set(),
+    });
     this.client = new dialect.Client(websocket ?? owner.door.websocket, {
-      ...transport, minReconnectDelay: 50, maxReconnectDelay: 500,
+      ...transport,
+      minReconnectDelay: 50,
+      maxReconnectDelay: 500,
       data: dialect.about({ model: 'Test 1', os: 'none', app: 'kith', payload: dialect.payload }),
       ...options,
     });
@@ -116,23 +163,35 @@ export class Device {
   // #listener returns a function that registers for events of a client or a
   // subscription.
   #listener(source) {
-    return (name, take) => source.on(name, (ctx) => {
-      try {
-        take(ctx);
-      } catch (err) {
-        this.wrong ??= err;
-      }
-      for (const w of [...this.waiting]) w();
-    });
+    return (name, take) =>
+      source.on(name, (ctx) => {
+        try {
+          take(ctx);
+        } catch (err) {
+          this.wrong ??= err;
+        }
+        for (const w of [...this.waiting]) w();
+      });
   }
 
   #listen() {
     const on = this.#listener(this.client);
-    on('connected', () => { this.connects++; });
-    on('connecting', (ctx) => { if (ctx.code !== 0) this.ends.push(ctx); });
-    on('disconnected', (ctx) => { this.ends.push(ctx); this.lost = ctx; });
-    on('error', (ctx) => { this.errors.push(ctx.error); });
-    on('message', (ctx) => { this.signals.push(this.dialect.event(ctx.data)); });
+    on('connected', () => {
+      this.connects++;
+    });
+    on('connecting', (ctx) => {
+      if (ctx.code !== 0) this.ends.push(ctx);
+    });
+    on('disconnected', (ctx) => {
+      this.ends.push(ctx);
+      this.lost = ctx;
+    });
+    on('error', (ctx) => {
+      this.errors.push(ctx.error);
+    });
+    on('message', (ctx) => {
+      this.signals.push(this.dialect.event(ctx.data));
+    });
     this.#follow(on);
   }
 
@@ -157,8 +216,12 @@ export class Device {
     const cards = [];
     const sub = this.client.newSubscription(`p:${person.id}`);
     const on = this.#listener(sub);
-    on('subscribed', (ctx) => { cards.push(this.dialect.card(ctx.data)); });
-    on('publication', (ctx) => { cards.push(this.dialect.card(ctx.data)); });
+    on('subscribed', (ctx) => {
+      cards.push(this.dialect.card(ctx.data));
+    });
+    on('publication', (ctx) => {
+      cards.push(this.dialect.card(ctx.data));
+    });
     sub.subscribe();
     return cards;
   }
@@ -193,7 +256,10 @@ export class Device {
   // until waits until is returns true. want describes it.
   until(want, is) {
     return new Promise((resolve, reject) => {
-      const late = setTimeout(() => done(reject, new Error(`${this}: not within ${patience} ms: ${want}; ${this.#state()}`)), patience);
+      const late = setTimeout(
+        () => done(reject, new Error(`${this}: not within ${patience} ms: ${want}; ${this.#state()}`)),
+        patience,
+      );
       const look = () => {
         if (this.wrong) return done(reject, this.wrong);
         const found = is();
@@ -209,7 +275,9 @@ export class Device {
     });
   }
 
-  toString() { return `${this.owner.id}'s ${this.name} (${this.dialect.name})`; }
+  toString() {
+    return `${this.owner.id}'s ${this.name} (${this.dialect.name})`;
+  }
 
   #state() {
     const at = [...this.channels].map(([name, c]) => `${name} at ${c.last}`);

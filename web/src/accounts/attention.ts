@@ -33,17 +33,24 @@ export function attend() {
     location.replace(toSettings('security'));
     if (shelf[takenBack]) sayTakenBack().catch(failed); // Otherwise a link has only claimed it.
     delete shelf[takenBack];
-  } else void call('Credentials.List', {}).then(({ unusual = [], former, anchor, take_back, reset_at, new_number }) => { // What the device has kept may be settled.
-    if (take_back) { // To answer any other warning would not stop it.
-      if (!take_back.here && news(take_back.at)) waitsForTakeBack(take_back, anchor!);
-      return;
-    }
-    const stranger = unusual.find((u) => news(`${u.entry!.at} ${u.reminder}`));
-    if (stranger) warn(stranger);
-    else if (former?.warn && shelf[accepted] !== `${former.left_at}` && news(former.left_at)) warnOfFormer(former, anchor!);
-    else if (news(reset_at)) warnOfReset(reset_at!);
-    else if (news(new_number?.added_at)) warnOfNumber(new_number!);
-  }, () => {});
+  } else
+    void call('Credentials.List', {}).then(
+      ({ unusual = [], former, anchor, take_back, reset_at, new_number }) => {
+        // What the device has kept may be settled.
+        if (take_back) {
+          // To answer any other warning would not stop it.
+          if (!take_back.here && news(take_back.at)) waitsForTakeBack(take_back, anchor!);
+          return;
+        }
+        const stranger = unusual.find((u) => news(`${u.entry!.at} ${u.reminder}`));
+        if (stranger) warn(stranger);
+        else if (former?.warn && shelf[accepted] !== `${former.left_at}` && news(former.left_at))
+          warnOfFormer(former, anchor!);
+        else if (news(reset_at)) warnOfReset(reset_at!);
+        else if (news(new_number?.added_at)) warnOfNumber(new_number!);
+      },
+      () => {},
+    );
 }
 
 async function askName() {
@@ -54,7 +61,17 @@ async function askName() {
     closeSheet();
   };
   const named = (await call('Credentials.List', {})).credentials?.[0]?.way === 'PASSWORD'; // They have signed up with a username.
-  inSheet({ title: say.welcome, says: named ? '' : say.welcomeSays, fields: named ? [[say.yourName, 'text']] : [[say.yourName, 'text'], [say.usernameIfWanted, 'optional']], main: [t.continue, save] });
+  inSheet({
+    title: say.welcome,
+    says: named ? '' : say.welcomeSays,
+    fields: named
+      ? [[say.yourName, 'text']]
+      : [
+          [say.yourName, 'text'],
+          [say.usernameIfWanted, 'optional'],
+        ],
+    main: [t.continue, save],
+  });
 }
 
 async function approve(link: string) {
@@ -62,14 +79,17 @@ async function approve(link: string) {
   const { challenge, device, network, city, nearby } = await knock('Credentials.ShowLink', { link });
   const yes = () => add({ proof: { challenge } });
   // Any site can send somebody to this address, and make them click where the button will be. It cannot read this number.
-  const number = String(100 + crypto.getRandomValues(new Uint32Array(1))[0]! % 900);
+  const number = String(100 + (crypto.getRandomValues(new Uint32Array(1))[0]! % 900));
   const sure = (typed: string) => {
     if (typed !== number) throw new Refused('invalid', say.notThatNumber);
     return renews() ? yes() : confirmed(yes);
   };
   inSheet({
-    title: say.approve, says: `${[device, nearby ? say.sameNetwork : say.otherNetwork(city ?? network ?? '')].filter(Boolean).join(' · ')}\n\n${say.approveSays}\n\n${say.typeNumber(number)}`,
-    fields: [[say.theNumber, 'digits']], main: [say.signItIn, sure], others: [[t.cancel, closeSheet]],
+    title: say.approve,
+    says: `${[device, nearby ? say.sameNetwork : say.otherNetwork(city ?? network ?? '')].filter(Boolean).join(' · ')}\n\n${say.approveSays}\n\n${say.typeNumber(number)}`,
+    fields: [[say.theNumber, 'digits']],
+    main: [say.signItIn, sure],
+    others: [[t.cancel, closeSheet]],
   });
 }
 
@@ -78,11 +98,17 @@ function warn({ device_id, entry = {}, reminder }: UnusualSignIn) {
     await call('Credentials.Recognize', { device_id, stranger: true });
     const { anchor } = own.value;
     go(toSettings('security'));
-    inSheet({ title: say.strangerOut, says: say.strangerOutSays(say.ways[entry.way as 'MAIL']), others: [[t.understood, closeSheet], anchor && [say.takeBack, () => takeBack(anchor), 'plain']] });
+    inSheet({
+      title: say.strangerOut,
+      says: say.strangerOutSays(say.ways[entry.way as 'MAIL']),
+      others: [[t.understood, closeSheet], anchor && [say.takeBack, () => takeBack(anchor), 'plain']],
+    });
   };
   inSheet({
-    title: say.wasItYou, says: `${reminder ? say.reminderSays : say.wasItYouSays}\n\n${[entry.detail, entry.city ?? entry.network, moment(entry.at!)].filter(Boolean).join(' · ')}`,
-    main: [say.notMe, end, 'bad'], others: [[say.itWasMe, () => call('Credentials.Recognize', { device_id }).then(closeSheet)]],
+    title: say.wasItYou,
+    says: `${reminder ? say.reminderSays : say.wasItYouSays}\n\n${[entry.detail, entry.city ?? entry.network, moment(entry.at!)].filter(Boolean).join(' · ')}`,
+    main: [say.notMe, end, 'bad'],
+    others: [[say.itWasMe, () => call('Credentials.Recognize', { device_id }).then(closeSheet)]],
   });
 }
 
@@ -92,17 +118,25 @@ function warnOfFormer({ second_password, left_at, until }: FormerItem, anchor: C
     closeSheet();
   };
   inSheet({
-    title: say.wasItYou, says: (second_password ? say.lockWarning : say.formerWarning)(anchor.label!, moment(left_at!), moment(until!)),
-    main: [say.takeBack, () => takeBack(anchor), 'bad'], others: [[say.itWasMe, accept]],
+    title: say.wasItYou,
+    says: (second_password ? say.lockWarning : say.formerWarning)(anchor.label!, moment(left_at!), moment(until!)),
+    main: [say.takeBack, () => takeBack(anchor), 'bad'],
+    others: [[say.itWasMe, accept]],
   });
 }
 
-const warnOfReset = (at: number) => inSheet({
-  title: say.resetBegun, says: say.resetWarning(moment(at)),
-  main: [say.stopReset, () => call('Credentials.SetReset', {}).then(closeSheet), 'bad'], others: [[say.itWasMe, closeSheet]],
-});
+const warnOfReset = (at: number) =>
+  inSheet({
+    title: say.resetBegun,
+    says: say.resetWarning(moment(at)),
+    main: [say.stopReset, () => call('Credentials.SetReset', {}).then(closeSheet), 'bad'],
+    others: [[say.itWasMe, closeSheet]],
+  });
 
-const warnOfNumber = ({ label, added_at }: CredentialItem) => inSheet({
-  title: say.numberChanges, says: say.numberChangesSays(label!, moment(added_at!)),
-  main: [say.stopChange, stopNewNumber, 'bad'], others: [[say.itWasMe, closeSheet]],
-});
+const warnOfNumber = ({ label, added_at }: CredentialItem) =>
+  inSheet({
+    title: say.numberChanges,
+    says: say.numberChangesSays(label!, moment(added_at!)),
+    main: [say.stopChange, stopNewNumber, 'bad'],
+    others: [[say.itWasMe, closeSheet]],
+  });

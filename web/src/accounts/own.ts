@@ -7,7 +7,9 @@ import { route } from '../route.ts';
 import { mine } from '../store/mine.ts';
 
 export const own = mine<ListCredentialsResponse>({
-  key: 'credentials', first: {}, events: ['CredentialsChanged', 'SignedIn', 'DeviceSignedOut'],
+  key: 'credentials',
+  first: {},
+  events: ['CredentialsChanged', 'SignedIn', 'DeviceSignedOut'],
   ask: (call) => call('Credentials.List', {}),
   after: (there) => there,
 });
@@ -22,6 +24,20 @@ export const takenBack = '#/taken-back';
 export const linkIn = (address: string) => /#\/settings\/devices\/([\w-]+)$/.exec(address)?.[1];
 
 effect(() => {
-  const asked = route.value && (location.hash.startsWith(newcomer) || location.hash === takenBack || linkIn(location.hash) || location.search.includes('state='));
-  if ((own.value.unusual || own.value.reset_at || own.value.new_number || own.value.former || own.value.take_back || asked) && open.value) void import('./attention.ts').then((m) => m.attend());
+  const asked =
+    route.value &&
+    (location.hash.startsWith(newcomer) ||
+      location.hash === takenBack ||
+      linkIn(location.hash) ||
+      location.search.includes('state='));
+  if (
+    (own.value.unusual ||
+      own.value.reset_at ||
+      own.value.new_number ||
+      own.value.former ||
+      own.value.take_back ||
+      asked) &&
+    open.value
+  )
+    void import('./attention.ts').then((m) => m.attend());
 });

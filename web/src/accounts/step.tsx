@@ -11,7 +11,14 @@ import { say } from './words.ts';
 
 const kinds = {
   name: { type: 'text', autocomplete: 'username', autocapitalize: 'off', spellcheck: false, required: true },
-  MAIL: { type: 'text', inputMode: 'email', autocomplete: 'email', autocapitalize: 'off', spellcheck: false, required: true },
+  MAIL: {
+    type: 'text',
+    inputMode: 'email',
+    autocomplete: 'email',
+    autocapitalize: 'off',
+    spellcheck: false,
+    required: true,
+  },
   PHONE: { type: 'tel', autocomplete: 'tel', required: true },
   code: { type: 'text', autocomplete: 'one-time-code', inputMode: 'numeric', class: 'digits', required: true },
   longCode: { type: 'text', autocomplete: 'one-time-code', inputMode: 'numeric', required: true },
@@ -37,21 +44,30 @@ export interface Step {
 
 export type Show = (step: Step) => void;
 
-export const inSheet: Show = (step) => openSheet(() => <Sheet title={step.title}><Form step={step} /></Sheet>);
+export const inSheet: Show = (step) =>
+  openSheet(() => (
+    <Sheet title={step.title}>
+      <Form step={step} />
+    </Sheet>
+  ));
 
-export const failed = (no: unknown) => inSheet({ title: say.notDone, says: why(no), others: [[t.understood, closeSheet]] });
+export const failed = (no: unknown) =>
+  inSheet({ title: say.notDone, says: why(no), others: [[t.understood, closeSheet]] });
 
 /** why says in a whole sentence what went wrong. */
 export function why(no: unknown): string {
   if (!(no instanceof Refused)) return say.noPasskey; // Only the browser's dialog for passkeys fails otherwise.
-  return { lost: say.tryAgain, expired: say.tooLate }[no.code] ?? `${no.message.charAt(0).toUpperCase()}${no.message.slice(1)}${say.fullStop}`;
+  return (
+    { lost: say.tryAgain, expired: say.tooLate }[no.code] ??
+    `${no.message.charAt(0).toUpperCase()}${no.message.slice(1)}${say.fullStop}`
+  );
 }
 
 export function Form({ step: { says, shows, fields = [], main, others = [] } }: { step: Step }) {
   const form = useRef<HTMLFormElement>(null);
   const busy = useSignal(false);
   const refused = useSignal('');
-  const inputs = () => [...form.current?.querySelectorAll('input') ?? []];
+  const inputs = () => [...(form.current?.querySelectorAll('input') ?? [])];
   useEffect(() => (inputs()[0] ?? form.current)?.focus(), []); // Without a field, a screen reader then begins with the words.
   const run = async (act?: Act) => {
     if (busy.value) return;
@@ -65,13 +81,35 @@ export function Form({ step: { says, shows, fields = [], main, others = [] } }: 
     busy.value = false;
   };
   return (
-    <form class="step" tabIndex={-1} ref={form} aria-busy={busy.value} onSubmit={(e) => { e.preventDefault(); void run(main?.[1]); }}>
+    <form
+      class="step"
+      tabIndex={-1}
+      ref={form}
+      aria-busy={busy.value}
+      onSubmit={(e) => {
+        e.preventDefault();
+        void run(main?.[1]);
+      }}
+    >
       {says && <p class="soft">{says}</p>}
       {shows}
-      {fields.map(([name, kind]) => <label class="field" key={name}><input {...kinds[kind]} placeholder={name} aria-label={name} /></label>)}
-      <p class="small wrong" role="alert">{refused.value}</p>
+      {fields.map(([name, kind]) => (
+        <label class="field" key={name}>
+          <input {...kinds[kind]} placeholder={name} aria-label={name} />
+        </label>
+      ))}
+      <p class="small wrong" role="alert">
+        {refused.value}
+      </p>
       {main && <button class={`button ${main[2] ?? 'main'}`}>{main[0]}</button>}
-      {others.map((b) => b && <button type="button" key={b[0]} class={`button ${b[2] ?? ''}`} onClick={() => void run(b[1])}>{b[0]}</button>)}
+      {others.map(
+        (b) =>
+          b && (
+            <button type="button" key={b[0]} class={`button ${b[2] ?? ''}`} onClick={() => void run(b[1])}>
+              {b[0]}
+            </button>
+          ),
+      )}
     </form>
   );
 }

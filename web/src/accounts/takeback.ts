@@ -12,14 +12,25 @@ import { say } from './words.ts';
 
 export const nameOf = ({ label }: CredentialItem) => label || say.ways.PASSWORD;
 
-export const takeBack = (anchor: CredentialItem) => inSheet({
-  title: say.takeBack, says: [say.takeBackSays, say.whatStays(nameOf(anchor)), anchor.way !== 'PASSWORD' && say.secureFirst].filter(Boolean).join('\n\n'),
-  main: [t.continue, () => prove(anchor, 'SignIn.Finish', (proof) => takeBackWith({ proof })), 'bad'], others: [[t.cancel, closeSheet]],
-});
+export const takeBack = (anchor: CredentialItem) =>
+  inSheet({
+    title: say.takeBack,
+    says: [say.takeBackSays, say.whatStays(nameOf(anchor)), anchor.way !== 'PASSWORD' && say.secureFirst]
+      .filter(Boolean)
+      .join('\n\n'),
+    main: [t.continue, () => prove(anchor, 'SignIn.Finish', (proof) => takeBackWith({ proof })), 'bad'],
+    others: [[t.cancel, closeSheet]],
+  });
 
 /** takeBackWith signs this device in anew. */
 export async function takeBackWith(request: FinishSignInRequest): Promise<void> {
-  const { tokens, second_factor } = await knock('SignIn.Finish', { ...request, take_back: true, user_id: me.value, installation: installation(), cookie: true }).catch(inWords);
+  const { tokens, second_factor } = await knock('SignIn.Finish', {
+    ...request,
+    take_back: true,
+    user_id: me.value,
+    installation: installation(),
+    cookie: true,
+  }).catch(inWords);
   if (second_factor) return askSecond(second_factor);
   if (!tokens) throw new Refused('invalid', say.dormantSays);
   take(tokens);
@@ -29,7 +40,10 @@ export async function takeBackWith(request: FinishSignInRequest): Promise<void> 
 function askSecond({ ticket, hint, recovery }: SecondFactor) {
   const use = (proof: Proof) => takeBackWith({ ticket, proof });
   inSheet({
-    title: say.enterSecond, says: hint && say.hintIs(hint), fields: [[say.ways.SECOND_PASSWORD, 'password']], main: [t.continue, (answer) => use({ answer })],
+    title: say.enterSecond,
+    says: hint && say.hintIs(hint),
+    fields: [[say.ways.SECOND_PASSWORD, 'password']],
+    main: [t.continue, (answer) => use({ answer })],
     others: [recovery && [say.codeTo(recovery), () => byKnownAddress(inSheet, recovery, use, [], ticket), 'plain']],
   });
 }
@@ -44,24 +58,43 @@ export async function sayTakenBack() {
 
 /** inWords turns the refusals of a take-back into the person's language. Only the server's own words name the anchor. */
 export function inWords(no: Refused): never {
-  const words = no.code === 'conflict' ? say.otherAccount : no.english.startsWith('this is in no account') && say.noAnchor;
+  const words =
+    no.code === 'conflict' ? say.otherAccount : no.english.startsWith('this is in no account') && say.noAnchor;
   const needs = no.code === 'denied' && /^this needs (.+)/.exec(no.english)?.[1];
-  throw needs ? new Refused(no.code, say.needs(needs === 'your password' ? say.ways.PASSWORD : needs)) : words ? new Refused(no.code, words) : no;
+  throw needs
+    ? new Refused(no.code, say.needs(needs === 'your password' ? say.ways.PASSWORD : needs))
+    : words
+      ? new Refused(no.code, words)
+      : no;
 }
 
 /** waitsForTakeBack says what is about to happen. On another device than the one that has asked, it is a warning. */
 export function waitsForTakeBack({ at, here }: TakeBackItem, anchor: CredentialItem) {
-  if (here) return inSheet({ title: say.takeBackWaits, says: say.takeBackWaitsSays(moment(at!)), others: [[t.understood, closeSheet]] });
+  if (here)
+    return inSheet({
+      title: say.takeBackWaits,
+      says: say.takeBackWaitsSays(moment(at!)),
+      others: [[t.understood, closeSheet]],
+    });
   return inSheet({
-    title: say.wasItYou, says: `${say.takeBackWarning(nameOf(anchor), moment(at!))}\n\n${say.fasterHere}`,
-    main: [say.stopTakeBack, () => stopTakeBack(anchor), 'bad'], others: [[say.takeBackHere, () => takeBack(anchor)], [t.close, closeSheet, 'plain']],
+    title: say.wasItYou,
+    says: `${say.takeBackWarning(nameOf(anchor), moment(at!))}\n\n${say.fasterHere}`,
+    main: [say.stopTakeBack, () => stopTakeBack(anchor), 'bad'],
+    others: [
+      [say.takeBackHere, () => takeBack(anchor)],
+      [t.close, closeSheet, 'plain'],
+    ],
   });
 }
 
 export const stopTakeBack = (anchor: CredentialItem) => prove(anchor, 'Credentials.StopTakeBack', stopWith);
 
-export const stopWith = (proof: Proof) => knock('Credentials.StopTakeBack', { proof, installation: installation() }).catch(inWords)
-  .then(() => inSheet({ title: say.takeBackStopped, says: say.takeBackStoppedSays, others: [[t.understood, closeSheet]] }));
+export const stopWith = (proof: Proof) =>
+  knock('Credentials.StopTakeBack', { proof, installation: installation() })
+    .catch(inWords)
+    .then(() =>
+      inSheet({ title: say.takeBackStopped, says: say.takeBackStoppedSays, others: [[t.understood, closeSheet]] }),
+    );
 
 /** prove asks for a proof of the anchor. With another service it leaves the page, and attention.ts goes on. */
 async function prove({ way, label }: CredentialItem, errand: Errand, use: Use) {
@@ -69,7 +102,14 @@ async function prove({ way, label }: CredentialItem, errand: Errand, use: Use) {
   if (way === 'PROVIDER') return toProvider(providers().find((p) => p.title === label)?.provider, errand);
   if (way !== 'PASSWORD') return byKnownAddress(inSheet, label!, use);
   return inSheet({
-    title: say.enterPassword, fields: errand === 'SignIn.Finish' ? [[say.nameToSignIn, 'name'], [say.ways.PASSWORD, 'password']] : [[say.ways.PASSWORD, 'password']],
+    title: say.enterPassword,
+    fields:
+      errand === 'SignIn.Finish'
+        ? [
+            [say.nameToSignIn, 'name'],
+            [say.ways.PASSWORD, 'password'],
+          ]
+        : [[say.ways.PASSWORD, 'password']],
     main: [t.continue, (...typed) => use({ answer: typed.pop(), name: typed.pop() })],
   });
 }

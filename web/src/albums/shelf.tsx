@@ -18,15 +18,18 @@ const [emptyPages, emptyPagesAbout] = [4, 25];
 
 async function nextAlbums(which: ListAlbumsRequest) {
   let page = await call('Albums.List', which);
-  for (let left = which.about ? emptyPagesAbout : emptyPages; --left && page.cursor && !page.albums?.length;) page = await call('Albums.List', { ...which, cursor: page.cursor });
+  for (let left = which.about ? emptyPagesAbout : emptyPages; --left && page.cursor && !page.albums?.length; )
+    page = await call('Albums.List', { ...which, cursor: page.cursor });
   return page;
 }
 
 /** useAlbums does not follow the pictures of a large tribe, where thousands would ask at each new one. */
 function useAlbums(conversation_id: number, which?: Partial<ListAlbumsRequest>) {
   return useListed(
-    (cursor) => nextAlbums({ conversation_id, cursor, ...which }), (page) => page.albums?.map((album) => ({ ...album, conversation_id }) as Album),
-    (event) => touches(conversation_id)(event) && !(event.type === 'AlbumChanged' && dialog(conversation_id)?.info?.large),
+    (cursor) => nextAlbums({ conversation_id, cursor, ...which }),
+    (page) => page.albums?.map((album) => ({ ...album, conversation_id }) as Album),
+    (event) =>
+      touches(conversation_id)(event) && !(event.type === 'AlbumChanged' && dialog(conversation_id)?.info?.large),
   );
 }
 
@@ -34,31 +37,62 @@ const makes = (rights: Rights) => rights.includes('SEND') && rights.includes('AD
 
 export function Albums({ conversation, rights }: { conversation: number; rights: Rights }) {
   const { list, more } = useAlbums(conversation);
-  const create = makes(rights) && <button class="button main" aria-haspopup="dialog" onClick={() => void actions().then((m) => m.create(conversation))}><Icon name="plus" small />{say.newAlbum}</button>;
+  const create = makes(rights) && (
+    <button
+      class="button main"
+      aria-haspopup="dialog"
+      onClick={() => void actions().then((m) => m.create(conversation))}
+    >
+      <Icon name="plus" small />
+      {say.newAlbum}
+    </button>
+  );
   if (!list) return null;
-  if (!list.items.length && !list.page.cursor) return <Nothing icon="photo" title={say.noAlbums} says={say.noAlbumsSays}>{create}</Nothing>;
+  if (!list.items.length && !list.page.cursor)
+    return (
+      <Nothing icon="photo" title={say.noAlbums} says={say.noAlbumsSays}>
+        {create}
+      </Nothing>
+    );
   return (
     <>
       {create && <p class="acts at-end">{create}</p>}
       <Shelf albums={list.items} />
-      {list.page.cursor && <button class="button" onClick={() => void more()}>{say.more}</button>}
+      {list.page.cursor && (
+        <button class="button" onClick={() => void more()}>
+          {say.more}
+        </button>
+      )}
     </>
   );
 }
 
-const Shelf = ({ albums }: { albums: Album[] }) => <ul class="shelf">{albums.map((album) => <Spine key={album.seq} album={album} />)}</ul>;
+const Shelf = ({ albums }: { albums: Album[] }) => (
+  <ul class="shelf">
+    {albums.map((album) => (
+      <Spine key={album.seq} album={album} />
+    ))}
+  </ul>
+);
 
 function Spine({ album }: { album: Album }) {
   const { conversation_id, seq } = album;
   const item = album.preview?.[0]?.item;
   const cover = item?.image ?? item?.video?.poster;
-  const [{ url }, blur] = [useFile(cover && { ref: cover.media?.ref, conversation_id, seq }, 'medium'), useBlur(cover?.blur)];
+  const [{ url }, blur] = [
+    useFile(cover && { ref: cover.media?.ref, conversation_id, seq }, 'medium'),
+    useBlur(cover?.blur),
+  ];
   return (
-    <li><a href={toPost({ conversation_id, seq })}>
-      <span class="tile">{url ?? blur ? <img src={url ?? blur} alt="" /> : <Icon name="photo" />}</span>
-      <b class="cut" dir="auto">{album.title}</b>
-      <span class="small soft">{album.pleaded ? say.pleaded(album.pleaded) : howMany(album)}</span>
-    </a></li>
+    <li>
+      <a href={toPost({ conversation_id, seq })}>
+        <span class="tile">{(url ?? blur) ? <img src={url ?? blur} alt="" /> : <Icon name="photo" />}</span>
+        <b class="cut" dir="auto">
+          {album.title}
+        </b>
+        <span class="small soft">{album.pleaded ? say.pleaded(album.pleaded) : howMany(album)}</span>
+      </a>
+    </li>
   );
 }
 
@@ -67,12 +101,23 @@ const beside = 6;
 
 export function LatestPictures({ conversation }: { conversation: number }) {
   const albums = useAlbums(conversation, { limit: 3 }).list?.items ?? [];
-  const all = albums.flatMap((album) => album.preview?.map((of) => ({ album, of })) ?? []).sort((a, b) => b.of.at! - a.of.at!);
+  const all = albums
+    .flatMap((album) => album.preview?.map((of) => ({ album, of })) ?? [])
+    .sort((a, b) => b.of.at! - a.of.at!);
   if (!all.length) return null;
   return (
     <section class="latest-pictures" aria-label={say.albums}>
-      <header><h2>{say.albums}</h2><a class="further" href={toTribe(conversation, 'albums')}>{say.allAlbums}</a></header>
-      <div class="prints">{all.slice(0, all.length < beside && all.length > 3 ? 3 : beside).map((one) => <Picture key={`${one.album.seq} ${one.of.id}`} {...one} />)}</div>
+      <header>
+        <h2>{say.albums}</h2>
+        <a class="further" href={toTribe(conversation, 'albums')}>
+          {say.allAlbums}
+        </a>
+      </header>
+      <div class="prints">
+        {all.slice(0, all.length < beside && all.length > 3 ? 3 : beside).map((one) => (
+          <Picture key={`${one.album.seq} ${one.of.id}`} {...one} />
+        ))}
+      </div>
     </section>
   );
 }
@@ -81,8 +126,22 @@ export function AlbumsAbout({ item, rights = [] }: { item: PostItem; rights?: Ri
   const { conversation_id = 0, seq = 0 } = item;
   const albums = useAlbums(conversation_id, { about: seq }).list?.items;
   const title = textOf(item.content).text?.split('\n')[0];
-  if (albums?.length) return <div class="album"><Shelf albums={albums} /></div>;
+  if (albums?.length)
+    return (
+      <div class="album">
+        <Shelf albums={albums} />
+      </div>
+    );
   return albums && makes(rights) ? (
-    <p class="album acts"><button class="button little" aria-haspopup="dialog" onClick={() => void actions().then((m) => m.create(conversation_id, { about: seq, title }))}><Icon name="photo" small />{say.addAlbum}</button></p>
+    <p class="album acts">
+      <button
+        class="button little"
+        aria-haspopup="dialog"
+        onClick={() => void actions().then((m) => m.create(conversation_id, { about: seq, title }))}
+      >
+        <Icon name="photo" small />
+        {say.addAlbum}
+      </button>
+    </p>
   ) : null;
 }

@@ -4,11 +4,23 @@ import { device, refusalOf, Refused, type Method, type Reply, type Request } fro
 import { keep, random, session, type Session } from './session.ts';
 import type { Installation, Tokens } from './types.gen.ts';
 
-async function post<M extends Method>(method: M, request: Request<M>, token?: string, within = 15_000): Promise<Reply<M>> {
+async function post<M extends Method>(
+  method: M,
+  request: Request<M>,
+  token?: string,
+  within = 15_000,
+): Promise<Reply<M>> {
   const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
-  const lost = () => { throw new Refused('lost', ''); };
-  const answer = await fetch(`/v1/${method}`, { method: 'POST', headers, body: JSON.stringify(request), signal: AbortSignal.timeout(within) }).catch(lost);
-  const body = await answer.json().catch(lost) as Reply<M> & { code?: string; detail?: string };
+  const lost = () => {
+    throw new Refused('lost', '');
+  };
+  const answer = await fetch(`/v1/${method}`, {
+    method: 'POST',
+    headers,
+    body: JSON.stringify(request),
+    signal: AbortSignal.timeout(within),
+  }).catch(lost);
+  const body = (await answer.json().catch(lost)) as Reply<M> & { code?: string; detail?: string };
   if (!answer.ok) throw await refusalOf(body.code ?? '', body.detail ?? '');
   return body;
 }
@@ -24,7 +36,11 @@ export async function knock<M extends Method>(method: M, request: Request<M>, wi
 
 /** shelf is shared by all tabs. In a browser that refuses storage, it lasts as long as the page. */
 export const shelf: Record<string, string | undefined> = (() => {
-  try { return localStorage; } catch { return {}; }
+  try {
+    return localStorage;
+  } catch {
+    return {};
+  }
 })();
 
 const secret = 'kith-installation';
@@ -54,7 +70,11 @@ export function renew(who = session()): Promise<string> {
   const ask = async () => {
     const shelved = shelf[name] ?? random();
     const request_id = await unanswered(name, shelved).catch(() => shelved);
-    const { tokens } = await post('SignIn.Refresh', { installation: { ...installation(), tenant: who?.tenant }, user_id: who?.user, request_id });
+    const { tokens } = await post('SignIn.Refresh', {
+      installation: { ...installation(), tenant: who?.tenant },
+      user_id: who?.user,
+      request_id,
+    });
     await dropId(name);
     if (signedIn && !shelf[name]) throw new Refused('unauthorized', ''); // They have signed out meanwhile.
     return take(tokens!).token;
@@ -95,7 +115,11 @@ export async function leave() {
   const [mine, cookie] = [next(), renews()];
   const told = knock('Devices.SignOut', { device_id: session()?.device })
     .then(dropCookie)
-    .then(() => true, (no: Refused) => no.code === 'unauthorized');
-  if (!await Promise.race([told, new Promise((resolve) => setTimeout(resolve, patience))]) && cookie) delete shelf[secret];
+    .then(
+      () => true,
+      (no: Refused) => no.code === 'unauthorized',
+    );
+  if (!(await Promise.race([told, new Promise((resolve) => setTimeout(resolve, patience))])) && cookie)
+    delete shelf[secret];
   dropMark(mine);
 }

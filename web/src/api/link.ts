@@ -12,8 +12,20 @@ export type Reply<M extends Method> = Methods[M][1];
 
 /** The server's codes (docs/calls.md), by their numbers on the socket. */
 const codes: Record<number, string> = {
-  100: 'internal', 101: 'unauthorized', 103: 'denied', 104: 'unsupported', 107: 'invalid', 109: 'unauthorized',
-  111: 'exhausted', 404: 'not_found', 409: 'conflict', 410: 'expired', 413: 'too_large', 500: 'damaged', 503: 'overloaded', 504: 'unknown',
+  100: 'internal',
+  101: 'unauthorized',
+  103: 'denied',
+  104: 'unsupported',
+  107: 'invalid',
+  109: 'unauthorized',
+  111: 'exhausted',
+  404: 'not_found',
+  409: 'conflict',
+  410: 'expired',
+  413: 'too_large',
+  500: 'damaged',
+  503: 'overloaded',
+  504: 'unknown',
 };
 
 /** After these it helps to ask again; `lost` says that there was no answer at all. */
@@ -28,13 +40,24 @@ export class Refused extends Error {
     this.code = code;
     this.english = english;
   }
-  get passing() { return passing.has(this.code); }
+  get passing() {
+    return passing.has(this.code);
+  }
 }
 
 /** refusalOf is what the server has said, in the person's language if that can be loaded. What it calls a gathering is an event on the screen. */
 export async function refusalOf(code: string, sentence: string): Promise<Refused> {
   const to = language.value;
-  return new Refused(code, to === 'en' ? sentence.replace(/(\ba )?gathering/g, (_, a) => (a ? 'an event' : 'event')) : await import('../text/refusals.ts').then((m) => m.translated(sentence, to), () => sentence), sentence);
+  return new Refused(
+    code,
+    to === 'en'
+      ? sentence.replace(/(\ba )?gathering/g, (_, a) => (a ? 'an event' : 'event'))
+      : await import('../text/refusals.ts').then(
+          (m) => m.translated(sentence, to),
+          () => sentence,
+        ),
+    sentence,
+  );
 }
 
 /** open says whether the server hears us now. */
@@ -65,21 +88,34 @@ export const socket = () => client;
 /** connect opens the connection, and keeps opening it until the server ends it for good. */
 export function connect(token: string, listener: Listener) {
   client?.disconnect();
-  client = new Centrifuge(address(), { token, getToken, data: device(), timeout: patience.reply, minReconnectDelay: 300, maxReconnectDelay: 10_000 });
+  client = new Centrifuge(address(), {
+    token,
+    getToken,
+    data: device(),
+    timeout: patience.reply,
+    minReconnectDelay: 300,
+    maxReconnectDelay: 10_000,
+  });
   let joining = false; // The channels of a new connection are being named.
   const events: Partial<ClientEvents> = {
     connected: () => {
       open.value = joining = true;
-      setTimeout(() => { joining = false; });
+      setTimeout(() => {
+        joining = false;
+      });
       listener.connected();
       listener.behind(); // Even if all events are recovered: how far people have read is in no log.
     },
     // A conversation that comes or goes later is new, or has become small or large.
-    subscribed: (s) => { if (s.wasRecovering ? !s.recovered : !joining) listener.behind(); },
+    subscribed: (s) => {
+      if (s.wasRecovering ? !s.recovered : !joining) listener.behind();
+    },
     unsubscribed: () => listener.behind(),
     publication: (p) => gather(() => listener.event(p.channel, p.data)),
     message: (m) => gather(() => listener.signal(m.data)),
-    connecting: () => { open.value = false; },
+    connecting: () => {
+      open.value = false;
+    },
     disconnected: (d) => {
       deliver();
       open.value = false;
@@ -113,11 +149,17 @@ function deliver() {
   const began = performance.now();
   batch(() => {
     for (const tell of gathered.splice(0)) {
-      try { tell(); } catch (error) { reportError(error); } // One event that fails must not take the others with it.
+      try {
+        tell();
+      } catch (error) {
+        reportError(error);
+      } // One event that fails must not take the others with it.
     }
   });
   // Preact has queued the drawing as a microtask, so this one runs after it.
-  queueMicrotask(() => { gathering.now = Math.min(gathering.most, gathering.least + performance.now() - began); });
+  queueMicrotask(() => {
+    gathering.now = Math.min(gathering.most, gathering.least + performance.now() - began);
+  });
 }
 
 /** tooSlow is the code for a token that came too late. The SDK gives up, but a busy device or a bad network is enough for it. */
@@ -132,11 +174,16 @@ export const expired = 109;
 /** getToken is called when a token ends. After an error the SDK tries again; without a token it stops. */
 async function getToken(): Promise<string> {
   const { renew, renews } = await import('./door.ts');
-  const end = (code: number) => { ended.value = code; return ''; };
-  return !renews() ? end(expired) : renew().catch((no: Refused) => {
-    if (no.code !== 'unauthorized') throw no;
-    return end(signedOut);
-  });
+  const end = (code: number) => {
+    ended.value = code;
+    return '';
+  };
+  return !renews()
+    ? end(expired)
+    : renew().catch((no: Refused) => {
+        if (no.code !== 'unauthorized') throw no;
+        return end(signedOut);
+      });
 }
 
 /** hangUp closes the connection for good. */
@@ -172,7 +219,9 @@ const unanswered = new Map<string, Promise<unknown>>();
 function inTurn<T>(question: string, reply: Promise<T>): Promise<T> {
   const earlier = unanswered.get(question);
   const next = earlier ? Promise.allSettled([earlier, reply]).then(() => reply) : reply;
-  const end = () => { if (unanswered.get(question) === next) unanswered.delete(question); };
+  const end = () => {
+    if (unanswered.get(question) === next) unanswered.delete(question);
+  };
   unanswered.set(question, next);
   next.then(end, end);
   return next;
@@ -189,8 +238,12 @@ export function watch(conversation: number, listener: Listener, began: () => voi
   if (client && !subscription) {
     subscription = client.newSubscription(channel);
     subscription.on('publication', (p) => gather(() => listener.event(channel, p.data)));
-    subscription.on('subscribed', (s) => { if (!s.recovered) began(); });
-    subscription.on('unsubscribed', (u) => { if (u.code) listener.signal({ type: 'AccessChanged', channel, body: {} } as Event); }); // 0: it was ended here.
+    subscription.on('subscribed', (s) => {
+      if (!s.recovered) began();
+    });
+    subscription.on('unsubscribed', (u) => {
+      if (u.code) listener.signal({ type: 'AccessChanged', channel, body: {} } as Event);
+    }); // 0: it was ended here.
   }
   if (subscription?.state === 'unsubscribed') subscription.subscribe();
   watchers.set(channel, (watchers.get(channel) ?? 0) + 1);
@@ -203,13 +256,23 @@ export function watch(conversation: number, listener: Listener, began: () => voi
 }
 
 /** look hears the card of a person, and each later one, until the returned function is called or the server refuses. */
-export function look(id: string, conversation: number | undefined, hear: (card: PersonItem) => void, refused: () => void): () => void {
+export function look(
+  id: string,
+  conversation: number | undefined,
+  hear: (card: PersonItem) => void,
+  refused: () => void,
+): () => void {
   const hearer = client;
   if (!hearer) return refused;
-  const subscription = hearer.newSubscription(`p:${id}`, conversation ? { data: { conversation_id: conversation } } : {});
+  const subscription = hearer.newSubscription(
+    `p:${id}`,
+    conversation ? { data: { conversation_id: conversation } } : {},
+  );
   subscription.on('subscribed', (s) => hear(s.data));
   subscription.on('publication', (p) => hear(p.data));
-  subscription.on('unsubscribed', (u) => { if (u.code) refused(); }); // 0: it was ended here.
+  subscription.on('unsubscribed', (u) => {
+    if (u.code) refused();
+  }); // 0: it was ended here.
   subscription.subscribe();
   return () => hearer.removeSubscription(subscription);
 }

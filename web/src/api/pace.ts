@@ -14,7 +14,9 @@ export function spend() {
   if (paidAt < now + burst + longest) paidAt = Math.max(paidAt, now) + cost;
 }
 
-export function exhausted() { paidAt = performance.now() + burst + rest; }
+export function exhausted() {
+  paidAt = performance.now() + burst + rest;
+}
 
 /** paced asks now, or in its turn. Of those that wait with the same key, only the last is asked. Others must not be able to make up keys. */
 export function paced(ask: () => unknown, key: unknown = ask) {

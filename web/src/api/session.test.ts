@@ -1,13 +1,22 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import { adopt, forget, keep, session } from './session.ts';
 
-const base64 = (claims: object) => btoa(String.fromCharCode(...new TextEncoder().encode(JSON.stringify(claims)))).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
-const token = (sub: string) => `eyJhbGciOiJFZERTQSJ9.${base64({ sub, tenant: 'demo', device: 'phone', exp: 1 })}.c2lnbmVk`;
+const base64 = (claims: object) =>
+  btoa(String.fromCharCode(...new TextEncoder().encode(JSON.stringify(claims))))
+    .replaceAll('+', '-')
+    .replaceAll('/', '_')
+    .replaceAll('=', '');
+const token = (sub: string) =>
+  `eyJhbGciOiJFZERTQSJ9.${base64({ sub, tenant: 'demo', device: 'phone', exp: 1 })}.c2lnbmVk`;
 
 /** storage is what browsers have for a tab, and for all tabs. */
 function storage() {
   const rows = new Map<string, string>();
-  return { getItem: (k: string) => rows.get(k) ?? null, setItem: (k: string, v: string) => rows.set(k, v), removeItem: (k: string) => rows.delete(k) };
+  return {
+    getItem: (k: string) => rows.get(k) ?? null,
+    setItem: (k: string, v: string) => rows.set(k, v),
+    removeItem: (k: string) => rows.delete(k),
+  };
 }
 
 beforeEach(() => {
@@ -18,13 +27,18 @@ beforeEach(() => {
 
 test('a token and a link that has one sign somebody in', () => {
   expect(keep(` ${token('ann')}\n`)?.user).toBe('ann');
-  expect(keep(`https://kith.example/#token=${token('мама')}`)).toMatchObject({ user: 'мама', tenant: 'demo', device: 'phone' });
+  expect(keep(`https://kith.example/#token=${token('мама')}`)).toMatchObject({
+    user: 'мама',
+    tenant: 'demo',
+    device: 'phone',
+  });
   expect(session()?.user).toBe('мама');
 });
 
 test('anything else does not, and changes nothing', () => {
   keep(token('ann'));
-  for (const text of ['', 'ann', 'https://kith.example/', 'a.b.c', `x.${base64({ tenant: 'demo' })}.y`]) expect(keep(text), text).toBeUndefined();
+  for (const text of ['', 'ann', 'https://kith.example/', 'a.b.c', `x.${base64({ tenant: 'demo' })}.y`])
+    expect(keep(text), text).toBeUndefined();
   expect(session()?.user).toBe('ann');
 });
 

@@ -3,7 +3,12 @@
 
 const place = 'kith-token';
 
-export interface Session { token: string; user: string; tenant: string; device: string }
+export interface Session {
+  token: string;
+  user: string;
+  tenant: string;
+  device: string;
+}
 
 /** takeLink takes the token of a sign-in link out of the address, so that it is in no history, and returns whose it is. */
 export function takeLink(back = ''): Session | undefined {
@@ -21,9 +26,18 @@ export function displaces(next: Session): boolean {
 
 /** adopt keeps the token of a link, and says whether it has. Anybody can make one up, so it replaces another only if the server accepts it. */
 export async function adopt({ token }: Session): Promise<boolean> {
-  const accepted = !(session() ?? lastSession()) || token === stored() || await fetch('/v1/Devices.Requirements', {
-    method: 'POST', headers: { 'Content-Type': 'application/json', Authorization: `Bearer ${token}` }, body: '{}', signal: AbortSignal.timeout(15_000),
-  }).then((answer) => answer.ok, () => false);
+  const accepted =
+    !(session() ?? lastSession()) ||
+    token === stored() ||
+    (await fetch('/v1/Devices.Requirements', {
+      method: 'POST',
+      headers: { 'Content-Type': 'application/json', Authorization: `Bearer ${token}` },
+      body: '{}',
+      signal: AbortSignal.timeout(15_000),
+    }).then(
+      (answer) => answer.ok,
+      () => false,
+    ));
   if (accepted) put(token);
   return accepted;
 }
@@ -33,7 +47,11 @@ export const session = () => read(stored());
 
 /** lastSession is the one with which a new tab begins. */
 function lastSession() {
-  try { return read(localStorage.getItem(place) ?? ''); } catch { return undefined; }
+  try {
+    return read(localStorage.getItem(place) ?? '');
+  } catch {
+    return undefined;
+  }
 }
 
 /** keep signs somebody in with a token, or with a link that has one. Without a token it returns nothing. */
@@ -60,7 +78,9 @@ export function forget() {
     localStorage.removeItem(mark);
     if (markOf(localStorage.getItem(place)) === mark) localStorage.removeItem(place);
     if (localStorage.getItem(place)) sessionStorage.setItem(place, 'nobody'); // Or this tab would go on as the person of another one.
-  } catch { /* There was none. */ }
+  } catch {
+    /* There was none. */
+  }
 }
 
 /** memory is for browsers that refuse storage: there a sign-in lasts as long as the page. */
@@ -72,13 +92,16 @@ function put(token: string) {
     sessionStorage.setItem(place, token);
     localStorage.setItem(place, token);
     localStorage.setItem(markOf(token), '1');
-  } catch { /* See memory. */ }
+  } catch {
+    /* See memory. */
+  }
 }
 
 function stored(): string {
   try {
     const here = sessionStorage.getItem(place);
-    if (here) return here === memory || here === localStorage.getItem(place) || localStorage.getItem(markOf(here)) ? here : '';
+    if (here)
+      return here === memory || here === localStorage.getItem(place) || localStorage.getItem(markOf(here)) ? here : '';
     const last = localStorage.getItem(place) ?? memory;
     if (last) sessionStorage.setItem(place, last);
     return last;
@@ -90,13 +113,21 @@ function stored(): string {
 /** within reads the token at the end of a text. */
 const within = (text: string) => read(/[\w-]+\.[\w-]+\.[\w-]+$/.exec(text.trim())?.[0] ?? '');
 
-interface Claims { sub?: string; tenant?: string; device?: string }
+interface Claims {
+  sub?: string;
+  tenant?: string;
+  device?: string;
+}
 
 /** read reads what a token says. Whether it is genuine is for the server to decide. */
 function read(token: string): Session | undefined {
   try {
     const text = atob(token.split('.')[1]!.replaceAll('-', '+').replaceAll('_', '/'));
-    const { sub, tenant = '', device = '' } = JSON.parse(new TextDecoder().decode(Uint8Array.from(text, (c) => c.charCodeAt(0)))) as Claims;
+    const {
+      sub,
+      tenant = '',
+      device = '',
+    } = JSON.parse(new TextDecoder().decode(Uint8Array.from(text, (c) => c.charCodeAt(0)))) as Claims;
     return sub ? { token, user: sub, tenant, device } : undefined;
   } catch {
     return undefined;
@@ -104,4 +135,5 @@ function read(token: string): Session | undefined {
 }
 
 /** random returns 128 bits. It also works on pages without TLS, where browsers have no randomUUID. */
-export const random = () => Array.from(crypto.getRandomValues(new Uint8Array(16)), (b) => b.toString(16).padStart(2, '0')).join('');
+export const random = () =>
+  Array.from(crypto.getRandomValues(new Uint8Array(16)), (b) => b.toString(16).padStart(2, '0')).join('');

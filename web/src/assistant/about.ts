@@ -28,7 +28,11 @@ export async function askAbout(grant: About, question: string) {
     await call('Assistants.Grant', { ...grant, assistant });
     closeSheet();
     go(toAsk(assistant));
-    void post('Messages.Send', { conversation_id, content: { text: { text: question } } }, { since: lastSeq(log(conversation_id).value) ?? 0 });
+    void post(
+      'Messages.Send',
+      { conversation_id, content: { text: { text: question } } },
+      { since: lastSeq(log(conversation_id).value) ?? 0 },
+    );
   } catch (no) {
     refusal.value = (no as Refused).message;
   } finally {

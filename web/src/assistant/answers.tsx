@@ -31,19 +31,33 @@ const watched = new Map<string, string>();
 /** Open stands at the end of a log. */
 export function Open({ dialog: d, rows }: { dialog: Dialog; rows: readonly Message[] }) {
   const conversation = d.conversation_id!;
-  const open = useGrowing(conversation).filter((a) => !rows.some((m) => m.by === a.assistant && m.body.reply_to === a.question));
+  const open = useGrowing(conversation).filter(
+    (a) => !rows.some((m) => m.by === a.assistant && m.body.reply_to === a.question),
+  );
   const { entities, reply_seq } = draftIn(conversation);
   const to = !d.peer && (addressed(entities) ?? rows.find((m) => m.seq === reply_seq && isAssistant(m.by))?.by);
   return (
     <>
-      {open.map((a) => <Streamed key={a.question} dialog={d} answer={{ ...a, asker: a.asker ?? rows.find((m) => m.seq === a.question)?.by }} />)}
+      {open.map((a) => (
+        <Streamed
+          key={a.question}
+          dialog={d}
+          answer={{ ...a, asker: a.asker ?? rows.find((m) => m.seq === a.question)?.by }}
+        />
+      ))}
       {to && <Lazy load={() => import('./group.tsx')} what="Addressing" props={{ dialog: d, id: to }} quiet />}
     </>
   );
 }
 
 /** Streamed does not announce its pieces to screen readers. They hear that an answer is coming, and then its message. */
-function Streamed({ dialog: d, answer: { question, assistant, asker, attempt, text } }: { dialog: Dialog; answer: Growing }) {
+function Streamed({
+  dialog: d,
+  answer: { question, assistant, asker, attempt, text },
+}: {
+  dialog: Dialog;
+  answer: Growing;
+}) {
   const conversation = d.conversation_id!;
   const name = nameOf(person(assistant));
   const key = `${conversation} ${question}`;
@@ -51,29 +65,66 @@ function Streamed({ dialog: d, answer: { question, assistant, asker, attempt, te
   useEffect(() => () => void setTimeout(() => watched.delete(key), handover), []);
   return (
     <li class={d.peer ? 'turn alone' : 'turn'}>
-      {!d.peer && <span class="whose"><PersonFace id={assistant} size={34} /></span>}
-      <div class="says"><div class="bubble growing">
-        <span class="sr">{say.isAnswering(name)}</span>
-        <div aria-live="off">
-          {!d.peer && <span class="by" style={{ '--h': hue(assistant) }}><span class="cut">{name}</span><Mark of={person(assistant)} /></span>}
-          <Quote conversation={conversation} message={{ reply_to: question }} />
-          {text ? <Cited key={attempt} conversation={conversation} question={question} seq={question} text={text} />
-            : <Text text="" receipt={null}><p class="dots"><i /><i /><i /></p></Text>}
-        </div>
-        <span class="at"><Icon name="ask" small />{t.generated}
-          {!d.peer && (asker === me.value || moderates(d, 'DELETE_MESSAGES')) && <Stop conversation={conversation} questions={[question]} />}
+      {!d.peer && (
+        <span class="whose">
+          <PersonFace id={assistant} size={34} />
         </span>
-      </div></div>
+      )}
+      <div class="says">
+        <div class="bubble growing">
+          <span class="sr">{say.isAnswering(name)}</span>
+          <div aria-live="off">
+            {!d.peer && (
+              <span class="by" style={{ '--h': hue(assistant) }}>
+                <span class="cut">{name}</span>
+                <Mark of={person(assistant)} />
+              </span>
+            )}
+            <Quote conversation={conversation} message={{ reply_to: question }} />
+            {text ? (
+              <Cited key={attempt} conversation={conversation} question={question} seq={question} text={text} />
+            ) : (
+              <Text text="" receipt={null}>
+                <p class="dots">
+                  <i />
+                  <i />
+                  <i />
+                </p>
+              </Text>
+            )}
+          </div>
+          <span class="at">
+            <Icon name="ask" small />
+            {t.generated}
+            {!d.peer && (asker === me.value || moderates(d, 'DELETE_MESSAGES')) && (
+              <Stop conversation={conversation} questions={[question]} />
+            )}
+          </span>
+        </div>
+      </div>
     </li>
   );
 }
 
-export function Stop({ conversation, questions = growing(conversation).value.map((a) => a.question) }: { conversation: number; questions?: readonly number[] }) {
+export function Stop({
+  conversation,
+  questions = growing(conversation).value.map((a) => a.question),
+}: {
+  conversation: number;
+  questions?: readonly number[];
+}) {
   const press = (e: Event) => {
-    (document.getElementById('write') ?? (e.currentTarget as HTMLElement).closest<HTMLElement>('[role=log]'))?.focus({ preventScroll: true }); // The button is about to go.
+    (document.getElementById('write') ?? (e.currentTarget as HTMLElement).closest<HTMLElement>('[role=log]'))?.focus({
+      preventScroll: true,
+    }); // The button is about to go.
     for (const question of questions) stop(conversation, question);
   };
-  return <button type="button" class="button stop" onClick={press}><i />{say.stop}</button>;
+  return (
+    <button type="button" class="button stop" onClick={press}>
+      <i />
+      {say.stop}
+    </button>
+  );
 }
 
 /** Generated is the content of a message that a model has written. A forwarded copy has no receipt, and no more than its beginning. */
@@ -82,20 +133,45 @@ export function Generated({ conversation, message: { seq, by, body } }: { conver
   const own = isAssistant(by) && !body.forwarded;
   const begins = body.content?.text?.text ?? '';
   const question = body.reply_to ?? 0;
-  const [text, readOn] = useWhole(conversation, seq, begins, own && more ? watched.get(`${conversation} ${question}`) : undefined);
+  const [text, readOn] = useWhole(
+    conversation,
+    seq,
+    begins,
+    own && more ? watched.get(`${conversation} ${question}`) : undefined,
+  );
   const [near, end] = useNear(watched.has(`${conversation} ${question}`));
   const known = ending && ending in say.endings; // Of a newer ending, the server's own sentence is shown.
   const shown = notice && known ? '' : text;
   const after = (
     <>
-      {more && text === begins && (own ? <p><button class="button little" tabIndex={-1} onClick={readOn}>{say.readOn}</button></p> : <p class="small soft">{say.onlyBeginning}</p>)}
-      {known && <Ended ending={ending as Ending} askedOf={own && (body.replied_by ?? me.value) === me.value ? by : undefined} />}
+      {more &&
+        text === begins &&
+        (own ? (
+          <p>
+            <button class="button little" tabIndex={-1} onClick={readOn}>
+              {say.readOn}
+            </button>
+          </p>
+        ) : (
+          <p class="small soft">{say.onlyBeginning}</p>
+        ))}
+      {known && (
+        <Ended ending={ending as Ending} askedOf={own && (body.replied_by ?? me.value) === me.value ? by : undefined} />
+      )}
       {care && ending !== 'SELF_HARM' && <Care title={say.inCase} />}
     </>
   );
   return (
     <div ref={end}>
-      {own && near ? <Cited conversation={conversation} question={question} seq={seq} text={shown}>{after}</Cited> : <Text text={shown} receipt={own ? undefined : null}>{after}</Text>}
+      {own && near ? (
+        <Cited conversation={conversation} question={question} seq={seq} text={shown}>
+          {after}
+        </Cited>
+      ) : (
+        <Text text={shown} receipt={own ? undefined : null}>
+          {after}
+        </Text>
+      )}
     </div>
   );
 }
@@ -105,7 +181,12 @@ function useNear(already: boolean) {
   const near = useSignal(already);
   const box = useRef<HTMLDivElement>(null);
   useEffect(() => {
-    const sight = new IntersectionObserver((seen) => { near.value ||= seen.some((s) => s.isIntersecting); }, { root: box.current!.closest('.scroll'), rootMargin: '50%' });
+    const sight = new IntersectionObserver(
+      (seen) => {
+        near.value ||= seen.some((s) => s.isIntersecting);
+      },
+      { root: box.current!.closest('.scroll'), rootMargin: '50%' },
+    );
     sight.observe(box.current!);
     return () => sight.disconnect();
   }, []);
@@ -118,21 +199,35 @@ function useWhole(conversation_id: number, seq: number, begins: string, seen?: s
   const readOn = async () => {
     try {
       let all = '';
-      for (let more = true; more;) {
+      for (let more = true; more; ) {
         const part = await call('Assistants.Text', { conversation_id, seq, offset: all.length });
         all = all.slice(0, part.offset ?? 0) + (part.text ?? '');
         more = Boolean(part.more && part.text);
       }
       whole.value = all;
-    } catch (no) { refusal.value = (no as Error).message; }
+    } catch (no) {
+      refusal.value = (no as Error).message;
+    }
   };
-  useEffect(() => { if (whole.value) void readOn(); }, []);
+  useEffect(() => {
+    if (whole.value) void readOn();
+  }, []);
   return [whole.value || begins, () => void readOn()] as const;
 }
 
-interface Shown { text: string; children?: ComponentChildren }
+interface Shown {
+  text: string;
+  children?: ComponentChildren;
+}
 
-const Cited = ({ conversation, question, seq, ...shown }: Shown & { conversation: number; question: number; seq: number }) => <Text {...shown} receipt={useReceipt(conversation, question, seq)} />;
+const Cited = ({
+  conversation,
+  question,
+  seq,
+  ...shown
+}: Shown & { conversation: number; question: number; seq: number }) => (
+  <Text {...shown} receipt={useReceipt(conversation, question, seq)} />
+);
 
 const none = [] as const;
 
@@ -143,9 +238,17 @@ function Text({ text, receipt, children }: Shown & { receipt: AnswerReceipt | nu
   return (
     <div class="answered">
       <Face id="assistant~" name="" size={32} />
-      {text && <div class="prose"><Prose blocks={blocks} sources={receipt === undefined ? undefined : receipt?.sources ?? none} /></div>}
+      {text && (
+        <div class="prose">
+          <Prose blocks={blocks} sources={receipt === undefined ? undefined : (receipt?.sources ?? none)} />
+        </div>
+      )}
       {children}
-      {receipt && <div aria-live="off"><Receipt receipt={receipt} cited={cited} /></div>}
+      {receipt && (
+        <div aria-live="off">
+          <Receipt receipt={receipt} cited={cited} />
+        </div>
+      )}
     </div>
   );
 }
@@ -156,8 +259,17 @@ type Ending = Exclude<GeneratedEnding, 'ENDING_UNSPECIFIED' | 'COMPLETE'>;
 const helplines = 'https://findahelpline.com';
 
 const Care = ({ title }: { title: string }) => (
-  <div class="care" role="note"><Icon name="heart" />
-    <div><b>{title}</b><p>{say.care}</p><p><a href={helplines} target="_blank" rel="noopener noreferrer">{say.findHelp} (findahelpline.com)</a></p></div>
+  <div class="care" role="note">
+    <Icon name="heart" />
+    <div>
+      <b>{title}</b>
+      <p>{say.care}</p>
+      <p>
+        <a href={helplines} target="_blank" rel="noopener noreferrer">
+          {say.findHelp} (findahelpline.com)
+        </a>
+      </p>
+    </div>
   </div>
 );
 
@@ -165,8 +277,16 @@ const Care = ({ title }: { title: string }) => (
 function Ended({ ending, askedOf }: { ending: Ending; askedOf?: string }) {
   if (ending === 'SELF_HARM') return <Care title={say.endings.SELF_HARM} />;
   return (
-    <p class="ended"><Icon name={ending === 'STOPPED' ? 'pause' : ending === 'WITHDRAWN' ? 'lock' : 'warn'} small />
-      <span>{say.endings[ending]} {askedOf && ending === 'REFUSED' && <a href={toAsk(askedOf)} tabIndex={-1}>{say.askAlone}</a>}</span>
+    <p class="ended">
+      <Icon name={ending === 'STOPPED' ? 'pause' : ending === 'WITHDRAWN' ? 'lock' : 'warn'} small />
+      <span>
+        {say.endings[ending]}{' '}
+        {askedOf && ending === 'REFUSED' && (
+          <a href={toAsk(askedOf)} tabIndex={-1}>
+            {say.askAlone}
+          </a>
+        )}
+      </span>
     </p>
   );
 }

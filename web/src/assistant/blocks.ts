@@ -20,7 +20,11 @@ const underHead = /^ {0,8}\|[ :]*-[-:| ]*$/;
 const mostColumns = 12;
 
 function cellsOf(line: string, columns = mostColumns): string[] {
-  const all = line.trim().replace(/^\||(?<!\\)\|$/g, '').split(/(?<!\\)\|/).map((cell) => cell.trim().replaceAll('\\|', '|'));
+  const all = line
+    .trim()
+    .replace(/^\||(?<!\\)\|$/g, '')
+    .split(/(?<!\\)\|/)
+    .map((cell) => cell.trim().replaceAll('\\|', '|'));
   return all.length > columns ? [...all.slice(0, columns - 1), all.slice(columns - 1).join(' | ')] : all;
 }
 
@@ -28,7 +32,10 @@ function cellsOf(line: string, columns = mostColumns): string[] {
 const turning = /[\u202a-\u202e\u2066-\u2069]/g;
 
 /** Characters that cannot be seen could carry a chat away in an address that looks short. Elsewhere, emoji and some scripts need them. */
-const withoutUnseen = (text: string) => text.replace(/(?:https?:\/\/|www\.)[^ \n]+/giu, (address) => address.replace(/\p{Default_Ignorable_Code_Point}/gu, ''));
+const withoutUnseen = (text: string) =>
+  text.replace(/(?:https?:\/\/|www\.)[^ \n]+/giu, (address) =>
+    address.replace(/\p{Default_Ignorable_Code_Point}/gu, ''),
+  );
 
 /** So many blocks, items and cells are formatted. The rest is one paragraph: a page with 60,000 of them would freeze. */
 export const mostParts = 1000;
@@ -38,7 +45,11 @@ export function blocksOf(text: string): Block[] {
   const lines = withoutUnseen(text.replace(turning, '')).split(/\r?\n/);
   let open: Block | undefined;
   let parts = 0;
-  const begin = <B extends Block>(block: B) => { blocks.push(block); parts++; return block; };
+  const begin = <B extends Block>(block: B) => {
+    blocks.push(block);
+    parts++;
+    return block;
+  };
   for (const [i, line] of lines.entries()) {
     if (parts >= mostParts) return [...blocks, { type: 'paragraph', text: lines.slice(i).join('\n') }];
     const listed = item.exec(line);
@@ -53,7 +64,10 @@ export function blocksOf(text: string): Block[] {
       parts += table.rows[0]!.length;
     } else if (listed) {
       const start = listed[1] ? Number(listed[1]) : undefined;
-      const list = open?.type === 'list' && (open.start === undefined) === (start === undefined) ? open : begin<Block & { type: 'list' }>({ type: 'list', start, items: [] });
+      const list =
+        open?.type === 'list' && (open.start === undefined) === (start === undefined)
+          ? open
+          : begin<Block & { type: 'list' }>({ type: 'list', start, items: [] });
       list.items.push(line.slice(listed[0].length));
       open = list;
       parts++;
@@ -66,7 +80,8 @@ export function blocksOf(text: string): Block[] {
 }
 
 /** Each kind has a longest length, so that no mark that is never closed makes the search begin again and again. */
-const marked = /`([^`\n]{1,500})`|\*\*([^*\n]{1,500})\*\*|(?<![\p{L}\p{N}*])\*([^*\s][^*\n]{0,200})\*(?![\p{L}\p{N}*])|\[(\d{1,4}(?:, ?\d{1,4}){0,9})\]|!?\[([^[\]\n]{0,200})\]\((https?:[^\s()]{1,500})\)/gu;
+const marked =
+  /`([^`\n]{1,500})`|\*\*([^*\n]{1,500})\*\*|(?<![\p{L}\p{N}*])\*([^*\s][^*\n]{0,200})\*(?![\p{L}\p{N}*])|\[(\d{1,4}(?:, ?\d{1,4}){0,9})\]|!?\[([^[\]\n]{0,200})\]\((https?:[^\s()]{1,500})\)/gu;
 
 /** So many spans of a block are formatted. */
 export const mostSpans = 200;
@@ -75,12 +90,22 @@ export const mostSpans = 200;
 export function spansOf(text: string): Span[] {
   const spans: Span[] = [];
   let done = 0;
-  for (const { 0: all, 1: code, 2: bold, 3: italic, 4: numbers, 5: words, 6: address, index } of text.matchAll(marked)) {
+  for (const { 0: all, 1: code, 2: bold, 3: italic, 4: numbers, 5: words, 6: address, index } of text.matchAll(
+    marked,
+  )) {
     if (spans.length >= mostSpans) break;
     if (index > done) spans.push({ type: 'text', text: text.slice(done, index) });
-    spans.push(code ? { type: 'code', text: code } : bold ? { type: 'bold', text: bold } : italic ? { type: 'italic', text: italic }
-      : numbers ? { type: 'sources', numbers: numbers.split(',').map(Number), text: all }
-        : { type: 'text', text: words && words !== address ? `${words} (${address})` : address! });
+    spans.push(
+      code
+        ? { type: 'code', text: code }
+        : bold
+          ? { type: 'bold', text: bold }
+          : italic
+            ? { type: 'italic', text: italic }
+            : numbers
+              ? { type: 'sources', numbers: numbers.split(',').map(Number), text: all }
+              : { type: 'text', text: words && words !== address ? `${words} (${address})` : address! },
+    );
     done = index + all.length;
   }
   return done < text.length ? [...spans, { type: 'text', text: text.slice(done) }] : spans;
@@ -88,8 +113,12 @@ export function spansOf(text: string): Span[] {
 
 /** citedIn returns the numbers of the sources that a text names, each once, in their order. */
 export function citedIn(blocks: readonly Block[]): number[] {
-  const within = (text: string): number[] => spansOf(text).flatMap((s) => (s.type === 'sources' ? s.numbers : s.type === 'bold' || s.type === 'italic' ? within(s.text) : []));
+  const within = (text: string): number[] =>
+    spansOf(text).flatMap((s) =>
+      s.type === 'sources' ? s.numbers : s.type === 'bold' || s.type === 'italic' ? within(s.text) : [],
+    );
   return [...new Set(blocks.flatMap((b) => (b.type === 'code' ? [] : textsOf(b))).flatMap(within))];
 }
 
-export const textsOf = (b: Block): string[] => (b.type === 'list' ? b.items : b.type === 'table' ? b.rows.flat() : [b.text]);
+export const textsOf = (b: Block): string[] =>
+  b.type === 'list' ? b.items : b.type === 'table' ? b.rows.flat() : [b.text];

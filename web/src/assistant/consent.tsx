@@ -12,12 +12,24 @@ import { assistants, offered, purpose } from './offered.ts';
 import { say } from './words.ts';
 
 /** askConsent goes on only if the person agrees. */
-export const askConsent = (then?: () => void) => openSheet(() => (
-  <Sheet title={say.beforeYouAsk}><div class="scroll pad"><Consent done={() => { closeSheet(); then?.(); }} cancel={closeSheet} /></div></Sheet>
-));
+export const askConsent = (then?: () => void) =>
+  openSheet(() => (
+    <Sheet title={say.beforeYouAsk}>
+      <div class="scroll pad">
+        <Consent
+          done={() => {
+            closeSheet();
+            then?.();
+          }}
+          cancel={closeSheet}
+        />
+      </div>
+    </Sheet>
+  ));
 
 /** where says where the model of an assistant runs. */
-export const where = (a: AssistantItem) => (a.local ? say.runsHere(a.model ?? '') : say.runsAt(a.model ?? '', a.provider ?? ''));
+export const where = (a: AssistantItem) =>
+  a.local ? say.runsHere(a.model ?? '') : say.runsAt(a.model ?? '', a.provider ?? '');
 
 /** Consent names all assistants, because it holds for all. */
 export function Consent({ done, cancel }: { done?: () => void; cancel?: () => void }) {
@@ -26,33 +38,77 @@ export function Consent({ done, cancel }: { done?: () => void; cancel?: () => vo
     busy.value = true;
     try {
       const { consents } = await call('Consents.List', {});
-      await call('Consents.Give', { request_id: random(), purpose, version: consents?.find((c) => c.purpose === purpose)?.version });
+      await call('Consents.Give', {
+        request_id: random(),
+        purpose,
+        version: consents?.find((c) => c.purpose === purpose)?.version,
+      });
       offered.refresh();
       done?.();
-    } catch (no) { refused.value = (no as Refused).message; }
+    } catch (no) {
+      refused.value = (no as Refused).message;
+    }
     busy.value = false;
   };
   return (
     <div class="consent">
       <ul class="points">
         {assistants().map((a) => (
-          <li key={a.user_id}><Icon name={a.local ? 'shield' : 'share'} />
-            <span><b>{a.local ? say.getsHere(a.name ?? '') : say.gets(a.name ?? '', a.provider ?? '')}</b><br /><span class="small soft">{where(a)} <Policy of={a} /></span></span>
+          <li key={a.user_id}>
+            <Icon name={a.local ? 'shield' : 'share'} />
+            <span>
+              <b>{a.local ? say.getsHere(a.name ?? '') : say.gets(a.name ?? '', a.provider ?? '')}</b>
+              <br />
+              <span class="small soft">
+                {where(a)} <Policy of={a} />
+              </span>
+            </span>
           </li>
         ))}
-        <li><Icon name="chats" /><span>{say.whatItGets}</span></li>
-        <li><Icon name="lock" /><span>{say.neverGets}</span></li>
-        <li><Icon name="eye" /><span>{say.reviewed} {say.recorded(offered.value?.record_days ?? 0)}</span></li>
+        <li>
+          <Icon name="chats" />
+          <span>{say.whatItGets}</span>
+        </li>
+        <li>
+          <Icon name="lock" />
+          <span>{say.neverGets}</span>
+        </li>
+        <li>
+          <Icon name="eye" />
+          <span>
+            {say.reviewed} {say.recorded(offered.value?.record_days ?? 0)}
+          </span>
+        </li>
       </ul>
-      <p class="small soft">{say.mayErr} {say.withdrawAnyTime}</p>
-      {refused.value && <p class="small wrong" role="alert">{refused.value}</p>}
+      <p class="small soft">
+        {say.mayErr} {say.withdrawAnyTime}
+      </p>
+      {refused.value && (
+        <p class="small wrong" role="alert">
+          {refused.value}
+        </p>
+      )}
       <footer class="ends">
-        {cancel && <button class="button" onClick={cancel}>{t.cancel}</button>}
-        <button class="button main" disabled={busy.value || !open.value || !assistants().length} onClick={() => void agree()}>{say.agree}</button>
+        {cancel && (
+          <button class="button" onClick={cancel}>
+            {t.cancel}
+          </button>
+        )}
+        <button
+          class="button main"
+          disabled={busy.value || !open.value || !assistants().length}
+          onClick={() => void agree()}
+        >
+          {say.agree}
+        </button>
       </footer>
     </div>
   );
 }
 
 export const Policy = ({ of: { privacy = '' } }: { of: AssistantItem }) =>
-  (hostOf(privacy) ? <a class="policy" href={privacy} target="_blank" rel="noopener noreferrer">{say.policy}</a> : null);
+  hostOf(privacy) ? (
+    <a class="policy" href={privacy} target="_blank" rel="noopener noreferrer">
+      {say.policy}
+    </a>
+  ) : null;

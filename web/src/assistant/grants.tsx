@@ -23,9 +23,12 @@ import { offered } from './offered.ts';
 import { say } from './words.ts';
 
 const grants = mine<readonly Grant[]>({
-  key: 'grants', first: [], events: ['GrantsChanged', 'ConsentWithdrawn'],
+  key: 'grants',
+  first: [],
+  events: ['GrantsChanged', 'ConsentWithdrawn'],
   ask: async (call) => (await call('Assistants.Grants', {})).grants ?? [],
-  after: (there, { method, request }) => (method === 'Assistants.Revoke' ? there.filter((g) => g.id !== request.id) : there),
+  after: (there, { method, request }) =>
+    method === 'Assistants.Revoke' ? there.filter((g) => g.id !== request.id) : there,
 });
 
 const [hour, day] = [3600, 86_400];
@@ -49,7 +52,8 @@ const grant = (request: GrantRequest) => call('Assistants.Grant', request).then(
 export const revoke = ({ id }: Grant) => void grants.does('Assistants.Revoke', { id }).catch(() => {}); // The page shows the server's sentence.
 
 export const untilWhen = (g: Grant) => (g.once ? say.nextQuestion : say.until(ahead(g.until!)));
-export const range = ({ since, before }: Grant) => (before ? say.between(since ? dated(since) : '…', dated(before)) : since ? say.since(dated(since)) : say.latest);
+export const range = ({ since, before }: Grant) =>
+  before ? say.between(since ? dated(since) : '…', dated(before)) : since ? say.since(dated(since)) : say.latest;
 
 const aboutMe = { TAGS: 'star', AREA: 'place', RECOMMENDATIONS: 'tribes' } as const;
 type AboutMe = keyof typeof aboutMe;
@@ -62,41 +66,95 @@ export function Reading({ assistant: a, back }: { assistant: AssistantItem; back
   return (
     <>
       <ul>
-        {all.filter((g) => !(g.scope! in aboutMe)).map((g) => <Granted key={g.id} grant={g} />)}
+        {all
+          .filter((g) => !(g.scope! in aboutMe))
+          .map((g) => (
+            <Granted key={g.id} grant={g} />
+          ))}
         {(Object.keys(aboutMe) as AboutMe[]).map((scope) => {
           const given = all.find((g) => g.scope === scope);
-          return (given || (a.scopes?.includes(scope) && !isMinor())) && <Personal key={scope} assistant={a.user_id!} scope={scope} given={given} allowed={allowed} />;
+          return (
+            (given || (a.scopes?.includes(scope) && !isMinor())) && (
+              <Personal key={scope} assistant={a.user_id!} scope={scope} given={given} allowed={allowed} />
+            )
+          );
         })}
       </ul>
-      {a.scopes?.includes('CONVERSATION') && <button class="button plain" disabled={!allowed} onClick={() => openSheet(granting(a, undefined, back))}><Icon name="plus" small />{say.addChat}</button>}
-      <p class="aside-note small"><Icon name="lock" small /><span>{say.neverReads}</span></p>
+      {a.scopes?.includes('CONVERSATION') && (
+        <button class="button plain" disabled={!allowed} onClick={() => openSheet(granting(a, undefined, back))}>
+          <Icon name="plus" small />
+          {say.addChat}
+        </button>
+      )}
+      <p class="aside-note small">
+        <Icon name="lock" small />
+        <span>{say.neverReads}</span>
+      </p>
       <dl class="small">
-        <dt>{say.model}</dt><dd>{where(a)} <Policy of={a} /></dd>
-        <dt>{say.leftToday}</dt><dd>{say.leftOf(questions_left, questions_per_day)}</dd>
+        <dt>{say.model}</dt>
+        <dd>
+          {where(a)} <Policy of={a} />
+        </dd>
+        <dt>{say.leftToday}</dt>
+        <dd>{say.leftOf(questions_left, questions_per_day)}</dd>
       </dl>
     </>
   );
 }
 
-interface Switched { icon: IconName; name: string; hint: string; on: boolean; disabled?: boolean; turn: () => void }
+interface Switched {
+  icon: IconName;
+  name: string;
+  hint: string;
+  on: boolean;
+  disabled?: boolean;
+  turn: () => void;
+}
 
 const Row = ({ icon, name, hint, on, disabled, turn }: Switched) => (
-  <li><label><Icon name={icon} /><span class="grow"><b dir="auto">{name}</b><br /><span class="small faint">{hint}</span></span>
-    <input class="switch" type="checkbox" role="switch" checked={on} disabled={disabled} onChange={turn} />
-  </label></li>
+  <li>
+    <label>
+      <Icon name={icon} />
+      <span class="grow">
+        <b dir="auto">{name}</b>
+        <br />
+        <span class="small faint">{hint}</span>
+      </span>
+      <input class="switch" type="checkbox" role="switch" checked={on} disabled={disabled} onChange={turn} />
+    </label>
+  </li>
 );
 
 function Granted({ grant: g }: { grant: Grant }) {
   const d = dialog(g.conversation_id ?? 0);
   const chosen = g.scope === 'MESSAGES';
-  return <Row icon={d?.info?.type === 'TRIBE' ? 'tribes' : 'chats'} name={chosen ? say.scopes.MESSAGES : d ? titleOf(d) : say.leftChat}
-    hint={`${chosen ? say.messages(g.messages?.length ?? 0) : range(g)} · ${untilWhen(g)}`} on turn={() => revoke(g)} />;
+  return (
+    <Row
+      icon={d?.info?.type === 'TRIBE' ? 'tribes' : 'chats'}
+      name={chosen ? say.scopes.MESSAGES : d ? titleOf(d) : say.leftChat}
+      hint={`${chosen ? say.messages(g.messages?.length ?? 0) : range(g)} · ${untilWhen(g)}`}
+      on
+      turn={() => revoke(g)}
+    />
+  );
 }
 
 /** Personal is something about the person themselves, which is granted for a day. */
-function Personal({ assistant, scope, given, allowed }: { assistant: string; scope: AboutMe; given?: Grant; allowed: boolean }) {
+function Personal({
+  assistant,
+  scope,
+  given,
+  allowed,
+}: {
+  assistant: string;
+  scope: AboutMe;
+  given?: Grant;
+  allowed: boolean;
+}) {
   const asked = useSignal(false);
-  useEffect(() => { asked.value = false; }, [given?.id]);
+  useEffect(() => {
+    asked.value = false;
+  }, [given?.id]);
   const give = async () => {
     asked.value = true;
     try {
@@ -107,8 +165,21 @@ function Personal({ assistant, scope, given, allowed }: { assistant: string; sco
       asked.value = false;
     }
   };
-  const turn = () => { if (given) revoke(given); else if (asked.value) asked.value = false; else void give(); };
-  return <Row icon={aboutMe[scope]} name={say.scopes[scope]} hint={given ? untilWhen(given) : say.personal[scope]} on={Boolean(given) || asked.value} disabled={!given && !allowed} turn={turn} />;
+  const turn = () => {
+    if (given) revoke(given);
+    else if (asked.value) asked.value = false;
+    else void give();
+  };
+  return (
+    <Row
+      icon={aboutMe[scope]}
+      name={say.scopes[scope]}
+      hint={given ? untilWhen(given) : say.personal[scope]}
+      on={Boolean(given) || asked.value}
+      disabled={!given && !allowed}
+      turn={turn}
+    />
+  );
 }
 
 /** area is rounded here, so the exact place never leaves the browser. */
@@ -118,43 +189,109 @@ async function area() {
 }
 
 /** granting returns the sheet in which a chat or a tribe is added; with `only`, that one. */
-export const granting = (a: AssistantItem, only?: Dialog, then = closeSheet) => () => {
-  const chosen = useSignal(only?.conversation_id ?? 0);
-  const [back, seconds, refused] = [useSignal(7 * day), useSignal(hour), useSignal('')];
-  const submit = (e: Event) => {
-    e.preventDefault();
-    const since = back.value && Math.round(serverNow()) - back.value * 1000;
-    grant({ assistant: a.user_id, scope: 'CONVERSATION', conversation_id: chosen.value, since, seconds: seconds.value }).then(then, (no: Error) => { refused.value = no.message; });
+export const granting =
+  (a: AssistantItem, only?: Dialog, then = closeSheet) =>
+  () => {
+    const chosen = useSignal(only?.conversation_id ?? 0);
+    const [back, seconds, refused] = [useSignal(7 * day), useSignal(hour), useSignal('')];
+    const submit = (e: Event) => {
+      e.preventDefault();
+      const since = back.value && Math.round(serverNow()) - back.value * 1000;
+      grant({
+        assistant: a.user_id,
+        scope: 'CONVERSATION',
+        conversation_id: chosen.value,
+        since,
+        seconds: seconds.value,
+      }).then(then, (no: Error) => {
+        refused.value = no.message;
+      });
+    };
+    return (
+      <Sheet title={say.letRead(a.name ?? '')}>
+        <form class="form fixed granting" onSubmit={submit}>
+          {only ? (
+            <p class="soft">{say.inGroupOnly(titleOf(only))}</p>
+          ) : (
+            <Chats
+              chosen={chosen.value}
+              choose={(id) => {
+                chosen.value = id;
+              }}
+            />
+          )}
+          <ul class="rows">
+            <Choice
+              name={say.howFarBack}
+              now={back.value}
+              among={[...[day, 7 * day, 30 * day].map((s) => [s, lasting(s)] as const), [0, say.asFarAsFits]]}
+              set={(to) => {
+                back.value = to;
+              }}
+            />
+            <Choice
+              name={say.howLong}
+              now={seconds.value}
+              among={[[0, say.oneQuestion], ...[hour, day, 7 * day, 30 * day].map((s) => [s, lasting(s)] as const)]}
+              set={(to) => {
+                seconds.value = to;
+              }}
+            />
+          </ul>
+          <p class={refused.value ? 'small wrong' : 'small soft'} role="status">
+            {refused.value || (a.local ? say.willStay : say.willGoTo(a.provider ?? ''))}
+          </p>
+          <footer class="ends">
+            <button class="button main" disabled={!chosen.value || !open.value}>
+              {say.allow}
+            </button>
+          </footer>
+        </form>
+      </Sheet>
+    );
   };
-  return (
-    <Sheet title={say.letRead(a.name ?? '')}>
-      <form class="form fixed granting" onSubmit={submit}>
-        {only ? <p class="soft">{say.inGroupOnly(titleOf(only))}</p> : <Chats chosen={chosen.value} choose={(id) => { chosen.value = id; }} />}
-        <ul class="rows">
-          <Choice name={say.howFarBack} now={back.value} among={[...[day, 7 * day, 30 * day].map((s) => [s, lasting(s)] as const), [0, say.asFarAsFits]]} set={(to) => { back.value = to; }} />
-          <Choice name={say.howLong} now={seconds.value} among={[[0, say.oneQuestion], ...[hour, day, 7 * day, 30 * day].map((s) => [s, lasting(s)] as const)]} set={(to) => { seconds.value = to; }} />
-        </ul>
-        <p class={refused.value ? 'small wrong' : 'small soft'} role="status">{refused.value || (a.local ? say.willStay : say.willGoTo(a.provider ?? ''))}</p>
-        <footer class="ends"><button class="button main" disabled={!chosen.value || !open.value}>{say.allow}</button></footer>
-      </form>
-    </Sheet>
-  );
-};
 
 function Chats({ chosen, choose }: { chosen: number; choose: (id: number) => void }) {
   const sought = useSignal('');
   const words = wordsOf(sought.value);
-  const shown = [...chats.value, ...tribes.value, ...archived.value].filter((d) => !isAssistant(d.peer) && !d.info?.protected && hasAll(titleOf(d), words));
+  const shown = [...chats.value, ...tribes.value, ...archived.value].filter(
+    (d) => !isAssistant(d.peer) && !d.info?.protected && hasAll(titleOf(d), words),
+  );
   return (
     <>
-      <label class="field"><Icon name="search" small />
-        <input type="search" autofocus placeholder={say.findChat} aria-label={say.findChat} value={sought.value} onInput={(e) => { sought.value = e.currentTarget.value; }} onKeyDown={(e) => toList(e, e.key === 'Enter' && !e.isComposing)} /></label>
+      <label class="field">
+        <Icon name="search" small />
+        <input
+          type="search"
+          autofocus
+          placeholder={say.findChat}
+          aria-label={say.findChat}
+          value={sought.value}
+          onInput={(e) => {
+            sought.value = e.currentTarget.value;
+          }}
+          onKeyDown={(e) => toList(e, e.key === 'Enter' && !e.isComposing)}
+        />
+      </label>
       <ul class="rows people scroll" {...oneStop}>
         {shown.map((d) => (
-          <li key={d.conversation_id}><label>
-            <ChatFace dialog={d} size={36} /><b class="grow cut" dir="auto">{titleOf(d)}</b>
-            <input class="pick" type="radio" name="chat" data-item tabIndex={-1} checked={chosen === d.conversation_id} onChange={() => choose(d.conversation_id!)} />
-          </label></li>
+          <li key={d.conversation_id}>
+            <label>
+              <ChatFace dialog={d} size={36} />
+              <b class="grow cut" dir="auto">
+                {titleOf(d)}
+              </b>
+              <input
+                class="pick"
+                type="radio"
+                name="chat"
+                data-item
+                tabIndex={-1}
+                checked={chosen === d.conversation_id}
+                onChange={() => choose(d.conversation_id!)}
+              />
+            </label>
+          </li>
         ))}
         {!shown.length && <li class="soft">{t.nothingFound}</li>}
       </ul>

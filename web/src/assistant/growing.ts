@@ -24,7 +24,9 @@ export function useGrowing(conversation: number): readonly Growing[] {
 
 /** stop ends an answer. It does not wait in the outbox: by then there would be nothing to stop. */
 export const stop = (conversation_id: number, question: number) =>
-  void call('Assistants.Stop', { conversation_id, question }).catch((no: Error) => { refusal.value = no.message; });
+  void call('Assistants.Stop', { conversation_id, question }).catch((no: Error) => {
+    refusal.value = no.message;
+  });
 
 /** A Follower has one question on its way at a time. */
 class Follower {
@@ -35,13 +37,22 @@ class Follower {
   private again = false;
   private gone = false;
 
-  constructor(conversation: number) { this.conversation = conversation; }
+  constructor(conversation: number) {
+    this.conversation = conversation;
+  }
 
   begin() {
     const deaf = hear((event) => this.hear(event));
-    const timer = setInterval(() => { if (this.all().length && Date.now() - this.heard > quiet) void this.ask(); }, quiet);
+    const timer = setInterval(() => {
+      if (this.all().length && Date.now() - this.heard > quiet) void this.ask();
+    }, quiet);
     void this.ask();
-    return () => { this.set([]); this.gone = true; deaf(); clearInterval(timer); };
+    return () => {
+      this.set([]);
+      this.gone = true;
+      deaf();
+      clearInterval(timer);
+    };
   }
 
   private hear(event: Heard) {
@@ -65,14 +76,21 @@ class Follower {
         await this.list();
         for (const { question } of this.all()) await this.fill(question);
       }
-    } catch { /* The next piece, silence or connection asks again. */ } finally { this.asking = false; }
+    } catch {
+      /* The next piece, silence or connection asks again. */
+    } finally {
+      this.asking = false;
+    }
   }
 
   private async list() {
     const before = this.all();
     const { answers = [] } = await call('Assistants.Answering', { conversation_id: this.conversation });
-    for (const { question = 0, assistant, asker, attempt, length } of answers) this.change(question, (a) => withPiece({ ...a, asker }, { attempt, offset: length }), assistant);
-    for (const { question } of before.filter((a) => !this.ended.has(a.question) && !answers.some((b) => b.question === a.question))) {
+    for (const { question = 0, assistant, asker, attempt, length } of answers)
+      this.change(question, (a) => withPiece({ ...a, asker }, { attempt, offset: length }), assistant);
+    for (const { question } of before.filter(
+      (a) => !this.ended.has(a.question) && !answers.some((b) => b.question === a.question),
+    )) {
       soon();
       setTimeout(() => this.end(question), lingers);
     }
@@ -80,7 +98,7 @@ class Follower {
 
   /** fill asks for what is missing of a text, for as long as that helps. */
   private async fill(question: number) {
-    for (let now = this.find(question); now && hasGap(now);) {
+    for (let now = this.find(question); now && hasGap(now); ) {
       const had = now.text.length;
       const piece = await call('Assistants.Text', { conversation_id: this.conversation, seq: question, offset: had });
       now = this.change(question, (a) => withPiece(a, piece));
@@ -90,7 +108,9 @@ class Follower {
 
   /** change returns the answer as it is then. With an assistant, one that is not known yet is added. */
   private change(question: number, how: (answer: Growing) => Growing, assistant?: string): Growing | undefined {
-    const old = this.find(question) ?? (assistant && !this.ended.has(question) && { question, assistant, attempt: 0, text: '', length: 0 });
+    const old =
+      this.find(question) ??
+      (assistant && !this.ended.has(question) && { question, assistant, attempt: 0, text: '', length: 0 });
     if (old) this.set([...this.all().filter((a) => a !== old), how(old)].sort((a, b) => a.question - b.question));
     return this.find(question);
   }
@@ -102,5 +122,7 @@ class Follower {
 
   private all = () => growing(this.conversation).peek();
   private find = (question: number) => this.all().find((a) => a.question === question);
-  private set(answers: readonly Growing[]) { if (!this.gone) growing(this.conversation).value = answers; }
+  private set(answers: readonly Growing[]) {
+    if (!this.gone) growing(this.conversation).value = answers;
+  }
 }

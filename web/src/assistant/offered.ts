@@ -9,12 +9,16 @@ export const improving = 'improve_assistants';
 
 /** offered is undefined until it is known. */
 export const offered = mine<ListAssistantsResponse | undefined>({
-  key: 'assistants', first: undefined, events: ['ConsentGiven', 'ConsentWithdrawn', 'AnswerEnded', 'AgeChanged'],
-  ask: (call) => call('Assistants.List', {}), after: (there) => there,
+  key: 'assistants',
+  first: undefined,
+  events: ['ConsentGiven', 'ConsentWithdrawn', 'AnswerEnded', 'AgeChanged'],
+  ask: (call) => call('Assistants.List', {}),
+  after: (there) => there,
 });
 
 export const assistants = (): readonly AssistantItem[] => offered.value?.assistants ?? [];
 export const assistant = (id?: string) => assistants().find((a) => a.user_id === id);
 
 /** reader returns the first assistant that can be granted a scope. */
-export const reader = (scope?: GrantScope, among = assistants()) => among.find((a) => !scope || a.scopes?.includes(scope));
+export const reader = (scope?: GrantScope, among = assistants()) =>
+  among.find((a) => !scope || a.scopes?.includes(scope));

@@ -10,16 +10,26 @@ const loaded = signal<typeof import('./answers.tsx') | undefined>(undefined);
 
 /** answers returns what draws answers, once it is loaded. Lazy would not do: it leaves a message empty for a moment. */
 export function answers() {
-  if (!loaded.value) import('./answers.tsx').then((m) => { loaded.value = m; }, () => {}); // Until then an answer is plain text.
+  if (!loaded.value)
+    import('./answers.tsx').then(
+      (m) => {
+        loaded.value = m;
+      },
+      () => {},
+    ); // Until then an answer is plain text.
   return loaded.value;
 }
 
 /** addressed returns the assistant that a text mentions. */
-export const addressed = (entities?: readonly TextEntity[]) => entities?.find((e) => e.type === 'mention' && isAssistant(e.value))?.value;
+export const addressed = (entities?: readonly TextEntity[]) =>
+  entities?.find((e) => e.type === 'mention' && isAssistant(e.value))?.value;
 
 /** Answers are those that are still growing. Nothing is loaded or asked in a chat in which no assistant takes part. */
 export function Answers({ dialog: d, rows }: { dialog: Dialog; rows: readonly Message[] }) {
-  const takesPart = isAssistant(d.peer) || addressed(draftIn(d.conversation_id!).entities) || rows.some((m) => isAssistant(m.by) || addressed(m.body.content?.text?.entities));
+  const takesPart =
+    isAssistant(d.peer) ||
+    addressed(draftIn(d.conversation_id!).entities) ||
+    rows.some((m) => isAssistant(m.by) || addressed(m.body.content?.text?.entities));
   const Open = takesPart && answers()?.Open;
   return Open ? <Open dialog={d} rows={rows} /> : null;
 }

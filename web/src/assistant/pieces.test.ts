@@ -2,7 +2,13 @@ import { expect, test } from 'vitest';
 import { hasGap, withPiece, type Growing } from './pieces.ts';
 
 const after = (...pieces: [attempt: number, offset: number, text: string][]) =>
-  pieces.reduce<Growing>((a, [attempt, offset, text]) => withPiece(a, { attempt, offset, text }), { question: 1, assistant: 'a', attempt: 0, text: '', length: 0 });
+  pieces.reduce<Growing>((a, [attempt, offset, text]) => withPiece(a, { attempt, offset, text }), {
+    question: 1,
+    assistant: 'a',
+    attempt: 0,
+    text: '',
+    length: 0,
+  });
 
 test('pieces that repeat or overlap add only what is new', () => {
   expect(after([1, 0, 'ab😀'], [1, 0, 'ab'], [1, 2, '😀cd'], [1, 6, 'e']).text).toBe('ab😀cde');

@@ -12,35 +12,70 @@ import { say } from './words.ts';
 /** Sources are undefined while they are being asked for. A number that has none stays text. */
 type Sources = readonly AnswerSource[] | undefined;
 
-export const Prose = ({ blocks, sources }: { blocks: readonly Block[]; sources: Sources }) => <>{blocks.map((b, i) => <One key={i} block={b} sources={sources} />)}</>;
+export const Prose = ({ blocks, sources }: { blocks: readonly Block[]; sources: Sources }) => (
+  <>
+    {blocks.map((b, i) => (
+      <One key={i} block={b} sources={sources} />
+    ))}
+  </>
+);
 
 /** One is drawn again only if it has changed: of a growing answer, that is the last block. */
 function One({ block: b, sources }: { block: Block; sources: Sources }) {
   return useMemo(() => {
-    if (b.type === 'code') return <pre dir="ltr"><code>{b.text}</code></pre>;
+    if (b.type === 'code')
+      return (
+        <pre dir="ltr">
+          <code>{b.text}</code>
+        </pre>
+      );
     if (b.type === 'table') return <Table rows={b.rows} sources={sources} />;
-    if (b.type !== 'list') return <p>{b.type === 'heading' ? <b>{spans(b.text, sources)}</b> : spans(b.text, sources)}</p>;
+    if (b.type !== 'list')
+      return <p>{b.type === 'heading' ? <b>{spans(b.text, sources)}</b> : spans(b.text, sources)}</p>;
     const items = b.items.map((item) => <li>{spans(item, sources)}</li>);
-    return b.start === undefined ? <ul dir="auto">{items}</ul> : <ol dir="auto" start={b.start}>{items}</ol>;
+    return b.start === undefined ? (
+      <ul dir="auto">{items}</ul>
+    ) : (
+      <ol dir="auto" start={b.start}>
+        {items}
+      </ol>
+    );
   }, [b.type, b.type === 'list' && b.start, textsOf(b).join('\0'), sources]);
 }
 
 /** A Table scrolls if it is too wide, also by keyboard. */
 const Table = ({ rows: [head, ...rows], sources }: { rows: string[][]; sources: Sources }) => (
   <table dir="auto" tabIndex={0}>
-    <thead><tr>{head!.map((cell) => (cell ? <th scope="col">{spans(cell, sources)}</th> : <td />))}</tr></thead>
-    <tbody>{rows.map((cells) => <tr>{cells.map((cell) => <td>{spans(cell, sources)}</td>)}</tr>)}</tbody>
+    <thead>
+      <tr>{head!.map((cell) => (cell ? <th scope="col">{spans(cell, sources)}</th> : <td />))}</tr>
+    </thead>
+    <tbody>
+      {rows.map((cells) => (
+        <tr>
+          {cells.map((cell) => (
+            <td>{spans(cell, sources)}</td>
+          ))}
+        </tr>
+      ))}
+    </tbody>
   </table>
 );
 
 function spans(text: string, sources: Sources): ComponentChildren {
   return spansOf(text).map((s, i, all) => {
     switch (s.type) {
-      case 'code': return <code>{s.text}</code>;
-      case 'bold': return <b>{spans(s.text, sources)}</b>;
-      case 'italic': return <em>{spans(s.text, sources)}</em>;
-      case 'sources': return s.numbers.every((n) => !sources || sources[n - 1]) ? s.numbers.map((n) => mark(n, sources?.[n - 1])) : s.text;
-      default: return linked(all[i + 1]?.type === 'sources' ? s.text.replace(/ $/, '\u00a0') : s.text); // A mark stays with its word.
+      case 'code':
+        return <code>{s.text}</code>;
+      case 'bold':
+        return <b>{spans(s.text, sources)}</b>;
+      case 'italic':
+        return <em>{spans(s.text, sources)}</em>;
+      case 'sources':
+        return s.numbers.every((n) => !sources || sources[n - 1])
+          ? s.numbers.map((n) => mark(n, sources?.[n - 1]))
+          : s.text;
+      default:
+        return linked(all[i + 1]?.type === 'sources' ? s.text.replace(/ $/, '\u00a0') : s.text); // A mark stays with its word.
     }
   });
 }
@@ -48,8 +83,15 @@ function spans(text: string, sources: Sources): ComponentChildren {
 const linked = (text: string) => drawn(text, 0, text.length, partsOf({ text }));
 
 /** toSource is the address of a source. */
-export const toSource = ({ conversation_id, seq, under, post }: AnswerSource) => (under ? toComment(toTribe(under, post!), seq) : toChat(conversation_id!, seq));
+export const toSource = ({ conversation_id, seq, under, post }: AnswerSource) =>
+  under ? toComment(toTribe(under, post!), seq) : toChat(conversation_id!, seq);
 
 /** mark has no link while the source is empty: other members learn it only once the answer cites it. */
 const mark = (n: number, source?: AnswerSource) =>
-  (source?.seq ? <a class="ref" tabIndex={-1} href={toSource(source)} aria-label={say.source(n)}>{n}</a> : <span class="ref">{n}</span>);
+  source?.seq ? (
+    <a class="ref" tabIndex={-1} href={toSource(source)} aria-label={say.source(n)}>
+      {n}
+    </a>
+  ) : (
+    <span class="ref">{n}</span>
+  );

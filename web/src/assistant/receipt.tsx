@@ -34,7 +34,11 @@ function useRead<T>(key: string, ask: () => Promise<T | null>, stale: (event: He
 
 /** useReceipt returns that of an answer; seq is that of the question while it grows. */
 export const useReceipt = (conversation_id: number, question: number, seq: number) =>
-  useRead(`receipt ${conversation_id} ${question}`, () => call('Assistants.Receipt', { conversation_id, seq }), () => false);
+  useRead(
+    `receipt ${conversation_id} ${question}`,
+    () => call('Assistants.Receipt', { conversation_id, seq }),
+    () => false,
+  );
 
 /** So many sources are quoted at a time. Each is a call. */
 const quoted = 12;
@@ -43,20 +47,37 @@ const stayed = (r: AnswerReceipt) => r.local && !r.reviewers;
 
 /** whither says who has got the texts. A reviewer may have got a question that no model has. */
 const whither = ({ fields, local, provider = '', reviewers }: AnswerReceipt) =>
-  [fields && (local ? say.stayed : say.wentTo(provider)), reviewers && say.checkedBy(reviewers.join(', '))].filter(Boolean).join(' ');
+  [fields && (local ? say.stayed : say.wentTo(provider)), reviewers && say.checkedBy(reviewers.join(', '))]
+    .filter(Boolean)
+    .join(' ');
 
 /** Receipt stands under an answer: the sources that it cites, and one line about the rest. */
 export function Receipt({ receipt, cited }: { receipt: AnswerReceipt; cited: readonly number[] }) {
   const { sources = [], fields, reviewers, left_out } = receipt;
-  const shown = cited.filter((n) => sources[n - 1]?.seq).slice(0, quoted).sort((a, b) => a - b);
+  const shown = cited
+    .filter((n) => sources[n - 1]?.seq)
+    .slice(0, quoted)
+    .sort((a, b) => a - b);
   return (
     <>
-      {shown.length > 0 && <ol class="sources" aria-label={say.sources}>{shown.map((n) => <Source key={n} n={n} source={sources[n - 1]!} tabIndex={-1} />)}</ol>}
+      {shown.length > 0 && (
+        <ol class="sources" aria-label={say.sources}>
+          {shown.map((n) => (
+            <Source key={n} n={n} source={sources[n - 1]!} tabIndex={-1} />
+          ))}
+        </ol>
+      )}
       {(fields || reviewers) && (
-        <p class={stayed(receipt) ? 'receipt small stayed' : 'receipt small'}><Icon name={stayed(receipt) ? 'shield' : 'share'} small />
+        <p class={stayed(receipt) ? 'receipt small stayed' : 'receipt small'}>
+          <Icon name={stayed(receipt) ? 'shield' : 'share'} small />
           <span>
-            {sources.length ? say.wereRead(sources.length) : say.noneRead} {left_out ? `${say.leftOut(left_out)} ` : ''}{whither(receipt)}{' '}
-            {fields && <button tabIndex={-1} aria-haspopup="dialog" onClick={() => openSheet(() => <Whole receipt={receipt} />)}>{say.receipt}</button>}
+            {sources.length ? say.wereRead(sources.length) : say.noneRead} {left_out ? `${say.leftOut(left_out)} ` : ''}
+            {whither(receipt)}{' '}
+            {fields && (
+              <button tabIndex={-1} aria-haspopup="dialog" onClick={() => openSheet(() => <Whole receipt={receipt} />)}>
+                {say.receipt}
+              </button>
+            )}
           </span>
         </p>
       )}
@@ -66,45 +87,110 @@ export function Receipt({ receipt, cited }: { receipt: AnswerReceipt; cited: rea
 
 function Source({ n, source, tabIndex }: { n: number; source: AnswerSource; tabIndex?: number }) {
   const { conversation_id = 0, seq = 0 } = source;
-  const inside = async () => find(fromPage(await call('Messages.History', { conversation_id, around: seq, limit: 1 })), seq) ?? null;
+  const inside = async () =>
+    find(fromPage(await call('Messages.History', { conversation_id, around: seq, limit: 1 })), seq) ?? null;
   /** A post that was recommended is of a tribe that the person is not in. */
   const outside = async () => {
     const { by, at = 0, content } = (await call('Posts.Get', { conversation_id, seq })).post ?? {};
     return { by, at, body: { content, system: false }, outside: true };
   };
   const read = async () => (dialog(conversation_id) ? inside() : inside().catch(outside));
-  const message = useRead(`source ${conversation_id} ${seq}`, read, (event) => removes(event, source) || alters(event, source));
+  const message = useRead(
+    `source ${conversation_id} ${seq}`,
+    read,
+    (event) => removes(event, source) || alters(event, source),
+  );
   const d = dialog(conversation_id) ?? {};
-  if (!message?.body.content) return <li><span><span class="ref">{n}</span><span class="faint cut">{message !== undefined && say.sourceGone}</span></span></li>;
+  if (!message?.body.content)
+    return (
+      <li>
+        <span>
+          <span class="ref">{n}</span>
+          <span class="faint cut">{message !== undefined && say.sourceGone}</span>
+        </span>
+      </li>
+    );
   return (
-    <li><a href={'outside' in message ? toTribe(conversation_id, seq) : toSource(source)} tabIndex={tabIndex} onClick={closeSheet}>
-      <span class="ref">{n}</span>{message.by ? <PersonFace id={message.by} size={22} /> : <ChatFace dialog={d} size={22} />}
-      <span class="cut"><b dir="auto">{authorOf(d, message)}</b> <span dir="auto">{gist(message.body)}</span></span>
-      <time class="tiny faint">{dated(message.at)}</time>
-    </a></li>
+    <li>
+      <a
+        href={'outside' in message ? toTribe(conversation_id, seq) : toSource(source)}
+        tabIndex={tabIndex}
+        onClick={closeSheet}
+      >
+        <span class="ref">{n}</span>
+        {message.by ? <PersonFace id={message.by} size={22} /> : <ChatFace dialog={d} size={22} />}
+        <span class="cut">
+          <b dir="auto">{authorOf(d, message)}</b> <span dir="auto">{gist(message.body)}</span>
+        </span>
+        <time class="tiny faint">{dated(message.at)}</time>
+      </a>
+    </li>
   );
 }
 
-export const fieldName = (field: AnswerReceiptField) => (field === 'FIELD_UNSPECIFIED' ? field : say.fields[field] ?? field);
+export const fieldName = (field: AnswerReceiptField) =>
+  field === 'FIELD_UNSPECIFIED' ? field : (say.fields[field] ?? field);
 
 function Whole({ receipt }: { receipt: AnswerReceipt }) {
   const { sources = [], fields = [], model = '', earlier = 0, left_out = 0, partial } = receipt;
   const shown = useSignal(quoted);
   const named = sources.flatMap((s, i) => (s.seq ? i + 1 : [])); // For other members, most sources are empty.
-  const chats = [...new Set(sources.map((s) => dialog(s.under ?? s.conversation_id ?? 0)))].flatMap((d) => (d ? titleOf(d) : []));
-  const hints: Partial<Record<AnswerReceiptField, string>> = { TALK: earlier ? say.messages(earlier) : '', MESSAGES: [say.messages(sources.length), ...chats].join(' · ') };
+  const chats = [...new Set(sources.map((s) => dialog(s.under ?? s.conversation_id ?? 0)))].flatMap((d) =>
+    d ? titleOf(d) : [],
+  );
+  const hints: Partial<Record<AnswerReceiptField, string>> = {
+    TALK: earlier ? say.messages(earlier) : '',
+    MESSAGES: [say.messages(sources.length), ...chats].join(' · '),
+  };
   return (
     <Sheet title={say.receipt}>
       <div class="scroll bill" tabIndex={0}>
-        <p class={stayed(receipt) ? 'whither stayed' : 'whither'}><Icon name={stayed(receipt) ? 'shield' : 'share'} /><Name name={whither(receipt)} hint={`${say.model}: ${model}`} /></p>
+        <p class={stayed(receipt) ? 'whither stayed' : 'whither'}>
+          <Icon name={stayed(receipt) ? 'shield' : 'share'} />
+          <Name name={whither(receipt)} hint={`${say.model}: ${model}`} />
+        </p>
         <h3>{say.wasShown}</h3>
-        <ul class="points">{fields.map((f) => <li key={f}><Icon name="check" small /><Name name={fieldName(f)} hint={hints[f]} /></li>)}</ul>
-        {(left_out > 0 || partial) && <ul class="points">
-          {left_out > 0 && <li><Icon name="minus" small /><Name name={say.leftOut(left_out)} hint={say.leftOutWhy} /></li>}
-          {partial && <li><Icon name="minus" small /><Name name={say.partial} hint={say.partialWhy} /></li>}
-        </ul>}
-        {named.length > 0 && <ol class="sources" aria-label={say.sources}>{named.slice(0, shown.value).map((n) => <Source key={n} n={n} source={sources[n - 1]!} />)}</ol>}
-        {named.length > shown.value && <button class="button" onClick={() => { shown.value += quoted; }}>{t.more}</button>}
+        <ul class="points">
+          {fields.map((f) => (
+            <li key={f}>
+              <Icon name="check" small />
+              <Name name={fieldName(f)} hint={hints[f]} />
+            </li>
+          ))}
+        </ul>
+        {(left_out > 0 || partial) && (
+          <ul class="points">
+            {left_out > 0 && (
+              <li>
+                <Icon name="minus" small />
+                <Name name={say.leftOut(left_out)} hint={say.leftOutWhy} />
+              </li>
+            )}
+            {partial && (
+              <li>
+                <Icon name="minus" small />
+                <Name name={say.partial} hint={say.partialWhy} />
+              </li>
+            )}
+          </ul>
+        )}
+        {named.length > 0 && (
+          <ol class="sources" aria-label={say.sources}>
+            {named.slice(0, shown.value).map((n) => (
+              <Source key={n} n={n} source={sources[n - 1]!} />
+            ))}
+          </ol>
+        )}
+        {named.length > shown.value && (
+          <button
+            class="button"
+            onClick={() => {
+              shown.value += quoted;
+            }}
+          >
+            {t.more}
+          </button>
+        )}
       </div>
     </Sheet>
   );

@@ -22,21 +22,53 @@ export function Ask() {
     <>
       {listed && (
         <section class="side" aria-label={t.ask}>
-          <header class="bar"><h1 class="grow">{t.ask}</h1></header>
+          <header class="bar">
+            <h1 class="grow">{t.ask}</h1>
+          </header>
           <ul class="dialogs scroll" {...oneStop}>
-            <li><a href={toAsk(overview)} aria-current={talks ? undefined : 'page'} data-item tabIndex={-1}>
-              <span class="face group overview"><Icon name="clock" /></span>
-              <span class="two"><span><b class="name cut">{say.overview}</b></span><span><span class="say cut">{say.overviewSays}</span></span></span>
-            </a></li>
+            <li>
+              <a href={toAsk(overview)} aria-current={talks ? undefined : 'page'} data-item tabIndex={-1}>
+                <span class="face group overview">
+                  <Icon name="clock" />
+                </span>
+                <span class="two">
+                  <span>
+                    <b class="name cut">{say.overview}</b>
+                  </span>
+                  <span>
+                    <span class="say cut">{say.overviewSays}</span>
+                  </span>
+                </span>
+              </a>
+            </li>
             <li class="among">{say.assistants}</li>
-            {assistants().map((a) => <Row key={a.user_id} id={a.user_id!} name={a.name ?? ''} says={a.about || a.model} here={who === a.user_id} />)}
+            {assistants().map((a) => (
+              <Row
+                key={a.user_id}
+                id={a.user_id!}
+                name={a.name ?? ''}
+                says={a.about || a.model}
+                here={who === a.user_id}
+              />
+            ))}
           </ul>
         </section>
       )}
-      {talks ? <Lazy key={who} load={() => import('./talk.tsx')} what="Talk" props={{ id: who, up: toAsk() }} /> : (
+      {talks ? (
+        <Lazy key={who} load={() => import('./talk.tsx')} what="Talk" props={{ id: who, up: toAsk() }} />
+      ) : (
         <section class="talk" aria-label={say.overview}>
-          <header class="bar">{(listed || who) && <a class="icon up" href={toAsk()} aria-label={t.back}><Icon name="back" /></a>}<h1 class="who">{listed ? say.overview : t.ask}</h1></header>
-          <div class="scroll"><Overview /></div>
+          <header class="bar">
+            {(listed || who) && (
+              <a class="icon up" href={toAsk()} aria-label={t.back}>
+                <Icon name="back" />
+              </a>
+            )}
+            <h1 class="who">{listed ? say.overview : t.ask}</h1>
+          </header>
+          <div class="scroll">
+            <Overview />
+          </div>
         </section>
       )}
     </>
@@ -46,12 +78,28 @@ export function Ask() {
 function Row({ id, name, says, here }: { id: string; name: string; says?: string; here: boolean }) {
   const unread = directWith(id)?.state?.unread ?? 0;
   return (
-    <li><a href={toAsk(id)} aria-current={here ? 'page' : undefined} data-item tabIndex={-1}>
-      <PersonFace id={id} />
-      <span class="two">
-        <span><b class="name cut" dir="auto">{name}</b></span>
-        <span><span class="say cut" dir="auto">{says}</span>{unread > 0 && <span class="badge">{number(unread)}<span class="sr"> {t.unreadWord}</span></span>}</span>
-      </span>
-    </a></li>
+    <li>
+      <a href={toAsk(id)} aria-current={here ? 'page' : undefined} data-item tabIndex={-1}>
+        <PersonFace id={id} />
+        <span class="two">
+          <span>
+            <b class="name cut" dir="auto">
+              {name}
+            </b>
+          </span>
+          <span>
+            <span class="say cut" dir="auto">
+              {says}
+            </span>
+            {unread > 0 && (
+              <span class="badge">
+                {number(unread)}
+                <span class="sr"> {t.unreadWord}</span>
+              </span>
+            )}
+          </span>
+        </span>
+      </a>
+    </li>
   );
 }

@@ -23,23 +23,60 @@ const sought = signal('');
 export default function Overview() {
   const typed = useSignal(sought.peek());
   const field = useRef<HTMLInputElement>(null);
-  const seek = (words: string) => { typed.value = words; sought.value = words.trim(); field.current?.scrollIntoView({ block: 'center' }); };
-  if (!open.value) return <div class="catchup"><div class="nothing"><Icon name="clock" /><p class="soft">{say.offline}</p></div></div>;
+  const seek = (words: string) => {
+    typed.value = words;
+    sought.value = words.trim();
+    field.current?.scrollIntoView({ block: 'center' });
+  };
+  if (!open.value)
+    return (
+      <div class="catchup">
+        <div class="nothing">
+          <Icon name="clock" />
+          <p class="soft">{say.offline}</p>
+        </div>
+      </div>
+    );
   return (
     <div class="catchup">
       <section aria-label={say.whoSaid}>
         <h2 class="sr">{say.whoSaid}</h2>
-        <form onSubmit={(e) => { e.preventDefault(); seek(typed.value); }}>
-          <label class="field"><Icon name="search" />
-            <input ref={field} type="search" enterkeyhint="search" maxLength={256} dir="auto" aria-label={say.whoSaid} placeholder={say.whoSaid} value={typed.value}
-              onInput={(e) => { if (!(typed.value = e.currentTarget.value)) sought.value = ''; }} />
+        <form
+          onSubmit={(e) => {
+            e.preventDefault();
+            seek(typed.value);
+          }}
+        >
+          <label class="field">
+            <Icon name="search" />
+            <input
+              ref={field}
+              type="search"
+              enterkeyhint="search"
+              maxLength={256}
+              dir="auto"
+              aria-label={say.whoSaid}
+              placeholder={say.whoSaid}
+              value={typed.value}
+              onInput={(e) => {
+                if (!(typed.value = e.currentTarget.value)) sought.value = '';
+              }}
+            />
           </label>
-          <button class="button" disabled={!typed.value.trim()}>{say.find}</button>
+          <button class="button" disabled={!typed.value.trim()}>
+            {say.find}
+          </button>
         </form>
         {sought.value && <Said key={sought.value} words={sought.value} />}
       </section>
-      <section aria-label={t.whatMissed}><h2>{t.whatMissed}</h2><Everywhere seek={seek} /></section>
-      <section aria-label={say.reminders}><h2>{say.reminders}</h2><Reminders /></section>
+      <section aria-label={t.whatMissed}>
+        <h2>{t.whatMissed}</h2>
+        <Everywhere seek={seek} />
+      </section>
+      <section aria-label={say.reminders}>
+        <h2>{say.reminders}</h2>
+        <Reminders />
+      </section>
     </div>
   );
 }
@@ -48,18 +85,40 @@ export default function Overview() {
 const calm = 10_000;
 
 function Everywhere({ seek }: { seek: (word: string) => void }) {
-  const [answer, again] = useAsked(() => call('Catchup.Overview', {}), (event): boolean => touches(event, answer.peek()?.dialogs?.flatMap(quotesOf) ?? []));
+  const [answer, again] = useAsked(
+    () => call('Catchup.Overview', {}),
+    (event): boolean => touches(event, answer.peek()?.dialogs?.flatMap(quotesOf) ?? []),
+  );
   const unread = [...dialogs.value.values()].map((d) => d.state?.unread ?? 0).join();
   const known = useRef({ unread, asked: unread }).current;
   known.unread = unread;
   useEffect(() => {
-    const timer = setInterval(() => { if (known.asked !== known.unread) { known.asked = known.unread; void again(); } }, calm);
+    const timer = setInterval(() => {
+      if (known.asked !== known.unread) {
+        known.asked = known.unread;
+        void again();
+      }
+    }, calm);
     return () => clearInterval(timer);
   }, []);
   if (!answer.value) return answer.value === null ? <p class="small soft">{say.failed}</p> : null;
   const { dialogs: all = [], others } = answer.value;
-  if (!all.length) return <div class="card nothing"><Icon name="check" /><h3>{say.caughtUp}</h3><p class="small soft">{say.caughtUpSays}</p></div>;
-  return <>{all.map((missed) => <Digest key={missed.conversation_id} missed={missed} seek={seek} />)}{others ? <p class="small soft">{say.otherChats(others)}</p> : null}</>;
+  if (!all.length)
+    return (
+      <div class="card nothing">
+        <Icon name="check" />
+        <h3>{say.caughtUp}</h3>
+        <p class="small soft">{say.caughtUpSays}</p>
+      </div>
+    );
+  return (
+    <>
+      {all.map((missed) => (
+        <Digest key={missed.conversation_id} missed={missed} seek={seek} />
+      ))}
+      {others ? <p class="small soft">{say.otherChats(others)}</p> : null}
+    </>
+  );
 }
 
 function Digest({ missed, seek }: { missed: MissedResponse; seek: (word: string) => void }) {
@@ -71,9 +130,18 @@ function Digest({ missed, seek }: { missed: MissedResponse; seek: (word: string)
       <header>
         <a class="grow" href={toMessage({ conversation_id })}>
           <ChatFace dialog={d} size={38} />
-          <span class="grow"><h3 class="cut"><bdi>{titleOf(d)}</bdi></h3><span class="small soft">{howMany(missed)}</span></span>
+          <span class="grow">
+            <h3 class="cut">
+              <bdi>{titleOf(d)}</bdi>
+            </h3>
+            <span class="small soft">{howMany(missed)}</span>
+          </span>
         </a>
-        {messages > highlights.length && <button class="button little" aria-haspopup="dialog" onClick={() => void openMissed(conversation_id)}>{say.details}</button>}
+        {messages > highlights.length && (
+          <button class="button little" aria-haspopup="dialog" onClick={() => void openMissed(conversation_id)}>
+            {say.details}
+          </button>
+        )}
       </header>
       {messages > highlights.length && <Topics of={missed} seek={seek} />}
       <Highlights of={missed} />

@@ -5,15 +5,29 @@ import { reader } from '../assistant/offered.ts';
 import { Icon } from '../look/icons.tsx';
 import { say } from './words.ts';
 
-interface Props { about: About; question: string; label: (assistant: string) => string }
+interface Props {
+  about: About;
+  question: string;
+  label: (assistant: string) => string;
+}
 
 export function Better({ about, question, label }: Props) {
   const assistant = reader(about.scope);
   if (!assistant) return null;
-  return <button class="button little better" onClick={() => void askAbout(about, question)}><Icon name="ask" small /><span class="cut">{label(assistant.name ?? '')}</span></button>;
+  return (
+    <button class="button little better" onClick={() => void askAbout(about, question)}>
+      <Icon name="ask" small />
+      <span class="cut">{label(assistant.name ?? '')}</span>
+    </button>
+  );
 }
 
 /** chosen is the grant for some messages. */
-export const chosen = (all: readonly { conversation_id?: number; seq?: number }[]): About => ({ scope: 'MESSAGES', messages: all.map(({ conversation_id, seq }) => ({ conversation_id, seq })) });
+export const chosen = (all: readonly { conversation_id?: number; seq?: number }[]): About => ({
+  scope: 'MESSAGES',
+  messages: all.map(({ conversation_id, seq }) => ({ conversation_id, seq })),
+});
 
-export const Advise = () => <Better about={{ scope: 'RECOMMENDATIONS' }} question={say.adviseQuestion} label={say.advise} />;
+export const Advise = () => (
+  <Better about={{ scope: 'RECOMMENDATIONS' }} question={say.adviseQuestion} label={say.advise} />
+);

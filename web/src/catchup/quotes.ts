@@ -12,12 +12,20 @@ import { shifts } from '../tribes/asked.ts';
 type Where = Pick<Quote, 'conversation_id' | 'seq' | 'by' | 'under' | 'post'>;
 
 export const toMessage = ({ conversation_id = 0, seq = 0, under, post }: Where): string =>
-  (under ? toComment(dialog(under) ? toMessage({ conversation_id: under, seq: post }) : toTribe(under, post!), seq)
-    : dialog(conversation_id)?.info?.type === 'TRIBE' ? toTribe(conversation_id, ...(seq ? [seq] : [])) : toChat(conversation_id, seq));
+  under
+    ? toComment(dialog(under) ? toMessage({ conversation_id: under, seq: post }) : toTribe(under, post!), seq)
+    : dialog(conversation_id)?.info?.type === 'TRIBE'
+      ? toTribe(conversation_id, ...(seq ? [seq] : []))
+      : toChat(conversation_id, seq);
 
 /** touches says whether an event may have changed one of some messages, or who may read it. */
-export const touches = (event: Heard, all: readonly Where[]) => all.some(({ conversation_id, seq, under }) =>
-  removes(event, { conversation_id, seq }) || alters(event, { conversation_id, seq }) || shifts(event, under ?? conversation_id));
+export const touches = (event: Heard, all: readonly Where[]) =>
+  all.some(
+    ({ conversation_id, seq, under }) =>
+      removes(event, { conversation_id, seq }) ||
+      alters(event, { conversation_id, seq }) ||
+      shifts(event, under ?? conversation_id),
+  );
 
 export function writerOf({ conversation_id = 0, by = '' }: Where): string {
   const d = dialog(conversation_id);
@@ -27,7 +35,17 @@ export function writerOf({ conversation_id = 0, by = '' }: Where): string {
 /** wordsOf is what a quote says, or else what it is. */
 export function wordsOf({ text, type = '', forwarded, generated }: Quote): string {
   const kinds: Record<string, string> = {
-    image: t.photo, video: t.video, album: t.album, file: t.file, voice: t.voice, sticker: t.sticker, location: t.location, live: t.liveLocation, contact: t.contact,
+    image: t.photo,
+    video: t.video,
+    album: t.album,
+    file: t.file,
+    voice: t.voice,
+    sticker: t.sticker,
+    location: t.location,
+    live: t.liveLocation,
+    contact: t.contact,
   };
-  return [forwarded && '↪', generated && `${t.generated}:`, [kinds[type], text].filter(Boolean).join(' · ') || t.post].filter(Boolean).join(' ');
+  return [forwarded && '↪', generated && `${t.generated}:`, [kinds[type], text].filter(Boolean).join(' · ') || t.post]
+    .filter(Boolean)
+    .join(' ');
 }

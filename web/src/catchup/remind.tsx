@@ -13,7 +13,11 @@ import { say } from './words.ts';
 
 const hour = 3_600_000;
 
-interface Choice { icon: IconName; name: string; at: number }
+interface Choice {
+  icon: IconName;
+  name: string;
+  at: number;
+}
 
 export async function askRemind(conversation_id: number, seq: number, text: string, written: number) {
   const now = serverNow();
@@ -28,18 +32,42 @@ export async function askRemind(conversation_id: number, seq: number, text: stri
     ...moments(now).map(({ when, at }): Choice => ({ icon: 'clock', name: say.moments[when], at })),
     { icon: 'clock', name: say.nextWeek, at: monday.setHours(9, 0, 0, 0) },
   ];
-  const set = (at: number) => { closeSheet(); void post('Reminders.Set', { conversation_id, seq, at }); };
+  const set = (at: number) => {
+    closeSheet();
+    void post('Reminders.Set', { conversation_id, seq, at });
+  };
   openSheet(() => {
     const own = useSignal(Math.ceil((now + 2 * hour) / hour) * hour);
     return (
       <Sheet title={t.remindMe}>
         <ul class="rows whens scroll">
-          {choices.filter(({ at }, i) => choices.findIndex((other) => other.at === at) === i).map(({ icon, name, at }) => (
-            <li key={at}><button class="wide" onClick={() => set(at)}><Icon name={icon} /><span class="grow" dir="auto">{name}</span><span class="small soft num">{ahead(at)}</span></button></li>
-          ))}
+          {choices
+            .filter(({ at }, i) => choices.findIndex((other) => other.at === at) === i)
+            .map(({ icon, name, at }) => (
+              <li key={at}>
+                <button class="wide" onClick={() => set(at)}>
+                  <Icon name={icon} />
+                  <span class="grow" dir="auto">
+                    {name}
+                  </span>
+                  <span class="small soft num">{ahead(at)}</span>
+                </button>
+              </li>
+            ))}
         </ul>
-        <form class="whenever" onSubmit={(e) => { e.preventDefault(); set(own.value); }}>
-          <Time at={own.value} set={(next) => { own.value = next; }} />
+        <form
+          class="whenever"
+          onSubmit={(e) => {
+            e.preventDefault();
+            set(own.value);
+          }}
+        >
+          <Time
+            at={own.value}
+            set={(next) => {
+              own.value = next;
+            }}
+          />
           <button class="button main">{say.remind}</button>
         </form>
       </Sheet>

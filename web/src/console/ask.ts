@@ -5,7 +5,11 @@ import { useEffect, useState } from 'preact/hooks';
 
 /** shelf has the page's half of the session; the other one is a cookie. Without storage it lasts as long as the page. */
 const shelf: Record<string, string | undefined> = (() => {
-  try { return localStorage; } catch { return {}; }
+  try {
+    return localStorage;
+  } catch {
+    return {};
+  }
 })();
 
 /** outside is why the operator is not signed in; undefined: they are. */
@@ -15,8 +19,14 @@ export const outside = signal<string | undefined>(undefined);
 export const tenant = signal('');
 
 async function send<T>(method: string, path: string, body?: object, secret = shelf.session): Promise<T> {
-  const silent = () => { throw new Error('The server does not answer.'); };
-  const answer = await fetch(path, { method, headers: { 'Content-Type': 'application/json', 'Kith-Console': secret ?? 'none' }, body: JSON.stringify(body) }).catch(silent);
+  const silent = () => {
+    throw new Error('The server does not answer.');
+  };
+  const answer = await fetch(path, {
+    method,
+    headers: { 'Content-Type': 'application/json', 'Kith-Console': secret ?? 'none' },
+    body: JSON.stringify(body),
+  }).catch(silent);
   const reply = await answer.json().catch(silent);
   if (answer.ok) return reply;
   const why = `${reply.detail.charAt(0).toUpperCase()}${reply.detail.slice(1)}.`;
@@ -39,7 +49,9 @@ export async function enter() {
   try {
     if (key && key !== shelf.link) Object.assign(shelf, { link: key }, await send('POST', '/console/session', {}, key));
     outside.value = shelf.session ? undefined : '';
-  } catch (no) { outside.value = (no as Error).message; }
+  } catch (no) {
+    outside.value = (no as Error).message;
+  }
 }
 
 export async function leave() {
@@ -49,29 +61,51 @@ export async function leave() {
 }
 
 /** An Asked is a question with its latest answer. If it has failed, the answer before stays. */
-export interface Asked<T> { path: string; body?: object; answer?: T; failed?: string; again(): void }
+export interface Asked<T> {
+  path: string;
+  body?: object;
+  answer?: T;
+  failed?: string;
+  again(): void;
+}
 
 /** A question without an answer for so many ms is reported. */
 const patience = 10_000;
 
 /** useAsk asks, and again after each pause while the page is visible. next may change the body by the last answer. */
-export function useAsk<T>(path: string, body?: object, pause: (answer?: T) => number = () => 5000, next?: (answer: T) => object): Asked<T> {
+export function useAsk<T>(
+  path: string,
+  body?: object,
+  pause: (answer?: T) => number = () => 5000,
+  next?: (answer: T) => object,
+): Asked<T> {
   const question = JSON.stringify([path, body]);
   const [got, set] = useState<{ question?: string; answer?: T; failed?: string }>({});
   const [round, setRound] = useState(0);
   useEffect(() => {
     let [wanted, timer, answer] = [true, 0, got.question === question ? got.answer : undefined];
-    const show = (failed?: string) => { if (wanted) set({ question, answer, failed }); };
+    const show = (failed?: string) => {
+      if (wanted) set({ question, answer, failed });
+    };
     const turn = async (first?: boolean) => {
       if (first || !document.hidden) {
         const late = setTimeout(show, patience, 'The server is slow to answer.');
-        await ask<T>(path, answer && next ? { ...body, ...next(answer) } : body).then((a) => { answer = a; show(); }, (no: Error) => show(no.message));
+        await ask<T>(path, answer && next ? { ...body, ...next(answer) } : body).then(
+          (a) => {
+            answer = a;
+            show();
+          },
+          (no: Error) => show(no.message),
+        );
         clearTimeout(late);
       }
       if (wanted && pause(answer)) timer = self.setTimeout(turn, pause(answer));
     };
     void turn(true);
-    return () => { wanted = false; clearTimeout(timer); };
+    return () => {
+      wanted = false;
+      clearTimeout(timer);
+    };
   }, [question, round]);
   return { path, body, ...(got.question === question && got), again: () => setRound((n) => n + 1) };
 }

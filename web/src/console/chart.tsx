@@ -16,7 +16,9 @@ const line = (run: number[][]) => `M${run.map((p) => p.map((n) => n.toFixed(1)).
 export function Chart({ past, until }: { past: Past; until: string }) {
   const [box, full, pointer] = [useRef<SVGSVGElement>(null), useSignal(900), useSignal<number | undefined>(undefined)];
   useLayoutEffect(() => {
-    const sizes = new ResizeObserver(() => { full.value = box.current!.clientWidth; });
+    const sizes = new ResizeObserver(() => {
+      full.value = box.current!.clientWidth;
+    });
     sizes.observe(box.current!);
     return () => sizes.disconnect();
   }, []);
@@ -26,7 +28,10 @@ export function Chart({ past, until }: { past: Past; until: string }) {
   const x = (at: number | string) => ((new Date(at).getTime() - from) / (to - from)) * width;
   const [rate, time] = (['messages_per_second', 'send_ms'] as const).map((figure) => {
     const step = roundStep(highest(past, figure) / 3);
-    return { step, runs: runs(past, figure).map((run) => run.map(([at, value]) => [x(at), height * (1 - value / step / 3)])) };
+    return {
+      step,
+      runs: runs(past, figure).map((run) => run.map(([at, value]) => [x(at), height * (1 - value / step / 3)])),
+    };
   });
   const ticks = width > 6 * labelRoom ? 6 : 2;
   const off = (at: string) => Math.abs(x(at) - pointer.value!);
@@ -34,21 +39,47 @@ export function Chart({ past, until }: { past: Past; until: string }) {
   return (
     <section class="card chart">
       <header>
-        <h2 class="grow">{near ? `${instant(near.at)} · disk ${number(near.figures.disk_ms)} ms · ${number(near.figures.cores_used)} cores` : 'Messages and how long they take'}</h2>
-        <span class="key a">{near && number(near.figures.messages_per_second)} messages a second</span><span class="key b">{near && number(near.figures.send_ms)} ms, p99</span>
+        <h2 class="grow">
+          {near
+            ? `${instant(near.at)} · disk ${number(near.figures.disk_ms)} ms · ${number(near.figures.cores_used)} cores`
+            : 'Messages and how long they take'}
+        </h2>
+        <span class="key a">{near && number(near.figures.messages_per_second)} messages a second</span>
+        <span class="key b">{near && number(near.figures.send_ms)} ms, p99</span>
       </header>
-      <svg ref={box} height={above + height + below} role="img" aria-label={`At most ${number(highest(past, 'messages_per_second'))} messages a second; the slowest took ${number(highest(past, 'send_ms'))} ms`}
-        onPointerMove={(e) => { pointer.value = e.clientX - box.current!.getBoundingClientRect().left - side; }} onPointerLeave={() => { pointer.value = undefined; }}>
+      <svg
+        ref={box}
+        height={above + height + below}
+        role="img"
+        aria-label={`At most ${number(highest(past, 'messages_per_second'))} messages a second; the slowest took ${number(highest(past, 'send_ms'))} ms`}
+        onPointerMove={(e) => {
+          pointer.value = e.clientX - box.current!.getBoundingClientRect().left - side;
+        }}
+        onPointerLeave={() => {
+          pointer.value = undefined;
+        }}
+      >
         <g transform={`translate(${side} ${above})`}>
           {rules.map((n) => (
             <g transform={`translate(0 ${height * (1 - n / 3)})`}>
-              <path class="grid" d={`M0 0h${width}`} /><text x={-8} y={4} text-anchor="end">{number(n * rate!.step)}</text><text x={width + 8} y={4}>{number(n * time!.step)}</text>
+              <path class="grid" d={`M0 0h${width}`} />
+              <text x={-8} y={4} text-anchor="end">
+                {number(n * rate!.step)}
+              </text>
+              <text x={width + 8} y={4}>
+                {number(n * time!.step)}
+              </text>
             </g>
           ))}
-          {Array.from({ length: ticks + 1 }, (_, n) => <text x={(n * width) / ticks} y={height + 20} text-anchor="middle">{(past.step_seconds > 3600 ? date : minute)(from + (n * (to - from)) / ticks)}</text>)}
+          {Array.from({ length: ticks + 1 }, (_, n) => (
+            <text x={(n * width) / ticks} y={height + 20} text-anchor="middle">
+              {(past.step_seconds > 3600 ? date : minute)(from + (n * (to - from)) / ticks)}
+            </text>
+          ))}
           <Marks marks={past.marks} x={x} />
           <path class="area" d={rate!.runs.map((run) => `${line(run)}V${height}H${run[0]![0]}Z`).join('')} />
-          <path class="a" d={rate!.runs.map(line).join('')} /><path class="b" d={time!.runs.map(line).join('')} />
+          <path class="a" d={rate!.runs.map(line).join('')} />
+          <path class="b" d={time!.runs.map(line).join('')} />
           {near && <path class="cursor" d={`M${x(near.at)} 0v${height}`} />}
         </g>
       </svg>
@@ -69,14 +100,25 @@ function Marks({ marks, x }: { marks: Past['marks']; x: (at: string) => number }
     <g class="note">
       <title>{group.map((m) => `${instant(m.at)}: ${whole(m)} (${m.name})`).join('\n')}</title>
       <path d={group.map((m) => `M${x(m.at)} -6V${m.what === 'start' || group.length < 4 ? height : 4}`).join('')} />
-      <text x={x(group[0]!.at)} y={-11} text-anchor="middle">{group.length === 1 ? whole(group[0]!) : [...new Set(group.map(name))].join(', ')}</text>
+      <text x={x(group[0]!.at)} y={-11} text-anchor="middle">
+        {group.length === 1 ? whole(group[0]!) : [...new Set(group.map(name))].join(', ')}
+      </text>
     </g>
   ));
 }
 
 /** Spark shows the last points of a figure, from 0 up. */
 export function Spark({ past, figure }: { past: Past; figure: Figure }) {
-  const values = runs(past, figure).flat().slice(-40).map(([, value]) => value);
+  const values = runs(past, figure)
+    .flat()
+    .slice(-40)
+    .map(([, value]) => value);
   const top = Math.max(...values) || 1;
-  return values.length > 1 && <svg class="spark" viewBox="0 0 96 28" preserveAspectRatio="none" aria-hidden="true"><path d={line(values.map((v, i) => [(96 * i) / (values.length - 1), 26 - (24 * v) / top]))} /></svg>;
+  return (
+    values.length > 1 && (
+      <svg class="spark" viewBox="0 0 96 28" preserveAspectRatio="none" aria-hidden="true">
+        <path d={line(values.map((v, i) => [(96 * i) / (values.length - 1), 26 - (24 * v) / top]))} />
+      </svg>
+    )
+  );
 }

@@ -7,20 +7,52 @@ import { instant, moment, number } from './figures.ts';
 import { Asks, Card, Facts, Page, Table, TalkLink, useFilter, usePages, UserLink, type Paged } from './parts.tsx';
 import { Recorded } from './users.tsx';
 
-interface Talk { id: number; type: string; name?: string; size: number; messages: number; created?: string; active?: string; members: Paged<{ user: string; role: string; joined?: string }> }
+interface Talk {
+  id: number;
+  type: string;
+  name?: string;
+  size: number;
+  messages: number;
+  created?: string;
+  active?: string;
+  members: Paged<{ user: string; role: string; joined?: string }>;
+}
 
 export function Conversations() {
   const [after, pages] = usePages();
   return (
-    <Page title="Conversations" says={<>The console shows no messages. <Recorded /></>} asked={useAsk<Paged<Talk>>('conversations', { tenant: tenant.value, after }, once)}>
+    <Page
+      title="Conversations"
+      says={
+        <>
+          The console shows no messages. <Recorded />
+        </>
+      }
+      asked={useAsk<Paged<Talk>>('conversations', { tenant: tenant.value, after }, once)}
+    >
       {(page) => (
         <>
-          <Asks field="Number of a conversation" button="Find" does={(id) => { location.hash = `#/conversations/${encodeURIComponent(id.replace(/^c:/, ''))}`; }} />
+          <Asks
+            field="Number of a conversation"
+            button="Find"
+            does={(id) => {
+              location.hash = `#/conversations/${encodeURIComponent(id.replace(/^c:/, ''))}`;
+            }}
+          />
           <Card>
-            <Table of="Conversations" rows={page.items} none={['chats', 'There are none.']} columns={[
-              ['Number', (c) => <TalkLink id={c.id} />], ['Type', (c) => c.type], ['Name', (c) => <bdi>{c.name}</bdi>, 'long'],
-              ['Members', (c) => number(c.size), 'num'], ['Messages', (c) => number(c.messages), 'num'], ['Last event', (c) => moment(c.active), 'num'],
-            ]} />
+            <Table
+              of="Conversations"
+              rows={page.items}
+              none={['chats', 'There are none.']}
+              columns={[
+                ['Number', (c) => <TalkLink id={c.id} />],
+                ['Type', (c) => c.type],
+                ['Name', (c) => <bdi>{c.name}</bdi>, 'long'],
+                ['Members', (c) => number(c.size), 'num'],
+                ['Messages', (c) => number(c.messages), 'num'],
+                ['Last event', (c) => moment(c.active), 'num'],
+              ]}
+            />
           </Card>
           {pages(page)}
         </>
@@ -31,14 +63,36 @@ export function Conversations() {
 
 export function Conversation({ id }: { id: string }) {
   const [after, pages] = usePages();
-  const asked = useAsk<Talk>('conversation', { tenant: tenant.value, id: /^\d{1,16}$/.test(id) ? Number(id) : 0, after }, once);
+  const asked = useAsk<Talk>(
+    'conversation',
+    { tenant: tenant.value, id: /^\d{1,16}$/.test(id) ? Number(id) : 0, after },
+    once,
+  );
   return (
     <Page title={asked.answer?.name ?? `Conversation ${id}`} says={<Recorded />} asked={asked}>
       {(c) => (
         <>
-          <Facts all={{ Number: c.id, Type: c.type, Members: number(c.size), 'Messages ever sent': number(c.messages), Created: moment(c.created), 'Last event': moment(c.active) }} />
+          <Facts
+            all={{
+              Number: c.id,
+              Type: c.type,
+              Members: number(c.size),
+              'Messages ever sent': number(c.messages),
+              Created: moment(c.created),
+              'Last event': moment(c.active),
+            }}
+          />
           <Card title="Members">
-            <Table of="Members" rows={c.members.items} none={['people', 'Nobody is a member.']} columns={[['User', (m) => <UserLink id={m.user} />], ['Role', (m) => m.role], ['Joined', (m) => moment(m.joined), 'num']]} />
+            <Table
+              of="Members"
+              rows={c.members.items}
+              none={['people', 'Nobody is a member.']}
+              columns={[
+                ['User', (m) => <UserLink id={m.user} />],
+                ['Role', (m) => m.role],
+                ['Joined', (m) => moment(m.joined), 'num'],
+              ]}
+            />
           </Card>
           {pages(c.members)}
         </>
@@ -47,33 +101,74 @@ export function Conversation({ id }: { id: string }) {
   );
 }
 
-interface Happening { conversation_id: number; event: { type: string; seq: number; at: number; by?: string } }
-interface Tail { events: Happening[]; after: number; missed?: boolean }
+interface Happening {
+  conversation_id: number;
+  event: { type: string; seq: number; at: number; by?: string };
+}
+interface Tail {
+  events: Happening[];
+  after: number;
+  missed?: boolean;
+}
 
 /** The page keeps so many events, and asks for more after so many ms. */
 const [mostEvents, liveEvery] = [200, 1000];
 
 export function Live() {
-  const [[filter, has], seen, paused, missed] = [useFilter(), useSignal<Happening[]>([]), useSignal<Happening[] | undefined>(undefined), useSignal(false)];
+  const [[filter, has], seen, paused, missed] = [
+    useFilter(),
+    useSignal<Happening[]>([]),
+    useSignal<Happening[] | undefined>(undefined),
+    useSignal(false),
+  ];
   const who = useMemo(() => String(Math.random()).slice(2), []);
-  const asked = useAsk<Tail>('live', { tenant: tenant.value, who }, () => liveEvery, ({ after }) => ({ after }));
+  const asked = useAsk<Tail>(
+    'live',
+    { tenant: tenant.value, who },
+    () => liveEvery,
+    ({ after }) => ({ after }),
+  );
   useLayoutEffect(() => {
-    seen.value = [...asked.answer?.events.filter(has).reverse() ?? [], ...seen.value].slice(0, mostEvents);
+    seen.value = [...(asked.answer?.events.filter(has).reverse() ?? []), ...seen.value].slice(0, mostEvents);
     missed.value ||= Boolean(asked.answer?.missed);
   }, [asked.answer]);
   return (
-    <Page title="Live" says={<>Who does what, and where, without content. <Recorded /></>} asked={{ ...asked, body: { ...asked.body, after: asked.answer?.after } }}>
+    <Page
+      title="Live"
+      says={
+        <>
+          Who does what, and where, without content. <Recorded />
+        </>
+      }
+      asked={{ ...asked, body: { ...asked.body, after: asked.answer?.after } }}
+    >
       {() => (
         <>
           <div class="asks">
-            {filter}<button class="button" onClick={() => { paused.value = paused.value ? undefined : seen.value; }}>{paused.value ? 'Go on' : 'Pause'}</button>
+            {filter}
+            <button
+              class="button"
+              onClick={() => {
+                paused.value = paused.value ? undefined : seen.value;
+              }}
+            >
+              {paused.value ? 'Go on' : 'Pause'}
+            </button>
             {missed.value && <span class="chip warn">Some events were left out</span>}
           </div>
           <Card>
-            <Table of="Events" rows={(paused.value ?? seen.value).filter(has)} none={['clock', 'Waiting for something to happen.']} columns={[
-              ['When', (h) => instant(h.event.at)], ['Event', (h) => h.event.type], ['By', (h) => <UserLink id={h.event.by} />],
-              ['Conversation', (h) => <TalkLink id={h.conversation_id} />, 'num'], ['Seq', (h) => h.event.seq, 'num'],
-            ]} />
+            <Table
+              of="Events"
+              rows={(paused.value ?? seen.value).filter(has)}
+              none={['clock', 'Waiting for something to happen.']}
+              columns={[
+                ['When', (h) => instant(h.event.at)],
+                ['Event', (h) => h.event.type],
+                ['By', (h) => <UserLink id={h.event.by} />],
+                ['Conversation', (h) => <TalkLink id={h.conversation_id} />, 'num'],
+                ['Seq', (h) => h.event.seq, 'num'],
+              ]}
+            />
           </Card>
         </>
       )}

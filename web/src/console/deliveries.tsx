@@ -5,27 +5,94 @@ import { once, tenant, useAsk } from './ask.ts';
 import { count, instant, lasting, number, report } from './figures.ts';
 import { act, Card, Facts, Page, Table, TalkLink } from './parts.tsx';
 
-interface Attempt { at: string; type: string; conversation_id: number; seq: number; status?: number; error?: string; took_ms: number }
-interface Webhook { configured: boolean; host: string; failures: number; waiting: number; attempts: Attempt[] | null }
+interface Attempt {
+  at: string;
+  type: string;
+  conversation_id: number;
+  seq: number;
+  status?: number;
+  error?: string;
+  took_ms: number;
+}
+interface Webhook {
+  configured: boolean;
+  host: string;
+  failures: number;
+  waiting: number;
+  attempts: Attempt[] | null;
+}
 
 const often = () => 2000;
 
-const Answer = ({ to: a }: { to: Attempt }) => <><span class={a.error ? 'chip bad' : 'chip good'}>{a.status ?? 'None'}</span> {a.error?.replace(/^the endpoint answered \d+/, 'not delivered') ?? 'delivered'}</>;
+const Answer = ({ to: a }: { to: Attempt }) => (
+  <>
+    <span class={a.error ? 'chip bad' : 'chip good'}>{a.status ?? 'None'}</span>{' '}
+    {a.error?.replace(/^the endpoint answered \d+/, 'not delivered') ?? 'delivered'}
+  </>
+);
 
 export function Webhooks() {
   const asked = useAsk<Webhook>('webhooks', { tenant: tenant.value }, often);
-  const again = (a?: Attempt) => act('webhooks/again', { tenant: tenant.value, conversation_id: a?.conversation_id, seq: a?.seq }, 'On its way. The answer appears at the top of the list.').then(asked.again);
+  const again = (a?: Attempt) =>
+    act(
+      'webhooks/again',
+      { tenant: tenant.value, conversation_id: a?.conversation_id, seq: a?.seq },
+      'On its way. The answer appears at the top of the list.',
+    ).then(asked.again);
   return (
-    <Page title="Webhooks" says="An event that was never delivered is tried again by itself; “Send again” tries once, with the same webhook-id. The body of an answer is not kept, because it may repeat a message." asked={asked}
-      tools={Boolean(asked.answer?.waiting) && <button class="button little main" onClick={() => again()}>Try all now</button>}>
+    <Page
+      title="Webhooks"
+      says="An event that was never delivered is tried again by itself; “Send again” tries once, with the same webhook-id. The body of an answer is not kept, because it may repeat a message."
+      asked={asked}
+      tools={
+        Boolean(asked.answer?.waiting) && (
+          <button class="button little main" onClick={() => again()}>
+            Try all now
+          </button>
+        )
+      }
+    >
       {({ configured, host, failures, waiting, attempts }) => (
         <>
-          {configured && <Facts all={{ Endpoint: host, 'Last answer': attempts?.[0] ? <Answer to={attempts[0]} /> : '–', 'Failures in a row': number(failures), Waiting: count(waiting, 'conversation') }} />}
+          {configured && (
+            <Facts
+              all={{
+                Endpoint: host,
+                'Last answer': attempts?.[0] ? <Answer to={attempts[0]} /> : '–',
+                'Failures in a row': number(failures),
+                Waiting: count(waiting, 'conversation'),
+              }}
+            />
+          )}
           <Card title={configured ? 'Latest attempts' : undefined}>
-            <Table of="Attempts" rows={attempts ?? []} none={['hook', configured ? 'Nothing was sent since the server started.' : `There is no webhook. Set url and secret in [tenants.${tenant.value}.webhook], and send the server SIGHUP.`]} columns={[
-              ['When', (a) => instant(a.at)], ['Event', (a) => a.type], ['Conversation', (a) => a.conversation_id ? <TalkLink id={a.conversation_id} /> : '–'], ['Seq', (a) => a.seq, 'num'], ['Answer', (a) => <Answer to={a} />, 'long'],
-              ['Took', (a) => lasting(a.took_ms), 'num'], ['', (a) => a.conversation_id > 0 && <button class="button little" onClick={() => again(a)}>Send again</button>, 'num'],
-            ]} />
+            <Table
+              of="Attempts"
+              rows={attempts ?? []}
+              none={[
+                'hook',
+                configured
+                  ? 'Nothing was sent since the server started.'
+                  : `There is no webhook. Set url and secret in [tenants.${tenant.value}.webhook], and send the server SIGHUP.`,
+              ]}
+              columns={[
+                ['When', (a) => instant(a.at)],
+                ['Event', (a) => a.type],
+                ['Conversation', (a) => (a.conversation_id ? <TalkLink id={a.conversation_id} /> : '–')],
+                ['Seq', (a) => a.seq, 'num'],
+                ['Answer', (a) => <Answer to={a} />, 'long'],
+                ['Took', (a) => lasting(a.took_ms), 'num'],
+                [
+                  '',
+                  (a) =>
+                    a.conversation_id > 0 && (
+                      <button class="button little" onClick={() => again(a)}>
+                        Send again
+                      </button>
+                    ),
+                  'num',
+                ],
+              ]}
+            />
           </Card>
         </>
       )}
@@ -33,20 +100,50 @@ export function Webhooks() {
   );
 }
 
-interface Letter { from: string; number: number; method: string; reason: string; sent: string; parked_at?: string }
+interface Letter {
+  from: string;
+  number: number;
+  method: string;
+  reason: string;
+  sent: string;
+  parked_at?: string;
+}
 
 export function DeadLetters() {
   const asked = useAsk<{ total: number; letters: Letter[] }>('deadletters', undefined, once);
-  useEffect(() => { if (asked.answer) asked.again(); }, [report.value.dead_letters > 0]); // Not more often: the server also searches all timers.
-  const replay = () => act('deadletters/replay', {}, 'They are being delivered again. Those that fail come back.').then(asked.again);
+  useEffect(() => {
+    if (asked.answer) asked.again();
+  }, [report.value.dead_letters > 0]); // Not more often: the server also searches all timers.
+  const replay = () =>
+    act('deadletters/replay', {}, 'They are being delivered again. Those that fail come back.').then(asked.again);
   return (
-    <Page title="Dead letters" says="Commands within the server, and events for webhooks, that could not be delivered. Mend the reason, then replay them." asked={asked}
-      tools={Boolean(asked.answer?.total) && <button class="button little main" onClick={replay}>Replay all</button>}>
+    <Page
+      title="Dead letters"
+      says="Commands within the server, and events for webhooks, that could not be delivered. Mend the reason, then replay them."
+      asked={asked}
+      tools={
+        Boolean(asked.answer?.total) && (
+          <button class="button little main" onClick={replay}>
+            Replay all
+          </button>
+        )
+      }
+    >
       {({ total, letters }) => (
         <Card title={total > letters.length ? `The first ${number(letters.length)} of ${number(total)}` : undefined}>
-          <Table of="Dead letters" rows={letters} none={['check', 'There are none.']} columns={[
-            ['For', (l) => l.method], ['From', (l) => l.from], ['Number or seq', (l) => l.number, 'num'], ['Why', (l) => l.reason, 'long'], ['Sent', (l) => instant(l.sent), 'num'], ['Given up', (l) => instant(l.parked_at), 'num'],
-          ]} />
+          <Table
+            of="Dead letters"
+            rows={letters}
+            none={['check', 'There are none.']}
+            columns={[
+              ['For', (l) => l.method],
+              ['From', (l) => l.from],
+              ['Number or seq', (l) => l.number, 'num'],
+              ['Why', (l) => l.reason, 'long'],
+              ['Sent', (l) => instant(l.sent), 'num'],
+              ['Given up', (l) => instant(l.parked_at), 'num'],
+            ]}
+          />
         </Card>
       )}
     </Page>
@@ -54,7 +151,25 @@ export function DeadLetters() {
 }
 
 export const Mailbox = () => (
-  <Page title="Mailbox" says="A development server sends no mail and no SMS. Its codes are here, the latest first." asked={useAsk<{ codes: { at: string; by: string; to: string; code: string }[] }>('mailbox', {}, often)}>
-    {({ codes }) => <Card><Table of="Codes" rows={codes} none={['at', 'Nobody has asked for a code.']} columns={[['Code', (c) => c.code], ['To', (c) => c.to, 'long'], ['By', (c) => c.by], ['When', (c) => instant(c.at), 'num']]} /></Card>}
+  <Page
+    title="Mailbox"
+    says="A development server sends no mail and no SMS. Its codes are here, the latest first."
+    asked={useAsk<{ codes: { at: string; by: string; to: string; code: string }[] }>('mailbox', {}, often)}
+  >
+    {({ codes }) => (
+      <Card>
+        <Table
+          of="Codes"
+          rows={codes}
+          none={['at', 'Nobody has asked for a code.']}
+          columns={[
+            ['Code', (c) => c.code],
+            ['To', (c) => c.to, 'long'],
+            ['By', (c) => c.by],
+            ['When', (c) => instant(c.at), 'num'],
+          ]}
+        />
+      </Card>
+    )}
   </Page>
 );

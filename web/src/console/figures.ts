@@ -2,10 +2,29 @@
 
 import { signal } from '@preact/signals';
 
-export type Figure = 'connected' | 'messages_per_second' | 'send_ms' | 'disk_ms' | 'calls_waiting' | 'cores_used' | 'cores' | 'memory_bytes' | 'free_bytes' | 'store_bytes' | 'file_bytes';
+export type Figure =
+  | 'connected'
+  | 'messages_per_second'
+  | 'send_ms'
+  | 'disk_ms'
+  | 'calls_waiting'
+  | 'cores_used'
+  | 'cores'
+  | 'memory_bytes'
+  | 'free_bytes'
+  | 'store_bytes'
+  | 'file_bytes';
 export type Figures = Partial<Record<Figure, number>>;
-export interface Point { at: string; figures: Figures }
-export interface Past { from: string; step_seconds: number; points: Point[]; marks: { at: string; what: 'start' | 'backup'; name: string; took_ms?: number }[] }
+export interface Point {
+  at: string;
+  figures: Figures;
+}
+export interface Past {
+  from: string;
+  step_seconds: number;
+  points: Point[];
+  marks: { at: string; what: 'start' | 'backup'; name: string; took_ms?: number }[];
+}
 
 export interface Report {
   server: { name: string; version: string; started: string; tenants: string[]; socket: string; mailbox: boolean };
@@ -21,7 +40,8 @@ export interface Report {
 /** report is the latest one. No page is drawn before the first. */
 export const report = signal<Report>(undefined!);
 
-export const number = (n?: number) => n?.toLocaleString('en', { maximumFractionDigits: n < 1 ? 2 : n < 100 ? 1 : 0 }) ?? '–';
+export const number = (n?: number) =>
+  n?.toLocaleString('en', { maximumFractionDigits: n < 1 ? 2 : n < 100 ? 1 : 0 }) ?? '–';
 export const count = (n: number, what: string) => `${number(n)} ${what}${n === 1 ? '' : 's'}`;
 
 export function size(n?: number): [value: string, unit: string] {
@@ -31,7 +51,14 @@ export function size(n?: number): [value: string, unit: string] {
 export const bytes = (n?: number) => size(n).join(' ');
 
 export function lasting(ms: number) {
-  const [length, unit] = ([[86_400_000, 'day'], [3_600_000, 'hour'], [60_000, 'minute']] as const).find(([one]) => ms >= 2 * one) ?? [];
+  const [length, unit] =
+    (
+      [
+        [86_400_000, 'day'],
+        [3_600_000, 'hour'],
+        [60_000, 'minute'],
+      ] as const
+    ).find(([one]) => ms >= 2 * one) ?? [];
   return length ? count(Math.floor(ms / length), unit!) : ms < 1000 ? `${number(ms)} ms` : `${Math.round(ms / 1000)} s`;
 }
 
@@ -40,7 +67,13 @@ function written(how: Intl.DateTimeFormatOptions) {
   return (at?: string | number) => (at ? format.format(new Date(at)) : '–');
 }
 export const moment = written({ dateStyle: 'medium', timeStyle: 'short' });
-export const instant = written({ day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit', second: '2-digit' });
+export const instant = written({
+  day: 'numeric',
+  month: 'short',
+  hour: '2-digit',
+  minute: '2-digit',
+  second: '2-digit',
+});
 export const minute = written({ timeStyle: 'short' });
 export const date = written({ day: 'numeric', month: 'short' });
 /** day is for times that the server has rounded to its day. */

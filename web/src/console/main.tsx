@@ -19,7 +19,14 @@ import { Report as OneReport, Reports } from './reports.tsx';
 import { Backups, Storage } from './storage.tsx';
 import { Inspections, User, Users } from './users.tsx';
 
-interface Place { path: string; name: string; icon: IconName; All?: ComponentType; One?: ComponentType<{ id: string }>; under?: string }
+interface Place {
+  path: string;
+  name: string;
+  icon: IconName;
+  All?: ComponentType;
+  One?: ComponentType<{ id: string }>;
+  under?: string;
+}
 
 const places: Place[] = [
   { path: '', name: 'Overview', icon: 'pulse' },
@@ -53,7 +60,13 @@ function Console() {
     <div class="frame console">
       <Side at={place} silent={Boolean(asked.failed)} />
       <main class="board scroll" key={`${tenant.value} ${address.value}`}>
-        {id && place.One ? <place.One id={new URLSearchParams(`id=${id}`).get('id')!} /> : place.All ? <place.All /> : <Overview asked={asked} />}
+        {id && place.One ? (
+          <place.One id={new URLSearchParams(`id=${id}`).get('id')!} />
+        ) : place.All ? (
+          <place.All />
+        ) : (
+          <Overview asked={asked} />
+        )}
       </main>
       <Above />
     </div>
@@ -62,29 +75,61 @@ function Console() {
 
 function Side({ at, silent }: { at: Place; silent: boolean }) {
   const { server, notices, dead_letters, at: now } = report.value;
-  useEffect(() => { document.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' }); }, [at]);
-  const offered = (p: Place) => (p.All === Mailbox ? server.mailbox : p.All !== Ages || p === at || notices.some((n) => n.page === p.path));
+  useEffect(() => {
+    document.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' });
+  }, [at]);
+  const offered = (p: Place) =>
+    p.All === Mailbox ? server.mailbox : p.All !== Ages || p === at || notices.some((n) => n.page === p.path);
   const badges: Record<string, number> = { '': notices.length, deadletters: dead_letters };
   return (
     <nav class="side" aria-label="Console">
-      <header class="bar"><Logo /><span class="grow"><b>Kith</b> <span class="faint">console</span></span></header>
+      <header class="bar">
+        <Logo />
+        <span class="grow">
+          <b>Kith</b> <span class="faint">console</span>
+        </span>
+      </header>
       {server.tenants.length > 1 && (
         <label class="field tenant">
-          <select aria-label="Tenant" value={tenant.value} onChange={(e) => location.assign(`?${e.currentTarget.value}#/${at.path}`)}>{server.tenants.map((name) => <option>{name}</option>)}</select>
+          <select
+            aria-label="Tenant"
+            value={tenant.value}
+            onChange={(e) => location.assign(`?${e.currentTarget.value}#/${at.path}`)}
+          >
+            {server.tenants.map((name) => (
+              <option>{name}</option>
+            ))}
+          </select>
         </label>
       )}
       <div class="menu scroll">
         {places.filter(offered).map((p) => (
           <>
             {p.under && <h2>{p.under}</h2>}
-            <a href={`#/${p.path}`} aria-current={p === at ? 'page' : undefined}><Icon name={p.icon} /><span class="grow">{p.name}</span>{Boolean(badges[p.path]) && <span class="badge now">{badges[p.path]! > 999 ? '999+' : badges[p.path]}</span>}</a>
+            <a href={`#/${p.path}`} aria-current={p === at ? 'page' : undefined}>
+              <Icon name={p.icon} />
+              <span class="grow">{p.name}</span>
+              {Boolean(badges[p.path]) && (
+                <span class="badge now">{badges[p.path]! > 999 ? '999+' : badges[p.path]}</span>
+              )}
+            </a>
           </>
         ))}
       </div>
       <footer class="small">
         <span class={silent ? 'dot off' : 'dot'} />
-        <span class="grow cut"><b>{server.name}</b><br /><span class="faint">{silent ? 'does not answer' : `${server.version}, up ${lasting(Date.parse(now) - Date.parse(server.started))}`}</span></span>
-        <button class="icon" aria-label="Sign out of the console" title="Sign out" onClick={leave}><Icon name="out" /></button>
+        <span class="grow cut">
+          <b>{server.name}</b>
+          <br />
+          <span class="faint">
+            {silent
+              ? 'does not answer'
+              : `${server.version}, up ${lasting(Date.parse(now) - Date.parse(server.started))}`}
+          </span>
+        </span>
+        <button class="icon" aria-label="Sign out of the console" title="Sign out" onClick={leave}>
+          <Icon name="out" />
+        </button>
       </footer>
     </nav>
   );
@@ -92,7 +137,8 @@ function Side({ at, silent }: { at: Place; silent: boolean }) {
 
 const SignIn = ({ why }: { why: string }) => (
   <main class="nothing enter whole">
-    <Logo /><h1>Kith console</h1>
+    <Logo />
+    <h1>Kith console</h1>
     <p role="alert">{why}</p>
     <p class="soft">To sign in, run this on the server’s machine, and open the link that it prints.</p>
     <code>kith console</code>

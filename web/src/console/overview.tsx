@@ -15,12 +15,30 @@ const few = 5;
 
 export function Overview({ asked }: { asked: Asked<Report> }) {
   return (
-    <Page title="Overview" asked={{ ...asked, answer: report.value }} tools={<Tabs all={{ hour: '1 hour', day: 'Day', month: 'Month' }} now={span.value} choose={(s) => { span.value = s; }} />}>
+    <Page
+      title="Overview"
+      asked={{ ...asked, answer: report.value }}
+      tools={
+        <Tabs
+          all={{ hour: '1 hour', day: 'Day', month: 'Month' }}
+          now={span.value}
+          choose={(s) => {
+            span.value = s;
+          }}
+        />
+      }
+    >
       {({ notices, now, chart, at, budget_ms }) => (
         <>
           {notices.length > 0 && (
             <section class="todo" aria-label="Needs you">
-              {notices.map((n) => <a href={n.page && `${n.tenant && n.tenant !== tenant.value ? `?${n.tenant}` : ''}#/${n.page}`}><Icon name="warn" /><Notice {...n} />{n.page && <Icon name="next" small />}</a>)}
+              {notices.map((n) => (
+                <a href={n.page && `${n.tenant && n.tenant !== tenant.value ? `?${n.tenant}` : ''}#/${n.page}`}>
+                  <Icon name="warn" />
+                  <Notice {...n} />
+                  {n.page && <Icon name="next" small />}
+                </a>
+              ))}
             </section>
           )}
           <div class="figs">
@@ -33,10 +51,18 @@ export function Overview({ asked }: { asked: Asked<Report> }) {
           <div class="figs">
             <Fig name="Write to disk" figure="disk_ms" unit="ms, p99" hint="each message waits for one" />
             <Fig name="Calls waiting" figure="calls_waiting" unit="" hint="accepted, not yet answered" />
-            <Fig name="Processor" figure="cores_used" unit={`of ${number(now.cores)} cores`} hint="used by this server" />
+            <Fig
+              name="Processor"
+              figure="cores_used"
+              unit={`of ${number(now.cores)} cores`}
+              hint="used by this server"
+            />
             <Fig name="Memory" figure="memory_bytes" hint="with the store’s cache" />
           </div>
-          <div class="pair"><Largest /><Slowest /></div>
+          <div class="pair">
+            <Largest />
+            <Slowest />
+          </div>
         </>
       )}
     </Page>
@@ -47,15 +73,39 @@ export function Overview({ asked }: { asked: Asked<Report> }) {
 function Fig({ name, figure, unit, hint }: { name: string; figure: Figure; unit?: string; hint: string }) {
   const { now, chart } = report.value;
   const [value, of] = unit === undefined ? size(now[figure]) : [number(now[figure]), unit];
-  return <section class="card fig"><h2>{name}</h2><p><b>{value}</b> {of}</p><span class="small faint">{hint}</span><Spark past={chart} figure={figure} /></section>;
+  return (
+    <section class="card fig">
+      <h2>{name}</h2>
+      <p>
+        <b>{value}</b> {of}
+      </p>
+      <span class="small faint">{hint}</span>
+      <Spark past={chart} figure={figure} />
+    </section>
+  );
 }
 
 function Largest() {
   const { tables = [], counted = 1 } = useAsk<Tables>('storage', { tenant: tenant.value }, once).answer ?? {};
   return (
-    <Card title={counted < 1 ? 'Storage by table, partly counted' : 'Storage by table'} beside={<a class="small" href="#/storage">All tables</a>}>
+    <Card
+      title={counted < 1 ? 'Storage by table, partly counted' : 'Storage by table'}
+      beside={
+        <a class="small" href="#/storage">
+          All tables
+        </a>
+      }
+    >
       <ul class="bars">
-        {tables.slice(0, few).map((t) => <li><span class="cut"><b>{t.name}</b> <span class="faint">{t.purpose}</span></span><span class="num">{bytes(t.bytes)}</span><i style={{ width: `${(100 * t.bytes) / (tables[0]!.bytes || 1)}%` }} /></li>)}
+        {tables.slice(0, few).map((t) => (
+          <li>
+            <span class="cut">
+              <b>{t.name}</b> <span class="faint">{t.purpose}</span>
+            </span>
+            <span class="num">{bytes(t.bytes)}</span>
+            <i style={{ width: `${(100 * t.bytes) / (tables[0]!.bytes || 1)}%` }} />
+          </li>
+        ))}
       </ul>
     </Card>
   );
@@ -64,11 +114,33 @@ function Largest() {
 function Slowest() {
   const [{ methods, budget_ms, at, server }, all] = [report.value, useSignal(false)];
   return (
-    <Card title={`Slowest methods ${Date.parse(at) - Date.parse(server.started) < 3_600_000 ? 'since the start' : 'this hour'}`} beside={methods.length > few && <button class="button little plain" onClick={() => { all.value = !all.value; }}>{all.value ? 'Fewer' : 'All methods'}</button>}>
-      <Table of="Methods" rows={all.value ? methods : methods.slice(0, few)} none={['pulse', 'Nobody has called a method yet.']} columns={[
-        ['Method', (m) => m.name], ['Calls', (m) => number(m.calls), 'num'], ['p50', (m) => number(m.p50_ms), 'num'],
-        ['p99, ms', (m) => <span class={m.p99_ms > budget_ms ? 'hot' : ''}>{number(m.p99_ms)}</span>, 'num'], ['Refused', (m) => number(m.refused), 'num'],
-      ]} />
+    <Card
+      title={`Slowest methods ${Date.parse(at) - Date.parse(server.started) < 3_600_000 ? 'since the start' : 'this hour'}`}
+      beside={
+        methods.length > few && (
+          <button
+            class="button little plain"
+            onClick={() => {
+              all.value = !all.value;
+            }}
+          >
+            {all.value ? 'Fewer' : 'All methods'}
+          </button>
+        )
+      }
+    >
+      <Table
+        of="Methods"
+        rows={all.value ? methods : methods.slice(0, few)}
+        none={['pulse', 'Nobody has called a method yet.']}
+        columns={[
+          ['Method', (m) => m.name],
+          ['Calls', (m) => number(m.calls), 'num'],
+          ['p50', (m) => number(m.p50_ms), 'num'],
+          ['p99, ms', (m) => <span class={m.p99_ms > budget_ms ? 'hot' : ''}>{number(m.p99_ms)}</span>, 'num'],
+          ['Refused', (m) => number(m.refused), 'num'],
+        ]}
+      />
     </Card>
   );
 }

@@ -9,32 +9,87 @@ import { moment } from './figures.ts';
 import { Card, doubt, Facts, Page, Table, tell, usePages, UserLink } from './parts.tsx';
 import { Recorded } from './users.tsx';
 
-interface Place { id: number; type: string; name?: string; size: number }
-interface Waiting { conversation: number; case: number; kind: string; grave: boolean; since: string; place?: Place }
-interface Which { tenant: string; conversation: number; case: number }
+interface Place {
+  id: number;
+  type: string;
+  name?: string;
+  size: number;
+}
+interface Waiting {
+  conversation: number;
+  case: number;
+  kind: string;
+  grave: boolean;
+  since: string;
+  place?: Place;
+}
+interface Which {
+  tenant: string;
+  conversation: number;
+  case: number;
+}
 
 const kinds: Record<string, string> = {
-  post: 'A post', comment: 'A comment', message: 'A message in a group', person: 'A member', album_item: 'An item of an album', tribe: 'A whole tribe', page: 'A whole page',
+  post: 'A post',
+  comment: 'A comment',
+  message: 'A message in a group',
+  person: 'A member',
+  album_item: 'An item of an album',
+  tribe: 'A whole tribe',
+  page: 'A whole page',
 };
 const reasons: Record<string, string> = {
-  RULES: 'Against the rules of the tribe', SPAM: 'Spam', HARASSMENT: 'Harassment', HATE: 'Hate', VIOLENCE: 'Violence', SEXUAL: 'Sexual content',
-  CHILD_SAFETY: 'Danger to a child', ILLEGAL: 'Illegal', PRIVACY: 'Private information', OTHER: 'Something else',
+  RULES: 'Against the rules of the tribe',
+  SPAM: 'Spam',
+  HARASSMENT: 'Harassment',
+  HATE: 'Hate',
+  VIOLENCE: 'Violence',
+  SEXUAL: 'Sexual content',
+  CHILD_SAFETY: 'Danger to a child',
+  ILLEGAL: 'Illegal',
+  PRIVACY: 'Private information',
+  OTHER: 'Something else',
 };
 
-const Where = ({ place }: { place?: Place }) => (place ? <a href={`#/conversations/${place.id}`}><bdi>{place.name || `A ${place.type}`}</bdi></a> : <>–</>);
+const Where = ({ place }: { place?: Place }) =>
+  place ? (
+    <a href={`#/conversations/${place.id}`}>
+      <bdi>{place.name || `A ${place.type}`}</bdi>
+    </a>
+  ) : (
+    <>–</>
+  );
 
 export function Reports() {
   const [after, pages] = usePages<string>('');
   const says = 'About tribes themselves, their owners and pages, and what is grave or was handed over by moderators.';
   return (
-    <Page title="Reports" says={says} asked={useAsk<{ items: Waiting[]; next?: string }>('reports', { tenant: tenant.value, after }, once)}>
+    <Page
+      title="Reports"
+      says={says}
+      asked={useAsk<{ items: Waiting[]; next?: string }>('reports', { tenant: tenant.value, after }, once)}
+    >
       {(page) => (
         <>
           <Card>
-            <Table of="Reports" rows={page.items} none={['flag', 'No report waits for you.']} columns={[
-              ['About', (w) => <><a href={`#/reports/${w.conversation}-${w.case}`}>{kinds[w.kind]}</a> {w.grave && <span class="chip bad">Grave</span>}</>],
-              ['In', (w) => <Where place={w.place} />, 'long'], ['Since', (w) => moment(w.since), 'num'],
-            ]} />
+            <Table
+              of="Reports"
+              rows={page.items}
+              none={['flag', 'No report waits for you.']}
+              columns={[
+                [
+                  'About',
+                  (w) => (
+                    <>
+                      <a href={`#/reports/${w.conversation}-${w.case}`}>{kinds[w.kind]}</a>{' '}
+                      {w.grave && <span class="chip bad">Grave</span>}
+                    </>
+                  ),
+                ],
+                ['In', (w) => <Where place={w.place} />, 'long'],
+                ['Since', (w) => moment(w.since), 'num'],
+              ]}
+            />
           </Card>
           {pages(page)}
         </>
@@ -48,28 +103,66 @@ export function Report({ id }: { id: string }) {
   const which = { tenant: tenant.value, conversation, case: number };
   const asked = useAsk<{ place?: Place; files: string[]; item: ReportCaseItem }>('reports/case', which, once);
   return (
-    <Page title="Report" says={<>As it was when it was first reported. <Recorded /></>} asked={asked}>
+    <Page
+      title="Report"
+      says={
+        <>
+          As it was when it was first reported. <Recorded />
+        </>
+      }
+      asked={asked}
+    >
       {({ place, files, item: { about = {}, content, reports = [] } }) => {
         const { texts, addresses } = spelled(content ?? {});
         const shared = content?.shared_post;
         return (
           <>
-            <Facts all={{
-              About: kinds[about.kind!.toLowerCase()], In: <Where place={place} />, Accused: <UserLink id={about.accused} />,
-              Reports: about.reporters, Since: moment(new Date(about.at!).toISOString()), ...about.removed && { State: 'Removed by moderators' },
-            }} />
-            {about.kind !== 'PERSON' && <Card title="What was reported">
-              <div class="evidence">
-                {!content && <p class="soft">It was forwarded, so there is no copy, and it has been deleted.</p>}
-                {content?.image?.once && <p class="soft">A picture that opens once. There is no copy of it.</p>}
-                {shared && <p class="soft">A link to post {shared.seq} of conversation {shared.conversation_id}.</p>}
-                {[content?.file?.name, ...texts].map((text) => text && <p dir="auto">{text}</p>)}
-                {addresses.map((address) => <code>{address}</code>)}
-                {files.map((file, i) => <Carried key={file} which={which} file={file} label={files.length > 1 ? `Open file ${i + 1}` : 'Open the file'} name={content?.file?.name} />)}
-              </div>
-            </Card>}
+            <Facts
+              all={{
+                About: kinds[about.kind!.toLowerCase()],
+                In: <Where place={place} />,
+                Accused: <UserLink id={about.accused} />,
+                Reports: about.reporters,
+                Since: moment(new Date(about.at!).toISOString()),
+                ...(about.removed && { State: 'Removed by moderators' }),
+              }}
+            />
+            {about.kind !== 'PERSON' && (
+              <Card title="What was reported">
+                <div class="evidence">
+                  {!content && <p class="soft">It was forwarded, so there is no copy, and it has been deleted.</p>}
+                  {content?.image?.once && <p class="soft">A picture that opens once. There is no copy of it.</p>}
+                  {shared && (
+                    <p class="soft">
+                      A link to post {shared.seq} of conversation {shared.conversation_id}.
+                    </p>
+                  )}
+                  {[content?.file?.name, ...texts].map((text) => text && <p dir="auto">{text}</p>)}
+                  {addresses.map((address) => (
+                    <code>{address}</code>
+                  ))}
+                  {files.map((file, i) => (
+                    <Carried
+                      key={file}
+                      which={which}
+                      file={file}
+                      label={files.length > 1 ? `Open file ${i + 1}` : 'Open the file'}
+                      name={content?.file?.name}
+                    />
+                  ))}
+                </div>
+              </Card>
+            )}
             <Card title="Why">
-              <Table of="Reasons" rows={reports} none={['flag', 'Those who have reported it were erased.']} columns={[['Reason', (r) => reasons[r.reason!]], ['Text', (r) => <bdi>{r.text}</bdi>, 'long']]} />
+              <Table
+                of="Reasons"
+                rows={reports}
+                none={['flag', 'Those who have reported it were erased.']}
+                columns={[
+                  ['Reason', (r) => reasons[r.reason!]],
+                  ['Text', (r) => <bdi>{r.text}</bdi>, 'long'],
+                ]}
+              />
             </Card>
             <Deeds which={which} about={about} place={place} again={asked.again} />
           </>
@@ -79,51 +172,144 @@ export function Report({ id }: { id: string }) {
   );
 }
 
-function Deeds({ which, about, place, again }: { which: Which; about: ReportCaseItem['about'] & {}; place?: Place; again: () => void }) {
-  const back = () => { location.hash = '#/reports'; };
-  const deed = (button: string, says: string, does: (text: string) => Promise<unknown>, then: () => void, field?: string) => (
-    <button class="button little" onClick={() => {
-      doubt.value = { title: `${button}?`, says, field, button, does: (text) => void does(text).then(() => { tell('Done.'); then(); }, (no: Error) => tell(no.message)) };
-    }}>{button}</button>
+function Deeds({
+  which,
+  about,
+  place,
+  again,
+}: {
+  which: Which;
+  about: ReportCaseItem['about'] & {};
+  place?: Place;
+  again: () => void;
+}) {
+  const back = () => {
+    location.hash = '#/reports';
+  };
+  const deed = (
+    button: string,
+    says: string,
+    does: (text: string) => Promise<unknown>,
+    then: () => void,
+    field?: string,
+  ) => (
+    <button
+      class="button little"
+      onClick={() => {
+        doubt.value = {
+          title: `${button}?`,
+          says,
+          field,
+          button,
+          does: (text) =>
+            void does(text).then(
+              () => {
+                tell('Done.');
+                then();
+              },
+              (no: Error) => tell(no.message),
+            ),
+        };
+      }}
+    >
+      {button}
+    </button>
   );
   const decide = (what: string) => (reason: string) => ask('reports/decide', { ...which, do: what, reason });
   const suspend = (reason: string) => ask('user/suspend', { tenant: which.tenant, user: about.accused, reason });
   const tribe = place?.type === 'tribe' && place.size > 0;
   return (
     <div class="asks">
-      {about.seq && !about.removed && deed('Remove it', 'It is deleted for everybody, and the report is closed.', decide('remove'), back, 'The reason, which its author reads')}
-      {about.accused && deed('Suspend the accused', 'Until you reinstate them, they can only get a copy of their data or delete the account.', suspend, again, 'The reason, which they read')}
-      {tribe && deed('Hide the tribe', 'Only its members see it then. Its admins can show it again.', decide('hide'), again)}
-      {tribe && deed('Dissolve the tribe', 'Its posts and comments are deleted at once, and its groups dissolved. Nobody can take that back.', decide('dissolve'), again)}
+      {about.seq &&
+        !about.removed &&
+        deed(
+          'Remove it',
+          'It is deleted for everybody, and the report is closed.',
+          decide('remove'),
+          back,
+          'The reason, which its author reads',
+        )}
+      {about.accused &&
+        deed(
+          'Suspend the accused',
+          'Until you reinstate them, they can only get a copy of their data or delete the account.',
+          suspend,
+          again,
+          'The reason, which they read',
+        )}
+      {tribe &&
+        deed('Hide the tribe', 'Only its members see it then. Its admins can show it again.', decide('hide'), again)}
+      {tribe &&
+        deed(
+          'Dissolve the tribe',
+          'Its posts and comments are deleted at once, and its groups dissolved. Nobody can take that back.',
+          decide('dissolve'),
+          again,
+        )}
       {deed('Close the report', 'The copy is deleted. Nothing else changes.', decide('dismiss'), back)}
     </div>
   );
 }
 
-interface Piece { kind: string; mime: string; data: string; more: boolean }
+interface Piece {
+  kind: string;
+  mime: string;
+  data: string;
+  more: boolean;
+}
 
 /** Carried shows a file only when the operator asks for it: it may be hard to look at. A document is only saved. */
 function Carried({ which, file, label, name }: { which: Which; file: string; label: string; name?: string }) {
   const got = useSignal<{ kind: string; url: string } | undefined>(undefined);
   const busy = useSignal(false);
   const { kind, url } = got.value ?? {};
-  useEffect(() => () => { if (url) URL.revokeObjectURL(url); }, [url]);
+  useEffect(
+    () => () => {
+      if (url) URL.revokeObjectURL(url);
+    },
+    [url],
+  );
   const fetchAll = async () => {
     const parts: Blob[] = [];
     for (;;) {
       const piece = await ask<Piece>('reports/file', { ...which, ref: file, from: parts.length });
       parts.push(new Blob([Uint8Array.from(atob(piece.data), (c) => c.charCodeAt(0))]));
       if (piece.more) continue;
-      got.value = { kind: piece.kind, url: URL.createObjectURL(new Blob(parts, { type: piece.kind === 'document' ? 'application/octet-stream' : piece.mime })) };
+      got.value = {
+        kind: piece.kind,
+        url: URL.createObjectURL(
+          new Blob(parts, { type: piece.kind === 'document' ? 'application/octet-stream' : piece.mime }),
+        ),
+      };
       return;
     }
   };
-  const open = () => { busy.value = true; fetchAll().catch((no: Error) => tell(no.message)).finally(() => { busy.value = false; }); };
-  if (!url) return <button class="button little" disabled={busy.value} onClick={open}>{label}</button>;
+  const open = () => {
+    busy.value = true;
+    fetchAll()
+      .catch((no: Error) => tell(no.message))
+      .finally(() => {
+        busy.value = false;
+      });
+  };
+  if (!url)
+    return (
+      <button class="button little" disabled={busy.value} onClick={open}>
+        {label}
+      </button>
+    );
   return (
     <>
-      {kind === 'picture' ? <img src={url} alt="The reported picture" /> : kind === 'film' ? <video src={url} controls /> : kind === 'sound' && <audio src={url} controls />}
-      <a class="button little" href={url} download={name ?? file}>Save</a>
+      {kind === 'picture' ? (
+        <img src={url} alt="The reported picture" />
+      ) : kind === 'film' ? (
+        <video src={url} controls />
+      ) : (
+        kind === 'sound' && <audio src={url} controls />
+      )}
+      <a class="button little" href={url} download={name ?? file}>
+        Save
+      </a>
     </>
   );
 }

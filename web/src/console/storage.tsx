@@ -4,7 +4,19 @@ import { tenant, useAsk } from './ask.ts';
 import { bytes, instant, lasting, moment, number, report } from './figures.ts';
 import { act, Asks, Card, Facts, Page, Table, useFilter } from './parts.tsx';
 
-export interface Tables { counted: number; at: string; tables: { name: string; rows: number; bytes: number; purpose: string; kept: string; exported: boolean; erased: boolean }[] }
+export interface Tables {
+  counted: number;
+  at: string;
+  tables: {
+    name: string;
+    rows: number;
+    bytes: number;
+    purpose: string;
+    kept: string;
+    exported: boolean;
+    erased: boolean;
+  }[];
+}
 
 /** Each question counts a piece of the store. The pause leaves most of a core to messages. */
 const whileCounting = (answer?: Tables) => (answer && answer.counted < 1 ? 300 : 0);
@@ -12,20 +24,53 @@ const whileCounting = (answer?: Tables) => (answer && answer.counted < 1 ? 300 :
 export function Storage() {
   const [[filter, has], { now }] = [useFilter(), report.value];
   return (
-    <Page title="Storage" says={`Each table declares why it exists and how long it keeps a row. Sizes are of all tenants, before compression; times are those of ${tenant.value}.`} asked={useAsk('storage', { tenant: tenant.value }, whileCounting)}>
+    <Page
+      title="Storage"
+      says={`Each table declares why it exists and how long it keeps a row. Sizes are of all tenants, before compression; times are those of ${tenant.value}.`}
+      asked={useAsk('storage', { tenant: tenant.value }, whileCounting)}
+    >
       {({ counted, at, tables }) => (
         <>
-          <Facts all={{
-            'On disk': bytes(now.store_bytes), Free: bytes(now.free_bytes), 'Write to disk': `${number(now.disk_ms)} ms, p99`,
-            Files: `${number(tables.find((t) => t.name === 'OwnFile')?.rows)}, with ${bytes(now.file_bytes)}`,
-            Counted: counted < 1 ? <span class="chip warn">{Math.floor(100 * counted)} %, {counted ? 'the rest is estimated' : 'there is much more'}</span> : instant(at),
-          }} />
+          <Facts
+            all={{
+              'On disk': bytes(now.store_bytes),
+              Free: bytes(now.free_bytes),
+              'Write to disk': `${number(now.disk_ms)} ms, p99`,
+              Files: `${number(tables.find((t) => t.name === 'OwnFile')?.rows)}, with ${bytes(now.file_bytes)}`,
+              Counted:
+                counted < 1 ? (
+                  <span class="chip warn">
+                    {Math.floor(100 * counted)} %, {counted ? 'the rest is estimated' : 'there is much more'}
+                  </span>
+                ) : (
+                  instant(at)
+                ),
+            }}
+          />
           <div class="asks">{filter}</div>
           <Card>
-            <Table of="Tables" rows={tables.filter(has)} none={['search', 'No table matches.']} columns={[
-              ['Table and purpose', (t) => <>{t.name}<p class="small soft">{t.purpose}</p></>, 'long'], ['Kept at most', (t) => t.kept], ['In an export', (t) => (t.exported ? 'yes' : 'no')],
-              ['After an erasure', (t) => (t.erased ? 'deleted' : 'stays, without the name')], ['Rows', (t) => number(t.rows), 'num'], ['Size', (t) => bytes(t.bytes), 'num'],
-            ]} />
+            <Table
+              of="Tables"
+              rows={tables.filter(has)}
+              none={['search', 'No table matches.']}
+              columns={[
+                [
+                  'Table and purpose',
+                  (t) => (
+                    <>
+                      {t.name}
+                      <p class="small soft">{t.purpose}</p>
+                    </>
+                  ),
+                  'long',
+                ],
+                ['Kept at most', (t) => t.kept],
+                ['In an export', (t) => (t.exported ? 'yes' : 'no')],
+                ['After an erasure', (t) => (t.erased ? 'deleted' : 'stays, without the name')],
+                ['Rows', (t) => number(t.rows), 'num'],
+                ['Size', (t) => bytes(t.bytes), 'num'],
+              ]}
+            />
           </Card>
         </>
       )}
@@ -34,17 +79,42 @@ export function Storage() {
 }
 
 export function Backups() {
-  const asked = useAsk<{ dir: string; total: number; backups: { name: string; at: string; bytes: number; took_ms?: number }[] }>('backups', {}, () => 60_000);
+  const asked = useAsk<{
+    dir: string;
+    total: number;
+    backups: { name: string; at: string; bytes: number; took_ms?: number }[];
+  }>('backups', {}, () => 60_000);
   const name = new Date().toLocaleString('sv').replace(' ', '-').replaceAll(':', ''); // Swedish dates sort by time.
   return (
-    <Page title="Backups" says="A backup has everything that was acknowledged, but no keys and no configuration. Copy it to another disk. “kith restore” makes a data folder from it." asked={asked}>
+    <Page
+      title="Backups"
+      says="A backup has everything that was acknowledged, but no keys and no configuration. Copy it to another disk. “kith restore” makes a data folder from it."
+      asked={asked}
+    >
       {({ dir, total, backups }) => (
         <>
-          <Asks key={total} field="Name of the backup" first={name} button="Back up now" does={(to) => act('backup', { dir: to }, 'The backup is complete.').then(asked.again)} />
-          <Card title={total > backups.length ? `The latest ${backups.length} of ${number(total)}` : 'Folder'} beside={<code class="soft">{dir}</code>}>
-            <Table of="Backups" rows={backups} none={['box', 'There is no backup in this folder.']} columns={[
-              ['Name', (b) => b.name], ['Made', (b) => moment(b.at), 'num'], ['Took', (b) => (b.took_ms === undefined ? '–' : lasting(b.took_ms)), 'num'], ['Size', (b) => bytes(b.bytes), 'num'],
-            ]} />
+          <Asks
+            key={total}
+            field="Name of the backup"
+            first={name}
+            button="Back up now"
+            does={(to) => act('backup', { dir: to }, 'The backup is complete.').then(asked.again)}
+          />
+          <Card
+            title={total > backups.length ? `The latest ${backups.length} of ${number(total)}` : 'Folder'}
+            beside={<code class="soft">{dir}</code>}
+          >
+            <Table
+              of="Backups"
+              rows={backups}
+              none={['box', 'There is no backup in this folder.']}
+              columns={[
+                ['Name', (b) => b.name],
+                ['Made', (b) => moment(b.at), 'num'],
+                ['Took', (b) => (b.took_ms === undefined ? '–' : lasting(b.took_ms)), 'num'],
+                ['Size', (b) => bytes(b.bytes), 'num'],
+              ]}
+            />
           </Card>
         </>
       )}

@@ -8,7 +8,8 @@ import { refusal } from '../store/outbox.ts';
 import { dialogs } from '../store/state.ts';
 import { soon } from '../store/sync.ts';
 
-export const directWith = (user: string): Dialog | undefined => [...dialogs.value.values()].find((d) => d.peer === user);
+export const directWith = (user: string): Dialog | undefined =>
+  [...dialogs.value.values()].find((d) => d.peer === user);
 
 /** The open chat: whoever shares a group may write to more of its people. */
 const here = () => (route.value.at === 'chat' ? route.value.conversation : undefined);

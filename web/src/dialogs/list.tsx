@@ -28,7 +28,8 @@ export const whose = (d: Dialog) => d.peer || d.info?.page_of;
 export const titleOf = (d: Dialog) => (whose(d) ? nameOf(person(whose(d)!)) : d.info?.name || t.unnamed);
 
 /** authorOf is who has written a message: the app, a person, or the channel if it is not signed. Who has deleted their account has no id any more. */
-export const authorOf = (d: Dialog, { by = '', body }: { by?: string; body: { system?: boolean } }) => (body.system ? t.system : by || !hasPosts(d) ? nameOf(person(by)) : titleOf(d));
+export const authorOf = (d: Dialog, { by = '', body }: { by?: string; body: { system?: boolean } }) =>
+  body.system ? t.system : by || !hasPosts(d) ? nameOf(person(by)) : titleOf(d);
 
 const kinds = {
   all: () => true,
@@ -42,33 +43,93 @@ type Kind = keyof typeof kinds;
 export function Chats() {
   const kind = useSignal<Kind>('all');
   const chosen = useSignal<Extract<Place, 'chats' | 'archive' | 'requests'>>('chats');
-  const sizes = { chats: chats.value.length, archive: archived.value.length, requests: requests.value.length + invitations.value.length };
+  const sizes = {
+    chats: chats.value.length,
+    archive: archived.value.length,
+    requests: requests.value.length + invitations.value.length,
+  };
   const place = sizes[chosen.value] ? chosen.value : 'chats'; // The last one may just have been accepted.
-  const shown = asking.value ? named() : { chats: chats.value, archive: archived.value, requests: requests.value }[place].filter(kinds[kind.value]);
+  const shown = asking.value
+    ? named()
+    : { chats: chats.value, archive: archived.value, requests: requests.value }[place].filter(kinds[kind.value]);
   const toArchive = place === 'chats' && !asking.value && kind.value === 'all' && sizes.archive > 0;
   return (
     <section class="side" aria-label={t.chats}>
       <header class="bar">
-        {place !== 'chats' && <button class="icon back" aria-label={t.back} onClick={() => { chosen.value = 'chats'; }}><Icon name="back" /></button>}
+        {place !== 'chats' && (
+          <button
+            class="icon back"
+            aria-label={t.back}
+            onClick={() => {
+              chosen.value = 'chats';
+            }}
+          >
+            <Icon name="back" />
+          </button>
+        )}
         <h1 class="grow">{t[place]}</h1>
-        {place === 'chats' && <Requests n={sizes.requests} show={() => { chosen.value = 'requests'; }} />}
-        <button class="icon" aria-label={t.newChat} onClick={() => void begin()}><Icon name="write" /></button>
+        {place === 'chats' && (
+          <Requests
+            n={sizes.requests}
+            show={() => {
+              chosen.value = 'requests';
+            }}
+          />
+        )}
+        <button class="icon" aria-label={t.newChat} onClick={() => void begin()}>
+          <Icon name="write" />
+        </button>
       </header>
       <Field first={shown[0]} />
       {searching.value && <Lazy load={() => import('../search/filters.tsx')} what="SearchFilters" quiet />}
-      {place !== 'requests' && !asking.value && <div class="tabs" role="group" aria-label={t.whichChats}>
-        {(Object.keys(kinds) as Kind[]).map((k) => (
-          <button key={k} aria-pressed={kind.value === k} onClick={() => { kind.value = k; }}>{t.kinds[k]}</button>
-        ))}
-      </div>}
+      {place !== 'requests' && !asking.value && (
+        <div class="tabs" role="group" aria-label={t.whichChats}>
+          {(Object.keys(kinds) as Kind[]).map((k) => (
+            <button
+              key={k}
+              aria-pressed={kind.value === k}
+              onClick={() => {
+                kind.value = k;
+              }}
+            >
+              {t.kinds[k]}
+            </button>
+          ))}
+        </div>
+      )}
       {shown.length || toArchive || place === 'requests' || asking.value ? (
         <ul class="dialogs scroll" key={asking.value} {...oneStop}>
-          {place === 'requests' && !asking.value && <Lazy load={() => import('../groups/invited.tsx')} what="Invitations" />}
-          {shown.map((d) => <li key={d.conversation_id}><Row dialog={d} /></li>)}
-          {asking.value && <Lazy load={() => import('../search/found.tsx')} what="Found" props={{ above: shown }} quiet />}
-          {toArchive && <li><button class="archived" data-item tabIndex={-1} onClick={() => { chosen.value = 'archive'; }}><Icon name="box" />{t.archive}<span class="faint small">{number(sizes.archive)}</span></button></li>}
+          {place === 'requests' && !asking.value && (
+            <Lazy load={() => import('../groups/invited.tsx')} what="Invitations" />
+          )}
+          {shown.map((d) => (
+            <li key={d.conversation_id}>
+              <Row dialog={d} />
+            </li>
+          ))}
+          {asking.value && (
+            <Lazy load={() => import('../search/found.tsx')} what="Found" props={{ above: shown }} quiet />
+          )}
+          {toArchive && (
+            <li>
+              <button
+                class="archived"
+                data-item
+                tabIndex={-1}
+                onClick={() => {
+                  chosen.value = 'archive';
+                }}
+              >
+                <Icon name="box" />
+                {t.archive}
+                <span class="faint small">{number(sizes.archive)}</span>
+              </button>
+            </li>
+          )}
         </ul>
-      ) : <Nothing some={sizes.chats + sizes.archive > 0} />}
+      ) : (
+        <Nothing some={sizes.chats + sizes.archive > 0} />
+      )}
     </section>
   );
 }
@@ -81,7 +142,9 @@ function named(): Dialog[] {
 
 /** Field is where one searches. Enter opens the first chat with that name, or else leads to the results. */
 function Field({ first }: { first?: Dialog }) {
-  useEffect(() => { if (!asking.value && document.activeElement?.id !== 'search') endSearch(); }, [route.value]);
+  useEffect(() => {
+    if (!asking.value && document.activeElement?.id !== 'search') endSearch();
+  }, [route.value]);
   const keys = (e: KeyboardEvent) => {
     if (e.isComposing) return;
     const enter = e.key === 'Enter' && asking.value;
@@ -91,14 +154,36 @@ function Field({ first }: { first?: Dialog }) {
     if (opens || (e.key === 'Escape' && asking.value)) e.preventDefault();
     if (opens || e.key === 'Escape') endSearch();
   };
-  const start = () => { searching.value = true; };
+  const start = () => {
+    searching.value = true;
+  };
   return (
     <div class="find" role="search">
-      <label class="field"><Icon name="search" small />
-        <input type="search" id="search" autocomplete="off" maxLength={256} placeholder={filters.value.within ? t.searchHere : t.search} aria-label={t.searchChats} value={typed.value}
-          onFocus={start} onClick={start} onInput={(e) => { start(); typed.value = e.currentTarget.value; }} onKeyDown={keys} />
-        {!searching.value && <kbd class="tiny">{/Mac|iPhone/.test(navigator.userAgent) ? '⌘K' : 'Ctrl K'}</kbd>}</label>
-      {searching.value && <button class="icon" aria-label={t.endSearch} onClick={endSearch}><Icon name="x" /></button>}
+      <label class="field">
+        <Icon name="search" small />
+        <input
+          type="search"
+          id="search"
+          autocomplete="off"
+          maxLength={256}
+          placeholder={filters.value.within ? t.searchHere : t.search}
+          aria-label={t.searchChats}
+          value={typed.value}
+          onFocus={start}
+          onClick={start}
+          onInput={(e) => {
+            start();
+            typed.value = e.currentTarget.value;
+          }}
+          onKeyDown={keys}
+        />
+        {!searching.value && <kbd class="tiny">{/Mac|iPhone/.test(navigator.userAgent) ? '⌘K' : 'Ctrl K'}</kbd>}
+      </label>
+      {searching.value && (
+        <button class="icon" aria-label={t.endSearch} onClick={endSearch}>
+          <Icon name="x" />
+        </button>
+      )}
     </div>
   );
 }
@@ -111,7 +196,14 @@ function Nothing({ some }: { some: boolean }) {
     <div class="nothing grow">
       <Icon name="chats" />
       <h2>{some ? t.nothingFound : t.noChats}</h2>
-      {!some && <><p class="small soft">{t.noChatsYet}</p><button class="button main" onClick={() => void begin()}>{t.newChatTitle}</button></>}
+      {!some && (
+        <>
+          <p class="small soft">{t.noChatsYet}</p>
+          <button class="button main" onClick={() => void begin()}>
+            {t.newChatTitle}
+          </button>
+        </>
+      )}
     </div>
   );
 }
@@ -122,23 +214,56 @@ function Row({ dialog: d }: { dialog: Dialog }) {
   const quiet = isMuted(d);
   const last = d.state?.last as Message | undefined;
   return (
-    <a href={toChat(d.conversation_id!)} aria-current={here ? 'true' : undefined} data-item tabIndex={-1} onContextMenu={(e) => chatMenu(e, d)}
-      onKeyDown={(e) => { if (e.key === 'm') chatMenu(e, d); }}>
+    <a
+      href={toChat(d.conversation_id!)}
+      aria-current={here ? 'true' : undefined}
+      data-item
+      tabIndex={-1}
+      onContextMenu={(e) => chatMenu(e, d)}
+      onKeyDown={(e) => {
+        if (e.key === 'm') chatMenu(e, d);
+      }}
+    >
       <ChatFace dialog={d} />
       <span class="two">
         <span>
           {hasPosts(d) && <Icon name="megaphone" small />}
-          <b class="name cut" dir="auto">{titleOf(d)}</b>
+          <b class="name cut" dir="auto">
+            {titleOf(d)}
+          </b>
           {d.peer && <Mark of={person(d.peer)} />}
-          {quiet && <><Icon name="quiet" small /><span class="sr">{t.muted}</span></>}
-          {last && <time>{!pending('Messages.Send', d.conversation_id!).length && <Ticks read={wasRead(d, last)} />}{brief(last.at)}</time>}
+          {quiet && (
+            <>
+              <Icon name="quiet" small />
+              <span class="sr">{t.muted}</span>
+            </>
+          )}
+          {last && (
+            <time>
+              {!pending('Messages.Send', d.conversation_id!).length && <Ticks read={wasRead(d, last)} />}
+              {brief(last.at)}
+            </time>
+          )}
         </span>
         <span>
           <Say dialog={d} last={last} here={here} />
-          {mentions > 0 && <span class="badge" role="img" title={t.mentioned} aria-label={t.mentioned}>@</span>}
-          {unread > 0 ? <span class={`badge${quiet ? ' quiet' : ''}`}>{number(unread)}<span class="sr"> {t.unreadWord}</span></span>
-            : d.settings?.unread_mark ? <span class="badge dot"><span class="sr">{t.unreadWord}</span></span>
-              : d.settings?.pinned ? <Icon name="pin" small /> : null}
+          {mentions > 0 && (
+            <span class="badge" role="img" title={t.mentioned} aria-label={t.mentioned}>
+              @
+            </span>
+          )}
+          {unread > 0 ? (
+            <span class={`badge${quiet ? ' quiet' : ''}`}>
+              {number(unread)}
+              <span class="sr"> {t.unreadWord}</span>
+            </span>
+          ) : d.settings?.unread_mark ? (
+            <span class="badge dot">
+              <span class="sr">{t.unreadWord}</span>
+            </span>
+          ) : d.settings?.pinned ? (
+            <Icon name="pin" small />
+          ) : null}
         </span>
       </span>
     </a>
@@ -146,16 +271,25 @@ function Row({ dialog: d }: { dialog: Dialog }) {
 }
 
 /** readThrough is how far somebody else has read. In a group the others do not tell, but who writes has read what was before. */
-export const readThrough = (d: Dialog) => (d.peer ? d.state?.peer_read ?? 0 : (log(d.conversation_id!).value.rows.findLast((r) => isMessage(r) && r.by !== me.value && !r.body.system)?.seq ?? 1) - 1);
+export const readThrough = (d: Dialog) =>
+  d.peer
+    ? (d.state?.peer_read ?? 0)
+    : (log(d.conversation_id!).value.rows.findLast((r) => isMessage(r) && r.by !== me.value && !r.body.system)?.seq ??
+        1) - 1;
 
 /** wasRead says whether somebody else has read a message. It is undefined if that is nobody's business: for other people's messages and in channels. */
 export const wasRead = (d: Dialog, message: Message, through?: number) =>
-  (message.by !== me.value || hasPosts(d) ? undefined : message.seq <= (through ?? readThrough(d)));
+  message.by !== me.value || hasPosts(d) ? undefined : message.seq <= (through ?? readThrough(d));
 
 /** Ticks say how far a message of one's own has come. */
 export function Ticks({ read }: { read?: boolean }) {
   if (read === undefined) return null;
-  return <><Icon name={read ? 'read' : 'check'} small /><span class="sr">{read ? t.read : t.sent}</span></>;
+  return (
+    <>
+      <Icon name={read ? 'read' : 'check'} small />
+      <span class="sr">{read ? t.read : t.sent}</span>
+    </>
+  );
 }
 
 /** Say is the second line: who is typing, what was begun, or what was said last. */
@@ -163,13 +297,31 @@ function Say({ dialog: d, last, here }: { dialog: Dialog; last?: Message; here: 
   const typing = typingIn(d.conversation_id!);
   const draft = !here && d.settings?.draft?.text; // In the open chat it is where one writes.
   const sending = pending('Messages.Send', d.conversation_id!).at(-1);
-  const by = last?.by === me.value ? t.you : last?.by && !d.peer && !hasPosts(d) ? nameOf(person(last.by)).split(' ')[0] : '';
+  const by =
+    last?.by === me.value ? t.you : last?.by && !d.peer && !hasPosts(d) ? nameOf(person(last.by)).split(' ')[0] : '';
   return (
     <span class="say cut" dir="auto">
-      {typing.length ? <span class="doing">{d.peer ? t.typing : t.areTyping(typing.map((id) => nameOf(person(id)).split(' ')[0]!))}</span>
-        : draft ? <><span class="unsent">{t.draft}</span> {draft}</>
-          : sending ? <>{sending.refused && !sending.doubtful ? <span class="unsent">{t.unsent}</span> : `${t.you}:`} {gist({ content: sending.request.content })}</>
-            : last ? <>{by && <b>{by}: </b>}{gist(last.body)}</> : <span class="faint">{t.nothingSaid}</span>}
+      {typing.length ? (
+        <span class="doing">
+          {d.peer ? t.typing : t.areTyping(typing.map((id) => nameOf(person(id)).split(' ')[0]!))}
+        </span>
+      ) : draft ? (
+        <>
+          <span class="unsent">{t.draft}</span> {draft}
+        </>
+      ) : sending ? (
+        <>
+          {sending.refused && !sending.doubtful ? <span class="unsent">{t.unsent}</span> : `${t.you}:`}{' '}
+          {gist({ content: sending.request.content })}
+        </>
+      ) : last ? (
+        <>
+          {by && <b>{by}: </b>}
+          {gist(last.body)}
+        </>
+      ) : (
+        <span class="faint">{t.nothingSaid}</span>
+      )}
     </span>
   );
 }

@@ -13,7 +13,8 @@ type Settings = NonNullable<Dialog['settings']>;
 
 /** set shows at once how a chat is to be shown from now on, and takes it back if the server refuses. */
 function set<K extends keyof Settings>(d: Dialog, key: K, value: Settings[K], told: Promise<unknown>) {
-  const show = (now?: Settings[K]) => change(d.conversation_id!, (old) => ({ ...old, settings: { ...old.settings, [key]: now } }));
+  const show = (now?: Settings[K]) =>
+    change(d.conversation_id!, (old) => ({ ...old, settings: { ...old.settings, [key]: now } }));
   show(value);
   told.catch(() => show(d.settings?.[key]));
 }
@@ -21,10 +22,12 @@ function set<K extends keyof Settings>(d: Dialog, key: K, value: Settings[K], to
 /** forEver is in the year 3000. */
 export const forEver = 32_503_680_000_000;
 
-export const mute = (d: Dialog, until: number) => set(d, 'muted_until', until, post('Dialogs.SetMuted', { conversation_id: d.conversation_id!, until }));
+export const mute = (d: Dialog, until: number) =>
+  set(d, 'muted_until', until, post('Dialogs.SetMuted', { conversation_id: d.conversation_id!, until }));
 
 export function markUnread(d: Dialog, unread: boolean) {
-  if (unread !== Boolean(d.settings?.unread_mark)) set(d, 'unread_mark', unread, post('Dialogs.MarkUnread', { conversation_id: d.conversation_id!, unread }));
+  if (unread !== Boolean(d.settings?.unread_mark))
+    set(d, 'unread_mark', unread, post('Dialogs.MarkUnread', { conversation_id: d.conversation_id!, unread }));
 }
 
 export function chatMenu(event: Event, d: Dialog) {
@@ -34,30 +37,55 @@ export function chatMenu(event: Event, d: Dialog) {
   const new_ = Boolean(d.state?.unread) || unread_mark;
   openMenu(event, t.whatToDo, [
     {
-      icon: 'pin', name: pinned ? t.unpin : t.pin, act() {
+      icon: 'pin',
+      name: pinned ? t.unpin : t.pin,
+      act() {
         const place = pinned ? 0 : pins + 1;
         set(d, 'pinned', place, post('Dialogs.SetPinned', { conversation_id, place }));
       },
     },
-    isMuted(d) ? { icon: 'bell', name: t.unmute, act: () => mute(d, 0) } : { icon: 'quiet', name: t.mute, act: () => mute(d, forEver) },
-    new_ ? {
-      icon: 'read', name: t.markRead, act() {
-        const seq = d.state?.head;
-        change(conversation_id, (old) => ({ ...old, state: { ...old.state, unread: 0, mentions: 0, read: seq } }));
-        markUnread(d, false);
-        if (d.state?.unread) void post('Receipts.MarkRead', { conversation_id, seq });
-      },
-    } : { icon: 'flag', name: t.markUnread, act: () => markUnread(d, true) },
+    isMuted(d)
+      ? { icon: 'bell', name: t.unmute, act: () => mute(d, 0) }
+      : { icon: 'quiet', name: t.mute, act: () => mute(d, forEver) },
+    new_
+      ? {
+          icon: 'read',
+          name: t.markRead,
+          act() {
+            const seq = d.state?.head;
+            change(conversation_id, (old) => ({ ...old, state: { ...old.state, unread: 0, mentions: 0, read: seq } }));
+            markUnread(d, false);
+            if (d.state?.unread) void post('Receipts.MarkRead', { conversation_id, seq });
+          },
+        }
+      : { icon: 'flag', name: t.markUnread, act: () => markUnread(d, true) },
     { icon: 'clock', name: t.whatMissed, act: () => void openMissed(conversation_id) },
-    { icon: 'box', name: archived ? t.unarchive : t.toArchive, act: () => set(d, 'archived', !archived, post('Dialogs.SetArchived', { conversation_id, archived: !archived })) },
-    mayLeave(d) && { icon: 'globe', name: isAsked(d) ? t.originalOnly : t.translate, act: async () => (await translating()).toggle(`${conversation_id}`) },
+    {
+      icon: 'box',
+      name: archived ? t.unarchive : t.toArchive,
+      act: () => set(d, 'archived', !archived, post('Dialogs.SetArchived', { conversation_id, archived: !archived })),
+    },
+    mayLeave(d) && {
+      icon: 'globe',
+      name: isAsked(d) ? t.originalOnly : t.translate,
+      act: async () => (await translating()).toggle(`${conversation_id}`),
+    },
     clearable(d) && {
-      icon: 'bin', name: t.clear, bad: true,
+      icon: 'bin',
+      name: t.clear,
+      bad: true,
       act: async () => (await import('../people/ways.tsx')).askClear(d),
     },
-    Boolean(d.peer) && !person(d.peer!).gone && !isAssistant(d.peer) && {
-      icon: 'block', name: d.side === 'CLOSED' ? t.unblock : t.block, bad: d.side !== 'CLOSED',
-      act: async () => { const ways = await import('../people/ways.tsx'); (d.side === 'CLOSED' ? ways.unblock : ways.askBlock)(d.peer!); },
-    },
+    Boolean(d.peer) &&
+      !person(d.peer!).gone &&
+      !isAssistant(d.peer) && {
+        icon: 'block',
+        name: d.side === 'CLOSED' ? t.unblock : t.block,
+        bad: d.side !== 'CLOSED',
+        act: async () => {
+          const ways = await import('../people/ways.tsx');
+          (d.side === 'CLOSED' ? ways.unblock : ways.askBlock)(d.peer!);
+        },
+      },
   ]);
 }

@@ -16,7 +16,9 @@ hear((event) => {
     const until = Date.now() + holds;
     set(event.conversation, event.by, until);
     const { conversation, by } = event;
-    setTimeout(() => { if (typing.value.get(conversation)?.get(by) === until) set(conversation, by); }, holds);
+    setTimeout(() => {
+      if (typing.value.get(conversation)?.get(by) === until) set(conversation, by);
+    }, holds);
   } else if (event.type === 'Typed' || event.type === 'MessageSent') set(event.conversation, event.by);
 });
 

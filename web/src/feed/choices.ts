@@ -8,6 +8,9 @@ const version = 1;
 /** choice is a consent. Until the server has said whether it is given, `on` is undefined. */
 export function choice(purpose: 'listed_page' | 'recommendations') {
   const known = consents.value.find((c) => c.purpose === purpose);
-  const set = (on: boolean) => void (on ? consents.does('Consents.Give', { purpose, version }) : consents.does('Consents.Withdraw', { purpose })).catch(() => {}); // The page shows the server's sentence.
+  const set = (on: boolean) =>
+    void (
+      on ? consents.does('Consents.Give', { purpose, version }) : consents.does('Consents.Withdraw', { purpose })
+    ).catch(() => {}); // The page shows the server's sentence.
   return { on: known && Boolean(known.given), set };
 }

@@ -22,15 +22,23 @@ type Kind = keyof typeof say.kinds;
 
 /** These stay while the page is open, so that the way back from a result leads to the same list. */
 const [typed, chosen] = [signal(''), signal<Kind | undefined>(undefined)];
-effect(() => { void me.value; [typed.value, chosen.value] = ['', undefined]; });
+effect(() => {
+  void me.value;
+  [typed.value, chosen.value] = ['', undefined];
+});
 
 /** A search begins so many ms after the last key: the server allows only 30 a minute. */
 const pause = 450;
 
 export function Discover({ tag }: { tag?: string }) {
   const words = useSignal(typed.value.trim());
-  const search = () => { words.value = typed.value.trim(); };
-  useEffect(() => { const timer = setTimeout(search, pause); return () => clearTimeout(timer); }, [typed.value]);
+  const search = () => {
+    words.value = typed.value.trim();
+  };
+  useEffect(() => {
+    const timer = setTimeout(search, pause);
+    return () => clearTimeout(timer);
+  }, [typed.value]);
   const minor = isMinor();
   const kinds = (Object.keys(say.kinds) as Kind[]).filter((k) => k === 'TRIBE' || (k === 'CHANNEL' ? !tag : !minor));
   const kind = kinds.find((k) => k === chosen.value);
@@ -39,39 +47,109 @@ export function Discover({ tag }: { tag?: string }) {
   return (
     <section class="talk opened" aria-label={ofTribes.streams.discover}>
       <Top at="discover" />
-      <div class="scroll"><div class="wall"><div class="stack">
-        <div class="seeking">
-          <form role="search" onSubmit={(e) => { e.preventDefault(); search(); }}>
-            <label class="field"><Icon name="search" small />
-              <input type="search" autocomplete="off" maxLength={256} placeholder={say.lookFor} aria-label={say.words} value={typed.value} onInput={(e) => { typed.value = e.currentTarget.value; }} /></label>
-          </form>
-          <div class="acts">
-            <div class="tabs" role="group" aria-label={say.whatKind}>
-              {[undefined, ...kinds].map((k) => <button key={k ?? ''} aria-pressed={k === kind} onClick={() => { chosen.value = k; }}>{k ? say.kinds[k] : say.all}</button>)}
+      <div class="scroll">
+        <div class="wall">
+          <div class="stack">
+            <div class="seeking">
+              <form
+                role="search"
+                onSubmit={(e) => {
+                  e.preventDefault();
+                  search();
+                }}
+              >
+                <label class="field">
+                  <Icon name="search" small />
+                  <input
+                    type="search"
+                    autocomplete="off"
+                    maxLength={256}
+                    placeholder={say.lookFor}
+                    aria-label={say.words}
+                    value={typed.value}
+                    onInput={(e) => {
+                      typed.value = e.currentTarget.value;
+                    }}
+                  />
+                </label>
+              </form>
+              <div class="acts">
+                <div class="tabs" role="group" aria-label={say.whatKind}>
+                  {[undefined, ...kinds].map((k) => (
+                    <button
+                      key={k ?? ''}
+                      aria-pressed={k === kind}
+                      onClick={() => {
+                        chosen.value = k;
+                      }}
+                    >
+                      {k ? say.kinds[k] : say.all}
+                    </button>
+                  ))}
+                </div>
+                {tag && (
+                  <a class="chip on" href={toTribe('discover')} aria-label={say.withoutTag(tag)}>
+                    <span class="cut" dir="auto">
+                      {tag}
+                    </span>
+                    <Icon name="x" small />
+                  </a>
+                )}
+                {placed && <Near />}
+              </div>
+              {placed && <NearSays />}
             </div>
-            {tag && <a class="chip on" href={toTribe('discover')} aria-label={say.withoutTag(tag)}><span class="cut" dir="auto">{tag}</span><Icon name="x" small /></a>}
-            {placed && <Near />}
+            {kind === 'PAGE' && <Listing />}
+            {kind === 'PAGE' && !words.value && !tag && !sought.district ? (
+              <Nothing icon="people" title={say.typeAName} says={say.typeANameSays} />
+            ) : (
+              <Results key={JSON.stringify(sought)} sought={sought} />
+            )}
           </div>
-          {placed && <NearSays />}
         </div>
-        {kind === 'PAGE' && <Listing />}
-        {kind === 'PAGE' && !words.value && !tag && !sought.district ? <Nothing icon="people" title={say.typeAName} says={say.typeANameSays} /> : <Results key={JSON.stringify(sought)} sought={sought} />}
-      </div></div></div>
+      </div>
     </section>
   );
 }
 
 function Results({ sought }: { sought: DiscoverRequest }) {
   const refused = useSignal<Refused | undefined>(undefined);
-  const ask = (cursor: string) => call('Discovery.Find', { ...sought, cursor }).then((page) => { refused.value = undefined; return page; }, (no: Refused) => { throw (refused.value = no); });
-  const { list, more } = useListed(ask, (page) => page.found, (event) => event.type === 'PersonBlocked', keyOf);
+  const ask = (cursor: string) =>
+    call('Discovery.Find', { ...sought, cursor }).then(
+      (page) => {
+        refused.value = undefined;
+        return page;
+      },
+      (no: Refused) => {
+        throw (refused.value = no);
+      },
+    );
+  const { list, more } = useListed(
+    ask,
+    (page) => page.found,
+    (event) => event.type === 'PersonBlocked',
+    keyOf,
+  );
   return (
     <>
-      {list?.items.map((f) => <Found key={keyOf(f)} what={f} />)}
+      {list?.items.map((f) => (
+        <Found key={keyOf(f)} what={f} />
+      ))}
       <div class="discovered" role="status">
-        {refused.value?.code === 'exhausted' && <p class="notice"><Icon name="clock" small />{say.tooOften}</p>}
+        {refused.value?.code === 'exhausted' && (
+          <p class="notice">
+            <Icon name="clock" small />
+            {say.tooOften}
+          </p>
+        )}
         {list === undefined && !open.value && <Nothing icon="clock" title={t.offline} says={say.needsConnection} />}
-        {(list === null || (list && !list.items.length && !list.page.cursor)) && <Nothing icon="search" title={t.nothingFound} says={list ? say.noneSays : sentence(refused.value?.message ?? '')} />}
+        {(list === null || (list && !list.items.length && !list.page.cursor)) && (
+          <Nothing
+            icon="search"
+            title={t.nothingFound}
+            says={list ? say.noneSays : sentence(refused.value?.message ?? '')}
+          />
+        )}
       </div>
       <Edge page={list?.page} more={more} />
     </>

@@ -21,52 +21,108 @@ import { say as ofTribes } from '../tribes/words.ts';
 import { Top } from './parts.tsx';
 import { say } from './words.ts';
 
-const feeds = (d?: Dialog) => (d?.info?.type === 'TRIBE' || d?.info?.type === 'PAGE') && !isMuted(d) && !d.settings?.hidden;
+const feeds = (d?: Dialog) =>
+  (d?.info?.type === 'TRIBE' || d?.info?.type === 'PAGE') && !isMuted(d) && !d.settings?.hidden;
 
 /** Feed is the first screen of the tab. `first`: the person has not asked for it by name, so a phone shows it only if they have tribes. */
 export function Feed({ conversation = 0, seq, first }: { conversation?: number; seq?: number; first?: boolean }) {
   const rights = useRef(new Map<number, Rights>()).current;
   const listed = useRef(dialogs.value); // As they were when the first page was asked for.
-  const { list, again, more } = useListed(async (cursor) => {
-    const before = dialogs.value;
-    const page = await call('Feed.List', { cursor });
-    if (!cursor) listed.current = before;
-    for (const place of page.places ?? []) rights.set(place.conversation_id!, place.rights ?? []);
-    return page;
-  }, (page) => page.posts, (event) => shifts(event, feeds(dialog(event.conversation ?? 0)) ? event.conversation : -1), keyOf);
-  const places = [...dialogs.value.values()].filter(feeds).map((d) => d.conversation_id!).sort().join();
+  const { list, again, more } = useListed(
+    async (cursor) => {
+      const before = dialogs.value;
+      const page = await call('Feed.List', { cursor });
+      if (!cursor) listed.current = before;
+      for (const place of page.places ?? []) rights.set(place.conversation_id!, place.rights ?? []);
+      return page;
+    },
+    (page) => page.posts,
+    (event) => shifts(event, feeds(dialog(event.conversation ?? 0)) ? event.conversation : -1),
+    keyOf,
+  );
+  const places = [...dialogs.value.values()]
+    .filter(feeds)
+    .map((d) => d.conversation_id!)
+    .sort()
+    .join();
   const asked = useRef(places);
-  useEffect(() => { if (asked.current !== places) void again(); asked.current = places; }, [places]);
+  useEffect(() => {
+    if (asked.current !== places) void again();
+    asked.current = places;
+  }, [places]);
   const posts = list?.items ?? [];
   const fresh = useFresh(posts, again);
   const [scroll, last] = [useRef<HTMLDivElement>(null), useRef<PostItem>({})];
   if (seq) last.current = { conversation_id: conversation, seq };
-  const show = () => void again().then(() => requestAnimationFrame(() => {
-    fresh.value = [];
-    scroll.current?.scrollTo({ top: 0 });
-    scroll.current?.querySelector<HTMLElement>('.posted .author > button')?.focus({ preventScroll: true }); // The button has gone.
-  }));
+  const show = () =>
+    void again().then(() =>
+      requestAnimationFrame(() => {
+        fresh.value = [];
+        scroll.current?.scrollTo({ top: 0 });
+        scroll.current?.querySelector<HTMLElement>('.posted .author > button')?.focus({ preventScroll: true }); // The button has gone.
+      }),
+    );
   // The latest post of a place clears its badge, as a look at the place does. Events after it may be posts that are not for the person.
   const looked = ({ conversation_id: id = 0, seq: n = 0 }: PostItem) => {
-    if (posts.find((p) => p.conversation_id === id)?.seq === n) seen(id, Math.max(n, listed.current.get(id)?.state?.head ?? 0));
+    if (posts.find((p) => p.conversation_id === id)?.seq === n)
+      seen(id, Math.max(n, listed.current.get(id)?.state?.head ?? 0));
   };
   const ended = list && !list.page.cursor;
   return (
     <section class={first && !tribes.value.length ? 'talk' : 'talk opened'} aria-label={ofTribes.streams.feed}>
       <Layers conversation={conversation} seq={seq} rights={rights.get(conversation)}>
         <Top at="feed" />
-        <div class="scroll" ref={scroll}><Faces /><div class="wall"><div class="stack">
-          {fresh.value.some((key) => !posts.some((p) => keyOf(p) === key)) && <p class="fresh" role="status"><button class="button main" onClick={show}><Icon name="send" small />{ofTribes.newPosts}</button></p>}
-          {list?.page.partial && <p class="notice"><Icon name="warn" small />{say.partial}</p>}
-          {posts.map((p) => (
-            <Kept key={keyOf(p)} conversation={p.conversation_id!} seq={p.seq!} listed={p} rights={rights.get(p.conversation_id!)} away looked={() => looked(p)}
-              closed={!seq && last.current.conversation_id === p.conversation_id ? last.current.seq : undefined} />
-          ))}
-          {list === undefined && !open.value && <Nothing icon="clock" title={t.offline} says={ofTribes.needsConnection} />}
-          {ended && (posts.length ? <p class="small faint the-end">{say.theEnd}</p> : !tribes.value.length ? <Welcome />
-            : <Nothing icon="write" title={say.quiet} says={say.quietSays}>{discovers.value && <a class="button" href={toTribe('discover')}>{ofTribes.findTribes}</a>}</Nothing>)}
-          <Edge page={list?.page} more={more} />
-        </div></div></div>
+        <div class="scroll" ref={scroll}>
+          <Faces />
+          <div class="wall">
+            <div class="stack">
+              {fresh.value.some((key) => !posts.some((p) => keyOf(p) === key)) && (
+                <p class="fresh" role="status">
+                  <button class="button main" onClick={show}>
+                    <Icon name="send" small />
+                    {ofTribes.newPosts}
+                  </button>
+                </p>
+              )}
+              {list?.page.partial && (
+                <p class="notice">
+                  <Icon name="warn" small />
+                  {say.partial}
+                </p>
+              )}
+              {posts.map((p) => (
+                <Kept
+                  key={keyOf(p)}
+                  conversation={p.conversation_id!}
+                  seq={p.seq!}
+                  listed={p}
+                  rights={rights.get(p.conversation_id!)}
+                  away
+                  looked={() => looked(p)}
+                  closed={!seq && last.current.conversation_id === p.conversation_id ? last.current.seq : undefined}
+                />
+              ))}
+              {list === undefined && !open.value && (
+                <Nothing icon="clock" title={t.offline} says={ofTribes.needsConnection} />
+              )}
+              {ended &&
+                (posts.length ? (
+                  <p class="small faint the-end">{say.theEnd}</p>
+                ) : !tribes.value.length ? (
+                  <Welcome />
+                ) : (
+                  <Nothing icon="write" title={say.quiet} says={say.quietSays}>
+                    {discovers.value && (
+                      <a class="button" href={toTribe('discover')}>
+                        {ofTribes.findTribes}
+                      </a>
+                    )}
+                  </Nothing>
+                ))}
+              <Edge page={list?.page} more={more} />
+            </div>
+          </div>
+        </div>
       </Layers>
     </section>
   );
@@ -75,19 +131,29 @@ export function Feed({ conversation = 0, seq, first }: { conversation?: number; 
 /** useFresh has the posts that have come since the list was loaded. They wait for a tap, as in a tribe. */
 function useFresh(posts: readonly PostItem[], again: () => Promise<void>) {
   const keys = useSignal<readonly string[]>([]);
-  useNewPosts((id) => feeds(dialog(id)), async (where) => {
-    if (!dialog(where.conversation_id)?.info?.large && !await call('Posts.Get', where).catch(() => {})) return;
-    if (posts.length) keys.value = [...keys.value.slice(-98), keyOf(where)];
-    else void again();
-  });
+  useNewPosts(
+    (id) => feeds(dialog(id)),
+    async (where) => {
+      if (!dialog(where.conversation_id)?.info?.large && !(await call('Posts.Get', where).catch(() => {}))) return;
+      if (posts.length) keys.value = [...keys.value.slice(-98), keyOf(where)];
+      else void again();
+    },
+  );
   return keys;
 }
 
 /** Faces lead to the person's tribes on a phone. */
-const Faces = () => (tribes.value.length ? (
-  <nav class="faces-row" aria-label={ofTribes.yourTribes}>
-    {tribes.value.map((d) => (
-      <a key={d.conversation_id} href={toTribe(d.conversation_id!)}><TribeFace tribe={cardOf(d)} size={52} /><span class="cut" dir="auto">{d.info?.name}</span><Unread dialog={d} /></a>
-    ))}
-  </nav>
-) : null);
+const Faces = () =>
+  tribes.value.length ? (
+    <nav class="faces-row" aria-label={ofTribes.yourTribes}>
+      {tribes.value.map((d) => (
+        <a key={d.conversation_id} href={toTribe(d.conversation_id!)}>
+          <TribeFace tribe={cardOf(d)} size={52} />
+          <span class="cut" dir="auto">
+            {d.info?.name}
+          </span>
+          <Unread dialog={d} />
+        </a>
+      ))}
+    </nav>
+  ) : null;

@@ -10,12 +10,25 @@ import { say } from './words.ts';
 
 /** near has a `name` if the person has chosen the place. Otherwise it is where they are. */
 export const near = signal<{ district?: string; name?: string }>({});
-effect(() => { void me.value; near.value = {}; });
+effect(() => {
+  void me.value;
+  near.value = {};
+});
 
 /** chooseDistrict asks for a town or a point. */
-export const chooseDistrict = (take: (district: string, name: string) => void) => void import('../towns/where.tsx').then((m) => m.choosePlace((place) => {
-  import('../tribes/home.ts').then((grid) => grid.district(place)).then((district) => take(district, place.name), () => { refusal.value = t.notLoaded; });
-}));
+export const chooseDistrict = (take: (district: string, name: string) => void) =>
+  void import('../towns/where.tsx').then((m) =>
+    m.choosePlace((place) => {
+      import('../tribes/home.ts')
+        .then((grid) => grid.district(place))
+        .then(
+          (district) => take(district, place.name),
+          () => {
+            refusal.value = t.notLoaded;
+          },
+        );
+    }),
+  );
 
 export function Near() {
   const locating = useSignal(false);
@@ -27,14 +40,35 @@ export function Near() {
     const found = await import('../tribes/home.ts').then((m) => m.district()).catch(() => '');
     if (!locating.value) return; // They have turned it off, or chosen a place, meanwhile.
     locating.value = false;
-    if (found) near.value = { district: found }; else refusal.value = ofTribes.noFix;
+    if (found) near.value = { district: found };
+    else refusal.value = ofTribes.noFix;
   };
-  const choose = () => chooseDistrict((chosen, town) => { [near.value, locating.value] = [{ district: chosen, name: town }, false]; });
+  const choose = () =>
+    chooseDistrict((chosen, town) => {
+      [near.value, locating.value] = [{ district: chosen, name: town }, false];
+    });
   return (
     <>
-      <button class="button little near-me" aria-pressed={mine} aria-busy={locating.value} onClick={() => void toggle()}><Icon name="place" small />{say.nearMe}</button>
-      <button class="button little near-me" aria-pressed={Boolean(name)} aria-haspopup={name ? undefined : 'dialog'} onClick={() => { if (name) near.value = {}; else choose(); }}>
-        <span class="cut">{name ? say.nearTown(name) : say.elsewhere}</span><Icon name={name ? 'x' : 'down'} small />
+      <button
+        class="button little near-me"
+        aria-pressed={mine}
+        aria-busy={locating.value}
+        onClick={() => void toggle()}
+      >
+        <Icon name="place" small />
+        {say.nearMe}
+      </button>
+      <button
+        class="button little near-me"
+        aria-pressed={Boolean(name)}
+        aria-haspopup={name ? undefined : 'dialog'}
+        onClick={() => {
+          if (name) near.value = {};
+          else choose();
+        }}
+      >
+        <span class="cut">{name ? say.nearTown(name) : say.elsewhere}</span>
+        <Icon name={name ? 'x' : 'down'} small />
       </button>
     </>
   );

@@ -31,7 +31,8 @@ function Crop({ file, image }: { file: File; image: HTMLImageElement }) {
   const sizeAt = (zoom: number) => [(image.naturalWidth / least) * zoom, (image.naturalHeight / least) * zoom] as const;
   const move = (dx: number, dy: number, zoom = now.value.zoom) => {
     const [width, height] = sizeAt(zoom);
-    const within = (n: number, size: number) => Math.max((1 - size) / 2, Math.min((n * zoom) / now.value.zoom, (size - 1) / 2));
+    const within = (n: number, size: number) =>
+      Math.max((1 - size) / 2, Math.min((n * zoom) / now.value.zoom, (size - 1) / 2));
     now.value = { zoom, x: within(now.value.x + dx, width), y: within(now.value.y + dy, height) };
   };
   const [width, height] = sizeAt(now.value.zoom);
@@ -40,17 +41,29 @@ function Crop({ file, image }: { file: File; image: HTMLImageElement }) {
     const box = down.currentTarget;
     let was: PointerEvent = down;
     box.setPointerCapture(down.pointerId);
-    box.onpointermove = (e) => { if (e.isPrimary) { move((e.x - was.x) / box.clientWidth, (e.y - was.y) / box.clientWidth); was = e; } };
-    box.onlostpointercapture = () => { box.onpointermove = null; };
+    box.onpointermove = (e) => {
+      if (e.isPrimary) {
+        move((e.x - was.x) / box.clientWidth, (e.y - was.y) / box.clientWidth);
+        was = e;
+      }
+    };
+    box.onlostpointercapture = () => {
+      box.onpointermove = null;
+    };
   };
   const keys = (e: KeyboardEvent) => {
     const [dx, dy] = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] }[e.key] ?? [];
-    if (dx !== undefined) { e.preventDefault(); move(dx / 20, dy! / 20); }
+    if (dx !== undefined) {
+      e.preventDefault();
+      move(dx / 20, dy! / 20);
+    }
   };
   const save = async (e: Event) => {
     e.preventDefault();
     closeSheet();
-    const photo = await drawn(side, side, (pen) => pen.drawImage(image, left * side, top * side, width * side, height * side));
+    const photo = await drawn(side, side, (pen) =>
+      pen.drawImage(image, left * side, top * side, width * side, height * side),
+    );
     if (photo) postWith('Profiles.Change', (add) => ({ avatar: add(photo, 'avatar.jpg').ref }), { batch: 'avatar' });
     else refusal.value = say.noPicture;
   };
@@ -59,10 +72,27 @@ function Crop({ file, image }: { file: File; image: HTMLImageElement }) {
     <Sheet title={say.yourPhoto}>
       <form class="form scroll" onSubmit={save}>
         <div class="crop" tabIndex={0} role="group" aria-label={say.movePhoto} onPointerDown={drag} onKeyDown={keys}>
-          <img src={src} alt="" draggable={false} style={{ left: percent(left), top: percent(top), width: percent(width), height: percent(height) }} />
+          <img
+            src={src}
+            alt=""
+            draggable={false}
+            style={{ left: percent(left), top: percent(top), width: percent(width), height: percent(height) }}
+          />
         </div>
-        <input type="range" min={1} max={4} step={0.05} value={now.value.zoom} aria-label={say.zoom} onInput={(e) => move(0, 0, e.currentTarget.valueAsNumber)} />
-        <footer class="ends"><button class="button main" autofocus>{t.save}</button></footer>
+        <input
+          type="range"
+          min={1}
+          max={4}
+          step={0.05}
+          value={now.value.zoom}
+          aria-label={say.zoom}
+          onInput={(e) => move(0, 0, e.currentTarget.valueAsNumber)}
+        />
+        <footer class="ends">
+          <button class="button main" autofocus>
+            {t.save}
+          </button>
+        </footer>
       </form>
     </Sheet>
   );

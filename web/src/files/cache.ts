@@ -7,13 +7,19 @@ export const sizes = ['small', 'medium', ''] as const;
 export type Size = (typeof sizes)[number];
 
 /** An Entry is not dropped for room while it has users. */
-export interface Entry { url: string; place: FilePlace; bytes: number; users: number }
+export interface Entry {
+  url: string;
+  place: FilePlace;
+  bytes: number;
+  users: number;
+}
 
 /** Enough for some hundred pictures of a chat, and little beside the 80 MB that the page may take. */
 export const most = { bytes: 48e6, entries: 600 };
 
 const entries = new Map<string, Entry>(); // The one that was used last is last.
-const keyOf = (p: FilePlace, size: Size) => `${p.ref} ${p.seq ? `${p.conversation_id} ${p.seq}` : p.user_id ?? ''} ${size}`;
+const keyOf = (p: FilePlace, size: Size) =>
+  `${p.ref} ${p.seq ? `${p.conversation_id} ${p.seq}` : (p.user_id ?? '')} ${size}`;
 
 /** find returns a file in a size, or in a larger one. What the person has just uploaded moves to the first place that shows it. */
 export function find(place: FilePlace, size: Size): Entry | undefined {

@@ -7,9 +7,18 @@ import { resampled } from './waveform.ts';
 const upTo = (n: number) => Array.from({ length: n }, (_, i) => i);
 
 test('whatever sizes a sender claims, each item has one cell and the message fits on a screen', () => {
-  for (const [width, height] of [[0, 0], [1, 1], [1, 4e9], [4e9, 1], [3000, 4000]]) {
+  for (const [width, height] of [
+    [0, 0],
+    [1, 1],
+    [1, 4e9],
+    [4e9, 1],
+    [3000, 4000],
+  ]) {
     for (const n of upTo(11).slice(1)) {
-      const room = layout(upTo(n).map(() => (n % 2 ? { image: { width, height } } : { video: { width, height } })), false);
+      const room = layout(
+        upTo(n).map(() => (n % 2 ? { image: { width, height } } : { video: { width, height } })),
+        false,
+      );
       expect(room.rows.flatMap((row) => row.cells.map((c) => c.index))).toEqual(upTo(n));
       expect(room.width).toBeGreaterThanOrEqual(140);
       expect(room.width / room.ratio).toBeGreaterThan(45);
@@ -19,7 +28,13 @@ test('whatever sizes a sender claims, each item has one cell and the message fit
 });
 
 test('albums have two to ten items, in their order', () => {
-  expect([0, 1, 10, 11, 21].map((n) => inAlbums(upTo(n)).map((a) => a.length))).toEqual([[], [1], [10], [6, 5], [7, 7, 7]]);
+  expect([0, 1, 10, 11, 21].map((n) => inAlbums(upTo(n)).map((a) => a.length))).toEqual([
+    [],
+    [1],
+    [10],
+    [6, 5],
+    [7, 7, 7],
+  ]);
   expect(inAlbums(upTo(23)).flat()).toEqual(upTo(23));
 });
 
@@ -29,7 +44,11 @@ test('a new caption keeps the files, and neither voice nor a picture that opens 
 });
 
 test('a waveform has its number of bars, also of nothing', () => {
-  expect([resampled([1, 4, 0, 2], 2), resampled([1, 2], 4), resampled([], 2)]).toEqual([[1, 0.5], [0.5, 0.5, 1, 1], [0, 0]]);
+  expect([resampled([1, 4, 0, 2], 2), resampled([1, 2], 4), resampled([], 2)]).toEqual([
+    [1, 0.5],
+    [0.5, 0.5, 1, 1],
+    [0, 0],
+  ]);
 });
 
 const at = (seq: number) => ({ ref: 'kith-a', conversation_id: 1, seq });

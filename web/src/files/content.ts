@@ -3,14 +3,17 @@
 import type { AlbumItem, Content } from '../api/types.gen.ts';
 
 /** itemsOf returns the pictures and films that everybody in the conversation sees. */
-export const itemsOf = (c: Content = {}): AlbumItem[] => (c.album ?? c.post)?.items ?? (c.video ? [{ video: c.video }] : c.image && !c.image.once ? [{ image: c.image }] : []);
+export const itemsOf = (c: Content = {}): AlbumItem[] =>
+  (c.album ?? c.post)?.items ?? (c.video ? [{ video: c.video }] : c.image && !c.image.once ? [{ image: c.image }] : []);
 
 /** refOf returns the ref of the first file. */
-export const refOf = (c: Content = {}): string | undefined => (c.album ?? c.post ? refOf(itemsOf(c)[0]) : (c.image ?? c.video ?? c.voice ?? c.file)?.media?.ref);
+export const refOf = (c: Content = {}): string | undefined =>
+  (c.album ?? c.post) ? refOf(itemsOf(c)[0]) : (c.image ?? c.video ?? c.voice ?? c.file)?.media?.ref;
 
 const captioned = ['image', 'video', 'album', 'file'] as const;
 
-export const captionOf = (c: Content = {}) => (c.image ?? c.video ?? c.album ?? c.file)?.caption ?? c.post?.text?.text ?? '';
+export const captionOf = (c: Content = {}) =>
+  (c.image ?? c.video ?? c.album ?? c.file)?.caption ?? c.post?.text?.text ?? '';
 
 /** takesCaption says whether a message that was sent can get another caption. */
 export const takesCaption = (c: Content = {}) => captioned.some((kind) => c[kind]) && !c.image?.once;
@@ -29,7 +32,11 @@ const rowsOf = [[], [1], [2], [1, 2], [2, 2], [2, 3], [3, 3], [2, 2, 3], [2, 3, 
 const within = (least: number, n: number, most: number) => Math.max(least, Math.min(n, most));
 
 /** A Layout has rows of equal width. Each ratio is a width divided by a height. */
-export interface Layout { width: number; ratio: number; rows: { ratio: number; cells: { index: number; ratio: number }[] }[] }
+export interface Layout {
+  width: number;
+  ratio: number;
+  rows: { ratio: number; cells: { index: number; ratio: number }[] }[];
+}
 
 /** layout crops what is very long or very high. Senders choose the sizes of films, so nothing about them is trusted. */
 export function layout(items: AlbumItem[], words: boolean): Layout {
@@ -37,10 +44,19 @@ export function layout(items: AlbumItem[], words: boolean): Layout {
   const [least, most] = items.length > 1 ? [0.7, 1.8] : [0.55, 3];
   let next = 0;
   const rows = (rowsOf[items.length] ?? rowsOf.at(-1)!).map((n, _, all) => {
-    const cells = sizes.slice(next, next + n).map(({ width, height }, i) => ({ index: next + i, ratio: width && height ? within(least, width / height, most) : 1.5 }));
+    const cells = sizes.slice(next, next + n).map(({ width, height }, i) => ({
+      index: next + i,
+      ratio: width && height ? within(least, width / height, most) : 1.5,
+    }));
     next += n;
     const leastRatio = items.length > 1 ? Math.max(1.5, 0.8 * all.length) : 0; // So an album is not much higher than wide.
-    return { cells, ratio: Math.max(leastRatio, cells.reduce((sum, c) => sum + c.ratio, 0)) };
+    return {
+      cells,
+      ratio: Math.max(
+        leastRatio,
+        cells.reduce((sum, c) => sum + c.ratio, 0),
+      ),
+    };
   });
   const ratio = 1 / rows.reduce((sum, row) => sum + 1 / row.ratio, 0);
   if (items.length > 1) return { width: room.width, ratio, rows };

@@ -14,27 +14,68 @@ import { endOf, noteEnd, recall } from './once.ts';
 import { howFar, Ring, troubleIcons } from './parts.tsx';
 import { say } from './words.ts';
 
-interface Lined { icon: IconName; name: string; says: string; does?: string; sending?: Sending; stop?: boolean; act?: () => void }
+interface Lined {
+  icon: IconName;
+  name: string;
+  says: string;
+  does?: string;
+  sending?: Sending;
+  stop?: boolean;
+  act?: () => void;
+}
 
 /** Name cuts a long name in its middle: the end says what kind of file it is. Marks that could turn that end around are left out. */
 export function Name({ name }: { name: string }) {
   const [, start, end] = /^(.*?)(\.\w{1,8})?$/s.exec(name.replace(/\p{Bidi_Control}/gu, ''))!;
-  return <b class="name" dir="ltr" title={`${start}${end ?? ''}`}><bdi class="cut" aria-hidden="true">{start}</bdi><span aria-hidden="true">{end}</span><span class="sr">{start}{end}</span></b>;
+  return (
+    <b class="name" dir="ltr" title={`${start}${end ?? ''}`}>
+      <bdi class="cut" aria-hidden="true">
+        {start}
+      </bdi>
+      <span aria-hidden="true">{end}</span>
+      <span class="sr">
+        {start}
+        {end}
+      </span>
+    </b>
+  );
 }
 
 export function Line({ icon, name, says, does, sending, stop, act }: Lined) {
   const going = sending && uploading(sending) && !sending.refused ? sending : undefined;
-  const inner = <>{going ? <Ring sending={going} /> : <i class="sign"><Icon name={icon} /></i>}<Name name={name} /><span class="says cut num">{going ? howFar(going).says : says}</span></>;
-  return act ? <button class="line" tabIndex={stop ? 0 : -1} onClick={act}>{does && <span class="sr">{does}: </span>}{inner}</button> : <div class="line">{inner}</div>;
+  const inner = (
+    <>
+      {going ? (
+        <Ring sending={going} />
+      ) : (
+        <i class="sign">
+          <Icon name={icon} />
+        </i>
+      )}
+      <Name name={name} />
+      <span class="says cut num">{going ? howFar(going).says : says}</span>
+    </>
+  );
+  return act ? (
+    <button class="line" tabIndex={stop ? 0 : -1} onClick={act}>
+      {does && <span class="sr">{does}: </span>}
+      {inner}
+    </button>
+  ) : (
+    <div class="line">{inner}</div>
+  );
 }
 
 export function Document({ content: { file }, conversation, message, sending, stop }: Carrier & { stop?: boolean }) {
   const trouble = useSignal<Trouble | undefined>(undefined);
   const tries = useSignal(0);
-  const save = () => download({ ref: file!.media!.ref, conversation_id: conversation, seq: message!.seq }, file!.name).then(() => undefined, troubleOf).then((why) => {
-    trouble.value = why;
-    tries.value++;
-  });
+  const save = () =>
+    download({ ref: file!.media!.ref, conversation_id: conversation, seq: message!.seq }, file!.name)
+      .then(() => undefined, troubleOf)
+      .then((why) => {
+        trouble.value = why;
+        tries.value++;
+      });
   useEffect(() => {
     if (trouble.value !== 'checking') return;
     const timer = setTimeout(save, pause(tries.value));
@@ -42,7 +83,17 @@ export function Document({ content: { file }, conversation, message, sending, st
   }, [tries.value]);
   const name = file?.name || t.file;
   const says = trouble.value ? say.troubles[trouble.value] : bytes(file?.media?.bytes ?? 0);
-  return <Line icon={trouble.value ? troubleIcons[trouble.value] : 'file'} name={name} says={says} does={say.download} sending={sending} stop={stop} act={message && !isFinal(trouble.value) ? save : undefined} />;
+  return (
+    <Line
+      icon={trouble.value ? troubleIcons[trouble.value] : 'file'}
+      name={name}
+      says={says}
+      does={say.download}
+      sending={sending}
+      stop={stop}
+      act={message && !isFinal(trouble.value) ? save : undefined}
+    />
+  );
 }
 
 /** Once looks the same to its sender before and after: otherwise it would be a read receipt that nobody can turn off. */
@@ -53,10 +104,20 @@ export function Once({ conversation: conversation_id, message, sending }: Carrie
   const recalled = useSignal(false);
   const asked = useSignal(false);
   const request_id = useMemo(random, []); // A reply that was lost must not cost the only look.
-  useEffect(() => { if (seq) void recall(place).then(() => { recalled.value = true; }); }, [seq]);
+  useEffect(() => {
+    if (seq)
+      void recall(place).then(() => {
+        recalled.value = true;
+      });
+  }, [seq]);
   useEffect(() => {
     if (!recalled.value || !open.value || end !== undefined) return;
-    call('Files.Openable', place).then((r) => { if (!r.yes && !asked.value) noteEnd(place, 0); }, () => {});
+    call('Files.Openable', place).then(
+      (r) => {
+        if (!r.yes && !asked.value) noteEnd(place, 0);
+      },
+      () => {},
+    );
   }, [recalled.value, open.value]);
   useEffect(() => {
     if (!end) return;
@@ -78,5 +139,14 @@ export function Once({ conversation: conversation_id, message, sending }: Carrie
     }
   };
   const says = seq && !recalled.value ? '' : end === 0 ? say.opened : say.once;
-  return <Line icon="once" name={t.photo} says={says} does={say.openOnce} sending={sending} act={recalled.value && end !== 0 ? look : undefined} />;
+  return (
+    <Line
+      icon="once"
+      name={t.photo}
+      says={says}
+      does={say.openOnce}
+      sending={sending}
+      act={recalled.value && end !== 0 ? look : undefined}
+    />
+  );
 }

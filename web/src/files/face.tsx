@@ -25,7 +25,16 @@ function unaccepted(user: string, file: string): boolean {
 
 export function FacePhoto({ user, file }: { user: string; file: string }) {
   const at = route.peek(); // Who shares a group with them may see a picture that strangers do not.
-  const { url } = useFile(unaccepted(user, file) ? undefined : { ref: file, user_id: user, conversation_id: inCommon(user)[0]?.conversation_id ?? (at.at === 'chat' ? at.conversation : undefined) }, 'small');
+  const { url } = useFile(
+    unaccepted(user, file)
+      ? undefined
+      : {
+          ref: file,
+          user_id: user,
+          conversation_id: inCommon(user)[0]?.conversation_id ?? (at.at === 'chat' ? at.conversation : undefined),
+        },
+    'small',
+  );
   if (url) shown.add(file);
   return url ? <img class="own" src={url} alt="" /> : null;
 }

@@ -12,7 +12,12 @@ import { find, forget, keep, type Entry, type Size } from './cache.ts';
 /** A Trouble is why a file is not there. */
 export type Trouble = 'checking' | 'deleted' | 'refused' | 'failed' | 'unplayable' | 'foreign';
 
-const troubles: Record<string, Trouble> = { conflict: 'checking', expired: 'deleted', not_found: 'deleted', denied: 'refused' };
+const troubles: Record<string, Trouble> = {
+  conflict: 'checking',
+  expired: 'deleted',
+  not_found: 'deleted',
+  denied: 'refused',
+};
 export const troubleOf = (error: unknown): Trouble => troubles[(error as Refused).code] ?? 'failed';
 
 /** isFinal says that asking again does not help. */
@@ -22,19 +27,35 @@ export const isFinal = (trouble?: Trouble) => trouble === 'deleted' || trouble =
 export const pause = (failures: number) => Math.min(500 * 2 ** failures, 15_000);
 
 /** whenGone tells of files that the person may not see any more, until the returned function is called. */
-export const whenGone = (tell: (gone: (place: FilePlace) => boolean) => void) => hear((event) => {
-  const among = (conversation: number | undefined, is: (seq: number) => unknown) => tell((p) => Boolean(p.seq && p.conversation_id === conversation && is(p.seq)));
-  if (event.type === 'MessageRevoked') among(event.conversation, (seq) => seq === event.body.seq);
-  if (event.type === 'MessagesExpired') among(event.conversation, (seq) => seq >= (event.body.from ?? 0) && seq <= (event.body.through ?? 0));
-  if (event.type === 'MessagesHidden') among(event.body.conversation_id, (seq) => event.body.seqs?.includes(seq));
-  if (event.type === 'DialogLeft') among(event.body.conversation_id, () => true);
-});
+export const whenGone = (tell: (gone: (place: FilePlace) => boolean) => void) =>
+  hear((event) => {
+    const among = (conversation: number | undefined, is: (seq: number) => unknown) =>
+      tell((p) => Boolean(p.seq && p.conversation_id === conversation && is(p.seq)));
+    if (event.type === 'MessageRevoked') among(event.conversation, (seq) => seq === event.body.seq);
+    if (event.type === 'MessagesExpired')
+      among(event.conversation, (seq) => seq >= (event.body.from ?? 0) && seq <= (event.body.through ?? 0));
+    if (event.type === 'MessagesHidden') among(event.body.conversation_id, (seq) => event.body.seqs?.includes(seq));
+    if (event.type === 'DialogLeft') among(event.body.conversation_id, () => true);
+  });
 whenGone(forget);
 
 /** ask keeps the browser's own cache out of it: signing out could not empty that. */
-async function ask(method: 'GET' | 'HEAD', { ref, ...place }: FilePlace, size: Size, signal?: AbortSignal): Promise<Response> {
-  const query = new URLSearchParams(Object.entries({ ...place, size }).flatMap(([name, value]) => (value ? [[name, String(value)]] : [])));
-  const get = (token?: string) => fetch(`/v1/files/${encodeURIComponent(ref!)}?${query}`, { method, headers: { Authorization: `Bearer ${token}` }, cache: 'no-store', signal });
+async function ask(
+  method: 'GET' | 'HEAD',
+  { ref, ...place }: FilePlace,
+  size: Size,
+  signal?: AbortSignal,
+): Promise<Response> {
+  const query = new URLSearchParams(
+    Object.entries({ ...place, size }).flatMap(([name, value]) => (value ? [[name, String(value)]] : [])),
+  );
+  const get = (token?: string) =>
+    fetch(`/v1/files/${encodeURIComponent(ref!)}?${query}`, {
+      method,
+      headers: { Authorization: `Bearer ${token}` },
+      cache: 'no-store',
+      signal,
+    });
   const answer = await get(session()?.token);
   return answer.status === 401 && renews() ? get(await freshToken()) : answer;
 }
@@ -44,21 +65,27 @@ const finalCodes: Record<number, string> = { 403: 'denied', 404: 'not_found', 41
 
 /** requireThere throws a Refused if the server no longer gives a file. Without an answer, what is here stays. */
 async function requireThere(place: FilePlace, size: Size, signal: AbortSignal) {
-  const code = await ask('HEAD', place, size, signal).then(({ status }) => finalCodes[status], () => undefined);
+  const code = await ask('HEAD', place, size, signal).then(
+    ({ status }) => finalCodes[status],
+    () => undefined,
+  );
   if (code) throw new Refused(code, '');
 }
 
 /** fetchFile throws a Refused if the server says no. */
 export async function fetchFile(place: FilePlace, size: Size, signal?: AbortSignal): Promise<Blob> {
   const answer = await ask('GET', place, size, signal);
-  if (!answer.ok) throw new Refused((await answer.json() as { code: string }).code, '');
+  if (!answer.ok) throw new Refused(((await answer.json()) as { code: string }).code, '');
   return answer.blob();
 }
 
 let renewing: Promise<string> | undefined;
 
 /** freshToken renews the token once for all transfers that have found it expired. */
-export const freshToken = () => (renewing ??= renew().finally(() => { renewing = undefined; }));
+export const freshToken = () =>
+  (renewing ??= renew().finally(() => {
+    renewing = undefined;
+  }));
 
 /** linkTo returns an address that needs no token. */
 export const linkTo = async (file: FilePlace) => (await knock('Files.Link', { file })).path!;
@@ -74,28 +101,48 @@ export function useFile(place: FilePlace | undefined, size: Size | undefined) {
   const got = useSignal<{ key: string; entry?: Entry; trouble?: Trouble } | undefined>(undefined);
   const tries = useSignal(0);
   const first = useMemo(() => place && find(place, 'small'), [key]); // Any size is better than none.
-  const { entry = first, trouble } = got.value?.key === key ? got.value ?? {} : {};
+  const { entry = first, trouble } = got.value?.key === key ? (got.value ?? {}) : {};
   useEffect(() => {
     if (!place?.ref || size === undefined || isFinal(trouble)) return;
     const stop = new AbortController();
     let timer = 0;
     const there = find(place, size);
-    (there ? Promise.resolve(there) : fetchFile(place, size, stop.signal).then((blob) => keep(place, size, blob))).then(async (entry) => {
-      got.value = { key, entry };
-      if (there && place.seq && open.value) await requireThere(place, size, stop.signal);
-    }).catch((error) => {
-      if (stop.signal.aborted) return;
-      if (isFinal(troubleOf(error))) forget((p) => p.ref === place.ref && p.conversation_id === place.conversation_id && p.seq === place.seq);
-      got.value = { key, entry, trouble: troubleOf(error) };
-      if (open.value) timer = self.setTimeout(() => tries.value++, pause(tries.value + 1));
-    });
-    return () => { stop.abort(); clearTimeout(timer); };
+    (there ? Promise.resolve(there) : fetchFile(place, size, stop.signal).then((blob) => keep(place, size, blob)))
+      .then(async (entry) => {
+        got.value = { key, entry };
+        if (there && place.seq && open.value) await requireThere(place, size, stop.signal);
+      })
+      .catch((error) => {
+        if (stop.signal.aborted) return;
+        if (isFinal(troubleOf(error)))
+          forget((p) => p.ref === place.ref && p.conversation_id === place.conversation_id && p.seq === place.seq);
+        got.value = { key, entry, trouble: troubleOf(error) };
+        if (open.value) timer = self.setTimeout(() => tries.value++, pause(tries.value + 1));
+      });
+    return () => {
+      stop.abort();
+      clearTimeout(timer);
+    };
   }, [key, size, tries.value, trouble === 'failed' && open.value]);
-  useEffect(() => () => { got.value = undefined; }, [key]);
+  useEffect(
+    () => () => {
+      got.value = undefined;
+    },
+    [key],
+  );
   useEffect(() => {
     if (!entry) return;
     entry.users++;
-    return () => { entry.users--; };
+    return () => {
+      entry.users--;
+    };
   }, [entry]);
-  return { url: isFinal(trouble) ? undefined : entry?.url, sharp: entry !== first, trouble, again: () => { tries.value++; } };
+  return {
+    url: isFinal(trouble) ? undefined : entry?.url,
+    sharp: entry !== first,
+    trouble,
+    again: () => {
+      tries.value++;
+    },
+  };
 }

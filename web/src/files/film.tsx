@@ -17,12 +17,28 @@ const hopeless = 3;
 export function Film({ place, poster }: { place: FilePlace; poster?: string }) {
   const video = useRef<HTMLVideoElement>(null);
   const trouble = useSignal<Trouble | undefined>(undefined);
-  useEffect(() => play(video.current!, place, (why) => { trouble.value = why; }), []);
+  useEffect(
+    () =>
+      play(video.current!, place, (why) => {
+        trouble.value = why;
+      }),
+    [],
+  );
   const why = trouble.value;
   return (
     <>
-      <video ref={video} controls={!why || why === 'failed'} playsInline poster={poster} aria-label={t.video} controlsList="nodownload" onPlay={(e) => alone(e.currentTarget)} />
-      <span role="status">{why === 'failed' ? <span class="trouble">{say.reconnecting}</span> : why && <Troubled trouble={why} />}</span>
+      <video
+        ref={video}
+        controls={!why || why === 'failed'}
+        playsInline
+        poster={poster}
+        aria-label={t.video}
+        controlsList="nodownload"
+        onPlay={(e) => alone(e.currentTarget)}
+      />
+      <span role="status">
+        {why === 'failed' ? <span class="trouble">{say.reconnecting}</span> : why && <Troubled trouble={why} />}
+      </span>
     </>
   );
 }
@@ -30,16 +46,30 @@ export function Film({ place, poster }: { place: FilePlace; poster?: string }) {
 /** play goes on until the returned function is called. */
 function play(video: HTMLVideoElement, place: FilePlace, tell: (why?: Trouble) => void): () => void {
   const stop = new AbortController();
-  const on = (types: string, act: () => void) => { for (const type of types.split(' ')) video.addEventListener(type, act, { signal: stop.signal }); };
-  const unload = () => { video.removeAttribute('src'); video.load(); };
+  const on = (types: string, act: () => void) => {
+    for (const type of types.split(' ')) video.addEventListener(type, act, { signal: stop.signal });
+  };
+  const unload = () => {
+    video.removeAttribute('src');
+    video.load();
+  };
   let [at, playing, failures, useless, timer] = [0, true, 0, 0, 0];
-  const after = (ms: number) => { clearTimeout(timer); timer = self.setTimeout(load, ms); };
+  const after = (ms: number) => {
+    clearTimeout(timer);
+    timer = self.setTimeout(load, ms);
+  };
   async function load() {
     if (video.readyState) at = video.currentTime;
     try {
       const link = await linkTo(place);
       if (stop.signal.aborted) return;
-      if (video.error && video.error.code !== MediaError.MEDIA_ERR_NETWORK && (await fetch(link, { headers: { Range: 'bytes=0-0' }, cache: 'no-store' })).ok && ++useless >= hopeless) return tell('unplayable');
+      if (
+        video.error &&
+        video.error.code !== MediaError.MEDIA_ERR_NETWORK &&
+        (await fetch(link, { headers: { Range: 'bytes=0-0' }, cache: 'no-store' })).ok &&
+        ++useless >= hopeless
+      )
+        return tell('unplayable');
       Object.assign(video, { src: link, defaultPlaybackRate: video.playbackRate, autoplay: playing });
       video.currentTime = at;
     } catch (error) {
@@ -49,12 +79,27 @@ function play(video: HTMLVideoElement, place: FilePlace, tell: (why?: Trouble) =
       else after(pause(failures++));
     }
   }
-  on('play pause', () => { if (!video.error) playing = !video.paused; });
+  on('play pause', () => {
+    if (!video.error) playing = !video.paused;
+  });
   on('error', () => after(pause(failures++) / 2));
-  on('waiting seeking loadstart progress', () => { if (video.readyState < video.HAVE_FUTURE_DATA && !video.error && video.src) after(stalled); });
-  on('canplay playing', () => { clearTimeout(timer); tell(); });
-  on('loadedmetadata', () => { if (!video.autoplay) clearTimeout(timer); }); // A phone loads no more until it is told to play.
-  on('timeupdate', () => { if (Math.abs(video.currentTime - at) > 1) failures = useless = 0; });
+  on('waiting seeking loadstart progress', () => {
+    if (video.readyState < video.HAVE_FUTURE_DATA && !video.error && video.src) after(stalled);
+  });
+  on('canplay playing', () => {
+    clearTimeout(timer);
+    tell();
+  });
+  on('loadedmetadata', () => {
+    if (!video.autoplay) clearTimeout(timer);
+  }); // A phone loads no more until it is told to play.
+  on('timeupdate', () => {
+    if (Math.abs(video.currentTime - at) > 1) failures = useless = 0;
+  });
   void load();
-  return () => { stop.abort(); clearTimeout(timer); unload(); };
+  return () => {
+    stop.abort();
+    clearTimeout(timer);
+    unload();
+  };
 }

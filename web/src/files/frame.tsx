@@ -17,11 +17,23 @@ export function frameOf(content: Content) {
 }
 
 /** Carrier is a message that the server has, or one that is on its way. */
-export interface Carrier { content: Content; conversation: number; message?: Message; sending?: Sending }
+export interface Carrier {
+  content: Content;
+  conversation: number;
+  message?: Message;
+  sending?: Sending;
+}
 
 const load = () => import('./inside.tsx');
 
 export function Carried(carrier: Carrier) {
   const text = captionOf(carrier.content);
-  return <><div class="room"><Lazy load={load} what="Inside" props={carrier} quiet /></div>{text && <Words said={{ text }} />}</>;
+  return (
+    <>
+      <div class="room">
+        <Lazy load={load} what="Inside" props={carrier} quiet />
+      </div>
+      {text && <Words said={{ text }} />}
+    </>
+  );
 }

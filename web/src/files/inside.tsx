@@ -11,15 +11,31 @@ import { Voice } from './voice.tsx';
 export function Inside(carrier: Carrier) {
   const { content, conversation, message, sending } = carrier;
   const items = itemsOf(content);
-  if (!items.length) return content.voice ? <Voice {...carrier} /> : content.image ? <Once {...carrier} /> : <Document {...carrier} />;
+  if (!items.length)
+    return content.voice ? <Voice {...carrier} /> : content.image ? <Once {...carrier} /> : <Document {...carrier} />;
   return (
     <>
       {layout(items, Boolean(captionOf(content))).rows.map((row, i, all) => (
         <div key={i} class="cells" style={{ flexGrow: all.length > 1 ? 100 / row.ratio : 1 }}>
-          {row.cells.map(({ index, ratio }) => <Tile key={index} item={items[index]!} index={index} grow={100 * ratio} conversation={conversation} message={message} sending={sending} />)}
+          {row.cells.map(({ index, ratio }) => (
+            <Tile
+              key={index}
+              item={items[index]!}
+              index={index}
+              grow={100 * ratio}
+              conversation={conversation}
+              message={message}
+              sending={sending}
+            />
+          ))}
         </div>
       ))}
-      {sending && uploading(sending) && !sending.refused && <div class="going"><span class="pill num">{howFar(sending).says}</span><Ring sending={sending} /></div>}
+      {sending && uploading(sending) && !sending.refused && (
+        <div class="going">
+          <span class="pill num">{howFar(sending).says}</span>
+          <Ring sending={sending} />
+        </div>
+      )}
     </>
   );
 }

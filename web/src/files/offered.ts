@@ -24,15 +24,19 @@ const posterSide = 1280;
 export async function examine(file: File): Promise<Offered> {
   const url = URL.createObjectURL(file);
   const found = pictures.test(file.type) ? picture(url) : films.test(file.type) ? film(url) : undefined;
-  const facts = await Promise.race([found?.catch(() => undefined), new Promise<undefined>((resolve) => setTimeout(resolve, patience))]);
+  const facts = await Promise.race([
+    found?.catch(() => undefined),
+    new Promise<undefined>((resolve) => setTimeout(resolve, patience)),
+  ]);
   URL.revokeObjectURL(url);
   return { file, kind: 'document', ...facts };
 }
 
-const happens = (el: HTMLElement, type: string) => new Promise((resolve, reject) => {
-  el.addEventListener(type, resolve, { once: true });
-  el.onerror = reject;
-});
+const happens = (el: HTMLElement, type: string) =>
+  new Promise((resolve, reject) => {
+    el.addEventListener(type, resolve, { once: true });
+    el.onerror = reject;
+  });
 
 async function picture(src: string): Promise<Partial<Offered>> {
   const image = Object.assign(new Image(), { src });
@@ -41,8 +45,16 @@ async function picture(src: string): Promise<Partial<Offered>> {
 }
 
 async function film(src: string): Promise<Partial<Offered> | undefined> {
-  const video = Object.assign(document.createElement('video'), { muted: true, playsInline: true, preload: 'auto', src });
-  const seek = (to: number) => { video.currentTime = to; return happens(video, 'seeked'); };
+  const video = Object.assign(document.createElement('video'), {
+    muted: true,
+    playsInline: true,
+    preload: 'auto',
+    src,
+  });
+  const seek = (to: number) => {
+    video.currentTime = to;
+    return happens(video, 'seeked');
+  };
   try {
     await happens(video, 'loadedmetadata');
     const { videoWidth: width, videoHeight: height } = video;
@@ -51,7 +63,9 @@ async function film(src: string): Promise<Partial<Offered> | undefined> {
     const seconds = Number.isFinite(video.duration) ? video.duration : 0;
     await seek(Math.min(1, seconds / 4)); // Many films begin with black.
     const scale = Math.min(1, posterSide / Math.max(width, height));
-    const poster = await drawn(width * scale, height * scale, (pen) => pen.drawImage(video, 0, 0, width * scale, height * scale));
+    const poster = await drawn(width * scale, height * scale, (pen) =>
+      pen.drawImage(video, 0, 0, width * scale, height * scale),
+    );
     return { kind: 'film', width, height, duration_ms: Math.round(seconds * 1000), poster };
   } finally {
     video.removeAttribute('src');
@@ -60,7 +74,11 @@ async function film(src: string): Promise<Partial<Offered> | undefined> {
 }
 
 /** drawn returns a JPEG. What is left transparent is white. */
-export function drawn(width: number, height: number, draw: (pen: CanvasRenderingContext2D) => void): Promise<Blob | undefined> {
+export function drawn(
+  width: number,
+  height: number,
+  draw: (pen: CanvasRenderingContext2D) => void,
+): Promise<Blob | undefined> {
   const canvas = Object.assign(document.createElement('canvas'), { width, height });
   const pen = Object.assign(canvas.getContext('2d')!, { fillStyle: '#fff', imageSmoothingQuality: 'high' });
   pen.fillRect(0, 0, width, height);

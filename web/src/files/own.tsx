@@ -17,10 +17,13 @@ const icons: Record<string, IconName> = { PICTURE: 'photo', SOUND: 'mic', FILM: 
 
 export function OwnFiles() {
   const space = useSignal<{ used_bytes?: number; quota_bytes?: number } | undefined>(undefined);
-  const { items, end } = usePages<FileItem>(async (cursor) => {
-    const page = (space.value = await call('Files.List', { cursor }));
-    return { items: page.files ?? [], cursor: page.cursor };
-  }, (there, more) => [...there, ...more]);
+  const { items, end } = usePages<FileItem>(
+    async (cursor) => {
+      const page = (space.value = await call('Files.List', { cursor }));
+      return { items: page.files ?? [], cursor: page.cursor };
+    },
+    (there, more) => [...there, ...more],
+  );
   const remove = async ({ ref }: FileItem) => {
     await post('Files.Delete', { ref });
     items.value = items.value?.filter((f) => f.ref !== ref);
@@ -31,17 +34,45 @@ export function OwnFiles() {
   return (
     <>
       <h2>{say.yourFiles}</h2>
-      {!space.value ? !open.value && <p class="soft">{say.needsConnection}</p> : (
+      {!space.value ? (
+        !open.value && <p class="soft">{say.needsConnection}</p>
+      ) : (
         <ul class="card rows owned">
-          <li><span class="grow"><b>{say.used(bytes(used), bytes(quota))}</b><span class="meter" style={{ '--part': Math.min(1, used / (quota || 1)) }} /><span class="small soft">{say.usedSays}</span></span></li>
+          <li>
+            <span class="grow">
+              <b>{say.used(bytes(used), bytes(quota))}</b>
+              <span class="meter" style={{ '--part': Math.min(1, used / (quota || 1)) }} />
+              <span class="small soft">{say.usedSays}</span>
+            </span>
+          </li>
           {items.value?.map((f) => {
             const name = f.name || t.file;
-            const says = [bytes(f.bytes ?? 0), brief(f.at ?? 0), say.states[f.state ?? 'UPLOADING']].filter(Boolean).join(' · ');
+            const says = [bytes(f.bytes ?? 0), brief(f.at ?? 0), say.states[f.state ?? 'UPLOADING']]
+              .filter(Boolean)
+              .join(' · ');
             return (
               <li key={f.ref}>
-                <Line icon={icons[f.kind ?? ''] ?? 'file'} name={name} says={says} does={say.download} stop
-                  act={f.state === 'READY' || f.state === 'HELD' ? () => void download({ ref: f.ref }).catch(tell) : undefined} />
-                <button class="icon" aria-label={say.delete(name)} onClick={() => confirm(say.deleteAsk, say.deleteSays(name), t.delete, () => void remove(f).catch(() => {}))}><Icon name="bin" /></button>
+                <Line
+                  icon={icons[f.kind ?? ''] ?? 'file'}
+                  name={name}
+                  says={says}
+                  does={say.download}
+                  stop
+                  act={
+                    f.state === 'READY' || f.state === 'HELD'
+                      ? () => void download({ ref: f.ref }).catch(tell)
+                      : undefined
+                  }
+                />
+                <button
+                  class="icon"
+                  aria-label={say.delete(name)}
+                  onClick={() =>
+                    confirm(say.deleteAsk, say.deleteSays(name), t.delete, () => void remove(f).catch(() => {}))
+                  }
+                >
+                  <Icon name="bin" />
+                </button>
               </li>
             );
           })}
@@ -52,4 +83,6 @@ export function OwnFiles() {
   );
 }
 
-const tell = (no: unknown) => { refusal.value = say.troubles[troubleOf(no)]; };
+const tell = (no: unknown) => {
+  refusal.value = say.troubles[troubleOf(no)];
+};

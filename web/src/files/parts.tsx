@@ -27,14 +27,24 @@ export const useBlur = (hash?: string) => useMemo(() => (hash ? thumbHashToDataU
 /** useAddress returns an address for bytes that are here. */
 export function useAddress(blob?: Blob): string | undefined {
   const url = useMemo(() => blob && URL.createObjectURL(blob), [blob]);
-  useEffect(() => () => { if (url) URL.revokeObjectURL(url); }, [url]);
+  useEffect(
+    () => () => {
+      if (url) URL.revokeObjectURL(url);
+    },
+    [url],
+  );
   return url;
 }
 
 /** useUnsent returns an address for a file that is in the outbox. */
 export function useUnsent(sending: Sending | undefined, ref?: string): string | undefined {
   const blobs = useSignal<Blob[] | undefined>(undefined);
-  useEffect(() => { if (sending) void blobsOf(sending.id).then((all) => { blobs.value = all; }); }, [sending?.id]);
+  useEffect(() => {
+    if (sending)
+      void blobsOf(sending.id).then((all) => {
+        blobs.value = all;
+      });
+  }, [sending?.id]);
   return useAddress(blobs.value?.[sending?.parts?.findIndex((p) => p.as === ref) ?? -1]);
 }
 
@@ -50,15 +60,31 @@ export function Ring({ sending }: { sending: Sending }) {
   const percent = Math.round(howFar(sending).part * 100);
   return (
     <span class="ring">
-      <svg viewBox="0 0 40 40" role="progressbar" aria-label={say.uploading} aria-valuenow={percent}><circle cx="20" cy="20" r="16.5" pathLength="100" stroke-dasharray={`${Math.max(2, percent)} 100`} /></svg>
-      <button tabIndex={-1} aria-label={say.cancelUpload} onClick={() => void cancel(sending.id)}><Icon name="x" small /></button>
+      <svg viewBox="0 0 40 40" role="progressbar" aria-label={say.uploading} aria-valuenow={percent}>
+        <circle cx="20" cy="20" r="16.5" pathLength="100" stroke-dasharray={`${Math.max(2, percent)} 100`} />
+      </svg>
+      <button tabIndex={-1} aria-label={say.cancelUpload} onClick={() => void cancel(sending.id)}>
+        <Icon name="x" small />
+      </button>
     </span>
   );
 }
 
-export const troubleIcons: Record<Trouble, IconName> = { checking: 'clock', deleted: 'bin', refused: 'lock', failed: 'retry', unplayable: 'warn', foreign: 'warn' };
+export const troubleIcons: Record<Trouble, IconName> = {
+  checking: 'clock',
+  deleted: 'bin',
+  refused: 'lock',
+  failed: 'retry',
+  unplayable: 'warn',
+  foreign: 'warn',
+};
 
-export const Troubled = ({ trouble }: { trouble: Trouble }) => <span class="trouble"><Icon name={troubleIcons[trouble]} /><span>{say.troubles[trouble]}</span></span>;
+export const Troubled = ({ trouble }: { trouble: Trouble }) => (
+  <span class="trouble">
+    <Icon name={troubleIcons[trouble]} />
+    <span>{say.troubles[trouble]}</span>
+  </span>
+);
 
 let playing: HTMLMediaElement | undefined;
 

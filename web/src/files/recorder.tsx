@@ -18,8 +18,14 @@ const [pace, shown, sent] = [60, 120, 100];
 /** What is shorter was a double click. After the longest the microphone is closed, for it was probably forgotten. Both in ms. */
 const [shortest, longest] = [400, 30 * 60_000];
 
-interface Recorded { sound: Blob; ms: number; levels: number[] }
-interface Recording { stop(): Promise<Recorded> }
+interface Recorded {
+  sound: Blob;
+  ms: number;
+  levels: number[];
+}
+interface Recording {
+  stop(): Promise<Recorded>;
+}
 
 async function record(heard: (levels: number[], ms: number) => void): Promise<Recording> {
   const stream = await navigator.mediaDevices.getUserMedia({ audio: true });
@@ -28,7 +34,12 @@ async function record(heard: (levels: number[], ms: number) => void): Promise<Re
   const context = new AudioContext();
   const ear = new AnalyserNode(context, { fftSize: 4096 });
   context.createMediaStreamSource(stream).connect(ear);
-  const [samples, levels, pieces, began] = [new Float32Array(ear.fftSize), [] as number[], [] as Blob[], performance.now()];
+  const [samples, levels, pieces, began] = [
+    new Float32Array(ear.fftSize),
+    [] as number[],
+    [] as Blob[],
+    performance.now(),
+  ];
   const timer = setInterval(() => {
     ear.getFloatTimeDomainData(samples);
     levels.push((samples.reduce((sum, s) => sum + s * s, 0) / samples.length) ** 0.25); // The root of the mean level is near to what is heard.
@@ -37,18 +48,34 @@ async function record(heard: (levels: number[], ms: number) => void): Promise<Re
   }, pace);
   recorder.ondataavailable = (e) => pieces.push(e.data);
   const stopped = new Promise<Recorded>((resolve) => {
-    recorder.onstop = () => { // Also when the microphone is unplugged.
+    recorder.onstop = () => {
+      // Also when the microphone is unplugged.
       clearInterval(timer);
       for (const track of stream.getTracks()) track.stop();
       void context.close();
-      resolve({ sound: new Blob(pieces, { type: pieces[0]?.type }), ms: Math.round(performance.now() - began), levels });
+      resolve({
+        sound: new Blob(pieces, { type: pieces[0]?.type }),
+        ms: Math.round(performance.now() - began),
+        levels,
+      });
     };
   });
   recorder.start();
-  return { stop: () => { if (recorder.state !== 'inactive') recorder.stop(); return stopped; } };
+  return {
+    stop: () => {
+      if (recorder.state !== 'inactive') recorder.stop();
+      return stopped;
+    },
+  };
 }
 
-const send = (conversation: number, { sound, ms, levels }: Recorded) => sendVoice(conversation, sound, ms, btoa(String.fromCharCode(...resampled(levels, sent).map((l) => Math.round(l * 255)))));
+const send = (conversation: number, { sound, ms, levels }: Recorded) =>
+  sendVoice(
+    conversation,
+    sound,
+    ms,
+    btoa(String.fromCharCode(...resampled(levels, sent).map((l) => Math.round(l * 255)))),
+  );
 
 /** askAbout asks what becomes of a recording that the person has left without sending or discarding it. */
 function askAbout(conversation: number, recorded: Recorded) {
@@ -56,10 +83,22 @@ function askAbout(conversation: number, recorded: Recorded) {
   if (!d) return;
   openSheet(() => (
     <Sheet title={say.sendRecording}>
-      <p class="soft pad"><bdi>{titleOf(d)}</bdi> · {t.voice}, {length(recorded.ms)}</p>
+      <p class="soft pad">
+        <bdi>{titleOf(d)}</bdi> · {t.voice}, {length(recorded.ms)}
+      </p>
       <footer class="ends">
-        <button class="button" onClick={closeSheet}>{say.discardRecording}</button>
-        <button class="button main" onClick={() => { closeSheet(); send(conversation, recorded); }}>{t.send}</button>
+        <button class="button" onClick={closeSheet}>
+          {say.discardRecording}
+        </button>
+        <button
+          class="button main"
+          onClick={() => {
+            closeSheet();
+            send(conversation, recorded);
+          }}
+        >
+          {t.send}
+        </button>
       </footer>
     </Sheet>
   ));
@@ -76,10 +115,15 @@ export function Recorder({ conversation, end }: { conversation: number; end: () 
     const recorded = await (await recording.current)?.stop();
     if (recorded?.sound.size && recorded.ms >= shortest) then?.(conversation, recorded);
   };
-  const finish = (then?: typeof send) => { void stop(then); end(); };
+  const finish = (then?: typeof send) => {
+    void stop(then);
+    end();
+  };
   useEffect(() => {
     alone();
-    recording.current = record((levels, ms) => { now.value = { levels: levels.slice(-shown), ms }; }).catch((error: Error) => {
+    recording.current = record((levels, ms) => {
+      now.value = { levels: levels.slice(-shown), ms };
+    }).catch((error: Error) => {
       refusal.value = error.name === 'NotAllowedError' ? say.micRefused : say.noMic;
       end();
     });
@@ -89,14 +133,45 @@ export function Recorder({ conversation, end }: { conversation: number; end: () 
     const below = [...box.current!.parentElement!.querySelectorAll<HTMLElement>(':scope > :is(button, textarea)')];
     box.current!.querySelector<HTMLElement>('.send')!.focus();
     for (const el of below) el.inert = true;
-    return () => { for (const el of below) el.inert = false; below.at(-1)!.focus(); };
+    return () => {
+      for (const el of below) el.inert = false;
+      below.at(-1)!.focus();
+    };
   }, []);
   return (
-    <div class="recorder" ref={box} role="group" aria-label={say.recording} onKeyDown={(e) => { if (e.key === 'Escape') { e.preventDefault(); finish(); } }}>
-      <button type="button" class="icon" aria-label={say.discardRecording} title={say.discardRecording} onClick={() => finish()}><Icon name="bin" /></button>
-      <i class={now.value.ms ? 'live on' : 'live'} /><span class="num" role="timer">{length(Math.floor(now.value.ms / 1000) * 1000)}</span>
-      <span class="wave grow" dir="ltr">{now.value.levels.map((level, i) => <i key={i} class="on" style={{ height: `${3 + Math.min(1, level * 2) * 23}px` }} />)}</span>
-      <button type="button" class="icon send" aria-label={say.sendRecording} onClick={() => finish(send)}><Icon name="send" /></button>
+    <div
+      class="recorder"
+      ref={box}
+      role="group"
+      aria-label={say.recording}
+      onKeyDown={(e) => {
+        if (e.key === 'Escape') {
+          e.preventDefault();
+          finish();
+        }
+      }}
+    >
+      <button
+        type="button"
+        class="icon"
+        aria-label={say.discardRecording}
+        title={say.discardRecording}
+        onClick={() => finish()}
+      >
+        <Icon name="bin" />
+      </button>
+      <i class={now.value.ms ? 'live on' : 'live'} />
+      <span class="num" role="timer">
+        {length(Math.floor(now.value.ms / 1000) * 1000)}
+      </span>
+      <span class="wave grow" dir="ltr">
+        {now.value.levels.map((level, i) => (
+          <i key={i} class="on" style={{ height: `${3 + Math.min(1, level * 2) * 23}px` }} />
+        ))}
+      </span>
+      <button type="button" class="icon send" aria-label={say.sendRecording} onClick={() => finish(send)}>
+        <Icon name="send" />
+      </button>
     </div>
   );
 }

@@ -19,14 +19,24 @@ import { say } from './words.ts';
 export const progress = signal<Readonly<Record<string, { bytes?: number; waits?: boolean } | undefined>>>({});
 const tabs = new BroadcastChannel('kith-progress');
 const note = ([id, now]: [string, (typeof progress.value)[string]]) => {
-  progress.value = Object.fromEntries(Object.entries({ ...progress.value, [id]: now && { ...now, bytes: now.bytes ?? progress.value[id]?.bytes } }).filter(([, p]) => p));
+  progress.value = Object.fromEntries(
+    Object.entries({
+      ...progress.value,
+      [id]: now && { ...now, bytes: now.bytes ?? progress.value[id]?.bytes },
+    }).filter(([, p]) => p),
+  );
 };
 tabs.onmessage = (event) => note(event.data);
-export const report = (...news: Parameters<typeof note>[0]) => { note(news); tabs.postMessage(news); };
+export const report = (...news: Parameters<typeof note>[0]) => {
+  note(news);
+  tabs.postMessage(news);
+};
 
 /** here are the bytes of what was sent from this page, for a browser that has no room to store them. */
 const here = new Map<string, Blob[]>();
-outbox.subscribe((all) => { for (const id of here.keys()) if (!all.some((s) => s.id === id)) here.delete(id); });
+outbox.subscribe((all) => {
+  for (const id of here.keys()) if (!all.some((s) => s.id === id)) here.delete(id);
+});
 
 /** blobsOf returns the bytes of each part of something in the outbox. */
 export const blobsOf = async (id: string) => here.get(id) ?? (await load<Blob[]>(`blobs:${id}`)).get(`blobs:${id}`);
@@ -35,7 +45,11 @@ export const blobsOf = async (id: string) => here.get(id) ?? (await load<Blob[]>
 export type Add = (blob: Blob, name: string, original?: boolean) => { ref: string; bytes: number };
 
 /** postWith is post for a request with files. */
-export function postWith<M extends Method>(method: M, make: (add: Add) => Omit<Request<M>, 'request_id'>, more?: Pick<Sending, 'since' | 'batch'>) {
+export function postWith<M extends Method>(
+  method: M,
+  make: (add: Add) => Omit<Request<M>, 'request_id'>,
+  more?: Pick<Sending, 'since' | 'batch'>,
+) {
   const [id, parts, blobs] = [random(), [] as Part[], [] as Blob[]];
   const request = make((blob, name, original) => {
     const ref = `new-${random()}`;
@@ -53,7 +67,15 @@ type Reply = Request<'Messages.Send'>['reply'];
 function send(conversation_id: number, contents: ((add: Add) => Content)[], caption: string, reply: Reply) {
   const more = { since: lastSeq(log(conversation_id).value) ?? 0, batch: random() };
   for (const [i, content] of contents.entries()) {
-    postWith('Messages.Send', (add) => ({ conversation_id, content: i || !caption ? content(add) : withCaption(content(add), caption), ...(!i && reply && { reply }) }), more);
+    postWith(
+      'Messages.Send',
+      (add) => ({
+        conversation_id,
+        content: i || !caption ? content(add) : withCaption(content(add), caption),
+        ...(!i && reply && { reply }),
+      }),
+      more,
+    );
   }
 }
 
@@ -65,36 +87,74 @@ function takeReply(conversation: number): Reply {
   return seq ? { seq } : undefined;
 }
 
-const asDocument = (blob: Blob, name: string) => (add: Add): Content => ({ file: { media: add(blob, name, true), name } });
+const asDocument =
+  (blob: Blob, name: string) =>
+  (add: Add): Content => ({ file: { media: add(blob, name, true), name } });
 
 export function asItem({ file, kind, width, height, duration_ms, poster }: Offered, add: Add): AlbumItem {
   if (kind === 'picture') return { image: { media: add(file, file.name), width, height } };
-  return { video: { poster: poster && { media: add(poster, 'poster.jpg') }, media: add(file, file.name), width, height, duration_ms } };
+  return {
+    video: {
+      poster: poster && { media: add(poster, 'poster.jpg') },
+      media: add(file, file.name),
+      width,
+      height,
+      duration_ms,
+    },
+  };
 }
 
 /** sendFiles sends pictures and films in albums, then the documents. The first message has the caption. */
-export function sendFiles(conversation: number, files: readonly Offered[], how: { caption: string; documents: boolean; once: boolean }) {
+export function sendFiles(
+  conversation: number,
+  files: readonly Offered[],
+  how: { caption: string; documents: boolean; once: boolean },
+) {
   const shown = files.filter((f) => f.kind !== 'document' && !how.documents);
   const albums = inAlbums(shown).map((some) => (add: Add): Content => {
     const items = some.map((f) => asItem(f, add));
-    return items.length > 1 ? { album: { items } } : how.once ? { image: { ...items[0]!.image, once: true } } : items[0]!;
+    return items.length > 1
+      ? { album: { items } }
+      : how.once
+        ? { image: { ...items[0]!.image, once: true } }
+        : items[0]!;
   });
-  send(conversation, [...albums, ...files.filter((f) => !shown.includes(f)).map((f) => asDocument(f.file, f.file.name))], how.caption, takeReply(conversation));
+  send(
+    conversation,
+    [...albums, ...files.filter((f) => !shown.includes(f)).map((f) => asDocument(f.file, f.file.name))],
+    how.caption,
+    takeReply(conversation),
+  );
 }
 
 export function sendVoice(conversation: number, sound: Blob, duration_ms: number, waveform: string) {
   const name = `voice.${/mp4/.test(sound.type) ? 'm4a' : /ogg/.test(sound.type) ? 'ogg' : 'webm'}`;
-  send(conversation, [(add) => ({ voice: { media: add(sound, name), duration_ms, waveform } })], '', takeReply(conversation));
+  send(
+    conversation,
+    [(add) => ({ voice: { media: add(sound, name), duration_ms, waveform } })],
+    '',
+    takeReply(conversation),
+  );
 }
 
 /** asDocuments sends pictures and films that the server has refused as they are, after a warning. */
-export const asDocuments = (sending: Sending<'Messages.Send'>) => confirm(t.asDocument, say.asDocumentsSays, t.send, () => void sendAsDocuments(sending));
+export const asDocuments = (sending: Sending<'Messages.Send'>) =>
+  confirm(t.asDocument, say.asDocumentsSays, t.send, () => void sendAsDocuments(sending));
 
-async function sendAsDocuments({ id, parts = [], request: { conversation_id, content, reply } }: Sending<'Messages.Send'>) {
+async function sendAsDocuments({
+  id,
+  parts = [],
+  request: { conversation_id, content, reply },
+}: Sending<'Messages.Send'>) {
   const blobs = await blobsOf(id);
   if (!blobs) return;
   const refs = itemsOf(content).map((item) => (item.image ?? item.video)?.media?.ref); // Without the posters.
-  send(conversation_id!, parts.flatMap((p, i) => (refs.includes(p.as) ? [asDocument(blobs[i]!, p.name)] : [])), captionOf(content), reply);
+  send(
+    conversation_id!,
+    parts.flatMap((p, i) => (refs.includes(p.as) ? [asDocument(blobs[i]!, p.name)] : [])),
+    captionOf(content),
+    reply,
+  );
   await cancel(id);
 }
 

@@ -20,38 +20,91 @@ import { say } from './words.ts';
 
 type Kind = keyof typeof say.kinds;
 
-const kindOf = ({ body: { content } }: Message): Kind | undefined => (!refOf(content)?.startsWith('kith-') ? undefined : content?.voice ? 'voice' : content?.file ? 'documents' : 'media');
+const kindOf = ({ body: { content } }: Message): Kind | undefined =>
+  !refOf(content)?.startsWith('kith-') ? undefined : content?.voice ? 'voice' : content?.file ? 'documents' : 'media';
 
 export function Shared({ dialog: d }: { dialog: Dialog }) {
   const conversation_id = d.conversation_id!;
   const kind = useSignal<Kind>('media');
   const back = useRef<HTMLAnchorElement>(null);
-  const { items, end, whole } = usePages<Message>(async (cursor) => {
-    const { events = [], before } = await call('Files.Shared', { conversation_id, before: Number(cursor) });
-    return { items: events as Message[], cursor: before ? String(before) : undefined };
-  }, (there, more) => [...there, ...more]);
+  const { items, end, whole } = usePages<Message>(
+    async (cursor) => {
+      const { events = [], before } = await call('Files.Shared', { conversation_id, before: Number(cursor) });
+      return { items: events as Message[], cursor: before ? String(before) : undefined };
+    },
+    (there, more) => [...there, ...more],
+  );
   useEffect(() => back.current!.focus(), []);
-  useEffect(() => whenGone((gone) => { items.value = items.value?.filter(({ seq }) => !gone({ conversation_id, seq })); }), []);
+  useEffect(
+    () =>
+      whenGone((gone) => {
+        items.value = items.value?.filter(({ seq }) => !gone({ conversation_id, seq }));
+      }),
+    [],
+  );
   const shown = items.value?.filter((m) => kindOf(m) === kind.value) ?? [];
   const month = new Intl.DateTimeFormat(language.value, { month: 'long', year: 'numeric' });
   return (
     <section class="talk" aria-label={t.files}>
       <header class="bar">
-        <a class="icon" ref={back} href={toChat(conversation_id, 'details')} aria-label={t.back}><Icon name="back" /></a>
-        <span class="grow"><h1 class="who">{t.files}</h1><p class="small soft cut"><bdi>{titleOf(d)}</bdi></p></span>
+        <a class="icon" ref={back} href={toChat(conversation_id, 'details')} aria-label={t.back}>
+          <Icon name="back" />
+        </a>
+        <span class="grow">
+          <h1 class="who">{t.files}</h1>
+          <p class="small soft cut">
+            <bdi>{titleOf(d)}</bdi>
+          </p>
+        </span>
       </header>
-      <div class="scroll"><div class="shared">
-        <div class="tabs">{(Object.keys(say.kinds) as Kind[]).map((k) => <button key={k} aria-pressed={k === kind.value} onClick={() => { kind.value = k; }}>{say.kinds[k]}</button>)}</div>
-        {[...Map.groupBy(shown, (m) => month.format(m.at))].map(([name, messages]) => (
-          <div key={name}><h2>{name}</h2>
-            {kind.value === 'media'
-              ? <div class="grid">{messages.flatMap((m) => slidesOf(m).toReversed()).map((s) => <Tile key={`${s.message.seq} ${s.index}`} {...s} conversation={conversation_id} stop />)}</div>
-              : <ul class="card rows">{messages.map((m) => <Row key={m.seq} dialog={d} message={m} />)}</ul>}
+      <div class="scroll">
+        <div class="shared">
+          <div class="tabs">
+            {(Object.keys(say.kinds) as Kind[]).map((k) => (
+              <button
+                key={k}
+                aria-pressed={k === kind.value}
+                onClick={() => {
+                  kind.value = k;
+                }}
+              >
+                {say.kinds[k]}
+              </button>
+            ))}
           </div>
-        ))}
-        {!shown.length && (whole ? <div class="nothing"><Icon name="attach" /><h2>{say.noneShared}</h2><p class="small soft">{say.noneSharedSays}</p></div> : !open.value && <p class="nothing soft">{say.needsConnection}</p>)}
-        <div ref={end} class="end" />
-      </div></div>
+          {[...Map.groupBy(shown, (m) => month.format(m.at))].map(([name, messages]) => (
+            <div key={name}>
+              <h2>{name}</h2>
+              {kind.value === 'media' ? (
+                <div class="grid">
+                  {messages
+                    .flatMap((m) => slidesOf(m).toReversed())
+                    .map((s) => (
+                      <Tile key={`${s.message.seq} ${s.index}`} {...s} conversation={conversation_id} stop />
+                    ))}
+                </div>
+              ) : (
+                <ul class="card rows">
+                  {messages.map((m) => (
+                    <Row key={m.seq} dialog={d} message={m} />
+                  ))}
+                </ul>
+              )}
+            </div>
+          ))}
+          {!shown.length &&
+            (whole ? (
+              <div class="nothing">
+                <Icon name="attach" />
+                <h2>{say.noneShared}</h2>
+                <p class="small soft">{say.noneSharedSays}</p>
+              </div>
+            ) : (
+              !open.value && <p class="nothing soft">{say.needsConnection}</p>
+            ))}
+          <div ref={end} class="end" />
+        </div>
+      </div>
     </section>
   );
 }
@@ -61,7 +114,12 @@ function Row({ dialog: d, message }: { dialog: Dialog; message: Message }) {
   return (
     <li>
       <What content={message.body.content!} conversation={d.conversation_id!} message={message} stop />
-      <a href={toChat(d.conversation_id!, message.seq)} title={say.toMessage}><span class="small soft cut" dir="auto">{authorOf(d, message)}</span><span class="tiny soft">{brief(message.at)}</span></a>
+      <a href={toChat(d.conversation_id!, message.seq)} title={say.toMessage}>
+        <span class="small soft cut" dir="auto">
+          {authorOf(d, message)}
+        </span>
+        <span class="tiny soft">{brief(message.at)}</span>
+      </a>
     </li>
   );
 }

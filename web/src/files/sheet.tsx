@@ -30,7 +30,12 @@ export async function offer(dialog: Dialog, files: File[], documents: boolean) {
   if (!document.querySelector('.offered')) {
     offered.value = [];
     openSheet(() => <Offer dialog={dialog} asDocuments={documents} />);
-    call('Files.List', { limit: 1 }).then((r) => { largest.value = r.max_file_bytes || Infinity; }, () => {}); // Otherwise the upload finds out.
+    call('Files.List', { limit: 1 }).then(
+      (r) => {
+        largest.value = r.max_file_bytes || Infinity;
+      },
+      () => {},
+    ); // Otherwise the upload finds out.
   }
   const taken = files.slice(0, mostFiles - offered.value.length);
   leftOut.value = taken.length < files.length;
@@ -41,13 +46,19 @@ export async function offer(dialog: Dialog, files: File[], documents: boolean) {
   }
 }
 
-const unfit = (file: File) => (!file.size ? say.empty : file.size > largest.value ? say.tooLarge(bytes(largest.value)) : '');
+const unfit = (file: File) =>
+  !file.size ? say.empty : file.size > largest.value ? say.tooLarge(bytes(largest.value)) : '';
 
 function Offer({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: boolean }) {
   const conversation = d.conversation_id!;
   const draft = draftIn(conversation).text ?? '';
   const drafted = draft.length <= longestCaption; // What was begun becomes the caption.
-  const [caption, documents, once, asked] = [useSignal(drafted ? draft : ''), useSignal(asDocuments), useSignal(false), useSignal(false)];
+  const [caption, documents, once, asked] = [
+    useSignal(drafted ? draft : ''),
+    useSignal(asDocuments),
+    useSignal(false),
+    useSignal(false),
+  ];
   const all = offered.value.filter((f) => !unfit(f.file));
   const tiles = all.filter((f) => !documents.value && (f.kind ? f.kind !== 'document' : looksShowable(f.file)));
   const photos = tiles.length === all.length && all.every((f) => f.file.type.startsWith('image/'));
@@ -61,30 +72,119 @@ function Offer({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: boolea
     closeSheet();
     if (matchMedia('(pointer: fine)').matches) setTimeout(() => document.getElementById('write')?.focus()); // After the sheet has given the focus back.
     if (drafted) begin(conversation, { text: '', entities: [] });
-    sendFiles(conversation, all as Offered[], { caption: caption.value.trim(), documents: documents.value, once: once.value });
+    sendFiles(conversation, all as Offered[], {
+      caption: caption.value.trim(),
+      documents: documents.value,
+      once: once.value,
+    });
   }, [asked.value, offered.value]); // Who sends before all files are examined waits for that.
-  useEffect(() => () => { if (!document.querySelector('.offered')) offered.value = []; }, []);
+  useEffect(
+    () => () => {
+      if (!document.querySelector('.offered')) offered.value = [];
+    },
+    [],
+  );
   const keys = (e: KeyboardEvent) => {
-    if (e.key === 'Enter' && !e.shiftKey && !e.isComposing && !matchMedia('(pointer: coarse)').matches) { e.preventDefault(); asked.value = true; }
+    if (e.key === 'Enter' && !e.shiftKey && !e.isComposing && !matchMedia('(pointer: coarse)').matches) {
+      e.preventDefault();
+      asked.value = true;
+    }
   };
   return (
-    <Sheet title={!all.length ? t.files : photos ? say.sendPhotos(all.length) : all.length === 1 && tiles.length ? say.sendVideo : say.sendFiles(all.length)}>
-      <form class="form fixed offered" onSubmit={(e) => { e.preventDefault(); asked.value = true; }}>
+    <Sheet
+      title={
+        !all.length
+          ? t.files
+          : photos
+            ? say.sendPhotos(all.length)
+            : all.length === 1 && tiles.length
+              ? say.sendVideo
+              : say.sendFiles(all.length)
+      }
+    >
+      <form
+        class="form fixed offered"
+        onSubmit={(e) => {
+          e.preventDefault();
+          asked.value = true;
+        }}
+      >
         <div class="scroll">
-          {tiles.length > 0 && <ul class={`previews of-${Math.min(tiles.length, 5)}`}>{tiles.map((f) => <Preview key={f.file} {...f} />)}</ul>}
-          <ul>{offered.value.filter((f) => !tiles.includes(f)).map((f) => <Listed key={f.file} file={f.file} unshown={!documents.value && looksShowable(f.file)} />)}</ul>
+          {tiles.length > 0 && (
+            <ul class={`previews of-${Math.min(tiles.length, 5)}`}>
+              {tiles.map((f) => (
+                <Preview key={f.file} {...f} />
+              ))}
+            </ul>
+          )}
+          <ul>
+            {offered.value
+              .filter((f) => !tiles.includes(f))
+              .map((f) => (
+                <Listed key={f.file} file={f.file} unshown={!documents.value && looksShowable(f.file)} />
+              ))}
+          </ul>
           {tiles.some((f) => f.file.type === 'video/webm') && <p class="small soft">{say.filmAsItIs}</p>}
-          {leftOut.value && <p class="small wrong" role="alert">{say.tooMany(mostFiles)}</p>}
+          {leftOut.value && (
+            <p class="small wrong" role="alert">
+              {say.tooMany(mostFiles)}
+            </p>
+          )}
         </div>
-        {(once.value || all.some((f) => f.kind !== 'document')) && <ul class="rows">
-          <Switch name={say.asDocuments} hint={say.asDocumentsSays} on={documents.value} set={(on) => { documents.value = on; }} />
-          {(mayOnce || once.value) && <Switch name={say.once} hint={say.onceSays} on={once.value} set={(on) => { once.value = on; }} />}
-        </ul>}
-        {notOnce && <p class="small wrong" role="alert">{say.notOnce}</p>}
-        <label class="field tall"><textarea autofocus rows={1} dir="auto" maxLength={longestCaption} placeholder={say.caption} aria-label={say.caption} value={caption.value} onInput={(e) => { caption.value = e.currentTarget.value; }} onKeyDown={keys} /></label>
+        {(once.value || all.some((f) => f.kind !== 'document')) && (
+          <ul class="rows">
+            <Switch
+              name={say.asDocuments}
+              hint={say.asDocumentsSays}
+              on={documents.value}
+              set={(on) => {
+                documents.value = on;
+              }}
+            />
+            {(mayOnce || once.value) && (
+              <Switch
+                name={say.once}
+                hint={say.onceSays}
+                on={once.value}
+                set={(on) => {
+                  once.value = on;
+                }}
+              />
+            )}
+          </ul>
+        )}
+        {notOnce && (
+          <p class="small wrong" role="alert">
+            {say.notOnce}
+          </p>
+        )}
+        <label class="field tall">
+          <textarea
+            autofocus
+            rows={1}
+            dir="auto"
+            maxLength={longestCaption}
+            placeholder={say.caption}
+            aria-label={say.caption}
+            value={caption.value}
+            onInput={(e) => {
+              caption.value = e.currentTarget.value;
+            }}
+            onKeyDown={keys}
+          />
+        </label>
         <footer class="ends">
-          <button type="button" class="button plain" onClick={() => askFor('', true, (files) => void offer(d, files, false))}><Icon name="plus" small />{say.addMore}</button>
-          <button class="button main" disabled={!all.length || notOnce}>{t.send}</button>
+          <button
+            type="button"
+            class="button plain"
+            onClick={() => askFor('', true, (files) => void offer(d, files, false))}
+          >
+            <Icon name="plus" small />
+            {say.addMore}
+          </button>
+          <button class="button main" disabled={!all.length || notOnce}>
+            {t.send}
+          </button>
         </footer>
       </form>
     </Sheet>
@@ -96,17 +196,33 @@ function Remove({ file }: { file: File }) {
     document.querySelector<HTMLElement>('.offered textarea')!.focus();
     offered.value = offered.value.filter((f) => f.file !== file);
   };
-  return <button type="button" class="icon" aria-label={say.remove(file.name)} onClick={remove}><Icon name="x" small /></button>;
+  return (
+    <button type="button" class="icon" aria-label={say.remove(file.name)} onClick={remove}>
+      <Icon name="x" small />
+    </button>
+  );
 }
 
 function Preview({ file, kind, poster, duration_ms }: Partial<Offered> & { file: File }) {
   const src = useAddress(kind === 'picture' ? file : poster);
-  return <li class="tile">{src && <img src={src} alt={file.name} />}{kind === 'film' && <span class="pill num">{length(duration_ms)}<span> · {bytes(file.size)}</span></span>}<Remove file={file} /></li>;
+  return (
+    <li class="tile">
+      {src && <img src={src} alt={file.name} />}
+      {kind === 'film' && (
+        <span class="pill num">
+          {length(duration_ms)}
+          <span> · {bytes(file.size)}</span>
+        </span>
+      )}
+      <Remove file={file} />
+    </li>
+  );
 }
 
 const Listed = ({ file, unshown }: { file: File; unshown: boolean }) => (
   <li class="listed">
-    <Line icon={unfit(file) ? 'warn' : 'file'} name={file.name} says={bytes(file.size)} /><Remove file={file} />
+    <Line icon={unfit(file) ? 'warn' : 'file'} name={file.name} says={bytes(file.size)} />
+    <Remove file={file} />
     {unfit(file) ? <p class="small wrong">{unfit(file)}</p> : unshown && <p class="small soft">{say.onlyAsDocument}</p>}
   </li>
 );

@@ -6,20 +6,25 @@ import type { Message } from '../store/log.ts';
 import { dialog } from '../store/state.ts';
 import { itemsOf } from './content.ts';
 
-export interface Slide { message: Message; index: number; item: AlbumItem }
+export interface Slide {
+  message: Message;
+  index: number;
+  item: AlbumItem;
+}
 
-export const slidesOf = (message: Message): Slide[] => itemsOf(message.body.content)
-  .map((item, index) => ({ message, index, item }))
-  .filter(({ item }) => (item.image ?? item.video)?.media?.ref?.startsWith('kith-'));
+export const slidesOf = (message: Message): Slide[] =>
+  itemsOf(message.body.content)
+    .map((item, index) => ({ message, index, item }))
+    .filter(({ item }) => (item.image ?? item.video)?.media?.ref?.startsWith('kith-'));
 
 async function page(conversation_id: number, before: number) {
   const reply = await call('Files.Shared', { conversation_id, before });
-  return { slides: (reply.events as Message[] ?? []).toReversed().flatMap(slidesOf), before: reply.before ?? 0 };
+  return { slides: ((reply.events as Message[]) ?? []).toReversed().flatMap(slidesOf), before: reply.before ?? 0 };
 }
 
 /** earlier returns some that come just before a message; none: there are none. */
 export async function earlier(conversation: number, seq: number): Promise<Slide[]> {
-  for (let before = seq; before;) {
+  for (let before = seq; before; ) {
     const found = await page(conversation, before);
     if (found.slides.length) return found.slides;
     before = found.before;

@@ -22,7 +22,14 @@ function sizeFor(box: DOMRectReadOnly, { width = 1, height = 1, media }: Image):
   return side * Math.max(1, Math.min(devicePixelRatio, 2) / 1.5) <= small ? 'small' : 'medium';
 }
 
-interface Props extends Omit<Carrier, 'content'> { item: AlbumItem; index: number; grow?: number; stop?: boolean; label?: string; open?: () => void }
+interface Props extends Omit<Carrier, 'content'> {
+  item: AlbumItem;
+  index: number;
+  grow?: number;
+  stop?: boolean;
+  label?: string;
+  open?: () => void;
+}
 
 /** Tile has its picture while it is less than a screen away. With stop, Tab stops at it. With open, a click does that. */
 export function Tile({ item, index, grow, stop, label, open, conversation, message, sending }: Props) {
@@ -34,30 +41,58 @@ export function Tile({ item, index, grow, stop, label, open, conversation, messa
   const size = useSignal<Size | undefined>(undefined);
   const far = useSignal(false); // Then the cache may drop its picture.
   useEffect(() => {
-    const watch = new IntersectionObserver((seen) => {
-      const last = seen.at(-1)!;
-      far.value = !last.isIntersecting;
-      size.value = last.isIntersecting && image ? sizeFor(last.boundingClientRect, image) : undefined;
-    }, { root: box.current!.closest('.scroll'), rootMargin: '100% 0px' });
+    const watch = new IntersectionObserver(
+      (seen) => {
+        const last = seen.at(-1)!;
+        far.value = !last.isIntersecting;
+        size.value = last.isIntersecting && image ? sizeFor(last.boundingClientRect, image) : undefined;
+      },
+      { root: box.current!.closest('.scroll'), rootMargin: '100% 0px' },
+    );
     watch.observe(box.current!);
     return () => watch.disconnect();
   }, [ref]);
-  const { url, trouble, again } = useFile(ours && !far.value ? { ref, conversation_id: conversation, seq: message.seq } : undefined, size.value);
+  const { url, trouble, again } = useFile(
+    ours && !far.value ? { ref, conversation_id: conversation, seq: message.seq } : undefined,
+    size.value,
+  );
   const src = useUnsent(sending, ref) ?? url;
   const blur = useBlur(ours ? image?.blur : undefined); // Only that of an upload was made by the server.
   const troubled = foreign ? 'foreign' : !src && (!item.video || isFinal(trouble)) ? trouble : undefined;
-  const name = [item.video ? `${t.video}, ${length(item.video.duration_ms)}` : t.photo, label].filter(Boolean).join(': ');
+  const name = [item.video ? `${t.video}, ${length(item.video.duration_ms)}` : t.photo, label]
+    .filter(Boolean)
+    .join(': ');
   const click = async () => {
-    if (open && troubled !== 'failed') open(); // Also one whose file is gone can be removed there.
+    if (open && troubled !== 'failed')
+      open(); // Also one whose file is gone can be removed there.
     else if (troubled) again();
     else if (message) (await import('./viewer.tsx')).view(conversation, message, index);
   };
   return (
-    <button class="tile" ref={box} style={{ flexGrow: grow }} tabIndex={stop ? 0 : -1} aria-label={troubled ? `${name}: ${say.troubles[troubled]}` : name}
-      aria-disabled={!message || (!open && troubled && troubled !== 'failed')} onClick={click}>
+    <button
+      class="tile"
+      ref={box}
+      style={{ flexGrow: grow }}
+      tabIndex={stop ? 0 : -1}
+      aria-label={troubled ? `${name}: ${say.troubles[troubled]}` : name}
+      aria-disabled={!message || (!open && troubled && troubled !== 'failed')}
+      onClick={click}
+    >
       {blur && !isFinal(troubled) && <img src={blur} alt="" />}
       {src && <img src={src} alt="" draggable={false} />}
-      {troubled ? <Troubled trouble={troubled} /> : item.video && message && <><span class="pill num">{length(item.video.duration_ms)}</span><span class="ring"><Icon name="play" /></span></>}
+      {troubled ? (
+        <Troubled trouble={troubled} />
+      ) : (
+        item.video &&
+        message && (
+          <>
+            <span class="pill num">{length(item.video.duration_ms)}</span>
+            <span class="ring">
+              <Icon name="play" />
+            </span>
+          </>
+        )
+      )}
     </button>
   );
 }

@@ -41,7 +41,9 @@ async function uploadParts(id: string) {
   const blobs = await blobsOf(id);
   const now = () => outbox.peek().find((s) => s.id === id);
   const givenUp = new AbortController();
-  const stop = effect(() => { if (!outbox.value.some((s) => s.id === id)) givenUp.abort(); });
+  const stop = effect(() => {
+    if (!outbox.value.some((s) => s.id === id)) givenUp.abort();
+  });
   for (let failures = 0, s = now(); s && uploading(s) && !s.refused; s = now()) {
     const i = s.parts!.findIndex((p) => !p.done);
     const before = s.parts!.slice(0, i).reduce((sum, p) => sum + p.bytes, 0);
@@ -54,7 +56,8 @@ async function uploadParts(id: string) {
     } catch (error) {
       const no = error as Refused;
       if (!now()) break;
-      if (no.code === 'not_found' && failures++ < maxRounds) change(s, i, { ref: undefined, round: (s.parts![i]!.round ?? 0) + 1 });
+      if (no.code === 'not_found' && failures++ < maxRounds)
+        change(s, i, { ref: undefined, round: (s.parts![i]!.round ?? 0) + 1 });
       else if (!no.passing) refuse(s, no);
       else {
         report(id, { waits: true });
@@ -71,7 +74,13 @@ const maxRounds = 10;
 
 /** readable throws if the browser has lost a file, or if it was changed on the disk since it was chosen. */
 async function readable(blob?: Blob): Promise<Blob> {
-  if (await blob?.slice(0, 1).arrayBuffer().catch(() => undefined)) return blob!;
+  if (
+    await blob
+      ?.slice(0, 1)
+      .arrayBuffer()
+      .catch(() => undefined)
+  )
+    return blob!;
   throw new Refused('invalid', say.lost);
 }
 
@@ -80,26 +89,45 @@ type Moved = (sent: number, acknowledged?: boolean) => void;
 /** step begins the upload of a part, or else brings it to its end. */
 async function step(s: Sending, i: number, blob: Blob, signal: AbortSignal, moved: Moved) {
   const { as, ref, name, mime, bytes, original, round = 0 } = s.parts![i]!;
-  if (!ref) return change(s, i, { ref: (await call('Files.Begin', { request_id: `${s.id} ${i} ${round}`, name, mime, bytes, original })).ref });
+  if (!ref)
+    return change(s, i, {
+      ref: (await call('Files.Begin', { request_id: `${s.id} ${i} ${round}`, name, mime, bytes, original })).ref,
+    });
   await transfer(ref, blob, signal, moved);
   const { content } = (s as Sending<'Messages.Send'>).request;
   if (!original && !mime.startsWith('video/') && !content?.image?.once) keep({ ref }, '', blob); // It need not come back from the server.
   change({ ...s, request: JSON.parse(JSON.stringify(s.request).replace(as, ref)) }, i, { as: ref, done: true });
 }
 
-const change = (s: Sending, i: number, how: Partial<Part>) => replace({ ...s, parts: s.parts!.with(i, { ...s.parts![i]!, ...how }) });
+const change = (s: Sending, i: number, how: Partial<Part>) =>
+  replace({ ...s, parts: s.parts!.with(i, { ...s.parts![i]!, ...how }) });
 
 /** transfer goes on where the server is. It gets no endpoint: tus would begin anew after any refusal, also after an expired token. */
 function transfer(ref: string, blob: Blob, signal: AbortSignal, moved: Moved): Promise<void> {
   const ended = new AbortController();
   let timer = 0;
   return new Promise<void>((resolve, reject) => {
-    const end = () => { void upload.abort(); reject(new Refused('lost', '')); };
-    const watch = () => { clearTimeout(timer); timer = self.setTimeout(end, stalled); };
+    const end = () => {
+      void upload.abort();
+      reject(new Refused('lost', ''));
+    };
+    const watch = () => {
+      clearTimeout(timer);
+      timer = self.setTimeout(end, stalled);
+    };
     const upload = new Upload(blob, {
-      uploadUrl: `${location.origin}/v1/uploads/${ref}`, chunkSize, retryDelays: null, storeFingerprintForResuming: false,
-      onBeforeRequest: (request) => { watch(); request.setHeader('Authorization', `Bearer ${session()?.token}`); },
-      onProgress: (sent) => { watch(); moved(sent); },
+      uploadUrl: `${location.origin}/v1/uploads/${ref}`,
+      chunkSize,
+      retryDelays: null,
+      storeFingerprintForResuming: false,
+      onBeforeRequest: (request) => {
+        watch();
+        request.setHeader('Authorization', `Bearer ${session()?.token}`);
+      },
+      onProgress: (sent) => {
+        watch();
+        moved(sent);
+      },
       onChunkComplete: (_, accepted) => moved(accepted, true),
       onSuccess: () => resolve(),
       onError: (error) => void why(error as DetailedError).then(reject),
@@ -107,7 +135,10 @@ function transfer(ref: string, blob: Blob, signal: AbortSignal, moved: Moved): P
     if (signal.aborted) return end();
     signal.addEventListener('abort', end, { signal: ended.signal });
     upload.start();
-  }).finally(() => { clearTimeout(timer); ended.abort(); });
+  }).finally(() => {
+    clearTimeout(timer);
+    ended.abort();
+  });
 }
 
 /** passing are the statuses below 500 after which it helps to ask for the offset and go on. 0 is no answer. */
@@ -130,7 +161,10 @@ function rest(ms: number, signal: AbortSignal): Promise<void> {
   let stop = () => {};
   return new Promise<void>((resolve) => {
     let was = open.peek();
-    stop = open.subscribe((is) => { if (is && !was) resolve(); was = is; });
+    stop = open.subscribe((is) => {
+      if (is && !was) resolve();
+      was = is;
+    });
     signal.onabort = () => resolve();
     setTimeout(resolve, ms);
   }).finally(() => stop());

@@ -23,21 +23,46 @@ import { earlier, later, slidesOf, type Slide } from './slides.ts';
 import { say } from './words.ts';
 import { useZoom } from './zoom.ts';
 
-export const view = (conversation: number, message: Message, index: number) => openSheet(() => <Viewer conversation={conversation} first={{ message, index, item: slidesOf(message).find((s) => s.index === index)?.item ?? {} }} />);
+export const view = (conversation: number, message: Message, index: number) =>
+  openSheet(() => (
+    <Viewer
+      conversation={conversation}
+      first={{ message, index, item: slidesOf(message).find((s) => s.index === index)?.item ?? {} }}
+    />
+  ));
 
 /** Among are pictures that are not in messages, such as those of an album, with what can be done about each. */
-interface Among { all: () => Promise<Slide[]>; below: (slide: Slide) => ComponentChildren }
+interface Among {
+  all: () => Promise<Slide[]>;
+  below: (slide: Slide) => ComponentChildren;
+}
 
-export const viewAmong = (conversation: number, first: Slide, among: Among) => openSheet(() => <Viewer conversation={conversation} first={first} among={among} />);
+export const viewAmong = (conversation: number, first: Slide, among: Among) =>
+  openSheet(() => <Viewer conversation={conversation} first={first} among={among} />);
 
 /** viewOnce shows a picture that the person has just opened. */
-export const viewOnce = (conversation: number, message: Message) => openSheet(() => <Viewer conversation={conversation} first={{ message, index: 0, item: { image: message.body.content!.image } }} once />);
+export const viewOnce = (conversation: number, message: Message) =>
+  openSheet(() => (
+    <Viewer
+      conversation={conversation}
+      first={{ message, index: 0, item: { image: message.body.content!.image } }}
+      once
+    />
+  ));
 
-const placeOf = (conversation_id: number, { message, item }: Slide, poster?: boolean): FilePlace => ({ ref: (item.image ?? (poster ? item.video?.poster : item.video))?.media?.ref, conversation_id, seq: message.seq });
+const placeOf = (conversation_id: number, { message, item }: Slide, poster?: boolean): FilePlace => ({
+  ref: (item.image ?? (poster ? item.video?.poster : item.video))?.media?.ref,
+  conversation_id,
+  seq: message.seq,
+});
 
 /** fileName is what a picture or a film is saved as. Only its sender knows what it was called. */
 function fileName({ message: { at }, index, item }: Slide): string {
-  const time = new Date(at - new Date(at).getTimezoneOffset() * 60_000).toISOString().slice(0, 19).replace('T', ' ').replaceAll(':', '-');
+  const time = new Date(at - new Date(at).getTimezoneOffset() * 60_000)
+    .toISOString()
+    .slice(0, 19)
+    .replace('T', ' ')
+    .replaceAll(':', '-');
   const type = (item.image ?? item.video)?.media?.mime?.split('/')[1] ?? '';
   return `${item.video ? t.video : t.photo} ${time}${index ? ` ${index + 1}` : ''}.${{ jpeg: 'jpg', quicktime: 'mov' }[type] ?? type}`;
 }
@@ -47,37 +72,80 @@ function useSlides(conversation: number, first: Slide, alone: boolean, among?: A
   const slides = useSignal(alone ? [first] : slidesOf(first.message));
   const shown = useSignal(first);
   const at = slides.value.findIndex((s) => s.message.seq === shown.value.message.seq && s.index === shown.value.index);
-  for (const [edge, ask] of [[0, earlier], [slides.value.length - 1, later]] as const) {
+  for (const [edge, ask] of [
+    [0, earlier],
+    [slides.value.length - 1, later],
+  ] as const) {
     const seq = !alone && at === edge && open.value ? shown.value.message.seq : 0;
     useEffect(() => {
       if (!seq) return;
-      ask(conversation, seq).then((found) => {
-        const fresh = found.filter((f) => !slides.value.some((s) => s.message.seq === f.message.seq));
-        slides.value = ask === earlier ? [...fresh, ...slides.value] : [...slides.value, ...fresh];
-      }, () => {}); // What is here can be seen.
+      ask(conversation, seq).then(
+        (found) => {
+          const fresh = found.filter((f) => !slides.value.some((s) => s.message.seq === f.message.seq));
+          slides.value = ask === earlier ? [...fresh, ...slides.value] : [...slides.value, ...fresh];
+        },
+        () => {},
+      ); // What is here can be seen.
     }, [seq]);
   }
   useEffect(() => {
     if (!among) return;
     let here = true;
-    const leave = () => { if (here) closeSheet(); };
-    const ask = () => among.all().then((all) => (all.some((s) => s.index === shown.value.index) ? (slides.value = all) : leave()), (no: Refused) => no.passing || leave());
-    const stop = hear((e) => { if (e.conversation === conversation && (e.type === 'AccessChanged' || ((e.type === 'AlbumChanged' || e.type === 'PostChanged') && e.body.seq === first.message.seq))) paced(ask); });
+    const leave = () => {
+      if (here) closeSheet();
+    };
+    const ask = () =>
+      among.all().then(
+        (all) => (all.some((s) => s.index === shown.value.index) ? (slides.value = all) : leave()),
+        (no: Refused) => no.passing || leave(),
+      );
+    const stop = hear((e) => {
+      if (
+        e.conversation === conversation &&
+        (e.type === 'AccessChanged' ||
+          ((e.type === 'AlbumChanged' || e.type === 'PostChanged') && e.body.seq === first.message.seq))
+      )
+        paced(ask);
+    });
     void ask();
-    return () => { here = false; stop(); };
+    return () => {
+      here = false;
+      stop();
+    };
   }, []);
-  useEffect(() => whenGone((gone) => {
-    if (gone(placeOf(conversation, shown.value))) closeSheet();
-    slides.value = slides.value.filter((s) => !gone(placeOf(conversation, s)));
-  }), []);
+  useEffect(
+    () =>
+      whenGone((gone) => {
+        if (gone(placeOf(conversation, shown.value))) closeSheet();
+        slides.value = slides.value.filter((s) => !gone(placeOf(conversation, s)));
+      }),
+    [],
+  );
   return { shown, before: slides.value[at - 1], after: slides.value[at + 1] };
 }
 
-function Viewer({ conversation, first, once = false, among }: { conversation: number; first: Slide; once?: boolean; among?: Among }) {
+function Viewer({
+  conversation,
+  first,
+  once = false,
+  among,
+}: {
+  conversation: number;
+  first: Slide;
+  once?: boolean;
+  among?: Among;
+}) {
   const box = useRef<HTMLDialogElement>(null);
   const { shown, before, after } = useSlides(conversation, first, once || Boolean(among), among);
   const unsaved = useSignal<Trouble | undefined>(undefined);
-  const show = (next?: Slide) => { if (next) { shown.value = next; unsaved.value = undefined; zoom.reset(); box.current!.focus(); } };
+  const show = (next?: Slide) => {
+    if (next) {
+      shown.value = next;
+      unsaved.value = undefined;
+      zoom.reset();
+      box.current!.focus();
+    }
+  };
   const side = (way: number) => show(way < 0 !== (document.dir === 'rtl') ? before : after);
   const zoom = useZoom((way) => (way ? side(way) : once || closeSheet())); // A slip of the finger must not end the only look.
   useLayoutEffect(() => {
@@ -90,35 +158,102 @@ function Viewer({ conversation, first, once = false, among }: { conversation: nu
   const d = dialog(conversation);
   const saves = !once && !d?.info?.protected;
   const keys = (e: KeyboardEvent) => {
-    const act = { ArrowLeft: () => side(-1), ArrowRight: () => side(1), ...(item.image && { '+': () => zoom.by(1.5), '=': () => zoom.by(1.5), '-': () => zoom.by(1 / 1.5) }) }[e.key];
-    if (act && !e.ctrlKey && !e.metaKey && !(e.target instanceof HTMLVideoElement)) { e.preventDefault(); act(); }
+    const act = {
+      ArrowLeft: () => side(-1),
+      ArrowRight: () => side(1),
+      ...(item.image && { '+': () => zoom.by(1.5), '=': () => zoom.by(1.5), '-': () => zoom.by(1 / 1.5) }),
+    }[e.key];
+    if (act && !e.ctrlKey && !e.metaKey && !(e.target instanceof HTMLVideoElement)) {
+      e.preventDefault();
+      act();
+    }
   };
   const caption = captionOf(message.body.content);
   return (
-    <dialog class="viewer" ref={box} tabIndex={-1} aria-label={item.video ? t.video : t.photo} onKeyDown={keys} onContextMenu={(e) => { if (!saves) e.preventDefault(); }}>
+    <dialog
+      class="viewer"
+      ref={box}
+      tabIndex={-1}
+      aria-label={item.video ? t.video : t.photo}
+      onKeyDown={keys}
+      onContextMenu={(e) => {
+        if (!saves) e.preventDefault();
+      }}
+    >
       <div class="bar">
-        <span class="grow" aria-live="polite"><b class="cut" dir="auto">{among ? nameOf(person(message.by!)) : d && authorOf(d, message)}</b><span class="small cut">{unsaved.value ? say.troubles[unsaved.value] : once ? say.once : moment(message.at)}</span></span>
-        {item.image && <><Tool icon="minus" name={say.zoomOut} act={() => zoom.by(1 / 1.5)} /><Tool icon="plus" name={say.zoomIn} act={() => zoom.by(1.5)} /></>}
-        {!once && !among && <Tool icon="chats" name={say.toMessage} act={() => { closeSheet(); go(toChat(conversation, message.seq)); }} />}
-        {saves && <Tool icon="take" name={say.download} act={() => download(place, fileName(shown.value)).catch((no) => { unsaved.value = troubleOf(no); })} />}
+        <span class="grow" aria-live="polite">
+          <b class="cut" dir="auto">
+            {among ? nameOf(person(message.by!)) : d && authorOf(d, message)}
+          </b>
+          <span class="small cut">
+            {unsaved.value ? say.troubles[unsaved.value] : once ? say.once : moment(message.at)}
+          </span>
+        </span>
+        {item.image && (
+          <>
+            <Tool icon="minus" name={say.zoomOut} act={() => zoom.by(1 / 1.5)} />
+            <Tool icon="plus" name={say.zoomIn} act={() => zoom.by(1.5)} />
+          </>
+        )}
+        {!once && !among && (
+          <Tool
+            icon="chats"
+            name={say.toMessage}
+            act={() => {
+              closeSheet();
+              go(toChat(conversation, message.seq));
+            }}
+          />
+        )}
+        {saves && (
+          <Tool
+            icon="take"
+            name={say.download}
+            act={() =>
+              download(place, fileName(shown.value)).catch((no) => {
+                unsaved.value = troubleOf(no);
+              })
+            }
+          />
+        )}
         <Tool icon="x" name={t.close} act={closeSheet} />
       </div>
       <div class={zoom.scale > 1 ? 'stage near' : 'stage'} style={zoom.style} {...zoom.on}>
-        {once ? <Fleeting place={place} /> : <Shown key={`${message.seq} ${shown.value.index}`} conversation={conversation} slide={shown.value} near={zoom.scale > 1} />}
+        {once ? (
+          <Fleeting place={place} />
+        ) : (
+          <Shown
+            key={`${message.seq} ${shown.value.index}`}
+            conversation={conversation}
+            slide={shown.value}
+            near={zoom.scale > 1}
+          />
+        )}
       </div>
       {before && <Tool icon="back" name={say.previous} act={() => show(before)} />}
       {after && <Tool icon="next" name={say.next} act={() => show(after)} />}
       {[before, after].map((s, i) => s && <Ahead key={i} place={placeOf(conversation, s, true)} />)}
-      {caption && <p class="caption" dir="auto" tabIndex={0}>{caption}</p>}
+      {caption && (
+        <p class="caption" dir="auto" tabIndex={0}>
+          {caption}
+        </p>
+      )}
       {among?.below(shown.value)}
     </dialog>
   );
 }
 
-const Tool = ({ icon, name, act }: { icon: IconName; name: string; act: () => void }) => <button class={`icon to-${icon}`} aria-label={name} title={name} onClick={act}><Icon name={icon} /></button>;
+const Tool = ({ icon, name, act }: { icon: IconName; name: string; act: () => void }) => (
+  <button class={`icon to-${icon}`} aria-label={name} title={name} onClick={act}>
+    <Icon name={icon} />
+  </button>
+);
 
 /** Ahead fetches a picture that may be the next. */
-const Ahead = ({ place }: { place: FilePlace }) => { useFile(place, 'medium'); return null; };
+const Ahead = ({ place }: { place: FilePlace }) => {
+  useFile(place, 'medium');
+  return null;
+};
 
 /** The larger thumbnail has so many px. A screen that shows much more gets the picture itself. */
 const medium = 1280;
@@ -129,16 +264,33 @@ function Shown({ conversation, slide, near }: { conversation: number; slide: Sli
   const side = Math.min(1, innerWidth / width, innerHeight / height) * Math.max(width, height) * devicePixelRatio;
   const place = placeOf(conversation, slide, true);
   const thumbnail = useFile(place, 'medium');
-  const whole = useFile(place, image && thumbnail.url && (near || side > 1.25 * medium || media?.mime === 'image/gif') ? '' : undefined);
+  const whole = useFile(
+    place,
+    image && thumbnail.url && (near || side > 1.25 * medium || media?.mime === 'image/gif') ? '' : undefined,
+  );
   const blur = useBlur(image?.blur);
   if (video) return <Film place={placeOf(conversation, slide)} poster={thumbnail.url} />;
   const { trouble } = thumbnail;
   return (
     <>
-      <div class="viewed" role="img" aria-label={t.photo} style={{ '--ratio': width / height, '--width': `${width}px` }}>
-        {!isFinal(trouble) && [...new Set([thumbnail.url ?? blur, whole.sharp && whole.url])].map((src) => src && <img key={src} src={src} alt="" draggable={false} />)}
+      <div
+        class="viewed"
+        role="img"
+        aria-label={t.photo}
+        style={{ '--ratio': width / height, '--width': `${width}px` }}
+      >
+        {!isFinal(trouble) &&
+          [...new Set([thumbnail.url ?? blur, whole.sharp && whole.url])].map(
+            (src) => src && <img key={src} src={src} alt="" draggable={false} />,
+          )}
       </div>
-      <span role="status">{trouble && (!thumbnail.url || trouble !== 'failed') && <button disabled={isFinal(trouble)} onClick={thumbnail.again}><Troubled trouble={trouble} /></button>}</span>
+      <span role="status">
+        {trouble && (!thumbnail.url || trouble !== 'failed') && (
+          <button disabled={isFinal(trouble)} onClick={thumbnail.again}>
+            <Troubled trouble={trouble} />
+          </button>
+        )}
+      </span>
     </>
   );
 }
@@ -149,15 +301,34 @@ function Fleeting({ place }: { place: FilePlace }) {
   const trouble = useSignal<Trouble | undefined>(undefined);
   useEffect(() => {
     const stop = new AbortController();
-    const get = () => fetchFile(place, 'medium', stop.signal).then((b) => { blob.value = b; noteEnd(place, 0); }, (no) => {
-      trouble.value = troubleOf(no);
-      if (isFinal(trouble.value)) noteEnd(place, 0);
-      else if (!stop.signal.aborted) setTimeout(get, 1000);
-    });
+    const get = () =>
+      fetchFile(place, 'medium', stop.signal).then(
+        (b) => {
+          blob.value = b;
+          noteEnd(place, 0);
+        },
+        (no) => {
+          trouble.value = troubleOf(no);
+          if (isFinal(trouble.value)) noteEnd(place, 0);
+          else if (!stop.signal.aborted) setTimeout(get, 1000);
+        },
+      );
     void get();
     return () => stop.abort();
   }, []);
   const src = useAddress(blob.value);
-  const says = !trouble.value ? say.loading : isFinal(trouble.value) ? say.opened : trouble.value === 'failed' ? say.reconnecting : say.troubles[trouble.value];
-  return src ? <img src={src} alt={t.photo} draggable={false} /> : <span role="status"><span class="trouble">{says}</span></span>;
+  const says = !trouble.value
+    ? say.loading
+    : isFinal(trouble.value)
+      ? say.opened
+      : trouble.value === 'failed'
+        ? say.reconnecting
+        : say.troubles[trouble.value];
+  return src ? (
+    <img src={src} alt={t.photo} draggable={false} />
+  ) : (
+    <span role="status">
+      <span class="trouble">{says}</span>
+    </span>
+  );
 }

@@ -26,20 +26,66 @@ export function Voice({ content: { voice = {} }, conversation, message, sending,
   const levels = useMemo(() => resampled([...decoded(voice.waveform)], bars), [voice.waveform]);
   const whole = voice.duration_ms ?? 0;
   const tabIndex = stop ? 0 : -1;
-  if (broken) return <Line icon="take" name={t.voice} says={say.download} stop={stop} act={() => void download(place!)} />;
-  if (trouble && !url) return <Line icon={troubleIcons[trouble]} name={t.voice} says={say.troubles[trouble]} stop={stop} act={isFinal(trouble) ? undefined : again} />;
+  if (broken)
+    return <Line icon="take" name={t.voice} says={say.download} stop={stop} act={() => void download(place!)} />;
+  if (trouble && !url)
+    return (
+      <Line
+        icon={troubleIcons[trouble]}
+        name={t.voice}
+        says={say.troubles[trouble]}
+        stop={stop}
+        act={isFinal(trouble) ? undefined : again}
+      />
+    );
   const times = `${number(speed.value)}×`;
   return (
     <div class="line voice" role="group" aria-label={`${t.voice}, ${length(whole)}`}>
-      {sending && uploading(sending) && !sending.refused ? <Ring sending={sending} /> : (
-        <button class="sign" tabIndex={tabIndex} disabled={!message} aria-label={wanted.value ? say.pause : say.play} onClick={() => { wanted.value = !wanted.value; }}><Icon name={wanted.value ? 'pause' : 'play'} /></button>
+      {sending && uploading(sending) && !sending.refused ? (
+        <Ring sending={sending} />
+      ) : (
+        <button
+          class="sign"
+          tabIndex={tabIndex}
+          disabled={!message}
+          aria-label={wanted.value ? say.pause : say.play}
+          onClick={() => {
+            wanted.value = !wanted.value;
+          }}
+        >
+          <Icon name={wanted.value ? 'pause' : 'play'} />
+        </button>
       )}
-      <span class="says num">{length(wanted.value || at ? at : whole)}
-        {(wanted.value || at > 0) && <button class="speed" tabIndex={tabIndex} aria-label={say.speed(times)} onClick={() => { speed.value = speeds[speeds.indexOf(speed.value) + 1] ?? 1; }}>{times}</button>}
+      <span class="says num">
+        {length(wanted.value || at ? at : whole)}
+        {(wanted.value || at > 0) && (
+          <button
+            class="speed"
+            tabIndex={tabIndex}
+            aria-label={say.speed(times)}
+            onClick={() => {
+              speed.value = speeds[speeds.indexOf(speed.value) + 1] ?? 1;
+            }}
+          >
+            {times}
+          </button>
+        )}
       </span>
       <span class="wave" dir="ltr">
-        {levels.map((level, i) => <i key={i} class={i < (at / whole) * bars ? 'on' : undefined} style={{ height: `${3 + level * 19}px` }} />)}
-        <input type="range" tabIndex={tabIndex} disabled={!message} max={whole} step="any" value={at} aria-label={say.position} aria-valuetext={say.partOf(length(at), length(whole))} onInput={(e) => seek(e.currentTarget.valueAsNumber)} />
+        {levels.map((level, i) => (
+          <i key={i} class={i < (at / whole) * bars ? 'on' : undefined} style={{ height: `${3 + level * 19}px` }} />
+        ))}
+        <input
+          type="range"
+          tabIndex={tabIndex}
+          disabled={!message}
+          max={whole}
+          step="any"
+          value={at}
+          aria-label={say.position}
+          aria-valuetext={say.partOf(length(at), length(whole))}
+          onInput={(e) => seek(e.currentTarget.valueAsNumber)}
+        />
       </span>
     </div>
   );
@@ -54,18 +100,40 @@ function usePlayer(url: string | undefined, wanted: { value: boolean }) {
     if (!url || !wanted.value) return;
     const sound = (audio.current = new Audio(url));
     let frame = 0;
-    const follow = () => { at.value = sound.currentTime * 1000; frame = requestAnimationFrame(follow); };
+    const follow = () => {
+      at.value = sound.currentTime * 1000;
+      frame = requestAnimationFrame(follow);
+    };
     Object.assign(sound, {
-      currentTime: at.value / 1000, playbackRate: speed.value,
-      onplaying: () => { cancelAnimationFrame(frame); follow(); },
-      onpause: () => { cancelAnimationFrame(frame); wanted.value = false; at.value = sound.ended ? 0 : sound.currentTime * 1000; },
-      onerror: () => { broken.value = true; },
+      currentTime: at.value / 1000,
+      playbackRate: speed.value,
+      onplaying: () => {
+        cancelAnimationFrame(frame);
+        follow();
+      },
+      onpause: () => {
+        cancelAnimationFrame(frame);
+        wanted.value = false;
+        at.value = sound.ended ? 0 : sound.currentTime * 1000;
+      },
+      onerror: () => {
+        broken.value = true;
+      },
     });
     alone(sound);
-    sound.play().catch(() => { if (audio.current === sound) wanted.value = false; }); // A browser may want another click.
-    return () => { cancelAnimationFrame(frame); audio.current = undefined; sound.onpause = sound.onplaying = null; sound.pause(); };
+    sound.play().catch(() => {
+      if (audio.current === sound) wanted.value = false;
+    }); // A browser may want another click.
+    return () => {
+      cancelAnimationFrame(frame);
+      audio.current = undefined;
+      sound.onpause = sound.onplaying = null;
+      sound.pause();
+    };
   }, [url, wanted.value]);
-  useEffect(() => { if (audio.current) audio.current.playbackRate = speed.value; }, [speed.value]);
+  useEffect(() => {
+    if (audio.current) audio.current.playbackRate = speed.value;
+  }, [speed.value]);
   const seek = (ms: number) => {
     at.value = ms;
     if (audio.current) audio.current.currentTime = ms / 1000;

@@ -18,8 +18,15 @@ export function useZoom(swiped: (way: number) => void) {
   /** put keeps an enlarged picture from leaving the stage. */
   const put = ({ scale, x, y }: typeof whole) => {
     const picture = stage.current!.firstElementChild as HTMLElement;
-    const within = (n: number, size: number, room: number) => { const free = Math.max(0, size * scale - room) / 2; return Math.max(-free, Math.min(n, free)); };
-    now.value = { scale, x: within(x, picture.offsetWidth, stage.current!.clientWidth), y: within(y, picture.offsetHeight, stage.current!.clientHeight) };
+    const within = (n: number, size: number, room: number) => {
+      const free = Math.max(0, size * scale - room) / 2;
+      return Math.max(-free, Math.min(n, free));
+    };
+    now.value = {
+      scale,
+      x: within(x, picture.offsetWidth, stage.current!.clientWidth),
+      y: within(y, picture.offsetHeight, stage.current!.clientHeight),
+    };
   };
   /** by enlarges around a point of the window, which stays where it is. */
   const by = (factor: number, at?: { x: number; y: number }) => {
@@ -33,13 +40,15 @@ export function useZoom(swiped: (way: number) => void) {
     if (!fingers.delete(e.pointerId) || now.value.scale > 1) return;
     const { x, y } = now.value;
     now.value = whole;
-    if (e.type === 'pointerup' && Math.max(Math.abs(x), Math.abs(y) / 2) > swipe) swiped(Math.abs(x) > Math.abs(y) ? -Math.sign(x) : 0);
+    if (e.type === 'pointerup' && Math.max(Math.abs(x), Math.abs(y) / 2) > swipe)
+      swiped(Math.abs(x) > Math.abs(y) ? -Math.sign(x) : 0);
   };
   const on = {
     ref: stage,
     onPointerDown(e: PointerEvent) {
       moved.current = false;
-      if (!e.button && (e.pointerType !== 'mouse' || !(e.target instanceof HTMLVideoElement))) fingers.set(e.pointerId, { x: e.x, y: e.y });
+      if (!e.button && (e.pointerType !== 'mouse' || !(e.target instanceof HTMLVideoElement)))
+        fingers.set(e.pointerId, { x: e.x, y: e.y });
     },
     onPointerMove(e: PointerEvent) {
       const was = fingers.get(e.pointerId);
@@ -49,16 +58,32 @@ export function useZoom(swiped: (way: number) => void) {
       const other = [...fingers.values()].find((f) => f !== was);
       fingers.set(e.pointerId, { x: e.x, y: e.y });
       const next = { ...now.value, x: now.value.x + e.x - was.x, y: now.value.y + e.y - was.y };
-      if (other) by(Math.hypot(e.x - other.x, e.y - other.y) / (Math.hypot(was.x - other.x, was.y - other.y) || 1), other);
+      if (other)
+        by(Math.hypot(e.x - other.x, e.y - other.y) / (Math.hypot(was.x - other.x, was.y - other.y) || 1), other);
       else if (next.scale > 1) put(next);
       else now.value = next;
     },
     onPointerUp: lift,
     onPointerCancel: lift,
-    onWheel(e: WheelEvent) { e.preventDefault(); if (!stage.current!.querySelector('video')) by(Math.exp(-e.deltaY / (e.ctrlKey ? 100 : 400)), e); },
-    onDblClick(e: MouseEvent) { if (!stage.current!.querySelector('video')) by(now.value.scale > 1 ? 0 : 2.5, e); },
-    onClick(e: MouseEvent) { if (e.target === stage.current && !moved.current) swiped(0); },
+    onWheel(e: WheelEvent) {
+      e.preventDefault();
+      if (!stage.current!.querySelector('video')) by(Math.exp(-e.deltaY / (e.ctrlKey ? 100 : 400)), e);
+    },
+    onDblClick(e: MouseEvent) {
+      if (!stage.current!.querySelector('video')) by(now.value.scale > 1 ? 0 : 2.5, e);
+    },
+    onClick(e: MouseEvent) {
+      if (e.target === stage.current && !moved.current) swiped(0);
+    },
   };
   const { scale, x, y } = now.value;
-  return { on, by, scale, reset: () => { now.value = whole; }, style: { '--move': `translate(${x}px, ${y}px) scale(${scale})` } };
+  return {
+    on,
+    by,
+    scale,
+    reset: () => {
+      now.value = whole;
+    },
+    style: { '--move': `translate(${x}px, ${y}px) scale(${scale})` },
+  };
 }

@@ -29,14 +29,38 @@ export const AreaInWords = ({ area }: { area: string }) => <>{say.around(middle(
 
 export function GatheringArea({ area }: { area: string }) {
   const [far, first] = [useSignal(''), useRef<HTMLAnchorElement>(null)];
-  useLayoutEffect(() => { if (document.activeElement === document.body) first.current!.focus({ preventScroll: true }); }, []); // The button that showed it has gone.
-  const measure = () => position().then((here) => km(here, middleOf(area))).then((d) => { far.value = d < near ? say.inArea : say.away(distance(d)); }, () => { far.value = say.noFix; });
+  useLayoutEffect(() => {
+    if (document.activeElement === document.body) first.current!.focus({ preventScroll: true });
+  }, []); // The button that showed it has gone.
+  const measure = () =>
+    position()
+      .then((here) => km(here, middleOf(area)))
+      .then(
+        (d) => {
+          far.value = d < near ? say.inArea : say.away(distance(d));
+        },
+        () => {
+          far.value = say.noFix;
+        },
+      );
   return (
     <>
-      <p><AreaInWords area={area} /></p>
+      <p>
+        <AreaInWords area={area} />
+      </p>
       <p class="acts">
-        <a class="further" ref={first} target="_blank" rel="noopener noreferrer" href={`https://www.openstreetmap.org/#map=15/${middle(area).join('/')}`}>{say.openMap}</a>
-        <button class="further" onClick={() => void measure()}>{say.howFar}</button>
+        <a
+          class="further"
+          ref={first}
+          target="_blank"
+          rel="noopener noreferrer"
+          href={`https://www.openstreetmap.org/#map=15/${middle(area).join('/')}`}
+        >
+          {say.openMap}
+        </a>
+        <button class="further" onClick={() => void measure()}>
+          {say.howFar}
+        </button>
         <span role="status">{far.value}</span>
       </p>
     </>

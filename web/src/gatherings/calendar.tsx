@@ -15,33 +15,92 @@ import { say } from './words.ts';
 export const subscribe = (tribe: number) => openSheet(() => <Subscription tribe_id={tribe} />);
 
 function Subscription({ tribe_id }: { tribe_id: number }) {
-  const [{ value: path }, again] = useAsked(async () => (await call('Calendars.List', {})).calendars?.find((c) => (c.tribe_id ?? 0) === tribe_id)?.path ?? '', (event) => event.type === 'CalendarsChanged');
-  const [busy, said, wrong, first] = [useSignal(false), useSignal(''), useSignal(''), useRef<HTMLButtonElement & HTMLAnchorElement>(null)];
-  useLayoutEffect(() => { if (document.activeElement === document.body) first.current?.focus(); }, [Boolean(path)]); // The button that was pressed has gone.
-  const does = (method: 'Calendars.Open' | 'Calendars.Close', done = '') => async () => {
-    if (busy.value) return;
-    [busy.value, said.value, wrong.value] = [true, '', ''];
-    await post(method, { tribe_id }).then(again).then(() => { said.value = done; }, (no: Refused) => { [wrong.value, refusal.value] = [sentence(no.message), '']; });
-    busy.value = false;
-  };
+  const [{ value: path }, again] = useAsked(
+    async () => (await call('Calendars.List', {})).calendars?.find((c) => (c.tribe_id ?? 0) === tribe_id)?.path ?? '',
+    (event) => event.type === 'CalendarsChanged',
+  );
+  const [busy, said, wrong, first] = [
+    useSignal(false),
+    useSignal(''),
+    useSignal(''),
+    useRef<HTMLButtonElement & HTMLAnchorElement>(null),
+  ];
+  useLayoutEffect(() => {
+    if (document.activeElement === document.body) first.current?.focus();
+  }, [Boolean(path)]); // The button that was pressed has gone.
+  const does =
+    (method: 'Calendars.Open' | 'Calendars.Close', done = '') =>
+    async () => {
+      if (busy.value) return;
+      [busy.value, said.value, wrong.value] = [true, '', ''];
+      await post(method, { tribe_id })
+        .then(again)
+        .then(
+          () => {
+            said.value = done;
+          },
+          (no: Refused) => {
+            [wrong.value, refusal.value] = [sentence(no.message), ''];
+          },
+        );
+      busy.value = false;
+    };
   const address = `${location.origin}${path}`;
   return (
     <Sheet title={tribe_id ? say.calendarOfTribe : say.calendarOfMine}>
       <div class="form scroll subscribing">
         <p class="soft">{tribe_id ? say.ofTribeSays : say.ofMineSays}</p>
-        <p class="notice warn"><Icon name="key" /><span class="grow">{say.secret}</span></p>
-        {path && <>
-          <a class="button main" ref={first} href={`webcal://${location.host}${path}`}><Icon name="event" small />{say.openInCalendar}</a>
-          <p class="acts"><label class="field grow"><input readOnly dir="ltr" aria-label={say.calendarAddress} value={address} onFocus={(e) => e.currentTarget.select()} /></label><Copy key={path} text={address} /></p>
-        </>}
-        <p class="small fine" role="status">{said.value}</p>
-        <p class="small wrong" role="alert">{wrong.value}</p>
+        <p class="notice warn">
+          <Icon name="key" />
+          <span class="grow">{say.secret}</span>
+        </p>
+        {path && (
+          <>
+            <a class="button main" ref={first} href={`webcal://${location.host}${path}`}>
+              <Icon name="event" small />
+              {say.openInCalendar}
+            </a>
+            <p class="acts">
+              <label class="field grow">
+                <input
+                  readOnly
+                  dir="ltr"
+                  aria-label={say.calendarAddress}
+                  value={address}
+                  onFocus={(e) => e.currentTarget.select()}
+                />
+              </label>
+              <Copy key={path} text={address} />
+            </p>
+          </>
+        )}
+        <p class="small fine" role="status">
+          {said.value}
+        </p>
+        <p class="small wrong" role="alert">
+          {wrong.value}
+        </p>
         {path && <p class="small faint">{say.renewSays}</p>}
         <footer class="ends">
-          {path ? <>
-            <button key="end" class="button bad" disabled={!open.value} onClick={does('Calendars.Close', say.ended)}>{say.endCalendar}</button>
-            <button key="new" class="button" disabled={!open.value} onClick={does('Calendars.Open', say.renewed)}>{say.newAddress}</button>
-          </> : <button class="button main" ref={first} disabled={!open.value || path === undefined} onClick={does('Calendars.Open')}>{say.getAddress}</button>}
+          {path ? (
+            <>
+              <button key="end" class="button bad" disabled={!open.value} onClick={does('Calendars.Close', say.ended)}>
+                {say.endCalendar}
+              </button>
+              <button key="new" class="button" disabled={!open.value} onClick={does('Calendars.Open', say.renewed)}>
+                {say.newAddress}
+              </button>
+            </>
+          ) : (
+            <button
+              class="button main"
+              ref={first}
+              disabled={!open.value || path === undefined}
+              onClick={does('Calendars.Open')}
+            >
+              {say.getAddress}
+            </button>
+          )}
         </footer>
       </div>
     </Sheet>

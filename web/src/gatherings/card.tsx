@@ -20,7 +20,10 @@ import { dotted, isOn, isOver, keyOf, Leaf, now, room, standing } from './row.ts
 import { beginning, dayOf, span, spanThere, until, zoneName } from './times.ts';
 import { say } from './words.ts';
 
-export interface Live { g: GatheringItem; renew: () => Promise<void> }
+export interface Live {
+  g: GatheringItem;
+  renew: () => Promise<void>;
+}
 
 /** dateIn is the date that the address of an open post names, or 0. */
 function dateIn(conversation: number, seq: number): number {
@@ -29,28 +32,60 @@ function dateIn(conversation: number, seq: number): number {
 }
 
 /** Gathering stands in its post. `plain` is the text of that, until the server has answered, and if it has no gathering there. */
-export function Gathering({ conversation: conversation_id, seq, whole, plain }: { conversation: number; seq: number; whole?: boolean; plain: string }) {
+export function Gathering({
+  conversation: conversation_id,
+  seq,
+  whole,
+  plain,
+}: {
+  conversation: number;
+  seq: number;
+  whole?: boolean;
+  plain: string;
+}) {
   const named = whole ? dateIn(conversation_id, seq) : 0;
   const date = useRef(named); // The date that is shown stays when it is called off or over: nothing changes under a finger.
-  const [{ value: g }, renew] = useAsked(async () => {
-    const asked = date.current;
-    const get = async (n: number) => (await call('Gatherings.Get', { conversation_id, seq, date: n })).gathering!;
-    const got = await get(asked).catch((no) => (asked && !no.passing ? get(0) : Promise.reject(no))); // An address may name a date that there is not.
-    if (date.current === asked) date.current = got.date!;
-    return got;
-  }, (event) => touches(event, conversation_id, seq));
-  const choose = (n: number) => { if (n && n !== date.current) { date.current = n; void renew(); } };
+  const [{ value: g }, renew] = useAsked(
+    async () => {
+      const asked = date.current;
+      const get = async (n: number) => (await call('Gatherings.Get', { conversation_id, seq, date: n })).gathering!;
+      const got = await get(asked).catch((no) => (asked && !no.passing ? get(0) : Promise.reject(no))); // An address may name a date that there is not.
+      if (date.current === asked) date.current = got.date!;
+      return got;
+    },
+    (event) => touches(event, conversation_id, seq),
+  );
+  const choose = (n: number) => {
+    if (n && n !== date.current) {
+      date.current = n;
+      void renew();
+    }
+  };
   useEffect(() => choose(named), [named]);
   const listed = useSignal(Boolean(whole));
-  if (!g) return <p class="prosaic" aria-busy={g === undefined}>{plain}</p>;
+  if (!g)
+    return (
+      <p class="prosaic" aria-busy={g === undefined}>
+        {plain}
+      </p>
+    );
   const chosen = (other: GatheringItem) => {
     choose(other.date!);
-    if (whole) { history.replaceState(null, '', toDate(other)); readRoute(); }
+    if (whole) {
+      history.replaceState(null, '', toDate(other));
+      readRoute();
+    }
   };
   return (
     <section class="gathering" aria-label={g.title}>
       <Heading g={g} />
-      {g.description && <div><Folded whole={whole}><Words said={{ text: g.description }} /></Folded></div>}
+      {g.description && (
+        <div>
+          <Folded whole={whole}>
+            <Words said={{ text: g.description }} />
+          </Folded>
+        </div>
+      )}
       {g.dates! > 1 && <Repeats g={g} listed={listed} />}
       {g.dates! > 1 && listed.value && <Dates g={g} choose={chosen} />}
       <Place g={g} />
@@ -78,9 +113,21 @@ function Heading({ g, linked }: { g: GatheringItem; linked?: boolean }) {
     <header>
       <Leaf of={g} lit />
       <div class="grow">
-        <h2 dir="auto" class={g.cancelled ? 'struck' : undefined}>{linked ? <a href={toDate(g)}>{g.title}</a> : g.title}</h2>
-        <p class="small soft"><time dateTime={new Date(g.starts_at!).toISOString()}>{linked && <span class="sr">{dayOf(g.starts_at!)} </span>}{span(g, undefined, !linked)}</time>{isOn(g) ? '\u00a0· ' : ' '}
-          {isOn(g) ? <span class="keep-line">{left > 0 ? until(left) : say.underWay}</span> : <span class={g.cancelled ? 'chip bad' : 'chip'}>{g.cancelled ? say.calledOff : say.over}</span>}</p>
+        <h2 dir="auto" class={g.cancelled ? 'struck' : undefined}>
+          {linked ? <a href={toDate(g)}>{g.title}</a> : g.title}
+        </h2>
+        <p class="small soft">
+          <time dateTime={new Date(g.starts_at!).toISOString()}>
+            {linked && <span class="sr">{dayOf(g.starts_at!)} </span>}
+            {span(g, undefined, !linked)}
+          </time>
+          {isOn(g) ? '\u00a0· ' : ' '}
+          {isOn(g) ? (
+            <span class="keep-line">{left > 0 ? until(left) : say.underWay}</span>
+          ) : (
+            <span class={g.cancelled ? 'chip bad' : 'chip'}>{g.cancelled ? say.calledOff : say.over}</span>
+          )}
+        </p>
         {there && <p class="small faint">{say.inZone(there, zoneName(g.zone, g.starts_at))}</p>}
       </div>
     </header>
@@ -90,33 +137,69 @@ function Heading({ g, linked }: { g: GatheringItem; linked?: boolean }) {
 function Repeats({ g, listed }: { g: GatheringItem; listed: Signal<boolean> }) {
   const { every, interval = 1 } = g.repetition ?? {};
   return (
-    <p class="detail"><Icon name="retry" small /><span>
-      {dotted(say.every[every === 'DAY' || every === 'WEEK' ? every : 'MONTH'](interval), say.dateOf(g.date!, g.dates!))}{' · '}
-      <button class="further" aria-expanded={listed.value} onClick={() => { listed.value = !listed.value; }}>{say.allDates}</button>
-    </span></p>
+    <p class="detail">
+      <Icon name="retry" small />
+      <span>
+        {dotted(
+          say.every[every === 'DAY' || every === 'WEEK' ? every : 'MONTH'](interval),
+          say.dateOf(g.date!, g.dates!),
+        )}
+        {' · '}
+        <button
+          class="further"
+          aria-expanded={listed.value}
+          onClick={() => {
+            listed.value = !listed.value;
+          }}
+        >
+          {say.allDates}
+        </button>
+      </span>
+    </p>
   );
 }
 
 /** Dates chooses among those of a series. */
 function Dates({ g, choose }: { g: GatheringItem; choose: (other: GatheringItem) => void }) {
   const { conversation_id = 0, seq } = g;
-  const [{ value: all }] = useAsked(() => everyPage(async (cursor) => {
-    const page = await call('Gatherings.List', { conversation_id, seq, cursor, limit: 50 });
-    return { ...page, items: page.gatherings ?? [] };
-  }), (event) => touches(event, conversation_id, seq));
+  const [{ value: all }] = useAsked(
+    () =>
+      everyPage(async (cursor) => {
+        const page = await call('Gatherings.List', { conversation_id, seq, cursor, limit: 50 });
+        return { ...page, items: page.gatherings ?? [] };
+      }),
+    (event) => touches(event, conversation_id, seq),
+  );
   const [group, chosen] = [useId(), useSignal(g.date)]; // It is chosen before the server has sent it.
-  useEffect(() => { chosen.value = g.date; }, [g.date]);
+  useEffect(() => {
+    chosen.value = g.date;
+  }, [g.date]);
   return (
-    <div class="series" role="radiogroup" aria-label={say.allDates}>{all?.map((one) => {
-      const name = dotted(beginning(one.starts_at!), standing(one));
-      return (
-        <label key={one.date} title={name}>
-          <Leaf of={one} top="month" lit={one.date === chosen.value} />
-          <input type="radio" name={group} aria-label={name} checked={one.date === chosen.value} onChange={() => { chosen.value = one.date; choose(one); }} />
-          {one.mine?.state === 'GOING' && !one.cancelled && <i class="tick"><Icon name="check" small /></i>}
-        </label>
-      );
-    })}</div>
+    <div class="series" role="radiogroup" aria-label={say.allDates}>
+      {all?.map((one) => {
+        const name = dotted(beginning(one.starts_at!), standing(one));
+        return (
+          <label key={one.date} title={name}>
+            <Leaf of={one} top="month" lit={one.date === chosen.value} />
+            <input
+              type="radio"
+              name={group}
+              aria-label={name}
+              checked={one.date === chosen.value}
+              onChange={() => {
+                chosen.value = one.date;
+                choose(one);
+              }}
+            />
+            {one.mine?.state === 'GOING' && !one.cancelled && (
+              <i class="tick">
+                <Icon name="check" small />
+              </i>
+            )}
+          </label>
+        );
+      })}
+    </div>
   );
 }
 
@@ -124,13 +207,32 @@ function Place({ g, brief }: { g: GatheringItem; brief?: boolean }) {
   const shown = useSignal(false); // The grid is too large to load it unasked.
   const [area, withheld] = [!brief && g.area, g.has_address && !g.address && isOn(g)];
   if (!g.address && !withheld && !area) return null;
-  const show = () => void import('./area.tsx').then(() => { shown.value = true; });
+  const show = () =>
+    void import('./area.tsx').then(() => {
+      shown.value = true;
+    });
   return (
-    <div class="detail"><Icon name="place" small /><div class="grow">
-      {g.address && <p class={brief ? 'prosaic three' : 'prosaic'}><Words said={{ text: g.address }} /></p>}
-      {g.address ? !brief && <p class="small faint">{say.addressForSeated}</p> : withheld && <p>{say.addressWithSeat}</p>}
-      {area && (shown.value ? <Lazy key={area} load={() => import('./area.tsx')} what="GatheringArea" props={{ area }} quiet /> : <button class="further" onClick={show}>{say.showArea}</button>)}
-    </div></div>
+    <div class="detail">
+      <Icon name="place" small />
+      <div class="grow">
+        {g.address && (
+          <p class={brief ? 'prosaic three' : 'prosaic'}>
+            <Words said={{ text: g.address }} />
+          </p>
+        )}
+        {g.address
+          ? !brief && <p class="small faint">{say.addressForSeated}</p>
+          : withheld && <p>{say.addressWithSeat}</p>}
+        {area &&
+          (shown.value ? (
+            <Lazy key={area} load={() => import('./area.tsx')} what="GatheringArea" props={{ area }} quiet />
+          ) : (
+            <button class="further" onClick={show}>
+              {say.showArea}
+            </button>
+          ))}
+      </div>
+    </div>
   );
 }
 
@@ -139,17 +241,52 @@ const faces = { shown: 4, asked: 12 };
 
 function Who({ g, renew }: Live) {
   const { conversation_id = 0, seq, date, going = 0, waiting = 0, maybe = 0, arrived = 0 } = g;
-  const [{ value: people }, again] = useAsked(async () => (g.member && going ? (await call('Gatherings.People', { conversation_id, seq, date, limit: faces.asked })).people ?? [] : []), () => false, []);
-  useEffect(() => { void again(); }, [g.member, going, g.mine?.state, g.mine?.unlisted]);
-  useEffect(() => { if (people && people.length > going) void renew(); }, [people]); // Nobody is told of other people's answers.
+  const [{ value: people }, again] = useAsked(
+    async () =>
+      g.member && going
+        ? ((await call('Gatherings.People', { conversation_id, seq, date, limit: faces.asked })).people ?? [])
+        : [],
+    () => false,
+    [],
+  );
+  useEffect(() => {
+    void again();
+  }, [g.member, going, g.mine?.state, g.mine?.unlisted]);
+  useEffect(() => {
+    if (people && people.length > going) void renew();
+  }, [people]); // Nobody is told of other people's answers.
   if (g.cancelled || (isOver(g) && !going)) return null;
-  const more = isOver(g) ? dotted(arrived && say.arrived(arrived)) : dotted(room(g), waiting && say.waiting(waiting), maybe && say.maybe(maybe), arrived && say.arrived(arrived));
-  const said = <>
-    {people?.length ? <span class="faces">{people.slice(0, faces.shown).map((p) => <PersonFace key={p.user_id} id={p.user_id!} size={26} />)}</span> : <Icon name="people" small />}
-    <span class="counts">{isOver(g) ? say.went(going) : going ? say.going(going) : say.nobodyYet}{more && <span class="faint"> · {more}</span>}</span>
-  </>;
+  const more = isOver(g)
+    ? dotted(arrived && say.arrived(arrived))
+    : dotted(room(g), waiting && say.waiting(waiting), maybe && say.maybe(maybe), arrived && say.arrived(arrived));
+  const said = (
+    <>
+      {people?.length ? (
+        <span class="faces">
+          {people.slice(0, faces.shown).map((p) => (
+            <PersonFace key={p.user_id} id={p.user_id!} size={26} />
+          ))}
+        </span>
+      ) : (
+        <Icon name="people" small />
+      )}
+      <span class="counts">
+        {isOver(g) ? say.went(going) : going ? say.going(going) : say.nobodyYet}
+        {more && <span class="faint"> · {more}</span>}
+      </span>
+    </>
+  );
   if (!g.member || !(going || maybe)) return <p class="detail gathered">{said}</p>;
-  return <button class="detail gathered" aria-haspopup="dialog" title={say.whoComes} onClick={() => showPeople({ g, renew })}>{said}</button>;
+  return (
+    <button
+      class="detail gathered"
+      aria-haspopup="dialog"
+      title={say.whoComes}
+      onClick={() => showPeople({ g, renew })}
+    >
+      {said}
+    </button>
+  );
 }
 
 const showPeople = (live: Live) => void import('./people.tsx').then((m) => m.showPeople(live));
@@ -163,9 +300,24 @@ function Tools({ g, renew }: Live) {
   if (!isOn(g) && !lists && !changes) return null;
   return (
     <p class="acts">
-      {lists && <button class="button little" aria-haspopup="dialog" onClick={() => showPeople({ g, renew })}><Icon name="people" small />{say.guestList}</button>}
-      {isOn(g) && <button class="button little" aria-haspopup="menu" onClick={menu('calendarMenu')}><Icon name="event" small /><span class={changes ? 'roomy-word' : undefined}>{say.addToCalendar}</span></button>}
-      {changes && <button class="button little" aria-haspopup="menu" onClick={menu('gatheringMenu')}><Icon name="settings" small /><span class="roomy-word">{say.manage}</span></button>}
+      {lists && (
+        <button class="button little" aria-haspopup="dialog" onClick={() => showPeople({ g, renew })}>
+          <Icon name="people" small />
+          {say.guestList}
+        </button>
+      )}
+      {isOn(g) && (
+        <button class="button little" aria-haspopup="menu" onClick={menu('calendarMenu')}>
+          <Icon name="event" small />
+          <span class={changes ? 'roomy-word' : undefined}>{say.addToCalendar}</span>
+        </button>
+      )}
+      {changes && (
+        <button class="button little" aria-haspopup="menu" onClick={menu('gatheringMenu')}>
+          <Icon name="settings" small />
+          <span class="roomy-word">{say.manage}</span>
+        </button>
+      )}
     </p>
   );
 }

@@ -7,12 +7,17 @@ import type { Heard } from '../store/sync.ts';
 import { shifts, useAsked } from '../tribes/asked.ts';
 
 /** toDate is the address of the post of a gathering, with one of its dates chosen. */
-export const toDate = ({ conversation_id = 0, seq = 0, date = 0, dates }: GatheringItem) => (date && dates !== 1 ? toTribe(conversation_id, seq, date) : toTribe(conversation_id, seq));
+export const toDate = ({ conversation_id = 0, seq = 0, date = 0, dates }: GatheringItem) =>
+  date && dates !== 1 ? toTribe(conversation_id, seq, date) : toTribe(conversation_id, seq);
 
 /** touches says whether an event may change a gathering, or without `seq` any of a tribe. */
 export function touches(event: Heard, conversation: number | undefined, seq?: number): boolean {
   if (shifts(event, conversation)) return true;
-  if (event.conversation !== conversation || !['GatheringChanged', 'AttendanceChanged', 'PostChanged', 'MessageRevoked'].includes(event.type)) return false;
+  if (
+    event.conversation !== conversation ||
+    !['GatheringChanged', 'AttendanceChanged', 'PostChanged', 'MessageRevoked'].includes(event.type)
+  )
+    return false;
   return !seq || (event as { body: { seq?: number } }).body.seq === seq;
 }
 
@@ -21,7 +26,12 @@ const beside = 4;
 
 /** useComing returns the next gatherings of a tribe. What happens to other posts makes nobody ask. */
 export function useComing(conversation_id: number) {
-  const [coming, renew] = useAsked(async () => (await call('Gatherings.List', { conversation_id, once: true, limit: beside })).gatherings ?? [],
-    (event): boolean => (event.type === 'GatheringChanged' || shifts(event, conversation_id) ? touches(event, conversation_id) : Boolean(coming.value?.some((g) => touches(event, conversation_id, g.seq)))));
+  const [coming, renew] = useAsked(
+    async () => (await call('Gatherings.List', { conversation_id, once: true, limit: beside })).gatherings ?? [],
+    (event): boolean =>
+      event.type === 'GatheringChanged' || shifts(event, conversation_id)
+        ? touches(event, conversation_id)
+        : Boolean(coming.value?.some((g) => touches(event, conversation_id, g.seq))),
+  );
   return { coming: coming.value ?? [], renew };
 }

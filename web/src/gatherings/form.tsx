@@ -30,21 +30,51 @@ const most = { seats: 100_000, guests: 10, dates: 53 };
 const intervals = { DAY: 14, WEEK: 8, MONTH: 6 };
 
 /** Fields are what can be changed later. `point` is typed, and becomes an area before anything is sent. */
-const fieldsOf = ({ title = '', description = '', area = '', address = '', seats, guests = 0 }: GatheringItem = {}) => ({ title, description, area, address, seats: seats ? `${seats}` : '', guests, point: '' });
+const fieldsOf = ({
+  title = '',
+  description = '',
+  area = '',
+  address = '',
+  seats,
+  guests = 0,
+}: GatheringItem = {}) => ({ title, description, area, address, seats: seats ? `${seats}` : '', guests, point: '' });
 type Fields = ReturnType<typeof fieldsOf>;
 
-interface Plan extends Fields, Walls { zone: string; every: RepetitionEvery; interval: number; times: string; readers: Readers }
+interface Plan extends Fields, Walls {
+  zone: string;
+  every: RepetitionEvery;
+  interval: number;
+  times: string;
+  readers: Readers;
+}
 
-interface Part<T> { now: T; set: (what: Partial<T>) => void }
+interface Part<T> {
+  now: T;
+  set: (what: Partial<T>) => void;
+}
 
-const partOf = <T,>(fields: Signal<T>): Part<T> => ({ now: fields.value, set(what) { fields.value = { ...fields.value, ...what }; } });
+const partOf = <T,>(fields: Signal<T>): Part<T> => ({
+  now: fields.value,
+  set(what) {
+    fields.value = { ...fields.value, ...what };
+  },
+});
 
 /** plans has what was begun in each tribe during this visit. */
 const plans = new Map<number, Signal<Plan>>();
 
 function blank(): Plan {
   const tomorrow = wall(serverNow() + day, ownZone()).slice(0, 10);
-  return { ...fieldsOf(), starts: `${tomorrow}T18:00`, ends: `${tomorrow}T20:00`, zone: ownZone(), every: 'EVERY_UNSPECIFIED', interval: 1, times: '4', readers: { kind: 'MEMBERS' } };
+  return {
+    ...fieldsOf(),
+    starts: `${tomorrow}T18:00`,
+    ends: `${tomorrow}T20:00`,
+    zone: ownZone(),
+    every: 'EVERY_UNSPECIFIED',
+    interval: 1,
+    times: '4',
+    readers: { kind: 'MEMBERS' },
+  };
 }
 
 export function announce(conversation_id: number) {
@@ -53,7 +83,15 @@ export function announce(conversation_id: number) {
   const create = async () => {
     const { starts, ends, zone, every, interval, times, readers } = plan.value;
     const repetition = every === 'EVERY_UNSPECIFIED' ? undefined : { every, interval, times: Number(times) };
-    const announced = post('Gatherings.Create', { conversation_id, ...await told(plan.value), starts, ends, zone, repetition, readers });
+    const announced = post('Gatherings.Create', {
+      conversation_id,
+      ...(await told(plan.value)),
+      starts,
+      ends,
+      zone,
+      repetition,
+      readers,
+    });
     plans.delete(conversation_id); // The outbox has it now. A form that opens with it again would announce it twice.
     await announced.catch((no) => {
       if (!plans.has(conversation_id)) plans.set(conversation_id, plan);
@@ -63,9 +101,17 @@ export function announce(conversation_id: number) {
   openSheet(() => {
     const part = partOf(plan);
     return (
-      <Form title={say.newEvent} action={say.announce} ready={Boolean(part.now.title.trim()) && complete(part.now.readers)} save={create} note={ofPosts.visibleTo[readersOf(part.now.readers.kind, false)]}>
+      <Form
+        title={say.newEvent}
+        action={say.announce}
+        ready={Boolean(part.now.title.trim()) && complete(part.now.readers)}
+        save={create}
+        note={ofPosts.visibleTo[readersOf(part.now.readers.kind, false)]}
+      >
         <What {...part} />
-        <h3>{say.when}</h3><Times {...part} /><Repeating {...part} />
+        <h3>{say.when}</h3>
+        <Times {...part} />
+        <Repeating {...part} />
         <WhereAndWho {...part} />
         <Audience conversation={conversation_id} readers={part.now.readers} set={(readers) => part.set({ readers })} />
       </Form>
@@ -79,12 +125,21 @@ export function change({ g, renew }: Live) {
   const save = async () => {
     const [before, after] = [await told(fieldsOf(g)), await told(fields.value)];
     const changed = Object.entries(after).filter(([key, value]) => value !== before[key as keyof typeof before]);
-    if (changed.length) await post('Gatherings.Change', { conversation_id: g.conversation_id!, seq: g.seq, ...Object.fromEntries(changed) }).then(renew);
+    if (changed.length)
+      await post('Gatherings.Change', {
+        conversation_id: g.conversation_id!,
+        seq: g.seq,
+        ...Object.fromEntries(changed),
+      }).then(renew);
   };
   openSheet(() => (
     <Form title={say.editEvent} action={t.save} ready={Boolean(fields.value.title.trim())} save={save}>
-      <What {...partOf(fields)} /><WhereAndWho {...partOf(fields)} />
-      <p class="small soft">{g.dates! > 1 && `${say.forAllDates} `}{say.changeSays}</p>
+      <What {...partOf(fields)} />
+      <WhereAndWho {...partOf(fields)} />
+      <p class="small soft">
+        {g.dates! > 1 && `${say.forAllDates} `}
+        {say.changeSays}
+      </p>
     </Form>
   ));
 }
@@ -94,9 +149,16 @@ export function move({ g: { conversation_id = 0, seq, date, zone = 'UTC', starts
   const times = signal(old);
   const save = () => post('Gatherings.Move', { conversation_id, seq, date, ...times.value }).then(renew);
   openSheet(() => (
-    <Form title={say.move} action={t.save} ready={times.value.starts !== old.starts || times.value.ends !== old.ends} save={save}>
+    <Form
+      title={say.move}
+      action={t.save}
+      ready={times.value.starts !== old.starts || times.value.ends !== old.ends}
+      save={save}
+    >
       <Times {...partOf(times)} />
-      <p class="small soft">{say.timesIn(zoneName(zone, starts_at))} {say.moveSays}</p>
+      <p class="small soft">
+        {say.timesIn(zoneName(zone, starts_at))} {say.moveSays}
+      </p>
     </Form>
   ));
 }
@@ -107,27 +169,72 @@ const grid = () => import('./area.tsx');
 async function told({ title, description, address, area, point, seats, guests }: Fields) {
   const typed = area || !point.trim() ? null : pointIn(point);
   if (typed === undefined) throw new Error(say.noPoint);
-  if (typed) area = await grid().then((m) => m.areaOf(typed), () => Promise.reject(new Error(t.notLoaded)));
-  return { title: title.trim(), description: description.trim(), address: address.trim(), area, seats: Number(seats), guests };
+  if (typed)
+    area = await grid().then(
+      (m) => m.areaOf(typed),
+      () => Promise.reject(new Error(t.notLoaded)),
+    );
+  return {
+    title: title.trim(),
+    description: description.trim(),
+    address: address.trim(),
+    area,
+    seats: Number(seats),
+    guests,
+  };
 }
 
 /** The `note` of a Form stands beside its button, where it is seen however far the form was scrolled. */
-function Form({ title, action, ready, save, note, children }: { title: string; action: string; ready: boolean; save: () => Promise<void>; note?: string; children: ComponentChildren }) {
+function Form({
+  title,
+  action,
+  ready,
+  save,
+  note,
+  children,
+}: {
+  title: string;
+  action: string;
+  ready: boolean;
+  save: () => Promise<void>;
+  note?: string;
+  children: ComponentChildren;
+}) {
   const [busy, wrong] = [useSignal(false), useSignal('')];
   const submit = (e: Event) => {
     e.preventDefault();
     if (busy.value) return;
     const form = e.currentTarget as HTMLElement;
     [busy.value, wrong.value] = [true, ''];
-    save().then(() => { if (form.isConnected) closeSheet(); }, (no: Error) => { if (form.isConnected) [busy.value, wrong.value, refusal.value] = [false, sentence(no.message), '']; });
+    save().then(
+      () => {
+        if (form.isConnected) closeSheet();
+      },
+      (no: Error) => {
+        if (form.isConnected) [busy.value, wrong.value, refusal.value] = [false, sentence(no.message), ''];
+      },
+    );
   };
   return (
     <Sheet title={title}>
-      <form class="form scroll founding planned" onSubmit={submit} onInput={() => { wrong.value = ''; }}>
+      <form
+        class="form scroll founding planned"
+        onSubmit={submit}
+        onInput={() => {
+          wrong.value = '';
+        }}
+      >
         {children}
         <footer class="ends">
-          <div class="grow small"><p class="wrong" role="alert">{wrong.value}</p>{note && !wrong.value && <p class="soft">{sentence(note)}</p>}</div>
-          <button class="button main" disabled={!open.value || !ready} aria-disabled={busy.value}>{action}</button>
+          <div class="grow small">
+            <p class="wrong" role="alert">
+              {wrong.value}
+            </p>
+            {note && !wrong.value && <p class="soft">{sentence(note)}</p>}
+          </div>
+          <button class="button main" disabled={!open.value || !ready} aria-disabled={busy.value}>
+            {action}
+          </button>
         </footer>
       </form>
     </Sheet>
@@ -135,49 +242,163 @@ function Form({ title, action, ready, save, note, children }: { title: string; a
 }
 
 function Text({ name, rows, now, set }: Part<Fields> & { name: keyof typeof longest; rows?: number }) {
-  const input = { dir: 'auto' as const, maxLength: longest[name], value: now[name], onInput: (e: Event) => set({ [name]: (e.currentTarget as HTMLInputElement).value }) };
-  return <label class="labelled"><span class="small soft">{say[name]}</span>{rows ? <span class="field tall"><textarea rows={rows} {...input} /></span> : <span class="field"><input autofocus={name === 'title'} autocomplete="off" {...input} /></span>}</label>;
+  const input = {
+    dir: 'auto' as const,
+    maxLength: longest[name],
+    value: now[name],
+    onInput: (e: Event) => set({ [name]: (e.currentTarget as HTMLInputElement).value }),
+  };
+  return (
+    <label class="labelled">
+      <span class="small soft">{say[name]}</span>
+      {rows ? (
+        <span class="field tall">
+          <textarea rows={rows} {...input} />
+        </span>
+      ) : (
+        <span class="field">
+          <input autofocus={name === 'title'} autocomplete="off" {...input} />
+        </span>
+      )}
+    </label>
+  );
 }
 
-const What = (part: Part<Fields>) => <><Text name="title" {...part} /><Text name="description" rows={2} {...part} /></>;
+const What = (part: Part<Fields>) => (
+  <>
+    <Text name="title" {...part} />
+    <Text name="description" rows={2} {...part} />
+  </>
+);
 
 function Times({ now, set }: Part<Walls>) {
   const field = (name: keyof Walls, typed: (time: string) => Partial<Walls>) => (
-    <label class="labelled"><span class="small soft">{say[name]}</span>
-      <span class="field"><input type="datetime-local" required max="9999-12-31T23:59" value={now[name]} onInput={({ currentTarget: { value } }) => { if (value) set(typed(value)); }} /></span></label>
+    <label class="labelled">
+      <span class="small soft">{say[name]}</span>
+      <span class="field">
+        <input
+          type="datetime-local"
+          required
+          max="9999-12-31T23:59"
+          value={now[name]}
+          onInput={({ currentTarget: { value } }) => {
+            if (value) set(typed(value));
+          }}
+        />
+      </span>
+    </label>
   );
-  return <div class="pair">{field('starts', (time) => startingAt(now, time))}{field('ends', (ends) => ({ ends }))}</div>;
+  return (
+    <div class="pair">
+      {field('starts', (time) => startingAt(now, time))}
+      {field('ends', (ends) => ({ ends }))}
+    </div>
+  );
 }
 
 function Repeating({ now, set }: Part<Plan>) {
-  const zones = useMemo(() => [...new Set([ownZone(), 'UTC', ...Intl.supportedValuesOf('timeZone')])].sort().map((z) => [z, z.replaceAll('_', ' ')] as const), []);
+  const zones = useMemo(
+    () =>
+      [...new Set([ownZone(), 'UTC', ...Intl.supportedValuesOf('timeZone')])]
+        .sort()
+        .map((z) => [z, z.replaceAll('_', ' ')] as const),
+    [],
+  );
   const unit = now.every === 'DAY' || now.every === 'WEEK' ? now.every : 'MONTH';
   return (
     <ul class="rows">
       <Choice name={say.zone} now={now.zone} among={zones} set={(zone) => set({ zone })} />
-      <Choice name={say.repeats} hint={now.every === 'WEEKDAY_OF_MONTH' ? say.byWeekdaySays : undefined} now={now.every} among={Object.entries(say.repetitions) as [RepetitionEvery, string][]} set={(every) => set({ every, interval: 1 })} />
-      {now.every !== 'EVERY_UNSPECIFIED' && <>
-        <Choice name={say.interval} now={now.interval} among={Array.from({ length: intervals[unit] }, (_, i) => [i + 1, say.every[unit](i + 1)] as const)} set={(interval) => set({ interval })} />
-        <Count name={say.times} hint={say.timesSays} least={2} most={most.dates} now={now.times} set={(times) => set({ times })} />
-      </>}
+      <Choice
+        name={say.repeats}
+        hint={now.every === 'WEEKDAY_OF_MONTH' ? say.byWeekdaySays : undefined}
+        now={now.every}
+        among={Object.entries(say.repetitions) as [RepetitionEvery, string][]}
+        set={(every) => set({ every, interval: 1 })}
+      />
+      {now.every !== 'EVERY_UNSPECIFIED' && (
+        <>
+          <Choice
+            name={say.interval}
+            now={now.interval}
+            among={Array.from({ length: intervals[unit] }, (_, i) => [i + 1, say.every[unit](i + 1)] as const)}
+            set={(interval) => set({ interval })}
+          />
+          <Count
+            name={say.times}
+            hint={say.timesSays}
+            least={2}
+            most={most.dates}
+            now={now.times}
+            set={(times) => set({ times })}
+          />
+        </>
+      )}
     </ul>
   );
 }
 
 /** Count is a number. With `none` it may be left out. */
-const Count = ({ name, hint, least, most: max, none, now, set }: { name: string; hint: string; least: number; most: number; none?: string; now: string; set: (n: string) => void }) => (
-  <li><label><Name name={name} hint={hint} /><span class="field count"><input type="number" inputMode="numeric" min={least} max={max} required={!none} placeholder={none} value={now} onInput={(e) => set(e.currentTarget.value)} /></span></label></li>
+const Count = ({
+  name,
+  hint,
+  least,
+  most: max,
+  none,
+  now,
+  set,
+}: {
+  name: string;
+  hint: string;
+  least: number;
+  most: number;
+  none?: string;
+  now: string;
+  set: (n: string) => void;
+}) => (
+  <li>
+    <label>
+      <Name name={name} hint={hint} />
+      <span class="field count">
+        <input
+          type="number"
+          inputMode="numeric"
+          min={least}
+          max={max}
+          required={!none}
+          placeholder={none}
+          value={now}
+          onInput={(e) => set(e.currentTarget.value)}
+        />
+      </span>
+    </label>
+  </li>
 );
 
 const WhereAndWho = ({ now, set }: Part<Fields>) => (
   <>
     <h3>{say.where}</h3>
-    <div><Text name="address" now={now} set={set} /><p class="small faint hint">{say.addressHint}</p></div>
+    <div>
+      <Text name="address" now={now} set={set} />
+      <p class="small faint hint">{say.addressHint}</p>
+    </div>
     <Area now={now} set={set} />
     <h3>{say.who}</h3>
     <ul class="rows">
-      <Count name={say.seats} hint={say.seatsSays} least={1} most={most.seats} none={say.noLimit} now={now.seats} set={(seats) => set({ seats })} />
-      <Choice name={say.guestsEach} now={now.guests} among={Array.from({ length: most.guests + 1 }, (_, n) => [n, n ? number(n) : say.none] as const)} set={(guests) => set({ guests })} />
+      <Count
+        name={say.seats}
+        hint={say.seatsSays}
+        least={1}
+        most={most.seats}
+        none={say.noLimit}
+        now={now.seats}
+        set={(seats) => set({ seats })}
+      />
+      <Choice
+        name={say.guestsEach}
+        now={now.guests}
+        among={Array.from({ length: most.guests + 1 }, (_, n) => [n, n ? number(n) : say.none] as const)}
+        set={(guests) => set({ guests })}
+      />
     </ul>
   </>
 );
@@ -186,20 +407,53 @@ function Area({ now: { area, point }, set }: Part<Fields>) {
   const [busy, failed] = [useSignal(false), useSignal(false)];
   const locate = async () => {
     [busy.value, failed.value] = [true, false];
-    await grid().then((m) => m.areaHere()).then((here) => set({ area: here, point: '' }), () => { failed.value = true; });
+    await grid()
+      .then((m) => m.areaHere())
+      .then(
+        (here) => set({ area: here, point: '' }),
+        () => {
+          failed.value = true;
+        },
+      );
     busy.value = false;
   };
   return (
     <div class="labelled" role="group" aria-label={say.area}>
       <span class="small soft">{say.area}</span>
       <div class="acts">
-        {area ? <p class="field grow settled"><Icon name="place" small /><span class="cut"><Lazy load={grid} what="AreaInWords" props={{ area }} quiet /></span></p>
-          : <label class="field grow"><input dir="ltr" autocomplete="off" placeholder={say.point} aria-label={say.point} value={point} onInput={(e) => set({ point: e.currentTarget.value })} /></label>}
-        <button type="button" class="button" aria-label={area ? say.removeArea : undefined} aria-busy={busy.value} onClick={() => (area ? set({ area: '' }) : void locate())}>
-          <Icon name={area ? 'bin' : busy.value ? 'clock' : 'place'} small />{!area && say.here}
+        {area ? (
+          <p class="field grow settled">
+            <Icon name="place" small />
+            <span class="cut">
+              <Lazy load={grid} what="AreaInWords" props={{ area }} quiet />
+            </span>
+          </p>
+        ) : (
+          <label class="field grow">
+            <input
+              dir="ltr"
+              autocomplete="off"
+              placeholder={say.point}
+              aria-label={say.point}
+              value={point}
+              onInput={(e) => set({ point: e.currentTarget.value })}
+            />
+          </label>
+        )}
+        <button
+          type="button"
+          class="button"
+          aria-label={area ? say.removeArea : undefined}
+          aria-busy={busy.value}
+          onClick={() => (area ? set({ area: '' }) : void locate())}
+        >
+          <Icon name={area ? 'bin' : busy.value ? 'clock' : 'place'} small />
+          {!area && say.here}
         </button>
       </div>
-      <p class={failed.value ? 'small wrong' : 'small faint'} aria-live="polite">{failed.value ? say.noFix : say.areaSays}</p>
+      <p class={failed.value ? 'small wrong' : 'small faint'} aria-live="polite">
+        {failed.value ? say.noFix : say.areaSays}
+      </p>
     </div>
   );
 }

@@ -16,49 +16,121 @@ import { touches } from './coming.ts';
 import { GatheringRow, isOver, keyOf } from './row.tsx';
 import { say } from './words.ts';
 
-interface Coming { coming: readonly GatheringItem[]; renew: () => Promise<void> }
+interface Coming {
+  coming: readonly GatheringItem[];
+  renew: () => Promise<void>;
+}
 
 export function Beside({ coming: [next, ...rest], renew }: Coming) {
-  return next && (
-    <>
-      <NextGathering key={keyOf(next)} g={next} renew={renew} />
-      {rest.length > 0 && <section aria-label={say.later}>
-        <header class="head"><h2>{say.later}</h2><a href={toTribe(next.conversation_id!, 'events')}>{say.allEvents}</a></header>
-        <ul class="afterwards">{rest.map((g) => <li key={keyOf(g)}><GatheringRow item={g} brief /></li>)}</ul>
-      </section>}
-    </>
+  return (
+    next && (
+      <>
+        <NextGathering key={keyOf(next)} g={next} renew={renew} />
+        {rest.length > 0 && (
+          <section aria-label={say.later}>
+            <header class="head">
+              <h2>{say.later}</h2>
+              <a href={toTribe(next.conversation_id!, 'events')}>{say.allEvents}</a>
+            </header>
+            <ul class="afterwards">
+              {rest.map((g) => (
+                <li key={keyOf(g)}>
+                  <GatheringRow item={g} brief />
+                </li>
+              ))}
+            </ul>
+          </section>
+        )}
+      </>
+    )
   );
 }
 
 /** UpNext stands above the posts where there is no room beside them. */
-export const UpNext = ({ item }: { item: GatheringItem }) => <section class="card up-next" aria-label={say.next}><GatheringRow item={item} /></section>;
+export const UpNext = ({ item }: { item: GatheringItem }) => (
+  <section class="card up-next" aria-label={say.next}>
+    <GatheringRow item={item} />
+  </section>
+);
 
-const Subscribe = ({ tribe }: { tribe: number }) =>
-  <button class="button little" aria-haspopup="dialog" onClick={() => void import('./calendar.tsx').then((m) => m.subscribe(tribe))}><Icon name="event" small /><span class={tribe ? 'roomy-word' : undefined}>{say.subscribe}</span></button>;
+const Subscribe = ({ tribe }: { tribe: number }) => (
+  <button
+    class="button little"
+    aria-haspopup="dialog"
+    onClick={() => void import('./calendar.tsx').then((m) => m.subscribe(tribe))}
+  >
+    <Icon name="event" small />
+    <span class={tribe ? 'roomy-word' : undefined}>{say.subscribe}</span>
+  </button>
+);
 
-export function TribeEvents({ conversation, rights, member }: { conversation: number; rights: Rights; member: boolean }) {
+export function TribeEvents({
+  conversation,
+  rights,
+  member,
+}: {
+  conversation: number;
+  rights: Rights;
+  member: boolean;
+}) {
   const recent = useSignal(false);
   const organises = rights.includes('SEND') && rights.includes('ORGANISE');
   return (
     <>
       <div class="acts planning">
-        <div class="tabs" role="group" aria-label={say.which}>{[false, true].map((r) => <button key={r} aria-pressed={r === recent.value} onClick={() => { recent.value = r; }}>{r ? say.recent : say.coming}</button>)}</div>
+        <div class="tabs" role="group" aria-label={say.which}>
+          {[false, true].map((r) => (
+            <button
+              key={r}
+              aria-pressed={r === recent.value}
+              onClick={() => {
+                recent.value = r;
+              }}
+            >
+              {r ? say.recent : say.coming}
+            </button>
+          ))}
+        </div>
         <p class="acts">
           {member && <Subscribe tribe={conversation} />}
-          {organises && <button class="button little main" aria-haspopup="dialog" onClick={() => void import('./form.tsx').then((m) => m.announce(conversation))}><Icon name="plus" small />{say.newEvent}</button>}
+          {organises && (
+            <button
+              class="button little main"
+              aria-haspopup="dialog"
+              onClick={() => void import('./form.tsx').then((m) => m.announce(conversation))}
+            >
+              <Icon name="plus" small />
+              {say.newEvent}
+            </button>
+          )}
         </p>
       </div>
-      {recent.value ? <Recent conversation={conversation} /> : <Ahead conversation={conversation} says={organises ? say.announceFirst : member ? undefined : say.joinToSee} />}
+      {recent.value ? (
+        <Recent conversation={conversation} />
+      ) : (
+        <Ahead conversation={conversation} says={organises ? say.announceFirst : member ? undefined : say.joinToSee} />
+      )}
     </>
   );
 }
 
 function Ahead({ conversation: conversation_id, says }: { conversation: number; says?: string }) {
-  const { list, more } = useListed((cursor) => call('Gatherings.List', { conversation_id, cursor }), (r) => r.gatherings, (event) => touches(event, conversation_id), keyOf);
+  const { list, more } = useListed(
+    (cursor) => call('Gatherings.List', { conversation_id, cursor }),
+    (r) => r.gatherings,
+    (event) => touches(event, conversation_id),
+    keyOf,
+  );
   return (
     <>
-      <Agenda all={list && list.items}>{!list?.page.cursor && <Nothing icon="event" title={say.noEvents} says={says} />}</Agenda>
-      {list?.page.cursor && <button class="button" onClick={() => void more()}>{t.more}</button>}
+      <Agenda all={list && list.items}>
+        {!list?.page.cursor && <Nothing icon="event" title={say.noEvents} says={says} />}
+      </Agenda>
+      {list?.page.cursor && (
+        <button class="button" onClick={() => void more()}>
+          {t.more}
+        </button>
+      )}
     </>
   );
 }
@@ -67,40 +139,72 @@ function Ahead({ conversation: conversation_id, says }: { conversation: number; 
 const [mostPages, longestPage] = [10, 50];
 
 function Recent({ conversation: conversation_id }: { conversation: number }) {
-  const [{ value: all }] = useAsked(async () => {
-    const got: GatheringItem[] = [];
-    for (let [cursor, pages] = ['', 0]; pages < mostPages; pages++) {
-      const page = await call('Gatherings.List', { conversation_id, recent: true, cursor, limit: longestPage });
-      got.push(...page.gatherings ?? []);
-      cursor = page.cursor ?? '';
-      if (!cursor || (got.at(-1)?.starts_at ?? 0) > serverNow()) break;
-    }
-    return got;
-  }, (event) => event.type !== 'AttendanceChanged' && touches(event, conversation_id));
-  return <Agenda all={all && all.filter(isOver).reverse()}><Nothing icon="clock" title={say.noRecent} /></Agenda>;
+  const [{ value: all }] = useAsked(
+    async () => {
+      const got: GatheringItem[] = [];
+      for (let [cursor, pages] = ['', 0]; pages < mostPages; pages++) {
+        const page = await call('Gatherings.List', { conversation_id, recent: true, cursor, limit: longestPage });
+        got.push(...(page.gatherings ?? []));
+        cursor = page.cursor ?? '';
+        if (!cursor || (got.at(-1)?.starts_at ?? 0) > serverNow()) break;
+      }
+      return got;
+    },
+    (event) => event.type !== 'AttendanceChanged' && touches(event, conversation_id),
+  );
+  return (
+    <Agenda all={all && all.filter(isOver).reverse()}>
+      <Nothing icon="clock" title={say.noRecent} />
+    </Agenda>
+  );
 }
 
 export function MyEvents() {
-  const [{ value: all }] = useAsked(async () => (await call('Gatherings.Mine', {})).gatherings ?? [],
-    (event) => event.type === 'ActivityChanged' || event.type === 'DialogLeft' || touches(event, event.conversation));
+  const [{ value: all }] = useAsked(
+    async () => (await call('Gatherings.Mine', {})).gatherings ?? [],
+    (event) => event.type === 'ActivityChanged' || event.type === 'DialogLeft' || touches(event, event.conversation),
+  );
   return (
     <>
-      <p class="acts at-end"><Subscribe tribe={0} /></p>
-      <Agenda all={all && unhidden(all)} away><Nothing icon="event" title={say.noneOfMine} says={say.noneOfMineSays} /></Agenda>
+      <p class="acts at-end">
+        <Subscribe tribe={0} />
+      </p>
+      <Agenda all={all && unhidden(all)} away>
+        <Nothing icon="event" title={say.noneOfMine} says={say.noneOfMineSays} />
+      </Agenda>
       {all?.length === longestPage && <p class="small faint">{say.onlyFirst(longestPage)}</p>}
     </>
   );
 }
 
 /** Agenda has dates under their months, or its children if there are none. */
-function Agenda({ all, away, children }: { all: readonly GatheringItem[] | null | undefined; away?: boolean; children: ComponentChildren }) {
-  if (all === undefined) return open.value ? null : <Nothing icon="clock" title={t.offline} says={say.needsConnection} />;
+function Agenda({
+  all,
+  away,
+  children,
+}: {
+  all: readonly GatheringItem[] | null | undefined;
+  away?: boolean;
+  children: ComponentChildren;
+}) {
+  if (all === undefined)
+    return open.value ? null : <Nothing icon="clock" title={t.offline} says={say.needsConnection} />;
   if (!all?.length) return <>{children}</>;
   const months = Map.groupBy(all, (g) => format(g.starts_at!, 'month', { month: 'long', year: 'numeric' }));
-  return <>{[...months].map(([month, dates]) => (
-    <Fragment key={month}>
-      <h2 class="month">{month}</h2>
-      <ul class="card agenda">{dates.map((g) => <li key={keyOf(g)}><GatheringRow item={g} away={away} top="weekday" /></li>)}</ul>
-    </Fragment>
-  ))}</>;
+  return (
+    <>
+      {[...months].map(([month, dates]) => (
+        <Fragment key={month}>
+          <h2 class="month">{month}</h2>
+          <ul class="card agenda">
+            {dates.map((g) => (
+              <li key={keyOf(g)}>
+                <GatheringRow item={g} away={away} top="weekday" />
+              </li>
+            ))}
+          </ul>
+        </Fragment>
+      ))}
+    </>
+  );
 }

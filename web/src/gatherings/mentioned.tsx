@@ -14,18 +14,37 @@ import { beginning, span } from './times.ts';
 import { say } from './words.ts';
 
 const useGathering = (conversation_id: number, seq: number, date?: number) =>
-  useAsked(async () => (await call('Gatherings.Get', { conversation_id, seq, date })).gathering!, (event) => touches(event, conversation_id, seq))[0].value;
+  useAsked(
+    async () => (await call('Gatherings.Get', { conversation_id, seq, date })).gathering!,
+    (event) => touches(event, conversation_id, seq),
+  )[0].value;
 
 /** GatheringNotice leads to its date or, if the post is gone, to the other gatherings of the tribe. */
 export function GatheringNotice({ notice, title }: { notice: PostNotice; title: string }) {
   const { conversation_id = 0, seq = 0, date, at = 0, unread } = notice;
   const g = useGathering(conversation_id, seq, date);
-  const seen = () => { if (g === null && unread) void activity.does('Notices.MarkSeen', { conversation_id, seq }).catch(() => {}); }; // An open post does this itself.
+  const seen = () => {
+    if (g === null && unread) void activity.does('Notices.MarkSeen', { conversation_id, seq }).catch(() => {});
+  }; // An open post does this itself.
   return (
     <a href={g === null ? toTribe(conversation_id, 'events') : toDate(g ?? notice)} onClick={seen}>
-      {g ? <Leaf of={g} lit /> : <i class="face add gone"><Icon name="event" /></i>}
-      <span class="grow"><b>{title}</b>
-        <span class="small soft three" dir="auto">{g ? dotted(g.title, beginning(g.starts_at!)) : g === null ? dotted(dialog(conversation_id)?.info?.name, say.isGone) : '…'}</span></span>
+      {g ? (
+        <Leaf of={g} lit />
+      ) : (
+        <i class="face add gone">
+          <Icon name="event" />
+        </i>
+      )}
+      <span class="grow">
+        <b>{title}</b>
+        <span class="small soft three" dir="auto">
+          {g
+            ? dotted(g.title, beginning(g.starts_at!))
+            : g === null
+              ? dotted(dialog(conversation_id)?.info?.name, say.isGone)
+              : '…'}
+        </span>
+      </span>
       <time class="small faint">{brief(at)}</time>
     </a>
   );
@@ -36,11 +55,21 @@ export function SharedGathering({ conversation, seq, plain }: { conversation: nu
   return g === undefined ? null : (
     <a class="handed" href={toTribe(conversation, seq)} tabIndex={-1}>
       {g && <Leaf of={g} lit />}
-      {g ? <span class="grow">
-        <b class="cut" dir="auto">{g.title}</b>
-        <span class="small cut">{span(g)}</span>
-        <span class={g.cancelled ? 'small wrong cut' : 'small soft cut'} dir="auto">{isOn(g) ? g.tribe : standing(g)}</span>
-      </span> : <span class="three" dir="auto">{plain}</span>}
+      {g ? (
+        <span class="grow">
+          <b class="cut" dir="auto">
+            {g.title}
+          </b>
+          <span class="small cut">{span(g)}</span>
+          <span class={g.cancelled ? 'small wrong cut' : 'small soft cut'} dir="auto">
+            {isOn(g) ? g.tribe : standing(g)}
+          </span>
+        </span>
+      ) : (
+        <span class="three" dir="auto">
+          {plain}
+        </span>
+      )}
     </a>
   );
 }

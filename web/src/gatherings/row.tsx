@@ -11,8 +11,17 @@ import './gatherings.css';
 
 let timer = 0;
 const ticks = signal(0, {
-  watched() { timer = self.setInterval(() => { ticks.value++; }, onDevice(minute / 2)); },
-  unwatched() { clearInterval(timer); },
+  watched() {
+    timer = self.setInterval(
+      () => {
+        ticks.value++;
+      },
+      onDevice(minute / 2),
+    );
+  },
+  unwatched() {
+    clearInterval(timer);
+  },
 });
 
 /** now is the server's time. What reads it is drawn again as time passes. */
@@ -25,7 +34,8 @@ export const isOver = (g: GatheringItem) => g.ends_at! <= now();
 export const isOn = (g: GatheringItem) => !g.cancelled && !isOver(g);
 
 /** isFull says whether somebody with so many guests must wait. They also must while seats are kept for the first who waits: nobody overtakes. */
-export const isFull = ({ seats = 0, going = 0, waiting = 0 }: GatheringItem, guests = 0) => seats > 0 && (going + guests >= seats || waiting > 0);
+export const isFull = ({ seats = 0, going = 0, waiting = 0 }: GatheringItem, guests = 0) =>
+  seats > 0 && (going + guests >= seats || waiting > 0);
 
 export const keyOf = (g: GatheringItem) => `${g.conversation_id} ${g.seq} ${g.date}`;
 
@@ -35,11 +45,17 @@ export const dotted = (...parts: unknown[]) => parts.filter(Boolean).join(' · '
 export function Leaf({ of: g, lit, top }: { of: GatheringItem; lit?: boolean; top?: 'weekday' | 'month' }) {
   const at = g.starts_at!;
   const above = top ?? (!isOver(g) && at - now() < 6 * day ? 'weekday' : 'month');
-  return <span class={`leaf${g.cancelled ? ' off' : lit && !isOver(g) ? ' lit' : ''}`} aria-hidden="true"><span>{format(at, `leaf ${above}`, { [above]: 'short' })}</span><b>{new Date(at).getDate()}</b></span>;
+  return (
+    <span class={`leaf${g.cancelled ? ' off' : lit && !isOver(g) ? ' lit' : ''}`} aria-hidden="true">
+      <span>{format(at, `leaf ${above}`, { [above]: 'short' })}</span>
+      <b>{new Date(at).getDate()}</b>
+    </span>
+  );
 }
 
 /** room says how many seats are left, if they are limited. */
-export const room = (g: GatheringItem) => (isFull(g) ? say.full : g.seats ? say.seatsLeft(g.seats - (g.going ?? 0)) : '');
+export const room = (g: GatheringItem) =>
+  isFull(g) ? say.full : g.seats ? say.seatsLeft(g.seats - (g.going ?? 0)) : '';
 
 /** standing is what matters most to this reader about a date. */
 export function standing(g: GatheringItem): string {
@@ -65,8 +81,22 @@ export function GatheringRow({ item: g, away, brief, top }: Shown) {
     <a class={brief ? 'dated' : 'dated roomy'} href={toDate(g)}>
       <Leaf of={g} top={top} lit={!brief && (g.organises || g.mine?.state === 'GOING')} />
       <span class="grow">
-        <b class={g.cancelled ? 'cut struck' : 'cut'} dir="auto">{g.title}</b>
-        {brief ? <span class="sr">{beginning(g.starts_at!)}</span> : <span class="small soft">{span(g)}{away && g.tribe && <> · <bdi>{g.tribe}</bdi></>}</span>}
+        <b class={g.cancelled ? 'cut struck' : 'cut'} dir="auto">
+          {g.title}
+        </b>
+        {brief ? (
+          <span class="sr">{beginning(g.starts_at!)}</span>
+        ) : (
+          <span class="small soft">
+            {span(g)}
+            {away && g.tribe && (
+              <>
+                {' '}
+                · <bdi>{g.tribe}</bdi>
+              </>
+            )}
+          </span>
+        )}
         <span class={g.cancelled ? 'small wrong' : 'small faint'}>{standing(g)}</span>
       </span>
     </a>

@@ -10,35 +10,73 @@ export const ownZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 /** knows says whether this browser has a zone. The server's list may be newer. */
 export function knows(zone: string): boolean {
-  try { return Boolean(wall(0, zone)); } catch { return false; }
+  try {
+    return Boolean(wall(0, zone));
+  } catch {
+    return false;
+  }
 }
 
 const walls = new Map<string, Intl.DateTimeFormat>();
 
 export function wall(at: number, timeZone: string): string {
-  if (!walls.has(timeZone)) walls.set(timeZone, new Intl.DateTimeFormat('en', { timeZone, hourCycle: 'h23', year: 'numeric', month: '2-digit', day: '2-digit', hour: '2-digit', minute: '2-digit' }));
-  const p = Object.fromEntries(walls.get(timeZone)!.formatToParts(at).map(({ type, value }) => [type, value]));
+  if (!walls.has(timeZone))
+    walls.set(
+      timeZone,
+      new Intl.DateTimeFormat('en', {
+        timeZone,
+        hourCycle: 'h23',
+        year: 'numeric',
+        month: '2-digit',
+        day: '2-digit',
+        hour: '2-digit',
+        minute: '2-digit',
+      }),
+    );
+  const p = Object.fromEntries(
+    walls
+      .get(timeZone)!
+      .formatToParts(at)
+      .map(({ type, value }) => [type, value]),
+  );
   return `${p.year}-${p.month}-${p.day}T${p.hour}:${p.minute}`;
 }
 
-export interface Walls { starts: string; ends: string }
+export interface Walls {
+  starts: string;
+  ends: string;
+}
 
 /** startingAt takes the end along. While a year is half typed there is no length to keep, and the end stays. */
 export function startingAt({ starts, ends }: Walls, next: string): Walls {
   const read = (time: string) => Date.parse(`${time}Z`);
   const end = new Date(read(next) + read(ends) - read(starts));
-  return { starts: next, ends: read(ends) > read(starts) && end.getUTCFullYear() <= 9999 ? end.toISOString().slice(0, 16) : ends };
+  return {
+    starts: next,
+    ends: read(ends) > read(starts) && end.getUTCFullYear() <= 9999 ? end.toISOString().slice(0, 16) : ends,
+  };
 }
 
-interface Timed { starts_at?: number; ends_at?: number; zone?: string }
+interface Timed {
+  starts_at?: number;
+  ends_at?: number;
+  zone?: string;
+}
 
 /** dayOf has the year if it is more than half a year away. */
 export function dayOf(at: number, timeZone = ownZone()): string {
   const year = Math.abs(at - serverNow()) > 183 * day ? 'numeric' : undefined;
-  return format(at, `gathering ${timeZone} ${year}`, { timeZone, weekday: 'short', day: 'numeric', month: 'short', year });
+  return format(at, `gathering ${timeZone} ${year}`, {
+    timeZone,
+    weekday: 'short',
+    day: 'numeric',
+    month: 'short',
+    year,
+  });
 }
 
-const clock = (at: number, timeZone: string) => format(at, `clock ${timeZone}`, { timeZone, hour: '2-digit', minute: '2-digit' });
+const clock = (at: number, timeZone: string) =>
+  format(at, `clock ${timeZone}`, { timeZone, hour: '2-digit', minute: '2-digit' });
 
 export const beginning = (at: number, zone = ownZone()) => `${dayOf(at, zone)}, ${clock(at, zone)}`;
 
@@ -57,7 +95,9 @@ export function spanThere(g: Timed, own = ownZone()): string | undefined {
 
 export function zoneName(timeZone = 'UTC', at = serverNow()): string {
   if (timeZone === 'UTC' || !knows(timeZone)) return timeZone;
-  return new Intl.DateTimeFormat(language.value, { timeZone, timeZoneName: 'longGeneric' }).formatToParts(at).find((p) => p.type === 'timeZoneName')!.value;
+  return new Intl.DateTimeFormat(language.value, { timeZone, timeZoneName: 'longGeneric' })
+    .formatToParts(at)
+    .find((p) => p.type === 'timeZoneName')!.value;
 }
 
 /** until says in how long: in 13 hours. */

@@ -2,10 +2,16 @@ import { expect, test, vi } from 'vitest';
 
 const members: Record<number, string[]> = { 7: ['ann', 'bob', 'cat'], 8: ['ann', 'bob', 'dan'] };
 vi.mock('../api/link.ts', () => ({
-  call: async (_: string, r: { conversation_id: number }) => ({ members: members[r.conversation_id]!.map((user_id) => ({ user_id })) }),
+  call: async (_: string, r: { conversation_id: number }) => ({
+    members: members[r.conversation_id]!.map((user_id) => ({ user_id })),
+  }),
 }));
-const post = vi.fn(async (_: string, r: { user_ids: string[] }) => ({ refused: r.user_ids.filter((id) => id === 'eve') }));
-vi.mock('../store/outbox.ts', () => ({ post: (method: string, request: { user_ids: string[] }) => post(method, request) }));
+const post = vi.fn(async (_: string, r: { user_ids: string[] }) => ({
+  refused: r.user_ids.filter((id) => id === 'eve'),
+}));
+vi.mock('../store/outbox.ts', () => ({
+  post: (method: string, request: { user_ids: string[] }) => post(method, request),
+}));
 
 const { acquaintances, inCommon, invite, meetPeople } = await import('./acquaintances.ts');
 const { dialogs, me } = await import('../store/state.ts');

@@ -35,7 +35,9 @@ export async function sharedGroup(user: string): Promise<number | undefined> {
 
 async function meetIn({ conversation_id = 0 }: Dialog) {
   if (asked.has(conversation_id)) return;
-  const members = await everyPage((cursor) => call('Groups.Members', { conversation_id, cursor, limit: page }).then((r) => ({ ...r, items: r.members ?? [] })));
+  const members = await everyPage((cursor) =>
+    call('Groups.Members', { conversation_id, cursor, limit: page }).then((r) => ({ ...r, items: r.members ?? [] })),
+  );
   asked.add(conversation_id);
   const next = new Map(groups.value);
   for (const { user_id = '' } of members) next.set(user_id, [...new Set(next.get(user_id)).add(conversation_id)]);
@@ -50,18 +52,26 @@ export const acquaintances = computed(() => {
 });
 
 /** inCommon are the groups in which somebody else is, too. Those of tribes come last: in an open tribe they make nobody an acquaintance. */
-export const inCommon = (user: string): Dialog[] => (groups.value.get(user) ?? []).flatMap((id) => dialogs.value.get(id) ?? [])
-  .sort((a, b) => Math.sign(a.info?.under ?? 0) - Math.sign(b.info?.under ?? 0));
+export const inCommon = (user: string): Dialog[] =>
+  (groups.value.get(user) ?? [])
+    .flatMap((id) => dialogs.value.get(id) ?? [])
+    .sort((a, b) => Math.sign(a.info?.under ?? 0) - Math.sign(b.info?.under ?? 0));
 
 /** Absent are those who are not in a group or channel yet: they decide themselves, or may not come. */
-export interface Absent { invited: readonly string[]; refused: readonly string[] }
+export interface Absent {
+  invited: readonly string[];
+  refused: readonly string[];
+}
 
 /** invite brings people into a group or channel, and returns who is not there yet. */
 export async function invite(conversation_id: number, users: readonly string[]): Promise<Absent> {
   const directs = new Set([...dialogs.value.values()].map((d) => d.peer));
-  const from = (user: string) => (directs.has(user) ? 0 : inCommon(user).find((d) => d.conversation_id !== conversation_id)?.conversation_id ?? 0);
+  const from = (user: string) =>
+    directs.has(user) ? 0 : (inCommon(user).find((d) => d.conversation_id !== conversation_id)?.conversation_id ?? 0);
   const ways = [...new Set(users.map(from))];
-  const replies = ways.map((via) => post('Groups.Invite', { conversation_id, user_ids: users.filter((u) => from(u) === via), ...(via && { via }) }));
+  const replies = ways.map((via) =>
+    post('Groups.Invite', { conversation_id, user_ids: users.filter((u) => from(u) === via), ...(via && { via }) }),
+  );
   const answers = await Promise.all(replies);
   return { invited: answers.flatMap((r) => r.invited ?? []), refused: answers.flatMap((r) => r.refused ?? []) };
 }

@@ -15,9 +15,19 @@ export function InCommon({ user }: { user: string }) {
   return (
     <>
       <h2>{t.inCommon}</h2>
-      <ul class="card rows people">{groups.map((g) => (
-        <li key={g.conversation_id}><a href={toChat(g.conversation_id!)}><ChatFace dialog={g} size={36} /><b class="grow cut" dir="auto">{titleOf(g)}</b><span class="small soft">{howMany(g)}</span></a></li>
-      ))}</ul>
+      <ul class="card rows people">
+        {groups.map((g) => (
+          <li key={g.conversation_id}>
+            <a href={toChat(g.conversation_id!)}>
+              <ChatFace dialog={g} size={36} />
+              <b class="grow cut" dir="auto">
+                {titleOf(g)}
+              </b>
+              <span class="small soft">{howMany(g)}</span>
+            </a>
+          </li>
+        ))}
+      </ul>
     </>
   );
 }

@@ -38,10 +38,24 @@ export function Details({ dialog: d }: { dialog: Dialog }) {
   return (
     <section class="talk" aria-label={t.about(titleOf(d))}>
       <header class="bar">
-        <a class="icon" ref={back} href={toChat(conversation)} aria-label={t.back}><Icon name="back" /></a>
-        <h1 class="who cut grow" dir="auto">{titleOf(d)}</h1>
+        <a class="icon" ref={back} href={toChat(conversation)} aria-label={t.back}>
+          <Icon name="back" />
+        </a>
+        <h1 class="who cut grow" dir="auto">
+          {titleOf(d)}
+        </h1>
       </header>
-      <div class="scroll"><div class="page about" key={conversation}>{d.peer ? <Person dialog={d} peer={d.peer} /> : d.info?.page_of ? <Page dialog={d} of={d.info.page_of} /> : <Group dialog={d} />}</div></div>
+      <div class="scroll">
+        <div class="page about" key={conversation}>
+          {d.peer ? (
+            <Person dialog={d} peer={d.peer} />
+          ) : d.info?.page_of ? (
+            <Page dialog={d} of={d.info.page_of} />
+          ) : (
+            <Group dialog={d} />
+          )}
+        </div>
+      </div>
     </section>
   );
 }
@@ -50,9 +64,19 @@ function Person({ dialog: d, peer }: { dialog: Dialog; peer: string }) {
   useFollowed([peer], d.conversation_id);
   return (
     <>
-      <aside class="seen"><div class="card"><Somebody person={person(peer)} /></div></aside>
+      <aside class="seen">
+        <div class="card">
+          <Somebody person={person(peer)} />
+        </div>
+      </aside>
       <div class="sheet">
-        <Rows><Files dialog={d} /><Quiet dialog={d} /><AutoDelete dialog={d} /><Modes dialog={d} />{!person(peer).gone && <Ways id={peer} />}</Rows>
+        <Rows>
+          <Files dialog={d} />
+          <Quiet dialog={d} />
+          <AutoDelete dialog={d} />
+          <Modes dialog={d} />
+          {!person(peer).gone && <Ways id={peer} />}
+        </Rows>
         <InCommon user={peer} />
       </div>
     </>
@@ -63,8 +87,20 @@ function Page({ dialog: d, of }: { dialog: Dialog; of: string }) {
   useFollowed([of], undefined);
   return (
     <>
-      <aside class="seen"><div class="card"><Somebody person={person(of)} /></div></aside>
-      <div class="sheet"><Rows><Files dialog={d} /><Quiet dialog={d} /><AutoDelete dialog={d} /><Modes dialog={d} />{of === me.value ? <Own /> : <Ways id={of} />}</Rows></div>
+      <aside class="seen">
+        <div class="card">
+          <Somebody person={person(of)} />
+        </div>
+      </aside>
+      <div class="sheet">
+        <Rows>
+          <Files dialog={d} />
+          <Quiet dialog={d} />
+          <AutoDelete dialog={d} />
+          <Modes dialog={d} />
+          {of === me.value ? <Own /> : <Ways id={of} />}
+        </Rows>
+      </div>
     </>
   );
 }
@@ -76,9 +112,18 @@ function Group({ dialog: d }: { dialog: Dialog }) {
   useThere(d);
   return (
     <>
-      <aside class="seen"><div class="card"><Portrait dialog={d} says={group.value?.announcement}>
-        {may(d, 'change_info') && group.value && <button class="button" onClick={() => openSheet(editing(group.value!))}><Icon name="write" small />{t.edit}</button>}
-      </Portrait></div></aside>
+      <aside class="seen">
+        <div class="card">
+          <Portrait dialog={d} says={group.value?.announcement}>
+            {may(d, 'change_info') && group.value && (
+              <button class="button" onClick={() => openSheet(editing(group.value!))}>
+                <Icon name="write" small />
+                {t.edit}
+              </button>
+            )}
+          </Portrait>
+        </div>
+      </aside>
       <div class="sheet">
         <Rows>
           <Files dialog={d} />
@@ -86,7 +131,14 @@ function Group({ dialog: d }: { dialog: Dialog }) {
           <AutoDelete dialog={d} />
           <Modes dialog={d} />
           {(joinable || group.value?.join_rule === 'BY_REQUEST') && <Link conversation={conversation} />}
-          {group.value && (joinable || (isAdmin(d) && offered.value)) && <Lazy load={() => import('../nearby/put.tsx')} what="OnMap" props={{ conversation, admin: isAdmin(d), joinable }} quiet />}
+          {group.value && (joinable || (isAdmin(d) && offered.value)) && (
+            <Lazy
+              load={() => import('../nearby/put.tsx')}
+              what="OnMap"
+              props={{ conversation, admin: isAdmin(d), joinable }}
+              quiet
+            />
+          )}
           <Leave dialog={d} />
         </Rows>
         <Lazy load={() => import('./crowd.tsx')} what="Crowd" props={{ dialog: d, group }} />
@@ -96,9 +148,17 @@ function Group({ dialog: d }: { dialog: Dialog }) {
 }
 
 /** Files leads to what was sent here. Nothing of a stranger's is loaded before the person accepts their request. */
-const Files = ({ dialog: d }: { dialog: Dialog }) => d.side === 'ASKED' ? null : (
-  <li><a href={toChat(d.conversation_id!, 'files')}><span class="grow">{t.files}</span><span class="value"><Icon name="next" small /></span></a></li>
-);
+const Files = ({ dialog: d }: { dialog: Dialog }) =>
+  d.side === 'ASKED' ? null : (
+    <li>
+      <a href={toChat(d.conversation_id!, 'files')}>
+        <span class="grow">{t.files}</span>
+        <span class="value">
+          <Icon name="next" small />
+        </span>
+      </a>
+    </li>
+  );
 
 const day = 86_400;
 const periods = [0, day, 7 * day, 30 * day, 365 * day];
@@ -111,8 +171,18 @@ function AutoDelete({ dialog: d }: { dialog: Dialog }) {
   if (now === undefined) return null;
   const set = (seconds: number) => {
     kept.value = seconds;
-    post('Timers.SetAutoDelete', { conversation_id, seconds }).catch(() => { kept.value = now; });
+    post('Timers.SetAutoDelete', { conversation_id, seconds }).catch(() => {
+      kept.value = now;
+    });
   };
   const among = [...new Set([...periods, now])].map((s) => [s, s ? t.afterTime(lasting(s)) : t.neverDeleted] as const);
-  return <Choice name={t.autoDelete} hint={t.autoDeleteSays} now={now} among={among} set={d.peer || moderates(d, 'CHANGE_SETTINGS') ? set : undefined} />;
+  return (
+    <Choice
+      name={t.autoDelete}
+      hint={t.autoDeleteSays}
+      now={now}
+      among={among}
+      set={d.peer || moderates(d, 'CHANGE_SETTINGS') ? set : undefined}
+    />
+  );
 }

@@ -12,14 +12,44 @@ export const editing = (group: GetGroupResponse) => () => {
   const save = (e: Event) => {
     e.preventDefault();
     closeSheet();
-    void post('Groups.Change', { conversation_id: group.conversation_id!, name: name.value.trim(), announcement: says.value.trim() });
+    void post('Groups.Change', {
+      conversation_id: group.conversation_id!,
+      name: name.value.trim(),
+      announcement: says.value.trim(),
+    });
   };
   return (
     <Sheet title={group.type === 'CHANNEL' ? t.editChannel : t.editGroup}>
       <form class="form scroll" onSubmit={save}>
-        <label class="field"><input autofocus placeholder={t.name} aria-label={t.name} dir="auto" value={name.value} onInput={(e) => { name.value = e.currentTarget.value; }} /></label>
-        <label class="field tall"><textarea rows={4} placeholder={t.announcement} aria-label={t.announcement} dir="auto" value={says.value} onInput={(e) => { says.value = e.currentTarget.value; }} /></label>
-        <footer class="ends"><button class="button main" disabled={!name.value.trim()}>{t.save}</button></footer>
+        <label class="field">
+          <input
+            autofocus
+            placeholder={t.name}
+            aria-label={t.name}
+            dir="auto"
+            value={name.value}
+            onInput={(e) => {
+              name.value = e.currentTarget.value;
+            }}
+          />
+        </label>
+        <label class="field tall">
+          <textarea
+            rows={4}
+            placeholder={t.announcement}
+            aria-label={t.announcement}
+            dir="auto"
+            value={says.value}
+            onInput={(e) => {
+              says.value = e.currentTarget.value;
+            }}
+          />
+        </label>
+        <footer class="ends">
+          <button class="button main" disabled={!name.value.trim()}>
+            {t.save}
+          </button>
+        </footer>
       </form>
     </Sheet>
   );

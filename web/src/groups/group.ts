@@ -7,16 +7,32 @@ import { paced } from '../api/pace.ts';
 import type { GetGroupResponse } from '../api/types.gen.ts';
 import { hear } from '../store/sync.ts';
 
-const changes = ['GroupChanged', 'ChannelChanged', 'RoleChanged', 'AdminsChanged', 'CustomRolesChanged', 'OwnRightsChanged', 'JoinRequestsChanged', 'BecameLarge'];
+const changes = [
+  'GroupChanged',
+  'ChannelChanged',
+  'RoleChanged',
+  'AdminsChanged',
+  'CustomRolesChanged',
+  'OwnRightsChanged',
+  'JoinRequestsChanged',
+  'BecameLarge',
+];
 
 /** useGroup is kept up to date. */
 export function useGroup(conversation_id: number) {
   const group = useSignal<GetGroupResponse | undefined>(undefined);
   useEffect(() => {
-    const ask = () => call('Groups.Get', { conversation_id }).then((r) => { group.value = r; }, () => {});
+    const ask = () =>
+      call('Groups.Get', { conversation_id }).then(
+        (r) => {
+          group.value = r;
+        },
+        () => {},
+      );
     void ask();
     return hear((event) => {
-      if (event.type === 'Connected' || (event.conversation === conversation_id && changes.includes(event.type))) paced(ask);
+      if (event.type === 'Connected' || (event.conversation === conversation_id && changes.includes(event.type)))
+        paced(ask);
     });
   }, [conversation_id]);
   return group;

@@ -3,7 +3,9 @@
 import type { GetGroupResponse, Invitation } from '../api/types.gen.ts';
 import { mine, type Deed } from '../store/mine.ts';
 
-export interface Invited extends Invitation { to: GetGroupResponse }
+export interface Invited extends Invitation {
+  to: GetGroupResponse;
+}
 
 /** after is what is left when the person has answered. */
 export function after(invitations: readonly Invited[], { method, request }: Deed): readonly Invited[] {
@@ -13,10 +15,18 @@ export function after(invitations: readonly Invited[], { method, request }: Deed
 
 /** invitations have the latest first. */
 export const invitations = mine<readonly Invited[]>({
-  key: 'invitations', first: [], after, events: ['InvitationReceived', 'InvitationEnded'],
+  key: 'invitations',
+  first: [],
+  after,
+  events: ['InvitationReceived', 'InvitationEnded'],
   async ask(call) {
     const all = (await call('Groups.Invitations', {})).invitations ?? [];
-    const known = await Promise.all(all.map(async (i) => ({ ...i, to: await call('Groups.Get', { conversation_id: i.conversation_id! }).catch(() => undefined) })));
+    const known = await Promise.all(
+      all.map(async (i) => ({
+        ...i,
+        to: await call('Groups.Get', { conversation_id: i.conversation_id! }).catch(() => undefined),
+      })),
+    );
     return known.filter((i): i is Invited => Boolean(i.to)).sort((a, b) => b.at! - a.at!); // Some may just have ended.
   },
 });

@@ -8,14 +8,33 @@ import { brief, t } from '../text/all.ts';
 import { invitations } from './invitations.ts';
 import { asDialog } from './outside.tsx';
 
-export const Invitations = () => <>{invitations.value.map(({ conversation_id = 0, by = '', at = 0, to }) => (
-  <li key={conversation_id}>
-    <a href={toChat(conversation_id)} aria-current={route.value.at === 'chat' && route.value.conversation === conversation_id ? 'true' : undefined} data-item tabIndex={-1}>
-      <ChatFace dialog={asDialog(to)} />
-      <span class="two">
-        <span>{to.type === 'CHANNEL' && <Icon name="megaphone" small />}<b class="name cut" dir="auto">{to.name || t.unnamed}</b><time>{brief(at)}</time></span>
-        <span><span class="say cut" dir="auto">{t.invitedBy(nameOf(person(by)))}</span></span>
-      </span>
-    </a>
-  </li>
-))}</>;
+export const Invitations = () => (
+  <>
+    {invitations.value.map(({ conversation_id = 0, by = '', at = 0, to }) => (
+      <li key={conversation_id}>
+        <a
+          href={toChat(conversation_id)}
+          aria-current={route.value.at === 'chat' && route.value.conversation === conversation_id ? 'true' : undefined}
+          data-item
+          tabIndex={-1}
+        >
+          <ChatFace dialog={asDialog(to)} />
+          <span class="two">
+            <span>
+              {to.type === 'CHANNEL' && <Icon name="megaphone" small />}
+              <b class="name cut" dir="auto">
+                {to.name || t.unnamed}
+              </b>
+              <time>{brief(at)}</time>
+            </span>
+            <span>
+              <span class="say cut" dir="auto">
+                {t.invitedBy(nameOf(person(by)))}
+              </span>
+            </span>
+          </span>
+        </a>
+      </li>
+    ))}
+  </>
+);

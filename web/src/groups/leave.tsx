@@ -10,16 +10,37 @@ import { t } from '../text/all.ts';
 /** Leave is not for an owner who would leave others behind: they read what to do first. */
 export function Leave({ dialog: d }: { dialog: Dialog }) {
   const words = d.info?.type === 'CHANNEL' ? t.leaveChannel : t.leaveGroup;
-  if (d.info?.role === 'OWNER' && (d.info.members ?? 0) > 1) return <li><span class="grow"><b>{words.name}</b><br /><span class="small soft">{t.ownerStays}</span></span></li>;
+  if (d.info?.role === 'OWNER' && (d.info.members ?? 0) > 1)
+    return (
+      <li>
+        <span class="grow">
+          <b>{words.name}</b>
+          <br />
+          <span class="small soft">{t.ownerStays}</span>
+        </span>
+      </li>
+    );
   return <Way name={words.name} act={() => confirm(words.ask, words.says, words.name, () => end('Groups.Leave', d))} />;
 }
 
 export function Dissolve({ dialog: d }: { dialog: Dialog }) {
   const words = d.info?.type === 'CHANNEL' ? t.dissolveChannel : t.dissolveGroup;
-  return <Way name={words.name} act={() => confirm(words.ask, t.dissolveSays, words.name, () => end('Groups.Dissolve', d))} />;
+  return (
+    <Way
+      name={words.name}
+      act={() => confirm(words.ask, t.dissolveSays, words.name, () => end('Groups.Dissolve', d))}
+    />
+  );
 }
 
-const Way = ({ name, act }: { name: string; act: () => void }) => <li><button class="bad" onClick={act}><Icon name="out" />{name}</button></li>;
+const Way = ({ name, act }: { name: string; act: () => void }) => (
+  <li>
+    <button class="bad" onClick={act}>
+      <Icon name="out" />
+      {name}
+    </button>
+  </li>
+);
 
 function end(how: 'Groups.Leave' | 'Groups.Dissolve', d: Dialog) {
   go('#/');

@@ -12,5 +12,6 @@ test('a link leads to its chat, and so does the number alone', () => {
 });
 
 test('a name is no link', () => {
-  for (const text of ['', 'ann', 'ann 1234567', '12', '99999999999999999', 'https://kith.example/#/settings']) expect(linked(text)).toBe(undefined);
+  for (const text of ['', 'ann', 'ann 1234567', '12', '99999999999999999', 'https://kith.example/#/settings'])
+    expect(linked(text)).toBe(undefined);
 });

@@ -7,7 +7,8 @@ import { t } from '../text/all.ts';
 const within = (conversation: number, token?: string) => `${toChat(conversation)}${token ? `/join/${token}` : ''}`;
 
 /** linkTo has the token after the #, so that it is in no server's log of requests. */
-export const linkTo = (conversation: number, token?: string) => `${location.origin}${location.pathname}${within(conversation, token)}`;
+export const linkTo = (conversation: number, token?: string) =>
+  `${location.origin}${location.pathname}${within(conversation, token)}`;
 
 /** linked is where a text leads: a link, or the number of a conversation. */
 export function linked(text: string): string | undefined {
@@ -17,7 +18,16 @@ export function linked(text: string): string | undefined {
 
 export function Link({ conversation }: { conversation: number }) {
   const link = linkTo(conversation);
-  return <li><span class="grow"><b>{t.inviteLink}</b><br /><span class="small soft link">{link}</span></span><Copy text={link} /></li>;
+  return (
+    <li>
+      <span class="grow">
+        <b>{t.inviteLink}</b>
+        <br />
+        <span class="small soft link">{link}</span>
+      </span>
+      <Copy text={link} />
+    </li>
+  );
 }
 
 export function Copy({ text }: { text: string }) {
@@ -26,5 +36,9 @@ export function Copy({ text }: { text: string }) {
     await navigator.clipboard.writeText(text);
     copied.value = true;
   };
-  return navigator.clipboard ? <button type="button" class="button little" aria-live="polite" onClick={() => void copy()}>{copied.value ? t.copied : t.copy}</button> : null;
+  return navigator.clipboard ? (
+    <button type="button" class="button little" aria-live="polite" onClick={() => void copy()}>
+      {copied.value ? t.copied : t.copy}
+    </button>
+  ) : null;
 }

@@ -19,7 +19,15 @@ type Filter = keyof typeof say.filters;
 const filters: Record<Filter, What[]> = {
   all: [],
   people: ['JOINED', 'LEFT', 'REMOVED', 'REQUEST_DECLINED'],
-  sanctions: ['BANNED', 'UNBANNED', 'RESTRICTED', 'ALL_DELETED', 'COMMENT_DELETED', 'ALBUM_ITEM_REMOVED', 'REPORT_DECIDED'],
+  sanctions: [
+    'BANNED',
+    'UNBANNED',
+    'RESTRICTED',
+    'ALL_DELETED',
+    'COMMENT_DELETED',
+    'ALBUM_ITEM_REMOVED',
+    'REPORT_DECIDED',
+  ],
   roles: ['RANK_CHANGED', 'ROLE_CREATED', 'ROLE_CHANGED', 'ROLE_DELETED', 'ROLE_GIVEN', 'ROLE_TAKEN', 'TITLE_SET'],
   settings: ['SETTING_CHANGED', 'LINK_CREATED', 'LINK_REVOKED'],
   messages: ['EDITED', 'DELETED', 'ALL_DELETED', 'PINNED', 'UNPINNED'],
@@ -30,20 +38,41 @@ export function AdminLog({ conversation }: { conversation: number }) {
   return (
     <>
       <p class="small soft above">{say.logSays}</p>
-      <Rows><Choice name={say.show} now={filter.value} among={Object.entries(say.filters) as [Filter, string][]} set={(to) => { filter.value = to; }} /></Rows>
+      <Rows>
+        <Choice
+          name={say.show}
+          now={filter.value}
+          among={Object.entries(say.filters) as [Filter, string][]}
+          set={(to) => {
+            filter.value = to;
+          }}
+        />
+      </Rows>
       <Acts key={filter.value} conversation={conversation} whats={filters[filter.value]} />
     </>
   );
 }
 
 function Acts({ conversation: conversation_id, whats }: { conversation: number; whats: What[] }) {
-  const { items, end, whole } = usePages<AdminAct>(async (cursor) => {
-    const { acts = [], cursor: next } = await call('Groups.AdminLog', { conversation_id, whats, cursor, limit: 50 });
-    return { items: acts, cursor: next };
-  }, (there, more) => [...there, ...more]);
+  const { items, end, whole } = usePages<AdminAct>(
+    async (cursor) => {
+      const { acts = [], cursor: next } = await call('Groups.AdminLog', { conversation_id, whats, cursor, limit: 50 });
+      return { items: acts, cursor: next };
+    },
+    (there, more) => [...there, ...more],
+  );
   return (
     <>
-      {whole && !items.value?.length ? <p class="soft below">{say.emptyLog}</p> : <ul class="card rows entries">{!items.value?.length && <Wait />}{items.value?.map((act, i) => <Act key={i} act={act} />)}</ul>}
+      {whole && !items.value?.length ? (
+        <p class="soft below">{say.emptyLog}</p>
+      ) : (
+        <ul class="card rows entries">
+          {!items.value?.length && <Wait />}
+          {items.value?.map((act, i) => (
+            <Act key={i} act={act} />
+          ))}
+        </ul>
+      )}
       <div ref={end} />
     </>
   );
@@ -53,19 +82,35 @@ function Act({ act }: { act: AdminAct }) {
   const what = act.what as What;
   const [by, who] = [act.by, act.user_id].map((id) => (id ? nameOf(person(id)) : say.somebody)) as [string, string];
   const setting = what === 'SETTING_CHANGED';
-  const sentence = what === 'RESTRICTED' && !act.denies ? say.lifted : say.acts[what] ?? (() => what);
-  const [before, after] = setting ? [act.from, act.to].map((v) => v && valueOf(act.name!, v)) : [act.before, act.after].map((c) => c && wordsOf(c));
+  const sentence = what === 'RESTRICTED' && !act.denies ? say.lifted : (say.acts[what] ?? (() => what));
+  const [before, after] = setting
+    ? [act.from, act.to].map((v) => v && valueOf(act.name!, v))
+    : [act.before, act.after].map((c) => c && wordsOf(c));
   const facts = factsOf(act).filter(Boolean).join(' · ');
   return (
     <li>
       <PersonFace id={(what === 'JOINED' || what === 'LEFT' ? act.user_id : act.by) ?? ''} size={36} />
       <div class="grow">
-        <p dir="auto">{sentence(by, who, (setting && wordFor({ ...say.settings, ...t.mayDo }, act.name!)) || act.name || '')}</p>
+        <p dir="auto">
+          {sentence(by, who, (setting && wordFor({ ...say.settings, ...t.mayDo }, act.name!)) || act.name || '')}
+        </p>
         {facts && <p class="small soft">{facts}</p>}
-        {before && <blockquote>{what !== 'DELETED' && <b class="small">{say.before}</b>}{before}</blockquote>}
-        {after && <blockquote>{before && <b class="small">{say.after}</b>}{after}</blockquote>}
+        {before && (
+          <blockquote>
+            {what !== 'DELETED' && <b class="small">{say.before}</b>}
+            {before}
+          </blockquote>
+        )}
+        {after && (
+          <blockquote>
+            {before && <b class="small">{say.after}</b>}
+            {after}
+          </blockquote>
+        )}
       </div>
-      <time class="small soft" title={moment(act.at!)}>{brief(act.at!)}</time>
+      <time class="small soft" title={moment(act.at!)}>
+        {brief(act.at!)}
+      </time>
     </li>
   );
 }
@@ -73,13 +118,25 @@ function Act({ act }: { act: AdminAct }) {
 function factsOf(act: AdminAct) {
   const until = act.until ? say.until(moment(act.until)) : '';
   switch (act.what) {
-    case 'JOINED': return [wordFor(say.hows, act.how ?? ''), act.by && act.by !== act.user_id && nameOf(person(act.by))];
-    case 'BANNED': return [until || say.forEver];
-    case 'RESTRICTED': return act.denies ? [summary(act), until || say.forEver] : [];
-    case 'RANK_CHANGED': return [act.role === 'OWNER' ? t.owner : act.role === 'ADMIN' ? t.admin : t.noAdmin];
-    case 'ROLE_CREATED': case 'ROLE_CHANGED': case 'ROLE_DELETED': return [summary(act)];
-    case 'TITLE_SET': case 'LINK_CREATED': case 'LINK_REVOKED': case 'REPORT_DECIDED': return [act.name, until];
-    default: return [];
+    case 'JOINED':
+      return [wordFor(say.hows, act.how ?? ''), act.by && act.by !== act.user_id && nameOf(person(act.by))];
+    case 'BANNED':
+      return [until || say.forEver];
+    case 'RESTRICTED':
+      return act.denies ? [summary(act), until || say.forEver] : [];
+    case 'RANK_CHANGED':
+      return [act.role === 'OWNER' ? t.owner : act.role === 'ADMIN' ? t.admin : t.noAdmin];
+    case 'ROLE_CREATED':
+    case 'ROLE_CHANGED':
+    case 'ROLE_DELETED':
+      return [summary(act)];
+    case 'TITLE_SET':
+    case 'LINK_CREATED':
+    case 'LINK_REVOKED':
+    case 'REPORT_DECIDED':
+      return [act.name, until];
+    default:
+      return [];
   }
 }
 
@@ -90,8 +147,15 @@ function valueOf(setting: string, value: string): string {
   if (setting === 'withheld') return named(value.split(' '));
   if (setting === 'auto_delete_seconds') return Number(value) ? lasting(Number(value)) : say.off;
   if (['name', 'announcement', 'description', 'rules', 'question', 'tags'].includes(setting)) return value;
-  return wordFor({ true: say.on, false: say.off, MEMBER: t.everybody, ADMIN: t.admins, OWNER: t.onlyOwner, ...say.values }, value) ?? value;
+  return (
+    wordFor(
+      { true: say.on, false: say.off, MEMBER: t.everybody, ADMIN: t.admins, OWNER: t.onlyOwner, ...say.values },
+      value,
+    ) ?? value
+  );
 }
 
 /** wordsOf has all the words of a message. Its files are gone with it. */
-const wordsOf = (content: Content) => content.text?.text ?? ([content.post?.text?.text, content.post?.link?.url].filter(Boolean).join('\n') || wholeGist({ content }));
+const wordsOf = (content: Content) =>
+  content.text?.text ??
+  ([content.post?.text?.text, content.post?.link?.url].filter(Boolean).join('\n') || wholeGist({ content }));

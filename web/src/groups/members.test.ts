@@ -2,7 +2,10 @@ import { expect, test } from 'vitest';
 import type { Event } from '../api/types.gen.ts';
 import { after, joined, ranked } from './members.ts';
 
-const people = [{ user_id: 'ann', role: 'OWNER' }, { user_id: 'bob', role: 'MEMBER' }] as const;
+const people = [
+  { user_id: 'ann', role: 'OWNER' },
+  { user_id: 'bob', role: 'MEMBER' },
+] as const;
 const event = (type: string, body: object) => ({ type, body, at: 7 }) as Event;
 const who = (list: readonly { user_id?: string }[]) => list.map((m) => m.user_id).join(' ');
 
@@ -22,6 +25,9 @@ test('a page may repeat who is there already', () => {
 });
 
 test('the owner comes first, then the admins, then the others in their order', () => {
-  const list = after([{ user_id: 'dan' }, ...people, { user_id: 'cat', role: 'MEMBER' }], event('RoleChanged', { user_id: 'cat', role: 'ADMIN' }));
+  const list = after(
+    [{ user_id: 'dan' }, ...people, { user_id: 'cat', role: 'MEMBER' }],
+    event('RoleChanged', { user_id: 'cat', role: 'ADMIN' }),
+  );
   expect(who(ranked(list))).toBe('ann cat dan bob');
 });

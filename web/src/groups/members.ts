@@ -32,4 +32,5 @@ export function after(people: readonly GroupMember[], event: Event): readonly Gr
 }
 
 /** ranked has the owner first, then the admins, then the others as they came. */
-export const ranked = (people: readonly GroupMember[]) => [...people].sort((a, b) => Math.max(rankOf(b), 1) - Math.max(rankOf(a), 1));
+export const ranked = (people: readonly GroupMember[]) =>
+  [...people].sort((a, b) => Math.max(rankOf(b), 1) - Math.max(rankOf(a), 1));

@@ -23,8 +23,17 @@ export function Modes({ dialog: d }: { dialog: Dialog }) {
   };
   return (
     <>
-      {info && !hasPosts(d) && <Switch name={t.discreet} hint={t.discreetSays} on={Boolean(info.discreet)} set={discreet} />}
-      {info && (d.peer || moderates(d, 'CHANGE_SETTINGS')) && <Switch name={t.protect} hint={others ? t.protectedByOther : t.protectSays} on={Boolean(d.peer ? info.protected_by_me : info.protected)} set={protect} />}
+      {info && !hasPosts(d) && (
+        <Switch name={t.discreet} hint={t.discreetSays} on={Boolean(info.discreet)} set={discreet} />
+      )}
+      {info && (d.peer || moderates(d, 'CHANGE_SETTINGS')) && (
+        <Switch
+          name={t.protect}
+          hint={others ? t.protectedByOther : t.protectSays}
+          on={Boolean(d.peer ? info.protected_by_me : info.protected)}
+          set={protect}
+        />
+      )}
       {d.side !== 'ASKED' && <Hide dialog={d} name={t.hide} />}
     </>
   );

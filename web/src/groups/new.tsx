@@ -19,26 +19,57 @@ import { Pick } from './pick.tsx';
 export function NewChat() {
   const chosen = useSignal<readonly string[]>([]);
   const named = useSignal(false);
-  const back = () => { named.value = false; };
-  return named.value ? <Name chosen={chosen.value} back={back} /> : <People chosen={chosen} next={() => { named.value = true; }} />;
+  const back = () => {
+    named.value = false;
+  };
+  return named.value ? (
+    <Name chosen={chosen.value} back={back} />
+  ) : (
+    <People
+      chosen={chosen}
+      next={() => {
+        named.value = true;
+      }}
+    />
+  );
 }
 
 function People({ chosen, next }: { chosen: Signal<readonly string[]>; next: () => void }) {
   const sought = useSignal('');
   const link = linked(sought.value);
   const only = chosen.value.length === 1 ? chosen.value[0] : undefined;
-  const leave = (act: () => void) => () => { closeSheet(); act(); };
+  const leave = (act: () => void) => () => {
+    closeSheet();
+    act();
+  };
   const follow = leave(() => go(link!));
   const write = leave(() => void openDirect(only!, inCommon(only!)[0]?.conversation_id));
   return (
     <Sheet title={t.newChatTitle}>
       <Pick chosen={chosen} sought={sought} hint={t.nameOrLink} done={link ? follow : only ? write : next}>
-        {link && <p class="pad"><button class="button main" onClick={follow}><Icon name="forward" small />{t.openLink}</button></p>}
+        {link && (
+          <p class="pad">
+            <button class="button main" onClick={follow}>
+              <Icon name="forward" small />
+              {t.openLink}
+            </button>
+          </p>
+        )}
       </Pick>
       <footer class="ends">
-        {!chosen.value.length && <button class="button" onClick={async () => openSheet((await import('../rooms/new.tsx')).NewRoom)}>{t.room}</button>}
-        <button class={`button${chosen.value.length > 1 ? ' main' : ''}`} onClick={next}>{t.groupOrChannel}</button>
-        {only && <button class="button main" onClick={write}><span class="cut">{t.writeTo(nameOf(person(only)))}</span></button>}
+        {!chosen.value.length && (
+          <button class="button" onClick={async () => openSheet((await import('../rooms/new.tsx')).NewRoom)}>
+            {t.room}
+          </button>
+        )}
+        <button class={`button${chosen.value.length > 1 ? ' main' : ''}`} onClick={next}>
+          {t.groupOrChannel}
+        </button>
+        {only && (
+          <button class="button main" onClick={write}>
+            <span class="cut">{t.writeTo(nameOf(person(only)))}</span>
+          </button>
+        )}
       </footer>
     </Sheet>
   );
@@ -71,13 +102,53 @@ function Name({ chosen, back }: { chosen: readonly string[]; back: () => void })
     <Sheet title={channel.value ? t.newChannel : t.newGroup}>
       <form class="form scroll" onSubmit={(e) => void create(e)}>
         <div class="tabs" role="group" aria-label={t.groupOrChannel}>
-          {[false, true].map((is) => <button key={`${is}`} type="button" aria-pressed={channel.value === is} onClick={() => { channel.value = is; }}>{is ? t.channel : t.group}</button>)}
+          {[false, true].map((is) => (
+            <button
+              key={`${is}`}
+              type="button"
+              aria-pressed={channel.value === is}
+              onClick={() => {
+                channel.value = is;
+              }}
+            >
+              {is ? t.channel : t.group}
+            </button>
+          ))}
         </div>
         <p class="small soft">{channel.value ? t.channelSays : t.groupSays}</p>
-        <label class="field"><input autofocus placeholder={t.name} aria-label={t.name} dir="auto" value={name.value} onInput={(e) => { name.value = e.currentTarget.value; }} /></label>
-        <ul class="rows"><Switch name={t.openToAll} hint={channel.value ? t.openChannelSays : t.openToAllSays} on={open.value} set={(on) => { open.value = on; }} /></ul>
-        <p class="small wrong" role="alert">{refused.value}</p>
-        <footer class="ends"><button type="button" class="button" onClick={back}>{t.back}</button><button class="button main" disabled={busy.value || !connected.value || !name.value.trim()}>{t.create}</button></footer>
+        <label class="field">
+          <input
+            autofocus
+            placeholder={t.name}
+            aria-label={t.name}
+            dir="auto"
+            value={name.value}
+            onInput={(e) => {
+              name.value = e.currentTarget.value;
+            }}
+          />
+        </label>
+        <ul class="rows">
+          <Switch
+            name={t.openToAll}
+            hint={channel.value ? t.openChannelSays : t.openToAllSays}
+            on={open.value}
+            set={(on) => {
+              open.value = on;
+            }}
+          />
+        </ul>
+        <p class="small wrong" role="alert">
+          {refused.value}
+        </p>
+        <footer class="ends">
+          <button type="button" class="button" onClick={back}>
+            {t.back}
+          </button>
+          <button class="button main" disabled={busy.value || !connected.value || !name.value.trim()}>
+            {t.create}
+          </button>
+        </footer>
       </form>
     </Sheet>
   );

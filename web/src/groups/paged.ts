@@ -4,10 +4,16 @@ import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { open } from '../api/link.ts';
 
-interface Page<T> { items: readonly T[]; cursor?: string }
+interface Page<T> {
+  items: readonly T[];
+  cursor?: string;
+}
 
 /** usePages asks for pages and puts each to what is there. The element that gets `end` stands after the list. */
-export function usePages<T>(ask: (cursor: string) => Promise<Page<T>>, add: (there: readonly T[], more: readonly T[]) => readonly T[]) {
+export function usePages<T>(
+  ask: (cursor: string) => Promise<Page<T>>,
+  add: (there: readonly T[], more: readonly T[]) => readonly T[],
+) {
   const items = useSignal<readonly T[] | undefined>(undefined);
   const cursor = useSignal<string | undefined>('');
   const end = useRef<HTMLDivElement>(null);
@@ -22,9 +28,13 @@ export function usePages<T>(ask: (cursor: string) => Promise<Page<T>>, add: (the
         const page = await ask(next);
         items.value = add(items.value ?? [], page.items);
         cursor.value = page.cursor || undefined;
-      } catch { asked = false; } // Scrolling back to here asks again, and so does the next connection.
+      } catch {
+        asked = false;
+      } // Scrolling back to here asks again, and so does the next connection.
     };
-    const watch = new IntersectionObserver(([last]) => { if (last?.isIntersecting) void more(); });
+    const watch = new IntersectionObserver(([last]) => {
+      if (last?.isIntersecting) void more();
+    });
     if (!next) void more();
     watch.observe(end.current!);
     return () => watch.disconnect();

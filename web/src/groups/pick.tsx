@@ -33,20 +33,30 @@ interface Picking {
 }
 
 /** picking returns a sheet in which people are chosen for something. */
-export const picking = ({ title, action, done, without, back, one }: Picking) => () => {
-  const chosen = useSignal<readonly string[]>([]);
-  const sought = useSignal('');
-  const end = () => { if (chosen.value.length) done(chosen.value); };
-  return (
-    <Sheet title={title}>
-      <Pick chosen={chosen} sought={sought} hint={t.nameOrUsername} done={end} without={without} one={one} />
-      <footer class="ends">
-        {back && <button class="button" onClick={() => openSheet(back)}>{t.back}</button>}
-        <button class="button main" disabled={!chosen.value.length} onClick={end}>{action}</button>
-      </footer>
-    </Sheet>
-  );
-};
+export const picking =
+  ({ title, action, done, without, back, one }: Picking) =>
+  () => {
+    const chosen = useSignal<readonly string[]>([]);
+    const sought = useSignal('');
+    const end = () => {
+      if (chosen.value.length) done(chosen.value);
+    };
+    return (
+      <Sheet title={title}>
+        <Pick chosen={chosen} sought={sought} hint={t.nameOrUsername} done={end} without={without} one={one} />
+        <footer class="ends">
+          {back && (
+            <button class="button" onClick={() => openSheet(back)}>
+              {t.back}
+            </button>
+          )}
+          <button class="button main" disabled={!chosen.value.length} onClick={end}>
+            {action}
+          </button>
+        </footer>
+      </Sheet>
+    );
+  };
 
 /** Pick shows children instead of people, if there are any. */
 export function Pick({ chosen, sought, hint, done, without = [], one, children }: Picked) {
@@ -57,7 +67,9 @@ export function Pick({ chosen, sought, hint, done, without = [], one, children }
   const known = acquaintances.value.filter((id) => matches(person(id)));
   const shown = [...new Set([...known, ...found])].filter((id) => id !== me.value && !without.includes(id));
   const toggle = (id: string) => {
-    chosen.value = chosen.value.includes(id) ? chosen.value.filter((c) => c !== id) : [...(one ? [] : chosen.value), id];
+    chosen.value = chosen.value.includes(id)
+      ? chosen.value.filter((c) => c !== id)
+      : [...(one ? [] : chosen.value), id];
   };
   const keys = (e: KeyboardEvent) => {
     toList(e);
@@ -71,17 +83,45 @@ export function Pick({ chosen, sought, hint, done, without = [], one, children }
   return (
     <>
       <div class="find">
-        <label class="field"><Icon name="search" small />
-          <input type="search" autofocus placeholder={hint} aria-label={hint} value={sought.value} onInput={(e) => { sought.value = e.currentTarget.value; }} onKeyDown={keys} /></label>
+        <label class="field">
+          <Icon name="search" small />
+          <input
+            type="search"
+            autofocus
+            placeholder={hint}
+            aria-label={hint}
+            value={sought.value}
+            onInput={(e) => {
+              sought.value = e.currentTarget.value;
+            }}
+            onKeyDown={keys}
+          />
+        </label>
       </div>
       {chosen.value.length > 0 && (
-        <ul class="chosen">{chosen.value.map((id) => (
-          <li key={id}><button type="button" class="chip on" aria-label={t.without(nameOf(person(id)))} onClick={() => toggle(id)}><span class="cut" dir="auto">{nameOf(person(id))}</span><Icon name="x" small /></button></li>
-        ))}</ul>
+        <ul class="chosen">
+          {chosen.value.map((id) => (
+            <li key={id}>
+              <button
+                type="button"
+                class="chip on"
+                aria-label={t.without(nameOf(person(id)))}
+                onClick={() => toggle(id)}
+              >
+                <span class="cut" dir="auto">
+                  {nameOf(person(id))}
+                </span>
+                <Icon name="x" small />
+              </button>
+            </li>
+          ))}
+        </ul>
       )}
       {children || (
         <ul class="rows people scroll" aria-label={t.people} {...oneStop}>
-          {shown.map((id) => <One key={id} id={id} on={chosen.value.includes(id)} toggle={toggle} />)}
+          {shown.map((id) => (
+            <One key={id} id={id} on={chosen.value.includes(id)} toggle={toggle} />
+          ))}
           {!shown.length && <li class="soft">{words.length ? t.nobodyFound : t.nobodyKnown}</li>}
         </ul>
       )}
@@ -92,11 +132,17 @@ export function Pick({ chosen, sought, hint, done, without = [], one, children }
 function One({ id, on, toggle }: { id: string; on: boolean; toggle: (id: string) => void }) {
   const p = person(id);
   return (
-    <li><label>
-      <PersonFace id={id} size={36} presence />
-      <span class="grow cut"><b dir="auto">{nameOf(p)}</b>{p.username && <span class="small soft"> @{p.username}</span>}</span>
-      <input type="checkbox" class="sr" data-item tabIndex={-1} checked={on} onChange={() => toggle(id)} /><i class="tick many">{on && <Icon name="check" small />}</i>
-    </label></li>
+    <li>
+      <label>
+        <PersonFace id={id} size={36} presence />
+        <span class="grow cut">
+          <b dir="auto">{nameOf(p)}</b>
+          {p.username && <span class="small soft"> @{p.username}</span>}
+        </span>
+        <input type="checkbox" class="sr" data-item tabIndex={-1} checked={on} onChange={() => toggle(id)} />
+        <i class="tick many">{on && <Icon name="check" small />}</i>
+      </label>
+    </li>
   );
 }
 
@@ -109,11 +155,20 @@ function useFound(sought: string): readonly string[] {
     if (!name || /[\s:]/.test(name)) return;
     let late = false;
     const timer = setTimeout(async () => {
-      const [named, there] = await Promise.allSettled([call('Profiles.Find', { username: name }), call('People.Get', { user_ids: [name] })]);
-      const ids = [named.status === 'fulfilled' && named.value.user_id, ...(there.status === 'fulfilled' ? there.value.people ?? [] : []).map((p) => !p.gone && p.user_id)];
+      const [named, there] = await Promise.allSettled([
+        call('Profiles.Find', { username: name }),
+        call('People.Get', { user_ids: [name] }),
+      ]);
+      const ids = [
+        named.status === 'fulfilled' && named.value.user_id,
+        ...(there.status === 'fulfilled' ? (there.value.people ?? []) : []).map((p) => !p.gone && p.user_id),
+      ];
       if (!late) found.value = ids.filter((id) => typeof id === 'string');
     }, pause);
-    return () => { late = true; clearTimeout(timer); };
+    return () => {
+      late = true;
+      clearTimeout(timer);
+    };
   }, [sought]);
   return found.value;
 }

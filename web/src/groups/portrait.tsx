@@ -6,13 +6,25 @@ import { ChatFace } from '../look/face.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { howMany } from './there.ts';
 
-export function Portrait({ dialog: d, says, children }: { dialog: Dialog; says?: string; children?: ComponentChildren }) {
+export function Portrait({
+  dialog: d,
+  says,
+  children,
+}: {
+  dialog: Dialog;
+  says?: string;
+  children?: ComponentChildren;
+}) {
   return (
     <div class="profile">
       <ChatFace dialog={d} size={88} />
       <h2 dir="auto">{titleOf(d)}</h2>
       <p class="small soft">{howMany(d)}</p>
-      {says && <p class="bio" dir="auto">{says}</p>}
+      {says && (
+        <p class="bio" dir="auto">
+          {says}
+        </p>
+      )}
       {children}
     </div>
   );

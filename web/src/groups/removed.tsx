@@ -11,26 +11,45 @@ import { usePages } from './paged.ts';
 import { say } from './words.ts';
 
 export function Removed({ conversation: conversation_id }: { conversation: number }) {
-  const { items, end } = usePages<BannedUser>(async (cursor) => {
-    const { users = [], cursor: next } = await call('Groups.Bans', { conversation_id, cursor });
-    return { items: users, cursor: next };
-  }, (there, more) => [...there, ...more]);
+  const { items, end } = usePages<BannedUser>(
+    async (cursor) => {
+      const { users = [], cursor: next } = await call('Groups.Bans', { conversation_id, cursor });
+      return { items: users, cursor: next };
+    },
+    (there, more) => [...there, ...more],
+  );
   const allow = (user: BannedUser) => {
     const before = items.value;
     items.value = before?.filter((u) => u !== user);
-    post('Groups.Unban', { conversation_id, user_id: user.user_id! }).catch(() => { items.value = before; });
+    post('Groups.Unban', { conversation_id, user_id: user.user_id! }).catch(() => {
+      items.value = before;
+    });
   };
   return (
     <>
       <p class="small soft above">{t.removedSays}</p>
-      {items.value?.length === 0 ? <p class="soft">{t.nobody}</p> : (
-        <ul class="card rows people">{!items.value && <Wait />}{items.value?.map((u) => (
-          <li key={u.user_id}>
-            <PersonFace id={u.user_id!} size={36} />
-            <span class="grow cut"><b dir="auto">{nameOf(person(u.user_id!))}</b><br /><span class="small soft">{t.removedBy(u.by ? nameOf(person(u.by)) : t.system, brief(u.at!))}{u.until && ` · ${say.until(ahead(u.until))}`}</span></span>
-            <button class="button little" onClick={() => allow(u)}>{t.allowBack}</button>
-          </li>
-        ))}</ul>
+      {items.value?.length === 0 ? (
+        <p class="soft">{t.nobody}</p>
+      ) : (
+        <ul class="card rows people">
+          {!items.value && <Wait />}
+          {items.value?.map((u) => (
+            <li key={u.user_id}>
+              <PersonFace id={u.user_id!} size={36} />
+              <span class="grow cut">
+                <b dir="auto">{nameOf(person(u.user_id!))}</b>
+                <br />
+                <span class="small soft">
+                  {t.removedBy(u.by ? nameOf(person(u.by)) : t.system, brief(u.at!))}
+                  {u.until && ` · ${say.until(ahead(u.until))}`}
+                </span>
+              </span>
+              <button class="button little" onClick={() => allow(u)}>
+                {t.allowBack}
+              </button>
+            </li>
+          ))}
+        </ul>
       )}
       <div ref={end} />
     </>

@@ -18,36 +18,64 @@ import { say } from './words.ts';
 export function JoinRequests({ group }: { group: GetGroupResponse }) {
   const conversation_id = group.conversation_id!;
   const items = useSignal<readonly JoinRequestItem[] | undefined>(undefined);
-  const ask = () => void call('Groups.Requests', { conversation_id }).then(({ requests = [] }) => {
-    noteAskers(requests);
-    items.value = requests.sort((a, b) => a.at! - b.at!);
-  }, () => {});
+  const ask = () =>
+    void call('Groups.Requests', { conversation_id }).then(
+      ({ requests = [] }) => {
+        noteAskers(requests);
+        items.value = requests.sort((a, b) => a.at! - b.at!);
+      },
+      () => {},
+    );
   useEffect(ask, [group, open.value]);
   const decide = (one: JoinRequestItem, approve: boolean) => () => {
     items.value = items.value?.filter((r) => r !== one);
-    post('Groups.Decide', { conversation_id, user_id: one.user_id!, approve }).then(() => { if (approve) noteYes(one.user_id!); }, ask);
+    post('Groups.Decide', { conversation_id, user_id: one.user_id!, approve }).then(() => {
+      if (approve) noteYes(one.user_id!);
+    }, ask);
   };
   if (items.value?.length === 0) return <p class="soft">{say.noRequests}</p>;
   return (
-    <ul class="card rows entries">{!items.value && <Wait />}{items.value?.map((r) => {
-      const name = nameOf(person(r.user_id!));
-      const whom = <span class="sr"> {name}</span>;
-      return (
-        <li key={r.user_id}>
-          <PersonFace id={r.user_id!} size={36} />
-          <div class="grow">
-            <p><button dir="auto" onClick={() => void openPerson(r.user_id!)}><b>{name}</b></button></p>
-            {r.link_name && <p class="small soft">{say.cameBy(r.link_name)}</p>}
-            {r.text && <blockquote>{r.text}</blockquote>}
-            <p class="buttons">
-              <button class="button little main" onClick={decide(r, true)}>{say.approve}{whom}</button>
-              <button class="button little" onClick={decide(r, false)}>{t.decline}{whom}</button>
-              {group.rights?.includes('BAN') && <button class="button little" aria-haspopup="dialog" onClick={() => void askBan(conversation_id, r.user_id!, ask)}>{say.declineAndBan}{whom}</button>}
-            </p>
-          </div>
-          <time class="small soft">{brief(r.at!)}</time>
-        </li>
-      );
-    })}</ul>
+    <ul class="card rows entries">
+      {!items.value && <Wait />}
+      {items.value?.map((r) => {
+        const name = nameOf(person(r.user_id!));
+        const whom = <span class="sr"> {name}</span>;
+        return (
+          <li key={r.user_id}>
+            <PersonFace id={r.user_id!} size={36} />
+            <div class="grow">
+              <p>
+                <button dir="auto" onClick={() => void openPerson(r.user_id!)}>
+                  <b>{name}</b>
+                </button>
+              </p>
+              {r.link_name && <p class="small soft">{say.cameBy(r.link_name)}</p>}
+              {r.text && <blockquote>{r.text}</blockquote>}
+              <p class="buttons">
+                <button class="button little main" onClick={decide(r, true)}>
+                  {say.approve}
+                  {whom}
+                </button>
+                <button class="button little" onClick={decide(r, false)}>
+                  {t.decline}
+                  {whom}
+                </button>
+                {group.rights?.includes('BAN') && (
+                  <button
+                    class="button little"
+                    aria-haspopup="dialog"
+                    onClick={() => void askBan(conversation_id, r.user_id!, ask)}
+                  >
+                    {say.declineAndBan}
+                    {whom}
+                  </button>
+                )}
+              </p>
+            </div>
+            <time class="small soft">{brief(r.at!)}</time>
+          </li>
+        );
+      })}
+    </ul>
   );
 }

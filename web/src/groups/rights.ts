@@ -3,34 +3,64 @@
 import type { CustomRole, GetGroupResponse, GroupMember, Permissions } from '../api/types.gen.ts';
 import { rank } from '../store/dialog.ts';
 
-export const everyday = ['SEND_PICTURES', 'SEND_FILMS', 'SEND_VOICE', 'SEND_FILES', 'SEND_POLLS', 'SEND_LINKS', 'REACT', 'COMMENT', 'ORGANISE', 'ADD_TO_ALBUMS'] as const;
+export const everyday = [
+  'SEND_PICTURES',
+  'SEND_FILMS',
+  'SEND_VOICE',
+  'SEND_FILES',
+  'SEND_POLLS',
+  'SEND_LINKS',
+  'REACT',
+  'COMMENT',
+  'ORGANISE',
+  'ADD_TO_ALBUMS',
+] as const;
 export const ordinary = ['SEND', ...everyday, 'INVITE', 'PIN', 'CHANGE_INFO'] as const;
-const moderating = ['APPROVE', 'DELETE_MESSAGES', 'RESTRICT', 'BAN', 'SEE_LOG', 'CHANGE_SETTINGS', 'MANAGE_ROLES'] as const;
+const moderating = [
+  'APPROVE',
+  'DELETE_MESSAGES',
+  'RESTRICT',
+  'BAN',
+  'SEE_LOG',
+  'CHANGE_SETTINGS',
+  'MANAGE_ROLES',
+] as const;
 export const allRights = [...ordinary, ...moderating];
 export type Right = (typeof allRights)[number];
 
 const ofTribes: Right[] = ['COMMENT', 'ORGANISE', 'ADD_TO_ALBUMS'];
 
 /** meant leaves out what means nothing in a conversation. */
-export const meant = <R extends Right>(rights: readonly R[], { type }: GetGroupResponse) => rights.filter((r) => !ofTribes.includes(r) || type === 'TRIBE');
+export const meant = <R extends Right>(rights: readonly R[], { type }: GetGroupResponse) =>
+  rights.filter((r) => !ofTribes.includes(r) || type === 'TRIBE');
 
 const moderates = (right: string) => (moderating as readonly string[]).includes(right);
 
 function byRank(p: Permissions, of: 'MEMBER' | 'ADMIN', right: Right): boolean {
-  if (right === 'SEND' || right === 'INVITE' || right === 'PIN' || right === 'CHANGE_INFO') return rank[of] >= rank[p[right.toLowerCase() as Lowercase<typeof right>] ?? 'MEMBER'];
+  if (right === 'SEND' || right === 'INVITE' || right === 'PIN' || right === 'CHANGE_INFO')
+    return rank[of] >= rank[p[right.toLowerCase() as Lowercase<typeof right>] ?? 'MEMBER'];
   return of === 'ADMIN' || (!moderates(right) && !p.withheld?.includes(right));
 }
 
 /** difference is what somebody of a rank gains and loses if their role changes. */
 export function difference(p: Permissions, of: 'MEMBER' | 'ADMIN', from: CustomRole, to: CustomRole) {
-  const can = (role: CustomRole, right: Right) => (byRank(p, of, right) || Boolean(role.allows?.includes(right))) && !role.denies?.includes(right);
-  return { gains: allRights.filter((r) => can(to, r) && !can(from, r)), loses: allRights.filter((r) => can(from, r) && !can(to, r)) };
+  const can = (role: CustomRole, right: Right) =>
+    (byRank(p, of, right) || Boolean(role.allows?.includes(right))) && !role.denies?.includes(right);
+  return {
+    gains: allRights.filter((r) => can(to, r) && !can(from, r)),
+    loses: allRights.filter((r) => can(from, r) && !can(to, r)),
+  };
 }
 
-export const rolesOf = (group: GetGroupResponse | undefined, m: GroupMember) => group?.roles?.filter((r) => m.roles?.includes(r.id!)) ?? [];
+export const rolesOf = (group: GetGroupResponse | undefined, m: GroupMember) =>
+  group?.roles?.filter((r) => m.roles?.includes(r.id!)) ?? [];
 
 /** outranks is the server's rule: the owner, then admins, then moderators, then all others. */
 export function outranks(group: GetGroupResponse, them: GroupMember): boolean {
-  const standing = (m: GroupMember) => rank[m.role ?? 'MEMBER'] + (m.role === 'MEMBER' && group.type !== 'CHANNEL' && rolesOf(group, m).some((r) => r.allows?.some(moderates)) ? 0.5 : 0);
+  const standing = (m: GroupMember) =>
+    rank[m.role ?? 'MEMBER'] +
+    (m.role === 'MEMBER' && group.type !== 'CHANNEL' && rolesOf(group, m).some((r) => r.allows?.some(moderates))
+      ? 0.5
+      : 0);
   return standing(group.me ?? {}) > standing(them);
 }

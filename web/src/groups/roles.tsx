@@ -16,9 +16,29 @@ export function CustomRoles({ group }: { group: GetGroupResponse }) {
     <>
       <p class="small soft above">{say.rolesSay}</p>
       <ul class="card rows people">
-        <li><button class="wide" aria-haspopup="dialog" onClick={() => openSheet(() => <Editor group={group} old={{}} />)}><i class="face add"><Icon name="plus" /></i>{say.newRole}</button></li>
+        <li>
+          <button
+            class="wide"
+            aria-haspopup="dialog"
+            onClick={() => openSheet(() => <Editor group={group} old={{}} />)}
+          >
+            <i class="face add">
+              <Icon name="plus" />
+            </i>
+            {say.newRole}
+          </button>
+        </li>
         {group.roles?.map((role) => (
-          <li key={role.id}><button class="wide" aria-haspopup="dialog" onClick={() => openSheet(() => <Editor group={group} old={role} />)}><Name name={role.name!} hint={summary(role)} /><Icon name="next" small /></button></li>
+          <li key={role.id}>
+            <button
+              class="wide"
+              aria-haspopup="dialog"
+              onClick={() => openSheet(() => <Editor group={group} old={role} />)}
+            >
+              <Name name={role.name!} hint={summary(role)} />
+              <Icon name="next" small />
+            </button>
+          </li>
         ))}
       </ul>
     </>
@@ -39,41 +59,100 @@ function Editor({ group, old }: { group: GetGroupResponse; old: CustomRole }) {
     e.preventDefault();
     busy.value = true;
     const request = { conversation_id, name, allows, denies };
-    (old.id ? post('Groups.ChangeRole', { ...request, role_id: old.id }) : post('Groups.CreateRole', request))
-      .then(closeSheet, (no: Error) => { busy.value = false; refused.value = no.message; });
+    (old.id ? post('Groups.ChangeRole', { ...request, role_id: old.id }) : post('Groups.CreateRole', request)).then(
+      closeSheet,
+      (no: Error) => {
+        busy.value = false;
+        refused.value = no.message;
+      },
+    );
   };
-  const remove = () => confirm(say.deleteRoleAsk(old.name!), say.deleteRoleSays, say.deleteRole, () => void post('Groups.DeleteRole', { conversation_id, role_id: old.id }));
-  const among = [['usual', say.asUsual], ['allowed', say.allowed], ['denied', say.denied]] as const;
+  const remove = () =>
+    confirm(
+      say.deleteRoleAsk(old.name!),
+      say.deleteRoleSays,
+      say.deleteRole,
+      () => void post('Groups.DeleteRole', { conversation_id, role_id: old.id }),
+    );
+  const among = [
+    ['usual', say.asUsual],
+    ['allowed', say.allowed],
+    ['denied', say.denied],
+  ] as const;
   return (
     <Sheet title={old.id ? say.editRole : say.newRole}>
       <form id="role" class="form scroll" onSubmit={save}>
-        <label class="field"><input autofocus maxLength={32} placeholder={say.roleName} aria-label={say.roleName} dir="auto" value={name} onInput={(e) => { role.value = { ...role.value, name: e.currentTarget.value }; }} /></label>
-        <ul class="rows">{meant(allRights, group).map((right) => (
-          <Choice key={right} name={say.rights[right]} among={among} now={allows.includes(right) ? 'allowed' : denies.includes(right) ? 'denied' : 'usual'} set={group.rights?.includes(right) ? set(right) : undefined} />
-        ))}</ul>
+        <label class="field">
+          <input
+            autofocus
+            maxLength={32}
+            placeholder={say.roleName}
+            aria-label={say.roleName}
+            dir="auto"
+            value={name}
+            onInput={(e) => {
+              role.value = { ...role.value, name: e.currentTarget.value };
+            }}
+          />
+        </label>
+        <ul class="rows">
+          {meant(allRights, group).map((right) => (
+            <Choice
+              key={right}
+              name={say.rights[right]}
+              among={among}
+              now={allows.includes(right) ? 'allowed' : denies.includes(right) ? 'denied' : 'usual'}
+              set={group.rights?.includes(right) ? set(right) : undefined}
+            />
+          ))}
+        </ul>
       </form>
       <Outcome group={group} from={old} to={role.value} refused={refused.value} />
       <footer class="ends">
-        {old.id && <button class="button bad" onClick={remove}>{say.deleteRole}</button>}
-        <button form="role" class="button main" disabled={busy.value || !name.trim()}>{t.save}</button>
+        {old.id && (
+          <button class="button bad" onClick={remove}>
+            {say.deleteRole}
+          </button>
+        )}
+        <button form="role" class="button main" disabled={busy.value || !name.trim()}>
+          {t.save}
+        </button>
       </footer>
     </Sheet>
   );
 }
 
 /** Outcome says what saving would change. A role allows the subscribers of a channel nothing. */
-function Outcome({ group, from, to, refused }: { group: GetGroupResponse; from: CustomRole; to: CustomRole; refused: string }) {
+function Outcome({
+  group,
+  from,
+  to,
+  refused,
+}: {
+  group: GetGroupResponse;
+  from: CustomRole;
+  to: CustomRole;
+  refused: string;
+}) {
   const forMembers = (role: CustomRole) => (group.type === 'CHANNEL' ? { denies: role.denies } : role);
   const member = difference(group.permissions!, 'MEMBER', forMembers(from), forMembers(to));
   const admin = difference(group.permissions!, 'ADMIN', from, to);
-  const lines = ([
-    ['gains', say.gains, member.gains], ['loses', say.loses, member.loses],
-    ['gains', say.adminGains, admin.gains.filter((r) => !member.gains.includes(r))], ['loses', say.adminLoses, admin.loses.filter((r) => !member.loses.includes(r))],
-  ] as const).filter(([, , rights]) => rights.length);
+  const lines = (
+    [
+      ['gains', say.gains, member.gains],
+      ['loses', say.loses, member.loses],
+      ['gains', say.adminGains, admin.gains.filter((r) => !member.gains.includes(r))],
+      ['loses', say.adminLoses, admin.loses.filter((r) => !member.loses.includes(r))],
+    ] as const
+  ).filter(([, , rights]) => rights.length);
   return (
     <div class="outcome small" role="status" tabIndex={0}>
       {refused && <p class="wrong">{refused}</p>}
-      {lines.map(([kind, says, rights]) => <p key={says} class={kind}><b>{says}</b> {named(rights)}</p>)}
+      {lines.map(([kind, says, rights]) => (
+        <p key={says} class={kind}>
+          <b>{says}</b> {named(rights)}
+        </p>
+      ))}
       {!lines.length && <p class="soft">{say.noChange}</p>}
     </div>
   );

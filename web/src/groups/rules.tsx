@@ -16,35 +16,91 @@ export function Rules({ dialog: d, group }: { dialog: Dialog; group: Signal<GetG
   const channel = now.type === 'CHANNEL';
   const show = (what: Partial<GetGroupResponse>, asked: Promise<unknown>) => {
     group.value = { ...now, ...what };
-    asked.catch(() => { group.value = now; });
+    asked.catch(() => {
+      group.value = now;
+    });
   };
-  const change = (what: Partial<GetGroupResponse>, request: object = what) => show(what, post('Groups.Change', { conversation_id, ...request }));
-  const least: [Role, string][] = [['MEMBER', channel ? t.subscribersTitle : t.everybody], ['ADMIN', t.admins], ['OWNER', t.onlyOwner]];
+  const change = (what: Partial<GetGroupResponse>, request: object = what) =>
+    show(what, post('Groups.Change', { conversation_id, ...request }));
+  const least: [Role, string][] = [
+    ['MEMBER', channel ? t.subscribersTitle : t.everybody],
+    ['ADMIN', t.admins],
+    ['OWNER', t.onlyOwner],
+  ];
   const who = (act: keyof typeof t.mayDo) => (
-    <Choice name={t.mayDo[act]} now={now.permissions?.[act] ?? 'MEMBER'} among={channel && act === 'send' ? least.slice(1) : least}
-      set={(role) => change({ permissions: { ...now.permissions, [act]: role } }, { permissions: { [act]: role } })} />
+    <Choice
+      name={t.mayDo[act]}
+      now={now.permissions?.[act] ?? 'MEMBER'}
+      among={channel && act === 'send' ? least.slice(1) : least}
+      set={(role) => change({ permissions: { ...now.permissions, [act]: role } }, { permissions: { [act]: role } })}
+    />
   );
   const withhold = (right: (typeof everyday)[number]) => (on: boolean) => {
     const withheld = [...(now.permissions?.withheld ?? []).filter((r) => r !== right), ...(on ? [] : [right])];
-    change({ permissions: { ...now.permissions, withheld } }, { permissions: { withheld }, withhold_nothing: !withheld.length });
+    change(
+      { permissions: { ...now.permissions, withheld } },
+      { permissions: { withheld }, withhold_nothing: !withheld.length },
+    );
   };
   return (
     <>
       <Rows>
-        {who('send')}{who('invite')}{who('change_info')}{who('pin')}
-        {channel && <Switch name={t.signatures} hint={t.signaturesSays} on={Boolean(now.signatures)} set={(on) => show({ signatures: on }, post('Channels.Change', { conversation_id, signatures: on }))} />}
+        {who('send')}
+        {who('invite')}
+        {who('change_info')}
+        {who('pin')}
+        {channel && (
+          <Switch
+            name={t.signatures}
+            hint={t.signaturesSays}
+            on={Boolean(now.signatures)}
+            set={(on) => show({ signatures: on }, post('Channels.Change', { conversation_id, signatures: on }))}
+          />
+        )}
       </Rows>
       <h2>{say.membersCan}</h2>
-      <Rows>{meant(channel ? ['REACT'] : everyday, now).map((right) => <Switch key={right} name={say.rights[right]} on={!now.permissions?.withheld?.includes(right)} set={withhold(right)} />)}</Rows>
-      {now.type !== 'TRIBE' && <>
-        <h2>{t.joining}</h2>
-        <Rows>
-          <Switch name={t.openToAll} hint={channel ? t.openChannelSays : t.openToAllSays} on={now.join_rule === 'OPEN'} set={(on) => change({ join_rule: on ? 'OPEN' : 'INVITED' })} />
-          {now.join_rule !== 'OPEN' && <Switch name={say.byRequest} hint={say.byRequestSays} on={now.join_rule === 'BY_REQUEST'} set={(on) => change({ join_rule: on ? 'BY_REQUEST' : 'INVITED' })} />}
-          <Switch name={t.oldMessages} hint={t.oldMessagesSays} on={!now.history_hidden} set={(on) => change({ history_hidden: !on })} />
-        </Rows>
-        {d.info?.role === 'OWNER' && <Rows><Dissolve dialog={d} /></Rows>}
-      </>}
+      <Rows>
+        {meant(channel ? ['REACT'] : everyday, now).map((right) => (
+          <Switch
+            key={right}
+            name={say.rights[right]}
+            on={!now.permissions?.withheld?.includes(right)}
+            set={withhold(right)}
+          />
+        ))}
+      </Rows>
+      {now.type !== 'TRIBE' && (
+        <>
+          <h2>{t.joining}</h2>
+          <Rows>
+            <Switch
+              name={t.openToAll}
+              hint={channel ? t.openChannelSays : t.openToAllSays}
+              on={now.join_rule === 'OPEN'}
+              set={(on) => change({ join_rule: on ? 'OPEN' : 'INVITED' })}
+            />
+            {now.join_rule !== 'OPEN' && (
+              <Switch
+                name={say.byRequest}
+                hint={say.byRequestSays}
+                on={now.join_rule === 'BY_REQUEST'}
+                set={(on) => change({ join_rule: on ? 'BY_REQUEST' : 'INVITED' })}
+              />
+            )}
+            <Switch
+              name={t.oldMessages}
+              hint={t.oldMessagesSays}
+              on={!now.history_hidden}
+              set={(on) => change({ history_hidden: !on })}
+            />
+          </Rows>
+          {d.info?.role === 'OWNER' && (
+            <Rows>
+              <Dissolve dialog={d} />
+            </Rows>
+          )}
+        </>
+      )}
     </>
   );
 }

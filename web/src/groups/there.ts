@@ -38,18 +38,28 @@ async function lookAround({ conversation_id = 0, info }: Dialog) {
 export function howMany(d: Dialog): string {
   const members = d.info?.members ?? 0;
   if (d.info?.type === 'CHANNEL') return t.subscribers(members);
-  if (d.info?.page_of) return t.followers(d.info.role === 'OWNER' ? members - 1 : person(d.info.page_of).followers ?? 0);
+  if (d.info?.page_of)
+    return t.followers(d.info.role === 'OWNER' ? members - 1 : (person(d.info.page_of).followers ?? 0));
   const there = others(d.conversation_id!).value.filter((id) => person(id).presence?.online).length;
   return there ? t.membersThere(members, there + 1) : t.members(members); // The person on this page is there, too.
 }
 
 /** Parted is why the person is no longer in a chat in which they were. */
-export interface Parted { name: string; why: 'removed' | 'dissolved' | 'left'; unsaid: boolean }
+export interface Parted {
+  name: string;
+  why: 'removed' | 'dissolved' | 'left';
+  unsaid: boolean;
+}
 export const parted = signal<ReadonlyMap<number, Parted>>(new Map());
 
 function part(conversation: number, why: Parted['why']) {
   const d = dialog(conversation);
-  if (d && !parted.value.has(conversation)) parted.value = new Map(parted.value).set(conversation, { name: titleOf(d), why, unsaid: Boolean(d.peer || d.info?.page_of) });
+  if (d && !parted.value.has(conversation))
+    parted.value = new Map(parted.value).set(conversation, {
+      name: titleOf(d),
+      why,
+      unsaid: Boolean(d.peer || d.info?.page_of),
+    });
 }
 
 hear((event) => {

@@ -29,17 +29,31 @@ async function ask(conversation_id: number) {
   wanted.delete(conversation_id);
   while (rest.length) {
     const far = rest.findIndex((seq, i) => i === most || seq - rest[0]! > span);
-    const { posts = [] } = await call('Channels.Views', { conversation_id, seqs: rest.splice(0, far < 0 ? rest.length : far) });
-    known(conversation_id).value = new Map([...known(conversation_id).value, ...posts.map((p) => [p.seq!, p.views ?? 0] as const)]);
+    const { posts = [] } = await call('Channels.Views', {
+      conversation_id,
+      seqs: rest.splice(0, far < 0 ? rest.length : far),
+    });
+    known(conversation_id).value = new Map([
+      ...known(conversation_id).value,
+      ...posts.map((p) => [p.seq!, p.views ?? 0] as const),
+    ]);
   }
 }
 
 /** countAgain follows what was viewed now. */
-export const countAgain = (conversation: number) => { for (const seq of [...known(conversation).value.keys()].slice(-most)) want(conversation, seq); };
+export const countAgain = (conversation: number) => {
+  for (const seq of [...known(conversation).value.keys()].slice(-most)) want(conversation, seq);
+};
 
 /** Views has its place before the number is known, so that nothing moves. */
 export function Views({ conversation, seq }: { conversation: number; seq: number }) {
   useEffect(() => want(conversation, seq), [conversation, seq]);
   const n = known(conversation).value.get(seq);
-  return <span class="views" title={t.viewed}><Icon name="eye" small /><span class="num">{n === undefined ? '' : number(n)}</span><span class="sr"> {t.viewed}</span></span>;
+  return (
+    <span class="views" title={t.viewed}>
+      <Icon name="eye" small />
+      <span class="num">{n === undefined ? '' : number(n)}</span>
+      <span class="sr"> {t.viewed}</span>
+    </span>
+  );
 }

@@ -6,7 +6,18 @@ import { say } from './words.ts';
 
 export function WhyNot({ dialog: { info } }: { dialog: Dialog }) {
   const { denies, until } = info?.special?.restriction ?? {};
-  const why = denies?.includes('SEND') ? (until ? say.youAreRestrictedUntil(ahead(until)) : say.youAreRestricted)
-    : rank[info?.role ?? 'MEMBER'] < rank[info?.permissions?.send ?? 'MEMBER'] ? t.onlyAdmins : info?.under ? say.tribeDenies : say.yourRoleDenies;
-  return <p class="closed small soft" role="status">{why}</p>;
+  const why = denies?.includes('SEND')
+    ? until
+      ? say.youAreRestrictedUntil(ahead(until))
+      : say.youAreRestricted
+    : rank[info?.role ?? 'MEMBER'] < rank[info?.permissions?.send ?? 'MEMBER']
+      ? t.onlyAdmins
+      : info?.under
+        ? say.tribeDenies
+        : say.yourRoleDenies;
+  return (
+    <p class="closed small soft" role="status">
+      {why}
+    </p>
+  );
 }

@@ -6,4 +6,10 @@ import { mine } from '../store/mine.ts';
 /** purpose is the name of the consent. */
 export const purpose = 'live_location';
 
-export const own = mine<OwnLiveResponse>({ key: 'live', first: {}, events: ['OwnLiveChanged'], ask: (call) => call('Live.Own', {}), after: (there) => there });
+export const own = mine<OwnLiveResponse>({
+  key: 'live',
+  first: {},
+  events: ['OwnLiveChanged'],
+  ask: (call) => call('Live.Own', {}),
+  after: (there) => there,
+});

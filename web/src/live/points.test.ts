@@ -15,5 +15,7 @@ test('neighbours across the date line are drawn side by side', () => {
   const [x, y] = offset({ longitude: 179.9995 }, { longitude: -179.9995 });
   expect([Math.round(x), Math.abs(Math.round(y))]).toEqual([111, 0]);
   expect(Math.round(offset(north(0), north(200))[1])).toBe(-200);
-  expect(Math.round(metres({ latitude: 48.8566, longitude: 2.3522 }, { latitude: 51.5074, longitude: -0.1278 }) / 1000)).toBe(344);
+  expect(
+    Math.round(metres({ latitude: 48.8566, longitude: 2.3522 }, { latitude: 51.5074, longitude: -0.1278 }) / 1000),
+  ).toBe(344);
 });

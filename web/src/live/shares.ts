@@ -10,7 +10,10 @@ import { hear } from '../store/sync.ts';
 import { serverNow } from '../store/time.ts';
 
 /** A Share has the points that this page has seen, the newest last: without a map, they are what shows a movement. */
-export interface Share extends LiveItem { seq: number; trail: readonly LivePoint[] }
+export interface Share extends LiveItem {
+  seq: number;
+  trail: readonly LivePoint[];
+}
 
 /** Of the messages up to `through`, those that are not in the list have ended. */
 export const shares = each<{ list: readonly Share[]; through: number }>({ list: [], through: 0 });
@@ -29,21 +32,37 @@ async function ask(conversation: number, through: number) {
   });
   const there = shares(conversation);
   const list = live.flatMap((item: LiveItem): Share[] => {
-    const [seq, old, last] = [item.seq!, there.value.list.find((s) => s.seq === item.seq), heard.last.get(`${conversation}/${item.seq}`) ?? 0];
+    const [seq, old, last] = [
+      item.seq!,
+      there.value.list.find((s) => s.seq === item.seq),
+      heard.last.get(`${conversation}/${item.seq}`) ?? 0,
+    ];
     if (last === Infinity) return [];
-    if (old?.point && (last > before || (item.point && old.at! >= item.at!))) return [{ ...old, near_m: item.near_m, unseen: item.unseen }];
-    return [item.point ? moved({ ...item, seq, trail: old?.trail ?? [] }, item.point, item.at) : { ...item, seq, trail: [] }];
+    if (old?.point && (last > before || (item.point && old.at! >= item.at!)))
+      return [{ ...old, near_m: item.near_m, unseen: item.unseen }];
+    return [
+      item.point ? moved({ ...item, seq, trail: old?.trail ?? [] }, item.point, item.at) : { ...item, seq, trail: [] },
+    ];
   });
   there.value = { list, through: Math.max(there.value.through, through, ...list.map((s) => s.seq)) };
 }
 
-const moved = (share: Share, point: LivePoint, at?: number): Share => ({ ...share, point, at, trail: [...share.trail, point].slice(-longestTrail) });
+const moved = (share: Share, point: LivePoint, at?: number): Share => ({
+  ...share,
+  point,
+  at,
+  trail: [...share.trail, point].slice(-longestTrail),
+});
 
 /** wanted has the last message of each chat that is about to be asked for: a chat may show hundreds at once. */
 const wanted = new Map<number, number>();
 
 function refresh(conversation: number, through = 0) {
-  if (!wanted.size) setTimeout(paced, 0, () => { for (const one of wanted) if (open.value) ask(...one).catch(() => {}); wanted.clear(); }); // The next minute asks again.
+  if (!wanted.size)
+    setTimeout(paced, 0, () => {
+      for (const one of wanted) if (open.value) ask(...one).catch(() => {});
+      wanted.clear();
+    }); // The next minute asks again.
   wanted.set(conversation, Math.max(wanted.get(conversation) ?? 0, through));
 }
 
@@ -55,12 +74,17 @@ export function forget(conversation: number, seq: number) {
 
 hear((event) => {
   if (event.type === 'LiveEnded') forget(event.conversation!, event.body.seq!);
-  if (event.type === 'PrivacyChanged' || event.type === 'ContactChanged') for (const conversation of shown.keys()) refresh(conversation); // For `unseen`.
+  if (event.type === 'PrivacyChanged' || event.type === 'ContactChanged')
+    for (const conversation of shown.keys()) refresh(conversation); // For `unseen`.
   if (event.type !== 'LiveMoved') return;
   const [there, { seq }] = [shares(event.conversation!), event.body];
   const { list } = there.value;
   heard.last.set(`${event.conversation}/${seq}`, ++heard.count);
-  if (list.some((s) => s.seq === seq)) there.value = { ...there.value, list: list.map((s) => (s.seq === seq ? moved(s, event.body.point ?? {}, event.at) : s)) };
+  if (list.some((s) => s.seq === seq))
+    there.value = {
+      ...there.value,
+      list: list.map((s) => (s.seq === seq ? moved(s, event.body.point ?? {}, event.at) : s)),
+    };
   else if (shown.has(event.conversation!)) refresh(event.conversation!); // It has overtaken a reply.
 });
 
@@ -82,7 +106,8 @@ setInterval(() => {
   minute.value++;
   for (const [conversation, there] of shares.all()) {
     if (!shown.has(conversation)) there.value = { list: [], through: 0 };
-    else if (!open.value) there.value = { ...there.value, list: there.value.list.filter((s) => s.until! > serverNow()) };
+    else if (!open.value)
+      there.value = { ...there.value, list: there.value.list.filter((s) => s.until! > serverNow()) };
     else if (there.value.list.length) refresh(conversation); // Signals may be lost.
   }
 }, 60_000);
@@ -93,8 +118,13 @@ export function useShare(conversation: number, seq: number): Share | null | unde
   const share = list.find((s) => s.seq === seq) ?? (seq <= through ? null : undefined);
   useEffect(() => {
     shown.set(conversation, (shown.get(conversation) ?? 0) + 1);
-    return () => { if (shown.get(conversation) === 1) shown.delete(conversation); else shown.set(conversation, shown.get(conversation)! - 1); };
+    return () => {
+      if (shown.get(conversation) === 1) shown.delete(conversation);
+      else shown.set(conversation, shown.get(conversation)! - 1);
+    };
   }, [conversation]);
-  useEffect(() => { if (share !== null) refresh(conversation, seq); }, [conversation, seq, open.value, share === undefined && minute.value]);
+  useEffect(() => {
+    if (share !== null) refresh(conversation, seq);
+  }, [conversation, seq, open.value, share === undefined && minute.value]);
   return share;
 }

@@ -16,7 +16,14 @@ import { stop, stopping, trouble } from './sending.ts';
 import { shares, useShare } from './shares.ts';
 import { left, say, why } from './words.ts';
 
-export const LiveStrip = () => <aside class="lives" aria-label={t.liveLocation}>{own.value.live?.map((item) => <One key={`${item.conversation_id}/${item.seq}`} item={item} />)}<Alert /></aside>;
+export const LiveStrip = () => (
+  <aside class="lives" aria-label={t.liveLocation}>
+    {own.value.live?.map((item) => (
+      <One key={`${item.conversation_id}/${item.seq}`} item={item} />
+    ))}
+    <Alert />
+  </aside>
+);
 
 function One({ item }: { item: Item }) {
   const [conversation, seq] = [item.conversation_id!, item.seq!];
@@ -31,12 +38,36 @@ function One({ item }: { item: Item }) {
       <Icon name={failure || unseen ? 'warn' : 'pulse'} small />
       <span class="grow">
         <span>{say.sharing}</span>
-        <span class="cut">{stops ? say.stopping : left(item.until!)}{chat && <> · <a href={toChat(conversation, seq)}><bdi>{titleOf(chat)}</bdi></a></>}</span>
+        <span class="cut">
+          {stops ? say.stopping : left(item.until!)}
+          {chat && (
+            <>
+              {' '}
+              ·{' '}
+              <a href={toChat(conversation, seq)}>
+                <bdi>{titleOf(chat)}</bdi>
+              </a>
+            </>
+          )}
+        </span>
         {!item.here && <span>{say.elsewhere}</span>}
         {failure && <span>{why(failure)}</span>}
-        <span role="status">{unseen && <>{say.unseen} <button class="opener" aria-haspopup="dialog" onClick={openRule}>{say.chooseWho}</button></>}</span>
+        <span role="status">
+          {unseen && (
+            <>
+              {say.unseen}{' '}
+              <button class="opener" aria-haspopup="dialog" onClick={openRule}>
+                {say.chooseWho}
+              </button>
+            </>
+          )}
+        </span>
       </span>
-      {!stops && <button class="button little" onClick={() => stop(conversation, seq)}>{say.stop}</button>}
+      {!stops && (
+        <button class="button little" onClick={() => stop(conversation, seq)}>
+          {say.stop}
+        </button>
+      )}
     </p>
   );
 }
@@ -53,7 +84,13 @@ const openRule = async () => openSheet((await import('../people/privacy.tsx')).r
 const came = signal<{ conversation: number; seqs: number[]; metres: number; at: number } | undefined>(undefined);
 
 hear((event) => {
-  if (event.type === 'CameNear') came.value = { conversation: event.conversation!, seqs: [event.body.seq!, event.body.other_seq!], metres: event.body.metres ?? 0, at: event.at! };
+  if (event.type === 'CameNear')
+    came.value = {
+      conversation: event.conversation!,
+      seqs: [event.body.seq!, event.body.other_seq!],
+      metres: event.body.metres ?? 0,
+      at: event.at!,
+    };
 });
 
 /** Alert names somebody of a hidden chat only `inside` that chat. */
@@ -62,11 +99,29 @@ export function Alert({ inside }: { inside?: number }) {
   const both = near ? shares(near.conversation).value.list.filter((s) => near.seqs.includes(s.seq)) : [];
   const other = both.length === 2 && both.find((s) => s.user_id !== me.value);
   return (
-    <div role="alert">{near && other && (
-      <p class="strip">
-        <Icon name="bell" small /><b class="grow">{say.cameNear(near.conversation === inside || nameable(near.conversation) ? nameOf(person(other.user_id!)) : say.somebody, distance(near.metres / 1000, 2), clock(near.at))}</b>
-        <button class="button little" onClick={() => { came.value = undefined; }}>{t.close}</button>
-      </p>
-    )}</div>
+    <div role="alert">
+      {near && other && (
+        <p class="strip">
+          <Icon name="bell" small />
+          <b class="grow">
+            {say.cameNear(
+              near.conversation === inside || nameable(near.conversation)
+                ? nameOf(person(other.user_id!))
+                : say.somebody,
+              distance(near.metres / 1000, 2),
+              clock(near.at),
+            )}
+          </b>
+          <button
+            class="button little"
+            onClick={() => {
+              came.value = undefined;
+            }}
+          >
+            {t.close}
+          </button>
+        </p>
+      )}
+    </div>
   );
 }

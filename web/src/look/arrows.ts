@@ -20,7 +20,9 @@ export function aside(event: KeyboardEvent): boolean {
   const one = at().closest<HTMLElement>('.bubble, .quick, li');
   const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
   if (!one || !step || event.altKey || at().matches('textarea, select, input:not([type=checkbox])')) return false;
-  const all = [one, ...one.querySelectorAll<HTMLElement>('a, button, input')].filter((el) => el.matches('[tabindex], a, button, input') && !el.ariaHidden && el.checkVisibility());
+  const all = [one, ...one.querySelectorAll<HTMLElement>('a, button, input')].filter(
+    (el) => el.matches('[tabindex], a, button, input') && !el.ariaHidden && el.checkVisibility(),
+  );
   all[all.indexOf(at()) + (getComputedStyle(one).direction === 'rtl' ? -step : step)]?.focus();
   event.preventDefault();
   return true;

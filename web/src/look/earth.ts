@@ -1,19 +1,27 @@
 // How far points are apart, and where a map draws them.
 
-export interface Point { latitude?: number; longitude?: number }
+export interface Point {
+  latitude?: number;
+  longitude?: number;
+}
 
 const radius = 6_371_007; // In m.
-const radians = (degrees = 0) => degrees * Math.PI / 180;
+const radians = (degrees = 0) => (degrees * Math.PI) / 180;
 
 export function metres(p: Point, q: Point): number {
   const half = (a?: number, b?: number) => Math.sin((radians(a) - radians(b)) / 2) ** 2;
-  const chord = half(p.latitude, q.latitude) + Math.cos(radians(p.latitude)) * Math.cos(radians(q.latitude)) * half(p.longitude, q.longitude);
+  const chord =
+    half(p.latitude, q.latitude) +
+    Math.cos(radians(p.latitude)) * Math.cos(radians(q.latitude)) * half(p.longitude, q.longitude);
   return 2 * radius * Math.asin(Math.min(1, Math.sqrt(chord)));
 }
 
 /** offset is how many metres a point is east and south of another. It keeps their distance, also across a pole or the date line. */
 export function offset(from: Point, to: Point): [x: number, y: number] {
   const [a, b, east] = [radians(from.latitude), radians(to.latitude), radians(to.longitude) - radians(from.longitude)];
-  const bearing = Math.atan2(Math.sin(east) * Math.cos(b), Math.cos(a) * Math.sin(b) - Math.sin(a) * Math.cos(b) * Math.cos(east));
+  const bearing = Math.atan2(
+    Math.sin(east) * Math.cos(b),
+    Math.cos(a) * Math.sin(b) - Math.sin(a) * Math.cos(b) * Math.cos(east),
+  );
   return [metres(from, to) * Math.sin(bearing), -metres(from, to) * Math.cos(bearing)];
 }

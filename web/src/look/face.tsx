@@ -17,7 +17,10 @@ export function hue(id: string | number): number {
 }
 
 function initials(name: string): string {
-  const words = name.replace(/[^\p{L}\p{N}\s]/gu, ' ').trim().split(/\s+/);
+  const words = name
+    .replace(/[^\p{L}\p{N}\s]/gu, ' ')
+    .trim()
+    .split(/\s+/);
   const first = (word = '') => [...word][0] ?? '';
   return (first(words[0]) + (words.length > 1 ? first(words.at(-1)) : '')).toUpperCase() || '#';
 }
@@ -25,18 +28,47 @@ function initials(name: string): string {
 /** isArt says whether an address is that of a picture that comes with the page. Other people choose it, so no other address is loaded. */
 export const isArt = (address = '') => /^\/art\/[\w-]+\.svg$/.test(address);
 
-interface Shape { id: string | number; name: string; picture?: string; size?: number; shape?: 'group' | 'tribe'; here?: boolean; children?: ComponentChildren }
+interface Shape {
+  id: string | number;
+  name: string;
+  picture?: string;
+  size?: number;
+  shape?: 'group' | 'tribe';
+  here?: boolean;
+  children?: ComponentChildren;
+}
 
 const photos = () => import('../files/face.tsx');
 
 /** Face is a picture without words: the name is beside it. */
 export function Face({ id, name, picture, size, shape, here, children }: Shape) {
   const missing = useSignal(''); // A picture that could not be loaded, for example without a network.
-  if (isAssistant(`${id}`)) return <span class="face tribe model" style={size ? { '--d': `${size}px` } : undefined} aria-hidden="true"><Icon name="ask" /></span>;
+  if (isAssistant(`${id}`))
+    return (
+      <span class="face tribe model" style={size ? { '--d': `${size}px` } : undefined} aria-hidden="true">
+        <Icon name="ask" />
+      </span>
+    );
   return (
-    <span class={`face${shape ? ` ${shape}` : ''}${here ? ' here' : ''}`} style={{ '--h': hue(id), ...(size && { '--d': `${size}px` }) }} aria-hidden="true">
-      {picture && isArt(picture) && picture !== missing.value ? <img src={picture} alt="" onError={() => { missing.value = picture; }} /> : initials(name)}
-      {picture?.startsWith('kith-') && <Lazy load={photos} what="FacePhoto" props={{ user: String(id), file: picture }} quiet />}
+    <span
+      class={`face${shape ? ` ${shape}` : ''}${here ? ' here' : ''}`}
+      style={{ '--h': hue(id), ...(size && { '--d': `${size}px` }) }}
+      aria-hidden="true"
+    >
+      {picture && isArt(picture) && picture !== missing.value ? (
+        <img
+          src={picture}
+          alt=""
+          onError={() => {
+            missing.value = picture;
+          }}
+        />
+      ) : (
+        initials(name)
+      )}
+      {picture?.startsWith('kith-') && (
+        <Lazy load={photos} what="FacePhoto" props={{ user: String(id), file: picture }} quiet />
+      )}
       {children}
     </span>
   );
@@ -44,12 +76,26 @@ export function Face({ id, name, picture, size, shape, here, children }: Shape) 
 
 export function PersonFace({ id, size, presence }: { id: string; size?: number; presence?: boolean }) {
   const p = person(id);
-  if (p.gone) return <span class="face gone" style={size ? { '--d': `${size}px` } : undefined} aria-hidden="true"><Icon name="people" /></span>;
-  return <Face id={id} name={nameOf(p)} picture={p.avatar} size={size} here={presence && open.value && p.presence?.online} />;
+  if (p.gone)
+    return (
+      <span class="face gone" style={size ? { '--d': `${size}px` } : undefined} aria-hidden="true">
+        <Icon name="people" />
+      </span>
+    );
+  return (
+    <Face id={id} name={nameOf(p)} picture={p.avatar} size={size} here={presence && open.value && p.presence?.online} />
+  );
 }
 
 export function ChatFace({ dialog, size }: { dialog: Dialog; size?: number }) {
   const person = dialog.peer || dialog.info?.page_of;
   if (person) return <PersonFace id={person} size={size} presence={Boolean(dialog.peer)} />;
-  return <Face id={dialog.conversation_id!} name={dialog.info?.name ?? ''} size={size} shape={dialog.info?.type === 'TRIBE' ? 'tribe' : 'group'} />;
+  return (
+    <Face
+      id={dialog.conversation_id!}
+      name={dialog.info?.name ?? ''}
+      size={size}
+      shape={dialog.info?.type === 'TRIBE' ? 'tribe' : 'group'}
+    />
+  );
 }

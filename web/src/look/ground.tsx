@@ -10,7 +10,9 @@ import './ground.css';
 export function useSize(box: RefObject<HTMLElement | null>) {
   const size = useSignal<readonly [number, number]>([0, 0]);
   useLayoutEffect(() => {
-    const watch = new ResizeObserver(([entry]) => { size.value = [entry!.contentRect.width, entry!.contentRect.height]; });
+    const watch = new ResizeObserver(([entry]) => {
+      size.value = [entry!.contentRect.width, entry!.contentRect.height];
+    });
     watch.observe(box.current!);
     return () => watch.disconnect();
   }, []);
@@ -25,7 +27,17 @@ export function round(perKm: number, most: number) {
 
 export function Ruler({ perKm, most }: { perKm: number; most: number }) {
   const km = round(perKm, most);
-  return <span class="ruler tiny" aria-hidden="true"><i style={{ width: `${km * perKm}px` }} />{distance(km)}</span>;
+  return (
+    <span class="ruler tiny" aria-hidden="true">
+      <i style={{ width: `${km * perKm}px` }} />
+      {distance(km)}
+    </span>
+  );
 }
 
-export const distance = (km: number, digits = km < 10 ? 1 : 2) => (km < 0.8 ? km * 1000 : km).toLocaleString(language.value, { style: 'unit', unit: km < 0.8 ? 'meter' : 'kilometer', maximumSignificantDigits: digits });
+export const distance = (km: number, digits = km < 10 ? 1 : 2) =>
+  (km < 0.8 ? km * 1000 : km).toLocaleString(language.value, {
+    style: 'unit',
+    unit: km < 0.8 ? 'meter' : 'kilometer',
+    maximumSignificantDigits: digits,
+  });

@@ -16,15 +16,32 @@ export function hearHolding() {
       const asked = new MouseEvent('contextmenu', { bubbles: true, cancelable: true, clientX, clientY });
       if (!target!.dispatchEvent(asked)) swallowClick();
     }, long);
-    const end = () => { clearTimeout(timer); stop.abort(); };
-    addEventListener('pointermove', (e) => { if (Math.hypot(e.clientX - clientX, e.clientY - clientY) > far) end(); }, { signal });
-    for (const type of ['pointerup', 'pointercancel', 'contextmenu', 'scroll']) addEventListener(type, end, { signal, capture: true });
+    const end = () => {
+      clearTimeout(timer);
+      stop.abort();
+    };
+    addEventListener(
+      'pointermove',
+      (e) => {
+        if (Math.hypot(e.clientX - clientX, e.clientY - clientY) > far) end();
+      },
+      { signal },
+    );
+    for (const type of ['pointerup', 'pointercancel', 'contextmenu', 'scroll'])
+      addEventListener(type, end, { signal, capture: true });
   });
 }
 
 /** swallowClick drops the click that comes when the finger goes: it was not meant for what is there. */
 function swallowClick() {
   const stop = new AbortController();
-  addEventListener('click', (e) => { e.preventDefault(); e.stopPropagation(); }, { capture: true, signal: stop.signal });
+  addEventListener(
+    'click',
+    (e) => {
+      e.preventDefault();
+      e.stopPropagation();
+    },
+    { capture: true, signal: stop.signal },
+  );
   addEventListener('pointerup', () => setTimeout(() => stop.abort(), 50), { once: true, capture: true });
 }

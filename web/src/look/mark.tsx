@@ -8,7 +8,12 @@ export type Marked = Exclude<NonNullable<PersonItem['mark']>, 'MARK_UNSPECIFIED'
 const icons = { VERIFIED: 'verified', STAFF: 'staff', SCAM: 'warn', FAKE: 'warn', ASSISTANT: 'ask' } as const;
 
 export function Mark({ of }: { of?: PersonItem }) {
-  const mark = of?.assistant ? 'ASSISTANT' : of?.mark as Marked | undefined;
+  const mark = of?.assistant ? 'ASSISTANT' : (of?.mark as Marked | undefined);
   if (!mark) return null;
-  return <span class={icons[mark] === 'warn' ? 'mark bad' : 'mark'} title={t.marks[mark]}><Icon name={icons[mark]} small /><span class="sr">{t.marks[mark]}</span></span>;
+  return (
+    <span class={icons[mark] === 'warn' ? 'mark bad' : 'mark'} title={t.marks[mark]}>
+      <Icon name={icons[mark]} small />
+      <span class="sr">{t.marks[mark]}</span>
+    </span>
+  );
 }

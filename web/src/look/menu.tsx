@@ -7,7 +7,12 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { move } from './arrows.ts';
 import { Icon, type IconName } from './icons.tsx';
 
-export interface Item { icon: IconName; name: string; act: () => void; bad?: boolean }
+export interface Item {
+  icon: IconName;
+  name: string;
+  act: () => void;
+  bad?: boolean;
+}
 
 export interface Place {
   x: number;
@@ -26,16 +31,32 @@ const opened = signal<Opened | undefined>(undefined);
 /** placeOf is where a menu opens: at a click of the second button, or below what was used. */
 export function placeOf(event: Event): Place {
   const { left, top, bottom } = ((event.currentTarget ?? event.target) as HTMLElement).getBoundingClientRect();
-  return event instanceof MouseEvent && event.type === 'contextmenu' && event.clientX ? { x: event.clientX, y: event.clientY, over: event.clientY } : { x: left, y: bottom + 4, over: top - 4 };
+  return event instanceof MouseEvent && event.type === 'contextmenu' && event.clientX
+    ? { x: event.clientX, y: event.clientY, over: event.clientY }
+    : { x: left, y: bottom + 4, over: top - 4 };
 }
 
 /** openMenu opens a menu where something has happened. above stands over the items; back gets the focus after it. */
-export function openMenu(at: Event | Place, label: string, items: (Item | false | undefined)[], above?: ComponentChildren, back = document.activeElement as HTMLElement | null) {
+export function openMenu(
+  at: Event | Place,
+  label: string,
+  items: (Item | false | undefined)[],
+  above?: ComponentChildren,
+  back = document.activeElement as HTMLElement | null,
+) {
   if (at instanceof Event) at.preventDefault();
-  opened.value = { ...(at instanceof Event ? placeOf(at) : at), label, items: items.filter((i) => typeof i === 'object'), above, back };
+  opened.value = {
+    ...(at instanceof Event ? placeOf(at) : at),
+    label,
+    items: items.filter((i) => typeof i === 'object'),
+    above,
+    back,
+  };
 }
 
-export const closeMenu = () => { opened.value = undefined; };
+export const closeMenu = () => {
+  opened.value = undefined;
+};
 
 /** Menu shows the one that is open. It stands once in the page. */
 export function Menu() {
@@ -50,7 +71,9 @@ export function Menu() {
     el.style.top = `${menu.y + height > innerHeight - 8 ? Math.max(8, menu.over - height) : menu.y}px`;
     el.querySelector<HTMLElement>('[role=menuitem]')?.focus();
     // The browser's own way to close a popup would take the end of a long press for a click elsewhere.
-    const away = (e: Event) => { if (!el.contains(e.target as Node)) closeMenu(); };
+    const away = (e: Event) => {
+      if (!el.contains(e.target as Node)) closeMenu();
+    };
     addEventListener('pointerdown', away, true);
     return () => {
       removeEventListener('pointerdown', away, true);
@@ -59,15 +82,38 @@ export function Menu() {
   }, [menu]);
   if (!menu) return null;
   return (
-    <div class="popup card" role="dialog" aria-label={menu.label} popover="manual" ref={box} onKeyDown={(e) => { if (e.key === 'Escape') { e.preventDefault(); closeMenu(); } else move(e); }}>
+    <div
+      class="popup card"
+      role="dialog"
+      aria-label={menu.label}
+      popover="manual"
+      ref={box}
+      onKeyDown={(e) => {
+        if (e.key === 'Escape') {
+          e.preventDefault();
+          closeMenu();
+        } else move(e);
+      }}
+    >
       {menu.above}
-      {menu.items.length > 0 && <div role="menu" aria-label={menu.label}>
-        {menu.items.map((item) => (
-          <button key={item.name} role="menuitem" class={item.bad ? 'bad' : ''} onClick={() => { closeMenu(); item.act(); }}>
-            <Icon name={item.icon} />{item.name}
-          </button>
-        ))}
-      </div>}
+      {menu.items.length > 0 && (
+        <div role="menu" aria-label={menu.label}>
+          {menu.items.map((item) => (
+            <button
+              key={item.name}
+              role="menuitem"
+              class={item.bad ? 'bad' : ''}
+              onClick={() => {
+                closeMenu();
+                item.act();
+              }}
+            >
+              <Icon name={item.icon} />
+              {item.name}
+            </button>
+          ))}
+        </div>
+      )}
     </div>
   );
 }

@@ -4,4 +4,9 @@
 import { number, t } from '../text/index.ts';
 
 export const Requests = ({ n, show }: { n: number; show: () => void }) =>
-  n > 0 && <button class="button little" onClick={show}>{t.requests}<span class="soft">{number(n)}</span></button>;
+  n > 0 && (
+    <button class="button little" onClick={show}>
+      {t.requests}
+      <span class="soft">{number(n)}</span>
+    </button>
+  );

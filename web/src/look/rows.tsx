@@ -5,37 +5,92 @@ import { Icon } from './icons.tsx';
 
 export const Rows = ({ children }: { children: ComponentChildren }) => <ul class="card rows">{children}</ul>;
 
-interface Named { name: string; hint?: string; lang?: string }
+interface Named {
+  name: string;
+  hint?: string;
+  lang?: string;
+}
 
-export const Name = ({ name, hint, lang }: Named) => <span class="grow"><b lang={lang}>{name}</b>{hint && <><br /><span class="small soft">{hint}</span></>}</span>;
+export const Name = ({ name, hint, lang }: Named) => (
+  <span class="grow">
+    <b lang={lang}>{name}</b>
+    {hint && (
+      <>
+        <br />
+        <span class="small soft">{hint}</span>
+      </>
+    )}
+  </span>
+);
 
-interface Switched extends Named { on: boolean | undefined; set: (on: boolean) => void }
+interface Switched extends Named {
+  on: boolean | undefined;
+  set: (on: boolean) => void;
+}
 
 /** Switch is on or off. Until it is known which, it cannot be changed. */
 export const Switch = ({ name, hint, on, set }: Switched) => (
-  <li><label><Name name={name} hint={hint} />
-    <input class="switch" type="checkbox" role="switch" checked={on} disabled={on === undefined} onChange={(e) => set(e.currentTarget.checked)} />
-  </label></li>
+  <li>
+    <label>
+      <Name name={name} hint={hint} />
+      <input
+        class="switch"
+        type="checkbox"
+        role="switch"
+        checked={on}
+        disabled={on === undefined}
+        onChange={(e) => set(e.currentTarget.checked)}
+      />
+    </label>
+  </li>
 );
 
-interface One extends Named { group: string; on: boolean; choose: () => void }
+interface One extends Named {
+  group: string;
+  on: boolean;
+  choose: () => void;
+}
 
 /** Radio is on while all others of its group are off. */
 export const Radio = ({ group, on, choose, ...named }: One) => (
-  <li><label><Name {...named} /><input class="pick" type="radio" name={group} checked={on} onChange={choose} /></label></li>
+  <li>
+    <label>
+      <Name {...named} />
+      <input class="pick" type="radio" name={group} checked={on} onChange={choose} />
+    </label>
+  </li>
 );
 
-interface Chosen<V> extends Named { now: V; among: readonly (readonly [V, string])[]; set?: (to: V) => void }
+interface Chosen<V> extends Named {
+  now: V;
+  among: readonly (readonly [V, string])[];
+  set?: (to: V) => void;
+}
 
 /** Choice is one of a few values. Without set it only says which. */
 export function Choice<V extends string | number>({ name, hint, now, among, set }: Chosen<V>) {
-  if (!set) return <li><Name name={name} hint={hint} /><span class="soft">{among.find(([v]) => v === now)?.[1]}</span></li>;
+  if (!set)
+    return (
+      <li>
+        <Name name={name} hint={hint} />
+        <span class="soft">{among.find(([v]) => v === now)?.[1]}</span>
+      </li>
+    );
   return (
-    <li><label><Name name={name} hint={hint} />
-      <span class="value">
-        <select value={now} onChange={(e) => set(among[e.currentTarget.selectedIndex]![0])}>
-          {among.map(([v, says]) => <option key={v} value={v}>{says}</option>)}
-        </select><Icon name="down" small />
-      </span></label></li>
+    <li>
+      <label>
+        <Name name={name} hint={hint} />
+        <span class="value">
+          <select value={now} onChange={(e) => set(among[e.currentTarget.selectedIndex]![0])}>
+            {among.map(([v, says]) => (
+              <option key={v} value={v}>
+                {says}
+              </option>
+            ))}
+          </select>
+          <Icon name="down" small />
+        </span>
+      </label>
+    </li>
   );
 }

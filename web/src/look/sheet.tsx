@@ -26,8 +26,12 @@ export function cover(dialog: HTMLDialogElement): () => void {
 }
 
 /** openSheet shows what returns a Sheet. */
-export const openSheet = (what: ComponentType) => { opened.value = what; };
-export const closeSheet = () => { opened.value = undefined; };
+export const openSheet = (what: ComponentType) => {
+  opened.value = what;
+};
+export const closeSheet = () => {
+  opened.value = undefined;
+};
 
 /** Sheets shows the one that is open. It stands once in the page. */
 export function Sheets() {
@@ -40,22 +44,55 @@ export function Sheet({ title, children }: { title: string; children: ComponentC
   const typed = useRef(false); // From then on a stray click beside the sheet does not close it.
   useLayoutEffect(() => cover(box.current!), []);
   return (
-    <dialog class="over card" ref={box} aria-label={title} onInput={() => { typed.current = true; }} onClick={(e) => { if (e.target === box.current && !typed.current) closeSheet(); }}>
-      <header class="bar"><h2 class="grow">{title}</h2><button class="icon" aria-label={t.close} onClick={closeSheet}><Icon name="x" /></button></header>
+    <dialog
+      class="over card"
+      ref={box}
+      aria-label={title}
+      onInput={() => {
+        typed.current = true;
+      }}
+      onClick={(e) => {
+        if (e.target === box.current && !typed.current) closeSheet();
+      }}
+    >
+      <header class="bar">
+        <h2 class="grow">{title}</h2>
+        <button class="icon" aria-label={t.close} onClick={closeSheet}>
+          <Icon name="x" />
+        </button>
+      </header>
       {children}
     </dialog>
   );
 }
 
 /** confirm asks whether to do what cannot be taken back. If only a link has asked, a key that was meant for another site says no. */
-export function confirm(question: string, explanation: string, action: string, act: () => void, choices?: ComponentChildren, tone: 'bad' | 'main' = 'bad') {
+export function confirm(
+  question: string,
+  explanation: string,
+  action: string,
+  act: () => void,
+  choices?: ComponentChildren,
+  tone: 'bad' | 'main' = 'bad',
+) {
   openSheet(() => (
     <Sheet title={question}>
       <p class="soft pad">{explanation}</p>
       {choices}
       <footer class="ends">
-        <button class="button" autofocus={!touched} onClick={closeSheet}>{t.cancel}</button>
-        <button class={`button ${tone}`} autofocus={touched} onClick={() => { closeSheet(); act(); }}>{action}</button>
+        <button class="button" autofocus={!touched} onClick={closeSheet}>
+          {t.cancel}
+        </button>
+        <button
+          class={`button ${tone}`}
+          autofocus={touched}
+          onClick={() => {
+            closeSheet();
+            act();
+          }}
+        >
+          {action}
+        </button>
       </footer>
     </Sheet>
   ));

@@ -14,20 +14,39 @@ const patience = 2000;
 export function Strip() {
   const long = useSignal(false);
   useEffect(() => {
-    if (open.value) { long.value = false; return; }
-    const timer = setTimeout(() => { long.value = true; }, patience);
+    if (open.value) {
+      long.value = false;
+      return;
+    }
+    const timer = setTimeout(() => {
+      long.value = true;
+    }, patience);
     return () => clearTimeout(timer);
   }, [open.value]);
-  if (!long.value || open.value) return warned.value ? <Lazy load={() => import('./warning.tsx')} what="Warning" quiet /> : null;
+  if (!long.value || open.value)
+    return warned.value ? <Lazy load={() => import('./warning.tsx')} what="Warning" quiet /> : null;
   const waiting = outbox.value.filter((s) => makesMessage(s) && !s.refused).length;
-  return <p class="strip" role="status"><Icon name="clock" small /><span class="grow">{t.offline} {waiting > 0 && t.waiting(waiting)}</span></p>;
+  return (
+    <p class="strip" role="status">
+      <Icon name="clock" small />
+      <span class="grow">
+        {t.offline} {waiting > 0 && t.waiting(waiting)}
+      </span>
+    </p>
+  );
 }
 
 export function Toast() {
   useEffect(() => {
     if (!refusal.value) return;
-    const timer = setTimeout(() => { refusal.value = ''; }, 6000);
+    const timer = setTimeout(() => {
+      refusal.value = '';
+    }, 6000);
     return () => clearTimeout(timer);
   }, [refusal.value]);
-  return <p class="toast" role="alert">{refusal.value && <span class="card">{refusal.value}</span>}</p>;
+  return (
+    <p class="toast" role="alert">
+      {refusal.value && <span class="card">{refusal.value}</span>}
+    </p>
+  );
 }

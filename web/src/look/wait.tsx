@@ -9,9 +9,23 @@ const patience = 300;
 export function Wait() {
   const late = useSignal(false);
   useEffect(() => {
-    const timer = setTimeout(() => { late.value = true; }, patience);
+    const timer = setTimeout(() => {
+      late.value = true;
+    }, patience);
     return () => clearTimeout(timer);
   }, []);
   if (!late.value) return null;
-  return <>{[0, 1, 2].map((i) => <li key={i} class="wait" aria-busy="true" aria-label={t.loading}><span class="face" /><span class="two grow"><i /><i /></span></li>)}</>;
+  return (
+    <>
+      {[0, 1, 2].map((i) => (
+        <li key={i} class="wait" aria-busy="true" aria-label={t.loading}>
+          <span class="face" />
+          <span class="two grow">
+            <i />
+            <i />
+          </span>
+        </li>
+      ))}
+    </>
+  );
 }

@@ -49,34 +49,99 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
   const items: (Item | false | undefined)[] = [
     may(d, 'send') && { icon: 'reply', name: t.reply, act: () => answer(conversation, message) },
     text && !kept && { icon: 'copy', name: t.copy, act: () => void navigator.clipboard.writeText(text) },
-    !kept && forwardable(message) && { icon: 'forward', name: t.forward, act: () => void openForward(conversation, [seq]) },
-    (text || voice) && mayLeave(d, message.body) && {
-      icon: 'globe', name: isAsked(d, seq) ? t.originalOnly : voice ? t.transcribe : t.translate, act: async () => (await translating()).toggle(`${conversation}/${seq}`, voice),
-    },
+    !kept &&
+      forwardable(message) && { icon: 'forward', name: t.forward, act: () => void openForward(conversation, [seq]) },
+    (text || voice) &&
+      mayLeave(d, message.body) && {
+        icon: 'globe',
+        name: isAsked(d, seq) ? t.originalOnly : voice ? t.transcribe : t.translate,
+        act: async () => (await translating()).toggle(`${conversation}/${seq}`, voice),
+      },
     editable(message) && d.side !== 'CLOSED' && { icon: 'write', name: t.edit, act: () => edit(conversation, message) },
-    may(d, 'pin') && { icon: 'pin', name: pinned ? t.unpin : t.pin, act: () => setPinned(conversation, message, !pinned) },
-    { icon: 'bell', name: t.remindMe, act: () => void openRemind(conversation, seq, text, message.at) },
-    closable(d, message) && { icon: 'poll', name: t.closePoll, act: () => void post('Polls.Close', { conversation_id: conversation, seq }) },
-    !mine && message.by && !d.peer && { icon: 'people', name: t.profileOf(nameOf(person(message.by))), act: () => void openPerson(message.by!) },
-    tellsReaders(d, message) && { icon: 'read', name: t.who.reads, act: () => void openWho('reads', d, message) },
-    hasReactions(conversation, seq) && { icon: 'smile', name: t.who.reactions, act: () => void openWho('reactions', d, message) },
-    { icon: 'check', name: t.select, act: () => choose(conversation, message) },
-    !mine && message.by && d.info?.type === 'GROUP' && moderates(d, 'BAN') && {
-      icon: 'out', name: t.removeAuthor, act: async () => (await import('../groups/member.tsx')).askBan(conversation, message.by!),
+    may(d, 'pin') && {
+      icon: 'pin',
+      name: pinned ? t.unpin : t.pin,
+      act: () => setPinned(conversation, message, !pinned),
     },
-    !mine && d.info?.under && { icon: 'flag', name: t.report, act: async () => (await import('../tribes/actions.tsx')).report({ conversation_id: d.info!.under!, place_id: conversation, seq }) },
+    { icon: 'bell', name: t.remindMe, act: () => void openRemind(conversation, seq, text, message.at) },
+    closable(d, message) && {
+      icon: 'poll',
+      name: t.closePoll,
+      act: () => void post('Polls.Close', { conversation_id: conversation, seq }),
+    },
+    !mine &&
+      message.by &&
+      !d.peer && {
+        icon: 'people',
+        name: t.profileOf(nameOf(person(message.by))),
+        act: () => void openPerson(message.by!),
+      },
+    tellsReaders(d, message) && { icon: 'read', name: t.who.reads, act: () => void openWho('reads', d, message) },
+    hasReactions(conversation, seq) && {
+      icon: 'smile',
+      name: t.who.reactions,
+      act: () => void openWho('reactions', d, message),
+    },
+    { icon: 'check', name: t.select, act: () => choose(conversation, message) },
+    !mine &&
+      message.by &&
+      d.info?.type === 'GROUP' &&
+      moderates(d, 'BAN') && {
+        icon: 'out',
+        name: t.removeAuthor,
+        act: async () => (await import('../groups/member.tsx')).askBan(conversation, message.by!),
+      },
+    !mine &&
+      d.info?.under && {
+        icon: 'flag',
+        name: t.report,
+        act: async () =>
+          (await import('../tribes/actions.tsx')).report({
+            conversation_id: d.info!.under!,
+            place_id: conversation,
+            seq,
+          }),
+      },
     { icon: 'bin', name: t.deleteForMe, act: () => remove(conversation, [seq]) },
     revocable(d, message) && {
-      icon: 'bin', name: t.deleteForAll, bad: true,
-      act: () => confirm(t.deleteForAllAsk, t.deleteForAllSays, t.deleteForAll, () => void post('Messages.Revoke', { conversation_id: conversation, seq })),
+      icon: 'bin',
+      name: t.deleteForAll,
+      bad: true,
+      act: () =>
+        confirm(
+          t.deleteForAllAsk,
+          t.deleteForAllSays,
+          t.deleteForAll,
+          () => void post('Messages.Revoke', { conversation_id: conversation, seq }),
+        ),
     },
   ].map((i) => i || undefined) as (Item | undefined)[];
-  openMenu(event, t.messageMenu, items, (
+  openMenu(
+    event,
+    t.messageMenu,
+    items,
     <div class="quick">
-      {quick.map((emoji, i) => <button key={emoji} data-item={i ? undefined : true} aria-label={t.reactWith(emoji)} onClick={() => { closeMenu(); void react(conversation, seq, emoji); }}>{emoji}</button>)}
-      <button aria-label={t.moreEmoji} onClick={(e) => void pickEmoji(e, (emoji) => void react(conversation, seq, emoji))}><Icon name="down" /></button>
-    </div>
-  ));
+      {quick.map((emoji, i) => (
+        <button
+          key={emoji}
+          data-item={i ? undefined : true}
+          aria-label={t.reactWith(emoji)}
+          onClick={() => {
+            closeMenu();
+            void react(conversation, seq, emoji);
+          }}
+        >
+          {emoji}
+        </button>
+      ))}
+      <button
+        aria-label={t.moreEmoji}
+        onClick={(e) => void pickEmoji(e, (emoji) => void react(conversation, seq, emoji))}
+      >
+        <Icon name="down" />
+      </button>
+    </div>,
+  );
 }
 
 /** The server tells authors who has read their messages in groups of so many, for so long. */

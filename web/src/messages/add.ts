@@ -11,7 +11,21 @@ export function addMenu(event: Event, dialog: Dialog) {
   openMenu(event, t.add, [
     { icon: 'photo', name: t.photoOrVideo, act: () => pick(dialog, false) },
     { icon: 'file', name: t.file, act: () => pick(dialog, true) },
-    { icon: 'poll', name: t.poll, async act() { const { NewPoll } = await import('./newpoll.tsx'); openSheet(() => h(NewPoll, { dialog })); } },
-    { icon: 'place', name: t.location, async act() { const { Start } = await import('../live/start.tsx'); openSheet(() => h(Start, { dialog })); } },
+    {
+      icon: 'poll',
+      name: t.poll,
+      async act() {
+        const { NewPoll } = await import('./newpoll.tsx');
+        openSheet(() => h(NewPoll, { dialog }));
+      },
+    },
+    {
+      icon: 'place',
+      name: t.location,
+      async act() {
+        const { Start } = await import('../live/start.tsx');
+        openSheet(() => h(Start, { dialog }));
+      },
+    },
   ]);
 }

@@ -17,14 +17,23 @@ export function useAutoDelete(conversation_id: number) {
   useEffect(() => {
     const key = keyOf(conversation_id);
     if (seconds.value === undefined) {
-      return void load<number[]>(key).then((kept) => { seconds.value ??= kept.get(key)?.[0]; least.value ??= kept.get(key)?.[1]; });
+      return void load<number[]>(key).then((kept) => {
+        seconds.value ??= kept.get(key)?.[0];
+        least.value ??= kept.get(key)?.[1];
+      });
     }
     if (seconds.value) least.value = Math.min(seconds.value, least.value ?? Infinity);
     void save(key, least.value && [seconds.value, least.value]);
   }, [conversation_id, seconds.value, least.value]);
   useEffect(() => {
     if (!open.value) return;
-    const ask = () => void call('Timers.AutoDelete', { conversation_id }).then((r) => { seconds.value = r.seconds ?? 0; }, () => {}); // The next connection asks again.
+    const ask = () =>
+      void call('Timers.AutoDelete', { conversation_id }).then(
+        (r) => {
+          seconds.value = r.seconds ?? 0;
+        },
+        () => {},
+      ); // The next connection asks again.
     ask();
     return hear((event) => {
       if (event.type === 'AutoDeleteChanged' && event.conversation === conversation_id) paced(ask); // An older answer may be on its way.

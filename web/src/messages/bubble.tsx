@@ -28,41 +28,109 @@ import { isPoll } from './polls.ts';
 import { Reactions } from './reactions.tsx';
 import { Words } from './words.tsx';
 
-interface Shown { dialog: Dialog; message: Message; named: boolean; read?: boolean }
+interface Shown {
+  dialog: Dialog;
+  message: Message;
+  named: boolean;
+  read?: boolean;
+}
 
 export function Bubble({ dialog: d, message, named, read }: Shown) {
   const conversation = d.conversation_id!;
-  const edit = message.by === me.value && pending('Messages.Edit', conversation).findLast((s) => s.request.seq === message.seq);
+  const edit =
+    message.by === me.value && pending('Messages.Edit', conversation).findLast((s) => s.request.seq === message.seq);
   const body = edit ? { ...message.body, content: edit.request.content, edited_at: edit.at } : message.body;
   const open = (e: Event) => messageMenu(e, d, message);
   const by = authorOf(d, message);
   const going = !online.value && pending('Messages.Revoke', conversation).some((s) => s.request.seq === message.seq);
   if (body.revoked || !body.content || going) {
-    return <div class="bubble gone" data-seq={message.seq} tabIndex={-1} data-item>{body.revoked ? t.deleted : going ? t.willBeDeleted : t.cannotSee}</div>;
+    return (
+      <div class="bubble gone" data-seq={message.seq} tabIndex={-1} data-item>
+        {body.revoked ? t.deleted : going ? t.willBeDeleted : t.cannotSee}
+      </div>
+    );
   }
   const trusted = d.side !== 'ASKED'; // Nothing that a stranger sends is loaded before the person accepts it.
   const picture = trusted ? pictureOf(body) : undefined;
   const frame = trusted && refOf(body.content)?.startsWith('kith-') ? frameOf(body.content) : undefined;
   const Generated = body.generated && answers()?.Generated;
   return (
-    <div class={`bubble ${picture ? 'photo' : frame?.kind ?? ''}`} style={frame?.style} data-seq={message.seq} tabIndex={-1} data-item {...opens(open)} {...choosing(conversation, message)}>
+    <div
+      class={`bubble ${picture ? 'photo' : (frame?.kind ?? '')}`}
+      style={frame?.style}
+      data-seq={message.seq}
+      tabIndex={-1}
+      data-item
+      {...opens(open)}
+      {...choosing(conversation, message)}
+    >
       <span class="sr">{`${by}, ${clock(message.at)}: `}</span>
-      {named && message.by && <button class="by" style={{ '--h': hue(message.by) }} dir="auto" tabIndex={-1} aria-hidden="true" onClick={() => void openPerson(message.by!)}><span class="cut">{by}</span><Mark of={person(message.by)} /></button>}
-      {(body.system || (named && !message.by && !hasPosts(d))) && <span class="from" aria-hidden="true">{by}</span>}
-      {body.forwarded && <span class="from">{body.forwarded.by ? t.forwardedFrom(nameOf(person(body.forwarded.by))) : t.forwarded}</span>}
+      {named && message.by && (
+        <button
+          class="by"
+          style={{ '--h': hue(message.by) }}
+          dir="auto"
+          tabIndex={-1}
+          aria-hidden="true"
+          onClick={() => void openPerson(message.by!)}
+        >
+          <span class="cut">{by}</span>
+          <Mark of={person(message.by)} />
+        </button>
+      )}
+      {(body.system || (named && !message.by && !hasPosts(d))) && (
+        <span class="from" aria-hidden="true">
+          {by}
+        </span>
+      )}
+      {body.forwarded && (
+        <span class="from">{body.forwarded.by ? t.forwardedFrom(nameOf(person(body.forwarded.by))) : t.forwarded}</span>
+      )}
       {body.reply_to && <Quote conversation={conversation} message={body} />}
-      {Generated ? <Generated conversation={conversation} message={message} />
-        : isPoll(body) ? <Poll dialog={d} message={message} />
-        : body.content.location || body.content.live ? <div class="located"><Lazy load={place} what="Located" props={{ content: body.content, conversation, seq: message.seq }} quiet /></div>
-        : body.content.shared_post && trusted ? <div class="located handing"><Lazy load={shared} what="SharedPost" props={body.content.shared_post} quiet /></div>
-        : frame ? <Carried content={body.content} conversation={conversation} message={message} /> : <Content message={body} picture={picture} />}
-      {(isAsked(d, message.seq) || (isAsked(d) && message.by !== me.value && !body.content.voice)) && mayLeave(d, body)
-        && <Lazy load={translating} what="Translated" props={{ conversation, seq: message.seq, content: message.body.content!, chosen: isAsked(d, message.seq) }} quiet />}
+      {Generated ? (
+        <Generated conversation={conversation} message={message} />
+      ) : isPoll(body) ? (
+        <Poll dialog={d} message={message} />
+      ) : body.content.location || body.content.live ? (
+        <div class="located">
+          <Lazy load={place} what="Located" props={{ content: body.content, conversation, seq: message.seq }} quiet />
+        </div>
+      ) : body.content.shared_post && trusted ? (
+        <div class="located handing">
+          <Lazy load={shared} what="SharedPost" props={body.content.shared_post} quiet />
+        </div>
+      ) : frame ? (
+        <Carried content={body.content} conversation={conversation} message={message} />
+      ) : (
+        <Content message={body} picture={picture} />
+      )}
+      {(isAsked(d, message.seq) || (isAsked(d) && message.by !== me.value && !body.content.voice)) &&
+        mayLeave(d, body) && (
+          <Lazy
+            load={translating}
+            what="Translated"
+            props={{ conversation, seq: message.seq, content: message.body.content!, chosen: isAsked(d, message.seq) }}
+            quiet
+          />
+        )}
       <span class="at" title={moment(message.at)}>
-        {body.generated && !body.generated.notice && <><Icon name="ask" small /><span>{t.generated}</span>·</>}
+        {body.generated && !body.generated.notice && (
+          <>
+            <Icon name="ask" small />
+            <span>{t.generated}</span>·
+          </>
+        )}
         {hasPosts(d) && <Views conversation={conversation} seq={message.seq} />}
-        {body.auto_delete_seconds && <><Icon name="hourglass" small /><span class="sr">{t.deletesItself}</span></>}
-        <time dateTime={new Date(message.at).toISOString()}>{body.edited_at ? `${t.edited} ` : ''}{clock(message.at)}</time>
+        {body.auto_delete_seconds && (
+          <>
+            <Icon name="hourglass" small />
+            <span class="sr">{t.deletesItself}</span>
+          </>
+        )}
+        <time dateTime={new Date(message.at).toISOString()}>
+          {body.edited_at ? `${t.edited} ` : ''}
+          {clock(message.at)}
+        </time>
         {edit ? <Icon name="clock" small /> : <Ticks read={read} />}
       </span>
       <Reactions conversation={conversation} seq={message.seq} />
@@ -75,7 +143,12 @@ const place = () => import('../live/place.tsx');
 const shared = () => import('../tribes/shared.tsx');
 
 /** opens are the ways to the menu of a message, besides its button. */
-const opens = (menu: (e: Event) => void) => ({ onContextMenu: menu, onKeyDown(e: KeyboardEvent) { if (e.key === 'Enter' && e.target === e.currentTarget) menu(e); } });
+const opens = (menu: (e: Event) => void) => ({
+  onContextMenu: menu,
+  onKeyDown(e: KeyboardEvent) {
+    if (e.key === 'Enter' && e.target === e.currentTarget) menu(e);
+  },
+});
 
 /** pictureOf returns the address of a picture that comes with the page. */
 function pictureOf(message: Message['body']): string | undefined {
@@ -86,7 +159,15 @@ function pictureOf(message: Message['body']): string | undefined {
 /** Content shows what a message says, by its type. */
 function Content({ message, picture }: { message: Message['body']; picture?: string }) {
   const text = message.content?.text;
-  if (picture) return <><img src={picture} alt={t.photo} /><span class="words" dir="auto">{message.content?.image?.caption}</span></>;
+  if (picture)
+    return (
+      <>
+        <img src={picture} alt={t.photo} />
+        <span class="words" dir="auto">
+          {message.content?.image?.caption}
+        </span>
+      </>
+    );
   return text ? <Words said={text} /> : <span class="words soft">{gist(message)}</span>;
 }
 
@@ -97,19 +178,27 @@ export function Quote({ conversation, message }: { conversation: number; message
   const by = message.replied_by ?? original?.by;
   const body = message.replied ?? original?.body;
   const words = body?.content?.text?.text;
-  const part = words && message.quote_length ? excerpt(words, message.quote_offset ?? 0, message.quote_length) : undefined;
-  const who = by ? (by === me.value ? t.you_ : nameOf(person(by))) : body && !body.revoked && !hasPosts(dialog(conversation)) && t.deletedAccount;
+  const part =
+    words && message.quote_length ? excerpt(words, message.quote_offset ?? 0, message.quote_length) : undefined;
+  const who = by
+    ? by === me.value
+      ? t.you_
+      : nameOf(person(by))
+    : body && !body.revoked && !hasPosts(dialog(conversation)) && t.deletedAccount;
   return (
     <a class="quote" tabIndex={-1} href={toChat(conversation, seq)}>
       <span class="sr">{t.goToAnswered}: </span>
       {who && <b dir="auto">{who}</b>}
-      <span class="cut" dir="auto">{part ?? gist(body)}</span>
+      <span class="cut" dir="auto">
+        {part ?? gist(body)}
+      </span>
     </a>
   );
 }
 
 /** excerpt is a part of a text, which shows where something is left out. */
-const excerpt = (text: string, from: number, length: number) => `${from ? '…' : ''}${text.slice(from, from + length)}${from + length < text.length ? '…' : ''}`;
+const excerpt = (text: string, from: number, length: number) =>
+  `${from ? '…' : ''}${text.slice(from, from + length)}${from + length < text.length ? '…' : ''}`;
 
 /** Unsent is a message that the server does not have yet, or does not want. */
 export function Unsent({ sending }: { sending: Sending<'Messages.Send'> }) {
@@ -118,20 +207,46 @@ export function Unsent({ sending }: { sending: Sending<'Messages.Send'> }) {
   const frame = parts && frameOf(content!);
   const text = content?.text?.text ?? captionOf(content);
   const files = () => import('../files/send.ts');
-  const choose = (e: Event) => openMenu(e, t.messageMenu, [
-    Boolean(refused) && { icon: 'send', name: t.tryAgain, act: () => again(sending.id) },
-    Boolean(refused) && frame?.kind === 'media' && { icon: 'file', name: t.asDocument, act: async () => (await files()).asDocuments(sending) },
-    Boolean(text) && { icon: 'copy', name: t.copy, act: () => void navigator.clipboard.writeText(text) },
-    Boolean(refused || held || uploading(sending)) && { icon: 'bin', name: t.discard, bad: true, act: async () => (parts ? (await files()).cancel(sending.id) : discard(sending.id)) },
-  ]);
+  const choose = (e: Event) =>
+    openMenu(e, t.messageMenu, [
+      Boolean(refused) && { icon: 'send', name: t.tryAgain, act: () => again(sending.id) },
+      Boolean(refused) &&
+        frame?.kind === 'media' && {
+          icon: 'file',
+          name: t.asDocument,
+          act: async () => (await files()).asDocuments(sending),
+        },
+      Boolean(text) && { icon: 'copy', name: t.copy, act: () => void navigator.clipboard.writeText(text) },
+      Boolean(refused || held || uploading(sending)) && {
+        icon: 'bin',
+        name: t.discard,
+        bad: true,
+        act: async () => (parts ? (await files()).cancel(sending.id) : discard(sending.id)),
+      },
+    ]);
   return (
     <div class={`bubble ${frame?.kind ?? ''}`} style={frame?.style} tabIndex={-1} data-item {...opens(choose)}>
       {reply?.seq && <Quote conversation={sending.request.conversation_id!} message={{ reply_to: reply.seq }} />}
-      {frame ? <Carried content={content!} conversation={sending.request.conversation_id!} sending={sending} />
-        : content && isPoll({ content }) ? <Poll dialog={dialog(sending.request.conversation_id!)!} message={asMessage(content, sending.at)} /> : <Content message={{ content }} picture={pictureOf({ content })} />}
+      {frame ? (
+        <Carried content={content!} conversation={sending.request.conversation_id!} sending={sending} />
+      ) : content && isPoll({ content }) ? (
+        <Poll dialog={dialog(sending.request.conversation_id!)!} message={asMessage(content, sending.at)} />
+      ) : (
+        <Content message={{ content }} picture={pictureOf({ content })} />
+      )}
       {refused && <span class="from refused">{refused}</span>}
       <span class="at">
-        {refused ? <button class="again" tabIndex={-1} onClick={choose}><Icon name="warn" small />{sending.doubtful ? t.tryAgain : t.notSent}</button> : <><Icon name="clock" small /><span class="sr">{t.sending}</span></>}
+        {refused ? (
+          <button class="again" tabIndex={-1} onClick={choose}>
+            <Icon name="warn" small />
+            {sending.doubtful ? t.tryAgain : t.notSent}
+          </button>
+        ) : (
+          <>
+            <Icon name="clock" small />
+            <span class="sr">{t.sending}</span>
+          </>
+        )}
       </span>
       <button class="icon act" aria-label={t.messageMenu} tabIndex={-1} onClick={choose} />
     </div>

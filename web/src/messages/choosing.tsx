@@ -24,18 +24,51 @@ export function Choosing({ dialog: d, messages }: { dialog: Dialog; messages: re
       stopChoosing();
     };
     addEventListener('keydown', leave, true);
-    return () => { removeEventListener('keydown', leave, true); stopChoosing(); };
+    return () => {
+      removeEventListener('keydown', leave, true);
+      stopChoosing();
+    };
   }, [conversation]);
   const seqs = messages.map((m) => m.seq);
   const none = !messages.length;
-  const copy = () => { void navigator.clipboard.writeText(wordsOf(d, messages)); stopChoosing(); };
+  const copy = () => {
+    void navigator.clipboard.writeText(wordsOf(d, messages));
+    stopChoosing();
+  };
   return (
     <div class="composer" role="toolbar" aria-label={t.chosen(messages.length)}>
-      <button class="icon" aria-label={t.cancel} onClick={stopChoosing}><Icon name="x" /></button>
-      <b class="grow text cut" role="status">{t.chosen(messages.length)}</b>
-      {!d.info?.protected && <><button class="icon" aria-label={t.copy} title={t.copy} disabled={none} onClick={copy}><Icon name="copy" /></button>
-      <button class="icon" aria-label={t.forward} title={t.forward} disabled={none || !messages.every(forwardable)} onClick={() => void openForward(conversation, seqs)}><Icon name="forward" /></button></>}
-      <button class="icon" aria-label={t.delete} title={t.delete} disabled={none} aria-haspopup="menu" onClick={(e) => deleteMenu(e, d, messages)}><Icon name="bin" /></button>
+      <button class="icon" aria-label={t.cancel} onClick={stopChoosing}>
+        <Icon name="x" />
+      </button>
+      <b class="grow text cut" role="status">
+        {t.chosen(messages.length)}
+      </b>
+      {!d.info?.protected && (
+        <>
+          <button class="icon" aria-label={t.copy} title={t.copy} disabled={none} onClick={copy}>
+            <Icon name="copy" />
+          </button>
+          <button
+            class="icon"
+            aria-label={t.forward}
+            title={t.forward}
+            disabled={none || !messages.every(forwardable)}
+            onClick={() => void openForward(conversation, seqs)}
+          >
+            <Icon name="forward" />
+          </button>
+        </>
+      )}
+      <button
+        class="icon"
+        aria-label={t.delete}
+        title={t.delete}
+        disabled={none}
+        aria-haspopup="menu"
+        onClick={(e) => deleteMenu(e, d, messages)}
+      >
+        <Icon name="bin" />
+      </button>
     </div>
   );
 }
@@ -44,17 +77,33 @@ export function Choosing({ dialog: d, messages }: { dialog: Dialog; messages: re
 export function wordsOf(d: Dialog, messages: readonly Message[]): string {
   const text = (m: Message) => m.body.content?.text?.text ?? captionOf(m.body.content);
   if (messages.length === 1) return text(messages[0]!);
-  return messages.filter(text).map((m) => `${authorOf(d, m)}: ${text(m)}`).join('\n');
+  return messages
+    .filter(text)
+    .map((m) => `${authorOf(d, m)}: ${text(m)}`)
+    .join('\n');
 }
 
 function deleteMenu(event: Event, d: Dialog, messages: readonly Message[]) {
   const conversation_id = d.conversation_id!;
   const seqs = messages.map((m) => m.seq);
-  const forAll = () => { stopChoosing(); for (const seq of seqs) void post('Messages.Revoke', { conversation_id, seq }); };
+  const forAll = () => {
+    stopChoosing();
+    for (const seq of seqs) void post('Messages.Revoke', { conversation_id, seq });
+  };
   openMenu(event, t.delete, [
-    { icon: 'bin', name: t.deleteForMe, act: () => { stopChoosing(); remove(conversation_id, seqs); } },
+    {
+      icon: 'bin',
+      name: t.deleteForMe,
+      act: () => {
+        stopChoosing();
+        remove(conversation_id, seqs);
+      },
+    },
     messages.every((m) => revocable(d, m)) && {
-      icon: 'bin', name: t.deleteForAll, bad: true, act: () => confirm(t.deleteForAllAsk, t.deleteForAllSays, t.deleteForAll, forAll),
+      icon: 'bin',
+      name: t.deleteForAll,
+      bad: true,
+      act: () => confirm(t.deleteForAllAsk, t.deleteForAllSays, t.deleteForAll, forAll),
     },
   ]);
 }

@@ -26,7 +26,10 @@ import { laterMenu, sendLater } from './later.ts';
 import { stillEditable } from './limits.ts';
 import { isPoll } from './polls.ts';
 
-interface Begun extends Written { answers?: Message; edits?: Message }
+interface Begun extends Written {
+  answers?: Message;
+  edits?: Message;
+}
 
 /** editing is a message that the person changes. Their draft waits behind it. */
 const editing = each<Begun | undefined>(undefined);
@@ -36,13 +39,20 @@ const distant = each<Message | undefined>(undefined);
 
 hear((event) => {
   const there = distant(event.conversation ?? 0);
-  if (there.value && event.type !== 'Connected') there.value = find(after({ rows: [there.value], before: true, after: true }, event), there.value.seq);
+  if (there.value && event.type !== 'Connected')
+    there.value = find(after({ rows: [there.value], before: true, after: true }, event), there.value.seq);
 });
 
 function begunIn(conversation: number): Begun {
   const { text = '', entities, reply_seq = 0 } = draftIn(conversation);
   const to = find(log(conversation).value, reply_seq) ?? distant(conversation).value;
-  return editing(conversation).value ?? { text, marks: entities, answers: to?.seq === reply_seq && !to.body.revoked ? to : undefined };
+  return (
+    editing(conversation).value ?? {
+      text,
+      marks: entities,
+      answers: to?.seq === reply_seq && !to.body.revoked ? to : undefined,
+    }
+  );
 }
 
 function fill(conversation: number, { text, marks = [] }: Written) {
@@ -62,12 +72,21 @@ export function answer(conversation: number, message: Message) {
 }
 
 /** editable says whether the person can change what a message says. */
-export const editable = ({ by, body, at }: Message) => by === me.value && (Boolean(body.content?.text) || takesCaption(body.content)) && !body.forwarded && !isPoll(body) && stillEditable(at);
+export const editable = ({ by, body, at }: Message) =>
+  by === me.value &&
+  (Boolean(body.content?.text) || takesCaption(body.content)) &&
+  !body.forwarded &&
+  !isPoll(body) &&
+  stillEditable(at);
 
 /** edit puts what a message says back under the person's hands. */
 export function edit(conversation: number, message: Message) {
   const text = message.body.content?.text;
-  editing(conversation).value = { edits: message, text: text?.text ?? captionOf(message.body.content), marks: text?.entities };
+  editing(conversation).value = {
+    edits: message,
+    text: text?.text ?? captionOf(message.body.content),
+    marks: text?.entities,
+  };
   focus();
 }
 
@@ -75,7 +94,11 @@ export function edit(conversation: number, message: Message) {
 const typingPace = 3000;
 
 /** Asks makes it a field for questions to an assistant, which are only text. While there is `stop`, it stands in the place of Send. */
-interface Asks { hint: string; held: boolean; stop: ComponentChildren }
+interface Asks {
+  hint: string;
+  held: boolean;
+  stop: ComponentChildren;
+}
 
 export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Asks }) {
   const conversation = d.conversation_id!;
@@ -92,7 +115,9 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Asks }) {
     caret.current = undefined;
   }, [text, conversation]);
   useLayoutEffect(() => () => keepDraft(conversation), [conversation]);
-  useEffect(() => { if (comesByKey()) field.current!.focus({ preventScroll: true }); }, []);
+  useEffect(() => {
+    if (comesByKey()) field.current!.focus({ preventScroll: true });
+  }, []);
 
   /** put changes the text for the person, whose caret is then behind the change. */
   const put = (next: Written & { caret: number }) => {
@@ -122,34 +147,127 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Asks }) {
   };
   const keys = (e: KeyboardEvent) => {
     if (e.isComposing || mentions.keys(e)) return;
-    if (e.key === 'Enter' && !e.shiftKey && !matchMedia('(pointer: coarse)').matches) { e.preventDefault(); submit(); }
-    else if (e.key === 'Escape' && (answers || edits)) { e.stopPropagation(); stop(); }
-    else if (e.key === 'ArrowUp' && !e.altKey && !text) {
+    if (e.key === 'Enter' && !e.shiftKey && !matchMedia('(pointer: coarse)').matches) {
+      e.preventDefault();
+      submit();
+    } else if (e.key === 'Escape' && (answers || edits)) {
+      e.stopPropagation();
+      stop();
+    } else if (e.key === 'ArrowUp' && !e.altKey && !text) {
       const last = log(conversation).value.rows.findLast((r): r is Message => isMessage(r) && editable(r));
-      if (last) { e.preventDefault(); edit(conversation, last); }
+      if (last) {
+        e.preventDefault();
+        edit(conversation, last);
+      }
     }
   };
   const about = edits ?? answers;
   return (
-    <form class="composer" onSubmit={(e) => { e.preventDefault(); submit(); }}>
+    <form
+      class="composer"
+      onSubmit={(e) => {
+        e.preventDefault();
+        submit();
+      }}
+    >
       {about && (
         <div class="about">
           <Icon name={edits ? 'write' : 'reply'} />
-          <span class="grow cut"><b>{edits ? t.editing : t.replyTo(about.by === me.value ? t.you_ : about.body.system ? t.system : nameOf(person(about.by ?? '')))}</b><br /><span class="soft" dir="auto">{gist(about.body)}</span></span>
-          <button type="button" class="icon" aria-label={t.cancel} onClick={stop}><Icon name="x" /></button>
+          <span class="grow cut">
+            <b>
+              {edits
+                ? t.editing
+                : t.replyTo(
+                    about.by === me.value ? t.you_ : about.body.system ? t.system : nameOf(person(about.by ?? '')),
+                  )}
+            </b>
+            <br />
+            <span class="soft" dir="auto">
+              {gist(about.body)}
+            </span>
+          </span>
+          <button type="button" class="icon" aria-label={t.cancel} onClick={stop}>
+            <Icon name="x" />
+          </button>
         </div>
       )}
       {mentions.list}
-      {!asks && <button type="button" class="icon" aria-label={t.add} aria-haspopup="menu" onClick={(e) => addMenu(e, d)}><Icon name="attach" /></button>}
-      <textarea class="text" id="write" ref={field} rows={1} dir="auto" placeholder={asks?.hint ?? t.message} aria-label={t.message} aria-activedescendant={mentions.active} value={text}
-        onInput={(e) => { write(e.currentTarget); mentions.moved(e.currentTarget); }} onSelect={(e) => mentions.moved(e.currentTarget)} onKeyDown={keys} />
-      <button type="button" class="icon" aria-label={t.emoji} aria-haspopup="dialog" onClick={(e) => void pickEmoji(e, insert, field.current!)}><Icon name="smile" /></button>
-      {asks?.stop || (text || edits || !records || asks
-        ? <button key="send" class="icon send" aria-label={edits ? t.save : t.send} disabled={!ready}
-          onContextMenu={(e) => { if (!edits) laterMenu(e, submit); }}><Icon name={edits ? 'check' : 'send'} /></button>
-        : <button key="record" type="button" class="icon send" aria-label={t.record} onClick={(e) => { recording.value = e.detail < 2; /* A double click on Send ends here. */ }}><Icon name="mic" /></button>)}
-      {recording.value && <Lazy load={recorder} what="Recorder" props={{ conversation, end: () => { recording.value = false; } }} quiet />}
-      {dragged && <p class="drop"><Icon name="attach" />{t.dropHere}</p>}
+      {!asks && (
+        <button type="button" class="icon" aria-label={t.add} aria-haspopup="menu" onClick={(e) => addMenu(e, d)}>
+          <Icon name="attach" />
+        </button>
+      )}
+      <textarea
+        class="text"
+        id="write"
+        ref={field}
+        rows={1}
+        dir="auto"
+        placeholder={asks?.hint ?? t.message}
+        aria-label={t.message}
+        aria-activedescendant={mentions.active}
+        value={text}
+        onInput={(e) => {
+          write(e.currentTarget);
+          mentions.moved(e.currentTarget);
+        }}
+        onSelect={(e) => mentions.moved(e.currentTarget)}
+        onKeyDown={keys}
+      />
+      <button
+        type="button"
+        class="icon"
+        aria-label={t.emoji}
+        aria-haspopup="dialog"
+        onClick={(e) => void pickEmoji(e, insert, field.current!)}
+      >
+        <Icon name="smile" />
+      </button>
+      {asks?.stop ||
+        (text || edits || !records || asks ? (
+          <button
+            key="send"
+            class="icon send"
+            aria-label={edits ? t.save : t.send}
+            disabled={!ready}
+            onContextMenu={(e) => {
+              if (!edits) laterMenu(e, submit);
+            }}
+          >
+            <Icon name={edits ? 'check' : 'send'} />
+          </button>
+        ) : (
+          <button
+            key="record"
+            type="button"
+            class="icon send"
+            aria-label={t.record}
+            onClick={(e) => {
+              recording.value = e.detail < 2; /* A double click on Send ends here. */
+            }}
+          >
+            <Icon name="mic" />
+          </button>
+        ))}
+      {recording.value && (
+        <Lazy
+          load={recorder}
+          what="Recorder"
+          props={{
+            conversation,
+            end: () => {
+              recording.value = false;
+            },
+          }}
+          quiet
+        />
+      )}
+      {dragged && (
+        <p class="drop">
+          <Icon name="attach" />
+          {t.dropHere}
+        </p>
+      )}
     </form>
   );
 }
@@ -161,7 +279,9 @@ const recorder = () => import('../files/recorder.tsx');
 /** comesByKey says whether the person has opened the chat by a key: then they go on by writing, wherever the focus was. */
 function comesByKey(): boolean {
   const at = document.activeElement;
-  return matchMedia('(pointer: fine)').matches && (at === document.body || Boolean(at?.matches('.side :focus-visible')));
+  return (
+    matchMedia('(pointer: fine)').matches && (at === document.body || Boolean(at?.matches('.side :focus-visible')))
+  );
 }
 
 /** Some browsers make a field as high as what is in it by themselves (field-sizing), without a layout in between. */
@@ -177,13 +297,18 @@ function grow(field: HTMLTextAreaElement) {
 /** send sends what was written, now or at a time. An edit or a time that the server refuses puts it back in the field. */
 function send(conversation: number, written: Begun, at?: number) {
   const { text, marks, answers, edits } = written;
-  const says = (w: Written): Content => ({ text: { text: w.text, ...(w.marks?.length && { entities: [...w.marks] }) } });
+  const says = (w: Written): Content => ({
+    text: { text: w.text, ...(w.marks?.length && { entities: [...w.marks] }) },
+  });
   const old = edits?.body.content;
   const content = old && takesCaption(old) ? withCaption(old, text) : says({ text, marks });
   const reply = answers && { seq: answers.seq };
   if (edits) {
-    const back = () => { editing(conversation).value ??= written; };
-    if ((old?.text?.text ?? captionOf(old)) !== text) post('Messages.Edit', { conversation_id: conversation, seq: edits.seq, content }).catch(back);
+    const back = () => {
+      editing(conversation).value ??= written;
+    };
+    if ((old?.text?.text ?? captionOf(old)) !== text)
+      post('Messages.Edit', { conversation_id: conversation, seq: edits.seq, content }).catch(back);
     editing(conversation).value = undefined;
     return;
   }
@@ -195,7 +320,11 @@ function send(conversation: number, written: Begun, at?: number) {
     });
   } else {
     for (const [i, part] of inMessages({ text, marks }, longest).entries()) {
-      void post('Messages.Send', { conversation_id: conversation, content: says(part), ...(reply && !i && { reply }) }, { since: lastSeq(log(conversation).value) ?? 0 });
+      void post(
+        'Messages.Send',
+        { conversation_id: conversation, content: says(part), ...(reply && !i && { reply }) },
+        { since: lastSeq(log(conversation).value) ?? 0 },
+      );
     }
   }
   begin(conversation, { text: '', entities: [], reply_seq: undefined });

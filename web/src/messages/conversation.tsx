@@ -38,25 +38,65 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
   return (
     <section class={chosen ? 'talk choosing' : 'talk'} aria-label={title}>
       <header class="bar">
-        <a class="icon up" href="#/" aria-label={t.backToChats}><Icon name="back" /></a>
+        <a class="icon up" href="#/" aria-label={t.backToChats}>
+          <Icon name="back" />
+        </a>
         <a class="title grow" href={toChat(conversation, 'details')}>
           <ChatFace dialog={d} size={38} />
-          <span class="grow"><h1 class="who"><span class="cut" dir="auto">{title}</span>{d.peer && <Mark of={person(d.peer)} />}</h1><p class="small soft cut">{about(d)}</p></span>
+          <span class="grow">
+            <h1 class="who">
+              <span class="cut" dir="auto">
+                {title}
+              </span>
+              {d.peer && <Mark of={person(d.peer)} />}
+            </h1>
+            <p class="small soft cut">{about(d)}</p>
+          </span>
         </a>
-        <button class="icon" aria-label={t.searchHere} onClick={() => searchIn(conversation)}><Icon name="search" /></button>
-        <button class="icon" aria-label={t.more} aria-haspopup="menu" onClick={(e) => chatMenu(e, d)}><Icon name="more" /></button>
+        <button class="icon" aria-label={t.searchHere} onClick={() => searchIn(conversation)}>
+          <Icon name="search" />
+        </button>
+        <button class="icon" aria-label={t.more} aria-haspopup="menu" onClick={(e) => chatMenu(e, d)}>
+          <Icon name="more" />
+        </button>
       </header>
       <PinnedLine conversation={conversation} />
-      {placed && <p class="kept small" role="status"><Icon name="warn" small />{t.isOnMap}</p>}
-      {d.info?.type === 'GROUP' && !d.info.large && <Lazy load={() => import('../groups/unwanted.tsx')} what="Unwanted" props={{ dialog: d }} quiet />}
-      {d.info?.protected && <p class="kept small soft"><Icon name="lock" small />{t.isProtected}</p>}
-      {seconds ? <p class="kept small soft" aria-live="polite"><Icon name="hourglass" small />{t.deletesAfter(lasting(seconds))}</p> : null}
+      {placed && (
+        <p class="kept small" role="status">
+          <Icon name="warn" small />
+          {t.isOnMap}
+        </p>
+      )}
+      {d.info?.type === 'GROUP' && !d.info.large && (
+        <Lazy load={() => import('../groups/unwanted.tsx')} what="Unwanted" props={{ dialog: d }} quiet />
+      )}
+      {d.info?.protected && (
+        <p class="kept small soft">
+          <Icon name="lock" small />
+          {t.isProtected}
+        </p>
+      )}
+      {seconds ? (
+        <p class="kept small soft" aria-live="polite">
+          <Icon name="hourglass" small />
+          {t.deletesAfter(lasting(seconds))}
+        </p>
+      ) : null}
       {isAsked(d) && mayLeave(d) && <Lazy load={translating} what="Translating" props={{ conversation }} quiet />}
       <History key={conversation} dialog={d} seq={seq} />
       <Typing dialog={d} />
       {d.side && <Lazy load={side} what="Side" props={{ dialog: d }} />}
-      {chosen ? <Choosing dialog={d} messages={chosen} /> : d.side === 'CLOSED' ? null : d.peer && person(d.peer).gone ? <p class="closed small soft">{t.deletedAccount}</p> : may(d, 'send') ? <Composer key={conversation} dialog={d} />
-        : d.info?.special ? <Lazy load={() => import('../groups/why.tsx')} what="WhyNot" props={{ dialog: d }} quiet /> : <p class="closed small soft">{t.onlyAdmins}</p>}
+      {chosen ? (
+        <Choosing dialog={d} messages={chosen} />
+      ) : d.side === 'CLOSED' ? null : d.peer && person(d.peer).gone ? (
+        <p class="closed small soft">{t.deletedAccount}</p>
+      ) : may(d, 'send') ? (
+        <Composer key={conversation} dialog={d} />
+      ) : d.info?.special ? (
+        <Lazy load={() => import('../groups/why.tsx')} what="WhyNot" props={{ dialog: d }} quiet />
+      ) : (
+        <p class="closed small soft">{t.onlyAdmins}</p>
+      )}
     </section>
   );
 }
@@ -69,18 +109,34 @@ const about = (d: Dialog) => (d.peer ? whetherThere(person(d.peer).presence) : h
 
 /** Waits leads to what the person has written to be sent later. */
 function Waits({ conversation }: { conversation: number }) {
-  useEffect(() => { if (open.value) void askScheduled(conversation).catch(() => {}); }, [conversation, open.value]);
+  useEffect(() => {
+    if (open.value) void askScheduled(conversation).catch(() => {});
+  }, [conversation, open.value]);
   const n = countScheduled(conversation);
   if (!n) return null;
   const refused = scheduledIn(conversation).filter((item) => item.refused).length;
-  return <button class="value" onClick={async () => (await import('./scheduled.tsx')).showScheduled(conversation)}><Icon name="clock" small />{refused ? `${t.unsent} ${refused}` : t.scheduled(n)}</button>;
+  return (
+    <button class="value" onClick={async () => (await import('./scheduled.tsx')).showScheduled(conversation)}>
+      <Icon name="clock" small />
+      {refused ? `${t.unsent} ${refused}` : t.scheduled(n)}
+    </button>
+  );
 }
 
 function Typing({ dialog: d }: { dialog: Dialog }) {
   const names = typingIn(d.conversation_id!).map((id) => nameOf(person(id)).split(' ')[0]!);
   return (
     <p class="typing" role="status">
-      {names.length > 0 && <><span class="dots"><i /><i /><i /></span>{t.areTyping(names)}</>}
+      {names.length > 0 && (
+        <>
+          <span class="dots">
+            <i />
+            <i />
+            <i />
+          </span>
+          {t.areTyping(names)}
+        </>
+      )}
       <Waits conversation={d.conversation_id!} />
     </p>
   );

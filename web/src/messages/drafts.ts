@@ -10,7 +10,8 @@ import { change, dialog } from '../store/state.ts';
 export const longest = 4096;
 
 const begun = each<Draft | undefined>(undefined);
-const told = (conversation: number): Draft => pending('Dialogs.SetDraft', conversation).at(-1)?.request ?? dialog(conversation)?.settings?.draft ?? {};
+const told = (conversation: number): Draft =>
+  pending('Dialogs.SetDraft', conversation).at(-1)?.request ?? dialog(conversation)?.settings?.draft ?? {};
 
 export const draftIn = (conversation: number) => begun(conversation).value ?? told(conversation);
 
@@ -27,13 +28,23 @@ export function keepDraft(conversation: number) {
   if (text.length > longest) return;
   const old = told(conversation);
   const show = () => change(conversation, (d) => ({ ...d, settings: { ...d.settings, draft } }));
-  const done = () => { if (here.value === draft) here.value = undefined; };
+  const done = () => {
+    if (here.value === draft) here.value = undefined;
+  };
   if ((old.text ?? '') === text && old.reply_seq === reply_seq) return done();
   show();
-  post('Dialogs.SetDraft', { conversation_id: conversation, text, entities, reply_seq }).then(() => { show(); done(); }, () => {});
+  post('Dialogs.SetDraft', { conversation_id: conversation, text, entities, reply_seq }).then(
+    () => {
+      show();
+      done();
+    },
+    () => {},
+  );
 }
 
 // A page that is hidden may be ended without another event.
 for (const event of ['visibilitychange', 'pagehide']) {
-  addEventListener(event, () => { for (const [conversation] of begun.all()) keepDraft(conversation); });
+  addEventListener(event, () => {
+    for (const [conversation] of begun.all()) keepDraft(conversation);
+  });
 }

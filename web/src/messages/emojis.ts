@@ -10,10 +10,16 @@ export async function pickEmoji(event: Event, choose: (emoji: string) => void, f
   closeMenu();
   const { Picker, prepare } = await import('./emoji/picker.tsx');
   await prepare();
-  openMenu(at, t.emoji, [], h(Picker, {
-    choose(emoji, taken) {
-      if (!field || taken instanceof KeyboardEvent || (taken as MouseEvent).detail === 0) closeMenu();
-      choose(emoji);
-    },
-  }), field);
+  openMenu(
+    at,
+    t.emoji,
+    [],
+    h(Picker, {
+      choose(emoji, taken) {
+        if (!field || taken instanceof KeyboardEvent || (taken as MouseEvent).detail === 0) closeMenu();
+        choose(emoji);
+      },
+    }),
+    field,
+  );
 }

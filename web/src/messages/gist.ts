@@ -18,10 +18,22 @@ export function wholeGist(message: MessageSent | undefined): string {
   if (gatheringOf(message)) return `${t.event}: ${gatheringOf(message)}`;
   if (message.generated?.notice) return t.noAnswer; // The server's sentence is English, and may be about self-harm.
   if (message.generated) return c.text?.text?.replace(/\*\*|#{2,6} | ?\[\d+\]/g, '').replaceAll('\n', ' ') ?? '';
-  if (c.text) return pollOf(message) ? `${t.poll}: ${pollOf(message)}` : c.text.text?.replaceAll('\n', ' ') ?? '';
-  if (c.post) return captionOf(c).replaceAll('\n', ' ') || (c.post.items ? (c.post.items[0]!.video ? t.video : t.photo) : c.post.link?.url ?? t.post);
+  if (c.text) return pollOf(message) ? `${t.poll}: ${pollOf(message)}` : (c.text.text?.replaceAll('\n', ' ') ?? '');
+  if (c.post)
+    return (
+      captionOf(c).replaceAll('\n', ' ') ||
+      (c.post.items ? (c.post.items[0]!.video ? t.video : t.photo) : (c.post.link?.url ?? t.post))
+    );
   if (c.shared_post) return t.post;
-  const kind = c.image ? (c.image.once ? t.photoOnce : t.photo) : c.video ? t.video : c.album ? t.album : c.file && (label(c.file.name) || t.file);
+  const kind = c.image
+    ? c.image.once
+      ? t.photoOnce
+      : t.photo
+    : c.video
+      ? t.video
+      : c.album
+        ? t.album
+        : c.file && (label(c.file.name) || t.file);
   if (kind) return captionOf(c) ? `${kind} · ${captionOf(c).replaceAll('\n', ' ')}` : kind;
   if (c.voice) return t.voice;
   if (c.sticker) return `${label(c.sticker.emoji)} ${t.sticker}`.trim();

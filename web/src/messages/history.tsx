@@ -28,7 +28,9 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   const view = useMemo(() => new View(conversation), [conversation]);
   useEffect(() => visit(conversation, view.elsewhere), [view, d.info?.large]);
   useLayoutEffect(() => view.begin(box.current!, Boolean(seq)), [view]);
-  useLayoutEffect(() => { if (seq) view.jump(seq); }, [view, seq, route.value]);
+  useLayoutEffect(() => {
+    if (seq) view.jump(seq);
+  }, [view, seq, route.value]);
   useEffect(() => view.readElsewhere(Boolean(seq)), [view, d.state?.read]);
   const rows = view.shown();
   const unsent = view.atNow() ? onTheWay(conversation, view.log()) : [];
@@ -37,11 +39,29 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   useLayoutEffect(() => view.settle());
   const online = open.value;
   void [catchingUp.value, covered.value]; // The view settles when these begin and end.
-  useEffect(() => { if (online) paced(() => askReactions(conversation, rows.map((m) => m.seq)), view); });
+  useEffect(() => {
+    if (online)
+      paced(
+        () =>
+          askReactions(
+            conversation,
+            rows.map((m) => m.seq),
+          ),
+        view,
+      );
+  });
   const [past, unread] = [view.past.value, d.state?.unread ?? 0];
   return (
     <div class="history">
-      <div class="scroll" tabIndex={0} role="log" aria-label={t.messages} ref={box} onScroll={() => view.scrolled()} onKeyDown={walk}>
+      <div
+        class="scroll"
+        tabIndex={0}
+        role="log"
+        aria-label={t.messages}
+        ref={box}
+        onScroll={() => view.scrolled()}
+        onKeyDown={walk}
+      >
         <ol class="log">
           <Turns dialog={d} rows={rows} unsent={unsent} fresh={view.fresh} />
           {view.atNow() && <Answers dialog={d} rows={rows} />}
@@ -59,7 +79,8 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
 function Leap({ to, unread, go }: { to: 'up' | 'down'; unread: number; go: () => void }) {
   return (
     <button class="icon" data-to={to} aria-label={unread ? t.newMessages(unread) : t.toNewest} onClick={go}>
-      <Icon name="down" />{unread > 0 && <span class="badge">{number(unread)}</span>}
+      <Icon name="down" />
+      {unread > 0 && <span class="badge">{number(unread)}</span>}
     </button>
   );
 }
@@ -70,7 +91,10 @@ function walk(event: KeyboardEvent) {
   const items = [...(event.currentTarget as HTMLElement).querySelectorAll<HTMLElement>('[data-item]')];
   const now = items.indexOf(document.activeElement!.closest<HTMLElement>('[data-item]')!);
   const { bottom } = (event.currentTarget as HTMLElement).getBoundingClientRect();
-  const next = now < 0 ? items.findLast((el) => el.getBoundingClientRect().top < bottom) : items[now + (event.key === 'ArrowUp' ? -1 : 1)];
+  const next =
+    now < 0
+      ? items.findLast((el) => el.getBoundingClientRect().top < bottom)
+      : items[now + (event.key === 'ArrowUp' ? -1 : 1)];
   next?.focus({ preventScroll: true });
   next?.scrollIntoView({ block: 'nearest' });
   event.preventDefault();
@@ -79,6 +103,9 @@ function walk(event: KeyboardEvent) {
 /** onTheWay are the messages that the log does not have yet. After a lost connection one may be there before its answer. */
 function onTheWay(conversation: number, log: Log): Sending<'Messages.Send'>[] {
   const what = (content?: Content) => content?.text?.text ?? refOf(content);
-  const said = (s: Sending<'Messages.Send'>) => messagesOf(log).some((m) => m.by === me.value && m.seq > (s.since ?? Infinity) && what(m.body.content) === what(s.request.content));
+  const said = (s: Sending<'Messages.Send'>) =>
+    messagesOf(log).some(
+      (m) => m.by === me.value && m.seq > (s.since ?? Infinity) && what(m.body.content) === what(s.request.content),
+    );
   return saidIn(conversation).filter((s) => s.refused || !said(s));
 }

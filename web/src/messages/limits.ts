@@ -22,13 +22,18 @@ function learn(said: Limits) {
   if (said.now && said.read) setTime({ server: said.now, device: said.read, speed: said.clock_speed ?? 1 });
 }
 
-void load<Limits>('limits').then((kept) => { if (!limits.now) learn(kept.get('limits') ?? limits); });
+void load<Limits>('limits').then((kept) => {
+  if (!limits.now) learn(kept.get('limits') ?? limits);
+});
 hear(({ type }) => {
   if (type !== 'Connected') return;
-  call('Messages.Limits', {}).then((said) => {
-    learn({ ...said, read: Date.now() });
-    return save('limits', limits);
-  }, () => {}); // The next connection asks again.
+  call('Messages.Limits', {}).then(
+    (said) => {
+      learn({ ...said, read: Date.now() });
+      return save('limits', limits);
+    },
+    () => {},
+  ); // The next connection asks again.
 });
 
 const within = (at: number, ms = 0) => ms === unlimited || (ms > 0 && serverNow() - at <= ms);
@@ -39,7 +44,12 @@ export const stillEditable = (sentAt: number) => within(sentAt, limits.edit_ms);
 /** revocable says whether the person can delete a message for everybody. */
 export function revocable(d: Dialog, message: Message): boolean {
   const mine = message.by === me.value;
-  if (d.peer) return d.side !== 'ASKED' && (mine || Boolean(limits.revoke_direct_by_either)) && within(message.at, limits.revoke_direct_ms);
+  if (d.peer)
+    return (
+      d.side !== 'ASKED' &&
+      (mine || Boolean(limits.revoke_direct_by_either)) &&
+      within(message.at, limits.revoke_direct_ms)
+    );
   return moderates(d, 'DELETE_MESSAGES') || (mine && within(message.at, limits.revoke_group_ms));
 }
 

@@ -33,7 +33,8 @@ describe('a mention', () => {
 
 describe('a bold part', () => {
   const bold = { text: 'a very big boat', marks: [{ type: 'bold', offset: 2, length: 8 }] };
-  it('grows when somebody writes in it', () => expect(marked(typed(bold, 'a very, very big boat', 12))).toEqual(['very, very big']));
+  it('grows when somebody writes in it', () =>
+    expect(marked(typed(bold, 'a very, very big boat', 12))).toEqual(['very, very big']));
   it('shrinks when a part of it goes', () => {
     expect(marked(typed(bold, 'a big boat', 2))).toEqual(['big']);
     expect(marked(typed(bold, 'a very boat', 6))).toEqual(['very']);

@@ -3,7 +3,10 @@
 
 import type { TextEntity } from '../api/types.gen.ts';
 
-export interface Written { text: string; marks?: readonly TextEntity[] }
+export interface Written {
+  text: string;
+  marks?: readonly TextEntity[];
+}
 
 /** replace puts words in the place of a part of a text. A mention goes when its name changes; other marks grow and shrink. */
 export function replace({ text, marks = [] }: Written, from: number, to: number, words: string): Written {
@@ -55,8 +58,18 @@ export function asked(text: string, caret: number): { from: number; name: string
 }
 
 /** mention puts a person's name in the place of what was begun, and says where the caret belongs. */
-export function mention(written: Written, from: number, to: number, name: string, user: string): Written & { caret: number } {
+export function mention(
+  written: Written,
+  from: number,
+  to: number,
+  name: string,
+  user: string,
+): Written & { caret: number } {
   const next = replace(written, from, to, written.text[to] === ' ' ? `@${name}` : `@${name} `);
   const mark = { type: 'mention', offset: from, length: name.length + 1, value: user };
-  return { text: next.text, marks: [...next.marks!, mark].sort((a, b) => (a.offset ?? 0) - (b.offset ?? 0)), caret: from + name.length + 2 };
+  return {
+    text: next.text,
+    marks: [...next.marks!, mark].sort((a, b) => (a.offset ?? 0) - (b.offset ?? 0)),
+    caret: from + name.length + 2,
+  };
 }

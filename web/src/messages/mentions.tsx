@@ -32,8 +32,14 @@ const foundAs = new Map<string, string>();
 /** seek finds members among the people whom this device has met, such as the authors on the screen, and by a whole username. */
 async function seek(conversation_id: number, name: string): Promise<string[]> {
   const listed = new Set(members(conversation_id).value);
-  const met = matching(everybody().filter((p) => !listed.has(p.user_id)), name).map((p) => p.user_id);
-  const named = await call('Profiles.Find', { username: name }).then((r) => r.user_id ?? [], () => []);
+  const met = matching(
+    everybody().filter((p) => !listed.has(p.user_id)),
+    name,
+  ).map((p) => p.user_id);
+  const named = await call('Profiles.Find', { username: name }).then(
+    (r) => r.user_id ?? [],
+    () => [],
+  );
   if (typeof named === 'string') foundAs.set(named, name);
   const found = await call('Groups.GetMembers', { conversation_id, user_ids: met.concat(named) });
   return (found.members ?? []).map((m) => m.user_id!);
@@ -46,13 +52,26 @@ const pause = 300;
 export function useMembers(conversation: number, sought: string | undefined): Person[] {
   const wanted = sought !== undefined;
   const further = useSignal<readonly string[]>([]);
-  useEffect(() => { if (wanted) void ask(conversation).catch(() => {}); }, [wanted]);
+  useEffect(() => {
+    if (wanted) void ask(conversation).catch(() => {});
+  }, [wanted]);
   useEffect(() => {
     if (!sought || (dialog(conversation)?.info?.members ?? 0) <= most) return;
-    const timer = setTimeout(() => seek(conversation, sought).then((ids) => { further.value = [...ids, ...further.value].slice(0, most); }, () => {}), pause);
+    const timer = setTimeout(
+      () =>
+        seek(conversation, sought).then(
+          (ids) => {
+            further.value = [...ids, ...further.value].slice(0, most);
+          },
+          () => {},
+        ),
+      pause,
+    );
     return () => clearTimeout(timer);
   }, [sought]);
-  return wanted ? [...new Set([...further.value, ...members(conversation).value])].filter((id) => id !== me.value).map(person) : [];
+  return wanted
+    ? [...new Set([...further.value, ...members(conversation).value])].filter((id) => id !== me.value).map(person)
+    : [];
 }
 
 /** shown is how many names are offered at a time. */
@@ -76,7 +95,10 @@ export function useMentions(d: Dialog, written: Written, take: (next: Written & 
   const caret = useSignal(0);
   const at = useSignal(0);
   const closed = useSignal(false);
-  const begun = (d.info?.type === 'GROUP' || d.info?.type === 'TRIBE') && !closed.value ? asked(written.text, caret.value) : undefined;
+  const begun =
+    (d.info?.type === 'GROUP' || d.info?.type === 'TRIBE') && !closed.value
+      ? asked(written.text, caret.value)
+      : undefined;
   const all = useMembers(conversation, begun?.name);
   const found = begun ? matching(all, begun.name) : [];
   const now = Math.min(at.value, found.length - 1);
@@ -107,8 +129,21 @@ export function useMentions(d: Dialog, written: Written, take: (next: Written & 
   const list = found.length > 0 && (
     <ul class="offer card" role="listbox" aria-label={t.mentionWhom}>
       {found.map((p, i) => (
-        <li key={p.user_id} id={`offer-${i}`} role="option" aria-selected={i === now} onPointerDown={(e) => { e.preventDefault(); choose(p); }}>
-          <PersonFace id={p.user_id} size={28} /><b class="cut" dir="auto">{nameOf(p)}</b>{p.username && <span class="small soft cut">@{p.username}</span>}
+        <li
+          key={p.user_id}
+          id={`offer-${i}`}
+          role="option"
+          aria-selected={i === now}
+          onPointerDown={(e) => {
+            e.preventDefault();
+            choose(p);
+          }}
+        >
+          <PersonFace id={p.user_id} size={28} />
+          <b class="cut" dir="auto">
+            {nameOf(p)}
+          </b>
+          {p.username && <span class="small soft cut">@{p.username}</span>}
         </li>
       ))}
     </ul>

@@ -7,7 +7,10 @@ import { t } from '../text/index.ts';
 import './origin.css';
 
 /** Search and quotes say only whether it is so. */
-interface Labelled { forwarded?: Forwarded | boolean; generated?: Generated | boolean }
+interface Labelled {
+  forwarded?: Forwarded | boolean;
+  generated?: Generated | boolean;
+}
 
 /** Origin stands above the words. With `inline` it begins their line, and has room for no name. */
 export function Origin({ of: { forwarded, generated }, inline }: { of: Labelled; inline?: boolean }) {
@@ -16,8 +19,18 @@ export function Origin({ of: { forwarded, generated }, inline }: { of: Labelled;
   if (!forwarded && !made) return null;
   return (
     <span class={inline ? 'origin inline' : 'origin'}>
-      {forwarded && <span><Icon name="forward" small />{by ? t.forwardedFrom(nameOf(person(by))) : t.forwarded} </span>}
-      {made && <span><Icon name="ask" small />{t.generated} </span>}
+      {forwarded && (
+        <span>
+          <Icon name="forward" small />
+          {by ? t.forwardedFrom(nameOf(person(by))) : t.forwarded}{' '}
+        </span>
+      )}
+      {made && (
+        <span>
+          <Icon name="ask" small />
+          {t.generated}{' '}
+        </span>
+      )}
     </span>
   );
 }

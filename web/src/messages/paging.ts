@@ -12,9 +12,14 @@ import { askReactions } from './reactions.tsx';
 type Where = { before: number } | { after: number } | { around: number } | { at: number };
 
 /** hearChanges tells of the events that may change or delete the messages of a conversation, until the returned function is called. */
-export const hearChanges = (conversation: number, what: (event: Event) => void) => hear((e) => {
-  if ((e.type === 'MessagesHidden' ? e.body.conversation_id : e.conversation) === conversation && e.type !== 'MessageSent') what(e as Event);
-});
+export const hearChanges = (conversation: number, what: (event: Event) => void) =>
+  hear((e) => {
+    if (
+      (e.type === 'MessagesHidden' ? e.body.conversation_id : e.conversation) === conversation &&
+      e.type !== 'MessageSent'
+    )
+      what(e as Event);
+  });
 
 /** read asks for a page and for what belongs to its messages. It applies what is edited and deleted meanwhile. */
 async function read(conversation: number, where: Where): Promise<Page> {
@@ -23,9 +28,17 @@ async function read(conversation: number, where: Where): Promise<Page> {
   try {
     const answer = await call('Messages.History', { conversation_id: conversation, limit: page, ...where });
     const messages = messagesOf(fromPage(answer));
-    await Promise.all([askReactions(conversation, messages.map((m) => m.seq)), askPolls(conversation, messages)]);
+    await Promise.all([
+      askReactions(
+        conversation,
+        messages.map((m) => m.seq),
+      ),
+      askPolls(conversation, messages),
+    ]);
     return { ...answer, events: [...meanwhile.reduce(after, fromPage(answer)).rows] };
-  } finally { stop(); }
+  } finally {
+    stop();
+  }
 }
 
 /** grow loads the page before or after a log, and the newest for an empty one. It does nothing while one is on its way, and throws if that is refused. */
@@ -36,19 +49,29 @@ export async function grow(conversation: number, log: Signal<Log>, way: 'before'
   if (!log.value[way] || (from === undefined && way === 'after') || loading.has(key)) return;
   loading.add(key);
   try {
-    const next = await read(conversation, way === 'before' ? { before: from ?? Number.MAX_SAFE_INTEGER } : { after: from! });
+    const next = await read(
+      conversation,
+      way === 'before' ? { before: from ?? Number.MAX_SAFE_INTEGER } : { after: from! },
+    );
     if (end() !== from) return; // A newer page has taken the log's place: this one does not touch it.
     log.value = way === 'before' ? older(log.value, next) : newer(log.value, next);
-  } finally { loading.delete(key); }
+  } finally {
+    loading.delete(key);
+  }
 }
 const loading = new Set<string>();
 
 /** around returns the part of a log with a message in its middle, or with the first one from a time on. */
-export const around = async (conversation: number, where: { around: number } | { at: number }): Promise<Log> => fromPage(await read(conversation, where));
+export const around = async (conversation: number, where: { around: number } | { at: number }): Promise<Log> =>
+  fromPage(await read(conversation, where));
 
 /** meet joins a part that was read elsewhere with the newest part, if they touch. */
 export function meet(part: Log, tail: Log): Log | undefined {
   const from = firstSeq(tail);
   if (part.after && (from === undefined || (lastSeq(part) ?? 0) < from)) return undefined;
-  return { rows: [...part.rows.filter((r) => r.seq < (from ?? Infinity)), ...tail.rows], before: part.before, after: false };
+  return {
+    rows: [...part.rows.filter((r) => r.seq < (from ?? Infinity)), ...tail.rows],
+    before: part.before,
+    after: false,
+  };
 }

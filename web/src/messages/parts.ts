@@ -2,7 +2,13 @@
 
 import type { Text, TextEntity } from '../api/types.gen.ts';
 
-export interface Part { from: number; to: number; type: string; value?: string; parts: Part[] }
+export interface Part {
+  from: number;
+  to: number;
+  type: string;
+  value?: string;
+  parts: Part[];
+}
 
 /** partsOf returns the parts that a text is marked with, and its links. What crosses the end of a part goes on after it. */
 export function partsOf({ text = '', entities = [] }: Text): Part[] {
@@ -16,9 +22,19 @@ export function partsOf({ text = '', entities = [] }: Text): Part[] {
 export const hostOf = (url: string) => (/^https?:\/\//i.test(url) && URL.canParse(url) ? new URL(url).host : undefined);
 
 /** names says whether a text is an address at a host, letter for letter. */
-export const names = (text: string, host: string) => text.toLowerCase().replace(/^https?:\/\//, '').split(/[/?#]/)[0] === host;
+export const names = (text: string, host: string) =>
+  text
+    .toLowerCase()
+    .replace(/^https?:\/\//, '')
+    .split(/[/?#]/)[0] === host;
 
-const asPart = ({ offset = 0, length = 0, type = '', value }: TextEntity): Part => ({ from: offset, to: offset + length, type, value, parts: [] });
+const asPart = ({ offset = 0, length = 0, type = '', value }: TextEntity): Part => ({
+  from: offset,
+  to: offset + length,
+  type,
+  value,
+  parts: [],
+});
 const order = (a: Part, b: Part) => a.from - b.from || b.to - a.to;
 
 /** Parts that lie deeper mark nothing: a hundred that cross each other would be cut into thousands. */
@@ -46,7 +62,13 @@ const links = /(?<![a-z0-9@/])(?:https?:\/\/|www\.)(?=[\p{L}\p{N}])[^\s<>"，。
 function linksIn(text: string): Part[] {
   return [...text.matchAll(links)].map(({ 0: found, index: from }) => {
     const url = withoutEnd(found);
-    return { from, to: from + url.length, type: 'link', value: /^www\./i.test(url) ? `https://${url}` : url, parts: [] };
+    return {
+      from,
+      to: from + url.length,
+      type: 'link',
+      value: /^www\./i.test(url) ? `https://${url}` : url,
+      parts: [],
+    };
   });
 }
 

@@ -13,15 +13,27 @@ import { optionsIn } from './polls.ts';
 import type { Deed } from './who.ts';
 
 /** One is a person, and what they did. */
-interface One { user: string; what: string }
-interface Page { people: One[]; cursor?: string }
+interface One {
+  user: string;
+  what: string;
+}
+interface Page {
+  people: One[];
+  cursor?: string;
+}
 type Ask = (where: { conversation_id: number; seq: number; cursor?: string }, message: Message) => Promise<Page>;
 
 const deeds: Record<Deed, Ask> = {
   async votes(where, message) {
     const options = optionsIn(message.body);
     const { voters = [], cursor } = await call('Polls.Voters', where);
-    return { people: voters.map((v) => ({ user: v.user_id!, what: list((v.options ?? []).map((o) => options[o - 1] ?? `${o}`)) })), cursor };
+    return {
+      people: voters.map((v) => ({
+        user: v.user_id!,
+        what: list((v.options ?? []).map((o) => options[o - 1] ?? `${o}`)),
+      })),
+      cursor,
+    };
   },
   async reactions(where) {
     const { actors = [], cursor } = await call('Reactions.Actors', where);
@@ -41,19 +53,38 @@ export const who = (deed: Deed, dialog: Dialog, message: Message) => () => {
   const refused = useSignal('');
   const more = async () => {
     try {
-      const page = await deeds[deed]({ conversation_id: dialog.conversation_id!, seq: message.seq, cursor: cursor.value }, message);
+      const page = await deeds[deed](
+        { conversation_id: dialog.conversation_id!, seq: message.seq, cursor: cursor.value },
+        message,
+      );
       people.value = [...(people.value ?? []), ...page.people];
       cursor.value = page.cursor;
-    } catch (e) { refused.value = (e as Error).message; }
+    } catch (e) {
+      refused.value = (e as Error).message;
+    }
   };
   useEffect(() => void more(), []);
   return (
     <Sheet title={t.who[deed]}>
       <ul class="rows people scroll">
         {people.value?.map((p) => (
-          <li key={p.user}><PersonFace id={p.user} size={36} /><b class="grow cut" dir="auto">{nameOf(person(p.user))}</b><span class="small soft cut" dir="auto">{p.what}</span></li>
+          <li key={p.user}>
+            <PersonFace id={p.user} size={36} />
+            <b class="grow cut" dir="auto">
+              {nameOf(person(p.user))}
+            </b>
+            <span class="small soft cut" dir="auto">
+              {p.what}
+            </span>
+          </li>
         ))}
-        {cursor.value && <li><button class="button grow" onClick={() => void more()}>{t.more}</button></li>}
+        {cursor.value && (
+          <li>
+            <button class="button grow" onClick={() => void more()}>
+              {t.more}
+            </button>
+          </li>
+        )}
       </ul>
       {(refused.value || people.value?.length === 0) && <p class="pad soft">{refused.value || t.nobody}</p>}
     </Sheet>

@@ -30,13 +30,38 @@ export function Pins({ conversation }: { conversation: number }) {
           <li key={m.seq}>
             <a class="grow said" href={toChat(conversation, m.seq)} onClick={closeSheet}>
               {m.by && <PersonFace id={m.by} size={36} />}
-              <span class="grow"><span class="first"><b class="cut" dir="auto">{authorOf(d, m)}</b><span class="tiny soft">{brief(m.at)}</span></span><span class="three" dir="auto">{gist(m.body)}</span></span>
+              <span class="grow">
+                <span class="first">
+                  <b class="cut" dir="auto">
+                    {authorOf(d, m)}
+                  </b>
+                  <span class="tiny soft">{brief(m.at)}</span>
+                </span>
+                <span class="three" dir="auto">
+                  {gist(m.body)}
+                </span>
+              </span>
             </a>
-            {may(d, 'pin') && <button class="icon" aria-label={t.unpin} title={t.unpin} onClick={() => setPinned(conversation, m, false)}><Icon name="x" /></button>}
+            {may(d, 'pin') && (
+              <button
+                class="icon"
+                aria-label={t.unpin}
+                title={t.unpin}
+                onClick={() => setPinned(conversation, m, false)}
+              >
+                <Icon name="x" />
+              </button>
+            )}
           </li>
         ))}
       </ul>
-      {may(d, 'pin') && messages.length > 1 && <footer class="ends"><button class="button bad" onClick={unpin}>{t.unpinAll}</button></footer>}
+      {may(d, 'pin') && messages.length > 1 && (
+        <footer class="ends">
+          <button class="button bad" onClick={unpin}>
+            {t.unpinAll}
+          </button>
+        </footer>
+      )}
     </Sheet>
   );
 }

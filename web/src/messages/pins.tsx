@@ -25,13 +25,15 @@ export function pins(conversation: number) {
 export async function askPins(conversation: number) {
   const all: PinItem[] = [];
   try {
-    for (let more: boolean | undefined = true; more;) {
+    for (let more: boolean | undefined = true; more; ) {
       const page = await call('Pins.List', { conversation_id: conversation, before: all.at(-1)?.message?.seq });
       all.push(...(page.pins ?? []));
       more = page.more;
     }
     pins(conversation).value = all;
-  } catch { /* Offline: what is known is shown. */ }
+  } catch {
+    /* Offline: what is known is shown. */
+  }
 }
 
 hear((event) => {
@@ -41,10 +43,15 @@ hear((event) => {
   if (event.type === 'MessageEdited' || event.type === 'MessageRevoked') {
     const [{ seq }, body] = [event.body, event.type === 'MessageEdited' && event.body.message];
     if (!isPinned(conversation, seq!)) return;
-    there.value = there.value.flatMap((p) => (p.message?.seq !== seq ? p : body ? { ...p, message: { ...p.message, body } as Message } : []));
+    there.value = there.value.flatMap((p) =>
+      p.message?.seq !== seq ? p : body ? { ...p, message: { ...p.message, body } as Message } : [],
+    );
     if (body) return;
   }
-  if (['Pinned', 'Unpinned', 'MessageEdited', 'MessageRevoked', 'MessagesExpired', 'MessagesHidden'].includes(event.type)) paced(() => askPins(conversation), there);
+  if (
+    ['Pinned', 'Unpinned', 'MessageEdited', 'MessageRevoked', 'MessagesExpired', 'MessagesHidden'].includes(event.type)
+  )
+    paced(() => askPins(conversation), there);
 });
 
 // Without a connection the server cannot be asked, and a pinned message need not be in the log.
@@ -56,12 +63,15 @@ setInterval(() => {
   }
 }, 1000);
 
-export const isPinned = (conversation: number, seq: number) => pins(conversation).value.some((p) => p.message?.seq === seq);
+export const isPinned = (conversation: number, seq: number) =>
+  pins(conversation).value.some((p) => p.message?.seq === seq);
 
 export function setPinned(conversation: number, message: Message, on: boolean) {
   const there = pins(conversation);
   there.value = on ? [{ message }, ...there.value] : there.value.filter((p) => p.message?.seq !== message.seq);
-  void post(on ? 'Pins.Pin' : 'Pins.Unpin', { conversation_id: conversation, seq: message.seq }).catch(() => askPins(conversation));
+  void post(on ? 'Pins.Pin' : 'Pins.Unpin', { conversation_id: conversation, seq: message.seq }).catch(() =>
+    askPins(conversation),
+  );
 }
 
 async function showAll(conversation: number) {
@@ -71,14 +81,26 @@ async function showAll(conversation: number) {
 
 /** PinnedLine shows the latest pinned message above the log, and leads to the others. */
 export function PinnedLine({ conversation }: { conversation: number }) {
-  useEffect(() => { if (open.value) void askPins(conversation); }, [conversation, open.value]);
+  useEffect(() => {
+    if (open.value) void askPins(conversation);
+  }, [conversation, open.value]);
   const [first, ...others] = pins(conversation).value;
   const message = first?.message as Message | undefined;
   if (!message) return null;
   return (
     <div class="pinned">
-      <Icon name="pin" small /><a class="cut grow" href={toChat(conversation, message.seq)}><b>{t.pinned}</b> <span class="soft" dir="auto">{gist(message.body)}</span></a>
-      {others.length > 0 && <button class="value" onClick={() => void showAll(conversation)}>{t.allPinned(others.length + 1)}</button>}
+      <Icon name="pin" small />
+      <a class="cut grow" href={toChat(conversation, message.seq)}>
+        <b>{t.pinned}</b>{' '}
+        <span class="soft" dir="auto">
+          {gist(message.body)}
+        </span>
+      </a>
+      {others.length > 0 && (
+        <button class="value" onClick={() => void showAll(conversation)}>
+          {t.allPinned(others.length + 1)}
+        </button>
+      )}
     </div>
   );
 }

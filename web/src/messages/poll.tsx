@@ -19,7 +19,9 @@ export function Poll({ dialog: d, message }: { dialog: Dialog; message: Message 
   const { seq, body } = message;
   const known = pollNow(conversation, seq);
   const asks = known === undefined && seq > 0 && online.value;
-  useEffect(() => { if (asks) void askPolls(conversation, [message]).catch(() => {}); }, [asks]);
+  useEffect(() => {
+    if (asks) void askPolls(conversation, [message]).catch(() => {});
+  }, [asks]);
   if (known === null) return <Words said={body.content!.text!} />;
   const poll = known ?? { options: optionsIn(body) };
   const over = isOver(poll);
@@ -29,23 +31,44 @@ export function Poll({ dialog: d, message }: { dialog: Dialog; message: Message 
   const fixed = !known || !d.info || over || (quiz && mine.length > 0);
   return (
     <div class="poll" role="group" aria-label={kindOf(poll)}>
-      <b class="ask" dir="auto">{pollOf(body)}</b>
+      <b class="ask" dir="auto">
+        {pollOf(body)}
+      </b>
       <span class="kind">{known ? kindOf(poll) : t.poll}</span>
       {options.map((option, i) => {
         const own = mine.includes(i + 1);
         const right = solution?.option === i + 1;
         const share = told && voters ? (votes[i] ?? 0) / voters : 0;
         return (
-          <button key={i} class={`option${right ? ' right' : own && solution ? ' missed' : ''}`} tabIndex={-1} aria-pressed={own} aria-disabled={fixed}
-            onClick={() => { if (!fixed) void vote(conversation, seq, chosen(poll, i + 1)).catch(() => {}); }}>
-            <i class={poll.multiple ? 'tick many' : 'tick'}>{(own || right) && <Icon name={own && solution && !right ? 'x' : 'check'} small />}</i>
-            <span class="grow" dir="auto">{option}</span>
-            <span class="num">{told && voters > 0 && number(votes[i] ?? 0)}{right && <span class="sr"> {t.rightAnswer}</span>}</span>
+          <button
+            key={i}
+            class={`option${right ? ' right' : own && solution ? ' missed' : ''}`}
+            tabIndex={-1}
+            aria-pressed={own}
+            aria-disabled={fixed}
+            onClick={() => {
+              if (!fixed) void vote(conversation, seq, chosen(poll, i + 1)).catch(() => {});
+            }}
+          >
+            <i class={poll.multiple ? 'tick many' : 'tick'}>
+              {(own || right) && <Icon name={own && solution && !right ? 'x' : 'check'} small />}
+            </i>
+            <span class="grow" dir="auto">
+              {option}
+            </span>
+            <span class="num">
+              {told && voters > 0 && number(votes[i] ?? 0)}
+              {right && <span class="sr"> {t.rightAnswer}</span>}
+            </span>
             <i class="bar" style={{ '--part': share }} />
           </button>
         );
       })}
-      {solution?.explanation && <p class="why" dir="auto">{solution.explanation}</p>}
+      {solution?.explanation && (
+        <p class="why" dir="auto">
+          {solution.explanation}
+        </p>
+      )}
       <Foot dialog={d} message={message} poll={poll} over={over} />
     </div>
   );
@@ -57,7 +80,8 @@ function kindOf({ anonymous, quiz, multiple }: PollItem): string {
 }
 
 /** One that is on its way has no seq yet. */
-export const asMessage = (content: Content, at: number) => ({ type: 'MessageSent', seq: 0, at, by: me.value, body: { content } }) as Message;
+export const asMessage = (content: Content, at: number) =>
+  ({ type: 'MessageSent', seq: 0, at, by: me.value, body: { content } }) as Message;
 
 /** Foot says how many have voted, and until when one can. Who voted for what is one tap away. */
 function Foot({ dialog: d, message, poll, over }: { dialog: Dialog; message: Message; poll: PollItem; over: boolean }) {
@@ -66,7 +90,17 @@ function Foot({ dialog: d, message, poll, over }: { dialog: Dialog; message: Mes
   const open = voters > 0 && !poll.anonymous && d.info && (!hasPosts(d) || isAdmin(d));
   return (
     <span class="foot">
-      {open ? <button class="value" tabIndex={-1} onClick={() => void openWho('votes', d, message)}>{t.votes(voters)}</button> : voters ? t.votes(voters) : poll.seq || !message.seq ? t.noVotes : '…'}
+      {open ? (
+        <button class="value" tabIndex={-1} onClick={() => void openWho('votes', d, message)}>
+          {t.votes(voters)}
+        </button>
+      ) : voters ? (
+        t.votes(voters)
+      ) : poll.seq || !message.seq ? (
+        t.noVotes
+      ) : (
+        '…'
+      )}
       {ends && <span title={poll.closes_at ? moment(poll.closes_at) : undefined}> · {ends}</span>}
     </span>
   );

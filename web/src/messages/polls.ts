@@ -17,7 +17,10 @@ const most = 16;
 
 /** askPolls learns how the polls among some messages stand. */
 export async function askPolls(conversation: number, messages: readonly Message[]) {
-  await ask(conversation, messages.filter((m) => isPoll(m.body)).map((m) => m.seq));
+  await ask(
+    conversation,
+    messages.filter((m) => isPoll(m.body)).map((m) => m.seq),
+  );
 }
 
 async function ask(conversation: number, seqs: readonly number[]) {
@@ -40,8 +43,14 @@ const pace = 500;
 
 hear((event) => {
   const { conversation } = event;
-  if (event.type === 'Connected') for (const [id, there] of polls.all()) void ask(id, [...there.value.keys()].slice(-most)).catch(() => {});
-  if (!conversation || (event.type !== 'PollVoted' && event.type !== 'PollClosed') || !polls(conversation).value.has(event.body.seq!)) return;
+  if (event.type === 'Connected')
+    for (const [id, there] of polls.all()) void ask(id, [...there.value.keys()].slice(-most)).catch(() => {});
+  if (
+    !conversation ||
+    (event.type !== 'PollVoted' && event.type !== 'PollClosed') ||
+    !polls(conversation).value.has(event.body.seq!)
+  )
+    return;
   const there = changed.get(conversation);
   if (there) return void there.add(event.body.seq!);
   void ask(conversation, [event.body.seq!]).catch(() => {});
@@ -76,7 +85,11 @@ export function voted(poll: PollItem, options: readonly number[]): PollItem {
   return {
     ...poll,
     mine: [...options],
-    result: poll.result && { votes: votes.map((n, i) => n + by(i + 1)), voters: voters + Number(options.length > 0) - Number(mine.length > 0), closed },
+    result: poll.result && {
+      votes: votes.map((n, i) => n + by(i + 1)),
+      voters: voters + Number(options.length > 0) - Number(mine.length > 0),
+      closed,
+    },
   };
 }
 
@@ -87,7 +100,8 @@ export function chosen(poll: PollItem, option: number): number[] {
   return poll.multiple ? [...mine, option].sort((a, b) => a - b) : [option];
 }
 
-export const isOver = (poll: PollItem, now = Date.now()) => Boolean(poll.result?.closed || (poll.closes_at && now >= poll.closes_at));
+export const isOver = (poll: PollItem, now = Date.now()) =>
+  Boolean(poll.result?.closed || (poll.closes_at && now >= poll.closes_at));
 
 /** optionsIn reads the options from the text that people with other clients see: it is there before the server answers. */
 export function optionsIn(body: Message['body']): string[] {

@@ -51,7 +51,11 @@ hear((event) => {
   if (event.type === 'ReactionsNow') {
     if (event.by === me.value) return anew(conversation, [event.body.seq!]); // On another device: mine have changed.
     const there = of(conversation);
-    there.value = new Map(there.value).set(event.body.seq!, { ...there.value.get(event.body.seq!), seq: event.body.seq, counts: event.body.counts });
+    there.value = new Map(there.value).set(event.body.seq!, {
+      ...there.value.get(event.body.seq!),
+      seq: event.body.seq,
+      counts: event.body.counts,
+    });
   }
 });
 
@@ -59,14 +63,17 @@ hear((event) => {
 function reactionsTo(conversation: number, seq: number): { counts: ReactionCount[]; mine: string[] } {
   const there = of(conversation).value.get(seq);
   const sending = pending('Reactions.React', conversation).findLast((s) => s.request.seq === seq);
-  return sending ? reacted(there, sending.request.emoji ?? []) : { counts: there?.counts ?? [], mine: there?.mine ?? [] };
+  return sending
+    ? reacted(there, sending.request.emoji ?? [])
+    : { counts: there?.counts ?? [], mine: there?.mine ?? [] };
 }
 
 /** reacted is what the reactions to a message are when the person has these. */
 function reacted(there: MessageReactions | undefined, next: string[]) {
   const mine = there?.mine ?? [];
   const counts = new Map((there?.counts ?? []).map((c) => [c.emoji!, c]));
-  const add = (emoji: string, by: number) => counts.set(emoji, { ...counts.get(emoji), emoji, count: (counts.get(emoji)?.count ?? 0) + by });
+  const add = (emoji: string, by: number) =>
+    counts.set(emoji, { ...counts.get(emoji), emoji, count: (counts.get(emoji)?.count ?? 0) + by });
   for (const emoji of next) if (!mine.includes(emoji)) add(emoji, 1);
   for (const emoji of mine) if (!next.includes(emoji)) add(emoji, -1);
   return { counts: [...counts.values()].filter((c) => (c.count ?? 0) > 0), mine: next };
@@ -79,8 +86,12 @@ export async function react(conversation: number, seq: number, emoji: string) {
   const { mine } = reactionsTo(conversation, seq);
   const next = mine.includes(emoji) ? mine.filter((e) => e !== emoji) : [emoji];
   const there = of(conversation);
-  await post('Reactions.React', { conversation_id: conversation, seq, emoji: next })
-    .then(() => { there.value = new Map(there.value).set(seq, { seq, ...reacted(there.value.get(seq), next) }); }, () => {}); // It is no longer on its way.
+  await post('Reactions.React', { conversation_id: conversation, seq, emoji: next }).then(
+    () => {
+      there.value = new Map(there.value).set(seq, { seq, ...reacted(there.value.get(seq), next) });
+    },
+    () => {},
+  ); // It is no longer on its way.
 }
 
 export function Reactions({ conversation, seq }: { conversation: number; seq: number }) {
@@ -92,8 +103,16 @@ export function Reactions({ conversation, seq }: { conversation: number; seq: nu
         const names = (c.user_ids ?? []).map((id) => nameOf(person(id)));
         const more = (c.count ?? 0) - names.length;
         return (
-          <button key={c.emoji} tabIndex={-1} aria-pressed={mine.includes(c.emoji!)} title={names.length ? list(more > 0 ? [...names, t.others(more)] : names) : undefined}
-            aria-label={t.reacted(c.emoji!, c.count ?? 0)} onClick={() => void react(conversation, seq, c.emoji!)}>{c.emoji} {number(c.count ?? 0)}</button>
+          <button
+            key={c.emoji}
+            tabIndex={-1}
+            aria-pressed={mine.includes(c.emoji!)}
+            title={names.length ? list(more > 0 ? [...names, t.others(more)] : names) : undefined}
+            aria-label={t.reacted(c.emoji!, c.count ?? 0)}
+            onClick={() => void react(conversation, seq, c.emoji!)}
+          >
+            {c.emoji} {number(c.count ?? 0)}
+          </button>
         );
       })}
     </div>

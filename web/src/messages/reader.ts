@@ -7,10 +7,11 @@ import { beginsAfter, messagesOf, type Log } from '../store/log.ts';
 export interface Reader {
   /** The person has seen all messages up to this seq, or has chosen to pass them. */
   passed: number;
-  is: 'reading'   // Nothing unread is above the screen.
+  is:
+    | 'reading' // Nothing unread is above the screen.
     | 'following' // They watch new messages come, however fast.
-    | 'visiting'  // They have chosen this place, by a link or by scrolling, and it may be past unread messages.
-    | 'ahead';    // The screen is past unread messages, and they have not chosen that.
+    | 'visiting' // They have chosen this place, by a link or by scrolling, and it may be past unread messages.
+    | 'ahead'; // The screen is past unread messages, and they have not chosen that.
 }
 
 /** A Sight is what is on the screen. */
@@ -27,15 +28,26 @@ export function firstUnread(log: Log, { read = 0, unread }: DialogState, me: str
   if (!unread) return Infinity;
   const from = Math.max(read, passed) + 1;
   const rows = messagesOf(log).filter((m) => m.seq >= from && m.by !== me && !m.body.revoked);
-  return beginsAfter(log, from) && (log.after || rows.length < unread) ? from : rows[0]?.seq ?? (log.after ? from : Infinity);
+  return beginsAfter(log, from) && (log.after || rows.length < unread)
+    ? from
+    : (rows[0]?.seq ?? (log.after ? from : Infinity));
 }
 
 /** after is what a reader is after a sight. unread is their firstUnread, and newest the seq of the last message in the log. */
-export function after({ passed, is }: Reader, { first, last, answer, atEnd, scrolled }: Sight, looks: boolean, unread: number, newest: number): Reader {
+export function after(
+  { passed, is }: Reader,
+  { first, last, answer, atEnd, scrolled }: Sight,
+  looks: boolean,
+  unread: number,
+  newest: number,
+): Reader {
   const watches = is === 'following' && looks && last > 0;
   const scrollsOn = is === 'reading' && scrolled > 0;
   const skips = !watches && !scrollsOn && unread < (first || Infinity);
   if (is === 'visiting' && (skips || !looks)) return { passed, is }; // Until they look, the device may not know what is unread.
   if (skips) return { passed, is: answer || (scrolled && !atEnd) ? 'visiting' : 'ahead' };
-  return { passed: Math.max(passed, looks || scrollsOn ? last : 0), is: looks && atEnd && (watches || last === newest) ? 'following' : 'reading' };
+  return {
+    passed: Math.max(passed, looks || scrollsOn ? last : 0),
+    is: looks && atEnd && (watches || last === newest) ? 'following' : 'reading',
+  };
 }

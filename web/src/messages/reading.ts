@@ -9,7 +9,9 @@ import { catchingUp, hear } from '../store/sync.ts';
 import { change, dialog, dialogs, log, me } from '../store/state.ts';
 
 let timer = 0;
-const tellSoon = () => { timer ||= self.setTimeout(tell, 1000); };
+const tellSoon = () => {
+  timer ||= self.setTimeout(tell, 1000);
+};
 
 export const looking = () => document.visibilityState === 'visible' && document.hasFocus();
 
@@ -28,7 +30,9 @@ function move(conversation: number, seq: number): boolean {
 
 /** tabs tell each other what was read, because only one of them keeps the dialogs, and the server may not hear of it before a tab is closed. */
 const tabs = new BroadcastChannel('kith-read');
-tabs.onmessage = ({ data: [whose, conversation, seq] }: MessageEvent<[string, number, number]>) => { if (whose === place()) move(conversation, seq); };
+tabs.onmessage = ({ data: [whose, conversation, seq] }: MessageEvent<[string, number, number]>) => {
+  if (whose === place()) move(conversation, seq);
+};
 
 async function tell() {
   timer = open.value && (catchingUp.value || outbox.value.some(shields)) ? self.setTimeout(tell, 1000) : 0; // After a restore, a seq may be another message.
@@ -49,4 +53,6 @@ async function tell() {
   }
 }
 
-hear((event) => { if (event.type === 'Connected') tellSoon(); });
+hear((event) => {
+  if (event.type === 'Connected') tellSoon();
+});

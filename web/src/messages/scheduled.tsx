@@ -20,14 +20,27 @@ function Scheduled({ conversation }: { conversation: number }) {
   const [items, unsent] = [scheduledIn(conversation), pending('Timers.Schedule', conversation)];
   useEffect(() => void askScheduled(conversation).catch(() => {}), []);
   return (
-    <Sheet title={items.length && items.every((item) => item.refused) ? `${t.unsent} ${items.length}` : t.scheduled(items.length + unsent.length)}>
+    <Sheet
+      title={
+        items.length && items.every((item) => item.refused)
+          ? `${t.unsent} ${items.length}`
+          : t.scheduled(items.length + unsent.length)
+      }
+    >
       <ul class="rows people scroll">
         {items.map((item) => (
           <Item key={item.id} conversation={conversation} item={item} />
         ))}
         {unsent.map(({ id, request, held }) => (
           <li key={id}>
-            <span class="grow"><span class="three" dir="auto">{gist({ content: request.content })}</span><span class="small soft">{ahead(request.at!)} · {t.sending}</span></span>
+            <span class="grow">
+              <span class="three" dir="auto">
+                {gist({ content: request.content })}
+              </span>
+              <span class="small soft">
+                {ahead(request.at!)} · {t.sending}
+              </span>
+            </span>
             {held && button('bin', t.dontSend, () => discard(id))}
           </li>
         ))}
@@ -37,19 +50,38 @@ function Scheduled({ conversation }: { conversation: number }) {
   );
 }
 
-const button = (icon: IconName, name: string, act: () => void) => <button class="icon" aria-label={name} title={name} onClick={act}><Icon name={icon} /></button>;
+const button = (icon: IconName, name: string, act: () => void) => (
+  <button class="icon" aria-label={name} title={name} onClick={act}>
+    <Icon name={icon} />
+  </button>
+);
 
 function Item({ conversation: conversation_id, item }: { conversation: number; item: ScheduledItem }) {
   const { id } = item;
   const going = !open.value && pending('Timers.CancelScheduled', conversation_id).some((s) => s.request.id === id);
   return (
     <li>
-      <span class="grow"><span class="three" dir="auto">{gist({ content: item.content })}</span><span class="small soft">{going ? t.cancelWaits : item.refused ? t.refusedAtItsTime : item.stopped ? t.stoppedByTakeBack : ahead(item.at!)}</span></span>
-      {!going && <span class="tools">
-        {button('write', t.change, () => openSheet(() => <Change conversation={conversation_id} item={item} />))}
-        {button('bin', t.dontSend, () => void post('Timers.CancelScheduled', { conversation_id, id }))}
-        {button('send', t.sendNow, () => void post('Timers.ChangeScheduled', { conversation_id, id, now: true }))}
-      </span>}
+      <span class="grow">
+        <span class="three" dir="auto">
+          {gist({ content: item.content })}
+        </span>
+        <span class="small soft">
+          {going
+            ? t.cancelWaits
+            : item.refused
+              ? t.refusedAtItsTime
+              : item.stopped
+                ? t.stoppedByTakeBack
+                : ahead(item.at!)}
+        </span>
+      </span>
+      {!going && (
+        <span class="tools">
+          {button('write', t.change, () => openSheet(() => <Change conversation={conversation_id} item={item} />))}
+          {button('bin', t.dontSend, () => void post('Timers.CancelScheduled', { conversation_id, id }))}
+          {button('send', t.sendNow, () => void post('Timers.ChangeScheduled', { conversation_id, id, now: true }))}
+        </span>
+      )}
     </li>
   );
 }
@@ -58,8 +90,20 @@ function Item({ conversation: conversation_id, item }: { conversation: number; i
 const toField = (at: number) => new Date(at - new Date(at).getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
 
 export const Time = ({ at, set }: { at: number; set: (at: number) => void }) => (
-  <label class="field"><Icon name="clock" small /><input type="datetime-local" required aria-label={t.when} min={toField(Date.now())} value={toField(at)}
-    onInput={(e) => { const at = new Date(e.currentTarget.value).getTime(); if (at) set(at); }} /></label>
+  <label class="field">
+    <Icon name="clock" small />
+    <input
+      type="datetime-local"
+      required
+      aria-label={t.when}
+      min={toField(Date.now())}
+      value={toField(at)}
+      onInput={(e) => {
+        const at = new Date(e.currentTarget.value).getTime();
+        if (at) set(at);
+      }}
+    />
+  </label>
 );
 
 function Change({ conversation, item }: { conversation: number; item: ScheduledItem }) {
@@ -70,36 +114,80 @@ function Change({ conversation, item }: { conversation: number; item: ScheduledI
     e.preventDefault();
     const { text: words, marks } = trimmed(written.value);
     void post('Timers.ChangeScheduled', {
-      conversation_id: conversation, id: item.id, at: at.value, ...(text && { content: { text: { text: words, entities: [...(marks ?? [])] } } }),
+      conversation_id: conversation,
+      id: item.id,
+      at: at.value,
+      ...(text && { content: { text: { text: words, entities: [...(marks ?? [])] } } }),
     });
     showScheduled(conversation);
   };
   return (
     <Sheet title={t.change}>
       <form class="form" onSubmit={submit}>
-        {text && <textarea class="field" autofocus rows={4} required dir="auto" aria-label={t.message} value={written.value.text}
-          onInput={(e) => { written.value = typed(written.value, e.currentTarget.value, e.currentTarget.selectionStart); }} />}
-        <Time at={at.value} set={(next) => { at.value = next; }} />
-        <footer class="ends"><button class="button main" disabled={Boolean(text && !written.value.text.trim())}>{t.save}</button></footer>
+        {text && (
+          <textarea
+            class="field"
+            autofocus
+            rows={4}
+            required
+            dir="auto"
+            aria-label={t.message}
+            value={written.value.text}
+            onInput={(e) => {
+              written.value = typed(written.value, e.currentTarget.value, e.currentTarget.selectionStart);
+            }}
+          />
+        )}
+        <Time
+          at={at.value}
+          set={(next) => {
+            at.value = next;
+          }}
+        />
+        <footer class="ends">
+          <button class="button main" disabled={Boolean(text && !written.value.text.trim())}>
+            {t.save}
+          </button>
+        </footer>
       </form>
     </Sheet>
   );
 }
 
-export const offerMoments = (place: Place, choose: (at: number) => void) => openMenu(place, t.sendLater, [
-  ...moments(Date.now()).map(({ when, at }) => ({ icon: 'clock' as const, name: t.moments[when](ahead(at)), act: () => choose(at) })),
-  { icon: 'clock', name: t.chooseTime, act: () => askWhen(choose) },
-]);
+export const offerMoments = (place: Place, choose: (at: number) => void) =>
+  openMenu(place, t.sendLater, [
+    ...moments(Date.now()).map(({ when, at }) => ({
+      icon: 'clock' as const,
+      name: t.moments[when](ahead(at)),
+      act: () => choose(at),
+    })),
+    { icon: 'clock', name: t.chooseTime, act: () => askWhen(choose) },
+  ]);
 
 /** askWhen asks for a day and a time. */
-export const askWhen = (choose: (at: number) => void) => openSheet(() => {
-  const at = useSignal(Math.ceil((Date.now() + 3_600_000) / 900_000) * 900_000);
-  return (
-    <Sheet title={t.sendLater}>
-      <form class="form" onSubmit={(e) => { e.preventDefault(); closeSheet(); choose(at.value); }}>
-        <Time at={at.value} set={(next) => { at.value = next; }} />
-        <footer class="ends"><button class="button main">{t.sendThen(ahead(at.value))}</button></footer>
-      </form>
-    </Sheet>
-  );
-});
+export const askWhen = (choose: (at: number) => void) =>
+  openSheet(() => {
+    const at = useSignal(Math.ceil((Date.now() + 3_600_000) / 900_000) * 900_000);
+    return (
+      <Sheet title={t.sendLater}>
+        <form
+          class="form"
+          onSubmit={(e) => {
+            e.preventDefault();
+            closeSheet();
+            choose(at.value);
+          }}
+        >
+          <Time
+            at={at.value}
+            set={(next) => {
+              at.value = next;
+            }}
+          />
+          <footer class="ends">
+            <button class="button main">{t.sendThen(ahead(at.value))}</button>
+          </footer>
+        </form>
+      </Sheet>
+    );
+  });

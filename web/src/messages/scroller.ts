@@ -6,7 +6,12 @@ import type { Sight } from './reader.ts';
 const nearEnd = 40;
 
 /** A Place is where a message in sight is, within everything that can be scrolled. An answer that still grows has no seq. */
-interface Place { seq: number; top: number; height: number; sliver: boolean } // Of a sliver, little is in sight.
+interface Place {
+  seq: number;
+  top: number;
+  height: number;
+  sliver: boolean;
+} // Of a sliver, little is in sight.
 
 const growing = '.bubble.growing';
 
@@ -34,7 +39,8 @@ export class Scroller {
   /** keep scrolls to a message or, without one, back to where the person was. */
   keep(target: HTMLElement | null) {
     const { box, was } = this;
-    if (target) box.scrollTop += target.getBoundingClientRect().top - box.getBoundingClientRect().top - box.clientHeight / 4;
+    if (target)
+      box.scrollTop += target.getBoundingClientRect().top - box.getBoundingClientRect().top - box.clientHeight / 4;
     else if (this.atEnd && !this.hasLeftEnd()) box.scrollTop = box.scrollHeight;
     else {
       const moved = this.moved();
@@ -48,7 +54,13 @@ export class Scroller {
     const { box, was } = this;
     for (const { seq, top, height } of was.places.toSorted((a, b) => Number(a.sliver) - Number(b.sliver))) {
       const now = (seq ? this.find(seq) : box.querySelector(growing))?.getBoundingClientRect();
-      if (now) return now.top + box.scrollTop - top + (top + now.height < was.top + box.getBoundingClientRect().top ? now.height - height : 0);
+      if (now)
+        return (
+          now.top +
+          box.scrollTop -
+          top +
+          (top + now.height < was.top + box.getBoundingClientRect().top ? now.height - height : 0)
+        );
     }
     return 0;
   }
@@ -59,7 +71,10 @@ export class Scroller {
    */
   private hasLeftEnd(): boolean {
     const { box, was } = this;
-    return box.scrollTop < was.top && Math.min(was.height, box.scrollHeight) - box.scrollTop - Math.max(was.sight, box.clientHeight) >= nearEnd;
+    return (
+      box.scrollTop < was.top &&
+      Math.min(was.height, box.scrollHeight) - box.scrollTop - Math.max(was.sight, box.clientHeight) >= nearEnd
+    );
   }
 
   /** look remembers how things are, and returns what is in sight. atNow says that the page has the newest messages. */
@@ -77,6 +92,12 @@ export class Scroller {
     this.first = places[0]?.seq ?? 0;
     this.atEnd = atNow && this.below() < nearEnd;
     this.was = { top: box.scrollTop, height: box.scrollHeight, sight: box.clientHeight, places };
-    return { first: this.first, last: places.findLast((p) => p.seq)?.seq ?? 0, answer: places.some((p) => !p.seq), atEnd: this.atEnd, scrolled };
+    return {
+      first: this.first,
+      last: places.findLast((p) => p.seq)?.seq ?? 0,
+      answer: places.some((p) => !p.seq),
+      atEnd: this.atEnd,
+      scrolled,
+    };
   }
 }

@@ -18,9 +18,17 @@ const pause = 5 * 60_000;
 const many = 12;
 
 /** Fresh is what was new when the chat was opened. It is marked until the chat is left. */
-export interface Fresh { after: number; count: number }
+export interface Fresh {
+  after: number;
+  count: number;
+}
 
-interface Props { dialog: Dialog; rows: Message[]; unsent: Sending<'Messages.Send'>[]; fresh?: Fresh }
+interface Props {
+  dialog: Dialog;
+  rows: Message[];
+  unsent: Sending<'Messages.Send'>[];
+  fresh?: Fresh;
+}
 
 export function Turns({ dialog, rows, unsent, fresh }: Props) {
   // Each event changes the dialog. A message is only drawn again if something changes that it shows.
@@ -31,15 +39,34 @@ export function Turns({ dialog, rows, unsent, fresh }: Props) {
   const group = !d.peer;
   const signed = (m: Message) => group && !m.body.system && (m.by || !hasPosts(d));
   const line = fresh ? rows.findIndex((m) => m.seq > fresh.after && m.by !== me.value && !m.body.revoked) : -1;
-  for (let i = 0; i < rows.length;) {
+  for (let i = 0; i < rows.length; ) {
     const first = rows[i]!;
     const before = rows[i - 1];
     if (!before || !sameDay(before.at, first.at)) {
-      out.push(<li class="day" key={`day ${first.seq}`}><time dateTime={new Date(first.at).toISOString().slice(0, 10)}>{date(first.at)}</time></li>);
+      out.push(
+        <li class="day" key={`day ${first.seq}`}>
+          <time dateTime={new Date(first.at).toISOString().slice(0, 10)}>{date(first.at)}</time>
+        </li>,
+      );
     }
-    if (i === line) out.push(<li class="new" key="new">{t.newMessages(fresh!.count)}</li>);
+    if (i === line)
+      out.push(
+        <li class="new" key="new">
+          {t.newMessages(fresh!.count)}
+        </li>,
+      );
     if (i === line && fresh!.count >= many) {
-      out.push(<li class="sum" key="sum"><button class="button little" aria-haspopup="dialog" onClick={() => void openMissed(d.conversation_id!, fresh!.after)}>{t.whatMissed}</button></li>);
+      out.push(
+        <li class="sum" key="sum">
+          <button
+            class="button little"
+            aria-haspopup="dialog"
+            onClick={() => void openMissed(d.conversation_id!, fresh!.after)}
+          >
+            {t.whatMissed}
+          </button>
+        </li>,
+      );
     }
     let end = i + 1;
     while (end < rows.length && end !== line && goesOn(rows[end - 1]!, rows[end]!)) end++;
@@ -47,18 +74,39 @@ export function Turns({ dialog, rows, unsent, fresh }: Props) {
     const mine = first.by === me.value;
     const last = end === rows.length && mine ? unsent : [];
     out.push(
-      <li class={mine ? 'turn mine' : first.body.system ? 'turn alone system' : signed(first) ? 'turn' : 'turn alone'} key={keyOf(turn)}>
+      <li
+        class={mine ? 'turn mine' : first.body.system ? 'turn alone system' : signed(first) ? 'turn' : 'turn alone'}
+        key={keyOf(turn)}
+      >
         {!mine && signed(first) && <Who id={first.by ?? ''} />}
         <div class="says">
-          {turn.map((m, n) => <Bubble key={m.seq} dialog={d} message={m} named={!mine && group && n === 0} read={wasRead(d, m, through)} />)}
-          {last.map((s) => <Unsent key={s.id} sending={s} />)}
+          {turn.map((m, n) => (
+            <Bubble
+              key={m.seq}
+              dialog={d}
+              message={m}
+              named={!mine && group && n === 0}
+              read={wasRead(d, m, through)}
+            />
+          ))}
+          {last.map((s) => (
+            <Unsent key={s.id} sending={s} />
+          ))}
         </div>
       </li>,
     );
     i = end;
   }
   if (unsent.length && rows.at(-1)?.by !== me.value) {
-    out.push(<li class="turn mine" key="unsent"><div class="says">{unsent.map((s) => <Unsent key={s.id} sending={s} />)}</div></li>);
+    out.push(
+      <li class="turn mine" key="unsent">
+        <div class="says">
+          {unsent.map((s) => (
+            <Unsent key={s.id} sending={s} />
+          ))}
+        </div>
+      </li>,
+    );
   }
   if (!out.length && !dialog.state?.last) return <li class="day">{t.nothingSaid}</li>;
   return <>{out}</>;
@@ -77,8 +125,23 @@ function useKeys() {
 }
 
 function Who({ id }: { id: string }) {
-  if (!id) return <span class="whose"><PersonFace id="" size={34} /></span>;
-  return <button class="whose" tabIndex={-1} aria-label={t.profileOf(nameOf(person(id)))} onClick={() => void openPerson(id)}><PersonFace id={id} size={34} /></button>;
+  if (!id)
+    return (
+      <span class="whose">
+        <PersonFace id="" size={34} />
+      </span>
+    );
+  return (
+    <button
+      class="whose"
+      tabIndex={-1}
+      aria-label={t.profileOf(nameOf(person(id)))}
+      onClick={() => void openPerson(id)}
+    >
+      <PersonFace id={id} size={34} />
+    </button>
+  );
 }
 
-const goesOn = (a: Message, b: Message) => a.by === b.by && a.body.system === b.body.system && b.at - a.at < pause && sameDay(a.at, b.at);
+const goesOn = (a: Message, b: Message) =>
+  a.by === b.by && a.body.system === b.body.system && b.at - a.at < pause && sameDay(a.at, b.at);

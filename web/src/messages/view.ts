@@ -2,7 +2,17 @@
 
 import { signal, type Signal } from '@preact/signals';
 import { open, type Refused } from '../api/link.ts';
-import { after as logAfter, beginsAfter, empty, expired, find, messagesOf, without, type Log, type Message } from '../store/log.ts';
+import {
+  after as logAfter,
+  beginsAfter,
+  empty,
+  expired,
+  find,
+  messagesOf,
+  without,
+  type Log,
+  type Message,
+} from '../store/log.ts';
 import { refusal } from '../store/outbox.ts';
 import { dialog, log, me } from '../store/state.ts';
 import { catchingUp, type Old } from '../store/sync.ts';
@@ -18,7 +28,7 @@ import { between, inside, lastOf, mostFor, screens, slid, step, type Window } fr
 /** A chat opens with only as many messages as are seen at once, if all are short. The others follow this many ms after the first picture. */
 const screenful = () => Math.ceil((innerHeight - aroundThem) / shortest);
 const aroundThem = 150; // The height of what stands above and below the messages, in px,
-const shortest = 39;    // and of a message with one line.
+const shortest = 39; // and of a message with one line.
 const othersAfter = 100;
 const most = () => mostFor(screenful());
 const askAgain = 2000; // ms
@@ -61,7 +71,9 @@ export class View {
   atNow = () => !this.elsewhere.value && this.window.value.to === Infinity && !this.lost();
   private state = () => dialog(this.conversation)?.state ?? {};
   private unread = () => firstUnread(this.log(), this.state(), me.value, this.reader.passed);
-  private redraw() { this.window.value = { ...this.window.value }; }
+  private redraw() {
+    this.window.value = { ...this.window.value };
+  }
 
   /** drawLine puts the line of new messages where the person has stopped reading. */
   private drawLine() {
@@ -77,22 +89,31 @@ export class View {
     return this.rows;
   }
 
-  private changeRows(how: (part: Log) => Log) { this.rows = messagesOf(how({ ...empty, rows: this.rows })); }
+  private changeRows(how: (part: Log) => Log) {
+    this.rows = messagesOf(how({ ...empty, rows: this.rows }));
+  }
 
   /** lost says that a sync has left only messages that are newer than what the person reads. */
   private lost() {
     const { atEnd, first } = this.page;
-    return !atEnd && !this.target && first > 0 && this.rows.some((m) => m.seq >= first && beginsAfter(this.log(), m.seq));
+    return (
+      !atEnd && !this.target && first > 0 && this.rows.some((m) => m.seq >= first && beginsAfter(this.log(), m.seq))
+    );
   }
 
   /** begin shows the first unread message, unless a link leads to another. */
   begin(box: HTMLElement, linked: boolean) {
     this.page.box = box;
     if (!linked) this.toFresh();
-    const sizes = new ResizeObserver(() => { if (this.page.resized()) this.settle(); });
+    const sizes = new ResizeObserver(() => {
+      if (this.page.resized()) this.settle();
+    });
     sizes.observe(box);
     sizes.observe(box.firstElementChild!);
-    const timer = setInterval(() => { if (this.failed || this.lost()) this.redraw(); this.failed = false; }, askAgain);
+    const timer = setInterval(() => {
+      if (this.failed || this.lost()) this.redraw();
+      this.failed = false;
+    }, askAgain);
     const stop = hearChanges(this.conversation, (event) => {
       if (!this.lost()) return;
       this.changeRows((part) => logAfter(part, event));
@@ -100,7 +121,12 @@ export class View {
     });
     const look = () => this.settle();
     for (const event of returns) addEventListener(event, look);
-    requestAnimationFrame(() => setTimeout(() => { this.drawn = true; if (box.isConnected) this.fill(); }, othersAfter));
+    requestAnimationFrame(() =>
+      setTimeout(() => {
+        this.drawn = true;
+        if (box.isConnected) this.fill();
+      }, othersAfter),
+    );
     return () => {
       this.asking = undefined;
       stop();
@@ -114,7 +140,10 @@ export class View {
   /** settle follows each change of the page. */
   settle() {
     const rows = inside(this.log(), this.window.value);
-    if (rows.length > most()) this.window.value = this.page.atEnd ? lastOf(rows, most() - step) : { from: rows[0]!.seq, to: rows[most() - 1]!.seq }; // New messages have made it too large.
+    if (rows.length > most())
+      this.window.value = this.page.atEnd
+        ? lastOf(rows, most() - step)
+        : { from: rows[0]!.seq, to: rows[most() - 1]!.seq }; // New messages have made it too large.
     const scrolled = this.page.scrolled();
     const target = this.page.find(this.target);
     this.page.keep(target);
@@ -136,7 +165,7 @@ export class View {
     const sight = this.page.look(this.atNow(), scrolled);
     const looks = this.looks();
     const unread = this.unread();
-    const { is } = this.reader = after(this.reader, sight, looks, unread, messagesOf(this.log()).at(-1)?.seq ?? 0);
+    const { is } = (this.reader = after(this.reader, sight, looks, unread, messagesOf(this.log()).at(-1)?.seq ?? 0));
     this.far.value = !this.atNow() || this.page.below() > this.page.box.clientHeight / 2;
     this.past.value = is === 'visiting' && unread < (sight.first || Infinity);
     if (!looks || !sight.last || is === 'visiting') return;
@@ -146,7 +175,8 @@ export class View {
 
   private return() {
     this.returning = 0;
-    if (this.reader.is === 'ahead' && this.looks() && (find(this.log(), this.unread()) || this.mayAsk())) this.toFresh();
+    if (this.reader.is === 'ahead' && this.looks() && (find(this.log(), this.unread()) || this.mayAsk()))
+      this.toFresh();
   }
 
   private looks = () => looking() && !covered.value && !catchingUp.value && !this.passing();
@@ -177,7 +207,13 @@ export class View {
   }
 
   private async load(way: 'before' | 'after') {
-    await grow(this.conversation, this.elsewhere.value ? (this.elsewhere as Signal<Log>) : log(this.conversation), way).catch(() => { this.failed = true; });
+    await grow(
+      this.conversation,
+      this.elsewhere.value ? (this.elsewhere as Signal<Log>) : log(this.conversation),
+      way,
+    ).catch(() => {
+      this.failed = true;
+    });
     if (this.elsewhere.value) this.enter(this.elsewhere.value);
   }
 
@@ -191,7 +227,7 @@ export class View {
 
   /** fetch gets the part around a message, unless the view has gone elsewhere by then. If the person has asked for it, they are told of a refusal. */
   private async fetch(seq: number, asked: boolean, then: (part: Log) => void) {
-    const asking = this.asking = {};
+    const asking = (this.asking = {});
     const part = await around(this.conversation, { around: seq }).catch((no: Refused) => {
       if (asked && asking === this.asking) refusal.value = open.value ? no.message : t.notLoadedWhy;
     });
@@ -237,7 +273,9 @@ export class View {
     if (seq === Infinity) return;
     this.drawLine();
     this.linked = false;
-    this.go(seq, screenful(), asked, () => { this.reader = { passed: Math.max(this.reader.passed, this.target - 1), is: 'reading' }; });
+    this.go(seq, screenful(), asked, () => {
+      this.reader = { passed: Math.max(this.reader.passed, this.target - 1), is: 'reading' };
+    });
   }
 
   /** jump follows a link to a message. */
@@ -264,7 +302,9 @@ export class View {
   }
 
   /** up goes to the first unread message, from beyond it. */
-  up() { this.toFresh(true); }
+  up() {
+    this.toFresh(true);
+  }
 
   /** down goes to the newest message. From an old one to which a link has led, it first stops at those that are unread. */
   down() {

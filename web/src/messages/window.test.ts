@@ -2,7 +2,11 @@ import { expect, test } from 'vitest';
 import type { Log, Row } from '../store/log.ts';
 import { between, inside, mostFor, screens, slid } from './window.ts';
 
-const log: Log = { rows: Array.from({ length: 1000 }, (_, i) => ({ type: 'MessageSent', seq: 2 * i + 1, body: {} }) as Row), before: false, after: false };
+const log: Log = {
+  rows: Array.from({ length: 1000 }, (_, i) => ({ type: 'MessageSent', seq: 2 * i + 1, body: {} }) as Row),
+  before: false,
+  after: false,
+};
 
 test('a window reaches up to now only with the last message of the newest part', () => {
   expect(between(log, -5, 3)).toEqual({ from: 1, to: 7 });
@@ -12,7 +16,8 @@ test('a window reaches up to now only with the last message of the newest part',
 
 test('on a screen of any height, a window comes to rest around what is in sight', () => {
   for (const screenful of [5, 17, 48, 110]) {
-    for (let top = 0; top + screenful <= 1000; top += 37) { // The index of the first message in sight.
+    for (let top = 0; top + screenful <= 1000; top += 37) {
+      // The index of the first message in sight.
       let shown = inside(log, between(log, top, top + screenful - 1));
       for (let moves = 0; ; moves++) {
         const above = top - log.rows.indexOf(shown[0]!);
@@ -20,7 +25,8 @@ test('on a screen of any height, a window comes to rest around what is in sight'
         expect(Math.min(above, below)).toBeGreaterThanOrEqual(0);
         expect(shown.length).toBeLessThanOrEqual(mostFor(screenful));
         expect(moves).toBeLessThan(20);
-        const more = (way: 'before' | 'after', left: number) => (left < screens * screenful ? slid(log, shown, way, mostFor(screenful)) : undefined);
+        const more = (way: 'before' | 'after', left: number) =>
+          left < screens * screenful ? slid(log, shown, way, mostFor(screenful)) : undefined;
         const next = more('before', above) ?? more('after', below);
         if (!next) break;
         shown = inside(log, next);

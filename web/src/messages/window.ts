@@ -2,7 +2,10 @@
 
 import { messagesOf, type Log, type Message } from '../store/log.ts';
 
-export interface Window { from: number; to: number } // seqs; Infinity: up to now
+export interface Window {
+  from: number;
+  to: number;
+} // seqs; Infinity: up to now
 
 /** A window moves by this many messages when less than so many screens are left. */
 export const step = 60;
@@ -19,13 +22,18 @@ export const lastOf = (rows: Message[], count: number): Window => ({ from: rows.
 /** between is the window from one message of a log to another, by their indexes. */
 export function between(log: Log, first: number, last: number): Window {
   const rows = messagesOf(log);
-  return { from: rows[Math.max(0, first)]?.seq ?? 0, to: last >= rows.length - 1 && !log.after ? Infinity : (rows[last] ?? rows.at(-1))?.seq ?? 0 };
+  return {
+    from: rows[Math.max(0, first)]?.seq ?? 0,
+    to: last >= rows.length - 1 && !log.after ? Infinity : ((rows[last] ?? rows.at(-1))?.seq ?? 0),
+  };
 }
 
 /** slid is the window with more on one side of the rows that are shown, and nothing if the log has no more there. */
 export function slid(log: Log, shown: Message[], way: 'before' | 'after', most: number): Window | undefined {
   const rows = messagesOf(log);
   const [first, last] = [rows.indexOf(shown[0]!), rows.indexOf(shown.at(-1)!)];
-  if (way === 'before' && first > 0) return between(log, first - step, Math.min(last, Math.max(0, first - step) + most - 1));
-  if (way === 'after' && last < rows.length - 1) return between(log, Math.max(first, last + step - most + 1), last + step);
+  if (way === 'before' && first > 0)
+    return between(log, first - step, Math.min(last, Math.max(0, first - step) + most - 1));
+  if (way === 'after' && last < rows.length - 1)
+    return between(log, Math.max(first, last + step - most + 1), last + step);
 }

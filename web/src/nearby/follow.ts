@@ -52,10 +52,18 @@ function withdrawn() {
 /** explain says why the person is hidden now, on whichever screen they are. */
 function explain(why: 'withdrawn' | 'private') {
   trouble.value = why;
-  if (route.peek().at !== 'nearby') import('./words.ts').then(({ say }) => { refusal.value = say.troubles[why]; }, () => {}); // The screen still says it.
+  if (route.peek().at !== 'nearby')
+    import('./words.ts').then(
+      ({ say }) => {
+        refusal.value = say.troubles[why];
+      },
+      () => {},
+    ); // The screen still says it.
 }
 
-effect(() => { if (reporting.value) void look(); });
+effect(() => {
+  if (reporting.value) void look();
+});
 effect(() => {
   const timer = setInterval(look, onDevice(glance));
   return () => clearInterval(timer);

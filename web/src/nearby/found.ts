@@ -17,7 +17,13 @@ export async function find(pages: number, ask: (cursor: string) => Promise<FindN
     for (const p of page.people ?? []) people.set(p.user_id!, p);
     cursor = page.cursor ?? '';
   } while (cursor && --pages > 0);
-  const [alike, others] = [true, false].map((shares) => [...people.values()].filter((p) => Boolean(p.shared?.length) === shares)) as [NearbyPerson[], NearbyPerson[]];
+  const [alike, others] = [true, false].map((shares) =>
+    [...people.values()].filter((p) => Boolean(p.shared?.length) === shares),
+  ) as [NearbyPerson[], NearbyPerson[]];
   const distances = [...new Set(others.map((p) => p.within_km!))].sort((a, b) => a - b);
-  return { alike, rings: distances.map((km) => [km, others.filter((p) => p.within_km === km).map((p) => p.user_id!)]), more: Boolean(cursor) };
+  return {
+    alike,
+    rings: distances.map((km) => [km, others.filter((p) => p.within_km === km).map((p) => p.user_id!)]),
+    more: Boolean(cursor),
+  };
 }

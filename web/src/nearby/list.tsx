@@ -27,22 +27,60 @@ export function List() {
   const pages = useSignal(1);
   const found = useFound(pages.value);
   if (!open.value) return <p class="note small soft">{say.listOffline}</p>;
-  if (!found) return <ul class="folk"><Wait /></ul>;
-  if ('code' in found) return <p class="note small wrong" role="alert">{found.passing ? say.listLater : found.message}</p>;
-  if (!found.rings.length && !found.alike.length) return <div class="nothing"><Icon name="people" /><h2>{say.nobody}</h2><p class="small soft">{say.nobodySays}</p></div>;
+  if (!found)
+    return (
+      <ul class="folk">
+        <Wait />
+      </ul>
+    );
+  if ('code' in found)
+    return (
+      <p class="note small wrong" role="alert">
+        {found.passing ? say.listLater : found.message}
+      </p>
+    );
+  if (!found.rings.length && !found.alike.length)
+    return (
+      <div class="nothing">
+        <Icon name="people" />
+        <h2>{say.nobody}</h2>
+        <p class="small soft">{say.nobodySays}</p>
+      </div>
+    );
   return (
     <>
-      {found.alike.length > 0 && <section>
-        <h2 class="head">{say.alike}</h2>
-        <ul class="folk" aria-label={say.alike}>{found.alike.map((p) => <Row key={p.user_id} id={p.user_id!} why={p} />)}</ul>
-      </section>}
+      {found.alike.length > 0 && (
+        <section>
+          <h2 class="head">{say.alike}</h2>
+          <ul class="folk" aria-label={say.alike}>
+            {found.alike.map((p) => (
+              <Row key={p.user_id} id={p.user_id!} why={p} />
+            ))}
+          </ul>
+        </section>
+      )}
       {found.rings.map(([km, people]) => (
         <section key={km}>
           <h2 class="head">{say.within(km)}</h2>
-          <ul class="folk" aria-label={say.within(km)}>{people.map((id) => <Row key={id} id={id} />)}</ul>
+          <ul class="folk" aria-label={say.within(km)}>
+            {people.map((id) => (
+              <Row key={id} id={id} />
+            ))}
+          </ul>
         </section>
       ))}
-      {found.more && <p class="note"><button class="button" onClick={() => { pages.value++; }}>{say.morePeople}</button></p>}
+      {found.more && (
+        <p class="note">
+          <button
+            class="button"
+            onClick={() => {
+              pages.value++;
+            }}
+          >
+            {say.morePeople}
+          </button>
+        </p>
+      )}
     </>
   );
 }
@@ -50,11 +88,31 @@ export function List() {
 function Row({ id, why }: { id: string; why?: NearbyPerson }) {
   const p = person(id);
   return (
-    <li><button class="one" aria-haspopup="dialog" onClick={() => void openPerson(id)}>
-      <PersonFace id={id} size={44} />
-      <span class="grow"><span class="who"><b class="cut" dir="auto">{nameOf(p)}</b><Mark of={p} /></span>
-        {why ? <><span class="small soft cut">{say.within(why.within_km!)}</span><span class="small why">{say.bothLike(why.shared!)}</span></> : p.bio && <span class="small soft cut" dir="auto">{p.bio}</span>}</span>
-    </button></li>
+    <li>
+      <button class="one" aria-haspopup="dialog" onClick={() => void openPerson(id)}>
+        <PersonFace id={id} size={44} />
+        <span class="grow">
+          <span class="who">
+            <b class="cut" dir="auto">
+              {nameOf(p)}
+            </b>
+            <Mark of={p} />
+          </span>
+          {why ? (
+            <>
+              <span class="small soft cut">{say.within(why.within_km!)}</span>
+              <span class="small why">{say.bothLike(why.shared!)}</span>
+            </>
+          ) : (
+            p.bio && (
+              <span class="small soft cut" dir="auto">
+                {p.bio}
+              </span>
+            )
+          )}
+        </span>
+      </button>
+    </li>
   );
 }
 
@@ -63,13 +121,24 @@ function useFound(pages: number) {
   const found = useSignal<Found | Refused | undefined>(undefined);
   const met = useRef(new Set<string>());
   useEffect(() => {
-    if (!open.value) { found.value = undefined; return; }
+    if (!open.value) {
+      found.value = undefined;
+      return;
+    }
     let latest = 0;
     const ask = async () => {
       const turn = ++latest;
-      if (document.hidden) { found.value = undefined; return; }
+      if (document.hidden) {
+        found.value = undefined;
+        return;
+      }
       const now = await find(pages, (cursor) => call('Nearby.Find', { cursor })).catch((no: Refused) => no);
-      const strangers = 'code' in now ? [] : [...now.alike.map((p) => p.user_id!), ...now.rings.flatMap(([, people]) => people)].filter((id) => !met.current.has(id));
+      const strangers =
+        'code' in now
+          ? []
+          : [...now.alike.map((p) => p.user_id!), ...now.rings.flatMap(([, people]) => people)].filter(
+              (id) => !met.current.has(id),
+            );
       await profiles(strangers); // Or their ids would stand there for a moment.
       for (const id of strangers) met.current.add(id);
       if (turn === latest) found.value = now;
@@ -78,9 +147,13 @@ function useFound(pages: number) {
       if (!document.hidden) nearby.refresh(); // No event says that their own move is seen now.
       void ask();
     };
-    const shownAgain = () => { if (!document.hidden) again(); };
+    const shownAgain = () => {
+      if (!document.hidden) again();
+    };
     const timer = setInterval(again, onDevice(refreshEvery));
-    const stop = hear((event) => { if (changesList.has(event.type)) paced(ask); });
+    const stop = hear((event) => {
+      if (changesList.has(event.type)) paced(ask);
+    });
     document.addEventListener('visibilitychange', shownAgain);
     void ask();
     return () => {

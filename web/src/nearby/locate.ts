@@ -19,7 +19,8 @@ export type Failure = 'denied' | 'noFix' | 'noService' | 'notLoaded' | 'offline'
 export const trouble = signal<Failure | Refused | undefined>(undefined);
 
 export function complain(no: unknown) {
-  if (no !== 'dropped') trouble.value = no instanceof Refused || typeof no === 'string' ? no as Failure | Refused : 'noFix';
+  if (no !== 'dropped')
+    trouble.value = no instanceof Refused || typeof no === 'string' ? (no as Failure | Refused) : 'noFix';
 }
 
 /** patience is how long a fix may take, in ms. The time in which the browser asks for permission does not count. */
@@ -56,7 +57,12 @@ export function unmarkPrivate(at: number) {
 /** take returns a fix that may be remembered, with the rule for it, which is loaded meanwhile. */
 async function take(wanted: () => boolean) {
   const { turn } = fixes;
-  const [fix, rule] = await Promise.all([ask(), import('./stays.ts').catch(() => { throw 'notLoaded'; })]);
+  const [fix, rule] = await Promise.all([
+    ask(),
+    import('./stays.ts').catch(() => {
+      throw 'notLoaded';
+    }),
+  ]);
   const granted = (await permission())?.state === 'granted';
   if (turn !== fixes.turn || !wanted()) throw 'dropped';
   if (!open.value) throw 'offline'; // Also after a sign-out, when nothing may be written any more.
@@ -66,14 +72,16 @@ async function take(wanted: () => boolean) {
 /** position is for places, and is not remembered. It throws a Failure. */
 export const position = async () => ask().then(({ lat, lng }) => ({ latitude: lat, longitude: lng }));
 
-const ask = () => new Promise<Fix>((resolve, reject) => {
-  if (!isSecureContext || !navigator.geolocation) return reject('noService');
-  navigator.geolocation.getCurrentPosition(
-    ({ coords }) => resolve({ lat: coords.latitude, lng: coords.longitude, accuracy: coords.accuracy, at: Date.now() }),
-    (error) => reject(error.code === error.PERMISSION_DENIED ? 'denied' : 'noFix'),
-    { timeout: patience },
-  );
-});
+const ask = () =>
+  new Promise<Fix>((resolve, reject) => {
+    if (!isSecureContext || !navigator.geolocation) return reject('noService');
+    navigator.geolocation.getCurrentPosition(
+      ({ coords }) =>
+        resolve({ lat: coords.latitude, lng: coords.longitude, accuracy: coords.accuracy, at: Date.now() }),
+      (error) => reject(error.code === error.PERMISSION_DENIED ? 'denied' : 'noFix'),
+      { timeout: patience },
+    );
+  });
 
 /** permission is undefined in browsers that do not say. */
 export const permission = async () => navigator.permissions?.query({ name: 'geolocation' }).catch(() => undefined);

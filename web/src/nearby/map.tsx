@@ -12,9 +12,13 @@ import { keyOf, km, pins, type Box, type Point, type Spot } from './spots.ts';
 import { say } from './words.ts';
 
 /** example is what somebody sees who is hidden: a grid that is nowhere, and so needs no H3. */
-const hexagon = (x: number, y: number): Outline => [0, 1, 2, 3, 4, 5].map((i) => [x + Math.sin(i * Math.PI / 3), y + Math.cos(i * Math.PI / 3)]);
+const hexagon = (x: number, y: number): Outline =>
+  [0, 1, 2, 3, 4, 5].map((i) => [x + Math.sin((i * Math.PI) / 3), y + Math.cos((i * Math.PI) / 3)]);
 const steps = Array.from({ length: 13 }, (_, i) => i - 6);
-const example: Outlines = { own: hexagon(0, 0), around: steps.flatMap((row) => steps.map((i) => hexagon(Math.sqrt(3) * (i + (row & 1) / 2), 1.5 * row))) };
+const example: Outlines = {
+  own: hexagon(0, 0),
+  around: steps.flatMap((row) => steps.map((i) => hexagon(Math.sqrt(3) * (i + (row & 1) / 2), 1.5 * row))),
+};
 
 /** longestRuler is in px. */
 const longestRuler = 160;
@@ -22,7 +26,11 @@ const longestRuler = 160;
 /** A wide map has room for one of the nearest places in so many px. It shows from so few to so many px for a km. */
 const fit = { px: 100, least: 3, most: 3000 };
 
-interface Drawn { area: string; outlines?: Outlines; middle?: Point }
+interface Drawn {
+  area: string;
+  outlines?: Outlines;
+  middle?: Point;
+}
 
 /** AreaMap is about the person's area or, if it is wide, about the places around them. */
 export function AreaMap({ area, around, wide }: { area?: string; around?: Around; wide?: boolean }) {
@@ -30,56 +38,154 @@ export function AreaMap({ area, around, wide }: { area?: string; around?: Around
   const size = useSize(box);
   const drawn = useSignal<Drawn | undefined>(undefined);
   useEffect(() => {
-    if (area) import('./outlines.ts').then((m) => { drawn.value = { area, outlines: m.outlines(area), middle: m.middleOf(area) }; }, () => { drawn.value = { area }; });
+    if (area)
+      import('./outlines.ts').then(
+        (m) => {
+          drawn.value = { area, outlines: m.outlines(area), middle: m.middleOf(area) };
+        },
+        () => {
+          drawn.value = { area };
+        },
+      );
   }, [area]);
   const ready = drawn.value?.area === area;
   const here = wide ? around?.here : undefined;
-  const { outlines, middle } = here ? { outlines: undefined, middle: here } : area ? (ready && drawn.value) || {} as Drawn : { outlines: example, middle: undefined };
+  const { outlines, middle } = here
+    ? { outlines: undefined, middle: here }
+    : area
+      ? (ready && drawn.value) || ({} as Drawn)
+      : { outlines: example, middle: undefined };
   const places = around?.found && 'places' in around.found ? around.found.places : [];
   return (
     <figure class={`ground${area || here ? '' : ' nowhere'}`} ref={box}>
       {outlines || middle
-        ? size[1] > 0 && <Drawing key={wide} outlines={outlines} middle={middle} places={places} size={size} wide={wide} town={here?.name} />
+        ? size[1] > 0 && (
+            <Drawing
+              key={wide}
+              outlines={outlines}
+              middle={middle}
+              places={places}
+              size={size}
+              wide={wide}
+              town={here?.name}
+            />
+          )
         : ready && <p class="nothing small soft">{t.notLoaded}</p>}
     </figure>
   );
 }
 
 /** What is drawn. Without outlines the middle is the person's position, or a town; without a middle the outlines are an example. */
-interface Scene { outlines?: Outlines; middle?: Point; places: readonly Spot[]; size: readonly [number, number]; wide?: boolean; town?: string }
+interface Scene {
+  outlines?: Outlines;
+  middle?: Point;
+  places: readonly Spot[];
+  size: readonly [number, number];
+  wide?: boolean;
+  town?: string;
+}
 
 function Drawing({ outlines, middle, places, size, wide, town }: Scene) {
   const zoom = useSignal(1);
   const room = Math.min(...size);
   const radiusKm = outlines ? Math.max(...outlines.own.map(([x, y]) => Math.hypot(x, y))) : 0.5;
   const close = Math.min(room * 0.24, 40 + room * 0.08) / radiusKm;
-  const furthest = wide && middle ? Math.max(0, ...places.slice(0, Math.ceil(room / fit.px)).map((p) => km(middle, p) + (p.within ?? 0))) : 0;
+  const furthest =
+    wide && middle
+      ? Math.max(0, ...places.slice(0, Math.ceil(room / fit.px)).map((p) => km(middle, p) + (p.within ?? 0)))
+      : 0;
   const perKm = Math.max(fit.least, Math.min(close, (room / 2 - 36) / furthest)) * zoom.value;
   const radius = outlines ? radiusKm * perKm : 8; // In px.
-  const path = (outline: Outline) => `M${outline.map((corner) => corner.map((far) => (far * perKm).toFixed(1))).join('L')}Z`;
+  const path = (outline: Outline) =>
+    `M${outline.map((corner) => corner.map((far) => (far * perKm).toFixed(1))).join('L')}Z`;
   const bar = round(perKm, longestRuler);
-  const [title, more] = !outlines ? [town ?? say.youAreHere, say.onlyThisPage] : middle ? [say.yourArea, say.thisMuch] : wide ? [say.noPlacesDrawn, say.noPlacesDrawnSays] : [say.noArea, say.noAreaSays];
+  const [title, more] = !outlines
+    ? [town ?? say.youAreHere, say.onlyThisPage]
+    : middle
+      ? [say.yourArea, say.thisMuch]
+      : wide
+        ? [say.noPlacesDrawn, say.noPlacesDrawnSays]
+        : [say.noArea, say.noAreaSays];
   const [right, bottom] = [size[0] / 2, size[1] / 2];
   const legend = wide && middle; // Places crowd around the middle, so the caption goes into a corner.
-  const corners: Box[] = [[right - 64, -bottom, right, 108 - bottom], [right - 24 - bar * perKm, bottom - 50, right, bottom], [-right, -bottom, legend ? 240 - right : -right, 52 - bottom]];
+  const corners: Box[] = [
+    [right - 64, -bottom, right, 108 - bottom],
+    [right - 24 - bar * perKm, bottom - 50, right, bottom],
+    [-right, -bottom, legend ? 240 - right : -right, 52 - bottom],
+  ];
   const zooms = (by: number, name: string, icon: 'plus' | 'minus') => (
-    <button class="icon" aria-label={name} title={name} disabled={by > 1 ? perKm * by > fit.most : perKm * by < fit.least} onClick={() => { zoom.value *= by; }}><Icon name={icon} /></button>
+    <button
+      class="icon"
+      aria-label={name}
+      title={name}
+      disabled={by > 1 ? perKm * by > fit.most : perKm * by < fit.least}
+      onClick={() => {
+        zoom.value *= by;
+      }}
+    >
+      <Icon name={icon} />
+    </button>
   );
   return (
     <>
-      {outlines ? <>
-        <svg class="cells" aria-hidden="true" style={{ '--radius': `${radius}px` }}><svg x="50%" y="50%"><path d={outlines.around.map(path).join('')} /></svg></svg>
-        <svg class="area" role="img" aria-label={middle ? say.mapSays(distance(2 * radiusKm)) : title}><svg x="50%" y="50%"><path d={path(outlines.own)} /></svg></svg>
-      </> : <svg class="you" aria-hidden="true"><svg x="50%" y="50%">{[1, 2, 3, 4, 5, 6].map((n) => <circle key={n} r={n * bar * perKm} />)}<circle r={radius} /></svg></svg>}
-      <figcaption class={legend ? 'legend' : undefined} style={{ '--radius': `${radius}px` }}><b>{title}</b>{more}</figcaption>
-      {middle && pins(places, middle, perKm, size, corners, legend ? undefined : [-120, -radius - 52, 120, -radius]).map(({ place: p, x, y, named }) => (
-        <a key={keyOf(p)} class="map-spot" href={toSpot(p)} title={p.name} style={{ '--x': `${x}px`, '--y': `${y}px` }}>
-          <SpotFace of={p} size={32} />
-          {!named ? <span class="sr">{p.name}</span> : <span class="name"><span class="cut" dir="auto">{p.name}</span> <span class="cut tiny soft">{howMany(p)}</span></span>}
-        </a>
-      ))}
+      {outlines ? (
+        <>
+          <svg class="cells" aria-hidden="true" style={{ '--radius': `${radius}px` }}>
+            <svg x="50%" y="50%">
+              <path d={outlines.around.map(path).join('')} />
+            </svg>
+          </svg>
+          <svg class="area" role="img" aria-label={middle ? say.mapSays(distance(2 * radiusKm)) : title}>
+            <svg x="50%" y="50%">
+              <path d={path(outlines.own)} />
+            </svg>
+          </svg>
+        </>
+      ) : (
+        <svg class="you" aria-hidden="true">
+          <svg x="50%" y="50%">
+            {[1, 2, 3, 4, 5, 6].map((n) => (
+              <circle key={n} r={n * bar * perKm} />
+            ))}
+            <circle r={radius} />
+          </svg>
+        </svg>
+      )}
+      <figcaption class={legend ? 'legend' : undefined} style={{ '--radius': `${radius}px` }}>
+        <b>{title}</b>
+        {more}
+      </figcaption>
+      {middle &&
+        pins(places, middle, perKm, size, corners, legend ? undefined : [-120, -radius - 52, 120, -radius]).map(
+          ({ place: p, x, y, named }) => (
+            <a
+              key={keyOf(p)}
+              class="map-spot"
+              href={toSpot(p)}
+              title={p.name}
+              style={{ '--x': `${x}px`, '--y': `${y}px` }}
+            >
+              <SpotFace of={p} size={32} />
+              {!named ? (
+                <span class="sr">{p.name}</span>
+              ) : (
+                <span class="name">
+                  <span class="cut" dir="auto">
+                    {p.name}
+                  </span>{' '}
+                  <span class="cut tiny soft">{howMany(p)}</span>
+                </span>
+              )}
+            </a>
+          ),
+        )}
       {middle && <Ruler perKm={perKm} most={longestRuler} />}
-      {middle && places.length > 0 && <span class="zoom card">{zooms(2, say.closer, 'plus')}{zooms(0.5, say.further, 'minus')}</span>}
+      {middle && places.length > 0 && (
+        <span class="zoom card">
+          {zooms(2, say.closer, 'plus')}
+          {zooms(0.5, say.further, 'minus')}
+        </span>
+      )}
     </>
   );
 }

@@ -28,17 +28,35 @@ const refreshEvery = 60_000;
 
 const changesList = new Set(['EncountersChanged', 'ConsentGiven', 'ConsentWithdrawn', 'PrivacyChanged', 'AgeChanged']);
 
-const show = (no: Refused) => { refusal.value = no.message; };
+const show = (no: Refused) => {
+  refusal.value = no.message;
+};
 
 export function Met() {
   const met = useMet();
   if (!met?.offered) return null;
   return (
     <section>
-      <h2 class="head">{say.met}<span>{met.on && say.metSays}</span></h2>
-      {!met.on && <p class="note small soft">{say.metOff} <button class="until" aria-haspopup="dialog" onClick={() => openSheet(Consent)}>{say.metTurnOn}</button></p>}
+      <h2 class="head">
+        {say.met}
+        <span>{met.on && say.metSays}</span>
+      </h2>
+      {!met.on && (
+        <p class="note small soft">
+          {say.metOff}{' '}
+          <button class="until" aria-haspopup="dialog" onClick={() => openSheet(Consent)}>
+            {say.metTurnOn}
+          </button>
+        </p>
+      )}
       {met.on && !met.people?.length && <p class="note small soft">{say.metNobody}</p>}
-      {Boolean(met.people?.length) && <ul class="folk met" aria-label={say.met}>{met.people!.map((p) => <Row key={p.user_id} met={p} />)}</ul>}
+      {Boolean(met.people?.length) && (
+        <ul class="folk met" aria-label={say.met}>
+          {met.people!.map((p) => (
+            <Row key={p.user_id} met={p} />
+          ))}
+        </ul>
+      )}
     </section>
   );
 }
@@ -46,19 +64,40 @@ export function Met() {
 function Row({ met: { user_id = '', part = 0, waved, both } }: { met: MetPerson }) {
   const name = nameOf(person(user_id));
   const { day, time } = partOfDay(part, serverNow(), language.value);
-  const forget = () => confirm(say.forget(name), say.forgetSays, say.forgetDo, () => void call('Encounters.Forget', { user_id }).catch(show));
+  const forget = () =>
+    confirm(
+      say.forget(name),
+      say.forgetSays,
+      say.forgetDo,
+      () => void call('Encounters.Forget', { user_id }).catch(show),
+    );
   const act = () => void (both ? openDirect(user_id) : waved || call('Encounters.Wave', { user_id }).catch(show));
   return (
     <li>
       <button class="one" aria-haspopup="dialog" onClick={() => void openPerson(user_id)}>
         <PersonFace id={user_id} size={44} />
-        <span class="grow"><span class="who"><b class="cut" dir="auto">{name}</b></span><span class="small soft">{both ? say.bothWaved : say.metWhen[time](day)}</span></span>
+        <span class="grow">
+          <span class="who">
+            <b class="cut" dir="auto">
+              {name}
+            </b>
+          </span>
+          <span class="small soft">{both ? say.bothWaved : say.metWhen[time](day)}</span>
+        </span>
       </button>
       {/* It is one button, so that it keeps the focus. */}
-      <button class={both ? 'button little main' : waved ? 'small soft waved' : 'button little'} aria-disabled={waved && !both} title={waved && !both ? say.wavedSays : undefined} onClick={act}>
-        {both ? say.write : waved ? say.waved : say.wave}<span class="sr"> {name}</span>
+      <button
+        class={both ? 'button little main' : waved ? 'small soft waved' : 'button little'}
+        aria-disabled={waved && !both}
+        title={waved && !both ? say.wavedSays : undefined}
+        onClick={act}
+      >
+        {both ? say.write : waved ? say.waved : say.wave}
+        <span class="sr"> {name}</span>
       </button>
-      <button class="icon" aria-label={say.forget(name)} aria-haspopup="dialog" onClick={forget}><Icon name="x" small /></button>
+      <button class="icon" aria-label={say.forget(name)} aria-haspopup="dialog" onClick={forget}>
+        <Icon name="x" small />
+      </button>
     </li>
   );
 }
@@ -70,8 +109,21 @@ function Consent() {
   };
   return (
     <Sheet title={say.metAsk}>
-      <div class="pad scroll" tabIndex={0}>{say.metAskSays.map((text, i) => <p key={text} class={i ? 'soft' : ''}>{text}</p>)}</div>
-      <footer class="ends"><button class="button" autofocus onClick={closeSheet}>{t.cancel}</button><button class="button main" onClick={agree}>{say.metAgree}</button></footer>
+      <div class="pad scroll" tabIndex={0}>
+        {say.metAskSays.map((text, i) => (
+          <p key={text} class={i ? 'soft' : ''}>
+            {text}
+          </p>
+        ))}
+      </div>
+      <footer class="ends">
+        <button class="button" autofocus onClick={closeSheet}>
+          {t.cancel}
+        </button>
+        <button class="button main" onClick={agree}>
+          {say.metAgree}
+        </button>
+      </footer>
     </Sheet>
   );
 }
@@ -90,15 +142,22 @@ async function list(): Promise<ListEncountersResponse> {
 function useMet() {
   const met = useSignal<ListEncountersResponse | undefined>(undefined);
   useEffect(() => {
-    if (!open.value) { met.value = undefined; return; }
+    if (!open.value) {
+      met.value = undefined;
+      return;
+    }
     let latest = 0;
     const ask = async () => {
       const turn = ++latest;
       const now = await list().catch(() => undefined);
       if (turn === latest) met.value = now;
     };
-    const timer = setInterval(() => { if (!document.hidden) void ask(); }, onDevice(refreshEvery));
-    const stop = hear((event) => { if (changesList.has(event.type)) paced(ask); });
+    const timer = setInterval(() => {
+      if (!document.hidden) void ask();
+    }, onDevice(refreshEvery));
+    const stop = hear((event) => {
+      if (changesList.has(event.type)) paced(ask);
+    });
     void ask();
     return () => {
       latest++;

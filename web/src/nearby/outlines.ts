@@ -5,7 +5,10 @@ import { seenFrom, type Point } from './spots.ts';
 
 /** An Outline has its corners in km: to the east and to the south of the middle. */
 export type Outline = readonly (readonly [x: number, y: number])[];
-export interface Outlines { own: Outline; around: readonly Outline[] }
+export interface Outlines {
+  own: Outline;
+  around: readonly Outline[];
+}
 
 /** So many rings of cells fill a screen until they fade. */
 const rings = 5;

@@ -16,18 +16,26 @@ export const meetings = 'encounters';
 
 /** fresh has the states that were asked for since anything has last happened that can hide the person. Older ones may be over. */
 const fresh = signal(new WeakSet<object>());
-const doubt = () => { fresh.value = new WeakSet(); };
-effect(() => { if (!open.value) doubt(); });
+const doubt = () => {
+  fresh.value = new WeakSet();
+};
+effect(() => {
+  if (!open.value) doubt();
+});
 
 const events = ['NearbyChanged', 'ConsentWithdrawn', 'AgeChanged'] as const;
-hear((event) => { if (events.some((type) => type === event.type)) doubt(); }); // This comes before `mine`, which then asks again.
+hear((event) => {
+  if (events.some((type) => type === event.type)) doubt();
+}); // This comes before `mine`, which then asks again.
 
 /** hiding says that the person wants to be hidden, and the server has not answered yet. */
 export const hiding = computed(() => outbox.value.some(ends));
 
 /** nearby is undefined until it is known. */
 export const nearby = mine<NearbyStateResponse | undefined>({
-  key: 'nearby', first: undefined, events,
+  key: 'nearby',
+  first: undefined,
+  events,
   async ask(call) {
     const since = hiding.peek() ? undefined : fresh.peek();
     const state = await call('Nearby.State', {});
@@ -38,8 +46,12 @@ export const nearby = mine<NearbyStateResponse | undefined>({
 });
 
 type Done = Pick<Sending, 'method' | 'request'>;
-function withdraws({ method, request }: Done) { return method === 'Consents.Withdraw' && (request as { purpose?: string }).purpose === purpose; }
-function ends(deed: Done) { return deed.method === 'Nearby.Hide' || withdraws(deed); }
+function withdraws({ method, request }: Done) {
+  return method === 'Consents.Withdraw' && (request as { purpose?: string }).purpose === purpose;
+}
+function ends(deed: Done) {
+  return deed.method === 'Nearby.Hide' || withdraws(deed);
+}
 
 export const offered = computed(() => Boolean(nearby.value?.offered));
 
@@ -53,7 +65,9 @@ effect(() => {
 /** reporting says that this device says where they are. Only then is the browser asked without a press. */
 export const reporting = computed(() => Boolean(open.value && nearby.value?.here && fresh.value.has(nearby.value)));
 
-effect(() => { if (reporting.value) import('./follow.ts').catch(() => {}); }); // They stay in the area in which they are shown.
+effect(() => {
+  if (reporting.value) import('./follow.ts').catch(() => {});
+}); // They stay in the area in which they are shown.
 
 /** turn grows when a fix that is on its way must no longer be used. */
 export const fixes = { turn: 0 };
@@ -69,7 +83,11 @@ export interface Memory {
 }
 
 export function recall(): Memory {
-  try { return JSON.parse(places.get() ?? '{}') as Memory; } catch { return {}; } // What is damaged is forgotten.
+  try {
+    return JSON.parse(places.get() ?? '{}') as Memory;
+  } catch {
+    return {};
+  } // What is damaged is forgotten.
 }
 
 /** written grows when the memory has changed. */
@@ -81,10 +99,18 @@ function forgetPlaces() {
   written.value = written.peek() + 1;
 }
 
-effect(() => { if (outbox.value.some(withdraws)) forgetPlaces(); });
+effect(() => {
+  if (outbox.value.some(withdraws)) forgetPlaces();
+});
 hear((event) => {
   if (event.type === 'ConsentWithdrawn' && event.body.purpose === purpose) forgetPlaces();
-  if (event.type === 'Connected' && places.get() && !recall().early) { // It may have been withdrawn while this page was closed.
-    call('Consents.List', {}).then(({ consents }) => { if (!consents?.some((c) => c.purpose === purpose && c.given)) forgetPlaces(); }, () => {}); // The next connection asks again.
+  if (event.type === 'Connected' && places.get() && !recall().early) {
+    // It may have been withdrawn while this page was closed.
+    call('Consents.List', {}).then(
+      ({ consents }) => {
+        if (!consents?.some((c) => c.purpose === purpose && c.given)) forgetPlaces();
+      },
+      () => {},
+    ); // The next connection asks again.
   }
 });

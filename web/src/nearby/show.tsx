@@ -26,21 +26,34 @@ export async function attempt(work: () => Promise<unknown>) {
   busy.value = undefined;
 }
 
-export const agreed = async () => Boolean((await call('Consents.List', {})).consents?.some((c) => c.purpose === purpose && c.given));
+export const agreed = async () =>
+  Boolean((await call('Consents.List', {})).consents?.some((c) => c.purpose === purpose && c.given));
 
-export const show = (minutes: number) => attempt(async () => {
-  if (await agreed()) await showHere(() => minutes);
-  else openSheet(() => <Consent minutes={minutes} />);
-});
+export const show = (minutes: number) =>
+  attempt(async () => {
+    if (await agreed()) await showHere(() => minutes);
+    else openSheet(() => <Consent minutes={minutes} />);
+  });
 
 /** showAgain says at once where they are, and from this device on. It ends when it would have ended. */
-export const showAgain = () => attempt(() => showHere(() => {
-  const { until = 0, most_minutes = 0 } = nearby.value ?? {};
-  return Math.min(Math.max(1, Math.round((until - serverNow()) / 60_000)), most_minutes);
-}, () => Boolean(nearby.value?.area)));
+export const showAgain = () =>
+  attempt(() =>
+    showHere(
+      () => {
+        const { until = 0, most_minutes = 0 } = nearby.value ?? {};
+        return Math.min(Math.max(1, Math.round((until - serverNow()) / 60_000)), most_minutes);
+      },
+      () => Boolean(nearby.value?.area),
+    ),
+  );
 
 /** showFor only changes for how long. If their time has just ended, the server misses a cell, and the screen says "hidden". */
-export const showFor = (minutes: number) => attempt(() => call('Nearby.Show', { minutes }).catch((no: Refused) => { if (no.code !== 'invalid') throw no; }));
+export const showFor = (minutes: number) =>
+  attempt(() =>
+    call('Nearby.Show', { minutes }).catch((no: Refused) => {
+      if (no.code !== 'invalid') throw no;
+    }),
+  );
 
 async function showHere(minutes: () => number, wanted = () => true) {
   busy.value = 'fix';
@@ -51,7 +64,13 @@ async function showHere(minutes: () => number, wanted = () => true) {
 export function troubleInWords(): string {
   const no = trouble.value;
   if (typeof no === 'object') return no.code === 'lost' || no.code === 'unknown' ? say.troubles.noAnswer : no.message;
-  if (!no || no === 'dropped' || (no === 'offline' && open.value) || ((no === 'withdrawn' || no === 'private') && nearby.value?.area)) return ''; // It is over.
+  if (
+    !no ||
+    no === 'dropped' ||
+    (no === 'offline' && open.value) ||
+    ((no === 'withdrawn' || no === 'private') && nearby.value?.area)
+  )
+    return ''; // It is over.
   return no === 'notLoaded' ? t.notLoaded : say.troubles[no];
 }
 
@@ -65,8 +84,21 @@ function Consent({ minutes }: { minutes: number }) {
   };
   return (
     <Sheet title={say.consentAsk}>
-      <div class="pad scroll" tabIndex={0}>{say.consentSays.map((text, i) => <p key={text} class={i ? 'soft' : ''}>{text}</p>)}</div>
-      <footer class="ends"><button class="button" autofocus onClick={closeSheet}>{t.cancel}</button><button class="button main" onClick={agree}>{say.agree}</button></footer>
+      <div class="pad scroll" tabIndex={0}>
+        {say.consentSays.map((text, i) => (
+          <p key={text} class={i ? 'soft' : ''}>
+            {text}
+          </p>
+        ))}
+      </div>
+      <footer class="ends">
+        <button class="button" autofocus onClick={closeSheet}>
+          {t.cancel}
+        </button>
+        <button class="button main" onClick={agree}>
+          {say.agree}
+        </button>
+      </footer>
     </Sheet>
   );
 }

@@ -20,17 +20,24 @@ export interface Spots {
 }
 
 /** gather asks for so many pages of each district. A place that moves or grows meanwhile may be in two. */
-export async function gather(from: Point, districts: readonly number[], pages: number, ask: (district: number, cursor: string) => Promise<AroundPlacesResponse>): Promise<Spots> {
+export async function gather(
+  from: Point,
+  districts: readonly number[],
+  pages: number,
+  ask: (district: number, cursor: string) => Promise<AroundPlacesResponse>,
+): Promise<Spots> {
   const found = new Map<number, Place>();
-  const cursors = await Promise.all(districts.map(async (district) => {
-    let [cursor, left] = ['', pages];
-    do {
-      const page = await ask(district, cursor);
-      for (const p of page.places ?? []) found.set(p.conversation_id!, p);
-      cursor = page.cursor ?? '';
-    } while (cursor && --left > 0);
-    return cursor;
-  }));
+  const cursors = await Promise.all(
+    districts.map(async (district) => {
+      let [cursor, left] = ['', pages];
+      do {
+        const page = await ask(district, cursor);
+        for (const p of page.places ?? []) found.set(p.conversation_id!, p);
+        cursor = page.cursor ?? '';
+      } while (cursor && --left > 0);
+      return cursor;
+    }),
+  );
   return joined(from, [{ places: [...found.values()], more: cursors.some(Boolean) }]);
 }
 
@@ -38,23 +45,44 @@ export async function gather(from: Point, districts: readonly number[], pages: n
 const radii: Record<string, number> = { 6: 3.2, 8: 0.45 };
 
 /** listed asks for so many pages of tribes or of events. */
-export async function listed(pages: number, middleOf: (area: string) => Point, ask: (cursor: string) => Promise<DiscoverResponse>): Promise<Spots> {
+export async function listed(
+  pages: number,
+  middleOf: (area: string) => Point,
+  ask: (cursor: string) => Promise<DiscoverResponse>,
+): Promise<Spots> {
   const found: Discovered[] = [];
   let cursor = '';
   do {
     const page = await ask(cursor);
-    found.push(...page.found ?? []);
+    found.push(...(page.found ?? []));
     cursor = page.cursor ?? '';
   } while (cursor && --pages > 0);
   const places = found.flatMap(({ conversation_id, seq, name, members, area, gathering }): Spot[] =>
-    (area ? [{ conversation_id, type: 'TRIBE', seq, name, members, starts_at: gathering?.starts_at, ...middleOf(area), within: radii[area[1]!] }] : []));
+    area
+      ? [
+          {
+            conversation_id,
+            type: 'TRIBE',
+            seq,
+            name,
+            members,
+            starts_at: gathering?.starts_at,
+            ...middleOf(area),
+            within: radii[area[1]!],
+          },
+        ]
+      : [],
+  );
   return { places, more: Boolean(cursor) };
 }
 
 /** joined has each spot of some lists once. */
 export function joined(from: Point, all: readonly Spots[]): Spots {
   const places = [...new Map(all.flatMap((some) => some.places).map((p) => [keyOf(p), p])).values()];
-  places.sort((a, b) => km(from, a) - km(from, b) || (a.starts_at ?? 0) - (b.starts_at ?? 0) || a.conversation_id! - b.conversation_id!);
+  places.sort(
+    (a, b) =>
+      km(from, a) - km(from, b) || (a.starts_at ?? 0) - (b.starts_at ?? 0) || a.conversation_id! - b.conversation_id!,
+  );
   return { places, more: all.some((some) => some.more) };
 }
 
@@ -65,38 +93,72 @@ export const km = (from: Point, to: Point) => metres(from, to) / 1000;
 
 /** pointIn reads "48.861, 2.336" as maps copy it, also with decimal commas. */
 export function pointIn(text: string): Required<Point> | undefined {
-  const numbers = /^(-?\d+(?:\.\d+)?)\s*[,;\s]\s*(-?\d+(?:\.\d+)?)$|^(-?\d+,\d+)\s*[,;]?\s+(-?\d+,\d+)$/.exec(text.normalize('NFKC').replaceAll('−', '-').trim());
-  const [latitude = NaN, longitude = NaN] = numbers?.slice(1).filter(Boolean).map((n) => Number(n.replace(',', '.'))) ?? [];
+  const numbers = /^(-?\d+(?:\.\d+)?)\s*[,;\s]\s*(-?\d+(?:\.\d+)?)$|^(-?\d+,\d+)\s*[,;]?\s+(-?\d+,\d+)$/.exec(
+    text.normalize('NFKC').replaceAll('−', '-').trim(),
+  );
+  const [latitude = NaN, longitude = NaN] =
+    numbers
+      ?.slice(1)
+      .filter(Boolean)
+      .map((n) => Number(n.replace(',', '.'))) ?? [];
   const half = /^-?\d+,\d+$/.test(text.trim()); // "48,86" is one number.
-  return !half && Math.abs(latitude) <= 90 && Math.abs(longitude) <= 180 && (latitude || longitude) ? { latitude, longitude } : undefined;
+  return !half && Math.abs(latitude) <= 90 && Math.abs(longitude) <= 180 && (latitude || longitude)
+    ? { latitude, longitude }
+    : undefined;
 }
 
-export const pointInWords = ({ latitude = 0, longitude = 0 }: Point) => [latitude, longitude].map((n) => Number(n.toFixed(5))).join(', ');
+export const pointInWords = ({ latitude = 0, longitude = 0 }: Point) =>
+  [latitude, longitude].map((n) => Number(n.toFixed(5))).join(', ');
 
 /** A Box is on the map, in px from its middle. */
 export type Box = readonly [left: number, top: number, right: number, bottom: number];
-export interface Pin { place: Spot; x: number; y: number; named: boolean }
+export interface Pin {
+  place: Spot;
+  x: number;
+  y: number;
+  named: boolean;
+}
 
 /** So large are a pin and the name beside it, in px. */
 const size = { pin: 36, name: 150 };
 
 /** aside are the px by which a pin can step aside, the shortest first. There is room for a name between two in a row. */
-const aside = [0, 1, -1, 2, -2].flatMap((row) => [0, -1, 1].map((i) => [i * (size.pin + size.name + 4), row * (size.pin + 4)] as const)).sort((a, b) => Math.hypot(...a) - Math.hypot(...b));
+const aside = [0, 1, -1, 2, -2]
+  .flatMap((row) => [0, -1, 1].map((i) => [i * (size.pin + size.name + 4), row * (size.pin + 4)] as const))
+  .sort((a, b) => Math.hypot(...a) - Math.hypot(...b));
 
 /**
  * pins lays places out so that none covers another: exact ones first, and then the larger ones. Those of one area step aside within it.
  * Nothing is in the corners, and no name in the caption.
  */
-export function pins(places: readonly Spot[], middle: Point, perKm: number, [width, height]: readonly [number, number], corners: readonly Box[], caption?: Box): Pin[] {
+export function pins(
+  places: readonly Spot[],
+  middle: Point,
+  perKm: number,
+  [width, height]: readonly [number, number],
+  corners: readonly Box[],
+  caption?: Box,
+): Pin[] {
   const taken = [...corners];
   const apart = (a: Box, b: Box) => a[2] <= b[0] || b[2] <= a[0] || a[3] <= b[1] || b[3] <= a[1];
-  const take = (b: Box) => b[0] > -width / 2 && b[1] > -height / 2 && b[2] < width / 2 && b[3] < height / 2 && taken.every((other) => apart(b, other)) && taken.push(b) > 0;
+  const take = (b: Box) =>
+    b[0] > -width / 2 &&
+    b[1] > -height / 2 &&
+    b[2] < width / 2 &&
+    b[3] < height / 2 &&
+    taken.every((other) => apart(b, other)) &&
+    taken.push(b) > 0;
   const r = size.pin / 2;
-  const shown = [...places].sort((a, b) => (a.within ?? 0) - (b.within ?? 0) || (b.members ?? 0) - (a.members ?? 0)).flatMap((place) => {
-    const [x, y] = seenFrom(middle, place).map((far) => Math.round(far * perKm)) as [number, number];
-    const free = aside.find(([dx, dy]) => Math.hypot(dx, dy) <= (place.within ?? 0) * perKm && take([x + dx - r, y + dy - r, x + dx + r, y + dy + r]));
-    return free ? [{ place, x: x + free[0], y: y + free[1] }] : [];
-  });
+  const shown = [...places]
+    .sort((a, b) => (a.within ?? 0) - (b.within ?? 0) || (b.members ?? 0) - (a.members ?? 0))
+    .flatMap((place) => {
+      const [x, y] = seenFrom(middle, place).map((far) => Math.round(far * perKm)) as [number, number];
+      const free = aside.find(
+        ([dx, dy]) =>
+          Math.hypot(dx, dy) <= (place.within ?? 0) * perKm && take([x + dx - r, y + dy - r, x + dx + r, y + dy + r]),
+      );
+      return free ? [{ place, x: x + free[0], y: y + free[1] }] : [];
+    });
   if (caption) taken.push(caption);
   return shown.map((pin) => ({ ...pin, named: take([pin.x + r, pin.y - r, pin.x + r + size.name, pin.y + r]) }));
 }

@@ -4,7 +4,11 @@ import vectors from '../../../geo/testdata/stays.tsv?raw';
 import { outlines } from './outlines.ts';
 import { cellFor, isPrivate, type Fix, type Stays } from './stays.ts';
 
-const rows = (text: string) => text.split('\n').filter((line) => line && !line.startsWith('#')).map((line) => line.split('\t') as [string, string, string, string, string, string]);
+const rows = (text: string) =>
+  text
+    .split('\n')
+    .filter((line) => line && !line.startsWith('#'))
+    .map((line) => line.split('\t') as [string, string, string, string, string, string]);
 const [day, tick] = [86_400_000, 900_000];
 
 /** phone returns a device that keeps its memory as text, like a page. */
@@ -23,7 +27,11 @@ function phone() {
 test('a page says the same cells as the phone of the vectors', () => {
   const { says } = phone();
   expect(rows(vectors).length).toBeGreaterThan(10);
-  expect(rows(vectors).map(([minute, lat, lng, accuracy]) => says({ lat: +lat, lng: +lng, accuracy: +accuracy, at: +minute * 60_000 }))).toEqual(rows(vectors).map((row) => row[5]));
+  expect(
+    rows(vectors).map(([minute, lat, lng, accuracy]) =>
+      says({ lat: +lat, lng: +lng, accuracy: +accuracy, at: +minute * 60_000 }),
+    ),
+  ).toEqual(rows(vectors).map((row) => row[5]));
 });
 
 test.each(rows(areas))('a first fix is in the cell that the server computes: %s', (_, lat, lng, cell) => {
@@ -39,8 +47,14 @@ test.each(rows(areas))('an area is drawn around the middle, in its true size: %s
 });
 
 test('a place is forgotten after 90 days without a visit', () => {
-  const [home, overTheBorder] = [{ lat: 48.868399, lng: 2.33453 }, { lat: 48.868249, lng: 2.33453 }];
-  for (const [days, cell] of [[90, '881fb46665fffff'], [91, '881fb4675bfffff']] as const) {
+  const [home, overTheBorder] = [
+    { lat: 48.868399, lng: 2.33453 },
+    { lat: 48.868249, lng: 2.33453 },
+  ];
+  for (const [days, cell] of [
+    [90, '881fb46665fffff'],
+    [91, '881fb4675bfffff'],
+  ] as const) {
     const { says } = phone();
     for (const fix of [{ ...home, at: -tick }, home, { lat: 48.85, lng: 2.3 }]) says(fix);
     expect(says({ ...overTheBorder, at: days * day })).toBe(cell);
@@ -50,7 +64,9 @@ test('a place is forgotten after 90 days without a visit', () => {
 test('a rare fix that is far off is still at its place', () => {
   const { says } = phone();
   const home = { lat: 48.868399, lng: 2.33453 };
-  expect([home, home, { ...home, lat: home.lat - 0.002 }].map((fix, i) => says({ ...fix, at: i * tick }))).toEqual(Array(3).fill('881fb46665fffff'));
+  expect([home, home, { ...home, lat: home.lat - 0.002 }].map((fix, i) => says({ ...fix, at: i * tick }))).toEqual(
+    Array(3).fill('881fb46665fffff'),
+  );
 });
 
 test('only the latest 200 places are remembered', () => {
@@ -60,7 +76,14 @@ test('only the latest 200 places are remembered', () => {
   expect(device.stays.known![0]!.lat).toBe(1);
 });
 
-test.each([[240, 20, 20, true], [260, 20, 20, false], [1400, 20, 500, true], [1400, 500, 20, true], [1600, 20, 500, false]])(
-  '%d m from a private place of accuracy %d, a fix of accuracy %d is private: %s', (north, marked, accuracy, want) => {
-    expect(isPrivate([{ lat: 0, lng: 0, accuracy: marked, at: 0 }], { lat: north / 111_195, lng: 0, accuracy, at: 0 })).toBe(want);
-  });
+test.each([
+  [240, 20, 20, true],
+  [260, 20, 20, false],
+  [1400, 20, 500, true],
+  [1400, 500, 20, true],
+  [1600, 20, 500, false],
+])('%d m from a private place of accuracy %d, a fix of accuracy %d is private: %s', (north, marked, accuracy, want) => {
+  expect(
+    isPrivate([{ lat: 0, lng: 0, accuracy: marked, at: 0 }], { lat: north / 111_195, lng: 0, accuracy, at: 0 }),
+  ).toBe(want);
+});

@@ -5,13 +5,21 @@
 import { cellToParent, getResolution, greatCircleDistance, latLngToCell } from 'h3-js';
 
 /** A Fix is where the browser says that it is: in degrees, metres and Unix milliseconds. */
-export interface Fix { lat: number; lng: number; accuracy: number; at: number }
+export interface Fix {
+  lat: number;
+  lng: number;
+  accuracy: number;
+  at: number;
+}
 
 /**
  * A Stay is a place, by its first fix and the time of its last one. `fixes` counts those since the device has been there
  * for leastStay. While it is 0, `at` is that of the first fix, and the next place makes the device forget this one.
  */
-interface Stay extends Fix { cell: string; fixes: number }
+interface Stay extends Fix {
+  cell: string;
+  fixes: number;
+}
 
 export interface Stays {
   known?: readonly Stay[]; // The one that was visited last comes last.
@@ -52,17 +60,20 @@ export function cellFor(stays: Stays, fix: Fix): [cell: string, next: Stays] {
   const place = placeOf(known, still, fix);
   let here = place ?? { ...fix, cell: newCell(known, fix, res), fixes: 0 };
   if (place && place === still && stays.said) res = Math.max(res, getResolution(stays.said));
-  if (place && (place.fixes > 0 || fix.at - place.at >= leastStay)) here = { ...place, at: fix.at, fixes: place.fixes + 1 };
+  if (place && (place.fixes > 0 || fix.at - place.at >= leastStay))
+    here = { ...place, at: fix.at, fixes: place.fixes + 1 };
   const next = [...known.filter((k) => k !== place && k.fixes > 0), here];
   const said = within(here.cell, res);
   return [said, { known: here.fixes > 0 ? next.slice(-maxStays) : next, said }];
 }
 
 /** isPrivate says whether a fix can be at one of the private places. So a rough fix, or a rough place, reaches further. */
-export const isPrivate = (places: readonly Fix[], fix: Fix) => places.some((place) => metres(place, fix) <= reach(place.accuracy, fix.accuracy));
+export const isPrivate = (places: readonly Fix[], fix: Fix) =>
+  places.some((place) => metres(place, fix) <= reach(place.accuracy, fix.accuracy));
 
 /** withPrivate returns the private places with that of a fix. */
-export const withPrivate = (places: readonly Fix[], fix: Fix) => (places.some((place) => metres(place, fix) <= sameMark) ? places : [...places, fix]);
+export const withPrivate = (places: readonly Fix[], fix: Fix) =>
+  places.some((place) => metres(place, fix) <= sameMark) ? places : [...places, fix];
 
 /**
  * placeOf returns the place at which a fix is. A rough fix stays where the last one was, if it can. Otherwise near places
@@ -86,7 +97,11 @@ function placeOf(known: readonly Stay[], still: Stay | undefined, fix: Fix): Sta
  */
 function newCell(known: readonly Stay[], fix: Fix, res: number): string {
   const cell = within(latLngToCell(fix.lat, fix.lng, finest), res);
-  const kept = known.filter((k) => metres(k, fix) <= Math.min(reach(k.accuracy, fix.accuracy), mostKept) && within(cell, getResolution(k.cell)) !== k.cell);
+  const kept = known.filter(
+    (k) =>
+      metres(k, fix) <= Math.min(reach(k.accuracy, fix.accuracy), mostKept) &&
+      within(cell, getResolution(k.cell)) !== k.cell,
+  );
   return kept.at(-1)?.cell ?? cell;
 }
 

@@ -1,3 +1,11 @@
 /** tagsIn splits what somebody has typed: at commas and semicolons, and where a word begins with #. "C#" stays whole. */
 export const tagsIn = (typed: string): string[] =>
-  typed.split(/[,;，；、]|\s(?=[#＃])/).map((one) => one.replace(/^[#＃\s]+/, '').trim().toLowerCase()).filter(Boolean);
+  typed
+    .split(/[,;，；、]|\s(?=[#＃])/)
+    .map((one) =>
+      one
+        .replace(/^[#＃\s]+/, '')
+        .trim()
+        .toLowerCase(),
+    )
+    .filter(Boolean);

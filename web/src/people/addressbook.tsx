@@ -20,7 +20,9 @@ const atOnce = 200;
 const largest = 100e6;
 
 /** Picker is what some phones have: their own list of contacts, of which the person chooses some. */
-interface Picker { select(of: readonly ['name', 'tel'], how: { multiple: true }): Promise<{ name?: string[]; tel?: string[] }[]> }
+interface Picker {
+  select(of: readonly ['name', 'tel'], how: { multiple: true }): Promise<{ name?: string[]; tel?: string[] }[]>;
+}
 const picker = (navigator as { contacts?: Picker }).contacts;
 
 export function AddressBook() {
@@ -30,13 +32,24 @@ export function AddressBook() {
   const wrong = useSignal('');
   const consent = consents.value.find((c) => c.purpose === 'contacts');
   const book = cards.value && bookOf(cards.value, prefix.value);
-  const read = (found: readonly Card[]) => { cards.value = found.length ? found : undefined; sent.value = undefined; wrong.value = found.length ? '' : say.book.empty; };
+  const read = (found: readonly Card[]) => {
+    cards.value = found.length ? found : undefined;
+    sent.value = undefined;
+    wrong.value = found.length ? '' : say.book.empty;
+  };
   const readFile = async (file?: File) => {
     if (!file) return;
     if (file.size > largest) wrong.value = say.book.tooLarge;
     else read(cardsIn(await file.text()));
   };
-  const pick = async () => read((await picker!.select(['name', 'tel'], { multiple: true })).map(({ name, tel }) => ({ first: plain(name?.[0] ?? ''), last: '', numbers: tel ?? [] })));
+  const pick = async () =>
+    read(
+      (await picker!.select(['name', 'tel'], { multiple: true })).map(({ name, tel }) => ({
+        first: plain(name?.[0] ?? ''),
+        last: '',
+        numbers: tel ?? [],
+      })),
+    );
   const look = async ({ contacts: all }: Book) => {
     wrong.value = '';
     try {
@@ -47,7 +60,10 @@ export function AddressBook() {
       }
       sent.value = all.length;
       cards.value = undefined;
-    } catch (e) { wrong.value = (e as Refused).message; sent.value = undefined; }
+    } catch (e) {
+      wrong.value = (e as Refused).message;
+      sent.value = undefined;
+    }
   };
   const busy = sent.value !== undefined && Boolean(book);
   return (
@@ -55,16 +71,48 @@ export function AddressBook() {
       <div class="scroll pad book">
         <p class="small soft">{say.book.means}</p>
         <p class="choose">
-          <label class="button"><Icon name="phone" small />{say.book.file}<input class="sr" type="file" accept=".vcf,text/vcard,text/x-vcard" disabled={busy} onChange={(e) => void readFile(e.currentTarget.files?.[0])} /></label>
-          {picker && <button class="button" disabled={busy} onClick={() => void pick().catch(() => {})}>{say.book.here}</button>}
+          <label class="button">
+            <Icon name="phone" small />
+            {say.book.file}
+            <input
+              class="sr"
+              type="file"
+              accept=".vcf,text/vcard,text/x-vcard"
+              disabled={busy}
+              onChange={(e) => void readFile(e.currentTarget.files?.[0])}
+            />
+          </label>
+          {picker && (
+            <button class="button" disabled={busy} onClick={() => void pick().catch(() => {})}>
+              {say.book.here}
+            </button>
+          )}
         </p>
         {!book && sent.value === undefined && <p class="small soft">{say.book.fileSays}</p>}
         {book && <Ready book={book} cut={cards.value!.length === most} prefix={prefix} />}
-        {wrong.value && <p class="small wrong" role="alert">{wrong.value}</p>}
-        {busy && <p class="small soft" role="status">{say.book.looking(sent.value!, book!.contacts.length)}</p>}
+        {wrong.value && (
+          <p class="small wrong" role="alert">
+            {wrong.value}
+          </p>
+        )}
+        {busy && (
+          <p class="small soft" role="status">
+            {say.book.looking(sent.value!, book!.contacts.length)}
+          </p>
+        )}
         {consent?.given && !book && <Found />}
       </div>
-      {book && <footer class="ends"><button class="button main" disabled={busy || !open.value || !book.contacts.length} onClick={() => void look(book)}>{consent?.given ? say.book.look : say.book.agree}</button></footer>}
+      {book && (
+        <footer class="ends">
+          <button
+            class="button main"
+            disabled={busy || !open.value || !book.contacts.length}
+            onClick={() => void look(book)}
+          >
+            {consent?.given ? say.book.look : say.book.agree}
+          </button>
+        </footer>
+      )}
     </Sheet>
   );
 }
@@ -73,10 +121,26 @@ export function AddressBook() {
 function Ready({ book, cut, prefix }: { book: Book; cut: boolean; prefix: { value: string } }) {
   return (
     <>
-      <p role="status"><b>{say.book.ready(book.contacts.length)}</b>{cut && <> {say.book.cut(most)}</>}</p>
+      <p role="status">
+        <b>{say.book.ready(book.contacts.length)}</b>
+        {cut && <> {say.book.cut(most)}</>}
+      </p>
       {(book.without > 0 || prefix.value) && (
-        <label class="small">{book.without > 0 && say.book.without(book.without)}
-          <span class="field"><input inputMode="tel" autocomplete="tel-country-code" placeholder={say.book.country} aria-label={say.book.country} value={prefix.value} onInput={(e) => { prefix.value = e.currentTarget.value; }} /></span></label>
+        <label class="small">
+          {book.without > 0 && say.book.without(book.without)}
+          <span class="field">
+            <input
+              inputMode="tel"
+              autocomplete="tel-country-code"
+              placeholder={say.book.country}
+              aria-label={say.book.country}
+              value={prefix.value}
+              onInput={(e) => {
+                prefix.value = e.currentTarget.value;
+              }}
+            />
+          </span>
+        </label>
       )}
       {book.unreadable > 0 && <p class="small soft">{say.book.unreadable(book.unreadable)}</p>}
     </>
@@ -86,14 +150,35 @@ function Ready({ book, cut, prefix }: { book: Book; cut: boolean; prefix: { valu
 /** Found are those who are here. More may appear while one looks. */
 function Found() {
   const found = contacts.value.filter((c) => c.imported).map((c) => c.user_id!);
-  const forget = () => confirm(say.book.forgetAsk, say.book.forgetSays, say.book.forget, () => void contacts.does('Contacts.Forget', {}).catch(() => {}));
+  const forget = () =>
+    confirm(
+      say.book.forgetAsk,
+      say.book.forgetSays,
+      say.book.forget,
+      () => void contacts.does('Contacts.Forget', {}).catch(() => {}),
+    );
   return (
     <>
       <h3>{say.book.found}</h3>
-      {found.length ? <ul class="rows people">{found.map((id) => (
-        <li key={id}><a href={toPerson(id)} onClick={closeSheet}><PersonFace id={id} size={36} /><b class="grow cut" dir="auto">{nameOf(person(id))}</b></a></li>
-      ))}</ul> : <p class="small soft">{say.book.noneFound}</p>}
-      <button class="button bad" onClick={forget}>{say.book.forget}</button>
+      {found.length ? (
+        <ul class="rows people">
+          {found.map((id) => (
+            <li key={id}>
+              <a href={toPerson(id)} onClick={closeSheet}>
+                <PersonFace id={id} size={36} />
+                <b class="grow cut" dir="auto">
+                  {nameOf(person(id))}
+                </b>
+              </a>
+            </li>
+          ))}
+        </ul>
+      ) : (
+        <p class="small soft">{say.book.noneFound}</p>
+      )}
+      <button class="button bad" onClick={forget}>
+        {say.book.forget}
+      </button>
     </>
   );
 }

@@ -14,12 +14,23 @@ export const awaitsYes = (user: string) => Boolean(askers.value.get(user)?.every
 
 export function noteAskers(all: readonly { user_id?: string; group?: number }[]) {
   const news = all.filter(({ user_id, group = 0 }) => !askers.peek().get(user_id!)?.includes(group));
-  if (news.length) askers.value = news.reduce((next, { user_id, group = 0 }) => next.set(user_id!, [...next.get(user_id!) ?? [], group]), new Map(askers.peek()));
+  if (news.length)
+    askers.value = news.reduce(
+      (next, { user_id, group = 0 }) => next.set(user_id!, [...(next.get(user_id!) ?? []), group]),
+      new Map(askers.peek()),
+    );
 }
 
 /** noteYes is for a yes that makes no friend, chat or group of the person's. */
-export function noteYes(user: string) { askers.value = new Map([...askers.value].filter(([other]) => other !== user)); }
+export function noteYes(user: string) {
+  askers.value = new Map([...askers.value].filter(([other]) => other !== user));
+}
 
-effect(() => noteAskers([
-  ...asking(), ...wanting.value, ...requests.value.map((d) => ({ user_id: d.peer })), ...invitations.value.map((i) => ({ user_id: i.by, group: i.conversation_id })),
-]));
+effect(() =>
+  noteAskers([
+    ...asking(),
+    ...wanting.value,
+    ...requests.value.map((d) => ({ user_id: d.peer })),
+    ...invitations.value.map((i) => ({ user_id: i.by, group: i.conversation_id })),
+  ]),
+);

@@ -23,14 +23,28 @@ export const asking = (id: string) => () => {
   const answers = useSignal<readonly string[]>([]);
   const refused = useSignal('');
   const busy = useSignal(false);
-  useEffect(() => { if (open.value) call('Friends.Rules', { user_id: id }).then((r) => { rules.value = r; }, (no: Refused) => { refused.value = no.message; }); }, [open.value]);
+  useEffect(() => {
+    if (open.value)
+      call('Friends.Rules', { user_id: id }).then(
+        (r) => {
+          rules.value = r;
+        },
+        (no: Refused) => {
+          refused.value = no.message;
+        },
+      );
+  }, [open.value]);
   const questions = rules.value?.questions ?? [];
   const way = rules.value && wayOf(rules.value);
   const ask = async (e: Event) => {
     e.preventDefault();
     busy.value = true;
     try {
-      const { wrong } = await pending.does('Friends.Ask', { user_id: id, text: text.value.trim(), answers: questions.map((_, i) => answers.value[i]?.trim() ?? '') });
+      const { wrong } = await pending.does('Friends.Ask', {
+        user_id: id,
+        text: text.value.trim(),
+        answers: questions.map((_, i) => answers.value[i]?.trim() ?? ''),
+      });
       if (!wrong) return closeSheet();
       refused.value = say.wrongAnswer;
     } catch (no) {
@@ -39,21 +53,57 @@ export const asking = (id: string) => () => {
     }
     busy.value = false;
   };
-  const answer = (i: number, says: string) => { answers.value = questions.map((_, n) => (n === i ? says : answers.value[n] ?? '')); };
+  const answer = (i: number, says: string) => {
+    answers.value = questions.map((_, n) => (n === i ? says : (answers.value[n] ?? '')));
+  };
   return (
     <Sheet title={say.askFriend}>
       <form class="form" onSubmit={(e) => void ask(e)}>
-        <p class="soft">{way === 'NEVER' ? say.noNewFriends(name) : questions.length ? say.hasQuestions(name) : say.askSays(name)}</p>
+        <p class="soft">
+          {way === 'NEVER' ? say.noNewFriends(name) : questions.length ? say.hasQuestions(name) : say.askSays(name)}
+        </p>
         {questions.map((q, i) => (
-          <label key={q} class="asked"><b dir="auto">{q}</b><span class="field"><input dir="auto" autocomplete="off" maxLength={longest} value={answers.value[i] ?? ''} onInput={(e) => answer(i, e.currentTarget.value)} /></span></label>
+          <label key={q} class="asked">
+            <b dir="auto">{q}</b>
+            <span class="field">
+              <input
+                dir="auto"
+                autocomplete="off"
+                maxLength={longest}
+                value={answers.value[i] ?? ''}
+                onInput={(e) => answer(i, e.currentTarget.value)}
+              />
+            </span>
+          </label>
         ))}
         {(way === 'CONFIRM' || way === 'REVIEW') && (
-          <label class="field"><input autofocus={!questions.length} dir="auto" maxLength={longest} placeholder={say.whoAsks} aria-label={say.whoAsks} value={text.value} onInput={(e) => { text.value = e.currentTarget.value; }} /></label>
+          <label class="field">
+            <input
+              autofocus={!questions.length}
+              dir="auto"
+              maxLength={longest}
+              placeholder={say.whoAsks}
+              aria-label={say.whoAsks}
+              value={text.value}
+              onInput={(e) => {
+                text.value = e.currentTarget.value;
+              }}
+            />
+          </label>
         )}
-        <p class="small wrong" role="alert">{refused.value}</p>
+        <p class="small wrong" role="alert">
+          {refused.value}
+        </p>
         <footer class="ends">
-          <button type="button" class="button" onClick={closeSheet}>{t.cancel}</button>
-          <button class="button main" disabled={!way || way === 'NEVER' || busy.value || questions.some((_, i) => !answers.value[i]?.trim())}>{say.sendRequest}</button>
+          <button type="button" class="button" onClick={closeSheet}>
+            {t.cancel}
+          </button>
+          <button
+            class="button main"
+            disabled={!way || way === 'NEVER' || busy.value || questions.some((_, i) => !answers.value[i]?.trim())}
+          >
+            {say.sendRequest}
+          </button>
         </footer>
       </form>
     </Sheet>

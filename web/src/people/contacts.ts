@@ -13,24 +13,35 @@ export function after(contacts: readonly SavedContact[], { method, request }: De
 }
 
 export const contacts = mine<readonly SavedContact[]>({
-  key: 'contacts', first: [], after, events: ['ContactChanged'],
-  ask: (call) => everyPage(async (cursor) => {
-    const { contacts: items = [], cursor: next } = await call('Contacts.List', { cursor });
-    return { items, cursor: next };
-  }),
+  key: 'contacts',
+  first: [],
+  after,
+  events: ['ContactChanged'],
+  ask: (call) =>
+    everyPage(async (cursor) => {
+      const { contacts: items = [], cursor: next } = await call('Contacts.List', { cursor });
+      return { items, cursor: next };
+    }),
 });
 
 const newFor = 7 * 86_400_000;
 
 /** newcomers are the people from the address book who have joined lately. */
-export const newcomers = computed(() => new Set(contacts.value.filter((c) => c.newcomer && c.at! > Date.now() - newFor).map((c) => c.user_id)));
+export const newcomers = computed(
+  () => new Set(contacts.value.filter((c) => c.newcomer && c.at! > Date.now() - newFor).map((c) => c.user_id)),
+);
 
-interface Named { first_name: string; last_name: string }
+interface Named {
+  first_name: string;
+  last_name: string;
+}
 
 /** name gives somebody a name that only the person sees; undefined: the one that they gave themselves. */
 export function name(user_id: string, named: Named | undefined) {
   const before = person(user_id).named;
   learn([{ user_id, named }]);
-  const done = named ? contacts.does('Contacts.Save', { user_id, ...named }) : contacts.does('Contacts.Remove', { user_id });
+  const done = named
+    ? contacts.does('Contacts.Save', { user_id, ...named })
+    : contacts.does('Contacts.Remove', { user_id });
   done.catch(() => learn([{ user_id, named: before }])); // The page shows the server's sentence.
 }

@@ -24,8 +24,16 @@ export function Follows({ person: { user_id, followers = 0, followed = 0 } }: { 
   if (!followers && !followed) return null;
   return (
     <p class="both">
-      {followers > 0 && <button class="button little" onClick={() => openSheet(listing(user_id, 'Followers'))}>{t.followers(followers)}</button>}
-      {followed > 0 && <button class="button little" onClick={() => openSheet(listing(user_id, 'Followed'))}>{say.follows(followed)}</button>}
+      {followers > 0 && (
+        <button class="button little" onClick={() => openSheet(listing(user_id, 'Followers'))}>
+          {t.followers(followers)}
+        </button>
+      )}
+      {followed > 0 && (
+        <button class="button little" onClick={() => openSheet(listing(user_id, 'Followed'))}>
+          {say.follows(followed)}
+        </button>
+      )}
     </p>
   );
 }
@@ -33,20 +41,42 @@ export function Follows({ person: { user_id, followers = 0, followed = 0 } }: { 
 const listing = (user_id: string, which: Which) => () => {
   const own = user_id === me.value;
   const removed = useSignal<readonly string[]>([]);
-  const { items, end, whole } = usePages<string>(async (cursor) => {
-    const { user_ids = [], cursor: next } = await call(`Pages.${which}`, { user_id, cursor, conversation_id: own ? undefined : inCommon(user_id)[0]?.conversation_id });
-    return { items: user_ids, cursor: next };
-  }, (there, more) => [...there, ...more]);
+  const { items, end, whole } = usePages<string>(
+    async (cursor) => {
+      const { user_ids = [], cursor: next } = await call(`Pages.${which}`, {
+        user_id,
+        cursor,
+        conversation_id: own ? undefined : inCommon(user_id)[0]?.conversation_id,
+      });
+      return { items: user_ids, cursor: next };
+    },
+    (there, more) => [...there, ...more],
+  );
   const shown = (items.value ?? []).filter((id) => !removed.value.includes(id));
   const remove = (id: string) => {
     removed.value = [...removed.value, id];
-    post('Pages.Remove', { user_id: id }).catch(() => { removed.value = removed.value.filter((r) => r !== id); }); // The page shows the server's sentence.
+    post('Pages.Remove', { user_id: id }).catch(() => {
+      removed.value = removed.value.filter((r) => r !== id);
+    }); // The page shows the server's sentence.
   };
   return (
-    <Sheet title={which === 'Followers' ? say.followersTitle : own ? say.followedTitle : say.followedBy(nameOf(person(user_id)))}>
+    <Sheet
+      title={
+        which === 'Followers' ? say.followersTitle : own ? say.followedTitle : say.followedBy(nameOf(person(user_id)))
+      }
+    >
       <div class="scroll">
         <ul class="rows people" onKeyDown={move}>
-          {shown.map((id) => <Somebody key={id} id={id}>{own && which === 'Followers' && <button class="button little" onClick={() => remove(id)}>{say.removeFollower}<span class="sr"> {nameOf(person(id))}</span></button>}</Somebody>)}
+          {shown.map((id) => (
+            <Somebody key={id} id={id}>
+              {own && which === 'Followers' && (
+                <button class="button little" onClick={() => remove(id)}>
+                  {say.removeFollower}
+                  <span class="sr"> {nameOf(person(id))}</span>
+                </button>
+              )}
+            </Somebody>
+          ))}
           {whole && !shown.length && <li class="soft">{say.nobodyHere}</li>}
         </ul>
         <div ref={end} />
@@ -57,7 +87,12 @@ const listing = (user_id: string, which: Which) => () => {
 
 const Somebody = ({ id, children }: { id: string; children?: preact.ComponentChildren }) => (
   <li>
-    <button class="wide" data-item onClick={() => void openPerson(id)}><PersonFace id={id} size={36} /><b class="grow cut" dir="auto">{nameOf(person(id))}</b></button>
+    <button class="wide" data-item onClick={() => void openPerson(id)}>
+      <PersonFace id={id} size={36} />
+      <b class="grow cut" dir="auto">
+        {nameOf(person(id))}
+      </b>
+    </button>
     {children}
   </li>
 );
@@ -67,8 +102,20 @@ export const Wanting = () => (
     <ul class="rows people scroll" onKeyDown={move}>
       {wanting.value.map(({ user_id = '' }) => (
         <Somebody key={user_id} id={user_id}>
-          <button class="button little main" onClick={() => void wanting.does('Pages.Accept', { user_id }).then(() => noteYes(user_id), () => {})}>{say.accept}</button>
-          <button class="button little" onClick={() => void wanting.does('Pages.Decline', { user_id }).catch(() => {})}>{t.decline}</button>
+          <button
+            class="button little main"
+            onClick={() =>
+              void wanting.does('Pages.Accept', { user_id }).then(
+                () => noteYes(user_id),
+                () => {},
+              )
+            }
+          >
+            {say.accept}
+          </button>
+          <button class="button little" onClick={() => void wanting.does('Pages.Decline', { user_id }).catch(() => {})}>
+            {t.decline}
+          </button>
         </Somebody>
       ))}
       {!wanting.value.length && <li class="soft">{say.nobodyHere}</li>}
@@ -80,7 +127,15 @@ export const Wanting = () => (
 export function Own() {
   const { followers = 0, followed = 0 } = person(me.value);
   const row = (name: string, n: number, what: () => preact.JSX.Element) => (
-    <li><button class="wide" aria-haspopup="dialog" onClick={() => openSheet(what)}><Name name={name} /><span class="value">{n > 0 && number(n)}<Icon name="next" small /></span></button></li>
+    <li>
+      <button class="wide" aria-haspopup="dialog" onClick={() => openSheet(what)}>
+        <Name name={name} />
+        <span class="value">
+          {n > 0 && number(n)}
+          <Icon name="next" small />
+        </span>
+      </button>
+    </li>
   );
   return (
     <>
@@ -96,7 +151,14 @@ export const OwnPage = () => (
   <>
     <h2>{say.yourPage}</h2>
     <Rows>
-      <li><button class="wide" onClick={() => void openOwn()}><Name name={say.writeThere} hint={say.yourPageSays} /><span class="value"><Icon name="next" small /></span></button></li>
+      <li>
+        <button class="wide" onClick={() => void openOwn()}>
+          <Name name={say.writeThere} hint={say.yourPageSays} />
+          <span class="value">
+            <Icon name="next" small />
+          </span>
+        </button>
+      </li>
       <Own />
     </Rows>
   </>

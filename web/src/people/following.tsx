@@ -15,26 +15,79 @@ import { say } from './words.ts';
 export function Following({ id }: { id: string }) {
   const page = pageOf(id);
   const asked = useSignal(false);
-  const ask = () => call('Pages.Get', { user_id: id }).then((r) => { asked.value = Boolean(r.asked); }, () => {});
-  useEffect(() => { if (open.value && !page) void ask(); }, [id, !page, open.value]);
+  const ask = () =>
+    call('Pages.Get', { user_id: id }).then(
+      (r) => {
+        asked.value = Boolean(r.asked);
+      },
+      () => {},
+    );
+  useEffect(() => {
+    if (open.value && !page) void ask();
+  }, [id, !page, open.value]);
   const end = () => {
     asked.value = false;
     void post('Pages.Unfollow', { user_id: id }).then(soon, ask);
   };
   if (page) {
     return (
-      <li><button class="wide" onClick={() => { closeSheet(); go(toChat(page.conversation_id!)); }}><Icon name="megaphone" />{say.youFollow}</button>
-        <button class="button little" onClick={end}>{say.unfollow}</button></li>
+      <li>
+        <button
+          class="wide"
+          onClick={() => {
+            closeSheet();
+            go(toChat(page.conversation_id!));
+          }}
+        >
+          <Icon name="megaphone" />
+          {say.youFollow}
+        </button>
+        <button class="button little" onClick={end}>
+          {say.unfollow}
+        </button>
+      </li>
     );
   }
-  const posts = <li><a href={toTribe('of', id)} onClick={closeSheet}><Icon name="globe" />{say.publicPosts}</a></li>;
-  if (asked.value) return <><li><Icon name="megaphone" /><b class="grow">{say.askedToFollow}</b><button class="button little" onClick={end}>{say.takeBack}</button></li>{posts}</>;
+  const posts = (
+    <li>
+      <a href={toTribe('of', id)} onClick={closeSheet}>
+        <Icon name="globe" />
+        {say.publicPosts}
+      </a>
+    </li>
+  );
+  if (asked.value)
+    return (
+      <>
+        <li>
+          <Icon name="megaphone" />
+          <b class="grow">{say.askedToFollow}</b>
+          <button class="button little" onClick={end}>
+            {say.takeBack}
+          </button>
+        </li>
+        {posts}
+      </>
+    );
   const follow = () => {
     const here = route.value.at === 'chat' ? route.value.conversation : undefined;
-    post('Pages.Follow', { user_id: id, conversation_id: inCommon(id)[0]?.conversation_id ?? here }).then((r) => {
-      asked.value = !r.conversation_id;
-      soon();
-    }, () => {}); // The page shows the server's sentence.
+    post('Pages.Follow', { user_id: id, conversation_id: inCommon(id)[0]?.conversation_id ?? here }).then(
+      (r) => {
+        asked.value = !r.conversation_id;
+        soon();
+      },
+      () => {},
+    ); // The page shows the server's sentence.
   };
-  return <><li><button class="wide" onClick={follow}><Icon name="megaphone" />{say.follow}</button></li>{posts}</>;
+  return (
+    <>
+      <li>
+        <button class="wide" onClick={follow}>
+          <Icon name="megaphone" />
+          {say.follow}
+        </button>
+      </li>
+      {posts}
+    </>
+  );
 }

@@ -8,17 +8,24 @@ import { everyPage, mine } from '../store/mine.ts';
 import { dialogs } from '../store/state.ts';
 
 /** pageOf is somebody's page, if the person follows them. */
-export const pageOf = (user: string): Dialog | undefined => [...dialogs.value.values()].find((d) => d.info?.page_of === user);
+export const pageOf = (user: string): Dialog | undefined =>
+  [...dialogs.value.values()].find((d) => d.info?.page_of === user);
 
 /** openOwn leads to the person's own page, which may not be there yet. */
 export const openOwn = () => openSoon(call('Pages.Open', {}));
 
 /** wanting are those who wait for the person's answer. */
 export const wanting = mine<readonly AskingFollower[]>({
-  key: 'wanting to follow', first: [], events: ['FollowersChanged'],
-  after: (there, { method, request }) => (method === 'Pages.Accept' || method === 'Pages.Decline' ? there.filter((p) => p.user_id !== request.user_id) : there),
-  ask: (call) => everyPage(async (cursor) => {
-    const { people: items = [], cursor: next } = await call('Pages.Requests', { cursor });
-    return { items, cursor: next };
-  }),
+  key: 'wanting to follow',
+  first: [],
+  events: ['FollowersChanged'],
+  after: (there, { method, request }) =>
+    method === 'Pages.Accept' || method === 'Pages.Decline'
+      ? there.filter((p) => p.user_id !== request.user_id)
+      : there,
+  ask: (call) =>
+    everyPage(async (cursor) => {
+      const { people: items = [], cursor: next } = await call('Pages.Requests', { cursor });
+      return { items, cursor: next };
+    }),
 });

@@ -19,29 +19,68 @@ export function Friendship({ id }: { id: string }) {
   const request = pending.value.find((r) => r.user_id === id);
   if (person(id).friend) {
     const end = () => confirm(say.endFriendshipAsk(name), say.endFriendshipSays, say.endFriendship, () => remove(id));
-    return <><Now says={say.areFriends} act={say.endFriendship} does={end} /><Tags id={id} /></>;
+    return (
+      <>
+        <Now says={say.areFriends} act={say.endFriendship} does={end} />
+        <Tags id={id} />
+      </>
+    );
   }
   if (request?.sent) return <Now says={say.youAsked} act={say.takeBack} does={() => withdraw(id)} />;
   if (request) return <Wants request={request} name={name} />;
-  return <li><button class="wide" onClick={() => void openAsking(id)}><Icon name="people" />{say.askFriend}</button></li>;
+  return (
+    <li>
+      <button class="wide" onClick={() => void openAsking(id)}>
+        <Icon name="people" />
+        {say.askFriend}
+      </button>
+    </li>
+  );
 }
 
 const Now = ({ says, act, does }: { says: string; act: string; does: () => void }) => (
-  <li><Icon name="people" /><b class="grow">{says}</b><button class="button little" onClick={does}>{act}</button></li>
+  <li>
+    <Icon name="people" />
+    <b class="grow">{says}</b>
+    <button class="button little" onClick={does}>
+      {act}
+    </button>
+  </li>
 );
 
 /** Wants is a request with everything that came with it. If only a link has led there it asks again, because another site can lure one click. */
 function Wants({ request: { user_id = '', text, answers = [] }, name }: { request: PendingFriend; name: string }) {
   const [sought] = useState(touched);
-  const agree = () => (sought ? accept(user_id) : confirm(say.wantsFriend(name), say.friendsSee, say.accept, () => accept(user_id), undefined, 'main'));
+  const agree = () =>
+    sought
+      ? accept(user_id)
+      : confirm(say.wantsFriend(name), say.friendsSee, say.accept, () => accept(user_id), undefined, 'main');
   return (
     <li class="wants">
       <Icon name="people" />
       <span class="grow">
         <b dir="auto">{say.wantsFriend(name)}</b>
         {text && <p dir="auto">{text}</p>}
-        {answers.length > 0 && <dl class="small">{answers.map((a, i) => <><dt class="soft" dir="auto">{way.value?.questions?.[i]}</dt><dd dir="auto">{a}</dd></>)}</dl>}
-        <span class="both"><button class="button little main" onClick={agree}>{say.accept}</button><button class="button little" onClick={() => decline(user_id)}>{t.decline}</button></span>
+        {answers.length > 0 && (
+          <dl class="small">
+            {answers.map((a, i) => (
+              <>
+                <dt class="soft" dir="auto">
+                  {way.value?.questions?.[i]}
+                </dt>
+                <dd dir="auto">{a}</dd>
+              </>
+            ))}
+          </dl>
+        )}
+        <span class="both">
+          <button class="button little main" onClick={agree}>
+            {say.accept}
+          </button>
+          <button class="button little" onClick={() => decline(user_id)}>
+            {t.decline}
+          </button>
+        </span>
       </span>
     </li>
   );

@@ -15,12 +15,24 @@ export function HiddenChats() {
     <Sheet title={say.hiddenChats}>
       <div class="scroll">
         <p class="pad small soft">{say.hiddenMeans}</p>
-        <ul class="rows people">{hidden.map((d) => (
-          <li key={d.conversation_id}><a href={toChat(d.conversation_id!)} onClick={closeSheet}>
-            <ChatFace dialog={d} size={36} /><b class="grow cut" dir="auto">{titleOf(d)}</b>
-            {Boolean(d.state?.unread) && <span class="badge">{number(d.state!.unread!)}<span class="sr"> {t.unreadWord}</span></span>}
-          </a></li>
-        ))}</ul>
+        <ul class="rows people">
+          {hidden.map((d) => (
+            <li key={d.conversation_id}>
+              <a href={toChat(d.conversation_id!)} onClick={closeSheet}>
+                <ChatFace dialog={d} size={36} />
+                <b class="grow cut" dir="auto">
+                  {titleOf(d)}
+                </b>
+                {Boolean(d.state?.unread) && (
+                  <span class="badge">
+                    {number(d.state!.unread!)}
+                    <span class="sr"> {t.unreadWord}</span>
+                  </span>
+                )}
+              </a>
+            </li>
+          ))}
+        </ul>
         {!hidden.length && <p class="pad soft">{say.noneHidden}</p>}
       </div>
     </Sheet>

@@ -19,7 +19,19 @@ export const naming = (id: string) => () => {
     name(id, { first_name: first.value.trim(), last_name: last.value.trim() });
   };
   const field = (says: string, text: typeof first, focus = false) => (
-    <label class="field"><input autofocus={focus} placeholder={says} aria-label={says} dir="auto" autocomplete="off" value={text.value} onInput={(e) => { text.value = e.currentTarget.value; }} /></label>
+    <label class="field">
+      <input
+        autofocus={focus}
+        placeholder={says}
+        aria-label={says}
+        dir="auto"
+        autocomplete="off"
+        value={text.value}
+        onInput={(e) => {
+          text.value = e.currentTarget.value;
+        }}
+      />
+    </label>
   );
   return (
     <Sheet title={p.named ? say.rename : say.saveContact}>
@@ -28,8 +40,21 @@ export const naming = (id: string) => () => {
         {field(t.firstName, first, true)}
         {field(t.lastName, last)}
         <footer class="ends">
-          {p.named && <button type="button" class="button bad" onClick={() => { closeSheet(); name(id, undefined); }}>{say.removeContact}</button>}
-          <button class="button main" disabled={!first.value.trim() && !last.value.trim()}>{t.save}</button>
+          {p.named && (
+            <button
+              type="button"
+              class="button bad"
+              onClick={() => {
+                closeSheet();
+                name(id, undefined);
+              }}
+            >
+              {say.removeContact}
+            </button>
+          )}
+          <button class="button main" disabled={!first.value.trim() && !last.value.trim()}>
+            {t.save}
+          </button>
         </footer>
       </form>
     </Sheet>

@@ -6,21 +6,29 @@ import { everyPage, mine, type Deed } from '../store/mine.ts';
 /** after is who is still waiting when the person has done something. */
 export function after(pending: readonly PendingFriend[], { method, request }: Deed): readonly PendingFriend[] {
   switch (method) {
-    case 'Friends.Accept': case 'Friends.Decline': case 'Friends.Withdraw':
+    case 'Friends.Accept':
+    case 'Friends.Decline':
+    case 'Friends.Withdraw':
       return pending.filter((p) => p.user_id !== request.user_id);
     case 'Friends.Ask': // Whether answers are right, only the server knows.
-      return request.answers?.length || pending.some((p) => p.user_id === request.user_id) ? pending : [...pending, { user_id: request.user_id, sent: true, at: Date.now(), text: request.text }];
+      return request.answers?.length || pending.some((p) => p.user_id === request.user_id)
+        ? pending
+        : [...pending, { user_id: request.user_id, sent: true, at: Date.now(), text: request.text }];
     default:
       return pending;
   }
 }
 
 export const pending = mine<readonly PendingFriend[]>({
-  key: 'pending friends', first: [], after, events: ['FriendChanged'],
-  ask: (call) => everyPage(async (cursor) => {
-    const { requests: items = [], cursor: next } = await call('Friends.Requests', { cursor });
-    return { items, cursor: next };
-  }),
+  key: 'pending friends',
+  first: [],
+  after,
+  events: ['FriendChanged'],
+  ask: (call) =>
+    everyPage(async (cursor) => {
+      const { requests: items = [], cursor: next } = await call('Friends.Requests', { cursor });
+      return { items, cursor: next };
+    }),
 });
 
 /** asking are those who wait for the person's answer, the latest first. */

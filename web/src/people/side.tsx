@@ -20,21 +20,41 @@ export function Side({ dialog: d }: { dialog: Dialog }) {
   if (d.side === 'CLOSED') {
     return (
       <div class="side-note" role="note">
-        <p><Icon name="block" small />{gone ? name : say.youBlocked(name)}</p>
+        <p>
+          <Icon name="block" small />
+          {gone ? name : say.youBlocked(name)}
+        </p>
         <span>
-          {!gone && <button class="button" onClick={() => unblock(peer)}>{t.unblock}</button>}
-          <button class="button bad" onClick={() => confirm(say.deleteChat, say.deleteChatSays, t.delete, () => decline(d))}>{say.deleteChat}</button>
+          {!gone && (
+            <button class="button" onClick={() => unblock(peer)}>
+              {t.unblock}
+            </button>
+          )}
+          <button
+            class="button bad"
+            onClick={() => confirm(say.deleteChat, say.deleteChatSays, t.delete, () => decline(d))}
+          >
+            {say.deleteChat}
+          </button>
         </span>
       </div>
     );
   }
   return (
     <div class="side-note" role="note">
-      <p><b>{say.wantsToWrite(name)}</b> <span class="soft">{say.seesNothing}</span></p>
+      <p>
+        <b>{say.wantsToWrite(name)}</b> <span class="soft">{say.seesNothing}</span>
+      </p>
       <span>
-        <button class="button main" onClick={() => accept(d)}>{say.accept}</button>
-        <button class="button" onClick={() => askDecline(d)}>{t.decline}</button>
-        <button class="button bad" onClick={() => askBlock(peer)}>{t.block}</button>
+        <button class="button main" onClick={() => accept(d)}>
+          {say.accept}
+        </button>
+        <button class="button" onClick={() => askDecline(d)}>
+          {t.decline}
+        </button>
+        <button class="button bad" onClick={() => askBlock(peer)}>
+          {t.block}
+        </button>
       </span>
     </div>
   );
@@ -47,7 +67,8 @@ function accept(d: Dialog) {
   post('Directs.Accept', { conversation_id }).catch(soon);
 }
 
-const askDecline = (d: Dialog) => confirm(say.declineAsk(nameOf(person(d.peer!))), say.declineSays, t.decline, () => decline(d));
+const askDecline = (d: Dialog) =>
+  confirm(say.declineAsk(nameOf(person(d.peer!))), say.declineSays, t.decline, () => decline(d));
 
 function decline(d: Dialog) {
   go('#/');

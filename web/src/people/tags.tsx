@@ -13,16 +13,33 @@ const [maxTags, maxTagChars] = [10, 32]; // As on the server.
 export function Tags({ id }: { id: string }) {
   const { starred, tags = [] } = friendOf(id) ?? {};
   return (
-    <li><button class="wide" aria-haspopup="dialog" onClick={() => openSheet(tagging(id))}>
-      <Icon name="star" /><Name name={say.starAndTags} hint={[...starred ? ['★'] : [], ...tags].join(' · ')} />
-    </button></li>
+    <li>
+      <button class="wide" aria-haspopup="dialog" onClick={() => openSheet(tagging(id))}>
+        <Icon name="star" />
+        <Name name={say.starAndTags} hint={[...(starred ? ['★'] : []), ...tags].join(' · ')} />
+      </button>
+    </li>
   );
 }
 
 const tagging = (id: string) => () => {
-  const [starred, chosen, typed] = [useSignal(Boolean(friendOf(id)?.starred)), useSignal(friendOf(id)?.tags ?? []), useSignal('')];
-  const turn = (one: string) => { chosen.value = chosen.value.includes(one) ? chosen.value.filter((c) => c !== one) : [...chosen.value, one]; };
-  const all = [...new Set([...chosen.value, ...typed.value.split(/[,，、]/).map((one) => one.trim()).filter(Boolean)])];
+  const [starred, chosen, typed] = [
+    useSignal(Boolean(friendOf(id)?.starred)),
+    useSignal(friendOf(id)?.tags ?? []),
+    useSignal(''),
+  ];
+  const turn = (one: string) => {
+    chosen.value = chosen.value.includes(one) ? chosen.value.filter((c) => c !== one) : [...chosen.value, one];
+  };
+  const all = [
+    ...new Set([
+      ...chosen.value,
+      ...typed.value
+        .split(/[,，、]/)
+        .map((one) => one.trim())
+        .filter(Boolean),
+    ]),
+  ];
   const fit = all.length <= maxTags && all.every((one) => [...one].length <= maxTagChars);
   const keep = (e: Event) => {
     e.preventDefault();
@@ -31,21 +48,60 @@ const tagging = (id: string) => () => {
   };
   return (
     <Sheet title={say.starAndTags}>
-      <ul class="rows"><Switch name={say.starred} hint={say.starredSays} on={starred.value} set={(on) => { starred.value = on; }} /></ul>
+      <ul class="rows">
+        <Switch
+          name={say.starred}
+          hint={say.starredSays}
+          on={starred.value}
+          set={(on) => {
+            starred.value = on;
+          }}
+        />
+      </ul>
       <form class="form" onSubmit={keep}>
         <p class="small soft">{say.tagsSay}</p>
         <TagChips on={(one) => chosen.value.includes(one)} turn={turn} />
-        <label class="field"><input placeholder={say.newTags} aria-label={say.newTags} dir="auto" autocomplete="off" value={typed.value} onInput={(e) => { typed.value = e.currentTarget.value; }} /></label>
-        <p class="small wrong" role="alert">{!fit && say.tagsFit(maxTags, maxTagChars)}</p>
-        <footer class="ends"><button class="button main" disabled={!fit}>{t.save}</button></footer>
+        <label class="field">
+          <input
+            placeholder={say.newTags}
+            aria-label={say.newTags}
+            dir="auto"
+            autocomplete="off"
+            value={typed.value}
+            onInput={(e) => {
+              typed.value = e.currentTarget.value;
+            }}
+          />
+        </label>
+        <p class="small wrong" role="alert">
+          {!fit && say.tagsFit(maxTags, maxTagChars)}
+        </p>
+        <footer class="ends">
+          <button class="button main" disabled={!fit}>
+            {t.save}
+          </button>
+        </footer>
       </form>
     </Sheet>
   );
 };
 
 /** TagChips are all tags that the person has given to anybody. */
-export const TagChips = ({ on, turn }: { on: (tag: string) => boolean; turn: (tag: string) => void }) => (allTags.value.length ? (
-  <div class="chosen tags" role="group" aria-label={say.tags}>
-    {allTags.value.map((one) => <button type="button" key={one} class={on(one) ? 'chip on' : 'chip'} aria-pressed={on(one)} onClick={() => turn(one)}><span class="cut" dir="auto">{one}</span></button>)}
-  </div>
-) : null);
+export const TagChips = ({ on, turn }: { on: (tag: string) => boolean; turn: (tag: string) => void }) =>
+  allTags.value.length ? (
+    <div class="chosen tags" role="group" aria-label={say.tags}>
+      {allTags.value.map((one) => (
+        <button
+          type="button"
+          key={one}
+          class={on(one) ? 'chip on' : 'chip'}
+          aria-pressed={on(one)}
+          onClick={() => turn(one)}
+        >
+          <span class="cut" dir="auto">
+            {one}
+          </span>
+        </button>
+      ))}
+    </div>
+  ) : null;

@@ -4,24 +4,48 @@ import { bookOf, cardsIn, most } from './vcard.ts';
 const file = (...cards: string[]) => cards.map((c) => `BEGIN:VCARD\r\nVERSION:3.0\r\n${c}\r\nEND:VCARD\r\n`).join('');
 
 test('names and numbers are read, and nothing else', () => {
-  expect(cardsIn(file('N:Lindqvist;Ann;;;\r\nTEL;TYPE=CELL:+46 70 123 45 67\r\nitem1.TEL:+46 8 1234567\r\nEMAIL:ann@example.org\r\nNOTE:a secret')))
-    .toEqual([{ first: 'Ann', last: 'Lindqvist', numbers: ['+46 70 123 45 67', '+46 8 1234567'] }]);
-  expect(cardsIn(file('FN:The harbour\r\nTEL;VALUE=uri:tel:+46-8-7654321', 'FN:Without a number'))).toEqual([{ first: 'The harbour', last: '', numbers: ['+46-8-7654321'] }]);
+  expect(
+    cardsIn(
+      file(
+        'N:Lindqvist;Ann;;;\r\nTEL;TYPE=CELL:+46 70 123 45 67\r\nitem1.TEL:+46 8 1234567\r\nEMAIL:ann@example.org\r\nNOTE:a secret',
+      ),
+    ),
+  ).toEqual([{ first: 'Ann', last: 'Lindqvist', numbers: ['+46 70 123 45 67', '+46 8 1234567'] }]);
+  expect(cardsIn(file('FN:The harbour\r\nTEL;VALUE=uri:tel:+46-8-7654321', 'FN:Without a number'))).toEqual([
+    { first: 'The harbour', last: '', numbers: ['+46-8-7654321'] },
+  ]);
 });
 
 test('old phones, folded lines and signs that mean something else are understood', () => {
-  expect(cardsIn(file('N;CHARSET=UTF-8;ENCODING=QUOTED-PRINTABLE:M=C3=BCller;J=C3=\r\n=BCrgen;;;\r\nTEL:+491511')))
-    .toEqual([{ first: 'Jürgen', last: 'Müller', numbers: ['+491511'] }]);
-  expect(cardsIn(file('N:Lee\\; Sons\\, Ltd;A\r\n nn\r\nTEL:+491511'))).toEqual([{ first: 'Ann', last: 'Lee; Sons, Ltd', numbers: ['+491511'] }]);
+  expect(
+    cardsIn(file('N;CHARSET=UTF-8;ENCODING=QUOTED-PRINTABLE:M=C3=BCller;J=C3=\r\n=BCrgen;;;\r\nTEL:+491511')),
+  ).toEqual([{ first: 'Jürgen', last: 'Müller', numbers: ['+491511'] }]);
+  expect(cardsIn(file('N:Lee\\; Sons\\, Ltd;A\r\n nn\r\nTEL:+491511'))).toEqual([
+    { first: 'Ann', last: 'Lee; Sons, Ltd', numbers: ['+491511'] },
+  ]);
 });
 
 test('a file that is no address book, or only a part of one, breaks nothing', () => {
-  for (const broken of ['', '\0\xff\x01', 'BEGIN:VCARD', 'END:VCARD', 'TEL:+491511', 'BEGIN:VCARD\nTEL', ':::;;;\n:', '='.repeat(100_000), '%E0%A4%A;QUOTED-PRINTABLE:=E0']) expect(cardsIn(broken)).toEqual([]);
-  expect(cardsIn(`BEGIN:VCARD\nN:Cut;Off\nTEL:+4912\n${file('FN:Whole\r\nTEL:+491511')}`)).toEqual([{ first: 'Whole', last: '', numbers: ['+491511'] }]);
+  for (const broken of [
+    '',
+    '\0\xff\x01',
+    'BEGIN:VCARD',
+    'END:VCARD',
+    'TEL:+491511',
+    'BEGIN:VCARD\nTEL',
+    ':::;;;\n:',
+    '='.repeat(100_000),
+    '%E0%A4%A;QUOTED-PRINTABLE:=E0',
+  ])
+    expect(cardsIn(broken)).toEqual([]);
+  expect(cardsIn(`BEGIN:VCARD\nN:Cut;Off\nTEL:+4912\n${file('FN:Whole\r\nTEL:+491511')}`)).toEqual([
+    { first: 'Whole', last: '', numbers: ['+491511'] },
+  ]);
 });
 
 test('numbers are written as from abroad, once each', () => {
-  const numbers = (prefix: string, ...written: string[]) => bookOf([{ first: 'Ann', last: '', numbers: written }], prefix).contacts.map((c) => c.phone_number);
+  const numbers = (prefix: string, ...written: string[]) =>
+    bookOf([{ first: 'Ann', last: '', numbers: written }], prefix).contacts.map((c) => c.phone_number);
   expect(numbers('', '+49 (151) 123-4567', '0049 151 1234567')).toEqual(['+491511234567']);
   expect(numbers('+49', '0151 1234567')).toEqual(['+491511234567']);
   expect(numbers('7', '8 912 345-67-89')).toEqual(['+79123456789']);
@@ -31,7 +55,11 @@ test('numbers are written as from abroad, once each', () => {
 
 test('what cannot be sent is counted', () => {
   const cards = [{ first: '', last: '', numbers: ['0151 1234567', '112', '*100#', '+0123456789', '+4915112345678'] }];
-  expect(bookOf(cards, '')).toEqual({ contacts: [{ phone_number: '+4915112345678', first_name: '+4915112345678', last_name: '' }], without: 1, unreadable: 3 });
+  expect(bookOf(cards, '')).toEqual({
+    contacts: [{ phone_number: '+4915112345678', first_name: '+4915112345678', last_name: '' }],
+    without: 1,
+    unreadable: 3,
+  });
 });
 
 test('long names are cut, and a huge book is read at once', () => {

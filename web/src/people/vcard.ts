@@ -3,7 +3,11 @@
 import type { PhoneContact } from '../api/types.gen.ts';
 
 /** A Card is a person in an address book, with the numbers as they were written down. */
-export interface Card { first: string; last: string; numbers: string[] }
+export interface Card {
+  first: string;
+  last: string;
+  numbers: string[];
+}
 
 /** most is how many people are read: the server keeps no more for anybody. */
 export const most = 5000;
@@ -15,11 +19,18 @@ export function cardsIn(file: string): Card[] {
   for (const line of linesOf(file)) {
     if (cards.length === most) break;
     const colon = line.indexOf(':');
-    const [name = '', ...settings] = line.slice(0, colon).toUpperCase().replace(/^[^.;]*\./, '').split(';');
+    const [name = '', ...settings] = line
+      .slice(0, colon)
+      .toUpperCase()
+      .replace(/^[^.;]*\./, '')
+      .split(';');
     const value = () => wordsOf(line.slice(colon + 1), settings);
     if (name === 'BEGIN') card = { first: '', last: '', numbers: [], whole: '' };
     else if (!card) continue;
-    else if (name === 'N') [card.last = '', card.first = ''] = value().split(/(?<!\\);/).map(plain);
+    else if (name === 'N')
+      [card.last = '', card.first = ''] = value()
+        .split(/(?<!\\);/)
+        .map(plain);
     else if (name === 'FN') card.whole = plain(value());
     else if (name === 'TEL') card.numbers.push(plain(value()).replace(/^tel:/i, ''));
     else if (name === 'END') {
@@ -32,22 +43,45 @@ export function cardsIn(file: string): Card[] {
 }
 
 /** linesOf returns the lines of a file, each as long as it was before it was folded. */
-const linesOf = (file: string) => file.replace(/\r\n?/g, '\n').replace(/=\n(?=[^\n]*=[0-9A-F]{2})/g, '').replace(/\n[ \t]/g, '').split('\n');
+const linesOf = (file: string) =>
+  file
+    .replace(/\r\n?/g, '\n')
+    .replace(/=\n(?=[^\n]*=[0-9A-F]{2})/g, '')
+    .replace(/\n[ \t]/g, '')
+    .split('\n');
 
 /** wordsOf undoes how old phones write letters: =C3=BC is ü. */
 function wordsOf(value: string, settings: string[]): string {
   if (!settings.some((s) => s.endsWith('QUOTED-PRINTABLE'))) return value;
-  try { return decodeURIComponent(value.replaceAll('%', '%25').replace(/=([0-9A-F]{2})/gi, '%$1')); } catch { return value; }
+  try {
+    return decodeURIComponent(value.replaceAll('%', '%25').replace(/=([0-9A-F]{2})/gi, '%$1'));
+  } catch {
+    return value;
+  }
 }
 
 /** The longest name that every server takes, in characters. */
 const longest = 64;
 
 /** plain is a name as the server takes it. */
-export const plain = (value: string) => [...value.replace(/\\n/gi, ' ').replace(/\\(.)/g, '$1').replace(/\p{Cc}/gu, ' ').trim()].slice(0, longest).join('').trim();
+export const plain = (value: string) =>
+  [
+    ...value
+      .replace(/\\n/gi, ' ')
+      .replace(/\\(.)/g, '$1')
+      .replace(/\p{Cc}/gu, ' ')
+      .trim(),
+  ]
+    .slice(0, longest)
+    .join('')
+    .trim();
 
 /** A Book is what can be sent. */
-export interface Book { contacts: PhoneContact[]; without: number; unreadable: number }
+export interface Book {
+  contacts: PhoneContact[];
+  without: number;
+  unreadable: number;
+}
 
 /** bookOf writes all numbers as from abroad. Those without a country belong to the one with this prefix; without a prefix they are left out and counted. */
 export function bookOf(cards: readonly Card[], prefix: string): Book {
@@ -72,6 +106,13 @@ function abroad(written: string, country: string): string | undefined {
   const digits = written.replace(/[^\d+]/g, '').replace(/^00/, '+');
   if (digits.startsWith('+') || digits.length < 7) return digits;
   if (!country) return undefined;
-  const within = country === '7' && digits.length === 11 ? /^[78]/ : country === '1' && digits.length === 11 ? /^1/ : country === '39' ? /^$/ : /^0/; // Italians dial the 0 from abroad, too.
+  const within =
+    country === '7' && digits.length === 11
+      ? /^[78]/
+      : country === '1' && digits.length === 11
+        ? /^1/
+        : country === '39'
+          ? /^$/
+          : /^0/; // Italians dial the 0 from abroad, too.
   return `+${country}${digits.replace(within, '')}`;
 }

@@ -9,13 +9,21 @@ import { mine, type Deed } from '../store/mine.ts';
 import { date, moment, t } from '../text/all.ts';
 
 function after(there: ListAccessoriesResponse, { method, request }: Deed): ListAccessoriesResponse {
-  if (method === 'Accessories.Unpair') return { ...there, accessories: there.accessories?.filter((a) => a.id !== request.id) };
-  if (method === 'Accessories.Rename') return { ...there, accessories: there.accessories?.map((a) => (a.id === request.id ? { ...a, name: request.name } : a)) };
+  if (method === 'Accessories.Unpair')
+    return { ...there, accessories: there.accessories?.filter((a) => a.id !== request.id) };
+  if (method === 'Accessories.Rename')
+    return {
+      ...there,
+      accessories: there.accessories?.map((a) => (a.id === request.id ? { ...a, name: request.name } : a)),
+    };
   return there;
 }
 
 const paired = mine<ListAccessoriesResponse>({
-  key: 'accessories', first: {}, after, events: ['AccessoriesChanged'],
+  key: 'accessories',
+  first: {},
+  after,
+  events: ['AccessoriesChanged'],
   async ask(call) {
     const { accessories, log } = await call('Accessories.List', {});
     return { accessories: accessories?.map(({ id, name, at }) => ({ id, name, at })), log }; // A browser needs no fingerprints.
@@ -28,13 +36,22 @@ export function Accessories() {
   const { accessories = [], log = [] } = paired.value;
   if (!accessories.length && !log.length) return null;
   const row = (name: string, hint: string, sheet: typeof Log) => (
-    <li><button class="wide" aria-haspopup="dialog" onClick={() => openSheet(sheet)}><Name name={name} hint={hint} /><span class="value"><Icon name="next" small /></span></button></li>
+    <li>
+      <button class="wide" aria-haspopup="dialog" onClick={() => openSheet(sheet)}>
+        <Name name={name} hint={hint} />
+        <span class="value">
+          <Icon name="next" small />
+        </span>
+      </button>
+    </li>
   );
   return (
     <>
       <h2>{t.accessories}</h2>
       <Rows>
-        {accessories.map((a) => row(a.name!, `${t.accessoryDid.PAIRED} · ${date(a.at!)}`, () => <Edit accessory={a} />))}
+        {accessories.map((a) =>
+          row(a.name!, `${t.accessoryDid.PAIRED} · ${date(a.at!)}`, () => <Edit accessory={a} />),
+        )}
         {row(t.accessoryLog, t.accessoryLogSays, Log)}
       </Rows>
     </>
@@ -49,11 +66,34 @@ function Edit({ accessory: { id, name: old = '' } }: { accessory: Accessory }) {
   };
   return (
     <Sheet title={old}>
-      <form class="form" onSubmit={(e) => { e.preventDefault(); end(paired.does('Accessories.Rename', { id, name: name.value.trim() })); }}>
-        <label class="field"><input autofocus aria-label={t.accessoryName} placeholder={t.accessoryName} dir="auto" autocomplete="off" maxLength={maxName} value={name.value} onInput={(e) => { name.value = e.currentTarget.value; }} /></label>
+      <form
+        class="form"
+        onSubmit={(e) => {
+          e.preventDefault();
+          end(paired.does('Accessories.Rename', { id, name: name.value.trim() }));
+        }}
+      >
+        <label class="field">
+          <input
+            autofocus
+            aria-label={t.accessoryName}
+            placeholder={t.accessoryName}
+            dir="auto"
+            autocomplete="off"
+            maxLength={maxName}
+            value={name.value}
+            onInput={(e) => {
+              name.value = e.currentTarget.value;
+            }}
+          />
+        </label>
         <footer class="ends">
-          <button type="button" class="button bad" onClick={() => end(paired.does('Accessories.Unpair', { id }))}>{t.unpair}</button>
-          <button class="button main" disabled={!name.value.trim()}>{t.save}</button>
+          <button type="button" class="button bad" onClick={() => end(paired.does('Accessories.Unpair', { id }))}>
+            {t.unpair}
+          </button>
+          <button class="button main" disabled={!name.value.trim()}>
+            {t.save}
+          </button>
         </footer>
       </form>
     </Sheet>
@@ -63,7 +103,12 @@ function Edit({ accessory: { id, name: old = '' } }: { accessory: Accessory }) {
 const Log = () => (
   <Sheet title={t.accessoryLog}>
     <ul class="rows scroll" tabIndex={0}>
-      {paired.value.log?.map((e) => <li><Name name={e.name!} hint={t.accessoryDid[e.what!]} /><time class="small soft">{moment(e.at!)}</time></li>)}
+      {paired.value.log?.map((e) => (
+        <li>
+          <Name name={e.name!} hint={t.accessoryDid[e.what!]} />
+          <time class="small soft">{moment(e.at!)}</time>
+        </li>
+      ))}
     </ul>
   </Sheet>
 );

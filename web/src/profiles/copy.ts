@@ -7,7 +7,9 @@ import { mine } from '../store/mine.ts';
 
 /** copy says when it can be downloaded, or when the next one can be asked for. */
 export const copy = mine<ExportedResponse>({
-  key: 'copy', first: {}, events: ['ExportAsked', 'ExportStopped', 'ExportTaken'],
+  key: 'copy',
+  first: {},
+  events: ['ExportAsked', 'ExportStopped', 'ExportTaken'],
   ask: (call) => call('Accounts.Exported', {}),
   after: (there, { method }) => (method === 'Accounts.StopExport' ? { operator_at: there.operator_at } : there),
 });
@@ -16,12 +18,20 @@ const place = 'kith-copy';
 let shown = ''; // During this visit.
 
 function answered(): string | null {
-  try { return localStorage.getItem(place); } catch { return null; }
+  try {
+    return localStorage.getItem(place);
+  } catch {
+    return null;
+  }
 }
 
 /** answer keeps the warning that is shown from coming back. Closing the page does not. */
 export function answer() {
-  try { localStorage.setItem(place, shown); } catch { /* It is said once for each visit. */ }
+  try {
+    localStorage.setItem(place, shown);
+  } catch {
+    /* It is said once for each visit. */
+  }
 }
 
 effect(() => {
@@ -30,6 +40,8 @@ effect(() => {
   const news = `${stranger ? times.from : ''} ${operator ?? ''}`;
   if ((stranger || operator) && news !== shown && news !== answered()) {
     shown = news;
-    void import('../rights/copied.tsx').then((m) => (stranger ? m.askedElsewhere(times) : m.takenByOperator(operator!)));
+    void import('../rights/copied.tsx').then((m) =>
+      stranger ? m.askedElsewhere(times) : m.takenByOperator(operator!),
+    );
   }
 });

@@ -19,39 +19,72 @@ export const devices = signal<readonly DeviceItem[] | undefined>(undefined);
 export async function askDevices() {
   try {
     devices.value = sorted((await call('Devices.List', {})).devices ?? [], here());
-  } catch { /* Offline: what was known is shown. */ }
+  } catch {
+    /* Offline: what was known is shown. */
+  }
 }
 
-hear((event) => { if (event.type === 'Connected' || event.type === 'DeviceAdded' || event.type === 'DeviceForgotten' || event.type === 'DeviceSignedOut') void askDevices(); });
+hear((event) => {
+  if (
+    event.type === 'Connected' ||
+    event.type === 'DeviceAdded' ||
+    event.type === 'DeviceForgotten' ||
+    event.type === 'DeviceSignedOut'
+  )
+    void askDevices();
+});
 
 const here = () => session()?.device;
 
 export const sorted = (list: readonly DeviceItem[], first: string | undefined) =>
-  [...list].sort((a, b) => Number(b.device_id === first) - Number(a.device_id === first) || (b.connected_at ?? 0) - (a.connected_at ?? 0));
+  [...list].sort(
+    (a, b) =>
+      Number(b.device_id === first) - Number(a.device_id === first) || (b.connected_at ?? 0) - (a.connected_at ?? 0),
+  );
 
 /** nameOf is what people recognise a device by; its id, if it never said more. */
-const nameOf = (d: DeviceItem) => (d.model && d.os ? t.modelOn(d.model, d.os) : d.model || d.os || d.app || d.device_id!);
+const nameOf = (d: DeviceItem) =>
+  d.model && d.os ? t.modelOn(d.model, d.os) : d.model || d.os || d.app || d.device_id!;
 
 /** send signs out, and shows it at once. */
 function send(which: { device_id: string } | { all_others: true }) {
-  devices.value = devices.value?.filter((d) => d.device_id === here() || ('device_id' in which && d.device_id !== which.device_id));
+  devices.value = devices.value?.filter(
+    (d) => d.device_id === here() || ('device_id' in which && d.device_id !== which.device_id),
+  );
   post('Devices.SignOut', which).catch(askDevices);
 }
 
 export function Devices() {
   const mine = devices.value?.find((d) => d.device_id === here());
   const others = devices.value?.filter((d) => d.device_id !== here()) ?? [];
-  const ask = (d: DeviceItem) => confirm(t.signOutDevice(nameOf(d)), t.signOutDeviceSays, t.signOut, () => send({ device_id: d.device_id! }));
+  const ask = (d: DeviceItem) =>
+    confirm(t.signOutDevice(nameOf(d)), t.signOutDeviceSays, t.signOut, () => send({ device_id: d.device_id! }));
   return (
     <>
       <p class="soft">{t.devicesSay}</p>
-      {mine && <><h2>{t.thisDevice}</h2><Rows><Device device={mine} out={signOut} /></Rows></>}
+      {mine && (
+        <>
+          <h2>{t.thisDevice}</h2>
+          <Rows>
+            <Device device={mine} out={signOut} />
+          </Rows>
+        </>
+      )}
       {!devices.value && !open.value && <p class="soft below">{t.devicesUnknown}</p>}
       {others.length > 0 && (
         <>
           <h2>{t.otherDevices}</h2>
-          <Rows>{others.map((d) => <Device key={d.device_id} device={d} out={() => ask(d)} />)}</Rows>
-          <button class="button bad below" onClick={() => confirm(t.signOutOthers, t.signOutOthersSays, t.signOut, () => send({ all_others: true }))}>{t.signOutOthers}</button>
+          <Rows>
+            {others.map((d) => (
+              <Device key={d.device_id} device={d} out={() => ask(d)} />
+            ))}
+          </Rows>
+          <button
+            class="button bad below"
+            onClick={() => confirm(t.signOutOthers, t.signOutOthersSays, t.signOut, () => send({ all_others: true }))}
+          >
+            {t.signOutOthers}
+          </button>
         </>
       )}
       <Accessories />
@@ -68,10 +101,19 @@ function Device({ device: d, out }: { device: DeviceItem; out: () => void }) {
     <li>
       <Icon name={/Android|iPhone|iOS/.test(d.os ?? '') ? 'phone' : 'laptop'} />
       <span class="grow">
-        <b class="cut" dir="auto">{nameOf(d)}</b><br />
-        <span class="small soft">{[d.app, d.city].map((part) => part && `${part} · `)}{at && <time>{t.connected(`${moment(at)}–${clock(at + hour)}`)}</time>}</span>
+        <b class="cut" dir="auto">
+          {nameOf(d)}
+        </b>
+        <br />
+        <span class="small soft">
+          {[d.app, d.city].map((part) => part && `${part} · `)}
+          {at && <time>{t.connected(`${moment(at)}–${clock(at + hour)}`)}</time>}
+        </span>
       </span>
-      <button class="button little" onClick={out}>{t.signOut}<span class="sr"> {nameOf(d)}</span></button>
+      <button class="button little" onClick={out}>
+        {t.signOut}
+        <span class="sr"> {nameOf(d)}</span>
+      </button>
     </li>
   );
 }

@@ -8,7 +8,11 @@ export const Appearance = () => (
   <>
     <p class="soft">{t.onThisDevice}</p>
     <h2>{t.colours}</h2>
-    <Rows>{(Object.keys(t.themes) as Theme[]).map((k) => <Radio key={k} group="theme" name={t.themes[k]} on={theme.value === k} choose={() => setTheme(k)} />)}</Rows>
+    <Rows>
+      {(Object.keys(t.themes) as Theme[]).map((k) => (
+        <Radio key={k} group="theme" name={t.themes[k]} on={theme.value === k} choose={() => setTheme(k)} />
+      ))}
+    </Rows>
   </>
 );
 
@@ -16,6 +20,17 @@ export const Language = () => (
   <>
     <p class="soft">{t.onThisDevice}</p>
     <h2>{t.settingsPages.language}</h2>
-    <Rows>{(Object.keys(languages) as Tongue[]).map((k) => <Radio key={k} group="language" name={languages[k]} lang={k} on={language.value === k} choose={() => void speak(k)} />)}</Rows>
+    <Rows>
+      {(Object.keys(languages) as Tongue[]).map((k) => (
+        <Radio
+          key={k}
+          group="language"
+          name={languages[k]}
+          lang={k}
+          on={language.value === k}
+          choose={() => void speak(k)}
+        />
+      ))}
+    </Rows>
   </>
 );

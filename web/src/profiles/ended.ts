@@ -12,8 +12,15 @@ export const deleted = '#deleted';
 export type Why = 'signedOut' | 'expired' | 'invalid' | 'replaced' | 'exposed' | 'other';
 
 const reasons: Record<number, Why> = {
-  1: 'expired', 101: 'invalid', [expired]: 'expired', 3005: 'expired', 3500: 'invalid', 3504: 'replaced', 4501: 'exposed', [signedOut]: 'signedOut',
+  1: 'expired',
+  101: 'invalid',
+  [expired]: 'expired',
+  3005: 'expired',
+  3500: 'invalid',
+  3504: 'replaced',
+  4501: 'exposed',
+  [signedOut]: 'signedOut',
 };
 
 /** whyHere is why somebody is asked to sign in. On a first visit there is no reason. */
-export const whyHere = (code: number): Why | undefined => (code ? reasons[code] ?? 'other' : undefined);
+export const whyHere = (code: number): Why | undefined => (code ? (reasons[code] ?? 'other') : undefined);

@@ -34,25 +34,56 @@ export function Enter() {
     const timer = ways.value?.offline ? setTimeout(askWays, 3000) : undefined;
     return () => clearTimeout(timer);
   }, [ways.value]);
-  if (ended.value === restricted) return <><main class="nothing enter whole"><Logo /><Lazy load={required} what="Required" /></main><Sheets /></>;
-  if (!me.value && location.hash === deleted) return <main class="nothing enter whole"><Logo /><h1>{t.wasDeleted}</h1><p class="soft">{t.wasDeletedSays}</p></main>;
+  if (ended.value === restricted)
+    return (
+      <>
+        <main class="nothing enter whole">
+          <Logo />
+          <Lazy load={required} what="Required" />
+        </main>
+        <Sheets />
+      </>
+    );
+  if (!me.value && location.hash === deleted)
+    return (
+      <main class="nothing enter whole">
+        <Logo />
+        <h1>{t.wasDeleted}</h1>
+        <p class="soft">{t.wasDeletedSays}</p>
+      </main>
+    );
   if (!ways.value) return null;
   const { title, says, link } = why ? t.ended[why] : { title: location.hostname, says: '', link: true };
   return (
     <main class="nothing enter whole">
       <Logo />
-      {link && ways.value.url ? <Welcome title={title} says={says} enter={enter} /> : <>
-        <h1>{title}</h1>
-        {says && <p class="soft">{says}</p>}
-        {ways.value.offline ? <p class="soft" role="status">{t.offline}</p> : link ? <Link /> : <button class="button main" autofocus onClick={() => location.reload()}>{t.connectAgain}</button>}
-      </>}
+      {link && ways.value.url ? (
+        <Welcome title={title} says={says} enter={enter} />
+      ) : (
+        <>
+          <h1>{title}</h1>
+          {says && <p class="soft">{says}</p>}
+          {ways.value.offline ? (
+            <p class="soft" role="status">
+              {t.offline}
+            </p>
+          ) : link ? (
+            <Link />
+          ) : (
+            <button class="button main" autofocus onClick={() => location.reload()}>
+              {t.connectAgain}
+            </button>
+          )}
+        </>
+      )}
       <Sheets />
     </main>
   );
 }
 
 function enter(next: Session) {
-  if (me.value) location.reload(); // Nothing of whoever was here before is left in the page.
+  if (me.value)
+    location.reload(); // Nothing of whoever was here before is left in the page.
   else void start(next);
 }
 
@@ -70,10 +101,27 @@ function Link() {
   };
   return (
     <form onSubmit={send}>
-      <label class="field"><input type="text" ref={field} autocomplete="off" spellcheck={false} placeholder={t.signInLink} aria-label={t.signInLink} aria-describedby="link-help"
-        aria-invalid={wrong.value} value={text.value} onInput={(e) => { text.value = e.currentTarget.value; wrong.value = false; }} /></label>
+      <label class="field">
+        <input
+          type="text"
+          ref={field}
+          autocomplete="off"
+          spellcheck={false}
+          placeholder={t.signInLink}
+          aria-label={t.signInLink}
+          aria-describedby="link-help"
+          aria-invalid={wrong.value}
+          value={text.value}
+          onInput={(e) => {
+            text.value = e.currentTarget.value;
+            wrong.value = false;
+          }}
+        />
+      </label>
       <button class="button main">{t.continue}</button>
-      <p class={`small ${wrong.value ? 'wrong' : 'soft'}`} id="link-help" role="status">{wrong.value ? t.noLink : t.signInHelp}</p>
+      <p class={`small ${wrong.value ? 'wrong' : 'soft'}`} id="link-help" role="status">
+        {wrong.value ? t.noLink : t.signInHelp}
+      </p>
     </form>
   );
 }

@@ -8,6 +8,7 @@ const known = () => Object.entries(t.genders);
 export const genderOf = (said: string) => known().find(([word]) => word === said)?.[1] ?? said;
 
 /** asSaid is what the server keeps of what the person has written. */
-export const asSaid = (written: string) => known().find(([, here]) => here.toLowerCase() === written.toLowerCase())?.[0] ?? written;
+export const asSaid = (written: string) =>
+  known().find(([, here]) => here.toLowerCase() === written.toLowerCase())?.[0] ?? written;
 
 export const suggested = () => Object.values(t.genders);

@@ -5,10 +5,16 @@ import { openSheet } from '../look/sheet.tsx';
 import { refusal } from '../store/outbox.ts';
 import { t } from '../text/index.ts';
 
-const show = (load: Promise<ComponentType>) => load.then(openSheet, () => { refusal.value = t.notLoaded; });
+const show = (load: Promise<ComponentType>) =>
+  load.then(openSheet, () => {
+    refusal.value = t.notLoaded;
+  });
 
 /** openShortcuts shows which keys do something. */
 export const openShortcuts = () => show(import('./shortcuts.tsx').then((m) => m.ShortcutSheet));
 
 /** openPerson shows who somebody is, and leads to a chat with them. */
-export const openPerson = (id: string) => show(import('./person.tsx').then(({ Person }) => () => <Person id={id} />));
+export const openPerson = (id: string) =>
+  show(
+    import('./person.tsx').then(({ Person }) => () => <Person id={id} />),
+  );

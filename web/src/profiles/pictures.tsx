@@ -9,8 +9,31 @@ import { t } from '../text/all.ts';
 import { say } from './profile.tsx';
 
 const drawings = [
-  'maya', 'lev', 'priya', 'tomas', 'chen', 'wang', 'sam', 'ann', 'bob', 'cat', 'ines', 'zhou', 'dana', 'lin', 'nikos', 'mama', 'galya',
-  'bay', 'cove', 'dawn', 'dusk', 'night', 'ridge', 'harbour', 'library',
+  'maya',
+  'lev',
+  'priya',
+  'tomas',
+  'chen',
+  'wang',
+  'sam',
+  'ann',
+  'bob',
+  'cat',
+  'ines',
+  'zhou',
+  'dana',
+  'lin',
+  'nikos',
+  'mama',
+  'galya',
+  'bay',
+  'cove',
+  'dawn',
+  'dusk',
+  'night',
+  'ridge',
+  'harbour',
+  'library',
 ].map((name) => `/art/${name}.svg`);
 
 export function Pictures() {
@@ -19,14 +42,24 @@ export function Pictures() {
     closeSheet();
     void say({ avatar }).catch(() => {}); // The refusal is on the screen.
   };
-  const upload = () => askFor('image/*', false, async ([photo]) => (await import('../files/avatar.tsx')).cropAvatar(photo!));
+  const upload = () =>
+    askFor('image/*', false, async ([photo]) => (await import('../files/avatar.tsx')).cropAvatar(photo!));
   return (
     <Sheet title={t.choosePicture}>
-      <p class="pad"><button class="button" onClick={upload}><Icon name="photo" small />{t.uploadPhoto}</button></p>
+      <p class="pad">
+        <button class="button" onClick={upload}>
+          <Icon name="photo" small />
+          {t.uploadPhoto}
+        </button>
+      </p>
       <div class="pictures scroll">
-        <button aria-pressed={!now.avatar} aria-label={t.noPicture} onClick={() => choose('')}><Face id={me.value} name={nameOf(now)} size={64} /></button>
+        <button aria-pressed={!now.avatar} aria-label={t.noPicture} onClick={() => choose('')}>
+          <Face id={me.value} name={nameOf(now)} size={64} />
+        </button>
         {drawings.map((d, i) => (
-          <button key={d} aria-pressed={now.avatar === d} aria-label={t.pictureNumber(i + 1)} onClick={() => choose(d)}><Face id={d} name="" picture={d} size={64} /></button>
+          <button key={d} aria-pressed={now.avatar === d} aria-label={t.pictureNumber(i + 1)} onClick={() => choose(d)}>
+            <Face id={d} name="" picture={d} size={64} />
+          </button>
         ))}
       </div>
     </Sheet>

@@ -56,7 +56,8 @@ export function useFollowed(users: readonly string[], via: number | undefined) {
 
 /** begin follows the people of the latest directs. */
 export function begin() {
-  hear((event) => { // Whoever was added to a group is known there from their first message on.
+  hear((event) => {
+    // Whoever was added to a group is known there from their first message on.
     if (event.type !== 'MessageSent') return;
     const { by = '', conversation } = event;
     const one = followed.get(by);
@@ -65,7 +66,12 @@ export function begin() {
     followed.set(by, { via: conversation, wrote: true, leave: look(by, conversation, see, () => forget(by)) });
   });
   const directs = computed(() => chats.value.filter((c) => c.peer).slice(0, latest));
-  const peers = computed(() => directs.value.map((d) => d.peer).sort().join()); // Their order alone changes nothing.
+  const peers = computed(() =>
+    directs.value
+      .map((d) => d.peer)
+      .sort()
+      .join(),
+  ); // Their order alone changes nothing.
   effect(() => {
     if (open.value && peers.value) for (const d of directs.peek()) follow(d.conversation_id!, [d.peer!]);
   });

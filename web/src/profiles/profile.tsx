@@ -46,15 +46,36 @@ export function Profile() {
     <>
       <div class="picture">
         <PersonFace id={me.value} size={88} />
-        <button class="button" onClick={() => openSheet(Pictures)}>{t.changePicture}</button>
-        <span class="small soft" role="status">{outbox.value.some((s) => s.method === 'Profiles.Change' && s.parts) && t.uploadingPhoto}</span>
+        <button class="button" onClick={() => openSheet(Pictures)}>
+          {t.changePicture}
+        </button>
+        <span class="small soft" role="status">
+          {outbox.value.some((s) => s.method === 'Profiles.Change' && s.parts) && t.uploadingPhoto}
+        </span>
       </div>
       <Rows>
-        <Field says={t.firstName} value={p.first_name} save={(first_name) => say({ first_name })} complete="given-name" />
+        <Field
+          says={t.firstName}
+          value={p.first_name}
+          save={(first_name) => say({ first_name })}
+          complete="given-name"
+        />
         <Field says={t.lastName} value={p.last_name} save={(last_name) => say({ last_name })} complete="family-name" />
         <Field says={t.bio} value={p.bio} save={(bio) => say({ bio })} hint={t.bioSays} />
-        <Field says={t.gender} value={genderOf(p.gender ?? '')} save={(written) => say({ gender: asSaid(written) })} hint={t.genderSays} among={suggested()} />
-        <Field says={t.shownNumber} value={p.phone_number} save={(written) => say({ phone_number: written.replace(/[\s().-]/g, '') })} hint={t.shownNumberSays} complete="tel" />
+        <Field
+          says={t.gender}
+          value={genderOf(p.gender ?? '')}
+          save={(written) => say({ gender: asSaid(written) })}
+          hint={t.genderSays}
+          among={suggested()}
+        />
+        <Field
+          says={t.shownNumber}
+          value={p.phone_number}
+          save={(written) => say({ phone_number: written.replace(/[\s().-]/g, '') })}
+          hint={t.shownNumberSays}
+          complete="tel"
+        />
         <Field says={t.status} value={p.presence?.status} save={setStatus} hint={t.statusSays} />
       </Rows>
       <h2>{t.username}</h2>
@@ -64,7 +85,14 @@ export function Profile() {
   );
 }
 
-interface Written { says: string; value?: string; hint?: string; complete?: string; among?: readonly string[]; save: (text: string) => Promise<void> }
+interface Written {
+  says: string;
+  value?: string;
+  hint?: string;
+  complete?: string;
+  among?: readonly string[];
+  save: (text: string) => Promise<void>;
+}
 
 /** Field keeps what was written when the server refuses it, and says why. */
 function Field({ says, value = '', hint, complete = 'off', among, save }: Written) {
@@ -75,7 +103,9 @@ function Field({ says, value = '', hint, complete = 'off', among, save }: Writte
     if (next === undefined) return;
     refused.value = '';
     if (next !== value) {
-      try { await save(next); } catch (e) {
+      try {
+        await save(next);
+      } catch (e) {
         refused.value = (e as Refused).message;
         refusal.value = ''; // It is said here.
         return;
@@ -85,11 +115,36 @@ function Field({ says, value = '', hint, complete = 'off', among, save }: Writte
   };
   return (
     <li class="written">
-      <label><b>{says}</b>
-        <input dir="auto" autocomplete={complete as 'off'} placeholder={hint} list={among && says} value={text.value ?? value} aria-invalid={Boolean(refused.value)}
-          onInput={(e) => { text.value = e.currentTarget.value; }} onBlur={keep} onKeyDown={(e) => { if (e.key === 'Enter' && !e.isComposing) e.currentTarget.blur(); }} /></label>
-      {among && <datalist id={says}>{among.map((word) => <option key={word} value={word} />)}</datalist>}
-      {refused.value && <p class="small wrong" role="alert">{refused.value}</p>}
+      <label>
+        <b>{says}</b>
+        <input
+          dir="auto"
+          autocomplete={complete as 'off'}
+          placeholder={hint}
+          list={among && says}
+          value={text.value ?? value}
+          aria-invalid={Boolean(refused.value)}
+          onInput={(e) => {
+            text.value = e.currentTarget.value;
+          }}
+          onBlur={keep}
+          onKeyDown={(e) => {
+            if (e.key === 'Enter' && !e.isComposing) e.currentTarget.blur();
+          }}
+        />
+      </label>
+      {among && (
+        <datalist id={says}>
+          {among.map((word) => (
+            <option key={word} value={word} />
+          ))}
+        </datalist>
+      )}
+      {refused.value && (
+        <p class="small wrong" role="alert">
+          {refused.value}
+        </p>
+      )}
     </li>
   );
 }

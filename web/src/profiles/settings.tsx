@@ -18,7 +18,12 @@ import { Profile } from './profile.tsx';
 import { Shortcuts } from './shortcuts.tsx';
 import { askKept, kept, Kept, signOut } from './storage.tsx';
 
-interface Page { icon: IconName; page: ComponentType; value?: () => string; beside?: ComponentType }
+interface Page {
+  icon: IconName;
+  page: ComponentType;
+  value?: () => string;
+  beside?: ComponentType;
+}
 
 const privacy = () => import('../people/privacy.tsx');
 const Privacy = () => <Lazy load={privacy} what="Privacy" />;
@@ -49,7 +54,7 @@ type Name = keyof typeof pages;
 
 export function Settings() {
   const at = route.value.at === 'settings' ? route.value.page : '';
-  const name: Name = Object.hasOwn(pages, at) ? at as Name : 'profile';
+  const name: Name = Object.hasOwn(pages, at) ? (at as Name) : 'profile';
   useEffect(() => {
     void askDevices();
     void askKept();
@@ -58,20 +63,40 @@ export function Settings() {
   return (
     <>
       <aside class="side" aria-label={t.settings}>
-        <header class="bar"><h1 class="grow">{t.settings}</h1></header>
+        <header class="bar">
+          <h1 class="grow">{t.settings}</h1>
+        </header>
         <Self open={at === 'profile' || !at} />
         <nav class="menu scroll" aria-label={t.allSettings} onKeyDown={move}>
-          {(Object.keys(pages) as Name[]).filter((p) => p !== 'profile' && (p !== 'assistants' || assistants().length || offered.value?.agreed)).map((p) => (
-            <a key={p} class={p === 'keys' ? 'for-keys' : undefined} href={toSettings(p)} aria-current={p === name ? 'page' : undefined} data-item>
-              <Icon name={pages[p].icon} /><span class="grow cut">{t.settingsPages[p]}</span><span class="small faint">{pages[p].value?.()}</span>
-            </a>
-          ))}
-          <button data-item onClick={signOut}><Icon name="out" />{t.signOut}</button>
+          {(Object.keys(pages) as Name[])
+            .filter((p) => p !== 'profile' && (p !== 'assistants' || assistants().length || offered.value?.agreed))
+            .map((p) => (
+              <a
+                key={p}
+                class={p === 'keys' ? 'for-keys' : undefined}
+                href={toSettings(p)}
+                aria-current={p === name ? 'page' : undefined}
+                data-item
+              >
+                <Icon name={pages[p].icon} />
+                <span class="grow cut">{t.settingsPages[p]}</span>
+                <span class="small faint">{pages[p].value?.()}</span>
+              </a>
+            ))}
+          <button data-item onClick={signOut}>
+            <Icon name="out" />
+            {t.signOut}
+          </button>
         </nav>
       </aside>
       <div class="page scroll" key={name}>
         <div class="sheet">
-          <h1><a class="icon up" href={toSettings()} aria-label={t.backToSettings}><Icon name="back" /></a>{t.settingsPages[name]}</h1>
+          <h1>
+            <a class="icon up" href={toSettings()} aria-label={t.backToSettings}>
+              <Icon name="back" />
+            </a>
+            {t.settingsPages[name]}
+          </h1>
           <Page />
         </div>
         {Beside && <Beside />}
@@ -85,7 +110,12 @@ function Self({ open }: { open: boolean }) {
   return (
     <a class="self" href={toSettings('profile')} aria-current={open ? 'page' : undefined}>
       <PersonFace id={me.value} size={52} />
-      <span class="grow"><b class="cut" dir="auto">{nameOf(p)}</b><span class="small soft">{p.username ? `@${p.username}` : t.settingsPages.profile}</span></span>
+      <span class="grow">
+        <b class="cut" dir="auto">
+          {nameOf(p)}
+        </b>
+        <span class="small soft">{p.username ? `@${p.username}` : t.settingsPages.profile}</span>
+      </span>
       <Icon name="next" small />
     </a>
   );
@@ -96,7 +126,9 @@ function Seen() {
   return (
     <aside class="seen" aria-label={t.howYouLook}>
       <h2>{t.howYouLook}</h2>
-      <div class="card"><Portrait person={person(me.value)} /></div>
+      <div class="card">
+        <Portrait person={person(me.value)} />
+      </div>
     </aside>
   );
 }

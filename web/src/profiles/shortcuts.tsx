@@ -7,7 +7,10 @@ const mac = /Mac|iPhone|iPad/.test(navigator.userAgent);
 
 const keys: Record<keyof typeof t.shortcuts, string[][]> = {
   search: [[mac ? '⌘' : 'Ctrl', 'K']],
-  nextChat: [[mac ? '⌥' : 'Alt', '↓'], [mac ? '⌥' : 'Alt', '↑']],
+  nextChat: [
+    [mac ? '⌥' : 'Alt', '↓'],
+    [mac ? '⌥' : 'Alt', '↑'],
+  ],
   back: [['Esc']],
   move: [['↑'], ['↓']],
   aside: [['←'], ['→']],
@@ -21,9 +24,24 @@ const keys: Record<keyof typeof t.shortcuts, string[][]> = {
 export const Shortcuts = () => (
   <ul class="card rows shortcuts">
     {(Object.keys(keys) as (keyof typeof keys)[]).map((what) => (
-      <li key={what}><span class="grow">{t.shortcuts[what]}</span>{keys[what].map((one) => <span key={one.join()}>{one.map((k) => <kbd key={k}>{k}</kbd>)}</span>)}</li>
+      <li key={what}>
+        <span class="grow">{t.shortcuts[what]}</span>
+        {keys[what].map((one) => (
+          <span key={one.join()}>
+            {one.map((k) => (
+              <kbd key={k}>{k}</kbd>
+            ))}
+          </span>
+        ))}
+      </li>
     ))}
   </ul>
 );
 
-export const ShortcutSheet = () => <Sheet title={t.settingsPages.keys}><div class="scroll pad"><Shortcuts /></div></Sheet>;
+export const ShortcutSheet = () => (
+  <Sheet title={t.settingsPages.keys}>
+    <div class="scroll pad">
+      <Shortcuts />
+    </div>
+  </Sheet>
+);

@@ -16,7 +16,11 @@ test('only the last question is answered, however late the others are', async ()
   vi.useFakeTimers();
   const open = new Map<string, (answer: string) => void>();
   const answers: string[] = [];
-  const ask = latest((q: string) => new Promise<string>((resolve) => open.set(q, resolve)), (a) => answers.push(a), 200);
+  const ask = latest(
+    (q: string) => new Promise<string>((resolve) => open.set(q, resolve)),
+    (a) => answers.push(a),
+    200,
+  );
   ask('a');
   ask('ab');
   await vi.advanceTimersByTimeAsync(200);

@@ -2,19 +2,24 @@
 
 import type { Refused } from '../api/link.ts';
 
-export type Standing =
-  | { is: 'empty' | 'mine' | 'free' | 'taken' }
-  | { is: 'wrong'; why: string }
-  | { is: 'unknown' }; // There is no connection.
+export type Standing = { is: 'empty' | 'mine' | 'free' | 'taken' } | { is: 'wrong'; why: string } | { is: 'unknown' }; // There is no connection.
 
 /** standing asks who has a name. */
-export async function standing(name: string, me: string, find: (username: string) => Promise<{ user_id?: string }>): Promise<Standing> {
+export async function standing(
+  name: string,
+  me: string,
+  find: (username: string) => Promise<{ user_id?: string }>,
+): Promise<Standing> {
   if (!name) return { is: 'empty' };
   try {
     return { is: (await find(name)).user_id === me ? 'mine' : 'taken' };
   } catch (e) {
     const { code, message } = e as Refused;
-    return code === 'not_found' ? { is: 'free' } : code === 'invalid' ? { is: 'wrong', why: message } : { is: 'unknown' };
+    return code === 'not_found'
+      ? { is: 'free' }
+      : code === 'invalid'
+        ? { is: 'wrong', why: message }
+        : { is: 'unknown' };
   }
 }
 

@@ -23,32 +23,52 @@ export async function askKept() {
 /** losing adds what would be lost to an explanation. */
 const losing = (says: string) => (outbox.value.length ? `${says} ${t.wouldBeLost(outbox.value.length)}` : says);
 
-const leaving = () => [t.signOutHereSays, recall().private?.length && t.signOutPlaces, !open.value && t.signOutUnheard].filter(Boolean).join(' ');
+const leaving = () =>
+  [t.signOutHereSays, recall().private?.length && t.signOutPlaces, !open.value && t.signOutUnheard]
+    .filter(Boolean)
+    .join(' ');
 
-export const signOut = () => confirm(t.signOutHere, losing(leaving()), t.signOut, async () => {
-  hangUp();
-  await endPush();
-  await leave();
-  signOuts.postMessage({ ...session(), token: '' });
-  forget();
-  await erase();
-  location.assign(location.pathname);
-});
+export const signOut = () =>
+  confirm(t.signOutHere, losing(leaving()), t.signOut, async () => {
+    hangUp();
+    await endPush();
+    await leave();
+    signOuts.postMessage({ ...session(), token: '' });
+    forget();
+    await erase();
+    location.assign(location.pathname);
+  });
 
 /** forgetAll deletes what is kept, and begins anew. */
-const forgetAll = () => confirm(t.forgetHere, losing(places.get() ? `${t.forgetHereSays} ${t.placesStay}` : t.forgetHereSays), t.forget, async () => {
-  hangUp();
-  await eraseCopies();
-  location.reload();
-});
+const forgetAll = () =>
+  confirm(
+    t.forgetHere,
+    losing(places.get() ? `${t.forgetHereSays} ${t.placesStay}` : t.forgetHereSays),
+    t.forget,
+    async () => {
+      hangUp();
+      await eraseCopies();
+      location.reload();
+    },
+  );
 
 export const Kept = () => (
   <>
     <p class="soft">{t.keptSays}</p>
     <Rows>
       <li>
-        <span class="grow"><b>{t.keptHere}</b>{kept.value > 0 && <><br /><span class="small soft">{bytes(kept.value)}</span></>}</span>
-        <button class="button little bad" onClick={forgetAll}>{t.forget}</button>
+        <span class="grow">
+          <b>{t.keptHere}</b>
+          {kept.value > 0 && (
+            <>
+              <br />
+              <span class="small soft">{bytes(kept.value)}</span>
+            </>
+          )}
+        </span>
+        <button class="button little bad" onClick={forgetAll}>
+          {t.forget}
+        </button>
       </li>
     </Rows>
     <Lazy load={() => import('../files/own.tsx')} what="OwnFiles" />

@@ -5,9 +5,10 @@ import { confirm } from '../look/sheet.tsx';
 import { refusal } from '../store/outbox.ts';
 import { t } from '../text/all.ts';
 
-export const askToSwitch = (next: Session) => confirm(t.switchAsk, t.switchSays(next.user), t.switchAccount, () => {
-  void adopt(next).then((accepted) => (accepted ? location.reload() : refuseLink()));
-});
+export const askToSwitch = (next: Session) =>
+  confirm(t.switchAsk, t.switchSays(next.user), t.switchAccount, () => {
+    void adopt(next).then((accepted) => (accepted ? location.reload() : refuseLink()));
+  });
 
 export function refuseLink() {
   refusal.value = t.ended.invalid.title;

@@ -19,18 +19,32 @@ const find = (username: string) => call('Profiles.Find', { username });
 const again = () => void profiles([me.value]);
 
 /** rename asks who it is, if the server wants that: some people sign in with their name. */
-const rename = (method: 'Profiles.ClaimName' | 'Profiles.DropName', username: string) => void post(method, { username }).catch(async (no: Refused) => {
-  again();
-  if (no.code !== 'denied' || !renews()) return;
-  refusal.value = '';
-  (await import('../accounts/changes.ts')).confirmed(() => { closeSheet(); void post(method, { username }); });
-});
+const rename = (method: 'Profiles.ClaimName' | 'Profiles.DropName', username: string) =>
+  void post(method, { username }).catch(async (no: Refused) => {
+    again();
+    if (no.code !== 'denied' || !renews()) return;
+    refusal.value = '';
+    (await import('../accounts/changes.ts')).confirmed(() => {
+      closeSheet();
+      void post(method, { username });
+    });
+  });
 
 export function Username() {
   const now = person(me.value).username ?? '';
   const text = useSignal<string | undefined>(undefined);
   const known = useSignal<Standing | undefined>(undefined);
-  const look = useMemo(() => latest((name: string) => standing(name, me.value, find), (is) => { known.value = is; }, pause), []);
+  const look = useMemo(
+    () =>
+      latest(
+        (name: string) => standing(name, me.value, find),
+        (is) => {
+          known.value = is;
+        },
+        pause,
+      ),
+    [],
+  );
   const write = (name: string) => {
     text.value = name.trim().replace(/^@/, '');
     known.value = undefined;
@@ -45,20 +59,39 @@ export function Username() {
     text.value = known.value = undefined;
     rename('Profiles.ClaimName', username);
   };
-  const drop = () => confirm(t.dropName(now), t.dropNameSays, t.drop, () => {
-    learn([{ user_id: me.value, username: undefined }]);
-    text.value = known.value = undefined;
-    rename('Profiles.DropName', now);
-  });
+  const drop = () =>
+    confirm(t.dropName(now), t.dropNameSays, t.drop, () => {
+      learn([{ user_id: me.value, username: undefined }]);
+      text.value = known.value = undefined;
+      rename('Profiles.DropName', now);
+    });
   return (
     <form onSubmit={claim}>
       <ul class="card rows">
         <li class="written">
-          <label><b>@</b><input autocomplete="off" autocapitalize="none" spellcheck={false} placeholder={t.usernameSays} aria-label={t.username} aria-describedby="standing"
-            value={text.value ?? now} onInput={(e) => write(e.currentTarget.value)} /></label>
-          {claimable ? <button class="button little main">{t.take}</button>
-            : now && (text.value ?? now) === now ? <button type="button" class="button little" onClick={drop}>{t.drop}</button> : null}
-          <p class="small" id="standing" role="status"><Says standing={text.value === undefined ? undefined : known.value} /></p>
+          <label>
+            <b>@</b>
+            <input
+              autocomplete="off"
+              autocapitalize="none"
+              spellcheck={false}
+              placeholder={t.usernameSays}
+              aria-label={t.username}
+              aria-describedby="standing"
+              value={text.value ?? now}
+              onInput={(e) => write(e.currentTarget.value)}
+            />
+          </label>
+          {claimable ? (
+            <button class="button little main">{t.take}</button>
+          ) : now && (text.value ?? now) === now ? (
+            <button type="button" class="button little" onClick={drop}>
+              {t.drop}
+            </button>
+          ) : null}
+          <p class="small" id="standing" role="status">
+            <Says standing={text.value === undefined ? undefined : known.value} />
+          </p>
         </li>
       </ul>
     </form>
@@ -67,11 +100,32 @@ export function Username() {
 
 function Says({ standing: s }: { standing?: Standing }) {
   switch (s?.is) {
-    case 'free': return <span class="fine"><Icon name="check" small />{t.nameFree}</span>;
-    case 'taken': return <span class="wrong"><Icon name="x" small />{t.nameTaken}</span>;
-    case 'mine': return <span class="fine"><Icon name="check" small />{t.nameMine}</span>;
-    case 'wrong': return <span class="wrong">{s.why}</span>;
-    case 'unknown': return <span class="soft">{t.nameUnknown}</span>;
-    default: return null;
+    case 'free':
+      return (
+        <span class="fine">
+          <Icon name="check" small />
+          {t.nameFree}
+        </span>
+      );
+    case 'taken':
+      return (
+        <span class="wrong">
+          <Icon name="x" small />
+          {t.nameTaken}
+        </span>
+      );
+    case 'mine':
+      return (
+        <span class="fine">
+          <Icon name="check" small />
+          {t.nameMine}
+        </span>
+      );
+    case 'wrong':
+      return <span class="wrong">{s.why}</span>;
+    case 'unknown':
+      return <span class="soft">{t.nameUnknown}</span>;
+    default:
+      return null;
   }
 }

@@ -20,13 +20,18 @@ export const purpose = 'push';
 export const supported = 'serviceWorker' in navigator && 'PushManager' in self && 'Notification' in self;
 
 export const permission = signal(supported ? Notification.permission : 'default');
-const readPermission = () => { if (supported) permission.value = Notification.permission; };
+const readPermission = () => {
+  if (supported) permission.value = Notification.permission;
+};
 addEventListener('focus', readPermission); // It is changed in the browser's settings.
 
 export const push = mine<GetPushResponse | undefined>({
-  key: 'push', first: undefined, events: ['PushChanged'],
+  key: 'push',
+  first: undefined,
+  events: ['PushChanged'],
   ask: (call) => call('Push.Get', {}),
-  after: (there, { method, request }) => (method === 'Push.SetSettings' ? { ...there, settings: request.settings } : there),
+  after: (there, { method, request }) =>
+    method === 'Push.SetSettings' ? { ...there, settings: request.settings } : there,
 });
 
 export const timeZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
@@ -47,7 +52,10 @@ export async function permitted(): Promise<boolean> {
 export async function register() {
   const { vapid_key = '' } = await call('Push.Get', {});
   const { endpoint, keys } = (await subscription(vapid_key)).toJSON();
-  await call('Push.Register', { request_id: random(), address: { provider: 'WEB_PUSH', token: endpoint, p256dh: keys?.p256dh, auth: keys?.auth } });
+  await call('Push.Register', {
+    request_id: random(),
+    address: { provider: 'WEB_PUSH', token: endpoint, p256dh: keys?.p256dh, auth: keys?.auth },
+  });
 }
 
 /** subscription returns the one that there is, unless it is for another key of the server. */
@@ -68,18 +76,24 @@ export async function unsubscribe() {
   await (await (await navigator.serviceWorker.getRegistration())?.pushManager.getSubscription())?.unsubscribe();
 }
 
-const close = (which: (push: Pushed) => boolean) => navigator.locks.request('kith-notifications' satisfies Turn, async () => {
-  const registration = await navigator.serviceWorker.getRegistration();
-  for (const shown of await registration?.getNotifications() ?? []) if (which(shown.data)) shown.close();
-});
+const close = (which: (push: Pushed) => boolean) =>
+  navigator.locks.request('kith-notifications' satisfies Turn, async () => {
+    const registration = await navigator.serviceWorker.getRegistration();
+    for (const shown of (await registration?.getNotifications()) ?? []) if (which(shown.data)) shown.close();
+  });
 
 /** renewed says that the server has this browser's address from this visit. Browsers change it, and the server forgets old ones. */
 export const renewed = signal(false);
 
 function renew() {
-  register().then(() => { renewed.value = true; }, (no) => {
-    if (no instanceof Refused && no.code === 'denied') void unsubscribe(); // The consent was withdrawn elsewhere. After anything else the next connection tries again.
-  });
+  register().then(
+    () => {
+      renewed.value = true;
+    },
+    (no) => {
+      if (no instanceof Refused && no.code === 'denied') void unsubscribe(); // The consent was withdrawn elsewhere. After anything else the next connection tries again.
+    },
+  );
 }
 
 const active = computed(() => wanted.value && permission.value === 'granted');
@@ -90,16 +104,32 @@ function isRead({ tag, conversation_id, seq = 0, post }: Pushed): boolean {
   if (tag.startsWith('r:')) return at.at === 'chat' && at.conversation === conversation_id && at.seq === seq; // A reminder is of a message that was read long ago.
   if (!post && !seq) return at.at === 'tribes' && at.path[0] === 'activity';
   if (!post) return seq <= (dialog(conversation_id)?.state?.read ?? -1);
-  return at.at === 'tribes' ? at.path.join() === `${conversation_id},${post}` : at.at === 'chat' && at.conversation === conversation_id && at.seq === post;
+  return at.at === 'tribes'
+    ? at.path.join() === `${conversation_id},${post}`
+    : at.at === 'chat' && at.conversation === conversation_id && at.seq === post;
 }
 
 /** The badge counts as the server's does: the unread messages in all that is not muted. */
-const badge = computed(() => [...chats.value, ...archived.value, ...tribes.value].reduce((n, d) => n + (isMuted(d) ? 0 : d.state?.unread ?? 0), 0));
+const badge = computed(() =>
+  [...chats.value, ...archived.value, ...tribes.value].reduce(
+    (n, d) => n + (isMuted(d) ? 0 : (d.state?.unread ?? 0)),
+    0,
+  ),
+);
 const readMarks = computed(() => [...dialogs.value.values()].reduce((sum, d) => sum + (d.state?.read ?? 0), 0));
 
-effect(() => { if (active.value && open.value && !renewed.value) untracked(renew); });
-effect(() => { if (active.value) void navigator.setAppBadge?.(badge.value).catch(() => {}); });
-effect(() => { if (active.value) { void [readMarks.value, route.value]; void close(isRead); } });
+effect(() => {
+  if (active.value && open.value && !renewed.value) untracked(renew);
+});
+effect(() => {
+  if (active.value) void navigator.setAppBadge?.(badge.value).catch(() => {});
+});
+effect(() => {
+  if (active.value) {
+    void [readMarks.value, route.value];
+    void close(isRead);
+  }
+});
 
 let spoken = language.peek();
 effect(() => {
@@ -107,5 +137,10 @@ effect(() => {
   spoken = language.value;
 });
 
-hear((event) => { if (event.type === 'ConsentWithdrawn' && event.body.purpose === purpose && wanted.value) void unsubscribe(); });
-if (supported) navigator.serviceWorker.addEventListener('message', (event) => { if (event.data.renew) renewed.value = false; });
+hear((event) => {
+  if (event.type === 'ConsentWithdrawn' && event.body.purpose === purpose && wanted.value) void unsubscribe();
+});
+if (supported)
+  navigator.serviceWorker.addEventListener('message', (event) => {
+    if (event.data.renew) renewed.value = false;
+  });

@@ -10,11 +10,19 @@ import { say } from './words.ts';
 export function Everything({ conversation_id }: { conversation_id: number }) {
   const now = useSignal<boolean | undefined>(undefined);
   useEffect(() => {
-    if (open.value) call('Push.GetEverything', { conversation_id }).then(({ on = false }) => { now.value ??= on; }, () => {}); // Until it is known, it cannot be changed.
+    if (open.value)
+      call('Push.GetEverything', { conversation_id }).then(
+        ({ on = false }) => {
+          now.value ??= on;
+        },
+        () => {},
+      ); // Until it is known, it cannot be changed.
   }, [open.value]);
   const set = (on: boolean) => {
     now.value = on;
-    post('Push.SetEverything', { conversation_id, on }).catch(() => { now.value = !on; });
+    post('Push.SetEverything', { conversation_id, on }).catch(() => {
+      now.value = !on;
+    });
   };
   return <Switch name={say.everything} hint={say.everythingSays} on={now.value} set={set} />;
 }

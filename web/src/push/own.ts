@@ -13,7 +13,11 @@ const who = () => `${session()?.tenant}/${session()?.user}`;
 export const wanted = signal(false);
 
 function readWanted() {
-  try { wanted.value = localStorage.getItem(place) === who(); } catch { /* Without storage there is no worker either. */ }
+  try {
+    wanted.value = localStorage.getItem(place) === who();
+  } catch {
+    /* Without storage there is no worker either. */
+  }
 }
 
 export function want(on: boolean) {
@@ -32,7 +36,9 @@ const remind = 45_000;
 
 export function beginPush() {
   const looking = signal(false);
-  const look = () => { looking.value = document.visibilityState === 'visible' && document.hasFocus(); };
+  const look = () => {
+    looking.value = document.visibilityState === 'visible' && document.hasFocus();
+  };
   for (const type of ['focus', 'blur', 'visibilitychange']) addEventListener(type, look);
   look();
   const tell = (foreground: boolean) => void call('Push.SetForeground', { foreground }).catch(() => {}); // At worst there is a notification too many.
@@ -41,10 +47,17 @@ export function beginPush() {
     void wanted.value; // The server notes it only for people who have a token.
     tell(true);
     const timer = setInterval(() => tell(true), remind);
-    return () => { clearInterval(timer); if (open.peek()) tell(false); };
+    return () => {
+      clearInterval(timer);
+      if (open.peek()) tell(false);
+    };
   });
-  navigator.serviceWorker?.addEventListener('message', (event) => { if (event.data.to) go(event.data.to); }); // A notification was clicked.
+  navigator.serviceWorker?.addEventListener('message', (event) => {
+    if (event.data.to) go(event.data.to);
+  }); // A notification was clicked.
   addEventListener('storage', readWanted);
   readWanted();
-  effect(() => { if (wanted.value) import('./device.ts').catch(() => {}); }); // Without a network the next visit does it.
+  effect(() => {
+    if (wanted.value) import('./device.ts').catch(() => {});
+  }); // Without a network the next visit does it.
 }

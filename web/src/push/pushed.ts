@@ -1,5 +1,15 @@
 /** Pushed is the server's PushNotification. No method returns it, so it is not among the generated types. */
-export interface Pushed { type: 'show' | 'take_back'; tag: string; conversation_id: number; seq?: number; post?: number; title?: string; body?: string; badge?: number; silent?: boolean }
+export interface Pushed {
+  type: 'show' | 'take_back';
+  tag: string;
+  conversation_id: number;
+  seq?: number;
+  post?: number;
+  title?: string;
+  body?: string;
+  badge?: number;
+  silent?: boolean;
+}
 
 /**
  * Turn names the lock under which the worker and the pages show or list notifications. A take-back must find what came just before

@@ -9,6 +9,13 @@ import { t } from '../text/all.ts';
 export const Quiet = ({ dialog: d }: { dialog: Dialog }) => (
   <>
     <Switch name={t.notifications} on={!isMuted(d)} set={(on) => mute(d, on ? 0 : forEver)} />
-    {d.info?.large && !isMuted(d) && <Lazy load={() => import('./everything.tsx')} what="Everything" props={{ conversation_id: d.conversation_id! }} quiet />}
+    {d.info?.large && !isMuted(d) && (
+      <Lazy
+        load={() => import('./everything.tsx')}
+        what="Everything"
+        props={{ conversation_id: d.conversation_id! }}
+        quiet
+      />
+    )}
   </>
 );

@@ -34,29 +34,72 @@ export function Leaving() {
   const typed = useSignal('');
   const refused = useSignal('');
   const busy = useSignal(false);
-  useEffect(() => { ask()('Accounts.Deletion', {}).then((m) => { means.value = m; }, (no: Refused) => { refused.value = no.message || t.notLoadedWhy; }); }, []);
+  useEffect(() => {
+    ask()('Accounts.Deletion', {}).then(
+      (m) => {
+        means.value = m;
+      },
+      (no: Refused) => {
+        refused.value = no.message || t.notLoadedWhy;
+      },
+    );
+  }, []);
   const { messages, seconds = 0 } = means.value ?? {};
   const go = (e: Event) => {
     e.preventDefault();
     busy.value = true;
     ask()('Accounts.Delete', { request_id: `delete ${Date.now()}`, user_id: typed.value.trim() })
       .then(({ erased_at }) => (erased_at ? closeSheet() : leave())) // With a delay, the server says next what the person can do.
-      .catch((no: Refused) => { refused.value = no.message || t.notLoadedWhy; busy.value = false; });
+      .catch((no: Refused) => {
+        refused.value = no.message || t.notLoadedWhy;
+        busy.value = false;
+      });
   };
   return (
     <Sheet title={say.deleteAccount}>
       <form class="form" onSubmit={go}>
         <ul class="hidden small">
-          {[...say.goes, ...(messages ? [say.messagesGo] : [])].map((what) => <li key={what}><Icon name="bin" small />{what}</li>)}
-          {[...(messages ? [] : [say.messagesStay]), ...say.stays].map((what) => <li key={what} class="soft"><Icon name="check" small />{what}</li>)}
+          {[...say.goes, ...(messages ? [say.messagesGo] : [])].map((what) => (
+            <li key={what}>
+              <Icon name="bin" small />
+              {what}
+            </li>
+          ))}
+          {[...(messages ? [] : [say.messagesStay]), ...say.stays].map((what) => (
+            <li key={what} class="soft">
+              <Icon name="check" small />
+              {what}
+            </li>
+          ))}
         </ul>
         <p class="small">{seconds ? say.backFor(lasting(seconds)) : say.noWayBack}</p>
-        <p class="small soft" id="own-id">{say.typeYourId(me.value)}</p>
-        <label class="field"><input type="text" aria-labelledby="own-id" autocomplete="off" autocapitalize="off" spellcheck={false} value={typed.value} onInput={(e) => { typed.value = e.currentTarget.value; refused.value = ''; }} /></label>
-        <p class="small wrong" role="alert">{refused.value}</p>
+        <p class="small soft" id="own-id">
+          {say.typeYourId(me.value)}
+        </p>
+        <label class="field">
+          <input
+            type="text"
+            aria-labelledby="own-id"
+            autocomplete="off"
+            autocapitalize="off"
+            spellcheck={false}
+            value={typed.value}
+            onInput={(e) => {
+              typed.value = e.currentTarget.value;
+              refused.value = '';
+            }}
+          />
+        </label>
+        <p class="small wrong" role="alert">
+          {refused.value}
+        </p>
         <footer class="ends">
-          <button type="button" class="button" onClick={closeSheet}>{t.cancel}</button>
-          <button class="button bad" disabled={!means.value || busy.value || typed.value.trim() !== me.value}>{say.deleteAccount}</button>
+          <button type="button" class="button" onClick={closeSheet}>
+            {t.cancel}
+          </button>
+          <button class="button bad" disabled={!means.value || busy.value || typed.value.trim() !== me.value}>
+            {say.deleteAccount}
+          </button>
         </footer>
       </form>
     </Sheet>

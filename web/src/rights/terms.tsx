@@ -16,24 +16,47 @@ import { say } from './words.ts';
 /** Terms is a page of the settings. */
 export function Terms() {
   const terms = useSignal<GetTermsResponse | undefined>(undefined);
-  useEffect(() => { if (open.value) call('Terms.Get', { language: language.value }).then((r) => { terms.value = r; }, () => {}); }, [open.value]);
+  useEffect(() => {
+    if (open.value)
+      call('Terms.Get', { language: language.value }).then(
+        (r) => {
+          terms.value = r;
+        },
+        () => {},
+      );
+  }, [open.value]);
   const now = terms.value;
   return (
     <>
       <Copy />
       <Idle />
       <Consents />
-      {now?.version ? <><Marked text={now.text ?? ''} />{now.from ? <p class="small soft below">{say.termsSince(brief(now.from))}</p> : null}</>
-        : <p class="soft below">{now ? say.noTerms : !open.value && say.needsConnection}</p>}
+      {now?.version ? (
+        <>
+          <Marked text={now.text ?? ''} />
+          {now.from ? <p class="small soft below">{say.termsSince(brief(now.from))}</p> : null}
+        </>
+      ) : (
+        <p class="soft below">{now ? say.noTerms : !open.value && say.needsConnection}</p>
+      )}
       <Register />
     </>
   );
 }
 
 /** Register leads to the list of processors. It stands beside the text, so that an operator's own text has it, too. */
-const Register = () => <p class="marked below"><a href={`/processors?tenant=${session()?.tenant}&language=${language.value}`} target="_blank">{say.register}</a></p>;
+const Register = () => (
+  <p class="marked below">
+    <a href={`/processors?tenant=${session()?.tenant}&language=${language.value}`} target="_blank">
+      {say.register}
+    </a>
+  </p>
+);
 
-interface Asked { terms: GetTermsResponse; accept: () => void }
+interface Asked {
+  terms: GetTermsResponse;
+  accept: () => void;
+}
 
 /** Accept shows the text, or what has changed in it since the person accepted it. */
 export function Accept({ terms, accept }: Asked) {
@@ -42,13 +65,35 @@ export function Accept({ terms, accept }: Asked) {
     <>
       <h1>{whole.value ? say.readTerms : say.termsChanged}</h1>
       <div class="card scroll terms" tabIndex={0} role="region" aria-label={say.terms}>
-        {whole.value ? <Marked text={terms.text ?? ''} /> : terms.changes?.map(({ before, after }, i) => (
-          <section key={i}>{before && <del><Marked text={before} /></del>}{after && <Marked text={after} />}</section>
-        ))}
+        {whole.value ? (
+          <Marked text={terms.text ?? ''} />
+        ) : (
+          terms.changes?.map(({ before, after }, i) => (
+            <section key={i}>
+              {before && (
+                <del>
+                  <Marked text={before} />
+                </del>
+              )}
+              {after && <Marked text={after} />}
+            </section>
+          ))
+        )}
         <Register />
       </div>
-      {!whole.value && <button class="button plain" onClick={() => { whole.value = true; }}>{say.wholeText}</button>}
-      <button class="button main" onClick={accept}>{say.accept}</button>
+      {!whole.value && (
+        <button
+          class="button plain"
+          onClick={() => {
+            whole.value = true;
+          }}
+        >
+          {say.wholeText}
+        </button>
+      )}
+      <button class="button main" onClick={accept}>
+        {say.accept}
+      </button>
     </>
   );
 }

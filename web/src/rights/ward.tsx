@@ -24,30 +24,67 @@ export const guardian = signal<string | undefined>(undefined);
 async function ask() {
   const { guardians, band } = age.value;
   const both = guardians ? await call('Guardians.List', {}) : {};
-  wards.value = guardians && band === 'ADULT' ? both.wards ?? [] : undefined;
+  wards.value = guardians && band === 'ADULT' ? (both.wards ?? []) : undefined;
   guardian.value = both.guardian?.user_id;
 }
 
 /** useWards returns them, and asks for them when a page opens. */
 export function useWards() {
-  useEffect(() => { if (open.value) void ask().catch(() => {}); }, [open.value, age.value]);
+  useEffect(() => {
+    if (open.value) void ask().catch(() => {});
+  }, [open.value, age.value]);
   return wards.value;
 }
 
 /** Guardian shows a child who their guardian is, and gives them the code with which another adult takes that place. */
 export function Guardian() {
   const given = useSignal<InviteGuardianResponse | undefined>(undefined);
-  const invite = () => void post('Guardians.Invite', { renew: !!given.value }).then((code) => { given.value = code; }, () => {});
-  useEffect(() => hear((event) => { if (event.type === 'GuardianChanged') void ask().catch(() => {}); }), []);
-  useEffect(() => { given.value = undefined; }, [guardian.value]);
+  const invite = () =>
+    void post('Guardians.Invite', { renew: !!given.value }).then(
+      (code) => {
+        given.value = code;
+      },
+      () => {},
+    );
+  useEffect(
+    () =>
+      hear((event) => {
+        if (event.type === 'GuardianChanged') void ask().catch(() => {});
+      }),
+    [],
+  );
+  useEffect(() => {
+    given.value = undefined;
+  }, [guardian.value]);
   const id = guardian.value ?? '';
   return (
     <Sheet title={say.yourGuardian}>
       <div class="form scroll">
-        <ul class="rows people"><li><PersonFace id={id} size={36} /><b class="grow cut" dir="auto">{nameOf(person(id))}</b></li></ul>
+        <ul class="rows people">
+          <li>
+            <PersonFace id={id} size={36} />
+            <b class="grow cut" dir="auto">
+              {nameOf(person(id))}
+            </b>
+          </li>
+        </ul>
         <p class="soft">{given.value ? say.needGuardianSays : say.otherGuardianSays}</p>
-        <div aria-live="polite">{given.value && <><p class="code">{given.value.code}</p><p class="small soft">{say.codeUntil(moment(given.value.expires_at!))}</p></>}</div>
-        <footer class="ends"><button class="button" onClick={closeSheet}>{t.close}</button><button class="button main" onClick={invite}>{given.value ? say.newCode : say.otherGuardian}</button></footer>
+        <div aria-live="polite">
+          {given.value && (
+            <>
+              <p class="code">{given.value.code}</p>
+              <p class="small soft">{say.codeUntil(moment(given.value.expires_at!))}</p>
+            </>
+          )}
+        </div>
+        <footer class="ends">
+          <button class="button" onClick={closeSheet}>
+            {t.close}
+          </button>
+          <button class="button main" onClick={invite}>
+            {given.value ? say.newCode : say.otherGuardian}
+          </button>
+        </footer>
       </div>
     </Sheet>
   );
@@ -62,7 +99,10 @@ export function Wards() {
     e.preventDefault();
     refused.value = '';
     try {
-      if (!whose.value) { whose.value = (await call('Guardians.Show', { code: code.value.trim() })).user_id ?? ''; return; }
+      if (!whose.value) {
+        whose.value = (await call('Guardians.Show', { code: code.value.trim() })).user_id ?? '';
+        return;
+      }
       await post('Guardians.Accept', { code: code.value.trim(), purposes: purposes.value });
       await ask();
       openSheet(Wards);
@@ -81,18 +121,63 @@ export function Wards() {
   return (
     <Sheet title={say.allowChild}>
       <form class="form" onSubmit={(e) => void go(e)}>
-        <label class="field"><input autofocus autocomplete="off" autocapitalize="none" spellcheck={false} placeholder={say.childCode} aria-label={say.childCode} value={code.value}
-          onInput={(e) => { code.value = e.currentTarget.value; whose.value = ''; }} /></label>
-        {whose.value && <p><b dir="auto">{say.whoseCode(nameOf(person(whose.value)))}</b> <span class="soft">{say.allowChildSays}</span></p>}
-        {whose.value && <ul class="rows"><WardPurposes chosen={purposes.value} set={(chosen) => { purposes.value = chosen; }} /></ul>}
-        <p class="small wrong" role="alert">{refused.value}</p>
-        {!whose.value && wards.value?.map(({ user_id = '', purposes = [] }) => (
-          <ul key={user_id} class="rows people" aria-label={nameOf(person(user_id))}>
-            <li><PersonFace id={user_id} size={36} /><b class="grow cut" dir="auto">{nameOf(person(user_id))}</b><button type="button" class="button little" onClick={() => end(user_id)}>{say.takeBack}</button></li>
-            <WardPurposes chosen={purposes} set={(chosen) => allow(user_id, chosen)} />
+        <label class="field">
+          <input
+            autofocus
+            autocomplete="off"
+            autocapitalize="none"
+            spellcheck={false}
+            placeholder={say.childCode}
+            aria-label={say.childCode}
+            value={code.value}
+            onInput={(e) => {
+              code.value = e.currentTarget.value;
+              whose.value = '';
+            }}
+          />
+        </label>
+        {whose.value && (
+          <p>
+            <b dir="auto">{say.whoseCode(nameOf(person(whose.value)))}</b>{' '}
+            <span class="soft">{say.allowChildSays}</span>
+          </p>
+        )}
+        {whose.value && (
+          <ul class="rows">
+            <WardPurposes
+              chosen={purposes.value}
+              set={(chosen) => {
+                purposes.value = chosen;
+              }}
+            />
           </ul>
-        ))}
-        <footer class="ends"><button type="button" class="button" onClick={closeSheet}>{t.close}</button><button class="button main" disabled={!code.value.trim()}>{whose.value ? say.allow : t.continue}</button></footer>
+        )}
+        <p class="small wrong" role="alert">
+          {refused.value}
+        </p>
+        {!whose.value &&
+          wards.value?.map(({ user_id = '', purposes = [] }) => (
+            <ul key={user_id} class="rows people" aria-label={nameOf(person(user_id))}>
+              <li>
+                <PersonFace id={user_id} size={36} />
+                <b class="grow cut" dir="auto">
+                  {nameOf(person(user_id))}
+                </b>
+                <button type="button" class="button little" onClick={() => end(user_id)}>
+                  {say.takeBack}
+                </button>
+              </li>
+              <WardPurposes chosen={purposes} set={(chosen) => allow(user_id, chosen)} />
+            </ul>
+          ))}
+        <footer class="ends">
+          <button type="button" class="button" onClick={closeSheet}>
+            {t.close}
+          </button>
+          <button class="button main" disabled={!code.value.trim()}>
+            {whose.value ? say.allow : t.continue}
+          </button>
+        </footer>
       </form>
     </Sheet>
   );

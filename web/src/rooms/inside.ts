@@ -6,7 +6,11 @@ import type { GetRoomResponse, RoomSaid } from '../api/types.gen.ts';
 import { hear } from '../store/sync.ts';
 
 /** A Line is something that was said or, without that, a time in which the connection was lost. */
-export interface Line { key: number; at: number; said?: RoomSaid }
+export interface Line {
+  key: number;
+  at: number;
+  said?: RoomSaid;
+}
 
 export interface Visit {
   conversation_id: number;
@@ -24,7 +28,12 @@ const mostLines = 240;
 const full = 106;
 
 export const visitOf = (conversation_id: number): Visit => ({
-  conversation_id, about: signal(undefined), lines: signal([]), inside: signal(false), out: signal(undefined), stirred: signal(0),
+  conversation_id,
+  about: signal(undefined),
+  lines: signal([]),
+  inside: signal(false),
+  out: signal(undefined),
+  stirred: signal(0),
 });
 
 export const runs = ({ about }: Visit) => about.value?.standing === 'ADMIN' || about.value?.standing === 'OWNER';
@@ -34,28 +43,50 @@ export function enter({ conversation_id, about, lines, inside, out, stirred }: V
   const client = socket();
   if (!client) return () => {};
   let key = 0;
-  const add = (at: number, said?: RoomSaid) => { lines.value = [...lines.value.slice(1 - mostLines), { key: key++, at, said }]; };
-  const learn = (news: GetRoomResponse) => { about.value &&= { ...about.value, ...news }; };
-  const ask = () => call('Rooms.Get', { conversation_id }).then((now) => { about.value = now; stirred.value++; });
-  const refused = (no: Refused) => { out.value = no.code === 'denied' ? { why: 'denied', sentence: no.message } : { why: no.code === 'not_found' ? 'gone' : 'ended' }; };
+  const add = (at: number, said?: RoomSaid) => {
+    lines.value = [...lines.value.slice(1 - mostLines), { key: key++, at, said }];
+  };
+  const learn = (news: GetRoomResponse) => {
+    about.value &&= { ...about.value, ...news };
+  };
+  const ask = () =>
+    call('Rooms.Get', { conversation_id }).then((now) => {
+      about.value = now;
+      stirred.value++;
+    });
+  const refused = (no: Refused) => {
+    out.value =
+      no.code === 'denied'
+        ? { why: 'denied', sentence: no.message }
+        : { why: no.code === 'not_found' ? 'gone' : 'ended' };
+  };
   const deaf = hear((event) => {
     if (event.conversation !== conversation_id) return;
     if (event.type === 'RoomSaid') add(event.at, event.body);
     if (event.type === 'RoomChanged') learn({ room: event.body.room });
     if (event.type === 'RoomCrowd') learn({ people: event.body.people });
-    if (event.type === 'RoomStandingChanged') learn({ standing: event.body.kind, until: event.body.until, offered: event.body.offered });
+    if (event.type === 'RoomStandingChanged')
+      learn({ standing: event.body.kind, until: event.body.until, offered: event.body.offered });
     if (event.type === 'RoomCrowd' || event.type === 'RoomStandingChanged') stirred.value++;
   });
   const subscription = client.newSubscription(`c:${conversation_id}`);
-  subscription.on('subscribing', () => { inside.value = false; });
+  subscription.on('subscribing', () => {
+    inside.value = false;
+  });
   subscription.on('subscribed', () => {
     if (about.value && (!lines.value.length || lines.value.at(-1)!.said)) add(Date.now());
     inside.value = true;
-    ask().catch((no: Refused) => { if (!no.passing || !about.value) refused(no); });
+    ask().catch((no: Refused) => {
+      if (!no.passing || !about.value) refused(no);
+    });
   });
-  subscription.on('unsubscribed', ({ code }) => { // 0: it was ended here. Otherwise only Rooms.Get says why.
+  subscription.on('unsubscribed', ({ code }) => {
+    // 0: it was ended here. Otherwise only Rooms.Get says why.
     inside.value = false;
-    if (code) ask().then(() => { out.value = { why: code === full ? 'full' : 'ended' }; }, refused);
+    if (code)
+      ask().then(() => {
+        out.value = { why: code === full ? 'full' : 'ended' };
+      }, refused);
   });
   subscription.subscribe();
   return () => {

@@ -16,7 +16,10 @@ export function NewRoom() {
   const name = useSignal('');
   const busy = useSignal(false);
   const refused = useSignal('');
-  const own = usePages<GetRoomResponse>((cursor) => call('Rooms.Own', { cursor }).then((r) => ({ items: r.rooms ?? [], cursor: r.cursor })), (a, b) => [...a, ...b]);
+  const own = usePages<GetRoomResponse>(
+    (cursor) => call('Rooms.Own', { cursor }).then((r) => ({ items: r.rooms ?? [], cursor: r.cursor })),
+    (a, b) => [...a, ...b],
+  );
   const create = async (e: Event) => {
     e.preventDefault();
     busy.value = true;
@@ -34,16 +37,47 @@ export function NewRoom() {
       <div class="scroll rooms">
         <form class="form" onSubmit={(e) => void create(e)}>
           <p class="small soft">{say.roomSays}</p>
-          <label class="field"><input autofocus placeholder={t.name} aria-label={t.name} dir="auto" value={name.value} onInput={(e) => { name.value = e.currentTarget.value; }} /></label>
-          {refused.value && <p class="small wrong" role="alert">{refused.value}</p>}
-          <footer class="ends"><button class="button main" disabled={busy.value || !open.value || !name.value.trim()}>{say.open}</button></footer>
+          <label class="field">
+            <input
+              autofocus
+              placeholder={t.name}
+              aria-label={t.name}
+              dir="auto"
+              value={name.value}
+              onInput={(e) => {
+                name.value = e.currentTarget.value;
+              }}
+            />
+          </label>
+          {refused.value && (
+            <p class="small wrong" role="alert">
+              {refused.value}
+            </p>
+          )}
+          <footer class="ends">
+            <button class="button main" disabled={busy.value || !open.value || !name.value.trim()}>
+              {say.open}
+            </button>
+          </footer>
         </form>
-        {own.items.value?.length ? <>
-          <h3>{say.yours}</h3>
-          <ul class="rows people">{own.items.value.map(({ room: { conversation_id: id = 0, name = '' } = {}, people = 0 }) => (
-            <li key={id}><a href={toChat(id, 'room')} onClick={closeSheet}><Face id={id} name={name} size={36} shape="group" /><b class="grow cut" dir="auto">{name}</b><span class="small soft">{say.here(number(people))}</span></a></li>
-          ))}</ul>
-        </> : null}
+        {own.items.value?.length ? (
+          <>
+            <h3>{say.yours}</h3>
+            <ul class="rows people">
+              {own.items.value.map(({ room: { conversation_id: id = 0, name = '' } = {}, people = 0 }) => (
+                <li key={id}>
+                  <a href={toChat(id, 'room')} onClick={closeSheet}>
+                    <Face id={id} name={name} size={36} shape="group" />
+                    <b class="grow cut" dir="auto">
+                      {name}
+                    </b>
+                    <span class="small soft">{say.here(number(people))}</span>
+                  </a>
+                </li>
+              ))}
+            </ul>
+          </>
+        ) : null}
         <div ref={own.end} />
       </div>
     </Sheet>

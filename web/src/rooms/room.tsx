@@ -22,45 +22,116 @@ export function Room({ conversation }: { conversation: number }) {
   const agreed = useSignal(touched);
   if (agreed.value) return <Inside conversation={conversation} />;
   return (
-    <section class="talk empty"><div class="nothing grow pad"><Icon name="chats" />
-      <h1>{say.linkLeads}</h1>
-      <p class="small soft">{say.linkLeadsSays}</p>
-      <a class="button plain" href="#/">{t.backToChats}</a>
-      <button class="button main" onClick={() => { agreed.value = true; }}>{say.comeIn}</button>
-    </div></section>
+    <section class="talk empty">
+      <div class="nothing grow pad">
+        <Icon name="chats" />
+        <h1>{say.linkLeads}</h1>
+        <p class="small soft">{say.linkLeadsSays}</p>
+        <a class="button plain" href="#/">
+          {t.backToChats}
+        </a>
+        <button
+          class="button main"
+          onClick={() => {
+            agreed.value = true;
+          }}
+        >
+          {say.comeIn}
+        </button>
+      </div>
+    </section>
   );
 }
 
 function Inside({ conversation }: { conversation: number }) {
   const tries = useSignal(0);
   const visit = useMemo(() => visitOf(conversation), [conversation, tries.value]);
-  const { about: { value: about }, out: { value: out }, inside } = visit;
+  const {
+    about: { value: about },
+    out: { value: out },
+    inside,
+  } = visit;
   useEffect(() => (out ? closeSheet() : enter(visit)), [visit, out]);
   if (out) {
     return (
-      <section class="talk empty"><div class="nothing grow pad" role="alert"><Icon name="chats" />
-        <h1>{say.out[out.why]}</h1>
-        {out.sentence && <p class="small soft sentence">{out.sentence}</p>}
-        {out.why !== 'gone' && <button class="button" onClick={() => { tries.value++; }}>{say.again}</button>}
-        <a class="button plain" href="#/">{t.backToChats}</a>
-      </div></section>
+      <section class="talk empty">
+        <div class="nothing grow pad" role="alert">
+          <Icon name="chats" />
+          <h1>{say.out[out.why]}</h1>
+          {out.sentence && <p class="small soft sentence">{out.sentence}</p>}
+          {out.why !== 'gone' && (
+            <button
+              class="button"
+              onClick={() => {
+                tries.value++;
+              }}
+            >
+              {say.again}
+            </button>
+          )}
+          <a class="button plain" href="#/">
+            {t.backToChats}
+          </a>
+        </div>
+      </section>
     );
   }
-  if (!about?.room) return <section class="talk empty"><div class="nothing grow"><p class="soft">{say.entering}</p><a class="button plain" href="#/">{t.backToChats}</a></div></section>;
+  if (!about?.room)
+    return (
+      <section class="talk empty">
+        <div class="nothing grow">
+          <p class="soft">{say.entering}</p>
+          <a class="button plain" href="#/">
+            {t.backToChats}
+          </a>
+        </div>
+      </section>
+    );
   const { name = '', announcement } = about.room;
   return (
     <section class="talk rooms" aria-label={name}>
       <header class="bar">
         <span class="title grow">
           <Face id={conversation} name={name} size={38} shape="group" />
-          <span class="grow"><h1 class="who"><span class="cut" dir="auto">{name}</span></h1><p class="small soft cut">{inside.value ? say.here(number(about.people ?? 1)) : say.entering}</p></span>
+          <span class="grow">
+            <h1 class="who">
+              <span class="cut" dir="auto">
+                {name}
+              </span>
+            </h1>
+            <p class="small soft cut">{inside.value ? say.here(number(about.people ?? 1)) : say.entering}</p>
+          </span>
         </span>
-        <button class="icon" aria-label={say.who} title={say.who} onClick={() => openSheet(() => <Who visit={visit} />)}><Icon name="people" /></button>
-        <button class="icon" aria-label={say.manage} title={say.manage} onClick={() => openSheet(() => <Settings visit={visit} />)}><Icon name="settings" /></button>
-        <a class="button" href="#/">{say.leave}</a>
+        <button
+          class="icon"
+          aria-label={say.who}
+          title={say.who}
+          onClick={() => openSheet(() => <Who visit={visit} />)}
+        >
+          <Icon name="people" />
+        </button>
+        <button
+          class="icon"
+          aria-label={say.manage}
+          title={say.manage}
+          onClick={() => openSheet(() => <Settings visit={visit} />)}
+        >
+          <Icon name="settings" />
+        </button>
+        <a class="button" href="#/">
+          {say.leave}
+        </a>
       </header>
-      <p class="kept small soft"><Icon name="once" small />{say.notKept}</p>
-      {announcement && <p class="kept small told" dir="auto" tabIndex={0}><Icon name="megaphone" small />{announcement}</p>}
+      <p class="kept small soft">
+        <Icon name="once" small />
+        {say.notKept}
+      </p>
+      {announcement && (
+        <p class="kept small told" dir="auto" tabIndex={0}>
+          <Icon name="megaphone" small />
+          {announcement}
+        </p>
+      )}
       <Offer visit={visit} />
       <Lines visit={visit} />
       <Speak visit={visit} />
@@ -73,14 +144,20 @@ function Offer({ visit: { conversation_id, about } }: { visit: Visit }) {
   const role = about.value!.offered;
   if (role !== 'ADMIN' && role !== 'OWNER') return null;
   const answer = (accept?: typeof role) => () => {
-    post('Rooms.Answer', { conversation_id, accept }).catch(() => { about.value = { ...about.value, offered: undefined }; });
+    post('Rooms.Answer', { conversation_id, accept }).catch(() => {
+      about.value = { ...about.value, offered: undefined };
+    });
     document.getElementById('write')?.focus();
   };
   return (
     <div class="kept small role-offer" role="status">
       <p>{say.offers[role]}</p>
-      <button class="button little" onClick={answer()}>{say.decline}</button>
-      <button class="button little main" onClick={answer(role)}>{say.accept}</button>
+      <button class="button little" onClick={answer()}>
+        {say.decline}
+      </button>
+      <button class="button little main" onClick={answer(role)}>
+        {say.accept}
+      </button>
     </div>
   );
 }
@@ -90,10 +167,27 @@ function Lines({ visit }: { visit: Visit }) {
   const box = useRef<HTMLDivElement>(null);
   const follows = useRef(true);
   const lines = visit.lines.value;
-  useLayoutEffect(() => { if (follows.current || lines.at(-1)?.said?.user_id === me.value) box.current!.scrollTop = box.current!.scrollHeight; }, [lines]);
+  useLayoutEffect(() => {
+    if (follows.current || lines.at(-1)?.said?.user_id === me.value) box.current!.scrollTop = box.current!.scrollHeight;
+  }, [lines]);
   return (
-    <div class="scroll" ref={box} role="log" aria-label={t.messages} tabIndex={0} onScroll={({ currentTarget: el }) => { follows.current = el.scrollHeight - el.scrollTop - el.clientHeight < 40; }}>
-      <div class="log">{lines.length ? lines.map((line) => <Said key={line.key} line={line} visit={visit} />) : <p class="day">{say.quiet}</p>}</div>
+    <div
+      class="scroll"
+      ref={box}
+      role="log"
+      aria-label={t.messages}
+      tabIndex={0}
+      onScroll={({ currentTarget: el }) => {
+        follows.current = el.scrollHeight - el.scrollTop - el.clientHeight < 40;
+      }}
+    >
+      <div class="log">
+        {lines.length ? (
+          lines.map((line) => <Said key={line.key} line={line} visit={visit} />)
+        ) : (
+          <p class="day">{say.quiet}</p>
+        )}
+      </div>
     </div>
   );
 }
@@ -104,15 +198,32 @@ function Said({ line: { at, said }, visit }: { line: Line; visit: Visit }) {
   const mine = id === me.value;
   return (
     <div class={`turn${mine ? ' mine' : ''}`}>
-      {!mine && id && <span class="whose"><PersonFace id={id} size={34} /></span>}
-      <div class="says"><div class="bubble" dir="auto" style={{ '--h': hue(id) }}>
-        {!mine && (id
-          ? <button class="by" aria-haspopup="menu" onClick={(e) => personMenu(e, visit, { user_id: id, kind: role === 'ADMIN' || role === 'OWNER' ? role : undefined })}>
-            <span class="cut">{nameOf(person(id))}</span>{(role === 'ADMIN' || role === 'OWNER') && <span class="chip on">{say.kinds[role]}</span>}</button>
-          : <b class="by">{t.system}</b>)}
-        {content?.text ? <Words said={content.text} /> : <i class="soft">{say.custom}</i>}
-        <time class="at">{clock(at)}</time>
-      </div></div>
+      {!mine && id && (
+        <span class="whose">
+          <PersonFace id={id} size={34} />
+        </span>
+      )}
+      <div class="says">
+        <div class="bubble" dir="auto" style={{ '--h': hue(id) }}>
+          {!mine &&
+            (id ? (
+              <button
+                class="by"
+                aria-haspopup="menu"
+                onClick={(e) =>
+                  personMenu(e, visit, { user_id: id, kind: role === 'ADMIN' || role === 'OWNER' ? role : undefined })
+                }
+              >
+                <span class="cut">{nameOf(person(id))}</span>
+                {(role === 'ADMIN' || role === 'OWNER') && <span class="chip on">{say.kinds[role]}</span>}
+              </button>
+            ) : (
+              <b class="by">{t.system}</b>
+            ))}
+          {content?.text ? <Words said={content.text} /> : <i class="soft">{say.custom}</i>}
+          <time class="at">{clock(at)}</time>
+        </div>
+      </div>
     </div>
   );
 }
@@ -124,11 +235,26 @@ function Speak({ visit }: { visit: Visit }) {
   const { standing, until, room } = about.value!;
   useEffect(() => {
     if (!until) return;
-    const timer = setTimeout(() => { about.value = { ...about.value, standing: undefined, until: undefined }; }, Math.min(onDevice(until - serverNow()), 2 ** 31 - 1));
+    const timer = setTimeout(
+      () => {
+        about.value = { ...about.value, standing: undefined, until: undefined };
+      },
+      Math.min(onDevice(until - serverNow()), 2 ** 31 - 1),
+    );
     return () => clearTimeout(timer);
   }, [until]);
-  if (standing === 'MUTED') return <p class="closed small soft" role="status">{until ? say.mutedUntil(sameDay(until, Date.now()) ? clock(until) : moment(until)) : say.muted}</p>;
-  if (room?.muted_all && standing !== 'ALLOWED' && !runs(visit)) return <p class="closed small soft" role="status">{say.allMuted}</p>;
+  if (standing === 'MUTED')
+    return (
+      <p class="closed small soft" role="status">
+        {until ? say.mutedUntil(sameDay(until, Date.now()) ? clock(until) : moment(until)) : say.muted}
+      </p>
+    );
+  if (room?.muted_all && standing !== 'ALLOWED' && !runs(visit))
+    return (
+      <p class="closed small soft" role="status">
+        {say.allMuted}
+      </p>
+    );
   const ready = inside.value && text.value.trim();
   const submit = (e: Event) => {
     e.preventDefault();
@@ -141,9 +267,24 @@ function Speak({ visit }: { visit: Visit }) {
   };
   return (
     <form class="composer" onSubmit={submit}>
-      <textarea class="text" id="write" rows={1} dir="auto" placeholder={t.message} aria-label={t.message} value={text.value} onInput={(e) => { text.value = e.currentTarget.value; }}
-        onKeyDown={(e) => { if (e.key === 'Enter' && !e.shiftKey && !e.isComposing && !matchMedia('(pointer: coarse)').matches) submit(e); }} />
-      <button class="icon send" aria-label={t.send} disabled={!ready}><Icon name="send" /></button>
+      <textarea
+        class="text"
+        id="write"
+        rows={1}
+        dir="auto"
+        placeholder={t.message}
+        aria-label={t.message}
+        value={text.value}
+        onInput={(e) => {
+          text.value = e.currentTarget.value;
+        }}
+        onKeyDown={(e) => {
+          if (e.key === 'Enter' && !e.shiftKey && !e.isComposing && !matchMedia('(pointer: coarse)').matches) submit(e);
+        }}
+      />
+      <button class="icon send" aria-label={t.send} disabled={!ready}>
+        <Icon name="send" />
+      </button>
     </form>
   );
 }

@@ -6,7 +6,14 @@ import { Face } from '../look/face.tsx';
 import { useAsked } from '../tribes/asked.ts';
 
 export function FoundTribeFace({ id: conversation_id, name }: { id: number; name: string }) {
-  const [{ value: tribe }] = useAsked(() => call('Tribes.Get', { conversation_id }), () => false);
+  const [{ value: tribe }] = useAsked(
+    () => call('Tribes.Get', { conversation_id }),
+    () => false,
+  );
   const { url } = useFile(tribe?.cover && { ref: tribe.cover.media?.ref, conversation_id }, 'small');
-  return <Face id={conversation_id} name={name} shape="tribe">{url && <img class="own" src={url} alt="" />}</Face>;
+  return (
+    <Face id={conversation_id} name={name} shape="tribe">
+      {url && <img class="own" src={url} alt="" />}
+    </Face>
+  );
 }

@@ -18,10 +18,17 @@ const latest = 200;
 
 export function SearchFilters() {
   const { from, within } = filters.value;
-  useEffect(() => { if (asking.value) void meetPeople(); }, [asking.value]);
+  useEffect(() => {
+    if (asking.value) void meetPeople();
+  }, [asking.value]);
   const authors = (results.value?.hits ?? []).flatMap((hit) => hit.by || []);
   const people = new Set([me.value, ...(from ? [from] : []), ...authors, ...acquaintances.value]);
-  const places = new Set([...[dialog(within ?? 0) ?? []].flat(), ...chats.value.slice(0, latest), ...tribes.value, ...archived.value.slice(0, latest)]);
+  const places = new Set([
+    ...[dialog(within ?? 0) ?? []].flat(),
+    ...chats.value.slice(0, latest),
+    ...tribes.value,
+    ...archived.value.slice(0, latest),
+  ]);
   return (
     <>
       <div class="filters" role="group" aria-label={say.filters}>
@@ -41,10 +48,23 @@ function Filter({ of, among }: { of: keyof Filters; among: [string | number, str
   const now = among.find(([value]) => value === filters.value[of]);
   return (
     <span class={now ? 'chip on' : 'chip'}>
-      <span class="cut" dir="auto" aria-hidden="true">{now?.[1] ?? name}</span><Icon name="down" small />
-      <select aria-label={name} value={now?.[0] ?? ''} onChange={(e) => { filters.value = { ...filters.value, [of]: among[e.currentTarget.selectedIndex - 1]?.[0] }; }}>
+      <span class="cut" dir="auto" aria-hidden="true">
+        {now?.[1] ?? name}
+      </span>
+      <Icon name="down" small />
+      <select
+        aria-label={name}
+        value={now?.[0] ?? ''}
+        onChange={(e) => {
+          filters.value = { ...filters.value, [of]: among[e.currentTarget.selectedIndex - 1]?.[0] };
+        }}
+      >
         <option value="">{any}</option>
-        {among.map(([value, says]) => <option key={value} value={value}>{says}</option>)}
+        {among.map(([value, says]) => (
+          <option key={value} value={value}>
+            {says}
+          </option>
+        ))}
       </select>
     </span>
   );

@@ -23,7 +23,16 @@ import { say } from './words.ts';
 
 /** Found follows the chats that this device has found by itself. */
 export function Found({ above }: { above: readonly Dialog[] }) {
-  const { hits = [], people = [], conversations = [], cursor, forgiven, unindexed, older_comments, refused } = results.value ?? {};
+  const {
+    hits = [],
+    people = [],
+    conversations = [],
+    cursor,
+    forgiven,
+    unindexed,
+    older_comments,
+    refused,
+  } = results.value ?? {};
   const others = people.filter((id) => id !== me.value && !above.some((d) => d.peer === id));
   const places = conversations.filter((c) => !above.some((d) => d.conversation_id === c.conversation_id));
   const n = above.length + others.length + places.length + hits.length;
@@ -35,36 +44,64 @@ export function Found({ above }: { above: readonly Dialog[] }) {
   return (
     <>
       {others.length > 0 && <Part name={t.people} />}
-      {others.map((id) => <Somebody key={id} id={id} />)}
+      {others.map((id) => (
+        <Somebody key={id} id={id} />
+      ))}
       {places.length > 0 && <Part name={say.places} />}
-      {places.map((c) => <Place key={c.conversation_id} found={c} />)}
+      {places.map((c) => (
+        <Place key={c.conversation_id} found={c} />
+      ))}
       {hits.length > 0 && <Part name={t.messages} />}
       {hits.length > 0 && forgiven && <Note icon="search" says={say.forgiven} />}
       {unindexed ? <Note icon="clock" says={say.unindexed(unindexed)} retry={again} /> : null}
-      {hits.map((hit) => <Hit key={keyOf(hit)} hit={hit} />)}
+      {hits.map((hit) => (
+        <Hit key={keyOf(hit)} hit={hit} />
+      ))}
       {refused && <Note icon="warn" says={`${say.failed} ${refused}`} retry={cursor ? more : again} />}
       {done && !n && !cursor && <Nothing title={t.nothingFound} says={say.tryOther} />}
       {done && !cursor && older_comments && <Note icon="search" says={say.olderComments} />}
       {done && cursor && <End key={cursor} />}
       {busy.value && (cursor || !n) && <Wait />}
-      <li class="sr"><span role="status">{done && (n || !cursor) ? say.found(n) : ''}</span></li>
+      <li class="sr">
+        <span role="status">{done && (n || !cursor) ? say.found(n) : ''}</span>
+      </li>
     </>
   );
 }
 
-const Part = ({ name }: { name: string }) => <li class="part"><h2>{name}</h2></li>;
+const Part = ({ name }: { name: string }) => (
+  <li class="part">
+    <h2>{name}</h2>
+  </li>
+);
 
-const Nothing = ({ title, says }: { title: string; says: string }) => <li class="nothing unfound"><Icon name="search" /><h2>{title}</h2><p class="small soft">{says}</p></li>;
+const Nothing = ({ title, says }: { title: string; says: string }) => (
+  <li class="nothing unfound">
+    <Icon name="search" />
+    <h2>{title}</h2>
+    <p class="small soft">{says}</p>
+  </li>
+);
 
 const Note = ({ icon, says, retry }: { icon: IconName; says: string; retry?: () => void }) => (
-  <li class="remark small soft"><Icon name={icon} small /><p role="status">{says} {retry && <button onClick={retry}>{t.tryAgain}</button>}</p></li>
+  <li class="remark small soft">
+    <Icon name={icon} small />
+    <p role="status">
+      {says} {retry && <button onClick={retry}>{t.tryAgain}</button>}
+    </p>
+  </li>
 );
 
 /** End asks for the next page when it comes near. After a page without messages it is still there, and asks again. */
 function End() {
   const end = useRef<HTMLLIElement>(null);
   useEffect(() => {
-    const watch = new IntersectionObserver((all) => { if (all.at(-1)!.isIntersecting) more(); }, { root: end.current!.parentElement, rootMargin: '100% 0px' });
+    const watch = new IntersectionObserver(
+      (all) => {
+        if (all.at(-1)!.isIntersecting) more();
+      },
+      { root: end.current!.parentElement, rootMargin: '100% 0px' },
+    );
     watch.observe(end.current!);
     return () => watch.disconnect();
   }, []);
@@ -77,7 +114,9 @@ const glance = 60_000;
 /** useRecheck also checks them when the person comes back to them. */
 function useRecheck() {
   useEffect(() => {
-    const look = () => { if (!document.hidden) paced(recheck); };
+    const look = () => {
+      if (!document.hidden) paced(recheck);
+    };
     const timer = setInterval(look, glance);
     look();
     return () => clearInterval(timer);
@@ -86,7 +125,9 @@ function useRecheck() {
 
 /** left is the address of the result by which the person has left the list. */
 let left = '';
-const leave = (event: { currentTarget: HTMLAnchorElement }) => { left = event.currentTarget.hash; };
+const leave = (event: { currentTarget: HTMLAnchorElement }) => {
+  left = event.currentTarget.hash;
+};
 
 /** usePlace begins each question at the top, and gives that result the focus when they come back. */
 function usePlace() {
@@ -102,20 +143,61 @@ function usePlace() {
 function Somebody({ id }: { id: string }) {
   const [p, direct] = [person(id), directWith(id)];
   return (
-    <li><a class="named" href={direct && !direct.settings?.hidden ? toChat(direct.conversation_id!) : toPerson(id)} data-item tabIndex={-1} onClick={leave}>
-      <PersonFace id={id} />
-      <span class="two"><span><b class="name cut" dir="auto">{nameOf(p)}</b><Mark of={p} /></span>{p.username && <span><span class="say cut">@{p.username}</span></span>}</span>
-    </a></li>
+    <li>
+      <a
+        class="named"
+        href={direct && !direct.settings?.hidden ? toChat(direct.conversation_id!) : toPerson(id)}
+        data-item
+        tabIndex={-1}
+        onClick={leave}
+      >
+        <PersonFace id={id} />
+        <span class="two">
+          <span>
+            <b class="name cut" dir="auto">
+              {nameOf(p)}
+            </b>
+            <Mark of={p} />
+          </span>
+          {p.username && (
+            <span>
+              <span class="say cut">@{p.username}</span>
+            </span>
+          )}
+        </span>
+      </a>
+    </li>
   );
 }
 
 function Place({ found: { conversation_id = 0, type, name = '', members = 0 } }: { found: FoundConversation }) {
   const tribe = type === 'TRIBE';
   return (
-    <li><a class="named" href={tribe ? toTribe(conversation_id) : toChat(conversation_id)} data-item tabIndex={-1} onClick={leave}>
-      {tribe ? <FoundTribeFace id={conversation_id} name={name} /> : <Face id={conversation_id} name={name} shape="group" />}
-      <span class="two"><span><b class="name cut" dir="auto">{name || t.unnamed}</b></span><span><span class="say cut">{(type === 'CHANNEL' ? t.subscribers : t.members)(members)}</span></span></span>
-    </a></li>
+    <li>
+      <a
+        class="named"
+        href={tribe ? toTribe(conversation_id) : toChat(conversation_id)}
+        data-item
+        tabIndex={-1}
+        onClick={leave}
+      >
+        {tribe ? (
+          <FoundTribeFace id={conversation_id} name={name} />
+        ) : (
+          <Face id={conversation_id} name={name} shape="group" />
+        )}
+        <span class="two">
+          <span>
+            <b class="name cut" dir="auto">
+              {name || t.unnamed}
+            </b>
+          </span>
+          <span>
+            <span class="say cut">{(type === 'CHANNEL' ? t.subscribers : t.members)(members)}</span>
+          </span>
+        </span>
+      </a>
+    </li>
   );
 }
 
@@ -131,22 +213,55 @@ function Hit({ hit }: { hit: FoundMessage }) {
   const here = route.value.at === 'chat' && route.value.conversation === conversation_id && route.value.seq === seq;
   const author = by === me.value ? t.you : authorOf(d, { by, body: {} });
   const byAuthor = Boolean(filters.value.within && by);
-  const signed = !byAuthor && (by === me.value || Boolean(hit.comment && by) || (!d.peer && !d.info?.page_of && (by || !hasPosts(d))));
+  const signed =
+    !byAuthor &&
+    (by === me.value || Boolean(hit.comment && by) || (!d.peer && !d.info?.page_of && (by || !hasPosts(d))));
   return (
-    <li><a class="hit" href={toComment(to, hit.comment)} aria-current={here && !hit.comment ? 'true' : undefined} data-item tabIndex={-1} onClick={leave}>
-      {byAuthor ? <PersonFace id={by} /> : <ChatFace dialog={d} />}
-      <span class="two">
-        <span><b class="name cut" dir="auto">{byAuthor ? author : titleOf(d)}</b><time dateTime={new Date(at).toISOString()} title={moment(at)}>{dated(at)}</time></span>
-        <p class="say" dir="auto">
-          {hit.comment ? <><Icon name="chats" small /><span class="sr">{say.comment} </span></> : null}
-          {signed && <b><bdi>{author.split(' ')[0]}</bdi>: </b>}
-          <Origin of={hit} inline />
-          {kind && <><Icon name={icons[kind]} small /><span class={hit.excerpt ? 'sr' : undefined}>{nameOfKind(kind)} </span></>}
-          {piecesOf(hit).map((piece, i) => (i % 2 ? <mark>{piece}</mark> : piece))}
-        </p>
-      </span>
-    </a></li>
+    <li>
+      <a
+        class="hit"
+        href={toComment(to, hit.comment)}
+        aria-current={here && !hit.comment ? 'true' : undefined}
+        data-item
+        tabIndex={-1}
+        onClick={leave}
+      >
+        {byAuthor ? <PersonFace id={by} /> : <ChatFace dialog={d} />}
+        <span class="two">
+          <span>
+            <b class="name cut" dir="auto">
+              {byAuthor ? author : titleOf(d)}
+            </b>
+            <time dateTime={new Date(at).toISOString()} title={moment(at)}>
+              {dated(at)}
+            </time>
+          </span>
+          <p class="say" dir="auto">
+            {hit.comment ? (
+              <>
+                <Icon name="chats" small />
+                <span class="sr">{say.comment} </span>
+              </>
+            ) : null}
+            {signed && (
+              <b>
+                <bdi>{author.split(' ')[0]}</bdi>:{' '}
+              </b>
+            )}
+            <Origin of={hit} inline />
+            {kind && (
+              <>
+                <Icon name={icons[kind]} small />
+                <span class={hit.excerpt ? 'sr' : undefined}>{nameOfKind(kind)} </span>
+              </>
+            )}
+            {piecesOf(hit).map((piece, i) => (i % 2 ? <mark>{piece}</mark> : piece))}
+          </p>
+        </span>
+      </a>
+    </li>
   );
 }
 
-const nameOfKind = (kind: keyof typeof icons) => ({ PICTURE: t.photo, FILM: t.video, VOICE: t.voice, FILE: t.file, LINK: t.link, LOCATION: t.location })[kind];
+const nameOfKind = (kind: keyof typeof icons) =>
+  ({ PICTURE: t.photo, FILM: t.video, VOICE: t.voice, FILE: t.file, LINK: t.link, LOCATION: t.location })[kind];

@@ -24,7 +24,12 @@ let turn = 0;
 
 function ask() {
   const mine = ++turn;
-  call('Search.Frequent', {}).then((now) => { if (mine === turn) frequent.value = now; }, () => {}); // The list is only a shortcut.
+  call('Search.Frequent', {}).then(
+    (now) => {
+      if (mine === turn) frequent.value = now;
+    },
+    () => {},
+  ); // The list is only a shortcut.
 }
 
 /** change shows at once what the server is being told. */
@@ -35,7 +40,9 @@ function change(next: FrequentResponse, told: Promise<unknown>) {
 }
 
 function useFrequent() {
-  useEffect(() => { if (open.value) ask(); }, [open.value]);
+  useEffect(() => {
+    if (open.value) ask();
+  }, [open.value]);
   return frequent.value;
 }
 
@@ -43,7 +50,10 @@ export function Frequent() {
   const people = useFrequent()?.people ?? [];
   if (!people.length) return null;
   const forget = (conversation_id?: number) => {
-    change({ people: people.filter((p) => p.conversation_id !== conversation_id) }, post('Search.ForgetFrequent', { conversation_id }));
+    change(
+      { people: people.filter((p) => p.conversation_id !== conversation_id) },
+      post('Search.ForgetFrequent', { conversation_id }),
+    );
     document.getElementById('search')!.focus(); // The button has gone.
   };
   return (
@@ -52,8 +62,20 @@ export function Frequent() {
       <ul aria-labelledby="often" {...oneStop}>
         {people.slice(0, most).map(({ conversation_id, peer = '' }) => (
           <li key={peer}>
-            <a href={toChat(conversation_id!)} data-item tabIndex={-1}><PersonFace id={peer} presence /><span class="tiny cut" dir="auto">{nameOf(person(peer)).split(' ')[0]}</span></a>
-            <button tabIndex={-1} aria-label={say.forget(nameOf(person(peer)))} title={t.remove} onClick={() => forget(conversation_id)}><Icon name="x" small /></button>
+            <a href={toChat(conversation_id!)} data-item tabIndex={-1}>
+              <PersonFace id={peer} presence />
+              <span class="tiny cut" dir="auto">
+                {nameOf(person(peer)).split(' ')[0]}
+              </span>
+            </a>
+            <button
+              tabIndex={-1}
+              aria-label={say.forget(nameOf(person(peer)))}
+              title={t.remove}
+              onClick={() => forget(conversation_id)}
+            >
+              <Icon name="x" small />
+            </button>
           </li>
         ))}
       </ul>
@@ -67,7 +89,14 @@ export function FrequentSetting() {
   return (
     <>
       <h2>{t.search}</h2>
-      <Rows><Switch name={say.suggest} hint={say.suggestSays} on={now && !now.off} set={(on) => change({ off: !on }, post('Search.SetFrequent', { on }))} /></Rows>
+      <Rows>
+        <Switch
+          name={say.suggest}
+          hint={say.suggestSays}
+          on={now && !now.off}
+          set={(on) => change({ off: !on }, post('Search.SetFrequent', { on }))}
+        />
+      </Rows>
     </>
   );
 }

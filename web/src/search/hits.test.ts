@@ -13,13 +13,24 @@ test('the words that were found are every second piece, and the first is near th
 
 test('an event removes only the messages that it names', () => {
   const hit = { conversation_id: 7, seq: 3 };
-  const gone = (type: string, body: object, conversation?: number) => removes({ type, body, conversation } as Heard, hit);
-  expect([gone('MessageRevoked', { seq: 3 }, 7), gone('MessagesExpired', { through: 3 }, 7), gone('MessagesHidden', { conversation_id: 7, seqs: [3] })]).toEqual([true, true, true]);
-  expect([gone('MessageRevoked', { seq: 3 }, 8), gone('MessagesExpired', { from: 4, through: 9 }, 7), gone('DialogLeft', { conversation_id: 8 })]).toEqual([false, false, false]);
+  const gone = (type: string, body: object, conversation?: number) =>
+    removes({ type, body, conversation } as Heard, hit);
+  expect([
+    gone('MessageRevoked', { seq: 3 }, 7),
+    gone('MessagesExpired', { through: 3 }, 7),
+    gone('MessagesHidden', { conversation_id: 7, seqs: [3] }),
+  ]).toEqual([true, true, true]);
+  expect([
+    gone('MessageRevoked', { seq: 3 }, 8),
+    gone('MessagesExpired', { from: 4, through: 9 }, 7),
+    gone('DialogLeft', { conversation_id: 8 }),
+  ]).toEqual([false, false, false]);
 });
 
 test('the years leave no gap', () => {
   const now = Date.now();
-  const years = periods(now).slice(2).map((period) => boundsOf(period, now));
+  const years = periods(now)
+    .slice(2)
+    .map((period) => boundsOf(period, now));
   expect(years.slice(1).map((y) => y.before)).toEqual(years.slice(0, -1).map((y) => y.since));
 });

@@ -7,7 +7,8 @@ export const keyOf = (hit: FoundMessage) => `${hit.conversation_id} ${hit.seq} $
 
 /** removes says whether a message is gone after an event. A comment goes with its post. */
 export function removes(event: Heard, { conversation_id, seq = 0 }: FoundMessage): boolean {
-  if (event.type === 'MessagesHidden') return event.body.conversation_id === conversation_id && Boolean(event.body.seqs?.includes(seq));
+  if (event.type === 'MessagesHidden')
+    return event.body.conversation_id === conversation_id && Boolean(event.body.seqs?.includes(seq));
   if (event.type === 'DialogLeft') return event.body.conversation_id === conversation_id;
   if (event.conversation !== conversation_id) return false;
   if (event.type === 'MessagesExpired') return seq >= (event.body.from ?? 0) && seq <= (event.body.through ?? 0);
@@ -17,9 +18,13 @@ export function removes(event: Heard, { conversation_id, seq = 0 }: FoundMessage
 /** alters says whether only the server knows if a message is still found after an event. */
 export function alters(event: Heard, { conversation_id, seq, thread_id }: FoundMessage): boolean {
   if (thread_id && event.type === 'PersonBlocked') return true;
-  if (thread_id && event.conversation === thread_id) return event.type === 'AccessChanged' || (event.type === 'Commented' && !event.body.busy); // Only an open thread is heard.
+  if (thread_id && event.conversation === thread_id)
+    return event.type === 'AccessChanged' || (event.type === 'Commented' && !event.body.busy); // Only an open thread is heard.
   if (event.conversation !== conversation_id) return false;
-  return event.type === 'AccessChanged' || ((event.type === 'MessageEdited' || event.type === 'PostChanged') && event.body.seq === seq);
+  return (
+    event.type === 'AccessChanged' ||
+    ((event.type === 'MessageEdited' || event.type === 'PostChanged') && event.body.seq === seq)
+  );
 }
 
 /** So many characters stay before the first word that was found: a row has room for only two lines. */
@@ -42,5 +47,10 @@ function ending(text: string): string {
   const all = [...text];
   let first = all.length;
   for (let room = lead; first > 0 && room > 0; first--) room -= all[first - 1]! >= '\u2e80' ? 2 : 1;
-  return first ? `…\u2060${all.slice(first).join('').replace(/^\p{L}{0,12}\p{P}*\s+(?=\S)/u, '')}` : text;
+  return first
+    ? `…\u2060${all
+        .slice(first)
+        .join('')
+        .replace(/^\p{L}{0,12}\p{P}*\s+(?=\S)/u, '')}`
+    : text;
 }

@@ -22,11 +22,12 @@ export const filtered = computed(() => Object.values(filters.value).some(Boolean
 /** asking says that results stand in place of the chats. */
 export const asking = computed(() => Boolean(typed.value.trim()) || filtered.value);
 
-export const endSearch = () => batch(() => {
-  searching.value = false;
-  typed.value = '';
-  filters.value = {};
-});
+export const endSearch = () =>
+  batch(() => {
+    searching.value = false;
+    typed.value = '';
+    filters.value = {};
+  });
 
 /** toSearch leads to the field, and to the list first if that is not on the screen. */
 export function toSearch() {

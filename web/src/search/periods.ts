@@ -11,10 +11,16 @@ const yearOf = (now: number) => new Date(now).getFullYear();
 const newYear = (year: number) => new Date(year, 0).getTime();
 
 /** periods are the names of all that can be chosen. */
-export const periods = (now: number) => [...Object.keys(lately), ...Array.from({ length: years }, (_, ago) => `${yearOf(now) - ago}`), 'earlier'];
+export const periods = (now: number) => [
+  ...Object.keys(lately),
+  ...Array.from({ length: years }, (_, ago) => `${yearOf(now) - ago}`),
+  'earlier',
+];
 
 export function boundsOf(period: string | undefined, now: number): Pick<Sought, 'since' | 'before'> {
   if (!period) return {};
   if (period === 'earlier') return { before: newYear(yearOf(now) - years + 1) };
-  return lately[period] ? { since: Math.round(now - lately[period]) } : { since: newYear(Number(period)), before: newYear(Number(period) + 1) };
+  return lately[period]
+    ? { since: Math.round(now - lately[period]) }
+    : { since: newYear(Number(period)), before: newYear(Number(period) + 1) };
 }

@@ -48,17 +48,30 @@ class Search {
     this.within = within;
   }
 
-  first = (named: boolean) => this.show(async () => {
-    const [names, { found = [], ...page }] = await Promise.all([namesFor(named ? this.sought.words : ''), this.page('')]);
-    return { ...names, ...page, hits: found };
-  });
+  first = (named: boolean) =>
+    this.show(async () => {
+      const [names, { found = [], ...page }] = await Promise.all([
+        namesFor(named ? this.sought.words : ''),
+        this.page(''),
+      ]);
+      return { ...names, ...page, hits: found };
+    });
 
-  next = (cursor: string) => this.show(async () => {
-    const { found = [], cursor: next, unindexed, forgiven, older_comments } = await this.page(cursor);
-    const there = results.peek()!;
-    this.pages++;
-    return { ...there, hits: [...there.hits, ...found], cursor: next, unindexed: there.unindexed || unindexed, forgiven: there.forgiven || forgiven, older_comments: there.older_comments || older_comments, refused: undefined };
-  }, true);
+  next = (cursor: string) =>
+    this.show(async () => {
+      const { found = [], cursor: next, unindexed, forgiven, older_comments } = await this.page(cursor);
+      const there = results.peek()!;
+      this.pages++;
+      return {
+        ...there,
+        hits: [...there.hits, ...found],
+        cursor: next,
+        unindexed: there.unindexed || unindexed,
+        forgiven: there.forgiven || forgiven,
+        older_comments: there.older_comments || older_comments,
+        refused: undefined,
+      };
+    }, true);
 
   /** recheck asks for the pages that are shown, without a sign on the screen. If it fails, they stay. */
   async recheck() {
@@ -70,13 +83,15 @@ class Search {
       let [cursor, pages] = ['', 0];
       do {
         const page = await this.page(cursor);
-        hits.push(...page.found ?? []);
+        hits.push(...(page.found ?? []));
         cursor = page.cursor ?? '';
       } while (++pages < Math.min(this.pages, rechecked) && cursor);
       if (current !== this || busy.peek() || results.peek() !== there) return;
       [this.pages, results.value] = [pages, { ...there, hits, cursor }];
       for (const event of events) this.hears(event);
-    } catch { /* The next time may succeed. */ } finally {
+    } catch {
+      /* The next time may succeed. */
+    } finally {
       stop();
     }
   }
@@ -91,23 +106,37 @@ class Search {
 
   private page(cursor: string) {
     const { sought, within } = this;
-    return within ? call('Search.Within', { conversation_id: within, sought, cursor }) : call('Search.Messages', { sought, cursor });
+    return within
+      ? call('Search.Within', { conversation_id: within, sought, cursor })
+      : call('Search.Messages', { sought, cursor });
   }
 
   /** patiently waits while the person has made too many requests. */
   private async patiently(ask: () => Promise<Results>): Promise<Results> {
     const began = performance.now();
     took = Infinity;
-    return ask().finally(() => { took = performance.now() - began; }).catch(async (no: Refused) => {
-      if (no.code === 'exhausted') await new Promise<void>((resolve) => paced(resolve));
-      if (no.code !== 'exhausted' || current !== this) throw no;
-      return this.patiently(ask);
-    });
+    return ask()
+      .finally(() => {
+        took = performance.now() - began;
+      })
+      .catch(async (no: Refused) => {
+        if (no.code === 'exhausted') await new Promise<void>((resolve) => paced(resolve));
+        if (no.code !== 'exhausted' || current !== this) throw no;
+        return this.patiently(ask);
+      });
   }
 
   private async show(ask: () => Promise<Results>, adds = false) {
     busy.value = true;
-    const got = await this.patiently(ask).catch((no: Refused): Results => ({ hits: [], people: [], conversations: [], ...(adds && results.peek()), refused: no.message }));
+    const got = await this.patiently(ask).catch(
+      (no: Refused): Results => ({
+        hits: [],
+        people: [],
+        conversations: [],
+        ...(adds && results.peek()),
+        refused: no.message,
+      }),
+    );
     if (current !== this) return;
     const events = this.meanwhile.splice(0);
     results.value = got;
@@ -118,14 +147,18 @@ class Search {
 
 async function namesFor(words = ''): Promise<Pick<Results, 'people' | 'conversations'>> {
   const [people, conversations]: [string[], FoundConversation[]] = [[], []];
-  for (let cursor = '', pages = 0; words && pages < enough.pages && people.length + conversations.length < enough.names; pages++) {
+  for (
+    let cursor = '', pages = 0;
+    words && pages < enough.pages && people.length + conversations.length < enough.names;
+    pages++
+  ) {
     const page = await call('Search.Names', { words, cursor }).catch((no: Refused) => {
       if (no.code !== 'exhausted') throw no;
       return call('Search.Names', { words: `${words} ${words}`, cursor }); // Usernames are rationed. Two words are none, and find those whom the person knows.
     });
     meet(page.people);
     people.push(...(page.people ?? []).map((p) => p.user_id!));
-    conversations.push(...page.conversations ?? []);
+    conversations.push(...(page.conversations ?? []));
     if (!page.cursor) break;
     cursor = page.cursor;
   }
@@ -136,7 +169,9 @@ let current: Search | undefined;
 const round = signal(0);
 
 /** again asks the same question anew. */
-export const again = () => { round.value++; };
+export const again = () => {
+  round.value++;
+};
 
 export const recheck = () => void current?.recheck();
 
@@ -154,7 +189,10 @@ export const complete = computed(() => Boolean(words.value || filters.value.kind
 effect(() => {
   void round.value;
   const { kind, from, when, within } = filters.value;
-  const search = (current = complete.value && open.value ? new Search({ words: words.value, kind, from, ...boundsOf(when, serverNow()) }, within) : undefined);
+  const search = (current =
+    complete.value && open.value
+      ? new Search({ words: words.value, kind, from, ...boundsOf(when, serverNow()) }, within)
+      : undefined);
   busy.value = Boolean(search);
   if (!search) return void (results.value = undefined); // Without a connection nobody would say that a message was deleted.
   const timer = setTimeout(() => void search.first(!filtered.peek()), patience());

@@ -3,7 +3,15 @@ import type { Event } from '../api/types.gen.ts';
 import { after, listed, type Dialog } from './dialog.ts';
 
 const said = (seq: number, by: string, mention?: string) =>
-  ({ type: 'MessageSent', seq, at: seq, by, body: { content: { text: { text: 'hi', entities: mention ? [{ type: 'mention', length: 2, value: mention }] : [] } } } }) as Event;
+  ({
+    type: 'MessageSent',
+    seq,
+    at: seq,
+    by,
+    body: {
+      content: { text: { text: 'hi', entities: mention ? [{ type: 'mention', length: 2, value: mention }] : [] } },
+    },
+  }) as Event;
 const dialog: Dialog = { conversation_id: 7, state: { head: 5, unread: 2, mentions: 1, read: 2 } };
 
 test('a message of somebody else is unread, once', () => {
@@ -16,7 +24,9 @@ test('who writes has read everything', () => {
 });
 
 test('so has the other person in a direct, if they let others see that', () => {
-  expect(after({ ...dialog, state: { ...dialog.state, peer_read: 3 } }, said(6, 'bob'), 'ann').state?.peer_read).toBe(6);
+  expect(after({ ...dialog, state: { ...dialog.state, peer_read: 3 } }, said(6, 'bob'), 'ann').state?.peer_read).toBe(
+    6,
+  );
   expect(after(dialog, said(6, 'bob'), 'ann').state?.peer_read).toBeUndefined();
 });
 
@@ -25,13 +35,23 @@ test('what the server has counted already is not counted again', () => {
 });
 
 test('the last message is shown as it is now', () => {
-  const next = after(after(dialog, said(6, 'bob'), 'ann'), { type: 'MessageRevoked', seq: 7, at: 7, body: { seq: 6 } }, 'ann');
+  const next = after(
+    after(dialog, said(6, 'bob'), 'ann'),
+    { type: 'MessageRevoked', seq: 7, at: 7, body: { seq: 6 } },
+    'ann',
+  );
   expect(next.state?.last?.body).toEqual({ revoked: true });
 });
 
 test('pinned chats come first, in their order, then the latest', () => {
-  const chats: Dialog[] = [{ conversation_id: 1, joined_at: 9 }, { conversation_id: 2, settings: { pinned: 2 } }, { conversation_id: 3, joined_at: 8, settings: { archived: true } },
-    { conversation_id: 4, joined_at: 1, state: { last: said(10, 'bob') } }, { conversation_id: 5, settings: { pinned: 1 } }, { conversation_id: 6, settings: { archived: true, hidden: true } }];
+  const chats: Dialog[] = [
+    { conversation_id: 1, joined_at: 9 },
+    { conversation_id: 2, settings: { pinned: 2 } },
+    { conversation_id: 3, joined_at: 8, settings: { archived: true } },
+    { conversation_id: 4, joined_at: 1, state: { last: said(10, 'bob') } },
+    { conversation_id: 5, settings: { pinned: 1 } },
+    { conversation_id: 6, settings: { archived: true, hidden: true } },
+  ];
   expect(listed(chats, 'chats').map((d) => d.conversation_id)).toEqual([5, 2, 4, 1]);
   expect(listed(chats, 'archive').map((d) => d.conversation_id)).toEqual([3]);
   expect(listed(chats, 'hidden').map((d) => d.conversation_id)).toEqual([6]);

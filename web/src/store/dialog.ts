@@ -25,9 +25,19 @@ function counted(state: DialogState, event: Event, me: string, group: boolean): 
   switch (event.type) {
     case 'MessageSent':
       if (event.by === me) return { ...state, last: event, read: event.seq, unread: 0, mentions: 0 }; // Who writes has read what was before.
-      return { ...state, last: event, ...(state.peer_read && { peer_read: event.seq }), unread: (state.unread ?? 0) + 1, mentions: (state.mentions ?? 0) + (mentions(event.body, me) || (group && event.body.replied_by === me && !event.body.generated) ? 1 : 0) };
+      return {
+        ...state,
+        last: event,
+        ...(state.peer_read && { peer_read: event.seq }),
+        unread: (state.unread ?? 0) + 1,
+        mentions:
+          (state.mentions ?? 0) +
+          (mentions(event.body, me) || (group && event.body.replied_by === me && !event.body.generated) ? 1 : 0),
+      };
     case 'MessageEdited':
-      return last?.seq === event.body.seq && event.body.message ? { ...state, last: { ...last, body: event.body.message } as Event } : state;
+      return last?.seq === event.body.seq && event.body.message
+        ? { ...state, last: { ...last, body: event.body.message } as Event }
+        : state;
     case 'MessageRevoked':
       return last?.seq === event.body.seq ? { ...state, last: { ...last, body: { revoked: true } } as Event } : state;
     default:
@@ -39,13 +49,27 @@ function counted(state: DialogState, event: Event, me: string, group: boolean): 
 export function readTo(dialog: Dialog, seq: number, log: Log, me: string): Dialog {
   const state = dialog.state ?? {};
   if (seq <= (state.read ?? 0)) return dialog;
-  const unread = beginsAfter(log, seq) && seq < (state.last?.seq ?? 0) ? state.unread : log.rows.filter((r) => isMessage(r) && r.seq > seq && r.by !== me && !r.body.revoked).length;
+  const unread =
+    beginsAfter(log, seq) && seq < (state.last?.seq ?? 0)
+      ? state.unread
+      : log.rows.filter((r) => isMessage(r) && r.seq > seq && r.by !== me && !r.body.revoked).length;
   return { ...dialog, untold: seq, state: { ...state, read: seq, unread, mentions: unread ? state.mentions : 0 } };
 }
 
 /** Places are the lists in which a dialog can be. A request stands apart until the person accepts it, and a hidden chat until they ask for it. */
 export type Place = 'chats' | 'archive' | 'requests' | 'hidden' | 'tribes' | 'threads';
-export const placeOf = (d: Dialog): Place => (d.info?.type === 'TRIBE' && !d.settings?.hidden ? 'tribes' : d.info?.type === 'THREAD' ? 'threads' : d.side === 'ASKED' ? 'requests' : d.settings?.hidden ? 'hidden' : d.settings?.archived ? 'archive' : 'chats');
+export const placeOf = (d: Dialog): Place =>
+  d.info?.type === 'TRIBE' && !d.settings?.hidden
+    ? 'tribes'
+    : d.info?.type === 'THREAD'
+      ? 'threads'
+      : d.side === 'ASKED'
+        ? 'requests'
+        : d.settings?.hidden
+          ? 'hidden'
+          : d.settings?.archived
+            ? 'archive'
+            : 'chats';
 
 /** listed are the dialogs of a place in the order of the list: the pinned ones, then by their last message. */
 export function listed(dialogs: Iterable<Dialog>, where: Place): Dialog[] {
@@ -66,4 +90,4 @@ export const isMuted = (dialog: Dialog, now = Date.now()) => (dialog.settings?.m
 
 /** moderates says whether the person has one of the rights that admins have by their rank. */
 export const moderates = ({ info }: Dialog, right: 'DELETE_MESSAGES' | 'BAN' | 'CHANGE_SETTINGS') =>
-  (info?.special ? Boolean(info.special.rights?.includes(right)) : rank[info?.role ?? 'MEMBER'] >= rank.ADMIN);
+  info?.special ? Boolean(info.special.rights?.includes(right)) : rank[info?.role ?? 'MEMBER'] >= rank.ADMIN;

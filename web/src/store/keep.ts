@@ -5,7 +5,9 @@ import { effect } from '@preact/signals';
 
 type Opened = IDBDatabase | undefined;
 let begun: (opened: Promise<Opened>) => void;
-let db = new Promise<Opened>((resolve) => { begun = resolve; }); // Until somebody is signed in, whoever asks waits.
+let db = new Promise<Opened>((resolve) => {
+  begun = resolve;
+}); // Until somebody is signed in, whoever asks waits.
 let name = '';
 const memory = new Map<string, unknown>(); // What could not be stored.
 
@@ -21,7 +23,9 @@ export function begin(tenant: string, user: string) {
       const request = indexedDB.open(name, 1);
       request.onupgradeneeded = () => request.result.createObjectStore('rows');
       request.onsuccess = () => {
-        request.result.onversionchange = () => { request.result.close(); }; // Another tab erases it.
+        request.result.onversionchange = () => {
+          request.result.close();
+        }; // Another tab erases it.
         resolve(request.result);
       };
       request.onerror = () => resolve(undefined);
@@ -60,14 +64,20 @@ export async function save(key: string, value: unknown): Promise<void> {
 export const places = {
   unstored: undefined as string | undefined,
   get(): string | undefined {
-    try { return this.unstored ?? localStorage.getItem(`${name}/places`) ?? undefined; } catch { return undefined; }
+    try {
+      return this.unstored ?? localStorage.getItem(`${name}/places`) ?? undefined;
+    } catch {
+      return undefined;
+    }
   },
   put(text: string | undefined) {
     this.unstored = undefined;
     try {
       if (text) localStorage.setItem(`${name}/places`, text);
       else localStorage.removeItem(`${name}/places`);
-    } catch { this.unstored = text; }
+    } catch {
+      this.unstored = text;
+    }
   },
 };
 
@@ -82,7 +92,11 @@ export async function eraseCopies(): Promise<void> {
   memory.clear();
   (await db)?.close();
   db = Promise.resolve(undefined);
-  try { await done(indexedDB.deleteDatabase(name)); } catch { /* There was no storage. */ }
+  try {
+    await done(indexedDB.deleteDatabase(name));
+  } catch {
+    /* There was no storage. */
+  }
 }
 
 const followed = new Map<string, () => unknown>();
@@ -126,19 +140,24 @@ export function elect() {
     for (const key of followed.keys()) note(key);
     await retired;
     writer = false;
-    await run('readwrite', (store) => Promise.all([...followed.keys(), from('log:'), from('mine:')].map((key) => done(store.delete(key)))));
+    await run('readwrite', (store) =>
+      Promise.all([...followed.keys(), from('log:'), from('mine:')].map((key) => done(store.delete(key)))),
+    );
   };
   void (navigator.locks?.request(name, serve) ?? serve()); // Browsers have locks only on pages with TLS and on loopback.
 }
 
 /** retire makes this tab delete, instead of write, what came from the server. The next writer brings all that it has. */
 export let retire: () => void;
-const retired = new Promise<void>((resolve) => { retire = resolve; });
-
-const done = <T>(request: IDBRequest<T>) => new Promise<T>((resolve, reject) => {
-  request.onsuccess = () => resolve(request.result);
-  request.onerror = () => reject(request.error);
+const retired = new Promise<void>((resolve) => {
+  retire = resolve;
 });
+
+const done = <T>(request: IDBRequest<T>) =>
+  new Promise<T>((resolve, reject) => {
+    request.onsuccess = () => resolve(request.result);
+    request.onerror = () => reject(request.error);
+  });
 
 async function run<T>(mode: IDBTransactionMode, work: (rows: IDBObjectStore) => Promise<T>): Promise<T | undefined> {
   const open = await db;

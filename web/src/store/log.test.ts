@@ -1,9 +1,26 @@
 import { describe, expect, test } from 'vitest';
 import type { Event } from '../api/types.gen.ts';
-import { after, empty, expired, find, firstSeq, lacks, latest, newer, older, without, type Log, type Message } from './log.ts';
+import {
+  after,
+  empty,
+  expired,
+  find,
+  firstSeq,
+  lacks,
+  latest,
+  newer,
+  older,
+  without,
+  type Log,
+  type Message,
+} from './log.ts';
 
-const said = (seq: number, text = `${seq}`, more: object = {}) => ({ type: 'MessageSent', seq, at: seq * 1000, by: 'ann', body: { content: { text: { text } }, ...more } }) as Message;
-const page = (from: number, to: number, more = {}) => ({ events: Array.from({ length: to - from + 1 }, (_, i) => said(from + i)), ...more });
+const said = (seq: number, text = `${seq}`, more: object = {}) =>
+  ({ type: 'MessageSent', seq, at: seq * 1000, by: 'ann', body: { content: { text: { text } }, ...more } }) as Message;
+const page = (from: number, to: number, more = {}) => ({
+  events: Array.from({ length: to - from + 1 }, (_, i) => said(from + i)),
+  ...more,
+});
 const seqs = (log: Log) => log.rows.map((r) => r.seq);
 const words = (log: Log, seq: number) => find(log, seq)?.body.content?.text?.text;
 
@@ -22,7 +39,12 @@ describe('what happens changes the log', () => {
 
   test('an edit changes the message and whoever quotes it, also when it comes late', () => {
     const quoting = after(log, said(8, 'yes', { reply_to: 6, replied: { content: { text: { text: '6' } } } }));
-    const edited = after(quoting, { type: 'MessageEdited', seq: 20, at: 1, body: { seq: 6, message: { content: { text: { text: 'six' } }, edited_at: 1 } } });
+    const edited = after(quoting, {
+      type: 'MessageEdited',
+      seq: 20,
+      at: 1,
+      body: { seq: 6, message: { content: { text: { text: 'six' } }, edited_at: 1 } },
+    });
     expect(words(edited, 6)).toBe('six');
     expect(find(edited, 8)?.body.replied?.content?.text?.text).toBe('six');
     expect(words(edited, 8)).toBe('yes');
@@ -36,7 +58,12 @@ describe('what happens changes the log', () => {
   });
 
   test('an edit keeps what the message answers', () => {
-    const edited = after(after(log, said(8, 'yes', { reply_to: 6, replied_by: 'ann' })), { type: 'MessageEdited', seq: 20, at: 1, body: { seq: 8, message: { content: { text: { text: 'no' } } } } });
+    const edited = after(after(log, said(8, 'yes', { reply_to: 6, replied_by: 'ann' })), {
+      type: 'MessageEdited',
+      seq: 20,
+      at: 1,
+      body: { seq: 8, message: { content: { text: { text: 'no' } } } },
+    });
     expect(find(edited, 8)?.body).toMatchObject({ reply_to: 6, replied_by: 'ann', content: { text: { text: 'no' } } });
   });
 
@@ -52,7 +79,10 @@ describe('what happens changes the log', () => {
   });
 
   test('by the clock a message expires also where it is only quoted, at the latest as if it were as old as its answer', () => {
-    const rows = [said(5, 'soon', { auto_delete_seconds: 1 }), said(8, 'yes', { reply_to: 2, replied: said(2, 'old', { auto_delete_seconds: 9 }).body })];
+    const rows = [
+      said(5, 'soon', { auto_delete_seconds: 1 }),
+      said(8, 'yes', { reply_to: 2, replied: said(2, 'old', { auto_delete_seconds: 9 }).body }),
+    ];
     expect([5999, 6000, 17_000].map((now) => expired(rows, now))).toEqual([[], [5], [5, 2]]);
   });
 
@@ -76,7 +106,10 @@ describe('pages', () => {
   });
 
   test('a Hole is where older messages end', () => {
-    const log = latest(empty, { events: [{ type: 'Hole', seq: 9, body: { from: 4, through: 9 } }, said(10)], more_before: true });
+    const log = latest(empty, {
+      events: [{ type: 'Hole', seq: 9, body: { from: 4, through: 9 } }, said(10)],
+      more_before: true,
+    });
     expect(firstSeq(log)).toBe(4);
   });
 

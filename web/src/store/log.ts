@@ -11,11 +11,15 @@ export type Row = Message | (Of<'Hole'> & { seq: number });
 export interface Log {
   rows: readonly Row[];
   before: boolean; // There is more before the first row,
-  after: boolean;  // and after the last: new messages do not belong here yet.
+  after: boolean; // and after the last: new messages do not belong here yet.
 }
 
 /** A Page is how the server answers. */
-export interface Page { events?: Event[]; more_before?: boolean; more_after?: boolean }
+export interface Page {
+  events?: Event[];
+  more_before?: boolean;
+  more_after?: boolean;
+}
 
 export const empty: Log = { rows: [], before: true, after: false };
 
@@ -24,11 +28,18 @@ export const isMessage = (row: Row): row is Message => row.type === 'MessageSent
 export const messagesOf = (log: Log) => log.rows.filter(isMessage);
 
 /** firstSeq is where older messages end, lastSeq where newer ones begin. */
-export const firstSeq = (log: Log) => { const row = log.rows[0]; return row && (isMessage(row) ? row.seq : row.body.from ?? row.seq); };
+export const firstSeq = (log: Log) => {
+  const row = log.rows[0];
+  return row && (isMessage(row) ? row.seq : (row.body.from ?? row.seq));
+};
 export const lastSeq = (log: Log) => log.rows.at(-1)?.seq;
 
 export function fromPage(page: Page): Log {
-  return { rows: (page.events ?? []).filter(isRow), before: Boolean(page.more_before), after: Boolean(page.more_after) };
+  return {
+    rows: (page.events ?? []).filter(isRow),
+    before: Boolean(page.more_before),
+    after: Boolean(page.more_after),
+  };
 }
 
 /** older puts the page that ends where the log begins in front of it. */
@@ -55,13 +66,15 @@ export function latest(log: Log, page: Page): Log {
 }
 
 /** cut leaves at most so many of the newest rows. */
-export const cut = (log: Log, most: number): Log => (log.rows.length > most ? { ...log, rows: log.rows.slice(-most), before: true } : log);
+export const cut = (log: Log, most: number): Log =>
+  log.rows.length > most ? { ...log, rows: log.rows.slice(-most), before: true } : log;
 
 /** beginsAfter says whether there may be a gap between a seq and the part that is here. */
 export const beginsAfter = (log: Log, seq: number) => log.before && seq < (firstSeq(log) ?? Infinity);
 
 /** lacks says whether a message is missing in the part that is here. One before that part would make paging skip all in between. */
-export const lacks = (log: Log, seq: number) => !log.after && !(log.before && seq < (firstSeq(log) ?? 0)) && !log.rows.some((r) => r.seq === seq);
+export const lacks = (log: Log, seq: number) =>
+  !log.after && !(log.before && seq < (firstSeq(log) ?? 0)) && !log.rows.some((r) => r.seq === seq);
 
 /** put inserts a row at its place, or replaces the one that is there. */
 export function put(log: Log, row: Row): Log {
@@ -83,13 +96,16 @@ export function find(log: Log | undefined, seq: number): Message | undefined {
 export const without = (log: Log, seqs: readonly number[]): Log => dropping(log, (seq) => seqs.includes(seq));
 
 /** overdue says whether the time of a message that deletes itself is over. */
-export const overdue = (row: Row, now: number) => isMessage(row) && now >= row.at! + 1000 * (row.body.auto_delete_seconds ?? Infinity);
+export const overdue = (row: Row, now: number) =>
+  isMessage(row) && now >= row.at! + 1000 * (row.body.auto_delete_seconds ?? Infinity);
 
 /** expired are the seqs of the overdue rows, and of overdue messages that are only quoted. A quote has no time, but is older than its answer. */
-export const expired = (rows: readonly Row[], now: number): number[] => rows.flatMap((row) => {
-  const quoted = isMessage(row) && row.body.replied ? [{ ...row, seq: row.body.reply_to!, body: row.body.replied }] : [];
-  return [row, ...quoted].filter((one) => overdue(one, now)).map((one) => one.seq);
-});
+export const expired = (rows: readonly Row[], now: number): number[] =>
+  rows.flatMap((row) => {
+    const quoted =
+      isMessage(row) && row.body.replied ? [{ ...row, seq: row.body.reply_to!, body: row.body.replied }] : [];
+    return [row, ...quoted].filter((one) => overdue(one, now)).map((one) => one.seq);
+  });
 
 /** after is what a log is when an event has happened. */
 export function after(log: Log, event: Event): Log {
@@ -113,7 +129,10 @@ export function after(log: Log, event: Event): Log {
 
 /** dropping removes messages: where they stand, and where others quote them. */
 function dropping(log: Log, gone: (seq: number) => boolean): Log {
-  const unquoted = (r: Row) => (isMessage(r) && r.body.reply_to && gone(r.body.reply_to) ? { ...r, body: { ...r.body, replied: undefined, replied_by: undefined } } : r);
+  const unquoted = (r: Row) =>
+    isMessage(r) && r.body.reply_to && gone(r.body.reply_to)
+      ? { ...r, body: { ...r.body, replied: undefined, replied_by: undefined } }
+      : r;
   return { ...log, rows: log.rows.filter((r) => !gone(r.seq)).map(unquoted) };
 }
 
@@ -124,7 +143,13 @@ function says(log: Log, seq: number, body: Message['body']): Log {
     ...log,
     rows: log.rows.map((row) => {
       if (!isMessage(row)) return row;
-      if (row.seq === seq) return { ...row, body: body.revoked ? body : { ...body, reply_to: row.body.reply_to, replied: row.body.replied, replied_by: row.body.replied_by } };
+      if (row.seq === seq)
+        return {
+          ...row,
+          body: body.revoked
+            ? body
+            : { ...body, reply_to: row.body.reply_to, replied: row.body.replied, replied_by: row.body.replied_by },
+        };
       if (row.body.reply_to === seq) return { ...row, body: { ...row.body, replied: body } };
       return row;
     }),

@@ -33,11 +33,21 @@ export function mine<T>({ key: name, first, ask, after, events }: Kept<T>): Mine
   let [asked, answered] = [0, 0]; // An answer that needs many calls can be overtaken by a later one.
   const refresh = () => {
     const turn = ++asked;
-    if (open.value) ask(call).then((now) => { if (turn > answered) [answered, known.value] = [turn, now]; }, () => {}); // Offline: what is kept is shown.
+    if (open.value)
+      ask(call).then(
+        (now) => {
+          if (turn > answered) [answered, known.value] = [turn, now];
+        },
+        () => {},
+      ); // Offline: what is kept is shown.
   };
-  void load<T>(key).then((kept) => { if (!answered && kept.has(key)) known.value = kept.get(key)!; });
+  void load<T>(key).then((kept) => {
+    if (!answered && kept.has(key)) known.value = kept.get(key)!;
+  });
   follow(key, () => known.value);
-  hear((event) => { if (event.type === 'Connected' || (events as readonly string[]).includes(event.type)) paced(refresh); });
+  hear((event) => {
+    if (event.type === 'Connected' || (events as readonly string[]).includes(event.type)) paced(refresh);
+  });
   refresh();
   const now = computed(() => outbox.value.reduce((there, deed) => after(there, deed as Deed), known.value));
   return Object.assign(now, {
@@ -51,9 +61,11 @@ export function mine<T>({ key: name, first, ask, after, events }: Kept<T>): Mine
 }
 
 /** everyPage asks for a whole list. The server bounds how long it can be. */
-export async function everyPage<T>(ask: (cursor: string) => Promise<{ items: readonly T[]; cursor?: string }>): Promise<readonly T[]> {
+export async function everyPage<T>(
+  ask: (cursor: string) => Promise<{ items: readonly T[]; cursor?: string }>,
+): Promise<readonly T[]> {
   const all: T[] = [];
-  for (let cursor = ''; ;) {
+  for (let cursor = ''; ; ) {
     const page = await ask(cursor);
     all.push(...page.items);
     if (!page.cursor) return all;

@@ -34,15 +34,29 @@ async function afterACut(...deeds: [string, object][]) {
 }
 
 it('sends to two chats side by side', async () => {
-  expect(await afterACut(['Messages.Send', { conversation_id: 1 }], ['Messages.Send', { conversation_id: 2 }])).toBe('abAB');
+  expect(await afterACut(['Messages.Send', { conversation_id: 1 }], ['Messages.Send', { conversation_id: 2 }])).toBe(
+    'abAB',
+  );
 });
 
 it('keeps a forward in the order of both its chats', async () => {
-  expect(await afterACut(['Messages.Send', { conversation_id: 1 }], ['Messages.Forward', { conversation_id: 2, to_conversation_id: 1 }], ['Messages.Revoke', { conversation_id: 2 }])).toBe('aAbBcC');
+  expect(
+    await afterACut(
+      ['Messages.Send', { conversation_id: 1 }],
+      ['Messages.Forward', { conversation_id: 2, to_conversation_id: 1 }],
+      ['Messages.Revoke', { conversation_id: 2 }],
+    ),
+  ).toBe('aAbBcC');
 });
 
 it('lets nothing overtake a ban or a block', async () => {
-  expect(await afterACut(['Groups.Remove', { conversation_id: 1 }], ['Privacy.Block', {}], ['Messages.Send', { conversation_id: 2 }])).toBe('aAbBcC');
+  expect(
+    await afterACut(
+      ['Groups.Remove', { conversation_id: 1 }],
+      ['Privacy.Block', {}],
+      ['Messages.Send', { conversation_id: 2 }],
+    ),
+  ).toBe('aAbBcC');
 });
 
 it('writes what leaves at once only once', async () => {
@@ -56,18 +70,30 @@ it('keeps a poll that is refused', async () => {
 });
 
 it('keeps the text of a message from an earlier visit that cannot be scheduled any more', () => {
-  outbox.value = [{ id: 'late', method: 'Timers.Schedule', at: 1, request: { conversation_id: 1, content: {}, at: 2 } as never }];
+  outbox.value = [
+    { id: 'late', method: 'Timers.Schedule', at: 1, request: { conversation_id: 1, content: {}, at: 2 } as never },
+  ];
   refuse(outbox.value[0]!, new Error('too late') as never);
-  expect(outbox.value).toEqual([{ id: 'late', method: 'Messages.Send', at: 1, request: { conversation_id: 1, content: {} }, refused: 'too late' }]);
+  expect(outbox.value).toEqual([
+    { id: 'late', method: 'Messages.Send', at: 1, request: { conversation_id: 1, content: {} }, refused: 'too late' },
+  ]);
 });
 
 it('does not repeat what the server may have forgotten, unless it protects somebody or the person says so', async () => {
   vi.useFakeTimers();
   [outbox.value, happened.length] = [[], 0];
-  for (const [i, method] of ['Messages.Send', 'Privacy.Unblock', 'Groups.Remove', 'Privacy.Block', 'Consents.Withdraw'].entries()) {
+  for (const [i, method] of [
+    'Messages.Send',
+    'Privacy.Unblock',
+    'Groups.Remove',
+    'Privacy.Block',
+    'Consents.Withdraw',
+  ].entries()) {
     const earlier = outbox.value;
     [outbox.value, open.value] = [[], true];
-    void post(method as never, { conversation_id: i, delete_messages: method === 'Groups.Remove' } as never, { id: `lost ${method}` });
+    void post(method as never, { conversation_id: i, delete_messages: method === 'Groups.Remove' } as never, {
+      id: `lost ${method}`,
+    });
     outbox.value = [...earlier, ...outbox.value];
   }
   for (const id of ['never left', 'sent by another tab']) void post('Messages.Send', { conversation_id: 9 }, { id });
@@ -78,8 +104,15 @@ it('does not repeat what the server may have forgotten, unless it protects someb
   await vi.runAllTimersAsync();
   again('lost Messages.Send');
   await vi.runAllTimersAsync();
-  expect(happened.filter((id) => id !== id.toUpperCase())).toEqual(['lost Privacy.Block', 'lost Consents.Withdraw', 'never left', 'lost Messages.Send']);
+  expect(happened.filter((id) => id !== id.toUpperCase())).toEqual([
+    'lost Privacy.Block',
+    'lost Consents.Withdraw',
+    'never left',
+    'lost Messages.Send',
+  ]);
   expect(outbox.value.map((s) => s.id)).toEqual(['sent by another tab']);
   expect(kept.get('warned')).toBe(3);
-  expect([...kept.keys()].filter((key) => key.startsWith('undone:')).sort()).toEqual(['Consents.Withdraw', 'Groups.Remove', 'Privacy.Unblock'].map((method) => `undone:lost ${method}`));
+  expect([...kept.keys()].filter((key) => key.startsWith('undone:')).sort()).toEqual(
+    ['Consents.Withdraw', 'Groups.Remove', 'Privacy.Unblock'].map((method) => `undone:lost ${method}`),
+  );
 });

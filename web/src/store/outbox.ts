@@ -56,7 +56,10 @@ export const makesMessage = (s: Sending) => ['Messages.Send', 'Messages.Forward'
 /** timed adds them to a message, so that the server refuses it if it would stay longer. */
 function timed(s: Sending): Sending {
   if (!makesMessage(s)) return s;
-  return { ...s, request: { ...s.request, auto_delete_seconds: shortest(laneOf(s)!).peek() ?? autoDelete(laneOf(s)!).peek() } } as Sending;
+  return {
+    ...s,
+    request: { ...s.request, auto_delete_seconds: shortest(laneOf(s)!).peek() ?? autoDelete(laneOf(s)!).peek() },
+  } as Sending;
 }
 
 const answered = new Map<string, (reply: unknown, refused?: Refused) => void>();
@@ -65,13 +68,19 @@ let settled: (sent: Sending, reply: unknown) => void = () => {};
 /** restore continues with what was left on this device, also by other tabs. settle hears of every answer, first of all. */
 export async function restore(settle: typeof settled) {
   settled = settle;
-  const left = [...(await load<Sending>('outbox:')).values()].filter((s) => !outbox.value.some((here) => here.id === s.id));
+  const left = [...(await load<Sending>('outbox:')).values()].filter(
+    (s) => !outbox.value.some((here) => here.id === s.id),
+  );
   outbox.value = [...left, ...outbox.value].sort((a, b) => a.at - b.at);
   flush();
 }
 
 /** post does something as soon as possible, and is done when the server has acknowledged it. */
-export function post<M extends Method>(method: M, request: Omit<Request<M>, 'request_id'>, more?: Partial<Pick<Sending, 'id' | 'since' | 'parts' | 'batch'>>): Promise<Reply<M>> {
+export function post<M extends Method>(
+  method: M,
+  request: Omit<Request<M>, 'request_id'>,
+  more?: Partial<Pick<Sending, 'id' | 'since' | 'parts' | 'batch'>>,
+): Promise<Reply<M>> {
   const at = Math.max(Date.now(), (outbox.value.at(-1)?.at ?? 0) + 1); // The next visit has only this to know the order.
   const sending = timed({ id: random(), method, request, at, held: !open.value, ...more } as unknown as Sending);
   outbox.value = [...outbox.value, sending];
@@ -97,7 +106,15 @@ function warn(sent: Sending) {
 
 /** again sends what was refused once more. Its files may have expired since, so they are looked at again. */
 export function again(id: string) {
-  for (const s of outbox.value) if (s.id === id) replace({ ...timed(s), refused: undefined, doubtful: false, left: serverNow(), parts: s.parts?.map((p) => ({ ...p, done: false })) });
+  for (const s of outbox.value)
+    if (s.id === id)
+      replace({
+        ...timed(s),
+        refused: undefined,
+        doubtful: false,
+        left: serverNow(),
+        parts: s.parts?.map((p) => ({ ...p, done: false })),
+      });
   flush();
 }
 
@@ -108,7 +125,9 @@ export function discard(id: string, done = false) {
 }
 
 const discarded = new BroadcastChannel('kith-discarded');
-discarded.onmessage = ({ data: [id, done] }) => { if (!done || !answered.has(id)) drop(id); };
+discarded.onmessage = ({ data: [id, done] }) => {
+  if (!done || !answered.has(id)) drop(id);
+};
 
 function drop(id: string) {
   if (outbox.value.some((s) => s.id === id && s.parts)) void save(`blobs:${id}`, undefined);
@@ -121,19 +140,26 @@ const lanes = new Set<unknown>();
 export const laneOf = ({ request }: Sending) => request.to_conversation_id ?? request.conversation_id;
 
 /** shields says whether something may keep a person from what is done next, in any lane. */
-export const shields = (s: Sending) => /^(Privacy|Modes)\.|\.(Remove|SetSharing|SignOut|Withdraw)$|^Assistants\.Revoke/.test(s.method);
+export const shields = (s: Sending) =>
+  /^(Privacy|Modes)\.|\.(Remove|SetSharing|SignOut|Withdraw)$|^Assistants\.Revoke/.test(s.method);
 
 /** nextIn returns what may leave now. A forward also keeps its place among what is done where it comes from. */
 function nextIn(lane: unknown): Sending | undefined {
   const ready = outbox.value.filter((s) => !s.refused && !uploading(s));
   const next = ready.find((s) => laneOf(s) === lane);
-  return next && ready.find((s) => shields(s) || s.request.conversation_id === next.request.conversation_id) === next ? next : undefined;
+  return next && ready.find((s) => shields(s) || s.request.conversation_id === next.request.conversation_id) === next
+    ? next
+    : undefined;
 }
 
 /** flush sends everything that waits, as long as the connection stands. */
 export function flush() {
   // Without a connection this may fail to load. The next connection flushes again.
-  if (outbox.value.some(uploading)) import('../files/upload.ts').then((m) => m.uploadAll(), () => {});
+  if (outbox.value.some(uploading))
+    import('../files/upload.ts').then(
+      (m) => m.uploadAll(),
+      () => {},
+    );
   driveAll();
 }
 
@@ -146,10 +172,20 @@ const remembered = 23 * 3_600_000;
 
 /** harmless says whether something protects a person and deletes no newer messages, so that it had better happen twice than never. */
 function harmless({ method, request }: Sending) {
-  const { audience, delete_messages, on, paused } = request as { audience?: string; delete_messages?: boolean; on?: boolean; paused?: boolean };
+  const { audience, delete_messages, on, paused } = request as {
+    audience?: string;
+    delete_messages?: boolean;
+    on?: boolean;
+    paused?: boolean;
+  };
   if (method.startsWith('Modes.')) return on;
   if (/\.Set(Sharing|Frequent)$/.test(method)) return !on;
-  return audience === 'NOBODY' || paused || (!delete_messages && /^Consents\.Withdraw|\.(Block|Hide|Remove|Revoke\w*|SignOut|Stop\w*|CancelScheduled)$/.test(method));
+  return (
+    audience === 'NOBODY' ||
+    paused ||
+    (!delete_messages &&
+      /^Consents\.Withdraw|\.(Block|Hide|Remove|Revoke\w*|SignOut|Stop\w*|CancelScheduled)$/.test(method))
+  );
 }
 
 /** awake is how long something may wait before another tab may have sent it unnoticed, in ms. It is less than the hour to spare. */
@@ -158,7 +194,7 @@ const awake = 60_000;
 /** leftElsewhere is when another tab has sent it, or now if none has. If that tab has had the answer, too, it is the earliest that it can be. */
 async function leftElsewhere({ id, at }: Sending) {
   const [kept] = (await load<Sending>(`outbox:${id}`)).values();
-  return kept ? kept.left ?? serverNow() : serverNow(at);
+  return kept ? (kept.left ?? serverNow()) : serverNow(at);
 }
 
 async function drive(lane: unknown) {
@@ -168,7 +204,14 @@ async function drive(lane: unknown) {
     let next = nextIn(lane);
     if (!next) break;
     try {
-      if (!next.left) replace((next = { ...next, held: false, left: Date.now() - next.at < awake ? serverNow() : await leftElsewhere(next) }));
+      if (!next.left)
+        replace(
+          (next = {
+            ...next,
+            held: false,
+            left: Date.now() - next.at < awake ? serverNow() : await leftElsewhere(next),
+          }),
+        );
       if (!outbox.value.includes(next)) continue; // It was discarded meanwhile.
       const forgotten = serverNow() - next.left! > remembered;
       if (forgotten && next.method === 'Consents.Withdraw') warn(next); // It also ends a newer consent.
@@ -205,7 +248,8 @@ export function refuse(sent: Sending, refused: Refused) {
     const { reply, ...request } = (sent as Sending<'Messages.Send'>).request;
     if (reply && refused.code === 'not_found' && !uploading(sent)) return replace({ ...sent, request });
     replace({ ...sent, refused: refused.message });
-  } else if (sent.method === 'Timers.Schedule' && !answered.has(sent.id)) { // No field is there to take the text back.
+  } else if (sent.method === 'Timers.Schedule' && !answered.has(sent.id)) {
+    // No field is there to take the text back.
     const { at: _, ...request } = (sent as Sending<'Timers.Schedule'>).request;
     replace({ ...sent, method: 'Messages.Send', request, refused: refused.message });
   } else {

@@ -2,7 +2,8 @@ import { beforeEach, expect, it } from 'vitest';
 import { outbox, type Sending } from './outbox.ts';
 import { saidIn } from './said.ts';
 
-const sending = (method: string, request: object) => ({ id: method, method, request: { conversation_id: 7, ...request }, at: 1 }) as unknown as Sending;
+const sending = (method: string, request: object) =>
+  ({ id: method, method, request: { conversation_id: 7, ...request }, at: 1 }) as unknown as Sending;
 
 beforeEach(() => {
   outbox.value = [
@@ -16,6 +17,9 @@ beforeEach(() => {
 it('messages and polls are on their way in their conversation, a poll as the text that the server makes of it', () => {
   expect(saidIn(7).map((s) => s.request)).toEqual([
     { conversation_id: 7, content: { text: { text: 'Hi' } }, reply: { seq: 3 } },
-    { conversation_id: 7, content: { text: { text: 'Когда?\n1. Mon\n2. Tue', entities: [{ type: 'poll', length: 6 }] } } },
+    {
+      conversation_id: 7,
+      content: { text: { text: 'Когда?\n1. Mon\n2. Tue', entities: [{ type: 'poll', length: 6 }] } },
+    },
   ]);
 });

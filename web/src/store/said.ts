@@ -3,7 +3,8 @@
 import type { Content } from '../api/types.gen.ts';
 import { outbox, type Sending } from './outbox.ts';
 
-const is = <M extends Sending['method']>(sending: Sending, method: M): sending is Sending<M> => sending.method === method;
+const is = <M extends Sending['method']>(sending: Sending, method: M): sending is Sending<M> =>
+  sending.method === method;
 
 /** contentOf is what others will read; undefined: nothing is said. */
 export function contentOf(sending: Sending): Content | undefined {
@@ -15,7 +16,16 @@ export function contentOf(sending: Sending): Content | undefined {
 }
 
 /** saidIn is everything that is on its way in a conversation, as messages. */
-export const saidIn = (conversation: number): Sending<'Messages.Send'>[] => outbox.value.flatMap((sending) => {
-  const content = sending.request.conversation_id === conversation ? contentOf(sending) : undefined;
-  return content ? [{ ...sending, method: 'Messages.Send', request: { ...(is(sending, 'Messages.Send') && sending.request), conversation_id: conversation, content } }] : [];
-});
+export const saidIn = (conversation: number): Sending<'Messages.Send'>[] =>
+  outbox.value.flatMap((sending) => {
+    const content = sending.request.conversation_id === conversation ? contentOf(sending) : undefined;
+    return content
+      ? [
+          {
+            ...sending,
+            method: 'Messages.Send',
+            request: { ...(is(sending, 'Messages.Send') && sending.request), conversation_id: conversation, content },
+          },
+        ]
+      : [];
+  });

@@ -14,7 +14,11 @@ test('people are asked for once, together, unless the server has just spoken of 
 });
 
 test('a username stays until a card that would have it does not', () => {
-  for (const [next, want] of [[{}, 'ann'], [{ may_write: true }, undefined], [{ gone: true }, undefined]] as const) {
+  for (const [next, want] of [
+    [{}, 'ann'],
+    [{ may_write: true }, undefined],
+    [{ gone: true }, undefined],
+  ] as const) {
     meet([{ user_id: 'found', username: 'ann' }]);
     meet([{ user_id: 'found', ...next }]);
     expect(person('found').username).toBe(want);

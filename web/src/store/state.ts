@@ -14,14 +14,18 @@ export const me = signal('');
 /** dialogs are the conversations that they are in, by number. */
 export const dialogs = signal<ReadonlyMap<number, Dialog>>(new Map());
 /** The person's own page is among them from when they have written something there. */
-export const chats = computed(() => listed(dialogs.value.values(), 'chats').filter((d) => d.info?.page_of !== me.value || d.state?.last));
+export const chats = computed(() =>
+  listed(dialogs.value.values(), 'chats').filter((d) => d.info?.page_of !== me.value || d.state?.last),
+);
 export const archived = computed(() => listed(dialogs.value.values(), 'archive'));
 export const tribes = computed(() => listed(dialogs.value.values(), 'tribes'));
 /** requests are those of strangers who have written, not of those who have only opened a chat. */
 export const requests = computed(() => listed(dialogs.value.values(), 'requests').filter((d) => d.state?.last));
 
 /** unread counts the chats with something new; muted ones do not count. */
-export const unread = computed(() => chats.value.filter((d) => (d.state?.unread || d.settings?.unread_mark) && !isMuted(d)).length);
+export const unread = computed(
+  () => chats.value.filter((d) => (d.state?.unread || d.settings?.unread_mark) && !isMuted(d)).length,
+);
 
 export const dialog = (conversation: number) => dialogs.value.get(conversation);
 
@@ -50,7 +54,9 @@ export function log(conversation: number): Signal<Log> {
 }
 
 /** A Person is what the person on this page may know of another: their card. */
-export interface Person extends PersonItem { user_id: string }
+export interface Person extends PersonItem {
+  user_id: string;
+}
 
 const people = new Map<string, Signal<Person>>();
 let wanted = new Set<string>();
@@ -73,7 +79,9 @@ export function person(id: string): Person {
 }
 
 /** whenAsked is who finds out about people. */
-export const whenAsked = (how: typeof ask) => { ask = how; };
+export const whenAsked = (how: typeof ask) => {
+  ask = how;
+};
 
 function askNow() {
   const ids = [...wanted];
@@ -98,7 +106,8 @@ export function learn(known: Iterable<Partial<Person> & { user_id: string }>, ke
 /** meet writes down whole cards: what they leave out is gone. */
 export const meet = (cards: PersonItem[] = []) => learn(cards.filter((c) => !seen.has(c.user_id!)).map(complete));
 /** Only those who may write to somebody get their username with each card. Others keep the one by which they have found them. */
-const complete = (card: PersonItem) => ({ ...empties, ...((card.may_write || card.gone) && { username: undefined }), ...card }) as Person;
+const complete = (card: PersonItem) =>
+  ({ ...empties, ...((card.may_write || card.gone) && { username: undefined }), ...card }) as Person;
 
 /** seen are the people whose latest card the server sends by itself. Others may say less: they do not know where the two meet. */
 const seen = new Set<string>();
@@ -108,11 +117,26 @@ export function see(card: PersonItem) {
 }
 export const unsee = (id: string) => seen.delete(id);
 const empties: PersonItem = {
-  first_name: undefined, last_name: undefined, avatar: undefined, bio: undefined, presence: undefined, named: undefined,
-  friend: undefined, blocked: undefined, may_write: undefined, may_invite: undefined, gone: undefined, gender: undefined, phone_number: undefined, mark: undefined,
+  first_name: undefined,
+  last_name: undefined,
+  avatar: undefined,
+  bio: undefined,
+  presence: undefined,
+  named: undefined,
+  friend: undefined,
+  blocked: undefined,
+  may_write: undefined,
+  may_invite: undefined,
+  gone: undefined,
+  gender: undefined,
+  phone_number: undefined,
+  mark: undefined,
 };
 
-export const everybody = () => { void heads.value; return [...people.values()].map((p) => p.value); };
+export const everybody = () => {
+  void heads.value;
+  return [...people.values()].map((p) => p.value);
+};
 
 /** nobody is who has written what has no author any more. */
 const nobody: Person = { user_id: '', gone: true };

@@ -8,7 +8,13 @@ import { log } from './state.ts';
 import { soon, start, visit } from './sync.ts';
 
 const replies = vi.hoisted(() => ({}) as Record<string, object>);
-vi.mock('../api/link.ts', () => ({ open: signal(true), connect(_: string, listener: object) { replies.listener = listener; }, call: async (method: string) => replies[method] ?? {} }));
+vi.mock('../api/link.ts', () => ({
+  open: signal(true),
+  connect(_: string, listener: object) {
+    replies.listener = listener;
+  },
+  call: async (method: string) => replies[method] ?? {},
+}));
 vi.mock('../api/session.ts', () => ({ signOuts: {}, random: () => String(Math.random()) }));
 vi.mock('./keep.ts', () => ({ begin() {}, elect() {}, follow() {}, save() {}, load: async () => new Map() }));
 vi.stubGlobal('self', globalThis);
@@ -17,7 +23,10 @@ vi.stubGlobal('self', globalThis);
 const synced: object[] = [];
 Object.defineProperty(replies, 'Dialogs.Sync', { get: () => synced.shift() ?? { token: 'new' } });
 
-const said = (...seqs: number[]) => ({ events: seqs.map((seq) => ({ type: 'MessageSent', seq, body: {} })), more_before: true });
+const said = (...seqs: number[]) => ({
+  events: seqs.map((seq) => ({ type: 'MessageSent', seq, body: {} })),
+  more_before: true,
+});
 const seqs = (conversation: number) => log(conversation).value.rows.map((row) => row.seq);
 
 test('after a recovery of the server, the open chat has its messages, and a repeated reply leaves no gap in another', async () => {
@@ -47,17 +56,28 @@ test('a flood in a chat that is not open fills neither the memory nor the line o
   expect(seqs(3).length).toBeLessThan(300);
 
   let [asked, before] = [0, -1];
-  Object.defineProperty(replies, 'Messages.History', { get: () => { asked++; } });
+  Object.defineProperty(replies, 'Messages.History', {
+    get: () => {
+      asked++;
+    },
+  });
   exhausted();
   for (let seq = 901; seq <= 1000; seq++) event('c:3', { type: 'MessageEdited', body: { seq } } as never);
-  paced(() => { before = asked; });
+  paced(() => {
+    before = asked;
+  });
   await vi.advanceTimersByTimeAsync(60_000);
   expect([before, asked]).toEqual([1, 100]);
 });
 
 test('what a recovery brings after a sync has overtaken it leaves no gap', async () => {
   const { event } = replies.listener as Listener;
-  const overtaken = [said(20, 21), said()].map(({ events }, i) => ({ dialog: { conversation_id: 4 + i, state: { head: 21 } }, through: 21, more: true, events }));
+  const overtaken = [said(20, 21), said()].map(({ events }, i) => ({
+    dialog: { conversation_id: 4 + i, state: { head: 21 } },
+    through: 21,
+    more: true,
+    events,
+  }));
   synced.push({ token: 'newer', dialogs: overtaken });
   soon();
   await vi.advanceTimersByTimeAsync(1000);
@@ -70,12 +90,18 @@ test('an old part on the screen follows a sync, and is given up if the sync cann
   const old = signal<Log | undefined>({ ...fromPage(said(1, 2, 3) as never), after: true });
   visit(7, old);
   const syncs = async (news: object) => {
-    synced.push({ token: 'new', dialogs: [{ dialog: { conversation_id: 7, state: { head: 900 } }, through: 900, ...news }] });
+    synced.push({
+      token: 'new',
+      dialogs: [{ dialog: { conversation_id: 7, state: { head: 900 } }, through: 900, ...news }],
+    });
     soon();
     await vi.advanceTimersByTimeAsync(120_000);
   };
   await syncs({ events: [{ type: 'MessageRevoked', seq: 900, body: { seq: 1 } }], hidden: [2] });
-  expect(old.value!.rows.map((row) => [row.seq, row.body])).toEqual([[1, { revoked: true }], [3, {}]]);
+  expect(old.value!.rows.map((row) => [row.seq, row.body])).toEqual([
+    [1, { revoked: true }],
+    [3, {}],
+  ]);
   await syncs({ more: true });
   expect(old.value).toBeUndefined();
 });

@@ -7,7 +7,22 @@ import { call, connect, ended, hangUp, open, signedOut, watch, type Listener, ty
 import { paced } from '../api/pace.ts';
 import { signOuts, type Session } from '../api/session.ts';
 import * as dialog from './dialog.ts';
-import { after, beginsAfter, cut, empty, expired, find, fromPage, isMessage, lacks, latest, put, without, type Log, type Message } from './log.ts';
+import {
+  after,
+  beginsAfter,
+  cut,
+  empty,
+  expired,
+  find,
+  fromPage,
+  isMessage,
+  lacks,
+  latest,
+  put,
+  without,
+  type Log,
+  type Message,
+} from './log.ts';
 import { begin, elect, follow, load } from './keep.ts';
 import { outbox, restore, warned, type Sending } from './outbox.ts';
 import { contentOf } from './said.ts';
@@ -28,7 +43,7 @@ export async function start(session: Session) {
   };
   const kept = await load<unknown>('');
   batch(() => {
-    dialogs.value = new Map((kept.get('dialogs') as dialog.Dialog[] ?? []).map((d) => [d.conversation_id!, d]));
+    dialogs.value = new Map(((kept.get('dialogs') as dialog.Dialog[]) ?? []).map((d) => [d.conversation_id!, d]));
     learn((kept.get('people') as Person[] | undefined) ?? [], true);
     for (const [key, value] of kept) if (key.startsWith('log:')) log(Number(key.slice(4))).value = value as Log;
   });
@@ -41,7 +56,9 @@ export async function start(session: Session) {
   follow('people', everybody);
   whenAsked((ids) => void profiles(ids));
   await restore(settled);
-  setInterval(() => { if (open.value && [...dialogs.value.values()].some((d) => d.info?.large)) soon(); }, glance);
+  setInterval(() => {
+    if (open.value && [...dialogs.value.values()].some((d) => d.info?.large)) soon();
+  }, glance);
   connect(session.token, listener);
 }
 
@@ -52,11 +69,15 @@ function expire() {
   for (const [id, d] of dialogs.value) {
     const there = log(id);
     const preview = { ...empty, rows: d.state?.last ? [d.state.last as Message] : [] };
-    const gone = expired([...there.value.rows, ...preview.rows, ...visited.get(id)?.value?.rows ?? []], now);
+    const gone = expired([...there.value.rows, ...preview.rows, ...(visited.get(id)?.value?.rows ?? [])], now);
     if (!gone.length) continue;
     changeLog(id, (part) => without(part, gone));
-    change(id, () => ({ ...d, state: { ...d.state, last: without(preview, gone).rows[0] ?? there.value.rows.findLast(isMessage) } }));
-    for (const seq of new Set(gone)) tell({ type: 'MessagesExpired', seq: 0, at: now, body: { from: seq, through: seq } }, id);
+    change(id, () => ({
+      ...d,
+      state: { ...d.state, last: without(preview, gone).rows[0] ?? there.value.rows.findLast(isMessage) },
+    }));
+    for (const seq of new Set(gone))
+      tell({ type: 'MessagesExpired', seq: 0, at: now, body: { from: seq, through: seq } }, id);
   }
 }
 
@@ -66,12 +87,17 @@ const glance = 60_000;
 const listener: Listener = {
   event: (channel, event) => (channel.startsWith('c:') ? happened(Number(channel.slice(2)), event) : own(event)),
   signal: (event) => signalled(event),
-  connected() { catchingUp.value = true; void restore(settled); void profiles(unknown.splice(0)); for (const hear of hearers) hear({ type: 'Connected' }); },
+  connected() {
+    catchingUp.value = true;
+    void restore(settled);
+    void profiles(unknown.splice(0));
+    for (const hear of hearers) hear({ type: 'Connected' });
+  },
   behind: () => soon(),
 };
 
 /** A feature's part of what events change: see hear. */
-export type Heard = Event & { conversation?: number } | { type: 'Connected'; conversation?: number };
+export type Heard = (Event & { conversation?: number }) | { type: 'Connected'; conversation?: number };
 const hearers = new Set<(event: Heard) => void>();
 
 /** hear tells a feature of every event and signal, and of each new connection. */
@@ -79,15 +105,21 @@ export function hear(what: (event: Heard) => void): () => void {
   hearers.add(what);
   return () => hearers.delete(what);
 }
-const tell = (event: Event, conversation?: number) => { for (const hear of hearers) hear({ ...event, conversation }); };
+const tell = (event: Event, conversation?: number) => {
+  for (const hear of hearers) hear({ ...event, conversation });
+};
 
 /** happened brings an event of a conversation to its log and to the list. */
 function happened(conversation: number, event: Event) {
   if (running) meanwhile.push([conversation, event]);
   batch(() => {
     const there = log(conversation);
-    const overtaken = event.type === 'MessageSent' && event.seq! <= (dialogs.value.get(conversation)?.state?.head ?? 0) && beginsAfter(there.value, event.seq!); // By a sync.
-    if (!overtaken) changeLog(conversation, (part) => cut(after(part, event), visited.has(conversation) ? Infinity : 4 * page));
+    const overtaken =
+      event.type === 'MessageSent' &&
+      event.seq! <= (dialogs.value.get(conversation)?.state?.head ?? 0) &&
+      beginsAfter(there.value, event.seq!); // By a sync.
+    if (!overtaken)
+      changeLog(conversation, (part) => cut(after(part, event), visited.has(conversation) ? Infinity : 4 * page));
     change(conversation, (d) => dialog.after(d, event, me.value));
     tell(event, conversation);
   });
@@ -97,9 +129,28 @@ function happened(conversation: number, event: Event) {
 
 /** After these the server is asked how the list is now. */
 const touchesList = new Set<Event['type']>([
-  'DialogJoined', 'DialogLeft', 'DialogChanged', 'MessagesHidden', 'Mentioned', 'MessageRevoked', 'MessagesExpired', 'GroupChanged',
-  'ChannelChanged', 'RoleChanged', 'AdminsChanged', 'MemberJoined', 'MembersJoined', 'MemberLeft', 'MemberRemoved', 'SubscriberLeft',
-  'GroupDissolved', 'PostChanged', 'BecameLarge', 'AutoDeleteChanged', 'ProtectionChanged', 'CustomRolesChanged',
+  'DialogJoined',
+  'DialogLeft',
+  'DialogChanged',
+  'MessagesHidden',
+  'Mentioned',
+  'MessageRevoked',
+  'MessagesExpired',
+  'GroupChanged',
+  'ChannelChanged',
+  'RoleChanged',
+  'AdminsChanged',
+  'MemberJoined',
+  'MembersJoined',
+  'MemberLeft',
+  'MemberRemoved',
+  'SubscriberLeft',
+  'GroupDissolved',
+  'PostChanged',
+  'BecameLarge',
+  'AutoDeleteChanged',
+  'ProtectionChanged',
+  'CustomRolesChanged',
 ]);
 
 /** own is an event of the person's own log. */
@@ -107,9 +158,18 @@ function own(event: Event) {
   tell(event);
   if (event.type === 'MessagesHidden') changeLog(event.body.conversation_id!, (part) => after(part, event));
   if (event.type === 'DialogLeft') forget(event.body.conversation_id!);
-  if (event.type === 'ProfileChanged' || event.type === 'MarkChanged' || event.type === 'StatusChanged') void profiles([me.value]);
-  if (event.type === 'ContactChanged' || event.type === 'FriendChanged' || event.type === 'PersonBlocked' || event.type === 'PersonUnblocked') {
-    paced(() => profiles(event.body.user_id ? [event.body.user_id] : everybody().map((p) => p.user_id)), `card ${event.body.user_id}`); // Without a name it may be anybody.
+  if (event.type === 'ProfileChanged' || event.type === 'MarkChanged' || event.type === 'StatusChanged')
+    void profiles([me.value]);
+  if (
+    event.type === 'ContactChanged' ||
+    event.type === 'FriendChanged' ||
+    event.type === 'PersonBlocked' ||
+    event.type === 'PersonUnblocked'
+  ) {
+    paced(
+      () => profiles(event.body.user_id ? [event.body.user_id] : everybody().map((p) => p.user_id)),
+      `card ${event.body.user_id}`,
+    ); // Without a name it may be anybody.
   }
   if (touchesList.has(event.type)) soon();
 }
@@ -132,7 +192,15 @@ function signalled(event: Event) {
 let waiting = 0;
 
 /** soon synchronizes, once for everything that happens within a moment. */
-export const soon = () => { waiting ||= self.setTimeout(() => { waiting = 0; paced(synchronize); }, token.value ? 150 : 0); };
+export const soon = () => {
+  waiting ||= self.setTimeout(
+    () => {
+      waiting = 0;
+      paced(synchronize);
+    },
+    token.value ? 150 : 0,
+  );
+};
 
 let running: Promise<void> | undefined;
 let anew = false;
@@ -168,10 +236,12 @@ function synchronize(): Promise<void> {
 
 async function pages() {
   if (!token.value && !dialogs.value.size) await firstScreen();
-  for (let lost = false; ;) { // lost: the server has other data than this device remembers.
+  for (let lost = false; ; ) {
+    // lost: the server has other data than this device remembers.
     const page = await call('Dialogs.Sync', { token: token.value, people: true });
     lost ||= Boolean(page.reset);
-    for (const d of page.dialogs ?? []) if ((d.reset || lost) && visited.has(d.dialog!.conversation_id!)) await renew(d);
+    for (const d of page.dialogs ?? [])
+      if ((d.reset || lost) && visited.has(d.dialog!.conversation_id!)) await renew(d);
     batch(() => {
       if (page.reset) reset();
       meet(page.people);
@@ -184,7 +254,11 @@ async function pages() {
 
 /** renew gets the messages that take the place of those on the screen, so that it is not empty for a moment. */
 async function renew(d: SyncedDialog) {
-  const newest = await call('Messages.History', { conversation_id: d.dialog!.conversation_id!, limit: page }).catch((no: Refused) => { if (no.passing) throw no; });
+  const newest = await call('Messages.History', { conversation_id: d.dialog!.conversation_id!, limit: page }).catch(
+    (no: Refused) => {
+      if (no.passing) throw no;
+    },
+  );
   [d.reset, d.events] = [true, newest?.events];
   anew = true; // What has happened meanwhile comes with the next round.
 }
@@ -203,19 +277,31 @@ function reset() {
   for (const log of allLogs()) log.value = empty;
 }
 
-const settings: Record<string, 'hidden' | 'archived' | 'muted_until'> = { 'Dialogs.SetHidden': 'hidden', 'Dialogs.SetArchived': 'archived', 'Dialogs.SetMuted': 'muted_until' };
+const settings: Record<string, 'hidden' | 'archived' | 'muted_until'> = {
+  'Dialogs.SetHidden': 'hidden',
+  'Dialogs.SetArchived': 'archived',
+  'Dialogs.SetMuted': 'muted_until',
+};
 
 function synced({ dialog: item, left, reset, more, through = 0, events = [], hidden = [] }: SyncedDialog) {
   const id = item!.conversation_id!;
   if (left) return forget(id);
-  for (const { method, request } of outbox.value) { // What the person has just set stays.
+  for (const { method, request } of outbox.value) {
+    // What the person has just set stays.
     const name = settings[method];
-    if (name && request.conversation_id === id) item!.settings = { ...item!.settings, [name]: (dialogs.value.get(id) ?? item!).settings?.[name] };
+    if (name && request.conversation_id === id)
+      item!.settings = { ...item!.settings, [name]: (dialogs.value.get(id) ?? item!).settings?.[name] };
   }
   const { untold = 0 } = dialogs.value.get(id) ?? {};
-  const newer = meanwhile.flatMap(([conversation, event]) => (conversation === id && event.seq! > through ? [event] : []));
-  dialogs.value = new Map(dialogs.value).set(id, newer.reduce((d, event) => dialog.after(d, event, me.value), item!));
-  if (item!.info?.type !== 'TRIBE') { // Its posts are asked for each time.
+  const newer = meanwhile.flatMap(([conversation, event]) =>
+    conversation === id && event.seq! > through ? [event] : [],
+  );
+  dialogs.value = new Map(dialogs.value).set(
+    id,
+    newer.reduce((d, event) => dialog.after(d, event, me.value), item!),
+  );
+  if (item!.info?.type !== 'TRIBE') {
+    // Its posts are asked for each time.
     if (reset || more) replaceLog(id, { ...fromPage({ events }), before: true });
     else changeLog(id, (part) => events.reduce(after, part));
     changeLog(id, (part) => without(newer.reduce(after, part), hidden));
@@ -235,12 +321,23 @@ export function forget(conversation: number) {
 function settled(sent: Sending, reply: unknown) {
   const conversation = sent.request.conversation_id;
   const content = contentOf(sent);
-  if (!content || !conversation || !dialogs.value.has(conversation) || dialogs.value.get(conversation)!.info?.type === 'TRIBE') return; // Comments and the posts of tribes are in no log here.
+  if (
+    !content ||
+    !conversation ||
+    !dialogs.value.has(conversation) ||
+    dialogs.value.get(conversation)!.info?.type === 'TRIBE'
+  )
+    return; // Comments and the posts of tribes are in no log here.
   const { seq, at } = reply as { seq: number; at: number };
   const { reply: to, auto_delete_seconds } = (sent as Sending<'Messages.Send'>).request;
   const there = log(conversation);
-  const body: MessageSent = { content, ...(auto_delete_seconds && { auto_delete_seconds }), ...(to && { reply_to: to.seq, quote_offset: to.quote_offset, quote_length: to.quote_length }) };
-  if (lacks(there.value, seq) && seq > (dialogs.value.get(conversation)!.state?.head ?? 0)) { // An older one may be deleted, or stand before a gap.
+  const body: MessageSent = {
+    content,
+    ...(auto_delete_seconds && { auto_delete_seconds }),
+    ...(to && { reply_to: to.seq, quote_offset: to.quote_offset, quote_length: to.quote_length }),
+  };
+  if (lacks(there.value, seq) && seq > (dialogs.value.get(conversation)!.state?.head ?? 0)) {
+    // An older one may be deleted, or stand before a gap.
     there.value = put(there.value, { type: 'MessageSent', seq, at, by: me.value, body } as Message);
   }
 }
@@ -250,7 +347,8 @@ const edited = new Map<number, Set<number>>();
 
 function doubtText(conversation: number, seq: number) {
   if (dialogs.value.get(conversation)?.state?.last?.seq === seq) soon();
-  const kept = (seq: number) => log(conversation).value.rows.some((r) => r.seq === seq || (isMessage(r) && r.body.reply_to === seq));
+  const kept = (seq: number) =>
+    log(conversation).value.rows.some((r) => r.seq === seq || (isMessage(r) && r.body.reply_to === seq));
   const here = (seq: number) => visited.has(conversation) || kept(seq); // The screen may have an older part.
   if (!here(seq)) return;
   const seqs = (edited.get(conversation) ?? new Set()).add(seq);
@@ -259,7 +357,10 @@ function doubtText(conversation: number, seq: number) {
     const first = [...seqs].find(kept) ?? [...seqs][0];
     if (first === undefined) return;
     seqs.delete(first);
-    if (here(first)) again(conversation, first).catch((no: Refused) => { if (no.passing) setTimeout(doubtText, askAgain, conversation, first); });
+    if (here(first))
+      again(conversation, first).catch((no: Refused) => {
+        if (no.passing) setTimeout(doubtText, askAgain, conversation, first);
+      });
     if (seqs.size) queueMicrotask(() => paced(next, seqs));
   }, seqs);
 }
@@ -283,7 +384,9 @@ export async function profiles(ids: readonly string[], conversation_id?: number)
     const some = ids.slice(i, i + 50);
     try {
       meet((await call('People.Get', { user_ids: some, conversation_id })).people);
-    } catch { unknown.push(...some); }
+    } catch {
+      unknown.push(...some);
+    }
   }
 }
 
@@ -307,14 +410,25 @@ function replaceLog(conversation: number, newest: Log) {
 
 /** visit keeps the newest part of a conversation up to date while it is on the screen, and an old one. */
 export function visit(conversation: number, old?: Old): () => void {
-  const refresh = () => call('Messages.History', { conversation_id: conversation, limit: page })
-    .then((newest) => { log(conversation).value = latest(log(conversation).value, newest); }, () => {}); // Offline: what is kept is shown.
+  const refresh = () =>
+    call('Messages.History', { conversation_id: conversation, limit: page }).then(
+      (newest) => {
+        log(conversation).value = latest(log(conversation).value, newest);
+      },
+      () => {},
+    ); // Offline: what is kept is shown.
   const there = log(conversation).value;
   if (there.before && there.rows.length < page) void refresh();
   visited.set(conversation, old);
   const stop = dialogs.value.get(conversation)?.info?.large ? watch(conversation, listener, refresh) : undefined;
-  if (stop && open.value) { catchingUp.value = true; soon(); } // Nobody has told this device what was written and deleted there.
-  return () => { if (visited.get(conversation) === old) visited.delete(conversation); stop?.(); };
+  if (stop && open.value) {
+    catchingUp.value = true;
+    soon();
+  } // Nobody has told this device what was written and deleted there.
+  return () => {
+    if (visited.get(conversation) === old) visited.delete(conversation);
+    stop?.();
+  };
 }
 
 /** doubt makes the screens of a tribe or a page ask again for what they show. */

@@ -3,14 +3,21 @@
 import { signal } from '@preact/signals';
 
 /** A Reading is what the server's clock has said, and when that was on this device. */
-export interface Reading { server: number; device: number; speed: number }
+export interface Reading {
+  server: number;
+  device: number;
+  speed: number;
+}
 
 let reading: Reading = { server: 0, device: 0, speed: 1 };
 
 /** speed is a signal, so that a timer which was set before the server has said it is set again. */
 const speed = signal(1);
 
-export const setTime = (to: Reading) => { reading = to; speed.value = to.speed; };
+export const setTime = (to: Reading) => {
+  reading = to;
+  speed.value = to.speed;
+};
 
 /** serverNow is this device's time until the server has said its own. */
 export const serverNow = (device = Date.now()) => reading.server + (device - reading.device) * reading.speed;

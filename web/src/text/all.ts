@@ -15,4 +15,6 @@ const words: Record<Language, () => Promise<Later>> = {
 
 export let t: Text & Later;
 
-await also(async (next, first) => { t = { ...first, ...await words[next]() }; });
+await also(async (next, first) => {
+  t = { ...first, ...(await words[next]()) };
+});

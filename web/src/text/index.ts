@@ -38,13 +38,21 @@ export async function speak(next: Language) {
   t = first;
   document.documentElement.lang = next === 'zh' ? 'zh-Hans' : next;
   language.value = next;
-  try { localStorage.setItem(place, next); } catch { /* The browser's language is used next time. */ }
+  try {
+    localStorage.setItem(place, next);
+  } catch {
+    /* The browser's language is used next time. */
+  }
 }
 
 /** preferred is the language that was chosen here, or the first of the browser's that Kith speaks. */
 export function preferred(): Language {
   let chosen: string | null = null;
-  try { chosen = localStorage.getItem(place); } catch { /* Without storage it was not chosen. */ }
+  try {
+    chosen = localStorage.getItem(place);
+  } catch {
+    /* Without storage it was not chosen. */
+  }
   const known = (l: string | null): l is Language => l !== null && l in languages;
   return [chosen, ...navigator.languages.map((l) => l.split('-')[0]!)].find(known) ?? 'en';
 }
@@ -79,41 +87,59 @@ export function date(at: number): string {
 export function brief(at: number): string {
   const days = Math.round((day(serverNow()) - day(at)) / 86_400_000);
   if (days <= 0) return clock(at);
-  return days < 7 ? format(at, 'weekday', { weekday: 'short' }) : format(at, 'short', { day: 'numeric', month: 'short' });
+  return days < 7
+    ? format(at, 'weekday', { weekday: 'short' })
+    : format(at, 'short', { day: 'numeric', month: 'short' });
 }
 
 /** dated is like brief, with the year if it is another one. */
-export const dated = (at: number) => (new Date(at).getFullYear() === new Date(serverNow()).getFullYear() ? brief(at) : format(at, 'dated', { day: 'numeric', month: 'short', year: 'numeric' }));
+export const dated = (at: number) =>
+  new Date(at).getFullYear() === new Date(serverNow()).getFullYear()
+    ? brief(at)
+    : format(at, 'dated', { day: 'numeric', month: 'short', year: 'numeric' });
 
 /** ahead says when something is going to happen. */
 export function ahead(at: number): string {
   const days = Math.round((day(at) - day(serverNow())) / 86_400_000);
   if (days <= 0) return clock(at);
   const time = { hour: '2-digit', minute: '2-digit' } as const;
-  return days < 7 ? format(at, 'ahead', { weekday: 'short', ...time }) : format(at, 'far ahead', { day: 'numeric', month: 'short', ...time });
+  return days < 7
+    ? format(at, 'ahead', { weekday: 'short', ...time })
+    : format(at, 'far ahead', { day: 'numeric', month: 'short', ...time });
 }
 
 /** within says after how long: in 3 days. */
 export function within(seconds: number): string {
   const hours = Math.round(seconds / 3600);
-  return new Intl.RelativeTimeFormat(language.value, { numeric: 'always' }).format(hours < 24 ? hours : Math.round(hours / 24), hours < 24 ? 'hour' : 'day');
+  return new Intl.RelativeTimeFormat(language.value, { numeric: 'always' }).format(
+    hours < 24 ? hours : Math.round(hours / 24),
+    hours < 24 ? 'hour' : 'day',
+  );
 }
 
 /** lasting says how long: 7 days, 1 year. */
 export function lasting(seconds: number): string {
-  const units = [['year', 365 * 86_400], ['day', 86_400], ['hour', 3600], ['minute', 60], ['second', 1]] as const;
+  const units = [
+    ['year', 365 * 86_400],
+    ['day', 86_400],
+    ['hour', 3600],
+    ['minute', 60],
+    ['second', 1],
+  ] as const;
   const [unit, length] = units.find(([, s]) => seconds % s === 0)!;
   return new Intl.NumberFormat(language.value, { style: 'unit', unit, unitDisplay: 'long' }).format(seconds / length);
 }
 
 /** months says how many: 6 months. */
-export const months = (n: number) => new Intl.NumberFormat(language.value, { style: 'unit', unit: 'month', unitDisplay: 'long' }).format(n);
+export const months = (n: number) =>
+  new Intl.NumberFormat(language.value, { style: 'unit', unit: 'month', unitDisplay: 'long' }).format(n);
 
 /** moment says the day and the time. */
 export const moment = (at: number) => `${date(at)}, ${clock(at)}`;
 
 /** list joins names as the language does: a, b and c. As a `unit` they are only separated, which Russian would do by spaces. */
-export const list = (names: string[], type: Intl.ListFormatType = 'conjunction') => new Intl.ListFormat(language.value, type === 'unit' ? { style: 'narrow' } : { type }).format(names);
+export const list = (names: string[], type: Intl.ListFormatType = 'conjunction') =>
+  new Intl.ListFormat(language.value, type === 'unit' ? { style: 'narrow' } : { type }).format(names);
 
 /** bytes says how much that is, in the units of the server's limits. */
 export function bytes(n: number): string {

@@ -9,7 +9,9 @@ const sentences = Object.entries(known).sort(([a], [b]) => b.length - a.length);
 /** translated returns a sentence that it does not know as it is. */
 export function translated(sentence: string, language: 'ru' | 'zh'): string {
   for (const [format, words] of sentences) {
-    const pattern = new RegExp(`^${format.replace(/%[.\d]*\w|[^\w ]/g, (part) => (part.length > 1 ? '(.+)' : `\\${part}`))}$`);
+    const pattern = new RegExp(
+      `^${format.replace(/%[.\d]*\w|[^\w ]/g, (part) => (part.length > 1 ? '(.+)' : `\\${part}`))}$`,
+    );
     if (pattern.test(sentence)) return sentence.replace(pattern, words[language]);
   }
   return sentence;

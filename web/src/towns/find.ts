@@ -4,9 +4,16 @@ import type { Point } from '../look/earth.ts';
 import { plain } from '../text/search.ts';
 
 /** A Chosen is a point with the name under which somebody has chosen it. */
-export interface Chosen extends Required<Point> { name: string; country?: string }
+export interface Chosen extends Required<Point> {
+  name: string;
+  country?: string;
+}
 
-export interface Town extends Required<Point> { country: string; names: string[]; keys: string[] }
+export interface Town extends Required<Point> {
+  country: string;
+  names: string[];
+  keys: string[];
+}
 
 /** So many are offered. */
 const most = 6;
@@ -15,20 +22,32 @@ const most = 6;
 const struck: Record<string, string> = { ø: 'o', ł: 'l', đ: 'd', ı: 'i', ß: 'ss' };
 
 /** A key has a space before each word. */
-const keyOf = (name: string) => ` ${plain(name).replace(/[øłđıß]/g, (letter) => struck[letter]!).replace(/[^\p{L}\p{N}]+/gu, ' ').trim()}`;
+const keyOf = (name: string) =>
+  ` ${plain(name)
+    .replace(/[øłđıß]/g, (letter) => struck[letter]!)
+    .replace(/[^\p{L}\p{N}]+/gu, ' ')
+    .trim()}`;
 
-export const townsIn = (list: string): Town[] => list.trim().split('\n').map((line) => {
-  const [country = '', latitude, longitude, ...names] = line.split('\t');
-  return { country, latitude: Number(latitude), longitude: Number(longitude), names, keys: names.map(keyOf) };
-});
+export const townsIn = (list: string): Town[] =>
+  list
+    .trim()
+    .split('\n')
+    .map((line) => {
+      const [country = '', latitude, longitude, ...names] = line.split('\t');
+      return { country, latitude: Number(latitude), longitude: Number(longitude), names, keys: names.map(keyOf) };
+    });
 
 /** find returns the towns with this name, and then the largest ones with a word that begins so. */
 export function find(towns: readonly Town[], typed: string): Chosen[] {
   const sought = keyOf(typed).replace(/(?<=\p{Script=Han}{2})市$/u, ''); // "City", which most names lack.
   if (!sought.trim()) return [];
-  return towns.flatMap(({ names, keys, ...town }) => {
-    const whole = keys.indexOf(sought);
-    const name = names[whole < 0 ? keys.findIndex((key) => key.includes(sought)) : whole];
-    return name ? [{ town: { ...town, name }, late: Number(whole < 0) }] : [];
-  }).sort((a, b) => a.late - b.late).slice(0, most).map(({ town }) => town);
+  return towns
+    .flatMap(({ names, keys, ...town }) => {
+      const whole = keys.indexOf(sought);
+      const name = names[whole < 0 ? keys.findIndex((key) => key.includes(sought)) : whole];
+      return name ? [{ town: { ...town, name }, late: Number(whole < 0) }] : [];
+    })
+    .sort((a, b) => a.late - b.late)
+    .slice(0, most)
+    .map(({ town }) => town);
 }

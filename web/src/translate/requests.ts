@@ -22,7 +22,10 @@ export const askOffer = async () => (offer.value = await knock('Translations.Off
 
 export function setAsked(now: readonly string[]) {
   asked.value = now;
-  void save('translated', now.filter((one) => !one.includes('/')));
+  void save(
+    'translated',
+    now.filter((one) => !one.includes('/')),
+  );
 }
 
 /** results go with their content: an edited message has another one, and a deleted one none. */
@@ -45,16 +48,27 @@ const patience = 150_000;
 const [pauses, pause] = [5, 1500];
 
 /** fetchResult waits for a turn, the latest first: that is what the person looks at. Without a language it transcribes. */
-export async function fetchResult(place: { conversation_id: number; seq: number }, to: string, wanted: () => boolean): Promise<TranslateResponse | undefined> {
+export async function fetchResult(
+  place: { conversation_id: number; seq: number },
+  to: string,
+  wanted: () => boolean,
+): Promise<TranslateResponse | undefined> {
   if (free > 0) free--;
-  else await new Promise<void>((resolve) => { waiting.push(resolve); });
+  else
+    await new Promise<void>((resolve) => {
+      waiting.push(resolve);
+    });
   try {
     for (let n = 0; wanted(); n++) {
       try {
-        return await (to ? knock('Translations.Translate', { ...place, language: to }, patience) : knock('Translations.Transcribe', place, patience));
+        return await (to
+          ? knock('Translations.Translate', { ...place, language: to }, patience)
+          : knock('Translations.Transcribe', place, patience));
       } catch (no) {
         if ((no as Refused).code !== 'exhausted' || n === pauses) throw no;
-        await new Promise((resolve) => { setTimeout(resolve, pause); });
+        await new Promise((resolve) => {
+          setTimeout(resolve, pause);
+        });
       }
     }
     return undefined;

@@ -43,48 +43,127 @@ export function Translated({ conversation, seq, content, chosen }: Props) {
       try {
         const got = await fetchResult({ conversation_id: conversation, seq }, to, wanted);
         busy = false;
-        if (got && here) { results.set(content, { ...got, into: to }); busy = true; turn.value++; }
+        if (got && here) {
+          results.set(content, { ...got, into: to });
+          busy = true;
+          turn.value++;
+        }
       } catch (error) {
         const no = error as Refused;
         if (here && chosen) failed.value = no;
-        else if (here && (no.passing || (no.code === 'denied' && !await agreed()) || (no.code === 'too_large' && !isLong(content)))) stopped.value = sentence(no);
+        else if (
+          here &&
+          (no.passing || (no.code === 'denied' && !(await agreed())) || (no.code === 'too_large' && !isLong(content)))
+        )
+          stopped.value = sentence(no);
       }
     };
     failed.value = undefined;
-    const sight = new IntersectionObserver((changes) => { seen = changes.at(-1)!.isIntersecting; if (wanted() && !busy) void ask(); });
+    const sight = new IntersectionObserver((changes) => {
+      seen = changes.at(-1)!.isIntersecting;
+      if (wanted() && !busy) void ask();
+    });
     sight.observe(box.current!.parentElement!);
-    return () => { here = false; sight.disconnect(); };
+    return () => {
+      here = false;
+      sight.disconnect();
+    };
   }, [content, to, chosen, paused, turn.value]);
 
   if (!has || (!chosen && !result?.text)) return <div ref={box} hidden />;
   const words = content.voice ? say.voice : say.text;
   return (
     <div ref={box} class="translated" role={chosen ? 'status' : undefined}>
-      {result?.text ? <p dir="auto" lang={to || undefined}>{result.text}</p>
-        : result ? <p class="soft">{words.empty}</p>
-        : failed.value ? <p class="soft refused">{sentence(failed.value)} {failed.value.passing && <button onClick={() => { turn.value++; }}>{t.tryAgain}</button>}</p>
-        : <p class="soft"><span class="dots"><i /><i /><i /></span> {words.working}</p>}
-      {(result ?? failed.value) && (to
-        ? <button class="how" tabIndex={chosen ? 0 : -1} aria-haspopup="dialog" onClick={() => void toggle(`${conversation}/${seq}`, false, true)}><Icon name="globe" small />{result?.text ? say.made(result.from && named(result.from), named(to)) : named(to)}</button>
-        : result?.text && <span class="how"><Icon name="mic" small />{say.heard}</span>)}
+      {result?.text ? (
+        <p dir="auto" lang={to || undefined}>
+          {result.text}
+        </p>
+      ) : result ? (
+        <p class="soft">{words.empty}</p>
+      ) : failed.value ? (
+        <p class="soft refused">
+          {sentence(failed.value)}{' '}
+          {failed.value.passing && (
+            <button
+              onClick={() => {
+                turn.value++;
+              }}
+            >
+              {t.tryAgain}
+            </button>
+          )}
+        </p>
+      ) : (
+        <p class="soft">
+          <span class="dots">
+            <i />
+            <i />
+            <i />
+          </span>{' '}
+          {words.working}
+        </p>
+      )}
+      {(result ?? failed.value) &&
+        (to ? (
+          <button
+            class="how"
+            tabIndex={chosen ? 0 : -1}
+            aria-haspopup="dialog"
+            onClick={() => void toggle(`${conversation}/${seq}`, false, true)}
+          >
+            <Icon name="globe" small />
+            {result?.text ? say.made(result.from && named(result.from), named(to)) : named(to)}
+          </button>
+        ) : (
+          result?.text && (
+            <span class="how">
+              <Icon name="mic" small />
+              {say.heard}
+            </span>
+          )
+        ))}
     </div>
   );
 }
 
 /** agreed tells a consent that has ended from an author who does not allow it, which is about one message only. */
-const agreed = () => call('Consents.List', {}).then(({ consents }) => consents?.some((c) => c.purpose === 'translation' && c.given), () => true);
+const agreed = () =>
+  call('Consents.List', {}).then(
+    ({ consents }) => consents?.some((c) => c.purpose === 'translation' && c.given),
+    () => true,
+  );
 
 /** The server translates no text of more than 5,000 characters. */
-const isLong = (content: Content) => [...content.text?.text ?? ''].length > 5000;
+const isLong = (content: Content) => [...(content.text?.text ?? '')].length > 5000;
 
 export function Translating({ conversation }: { conversation: number }) {
-  useEffect(() => { stopped.value = ''; }, [conversation, into.value, open.value]);
+  useEffect(() => {
+    stopped.value = '';
+  }, [conversation, into.value, open.value]);
   return (
     <p class="kept small translating">
-      <Icon name={stopped.value ? 'warn' : 'globe'} small /><span class="refused soft" role="status">{stopped.value || say.translating}</span>
-      {stopped.value ? <button class="value" onClick={() => { stopped.value = ''; }}>{t.tryAgain}</button>
-        : <button class="value" aria-haspopup="dialog" onClick={() => void toggle(`${conversation}`, false, true)}>{into.value ? named(into.value) : say.into}<Icon name="down" small /></button>}
-      <button class="icon" aria-label={t.originalOnly} onClick={() => void toggle(`${conversation}`)}><Icon name="x" small /></button>
+      <Icon name={stopped.value ? 'warn' : 'globe'} small />
+      <span class="refused soft" role="status">
+        {stopped.value || say.translating}
+      </span>
+      {stopped.value ? (
+        <button
+          class="value"
+          onClick={() => {
+            stopped.value = '';
+          }}
+        >
+          {t.tryAgain}
+        </button>
+      ) : (
+        <button class="value" aria-haspopup="dialog" onClick={() => void toggle(`${conversation}`, false, true)}>
+          {into.value ? named(into.value) : say.into}
+          <Icon name="down" small />
+        </button>
+      )}
+      <button class="icon" aria-label={t.originalOnly} onClick={() => void toggle(`${conversation}`)}>
+        <Icon name="x" small />
+      </button>
     </p>
   );
 }

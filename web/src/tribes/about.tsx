@@ -16,10 +16,42 @@ export function Front({ tribe }: { tribe: GetTribeResponse }) {
       {cover && <Cover tribe={tribe} />}
       <div>
         {description && <p class="prosaic">{description}</p>}
-        {tags && <p class="topics">{tags.map((tag) => <a key={tag} class="chip" href={discovers.value ? toTribe('discover', tag) : undefined}><span class="cut" dir="auto">{tag}</span></a>)}</p>}
-        <p class="fact small"><Icon name={visibility === 'PUBLIC' ? 'globe' : visibility === 'LISTED' ? 'eye' : 'lock'} small /><span>{say.visibilitySays[visibility]}</span></p>
-        {home && <p class="fact small"><Icon name="place" small /><span aria-live="polite">{middle.value ? say.homeAround(middle.value)
-          : <button class="further" onClick={() => void import('./home.ts').then((m) => { middle.value = m.middleOf(home); })}>{say.showHome}</button>}</span></p>}
+        {tags && (
+          <p class="topics">
+            {tags.map((tag) => (
+              <a key={tag} class="chip" href={discovers.value ? toTribe('discover', tag) : undefined}>
+                <span class="cut" dir="auto">
+                  {tag}
+                </span>
+              </a>
+            ))}
+          </p>
+        )}
+        <p class="fact small">
+          <Icon name={visibility === 'PUBLIC' ? 'globe' : visibility === 'LISTED' ? 'eye' : 'lock'} small />
+          <span>{say.visibilitySays[visibility]}</span>
+        </p>
+        {home && (
+          <p class="fact small">
+            <Icon name="place" small />
+            <span aria-live="polite">
+              {middle.value ? (
+                say.homeAround(middle.value)
+              ) : (
+                <button
+                  class="further"
+                  onClick={() =>
+                    void import('./home.ts').then((m) => {
+                      middle.value = m.middleOf(home);
+                    })
+                  }
+                >
+                  {say.showHome}
+                </button>
+              )}
+            </span>
+          </p>
+        )}
       </div>
     </div>
   );
@@ -27,11 +59,24 @@ export function Front({ tribe }: { tribe: GetTribeResponse }) {
 
 /** Laws has a rule for each line. It numbers them itself. */
 export function Laws({ rules, most, further }: { rules: string; most?: number; further?: string }) {
-  const lines = rules.split('\n').map((line) => line.replace(/^\s*(\d+[.)]\s|\d+、|[-•*]\s)\s*/, '').trim()).filter(Boolean);
+  const lines = rules
+    .split('\n')
+    .map((line) => line.replace(/^\s*(\d+[.)]\s|\d+、|[-•*]\s)\s*/, '').trim())
+    .filter(Boolean);
   return (
     <>
-      <ol class={most ? 'laws' : 'card laws'}>{lines.slice(0, most).map((line, i) => <li key={i}><span class={most ? 'prosaic three grow' : 'prosaic grow'}>{line}</span></li>)}</ol>
-      {most && lines.length > most && <a class="further" href={further}>{say.allRules}</a>}
+      <ol class={most ? 'laws' : 'card laws'}>
+        {lines.slice(0, most).map((line, i) => (
+          <li key={i}>
+            <span class={most ? 'prosaic three grow' : 'prosaic grow'}>{line}</span>
+          </li>
+        ))}
+      </ol>
+      {most && lines.length > most && (
+        <a class="further" href={further}>
+          {say.allRules}
+        </a>
+      )}
     </>
   );
 }

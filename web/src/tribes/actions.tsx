@@ -30,55 +30,140 @@ export type At = ReturnType<typeof placeOf>;
 export const quietly = () => {};
 
 /** refocus keeps the keyboard among the posts when what had the focus is deleted. */
-const refocus = () => requestAnimationFrame(() => {
-  if (document.activeElement === document.body) document.querySelector<HTMLElement>('.layer:not([inert]) .stack :is(a, button):not([tabindex="-1"])')?.focus({ preventScroll: true });
-});
+const refocus = () =>
+  requestAnimationFrame(() => {
+    if (document.activeElement === document.body)
+      document
+        .querySelector<HTMLElement>('.layer:not([inert]) .stack :is(a, button):not([tabindex="-1"])')
+        ?.focus({ preventScroll: true });
+  });
 
 export function postMenu(at: At, back: HTMLElement, item: PostItem, rights: Rights = [], renew: () => Promise<void>) {
   const { conversation_id = 0, seq = 0, content, comments_closed } = item;
   const [mine, moderates, d] = [item.by === me.value, rights.includes('DELETE_MESSAGES'), dialog(conversation_id)];
   const [pinned, kept] = [isPinned(conversation_id, seq), favourites.value.find((f) => same(f, item))];
   const poll = isPoll(item) && pollNow(conversation_id, seq);
-  const editable = mine && d && !item.forwarded && stillEditable(item.at!) && !isPoll({ content }) && !gatheringOf({ content }) && !isAlbum(content) && Boolean(content?.post ?? content?.text ?? takesCaption(content));
+  const editable =
+    mine &&
+    d &&
+    !item.forwarded &&
+    stillEditable(item.at!) &&
+    !isPoll({ content }) &&
+    !gatheringOf({ content }) &&
+    !isAlbum(content) &&
+    Boolean(content?.post ?? content?.text ?? takesCaption(content));
   const writing = () => import('./write.tsx');
   const remove = (reason?: string) => {
     if (`${location.hash}/`.startsWith(`${toPost(item)}/`)) go(toList(item));
     return post('Messages.Revoke', { conversation_id, seq, reason }).then(renew).then(refocus);
   };
-  openMenu(at, say.postMenu, [
-    editable && { icon: 'write', name: t.edit, act: () => void writing().then((m) => m.edit(item, renew)) },
-    mine && { icon: 'eye', name: say.changeReaders, act: () => void writing().then((m) => m.changeReaders(item, renew)) },
-    (mine || moderates) && {
-      icon: comments_closed ? 'chats' : 'lock', name: comments_closed ? say.openComments : say.closeComments,
-      act: () => void post('Posts.Change', { conversation_id, seq, comments_closed: !comments_closed }).then(renew, quietly),
-    },
-    Boolean(poll && !isOver(poll)) && (mine || moderates) && { icon: 'poll', name: t.closePoll, act: () => void post('Polls.Close', { conversation_id, seq }) },
-    rights.includes('PIN') && { icon: 'pin', name: pinned ? t.unpin : t.pin, act: () => setPinned(conversation_id, { type: 'MessageSent', seq, at: item.at, body: {} } as Message, !pinned) },
-    kept && { icon: 'box', name: say.toFolder, act: () => askFor({ title: say.toFolder, field: say.folder, first: kept.folder, most: 32, action: t.save, optional: true, done: (folder) => favourites.does('Favourites.Set', { conversation_id, seq, on: true, folder }) }) },
-    d && { icon: 'bell', name: t.remindMe, act: () => void openRemind(conversation_id, seq, content?.text?.text ?? content?.post?.text?.text, item.at) },
-    copying(item),
-    translate({ under: conversation_id, item }),
-    ...against(item, item, rights, { seq }),
-    (mine || moderates) && { icon: 'bin', name: t.delete, bad: true, act: () => askDelete(say.deletePost, say.deletePostSays, !mine && !item.page_of, remove) },
-  ], undefined, back);
+  openMenu(
+    at,
+    say.postMenu,
+    [
+      editable && { icon: 'write', name: t.edit, act: () => void writing().then((m) => m.edit(item, renew)) },
+      mine && {
+        icon: 'eye',
+        name: say.changeReaders,
+        act: () => void writing().then((m) => m.changeReaders(item, renew)),
+      },
+      (mine || moderates) && {
+        icon: comments_closed ? 'chats' : 'lock',
+        name: comments_closed ? say.openComments : say.closeComments,
+        act: () =>
+          void post('Posts.Change', { conversation_id, seq, comments_closed: !comments_closed }).then(renew, quietly),
+      },
+      Boolean(poll && !isOver(poll)) &&
+        (mine || moderates) && {
+          icon: 'poll',
+          name: t.closePoll,
+          act: () => void post('Polls.Close', { conversation_id, seq }),
+        },
+      rights.includes('PIN') && {
+        icon: 'pin',
+        name: pinned ? t.unpin : t.pin,
+        act: () => setPinned(conversation_id, { type: 'MessageSent', seq, at: item.at, body: {} } as Message, !pinned),
+      },
+      kept && {
+        icon: 'box',
+        name: say.toFolder,
+        act: () =>
+          askFor({
+            title: say.toFolder,
+            field: say.folder,
+            first: kept.folder,
+            most: 32,
+            action: t.save,
+            optional: true,
+            done: (folder) => favourites.does('Favourites.Set', { conversation_id, seq, on: true, folder }),
+          }),
+      },
+      d && {
+        icon: 'bell',
+        name: t.remindMe,
+        act: () => void openRemind(conversation_id, seq, content?.text?.text ?? content?.post?.text?.text, item.at),
+      },
+      copying(item),
+      translate({ under: conversation_id, item }),
+      ...against(item, item, rights, { seq }),
+      (mine || moderates) && {
+        icon: 'bin',
+        name: t.delete,
+        bad: true,
+        act: () => askDelete(say.deletePost, say.deletePostSays, !mine && !item.page_of, remove),
+      },
+    ],
+    undefined,
+    back,
+  );
 }
 
-export function commentMenu(at: At, { item, thread, rights = [], deletes, refusal: refused }: Talk, c: CommentItem, edit: () => void, renew: () => Promise<void>) {
+export function commentMenu(
+  at: At,
+  { item, thread, rights = [], deletes, refusal: refused }: Talk,
+  c: CommentItem,
+  edit: () => void,
+  renew: () => Promise<void>,
+) {
   const mine = c.by === me.value;
-  const remove = (reason?: string) => post('Messages.Revoke', { conversation_id: thread, seq: c.seq!, reason }).then(renew).then(refocus);
+  const remove = (reason?: string) =>
+    post('Messages.Revoke', { conversation_id: thread, seq: c.seq!, reason }).then(renew).then(refocus);
   openMenu(at, say.commentMenu, [
-    mine && !refused && !c.forwarded && Boolean(c.content?.text) && stillEditable(c.at!) && { icon: 'write', name: t.edit, act: edit },
+    mine &&
+      !refused &&
+      !c.forwarded &&
+      Boolean(c.content?.text) &&
+      stillEditable(c.at!) && { icon: 'write', name: t.edit, act: edit },
     { icon: 'bell', name: t.remindMe, act: () => void openRemind(thread, c.seq!, textOf(c.content).text, c.at) },
     copying(c),
     translate({ under: item.conversation_id!, thread, item: c }),
     ...against(item, c, rights, { place_id: thread, seq: c.seq }),
-    (mine || deletes) && { icon: 'bin', name: t.delete, bad: true, act: () => askDelete(say.deleteComment, say.deleteCommentSays, !mine && !item.page_of && rights.includes('DELETE_MESSAGES'), remove) },
+    (mine || deletes) && {
+      icon: 'bin',
+      name: t.delete,
+      bad: true,
+      act: () =>
+        askDelete(
+          say.deleteComment,
+          say.deleteCommentSays,
+          !mine && !item.page_of && rights.includes('DELETE_MESSAGES'),
+          remove,
+        ),
+    },
   ]);
 }
 
 /** askDelete asks a moderator why, and others only whether they are sure. */
 function askDelete(title: string, says: string, moderates: boolean, remove: (reason?: string) => Promise<unknown>) {
-  if (moderates) askFor({ title, says: `${says} ${say.authorReadsReason}`, field: say.reason, most: 500, action: t.delete, done: remove });
+  if (moderates)
+    askFor({
+      title,
+      says: `${says} ${say.authorReadsReason}`,
+      field: say.reason,
+      most: 500,
+      action: t.delete,
+      done: remove,
+    });
   else confirm(title, says, t.delete, () => void remove().catch(quietly));
 }
 
@@ -88,12 +173,22 @@ function copying({ content }: PostItem | CommentItem): Item | false {
 }
 
 /** against has what can be done about somebody else's post or comment, and about them. A page has no moderators, so its reports go to the operator. */
-function against({ conversation_id = 0, page_of }: PostItem, { by }: { by?: string }, rights: Rights, what: Pick<SendReportRequest, 'place_id' | 'seq'>): (Item | false)[] {
+function against(
+  { conversation_id = 0, page_of }: PostItem,
+  { by }: { by?: string },
+  rights: Rights,
+  what: Pick<SendReportRequest, 'place_id' | 'seq'>,
+): (Item | false)[] {
   if (by === me.value) return [];
   return [
     { icon: 'flag', name: t.report, act: () => report({ conversation_id, ...what }, Boolean(page_of)) },
-    Boolean(page_of) && !what.place_id && { icon: 'flag', name: say.reportPage, act: () => report({ conversation_id }, true) },
-    Boolean(by) && { icon: 'block', name: say.blockThem(authorOf({ by })), act: () => void import('../people/ways.tsx').then((m) => m.askBlock(by!)) },
+    Boolean(page_of) &&
+      !what.place_id && { icon: 'flag', name: say.reportPage, act: () => report({ conversation_id }, true) },
+    Boolean(by) && {
+      icon: 'block',
+      name: say.blockThem(authorOf({ by })),
+      act: () => void import('../people/ways.tsx').then((m) => m.askBlock(by!)),
+    },
     ...(page_of ? [] : sanctions(conversation_id, by, rights)),
   ];
 }
@@ -102,71 +197,170 @@ function against({ conversation_id = 0, page_of }: PostItem, { by }: { by?: stri
 export function sanctions(conversation: number, user: string | undefined, rights: Rights, alone?: boolean): Item[] {
   if (!user) return [];
   const all: (Item | false)[] = [
-    rights.includes('RESTRICT') && { icon: 'quiet', name: alone ? say.restrictMember : say.restrict, act: () => void import('../groups/member.tsx').then((m) => void m.askRestrict(conversation, user)) },
-    rights.includes('BAN') && { icon: 'out', name: alone ? say.banMember : say.ban, bad: true, act: () => void import('../groups/member.tsx').then((m) => void m.askBan(conversation, user)) },
+    rights.includes('RESTRICT') && {
+      icon: 'quiet',
+      name: alone ? say.restrictMember : say.restrict,
+      act: () => void import('../groups/member.tsx').then((m) => void m.askRestrict(conversation, user)),
+    },
+    rights.includes('BAN') && {
+      icon: 'out',
+      name: alone ? say.banMember : say.ban,
+      bad: true,
+      act: () => void import('../groups/member.tsx').then((m) => void m.askBan(conversation, user)),
+    },
   ];
   return all.filter((item) => item !== false);
 }
 
 /** copyLink prefers the page that something has on the open web: it needs no account, and other apps can show a preview of it. */
-export const copyLink = (to: string, onWeb?: boolean) => void navigator.clipboard.writeText(`${location.origin}${onWeb ? to.slice(1) : location.pathname + to}`).then(() => { refusal.value = say.linkCopied; });
+export const copyLink = (to: string, onWeb?: boolean) =>
+  void navigator.clipboard.writeText(`${location.origin}${onWeb ? to.slice(1) : location.pathname + to}`).then(() => {
+    refusal.value = say.linkCopied;
+  });
 
 /** shareMenu hands on a link, never a copy: the server decides for each reader. */
 export function shareMenu(at: At, back: HTMLElement, { conversation_id = 0, seq = 0, readers, on_web }: PostItem) {
   const send = (ids: readonly number[]) => {
-    for (const id of ids) void post('Messages.Send', { conversation_id: id, content: { shared_post: { conversation_id, seq } } });
+    for (const id of ids)
+      void post('Messages.Send', { conversation_id: id, content: { shared_post: { conversation_id, seq } } });
     refusal.value = say.shared(ids.length);
   };
-  openMenu(at, say.share, [
-    { icon: 'forward', name: say.sendToChat, act: () => void import('../messages/forwarding.tsx').then(({ ToChats }) => openSheet(() => <ToChats title={say.sendToChat} action={t.send} done={send} />)) },
-    { icon: 'hook', name: say.copyLink, act: () => copyLink(toTribe(conversation_id, seq), on_web) },
-  ], readers?.kind !== 'PUBLIC' && <p class="small soft share-note">{say.onlyItsReaders}</p>, back);
+  openMenu(
+    at,
+    say.share,
+    [
+      {
+        icon: 'forward',
+        name: say.sendToChat,
+        act: () =>
+          void import('../messages/forwarding.tsx').then(({ ToChats }) =>
+            openSheet(() => <ToChats title={say.sendToChat} action={t.send} done={send} />),
+          ),
+      },
+      { icon: 'hook', name: say.copyLink, act: () => copyLink(toTribe(conversation_id, seq), on_web) },
+    ],
+    readers?.kind !== 'PUBLIC' && <p class="small soft share-note">{say.onlyItsReaders}</p>,
+    back,
+  );
 }
 
 type Reason = Exclude<CaseReportReason, 'REASON_UNSPECIFIED'>;
 
 /** report asks for a reason. `above`: only the operator gets it. */
-export const report = (what: Omit<SendReportRequest, 'request_id'>, above?: boolean) => openSheet(() => <Report what={what} above={above} />);
+export const report = (what: Omit<SendReportRequest, 'request_id'>, above?: boolean) =>
+  openSheet(() => <Report what={what} above={above} />);
 
 function Report({ what, above }: { what: Omit<SendReportRequest, 'request_id'>; above?: boolean }) {
   const [reason, text] = [useSignal<Reason | undefined>(undefined), useSignal('')];
   const submit = (e: Event) => {
     e.preventDefault();
     closeSheet();
-    post('Reports.Send', { ...what, reason: reason.value, text: text.value.trim() }).then(() => { refusal.value = say.reported; }, quietly);
+    post('Reports.Send', { ...what, reason: reason.value, text: text.value.trim() }).then(() => {
+      refusal.value = say.reported;
+    }, quietly);
   };
   return (
     <Sheet title={above ? t.report : say.reportTitle}>
       <form class="form fixed reporting" onSubmit={submit}>
-        <p class="small soft prosaic">{above ? say.reportAboveSays : `${what.user_id ? say.reportMemberSays(authorOf({ by: what.user_id })) : say.reportSays} ${say.alsoOperator}`}</p>
-        <ul class="rows scroll">{(Object.keys(say.reasons) as Reason[]).filter((r) => !above || r !== 'RULES').map((r) => <Radio key={r} group="reason" name={say.reasons[r]} on={reason.value === r} choose={() => { reason.value = r; }} />)}</ul>
-        <label class="field tall"><textarea rows={2} maxLength={1024} dir="auto" placeholder={say.reportMore} aria-label={say.reportMore} value={text.value} onInput={(e) => { text.value = e.currentTarget.value; }} /></label>
-        <footer class="ends"><button class="button main" disabled={!reason.value}>{t.report}</button></footer>
+        <p class="small soft prosaic">
+          {above
+            ? say.reportAboveSays
+            : `${what.user_id ? say.reportMemberSays(authorOf({ by: what.user_id })) : say.reportSays} ${say.alsoOperator}`}
+        </p>
+        <ul class="rows scroll">
+          {(Object.keys(say.reasons) as Reason[])
+            .filter((r) => !above || r !== 'RULES')
+            .map((r) => (
+              <Radio
+                key={r}
+                group="reason"
+                name={say.reasons[r]}
+                on={reason.value === r}
+                choose={() => {
+                  reason.value = r;
+                }}
+              />
+            ))}
+        </ul>
+        <label class="field tall">
+          <textarea
+            rows={2}
+            maxLength={1024}
+            dir="auto"
+            placeholder={say.reportMore}
+            aria-label={say.reportMore}
+            value={text.value}
+            onInput={(e) => {
+              text.value = e.currentTarget.value;
+            }}
+          />
+        </label>
+        <footer class="ends">
+          <button class="button main" disabled={!reason.value}>
+            {t.report}
+          </button>
+        </footer>
       </form>
     </Sheet>
   );
 }
 
-interface Asking { title: string; says?: string; field: string; first?: string; most: number; action: string; optional?: boolean; done: (text: string) => Promise<unknown> }
+interface Asking {
+  title: string;
+  says?: string;
+  field: string;
+  first?: string;
+  most: number;
+  action: string;
+  optional?: boolean;
+  done: (text: string) => Promise<unknown>;
+}
 
 /** askFor asks for a few words. They stay in the sheet until the server has taken them. */
-export const askFor = ({ title, says, field, first = '', most, action, optional, done }: Asking) => openSheet(() => {
-  const [text, busy, wrong] = [useSignal(first), useSignal(false), useSignal('')];
-  const submit = (e: Event) => {
-    e.preventDefault();
-    if (busy.value) return;
-    busy.value = true;
-    done(text.value.trim()).then(closeSheet, (no: Error) => { [busy.value, wrong.value, refusal.value] = [false, no.message, '']; });
-  };
-  const input = { autofocus: true, maxLength: most, dir: 'auto' as const, placeholder: field, 'aria-label': field, value: text.value, onInput: (e: Event) => { text.value = (e.currentTarget as HTMLInputElement).value; } };
-  return (
-    <Sheet title={title}>
-      <form class="form scroll" onSubmit={submit}>
-        {says && <p class="prosaic soft">{says}</p>}
-        {most > 200 ? <label class="field tall"><textarea rows={3} {...input} /></label> : <label class="field"><input {...input} /></label>}
-        <p class="small wrong refused" role="alert">{wrong.value}</p>
-        <footer class="ends"><button class="button main" disabled={!optional && !text.value.trim()} aria-disabled={busy.value}>{action}</button></footer>
-      </form>
-    </Sheet>
-  );
-});
+export const askFor = ({ title, says, field, first = '', most, action, optional, done }: Asking) =>
+  openSheet(() => {
+    const [text, busy, wrong] = [useSignal(first), useSignal(false), useSignal('')];
+    const submit = (e: Event) => {
+      e.preventDefault();
+      if (busy.value) return;
+      busy.value = true;
+      done(text.value.trim()).then(closeSheet, (no: Error) => {
+        [busy.value, wrong.value, refusal.value] = [false, no.message, ''];
+      });
+    };
+    const input = {
+      autofocus: true,
+      maxLength: most,
+      dir: 'auto' as const,
+      placeholder: field,
+      'aria-label': field,
+      value: text.value,
+      onInput: (e: Event) => {
+        text.value = (e.currentTarget as HTMLInputElement).value;
+      },
+    };
+    return (
+      <Sheet title={title}>
+        <form class="form scroll" onSubmit={submit}>
+          {says && <p class="prosaic soft">{says}</p>}
+          {most > 200 ? (
+            <label class="field tall">
+              <textarea rows={3} {...input} />
+            </label>
+          ) : (
+            <label class="field">
+              <input {...input} />
+            </label>
+          )}
+          <p class="small wrong refused" role="alert">
+            {wrong.value}
+          </p>
+          <footer class="ends">
+            <button class="button main" disabled={!optional && !text.value.trim()} aria-disabled={busy.value}>
+              {action}
+            </button>
+          </footer>
+        </form>
+      </Sheet>
+    );
+  });

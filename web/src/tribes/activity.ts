@@ -4,16 +4,25 @@ import type { PostNotice } from '../api/types.gen.ts';
 import { mine } from '../store/mine.ts';
 import { dialog } from '../store/state.ts';
 
-interface Somewhere { conversation_id?: number; seq?: number }
+interface Somewhere {
+  conversation_id?: number;
+  seq?: number;
+}
 export const same = (a: Somewhere, b: Somewhere) => a.conversation_id === b.conversation_id && a.seq === b.seq;
 
 /** unhidden leaves out what is in a tribe or on a page that the person has hidden. */
-export const unhidden = <T extends Somewhere>(all: readonly T[]) => all.filter((one) => !dialog(one.conversation_id!)?.settings?.hidden);
+export const unhidden = <T extends Somewhere>(all: readonly T[]) =>
+  all.filter((one) => !dialog(one.conversation_id!)?.settings?.hidden);
 
 export const activity = mine<readonly PostNotice[]>({
-  key: 'activity', first: [], events: ['ActivityChanged'],
+  key: 'activity',
+  first: [],
+  events: ['ActivityChanged'],
   ask: async (from) => (await from('Notices.List', {})).notices ?? [],
-  after: (there, { method, request }) => (method === 'Notices.MarkSeen' ? there.map((n) => (!request.conversation_id || same(n, request) ? { ...n, unread: false } : n)) : there),
+  after: (there, { method, request }) =>
+    method === 'Notices.MarkSeen'
+      ? there.map((n) => (!request.conversation_id || same(n, request) ? { ...n, unread: false } : n))
+      : there,
 });
 
 export const unreadNotices = () => unhidden(activity.value).filter((n) => n.unread).length;

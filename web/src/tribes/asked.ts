@@ -20,10 +20,17 @@ export function useHeard(what: (event: Heard) => void) {
 }
 
 /** useNewPosts tells of each seq at which there may be a new post. In a flood it tells only of the last few. */
-export const useNewPosts = (among: (conversation: number) => unknown, what: (where: { conversation_id: number; seq: number }) => void) => useHeard((event) => {
-  if ((event.type !== 'Veiled' && event.type !== 'MessageSent') || !among(event.conversation!)) return;
-  paced(() => what({ conversation_id: event.conversation!, seq: event.seq! }), `post ${event.conversation} ${event.seq! % 5}`);
-});
+export const useNewPosts = (
+  among: (conversation: number) => unknown,
+  what: (where: { conversation_id: number; seq: number }) => void,
+) =>
+  useHeard((event) => {
+    if ((event.type !== 'Veiled' && event.type !== 'MessageSent') || !among(event.conversation!)) return;
+    paced(
+      () => what({ conversation_id: event.conversation!, seq: event.seq! }),
+      `post ${event.conversation} ${event.seq! % 5}`,
+    );
+  });
 
 /** A server that was too busy to answer is left alone for so many ms. */
 const askAgain = 3000;
@@ -53,9 +60,13 @@ export function useAsked<T>(ask: (last: T | null | undefined) => Promise<T>, sta
   };
   useEffect(() => {
     if (first === undefined) void again();
-    return () => { now.gone = true; };
+    return () => {
+      now.gone = true;
+    };
   }, []);
-  useHeard((event) => { if ((event.type === 'Connected' && first === undefined) || stale(event)) paced(again, now); });
+  useHeard((event) => {
+    if ((event.type === 'Connected' && first === undefined) || stale(event)) paced(again, now);
+  });
   return [answer, again] as const;
 }
 
@@ -64,31 +75,69 @@ const renewed = 10;
 
 /** useListed is useAsked for a list in pages. Of the rest of a page it has the latest. Items differ by their seq, or by `keyOf`. */
 export function useListed<P extends { cursor?: string }, T extends object>(
-  ask: (cursor: string) => Promise<P>, itemsOf: (page: P) => T[] | undefined, stale: Stale, keyOf: (item: T) => unknown = (item: { seq?: number }) => item.seq,
+  ask: (cursor: string) => Promise<P>,
+  itemsOf: (page: P) => T[] | undefined,
+  stale: Stale,
+  keyOf: (item: T) => unknown = (item: { seq?: number }) => item.seq,
 ) {
   const want = useRef({ anew: true, more: false }).current;
-  const [listed, askNow] = useAsked<{ page: P; pages: number; items: T[] }>(async (last) => {
-    const { anew, more } = want;
-    Object.assign(want, { anew: false, more: false });
-    let list = anew || !more ? undefined : last;
-    const wanted = (list ? list.pages : Math.min(last?.pages ?? 1, renewed)) + Number(more);
-    while (!list || (list.page.cursor && list.pages < wanted)) {
-      const page = await ask(list?.page.cursor ?? '');
-      const there: T[] = list?.items ?? [];
-      list = { page, pages: (list?.pages ?? 0) + 1, items: [...there, ...(itemsOf(page) ?? []).filter((item) => !there.some((old) => keyOf(old) === keyOf(item)))] };
-    }
-    return list;
-  }, (event) => { if (event.type === 'Connected' || stale(event)) return (want.anew = true); });
-  return { list: listed.value, again() { want.anew = true; return askNow(); }, more() { want.more = true; return askNow(); } };
+  const [listed, askNow] = useAsked<{ page: P; pages: number; items: T[] }>(
+    async (last) => {
+      const { anew, more } = want;
+      Object.assign(want, { anew: false, more: false });
+      let list = anew || !more ? undefined : last;
+      const wanted = (list ? list.pages : Math.min(last?.pages ?? 1, renewed)) + Number(more);
+      while (!list || (list.page.cursor && list.pages < wanted)) {
+        const page = await ask(list?.page.cursor ?? '');
+        const there: T[] = list?.items ?? [];
+        list = {
+          page,
+          pages: (list?.pages ?? 0) + 1,
+          items: [
+            ...there,
+            ...(itemsOf(page) ?? []).filter((item) => !there.some((old) => keyOf(old) === keyOf(item))),
+          ],
+        };
+      }
+      return list;
+    },
+    (event) => {
+      if (event.type === 'Connected' || stale(event)) return (want.anew = true);
+    },
+  );
+  return {
+    list: listed.value,
+    again() {
+      want.anew = true;
+      return askNow();
+    },
+    more() {
+      want.more = true;
+      return askNow();
+    },
+  };
 }
 
 /** shifts says whether an event may change what the person can read in a conversation. */
 export function shifts(event: Heard, conversation: number | undefined): boolean {
   if (event.type === 'DialogJoined' || event.type === 'DialogLeft') return event.body.conversation_id === conversation;
   if (['PersonBlocked', 'PersonUnblocked', 'FriendChanged'].includes(event.type)) return true;
-  return Boolean(conversation) && event.conversation === conversation && [
-    'AccessChanged', 'OwnRightsChanged', 'CustomRolesChanged', 'RoleChanged', 'GroupChanged', 'TribeChanged', 'TribeDissolving', 'TribeRestored', 'GroupDissolved', 'MessagesExpired',
-  ].includes(event.type);
+  return (
+    Boolean(conversation) &&
+    event.conversation === conversation &&
+    [
+      'AccessChanged',
+      'OwnRightsChanged',
+      'CustomRolesChanged',
+      'RoleChanged',
+      'GroupChanged',
+      'TribeChanged',
+      'TribeDissolving',
+      'TribeRestored',
+      'GroupDissolved',
+      'MessagesExpired',
+    ].includes(event.type)
+  );
 }
 
 /**
@@ -99,8 +148,17 @@ export function useAuthors(conversation: number, authors: readonly { by?: string
   const ids = [...new Set(authors.flatMap(({ by }) => (by && by !== me.value ? by : [])))];
   const info = dialog(conversation)?.info;
   const small = info?.type === 'TRIBE' && !info.large;
-  useEffect(() => { if (small) follow(conversation, ids); }, [ids.join(), small, open.value]);
-  const shown = new Map(ids.map(person).map((p) => [p.user_id, [p.presence && !p.presence.roughly, p.may_write, p.avatar, p.bio].filter(Boolean).length]));
+  useEffect(() => {
+    if (small) follow(conversation, ids);
+  }, [ids.join(), small, open.value]);
+  const shown = new Map(
+    ids
+      .map(person)
+      .map((p) => [
+        p.user_id,
+        [p.presence && !p.presence.roughly, p.may_write, p.avatar, p.bio].filter(Boolean).length,
+      ]),
+  );
   const before = useRef(shown);
   useEffect(() => {
     if ([...shown].some(([id, n]) => n < (before.current.get(id) ?? 0))) doubt(conversation);
@@ -109,14 +167,21 @@ export function useAuthors(conversation: number, authors: readonly { by?: string
 }
 
 /** useWaiting returns what is on its way, and what has just arrived until the list has it, so that nothing blinks. */
-export function useWaiting<S extends Pick<Sending, 'id'>>(sending: readonly S[], again: () => Promise<void>): readonly S[] {
+export function useWaiting<S extends Pick<Sending, 'id'>>(
+  sending: readonly S[],
+  again: () => Promise<void>,
+): readonly S[] {
   const shown = useMemo(() => new Map<string, S>(), []);
   const drawn = useSignal(0);
   void drawn.value;
   for (const s of sending) shown.set(s.id, s);
   const arrived = [...shown.keys()].filter((id) => !sending.some((s) => s.id === id));
   useEffect(() => {
-    if (arrived.length) void again().then(() => { for (const id of arrived) shown.delete(id); drawn.value++; });
+    if (arrived.length)
+      void again().then(() => {
+        for (const id of arrived) shown.delete(id);
+        drawn.value++;
+      });
   }, [arrived.join()]);
   return [...shown.values()];
 }

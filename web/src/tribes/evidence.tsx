@@ -10,21 +10,66 @@ import { wholeGist } from '../messages/gist.ts';
 import type { Message } from '../store/log.ts';
 import { spelled } from './spelled.ts';
 
-export function Evidence({ content, conversation, by, at }: { content: Content; conversation: number; by?: string; at: number }) {
+export function Evidence({
+  content,
+  conversation,
+  by,
+  at,
+}: {
+  content: Content;
+  conversation: number;
+  by?: string;
+  at: number;
+}) {
   const message = { type: 'MessageSent', seq: 0, at, by, body: { content } } as Message; // Without a seq, files come from the case.
   const { texts, addresses } = spelled(content);
-  const small = [content.sticker, content.link, content.post?.link].flatMap((part): AlbumItem[] => (part?.media ? [{ image: { media: part.media, width: 512, height: 512 } }] : []));
+  const small = [content.sticker, content.link, content.post?.link].flatMap((part): AlbumItem[] =>
+    part?.media ? [{ image: { media: part.media, width: 512, height: 512 } }] : [],
+  );
   const slides = [...itemsOf(content), ...small].map((item, index) => ({ message, index, item }));
-  const view = (index: number) => void import('../files/viewer.tsx').then((m) => m.viewAmong(conversation, slides[index]!, { all: async () => slides, below: () => null }));
+  const view = (index: number) =>
+    void import('../files/viewer.tsx').then((m) =>
+      m.viewAmong(conversation, slides[index]!, { all: async () => slides, below: () => null }),
+    );
   const Filed = content.voice ? Voice : content.file && Document;
   return (
     <blockquote>
-      {texts.map((text, i) => <p key={i} class="prosaic">{text}</p>)}
-      {addresses.map((address) => <p key={address} class="small soft address" dir="ltr">{address}</p>)}
-      {slides.length > 0 && <div class="evidence">{slides.map(({ item, index }) => <Tile key={index} item={item} index={index} conversation={conversation} message={message} stop open={() => view(index)} />)}</div>}
-      {Filed && <div class="carried"><Filed content={content} conversation={conversation} message={message} stop /></div>}
-      {content.shared_post && <Lazy load={() => import('./shared.tsx')} what="SharedPost" props={content.shared_post} quiet />}
-      {!Filed && !content.shared_post && !slides.length && !texts.length && !addresses.length && <p class="soft">{wholeGist({ content })}</p>}
+      {texts.map((text, i) => (
+        <p key={i} class="prosaic">
+          {text}
+        </p>
+      ))}
+      {addresses.map((address) => (
+        <p key={address} class="small soft address" dir="ltr">
+          {address}
+        </p>
+      ))}
+      {slides.length > 0 && (
+        <div class="evidence">
+          {slides.map(({ item, index }) => (
+            <Tile
+              key={index}
+              item={item}
+              index={index}
+              conversation={conversation}
+              message={message}
+              stop
+              open={() => view(index)}
+            />
+          ))}
+        </div>
+      )}
+      {Filed && (
+        <div class="carried">
+          <Filed content={content} conversation={conversation} message={message} stop />
+        </div>
+      )}
+      {content.shared_post && (
+        <Lazy load={() => import('./shared.tsx')} what="SharedPost" props={content.shared_post} quiet />
+      )}
+      {!Filed && !content.shared_post && !slides.length && !texts.length && !addresses.length && (
+        <p class="soft">{wholeGist({ content })}</p>
+      )}
     </blockquote>
   );
 }

@@ -13,17 +13,29 @@ export function useField<D extends Written>(conversation: number, draft: Signal<
     if (caret.current !== undefined) ref.current!.setSelectionRange(caret.current, caret.current);
     caret.current = undefined;
   }, [draft.value.text]);
-  const mentions = useMentions(dialog(conversation) ?? { conversation_id: conversation }, draft.value, ({ text, marks, caret: at }) => {
-    caret.current = at;
-    draft.value = { ...draft.value, text, marks };
-  });
+  const mentions = useMentions(
+    dialog(conversation) ?? { conversation_id: conversation },
+    draft.value,
+    ({ text, marks, caret: at }) => {
+      caret.current = at;
+      draft.value = { ...draft.value, text, marks };
+    },
+  );
   type On = { currentTarget: HTMLTextAreaElement };
   const onInput = ({ currentTarget: field }: On) => {
     draft.value = { ...draft.value, ...typed(draft.value, field.value, field.selectionStart) };
     mentions.moved(field);
   };
   return {
-    offered: mentions.list, keys: mentions.keys,
-    props: { ref, dir: 'auto' as const, value: draft.value.text, 'aria-activedescendant': mentions.active, onInput, onSelect: (e: On) => mentions.moved(e.currentTarget) },
+    offered: mentions.list,
+    keys: mentions.keys,
+    props: {
+      ref,
+      dir: 'auto' as const,
+      value: draft.value.text,
+      'aria-activedescendant': mentions.active,
+      onInput,
+      onSelect: (e: On) => mentions.moved(e.currentTarget),
+    },
   };
 }

@@ -10,8 +10,15 @@ export function Gallery({ content, ...carrier }: Carrier) {
   const { sending } = carrier;
   return (
     <>
-      {itemsOf(content).map((item, index) => <Tile key={index} item={item} index={index} stop {...carrier} />)}
-      {sending && uploading(sending) && !sending.refused && <div class="going"><span class="pill num">{howFar(sending).says}</span><Ring sending={sending} /></div>}
+      {itemsOf(content).map((item, index) => (
+        <Tile key={index} item={item} index={index} stop {...carrier} />
+      ))}
+      {sending && uploading(sending) && !sending.refused && (
+        <div class="going">
+          <span class="pill num">{howFar(sending).says}</span>
+          <Ring sending={sending} />
+        </div>
+      )}
     </>
   );
 }

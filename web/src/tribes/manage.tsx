@@ -29,76 +29,185 @@ import { authorOf, Named } from './post.tsx';
 import type { Known, Part } from './tribe.tsx';
 import { say } from './words.ts';
 
-interface Props { tribe: Known; renew: () => Promise<void> }
+interface Props {
+  tribe: Known;
+  renew: () => Promise<void>;
+}
 
 export function TribePart({ part, ...props }: Props & { part: Part }) {
-  const Shown = { events: Events, about: About, members: Members, chats: Chats, reports: Reports, records: Records, settings: Settings }[part];
+  const Shown = {
+    events: Events,
+    about: About,
+    members: Members,
+    chats: Chats,
+    reports: Reports,
+    records: Records,
+    settings: Settings,
+  }[part];
   const { conversation_id } = props.tribe;
   // To look at what waits is to have seen its notice, so that the next one rings.
-  const waits = activity.value.some((n) => n.unread && n.conversation_id === conversation_id && n.why === ({ reports: 'REPORTED', members: 'ASKED_TO_JOIN' } as Partial<Record<Part, string>>)[part]);
-  useEffect(() => { if (waits) void activity.does('Notices.MarkSeen', { conversation_id }).catch(() => {}); }, [waits]);
+  const waits = activity.value.some(
+    (n) =>
+      n.unread &&
+      n.conversation_id === conversation_id &&
+      n.why === ({ reports: 'REPORTED', members: 'ASKED_TO_JOIN' } as Partial<Record<Part, string>>)[part],
+  );
+  useEffect(() => {
+    if (waits) void activity.does('Notices.MarkSeen', { conversation_id }).catch(() => {});
+  }, [waits]);
   return <Shown {...props} />;
 }
 
-const Events = ({ tribe }: Props) =>
-  <Lazy load={() => import('../gatherings/lists.tsx')} what="TribeEvents" props={{ conversation: tribe.conversation_id, rights: tribe.rights, member: Boolean(tribe.role) }} />;
+const Events = ({ tribe }: Props) => (
+  <Lazy
+    load={() => import('../gatherings/lists.tsx')}
+    what="TribeEvents"
+    props={{ conversation: tribe.conversation_id, rights: tribe.rights, member: Boolean(tribe.role) }}
+  />
+);
 
-const About = ({ tribe }: Props) => <><Front tribe={tribe} />{tribe.rules && <><h3>{t.rules}</h3><Laws rules={tribe.rules} /></>}</>;
+const About = ({ tribe }: Props) => (
+  <>
+    <Front tribe={tribe} />
+    {tribe.rules && (
+      <>
+        <h3>{t.rules}</h3>
+        <Laws rules={tribe.rules} />
+      </>
+    )}
+  </>
+);
 
 function Members({ tribe: { conversation_id } }: Props) {
   const d = dialog(conversation_id);
-  return d ? <div class="about"><Lazy load={() => import('./members.tsx')} what="TribeMembers" props={{ dialog: d }} /></div> : null;
+  return d ? (
+    <div class="about">
+      <Lazy load={() => import('./members.tsx')} what="TribeMembers" props={{ dialog: d }} />
+    </div>
+  ) : null;
 }
 
-export const invite = ({ conversation_id, join_rule }: Known) => void import('../groups/invite.tsx').then((m) => openSheet(m.inviteTo(conversation_id, [], join_rule === 'OPEN')));
+export const invite = ({ conversation_id, join_rule }: Known) =>
+  void import('../groups/invite.tsx').then((m) => openSheet(m.inviteTo(conversation_id, [], join_rule === 'OPEN')));
 
-export const askToJoin = ({ conversation_id, question }: Pick<Known, 'conversation_id' | 'question'>, renew: () => Promise<void>) => askFor({
-  title: say.askToJoin, says: question || say.askToJoinSays, field: question ? say.yourAnswer : say.fewWords, most: 500, action: t.send, optional: !question,
-  done: (text) => post('Groups.AskToJoin', { conversation_id, text }).then(renew),
-});
+export const askToJoin = (
+  { conversation_id, question }: Pick<Known, 'conversation_id' | 'question'>,
+  renew: () => Promise<void>,
+) =>
+  askFor({
+    title: say.askToJoin,
+    says: question || say.askToJoinSays,
+    field: question ? say.yourAnswer : say.fewWords,
+    most: 500,
+    action: t.send,
+    optional: !question,
+    done: (text) => post('Groups.AskToJoin', { conversation_id, text }).then(renew),
+  });
 
 export function tribeMenu(at: At, back: HTMLElement, tribe: Known) {
   const d = dialog(tribe.conversation_id);
-  openMenu(at, say.thisTribe, [
-    { icon: 'clock', name: t.whatMissed, act: () => void openMissed(tribe.conversation_id) },
-    { icon: 'hook', name: say.copyLink, act: () => copyLink(toTribe(tribe.conversation_id), tribe.on_web) },
-    d && (isMuted(d) ? { icon: 'bell', name: t.unmute, act: () => mute(d, 0) } : { icon: 'quiet', name: t.mute, act: () => mute(d, forEver) }),
-    tribe.role !== 'OWNER' && { icon: 'flag', name: say.reportTribe, act: () => reportTribe(tribe) },
-    tribe.role !== 'OWNER' && { icon: 'out', name: say.leave, bad: true, act: () => leave(tribe) },
-  ], undefined, back);
+  openMenu(
+    at,
+    say.thisTribe,
+    [
+      { icon: 'clock', name: t.whatMissed, act: () => void openMissed(tribe.conversation_id) },
+      { icon: 'hook', name: say.copyLink, act: () => copyLink(toTribe(tribe.conversation_id), tribe.on_web) },
+      d &&
+        (isMuted(d)
+          ? { icon: 'bell', name: t.unmute, act: () => mute(d, 0) }
+          : { icon: 'quiet', name: t.mute, act: () => mute(d, forEver) }),
+      tribe.role !== 'OWNER' && { icon: 'flag', name: say.reportTribe, act: () => reportTribe(tribe) },
+      tribe.role !== 'OWNER' && { icon: 'out', name: say.leave, bad: true, act: () => leave(tribe) },
+    ],
+    undefined,
+    back,
+  );
 }
 
 export const reportTribe = ({ conversation_id }: Known) => report({ conversation_id }, true);
 
-const leave = ({ conversation_id }: Known) => confirm(say.leaveAsk, say.leaveSays, say.leave, () => {
-  go(toTribe());
-  void post('Groups.Leave', { conversation_id });
-});
+const leave = ({ conversation_id }: Known) =>
+  confirm(say.leaveAsk, say.leaveSays, say.leave, () => {
+    go(toTribe());
+    void post('Groups.Leave', { conversation_id });
+  });
 
 function Chats({ tribe, renew }: Props) {
   const { conversation_id, groups, rights } = tribe;
-  const create = () => askFor({
-    title: say.newChat, says: say.chatsSay, field: t.name, most: 100, action: t.create,
-    done: (name) => post('Tribes.CreateGroup', { tribe_id: conversation_id, name }).then((made) => void openSoon(Promise.resolve(made))),
-  });
-  const remove = (g: TribeGroupCard, dissolve: boolean) => () => void post('Tribes.RemoveGroup', { conversation_id, group_id: g.conversation_id, dissolve }).then(renew, quietly);
-  const menu = (e: Event, g: TribeGroupCard) => openMenu(e, t.whatToDoWith(g.name!), [
-    { icon: 'out', name: say.detach, act: () => confirm(say.detachAsk(g.name!), say.detachSays, say.detach, remove(g, false)) },
-    { icon: 'bin', name: t.dissolveGroup.name, bad: true, act: () => confirm(t.dissolveGroup.ask, t.dissolveSays, t.dissolveGroup.name, remove(g, true)) },
-  ]);
+  const create = () =>
+    askFor({
+      title: say.newChat,
+      says: say.chatsSay,
+      field: t.name,
+      most: 100,
+      action: t.create,
+      done: (name) =>
+        post('Tribes.CreateGroup', { tribe_id: conversation_id, name }).then(
+          (made) => void openSoon(Promise.resolve(made)),
+        ),
+    });
+  const remove = (g: TribeGroupCard, dissolve: boolean) => () =>
+    void post('Tribes.RemoveGroup', { conversation_id, group_id: g.conversation_id, dissolve }).then(renew, quietly);
+  const menu = (e: Event, g: TribeGroupCard) =>
+    openMenu(e, t.whatToDoWith(g.name!), [
+      {
+        icon: 'out',
+        name: say.detach,
+        act: () => confirm(say.detachAsk(g.name!), say.detachSays, say.detach, remove(g, false)),
+      },
+      {
+        icon: 'bin',
+        name: t.dissolveGroup.name,
+        bad: true,
+        act: () => confirm(t.dissolveGroup.ask, t.dissolveSays, t.dissolveGroup.name, remove(g, true)),
+      },
+    ]);
   if (!groups.length && !rights.includes('SEND')) return <Nothing icon="chats" title={t.noChats} says={say.chatsSay} />;
   return (
     <>
       <p class="soft">{say.chatsSay}</p>
       <ul class="card rows people">
-        {rights.includes('SEND') && <li><button class="wide" aria-haspopup="dialog" onClick={create}><i class="face add"><Icon name="plus" /></i>{say.newChat}</button></li>}
+        {rights.includes('SEND') && (
+          <li>
+            <button class="wide" aria-haspopup="dialog" onClick={create}>
+              <i class="face add">
+                <Icon name="plus" />
+              </i>
+              {say.newChat}
+            </button>
+          </li>
+        )}
         {groups.map((g) => {
           const id = g.conversation_id!;
           return (
             <li key={id}>
-              <a href={toChat(id)}><Face id={id} name={g.name ?? ''} size={36} shape="group" /><span class="grow cut"><b dir="auto">{g.name}</b><br /><span class="small soft">{t.members(g.members ?? 0)}</span></span></a>
-              {!dialog(id) && g.join_rule === 'OPEN' && <button class="button little" onClick={() => void openSoon(post('Groups.Join', { conversation_id: id }).then(() => g))}>{t.join}<span class="sr"> {g.name}</span></button>}
-              {rights.includes('DELETE_MESSAGES') && <button class="icon" aria-label={t.whatToDoWith(g.name!)} aria-haspopup="menu" onClick={(e) => menu(e, g)}><Icon name="more" /></button>}
+              <a href={toChat(id)}>
+                <Face id={id} name={g.name ?? ''} size={36} shape="group" />
+                <span class="grow cut">
+                  <b dir="auto">{g.name}</b>
+                  <br />
+                  <span class="small soft">{t.members(g.members ?? 0)}</span>
+                </span>
+              </a>
+              {!dialog(id) && g.join_rule === 'OPEN' && (
+                <button
+                  class="button little"
+                  onClick={() => void openSoon(post('Groups.Join', { conversation_id: id }).then(() => g))}
+                >
+                  {t.join}
+                  <span class="sr"> {g.name}</span>
+                </button>
+              )}
+              {rights.includes('DELETE_MESSAGES') && (
+                <button
+                  class="icon"
+                  aria-label={t.whatToDoWith(g.name!)}
+                  aria-haspopup="menu"
+                  onClick={(e) => menu(e, g)}
+                >
+                  <Icon name="more" />
+                </button>
+              )}
             </li>
           );
         })}
@@ -110,58 +219,164 @@ function Chats({ tribe, renew }: Props) {
 /** Reports has the open cases, the oldest first. */
 function Reports({ tribe, renew }: Props) {
   const { conversation_id } = tribe;
-  const { list, again, more } = useListed((cursor) => call('Reports.List', { conversation_id, cursor }), (page) => page.cases,
-    (event) => event.type === 'ReportsChanged' && event.conversation === conversation_id, (one) => one.id);
+  const { list, again, more } = useListed(
+    (cursor) => call('Reports.List', { conversation_id, cursor }),
+    (page) => page.cases,
+    (event) => event.type === 'ReportsChanged' && event.conversation === conversation_id,
+    (one) => one.id,
+  );
   if (!list) return null;
-  const { items: cases, page: { open = 0 } } = list;
+  const {
+    items: cases,
+    page: { open = 0 },
+  } = list;
   if (!cases.length) return <Nothing icon="verified" title={say.noReports} says={say.noReportsSays} />;
-  const goOnAt = (i: number) => () => [`.case:nth-of-type(${i + 1})`, '.case:last-of-type', '.clan h1'].forEach(keepFocus);
+  const goOnAt = (i: number) => () =>
+    [`.case:nth-of-type(${i + 1})`, '.case:last-of-type', '.clan h1'].forEach(keepFocus);
   return (
     <>
-      {cases.map((c, i) => <Case key={c.id} tribe={tribe} one={c} decided={() => Promise.all([again(), renew()]).then(goOnAt(i))} />)}
-      {open > cases.length && <button class="button" onClick={() => void more().then(goOnAt(cases.length))}>{say.moreReports(open - cases.length)}</button>}
+      {cases.map((c, i) => (
+        <Case key={c.id} tribe={tribe} one={c} decided={() => Promise.all([again(), renew()]).then(goOnAt(i))} />
+      ))}
+      {open > cases.length && (
+        <button class="button" onClick={() => void more().then(goOnAt(cases.length))}>
+          {say.moreReports(open - cases.length)}
+        </button>
+      )}
     </>
   );
 }
 
-function Case({ tribe: { conversation_id, rights }, one: { id: case_id, about = {}, content, reports = [] }, decided }: { tribe: Known; one: ReportCaseItem; decided: () => Promise<unknown> }) {
+function Case({
+  tribe: { conversation_id, rights },
+  one: { id: case_id, about = {}, content, reports = [] },
+  decided,
+}: {
+  tribe: Known;
+  one: ReportCaseItem;
+  decided: () => Promise<unknown>;
+}) {
   const { kind = 'POST', accused, at = 0 } = about;
-  const decide = (remove: boolean, reason?: string) => post('Reports.Decide', { conversation_id, case_id, remove, reason }).then(decided);
-  const remove = () => askFor({ title: say.removeIt, says: say.removeSays, field: say.reason, most: 500, action: t.remove, done: (reason) => decide(true, reason) });
-  const escalate = () => confirm(say.escalateAsk, say.escalateSays, say.escalate, () => void post('Reports.Decide', { conversation_id, case_id, escalate: true }).then(decided, quietly));
-  const where = kind === 'POST' || kind === 'ALBUM_ITEM' ? toTribe(conversation_id, about.seq!) : kind === 'COMMENT' ? toTribe(conversation_id, about.post!) : kind === 'MESSAGE' ? toChat(about.place_id!, about.seq) : undefined;
+  const decide = (remove: boolean, reason?: string) =>
+    post('Reports.Decide', { conversation_id, case_id, remove, reason }).then(decided);
+  const remove = () =>
+    askFor({
+      title: say.removeIt,
+      says: say.removeSays,
+      field: say.reason,
+      most: 500,
+      action: t.remove,
+      done: (reason) => decide(true, reason),
+    });
+  const escalate = () =>
+    confirm(
+      say.escalateAsk,
+      say.escalateSays,
+      say.escalate,
+      () => void post('Reports.Decide', { conversation_id, case_id, escalate: true }).then(decided, quietly),
+    );
+  const where =
+    kind === 'POST' || kind === 'ALBUM_ITEM'
+      ? toTribe(conversation_id, about.seq!)
+      : kind === 'COMMENT'
+        ? toTribe(conversation_id, about.post!)
+        : kind === 'MESSAGE'
+          ? toChat(about.place_id!, about.seq)
+          : undefined;
   return (
     <article class="card case" tabIndex={-1} aria-label={say.caseOf(authorOf({ by: accused }))}>
-      <header><PersonFace id={accused ?? ''} size={36} />
-        <div class="grow"><p class="author"><Named by={accused} /></p><p class="small faint">{say.kinds[kind]} · {say.reportedBy(about.reporters ?? 1)} · <time>{brief(at)}</time></p></div>
-        {where && <a class="further" href={where}>{say.inContext}</a>}
+      <header>
+        <PersonFace id={accused ?? ''} size={36} />
+        <div class="grow">
+          <p class="author">
+            <Named by={accused} />
+          </p>
+          <p class="small faint">
+            {say.kinds[kind]} · {say.reportedBy(about.reporters ?? 1)} · <time>{brief(at)}</time>
+          </p>
+        </div>
+        {where && (
+          <a class="further" href={where}>
+            {say.inContext}
+          </a>
+        )}
       </header>
-      {content ? <Lazy load={() => import('./evidence.tsx')} what="Evidence" props={{ content, conversation: conversation_id, by: accused, at }} /> : about.forwarded && <p class="small soft">{say.forwardGone}</p>}
-      <ul class="grounds">{reports.map((r, i) => <li key={i}><span class="chip warn">{say.reasons[r.reason as keyof typeof say.reasons] ?? say.reasons.OTHER}</span>{r.text && <span class="small soft prosaic">{r.text}</span>}</li>)}</ul>
+      {content ? (
+        <Lazy
+          load={() => import('./evidence.tsx')}
+          what="Evidence"
+          props={{ content, conversation: conversation_id, by: accused, at }}
+        />
+      ) : (
+        about.forwarded && <p class="small soft">{say.forwardGone}</p>
+      )}
+      <ul class="grounds">
+        {reports.map((r, i) => (
+          <li key={i}>
+            <span class="chip warn">{say.reasons[r.reason as keyof typeof say.reasons] ?? say.reasons.OTHER}</span>
+            {r.text && <span class="small soft prosaic">{r.text}</span>}
+          </li>
+        ))}
+      </ul>
       {about.for_operator && <p class="small soft">{say.operatorHasIt}</p>}
       <p class="acts">
-        {kind !== 'PERSON' && <button class="button bad" aria-haspopup="dialog" onClick={remove}>{say.removeIt}</button>}
-        <button class="button" onClick={() => void decide(false).catch(quietly)}>{kind === 'PERSON' ? say.closeCase : say.dismiss}</button>
-        {!about.for_operator && <button class="button" aria-haspopup="dialog" onClick={escalate}>{say.escalate}</button>}
+        {kind !== 'PERSON' && (
+          <button class="button bad" aria-haspopup="dialog" onClick={remove}>
+            {say.removeIt}
+          </button>
+        )}
+        <button class="button" onClick={() => void decide(false).catch(quietly)}>
+          {kind === 'PERSON' ? say.closeCase : say.dismiss}
+        </button>
+        {!about.for_operator && (
+          <button class="button" aria-haspopup="dialog" onClick={escalate}>
+            {say.escalate}
+          </button>
+        )}
         <span class="grow" />
-        <span class="acts">{sanctions(conversation_id, accused, rights, kind === 'PERSON').map((s) => <button key={s.name} class="button hushed" aria-haspopup="dialog" onClick={s.act}>{s.name}</button>)}</span>
+        <span class="acts">
+          {sanctions(conversation_id, accused, rights, kind === 'PERSON').map((s) => (
+            <button key={s.name} class="button hushed" aria-haspopup="dialog" onClick={s.act}>
+              {s.name}
+            </button>
+          ))}
+        </span>
       </p>
     </article>
   );
 }
 
 function Records({ tribe: { conversation_id }, only: user_id }: Pick<Props, 'tribe'> & { only?: string }) {
-  const { items, end } = usePages<TribeRecordItem>(async (cursor) => {
-    const { records = [], cursor: next } = await call('Tribes.Records', { conversation_id, user_id, cursor });
-    return { items: records, cursor: next };
-  }, (there, more) => [...there, ...more]);
+  const { items, end } = usePages<TribeRecordItem>(
+    async (cursor) => {
+      const { records = [], cursor: next } = await call('Tribes.Records', { conversation_id, user_id, cursor });
+      return { items: records, cursor: next };
+    },
+    (there, more) => [...there, ...more],
+  );
   return (
     <>
-      {Boolean(items.value?.length) && <ul class="card rows people lines">{items.value!.map((r, i) => (
-        <li key={i}><PersonFace id={r.user_id ?? ''} size={36} />
-          <span class="grow"><b class="cut" dir="auto">{authorOf({ by: r.user_id })}</b><span class="small soft cut">{say.records[r.what ?? 'JOINED']}{r.by && ` · ${authorOf(r)}`}</span></span>
-          <time class="small faint" title={moment(r.at!)}>{brief(r.at!)}</time></li>
-      ))}</ul>}
+      {Boolean(items.value?.length) && (
+        <ul class="card rows people lines">
+          {items.value!.map((r, i) => (
+            <li key={i}>
+              <PersonFace id={r.user_id ?? ''} size={36} />
+              <span class="grow">
+                <b class="cut" dir="auto">
+                  {authorOf({ by: r.user_id })}
+                </b>
+                <span class="small soft cut">
+                  {say.records[r.what ?? 'JOINED']}
+                  {r.by && ` · ${authorOf(r)}`}
+                </span>
+              </span>
+              <time class="small faint" title={moment(r.at!)}>
+                {brief(r.at!)}
+              </time>
+            </li>
+          ))}
+        </ul>
+      )}
       <div class="edge-of" ref={end} />
     </>
   );
@@ -173,15 +388,56 @@ function Settings({ tribe }: Props) {
   return (
     <>
       <Rows>
-        {rights.includes('CHANGE_INFO') && <li><button class="wide" aria-haspopup="dialog" onClick={() => void import('./found.tsx').then((m) => m.change(tribe))}><Name name={say.editTribe} hint={say.editTribeSays} /><span class="value"><Icon name="next" small /></span></button></li>}
+        {rights.includes('CHANGE_INFO') && (
+          <li>
+            <button
+              class="wide"
+              aria-haspopup="dialog"
+              onClick={() => void import('./found.tsx').then((m) => m.change(tribe))}
+            >
+              <Name name={say.editTribe} hint={say.editTribeSays} />
+              <span class="value">
+                <Icon name="next" small />
+              </span>
+            </button>
+          </li>
+        )}
         {d && <Quiet dialog={d} />}
         {d && <Hide dialog={d} name={say.hideTribe} />}
       </Rows>
       <h3>{say.yourMembership}</h3>
       <Records tribe={tribe} only={me.value} />
       <Rows>
-        {role === 'OWNER' ? <li><Name name={say.leave} hint={t.ownerStays} /></li> : <li><button class="bad" onClick={() => leave(tribe)}><Icon name="out" />{say.leave}</button></li>}
-        {role === 'OWNER' && !ends_at && <li><button class="bad" onClick={() => confirm(say.dissolveAsk, say.dissolveSays, say.dissolve, () => void post('Tribes.Dissolve', { conversation_id }))}><Icon name="bin" />{say.dissolve}</button></li>}
+        {role === 'OWNER' ? (
+          <li>
+            <Name name={say.leave} hint={t.ownerStays} />
+          </li>
+        ) : (
+          <li>
+            <button class="bad" onClick={() => leave(tribe)}>
+              <Icon name="out" />
+              {say.leave}
+            </button>
+          </li>
+        )}
+        {role === 'OWNER' && !ends_at && (
+          <li>
+            <button
+              class="bad"
+              onClick={() =>
+                confirm(
+                  say.dissolveAsk,
+                  say.dissolveSays,
+                  say.dissolve,
+                  () => void post('Tribes.Dissolve', { conversation_id }),
+                )
+              }
+            >
+              <Icon name="bin" />
+              {say.dissolve}
+            </button>
+          </li>
+        )}
       </Rows>
     </>
   );

@@ -5,4 +5,10 @@ import { useGroup } from '../groups/group.ts';
 import { route } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
 
-export const TribeMembers = ({ dialog: d }: { dialog: Dialog }) => <Crowd dialog={d} group={useGroup(d.conversation_id!)} first={route.value.at === 'tribes' ? route.value.path[2] : undefined} />;
+export const TribeMembers = ({ dialog: d }: { dialog: Dialog }) => (
+  <Crowd
+    dialog={d}
+    group={useGroup(d.conversation_id!)}
+    first={route.value.at === 'tribes' ? route.value.path[2] : undefined}
+  />
+);

@@ -7,17 +7,24 @@ import { same } from './activity.ts';
 
 /** cards have what the dialogs of tribes lack: their covers. */
 export const cards = mine<readonly TribeCard[]>({
-  key: 'tribes', first: [], after: (there) => there, events: ['DialogJoined', 'DialogLeft', 'TribeChanged', 'TribeDissolving', 'TribeRestored'],
+  key: 'tribes',
+  first: [],
+  after: (there) => there,
+  events: ['DialogJoined', 'DialogLeft', 'TribeChanged', 'TribeDissolving', 'TribeRestored'],
   ask: (from) => everyPage((cursor) => from('Tribes.List', { cursor }).then((r) => ({ ...r, items: r.tribes ?? [] }))),
 });
 
 export const keyOf = (p: Favourite) => `${p.conversation_id} ${p.seq}`;
 
 export const favourites = mine<readonly Favourite[]>({
-  key: 'favourites', first: [], events: ['FavouritesChanged'],
+  key: 'favourites',
+  first: [],
+  events: ['FavouritesChanged'],
   ask: async (from) => (await from('Favourites.List', {})).favourites ?? [],
-  after: (there, { method, request }) => (method === 'Favourites.Set' ? [...(request.on ? [request] : []), ...there.filter((f) => !same(f, request))] : there),
+  after: (there, { method, request }) =>
+    method === 'Favourites.Set' ? [...(request.on ? [request] : []), ...there.filter((f) => !same(f, request))] : there,
 });
 
 /** browsed records that the person has opened a tribe or a post. Nothing is recorded later for a visit without a connection. */
-export const browsed = (conversation_id: number, seq = 0) => void call('Browsing.Note', { conversation_id, seq }).catch(() => {});
+export const browsed = (conversation_id: number, seq = 0) =>
+  void call('Browsing.Note', { conversation_id, seq }).catch(() => {});

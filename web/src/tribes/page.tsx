@@ -21,13 +21,26 @@ import { type Rights } from './parts.tsx';
 import { Layers, Wall } from './wall.tsx';
 import { say } from './words.ts';
 
-const owners: Rights = ['SEND', 'SEND_PICTURES', 'SEND_FILMS', 'SEND_POLLS', 'SEND_LINKS', 'REACT', 'PIN', 'DELETE_MESSAGES', 'ADD_TO_ALBUMS'];
+const owners: Rights = [
+  'SEND',
+  'SEND_PICTURES',
+  'SEND_FILMS',
+  'SEND_POLLS',
+  'SEND_LINKS',
+  'REACT',
+  'PIN',
+  'DELETE_MESSAGES',
+  'ADD_TO_ALBUMS',
+];
 const followers: Rights = ['REACT'];
 
 /** AmongChats is what the address of a chat shows for a page. That of a tribe leads on to the tribe. */
 export function AmongChats({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   const [id, of] = [d.conversation_id!, d.info?.page_of];
-  useEffect(() => { if (of) markUnread(d, false); else location.replace(seq ? toTribe(id, seq) : toTribe(id)); }, [id]);
+  useEffect(() => {
+    if (of) markUnread(d, false);
+    else location.replace(seq ? toTribe(id, seq) : toTribe(id));
+  }, [id]);
   return of ? <Page key={of} of={of} seq={seq} up="#/" /> : null;
 }
 
@@ -37,20 +50,80 @@ export function Page({ of, seq, tag, up }: { of: string; seq?: number; tag?: str
   const rights = !d ? [] : of === me.value ? owners : followers;
   useFollowed([of], undefined);
   useEffect(() => (d?.info?.large ? overhear(conversation) : undefined), [d?.info?.large]);
-  const who = <><PersonFace id={of} size={38} /><span class="grow"><h1 class="who"><span class="cut" dir="auto">{name}</span><Mark of={person(of)} /></h1><p class="small soft cut">{!d ? say.publicPosts : of === me.value || person(of).followers ? howMany(d) : say.posts}</p></span></>;
+  const who = (
+    <>
+      <PersonFace id={of} size={38} />
+      <span class="grow">
+        <h1 class="who">
+          <span class="cut" dir="auto">
+            {name}
+          </span>
+          <Mark of={person(of)} />
+        </h1>
+        <p class="small soft cut">
+          {!d ? say.publicPosts : of === me.value || person(of).followers ? howMany(d) : say.posts}
+        </p>
+      </span>
+    </>
+  );
   return (
     <section class="talk opened" aria-label={name}>
       <Layers conversation={conversation} seq={seq} rights={rights}>
         <header class="bar">
-          <a class="icon up" href={up} aria-label={t.back}><Icon name="back" /></a>
-          {d ? <a class="title grow" href={toChat(conversation, 'details')}>{who}</a> : <div class="title grow">{who}</div>}
-          {d && <button class="icon" aria-label={say.searchPosts} onClick={() => searchIn(conversation)}><Icon name="search" /></button>}
-          {d && of !== me.value && <button class="icon" aria-label={say.reportPage} aria-haspopup="dialog" onClick={() => void import('./actions.tsx').then((m) => m.report({ conversation_id: conversation }, true))}><Icon name="flag" /></button>}
-          {d ? <button class="icon" aria-label={t.more} aria-haspopup="menu" onClick={(e) => chatMenu(e, d)}><Icon name="more" /></button>
-            : <button class="button" aria-haspopup="dialog" onClick={() => void openPerson(of)}>{t.profile}</button>}
+          <a class="icon up" href={up} aria-label={t.back}>
+            <Icon name="back" />
+          </a>
+          {d ? (
+            <a class="title grow" href={toChat(conversation, 'details')}>
+              {who}
+            </a>
+          ) : (
+            <div class="title grow">{who}</div>
+          )}
+          {d && (
+            <button class="icon" aria-label={say.searchPosts} onClick={() => searchIn(conversation)}>
+              <Icon name="search" />
+            </button>
+          )}
+          {d && of !== me.value && (
+            <button
+              class="icon"
+              aria-label={say.reportPage}
+              aria-haspopup="dialog"
+              onClick={() =>
+                void import('./actions.tsx').then((m) => m.report({ conversation_id: conversation }, true))
+              }
+            >
+              <Icon name="flag" />
+            </button>
+          )}
+          {d ? (
+            <button class="icon" aria-label={t.more} aria-haspopup="menu" onClick={(e) => chatMenu(e, d)}>
+              <Icon name="more" />
+            </button>
+          ) : (
+            <button class="button" aria-haspopup="dialog" onClick={() => void openPerson(of)}>
+              {t.profile}
+            </button>
+          )}
         </header>
-        {d && isAsked(d) && mayLeave(d) && <Lazy load={translating} what="Translating" props={{ conversation }} quiet />}
-        <div class="scroll"><div class="wall"><div class="stack"><Wall key={`${conversation} ${tag}`} conversation={conversation} page={of} rights={rights} tag={tag} opened={seq} /></div></div></div>
+        {d && isAsked(d) && mayLeave(d) && (
+          <Lazy load={translating} what="Translating" props={{ conversation }} quiet />
+        )}
+        <div class="scroll">
+          <div class="wall">
+            <div class="stack">
+              <Wall
+                key={`${conversation} ${tag}`}
+                conversation={conversation}
+                page={of}
+                rights={rights}
+                tag={tag}
+                opened={seq}
+              />
+            </div>
+          </div>
+        </div>
       </Layers>
     </section>
   );

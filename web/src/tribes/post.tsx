@@ -33,11 +33,17 @@ import { say } from './words.ts';
 
 /** usePost keeps a post up to date. `listed` is how a list has it; then the list sees to who may read it. */
 export function usePost(conversation_id: number, seq: number, listed?: PostItem) {
-  const [now, ask] = useAsked(async () => (await call('Posts.Get', { conversation_id, seq })).post!, (event) => {
-    const liked = event.type === 'Reacted' && !dialog(conversation_id)?.info?.large; // Only pages tell of likes, and on a large one thousands would ask at each.
-    const about = event.conversation === conversation_id && (liked || ['MessageEdited', 'MessageRevoked', 'PostChanged'].includes(event.type));
-    return about ? (event as { body: { seq?: number } }).body.seq === seq : !listed && shifts(event, conversation_id);
-  }, listed);
+  const [now, ask] = useAsked(
+    async () => (await call('Posts.Get', { conversation_id, seq })).post!,
+    (event) => {
+      const liked = event.type === 'Reacted' && !dialog(conversation_id)?.info?.large; // Only pages tell of likes, and on a large one thousands would ask at each.
+      const about =
+        event.conversation === conversation_id &&
+        (liked || ['MessageEdited', 'MessageRevoked', 'PostChanged'].includes(event.type));
+      return about ? (event as { body: { seq?: number } }).body.seq === seq : !listed && shifts(event, conversation_id);
+    },
+    listed,
+  );
   const was = useRef(listed);
   useLayoutEffect(() => {
     if (listed) now.value = listed;
@@ -47,10 +53,19 @@ export function usePost(conversation_id: number, seq: number, listed?: PostItem)
   return [now, ask] as const;
 }
 
-export const icons: Record<ReadersKind, IconName> = { KIND_UNSPECIFIED: 'people', PUBLIC: 'globe', MEMBERS: 'people', FOLLOWERS: 'megaphone', FRIENDS: 'star', CHOSEN: 'eye', ONLY_ME: 'lock' };
+export const icons: Record<ReadersKind, IconName> = {
+  KIND_UNSPECIFIED: 'people',
+  PUBLIC: 'globe',
+  MEMBERS: 'people',
+  FOLLOWERS: 'megaphone',
+  FRIENDS: 'star',
+  CHOSEN: 'eye',
+  ONLY_ME: 'lock',
+};
 
 /** readersOf names the members of a page as what they are: followers. */
-export const readersOf = (kind: ReadersKind | undefined, page: unknown) => (!kind || kind === 'KIND_UNSPECIFIED' || kind === 'MEMBERS' ? (page ? 'FOLLOWERS' : 'MEMBERS') : kind);
+export const readersOf = (kind: ReadersKind | undefined, page: unknown) =>
+  !kind || kind === 'KIND_UNSPECIFIED' || kind === 'MEMBERS' ? (page ? 'FOLLOWERS' : 'MEMBERS') : kind;
 
 export const textOf = (c: Content = {}) => c.text ?? c.post?.text ?? { text: captionOf(c) };
 
@@ -69,7 +84,7 @@ interface Shown {
 export function Post({ item, renew, rights, pinned, away, looked, children }: Shown) {
   const { conversation_id = 0, seq = 0, comments = 0 } = item;
   const edit = pending('Messages.Edit', conversation_id).findLast((s) => s.request.seq === seq);
-  useAuthors(conversation_id, [item, ...item.latest ?? []]);
+  useAuthors(conversation_id, [item, ...(item.latest ?? [])]);
   const viewed = useViewed(item, looked);
   const kept = favourites.value.some((f) => same(f, item));
   const menu = (which: 'postMenu' | 'shareMenu') => (e: Event) => {
@@ -78,20 +93,59 @@ export function Post({ item, renew, rights, pinned, away, looked, children }: Sh
   };
   return (
     <article class="card posted" ref={viewed} aria-label={say.postBy(authorOf(item))} {...reachable}>
-      {pinned && <p class="where small"><Icon name="pin" small />{t.pinned}</p>}
-      {away && item.tribe && <p class="where small"><Icon name="tribes" small /><a class="cut" dir="auto" href={toWall(item)}>{item.tribe}</a></p>}
-      <Author item={item}><button class="icon" aria-label={say.postMenu} aria-haspopup="menu" onClick={menu('postMenu')}><Icon name="more" /></button></Author>
+      {pinned && (
+        <p class="where small">
+          <Icon name="pin" small />
+          {t.pinned}
+        </p>
+      )}
+      {away && item.tribe && (
+        <p class="where small">
+          <Icon name="tribes" small />
+          <a class="cut" dir="auto" href={toWall(item)}>
+            {item.tribe}
+          </a>
+        </p>
+      )}
+      <Author item={item}>
+        <button class="icon" aria-label={say.postMenu} aria-haspopup="menu" onClick={menu('postMenu')}>
+          <Icon name="more" />
+        </button>
+      </Author>
       <Origin of={item} />
       <Body item={edit ? { ...item, content: edit.request.content } : item} whole={Boolean(children)} />
       <Translation under={conversation_id} item={item} />
-      {children && gatheringOf(item) && <Lazy load={() => import('../albums/shelf.tsx')} what="AlbumsAbout" props={{ item, rights }} quiet />}
+      {children && gatheringOf(item) && (
+        <Lazy load={() => import('../albums/shelf.tsx')} what="AlbumsAbout" props={{ item, rights }} quiet />
+      )}
       <footer>
-        <Like conversation={conversation_id} item={item} renew={renew} may={rights ? rights.includes('REACT') : Boolean(dialog(conversation_id))} />
-        {!children && <a class="button hushed num" href={toPost(item)} aria-label={say.comments(comments)}><Icon name="chats" />{comments > 0 && number(comments)}</a>}
-        <button class="button hushed" aria-haspopup="menu" onClick={menu('shareMenu')}><Icon name="share" />{say.share}</button>
+        <Like
+          conversation={conversation_id}
+          item={item}
+          renew={renew}
+          may={rights ? rights.includes('REACT') : Boolean(dialog(conversation_id))}
+        />
+        {!children && (
+          <a class="button hushed num" href={toPost(item)} aria-label={say.comments(comments)}>
+            <Icon name="chats" />
+            {comments > 0 && number(comments)}
+          </a>
+        )}
+        <button class="button hushed" aria-haspopup="menu" onClick={menu('shareMenu')}>
+          <Icon name="share" />
+          {say.share}
+        </button>
         <span class="grow" />
         {item.views && <span class="small faint num seen-by">{say.views(item.views)}</span>}
-        <button class="button hushed" aria-label={say.favourite} title={say.favourite} aria-pressed={kept} onClick={() => void favourites.does('Favourites.Set', { conversation_id, seq, on: !kept }).catch(() => {})}><Icon name="star" /></button>
+        <button
+          class="button hushed"
+          aria-label={say.favourite}
+          title={say.favourite}
+          aria-pressed={kept}
+          onClick={() => void favourites.does('Favourites.Set', { conversation_id, seq, on: !kept }).catch(() => {})}
+        >
+          <Icon name="star" />
+        </button>
       </footer>
       {children ?? <Glance item={item} />}
     </article>
@@ -99,20 +153,45 @@ export function Post({ item, renew, rights, pinned, away, looked, children }: Sh
 }
 
 /** Kept is a post that asks for itself. It is gone when the person may not read it any more. */
-export function Kept({ conversation, seq, listed, closed, instead, ...rest }: Omit<Shown, 'item' | 'renew'> & { conversation: number; seq: number; listed?: PostItem; closed?: number; instead?: ComponentChildren }) {
+export function Kept({
+  conversation,
+  seq,
+  listed,
+  closed,
+  instead,
+  ...rest
+}: Omit<Shown, 'item' | 'renew'> & {
+  conversation: number;
+  seq: number;
+  listed?: PostItem;
+  closed?: number;
+  instead?: ComponentChildren;
+}) {
   const [{ value: item }, renew] = usePost(conversation, seq, listed);
-  useEffect(() => { if (closed === seq) void renew(); }, [closed]); // Its comments were open.
+  useEffect(() => {
+    if (closed === seq) void renew();
+  }, [closed]); // Its comments were open.
   const noticed = activity.value.find((n) => n.unread && same(n, { conversation_id: conversation, seq }))?.at;
   const known = useRef(noticed).current;
-  useEffect(() => { if (noticed && noticed !== known) void renew(); }, [noticed]); // Somebody has answered the person.
+  useEffect(() => {
+    if (noticed && noticed !== known) void renew();
+  }, [noticed]); // Somebody has answered the person.
   return item ? <Post item={item} renew={renew} {...rest} /> : item === null ? <>{instead}</> : null;
 }
 
 export const authorOf = ({ by = '' }: { by?: string }) => nameOf(person(by));
 
-export const Named = ({ by }: { by?: string }) => (by
-  ? <><button class="cut" dir="auto" onClick={() => void openPerson(by)}><b>{authorOf({ by })}</b></button><Mark of={person(by)} /></>
-  : <b>{authorOf({})}</b>);
+export const Named = ({ by }: { by?: string }) =>
+  by ? (
+    <>
+      <button class="cut" dir="auto" onClick={() => void openPerson(by)}>
+        <b>{authorOf({ by })}</b>
+      </button>
+      <Mark of={person(by)} />
+    </>
+  ) : (
+    <b>{authorOf({})}</b>
+  );
 
 function Author({ item, children }: { item: PostItem; children?: ComponentChildren }) {
   const kind = readersOf(item.readers?.kind, item.page_of);
@@ -121,10 +200,23 @@ function Author({ item, children }: { item: PostItem; children?: ComponentChildr
     <header>
       <Whose id={item.by} size={40} />
       <div class="grow">
-        <p class="author"><Named by={item.by} />{rank && <span class="chip on">{rank}</span>}</p>
+        <p class="author">
+          <Named by={item.by} />
+          {rank && <span class="chip on">{rank}</span>}
+        </p>
         <p class="small faint">
-          {item.seq ? <><a href={toPost(item)}><time title={moment(item.at!)}>{brief(item.at!)}</time></a>{item.edited_at ? ` · ${t.edited}` : ''} · </> : null}
-          <span class="keep-line"><Icon name={icons[kind]} />{item.on_web ? say.onTheWeb : say.visibleTo[kind]}</span>
+          {item.seq ? (
+            <>
+              <a href={toPost(item)}>
+                <time title={moment(item.at!)}>{brief(item.at!)}</time>
+              </a>
+              {item.edited_at ? ` · ${t.edited}` : ''} ·{' '}
+            </>
+          ) : null}
+          <span class="keep-line">
+            <Icon name={icons[kind]} />
+            {item.on_web ? say.onTheWeb : say.visibleTo[kind]}
+          </span>
         </p>
       </div>
       {children}
@@ -136,30 +228,85 @@ const gallery = () => import('./gallery.tsx');
 const gathering = () => import('../gatherings/card.tsx');
 
 /** Body is what a post or a comment says. Without `whole` a long text ends after a few lines. */
-export function Body({ item, whole, sending, inside }: { item: PostItem; whole?: boolean; sending?: Sending; inside?: number }) {
+export function Body({
+  item,
+  whole,
+  sending,
+  inside,
+}: {
+  item: PostItem;
+  whole?: boolean;
+  sending?: Sending;
+  inside?: number;
+}) {
   const { conversation_id = 0, seq = 0, at = 0, by, content = {}, forwarded, generated } = item;
   const conversation = inside ?? conversation_id;
   const message = { type: 'MessageSent', seq, at, by, body: { content, forwarded, generated } } as Message;
   const [text, pictures, link] = [textOf(content), itemsOf(content), content.post?.link ?? content.link];
   const Generated = generated && answers()?.Generated;
-  if (Generated) return <Folded whole={whole}><Generated conversation={conversation} message={message} /></Folded>;
+  if (Generated)
+    return (
+      <Folded whole={whole}>
+        <Generated conversation={conversation} message={message} />
+      </Folded>
+    );
   if (isPoll(message.body)) return <Poll dialog={dialog(conversation) ?? { conversation_id }} message={message} />;
-  if (!inside && gatheringOf({ content })) return <div class="to-gather"><Lazy load={gathering} what="Gathering" props={{ conversation, seq, whole, plain: text.text! }} /></div>;
-  if (isAlbum(content)) return <div class="to-collect"><Lazy load={() => import('../albums/album.tsx')} what="AlbumPost" props={{ item, whole }} /></div>;
-  if (content.shared_post) return <Lazy load={() => import('./shared.tsx')} what="SharedPost" props={content.shared_post} quiet />;
-  if (!pictures.length && refOf(content)) return <div class="bubble filed"><Carried content={content} conversation={conversation} message={message} /></div>;
+  if (!inside && gatheringOf({ content }))
+    return (
+      <div class="to-gather">
+        <Lazy load={gathering} what="Gathering" props={{ conversation, seq, whole, plain: text.text! }} />
+      </div>
+    );
+  if (isAlbum(content))
+    return (
+      <div class="to-collect">
+        <Lazy load={() => import('../albums/album.tsx')} what="AlbumPost" props={{ item, whole }} />
+      </div>
+    );
+  if (content.shared_post)
+    return <Lazy load={() => import('./shared.tsx')} what="SharedPost" props={content.shared_post} quiet />;
+  if (!pictures.length && refOf(content))
+    return (
+      <div class="bubble filed">
+        <Carried content={content} conversation={conversation} message={message} />
+      </div>
+    );
   const host = hostOf(link?.url ?? '');
   if (!text.text && !pictures.length && !host) return <p class="soft prosaic">{gist(message.body)}</p>;
   const { width = 3, height = 2 } = pictures[0]?.image ?? pictures[0]?.video ?? {};
-  const ratio = pictures.length === 1 ? Math.max(1, Math.min(width / height, 2.4)) : ratios[pictures.length] ?? 1;
+  const ratio = pictures.length === 1 ? Math.max(1, Math.min(width / height, 2.4)) : (ratios[pictures.length] ?? 1);
   return (
     <>
-      {text.text && <Folded whole={whole}><Words said={text} tagged={(tag) => toWall(item, tag)} /></Folded>}
-      {pictures.length > 0 && <div class={`gallery n${pictures.length}`} style={{ '--ratio': ratio }}>
-        <Lazy load={gallery} what="Gallery" props={{ content, conversation, ...(sending ? { sending } : { message }) }} quiet />
-      </div>}
-      {host && <a class="leads" href={link!.url} target="_blank" rel="noopener noreferrer"><i><Icon name="hook" /></i>
-        <span class="grow"><b class="cut" dir="ltr">{host}</b><span class="small soft cut" dir="auto">{label(link!.title || link!.url)}</span></span></a>}
+      {text.text && (
+        <Folded whole={whole}>
+          <Words said={text} tagged={(tag) => toWall(item, tag)} />
+        </Folded>
+      )}
+      {pictures.length > 0 && (
+        <div class={`gallery n${pictures.length}`} style={{ '--ratio': ratio }}>
+          <Lazy
+            load={gallery}
+            what="Gallery"
+            props={{ content, conversation, ...(sending ? { sending } : { message }) }}
+            quiet
+          />
+        </div>
+      )}
+      {host && (
+        <a class="leads" href={link!.url} target="_blank" rel="noopener noreferrer">
+          <i>
+            <Icon name="hook" />
+          </i>
+          <span class="grow">
+            <b class="cut" dir="ltr">
+              {host}
+            </b>
+            <span class="small soft cut" dir="auto">
+              {label(link!.title || link!.url)}
+            </span>
+          </span>
+        </a>
+      )}
     </>
   );
 }
@@ -170,11 +317,24 @@ export const ratios = [0, 0, 2.2, 2.15, 1.5, 1.6, 1.7, 1.15, 1.15, 1.15];
 export function Folded({ whole, children }: { whole?: boolean; children: ComponentChildren }) {
   const box = useRef<HTMLParagraphElement>(null);
   const [long, opened] = [useSignal(false), useSignal(whole)];
-  useLayoutEffect(() => { long.value = box.current!.scrollHeight > box.current!.clientHeight + 8; }, [children]);
+  useLayoutEffect(() => {
+    long.value = box.current!.scrollHeight > box.current!.clientHeight + 8;
+  }, [children]);
   return (
     <>
-      <p class={opened.value ? 'text' : 'text cropped'} ref={box}>{children}</p>
-      {long.value && !opened.value && <button class="further" onClick={() => { opened.value = true; }}>{say.readOn}</button>}
+      <p class={opened.value ? 'text' : 'text cropped'} ref={box}>
+        {children}
+      </p>
+      {long.value && !opened.value && (
+        <button
+          class="further"
+          onClick={() => {
+            opened.value = true;
+          }}
+        >
+          {say.readOn}
+        </button>
+      )}
     </>
   );
 }
@@ -183,17 +343,43 @@ export function Folded({ whole, children }: { whole?: boolean; children: Compone
 const heart = '❤️';
 
 /** Like shows the person's own at once, also while it is on its way. */
-export function Like({ conversation: conversation_id, item, renew, may, small }: { conversation: number; item: PostItem | CommentItem; renew: () => Promise<void>; may: boolean; small?: boolean }) {
+export function Like({
+  conversation: conversation_id,
+  item,
+  renew,
+  may,
+  small,
+}: {
+  conversation: number;
+  item: PostItem | CommentItem;
+  renew: () => Promise<void>;
+  may: boolean;
+  small?: boolean;
+}) {
   const sent = useSignal<boolean | undefined>(undefined); // Until the server has said how many there are now.
   const sending = pending('Reactions.React', conversation_id).findLast((s) => s.request.seq === item.seq);
-  const liked = sending ? Boolean(sending.request.emoji?.length) : sent.value ?? Boolean(item.liked);
+  const liked = sending ? Boolean(sending.request.emoji?.length) : (sent.value ?? Boolean(item.liked));
   const likes = Math.max(0, (item.likes ?? 0) + Number(liked) - Number(Boolean(item.liked)));
   const turn = async () => {
     sent.value = !liked;
-    await post('Reactions.React', { conversation_id, seq: item.seq!, emoji: liked ? [] : [heart] }).then(renew, () => {}); // The page shows the server's sentence.
+    await post('Reactions.React', { conversation_id, seq: item.seq!, emoji: liked ? [] : [heart] }).then(
+      renew,
+      () => {},
+    ); // The page shows the server's sentence.
     sent.value = undefined;
   };
-  return <button class="button hushed num" aria-pressed={liked} aria-label={say.like(likes)} disabled={!may && !liked} onClick={() => void turn()}><Icon name="heart" small={small} />{likes > 0 && number(likes)}</button>;
+  return (
+    <button
+      class="button hushed num"
+      aria-pressed={liked}
+      aria-label={say.like(likes)}
+      disabled={!may && !liked}
+      onClick={() => void turn()}
+    >
+      <Icon name="heart" small={small} />
+      {likes > 0 && number(likes)}
+    </button>
+  );
 }
 
 /** Glance has the latest comments, and leads to the others. */
@@ -202,16 +388,28 @@ function Glance({ item }: { item: PostItem }) {
   if (!latest.length) return null;
   return (
     <div class="talking">
-      <ul class="remarks">{latest.map((c) => (
-        <li key={c.seq} class="remark"><Whose id={c.by} size={30} />
-          <div class="grow">
-            <p class="named"><b class="cut" dir="auto">{authorOf(c)}</b><time class="tiny faint">{brief(c.at!)}</time></p>
-            <Origin of={c} />
-            <p class="text three">{gist(c)}</p>
-          </div>
-        </li>
-      ))}</ul>
-      {comments > latest.length && <a class="further" href={toPost(item)}>{say.moreComments(comments - latest.length)}</a>}
+      <ul class="remarks">
+        {latest.map((c) => (
+          <li key={c.seq} class="remark">
+            <Whose id={c.by} size={30} />
+            <div class="grow">
+              <p class="named">
+                <b class="cut" dir="auto">
+                  {authorOf(c)}
+                </b>
+                <time class="tiny faint">{brief(c.at!)}</time>
+              </p>
+              <Origin of={c} />
+              <p class="text three">{gist(c)}</p>
+            </div>
+          </li>
+        ))}
+      </ul>
+      {comments > latest.length && (
+        <a class="further" href={toPost(item)}>
+          {say.moreComments(comments - latest.length)}
+        </a>
+      )}
     </div>
   );
 }
@@ -220,24 +418,69 @@ function Glance({ item }: { item: PostItem }) {
 export function Unsent({ sending, page }: { sending: Sending<'Messages.Send'>; page?: string }) {
   const { conversation_id, content, readers } = sending.request;
   const item = { conversation_id, by: me.value, content, readers, page_of: page };
-  return <article class="card posted waits" aria-label={t.sending}><Author item={item} /><Body item={item} sending={sending} /><Fate sending={sending} /></article>;
+  return (
+    <article class="card posted waits" aria-label={t.sending}>
+      <Author item={item} />
+      <Body item={item} sending={sending} />
+      <Fate sending={sending} />
+    </article>
+  );
 }
 
 /** Stranded is what was refused where the person cannot look any more, such as a comment on a post that has gone. No words are lost. */
-export const Stranded = ({ all }: { all: readonly Sending<'Messages.Send'>[] }) => <>{all.filter((s) => s.refused).map((s) => (
-  <article key={s.id} class="card posted" aria-label={t.wasNotSent}><p class="prosaic">{textOf(s.request.content).text || gist(s.request)}</p><Fate sending={s} /></article>
-))}</>;
+export const Stranded = ({ all }: { all: readonly Sending<'Messages.Send'>[] }) => (
+  <>
+    {all
+      .filter((s) => s.refused)
+      .map((s) => (
+        <article key={s.id} class="card posted" aria-label={t.wasNotSent}>
+          <p class="prosaic">{textOf(s.request.content).text || gist(s.request)}</p>
+          <Fate sending={s} />
+        </article>
+      ))}
+  </>
+);
 
 /** Fate says how something stands that is on its way, and what can be done about it. */
 export function Fate({ sending }: { sending: Sending<'Messages.Send'> }) {
-  const { id, refused, held, parts, request: { content } } = sending;
+  const {
+    id,
+    refused,
+    held,
+    parts,
+    request: { content },
+  } = sending;
   const { text } = textOf(content);
   return (
     <footer class="acts fate">
-      {refused ? <p class="small wrong" role="alert">{sentence(refused)}</p> : <p class="small faint"><Icon name="clock" small />{sentence(t.sending)}</p>}
-      {refused && <button class="button little" onClick={() => again(id)}>{t.tryAgain}</button>}
-      {refused && text && <button class="button little" onClick={() => void navigator.clipboard.writeText(text)}>{t.copy}</button>}
-      {(refused || held || uploading(sending)) && <button class="button little" onClick={() => (parts ? void import('../files/send.ts').then((m) => void m.cancel(id)) : discard(id))}>{t.discard}</button>}
+      {refused ? (
+        <p class="small wrong" role="alert">
+          {sentence(refused)}
+        </p>
+      ) : (
+        <p class="small faint">
+          <Icon name="clock" small />
+          {sentence(t.sending)}
+        </p>
+      )}
+      {refused && (
+        <button class="button little" onClick={() => again(id)}>
+          {t.tryAgain}
+        </button>
+      )}
+      {refused && text && (
+        <button class="button little" onClick={() => void navigator.clipboard.writeText(text)}>
+          {t.copy}
+        </button>
+      )}
+      {(refused || held || uploading(sending)) && (
+        <button
+          class="button little"
+          onClick={() => (parts ? void import('../files/send.ts').then((m) => void m.cancel(id)) : discard(id))}
+        >
+          {t.discard}
+        </button>
+      )}
     </footer>
   );
 }

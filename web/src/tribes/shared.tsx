@@ -16,13 +16,38 @@ export function SharedPost({ conversation_id = 0, seq = 0 }: Address) {
   const [{ value: item }] = usePost(conversation_id, seq);
   const ref = itemsOf(item?.content)[0]?.image?.media?.ref;
   const { url } = useFile(ref?.startsWith('kith-') ? { ref, conversation_id, seq } : undefined, 'small');
-  if (!item) return item === null ? <p class="handed soft"><Icon name="lock" /><span class="grow"><b>{say.notForYou}</b><span class="small">{say.notForYouSays}</span></span></p> : null;
-  if (gatheringOf(item)) return <Lazy load={() => import('../gatherings/mentioned.tsx')} what="SharedGathering" props={{ conversation: conversation_id, seq, plain: gist(item) }} quiet />;
+  if (!item)
+    return item === null ? (
+      <p class="handed soft">
+        <Icon name="lock" />
+        <span class="grow">
+          <b>{say.notForYou}</b>
+          <span class="small">{say.notForYouSays}</span>
+        </span>
+      </p>
+    ) : null;
+  if (gatheringOf(item))
+    return (
+      <Lazy
+        load={() => import('../gatherings/mentioned.tsx')}
+        what="SharedGathering"
+        props={{ conversation: conversation_id, seq, plain: gist(item) }}
+        quiet
+      />
+    );
   return (
     <a class="handed" href={toPost(item)} tabIndex={-1}>
       <span class="grow">
-        <span class="author small"><PersonFace id={item.by ?? ''} size={20} /><b class="cut" dir="auto">{[authorOf(item), item.tribe].filter(Boolean).join(' · ')}</b></span>
-        <span class="three" dir="auto"><Origin of={item} inline />{gist(item)}</span>
+        <span class="author small">
+          <PersonFace id={item.by ?? ''} size={20} />
+          <b class="cut" dir="auto">
+            {[authorOf(item), item.tribe].filter(Boolean).join(' · ')}
+          </b>
+        </span>
+        <span class="three" dir="auto">
+          <Origin of={item} inline />
+          {gist(item)}
+        </span>
       </span>
       {url && <img src={url} alt="" />}
     </a>

@@ -11,10 +11,19 @@ export function spelled(c: Content) {
   const point = c.location && `${c.location.latitude ?? 0}, ${c.location.longitude ?? 0}`;
   return {
     texts: some([
-      text?.text, captionOf(c), ...itemsOf(c).map((item) => item.video?.caption), link?.title, link?.description,
-      c.sticker?.emoji, c.location?.name, c.contact?.name, c.custom?.data,
+      text?.text,
+      captionOf(c),
+      ...itemsOf(c).map((item) => item.video?.caption),
+      link?.title,
+      link?.description,
+      c.sticker?.emoji,
+      c.location?.name,
+      c.contact?.name,
+      c.custom?.data,
     ]),
     // A character that turns the writing around could make an address look like another.
-    addresses: some([...hidden, link?.url, point, c.contact?.phone, c.contact?.user_id]).map((address) => address.replace(/\p{Cf}/gu, encodeURIComponent)),
+    addresses: some([...hidden, link?.url, point, c.contact?.phone, c.contact?.user_id]).map((address) =>
+      address.replace(/\p{Cf}/gu, encodeURIComponent),
+    ),
   };
 }

@@ -14,8 +14,10 @@ const hashtag = /(?<=^|[\s([{"'«“，。！？：；、（\p{sc=Han}])#(?=[\p{
 export function tagged({ text, marks = [] }: Written): Text {
   const others = marks.filter((mark) => mark.type !== 'hashtag');
   const taken = partsOf({ text, entities: others }).filter((p) => p.type === 'link' || p.type === 'mention');
-  const tags = [...text.matchAll(hashtag)].filter(({ index }) => !taken.some((p) => p.from <= index && index < p.to))
-    .slice(0, most).map(({ 0: tag, index }): TextEntity => ({ type: 'hashtag', offset: index, length: tag.length }));
+  const tags = [...text.matchAll(hashtag)]
+    .filter(({ index }) => !taken.some((p) => p.from <= index && index < p.to))
+    .slice(0, most)
+    .map(({ 0: tag, index }): TextEntity => ({ type: 'hashtag', offset: index, length: tag.length }));
   const entities = [...others, ...tags].sort((a, b) => (a.offset ?? 0) - (b.offset ?? 0));
   return { text, ...(entities.length > 0 && { entities }) };
 }

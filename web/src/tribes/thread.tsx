@@ -34,7 +34,10 @@ const few = 30;
 type Order = Exclude<NonNullable<ListCommentsRequest['order']>, 'ORDER_UNSPECIFIED'>;
 const orders: Order[] = ['OLDEST', 'LATEST', 'HOT'];
 
-interface Begun extends Written { answers?: CommentItem; edits?: CommentItem }
+interface Begun extends Written {
+  answers?: CommentItem;
+  edits?: CommentItem;
+}
 
 /** A Talk is what all comments on one post share. */
 export interface Talk {
@@ -54,9 +57,23 @@ export interface Talk {
 /** drafts has what was begun under each post during this visit. */
 const drafts = new Map<string, Begun>();
 
-export function OpenPost({ conversation: conversation_id, seq, rights, up }: { conversation: number; seq: number; rights?: Rights; up?: string }) {
+export function OpenPost({
+  conversation: conversation_id,
+  seq,
+  rights,
+  up,
+}: {
+  conversation: number;
+  seq: number;
+  rights?: Rights;
+  up?: string;
+}) {
   const [{ value: item }, renew] = usePost(conversation_id, seq);
-  const [{ value: thread }] = useAsked<number>(async (known) => known || (await call('Comments.Open', { conversation_id, seq })).conversation_id!, (event) => shifts(event, conversation_id) || (event.type === 'PostChanged' && event.conversation === conversation_id));
+  const [{ value: thread }] = useAsked<number>(
+    async (known) => known || (await call('Comments.Open', { conversation_id, seq })).conversation_id!,
+    (event) =>
+      shifts(event, conversation_id) || (event.type === 'PostChanged' && event.conversation === conversation_id),
+  );
   const back = useRef<HTMLAnchorElement>(null);
   const order = useSignal<Order>('OLDEST');
   const begun = useSignal<Begun>(drafts.get(`${conversation_id} ${seq}`) ?? { text: '' });
@@ -67,44 +84,94 @@ export function OpenPost({ conversation: conversation_id, seq, rights, up }: { c
     const was = document.activeElement as HTMLElement;
     back.current!.focus();
     return () => {
-      if (begun.value.text) drafts.set(`${conversation_id} ${seq}`, begun.value); else drafts.delete(`${conversation_id} ${seq}`);
-      requestAnimationFrame(() => { if (document.activeElement === document.body) was.focus({ preventScroll: true }); });
+      if (begun.value.text) drafts.set(`${conversation_id} ${seq}`, begun.value);
+      else drafts.delete(`${conversation_id} ${seq}`);
+      requestAnimationFrame(() => {
+        if (document.activeElement === document.body) was.focus({ preventScroll: true });
+      });
     };
   }, []);
-  useEffect(() => { if (item) browsed(conversation_id, seq); }, [Boolean(item)]);
+  useEffect(() => {
+    if (item) browsed(conversation_id, seq);
+  }, [Boolean(item)]);
   useEffect(() => (item && thread ? overhear(thread) : undefined), [Boolean(item), thread]);
   useEffect(() => {
     // A push names only the post. What is told while it is open changes nothing under a finger.
     const bare = toTribe(conversation_id, seq);
-    if (unread && unread.at! < opened && location.hash === bare && (unread.date || unread.comment)) location.replace(unread.date ? toTribe(conversation_id, seq, unread.date) : toComment(bare, unread.comment));
+    if (unread && unread.at! < opened && location.hash === bare && (unread.date || unread.comment))
+      location.replace(unread.date ? toTribe(conversation_id, seq, unread.date) : toComment(bare, unread.comment));
     if (unread) void activity.does('Notices.MarkSeen', { conversation_id, seq }).catch(() => {});
   }, [Boolean(unread)]);
-  useHeard((event) => { if (event.type === 'AccessChanged' && event.conversation === thread) paced(renew, thread); });
+  useHeard((event) => {
+    if (event.type === 'AccessChanged' && event.conversation === thread) paced(renew, thread);
+  });
   const inPublic = item?.readers?.kind === 'PUBLIC';
   const where = item ?? { conversation_id, page_of: dialog(conversation_id)?.info?.page_of };
   return (
     <div class="layer one-post">
       <header class="bar">
-        <a class="icon" ref={back} href={up || toList(where)} aria-label={up ? t.back : say.backToPosts}><Icon name="back" /></a>
-        <h1 class="who cut grow" dir="auto">{item?.tribe || (item?.page_of && nameOf(person(item.page_of))) || t.post}</h1>
+        <a class="icon" ref={back} href={up || toList(where)} aria-label={up ? t.back : say.backToPosts}>
+          <Icon name="back" />
+        </a>
+        <h1 class="who cut grow" dir="auto">
+          {item?.tribe || (item?.page_of && nameOf(person(item.page_of))) || t.post}
+        </h1>
       </header>
-      <div class="scroll"><div class="wall"><div class="stack">
-        {item && <Post item={item} renew={renew} rights={rights}>
-          {thread ? <Comments key={`${order.value} ${sought}`} sought={order.value === 'OLDEST' ? sought : undefined} item={item} thread={thread} rights={rights} begun={begun} order={order} refusal={refusal} /> : <></>}
-        </Post>}
-        {item === null && <Nothing icon="lock" title={say.notForYou} says={say.notForYouSays} />}
-        {item === null && thread ? <Stranded all={pending('Messages.Send', thread)} /> : null}
-        {item === null && begun.value.text && !begun.value.edits && <article class="card posted" aria-label={t.wasNotSent}>
-          <p class="prosaic">{begun.value.text}</p>
-          <footer class="acts fate"><p class="small faint">{t.wasNotSent}</p><button class="button little" onClick={() => void navigator.clipboard.writeText(begun.value.text)}>{t.copy}</button></footer>
-        </article>}
-        {item === undefined && !open.value && <Nothing icon="clock" title={t.offline} says={say.needsConnection} />}
-      </div></div></div>
-      {item && thread && refusal.value !== undefined ? <div class="below-post">
-        {refusal.value ? <p class="closed small soft" role="status">{sentence(refusal.value)}</p>
-          : <Writing conversation={conversation_id} thread={thread} begun={begun} inPublic={inPublic} />}
-        {!refusal.value && inPublic && <p class="tiny soft in-public" id="who-reads"><Icon name="globe" small />{say.commentIsPublic}</p>}
-      </div> : null}
+      <div class="scroll">
+        <div class="wall">
+          <div class="stack">
+            {item && (
+              <Post item={item} renew={renew} rights={rights}>
+                {thread ? (
+                  <Comments
+                    key={`${order.value} ${sought}`}
+                    sought={order.value === 'OLDEST' ? sought : undefined}
+                    item={item}
+                    thread={thread}
+                    rights={rights}
+                    begun={begun}
+                    order={order}
+                    refusal={refusal}
+                  />
+                ) : (
+                  <></>
+                )}
+              </Post>
+            )}
+            {item === null && <Nothing icon="lock" title={say.notForYou} says={say.notForYouSays} />}
+            {item === null && thread ? <Stranded all={pending('Messages.Send', thread)} /> : null}
+            {item === null && begun.value.text && !begun.value.edits && (
+              <article class="card posted" aria-label={t.wasNotSent}>
+                <p class="prosaic">{begun.value.text}</p>
+                <footer class="acts fate">
+                  <p class="small faint">{t.wasNotSent}</p>
+                  <button class="button little" onClick={() => void navigator.clipboard.writeText(begun.value.text)}>
+                    {t.copy}
+                  </button>
+                </footer>
+              </article>
+            )}
+            {item === undefined && !open.value && <Nothing icon="clock" title={t.offline} says={say.needsConnection} />}
+          </div>
+        </div>
+      </div>
+      {item && thread && refusal.value !== undefined ? (
+        <div class="below-post">
+          {refusal.value ? (
+            <p class="closed small soft" role="status">
+              {sentence(refusal.value)}
+            </p>
+          ) : (
+            <Writing conversation={conversation_id} thread={thread} begun={begun} inPublic={inPublic} />
+          )}
+          {!refusal.value && inPublic && (
+            <p class="tiny soft in-public" id="who-reads">
+              <Icon name="globe" small />
+              {say.commentIsPublic}
+            </p>
+          )}
+        </div>
+      ) : null}
     </div>
   );
 }
@@ -119,51 +186,138 @@ const soughtNow = () => (route.value && Number(/\/comment\/(\d{1,15})$/.exec(loc
 function useBeginning(sought?: number) {
   const found = useSignal<{ branch?: number; skips?: boolean } | undefined>(sought ? undefined : {});
   async function ask(request: ListCommentsRequest): Promise<ListCommentsResponse> {
-    if (found.value) return call('Comments.List', { ...request, from: found.value.skips && !request.cursor ? sought : undefined });
-    const [first, there] = await Promise.all([call('Comments.List', request), call('Comments.List', { ...request, from: sought })]);
+    if (found.value)
+      return call('Comments.List', { ...request, from: found.value.skips && !request.cursor ? sought : undefined });
+    const [first, there] = await Promise.all([
+      call('Comments.List', request),
+      call('Comments.List', { ...request, from: sought }),
+    ]);
     const branch = there.comments?.[0]?.seq;
     found.value = { branch, skips: Boolean(branch) && !first.comments?.some((c) => c.seq === branch) };
     return found.value.skips ? there : first;
   }
-  return { ...found.value, ask, all() { found.value = { ...found.value, skips: false }; } };
+  return {
+    ...found.value,
+    ask,
+    all() {
+      found.value = { ...found.value, skips: false };
+    },
+  };
 }
 
-function Comments({ order, refusal, ...rest }: Pick<Talk, 'item' | 'thread' | 'rights' | 'begun' | 'sought'> & { order: Signal<Order>; refusal: Signal<string | undefined> }) {
-  const { item: { conversation_id = 0, seq = 0 }, thread } = rest;
+function Comments({
+  order,
+  refusal,
+  ...rest
+}: Pick<Talk, 'item' | 'thread' | 'rights' | 'begun' | 'sought'> & {
+  order: Signal<Order>;
+  refusal: Signal<string | undefined>;
+}) {
+  const {
+    item: { conversation_id = 0, seq = 0 },
+    thread,
+  } = rest;
   const [heard, told] = [useSignal(0), useSignal<number | undefined>(undefined)];
   const { ask, branch, skips, all } = useBeginning(rest.sought);
-  const { list, again, more } = useListed(async (cursor) => {
-    const reply = await ask({ conversation_id, seq, order: order.value, cursor, limit: page });
-    if (!cursor) { heard.value++; told.value = undefined; }
-    refusal.value = reply.refusal ? (await refusalOf('denied', reply.refusal)).message : '';
-    return reply;
-  }, (r) => r.comments, (event) => {
-    if (event.type === 'Commented' && event.conversation === thread) {
-      if (event.body.busy) told.value = event.body.total ?? 0;
-      return !event.body.busy;
-    }
-    return shifts(event, conversation_id) || shifts(event, thread) || (event.type === 'PostChanged' && event.conversation === conversation_id && event.body.seq === seq);
-  });
-  const newest = async () => { if (list?.page.cursor && order.value !== 'LATEST') order.value = 'LATEST'; else await again(); }; // Otherwise they are on a page that is not here.
-  const talk: Talk = { ...rest, heard, branch, parents: useRef(new Map()).current, total: list?.page.total ?? 0, refusal: list?.page.refusal, deletes: list?.page.deletes };
-  const sending = useWaiting(pending('Messages.Send', thread).filter((s) => !talk.parents.has(s.request.reply?.seq ?? 0) && !list?.items.some((c) => c.seq === s.request.reply?.seq)), newest);
+  const { list, again, more } = useListed(
+    async (cursor) => {
+      const reply = await ask({ conversation_id, seq, order: order.value, cursor, limit: page });
+      if (!cursor) {
+        heard.value++;
+        told.value = undefined;
+      }
+      refusal.value = reply.refusal ? (await refusalOf('denied', reply.refusal)).message : '';
+      return reply;
+    },
+    (r) => r.comments,
+    (event) => {
+      if (event.type === 'Commented' && event.conversation === thread) {
+        if (event.body.busy) told.value = event.body.total ?? 0;
+        return !event.body.busy;
+      }
+      return (
+        shifts(event, conversation_id) ||
+        shifts(event, thread) ||
+        (event.type === 'PostChanged' && event.conversation === conversation_id && event.body.seq === seq)
+      );
+    },
+  );
+  const newest = async () => {
+    if (list?.page.cursor && order.value !== 'LATEST') order.value = 'LATEST';
+    else await again();
+  }; // Otherwise they are on a page that is not here.
+  const talk: Talk = {
+    ...rest,
+    heard,
+    branch,
+    parents: useRef(new Map()).current,
+    total: list?.page.total ?? 0,
+    refusal: list?.page.refusal,
+    deletes: list?.page.deletes,
+  };
+  const sending = useWaiting(
+    pending('Messages.Send', thread).filter(
+      (s) => !talk.parents.has(s.request.reply?.seq ?? 0) && !list?.items.some((c) => c.seq === s.request.reply?.seq),
+    ),
+    newest,
+  );
   if (!list) return null;
   const fresh = (told.value ?? 0) - talk.total;
-  const unsent = sending.map((s) => <li key={s.id}><Unsent talk={talk} sending={s} /></li>);
+  const unsent = sending.map((s) => (
+    <li key={s.id}>
+      <Unsent talk={talk} sending={s} />
+    </li>
+  ));
   return (
     <section class="talking" aria-label={say.commentsTitle}>
       <header>
         <h2 class="grow">{talk.total ? say.comments(talk.total) : say.noComments}</h2>
-        {talk.total > 1 && <div class="tabs" role="group" aria-label={say.order}>{orders.map((o) => <button key={o} aria-pressed={o === order.value} onClick={() => { order.value = o; }}>{say.orders[o]}</button>)}</div>}
+        {talk.total > 1 && (
+          <div class="tabs" role="group" aria-label={say.order}>
+            {orders.map((o) => (
+              <button
+                key={o}
+                aria-pressed={o === order.value}
+                onClick={() => {
+                  order.value = o;
+                }}
+              >
+                {say.orders[o]}
+              </button>
+            ))}
+          </div>
+        )}
       </header>
-      {told.value !== undefined && <p class="fresh" role="status"><button class="button main" onClick={() => void newest()}>{fresh > 0 ? say.newComments(fresh) : say.renewComments}</button></p>}
-      {skips && <button class="button little" onClick={() => { all(); void again(); }}>{say.earlierComments}</button>}
+      {told.value !== undefined && (
+        <p class="fresh" role="status">
+          <button class="button main" onClick={() => void newest()}>
+            {fresh > 0 ? say.newComments(fresh) : say.renewComments}
+          </button>
+        </p>
+      )}
+      {skips && (
+        <button
+          class="button little"
+          onClick={() => {
+            all();
+            void again();
+          }}
+        >
+          {say.earlierComments}
+        </button>
+      )}
       <ul class="remarks">
         {order.value === 'LATEST' && unsent}
-        {list.items.map((c) => <Branch key={c.seq} talk={talk} comment={c} renew={again} />)}
+        {list.items.map((c) => (
+          <Branch key={c.seq} talk={talk} comment={c} renew={again} />
+        ))}
         {order.value !== 'LATEST' && unsent}
       </ul>
-      {list.page.cursor && <button class="button little" onClick={() => void more()}>{say.furtherComments}</button>}
+      {list.page.cursor && (
+        <button class="button little" onClick={() => void more()}>
+          {say.furtherComments}
+        </button>
+      )}
     </section>
   );
 }
@@ -171,33 +325,77 @@ function Comments({ order, refusal, ...rest }: Pick<Talk, 'item' | 'thread' | 'r
 /** Branch is a comment with its replies. */
 function Branch({ talk, comment: c, renew }: { talk: Talk; comment: CommentItem; renew: () => Promise<void> }) {
   talk.parents.set(c.seq!, c.seq!);
-  const sending = pending('Messages.Send', talk.thread).filter((s) => talk.parents.get(s.request.reply?.seq ?? 0) === c.seq);
+  const sending = pending('Messages.Send', talk.thread).filter(
+    (s) => talk.parents.get(s.request.reply?.seq ?? 0) === c.seq,
+  );
   const opened = useSignal(false);
   const shown = useRef(false); // Once they are, they stay.
-  shown.current ||= opened.value || sending.length > 0 || (Boolean(c.replies) && (talk.total <= few || talk.branch === c.seq));
+  shown.current ||=
+    opened.value || sending.length > 0 || (Boolean(c.replies) && (talk.total <= few || talk.branch === c.seq));
   return (
     <li>
       <Comment talk={talk} comment={c} renew={renew} />
-      {shown.current ? <Replies talk={talk} parent={c} sending={sending} /> : c.replies ? <button class="further" onClick={() => { opened.value = true; }}>{say.replies(c.replies)}</button> : null}
+      {shown.current ? (
+        <Replies talk={talk} parent={c} sending={sending} />
+      ) : c.replies ? (
+        <button
+          class="further"
+          onClick={() => {
+            opened.value = true;
+          }}
+        >
+          {say.replies(c.replies)}
+        </button>
+      ) : null}
     </li>
   );
 }
 
 function Replies({ talk, parent, sending }: { talk: Talk; parent: CommentItem; sending: Sending<'Messages.Send'>[] }) {
   const { conversation_id = 0, seq = 0 } = talk.item;
-  const { ask, skips, all } = useBeginning(talk.branch === parent.seq && talk.sought !== parent.seq ? talk.sought : undefined);
-  const { list, again, more } = useListed((cursor) => ask({ conversation_id, seq, parent: parent.seq, cursor, limit: page }), (r) => r.comments, () => false);
+  const { ask, skips, all } = useBeginning(
+    talk.branch === parent.seq && talk.sought !== parent.seq ? talk.sought : undefined,
+  );
+  const { list, again, more } = useListed(
+    (cursor) => ask({ conversation_id, seq, parent: parent.seq, cursor, limit: page }),
+    (r) => r.comments,
+    () => false,
+  );
   const first = useRef(talk.heard.value).current;
-  useEffect(() => { if (talk.heard.value > first) void again(); }, [talk.heard.value]);
+  useEffect(() => {
+    if (talk.heard.value > first) void again();
+  }, [talk.heard.value]);
   for (const c of list?.items ?? []) talk.parents.set(c.seq!, parent.seq!);
   return (
     <>
-      {skips && <button class="further" onClick={() => { all(); void again(); }}>{say.earlierReplies}</button>}
+      {skips && (
+        <button
+          class="further"
+          onClick={() => {
+            all();
+            void again();
+          }}
+        >
+          {say.earlierReplies}
+        </button>
+      )}
       <ul class="remarks">
-        {list?.items.map((c) => <li key={c.seq}><Comment talk={talk} comment={c} renew={again} under={parent} /></li>)}
-        {useWaiting(sending, again).map((s) => <li key={s.id}><Unsent talk={talk} sending={s} small /></li>)}
+        {list?.items.map((c) => (
+          <li key={c.seq}>
+            <Comment talk={talk} comment={c} renew={again} under={parent} />
+          </li>
+        ))}
+        {useWaiting(sending, again).map((s) => (
+          <li key={s.id}>
+            <Unsent talk={talk} sending={s} small />
+          </li>
+        ))}
       </ul>
-      {list?.page.cursor && <button class="further" onClick={() => void more()}>{say.furtherReplies}</button>}
+      {list?.page.cursor && (
+        <button class="further" onClick={() => void more()}>
+          {say.furtherReplies}
+        </button>
+      )}
     </>
   );
 }
@@ -209,54 +407,115 @@ const focus = () => document.getElementById('write')?.focus();
 
 /** reveal shows the comment that the address names. It leaves the keyboard where the person has put it meanwhile. */
 function reveal(comment: HTMLElement | null) {
-  if (comment) requestAnimationFrame(() => {
-    comment.scrollIntoView({ block: 'center' });
-    if (document.activeElement?.matches('body, .one-post > .bar > a')) comment.focus({ preventScroll: true });
-  });
+  if (comment)
+    requestAnimationFrame(() => {
+      comment.scrollIntoView({ block: 'center' });
+      if (document.activeElement?.matches('body, .one-post > .bar > a')) comment.focus({ preventScroll: true });
+    });
 }
 
-function Comment({ talk, comment: c, renew, under }: { talk: Talk; comment: CommentItem; renew: () => Promise<void>; under?: CommentItem }) {
+function Comment({
+  talk,
+  comment: c,
+  renew,
+  under,
+}: {
+  talk: Talk;
+  comment: CommentItem;
+  renew: () => Promise<void>;
+  under?: CommentItem;
+}) {
   useAuthors(talk.item.conversation_id!, [c]);
   if (!c.content) return <p class="small faint absent">{say.commentGone}</p>;
   const { item, thread, begun } = talk;
   const edit = pending('Messages.Edit', thread).findLast((s) => s.request.seq === c.seq);
-  const answer = () => { begun.value = { ...(begun.value.edits ? { text: '' } : begun.value), answers: c }; focus(); };
-  const change = () => { begun.value = { text: textOf(c.content).text ?? '', marks: c.content?.text?.entities, edits: c }; focus(); };
+  const answer = () => {
+    begun.value = { ...(begun.value.edits ? { text: '' } : begun.value), answers: c };
+    focus();
+  };
+  const change = () => {
+    begun.value = { text: textOf(c.content).text ?? '', marks: c.content?.text?.entities, edits: c };
+    focus();
+  };
   return (
-    <article class="remark" aria-label={say.commentBy(authorOf(c))} {...(c.seq === talk.sought && { ref: reveal, tabIndex: -1, 'aria-current': true })}>
+    <article
+      class="remark"
+      aria-label={say.commentBy(authorOf(c))}
+      {...(c.seq === talk.sought && { ref: reveal, tabIndex: -1, 'aria-current': true })}
+    >
       <Whose id={c.by} size={under ? 24 : 30} />
       <div class="grow">
-        <p class="named"><Named by={c.by} />
-          {c.answers && c.answers !== under?.by && <span class="tiny faint cut to-whom" dir="auto">{say.toWhom(authorOf({ by: c.answers }))}</span>}
-          <time class="tiny faint" title={moment(c.at!)}>{brief(c.at!)}{c.edited_at ? ` · ${t.edited}` : ''}</time></p>
+        <p class="named">
+          <Named by={c.by} />
+          {c.answers && c.answers !== under?.by && (
+            <span class="tiny faint cut to-whom" dir="auto">
+              {say.toWhom(authorOf({ by: c.answers }))}
+            </span>
+          )}
+          <time class="tiny faint" title={moment(c.at!)}>
+            {brief(c.at!)}
+            {c.edited_at ? ` · ${t.edited}` : ''}
+          </time>
+        </p>
         <Origin of={c} />
         <Body item={{ ...placeOfPost(item), ...c, content: edit?.request.content ?? c.content }} inside={thread} />
         <Translation under={item.conversation_id!} thread={thread} item={c} />
         <p class="acts">
           <Like conversation={thread} item={c} renew={renew} may={talk.rights?.includes('REACT') ?? false} small />
-          {!talk.refusal && <button class="button hushed" onClick={answer}>{t.reply}</button>}
+          {!talk.refusal && (
+            <button class="button hushed" onClick={answer}>
+              {t.reply}
+            </button>
+          )}
         </p>
       </div>
-      <button class="icon" aria-label={say.commentMenu} aria-haspopup="menu" onClick={(e) => commentMenu(placeOf(e), talk, c, change, renew)}><Icon name="more" /></button>
+      <button
+        class="icon"
+        aria-label={say.commentMenu}
+        aria-haspopup="menu"
+        onClick={(e) => commentMenu(placeOf(e), talk, c, change, renew)}
+      >
+        <Icon name="more" />
+      </button>
     </article>
   );
 }
 
 function Unsent({ talk, sending, small }: { talk: Talk; sending: Sending<'Messages.Send'>; small?: boolean }) {
   const box = useRef<HTMLDivElement>(null);
-  useEffect(() => { box.current!.scrollIntoView({ block: 'nearest' }); }, []);
+  useEffect(() => {
+    box.current!.scrollIntoView({ block: 'nearest' });
+  }, []);
   return (
     <div class="remark" ref={box}>
       <Whose id={me.value} size={small ? 24 : 30} />
-      <div class="grow"><p class="named"><Named by={me.value} /></p><Body item={{ ...placeOfPost(talk.item), content: sending.request.content }} sending={sending} whole /><Fate sending={sending} /></div>
+      <div class="grow">
+        <p class="named">
+          <Named by={me.value} />
+        </p>
+        <Body item={{ ...placeOfPost(talk.item), content: sending.request.content }} sending={sending} whole />
+        <Fate sending={sending} />
+      </div>
     </div>
   );
 }
 
-function Writing({ conversation, thread: conversation_id, begun, inPublic }: { conversation: number; thread: number; begun: Signal<Begun>; inPublic: boolean }) {
+function Writing({
+  conversation,
+  thread: conversation_id,
+  begun,
+  inPublic,
+}: {
+  conversation: number;
+  thread: number;
+  begun: Signal<Begun>;
+  inPublic: boolean;
+}) {
   const { answers, edits, text } = begun.value;
   const field = useField(conversation, begun);
-  const stop = () => { begun.value = edits ? { text: '' } : { ...begun.value, answers: undefined }; };
+  const stop = () => {
+    begun.value = edits ? { text: '' } : { ...begun.value, answers: undefined };
+  };
   const submit = (e: Event) => {
     e.preventDefault();
     if (!text.trim()) return;
@@ -264,13 +523,19 @@ function Writing({ conversation, thread: conversation_id, begun, inPublic }: { c
     const { text: words, marks } = trimmed(written);
     const content = { text: { text: words, ...(marks?.length && { entities: [...marks] }) } };
     begun.value = { text: '' };
-    if (edits) post('Messages.Edit', { conversation_id, seq: edits.seq!, content }).catch(() => { if (!begun.value.text) begun.value = written; });
+    if (edits)
+      post('Messages.Edit', { conversation_id, seq: edits.seq!, content }).catch(() => {
+        if (!begun.value.text) begun.value = written;
+      });
     else void post('Messages.Send', { conversation_id, content, ...(answers && { reply: { seq: answers.seq } }) });
   };
   const keys = (e: KeyboardEvent) => {
     if (e.isComposing || field.keys(e)) return;
     if (e.key === 'Enter' && !e.shiftKey && !matchMedia('(pointer: coarse)').matches) submit(e);
-    else if (e.key === 'Escape' && (answers || edits)) { e.preventDefault(); stop(); }
+    else if (e.key === 'Escape' && (answers || edits)) {
+      e.preventDefault();
+      stop();
+    }
   };
   const about = edits ?? answers;
   return (
@@ -278,13 +543,33 @@ function Writing({ conversation, thread: conversation_id, begun, inPublic }: { c
       {about && (
         <div class="about">
           <Icon name={edits ? 'write' : 'reply'} />
-          <span class="grow cut"><b>{edits ? say.editComment : t.replyTo(authorOf(about))}</b><br /><span class="soft" dir="auto">{textOf(about.content).text}</span></span>
-          <button type="button" class="icon" aria-label={t.cancel} onClick={stop}><Icon name="x" /></button>
+          <span class="grow cut">
+            <b>{edits ? say.editComment : t.replyTo(authorOf(about))}</b>
+            <br />
+            <span class="soft" dir="auto">
+              {textOf(about.content).text}
+            </span>
+          </span>
+          <button type="button" class="icon" aria-label={t.cancel} onClick={stop}>
+            <Icon name="x" />
+          </button>
         </div>
       )}
       {field.offered}
-      <textarea class="text" id="write" rows={1} maxLength={longest} placeholder={say.writeComment} aria-label={say.writeComment} aria-describedby={inPublic ? 'who-reads' : undefined} {...field.props} onKeyDown={keys} />
-      <button class="icon send" aria-label={edits ? t.save : t.send} disabled={!text.trim()}><Icon name={edits ? 'check' : 'send'} /></button>
+      <textarea
+        class="text"
+        id="write"
+        rows={1}
+        maxLength={longest}
+        placeholder={say.writeComment}
+        aria-label={say.writeComment}
+        aria-describedby={inPublic ? 'who-reads' : undefined}
+        {...field.props}
+        onKeyDown={keys}
+      />
+      <button class="icon send" aria-label={edits ? t.save : t.send} disabled={!text.trim()}>
+        <Icon name={edits ? 'check' : 'send'} />
+      </button>
     </form>
   );
 }

@@ -9,7 +9,11 @@ import { dialog, me } from '../store/state.ts';
 import { t } from '../text/all.ts';
 import { isAsked, mayLeave, translating } from '../translate/own.ts';
 
-interface Written { under: number; thread?: number; item: PostItem | CommentItem }
+interface Written {
+  under: number;
+  thread?: number;
+  item: PostItem | CommentItem;
+}
 
 const wordsOf = (c?: Content) => c?.text?.text ?? captionOf(c);
 
@@ -22,7 +26,13 @@ function placeOf({ under, thread, item }: Written): Dialog | undefined {
 /** translate is the item of a menu. */
 export function translate(what: Written): Item | false {
   const [d, { seq }] = [placeOf(what), what.item];
-  return d !== undefined && { icon: 'globe', name: isAsked(d, seq) ? t.originalOnly : t.translate, act: () => void translating().then((m) => void m.toggle(`${d.conversation_id}/${seq}`)) };
+  return (
+    d !== undefined && {
+      icon: 'globe',
+      name: isAsked(d, seq) ? t.originalOnly : t.translate,
+      act: () => void translating().then((m) => void m.toggle(`${d.conversation_id}/${seq}`)),
+    }
+  );
 }
 
 /** A translation goes with the object of its content, and each reading of a post makes a new one. So the first stays for the latest few. */
@@ -39,5 +49,14 @@ export function Translation(what: Written) {
   const [d, { seq = 0, by, content }] = [placeOf(what), what.item];
   if (!d || !(isAsked(d, seq) || (isAsked(d) && by !== me.value))) return null;
   const conversation = d.conversation_id!;
-  return <div class="text"><Lazy load={translating} what="Translated" props={{ conversation, seq, content: steadied(`${conversation}/${seq}`, content!), chosen: isAsked(d, seq) }} quiet /></div>;
+  return (
+    <div class="text">
+      <Lazy
+        load={translating}
+        what="Translated"
+        props={{ conversation, seq, content: steadied(`${conversation}/${seq}`, content!), chosen: isAsked(d, seq) }}
+        quiet
+      />
+    </div>
+  );
 }

@@ -40,9 +40,19 @@ async function ask(conversation_id: number): Promise<Known> {
   const [group, under, cases] = await Promise.all([
     call('Groups.Get', where).catch(() => undefined), // A stranger who cannot join is told nothing.
     role && call('Tribes.Groups', where).catch(() => undefined),
-    rights.includes('DELETE_MESSAGES') ? call('Reports.List', { ...where, limit: 1 }).catch(() => undefined) : undefined,
+    rights.includes('DELETE_MESSAGES')
+      ? call('Reports.List', { ...where, limit: 1 }).catch(() => undefined)
+      : undefined,
   ]);
-  return { ...tribe, conversation_id, rights, groups: under?.groups ?? [], reports: cases?.open, requests: group?.requests, requested: group?.requested };
+  return {
+    ...tribe,
+    conversation_id,
+    rights,
+    groups: under?.groups ?? [],
+    reports: cases?.open,
+    requests: group?.requests,
+    requested: group?.requested,
+  };
 }
 
 const changes = ['TribeGroupsChanged', 'ReportsChanged', 'JoinRequestsChanged'];
@@ -51,26 +61,45 @@ const manage = () => import('./manage.tsx');
 const events = () => import('../gatherings/lists.tsx');
 
 export function Tribe({ conversation, part, tag }: { conversation: number; part: string; tag?: string }) {
-  const [{ value: tribe }, renew] = useAsked(() => ask(conversation), (event) =>
-    shifts(event, conversation) || (event.conversation === conversation && changes.includes(event.type)) || ['JoinRequestEnded', 'InvitationReceived', 'InvitationEnded'].includes(event.type));
+  const [{ value: tribe }, renew] = useAsked(
+    () => ask(conversation),
+    (event) =>
+      shifts(event, conversation) ||
+      (event.conversation === conversation && changes.includes(event.type)) ||
+      ['JoinRequestEnded', 'InvitationReceived', 'InvitationEnded'].includes(event.type),
+  );
   const planned = useComing(conversation);
   const d = dialog(conversation);
   const seq = Number(part) || undefined;
   const beneath = useRef({ part: '', tag }); // An open post leaves the list from which it was opened in its place.
   if (!seq) beneath.current = { part, tag };
   useEffect(() => (d?.info?.large ? overhear(conversation) : undefined), [d?.info?.large]);
-  useEffect(() => { if (tribe && !seq) browsed(conversation); }, [Boolean(tribe)]);
-  useEffect(() => { if (tribe && !seq) keepFocus('.clan h1'); }, [Boolean(tribe), tribe?.role, tribe?.requested, seq]);
+  useEffect(() => {
+    if (tribe && !seq) browsed(conversation);
+  }, [Boolean(tribe)]);
+  useEffect(() => {
+    if (tribe && !seq) keepFocus('.clan h1');
+  }, [Boolean(tribe), tribe?.role, tribe?.requested, seq]);
   useEffect(() => () => keepFocus(`.frame.tribes main [href="${toTribe(conversation)}"]`), []);
   if (!tribe) return <Absent conversation={conversation} seq={seq} refused={tribe === null} />;
   const parts = partsOf(tribe);
   const at = parts.find(([name]) => name === beneath.current.part)?.[0] ?? '';
-  const top = <><Head tribe={tribe} renew={renew} /><Parts tribe={tribe} at={at} /></>;
+  const top = (
+    <>
+      <Head tribe={tribe} renew={renew} />
+      <Parts tribe={tribe} at={at} />
+    </>
+  );
   const hashtag = beneath.current.part === 'tag' ? beneath.current.tag : undefined;
   const up = at ? toTribe(conversation, at) : hashtag && toTribe(conversation, 'tag', hashtag);
   return (
     <>
-      <section class="side" aria-label={say.thisTribe}><div class="scroll">{top}<Around tribe={tribe} /></div></section>
+      <section class="side" aria-label={say.thisTribe}>
+        <div class="scroll">
+          {top}
+          <Around tribe={tribe} />
+        </div>
+      </section>
       <section class="talk opened" aria-label={tribe.name}>
         <Layers conversation={conversation} seq={seq} rights={tribe.rights} up={up}>
           <div class="scroll" key={`${at} ${hashtag}`}>
@@ -78,19 +107,60 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
             <div class="wall">
               <div class="stack">
                 <Standing tribe={tribe} />
-                {at ? <><header class="heading said-above"><h2>{say.parts[at]}</h2></header>{at === 'albums' ? <Lazy load={albums} what="Albums" props={{ conversation, rights: tribe.rights }} /> : <Lazy key={at} load={manage} what="TribePart" props={{ tribe, part: at, renew }} />}</> : <>
-                  {tribe.announcement && !hashtag && <p class="notice"><Icon name="megaphone" /><span class="grow"><Words said={{ text: tribe.announcement }} /></span></p>}
-                  {!tribe.role && !hashtag && <div class="unless-aside"><Front tribe={tribe} /></div>}
-                  {planned.coming[0] && !hashtag && <div class="unless-aside"><Lazy load={events} what="UpNext" props={{ item: planned.coming[0] }} quiet /></div>}
-                  <Wall conversation={conversation} rights={tribe.rights} tag={hashtag} opened={seq} banned={tribe.banned} />
-                </>}
+                {at ? (
+                  <>
+                    <header class="heading said-above">
+                      <h2>{say.parts[at]}</h2>
+                    </header>
+                    {at === 'albums' ? (
+                      <Lazy load={albums} what="Albums" props={{ conversation, rights: tribe.rights }} />
+                    ) : (
+                      <Lazy key={at} load={manage} what="TribePart" props={{ tribe, part: at, renew }} />
+                    )}
+                  </>
+                ) : (
+                  <>
+                    {tribe.announcement && !hashtag && (
+                      <p class="notice">
+                        <Icon name="megaphone" />
+                        <span class="grow">
+                          <Words said={{ text: tribe.announcement }} />
+                        </span>
+                      </p>
+                    )}
+                    {!tribe.role && !hashtag && (
+                      <div class="unless-aside">
+                        <Front tribe={tribe} />
+                      </div>
+                    )}
+                    {planned.coming[0] && !hashtag && (
+                      <div class="unless-aside">
+                        <Lazy load={events} what="UpNext" props={{ item: planned.coming[0] }} quiet />
+                      </div>
+                    )}
+                    <Wall
+                      conversation={conversation}
+                      rights={tribe.rights}
+                      tag={hashtag}
+                      opened={seq}
+                      banned={tribe.banned}
+                    />
+                  </>
+                )}
               </div>
-              {!at && <div class="aside">
-                {planned.coming[0] && <Lazy load={events} what="Beside" props={planned} quiet />}
-                <Lazy load={albums} what="LatestPictures" props={{ conversation }} quiet />
-                <Front tribe={tribe} />
-                {tribe.rules && <div><h2>{t.rules}</h2><Laws rules={tribe.rules} most={5} further={toTribe(conversation, 'about')} /></div>}
-              </div>}
+              {!at && (
+                <div class="aside">
+                  {planned.coming[0] && <Lazy load={events} what="Beside" props={planned} quiet />}
+                  <Lazy load={albums} what="LatestPictures" props={{ conversation }} quiet />
+                  <Front tribe={tribe} />
+                  {tribe.rules && (
+                    <div>
+                      <h2>{t.rules}</h2>
+                      <Laws rules={tribe.rules} most={5} further={toTribe(conversation, 'about')} />
+                    </div>
+                  )}
+                </div>
+              )}
             </div>
           </div>
         </Layers>
@@ -101,12 +171,32 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
 
 /** Absent is for a tribe that has not answered, or that the person cannot see. The address of a post may be that of a page. */
 function Absent({ conversation, seq, refused }: { conversation: number; seq?: number; refused: boolean }) {
-  if (!refused && open.value) return <><div class="side" /><div class="talk opened" /></>;
+  if (!refused && open.value)
+    return (
+      <>
+        <div class="side" />
+        <div class="talk opened" />
+      </>
+    );
   return (
     <>
       <Home />
-      {refused && seq ? <section class="talk opened" aria-label={t.post}><Layers conversation={conversation} seq={seq} /></section> : (
-        <section class="talk opened empty"><Nothing icon="tribes" title={refused ? say.notHere : t.offline} says={refused ? say.notHereSays : say.needsConnection}><a class="button" href={toTribe()}>{say.allTribes}</a></Nothing></section>
+      {refused && seq ? (
+        <section class="talk opened" aria-label={t.post}>
+          <Layers conversation={conversation} seq={seq} />
+        </section>
+      ) : (
+        <section class="talk opened empty">
+          <Nothing
+            icon="tribes"
+            title={refused ? say.notHere : t.offline}
+            says={refused ? say.notHereSays : say.needsConnection}
+          >
+            <a class="button" href={toTribe()}>
+              {say.allTribes}
+            </a>
+          </Nothing>
+        </section>
       )}
     </>
   );
@@ -116,22 +206,39 @@ export type Part = 'events' | 'about' | 'members' | 'chats' | 'reports' | 'recor
 
 function partsOf({ role, rights, reports, requests, visibility }: Known) {
   const all: [Part | 'albums' | '', IconName, unknown, number?][] = [
-    ['', 'write', true], ['events', 'event', true], ['albums', 'photo', role || visibility === 'PUBLIC'], ['chats', 'chats', role], ['members', 'people', role, requests], ['about', 'shield', true],
-    ['reports', 'flag', rights.includes('DELETE_MESSAGES'), reports], ['records', 'clock', rights.includes('SEE_LOG')], ['settings', 'settings', role],
+    ['', 'write', true],
+    ['events', 'event', true],
+    ['albums', 'photo', role || visibility === 'PUBLIC'],
+    ['chats', 'chats', role],
+    ['members', 'people', role, requests],
+    ['about', 'shield', true],
+    ['reports', 'flag', rights.includes('DELETE_MESSAGES'), reports],
+    ['records', 'clock', rights.includes('SEE_LOG')],
+    ['settings', 'settings', role],
   ];
   return all.filter(([, , shown]) => shown);
 }
 
 /** reveal scrolls the row of parts on a phone to the one that is open. */
 function reveal(row: HTMLElement | null) {
-  if (row) requestAnimationFrame(() => { if (row.scrollWidth > row.clientWidth) row.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' }); });
+  if (row)
+    requestAnimationFrame(() => {
+      if (row.scrollWidth > row.clientWidth)
+        row.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' });
+    });
 }
 
 const Parts = ({ tribe, at }: { tribe: Known; at: Part | 'albums' | '' }) => (
   <nav class="menu" aria-label={t.whatToShow} ref={reveal}>
     {partsOf(tribe).map(([part, icon, , waiting]) => (
-      <a key={part} href={part ? toTribe(tribe.conversation_id, part) : toTribe(tribe.conversation_id)} aria-current={part === at ? 'page' : undefined}>
-        <Icon name={icon} /><span class="grow cut">{part ? say.parts[part] : say.posts}</span>{waiting ? <span class="badge">{number(waiting)}</span> : null}
+      <a
+        key={part}
+        href={part ? toTribe(tribe.conversation_id, part) : toTribe(tribe.conversation_id)}
+        aria-current={part === at ? 'page' : undefined}
+      >
+        <Icon name={icon} />
+        <span class="grow cut">{part ? say.parts[part] : say.posts}</span>
+        {waiting ? <span class="badge">{number(waiting)}</span> : null}
       </a>
     ))}
   </nav>
@@ -146,19 +253,57 @@ function Head({ tribe, renew }: { tribe: Known; renew: () => Promise<void> }) {
   };
   return (
     <header class="clan">
-      <a class="icon up" href={toTribe()} aria-label={say.allTribes}><Icon name="back" /></a>
+      <a class="icon up" href={toTribe()} aria-label={say.allTribes}>
+        <Icon name="back" />
+      </a>
       <TribeFace tribe={tribe} size={72} />
-      <h1 dir="auto" tabIndex={-1}>{tribe.name}</h1>
-      <p class="small soft">{t.members(d?.info?.members ?? tribe.members ?? 0)} · {say.joinedBy[join_rule]}</p>
+      <h1 dir="auto" tabIndex={-1}>
+        {tribe.name}
+      </h1>
+      <p class="small soft">
+        {t.members(d?.info?.members ?? tribe.members ?? 0)} · {say.joinedBy[join_rule]}
+      </p>
       <p class="acts">
-        {role ? <>
-          {tribe.rights.includes('INVITE') && <button class="button little" aria-haspopup="dialog" onClick={() => void manage().then((m) => m.invite(tribe))}><Icon name="people" small />{say.invite}</button>}
-          <button class="button little" aria-haspopup="menu" onClick={menu}><Icon name="check" small />{say.joined}<Icon name="down" small /></button>
-          <button class="button little" aria-label={say.searchPosts} title={say.searchPosts} onClick={() => searchIn(conversation_id)}><Icon name="search" small /></button>
-        </> : <>
-          <WayIn tribe={tribe} renew={renew} />
-          <button class="icon" aria-label={say.reportTribe} title={say.reportTribe} aria-haspopup="dialog" onClick={() => void manage().then((m) => m.reportTribe(tribe))}><Icon name="flag" /></button>
-        </>}
+        {role ? (
+          <>
+            {tribe.rights.includes('INVITE') && (
+              <button
+                class="button little"
+                aria-haspopup="dialog"
+                onClick={() => void manage().then((m) => m.invite(tribe))}
+              >
+                <Icon name="people" small />
+                {say.invite}
+              </button>
+            )}
+            <button class="button little" aria-haspopup="menu" onClick={menu}>
+              <Icon name="check" small />
+              {say.joined}
+              <Icon name="down" small />
+            </button>
+            <button
+              class="button little"
+              aria-label={say.searchPosts}
+              title={say.searchPosts}
+              onClick={() => searchIn(conversation_id)}
+            >
+              <Icon name="search" small />
+            </button>
+          </>
+        ) : (
+          <>
+            <WayIn tribe={tribe} renew={renew} />
+            <button
+              class="icon"
+              aria-label={say.reportTribe}
+              title={say.reportTribe}
+              aria-haspopup="dialog"
+              onClick={() => void manage().then((m) => m.reportTribe(tribe))}
+            >
+              <Icon name="flag" />
+            </button>
+          </>
+        )}
       </p>
     </header>
   );
@@ -167,11 +312,39 @@ function Head({ tribe, renew }: { tribe: Known; renew: () => Promise<void> }) {
 function WayIn({ tribe, renew }: { tribe: Known; renew: () => Promise<void> }) {
   const { conversation_id, join_rule } = tribe;
   const invited = invitations.value.some((i) => i.conversation_id === conversation_id);
-  const does = (method: 'Groups.Join' | 'Groups.Decline' | 'Groups.WithdrawRequest') => () => void post(method, { conversation_id }).then(soon, () => {}).then(renew);
+  const does = (method: 'Groups.Join' | 'Groups.Decline' | 'Groups.WithdrawRequest') => () =>
+    void post(method, { conversation_id })
+      .then(soon, () => {})
+      .then(renew);
   if (tribe.banned || tribe.ends_at) return null;
-  if (invited || join_rule === 'OPEN') return <><button class="button main" disabled={!open.value} onClick={does('Groups.Join')}>{t.join}</button>{invited && <button class="button" onClick={does('Groups.Decline')}>{t.decline}</button>}</>;
-  if (tribe.requested) return <button class="button" onClick={does('Groups.WithdrawRequest')}>{say.withdraw}</button>;
-  return join_rule === 'BY_REQUEST' ? <button class="button main" aria-haspopup="dialog" onClick={() => void manage().then((m) => m.askToJoin(tribe, renew))}>{say.askToJoin}</button> : null;
+  if (invited || join_rule === 'OPEN')
+    return (
+      <>
+        <button class="button main" disabled={!open.value} onClick={does('Groups.Join')}>
+          {t.join}
+        </button>
+        {invited && (
+          <button class="button" onClick={does('Groups.Decline')}>
+            {t.decline}
+          </button>
+        )}
+      </>
+    );
+  if (tribe.requested)
+    return (
+      <button class="button" onClick={does('Groups.WithdrawRequest')}>
+        {say.withdraw}
+      </button>
+    );
+  return join_rule === 'BY_REQUEST' ? (
+    <button
+      class="button main"
+      aria-haspopup="dialog"
+      onClick={() => void manage().then((m) => m.askToJoin(tribe, renew))}
+    >
+      {say.askToJoin}
+    </button>
+  ) : null;
 }
 
 /** Standing says what the person must know first: that they cannot do something, and why. */
@@ -179,10 +352,27 @@ function Standing({ tribe }: { tribe: Known }) {
   const { conversation_id, ends_at } = tribe;
   const restriction = dialog(conversation_id)?.info?.special?.restriction;
   const invited = invitations.value.find((i) => i.conversation_id === conversation_id);
-  const note = (icon: IconName, says: string, warn = true, more?: preact.ComponentChildren) => <p class={warn ? 'notice warn' : 'notice'} role="status"><Icon name={icon} /><span class="grow">{says}</span>{more}</p>;
+  const note = (icon: IconName, says: string, warn = true, more?: preact.ComponentChildren) => (
+    <p class={warn ? 'notice warn' : 'notice'} role="status">
+      <Icon name={icon} />
+      <span class="grow">{says}</span>
+      {more}
+    </p>
+  );
   return (
     <>
-      {ends_at ? note('warn', say.endsAt(ahead(ends_at)), true, tribe.role === 'OWNER' && <button class="button little" onClick={() => void post('Tribes.Restore', { conversation_id })}>{say.restore}</button>) : null}
+      {ends_at
+        ? note(
+            'warn',
+            say.endsAt(ahead(ends_at)),
+            true,
+            tribe.role === 'OWNER' && (
+              <button class="button little" onClick={() => void post('Tribes.Restore', { conversation_id })}>
+                {say.restore}
+              </button>
+            ),
+          )
+        : null}
       {tribe.banned && note('block', say.banned)}
       {restriction && note('lock', restriction.until ? say.restrictedUntil(ahead(restriction.until)) : say.restricted)}
       {tribe.name_lost && tribe.rights.includes('CHANGE_INFO') && note('warn', say.nameLost)}
@@ -199,9 +389,25 @@ function Around({ tribe }: { tribe: Known }) {
   return (
     <nav class="menu around" aria-label={say.elsewhere}>
       {chats.length > 0 && <h2>{say.yourChats}</h2>}
-      {chats.map((g) => <a key={g.conversation_id} href={toChat(g.conversation_id!)}><Icon name="chats" /><span class="grow cut" dir="auto">{g.name}</span><Unread dialog={dialog(g.conversation_id!)} /></a>)}
+      {chats.map((g) => (
+        <a key={g.conversation_id} href={toChat(g.conversation_id!)}>
+          <Icon name="chats" />
+          <span class="grow cut" dir="auto">
+            {g.name}
+          </span>
+          <Unread dialog={dialog(g.conversation_id!)} />
+        </a>
+      ))}
       {others.length > 0 && <h2>{tribe.role ? say.otherTribes : say.yourTribes}</h2>}
-      {others.map((d) => <a key={d.conversation_id} href={toTribe(d.conversation_id!)}><TribeFace tribe={cardOf(d)} size={24} /><span class="grow cut" dir="auto">{d.info?.name}</span><Unread dialog={d} /></a>)}
+      {others.map((d) => (
+        <a key={d.conversation_id} href={toTribe(d.conversation_id!)}>
+          <TribeFace tribe={cardOf(d)} size={24} />
+          <span class="grow cut" dir="auto">
+            {d.info?.name}
+          </span>
+          <Unread dialog={d} />
+        </a>
+      ))}
     </nav>
   );
 }

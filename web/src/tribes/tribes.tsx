@@ -24,23 +24,45 @@ export type List = keyof typeof lists;
 
 export const streams = { feed: 'pulse', discover: 'search', recommended: 'globe' } as const;
 export type Stream = keyof typeof streams;
-export const offeredStreams = (): Stream[] => (discovers.value ? Object.keys(streams) as Stream[] : ['feed']);
+export const offeredStreams = (): Stream[] => (discovers.value ? (Object.keys(streams) as Stream[]) : ['feed']);
 
 const found = () => void import('./found.tsx').then((m) => m.found());
 
 export function Tribes() {
   const [first = '', part = '', tag] = route.value.at === 'tribes' ? route.value.path : [];
   const conversation = Number(first);
-  if (Number.isSafeInteger(conversation) && conversation > 0) return <Lazy key={conversation} load={() => import('./tribe.tsx')} what="Tribe" props={{ conversation, part, tag }} />;
+  if (Number.isSafeInteger(conversation) && conversation > 0)
+    return (
+      <Lazy key={conversation} load={() => import('./tribe.tsx')} what="Tribe" props={{ conversation, part, tag }} />
+    );
   return (
     <>
       <Home at={first} />
-      {first === 'of' && part ? <Lazy key={part} load={() => import('./page.tsx')} what="Page" props={{ of: part, tag, up: toTribe() }} />
-        : Object.hasOwn(lists, first) ? <Lazy key={first} load={() => import('./lists.tsx')} what="OwnList" props={{ list: first as List }} />
-          : first === 'discover' && discovers.value ? <Lazy key={first} load={() => import('../feed/discover.tsx')} what="Discover" props={{ tag: part || undefined }} />
-            : first === 'recommended' && discovers.value ? <Lazy key={first} load={() => import('../feed/recommended.tsx')} what="Recommended" props={{}} />
-              : first === 'all' ? <section class="talk empty"><Welcome /></section>
-                : <Lazy key="feed" load={() => import('../feed/feed.tsx')} what="Feed" props={{ conversation: Number(part) || 0, seq: Number(tag) || undefined, first: !first }} />}
+      {first === 'of' && part ? (
+        <Lazy key={part} load={() => import('./page.tsx')} what="Page" props={{ of: part, tag, up: toTribe() }} />
+      ) : Object.hasOwn(lists, first) ? (
+        <Lazy key={first} load={() => import('./lists.tsx')} what="OwnList" props={{ list: first as List }} />
+      ) : first === 'discover' && discovers.value ? (
+        <Lazy
+          key={first}
+          load={() => import('../feed/discover.tsx')}
+          what="Discover"
+          props={{ tag: part || undefined }}
+        />
+      ) : first === 'recommended' && discovers.value ? (
+        <Lazy key={first} load={() => import('../feed/recommended.tsx')} what="Recommended" props={{}} />
+      ) : first === 'all' ? (
+        <section class="talk empty">
+          <Welcome />
+        </section>
+      ) : (
+        <Lazy
+          key="feed"
+          load={() => import('../feed/feed.tsx')}
+          what="Feed"
+          props={{ conversation: Number(part) || 0, seq: Number(tag) || undefined, first: !first }}
+        />
+      )}
     </>
   );
 }
@@ -50,18 +72,53 @@ export function Home({ at }: { at?: string }) {
   const unread = unreadNotices();
   return (
     <section class="side" aria-label={t.tribes}>
-      <header class="bar"><h1 class="grow">{t.tribes}</h1><button class="icon" aria-label={say.found} title={say.found} aria-haspopup="dialog" onClick={found}><Icon name="plus" /></button></header>
+      <header class="bar">
+        <h1 class="grow">{t.tribes}</h1>
+        <button class="icon" aria-label={say.found} title={say.found} aria-haspopup="dialog" onClick={found}>
+          <Icon name="plus" />
+        </button>
+      </header>
       <div class="scroll">
         <nav class="menu streaming" aria-label={say.streamsTitle}>
-          {offeredStreams().map((to) => <a key={to} href={toTribe(to)} aria-current={(at === '' ? 'feed' : at) === to ? 'page' : undefined}><Icon name={streams[to]} /><span class="grow cut">{say.streams[to]}</span></a>)}
+          {offeredStreams().map((to) => (
+            <a key={to} href={toTribe(to)} aria-current={(at === '' ? 'feed' : at) === to ? 'page' : undefined}>
+              <Icon name={streams[to]} />
+              <span class="grow cut">{say.streams[to]}</span>
+            </a>
+          ))}
         </nav>
-        {tribes.value.length ? <ul class="dialogs" {...oneStop}>{tribes.value.map((d) => <li key={d.conversation_id}><Row dialog={d} /></li>)}</ul>
-          : <><p class="small soft none-yet">{say.noTribes}</p><div class="on-phone"><Welcome /></div></>}
+        {tribes.value.length ? (
+          <ul class="dialogs" {...oneStop}>
+            {tribes.value.map((d) => (
+              <li key={d.conversation_id}>
+                <Row dialog={d} />
+              </li>
+            ))}
+          </ul>
+        ) : (
+          <>
+            <p class="small soft none-yet">{say.noTribes}</p>
+            <div class="on-phone">
+              <Welcome />
+            </div>
+          </>
+        )}
         <nav class="menu yours" aria-label={say.yours}>
-          <button onClick={() => void openOwn()}><Icon name="megaphone" /><span class="grow cut">{say.yourPage}</span></button>
+          <button onClick={() => void openOwn()}>
+            <Icon name="megaphone" />
+            <span class="grow cut">{say.yourPage}</span>
+          </button>
           {(Object.keys(lists) as List[]).map((list) => (
-            <a key={list} href={toTribe(list)} aria-current={at === list ? 'page' : undefined}><Icon name={lists[list]} /><span class="grow cut">{say.lists[list]}</span>
-              {list === 'activity' && unread > 0 && <span class="badge">{number(unread)}<span class="sr"> {t.unreadWord}</span></span>}</a>
+            <a key={list} href={toTribe(list)} aria-current={at === list ? 'page' : undefined}>
+              <Icon name={lists[list]} />
+              <span class="grow cut">{say.lists[list]}</span>
+              {list === 'activity' && unread > 0 && (
+                <span class="badge">
+                  {number(unread)}
+                  <span class="sr"> {t.unreadWord}</span>
+                </span>
+              )}
+            </a>
           ))}
         </nav>
       </div>
@@ -69,10 +126,19 @@ export function Home({ at }: { at?: string }) {
   );
 }
 
-export const cardOf = ({ conversation_id, info }: Dialog) => ({ ...cards.value.find((c) => c.conversation_id === conversation_id), conversation_id, name: info?.name });
+export const cardOf = ({ conversation_id, info }: Dialog) => ({
+  ...cards.value.find((c) => c.conversation_id === conversation_id),
+  conversation_id,
+  name: info?.name,
+});
 
-export const Unread = ({ dialog: d }: { dialog?: Dialog }) => (d?.state?.unread
-  ? <span class={isMuted(d) ? 'badge quiet' : 'badge'}>{number(d.state.unread)}<span class="sr"> {t.unreadWord}</span></span> : null);
+export const Unread = ({ dialog: d }: { dialog?: Dialog }) =>
+  d?.state?.unread ? (
+    <span class={isMuted(d) ? 'badge quiet' : 'badge'}>
+      {number(d.state.unread)}
+      <span class="sr"> {t.unreadWord}</span>
+    </span>
+  ) : null;
 
 function Row({ dialog: d }: { dialog: Dialog }) {
   const card = cardOf(d);
@@ -80,8 +146,16 @@ function Row({ dialog: d }: { dialog: Dialog }) {
     <a href={toTribe(d.conversation_id!)} data-item tabIndex={-1}>
       <TribeFace tribe={card} />
       <span class="two">
-        <span><b class="name cut" dir="auto">{card.name}</b>{isMuted(d) && <Icon name="quiet" small />}</span>
-        <span><span class="say cut">{card.ends_at ? say.dissolved : t.members(d.info?.members ?? 0)}</span><Unread dialog={d} /></span>
+        <span>
+          <b class="name cut" dir="auto">
+            {card.name}
+          </b>
+          {isMuted(d) && <Icon name="quiet" small />}
+        </span>
+        <span>
+          <span class="say cut">{card.ends_at ? say.dissolved : t.members(d.info?.members ?? 0)}</span>
+          <Unread dialog={d} />
+        </span>
       </span>
     </a>
   );
@@ -91,11 +165,21 @@ export function Welcome() {
   const some = tribes.value.length > 0;
   return (
     <div class="welcome">
-      <div class="comb">{['dawn', 'cove', 'dusk'].map((art) => <Face key={art} id={art} name="" picture={`/art/${art}.svg`} shape="tribe" />)}</div>
+      <div class="comb">
+        {['dawn', 'cove', 'dusk'].map((art) => (
+          <Face key={art} id={art} name="" picture={`/art/${art}.svg`} shape="tribe" />
+        ))}
+      </div>
       <h2>{some ? say.chooseTribe : say.findPeople}</h2>
       <p class="soft">{say.whatATribeIs}</p>
-      <button class={some ? 'button' : 'button main'} aria-haspopup="dialog" onClick={found}>{say.found}</button>
-      {discovers.value && <a class="button" href={toTribe('discover')}>{say.findTribes}</a>}
+      <button class={some ? 'button' : 'button main'} aria-haspopup="dialog" onClick={found}>
+        {say.found}
+      </button>
+      {discovers.value && (
+        <a class="button" href={toTribe('discover')}>
+          {say.findTribes}
+        </a>
+      )}
       {!some && <p class="small faint">{say.orByLink}</p>}
     </div>
   );

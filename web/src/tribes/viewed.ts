@@ -33,8 +33,17 @@ export function useViewed({ conversation_id = 0, seq = 0, by }: PostItem, then?:
       clearInterval(timer);
       if (all.at(-1)!.isIntersecting) timer = self.setInterval(look, glance);
     });
-    const stop = () => { watch.disconnect(); clearInterval(timer); };
-    const look = () => { if (document.visibilityState === 'visible' && !head.closest('[inert]')) { stop(); viewed(conversation_id, seq); told.current?.(); } };
+    const stop = () => {
+      watch.disconnect();
+      clearInterval(timer);
+    };
+    const look = () => {
+      if (document.visibilityState === 'visible' && !head.closest('[inert]')) {
+        stop();
+        viewed(conversation_id, seq);
+        told.current?.();
+      }
+    };
     watch.observe(head);
     return stop;
   }, [conversation_id, seq]);

@@ -32,9 +32,15 @@ interface Props {
 export function Wall({ conversation, page, rights, tag: hashtag, opened, banned }: Props) {
   const d = dialog(conversation);
   const { list, again, more } = useListed(
-    (cursor) => (page ? call('Posts.OfPerson', { user_id: page, cursor, hashtag }) : call('Posts.List', { conversation_id: conversation, cursor, hashtag })),
-    (r) => r.posts, (event) => shifts(event, conversation) || (!conversation && event.type === 'AccessChanged')
-      || (event.type === 'PostChanged' && event.conversation === conversation && !d?.info?.large), // It may be for them now.
+    (cursor) =>
+      page
+        ? call('Posts.OfPerson', { user_id: page, cursor, hashtag })
+        : call('Posts.List', { conversation_id: conversation, cursor, hashtag }),
+    (r) => r.posts,
+    (event) =>
+      shifts(event, conversation) ||
+      (!conversation && event.type === 'AccessChanged') ||
+      (event.type === 'PostChanged' && event.conversation === conversation && !d?.info?.large), // It may be for them now.
   );
   const posts = list?.items ?? [];
   const waiting = useWaiting(hashtag ? [] : saidIn(conversation), again);
@@ -42,27 +48,69 @@ export function Wall({ conversation, page, rights, tag: hashtag, opened, banned 
   const fresh = useFresh(hashtag ? undefined : d, posts[0]?.seq ?? 0, again);
   const [end, last] = [useRef<HTMLDivElement>(null), useRef<number>(undefined)];
   last.current = opened ?? last.current;
-  useEffect(() => { if (d && open.value && !hashtag) void askPins(conversation); }, [Boolean(d), open.value]);
-  useEffect(() => { if (d && list && !hashtag && !opened && !fresh.n) seen(conversation, d.state?.head ?? 0); }, [d?.state?.head, d?.state?.unread, list, opened, fresh.n]);
+  useEffect(() => {
+    if (d && open.value && !hashtag) void askPins(conversation);
+  }, [Boolean(d), open.value]);
+  useEffect(() => {
+    if (d && list && !hashtag && !opened && !fresh.n) seen(conversation, d.state?.head ?? 0);
+  }, [d?.state?.head, d?.state?.unread, list, opened, fresh.n]);
   const one = (seq: number) => {
     const listed = posts.find((p) => p.seq === seq);
-    return <Kept key={seq} conversation={listed?.conversation_id ?? conversation} seq={seq} listed={listed} rights={rights} pinned={pinned.includes(seq)} closed={opened ? undefined : last.current} />;
+    return (
+      <Kept
+        key={seq}
+        conversation={listed?.conversation_id ?? conversation}
+        seq={seq}
+        listed={listed}
+        rights={rights}
+        pinned={pinned.includes(seq)}
+        closed={opened ? undefined : last.current}
+      />
+    );
   };
-  const show = () => void fresh.show().then(() => requestAnimationFrame(() => {
-    end.current?.closest('.scroll')?.scrollTo({ top: 0 });
-    end.current?.parentElement!.querySelector<HTMLElement>('.posted .author > button')?.focus({ preventScroll: true }); // The button has gone.
-  }));
+  const show = () =>
+    void fresh.show().then(() =>
+      requestAnimationFrame(() => {
+        end.current?.closest('.scroll')?.scrollTo({ top: 0 });
+        end.current
+          ?.parentElement!.querySelector<HTMLElement>('.posted .author > button')
+          ?.focus({ preventScroll: true }); // The button has gone.
+      }),
+    );
   const writes = d && rights.includes('SEND');
   return (
     <>
-      {hashtag ? <header class="heading"><a class="icon" href={toWall({ conversation_id: conversation, page_of: page })} aria-label={t.back}><Icon name="back" /></a><h2 dir="auto">#{hashtag}</h2></header>
-        : writes && <Prompt dialog={d} rights={rights} />}
-      {fresh.n > 0 && <p class="fresh" role="status"><button class="button main" onClick={show}><Icon name="send" small />{d?.info?.large ? say.newPosts : say.nNewPosts(fresh.n)}</button></p>}
-      {waiting.toReversed().map((s) => <Unsent key={s.id} sending={s} page={page} />)}
+      {hashtag ? (
+        <header class="heading">
+          <a class="icon" href={toWall({ conversation_id: conversation, page_of: page })} aria-label={t.back}>
+            <Icon name="back" />
+          </a>
+          <h2 dir="auto">#{hashtag}</h2>
+        </header>
+      ) : (
+        writes && <Prompt dialog={d} rights={rights} />
+      )}
+      {fresh.n > 0 && (
+        <p class="fresh" role="status">
+          <button class="button main" onClick={show}>
+            <Icon name="send" small />
+            {d?.info?.large ? say.newPosts : say.nNewPosts(fresh.n)}
+          </button>
+        </p>
+      )}
+      {waiting.toReversed().map((s) => (
+        <Unsent key={s.id} sending={s} page={page} />
+      ))}
       {list && [...new Set([...pinned, ...posts.map((p) => p.seq!)])].map(one)}
       {list === undefined && !open.value && <Nothing icon="clock" title={t.offline} says={say.needsConnection} />}
       {(list === null || (list && !list.page.cursor)) && !posts.length && !waiting.length && !banned && (
-        <Nothing icon={hashtag ? 'search' : 'write'} title={hashtag ? t.nothingFound : d ? say.noPosts : say.noPublicPosts} says={hashtag ? undefined : writes ? say.writeFirst : d ? undefined : page ? say.followToRead : say.joinToRead} />
+        <Nothing
+          icon={hashtag ? 'search' : 'write'}
+          title={hashtag ? t.nothingFound : d ? say.noPosts : say.noPublicPosts}
+          says={
+            hashtag ? undefined : writes ? say.writeFirst : d ? undefined : page ? say.followToRead : say.joinToRead
+          }
+        />
       )}
       <Edge page={list?.page} more={more} end={end} />
     </>
@@ -72,13 +120,21 @@ export function Wall({ conversation, page, rights, tag: hashtag, opened, banned 
 /** useFresh counts the posts that have come since the list was loaded. They wait for a tap, so that nothing moves under a finger. */
 function useFresh(d: Dialog | undefined, newest: number, again: () => Promise<void>) {
   const seqs = useSignal<readonly number[]>([]);
-  useNewPosts((id) => id === d?.conversation_id, async (where) => {
-    // In a large tribe thousands would ask at once. Elsewhere a post that is not for the person is no news.
-    const got = d!.info?.large ? {} : await call('Posts.Get', where).then((r) => r.post, () => undefined);
-    if (!got) return;
-    if (!newest || got.by === me.value) void again();
-    else seqs.value = [...seqs.value.slice(-98), where.seq];
-  });
+  useNewPosts(
+    (id) => id === d?.conversation_id,
+    async (where) => {
+      // In a large tribe thousands would ask at once. Elsewhere a post that is not for the person is no news.
+      const got = d!.info?.large
+        ? {}
+        : await call('Posts.Get', where).then(
+            (r) => r.post,
+            () => undefined,
+          );
+      if (!got) return;
+      if (!newest || got.by === me.value) void again();
+      else seqs.value = [...seqs.value.slice(-98), where.seq];
+    },
+  );
   const show = async () => {
     const before = seqs.value;
     await again();
@@ -92,21 +148,78 @@ function Prompt({ dialog: d, rights }: { dialog: Dialog; rights: Rights }) {
   const adding = rights.includes('SEND_FILMS') ? say.addMedia : say.addPictures;
   return (
     <div class="card prompt">
-      <button class="grow" aria-haspopup="dialog" onClick={() => write()}><PersonFace id={me.value} size={36} />{d.info?.page_of ? say.writeOnPage : say.writeToTribe}</button>
-      {rights.includes('SEND_PICTURES') && <button class="icon" aria-label={adding} title={adding} onClick={() => askFor(media(rights), true, (files) => write({ files }))}><Icon name="photo" /></button>}
-      {rights.includes('ORGANISE') && !d.info?.page_of && <button class="icon" aria-label={say.newEvent} title={say.newEvent} onClick={() => void import('../gatherings/form.tsx').then((m) => m.announce(d.conversation_id!))}><Icon name="event" /></button>}
-      {d.info?.page_of && <button class="icon" aria-label={say.newAlbum} title={say.newAlbum} onClick={() => void import('../albums/actions.tsx').then((m) => m.create(d.conversation_id!))}><Icon name="copy" /></button>}
-      {rights.includes('SEND_POLLS') && <button class="icon" aria-label={t.newPoll} title={t.newPoll} onClick={() => write({ poll: true })}><Icon name="poll" /></button>}
+      <button class="grow" aria-haspopup="dialog" onClick={() => write()}>
+        <PersonFace id={me.value} size={36} />
+        {d.info?.page_of ? say.writeOnPage : say.writeToTribe}
+      </button>
+      {rights.includes('SEND_PICTURES') && (
+        <button
+          class="icon"
+          aria-label={adding}
+          title={adding}
+          onClick={() => askFor(media(rights), true, (files) => write({ files }))}
+        >
+          <Icon name="photo" />
+        </button>
+      )}
+      {rights.includes('ORGANISE') && !d.info?.page_of && (
+        <button
+          class="icon"
+          aria-label={say.newEvent}
+          title={say.newEvent}
+          onClick={() => void import('../gatherings/form.tsx').then((m) => m.announce(d.conversation_id!))}
+        >
+          <Icon name="event" />
+        </button>
+      )}
+      {d.info?.page_of && (
+        <button
+          class="icon"
+          aria-label={say.newAlbum}
+          title={say.newAlbum}
+          onClick={() => void import('../albums/actions.tsx').then((m) => m.create(d.conversation_id!))}
+        >
+          <Icon name="copy" />
+        </button>
+      )}
+      {rights.includes('SEND_POLLS') && (
+        <button class="icon" aria-label={t.newPoll} title={t.newPoll} onClick={() => write({ poll: true })}>
+          <Icon name="poll" />
+        </button>
+      )}
     </div>
   );
 }
 
 /** Layers keeps a list where it was while one of its posts is open. `up` is the address of the list, unless that has the posts. */
-export function Layers({ conversation, seq, rights, up, children }: { conversation: number; seq?: number; rights?: Rights; up?: string; children?: ComponentChildren }) {
+export function Layers({
+  conversation,
+  seq,
+  rights,
+  up,
+  children,
+}: {
+  conversation: number;
+  seq?: number;
+  rights?: Rights;
+  up?: string;
+  children?: ComponentChildren;
+}) {
   return (
     <div class="layers">
-      {children && <div class="layer" inert={Boolean(seq)}>{children}</div>}
-      {seq ? <Lazy key={`${conversation} ${seq}`} load={() => import('./thread.tsx')} what="OpenPost" props={{ conversation, seq, rights, up }} /> : null}
+      {children && (
+        <div class="layer" inert={Boolean(seq)}>
+          {children}
+        </div>
+      )}
+      {seq ? (
+        <Lazy
+          key={`${conversation} ${seq}`}
+          load={() => import('./thread.tsx')}
+          what="OpenPost"
+          props={{ conversation, seq, rights, up }}
+        />
+      ) : null}
     </div>
   );
 }

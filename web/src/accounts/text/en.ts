@@ -23,8 +23,10 @@ export const en = {
   code: 'Six digits',
   codeSent: (to: string) => `We have sent it to ${to}.`,
   longCode: '16 digits',
-  longCodeSent: (to: string) => `Many codes were asked for today, so this one is long. We have sent it to ${to} just now, or within the last six hours.`,
-  weCall: (to: string, from: string) => `We are calling ${to} from ${from}… Do not answer. Your code is the last six digits of that number.`,
+  longCodeSent: (to: string) =>
+    `Many codes were asked for today, so this one is long. We have sent it to ${to} just now, or within the last six hours.`,
+  weCall: (to: string, from: string) =>
+    `We are calling ${to} from ${from}… Do not answer. Your code is the last six digits of that number.`,
   showCodes: 'Show the codes of this test server',
   sendCode: 'Send a code',
   sendAgain: 'Send another code',
@@ -42,11 +44,14 @@ export const en = {
   reset: 'Begin a reset',
   resetBegun: 'A reset has begun',
   resetAt: (when: string) => `Come back then, and sign in without the second password: ${when}.`,
-  numberFreeAt: (when: string) => `A number alone does not open this account. You can use it for a new one from then on: ${when}.`,
-  resetWarning: (when: string) => `Somebody says that they have forgotten your second password. If it was not you, stop the reset before it ends: ${when}.`,
+  numberFreeAt: (when: string) =>
+    `A number alone does not open this account. You can use it for a new one from then on: ${when}.`,
+  resetWarning: (when: string) =>
+    `Somebody says that they have forgotten your second password. If it was not you, stop the reset before it ends: ${when}.`,
   stopReset: 'Stop the reset',
   dormant: 'Is this number new to you?',
-  dormantSays: 'Nobody has used its account for a long time, and numbers change hands. If the account is yours, sign in another way or on your old device, or ask whoever runs this server.',
+  dormantSays:
+    'Nobody has used its account for a long time, and numbers change hands. If the account is yours, sign in another way or on your old device, or ask whoever runs this server.',
   accountIsMine: 'The account is mine',
   numberIsNew: 'Begin a new account',
   scan: 'Scan this code',
@@ -61,22 +66,26 @@ export const en = {
   typeNumber: (number: string) => `To go on, type ${number}.`,
   theNumber: 'The number',
   notThatNumber: 'that is not the number above',
-  approveSays: 'It will read all your chats. Go on only if it is yours and in front of you, never because somebody sent you a link.',
+  approveSays:
+    'It will read all your chats. Go on only if it is yours and in front of you, never because somebody sent you a link.',
   sameNetwork: 'in your network',
   otherNetwork: (network: string) => `in another network: ${network}`,
   signItIn: 'Sign it in',
   wasItYou: 'Was this you?',
   wasItYouSays: 'Somebody has signed in to your account on a new device.',
-  reminderSays: 'Another device was let in to your account. We ask again, because somebody else may have had one of your devices in their hand.',
+  reminderSays:
+    'Another device was let in to your account. We ask again, because somebody else may have had one of your devices in their hand.',
   itWasMe: 'It was me',
   notMe: 'No, sign it out',
   strangerOut: 'The device is signed out',
-  strangerOutSays: (way: string) => `It got in this way: ${way}. Change that, remove the ways to sign in that are not yours, and add a second password. Taking the account back removes all but the oldest.`,
+  strangerOutSays: (way: string) =>
+    `It got in this way: ${way}. Change that, remove the ways to sign in that are not yours, and add a second password. Taking the account back removes all but the oldest.`,
 
   securitySays: 'With two ways to sign in, you still get in when you lose one.',
   waysToSignIn: 'Ways to sign in',
   twoSteps: 'Two steps',
-  twoStepsSays: 'The second password is asked for at each sign-in without a passkey. For its first days a code can remove it, in case it is not you who sets it. After that a code alone lets nobody in.',
+  twoStepsSays:
+    'The second password is asked for at each sign-in without a passkey. For its first days a code can remove it, in case it is not you who sets it. After that a code alone lets nobody in.',
   newPasskey: 'New passkey',
   passkeySays: 'Sign in with your face, finger or PIN',
   passwordSaved: 'Your password is saved',
@@ -84,39 +93,51 @@ export const en = {
   passwordSays: 'At least eight characters. A few words are easy to remember and hard to guess.',
   addressSays: 'It only ever gets codes. Nobody else sees it.',
   enterOnly: { MAIL: 'Enter a mail address', PHONE: 'Enter a phone number that begins with + and the country' },
-  wayBackSays: 'The old one can take your account back for some more days, in case it is not you who does this. So can whoever else gets its codes. Only a second password that is older than those days keeps them out.',
-  formerSays: (when: string) => `This way to sign in was replaced or removed in its account: ${when}. If that was not you, take the account back.`,
+  wayBackSays:
+    'The old one can take your account back for some more days, in case it is not you who does this. So can whoever else gets its codes. Only a second password that is older than those days keeps them out.',
+  formerSays: (when: string) =>
+    `This way to sign in was replaced or removed in its account: ${when}. If that was not you, take the account back.`,
   formerSeveral: 'It was in several accounts. The first is most likely yours: a thief may have opened the later ones.',
   formerTaken: 'It now belongs to another account, which would lose it.',
-  formerWarning: (label: string, when: string, until: string) => `${label} was replaced or removed in your account: ${when}. If that was not you, take the account back before then: ${until}.`,
+  formerWarning: (label: string, when: string, until: string) =>
+    `${label} was replaced or removed in your account: ${when}. If that was not you, take the account back before then: ${until}.`,
   formerUntil: (when: string) => `Former, until ${when}`,
   notMyLock: 'I did not set one',
   lockSays: 'The second password is only some days old, so your code can remove it.',
-  lockWarning: (label: string, when: string, until: string) => `A second password was set for your account: ${when}. If that was not you, take the account back with ${label} before then: ${until}.`,
+  lockWarning: (label: string, when: string, until: string) =>
+    `A second password was set for your account: ${when}. If that was not you, take the account back with ${label} before then: ${until}.`,
   unlocksUntil: (when: string) => `Needs no second password until ${when}`,
   toOtherAccount: 'Open the other account',
   otherAccount: 'This belongs to another account',
   anchor: 'If somebody else gets in',
-  anchorSays: 'Your oldest address, number or other service can take the account back from anybody. Keep it safe, and replace it if you no longer get its codes.',
-  passwordAnchorSays: 'Your password can take the account back from anybody. An address or a number takes its place a week after you have added it.',
+  anchorSays:
+    'Your oldest address, number or other service can take the account back from anybody. Keep it safe, and replace it if you no longer get its codes.',
+  passwordAnchorSays:
+    'Your password can take the account back from anybody. An address or a number takes its place a week after you have added it.',
   stolen: 'Somebody else is in my account',
   takeBack: 'Take the account back',
   takeItBack: 'Take back',
   takeBackAccount: (when: string) => `Take back where it was added ${when}`,
-  useOldest: 'Use the oldest address, number or other service of your account, even if it was removed. If it has none that is a week old, use your username.',
-  takeBackSays: 'This signs out all other devices, and removes all other ways to sign in. On a new device that may take a day.',
+  useOldest:
+    'Use the oldest address, number or other service of your account, even if it was removed. If it has none that is a week old, use your username.',
+  takeBackSays:
+    'This signs out all other devices, and removes all other ways to sign in. On a new device that may take a day.',
   whatStays: (name: string) => `This one stays: ${name}.`,
   nameToSignIn: 'Username or address',
   noResetToTakeBack: 'Without the second password or its recovery address, the account cannot be taken back.',
   takenBack: 'The account is yours alone',
-  takenBackSays: 'All other devices are signed out. Add your other ways to sign in again, and look at your settings: others may have changed who sees you, and when an unused account is deleted. Messages that were scheduled before now will not be sent.',
+  takenBackSays:
+    'All other devices are signed out. Add your other ways to sign in again, and look at your settings: others may have changed who sees you, and when an unused account is deleted. Messages that were scheduled before now will not be sent.',
   takenBackAt: (when: string) => `Takes the account back ${when}`,
   takeBackWaits: 'You are taking the account back',
-  takeBackWaitsSays: (when: string) => `This device is new, so the others are signed out only then: ${when}. Until then they can still read and write, but nobody can change how you sign in. It goes on even if they sign you out.`,
-  takeBackWarning: (name: string, when: string) => `Somebody is taking your account back with this: ${name}. If it was not you, stop them, or this device is signed out and your other ways to sign in are removed: ${when}.`,
+  takeBackWaitsSays: (when: string) =>
+    `This device is new, so the others are signed out only then: ${when}. Until then they can still read and write, but nobody can change how you sign in. It goes on even if they sign you out.`,
+  takeBackWarning: (name: string, when: string) =>
+    `Somebody is taking your account back with this: ${name}. If it was not you, stop them, or this device is signed out and your other ways to sign in are removed: ${when}.`,
   stopTakeBack: 'No, stop them',
   takeBackStopped: 'They are stopped',
-  takeBackStoppedSays: 'Their device is signed out. Change the password that they know, or that of your mailbox, now: in ten minutes they can try again.',
+  takeBackStoppedSays:
+    'Their device is signed out. Change the password that they know, or that of your mailbox, now: in ten minutes they can try again.',
   secureFirst: 'If a thief still gets its codes, first block the SIM card or change the password of the mailbox.',
   addSecond: 'A second password keeps others out once it is a week old.',
   secondStays: 'Your second password has stayed, but its recovery address has not.',
@@ -129,9 +150,11 @@ export const en = {
   oldNumberSays: (label: string) => `First we send a code to ${label}.`,
   newNumber: 'New number',
   numberLost: 'I no longer have this number',
-  numberLostSays: 'Without a code for the old number, the change takes several days. All your devices are told, and can stop it.',
+  numberLostSays:
+    'Without a code for the old number, the change takes several days. All your devices are told, and can stop it.',
   numberChanges: 'A new number',
-  numberChangesSays: (label: string, when: string) => `Somebody wants to sign in with ${label} instead of your old number. If it was not you, stop the change before then: ${when}.`,
+  numberChangesSays: (label: string, when: string) =>
+    `Somebody wants to sign in with ${label} instead of your old number. If it was not you, stop the change before then: ${when}.`,
   stopChange: 'Stop the change',
   stop: 'Stop',
   from: (when: string) => `from ${when}`,

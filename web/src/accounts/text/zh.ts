@@ -25,7 +25,8 @@ export const zh: Words = {
   code: '六位数字',
   codeSent: (to) => `已发送至 ${to}。`,
   longCode: '16 位数字',
-  longCodeSent: (to: string) => `今天请求验证码的次数过多，所以这个比较长。我们刚刚或在过去六小时内已将它发送到 ${to}。`,
+  longCodeSent: (to: string) =>
+    `今天请求验证码的次数过多，所以这个比较长。我们刚刚或在过去六小时内已将它发送到 ${to}。`,
   weCall: (to, from) => `正在用 ${from}… 呼叫 ${to}，无需接听。验证码是来电号码的后六位。`,
   showCodes: '查看测试服务器的验证码',
   sendCode: '发送验证码',
@@ -48,7 +49,8 @@ export const zh: Words = {
   resetWarning: (when) => `有人声称忘记了你的二步密码。如果不是你，请在 ${when} 之前取消。`,
   stopReset: '取消重置',
   dormant: '这是你的新号码吗？',
-  dormantSays: '它的账号已很久无人使用，而号码可能易主。如果账号是你的，请换一种方式或用旧设备登录，或联系服务器的运营者。',
+  dormantSays:
+    '它的账号已很久无人使用，而号码可能易主。如果账号是你的，请换一种方式或用旧设备登录，或联系服务器的运营者。',
   accountIsMine: '账号是我的',
   numberIsNew: '创建新账号',
   scan: '扫描二维码',
@@ -73,12 +75,14 @@ export const zh: Words = {
   itWasMe: '是我',
   notMe: '不是，让它退出',
   strangerOut: '该设备已退出',
-  strangerOutSays: (way: string) => `它的登录方式：${way}。请更改，移除不属于你的登录方式，并设置二步密码。找回账号会移除最早的那个以外的所有登录方式。`,
+  strangerOutSays: (way: string) =>
+    `它的登录方式：${way}。请更改，移除不属于你的登录方式，并设置二步密码。找回账号会移除最早的那个以外的所有登录方式。`,
 
   securitySays: '设置两种登录方式，丢失一种也能登录。',
   waysToSignIn: '登录方式',
   twoSteps: '两步验证',
-  twoStepsSays: '不使用通行密钥登录时都需输入二步密码。最初几天可以用验证码撤销它，以防设置的不是你本人；此后仅凭验证码无法登录。',
+  twoStepsSays:
+    '不使用通行密钥登录时都需输入二步密码。最初几天可以用验证码撤销它，以防设置的不是你本人；此后仅凭验证码无法登录。',
   newPasskey: '新的通行密钥',
   passkeySays: '用面容、指纹或 PIN 登录',
   passwordSaved: '密码已保存',
@@ -86,15 +90,18 @@ export const zh: Words = {
   passwordSays: '至少八个字符。几个词语好记又难猜。',
   addressSays: '仅用于接收验证码，其他人看不到。',
   enterOnly: { MAIL: '请输入邮箱地址', PHONE: '请输入以 + 和国家代码开头的手机号' },
-  wayBackSays: '几天之内，仍可用原来的登录方式找回账号，以防操作的不是你本人。能收到其验证码的其他人也可以这样做。只有在这几天之前就已设置的二步密码才能阻止对方。',
+  wayBackSays:
+    '几天之内，仍可用原来的登录方式找回账号，以防操作的不是你本人。能收到其验证码的其他人也可以这样做。只有在这几天之前就已设置的二步密码才能阻止对方。',
   formerSays: (when: string) => `它已在原账号中被更换或移除：${when}。如果不是你操作的，请找回账号。`,
   formerSeveral: '它曾属于多个账号。第一个最可能是你的，之后的可能是盗用者创建的。',
   formerTaken: '它现在属于另一个账号，找回后该账号将失去它。',
-  formerWarning: (label: string, when: string, until: string) => `你账号中的 ${label} 已被更换或移除：${when}。如果不是你操作的，请在此之前找回账号：${until}。`,
+  formerWarning: (label: string, when: string, until: string) =>
+    `你账号中的 ${label} 已被更换或移除：${when}。如果不是你操作的，请在此之前找回账号：${until}。`,
   formerUntil: (when: string) => `曾用，保留至 ${when}`,
   notMyLock: '不是我设置的',
   lockSays: '二步密码是最近几天才设置的，因此可以用你的验证码移除。',
-  lockWarning: (label: string, when: string, until: string) => `你的账号设置了二步密码：${when}。如果不是你操作的，请在此之前用 ${label} 找回账号：${until}。`,
+  lockWarning: (label: string, when: string, until: string) =>
+    `你的账号设置了二步密码：${when}。如果不是你操作的，请在此之前用 ${label} 找回账号：${until}。`,
   unlocksUntil: (when: string) => `${when} 之前无需二步密码`,
   toOtherAccount: '打开另一个账号',
   otherAccount: '这属于另一个账号',
@@ -111,11 +118,14 @@ export const zh: Words = {
   nameToSignIn: '用户名或邮箱',
   noResetToTakeBack: '没有二步密码或其恢复邮箱，就无法找回账号。',
   takenBack: '账号已只属于你',
-  takenBackSays: '所有其他设备都已退出。请重新添加你的其他登录方式，并检查设置：别人可能更改了谁能看到你，以及闲置账号何时被删除。此前设置的定时消息不会发送。',
+  takenBackSays:
+    '所有其他设备都已退出。请重新添加你的其他登录方式，并检查设置：别人可能更改了谁能看到你，以及闲置账号何时被删除。此前设置的定时消息不会发送。',
   takenBackAt: (when: string) => `将于 ${when} 找回账号`,
   takeBackWaits: '你正在找回账号',
-  takeBackWaitsSays: (when: string) => `这是新设备，因此其他设备到此时才会退出：${when}。在此之前它们仍可收发消息，但谁也不能更改登录方式。即使对方让你退出，找回也会继续。`,
-  takeBackWarning: (name: string, when: string) => `有人正在用 ${name} 找回你的账号。如果不是你，请阻止对方，否则此设备将退出，你的其他登录方式将被移除：${when}。`,
+  takeBackWaitsSays: (when: string) =>
+    `这是新设备，因此其他设备到此时才会退出：${when}。在此之前它们仍可收发消息，但谁也不能更改登录方式。即使对方让你退出，找回也会继续。`,
+  takeBackWarning: (name: string, when: string) =>
+    `有人正在用 ${name} 找回你的账号。如果不是你，请阻止对方，否则此设备将退出，你的其他登录方式将被移除：${when}。`,
   stopTakeBack: '不是，阻止对方',
   takeBackStopped: '已阻止',
   takeBackStoppedSays: '对方的设备已退出。请立即修改已泄露的密码或邮箱密码：十分钟后对方可以再次尝试。',
@@ -133,7 +143,8 @@ export const zh: Words = {
   numberLost: '我已不再使用这个号码',
   numberLostSays: '没有旧号码的验证码，更换需要几天时间。你的所有设备都会收到通知，并且可以阻止。',
   numberChanges: '你的号码即将更换',
-  numberChangesSays: (label: string, when: string) => `有人想用 ${label} 代替你的旧号码登录。如果不是你，请在此之前阻止：${when}。`,
+  numberChangesSays: (label: string, when: string) =>
+    `有人想用 ${label} 代替你的旧号码登录。如果不是你，请在此之前阻止：${when}。`,
   stopChange: '阻止更换',
   stop: '阻止',
   from: (when: string) => `${when} 起`,

@@ -31,11 +31,16 @@ export const en = {
 
   plead: 'Remove me from this picture',
   pleadAsk: 'Are you in this picture?',
-  pleadSays: 'Whoever has added it and the moderators are asked to remove it. They are not told who asks. Usually it is hidden until they answer, and you are told the answer.',
+  pleadSays:
+    'Whoever has added it and the moderators are asked to remove it. They are not told who asks. Usually it is hidden until they answer, and you are told the answer.',
   pleadDo: 'Ask to remove it',
-  pleaded: plural('en', { one: 'Somebody asks for # photo to be removed', other: 'People ask for # photos to be removed' }),
+  pleaded: plural('en', {
+    one: 'Somebody asks for # photo to be removed',
+    other: 'People ask for # photos to be removed',
+  }),
   answer: 'Answer',
-  hiddenUntil: (when: string) => `Somebody says that they are in it. It is hidden, and without an answer it is removed (${when}).`,
+  hiddenUntil: (when: string) =>
+    `Somebody says that they are in it. It is hidden, and without an answer it is removed (${when}).`,
   stillShown: 'Somebody says that they are in it. It is still shown, and stays unless you remove it.',
   keep: 'Keep it',
   yourPlea: (when: string) => `Your request (${when})`,

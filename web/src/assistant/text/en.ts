@@ -27,10 +27,13 @@ export const en = {
   runsHere: (model: string) => `${model}, runs on this server`,
   runsAt: (model: string, provider: string) => `${model}, run by ${provider}`,
   policy: 'Privacy policy',
-  whatItGets: 'The model gets your question, the talk before it, and what you let it read, with the first names of those who wrote it.',
-  neverGets: 'It gets nobody’s profile, and besides your question no message that is protected, deletes itself, or whose author does not allow it.',
+  whatItGets:
+    'The model gets your question, the talk before it, and what you let it read, with the first names of those who wrote it.',
+  neverGets:
+    'It gets nobody’s profile, and besides your question no message that is protected, deletes itself, or whose author does not allow it.',
   reviewed: 'Questions and answers are checked for harm. The operator may use another service for that.',
-  recorded: (n: number) => `For ${days(n)} the server notes when you asked and which kinds of data were read. It notes no texts unless you agree to that, too.`,
+  recorded: (n: number) =>
+    `For ${days(n)} the server notes when you asked and which kinds of data were read. It notes no texts unless you agree to that, too.`,
   mayErr: 'Answers are generated, and can be wrong.',
   withdrawAnyTime: 'You can take your consent back in the settings.',
   agree: 'Agree and go on',
@@ -73,7 +76,8 @@ export const en = {
   wereRead: plural('en', { one: '# message was read for this.', other: '# messages were read for this.' }),
   noneRead: 'No chats were read.',
   leftOut: plural('en', { one: '# message was left out.', other: '# messages were left out.' }),
-  leftOutWhy: 'Such messages are protected, delete themselves, or their authors or the rules of this server do not allow it.',
+  leftOutWhy:
+    'Such messages are protected, delete themselves, or their authors or the rules of this server do not allow it.',
   partial: 'Older messages were not read.',
   partialWhy: 'There were more than the model takes at once.',
   stayed: 'The model ran on this server.',
@@ -81,14 +85,29 @@ export const en = {
   checkedBy: (names: string) => `Sent to ${names} for a safety check.`,
   wasShown: 'The model was shown',
   fields: {
-    QUESTION: 'The question', TALK: 'The talk before it', MESSAGES: 'Messages with their times and chats', NAMES: 'First names',
-    TAGS: 'Interests', AREA: 'The area', RECOMMENDATIONS: 'Recommendations', MINORITY: 'That you are a minor',
+    QUESTION: 'The question',
+    TALK: 'The talk before it',
+    MESSAGES: 'Messages with their times and chats',
+    NAMES: 'First names',
+    TAGS: 'Interests',
+    AREA: 'The area',
+    RECOMMENDATIONS: 'Recommendations',
+    MINORITY: 'That you are a minor',
   },
 
   // What it can read
   canRead: 'It can read',
-  scopes: { MESSAGES: 'Chosen messages', TAGS: 'Your interests', AREA: 'Where you are', RECOMMENDATIONS: 'Your recommendations' },
-  personal: { TAGS: 'Your tags, for a day', AREA: 'To about 10 km, for a day', RECOMMENDATIONS: 'Tribes and events, for a day' },
+  scopes: {
+    MESSAGES: 'Chosen messages',
+    TAGS: 'Your interests',
+    AREA: 'Where you are',
+    RECOMMENDATIONS: 'Your recommendations',
+  },
+  personal: {
+    TAGS: 'Your tags, for a day',
+    AREA: 'To about 10 km, for a day',
+    RECOMMENDATIONS: 'Tribes and events, for a day',
+  },
   leftChat: 'A chat that you have left',
   since: (when: string) => `Since ${when}`,
   between: (from: string, to: string) => `From ${from} to ${to}`,
@@ -96,7 +115,8 @@ export const en = {
   until: (when: string) => `Until ${when}`,
   nextQuestion: 'The next question only',
   addChat: 'Add a chat or a tribe',
-  neverReads: 'It never reads messages that are protected or delete themselves, nor those of people who do not allow it.',
+  neverReads:
+    'It never reads messages that are protected or delete themselves, nor those of people who do not allow it.',
   model: 'Model',
   leftToday: 'Left today',
   leftOf: (left: number, all: number) => `${left} of ${all} questions`,
@@ -112,7 +132,8 @@ export const en = {
   allow: 'Allow',
 
   // In groups
-  inGroups: 'It answers members who mention it or reply to it, and everybody sees the answer. It reads only the question and the message that this replies to, unless whoever asks lets it read more.',
+  inGroups:
+    'It answers members who mention it or reply to it, and everybody sees the answer. It reads only the question and the message that this replies to, unless whoever asks lets it read more.',
   readsQuestion: (name: string) => `${name} reads only this message, and the one that it replies to.`,
   readsGroup: (name: string) => `${name} can read this group for you.`,
   letReadGroup: 'Let it read more',
@@ -124,7 +145,8 @@ export const en = {
   mayAsk: 'Use assistants',
   mayAskSays: 'If you turn this off, answers that are being written end at once.',
   keepTexts: 'Keep my texts to improve assistants',
-  keepTextsSays: 'The record then has your questions outside groups, until you delete them, and answers that do not rest on other people’s messages. If this is off, those texts are deleted.',
+  keepTextsSays:
+    'The record then has your questions outside groups, until you delete them, and answers that do not rest on other people’s messages. If this is off, those texts are deleted.',
   record: 'The record of your questions',
   noUses: 'You have asked nothing yet',
   tokens: plural('en', { one: '# token', other: '# tokens' }),

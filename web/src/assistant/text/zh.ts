@@ -75,7 +75,16 @@ export const zh: Words = {
   wentTo: (provider) => `已发送给 ${provider}。`,
   checkedBy: (names) => `已发送给 ${names} 进行安全检查。`,
   wasShown: '模型看到的内容',
-  fields: { QUESTION: '问题', TALK: '之前的对话', MESSAGES: '消息及其时间和所在聊天', NAMES: '名字（不含姓）', TAGS: '兴趣', AREA: '所在区域', RECOMMENDATIONS: '推荐', MINORITY: '你未成年' },
+  fields: {
+    QUESTION: '问题',
+    TALK: '之前的对话',
+    MESSAGES: '消息及其时间和所在聊天',
+    NAMES: '名字（不含姓）',
+    TAGS: '兴趣',
+    AREA: '所在区域',
+    RECOMMENDATIONS: '推荐',
+    MINORITY: '你未成年',
+  },
 
   canRead: '它可以读',
   scopes: { MESSAGES: '选中的消息', TAGS: '你的兴趣', AREA: '你在哪里', RECOMMENDATIONS: '给你的推荐' },
@@ -113,7 +122,8 @@ export const zh: Words = {
   mayAsk: '使用助手',
   mayAskSays: '关闭后，正在生成的回答会立即结束。',
   keepTexts: '保留我的文字以改进助手',
-  keepTextsSays: '记录中将包含你在群组之外的问题（直到你删除它们），以及不依据他人消息的回答。关闭后，这些文字会被删除。',
+  keepTextsSays:
+    '记录中将包含你在群组之外的问题（直到你删除它们），以及不依据他人消息的回答。关闭后，这些文字会被删除。',
   record: '你的提问记录',
   noUses: '你还没有提过问题',
   tokens: chinese('# 个词元'),

@@ -3,7 +3,8 @@
 export const en = {
   // The feed
   quiet: 'Nothing new yet',
-  quietSays: 'Posts of your tribes and of the pages that you follow appear here, the latest first. Muted ones are left out.',
+  quietSays:
+    'Posts of your tribes and of the pages that you follow appear here, the latest first. Muted ones are left out.',
   theEnd: 'That is all.',
   partial: 'You follow so many pages that some of them are left out here.',
 

@@ -39,7 +39,14 @@ export const en = {
   speed: (times: string) => `Speed: ${times}`,
 
   // Showing
-  troubles: { checking: 'Being checked…', deleted: 'This file was deleted', refused: 'This file is not available to you', failed: 'Not loaded. Try again', foreign: 'This cannot be shown here', unplayable: 'This browser cannot play it. Download it instead.' },
+  troubles: {
+    checking: 'Being checked…',
+    deleted: 'This file was deleted',
+    refused: 'This file is not available to you',
+    failed: 'Not loaded. Try again',
+    foreign: 'This cannot be shown here',
+    unplayable: 'This browser cannot play it. Download it instead.',
+  },
   download: 'Download',
   opened: 'No longer available',
   openOnce: 'Open the photo. You can see it only once',
@@ -64,7 +71,8 @@ export const en = {
   states: { UPLOADING: 'not complete', READY: '', HELD: 'being checked', REFUSED: 'refused' },
   delete: (name: string) => `Delete ${name}`,
   deleteAsk: 'Delete this file?',
-  deleteSays: (name: string) => `Nobody can load “${name}” any more. What others have already loaded or saved may stay with them. Messages that carry it stay, and so does the blurred preview of a picture. This cannot be undone.`,
+  deleteSays: (name: string) =>
+    `Nobody can load “${name}” any more. What others have already loaded or saved may stay with them. Messages that carry it stay, and so does the blurred preview of a picture. This cannot be undone.`,
   yourPhoto: 'Your photo',
   movePhoto: 'Drag it, or use the arrow keys, to choose the part that is shown',
   zoom: 'Zoom',

@@ -37,7 +37,14 @@ export const zh: Words = {
   position: '播放位置',
   speed: (times) => `速度：${times}`,
 
-  troubles: { checking: '正在检查…', deleted: '文件已删除', refused: '你无法查看此文件', failed: '加载失败，请重试', foreign: '无法在此显示', unplayable: '此浏览器无法播放，请下载后查看。' },
+  troubles: {
+    checking: '正在检查…',
+    deleted: '文件已删除',
+    refused: '你无法查看此文件',
+    failed: '加载失败，请重试',
+    foreign: '无法在此显示',
+    unplayable: '此浏览器无法播放，请下载后查看。',
+  },
   download: '下载',
   opened: '已无法查看',
   openOnce: '打开照片，只能查看一次',
@@ -60,7 +67,8 @@ export const zh: Words = {
   states: { UPLOADING: '未上传完', READY: '', HELD: '正在检查', REFUSED: '已被拒绝' },
   delete: (name) => `删除 ${name}`,
   deleteAsk: '删除此文件？',
-  deleteSays: (name) => `任何人都将无法再加载“${name}”，但他人已加载或保存的内容可能仍会留存。包含它的消息和照片的模糊预览会保留。此操作无法撤销。`,
+  deleteSays: (name) =>
+    `任何人都将无法再加载“${name}”，但他人已加载或保存的内容可能仍会留存。包含它的消息和照片的模糊预览会保留。此操作无法撤销。`,
   yourPhoto: '你的照片',
   movePhoto: '拖动照片或使用方向键，选择要显示的部分',
   zoom: '缩放',

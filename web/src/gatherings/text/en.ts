@@ -3,7 +3,8 @@
 import { plural } from '../../text/plural.ts';
 
 const ordinals = new Intl.PluralRules('en', { type: 'ordinal' });
-const nth = (n: number) => `${n.toLocaleString('en')}${{ one: 'st', two: 'nd', few: 'rd' }[ordinals.select(n) as string] ?? 'th'}`;
+const nth = (n: number) =>
+  `${n.toLocaleString('en')}${{ one: 'st', two: 'nd', few: 'rd' }[ordinals.select(n) as string] ?? 'th'}`;
 
 export const en = {
   // When
@@ -29,7 +30,8 @@ export const en = {
   noFix: 'The browser does not say where you are.',
   addressWithSeat: 'You get the address with your seat',
   addressForSeated: 'Only people with a seat see the address',
-  addressHint: 'Only people with a seat see the address. Any member who sees the event can take a free seat, and give it back unnoticed',
+  addressHint:
+    'Only people with a seat see the address. Any member who sees the event can take a free seat, and give it back unnoticed',
 
   // Who
   going: plural('en', { other: '# going' }),
@@ -40,7 +42,8 @@ export const en = {
   waiting: plural('en', { other: '# waiting' }),
   maybe: plural('en', { other: '# maybe' }),
   arrived: plural('en', { other: '# checked in' }),
-  youWait: (place: number): string => (place ? `you are ${nth(place)} on the waiting list` : 'you are on the waiting list'),
+  youWait: (place: number): string =>
+    place ? `you are ${nth(place)} on the waiting list` : 'you are on the waiting list',
   youGo: 'You are going',
   youMay: 'You may go',
   youOrganise: 'You organise it',
@@ -98,7 +101,13 @@ export const en = {
   zone: 'Time zone',
   timesIn: (zone: string) => `Times are in ${zone}.`,
   repeats: 'Repeats',
-  repetitions: { EVERY_UNSPECIFIED: 'Never', DAY: 'Daily', WEEK: 'Weekly', MONTH: 'Monthly, by date', WEEKDAY_OF_MONTH: 'Monthly, by weekday' },
+  repetitions: {
+    EVERY_UNSPECIFIED: 'Never',
+    DAY: 'Daily',
+    WEEK: 'Weekly',
+    MONTH: 'Monthly, by date',
+    WEEKDAY_OF_MONTH: 'Monthly, by weekday',
+  },
   byWeekdaySays: 'Such as each second Tuesday',
   interval: 'How often',
   times: 'Number of dates',
@@ -158,9 +167,11 @@ export const en = {
   subscribeToMine: 'Subscribe to my events',
   calendarOfMine: 'Your events in your calendar',
   calendarOfTribe: 'This tribe’s events in your calendar',
-  ofMineSays: 'Your calendar program shows what you organise, go to, may go to or wait for, and follows changes by itself.',
+  ofMineSays:
+    'Your calendar program shows what you organise, go to, may go to or wait for, and follows changes by itself.',
   ofTribeSays: 'Your calendar program shows all events that you can see here, and follows changes by itself.',
-  secret: 'The address is a secret. Whoever has it reads these events without signing in, also where they take place if you have a seat. So does the provider of your calendar, such as Google or Apple.',
+  secret:
+    'The address is a secret. Whoever has it reads these events without signing in, also where they take place if you have a seat. So does the provider of your calendar, such as Google or Apple.',
   getAddress: 'Get an address',
   calendarAddress: 'Address of the calendar',
   openInCalendar: 'Open in my calendar program',

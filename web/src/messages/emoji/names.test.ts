@@ -4,7 +4,10 @@ import { find, parse } from './names.ts';
 import ru from './ru.txt?raw';
 import zh from './zh.txt?raw';
 
-const first = (file: string, language: string, sought: string) => find(parse(file, language), sought).slice(0, 8).map((e) => e.emoji);
+const first = (file: string, language: string, sought: string) =>
+  find(parse(file, language), sought)
+    .slice(0, 8)
+    .map((e) => e.emoji);
 
 describe('emoji are found', () => {
   it('by their names, with the best one first', () => {
@@ -27,7 +30,9 @@ describe('emoji are found', () => {
 });
 
 it('every language has the same emoji', () => {
-  const all = [parse(en, 'en'), parse(ru, 'ru'), parse(zh, 'zh')].map((groups) => groups.map((g) => g.map((e) => e.emoji).join('')));
+  const all = [parse(en, 'en'), parse(ru, 'ru'), parse(zh, 'zh')].map((groups) =>
+    groups.map((g) => g.map((e) => e.emoji).join('')),
+  );
   expect(all[1]).toEqual(all[0]);
   expect(all[2]).toEqual(all[0]);
   expect(all[0]).toHaveLength(9);

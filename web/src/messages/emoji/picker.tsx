@@ -16,7 +16,8 @@ let known: { language: Language; groups: Emoji[][] } | undefined;
 
 /** prepare loads the names of emoji in the person's language. */
 export async function prepare() {
-  if (known?.language !== language.value) known = { language: language.value, groups: parse((await files[language.value]()).default, language.value) };
+  if (known?.language !== language.value)
+    known = { language: language.value, groups: parse((await files[language.value]()).default, language.value) };
 }
 
 const place = 'kith-emoji';
@@ -25,12 +26,20 @@ const place = 'kith-emoji';
 const mostRecent = 16;
 
 function recent(): string[] {
-  try { return JSON.parse(localStorage.getItem(place) ?? '[]'); } catch { return []; }
+  try {
+    return JSON.parse(localStorage.getItem(place) ?? '[]');
+  } catch {
+    return [];
+  }
 }
 
 function remember(emoji: string) {
   const next = [emoji, ...recent().filter((e) => e !== emoji)].slice(0, mostRecent);
-  try { localStorage.setItem(place, JSON.stringify(next)); } catch { /* Then none is first. */ }
+  try {
+    localStorage.setItem(place, JSON.stringify(next));
+  } catch {
+    /* Then none is first. */
+  }
 }
 
 /** A column is so many emoji wide; the style sheet says so, too. */
@@ -40,23 +49,68 @@ export function Picker({ choose }: { choose: (emoji: string, event: Event) => vo
   const sought = useSignal('');
   const { groups } = known!;
   const found = sought.value.trim() ? find(groups, sought.value) : undefined;
-  const all = useMemo(() => { // They are many, and stay the same while one is sought.
+  const all = useMemo(() => {
+    // They are many, and stay the same while one is sought.
     const latest = recent();
-    const last = groups.flat().filter((e) => latest.includes(e.emoji)).sort((a, b) => latest.indexOf(a.emoji) - latest.indexOf(b.emoji));
-    return <>{last.length > 0 && <Group all={last} name={t.usedLast} />}{groups.map((group, i) => <Group key={i} all={group} name={t.emojiGroups[i]} place={i} />)}</>;
+    const last = groups
+      .flat()
+      .filter((e) => latest.includes(e.emoji))
+      .sort((a, b) => latest.indexOf(a.emoji) - latest.indexOf(b.emoji));
+    return (
+      <>
+        {last.length > 0 && <Group all={last} name={t.usedLast} />}
+        {groups.map((group, i) => (
+          <Group key={i} all={group} name={t.emojiGroups[i]} place={i} />
+        ))}
+      </>
+    );
   }, []);
-  const take = (emoji: string, event: Event) => { remember(emoji); choose(emoji, event); };
+  const take = (emoji: string, event: Event) => {
+    remember(emoji);
+    choose(emoji, event);
+  };
   return (
     <div class="emoji" onKeyDown={walk}>
-      <label class="field"><Icon name="search" small />
-        <input autofocus={!matchMedia('(pointer: coarse)').matches} placeholder={t.searchEmoji} aria-label={t.searchEmoji} value={sought.value} onInput={(e) => { sought.value = e.currentTarget.value; }}
-          onKeyDown={(e) => { if (e.key === 'Enter' && !e.isComposing && found?.[0]) { e.preventDefault(); take(found[0].emoji, e); } }} /></label>
+      <label class="field">
+        <Icon name="search" small />
+        <input
+          autofocus={!matchMedia('(pointer: coarse)').matches}
+          placeholder={t.searchEmoji}
+          aria-label={t.searchEmoji}
+          value={sought.value}
+          onInput={(e) => {
+            sought.value = e.currentTarget.value;
+          }}
+          onKeyDown={(e) => {
+            if (e.key === 'Enter' && !e.isComposing && found?.[0]) {
+              e.preventDefault();
+              take(found[0].emoji, e);
+            }
+          }}
+        />
+      </label>
       {!found && (
         <nav class="tabs" aria-label={t.emoji}>
-          {groups.map((group, i) => <button key={i} type="button" title={t.emojiGroups[i]} aria-label={t.emojiGroups[i]} onClick={(e) => goTo(e, i)}>{group[0]!.emoji}</button>)}
+          {groups.map((group, i) => (
+            <button
+              key={i}
+              type="button"
+              title={t.emojiGroups[i]}
+              aria-label={t.emojiGroups[i]}
+              onClick={(e) => goTo(e, i)}
+            >
+              {group[0]!.emoji}
+            </button>
+          ))}
         </nav>
       )}
-      <div class="scroll" onClick={(e) => { const emoji = (e.target as HTMLElement).closest('button')?.value; if (emoji) take(emoji, e); }}>
+      <div
+        class="scroll"
+        onClick={(e) => {
+          const emoji = (e.target as HTMLElement).closest('button')?.value;
+          if (emoji) take(emoji, e);
+        }}
+      >
         {found ? <Group all={found} /> : all}
         {found?.length === 0 && <p class="soft small">{t.nothingFound}</p>}
       </div>
@@ -67,7 +121,11 @@ export function Picker({ choose }: { choose: (emoji: string, event: Event) => vo
 const Group = ({ all, name, place }: { all: Emoji[]; name?: string; place?: number }) => (
   <section aria-label={name} data-group={place}>
     {name && <b>{name}</b>}
-    {all.map((e) => <button key={e.emoji} type="button" value={e.emoji} title={e.name} aria-label={e.name}>{e.emoji}</button>)}
+    {all.map((e) => (
+      <button key={e.emoji} type="button" value={e.emoji} title={e.name} aria-label={e.name}>
+        {e.emoji}
+      </button>
+    ))}
   </section>
 );
 

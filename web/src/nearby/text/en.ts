@@ -13,8 +13,14 @@ export const en = {
 
   ifShown: 'If you show yourself',
   facts: [
-    ['Others can know your area', 'In a town it is about 1 km wide, in the country up to 20 km. They cannot know where in it you are.'],
-    ['Strangers see you, too', 'Whoever is shown nearby sees your name and profile, and you see theirs. You can limit this under Privacy.'],
+    [
+      'Others can know your area',
+      'In a town it is about 1 km wide, in the country up to 20 km. They cannot know where in it you are.',
+    ],
+    [
+      'Strangers see you, too',
+      'Whoever is shown nearby sees your name and profile, and you see theirs. You can limit this under Privacy.',
+    ],
     ['Your position stays in this browser', 'The server gets only the cell of the map that you are in.'],
     ['It ends by itself', 'You can also hide at any time. From then on nobody learns anything new.'],
   ] as [string, string][],
@@ -57,7 +63,12 @@ export const en = {
     'It needs an app on your phone, and phones in pockets only find each other sometimes. If you withdraw your consent in the settings, under “About your data”, all of it is deleted.',
   ],
   metAgree: 'Agree and turn on',
-  metWhen: { night: (day: string) => `${day}, before dawn`, morning: (day: string) => `${day}, morning`, afternoon: (day: string) => `${day}, afternoon`, evening: (day: string) => `${day}, evening` },
+  metWhen: {
+    night: (day: string) => `${day}, before dawn`,
+    morning: (day: string) => `${day}, morning`,
+    afternoon: (day: string) => `${day}, afternoon`,
+    evening: (day: string) => `${day}, evening`,
+  },
   wave: 'Wave',
   waved: 'Waved',
   wavedSays: 'They only hear of it if they wave, too',
@@ -82,7 +93,8 @@ export const en = {
   findPlaces: 'Find places near me',
   usePosition: 'Use my position',
   findingYou: 'Finding your position…',
-  placesAre: 'Places are groups and channels that anybody may join, tribes that have a home area, and their public events. An admin puts a group on the map in its details.',
+  placesAre:
+    'Places are groups and channels that anybody may join, tribes that have a home area, and their public events. An admin puts a group on the map in its details.',
   noPlaces: 'No places near you',
   morePlaces: 'Show more places',
   elsewhereOnMap: 'Look somewhere else',
@@ -104,7 +116,8 @@ export const en = {
     'All adults on this server will see this exact point, with the name of the chat. They can join, and then see what members see.',
     'Choose a public place, and not somebody’s home. The members can see that the chat is on the map. It goes from there when it is closed, or when you are no longer an admin.',
   ],
-  hidesPast: 'Older messages will be hidden from new people. If an admin shows them again, the group goes from the map.',
+  hidesPast:
+    'Older messages will be hidden from new people. If an admin shows them again, the group goes from the map.',
   pastIsHidden: 'Older messages are hidden from new people. If an admin shows them again, the group goes from the map.',
   point: 'Latitude and longitude',
   noPoint: 'Enter two numbers, such as 48.861, 2.336.',
@@ -130,12 +143,14 @@ export const en = {
   bothLike: (tags: readonly string[]) => `You both like: ${tags.join(', ')}`,
 
   troubles: {
-    denied: 'This page may not know where you are. Allow location for it in the settings of your browser, and try again.',
+    denied:
+      'This page may not know where you are. Allow location for it in the settings of your browser, and try again.',
     noFix: 'Your browser cannot find out where you are. Check that location is turned on for this device.',
     noService: 'This browser tells no location to this page. It needs an address that begins with https.',
     offline: 'You are offline. Try again when you have a connection.',
     noAnswer: 'The server has not answered, and nothing is sent again by itself. Check above whether you are shown.',
-    private: 'You are hidden, because you are at or near one of your private places. The server was not told where you are.',
+    private:
+      'You are hidden, because you are at or near one of your private places. The server was not told where you are.',
     withdrawn: 'You are hidden now, because your browser no longer lets this page know where you are.',
   },
 };

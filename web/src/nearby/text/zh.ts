@@ -57,7 +57,12 @@ export const zh: Words = {
     '此功能需要手机上的应用，放在口袋里的手机不一定能发现彼此。在设置的“关于你的数据”中撤回同意后，这些内容会全部删除。',
   ],
   metAgree: '同意并开启',
-  metWhen: { night: (day) => `${day}凌晨`, morning: (day) => `${day}上午`, afternoon: (day) => `${day}下午`, evening: (day) => `${day}晚上` },
+  metWhen: {
+    night: (day) => `${day}凌晨`,
+    morning: (day) => `${day}上午`,
+    afternoon: (day) => `${day}下午`,
+    evening: (day) => `${day}晚上`,
+  },
   wave: '招手',
   waved: '已招手',
   wavedSays: '对方也招手时才会知道',
@@ -82,7 +87,8 @@ export const zh: Words = {
   findPlaces: '查找附近的地点',
   usePosition: '使用我的位置',
   findingYou: '正在获取你的位置…',
-  placesAre: '地点是任何人都能加入的群组和频道、设有所在区域的部落及其公开活动。管理员可以在聊天详情中把群组放到地图上。',
+  placesAre:
+    '地点是任何人都能加入的群组和频道、设有所在区域的部落及其公开活动。管理员可以在聊天详情中把群组放到地图上。',
   noPlaces: '附近没有地点',
   morePlaces: '显示更多地点',
   elsewhereOnMap: '查看其他地方',

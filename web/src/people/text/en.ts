@@ -7,26 +7,78 @@ export const en = {
   directOnly: 'You have a direct chat with each other',
   audiences: {
     EVERYBODY: { name: 'Everyone', only: 'everyone', says: '' },
-    ACQUAINTED: { name: 'People you chat with', only: 'only people you chat with', says: 'You write to each other, or take part in the same group' },
+    ACQUAINTED: {
+      name: 'People you chat with',
+      only: 'only people you chat with',
+      says: 'You write to each other, or take part in the same group',
+    },
     CONTACTS: { name: 'Contacts', only: 'only your contacts', says: 'People whom you have saved' },
     FRIENDS: { name: 'Friends', only: 'only friends', says: 'People who have agreed to be your friends' },
     NOBODY: { name: 'Nobody', only: 'nobody', says: '' },
   },
   acts: {
-    SEE_PROFILE: { name: 'Picture', hint: '', says: 'Everyone sees your name and username: without them, nobody could tell people apart.' },
-    SEE_PRESENCE: { name: 'Last seen', hint: 'If you hide yours, you see others’ only roughly', says: 'Whether you are online, your status, and when you were last here. All others see only roughly when that was.' },
+    SEE_PROFILE: {
+      name: 'Picture',
+      hint: '',
+      says: 'Everyone sees your name and username: without them, nobody could tell people apart.',
+    },
+    SEE_PRESENCE: {
+      name: 'Last seen',
+      hint: 'If you hide yours, you see others’ only roughly',
+      says: 'Whether you are online, your status, and when you were last here. All others see only roughly when that was.',
+    },
     SEE_BIO: { name: 'About', hint: '', says: 'Until you choose, whoever sees your picture sees this, too.' },
-    SEE_NUMBER: { name: 'Phone number', hint: '', says: 'Nothing is shown as long as you have not put your number into your profile.' },
-    SEE_GENDER: { name: 'Gender', hint: '', says: 'Nothing is shown as long as you have said nothing in your profile.' },
+    SEE_NUMBER: {
+      name: 'Phone number',
+      hint: '',
+      says: 'Nothing is shown as long as you have not put your number into your profile.',
+    },
+    SEE_GENDER: {
+      name: 'Gender',
+      hint: '',
+      says: 'Nothing is shown as long as you have said nothing in your profile.',
+    },
     SEE_FOLLOWS: { name: 'Followers', hint: '', says: 'Who follows you, whom you follow, and how many these are.' },
-    SEE_LIVE: { name: 'Your live location', hint: 'Only where you share it', says: 'This counts only in a chat in which you share your live location, and only for those who were there when you began.' },
-    SEE_NEARBY: { name: 'Your area, in Nearby', hint: 'Whom you leave out, you do not see either', says: 'This counts only while you show yourself in Nearby. Of people from your chats, only those with a direct chat count. Whom you leave out, you do not see there either.' },
-    SHOW_TO_ASSISTANT: { name: 'Your messages, for assistants and translators', hint: 'Nobody else can have your messages read, translated or written down', says: 'Who may let an assistant read what you wrote in their chats, with your first name, and have your messages translated or your voice written down. Another company may do that work.' },
-    CREDIT: { name: 'Name on forwarded messages', hint: 'Anyone else forwards your messages without your name', says: 'Who may say that a message is yours when they forward it.' },
-    SEND_MESSAGE: { name: 'Write to you', hint: 'Anyone else can send a request, which arrives silently', says: 'This is about people who write to you for the first time. Chats that you already have stay as they are.' },
-    INVITE: { name: 'Add you to groups', hint: 'Anyone else can invite you, and you decide', says: 'Groups and channels in which you already are stay as they are.' },
-    FOLLOW: { name: 'Follow you', hint: 'Anyone else can ask, and you decide', says: 'Whoever follows you reads your page. People who already do stay until you remove them.' },
-    FIND_BY_NUMBER: { name: 'Find you by your phone number', hint: 'Whoever may not finds nobody', says: 'Contacts are also people whose number is in your address book. Nobody can tell that you are here if they may not find you.' },
+    SEE_LIVE: {
+      name: 'Your live location',
+      hint: 'Only where you share it',
+      says: 'This counts only in a chat in which you share your live location, and only for those who were there when you began.',
+    },
+    SEE_NEARBY: {
+      name: 'Your area, in Nearby',
+      hint: 'Whom you leave out, you do not see either',
+      says: 'This counts only while you show yourself in Nearby. Of people from your chats, only those with a direct chat count. Whom you leave out, you do not see there either.',
+    },
+    SHOW_TO_ASSISTANT: {
+      name: 'Your messages, for assistants and translators',
+      hint: 'Nobody else can have your messages read, translated or written down',
+      says: 'Who may let an assistant read what you wrote in their chats, with your first name, and have your messages translated or your voice written down. Another company may do that work.',
+    },
+    CREDIT: {
+      name: 'Name on forwarded messages',
+      hint: 'Anyone else forwards your messages without your name',
+      says: 'Who may say that a message is yours when they forward it.',
+    },
+    SEND_MESSAGE: {
+      name: 'Write to you',
+      hint: 'Anyone else can send a request, which arrives silently',
+      says: 'This is about people who write to you for the first time. Chats that you already have stay as they are.',
+    },
+    INVITE: {
+      name: 'Add you to groups',
+      hint: 'Anyone else can invite you, and you decide',
+      says: 'Groups and channels in which you already are stay as they are.',
+    },
+    FOLLOW: {
+      name: 'Follow you',
+      hint: 'Anyone else can ask, and you decide',
+      says: 'Whoever follows you reads your page. People who already do stay until you remove them.',
+    },
+    FIND_BY_NUMBER: {
+      name: 'Find you by your phone number',
+      hint: 'Whoever may not finds nobody',
+      says: 'Contacts are also people whose number is in your address book. Nobody can tell that you are here if they may not find you.',
+    },
   },
   nobodyElse: 'Nobody else can ask, because of your age',
   noNewcomers: 'Nobody can, and nobody can ask',
@@ -72,19 +124,23 @@ export const en = {
   },
 
   reportAge: 'Report as too young',
-  reportAgeSays: (name: string) => `Whoever runs this server reads this and checks it. If ${name} is too young, the account is deleted. ${name} does not learn who has written.`,
+  reportAgeSays: (name: string) =>
+    `Whoever runs this server reads this and checks it. If ${name} is too young, the account is deleted. ${name} does not learn who has written.`,
   howYouKnow: 'How do you know?',
   report: 'Report',
   ageReported: 'Thank you. Whoever runs this server has your report.',
 
   ownName: (name: string) => `calls themselves ${name}`,
-  leaveTheirs: (n: number) => (n === 1 ? 'Also leave the group they added you to' : `Also leave the ${n} groups they added you to`),
+  leaveTheirs: (n: number) =>
+    n === 1 ? 'Also leave the group they added you to' : `Also leave the ${n} groups they added you to`,
   blockAsk: (name: string) => `Block ${name}?`,
-  blockMeans: 'They cannot write to you or add you to groups any more, and do not see whether you are here. They are not told, but may notice it on your profile. They can still take back what they have written.',
+  blockMeans:
+    'They cannot write to you or add you to groups any more, and do not see whether you are here. They are not told, but may notice it on your profile. They can still take back what they have written.',
   chatStays: 'Your chat stays, but they can still edit or delete messages as before.',
   requestGoes: 'Their request disappears.',
   clearAsk: (name: string) => `Delete all messages with ${name}?`,
-  clearMeans: 'They disappear for both of you, on all devices, and from where they were forwarded. Nobody can bring them back. The chat stays, and you can go on writing.',
+  clearMeans:
+    'They disappear for both of you, on all devices, and from where they were forwarded. Nobody can bring them back. The chat stays, and you can go on writing.',
   youBlocked: (name: string) => `You have blocked ${name}.`,
   wantsToWrite: (name: string) => `${name} wants to write to you.`,
   seesNothing: 'Until you accept or answer, they do not see whether you have read this.',
@@ -92,11 +148,13 @@ export const en = {
   deleteChat: 'Delete chat',
   deleteChatSays: 'It disappears from your devices, with all its messages. They stay blocked, and are not told.',
   declineAsk: (name: string) => `Decline the request of ${name}?`,
-  declineSays: 'It disappears, and their messages no longer reach you. They are not told. To stop their invitations, too, block them.',
+  declineSays:
+    'It disappears, and their messages no longer reach you. They are not told. To stop their invitations, too, block them.',
 
   addressBook: 'Find people from your address book',
   book: {
-    means: 'Of each contact, only the name and the phone numbers are sent. The server keeps the names, and a code in place of each number. You find people who allow it, and nobody is told that you have looked.',
+    means:
+      'Of each contact, only the name and the phone numbers are sent. The server keeps the names, and a code in place of each number. You find people who allow it, and nobody is told that you have looked.',
     file: 'Choose a file',
     fileSays: 'Your phone or mail program saves contacts as a file that ends with .vcf',
     here: 'Choose from this device',
@@ -104,8 +162,12 @@ export const en = {
     tooLarge: 'This file is too large for an address book.',
     ready: (n: number) => (n === 1 ? '1 phone number can be looked for.' : `${n} phone numbers can be looked for.`),
     cut: (n: number) => `Only the first ${n} contacts are used.`,
-    without: (n: number) => (n === 1 ? '1 number has no country code. If it is from your country, write its code:' : `${n} numbers have no country code. If they are from your country, write its code:`),
-    unreadable: (n: number) => (n === 1 ? '1 number is not complete, and is left out.' : `${n} numbers are not complete, and are left out.`),
+    without: (n: number) =>
+      n === 1
+        ? '1 number has no country code. If it is from your country, write its code:'
+        : `${n} numbers have no country code. If they are from your country, write its code:`,
+    unreadable: (n: number) =>
+      n === 1 ? '1 number is not complete, and is left out.' : `${n} numbers are not complete, and are left out.`,
     country: 'Country code, such as +44',
     agree: 'Agree and look',
     look: 'Look',
@@ -114,7 +176,8 @@ export const en = {
     noneFound: 'Nobody so far. Some people sign up later, or allow to be found only if they have your number, too.',
     forget: 'Delete my address book',
     forgetAsk: 'Delete your address book from the server?',
-    forgetSays: 'People who were found with it are no longer your contacts, except those whom you have given another name.',
+    forgetSays:
+      'People who were found with it are no longer your contacts, except those whom you have given another name.',
   },
 
   choosePerson: 'Choose somebody',

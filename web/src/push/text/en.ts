@@ -1,10 +1,13 @@
 export const en = {
   whenAway: 'Kith tells you of messages while you are not looking at it, also when its tab is closed.',
   here: 'Show notifications',
-  hereSays: 'You agree that they travel through the service of your browser’s maker. It sees when one is sent, but cannot read it.',
-  unsupported: 'This browser cannot show notifications here. On an iPhone or iPad, add Kith to the home screen and open it from there.',
+  hereSays:
+    'You agree that they travel through the service of your browser’s maker. It sees when one is sent, but cannot read it.',
+  unsupported:
+    'This browser cannot show notifications here. On an iPhone or iPad, add Kith to the home screen and open it from there.',
   notOffered: 'This server sends no notifications to browsers.',
-  denied: 'Your browser blocks notifications from Kith. Allow them in the settings of this site, beside the address, and come back.',
+  denied:
+    'Your browser blocks notifications from Kith. Allow them in the settings of this site, beside the address, and come back.',
   noService: 'Your browser could not reach its maker’s service. Private windows and some browsers have none.',
   needsConnection: 'Turning them on needs a connection.',
 
@@ -17,15 +20,27 @@ export const en = {
   until: 'Until',
 
   ofWhat: 'Notify me of',
-  types: { DIRECT: 'Chats with one person', GROUP: 'Groups', CHANNEL: 'Channels', TRIBE: 'Posts in tribes', PAGE: 'Posts of people I follow', THREAD: 'Answers to my posts and comments' },
+  types: {
+    DIRECT: 'Chats with one person',
+    GROUP: 'Groups',
+    CHANNEL: 'Channels',
+    TRIBE: 'Posts in tribes',
+    PAGE: 'Posts of people I follow',
+    THREAD: 'Answers to my posts and comments',
+  },
   mentions: 'Mentions, also where muted',
   mentionsSays: 'When somebody names you with @.',
-  never: 'Requests of strangers and hidden chats never notify you. Large groups and channels do only if you are mentioned, unless you choose otherwise there.',
+  never:
+    'Requests of strangers and hidden chats never notify you. Large groups and channels do only if you are mentioned, unless you choose otherwise there.',
   everything: 'Notify me of every message',
   everythingSays: 'With so many people, you otherwise hear only of mentions.',
 
   whatIsShown: 'What a notification shows',
-  previews: { PREVIEW_UNSPECIFIED: 'The sender and the text', SENDER: 'Only the sender', NOTHING: 'Only that there is a message' },
+  previews: {
+    PREVIEW_UNSPECIFIED: 'The sender and the text',
+    SENDER: 'Only the sender',
+    NOTHING: 'Only that there is a message',
+  },
   sample: 'On your screen',
   sampleSender: 'Maya',
   sampleText: 'See you at the harbour!',

@@ -19,7 +19,14 @@ export const zh: Words = {
   until: '结束',
 
   ofWhat: '通知哪些内容',
-  types: { DIRECT: '私聊', GROUP: '群组', CHANNEL: '频道', TRIBE: '部落里的帖子', PAGE: '我关注的人的帖子', THREAD: '对我的帖子和评论的回复' },
+  types: {
+    DIRECT: '私聊',
+    GROUP: '群组',
+    CHANNEL: '频道',
+    TRIBE: '部落里的帖子',
+    PAGE: '我关注的人的帖子',
+    THREAD: '对我的帖子和评论的回复',
+  },
   mentions: '提到我时，即使已静音',
   mentionsSays: '有人用 @ 提到你的时候。',
   never: '陌生人的请求和隐藏的聊天从不通知。大型群组和频道只在提到你时通知，除非你在那里另作选择。',

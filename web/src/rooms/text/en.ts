@@ -43,7 +43,12 @@ export const en = {
   decline: 'No, thanks',
   dissolve: 'Dissolve the room',
   dissolveSays: 'Everybody has to leave, and the link stops working.',
-  out: { full: 'This room is full', denied: 'You cannot be in this room', gone: 'There is no such room, or it was dissolved', ended: 'You are no longer in this room' },
+  out: {
+    full: 'This room is full',
+    denied: 'You cannot be in this room',
+    gone: 'There is no such room, or it was dissolved',
+    ended: 'You are no longer in this room',
+  },
   again: 'Try again',
 };
 

@@ -45,6 +45,11 @@ export const zh: Words = {
   decline: '不了，谢谢',
   dissolve: '解散聊天室',
   dissolveSays: '所有人都将离开，链接也会失效。',
-  out: { full: '聊天室已满', denied: '你不能进入这个聊天室', gone: '聊天室不存在或已解散', ended: '你已不在这个聊天室' },
+  out: {
+    full: '聊天室已满',
+    denied: '你不能进入这个聊天室',
+    gone: '聊天室不存在或已解散',
+    ended: '你已不在这个聊天室',
+  },
   again: '重试',
 };

@@ -8,7 +8,14 @@ export const en = {
     kind: { name: 'Kind', any: 'Any kind' },
     when: { name: 'When', any: 'Any time' },
   },
-  kinds: { PICTURE: 'Photos', FILM: 'Videos', FILE: 'Files', LINK: 'Links', VOICE: 'Voice messages', LOCATION: 'Locations' },
+  kinds: {
+    PICTURE: 'Photos',
+    FILM: 'Videos',
+    FILE: 'Files',
+    LINK: 'Links',
+    VOICE: 'Voice messages',
+    LOCATION: 'Locations',
+  },
   periods: { week: 'Last 7 days', month: 'Last 30 days', earlier: 'Earlier' } as Record<string, string>,
 
   places: 'Groups, channels and tribes',
@@ -16,7 +23,10 @@ export const en = {
   forgiven: 'No message has exactly these words. These have similar ones.',
   comment: 'Comment',
   olderComments: 'Comments on older posts were left out. To find them, search the posts of their tribe or page.',
-  unindexed: plural('en', { one: 'About # message cannot be searched yet.', other: 'About # messages cannot be searched yet.' }),
+  unindexed: plural('en', {
+    one: 'About # message cannot be searched yet.',
+    other: 'About # messages cannot be searched yet.',
+  }),
   offline: 'Without a connection, only the names of your chats are searched.',
   failed: 'The search has failed.',
   tryOther: 'Try other words, or fewer filters.',

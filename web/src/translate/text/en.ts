@@ -21,7 +21,8 @@ export const en = {
   into: 'Translate into',
   yes: 'Agree',
   no: 'Not now',
-  made: (from: string | undefined, to: string): string => (from ? `By machine · ${from} → ${to}` : `By machine · ${to}`),
+  made: (from: string | undefined, to: string): string =>
+    from ? `By machine · ${from} → ${to}` : `By machine · ${to}`,
   heard: 'Written by a machine',
   translating: 'This chat is translated:',
   notNow: 'The server cannot do this right now.',
