@@ -357,7 +357,7 @@ func (x *CarriedEvent) GetVeiled() bool {
 // A CarriedEntry is an entry of a cluster's log: what one commit has written, and what clients hear of it.
 type CarriedEntry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Writes        []byte                 `protobuf:"bytes,1,opt,name=writes,proto3" json:"writes,omitempty"`            // See cluster/entry.go.
+	Writes        []byte                 `protobuf:"bytes,1,opt,name=writes,proto3" json:"writes,omitempty"`            // See actors/cluster/entry.go.
 	Stamp         uint64                 `protobuf:"varint,2,opt,name=stamp,proto3" json:"stamp,omitempty"`             // 0: no Step has written anything.
 	Written       []uint64               `protobuf:"fixed64,3,rep,packed,name=written,proto3" json:"written,omitempty"` // The numbers of the entities whose rows have changed.
 	Journaled     bool                   `protobuf:"varint,4,opt,name=journaled,proto3" json:"journaled,omitempty"`
@@ -783,7 +783,7 @@ const file_actors_pb_carried_proto_rawDesc = "" +
 	"\x06tenant\x18\x01 \x01(\rR\x06tenant\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x12\n" +
 	"\x04room\x18\x03 \x01(\x06R\x04room\x12\x12\n" +
-	"\x04left\x18\x04 \x01(\bR\x04leftB\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x04left\x18\x04 \x01(\bR\x04leftB\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_pb_carried_proto_rawDescOnce sync.Once

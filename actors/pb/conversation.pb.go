@@ -2003,7 +2003,7 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\aINVITED\x10\x01\x12\b\n" +
 	"\x04OPEN\x10\x02\x12\x0e\n" +
 	"\n" +
-	"BY_REQUEST\x10\x03B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"BY_REQUEST\x10\x03B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_conversation_conversation_proto_rawDescOnce sync.Once

@@ -1345,7 +1345,7 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\x04List\x12\x1b.kith.v1.ListDevicesRequest\x1a\x1c.kith.v1.ListDevicesResponse\"\x11\x8a\xb5\x18\n" +
 	"\b\x01@\x01H\x01P\x01x\x03\x90\x02\x01\x12Z\n" +
 	"\aSignOut\x12\x1d.kith.v1.SignOutDeviceRequest\x1a\x1e.kith.v1.SignOutDeviceResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x03\x12Z\n" +
-	"\fRequirements\x12\x1c.kith.v1.RequirementsRequest\x1a\x1d.kith.v1.RequirementsResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\fRequirements\x12\x1c.kith.v1.RequirementsRequest\x1a\x1d.kith.v1.RequirementsResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_devices_devices_proto_rawDescOnce sync.Once

@@ -1,8 +1,6 @@
-// Package pb is the contract: every method, message, event and table of Kith,
-// generated from the .proto files that lie next to their features, in one
-// package and with nothing else in it.
+// Package pb contains all of Kith's requests, replies, events and table rows. It is generated
+// from the .proto files in the feature folders; run make generate after changing one.
 //
-// Numbers (of tables, events, methods' fields and messages' fields) are for
-// ever: append, reserve, never reuse. testdata/numbers.golden guards them.
-// Code comes from internal/tools/generate; run make generate after a change.
+// The numbers of tables, events and fields are permanent: append new ones, reserve deleted ones,
+// and never reuse one. testdata/numbers.golden guards them.
 package pb

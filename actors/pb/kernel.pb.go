@@ -1488,7 +1488,7 @@ const file_actors_pb_kernel_proto_rawDesc = "" +
 	"\x04text\x18\x01 \x01(\fR\x04text:P\x9a\xb5\x18L\b\x0e\x1a9to keep the copies of the store on several machines equal0\x03@\x01J\x01\bR\x04nameX\x01\"e\n" +
 	"\bTenanted\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12\x14\n" +
-	"\x05swept\x18\x02 \x01(\x06R\x05swept:+\x9a\xb5\x18'\b\t\x1a\x12to keep keys short0\x03@\x01J\x01\bR\x06tenantX\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x05swept\x18\x02 \x01(\x06R\x05swept:+\x9a\xb5\x18'\b\t\x1a\x12to keep keys short0\x03@\x01J\x01\bR\x06tenantX\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_pb_kernel_proto_rawDescOnce sync.Once

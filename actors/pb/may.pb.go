@@ -684,7 +684,7 @@ const file_actors_user_may_proto_rawDesc = "" +
 	"\tEXCEPTION\x10\x03\x12\b\n" +
 	"\x04RULE\x10\x04\x12\t\n" +
 	"\x05MINOR\x10\x05\x12\t\n" +
-	"\x05WAVED\x10\x06B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x05WAVED\x10\x06B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_user_may_proto_rawDescOnce sync.Once

@@ -4264,7 +4264,7 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\n" +
 	"DisownPage\x12\x1a.kith.v1.DisownPageRequest\x1a\x1b.kith.v1.DisownPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12T\n" +
 	"\x06Limits\x12\x1d.kith.v1.MessageLimitsRequest\x1a\x1e.kith.v1.MessageLimitsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12Z\n" +
-	"\aHistory\x12\x17.kith.v1.HistoryRequest\x1a\x18.kith.v1.HistoryResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\aHistory\x12\x17.kith.v1.HistoryRequest\x1a\x18.kith.v1.HistoryResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_messages_messages_proto_rawDescOnce sync.Once

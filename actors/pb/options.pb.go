@@ -840,6 +840,14 @@ func (x *Table) GetSince() uint32 {
 
 var file_actors_pb_options_proto_extTypes = []protoimpl.ExtensionInfo{
 	{
+		ExtendedType:  (*descriptorpb.FileOptions)(nil),
+		ExtensionType: (*bool)(nil),
+		Field:         50020,
+		Name:          "kith.v1.hot",
+		Tag:           "varint,50020,opt,name=hot",
+		Filename:      "actors/pb/options.proto",
+	},
+	{
 		ExtendedType:  (*descriptorpb.MethodOptions)(nil),
 		ExtensionType: (*Op)(nil),
 		Field:         50001,
@@ -897,18 +905,27 @@ var file_actors_pb_options_proto_extTypes = []protoimpl.ExtensionInfo{
 	},
 }
 
+// Extension fields to descriptorpb.FileOptions.
+var (
+	// The file's messages are on a hot path, and get vtprotobuf's generated encoders. These are
+	// about three times as fast as package proto, but add about 180 lines of code per message.
+	//
+	// optional bool hot = 50020;
+	E_Hot = &file_actors_pb_options_proto_extTypes[0]
+)
+
 // Extension fields to descriptorpb.MethodOptions.
 var (
 	// optional kith.v1.Op op = 50001;
-	E_Op = &file_actors_pb_options_proto_extTypes[0]
+	E_Op = &file_actors_pb_options_proto_extTypes[1]
 )
 
 // Extension fields to descriptorpb.MessageOptions.
 var (
 	// optional kith.v1.EventType event = 50002;
-	E_Event = &file_actors_pb_options_proto_extTypes[1]
+	E_Event = &file_actors_pb_options_proto_extTypes[2]
 	// optional kith.v1.Table table = 50003;
-	E_Table = &file_actors_pb_options_proto_extTypes[2]
+	E_Table = &file_actors_pb_options_proto_extTypes[3]
 )
 
 // Extension fields to descriptorpb.FieldOptions.
@@ -918,18 +935,18 @@ var (
 	// or, for a string, with the user id of its author. So a body is stored in only one row.
 	//
 	// optional string joined = 50004;
-	E_Joined = &file_actors_pb_options_proto_extTypes[3]
+	E_Joined = &file_actors_pb_options_proto_extTypes[4]
 	// The field contains the seq of the event that last wrote the named fields. If a viewer may
 	// not read that event, all these fields are hidden from them.
 	//
 	// repeated string wrote = 50005;
-	E_Wrote = &file_actors_pb_options_proto_extTypes[4]
+	E_Wrote = &file_actors_pb_options_proto_extTypes[5]
 	// The field of a row is left out of the data export of the person whom the row is about: it
 	// says what somebody else has decided, or would help a thief. Outside of their own entity, a row
 	// with nothing else is left out, too.
 	//
 	// optional bool withheld = 50006;
-	E_Withheld = &file_actors_pb_options_proto_extTypes[5]
+	E_Withheld = &file_actors_pb_options_proto_extTypes[6]
 )
 
 // Extension fields to descriptorpb.EnumValueOptions.
@@ -938,7 +955,7 @@ var (
 	// follows the previous call; otherwise others would continue to see the old state.
 	//
 	// optional bool ends = 50005;
-	E_Ends = &file_actors_pb_options_proto_extTypes[6]
+	E_Ends = &file_actors_pb_options_proto_extTypes[7]
 )
 
 var File_actors_pb_options_proto protoreflect.FileDescriptor
@@ -1039,7 +1056,8 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\x11ERASE_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +
 	"\x06DELETE\x10\x01\x12\b\n" +
-	"\x04KEEP\x10\x03\"\x04\b\x02\x10\x02:=\n" +
+	"\x04KEEP\x10\x03\"\x04\b\x02\x10\x02:0\n" +
+	"\x03hot\x12\x1c.google.protobuf.FileOptions\x18\xe4\x86\x03 \x01(\bR\x03hot:=\n" +
 	"\x02op\x12\x1e.google.protobuf.MethodOptions\x18ц\x03 \x01(\v2\v.kith.v1.OpR\x02op:K\n" +
 	"\x05event\x12\x1f.google.protobuf.MessageOptions\x18҆\x03 \x01(\v2\x12.kith.v1.EventTypeR\x05event:G\n" +
 	"\x05table\x12\x1f.google.protobuf.MessageOptions\x18ӆ\x03 \x01(\v2\x0e.kith.v1.TableR\x05table:7\n" +
@@ -1072,10 +1090,11 @@ var file_actors_pb_options_proto_goTypes = []any{
 	(*Op)(nil),                            // 6: kith.v1.Op
 	(*EventType)(nil),                     // 7: kith.v1.EventType
 	(*Table)(nil),                         // 8: kith.v1.Table
-	(*descriptorpb.MethodOptions)(nil),    // 9: google.protobuf.MethodOptions
-	(*descriptorpb.MessageOptions)(nil),   // 10: google.protobuf.MessageOptions
-	(*descriptorpb.FieldOptions)(nil),     // 11: google.protobuf.FieldOptions
-	(*descriptorpb.EnumValueOptions)(nil), // 12: google.protobuf.EnumValueOptions
+	(*descriptorpb.FileOptions)(nil),      // 9: google.protobuf.FileOptions
+	(*descriptorpb.MethodOptions)(nil),    // 10: google.protobuf.MethodOptions
+	(*descriptorpb.MessageOptions)(nil),   // 11: google.protobuf.MessageOptions
+	(*descriptorpb.FieldOptions)(nil),     // 12: google.protobuf.FieldOptions
+	(*descriptorpb.EnumValueOptions)(nil), // 13: google.protobuf.EnumValueOptions
 }
 var file_actors_pb_options_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.Op.on:type_name -> kith.v1.Kind
@@ -1085,20 +1104,21 @@ var file_actors_pb_options_proto_depIdxs = []int32{
 	4,  // 4: kith.v1.Table.key:type_name -> kith.v1.Table.Part
 	5,  // 5: kith.v1.Table.life:type_name -> kith.v1.Table.Life
 	2,  // 6: kith.v1.Table.erase:type_name -> kith.v1.Erase
-	9,  // 7: kith.v1.op:extendee -> google.protobuf.MethodOptions
-	10, // 8: kith.v1.event:extendee -> google.protobuf.MessageOptions
-	10, // 9: kith.v1.table:extendee -> google.protobuf.MessageOptions
-	11, // 10: kith.v1.joined:extendee -> google.protobuf.FieldOptions
-	11, // 11: kith.v1.wrote:extendee -> google.protobuf.FieldOptions
-	11, // 12: kith.v1.withheld:extendee -> google.protobuf.FieldOptions
-	12, // 13: kith.v1.ends:extendee -> google.protobuf.EnumValueOptions
-	6,  // 14: kith.v1.op:type_name -> kith.v1.Op
-	7,  // 15: kith.v1.event:type_name -> kith.v1.EventType
-	8,  // 16: kith.v1.table:type_name -> kith.v1.Table
-	17, // [17:17] is the sub-list for method output_type
-	17, // [17:17] is the sub-list for method input_type
-	14, // [14:17] is the sub-list for extension type_name
-	7,  // [7:14] is the sub-list for extension extendee
+	9,  // 7: kith.v1.hot:extendee -> google.protobuf.FileOptions
+	10, // 8: kith.v1.op:extendee -> google.protobuf.MethodOptions
+	11, // 9: kith.v1.event:extendee -> google.protobuf.MessageOptions
+	11, // 10: kith.v1.table:extendee -> google.protobuf.MessageOptions
+	12, // 11: kith.v1.joined:extendee -> google.protobuf.FieldOptions
+	12, // 12: kith.v1.wrote:extendee -> google.protobuf.FieldOptions
+	12, // 13: kith.v1.withheld:extendee -> google.protobuf.FieldOptions
+	13, // 14: kith.v1.ends:extendee -> google.protobuf.EnumValueOptions
+	6,  // 15: kith.v1.op:type_name -> kith.v1.Op
+	7,  // 16: kith.v1.event:type_name -> kith.v1.EventType
+	8,  // 17: kith.v1.table:type_name -> kith.v1.Table
+	18, // [18:18] is the sub-list for method output_type
+	18, // [18:18] is the sub-list for method input_type
+	15, // [15:18] is the sub-list for extension type_name
+	7,  // [7:15] is the sub-list for extension extendee
 	0,  // [0:7] is the sub-list for field type_name
 }
 
@@ -1114,7 +1134,7 @@ func file_actors_pb_options_proto_init() {
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_pb_options_proto_rawDesc), len(file_actors_pb_options_proto_rawDesc)),
 			NumEnums:      6,
 			NumMessages:   3,
-			NumExtensions: 7,
+			NumExtensions: 8,
 			NumServices:   0,
 		},
 		GoTypes:           file_actors_pb_options_proto_goTypes,

@@ -143,7 +143,7 @@ var File_actors_conversation_quotes_proto protoreflect.FileDescriptor
 
 const file_actors_conversation_quotes_proto_rawDesc = "" +
 	"\n" +
-	" actors/conversation/quotes.proto\x12\akith.v1\"\xf0\x01\n" +
+	" actors/conversation/quotes.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xf0\x01\n" +
 	"\x05Quote\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x0e\n" +
@@ -155,7 +155,7 @@ const file_actors_conversation_quotes_proto_rawDesc = "" +
 	"\tgenerated\x18\b \x01(\bR\tgenerated\x12\x14\n" +
 	"\x05under\x18\t \x01(\x04R\x05under\x12\x12\n" +
 	"\x04post\x18\n" +
-	" \x01(\x04R\x04postB\x10Z\x0ekith/actors/pbb\x06proto3"
+	" \x01(\x04R\x04postB\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_conversation_quotes_proto_rawDescOnce sync.Once
@@ -186,6 +186,7 @@ func file_actors_conversation_quotes_proto_init() {
 	if File_actors_conversation_quotes_proto != nil {
 		return
 	}
+	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -1745,7 +1745,7 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\x05Share\x12\x15.kith.v1.ShareRequest\x1a\x16.kith.v1.ShareResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12Y\n" +
 	"\x06Glance\x12\x16.kith.v1.GlanceRequest\x1a\x17.kith.v1.GlanceResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12V\n" +
-	"\x05State\x12\x15.kith.v1.StateRequest\x1a\x16.kith.v1.StateResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x05State\x12\x15.kith.v1.StateRequest\x1a\x16.kith.v1.StateResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_receipts_receipts_proto_rawDescOnce sync.Once

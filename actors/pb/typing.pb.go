@@ -318,7 +318,7 @@ const file_actors_feature_typing_typing_proto_rawDesc = "" +
 	"\x04IDLE\x10\x03\x1a\x04\xa8\xb5\x18\x012\xaa\x01\n" +
 	"\x06Typing\x12S\n" +
 	"\x04Type\x12\x14.kith.v1.TypeRequest\x1a\x15.kith.v1.TypeResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x018\xb8\x17@\x01\x12K\n" +
-	"\aShunned\x12\x17.kith.v1.ShunnedRequest\x1a\x18.kith.v1.ShunnedResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\aShunned\x12\x17.kith.v1.ShunnedRequest\x1a\x18.kith.v1.ShunnedResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_typing_typing_proto_rawDescOnce sync.Once

@@ -213,7 +213,7 @@ const file_actors_user_user_proto_rawDesc = "" +
 	"\bacted_at\x18\r \x01(\x03B\x04\xb0\xb5\x18\x01R\aactedAt\x12!\n" +
 	"\terased_id\x18\x0e \x01(\tB\x04\xb0\xb5\x18\x01R\berasedId\x12#\n" +
 	"\n" +
-	"erased_seq\x18\x0f \x01(\x04B\x04\xb0\xb5\x18\x01R\terasedSeq:T\x9a\xb5\x18P\b(\x1a=to know that the user exists and which subject has the number*\aaccount0\x01@\x01X\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"erased_seq\x18\x0f \x01(\x04B\x04\xb0\xb5\x18\x01R\terasedSeq:T\x9a\xb5\x18P\b(\x1a=to know that the user exists and which subject has the number*\aaccount0\x01@\x01X\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_user_user_proto_rawDescOnce sync.Once

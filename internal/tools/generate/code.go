@@ -18,7 +18,7 @@ import (
 	"golang.org/x/tools/go/types/typeutil"
 )
 
-const (
+var (
 	kernel = module + "/actors/entity"
 
 	// The methods with the option gateway have no Feature. This function has a branch for each.

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"runtime/debug"
 	"sort"
 	"strings"
 
@@ -19,12 +20,15 @@ import (
 	"google.golang.org/protobuf/types/pluginpb"
 )
 
-const (
-	module = "kith"
-	// All features share one Go package. Their messages refer to each other, and Go
-	// packages must not import each other in a circle.
-	outputDir = "actors/pb"
-)
+// module is Kith's module path. It comes from go.mod, by way of this program's build information.
+var module = func() string {
+	info, _ := debug.ReadBuildInfo() // The go command always embeds it.
+	return strings.TrimSuffix(info.Main.Path, "/internal/tools")
+}()
+
+// All features share one Go package. Their messages refer to each other, and Go
+// packages must not import each other in a circle.
+const outputDir = "actors/pb"
 
 // find returns the files of the repository with this suffix, sorted. Their names are relative
 // to the root, with slashes, as in imports. Hidden folders, fixtures and npm packages are

@@ -14,6 +14,8 @@ package kith.v1;
 option go_package = "kith/actors/pb";
 import "google/protobuf/descriptor.proto";
 extend google.protobuf.MessageOptions { map3 shape = 50001; }
+extend google.protobuf.FileOptions { bool hot = 50020; }
+option (hot) = true;
 message map3 { string x = 1; string y = 2; string z = 3; }
 // Greeting is carried into the Go code.
 message Greeting { option (shape) = { x: "1" z: "3" y: "2" }; string text = 1; }
@@ -83,6 +85,15 @@ func TestCheckNamesWhatIsNotFreshAndRunRepairsIt(t *testing.T) {
 	repaired()
 	if _, err := os.Stat(filepath.Join(out, "doc.go")); err != nil {
 		t.Errorf("a file that is not generated was removed: %v", err)
+	}
+}
+
+func TestCodec_OnlyHotFilesUseVTProtobuf(t *testing.T) {
+	cold := strings.Replace(small, "option (hot) = true;", "", 1)
+	err := run(tree(t, map[string]string{"actors/feature/hello/hello.proto": cold}), true)
+	wantError(t, err, "hello_codec.pb.go is missing")
+	if strings.Contains(err.Error(), "vtproto") {
+		t.Errorf("error = %q, want no vtproto file", err)
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 )
 
 // keyPackage is the package with the types that generated keys use.
-const keyPackage protogen.GoImportPath = module + "/" + outputDir
+var keyPackage = protogen.GoImportPath(module + "/" + outputDir)
 
 // runKeys generates a type for the key of each table, and a function for each possible prefix
 // of the key.

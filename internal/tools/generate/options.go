@@ -16,6 +16,7 @@ import (
 const (
 	tableOption protoreflect.FullName = "kith.v1.table"
 	eventOption protoreflect.FullName = "kith.v1.event"
+	hotOption   protoreflect.FullName = "kith.v1.hot"
 	opOption    protoreflect.FullName = "kith.v1.op"
 )
 
@@ -32,20 +33,28 @@ func newOptionReader(gen *protogen.Plugin) (optionReader, error) {
 
 // read returns an option of a message or a method, or nil if it is not set.
 func (r optionReader) read(of protoreflect.Descriptor, name protoreflect.FullName) (protoreflect.Message, error) {
+	v, err := r.value(of, name)
+	if !v.IsValid() {
+		return nil, err
+	}
+	return v.Message(), nil
+}
+
+// value returns an option of any type. The result is invalid if the option is not set.
+func (r optionReader) value(of protoreflect.Descriptor, name protoreflect.FullName) (found protoreflect.Value, err error) {
 	wire, err := proto.Marshal(of.Options())
 	if err != nil {
-		return nil, err
+		return found, err
 	}
 	options := of.Options().ProtoReflect().New()
 	if err := (proto.UnmarshalOptions{Resolver: r.types}).Unmarshal(wire, options.Interface()); err != nil {
-		return nil, fmt.Errorf("read the options of %s: %w", of.Name(), err)
+		return found, fmt.Errorf("read the options of %s: %w", of.Name(), err)
 	}
-	var found protoreflect.Message
 	options.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		if f.FullName() == name {
-			found = v.Message()
+			found = v
 		}
-		return found == nil
+		return !found.IsValid()
 	})
 	return found, nil
 }

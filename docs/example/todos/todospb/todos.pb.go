@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: servers/example/todos/todospb/todos.proto
+// source: docs/example/todos/todospb/todos.proto
 
 package todospb
 
@@ -33,7 +33,7 @@ type AddRequest struct {
 
 func (x *AddRequest) Reset() {
 	*x = AddRequest{}
-	mi := &file_servers_example_todos_todospb_todos_proto_msgTypes[0]
+	mi := &file_docs_example_todos_todospb_todos_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -45,7 +45,7 @@ func (x *AddRequest) String() string {
 func (*AddRequest) ProtoMessage() {}
 
 func (x *AddRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_servers_example_todos_todospb_todos_proto_msgTypes[0]
+	mi := &file_docs_example_todos_todospb_todos_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -58,7 +58,7 @@ func (x *AddRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddRequest.ProtoReflect.Descriptor instead.
 func (*AddRequest) Descriptor() ([]byte, []int) {
-	return file_servers_example_todos_todospb_todos_proto_rawDescGZIP(), []int{0}
+	return file_docs_example_todos_todospb_todos_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *AddRequest) GetConversationId() uint64 {
@@ -91,7 +91,7 @@ type AddResponse struct {
 
 func (x *AddResponse) Reset() {
 	*x = AddResponse{}
-	mi := &file_servers_example_todos_todospb_todos_proto_msgTypes[1]
+	mi := &file_docs_example_todos_todospb_todos_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -103,7 +103,7 @@ func (x *AddResponse) String() string {
 func (*AddResponse) ProtoMessage() {}
 
 func (x *AddResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_servers_example_todos_todospb_todos_proto_msgTypes[1]
+	mi := &file_docs_example_todos_todospb_todos_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -116,7 +116,7 @@ func (x *AddResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddResponse.ProtoReflect.Descriptor instead.
 func (*AddResponse) Descriptor() ([]byte, []int) {
-	return file_servers_example_todos_todospb_todos_proto_rawDescGZIP(), []int{1}
+	return file_docs_example_todos_todospb_todos_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *AddResponse) GetSeq() uint64 {
@@ -137,7 +137,7 @@ type FinishRequest struct {
 
 func (x *FinishRequest) Reset() {
 	*x = FinishRequest{}
-	mi := &file_servers_example_todos_todospb_todos_proto_msgTypes[2]
+	mi := &file_docs_example_todos_todospb_todos_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -149,7 +149,7 @@ func (x *FinishRequest) String() string {
 func (*FinishRequest) ProtoMessage() {}
 
 func (x *FinishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_servers_example_todos_todospb_todos_proto_msgTypes[2]
+	mi := &file_docs_example_todos_todospb_todos_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -162,7 +162,7 @@ func (x *FinishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishRequest.ProtoReflect.Descriptor instead.
 func (*FinishRequest) Descriptor() ([]byte, []int) {
-	return file_servers_example_todos_todospb_todos_proto_rawDescGZIP(), []int{2}
+	return file_docs_example_todos_todospb_todos_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *FinishRequest) GetConversationId() uint64 {
@@ -194,7 +194,7 @@ type FinishResponse struct {
 
 func (x *FinishResponse) Reset() {
 	*x = FinishResponse{}
-	mi := &file_servers_example_todos_todospb_todos_proto_msgTypes[3]
+	mi := &file_docs_example_todos_todospb_todos_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -206,7 +206,7 @@ func (x *FinishResponse) String() string {
 func (*FinishResponse) ProtoMessage() {}
 
 func (x *FinishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_servers_example_todos_todospb_todos_proto_msgTypes[3]
+	mi := &file_docs_example_todos_todospb_todos_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -219,7 +219,7 @@ func (x *FinishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishResponse.ProtoReflect.Descriptor instead.
 func (*FinishResponse) Descriptor() ([]byte, []int) {
-	return file_servers_example_todos_todospb_todos_proto_rawDescGZIP(), []int{3}
+	return file_docs_example_todos_todospb_todos_proto_rawDescGZIP(), []int{3}
 }
 
 type ListRequest struct {
@@ -231,7 +231,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_servers_example_todos_todospb_todos_proto_msgTypes[4]
+	mi := &file_docs_example_todos_todospb_todos_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -243,7 +243,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_servers_example_todos_todospb_todos_proto_msgTypes[4]
+	mi := &file_docs_example_todos_todospb_todos_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -256,7 +256,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_servers_example_todos_todospb_todos_proto_rawDescGZIP(), []int{4}
+	return file_docs_example_todos_todospb_todos_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ListRequest) GetConversationId() uint64 {
@@ -275,7 +275,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_servers_example_todos_todospb_todos_proto_msgTypes[5]
+	mi := &file_docs_example_todos_todospb_todos_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -287,7 +287,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_servers_example_todos_todospb_todos_proto_msgTypes[5]
+	mi := &file_docs_example_todos_todospb_todos_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -300,7 +300,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_servers_example_todos_todospb_todos_proto_rawDescGZIP(), []int{5}
+	return file_docs_example_todos_todospb_todos_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListResponse) GetItems() []*Item {
@@ -320,7 +320,7 @@ type Item struct {
 
 func (x *Item) Reset() {
 	*x = Item{}
-	mi := &file_servers_example_todos_todospb_todos_proto_msgTypes[6]
+	mi := &file_docs_example_todos_todospb_todos_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -332,7 +332,7 @@ func (x *Item) String() string {
 func (*Item) ProtoMessage() {}
 
 func (x *Item) ProtoReflect() protoreflect.Message {
-	mi := &file_servers_example_todos_todospb_todos_proto_msgTypes[6]
+	mi := &file_docs_example_todos_todospb_todos_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -345,7 +345,7 @@ func (x *Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Item.ProtoReflect.Descriptor instead.
 func (*Item) Descriptor() ([]byte, []int) {
-	return file_servers_example_todos_todospb_todos_proto_rawDescGZIP(), []int{6}
+	return file_docs_example_todos_todospb_todos_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Item) GetSeq() uint64 {
@@ -371,7 +371,7 @@ type TodoAdded struct {
 
 func (x *TodoAdded) Reset() {
 	*x = TodoAdded{}
-	mi := &file_servers_example_todos_todospb_todos_proto_msgTypes[7]
+	mi := &file_docs_example_todos_todospb_todos_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -383,7 +383,7 @@ func (x *TodoAdded) String() string {
 func (*TodoAdded) ProtoMessage() {}
 
 func (x *TodoAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_servers_example_todos_todospb_todos_proto_msgTypes[7]
+	mi := &file_docs_example_todos_todospb_todos_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -396,7 +396,7 @@ func (x *TodoAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TodoAdded.ProtoReflect.Descriptor instead.
 func (*TodoAdded) Descriptor() ([]byte, []int) {
-	return file_servers_example_todos_todospb_todos_proto_rawDescGZIP(), []int{7}
+	return file_docs_example_todos_todospb_todos_proto_rawDescGZIP(), []int{7}
 }
 
 // TodoFinished is sent when a todo was taken off the list.
@@ -409,7 +409,7 @@ type TodoFinished struct {
 
 func (x *TodoFinished) Reset() {
 	*x = TodoFinished{}
-	mi := &file_servers_example_todos_todospb_todos_proto_msgTypes[8]
+	mi := &file_docs_example_todos_todospb_todos_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -421,7 +421,7 @@ func (x *TodoFinished) String() string {
 func (*TodoFinished) ProtoMessage() {}
 
 func (x *TodoFinished) ProtoReflect() protoreflect.Message {
-	mi := &file_servers_example_todos_todospb_todos_proto_msgTypes[8]
+	mi := &file_docs_example_todos_todospb_todos_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -434,7 +434,7 @@ func (x *TodoFinished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TodoFinished.ProtoReflect.Descriptor instead.
 func (*TodoFinished) Descriptor() ([]byte, []int) {
-	return file_servers_example_todos_todospb_todos_proto_rawDescGZIP(), []int{8}
+	return file_docs_example_todos_todospb_todos_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *TodoFinished) GetSeq() uint64 {
@@ -454,7 +454,7 @@ type Todo struct {
 
 func (x *Todo) Reset() {
 	*x = Todo{}
-	mi := &file_servers_example_todos_todospb_todos_proto_msgTypes[9]
+	mi := &file_docs_example_todos_todospb_todos_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -466,7 +466,7 @@ func (x *Todo) String() string {
 func (*Todo) ProtoMessage() {}
 
 func (x *Todo) ProtoReflect() protoreflect.Message {
-	mi := &file_servers_example_todos_todospb_todos_proto_msgTypes[9]
+	mi := &file_docs_example_todos_todospb_todos_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -479,7 +479,7 @@ func (x *Todo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Todo.ProtoReflect.Descriptor instead.
 func (*Todo) Descriptor() ([]byte, []int) {
-	return file_servers_example_todos_todospb_todos_proto_rawDescGZIP(), []int{9}
+	return file_docs_example_todos_todospb_todos_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Todo) GetText() string {
@@ -496,11 +496,11 @@ func (x *Todo) GetMember() uint32 {
 	return 0
 }
 
-var File_servers_example_todos_todospb_todos_proto protoreflect.FileDescriptor
+var File_docs_example_todos_todospb_todos_proto protoreflect.FileDescriptor
 
-const file_servers_example_todos_todospb_todos_proto_rawDesc = "" +
+const file_docs_example_todos_todospb_todos_proto_rawDesc = "" +
 	"\n" +
-	")servers/example/todos/todospb/todos.proto\x12\rexample.todos\x1a\x17actors/pb/options.proto\"h\n" +
+	"&docs/example/todos/todospb/todos.proto\x12\rexample.todos\x1a\x17actors/pb/options.proto\"h\n" +
 	"\n" +
 	"AddRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
@@ -531,22 +531,22 @@ const file_servers_example_todos_todospb_todos_proto_rawDesc = "" +
 	"\x05Todos\x12W\n" +
 	"\x03Add\x12\x19.example.todos.AddRequest\x1a\x1a.example.todos.AddResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12`\n" +
 	"\x06Finish\x12\x1c.example.todos.FinishRequest\x1a\x1d.example.todos.FinishResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12]\n" +
-	"\x04List\x12\x1a.example.todos.ListRequest\x1a\x1b.example.todos.ListResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01B$Z\"kith/servers/example/todos/todospbb\x06proto3"
+	"\x04List\x12\x1a.example.todos.ListRequest\x1a\x1b.example.todos.ListResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01B!Z\x1fkith/docs/example/todos/todospbb\x06proto3"
 
 var (
-	file_servers_example_todos_todospb_todos_proto_rawDescOnce sync.Once
-	file_servers_example_todos_todospb_todos_proto_rawDescData []byte
+	file_docs_example_todos_todospb_todos_proto_rawDescOnce sync.Once
+	file_docs_example_todos_todospb_todos_proto_rawDescData []byte
 )
 
-func file_servers_example_todos_todospb_todos_proto_rawDescGZIP() []byte {
-	file_servers_example_todos_todospb_todos_proto_rawDescOnce.Do(func() {
-		file_servers_example_todos_todospb_todos_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_servers_example_todos_todospb_todos_proto_rawDesc), len(file_servers_example_todos_todospb_todos_proto_rawDesc)))
+func file_docs_example_todos_todospb_todos_proto_rawDescGZIP() []byte {
+	file_docs_example_todos_todospb_todos_proto_rawDescOnce.Do(func() {
+		file_docs_example_todos_todospb_todos_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_docs_example_todos_todospb_todos_proto_rawDesc), len(file_docs_example_todos_todospb_todos_proto_rawDesc)))
 	})
-	return file_servers_example_todos_todospb_todos_proto_rawDescData
+	return file_docs_example_todos_todospb_todos_proto_rawDescData
 }
 
-var file_servers_example_todos_todospb_todos_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
-var file_servers_example_todos_todospb_todos_proto_goTypes = []any{
+var file_docs_example_todos_todospb_todos_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_docs_example_todos_todospb_todos_proto_goTypes = []any{
 	(*AddRequest)(nil),     // 0: example.todos.AddRequest
 	(*AddResponse)(nil),    // 1: example.todos.AddResponse
 	(*FinishRequest)(nil),  // 2: example.todos.FinishRequest
@@ -558,7 +558,7 @@ var file_servers_example_todos_todospb_todos_proto_goTypes = []any{
 	(*TodoFinished)(nil),   // 8: example.todos.TodoFinished
 	(*Todo)(nil),           // 9: example.todos.Todo
 }
-var file_servers_example_todos_todospb_todos_proto_depIdxs = []int32{
+var file_docs_example_todos_todospb_todos_proto_depIdxs = []int32{
 	6, // 0: example.todos.ListResponse.items:type_name -> example.todos.Item
 	0, // 1: example.todos.Todos.Add:input_type -> example.todos.AddRequest
 	2, // 2: example.todos.Todos.Finish:input_type -> example.todos.FinishRequest
@@ -573,26 +573,26 @@ var file_servers_example_todos_todospb_todos_proto_depIdxs = []int32{
 	0, // [0:1] is the sub-list for field type_name
 }
 
-func init() { file_servers_example_todos_todospb_todos_proto_init() }
-func file_servers_example_todos_todospb_todos_proto_init() {
-	if File_servers_example_todos_todospb_todos_proto != nil {
+func init() { file_docs_example_todos_todospb_todos_proto_init() }
+func file_docs_example_todos_todospb_todos_proto_init() {
+	if File_docs_example_todos_todospb_todos_proto != nil {
 		return
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_servers_example_todos_todospb_todos_proto_rawDesc), len(file_servers_example_todos_todospb_todos_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_docs_example_todos_todospb_todos_proto_rawDesc), len(file_docs_example_todos_todospb_todos_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_servers_example_todos_todospb_todos_proto_goTypes,
-		DependencyIndexes: file_servers_example_todos_todospb_todos_proto_depIdxs,
-		MessageInfos:      file_servers_example_todos_todospb_todos_proto_msgTypes,
+		GoTypes:           file_docs_example_todos_todospb_todos_proto_goTypes,
+		DependencyIndexes: file_docs_example_todos_todospb_todos_proto_depIdxs,
+		MessageInfos:      file_docs_example_todos_todospb_todos_proto_msgTypes,
 	}.Build()
-	File_servers_example_todos_todospb_todos_proto = out.File
-	file_servers_example_todos_todospb_todos_proto_goTypes = nil
-	file_servers_example_todos_todospb_todos_proto_depIdxs = nil
+	File_docs_example_todos_todospb_todos_proto = out.File
+	file_docs_example_todos_todospb_todos_proto_goTypes = nil
+	file_docs_example_todos_todospb_todos_proto_depIdxs = nil
 }
