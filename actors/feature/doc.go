@@ -174,7 +174,7 @@
 // # The tests
 //
 // The script contains calls to a new server and its replies; package sim describes the format.
-// Write the calls, one rule per paragraph, with every refusal. `go test ./actors/feature -run
+// Write the calls, one rule per paragraph, with every refusal. `go test ./test/features -run
 // TestScripts -rewrite` adds the replies: check that a user would expect them.
 //
 // The .seen file has three kinds of lines, whose words the named tests explain:
@@ -187,8 +187,8 @@
 // useful values in the Trial of the Feature (see polls.go).
 //
 //	make feature ONLY=polls                                               generates, and runs the tests that every feature has to pass
-//	go test ./actors/feature -run 'TestCrash$' -for 20s -v                how often each method succeeded
-//	go test ./actors/feature -run 'TestCrash$' -seed 1 -v | grep Polls.   calls and replies of one simulation
+//	go test ./test/features -run 'TestCrash$' -for 20s -v                how often each method succeeded
+//	go test ./test/features -run 'TestCrash$' -seed 1 -v | grep Polls.   calls and replies of one simulation
 //	make check                                                            format, lint, generated code
 //
 // # A server of your own

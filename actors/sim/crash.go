@@ -50,7 +50,7 @@ func Crash(run Run, features ...entity.Feature) error {
 		}
 	}
 	if w.failure != nil {
-		return fmt.Errorf("seed %d: %w\nreplay: go test ./actors/feature -run 'TestCrash$' -seed %d -steps %d -v",
+		return fmt.Errorf("seed %d: %w\nreplay: go test ./test/features -run 'TestCrash$' -seed %d -steps %d -v",
 			run.Seed, w.failure, run.Seed, run.Steps)
 	}
 	return nil

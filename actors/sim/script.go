@@ -77,7 +77,7 @@ func RunScripts(t *testing.T, glob string, features ...entity.Feature) {
 			s := NewServer(reg)
 			t.Cleanup(func() {
 				if t.Failed() {
-					t.Log("if the new answers are right, accept them: go test ./actors/feature -run TestScripts -rewrite")
+					t.Log("if the new answers are right, accept them: go test ./test/features -run TestScripts -rewrite")
 				}
 			})
 			datadriven.RunTest(t, file, func(t *testing.T, d *datadriven.TestData) string {

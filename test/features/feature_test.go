@@ -34,7 +34,12 @@ func TestOnlyWhoStopsTypingEndsAState(t *testing.T) {
 	}
 }
 
-func TestScripts(t *testing.T) { sim.RunScripts(t, "*/*.txt", feature.All...) }
+// featureDir contains one folder per feature, with its scripts and its .seen file.
+const featureDir = "../../actors/feature/"
+
+func TestScripts(t *testing.T) {
+	sim.RunScripts(t, featureDir+"*/*.txt", feature.All...)
+}
 
 // A server is a sim.Server whose calls a test makes in Go, where a script would be long.
 type server struct {

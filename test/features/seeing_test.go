@@ -53,7 +53,7 @@ type seen struct {
 }
 
 func readSeen(t *testing.T) (all []seen) {
-	files, err := filepath.Glob("*/*.seen")
+	files, err := filepath.Glob(featureDir + "*/*.seen")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("there is no .seen file: %v", err)
 	}
@@ -64,7 +64,7 @@ func readSeen(t *testing.T) (all []seen) {
 		}
 		for line := range strings.Lines(string(text)) {
 			if words := strings.Fields(line); len(words) > 0 && words[0] != "#" {
-				all = append(all, seen{filepath.Dir(file), words})
+				all = append(all, seen{filepath.Base(filepath.Dir(file)), words})
 			}
 		}
 	}
