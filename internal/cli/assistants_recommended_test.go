@@ -10,50 +10,50 @@ import (
 )
 
 func TestAModelSeesRecommendationsOnlyAsTheirAuthorsAndTheAskerAllow(t *testing.T) {
-	a := startAsking(t, fake.New())
-	a.conversation(t, "ann", "Tribes.Create", `{"name":"Secret Circle","visibility":"HIDDEN","tags":["kayak"]}`)
-	tribe := a.conversation(t, "bob", "Tribes.Create", `{"name":"Harbour Paddlers","visibility":"PUBLIC","tags":["kayak"]}`)
-	a.must(t, "cat", "Groups.Join", `{"conversation_id":%s}`, tribe)
+	a := newAssistantFixture(t, fake.New())
+	a.createConversation(t, "ann", "Tribes.Create", `{"name":"Secret Circle","visibility":"HIDDEN","tags":["kayak"]}`)
+	tribe := a.createConversation(t, "bob", "Tribes.Create", `{"name":"Harbour Paddlers","visibility":"PUBLIC","tags":["kayak"]}`)
+	a.callOK(t, "cat", "Groups.Join", `{"conversation_id":%s}`, tribe)
 	const post = `{"conversation_id":%s,"content":{"text":{"text":%q}},"readers":{"kind":%q}}`
-	inner := a.say(t, "bob", tribe, "for members")
-	a.must(t, "bob", "Messages.Send", post, tribe, "open day at the slipway", "PUBLIC")
+	inner := a.SendText(t, "bob", tribe, "for members")
+	a.callOK(t, "bob", "Messages.Send", post, tribe, "open day at the slipway", "PUBLIC")
 	ask := func() string {
-		a.must(t, "ann", "Assistants.Grant", `{"assistant":%q,"scope":"RECOMMENDATIONS"}`, askID)
+		a.callOK(t, "ann", "Assistants.Grant", `{"assistant":%q,"scope":"RECOMMENDATIONS"}`, assistantID)
 		a.ask(t, "what suits me?")
-		return a.left()
+		return a.lastModelInput()
 	}
-	wantIn(t, "what has left before ann has chosen recommendations", ask(), "!Harbour")
+	wantContains(t, "what has left before ann has chosen recommendations", ask(), "!Harbour")
 
-	a.agree(t, "ann", "recommendations")
-	a.await(t, "the post was recommended", func() bool { return strings.Contains(a.must(t, "ann", "Discovery.Recommend", "{}"), "open day") })
-	wantIn(t, "what has left", ask(), "Harbour Paddlers", "open day", "recommended_source", "!for members", "!Secret Circle")
+	a.consent(t, "ann", "recommendations")
+	a.await(t, "the post was recommended", func() bool { return strings.Contains(a.callOK(t, "ann", "Discovery.Recommend", "{}"), "open day") })
+	wantContains(t, "what has left", ask(), "Harbour Paddlers", "open day", "recommended_source", "!for members", "!Secret Circle")
 
-	a.must(t, "bob", "Privacy.Set", `{"act":"SHOW_TO_ASSISTANT","audience":"NOBODY"}`)
-	wantIn(t, "what has left after its author has forbidden it", ask(), "Harbour Paddlers", "!open day", "!recommended_source")
+	a.callOK(t, "bob", "Privacy.Set", `{"act":"SHOW_TO_ASSISTANT","audience":"NOBODY"}`)
+	wantContains(t, "what has left after its author has forbidden it", ask(), "Harbour Paddlers", "!open day", "!recommended_source")
 
 	// Whoever names the posts themselves gets no further.
-	a.must(t, "bob", "Privacy.Set", `{"act":"SHOW_TO_ASSISTANT","audience":"EVERYBODY"}`)
-	a.must(t, "ann", "Assistants.Grant", `{"assistant":%q,"scope":"MESSAGES","messages":[{"conversation_id":%s,"seq":%d},{"conversation_id":%[2]s,"seq":%[4]d}]}`, askID, tribe, inner, inner+1)
+	a.callOK(t, "bob", "Privacy.Set", `{"act":"SHOW_TO_ASSISTANT","audience":"EVERYBODY"}`)
+	a.callOK(t, "ann", "Assistants.Grant", `{"assistant":%q,"scope":"MESSAGES","messages":[{"conversation_id":%s,"seq":%d},{"conversation_id":%[2]s,"seq":%[4]d}]}`, assistantID, tribe, inner, inner+1)
 	a.ask(t, "and these?")
-	wantIn(t, "what has left of chosen posts", a.left(), "open day", "!for members")
+	wantContains(t, "what has left of chosen posts", a.lastModelInput(), "open day", "!for members")
 }
 
 func TestInterestsAndTribesThatTheRulesForbidDoNotLeave(t *testing.T) {
-	a := startAsking(t, fake.New(), "tenants.demo.review.rules.weapons.words=bomb*")
-	a.agree(t, "ann", "recommendations")
-	a.agree(t, "ann", "interests")
-	a.must(t, "ann", "Interests.Set", `{"tags":["kayak","bombs"]}`)
-	a.conversation(t, "bob", "Tribes.Create", `{"name":"Harbour Paddlers","visibility":"PUBLIC","tags":["kayak"]}`)
-	a.conversation(t, "cat", "Tribes.Create", `{"name":"Bomb Builders","visibility":"PUBLIC","tags":["kayak"]}`)
+	a := newAssistantFixture(t, fake.New(), "tenants.demo.review.rules.weapons.words=bomb*")
+	a.consent(t, "ann", "recommendations")
+	a.consent(t, "ann", "interests")
+	a.callOK(t, "ann", "Interests.Set", `{"tags":["kayak","bombs"]}`)
+	a.createConversation(t, "bob", "Tribes.Create", `{"name":"Harbour Paddlers","visibility":"PUBLIC","tags":["kayak"]}`)
+	a.createConversation(t, "cat", "Tribes.Create", `{"name":"Bomb Builders","visibility":"PUBLIC","tags":["kayak"]}`)
 	a.await(t, "both were recommended", func() bool {
-		all := a.must(t, "ann", "Discovery.Recommend", "{}")
+		all := a.callOK(t, "ann", "Discovery.Recommend", "{}")
 		return strings.Contains(all, "Paddlers") && strings.Contains(all, "Builders")
 	})
 	for _, scope := range []string{"RECOMMENDATIONS", "TAGS"} {
-		a.must(t, "ann", "Assistants.Grant", `{"assistant":%q,"scope":%q}`, askID, scope)
+		a.callOK(t, "ann", "Assistants.Grant", `{"assistant":%q,"scope":%q}`, assistantID, scope)
 	}
 	a.ask(t, "what suits me?")
-	wantIn(t, "what has left", a.left(), "Harbour Paddlers", "interests_of_the_asker", "!Builders", "!bombs")
+	wantContains(t, "what has left", a.lastModelInput(), "Harbour Paddlers", "interests_of_the_asker", "!Builders", "!bombs")
 }
 
 func TestDevHasAnAssistantUnlessOneIsConfigured(t *testing.T) {
@@ -66,7 +66,7 @@ func TestDevHasAnAssistantUnlessOneIsConfigured(t *testing.T) {
 	}
 	model.fill(&none)
 	must(t, none.Assistants["echo"].Validate("echo"))
-	a := startAsking(t, fake.New(), "assistants.echo.url="+none.Assistants["echo"].URL, "assistants.echo.model=small")
-	talk := a.conversation(t, "ann", "Directs.Open", `{"user_id":"assistant~echo"}`)
-	wantIn(t, "the answer", a.answer(t, talk, a.say(t, "ann", talk, "repeat: hello")).Text, "hello")
+	a := newAssistantFixture(t, fake.New(), "assistants.echo.url="+none.Assistants["echo"].URL, "assistants.echo.model=small")
+	talk := a.createConversation(t, "ann", "Directs.Open", `{"user_id":"assistant~echo"}`)
+	wantContains(t, "the answer", a.awaitAnswer(t, talk, a.SendText(t, "ann", talk, "repeat: hello")).Text, "hello")
 }

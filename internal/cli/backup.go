@@ -33,9 +33,9 @@ It does not contain keys (<data_dir>/keys) and the configuration.`
 }
 
 // Run backs up.
-func (c *BackupCmd) Run() error { return c.run(os.Stdout) }
+func (c *BackupCmd) Run() error { return c.Execute(os.Stdout) }
 
-func (c *BackupCmd) run(out io.Writer) error {
+func (c *BackupCmd) Execute(out io.Writer) error {
 	var done httpapi.BackupResult
 	if err := c.ask(context.Background(), http.MethodPost, "/admin/backup", httpapi.BackupRequest{Dir: c.Name}, &done); err != nil {
 		return err

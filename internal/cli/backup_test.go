@@ -25,8 +25,8 @@ import (
 	"kith/storage"
 )
 
-// history is every text of a conversation, by seq.
-func (s *served) history(t *testing.T, conversation json.Number) map[uint64]string {
+// History is every text of a conversation, by seq.
+func (s *testServer) History(t *testing.T, conversation json.Number) map[uint64]string {
 	t.Helper()
 	texts := map[uint64]string{}
 	for after, more := uint64(0), true; more; {
@@ -39,7 +39,7 @@ func (s *served) history(t *testing.T, conversation json.Number) map[uint64]stri
 			}
 			More bool `json:"more_after"`
 		}
-		s.do(t, "bob", "Messages.History", fmt.Sprintf(`{"conversation_id":%s,"after":%d}`, conversation, after), &page)
+		s.MustCall(t, "bob", "Messages.History", fmt.Sprintf(`{"conversation_id":%s,"after":%d}`, conversation, after), &page)
 		for _, e := range page.Events {
 			texts[e.Seq], after = e.Body.Content.Text.Text, e.Seq
 		}
@@ -49,7 +49,7 @@ func (s *served) history(t *testing.T, conversation json.Number) map[uint64]stri
 }
 
 // epoch is what the server says of a conversation's log.
-func (s *served) epoch(t *testing.T, conversation json.Number) string {
+func (s *testServer) epoch(t *testing.T, conversation json.Number) string {
 	t.Helper()
 	number, _ := s.Host.Tenant("demo")
 	id, err := conversation.Int64()
@@ -64,9 +64,9 @@ func (s *served) epoch(t *testing.T, conversation json.Number) string {
 	return p.Epoch
 }
 
-// withKeys is a data folder, on a disk of its own, with the keys of a node and all else
+// newDataDirWithKeys is a data folder, on a disk of its own, with the keys of a node and all else
 // that it has when its store was taken away.
-func (s *served) withKeys(t *testing.T) string {
+func (s *testServer) newDataDirWithKeys(t *testing.T) string {
 	t.Helper()
 	data := filepath.Join(t.TempDir(), "restored")
 	must(t, os.MkdirAll(filepath.Join(data, "keys"), 0o700))
@@ -76,7 +76,7 @@ func (s *served) withKeys(t *testing.T) string {
 	must(t, err)
 	left.SetUnlinkOnClose(false) // As of a server that was killed.
 	must(t, left.Close())
-	key, err := os.ReadFile(auth.OwnKeyPath(s.dir, "demo"))
+	key, err := os.ReadFile(auth.OwnKeyPath(s.Dir, "demo"))
 	must(t, err)
 	must(t, os.WriteFile(auth.OwnKeyPath(data, "demo"), key, 0o600))
 	return data
@@ -85,8 +85,8 @@ func (s *served) withKeys(t *testing.T) string {
 // A backup is taken while people talk. What is made of it has everything that was
 // acknowledged before, no holes, and another epoch.
 func TestABackupUnderLoadIsRestored(t *testing.T) {
-	s := serve(t, filepath.Join(t.TempDir(), "data"))
-	conversation := s.direct(t)
+	s := startServer(t, filepath.Join(t.TempDir(), "data"))
+	conversation := s.OpenDirect(t)
 	const talkers, before = 3, 10
 	stop, warm := make(chan struct{}), make(chan struct{}, talkers)
 	var mu sync.Mutex // guards acknowledged
@@ -96,7 +96,7 @@ func TestABackupUnderLoadIsRestored(t *testing.T) {
 		talking.Go(func() {
 			for n := 0; ; n++ {
 				text := fmt.Sprintf("%d of talker %d", n, talker)
-				seq := s.say(t, "ann", conversation, text)
+				seq := s.SendText(t, "ann", conversation, text)
 				mu.Lock()
 				acknowledged[seq] = text
 				mu.Unlock()
@@ -117,22 +117,22 @@ func TestABackupUnderLoadIsRestored(t *testing.T) {
 	mu.Lock()
 	want := maps.Clone(acknowledged)
 	mu.Unlock()
-	dest := filepath.Join(s.dir, "backups", "now")
+	dest := filepath.Join(s.Dir, "backups", "now")
 	var out bytes.Buffer
-	err := (&BackupCmd{AdminFlags: s.admin(), Name: "now", JSON: true}).run(&out)
+	err := (&BackupCmd{AdminFlags: s.adminFlags(), Name: "now", JSON: true}).Execute(&out)
 	close(stop)
 	talking.Wait()
 	must(t, err)
 	if !strings.HasPrefix(out.String(), `{"dir":"`+dest+`","took_ms":`) {
 		t.Errorf("kith backup printed %s", out.String())
 	}
-	must(t, (&VerifyCmd{Dir: dest, Most: 10}).run(&out, &out))
-	old, oldEpoch := s.history(t, conversation), s.epoch(t, conversation)
+	must(t, (&VerifyCmd{Dir: dest, Most: 10}).Execute(&out, &out))
+	old, oldEpoch := s.History(t, conversation), s.epoch(t, conversation)
 
-	data := s.withKeys(t)
-	must(t, (&RestoreCmd{Src: dest, Dest: data}).run(&out, &out))
-	again := serve(t, data)
-	got := again.history(t, conversation)
+	data := s.newDataDirWithKeys(t)
+	must(t, (&RestoreCmd{Src: dest, Dest: data}).Execute(&out, &out))
+	again := startServer(t, data)
+	got := again.History(t, conversation)
 	if len(got) < len(want) || len(got) > len(old) {
 		t.Errorf("%d messages were restored; there were %d before the backup, and %d in the end", len(got), len(want), len(old))
 	}
@@ -149,18 +149,18 @@ func TestABackupUnderLoadIsRestored(t *testing.T) {
 	if epoch := again.epoch(t, conversation); epoch == oldEpoch {
 		t.Errorf("the epoch is %s still", epoch)
 	}
-	again.end(t)
-	must(t, (&VerifyCmd{Dir: data, Most: 10}).run(&out, &out)) // Dense, too.
+	again.Close(t)
+	must(t, (&VerifyCmd{Dir: data, Most: 10}).Execute(&out, &out)) // Dense, too.
 }
 
 // Whatever the shell thinks of new files, and whatever was there before.
 func TestMessagesAreForTheirServersUserAlone(t *testing.T) {
 	defer syscall.Umask(syscall.Umask(0))
-	s := serve(t, filepath.Join(t.TempDir(), "data"))
-	s.say(t, "ann", s.direct(t), "hello")
-	must(t, (&BackupCmd{AdminFlags: s.admin(), Name: "now"}).run(io.Discard))
+	s := startServer(t, filepath.Join(t.TempDir(), "data"))
+	s.SendText(t, "ann", s.OpenDirect(t), "hello")
+	must(t, (&BackupCmd{AdminFlags: s.adminFlags(), Name: "now"}).Execute(io.Discard))
 	files := 0
-	must(t, filepath.WalkDir(s.dir, func(path string, f fs.DirEntry, err error) error {
+	must(t, filepath.WalkDir(s.Dir, func(path string, f fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
@@ -180,47 +180,47 @@ func TestMessagesAreForTheirServersUserAlone(t *testing.T) {
 }
 
 func TestWhatCannotBeBackedUpOrRestoredSaysWhy(t *testing.T) {
-	s := serve(t, filepath.Join(t.TempDir(), "data"))
+	s := startServer(t, filepath.Join(t.TempDir(), "data"))
 	taken := t.TempDir()
-	good := filepath.Join(s.dir, "backups", "good")
+	good := filepath.Join(s.Dir, "backups", "good")
 	var out bytes.Buffer
-	must(t, (&BackupCmd{AdminFlags: s.admin(), Name: good}).run(&out)) // By its whole path.
+	must(t, (&BackupCmd{AdminFlags: s.adminFlags(), Name: good}).Execute(&out)) // By its whole path.
 	for dest, want := range map[string]string{
 		"good": "already exists", taken: "backups are only written to " + filepath.Dir(good), filepath.Join(taken, "new"): "backups are only written to",
 		"../new": "backups are only written to", "a/b": "backups are only written to", ".": "backups are only written to", "..": "backups are only written to",
 	} {
-		err := (&BackupCmd{AdminFlags: s.admin(), Name: dest}).run(&out)
-		if err == nil || exitCode(err) != exitRefused || !strings.Contains(err.Error(), want) {
+		err := (&BackupCmd{AdminFlags: s.adminFlags(), Name: dest}).Execute(&out)
+		if err == nil || ExitCode(err) != exitRefused || !strings.Contains(err.Error(), want) {
 			t.Errorf("a backup to %s: %v, want %q", dest, err, want)
 		}
 	}
-	if err := (&BackupCmd{AdminFlags: AdminFlags{Addr: "127.0.0.1:1"}, Name: taken}).run(&out); err == nil || exitCode(err) != exitError {
+	if err := (&BackupCmd{AdminFlags: AdminFlags{Addr: "127.0.0.1:1"}, Name: taken}).Execute(&out); err == nil || ExitCode(err) != exitError {
 		t.Errorf("a backup without a server: %v", err)
 	}
 	full := t.TempDir()
 	must(t, os.WriteFile(filepath.Join(full, "letter"), nil, 0o600))
 	for _, c := range []struct{ name, src, dest, want string }{
-		{"a store that is served", s.dir, filepath.Join(taken, "a"), "it is already open, in another process or in this one"},
+		{"a store that is served", s.Dir, filepath.Join(taken, "a"), "it is already open, in another process or in this one"},
 		{"no store", taken, filepath.Join(taken, "a"), "there is no store or backup in " + taken},
 		{"a folder with something in it", good, full, "is not empty, it contains letter"},
 	} {
-		if err := (&RestoreCmd{Src: c.src, Dest: c.dest}).run(&out, &out); err == nil || !strings.Contains(err.Error(), c.want) {
+		if err := (&RestoreCmd{Src: c.src, Dest: c.dest}).Execute(&out, &out); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", c.name, err, c.want)
 		}
 	}
-	if err := (&VerifyCmd{Dir: s.dir}).run(&out, &out); err == nil || !strings.Contains(err.Error(), "stop that one first") {
+	if err := (&VerifyCmd{Dir: s.Dir}).Execute(&out, &out); err == nil || !strings.Contains(err.Error(), "stop that one first") {
 		t.Errorf("a store that is served was verified: %v", err)
 	}
 }
 
-// damaged is a data folder of a stopped server whose store has damage of two kinds.
-func damaged(t *testing.T) string {
+// inconsistentDataDir is a data folder of a stopped server whose store has damage of two kinds.
+func inconsistentDataDir(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	s := serve(t, dir)
-	conversation := s.direct(t)
-	s.say(t, "ann", conversation, "hello")
-	s.end(t)
+	s := startServer(t, dir)
+	conversation := s.OpenDirect(t)
+	s.SendText(t, "ann", conversation, "hello")
+	s.Close(t)
 	id, err := conversation.Int64()
 	must(t, err)
 	ref := entity.Conversation(1, uint64(id))
@@ -236,10 +236,10 @@ func damaged(t *testing.T) string {
 }
 
 func TestDamageIsReportedAndNotRestored(t *testing.T) {
-	dir := damaged(t)
+	dir := inconsistentDataDir(t)
 	var out bytes.Buffer
-	err := (&VerifyCmd{Dir: dir, Most: 100}).run(&out, &out)
-	if err == nil || err.Error() != "the store has 2 problems" || exitCode(err) != exitError {
+	err := (&VerifyCmd{Dir: dir, Most: 100}).Execute(&out, &out)
+	if err == nil || err.Error() != "the store has 2 problems" || ExitCode(err) != exitError {
 		t.Errorf("kith verify = %v\n%s", err, out.String())
 	}
 	for _, want := range []string{": events 1 to 1 are missing\n", ": it has a row of the table 0x6fff, which this program does not know\n", "; problems: 2\n"} {
@@ -248,7 +248,7 @@ func TestDamageIsReportedAndNotRestored(t *testing.T) {
 		}
 	}
 	out.Reset()
-	if err := (&VerifyCmd{Dir: dir, Most: 1, JSON: true}).run(&out, &out); err == nil {
+	if err := (&VerifyCmd{Dir: dir, Most: 1, JSON: true}).Execute(&out, &out); err == nil {
 		t.Error("as JSON nothing is wrong")
 	}
 	var report verifyReport
@@ -257,19 +257,19 @@ func TestDamageIsReportedAndNotRestored(t *testing.T) {
 		t.Errorf("the report is %+v", report)
 	}
 	to := filepath.Join(t.TempDir(), "new")
-	err = (&RestoreCmd{Src: dir, Dest: to}).run(&out, &out)
+	err = (&RestoreCmd{Src: dir, Dest: to}).Execute(&out, &out)
 	if err == nil || !strings.Contains(err.Error(), "the backup has 2 problems, the first one is: 1/CONVERSATION/") {
 		t.Errorf("what is damaged was restored: %v", err)
 	}
 	if _, err := os.Stat(to); err == nil {
 		t.Error("something was restored")
 	}
-	must(t, (&RestoreCmd{Src: dir, Dest: to, NoVerify: true}).run(&out, &out))
+	must(t, (&RestoreCmd{Src: dir, Dest: to, NoVerify: true}).Execute(&out, &out))
 }
 
 func TestDeadLettersAreListedAndReplayed(t *testing.T) {
 	dir := t.TempDir()
-	serve(t, dir).end(t)
+	startServer(t, dir).Close(t)
 	from, to := entity.Conversation(1, 7), entity.User(1, "ann")
 	key := entity.Key(binary.BigEndian.AppendUint16(nil, from.Shard())).U32(0)
 	key = append(key, 0, 7) // Kind 0, table of the dead letters.
@@ -287,10 +287,10 @@ func TestDeadLettersAreListedAndReplayed(t *testing.T) {
 	must(t, db.Commit([]entity.Write{{Key: key.U64(1), Val: val}}))
 	must(t, db.Close())
 
-	s := serve(t, dir)
+	s := startServer(t, dir)
 	list := func(json bool) string {
 		var out bytes.Buffer
-		must(t, (&DeadLettersListCmd{AdminFlags: s.admin(), JSON: json}).run(&out))
+		must(t, (&DeadLettersListCmd{AdminFlags: s.adminFlags(), JSON: json}).Execute(&out))
 		return out.String()
 	}
 	if text := list(false); !strings.Contains(text, "Dialogs.Hid  1/CONVERSATION/7  user  it panics\n") {
@@ -301,7 +301,7 @@ func TestDeadLettersAreListedAndReplayed(t *testing.T) {
 		t.Errorf("the list is\n%s", text)
 	}
 	var out bytes.Buffer
-	must(t, (&DeadLettersReplayCmd{AdminFlags: s.admin(), JSON: true}).run(&out))
+	must(t, (&DeadLettersReplayCmd{AdminFlags: s.adminFlags(), JSON: true}).Execute(&out))
 	if out.String() != "{\"replayed\":1}\n" {
 		t.Errorf("replay printed %s", out.String())
 	}
@@ -309,8 +309,8 @@ func TestDeadLettersAreListedAndReplayed(t *testing.T) {
 
 func TestTheVersionSaysWhatReadsTheStore(t *testing.T) {
 	var text, line bytes.Buffer
-	must(t, (&VersionCmd{}).run(&text))
-	must(t, (&VersionCmd{JSON: true}).run(&line))
+	must(t, (&VersionCmd{}).Execute(&text))
+	must(t, (&VersionCmd{JSON: true}).Execute(&line))
 	if !strings.Contains(text.String(), "kith dev (go1.") || !strings.Contains(text.String(), fmt.Sprint("storage format ", storage.FormatVersion)) {
 		t.Errorf("printed %s", text.String())
 	}
@@ -325,27 +325,27 @@ func TestTheVersionSaysWhatReadsTheStore(t *testing.T) {
 }
 
 func TestAFailedBackupIsReportedUntilOneSucceeds(t *testing.T) {
-	backups, mount := unmounted(t)
-	s := serve(t, t.TempDir(), "operator.backup_dir="+backups)
-	backup := &BackupCmd{AdminFlags: s.admin(), Name: "now"}
-	if err := backup.run(io.Discard); err == nil || !strings.Contains(fmt.Sprint(s.Notices()), "backup has failed") {
+	backups, mount := unmountedDir(t)
+	s := startServer(t, t.TempDir(), "operator.backup_dir="+backups)
+	backup := &BackupCmd{AdminFlags: s.adminFlags(), Name: "now"}
+	if err := backup.Execute(io.Discard); err == nil || !strings.Contains(fmt.Sprint(s.Notices()), "backup has failed") {
 		t.Errorf("the error is %v and the notices are %v, want both", err, s.Notices())
 	}
 	mount()
 	cut := filepath.Join(backups, "yesterday.unfinished")
 	must(t, os.Mkdir(cut, 0o700))
-	must(t, backup.run(io.Discard))
+	must(t, backup.Execute(io.Discard))
 	if _, err := os.Stat(cut); err == nil || len(s.Notices()) > 0 {
 		t.Errorf("an interrupted backup is left: %t; the notices are %v", err == nil, s.Notices())
 	}
 }
 
 func TestWhoSignedUpAfterTheBackupGetsNoAccountWithoutCredentials(t *testing.T) {
-	s := serve(t, t.TempDir(), "tenants.demo.accounts=kith")
-	must(t, (&BackupCmd{AdminFlags: s.admin(), Name: "before"}).run(io.Discard))
+	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith")
+	must(t, (&BackupCmd{AdminFlags: s.adminFlags(), Name: "before"}).Execute(io.Discard))
 	signUp := `{` + installation + `,"request_id":"1","sign_up":true,"proof":{"name":"gardener","answer":"correct horse"}}`
-	token := s.request(t, "SignIn.Finish", signUp).want(t, 200, "created").field("access_token")
-	data := s.withKeys(t)
+	token := s.Post(t, "SignIn.Finish", signUp).Want(t, 200, "created").Field("access_token")
+	data := s.newDataDirWithKeys(t)
 	must(t, restore(filepath.Join(s.BackupDir, "before"), data))
-	serve(t, data, "tenants.demo.accounts=kith").request(t, "Devices.List", `{}`, bearer(token)...).want(t, 401, "")
+	startServer(t, data, "tenants.demo.accounts=kith").Post(t, "Devices.List", `{}`, bearer(token)...).Want(t, 401, "")
 }

@@ -22,9 +22,9 @@ import (
 	"kith/internal/service/signin"
 )
 
-func newBenchServer(b *testing.B) *served {
+func newBenchServer(b *testing.B) *testServer {
 	server.TuneMemory(os.Getenv, os.DirFS("/"))
-	s := serve(b, b.TempDir(), "tenants.demo.accounts=kith", "storage.cache_bytes=64MiB", "storage.mem_table_bytes=16MiB")
+	s := startServer(b, b.TempDir(), "tenants.demo.accounts=kith", "storage.cache_bytes=64MiB", "storage.mem_table_bytes=16MiB")
 	s.Desk.Mailbox = &signin.Mailbox{}
 	return s
 }
@@ -37,7 +37,7 @@ type benchConn struct {
 	resp fasthttp.Response
 }
 
-func (s *served) benchConn(b *testing.B) *benchConn {
+func (s *testServer) benchConn(b *testing.B) *benchConn {
 	conn, err := net.Dial("tcp", strings.TrimPrefix(s.HTTPURL(), "http://"))
 	must(b, err)
 	b.Cleanup(func() { must(b, conn.Close()) })
@@ -60,8 +60,8 @@ func (c *benchConn) read(field string) string {
 	return value
 }
 
-// serverTime returns the CPU time of the process without that of this thread.
-func serverTime(b *testing.B) time.Duration {
+// serverCPUTime returns the CPU time of the process without that of this thread.
+func serverCPUTime(b *testing.B) time.Duration {
 	var all, mine syscall.Rusage
 	must(b, errors.Join(syscall.Getrusage(syscall.RUSAGE_SELF, &all), syscall.Getrusage(syscall.RUSAGE_THREAD, &mine)))
 	return time.Duration(all.Utime.Nano() + all.Stime.Nano() - mine.Utime.Nano() - mine.Stime.Nano())
@@ -83,7 +83,7 @@ func BenchmarkRefresh(b *testing.B) {
 	}
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	began := serverTime(b)
+	began := serverCPUTime(b)
 	for round := 0; b.Loop(); round++ {
 		time.Sleep(2 * time.Second)
 		for some := range slices.Chunk(tokens, atOnce) {
@@ -95,7 +95,7 @@ func BenchmarkRefresh(b *testing.B) {
 			}
 		}
 	}
-	b.ReportMetric(float64((serverTime(b)-began).Microseconds())/float64(b.N*people), "cpu-us/refresh")
+	b.ReportMetric(float64((serverCPUTime(b)-began).Microseconds())/float64(b.N*people), "cpu-us/refresh")
 	b.ReportMetric(0, "ns/op")
 }
 
@@ -103,9 +103,9 @@ func BenchmarkRefresh(b *testing.B) {
 // passwords as it can.
 func BenchmarkPasswords(b *testing.B) {
 	s := newBenchServer(b)
-	ann, err := s.townToken("ann")
+	ann, err := s.UserToken("ann")
 	must(b, err)
-	hello := `{"conversation_id":` + s.direct(b).String() + `,"content":{"text":{"text":"hello"}}}`
+	hello := `{"conversation_id":` + s.OpenDirect(b).String() + `,"content":{"text":{"text":"hello"}}}`
 	took := map[string][]time.Duration{}
 	writer, turns := s.benchConn(b), map[string][]*benchConn{"alone": nil, "hashing": {s.benchConn(b), s.benchConn(b), s.benchConn(b)}}
 	var guesses atomic.Int64

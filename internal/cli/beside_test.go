@@ -19,42 +19,42 @@ import (
 
 func TestAServerDoesNotStartWithoutTheDiskOfItsFiles(t *testing.T) {
 	disk, away := filepath.Join(t.TempDir(), "disk"), filepath.Join(t.TempDir(), "away")
-	s := serve(t, t.TempDir(), "files.dir="+disk)
-	ref := s.store(t, "ann", "a", "letter")
-	s.settled()
-	s.end(t)
+	s := startServer(t, t.TempDir(), "files.dir="+disk)
+	ref := s.Upload(t, "ann", "a", "letter")
+	s.AwaitSettled()
+	s.Close(t)
 	must(t, os.Rename(disk, away))
 	for _, empty := range []string{disk, filepath.Join(disk, datadir.Objects)} { // A mount point, and one that was used by mistake.
 		must(t, os.MkdirAll(empty, 0o700))
-		if _, err := tryToServe(t, s.dir, "files.dir="+disk); err == nil || !strings.Contains(err.Error(), "mount") {
+		if _, err := tryStartServer(t, s.Dir, "files.dir="+disk); err == nil || !strings.Contains(err.Error(), "mount") {
 			t.Fatalf("with an empty %s the start says %v", empty, err)
 		}
 	}
 	must(t, os.Mkdir(filepath.Join(disk, datadir.Objects, "0"), 0o700)) // The operator gives them up.
-	serve(t, s.dir, "files.dir="+disk).end(t)
+	startServer(t, s.Dir, "files.dir="+disk).Close(t)
 	must(t, errors.Join(os.RemoveAll(disk), os.Rename(away, disk)))
-	if got, err := serve(t, s.dir, "files.dir="+disk).stored(t, "ann", ref); got != "letter" {
+	if got, err := startServer(t, s.Dir, "files.dir="+disk).download(t, "ann", ref); got != "letter" {
 		t.Errorf("with its disk the file is %q: %v", got, err)
 	}
 }
 
 func TestAFileThatTheDiskHasChangedIsNamedAndNotPassedOn(t *testing.T) {
-	s, file := serve(t, t.TempDir()), noise(200_000)
-	ann := s.sharer(t, "ann")
-	path := "/v1/files/" + ann.uploads(file, "")
-	s.settled()
+	s, file := startServer(t, t.TempDir()), randomBytes(200_000)
+	ann := s.clientFor(t, "ann")
+	path := "/v1/files/" + ann.upload(file, "")
+	s.AwaitSettled()
 	object := objectFiles(t, s.Config.FilesDir())[string(file)]
 	must(t, os.WriteFile(object, append([]byte{1}, file[1:]...), 0o600))
 
 	unread, _ := s.backUp(t, "unread")
 	var out bytes.Buffer
-	if err := (&VerifyCmd{Dir: unread, Most: 9}).run(&out, io.Discard); err == nil || !strings.Contains(out.String(), filepath.Base(object)) {
+	if err := (&VerifyCmd{Dir: unread, Most: 9}).Execute(&out, io.Discard); err == nil || !strings.Contains(out.String(), filepath.Base(object)) {
 		t.Errorf("verify says %q and %v", &out, err)
 	}
-	if pages := s.copyOf(t, "ann"); !strings.Contains(pages["files/1.html"], "The server has lost this file.") {
+	if pages := s.exportFiles(t, "ann"); !strings.Contains(pages["files/1.html"], "The server has lost this file.") {
 		t.Errorf("the copy says %s", pages["files/1.html"])
 	}
-	ann.asks("GET", path, nil, "Range", "bytes=199000-").want(t, 500, "has lost this file")
+	ann.request("GET", path, nil, "Range", "bytes=199000-").Want(t, 500, "has lost this file")
 	if ready := s.readiness(t); !strings.Contains(ready, filepath.Base(object)) {
 		t.Errorf("/readyz says %s", ready)
 	}
@@ -63,23 +63,23 @@ func TestAFileThatTheDiskHasChangedIsNamedAndNotPassedOn(t *testing.T) {
 	}
 
 	must(t, os.WriteFile(object, file, 0o600))
-	ann.gets(path, file)
-	ann.asks("GET", path, nil, "Range", "bytes=199000-").want(t, 206, "")
+	ann.wantFile(path, file)
+	ann.request("GET", path, nil, "Range", "bytes=199000-").Want(t, 206, "")
 	if ready := s.readiness(t); strings.Contains(ready, filepath.Base(object)) {
 		t.Errorf("after the repair /readyz says %s", ready)
 	}
 }
 
 func TestACheckThatReadsFindsAChangedFileBeforeAnybodyFetchesIt(t *testing.T) {
-	s := serve(t, t.TempDir())
-	s.store(t, "ann", "a", "letter")
-	s.store(t, "ann", "b", "another")
-	s.settled()
+	s := startServer(t, t.TempDir())
+	s.Upload(t, "ann", "a", "letter")
+	s.Upload(t, "ann", "b", "another")
+	s.AwaitSettled()
 	object := objectFiles(t, s.Config.FilesDir())["letter"]
 	for _, content := range []string{"litter", "letter"} {
 		must(t, os.WriteFile(object, []byte(content), 0o600))
 		var out bytes.Buffer
-		err := (&FilesCheckCmd{AdminFlags: s.admin(), Read: true}).run(&out)
+		err := (&FilesCheckCmd{AdminFlags: s.adminFlags(), Read: true}).Execute(&out)
 		changed, ready := content != "letter", s.readiness(t)
 		if (err != nil) != changed || strings.Contains(out.String(), filepath.Base(object)) != changed || strings.Contains(ready, filepath.Base(object)) != changed {
 			t.Errorf("with %q the check says %s and %v, and /readyz %s", content, &out, err, ready)
@@ -89,35 +89,35 @@ func TestACheckThatReadsFindsAChangedFileBeforeAnybodyFetchesIt(t *testing.T) {
 
 func TestAStartDeletesAnObjectWhoseEventNoFollowerHasAnyMore(t *testing.T) {
 	disk := t.TempDir()
-	s := serve(t, t.TempDir(), "files.dir="+disk)
-	s.store(t, "ann", "a", "letter")
-	s.end(t)
-	mark := filepath.Join(s.dir, datadir.RehearsalFile) // Its follower drops the event.
+	s := startServer(t, t.TempDir(), "files.dir="+disk)
+	s.Upload(t, "ann", "a", "letter")
+	s.Close(t)
+	mark := filepath.Join(s.Dir, datadir.RehearsalFile) // Its follower drops the event.
 	must(t, os.WriteFile(mark, nil, 0o600))
-	s = serve(t, s.dir, "files.dir="+disk)
-	must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, io.Discard))
-	s.settled()
-	s.end(t)
+	s = startServer(t, s.Dir, "files.dir="+disk)
+	must(t, (&EraseCmd{AdminFlags: s.adminFlags(), User: "ann", Yes: true}).Execute(nil, io.Discard))
+	s.AwaitSettled()
+	s.Close(t)
 	awaitObjects(t, disk, "letter")
 	must(t, os.Remove(mark))
-	serve(t, s.dir, "files.dir="+disk)
+	startServer(t, s.Dir, "files.dir="+disk)
 	awaitObjects(t, disk)
 }
 
 func TestAStartDeletesTheUploadsThatAreNotUnfinished(t *testing.T) {
-	s, file := serve(t, t.TempDir()), noise(1000)
-	ann := s.sharer(t, "ann")
-	ref := ann.begins(len(file))
-	ann.patches(ref, 0, file[:500]).want(t, 204, "")
-	ann.uploads(noise(10), "")
-	s.end(t)
+	s, file := startServer(t, t.TempDir()), randomBytes(1000)
+	ann := s.clientFor(t, "ann")
+	ref := ann.beginUpload(len(file))
+	ann.patch(ref, 0, file[:500]).Want(t, 204, "")
+	ann.upload(randomBytes(10), "")
+	s.Close(t)
 	uploads := filepath.Join(s.Config.FilesDir(), datadir.Uploads)
 	left := filepath.Join(uploads, "1-"+strings.Repeat("f", 32))
 	must(t, errors.Join(os.WriteFile(left, nil, 0o600), os.WriteFile(left+".clean", nil, 0o600), os.WriteFile(left+".vouched", nil, 0o600)))
-	ann = serve(t, s.dir).sharer(t, "ann")
-	soon(t, "only the two files of the unfinished upload are left", func() bool { return len(filesIn(uploads)) == 2 })
-	ann.patches(ref, 500, file[500:]).want(t, 204, "")
-	ann.gets("/v1/files/"+ref, file)
+	ann = startServer(t, s.Dir).clientFor(t, "ann")
+	stEventually(t, "only the two files of the unfinished upload are left", func() bool { return len(filesIn(uploads)) == 2 })
+	ann.patch(ref, 500, file[500:]).Want(t, 204, "")
+	ann.wantFile("/v1/files/"+ref, file)
 }
 
 func TestAfterARestoreTheScannerHearsNothingOfSomebodyErased(t *testing.T) {
@@ -126,63 +126,63 @@ func TestAfterARestoreTheScannerHearsNothingOfSomebodyErased(t *testing.T) {
 		<-r.Context().Done()
 	}))
 	t.Cleanup(silent.Close)
-	s := serve(t, t.TempDir(), "tenants.demo.scanner.url="+silent.URL)
-	s.store(t, "ann", "diagnosis.pdf", "letter")
+	s := startServer(t, t.TempDir(), "tenants.demo.scanner.url="+silent.URL)
+	s.Upload(t, "ann", "diagnosis.pdf", "letter")
 	backup, _ := s.backUp(t, "before")
-	must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, io.Discard))
-	data, h := s.withKeys(t), newTenantServer(t)
+	must(t, (&EraseCmd{AdminFlags: s.adminFlags(), User: "ann", Yes: true}).Execute(nil, io.Discard))
+	data, h := s.newDataDirWithKeys(t), newWebhookEndpoint(t)
 	must(t, restore(backup, data))
 	_, url, _ := strings.Cut(h.settings[0], "=")
-	serve(t, data, "tenants.demo.scanner.url="+url).store(t, "bob", "recipe.pdf", "another")
+	startServer(t, data, "tenants.demo.scanner.url="+url).Upload(t, "bob", "recipe.pdf", "another")
 	if body := h.next(t); !strings.Contains(body, "recipe.pdf") {
 		t.Errorf("the scanner got %s", body)
 	}
 }
 
 func TestAStartDeletesWhatACrashHasLeftOfABackup(t *testing.T) {
-	s := serve(t, t.TempDir())
+	s := startServer(t, t.TempDir())
 	backup, _ := s.backUp(t, "half")
-	s.end(t)
+	s.Close(t)
 	must(t, os.Rename(backup, backup+".unfinished"))
-	serve(t, s.dir)
+	startServer(t, s.Dir)
 	if left := filesIn(backup + ".unfinished"); len(left) > 0 {
 		t.Errorf("there is still %v", left)
 	}
 }
 
 func TestARehearsalChangesNothingOutsideOfItsFolder(t *testing.T) {
-	h, shared, backups := newTenantServer(t), t.TempDir(), t.TempDir()
+	h, shared, backups := newWebhookEndpoint(t), t.TempDir(), t.TempDir()
 	settings := []string{"files.dir=" + shared, "operator.backup_dir=" + backups}
-	s := serve(t, t.TempDir(), settings...)
-	id := s.direct(t)
-	ref := s.document(t, "ann", id, "letter")
-	s.settled()
+	s := startServer(t, t.TempDir(), settings...)
+	id := s.OpenDirect(t)
+	ref := s.sendDocument(t, "ann", id, "letter")
+	s.AwaitSettled()
 	backup, _ := s.backUp(t, "now")
-	list := bytesIn(t, filepath.Join(backups, datadir.ErasedFile))
+	list := stReadFile(t, filepath.Join(backups, datadir.ErasedFile))
 
-	data := s.withKeys(t)
+	data := s.newDataDirWithKeys(t)
 	var said strings.Builder
-	must(t, (&RestoreCmd{Src: backup, Dest: data, Rehearsal: true}).run(&said, io.Discard))
+	must(t, (&RestoreCmd{Src: backup, Dest: data, Rehearsal: true}).Execute(&said, io.Discard))
 	if !strings.Contains(said.String(), "This is a rehearsal") {
 		t.Errorf("the restore says %q, want that it is a rehearsal", said.String())
 	}
 	must(t, os.RemoveAll(filepath.Join(data, datadir.Files))) // As with a bucket, it has the files of the real server.
-	r := serve(t, data, append(settings, h.settings...)...)
-	if got, err := r.stored(t, "ann", ref); got != "letter" || !strings.Contains(r.readiness(t), "rehearsal") {
+	r := startServer(t, data, append(settings, h.settings...)...)
+	if got, err := r.download(t, "ann", ref); got != "letter" || !strings.Contains(r.readiness(t), "rehearsal") {
 		t.Errorf("the file is %q (%v), and /readyz says %s", got, err, r.readiness(t))
 	}
-	r.say(t, "ann", id, "only a test")
-	must(t, (&EraseCmd{AdminFlags: r.admin(), User: "ann", Yes: true}).run(nil, io.Discard))
-	r.settled()
-	soon(t, "the followers are done", func() bool {
-		return r.counted(t, "kith_host_follower_behind", "") == 0 && r.Host.Leading().PendingTells() == 0
+	r.SendText(t, "ann", id, "only a test")
+	must(t, (&EraseCmd{AdminFlags: r.adminFlags(), User: "ann", Yes: true}).Execute(nil, io.Discard))
+	r.AwaitSettled()
+	stEventually(t, "the followers are done", func() bool {
+		return r.metric(t, "kith_host_follower_behind", "") == 0 && r.Host.Leading().PendingTells() == 0
 	})
-	r.end(t)
-	if got, err := s.stored(t, "ann", ref); got != "letter" {
+	r.Close(t)
+	if got, err := s.download(t, "ann", ref); got != "letter" {
 		t.Errorf("on the real server the file is %q: %v", got, err)
 	}
-	if len(h.all) > 0 || !bytes.Equal(bytesIn(t, filepath.Join(backups, datadir.ErasedFile)), list) {
-		t.Errorf("the webhook got %d events, and the real list is %q", len(h.all), bytesIn(t, filepath.Join(backups, datadir.ErasedFile)))
+	if len(h.all) > 0 || !bytes.Equal(stReadFile(t, filepath.Join(backups, datadir.ErasedFile)), list) {
+		t.Errorf("the webhook got %d events, and the real list is %q", len(h.all), stReadFile(t, filepath.Join(backups, datadir.ErasedFile)))
 	}
 
 	must(t, os.RemoveAll(filepath.Join(data, datadir.Store)))
@@ -192,8 +192,8 @@ func TestARehearsalChangesNothingOutsideOfItsFolder(t *testing.T) {
 }
 
 func TestVerifyFindsTheStoreOfAConfiguration(t *testing.T) {
-	s, file := serve(t, t.TempDir()), filepath.Join(t.TempDir(), "kith.toml")
-	s.end(t)
-	must(t, os.WriteFile(file, fmt.Appendf(nil, "data_dir = %q\n", s.dir), 0o600))
-	must(t, (&VerifyCmd{StoreFlags: StoreFlags{File: file}}).run(io.Discard, io.Discard))
+	s, file := startServer(t, t.TempDir()), filepath.Join(t.TempDir(), "kith.toml")
+	s.Close(t)
+	must(t, os.WriteFile(file, fmt.Appendf(nil, "data_dir = %q\n", s.Dir), 0o600))
+	must(t, (&VerifyCmd{StoreFlags: StoreFlags{File: file}}).Execute(io.Discard, io.Discard))
 }

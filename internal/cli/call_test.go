@@ -20,12 +20,12 @@ import (
 )
 
 func TestAMethodIsCalledAtEveryDoor(t *testing.T) {
-	s := serve(t, t.TempDir())
-	conversation := s.direct(t)
-	for _, address := range []string{s.HTTPURL(), s.Socket.Addr(socket.HTTP).String(), "ws://" + s.webSocket(), "ws://" + s.webSocket() + wire.SocketPath} {
+	s := startServer(t, t.TempDir())
+	conversation := s.OpenDirect(t)
+	for _, address := range []string{s.HTTPURL(), s.Socket.Addr(socket.HTTP).String(), "ws://" + s.WebSocketAddr(), "ws://" + s.WebSocketAddr() + wire.SocketPath} {
 		var out bytes.Buffer
-		c := CallCmd{DoorFlags: s.as("ann", address), Method: "Directs.Open", Request: "-", JSON: true, Timeout: patience}
-		must(t, c.run(strings.NewReader(`{"user_id":"bob"}`), &out))
+		c := CallCmd{DoorFlags: s.userFlags("ann", address), Method: "Directs.Open", Request: "-", JSON: true, Timeout: stTimeout}
+		must(t, c.Execute(strings.NewReader(`{"user_id":"bob"}`), &out))
 		if want := `{"conversation_id":` + conversation.String() + "}\n"; out.String() != want {
 			t.Errorf("%s: %q, want %q", address, out.String(), want)
 		}
@@ -33,31 +33,31 @@ func TestAMethodIsCalledAtEveryDoor(t *testing.T) {
 }
 
 func TestAReplyIsPrintedForPeople(t *testing.T) {
-	s := serve(t, t.TempDir())
+	s := startServer(t, t.TempDir())
 	var out bytes.Buffer
-	c := CallCmd{DoorFlags: s.as("ann", s.HTTPURL()), Method: "Directs.Open", Request: `{"user_id":"bob"}`, Timeout: patience}
-	must(t, c.run(nil, &out))
+	c := CallCmd{DoorFlags: s.userFlags("ann", s.HTTPURL()), Method: "Directs.Open", Request: `{"user_id":"bob"}`, Timeout: stTimeout}
+	must(t, c.Execute(nil, &out))
 	if !strings.HasPrefix(out.String(), "{\n  \"conversation_id\": ") || strings.Contains(out.String(), "\x1b") {
 		t.Errorf("printed %q", out.String())
 	}
 }
 
 func TestWhatCannotBeCalledSaysWhyAndEndsWithItsCode(t *testing.T) {
-	s := serve(t, t.TempDir())
-	stopped := s.as("ann", "http://127.0.0.1:1")
+	s := startServer(t, t.TempDir())
+	stopped := s.userFlags("ann", "http://127.0.0.1:1")
 	for _, c := range []struct {
 		name, method, request string
 		flags                 DoorFlags
 		code                  int
 		want                  string
 	}{
-		{"a refusal", "Messages.Send", `{"conversation_id":7,"content":{"text":{"text":"hi"}}}`, s.as("ann", s.HTTPURL()), exitRefused,
+		{"a refusal", "Messages.Send", `{"conversation_id":7,"content":{"text":{"text":"hi"}}}`, s.userFlags("ann", s.HTTPURL()), exitRefused,
 			"not_found: there is no such conversation"},
-		{"and by the other door", "Messages.Send", `{"conversation_id":7,"content":{"text":{"text":"hi"}}}`, s.as("ann", "ws://"+s.webSocket()), exitRefused,
+		{"and by the other door", "Messages.Send", `{"conversation_id":7,"content":{"text":{"text":"hi"}}}`, s.userFlags("ann", "ws://"+s.WebSocketAddr()), exitRefused,
 			"not_found: there is no such conversation"},
 		{"a token that is none", "Dialogs.List", ``, DoorFlags{Addr: s.HTTPURL(), Token: "hello"}, exitRefused, "unauthorized: "},
 		{"nobody is there", "Dialogs.List", ``, stopped, exitError, "reach the server: dial tcp 127.0.0.1:1: connect: connection refused"},
-		{"no server of ours", "Dialogs.List", ``, s.as("ann", "http://"+s.InternalPort.Addr().String()), exitRefused, "unsupported: there is no such page"},
+		{"no server of ours", "Dialogs.List", ``, s.userFlags("ann", "http://"+s.InternalPort.Addr().String()), exitRefused, "unsupported: there is no such page"},
 		{"nobody calls", "Dialogs.List", ``, DoorFlags{Addr: s.HTTPURL()}, exitUsage, "specify a user: with --as USER"},
 		{"a typing error", "Messages.Sent", ``, stopped, exitUsage, "there is no method Messages.Sent; did you mean Messages.Send"},
 		{"another case", "messages.send", ``, stopped, exitUsage, "did you mean Messages.Send"},
@@ -66,28 +66,28 @@ func TestWhatCannotBeCalledSaysWhyAndEndsWithItsCode(t *testing.T) {
 		{"nothing like it", "Xyzzy.Plugh", ``, stopped, exitUsage, "`kith call` lists those"},
 		{"a field that is not there", "Messages.Send", `{"conversatio_id":7}`, stopped, exitUsage, `there is no field "conversatio_id"`},
 		{"no JSON", "Messages.Send", `hello`, stopped, exitUsage, "the request of Messages.Send: "},
-		{"no door", "Dialogs.List", ``, s.as("ann", "ftp://127.0.0.1"), exitUsage, "is invalid; it must begin with http"},
-		{"no address", "Dialogs.List", ``, s.as("ann", "http://"), exitUsage, "is invalid; examples are"},
+		{"no door", "Dialogs.List", ``, s.userFlags("ann", "ftp://127.0.0.1"), exitUsage, "is invalid; it must begin with http"},
+		{"no address", "Dialogs.List", ``, s.userFlags("ann", "http://"), exitUsage, "is invalid; examples are"},
 	} {
 		var out bytes.Buffer
-		cmd := CallCmd{DoorFlags: c.flags, Method: c.method, Request: c.request, Timeout: patience}
-		err := cmd.run(nil, &out)
-		if err == nil || exitCode(err) != c.code || !strings.Contains(err.Error(), c.want) || out.Len() > 0 {
-			t.Errorf("%s: %v (exit code %d), printed %q, want %d and %q", c.name, err, exitCode(err), out.String(), c.code, c.want)
+		cmd := CallCmd{DoorFlags: c.flags, Method: c.method, Request: c.request, Timeout: stTimeout}
+		err := cmd.Execute(nil, &out)
+		if err == nil || ExitCode(err) != c.code || !strings.Contains(err.Error(), c.want) || out.Len() > 0 {
+			t.Errorf("%s: %v (exit code %d), printed %q, want %d and %q", c.name, err, ExitCode(err), out.String(), c.code, c.want)
 		}
 	}
 }
 
 // Whoever does not name a request cannot repeat it by mistake.
 func TestCommandsAreGivenARequestID(t *testing.T) {
-	s := serve(t, t.TempDir())
+	s := startServer(t, t.TempDir())
 	var one, two, same, again struct {
 		ID uint64 `json:"conversation_id"`
 	}
-	s.do(t, "ann", "Groups.Create", `{"name":"a"}`, &one)
-	s.do(t, "ann", "Groups.Create", `{"name":"a"}`, &two)
-	s.do(t, "ann", "Groups.Create", `{"name":"a","request_id":"x"}`, &same)
-	s.do(t, "ann", "Groups.Create", `{"name":"a","requestId":"x"}`, &again)
+	s.MustCall(t, "ann", "Groups.Create", `{"name":"a"}`, &one)
+	s.MustCall(t, "ann", "Groups.Create", `{"name":"a"}`, &two)
+	s.MustCall(t, "ann", "Groups.Create", `{"name":"a","request_id":"x"}`, &same)
+	s.MustCall(t, "ann", "Groups.Create", `{"name":"a","requestId":"x"}`, &again)
 	if one.ID == two.ID || same.ID != again.ID {
 		t.Errorf("groups %d and %d are to differ, %d and %d to be one", one.ID, two.ID, same.ID, again.ID)
 	}
@@ -106,7 +106,7 @@ func TestMethodsAreListed(t *testing.T) {
 		{"Groups.", true, []string{`{"methods":[{"name":"Groups.`, `"path":"/v1/Groups.Create","kind":"command"`}, "Messages."},
 	} {
 		var out bytes.Buffer
-		must(t, (&CallCmd{Method: c.method, JSON: c.json}).run(nil, &out))
+		must(t, (&CallCmd{Method: c.method, JSON: c.json}).Execute(nil, &out))
 		for _, want := range c.want {
 			if !strings.Contains(out.String(), want) {
 				t.Errorf("kith call %s: %q is not in\n%s", c.method, want, out.String())
@@ -116,20 +116,20 @@ func TestMethodsAreListed(t *testing.T) {
 			t.Errorf("kith call %s: %q is in\n%s", c.method, c.not, out.String())
 		}
 	}
-	if err := (&CallCmd{Method: "Message."}).run(nil, &bytes.Buffer{}); err == nil || exitCode(err) != exitUsage {
+	if err := (&CallCmd{Method: "Message."}).Execute(nil, &bytes.Buffer{}); err == nil || ExitCode(err) != exitUsage {
 		t.Errorf("a service that is not there: %v", err)
 	}
 }
 
 func TestTheTokenOfTheEnvironmentIsUsed(t *testing.T) {
-	s := serve(t, t.TempDir())
-	ann := s.as("ann", s.HTTPURL())
+	s := startServer(t, t.TempDir())
+	ann := s.userFlags("ann", s.HTTPURL())
 	token, err := ann.token()
 	must(t, err)
 	t.Setenv(config.EnvToken, token)
-	c := CallCmd{DoorFlags: DoorFlags{Addr: s.HTTPURL()}, Method: "Devices.List", JSON: true, Timeout: patience}
+	c := CallCmd{DoorFlags: DoorFlags{Addr: s.HTTPURL()}, Method: "Devices.List", JSON: true, Timeout: stTimeout}
 	var out bytes.Buffer
-	must(t, c.run(nil, &out))
+	must(t, c.Execute(nil, &out))
 	if !strings.Contains(out.String(), `"device_id":"cli"`) {
 		t.Errorf("printed %s", out.String())
 	}
@@ -145,8 +145,8 @@ func TestNoTokenGoesToWhoeverHasThePortOfAStoppedServer(t *testing.T) {
 	var called atomic.Bool
 	squatter := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { called.Store(true) }))
 	defer squatter.Close()
-	s := serve(t, t.TempDir())
-	flags := s.as("ann", "")
+	s := startServer(t, t.TempDir())
+	flags := s.userFlags("ann", "")
 	flags.Set = append(flags.Set, "listen.ws="+squatter.Listener.Addr().String(), "operator.socket="+filepath.Join(t.TempDir(), "stopped"))
 	_, err := flags.call(t.Context(), "Dialogs.List", []byte("{}"))
 	if called.Load() || err == nil || !strings.Contains(err.Error(), "no server runs") {
@@ -222,9 +222,9 @@ func TestJSONIsColouredAndStaysTheSame(t *testing.T) {
 }
 
 func TestACallThatTakesTooLongSaysSo(t *testing.T) {
-	s := serve(t, t.TempDir())
-	c := CallCmd{DoorFlags: s.as("ann", s.HTTPURL()), Method: "Dialogs.List", Timeout: time.Nanosecond}
-	if err := c.run(nil, &bytes.Buffer{}); err == nil || !strings.Contains(err.Error(), "it may have been executed") {
+	s := startServer(t, t.TempDir())
+	c := CallCmd{DoorFlags: s.userFlags("ann", s.HTTPURL()), Method: "Dialogs.List", Timeout: time.Nanosecond}
+	if err := c.Execute(nil, &bytes.Buffer{}); err == nil || !strings.Contains(err.Error(), "it may have been executed") {
 		t.Errorf("after a nanosecond: %v", err)
 	}
 }

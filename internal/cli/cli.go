@@ -76,6 +76,6 @@ func Main(more ...entity.Feature) {
 	}
 	if err := ctx.Run(); err != nil {
 		fmt.Fprintln(os.Stderr, "kith:", err)
-		os.Exit(exitCode(err))
+		os.Exit(ExitCode(err))
 	}
 }

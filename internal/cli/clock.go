@@ -32,9 +32,9 @@ func (ClockShowCmd) Help() string {
 }
 
 // Run shows them.
-func (c *ClockShowCmd) Run() error { return c.run(os.Stdout) }
+func (c *ClockShowCmd) Run() error { return c.Execute(os.Stdout) }
 
-func (c *ClockShowCmd) run(out io.Writer) error {
+func (c *ClockShowCmd) Execute(out io.Writer) error {
 	var clock httpapi.Clock
 	if err := c.ask(context.Background(), http.MethodGet, "/admin/clock", nil, &clock); err != nil {
 		return err
@@ -56,9 +56,9 @@ func (ClockAcceptCmd) Help() string {
 }
 
 // Run accepts it.
-func (c *ClockAcceptCmd) Run() error { return c.run(os.Stdout) }
+func (c *ClockAcceptCmd) Run() error { return c.Execute(os.Stdout) }
 
-func (c *ClockAcceptCmd) run(out io.Writer) error {
+func (c *ClockAcceptCmd) Execute(out io.Writer) error {
 	var clock httpapi.Clock
 	if err := c.ask(context.Background(), http.MethodPost, "/admin/clock/accept", struct{}{}, &clock); err != nil {
 		return err

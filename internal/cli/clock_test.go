@@ -19,7 +19,7 @@ import (
 // time has not. Nobody is locked out, and an operator decides without a restart.
 func TestAnOperatorAcceptsTheClockOfARunningServer(t *testing.T) {
 	dir := t.TempDir()
-	serve(t, dir).end(t)
+	startServer(t, dir).Close(t)
 	db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, datadir.Store), MustExist: true, Logger: slog.New(slog.DiscardHandler)})
 	must(t, err)
 	view := db.Snapshot()
@@ -30,7 +30,7 @@ func TestAnOperatorAcceptsTheClockOfARunningServer(t *testing.T) {
 	must(t, db.Commit([]entity.Write{entity.StampRow(stamp, last)}))
 	must(t, db.Close())
 
-	s := serve(t, dir)
+	s := startServer(t, dir)
 	clock := func(run func(*bytes.Buffer) error) (c httpapi.Clock) {
 		t.Helper()
 		var out bytes.Buffer
@@ -38,23 +38,27 @@ func TestAnOperatorAcceptsTheClockOfARunningServer(t *testing.T) {
 		must(t, json.Unmarshal(out.Bytes(), &c))
 		return c
 	}
-	show := func(out *bytes.Buffer) error { return (&ClockShowCmd{AdminFlags: s.admin(), JSON: true}).run(out) }
+	show := func(out *bytes.Buffer) error {
+		return (&ClockShowCmd{AdminFlags: s.adminFlags(), JSON: true}).Execute(out)
+	}
 	if c := clock(show); c.Followed || c.Machine.Sub(c.Time) < 300*24*time.Hour {
 		t.Errorf("the clock is believed: %+v", c)
 	}
 	var opened struct {
 		ConversationID uint64 `json:"conversation_id"`
 	}
-	s.do(t, "ann", "Directs.Open", `{"user_id":"bob","request_id":"1"}`, &opened)
+	s.MustCall(t, "ann", "Directs.Open", `{"user_id":"bob","request_id":"1"}`, &opened)
 	if opened.ConversationID == 0 {
 		t.Error("nothing was opened")
 	}
-	accept := func(out *bytes.Buffer) error { return (&ClockAcceptCmd{AdminFlags: s.admin(), JSON: true}).run(out) }
+	accept := func(out *bytes.Buffer) error {
+		return (&ClockAcceptCmd{AdminFlags: s.adminFlags(), JSON: true}).Execute(out)
+	}
 	if c := clock(accept); !c.Followed || c.Machine.Sub(c.Time).Abs() > time.Minute {
 		t.Errorf("the clock is not believed: %+v", c)
 	}
 	var text bytes.Buffer
-	must(t, (&ClockShowCmd{AdminFlags: s.admin()}).run(&text))
+	must(t, (&ClockShowCmd{AdminFlags: s.adminFlags()}).Execute(&text))
 	if !strings.HasSuffix(text.String(), "; the server uses it\n") {
 		t.Errorf("it prints %s", text.String())
 	}

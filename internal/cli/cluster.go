@@ -63,9 +63,9 @@ func (ClusterStatusCmd) Help() string {
 }
 
 // Run shows it.
-func (c *ClusterStatusCmd) Run() error { return c.run(os.Stdout) }
+func (c *ClusterStatusCmd) Run() error { return c.Execute(os.Stdout) }
 
-func (c *ClusterStatusCmd) run(out io.Writer) error {
+func (c *ClusterStatusCmd) Execute(out io.Writer) error {
 	var s cluster.Status
 	if err := c.ask(context.Background(), http.MethodGet, "/admin/cluster", nil, &s); err != nil {
 		return err
@@ -129,9 +129,9 @@ func (ClusterInviteCmd) Help() string {
 }
 
 // Run invites.
-func (c *ClusterInviteCmd) Run() error { return c.run(os.Stdout) }
+func (c *ClusterInviteCmd) Run() error { return c.Execute(os.Stdout) }
 
-func (c *ClusterInviteCmd) run(out io.Writer) error {
+func (c *ClusterInviteCmd) Execute(out io.Writer) error {
 	var i httpapi.Invitation
 	if err := c.do(httpapi.ClusterRequest{Do: httpapi.ClusterInvite, Listen: c.Listen}, &i); err != nil {
 		return err
@@ -193,9 +193,9 @@ func (ClusterCheckCmd) Help() string {
 }
 
 // Run compares them.
-func (c *ClusterCheckCmd) Run() error { return c.run(os.Stdout) }
+func (c *ClusterCheckCmd) Run() error { return c.Execute(os.Stdout) }
 
-func (c *ClusterCheckCmd) run(out io.Writer) (err error) {
+func (c *ClusterCheckCmd) Execute(out io.Writer) (err error) {
 	var found cluster.Compared
 	if err := c.do(httpapi.ClusterRequest{Do: httpapi.ClusterCheck}, &found); err != nil {
 		return err
@@ -234,9 +234,9 @@ func (ClusterRecoverCmd) Help() string {
 }
 
 // Run recovers.
-func (c *ClusterRecoverCmd) Run() error { return c.run(os.Stdin, os.Stdout) }
+func (c *ClusterRecoverCmd) Run() error { return c.Execute(os.Stdin, os.Stdout) }
 
-func (c *ClusterRecoverCmd) run(in io.Reader, out io.Writer) error {
+func (c *ClusterRecoverCmd) Execute(in io.Reader, out io.Writer) error {
 	cfg, err := config.Load(c.Flags, os.Environ())
 	if err != nil {
 		return err

@@ -21,26 +21,26 @@ import (
 
 // This file is about a node that has not heard yet of what another one has done.
 
-// heldUp writes only while its lock is not held.
-type heldUp struct {
+// pausableWriter writes only while its lock is not held.
+type pausableWriter struct {
 	io.Writer
 	lock *sync.RWMutex
 }
 
-func (h heldUp) Write(b []byte) (int, error) {
+func (h pausableWriter) Write(b []byte) (int, error) {
 	h.lock.RLock()
 	defer h.lock.RUnlock()
 	return h.Writer.Write(b)
 }
 
-// trioWithALag starts a cluster that a leads. While lag is locked, what the others send to c is held up.
-func trioWithALag(t *testing.T) (a, c *served, lag *sync.RWMutex) {
+// startClusterWithLag starts a cluster that a leads. While lag is locked, what the others send to c is held up.
+func startClusterWithLag(t *testing.T) (a, c *testServer, lag *sync.RWMutex) {
 	t.Parallel()
 	front, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	t.Cleanup(func() { front.Close() })
-	a, lag = aNode(t, t.TempDir(), "a"), &sync.RWMutex{}
-	b := aNode(t, t.TempDir(), "b", a.invitation(t)...)
+	a, lag = startNode(t, t.TempDir(), "a"), &sync.RWMutex{}
+	b := startNode(t, t.TempDir(), "b", a.invite(t)...)
 	own, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	must(t, own.Close())
@@ -51,33 +51,33 @@ func trioWithALag(t *testing.T) (a, c *served, lag *sync.RWMutex) {
 				outer.Close()
 				continue
 			}
-			go func() { _, _ = io.Copy(heldUp{inner, lag}, outer); inner.Close() }()
+			go func() { _, _ = io.Copy(pausableWriter{inner, lag}, outer); inner.Close() }()
 			go func() { _, _ = io.Copy(outer, inner); outer.Close() }()
 		}
 	}()
-	c = aNode(t, t.TempDir(), "c", append(a.invitation(t), "cluster.listen="+own.Addr().String(), "cluster.advertise="+front.Addr().String())...)
-	whole(t, a, b, c)
-	a.leads(t)
+	c = startNode(t, t.TempDir(), "c", append(a.invite(t), "cluster.listen="+own.Addr().String(), "cluster.advertise="+front.Addr().String())...)
+	awaitHealthy(t, a, b, c)
+	a.makeLeader(t)
 	return a, c, lag
 }
 
 func TestADeviceThatWasSignedOutDoesNothingThroughANodeThatIsBehind(t *testing.T) {
-	a, c, lag := trioWithALag(t)
-	id := a.direct(t)
+	a, c, lag := startClusterWithLag(t)
+	id := a.OpenDirect(t)
 	in, _ := id.Int64() // It is a number.
-	thief := c.listens(t, "ann", "stolen")
+	thief := c.connect(t, "ann", "stolen")
 	must(t, thief.Call(t.Context(), "Messages.Send", &pb.SendRequest{ConversationId: uint64(in), Content: pb.TextContent("mine")}, &pb.SendResponse{}))
 	lag.Lock()
-	must(t, a.post(t, a.aToken(t, "ann", "phone", time.Hour), "Devices.SignOut", `{"device_id":"stolen"}`))
+	must(t, a.callWithToken(t, a.DeviceToken(t, "ann", "phone", time.Hour), "Devices.SignOut", `{"device_id":"stolen"}`))
 	sent := make(chan error, 1)
 	go func() {
 		sent <- thief.Call(t.Context(), "Messages.Send", &pb.SendRequest{ConversationId: uint64(in), Content: pb.TextContent("by the thief")}, &pb.SendResponse{})
 	}()
 	time.Sleep(300 * time.Millisecond) // If the call comes later, it is refused all the more.
 	lag.Unlock()
-	_ = receive(t, sent)
-	a.say(t, "bob", id, "after")
-	for _, text := range a.history(t, id) {
+	_ = stReceive(t, sent)
+	a.SendText(t, "bob", id, "after")
+	for _, text := range a.History(t, id) {
 		if text == "by the thief" {
 			t.Error("the message was sent")
 		}
@@ -85,12 +85,12 @@ func TestADeviceThatWasSignedOutDoesNothingThroughANodeThatIsBehind(t *testing.T
 }
 
 func TestANodeThatHasMissedADeletionDeletesTheFileWhenItIsBack(t *testing.T) {
-	a, c, lag := trioWithALag(t)
-	a.store(t, "ann", "letter", "dear bob")
+	a, c, lag := startClusterWithLag(t)
+	a.Upload(t, "ann", "letter", "dear bob")
 	awaitObjects(t, c.Config.FilesDir(), "dear bob")
 	lag.Lock()
-	soon(t, "c has no leader", func() bool { return c.Host.Ready() != nil })
-	must(t, (&EraseCmd{AdminFlags: a.admin(), User: "ann", Yes: true}).run(nil, io.Discard))
+	stEventually(t, "c has no leader", func() bool { return c.Host.Ready() != nil })
+	must(t, (&EraseCmd{AdminFlags: a.adminFlags(), User: "ann", Yes: true}).Execute(nil, io.Discard))
 	awaitObjects(t, a.Config.FilesDir())
 	time.Sleep(6 * time.Second) // The request to delete it is given up.
 	lag.Unlock()
@@ -98,93 +98,95 @@ func TestANodeThatHasMissedADeletionDeletesTheFileWhenItIsBack(t *testing.T) {
 }
 
 func TestAnUploadThatAnotherNodeHasCompletedKeepsItsBytes(t *testing.T) {
-	a, b, c := trio(t)
-	file := noise(4000)
+	a, b, c := startCluster(t)
+	file := randomBytes(4000)
 	other := bytes.Clone(file)
 	slices.Reverse(other)
-	ref := a.sharer(t, "mal").begins(len(file))
-	late := a.sharer(t, "mal").stalls(ref, len(other), other[:len(other)-1])
-	soon(t, "a works on it", func() bool { return len(uploadsOf(t, a)) > 0 })
-	b.sharer(t, "mal").patches(ref, 0, file).want(t, 204, "")
+	ref := a.clientFor(t, "mal").beginUpload(len(file))
+	late := a.clientFor(t, "mal").stallUpload(ref, len(other), other[:len(other)-1])
+	stEventually(t, "a works on it", func() bool { return len(partialUploads(t, a)) > 0 })
+	b.clientFor(t, "mal").patch(ref, 0, file).Want(t, 204, "")
 	_, err := late.Write(other[len(other)-1:])
 	must(t, err)
 	_, err = io.ReadFull(late, make([]byte, 1)) // Its answer begins.
 	must(t, err)
-	for _, s := range []*served{a, b, c} {
-		s.sharer(t, "mal").gets("/v1/files/"+ref, file)
+	for _, s := range []*testServer{a, b, c} {
+		s.clientFor(t, "mal").wantFile("/v1/files/"+ref, file)
 	}
 }
 
-func uploadsOf(t *testing.T, s *served) []string {
+func partialUploads(t *testing.T, s *testServer) []string {
 	found, err := filepath.Glob(filepath.Join(s.Config.DataDir, "files", "uploads", "[0-9]*"))
 	must(t, err)
 	return found
 }
 
 func TestANodeThatWasCutOffCountsOnlyWhenItHasItsFiles(t *testing.T) {
-	a, c, lag := trioWithALag(t)
-	a.store(t, "ann", "letter", "dear bob")
+	a, c, lag := startClusterWithLag(t)
+	a.Upload(t, "ann", "letter", "dear bob")
 	awaitObjects(t, c.Config.FilesDir(), "dear bob")
 	lag.Lock()
-	soon(t, "c has no leader", func() bool { return c.Host.Ready() != nil })
+	stEventually(t, "c has no leader", func() bool { return c.Host.Ready() != nil })
 	incoming := filepath.Join(c.Config.FilesDir(), datadir.Uploads, "incoming")
 	must(t, errors.Join(os.Remove(objectFiles(t, c.Config.FilesDir())["dear bob"]), os.RemoveAll(incoming), os.WriteFile(incoming, nil, 0o600))) // It cannot fetch.
-	soon(t, "a knows that", func() bool { return strings.Contains(a.status(), "not ready") || strings.Contains(a.status(), "away") })
+	stEventually(t, "a knows that", func() bool {
+		return strings.Contains(a.clusterStatus(), "not ready") || strings.Contains(a.clusterStatus(), "away")
+	})
 	lag.Unlock()
-	soon(t, "c is ready, and cannot be counted on", func() bool {
-		s := a.status()
+	stEventually(t, "c is ready, and cannot be counted on", func() bool {
+		s := a.clusterStatus()
 		return !strings.Contains(s, "not ready") && strings.Contains(s, "still catching up")
 	})
 }
 
 func TestAFileThatADiskHasChangedIsReplacedByAGoodCopy(t *testing.T) {
-	a, b, c := trio(t)
+	a, b, c := startCluster(t)
 	var letters []string
 	for i := range 8 { // The others are asked in any order.
 		letters = append(letters, fmt.Sprint("dear bob ", i))
-		a.store(t, "ann", "letter", letters[i])
+		a.Upload(t, "ann", "letter", letters[i])
 	}
-	for _, s := range []*served{c, a, b} {
+	for _, s := range []*testServer{c, a, b} {
 		awaitObjects(t, s.Config.FilesDir(), letters...)
 	}
-	for _, s := range []*served{a, b} {
+	for _, s := range []*testServer{a, b} {
 		for letter, path := range objectFiles(t, s.Config.FilesDir()) {
 			must(t, os.WriteFile(path, []byte(strings.ToUpper(letter)), 0o600))
 		}
 	}
-	_ = (&FilesCheckCmd{AdminFlags: a.admin(), Read: true}).run(io.Discard) // It finds them.
+	_ = (&FilesCheckCmd{AdminFlags: a.adminFlags(), Read: true}).Execute(io.Discard) // It finds them.
 	awaitObjects(t, a.Config.FilesDir(), letters...)
-	soon(t, "the warning ends", func() bool { return a.Depot.LossWarning() == nil })
+	stEventually(t, "the warning ends", func() bool { return a.Depot.LossWarning() == nil })
 }
 
 func TestANodeThatHasMissedAFileSaysSo(t *testing.T) {
-	a, b, c := trio(t)
-	a.leads(t)
-	c.end(t)
-	c.again(t, "storage.min_free_bytes=1024GiB")
+	a, b, c := startCluster(t)
+	a.makeLeader(t)
+	c.Close(t)
+	c.restart(t, "storage.min_free_bytes=1024GiB")
 	hasFiles := func() bool {
 		return slices.ContainsFunc(b.Host.Status().Nodes, func(n cluster.NodeStatus) bool { return n.Name == "c" && n.Running && n.HasFiles })
 	}
-	soon(t, "it has looked", hasFiles)
+	stEventually(t, "it has looked", hasFiles)
 	time.Sleep(time.Second) // It looks again for each node that it meets.
-	a.store(t, "ann", "letter", "dear bob")
-	soon(t, "it says that it lacks files", func() bool { return !hasFiles() })
+	a.Upload(t, "ann", "letter", "dear bob")
+	stEventually(t, "it says that it lacks files", func() bool { return !hasFiles() })
 }
 
 func TestACheckOrADownloadRepairsAnObjectThatIsMissingOrTooLong(t *testing.T) {
-	a, b, c := trio(t)
-	ann := a.sharer(t, "ann")
-	ref := ann.uploads([]byte("dear bob"), "")
-	for _, s := range []*served{a, b, c} {
+	a, b, c := startCluster(t)
+	ann := a.clientFor(t, "ann")
+	ref := ann.upload([]byte("dear bob"), "")
+	for _, s := range []*testServer{a, b, c} {
 		awaitObjects(t, s.Config.FilesDir(), "dear bob")
 	}
 	path := objectFiles(t, a.Config.FilesDir())["dear bob"]
-	check := func() { _ = (&FilesCheckCmd{AdminFlags: a.admin()}).run(io.Discard) }
+	check := func() { _ = (&FilesCheckCmd{AdminFlags: a.adminFlags()}).Execute(io.Discard) }
 	must(t, os.WriteFile(path, []byte("dear bob, and more"), 0o600))
 	check()
 	awaitObjects(t, a.Config.FilesDir(), "dear bob")
-	for _, notice := range []func(){check, func() { ann.gets("/v1/files/"+ref, []byte("dear bob")) }} {
-		whole(t, a)
+	for _, notice := range []func(){check, func() { ann.wantFile("/v1/files/"+ref, []byte("dear bob")) }} {
+		awaitHealthy(t, a)
 		must(t, os.Remove(path))
 		notice()
 		awaitObjects(t, a.Config.FilesDir(), "dear bob")
@@ -195,19 +197,19 @@ func TestNodesThatHaveAllMovedFindEachOther(t *testing.T) {
 	t.Parallel()
 	secret := filepath.Join(t.TempDir(), "secret")
 	must(t, os.WriteFile(secret, bytes.Repeat([]byte("0123456789abcdef"), 4), 0o600))
-	var all [3]*served
+	var all [3]*testServer
 	dirs := [...]string{t.TempDir(), t.TempDir(), t.TempDir()}
 	for range 2 {
 		var addrs []string
 		for range all {
-			addrs = append(addrs, strings.TrimSuffix(ownAddress(), "0")+"17946")
+			addrs = append(addrs, strings.TrimSuffix(uniqueLoopbackAddr(), "0")+"17946")
 		}
 		for i, name := range []string{"a", "b", "c"} {
-			all[i] = aNode(t, dirs[i], name, "cluster.secret_file="+secret, "cluster.founder=a", "cluster.listen="+addrs[i], "cluster.join="+strings.Join(addrs, ","))
+			all[i] = startNode(t, dirs[i], name, "cluster.secret_file="+secret, "cluster.founder=a", "cluster.listen="+addrs[i], "cluster.join="+strings.Join(addrs, ","))
 		}
-		whole(t, all[:]...)
+		awaitHealthy(t, all[:]...)
 		for _, s := range all {
-			s.end(t)
+			s.Close(t)
 		}
 	}
 }

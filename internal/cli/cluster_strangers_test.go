@@ -10,10 +10,10 @@ import (
 	"time"
 )
 
-// loiters begins to ask a node to let it join, and never finishes.
-func loiters(t *testing.T, address string) net.Conn {
+// stallJoinRequest begins to ask a node to let it join, and never finishes.
+func stallJoinRequest(t *testing.T, address string) net.Conn {
 	t.Helper()
-	c, err := tls.DialWithDialer(&net.Dialer{Timeout: patience}, "tcp", address, &tls.Config{
+	c, err := tls.DialWithDialer(&net.Dialer{Timeout: stTimeout}, "tcp", address, &tls.Config{
 		InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.X25519}, //nolint:gosec // A stranger trusts anybody.
 	})
 	must(t, err)
@@ -25,16 +25,16 @@ func loiters(t *testing.T, address string) net.Conn {
 
 func TestStrangersAtTheClusterPortKeepNoNodeOut(t *testing.T) {
 	t.Parallel()
-	a := aNode(t, t.TempDir(), "a")
-	join := a.invitation(t)
+	a := startNode(t, t.TempDir(), "a")
+	join := a.invite(t)
 	var last net.Conn
 	for range 300 { // More than members may have.
-		last = loiters(t, a.Host.Status().Nodes[0].Address)
+		last = stallJoinRequest(t, a.Host.Status().Nodes[0].Address)
 	}
-	b := aNode(t, t.TempDir(), "b", join...).ready(t)
-	b.say(t, "ann", b.direct(t), "past the crowd")
+	b := startNode(t, t.TempDir(), "b", join...).awaitReady(t)
+	b.SendText(t, "ann", b.OpenDirect(t), "past the crowd")
 
-	must(t, last.SetReadDeadline(time.Now().Add(2*patience)))
+	must(t, last.SetReadDeadline(time.Now().Add(2*stTimeout)))
 	if _, err := io.ReadAll(last); errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Error("a stranger may stay for ever")
 	}

@@ -18,11 +18,11 @@ import (
 
 // This file has what people do not notice. What operators do is in cluster_operator_test.go.
 
-// wantTalk checks that a device gets the numbered texts of talk, once and in order.
-func (l *listener) wantTalk(t *testing.T, s *served, sent int) {
+// wantNumbered checks that a device gets the numbered texts of talk, once and in order.
+func (l *tcpDevice) wantNumbered(t *testing.T, s *testServer, sent int) {
 	t.Helper()
 	for i := range sent {
-		if got := nextOf[pb.MessageSent](t, s, l.events).GetContent().GetText().GetText(); got != fmt.Sprint(i) {
+		if got := nextEvent[pb.MessageSent](t, s, l.events).GetContent().GetText().GetText(); got != fmt.Sprint(i) {
 			t.Fatalf("message %d of %d is %q", i, sent, got)
 		}
 	}
@@ -30,21 +30,21 @@ func (l *listener) wantTalk(t *testing.T, s *served, sent int) {
 
 func TestAServerGrowsAndChangesItsLeaderWhilePeopleTalk(t *testing.T) {
 	t.Parallel()
-	a := aNode(t, t.TempDir(), "a")
-	id := a.direct(t)
-	bob := a.listens(t, "bob", "phone")
-	stop := a.listens(t, "ann", "phone").talk(t, id)
-	b, c := a.grow(t)
-	for _, next := range []*served{b, c, a, c} {
-		next.leads(t)
+	a := startNode(t, t.TempDir(), "a")
+	id := a.OpenDirect(t)
+	bob := a.connect(t, "bob", "phone")
+	stop := a.connect(t, "ann", "phone").sendNumbered(t, id)
+	b, c := a.addTwoNodes(t)
+	for _, next := range []*testServer{b, c, a, c} {
+		next.makeLeader(t)
 	}
-	c.end(t)
-	soon(t, "another node leads", func() bool { return a.Host.Leading() != nil || b.Host.Leading() != nil })
+	c.Close(t)
+	stEventually(t, "another node leads", func() bool { return a.Host.Leading() != nil || b.Host.Leading() != nil })
 	sent := stop()
-	bob.wantTalk(t, a, sent)
-	c = c.again(t).ready(t)
+	bob.wantNumbered(t, a, sent)
+	c = c.restart(t).awaitReady(t)
 	numbered := 0
-	for _, text := range c.history(t, id) {
+	for _, text := range c.History(t, id) {
 		if text != "" {
 			numbered++
 		}
@@ -56,187 +56,187 @@ func TestAServerGrowsAndChangesItsLeaderWhilePeopleTalk(t *testing.T) {
 }
 
 func TestEveryNodeServesEverything(t *testing.T) {
-	hook, provider := newTenantServer(t), httptest.NewServer(paced())
+	hook, provider := newWebhookEndpoint(t), httptest.NewServer(slowModel())
 	t.Cleanup(provider.Close)
-	a, b, c := trio(t, append(hook.settings, "assistants.ask.url="+provider.URL+"/v1", "assistants.ask.model=small")...)
-	a.leads(t)
-	id := b.direct(t)
+	a, b, c := startCluster(t, append(hook.settings, "assistants.ask.url="+provider.URL+"/v1", "assistants.ask.model=small")...)
+	a.makeLeader(t)
+	id := b.OpenDirect(t)
 	for name, try := range map[string]func(*testing.T){
 		"what one node has acknowledged, all have": func(t *testing.T) {
 			for i := range 20 {
-				if seq := b.say(t, "ann", id, fmt.Sprint("fresh ", i)); c.history(t, id)[seq] == "" {
+				if seq := b.SendText(t, "ann", id, fmt.Sprint("fresh ", i)); c.History(t, id)[seq] == "" {
 					t.Fatalf("another node lacks message %d", seq)
 				}
 			}
 		},
-		"presence and typing": func(t *testing.T) { presenceAcross(t, b, c, id) },
-		"rooms":               func(t *testing.T) { roomAcross(t, b, c) },
-		"files":               func(t *testing.T) { filesAcross(t, a, b, c, id) },
+		"presence and typing": func(t *testing.T) { checkPresenceAcrossNodes(t, b, c, id) },
+		"rooms":               func(t *testing.T) { checkRoomAcrossNodes(t, b, c) },
+		"files":               func(t *testing.T) { checkFilesAcrossNodes(t, a, b, c, id) },
 		"search": func(t *testing.T) {
-			b.bury(t, "kingfisher")
-			for _, s := range []*served{a, b, c} {
-				s.indexed(t)
+			b.sendIndexedOnly(t, "kingfisher")
+			for _, s := range []*testServer{a, b, c} {
+				s.awaitIndexed(t)
 				s.wantFound(t, "kingfisher")
 			}
 		},
 		"signing out": func(t *testing.T) {
-			laptop := c.listens(t, "cat", "laptop")
-			must(t, b.post(t, b.aToken(t, "cat", "phone", time.Hour), "Devices.SignOut", `{"device_id":"laptop"}`))
-			if code := receive(t, laptop.ended); code != uint32(session.SignedOut.Code) {
+			laptop := c.connect(t, "cat", "laptop")
+			must(t, b.callWithToken(t, b.DeviceToken(t, "cat", "phone", time.Hour), "Devices.SignOut", `{"device_id":"laptop"}`))
+			if code := stReceive(t, laptop.ended); code != uint32(session.SignedOut.Code) {
 				t.Errorf("the connection to another node ended with %d", code)
 			}
 		},
 		"assistants": func(t *testing.T) {
-			asker := &asking{served: c}
-			asker.agree(t, "ann", "assistants")
-			asker.talk = asker.conversation(t, "ann", "Directs.Open", `{"user_id":"`+askID+`"}`)
-			ann := b.listens(t, "ann", "watch")
+			asker := &assistantFixture{testServer: c}
+			asker.consent(t, "ann", "assistants")
+			asker.chat = asker.createConversation(t, "ann", "Directs.Open", `{"user_id":"`+assistantID+`"}`)
+			ann := b.connect(t, "ann", "watch")
 			defer ann.Close()
 			asker.ask(t, "repeat: "+strings.Repeat("piece by piece ", 20))
-			nextOf[pb.AnswerPiece](t, b, ann.signals)
+			nextEvent[pb.AnswerPiece](t, b, ann.signals)
 		},
-		"the console": func(t *testing.T) { c.consolePage(t).ask("/admin/users", "{}") },
+		"the console": func(t *testing.T) { c.openConsole(t).request("/admin/users", "{}") },
 	} {
 		t.Run(name, try)
 	}
-	for _, leader := range []*served{b, c, a} { // Webhooks move with the lead.
-		leader.leads(t)
+	for _, leader := range []*testServer{b, c, a} { // Webhooks move with the lead.
+		leader.makeLeader(t)
 		text := "for the hook of " + leader.Config.Cluster.Name
-		c.say(t, "ann", id, text)
+		c.SendText(t, "ann", id, text)
 		hook.await(t, text)
 	}
 	a.wantEqualStores(t, 3)
 }
 
-func presenceAcross(t *testing.T, b, c *served, in json.Number) {
-	ann, bob := b.listens(t, "ann", "tablet"), c.listens(t, "bob", "tablet")
+func checkPresenceAcrossNodes(t *testing.T, b, c *testServer, in json.Number) {
+	ann, bob := b.connect(t, "ann", "tablet"), c.connect(t, "bob", "tablet")
 	online := func() bool {
-		return strings.Contains(c.sharer(t, "bob").calls("People.Get", `{"user_ids":["ann"]}`).text, `"online":true`)
+		return strings.Contains(c.clientFor(t, "bob").call("People.Get", `{"user_ids":["ann"]}`).Text, `"online":true`)
 	}
-	soon(t, "ann is online on another node", online)
+	stEventually(t, "ann is online on another node", online)
 	_, err := ann.CallJSON(t.Context(), "Typing.Type", []byte(`{"conversation_id":`+in.String()+`,"activity":"RECORDING"}`))
 	must(t, err)
-	if got := nextOf[pb.Typed](t, c, bob.signals); got.Activity != pb.Activity_RECORDING {
+	if got := nextEvent[pb.Typed](t, c, bob.signals); got.Activity != pb.Activity_RECORDING {
 		t.Errorf("bob is told %v", got)
 	}
 	ann.Close()
-	soon(t, "ann has left", func() bool { return !online() })
+	stEventually(t, "ann has left", func() bool { return !online() })
 }
 
-func roomAcross(t *testing.T, b, c *served) {
-	room := b.sharer(t, "ann").calls("Rooms.Create", `{"request_id":"hall","name":"Hall"}`).field("conversation_id")
-	dan, eve := b.listens(t, "dan", "phone"), c.listens(t, "eve", "phone")
+func checkRoomAcrossNodes(t *testing.T, b, c *testServer) {
+	room := b.clientFor(t, "ann").call("Rooms.Create", `{"request_id":"hall","name":"Hall"}`).Field("conversation_id")
+	dan, eve := b.connect(t, "dan", "phone"), c.connect(t, "eve", "phone")
 	must(t, dan.Subscribe(t.Context(), "c:"+room))
 	must(t, eve.Subscribe(t.Context(), "c:"+room))
-	soon(t, "both are in the room", func() bool {
-		return b.sharer(t, "ann").calls("Rooms.Get", `{"conversation_id":%s}`, room).field("people") == "2"
+	stEventually(t, "both are in the room", func() bool {
+		return b.clientFor(t, "ann").call("Rooms.Get", `{"conversation_id":%s}`, room).Field("people") == "2"
 	})
-	soon(t, "the leader knows that dan is there", func() bool {
+	stEventually(t, "the leader knows that dan is there", func() bool {
 		_, err := dan.CallJSON(t.Context(), "Rooms.Say", []byte(`{"conversation_id":`+room+`,"content":{"text":{"text":"hello hall"}}}`))
 		return err == nil
 	})
-	if got := nextOf[pb.RoomSaid](t, c, eve.signals).GetContent().GetText().GetText(); got != "hello hall" {
+	if got := nextEvent[pb.RoomSaid](t, c, eve.signals).GetContent().GetText().GetText(); got != "hello hall" {
 		t.Errorf("eve hears %q", got)
 	}
 }
 
-func filesAcross(t *testing.T, a, b, c *served, in json.Number) {
-	file := noise(100_000)
-	ref := b.sharer(t, "ann").begins(len(file))
-	b.sharer(t, "ann").patches(ref, 0, file[:40_000]).want(t, 204, "")
-	c.sharer(t, "ann").patches(ref, c.sharer(t, "ann").offset(ref), file[c.sharer(t, "ann").offset(ref):])
-	sent := b.sharer(t, "ann").sends(in.String(), "file", ref)
-	link := c.sharer(t, "bob").links(sent)
-	for _, s := range []*served{a, b, c} {
-		s.sharer(t, "bob").gets(sent.path(), file)
-		s.nobody(t).gets(link, file)
+func checkFilesAcrossNodes(t *testing.T, a, b, c *testServer, in json.Number) {
+	file := randomBytes(100_000)
+	ref := b.clientFor(t, "ann").beginUpload(len(file))
+	b.clientFor(t, "ann").patch(ref, 0, file[:40_000]).Want(t, 204, "")
+	c.clientFor(t, "ann").patch(ref, c.clientFor(t, "ann").offset(ref), file[c.clientFor(t, "ann").offset(ref):])
+	sent := b.clientFor(t, "ann").sendFile(in.String(), "file", ref)
+	link := c.clientFor(t, "bob").link(sent)
+	for _, s := range []*testServer{a, b, c} {
+		s.clientFor(t, "bob").wantFile(sent.path(), file)
+		s.anonymousClient(t).wantFile(link, file)
 	}
 }
 
 func TestAFileOutlivesTheNodeThatTookIt(t *testing.T) {
-	a, b, c := trio(t)
-	id := a.direct(t)
-	c.end(t)
-	ref := b.store(t, "ann", "letter", "dear bob")
-	b.carry(t, "ann", id, `{"file":{"media":{"ref":%q}}}`, ref)
-	b.end(t)
-	c = c.again(t).ready(t)
+	a, b, c := startCluster(t)
+	id := a.OpenDirect(t)
+	c.Close(t)
+	ref := b.Upload(t, "ann", "letter", "dear bob")
+	b.sendContent(t, "ann", id, `{"file":{"media":{"ref":%q}}}`, ref)
+	b.Close(t)
+	c = c.restart(t).awaitReady(t)
 	awaitObjects(t, c.Config.FilesDir(), "dear bob")
 }
 
 func TestNoNodeKeepsWhatAnErasedPersonWrote(t *testing.T) {
-	a, b, c := trio(t)
-	a.leads(t)
-	id := b.confide(t)
-	b.carry(t, "ann", id, `{"file":{"media":{"ref":%q}}}`, b.store(t, "ann", "letter", "canary-word in a file"))
+	a, b, c := startCluster(t)
+	a.makeLeader(t)
+	id := b.writeCanaries(t)
+	b.sendContent(t, "ann", id, `{"file":{"media":{"ref":%q}}}`, b.Upload(t, "ann", "letter", "canary-word in a file"))
 	awaitObjects(t, c.Config.FilesDir(), "canary-word in a file")
-	if c.end(t); len(leftIn(t, filepath.Join(c.dir, "cluster"), canaries...)) == 0 {
+	if c.Close(t); len(findInFiles(t, filepath.Join(c.Dir, "cluster"), canaries...)) == 0 {
 		t.Fatal("the test does not find what the log has")
 	}
-	must(t, (&EraseCmd{AdminFlags: b.admin(), User: "ann", Yes: true}).run(nil, io.Discard))
-	a.settled()
-	c = c.again(t).ready(t) // It was away for the erasure.
-	for _, s := range []*served{a, b, c} {
+	must(t, (&EraseCmd{AdminFlags: b.adminFlags(), User: "ann", Yes: true}).Execute(nil, io.Discard))
+	a.AwaitSettled()
+	c = c.restart(t).awaitReady(t) // It was away for the erasure.
+	for _, s := range []*testServer{a, b, c} {
 		awaitObjects(t, s.Config.FilesDir())
 	}
-	a.settled()
-	for _, s := range []*served{a, b, c} {
+	a.AwaitSettled()
+	for _, s := range []*testServer{a, b, c} {
 		must(t, s.Host.CatchUp())
-		soon(t, s.Config.Cluster.Name+" has purged", s.AgePurge(server.PurgeAfter))
+		stEventually(t, s.Config.Cluster.Name+" has purged", s.AgePurge(server.PurgeAfter))
 	}
-	for _, s := range []*served{a, b, c} {
-		s.end(t)
-		if left := leftIn(t, s.dir, canaries...); len(left) > 0 {
+	for _, s := range []*testServer{a, b, c} {
+		s.Close(t)
+		if left := findInFiles(t, s.Dir, canaries...); len(left) > 0 {
 			t.Errorf("%s still has %v", s.Config.Cluster.Name, left)
 		}
 	}
 }
 
 func TestANodeWithoutAMajoritySendsItsClientsAway(t *testing.T) {
-	a, b, c := trio(t)
-	id := a.direct(t)
-	ann := a.listens(t, "ann", "phone")
-	b.end(t)
-	c.end(t)
-	if code := receive(t, ann.ended); code != uint32(session.CutOff.Code) {
+	a, b, c := startCluster(t)
+	id := a.OpenDirect(t)
+	ann := a.connect(t, "ann", "phone")
+	b.Close(t)
+	c.Close(t)
+	if code := stReceive(t, ann.ended); code != uint32(session.CutOff.Code) {
 		t.Errorf("the connection ended with %d", code)
 	}
-	if out, err := a.call("bob", "Messages.History", `{"conversation_id":`+id.String()+`}`); err == nil {
+	if out, err := a.Call("bob", "Messages.History", `{"conversation_id":`+id.String()+`}`); err == nil {
 		t.Errorf("it answers what may be out of date: %s", out)
 	}
-	sharer{t: t, url: "http://" + a.InternalPort.Addr().String()}.asks("GET", "/readyz", nil).want(t, 503, "no leader")
-	b.again(t)
-	soon(t, "it serves again", func() bool {
-		_, err := a.call("bob", "Messages.History", `{"conversation_id":`+id.String()+`}`)
+	httpClient{t: t, url: "http://" + a.InternalPort.Addr().String()}.request("GET", "/readyz", nil).Want(t, 503, "no leader")
+	b.restart(t)
+	stEventually(t, "it serves again", func() bool {
+		_, err := a.Call("bob", "Messages.History", `{"conversation_id":`+id.String()+`}`)
 		return err == nil
 	})
 }
 
-// A wrongClock is some time ahead.
-type wrongClock struct {
+// A skewedClock is some time ahead.
+type skewedClock struct {
 	host.Clock
 	by time.Duration
 }
 
-func (c wrongClock) Now() time.Time { return c.Clock.Now().Add(c.by) }
+func (c skewedClock) Now() time.Time { return c.Clock.Now().Add(c.by) }
 
 func TestANodeWithAWrongClockServesTheRightTimeAndDoesNotLead(t *testing.T) {
-	a, _, c := trio(t)
-	id := a.direct(t)
+	a, _, c := startCluster(t)
+	id := a.OpenDirect(t)
 	for _, by := range []time.Duration{59 * time.Minute, -25 * time.Hour} {
-		c.end(t)
+		c.Close(t)
 		cfg := c.Config
-		cfg.Clock = wrongClock{host.MachineClock(), by}
+		cfg.Clock = skewedClock{host.MachineClock(), by}
 		var err error
-		c, err = start(t, cfg)
+		c, err = startWithConfig(t, cfg)
 		must(t, err)
-		soon(t, "the status names the clock", func() bool { return strings.Contains(a.status(), "The clock of c") })
-		c.ready(t).say(t, "ann", id, "what time is it?")
-		soon(t, "c says that it cannot lead", func() bool {
+		stEventually(t, "the status names the clock", func() bool { return strings.Contains(a.clusterStatus(), "The clock of c") })
+		c.awaitReady(t).SendText(t, "ann", id, "what time is it?")
+		stEventually(t, "c says that it cannot lead", func() bool {
 			err := a.Host.GiveLead("c")
 			return err != nil && strings.Contains(err.Error(), "its clock")
 		})
-		for _, s := range []*served{a, c} {
+		for _, s := range []*testServer{a, c} {
 			if off := time.Until(s.Host.Now()); off.Abs() > time.Minute {
 				t.Errorf("with a clock that is %v ahead, the time of %s is %v ahead", by, s.Config.Cluster.Name, off)
 			}
@@ -246,18 +246,18 @@ func TestANodeWithAWrongClockServesTheRightTimeAndDoesNotLead(t *testing.T) {
 
 func TestWritingGoesOnWhileAMajorityHasRoom(t *testing.T) {
 	const full = "storage.min_free_bytes=1024GiB"
-	a, b, c := trio(t)
-	id := a.direct(t)
-	c.end(t)
-	c = c.again(t, full)
-	soon(t, "the status names the disk", func() bool { return strings.Contains(a.status(), "The disk of c is nearly full") })
-	soon(t, "c takes a message", func() bool {
-		_, err := c.call("ann", "Messages.Send", `{"conversation_id":`+id.String()+`,"content":{"text":{"text":"room enough"}}}`)
+	a, b, c := startCluster(t)
+	id := a.OpenDirect(t)
+	c.Close(t)
+	c = c.restart(t, full)
+	stEventually(t, "the status names the disk", func() bool { return strings.Contains(a.clusterStatus(), "The disk of c is nearly full") })
+	stEventually(t, "c takes a message", func() bool {
+		_, err := c.Call("ann", "Messages.Send", `{"conversation_id":`+id.String()+`,"content":{"text":{"text":"room enough"}}}`)
 		return err == nil
 	})
-	b.end(t)
-	soon(t, "messages are refused", func() bool {
-		_, err := a.call("ann", "Messages.Send", `{"conversation_id":`+id.String()+`,"content":{"text":{"text":"one more"}}}`)
+	b.Close(t)
+	stEventually(t, "messages are refused", func() bool {
+		_, err := a.Call("ann", "Messages.Send", `{"conversation_id":`+id.String()+`,"content":{"text":{"text":"one more"}}}`)
 		return err != nil && strings.Contains(err.Error(), "the disk is nearly full")
 	})
 }

@@ -21,59 +21,61 @@ import (
 	"kith/internal/server"
 )
 
-// tryNode starts a node of a cluster as `kith serve` does.
-func tryNode(t *testing.T, dir, name string, set ...string) (*served, error) {
+// tryStartNode starts a node of a cluster as `kith serve` does.
+func tryStartNode(t *testing.T, dir, name string, set ...string) (*testServer, error) {
 	t.Helper()
-	c := configOf(t, dir, append([]string{"cluster.name=" + name}, set...)...)
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	c := stConfig(t, dir, append([]string{"cluster.name=" + name}, set...)...)
+	ctx, cancel := context.WithTimeout(context.Background(), stTimeout)
 	defer cancel()
 	if err := server.Prepare(ctx, c, slog.New(slog.DiscardHandler)); err != nil {
 		return nil, err
 	}
-	return start(t, c)
+	return startWithConfig(t, c)
 }
 
-func aNode(t *testing.T, dir, name string, set ...string) *served {
+func startNode(t *testing.T, dir, name string, set ...string) *testServer {
 	t.Helper()
-	s, err := tryNode(t, dir, name, set...)
+	s, err := tryStartNode(t, dir, name, set...)
 	must(t, err)
 	return s
 }
 
-// ownAddress returns an address on loopback that nothing else uses, so that the port of a node stays free while it is stopped.
-func ownAddress() string { return fmt.Sprintf("127.77.%d.%d:0", rand.IntN(256), 1+rand.IntN(254)) }
-
-// invitation returns the settings with which an empty node joins.
-func (s *served) invitation(t *testing.T) []string {
-	t.Helper()
-	var out bytes.Buffer
-	must(t, (&ClusterInviteCmd{clusterFlags{s.admin(), true}, ownAddress()}).run(&out))
-	var i httpapi.Invitation
-	must(t, json.Unmarshal(out.Bytes(), &i))
-	return []string{"cluster.listen=" + ownAddress(), "cluster.join=" + i.Join}
+// uniqueLoopbackAddr returns an address on loopback that nothing else uses, so that the port of a node stays free while it is stopped.
+func uniqueLoopbackAddr() string {
+	return fmt.Sprintf("127.77.%d.%d:0", rand.IntN(256), 1+rand.IntN(254))
 }
 
-// grow adds two nodes to a single server, and returns when all have a vote.
-func (s *served) grow(t *testing.T, set ...string) (b, c *served) {
+// invite returns the settings with which an empty node joins.
+func (s *testServer) invite(t *testing.T) []string {
+	t.Helper()
+	var out bytes.Buffer
+	must(t, (&ClusterInviteCmd{clusterFlags{s.adminFlags(), true}, uniqueLoopbackAddr()}).Execute(&out))
+	var i httpapi.Invitation
+	must(t, json.Unmarshal(out.Bytes(), &i))
+	return []string{"cluster.listen=" + uniqueLoopbackAddr(), "cluster.join=" + i.Join}
+}
+
+// addTwoNodes adds two nodes to a single server, and returns when all have a vote.
+func (s *testServer) addTwoNodes(t *testing.T, set ...string) (b, c *testServer) {
 	t.Helper()
 	name := s.Config.Cluster.Name[0]
-	b = aNode(t, t.TempDir(), string(name+1), append(s.invitation(t), set...)...)
-	c = aNode(t, t.TempDir(), string(name+2), append(s.invitation(t), set...)...)
-	whole(t, s, b, c)
+	b = startNode(t, t.TempDir(), string(name+1), append(s.invite(t), set...)...)
+	c = startNode(t, t.TempDir(), string(name+2), append(s.invite(t), set...)...)
+	awaitHealthy(t, s, b, c)
 	return b, c
 }
 
-// trio starts a cluster. Tests of one mostly wait, so they run beside each other.
-func trio(t *testing.T, set ...string) (a, b, c *served) {
+// startCluster starts a cluster. Tests of one mostly wait, so they run beside each other.
+func startCluster(t *testing.T, set ...string) (a, b, c *testServer) {
 	t.Helper()
 	t.Parallel()
-	a = aNode(t, t.TempDir(), "a", set...)
-	b, c = a.grow(t, set...)
+	a = startNode(t, t.TempDir(), "a", set...)
+	b, c = a.addTwoNodes(t, set...)
 	return a, b, c
 }
 
-// whole waits until each node says that any one can be spared.
-func whole(t *testing.T, all ...*served) {
+// awaitHealthy waits until each node says that any one can be spared.
+func awaitHealthy(t *testing.T, all ...*testServer) {
 	t.Helper()
 	defer func() {
 		for i := 0; t.Failed() && i < len(all); i++ {
@@ -84,33 +86,33 @@ func whole(t *testing.T, all ...*served) {
 		}
 	}()
 	for _, s := range all {
-		soon(t, "the cluster is whole", func() bool {
-			return (&ClusterStatusCmd{clusterFlags{AdminFlags: s.admin()}}).run(new(bytes.Buffer)) == nil
+		stEventually(t, "the cluster is whole", func() bool {
+			return (&ClusterStatusCmd{clusterFlags{AdminFlags: s.adminFlags()}}).Execute(new(bytes.Buffer)) == nil
 		})
 	}
 }
 
-func (s *served) ready(t *testing.T) *served {
+func (s *testServer) awaitReady(t *testing.T) *testServer {
 	t.Helper()
-	soon(t, "the node is ready", func() bool { return s.Host.Ready() == nil })
+	stEventually(t, "the node is ready", func() bool { return s.Host.Ready() == nil })
 	return s
 }
 
-// again starts a stopped node with its folder and its name.
-func (s *served) again(t *testing.T, set ...string) *served {
+// restart starts a stopped node with its folder and its name.
+func (s *testServer) restart(t *testing.T, set ...string) *testServer {
 	t.Helper()
-	return aNode(t, s.dir, s.Config.Cluster.Name, set...)
+	return startNode(t, s.Dir, s.Config.Cluster.Name, set...)
 }
 
-func (s *served) leads(t *testing.T) {
+func (s *testServer) makeLeader(t *testing.T) {
 	t.Helper()
-	soon(t, s.Config.Cluster.Name+" leads", func() bool { return s.Host.GiveLead(s.Config.Cluster.Name) == nil && s.Host.Leading() != nil })
+	stEventually(t, s.Config.Cluster.Name+" leads", func() bool { return s.Host.GiveLead(s.Config.Cluster.Name) == nil && s.Host.Leading() != nil })
 }
 
-func (s *served) wantEqualStores(t *testing.T, nodes int) {
+func (s *testServer) wantEqualStores(t *testing.T, nodes int) {
 	t.Helper()
 	var found cluster.Compared
-	soon(t, "all nodes are compared", func() bool {
+	stEventually(t, "all nodes are compared", func() bool {
 		var err error
 		found, err = s.Host.Compare()
 		return err == nil && len(slices.Concat(found.Groups...)) == nodes
@@ -120,32 +122,32 @@ func (s *served) wantEqualStores(t *testing.T, nodes int) {
 	}
 }
 
-// fails waits for the error that ends a node, and stops it.
-func (s *served) fails(t *testing.T) error {
+// awaitFailure waits for the error that ends a node, and stops it.
+func (s *testServer) awaitFailure(t *testing.T) error {
 	t.Helper()
 	select {
 	case err := <-s.Failed:
-		s.end(t)
+		s.Close(t)
 		return err
-	case <-time.After(patience):
+	case <-time.After(stTimeout):
 		t.Fatal("the node goes on")
 		return nil
 	}
 }
 
-// A listener is a device on raw TCP, which does not reconnect.
-type listener struct {
+// A tcpDevice is a device on raw TCP, which does not reconnect.
+type tcpDevice struct {
 	*client.Client
 	events, signals chan *pb.Event
 	ended           chan uint32
 }
 
-func (s *served) listens(t *testing.T, user, device string) *listener {
+func (s *testServer) connect(t *testing.T, user, device string) *tcpDevice {
 	t.Helper()
-	l := &listener{events: make(chan *pb.Event, 100_000), signals: make(chan *pb.Event, 1000), ended: make(chan uint32, 1)}
+	l := &tcpDevice{events: make(chan *pb.Event, 100_000), signals: make(chan *pb.Event, 1000), ended: make(chan uint32, 1)}
 	var err error
 	l.Client, err = client.Dial(t.Context(), client.Config{
-		URL: "tcp://" + s.Socket.Addr(socket.Stream).String(), Token: s.aToken(t, user, device, time.Hour),
+		URL: "tcp://" + s.Socket.Addr(socket.Stream).String(), Token: s.DeviceToken(t, user, device, time.Hour),
 		Event:        func(_ string, e *pb.Event) { l.events <- e },
 		Signal:       func(e *pb.Event) { l.signals <- e },
 		Disconnected: func(code uint32, _ string) { l.ended <- code },
@@ -155,15 +157,15 @@ func (s *served) listens(t *testing.T, user, device string) *listener {
 	return l
 }
 
-// nextOf returns the next event or signal of a type.
-func nextOf[T any, Body interface {
+// nextEvent returns the next event or signal of a type.
+func nextEvent[T any, Body interface {
 	*T
 	UnmarshalVT([]byte) error
-}](t *testing.T, s *served, from chan *pb.Event) Body {
+}](t *testing.T, s *testServer, from chan *pb.Event) Body {
 	t.Helper()
 	want := s.Host.Registry.Signal(entity.Ref{}, time.Time{}, any(Body(new(T))).(entity.Message)).Type.Number
 	for {
-		if e := receive(t, from); e.Type == want {
+		if e := stReceive(t, from); e.Type == want {
 			body := Body(new(T))
 			must(t, body.UnmarshalVT(e.Body))
 			return body
@@ -171,18 +173,18 @@ func nextOf[T any, Body interface {
 	}
 }
 
-func receive[T any](t *testing.T, from chan T) (got T) {
+func stReceive[T any](t *testing.T, from chan T) (got T) {
 	t.Helper()
 	select {
 	case got = <-from:
-	case <-time.After(patience):
+	case <-time.After(stTimeout):
 		t.Fatal("nothing arrives")
 	}
 	return got
 }
 
-// talk sends numbered texts without request ids, until stop returns how many were acknowledged.
-func (l *listener) talk(t *testing.T, in json.Number) (stop func() int) {
+// sendNumbered sends numbered texts without request ids, until stop returns how many were acknowledged.
+func (l *tcpDevice) sendNumbered(t *testing.T, in json.Number) (stop func() int) {
 	id, _ := in.Int64() // It is a number.
 	ctx, cancel := context.WithCancel(context.Background())
 	var talking sync.WaitGroup

@@ -59,9 +59,9 @@ func (ConfigCheckCmd) Help() string {
 }
 
 // Run checks the configuration, and returns an error if it has any.
-func (c *ConfigCheckCmd) Run() error { return c.run(os.Stdout, os.Environ()) }
+func (c *ConfigCheckCmd) Run() error { return c.Execute(os.Stdout, os.Environ()) }
 
-func (c *ConfigCheckCmd) run(out io.Writer, environ []string) error {
+func (c *ConfigCheckCmd) Execute(out io.Writer, environ []string) error {
 	if c.Path != "" && c.File != "" {
 		return usage("specify only one file, as an argument or with --config")
 	}
@@ -111,9 +111,9 @@ func (ConfigShowCmd) Help() string {
 }
 
 // Run shows it.
-func (c *ConfigShowCmd) Run() error { return c.run(os.Stdout, os.Environ()) }
+func (c *ConfigShowCmd) Run() error { return c.Execute(os.Stdout, os.Environ()) }
 
-func (c *ConfigShowCmd) run(out io.Writer, environ []string) error {
+func (c *ConfigShowCmd) Execute(out io.Writer, environ []string) error {
 	cfg, err := config.Load(c.Flags, environ)
 	if err != nil {
 		return err

@@ -15,7 +15,7 @@ import (
 func TestTheEnvironmentAndFlagsAreInWhatIsShown(t *testing.T) {
 	var out strings.Builder
 	show := ConfigShowCmd{Flags: config.Flags{Set: []string{"tenants.demo.policy.edit_window=90m"}}, JSON: true}
-	must(t, show.run(&out, []string{"KITH_LISTEN__WS=127.0.0.1:9000", "KITH_TOKEN=for other commands"}))
+	must(t, show.Execute(&out, []string{"KITH_LISTEN__WS=127.0.0.1:9000", "KITH_TOKEN=for other commands"}))
 	for _, want := range []string{`"ws":"127.0.0.1:9000"`, `"edit_window":"90m"`, `"demo":{`, `"cache_bytes":268435456`, `"level":"info"`} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%s is not in %s", want, out.String())
@@ -35,9 +35,9 @@ func TestTenantsDoNotShareASecret(t *testing.T) {
 		must(t, os.WriteFile(secret, []byte(strings.Repeat("k", 32)+end), 0o600))
 		text += fmt.Sprintf("[tenants.%s]\nprofile = \"dev\"\n[tenants.%[1]s.keys]\nhs256 = %q\n", tenant, secret)
 	}
-	path := configFile(t, text)
+	path := stConfigFile(t, text)
 	var out strings.Builder
-	if err := (&ConfigCheckCmd{Path: path}).run(&out, nil); err == nil || !strings.Contains(out.String(), ": tenants.bolt.keys: hs256 has the same secret as tenant acme") {
+	if err := (&ConfigCheckCmd{Path: path}).Execute(&out, nil); err == nil || !strings.Contains(out.String(), ": tenants.bolt.keys: hs256 has the same secret as tenant acme") {
 		t.Errorf("check = %v\n%s", err, out.String())
 	}
 	c, err := config.Load(config.Flags{File: path, Set: []string{"max_connections=200", "http.max_conns=200", "storage.min_free_bytes=0"}}, nil)
@@ -64,7 +64,7 @@ jwks = "/nowhere"
 edit_window = "soon"
 `), 0o600))
 	var out strings.Builder
-	err := (&ConfigCheckCmd{Path: path}).run(&out, []string{"KITH_LOG__LEVEL=loud"})
+	err := (&ConfigCheckCmd{Path: path}).Execute(&out, []string{"KITH_LOG__LEVEL=loud"})
 	if err == nil || err.Error() != "the configuration has 4 errors" {
 		t.Errorf("check = %v\n%s", err, out.String())
 	}
@@ -81,7 +81,7 @@ edit_window = "soon"
 	// What can only be seen when all is read has its line, too.
 	must(t, os.WriteFile(path, []byte("[log]\nformat = \"xml\"\n[listen]\nws = \"here\"\n"), 0o600))
 	out.Reset()
-	if err := (&ConfigCheckCmd{Path: path, JSON: true}).run(&out, nil); err == nil {
+	if err := (&ConfigCheckCmd{Path: path, JSON: true}).Execute(&out, nil); err == nil {
 		t.Error("a wrong format is good")
 	}
 	for _, want := range []string{`"ok":false`, `"line":2,"text":"log.format is`, `"line":4,"text":"listen.ws is`} {
@@ -91,17 +91,17 @@ edit_window = "soon"
 	}
 	must(t, os.WriteFile(path, []byte("[tenants.acme]\nprofile = \"dev\"\n[tenants.acme.keys]\njwks = \"/nowhere\"\n"), 0o600))
 	out.Reset()
-	if err := (&ConfigCheckCmd{Path: path}).run(&out, nil); err == nil || !strings.Contains(out.String(), ":3: tenants.acme.keys: ") {
+	if err := (&ConfigCheckCmd{Path: path}).Execute(&out, nil); err == nil || !strings.Contains(out.String(), ":3: tenants.acme.keys: ") {
 		t.Errorf("a key file that is not there: %v\n%s", err, out.String())
 	}
 	must(t, os.WriteFile(path, []byte("[tls]\ncert = \"/nowhere\"\nkey = \"/nowhere\"\n"), 0o600))
 	out.Reset()
-	if err := (&ConfigCheckCmd{Path: path}).run(&out, nil); err == nil || !strings.Contains(out.String(), ":2: tls.cert: ") {
+	if err := (&ConfigCheckCmd{Path: path}).Execute(&out, nil); err == nil || !strings.Contains(out.String(), ":2: tls.cert: ") {
 		t.Errorf("a certificate that is not there: %v\n%s", err, out.String())
 	}
 	must(t, os.WriteFile(path, []byte("data_dir = \"x\"\n"), 0o600))
 	out.Reset()
-	if err := (&ConfigCheckCmd{Path: path}).run(&out, nil); err != nil || out.String() != "the configuration is valid\n" {
+	if err := (&ConfigCheckCmd{Path: path}).Execute(&out, nil); err != nil || out.String() != "the configuration is valid\n" {
 		t.Errorf("check = %v\n%s", err, out.String())
 	}
 }
@@ -114,7 +114,7 @@ func TestConfigCheckReadsTheSecretKeyOfS3(t *testing.T) {
 		c := ConfigCheckCmd{Flags: config.Flags{Set: []string{
 			"files.s3.url=http://127.0.0.1:1", "files.s3.bucket=files", "files.s3.access_key=key", "files.s3.secret_key_file=" + secret,
 		}}}
-		if err := c.run(&out, nil); (err == nil) != (want == "is valid") || !strings.Contains(out.String(), want) {
+		if err := c.Execute(&out, nil); (err == nil) != (want == "is valid") || !strings.Contains(out.String(), want) {
 			t.Errorf("the check says %q and %v, want %q", &out, err, want)
 		}
 	}

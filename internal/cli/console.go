@@ -30,9 +30,9 @@ in for twelve hours or until the server restarts. The console shows no messages,
 }
 
 // Run prints the link.
-func (c *ConsoleCmd) Run() error { return c.run(os.Stdout) }
+func (c *ConsoleCmd) Run() error { return c.Execute(os.Stdout) }
 
-func (c *ConsoleCmd) run(out io.Writer) error {
+func (c *ConsoleCmd) Execute(out io.Writer) error {
 	var link httpapi.ConsoleLink
 	address, err := c.address()
 	if err == nil {

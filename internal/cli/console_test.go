@@ -34,28 +34,28 @@ import (
 	"kith/storage"
 )
 
-// A consolePage asks as the page does, after it was opened by `kith console`.
-type consolePage struct {
+// A consoleClient asks as the page does, after it was opened by `kith console`.
+type consoleClient struct {
 	t               testing.TB
 	client          http.Client
 	origin, session string
 }
 
-func (s *served) consolePage(t testing.TB) *consolePage {
+func (s *testServer) openConsole(t testing.TB) *consoleClient {
 	var out bytes.Buffer
-	must(t, (&ConsoleCmd{AdminFlags: s.admin()}).run(&out))
+	must(t, (&ConsoleCmd{AdminFlags: s.adminFlags()}).Execute(&out))
 	jar, err := cookiejar.New(nil)
 	must(t, err)
-	p := &consolePage{t: t, client: http.Client{Jar: jar, Transport: &http.Transport{DisableKeepAlives: true}}}
+	p := &consoleClient{t: t, client: http.Client{Jar: jar, Transport: &http.Transport{DisableKeepAlives: true}}}
 	p.origin, p.session, _ = strings.Cut(strings.TrimSpace(out.String()), "/console/#key=")
 	var entered struct{ Session string }
-	p.ask("/console/session", "{}", &entered)
+	p.request("/console/session", "{}", &entered)
 	p.session = entered.Session
 	return p
 }
 
-// try is a GET without a body.
-func (p *consolePage) try(path, body string, fields ...string) (int, string) {
+// tryRequest is a GET without a body.
+func (p *consoleClient) tryRequest(path, body string, fields ...string) (int, string) {
 	r, err := http.NewRequest(map[bool]string{true: http.MethodGet, false: http.MethodPost}[body == ""], p.origin+path, strings.NewReader(body))
 	must(p.t, err)
 	for pair := range slices.Chunk(append([]string{"Content-Type", "application/json", "Kith-Console", p.session, "Origin", p.origin}, fields...), 2) {
@@ -69,9 +69,9 @@ func (p *consolePage) try(path, body string, fields ...string) (int, string) {
 	return resp.StatusCode, string(text)
 }
 
-func (p *consolePage) ask(path, body string, into ...any) string {
+func (p *consoleClient) request(path, body string, into ...any) string {
 	p.t.Helper()
-	status, text := p.try(path, body)
+	status, text := p.tryRequest(path, body)
 	if status != http.StatusOK {
 		p.t.Fatalf("%s %s: %s", path, body, text)
 	}
@@ -83,8 +83,8 @@ func (p *consolePage) ask(path, body string, into ...any) string {
 
 var hookSecret = "whsec_" + strings.Repeat("abcd", 8)
 
-// echoingHook gives the tenant a webhook that fails, and repeats what it was sent.
-func (s *served) echoingHook(t *testing.T) {
+// setFailingWebhook gives the tenant a webhook that fails, and repeats what it was sent.
+func (s *testServer) setFailingWebhook(t *testing.T) {
 	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		http.Error(w, string(body), http.StatusBadGateway)
@@ -94,8 +94,8 @@ func (s *served) echoingHook(t *testing.T) {
 	must(t, err)
 }
 
-func (p *consolePage) await(path, text string) {
-	for end := time.Now().Add(patience); !strings.Contains(p.ask(path, "{}"), text); time.Sleep(10 * time.Millisecond) {
+func (p *consoleClient) await(path, text string) {
+	for end := time.Now().Add(stTimeout); !strings.Contains(p.request(path, "{}"), text); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(end) {
 			p.t.Fatalf("%s never had %q", path, text)
 		}
@@ -103,11 +103,11 @@ func (p *consolePage) await(path, text string) {
 }
 
 func TestOnlyTheConsoleMayAskItsQuestionsAndNothingElse(t *testing.T) {
-	s := serve(t, t.TempDir())
-	p := s.consolePage(t)
+	s := startServer(t, t.TempDir())
+	p := s.openConsole(t)
 	refused := func(path, body string, fields ...string) {
 		t.Helper()
-		if status, text := p.try(path, body, fields...); status != http.StatusForbidden && status != http.StatusUnauthorized {
+		if status, text := p.tryRequest(path, body, fields...); status != http.StatusForbidden && status != http.StatusUnauthorized {
 			t.Errorf("%s with %v: %d %.100s", path, fields, status, text)
 		}
 	}
@@ -124,30 +124,30 @@ func TestOnlyTheConsoleMayAskItsQuestionsAndNothingElse(t *testing.T) {
 }
 
 func TestTheConsoleShowsNoContentAndRecordsEachLook(t *testing.T) {
-	s := serve(t, t.TempDir())
-	talk, p := s.direct(t), s.consolePage(t)
-	s.echoingHook(t)
+	s := startServer(t, t.TempDir())
+	talk, p := s.OpenDirect(t), s.openConsole(t)
+	s.setFailingWebhook(t)
 	var tail httpapi.TailResult
-	p.ask("/admin/live", "{}", &tail)
-	s.say(t, "ann", talk, "canary")
+	p.request("/admin/live", "{}", &tail)
+	s.SendText(t, "ann", talk, "canary")
 	p.await("/admin/webhooks", `"status":502`)
 	bodies := map[string]string{"user": `{"user":"bob"}`, "conversation": fmt.Sprintf(`{"id":%s}`, talk), "live": fmt.Sprintf(`{"after":%d}`, tail.After)}
 	all := ""
 	for range 2 {
 		for _, name := range slices.Sorted(maps.Keys(s.Console.Questions())) {
 			if !strings.Contains(name, "/") {
-				all += p.ask("/admin/"+name, cmp.Or(bodies[name], "{}"))
+				all += p.request("/admin/"+name, cmp.Or(bodies[name], "{}"))
 			}
 		}
 	}
-	if status, _ := p.try("/admin/live", `{"reason":"curious"}`); strings.Contains(all, "canary") || !strings.Contains(all, "MessageSent") || status != http.StatusBadRequest {
+	if status, _ := p.tryRequest("/admin/live", `{"reason":"curious"}`); strings.Contains(all, "canary") || !strings.Contains(all, "MessageSent") || status != http.StatusBadRequest {
 		t.Errorf("the console shows content, or no event; with a reason: %d", status)
 	}
-	if status, _ := p.try("/admin/webhooks/again", fmt.Sprintf(`{"conversation_id":%s,"seq":99}`, talk)); status != http.StatusNotFound {
+	if status, _ := p.tryRequest("/admin/webhooks/again", fmt.Sprintf(`{"conversation_id":%s,"seq":99}`, talk)); status != http.StatusNotFound {
 		t.Errorf("sending any event to the webhook: %d", status)
 	}
 	var list httpapi.Inspections
-	p.ask("/admin/inspections", "", &list)
+	p.request("/admin/inspections", "", &list)
 	var got []string
 	for _, i := range list.Inspections {
 		got = append(got, strings.TrimSpace(i.Reason+" "+i.About))
@@ -161,13 +161,13 @@ func TestTheConsoleShowsNoContentAndRecordsEachLook(t *testing.T) {
 	}
 	_, err := (server.Operator{Node: s.Node}).Erase("demo", "bob")
 	must(t, err)
-	if left := p.ask("/admin/inspections", "") + p.ask("/admin/users", "{}"); strings.Contains(left, `bob"`) || strings.Contains(left, "/USER/") {
+	if left := p.request("/admin/inspections", "") + p.request("/admin/users", "{}"); strings.Contains(left, `bob"`) || strings.Contains(left, "/USER/") {
 		t.Errorf("an erased person is named: %s", left)
 	}
 }
 
 func TestTheConsoleShowsTheSettingsThatAreInEffect(t *testing.T) {
-	s := serve(t, t.TempDir())
+	s := startServer(t, t.TempDir())
 	next := s.Config
 	demo := next.Tenants["demo"]
 	demo.Webhook = outbound.Webhook{URL: "https://hooks.example/kith/" + hookSecret, Secret: hookSecret}
@@ -175,7 +175,7 @@ func TestTheConsoleShowsTheSettingsThatAreInEffect(t *testing.T) {
 	s.Reread = func() (config.Config, error) { return next, nil }
 	s.Reload()
 	var shown struct{ Settings []console.Setting }
-	if strings.Contains(s.consolePage(t).ask("/admin/configuration", "{}", &shown), hookSecret) {
+	if strings.Contains(s.openConsole(t).request("/admin/configuration", "{}", &shown), hookSecret) {
 		t.Error("a secret is shown")
 	}
 	got := map[string]string{}
@@ -192,30 +192,30 @@ func TestTheConsoleShowsTheSettingsThatAreInEffect(t *testing.T) {
 }
 
 func TestTheConsoleSaysWhatHasGoneWrongSilently(t *testing.T) {
-	s := serve(t, t.TempDir(), "tenants.demo.accounts=kith", "tenants.gone.profile=bench")
+	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith", "tenants.gone.profile=bench")
 	next := s.Config
 	demo := next.Tenants["demo"]
 	demo.SignIn.NetworkMaps = []string{"console.go"}
 	next.Tenants = map[string]config.Tenant{"demo": demo}
 	s.Reread = func() (config.Config, error) { return next, nil }
 	s.Reload()
-	said := s.consolePage(t).ask("/admin/overview", "{}")
+	said := s.openConsole(t).request("/admin/overview", "{}")
 	if !strings.Contains(said, "not in effect") || !strings.Contains(said, "tenants.gone") || next.ReadFiles() == nil {
 		t.Errorf("a map that is none and a removed tenant: %s; config check: %v", said, next.ReadFiles())
 	}
 }
 
 func TestTheConsoleWarnsOfWhatOutlastsAnErasure(t *testing.T) {
-	s := serve(t, t.TempDir())
-	p, backup := s.consolePage(t), filepath.Join(s.BackupDir, "old")
+	s := startServer(t, t.TempDir())
+	p, backup := s.openConsole(t), filepath.Join(s.BackupDir, "old")
 	for _, c := range []struct {
 		user string
 		age  time.Duration
 		want int
 	}{{"ann", 29 * 24 * time.Hour, 0}, {"ann@example.org", 31 * 24 * time.Hour, 2}} {
-		s.do(t, c.user, "Profiles.Change", `{"first_name":"Ann"}`, new(any))
+		s.MustCall(t, c.user, "Profiles.Change", `{"first_name":"Ann"}`, new(any))
 		must(t, errors.Join(os.MkdirAll(backup, 0o700), os.Chtimes(backup, time.Time{}, time.Now().Add(-c.age))))
-		said := p.ask("/admin/overview", "{}")
+		said := p.request("/admin/overview", "{}")
 		if n := strings.Count(said, "look like mail") + strings.Count(said, "older than 30 days"); n != c.want || strings.Contains(said, c.user+`"`) {
 			t.Errorf("%d warnings, want %d: %.500s", n, c.want, said)
 		}
@@ -223,22 +223,22 @@ func TestTheConsoleWarnsOfWhatOutlastsAnErasure(t *testing.T) {
 }
 
 func TestTheConsoleActsOnlyOnWhatWasNamed(t *testing.T) {
-	s := serve(t, t.TempDir())
-	s.do(t, "ann", "Profiles.ClaimName", `{"username":"annie"}`, new(any))
-	p := s.consolePage(t)
+	s := startServer(t, t.TempDir())
+	s.MustCall(t, "ann", "Profiles.ClaimName", `{"username":"annie"}`, new(any))
+	p := s.openConsole(t)
 	for _, c := range [][2]string{{"user/suspend", `{"user":"annie","reason":"spam"}`}, {"user/sign-out", `{"user":"ann"}`}, {"user", `{"user":"ann","tenant":"gone"}`}, {"backup", `{"dir":"a\nb"}`}} {
-		if status, text := p.try("/admin/"+c[0], c[1]); status != http.StatusNotFound && status != http.StatusBadRequest {
+		if status, text := p.tryRequest("/admin/"+c[0], c[1]); status != http.StatusNotFound && status != http.StatusBadRequest {
 			t.Errorf("%v: %d %s", c, status, text)
 		}
 	}
 }
 
-// crowded returns a server whose store has accounts, and nothing else about them.
-func crowded(t testing.TB, people int) *served {
-	s := serve(t, t.TempDir())
+// startWithAccounts returns a server whose store has accounts, and nothing else about them.
+func startWithAccounts(t testing.TB, people int) *testServer {
+	s := startServer(t, t.TempDir())
 	tenant, _ := s.Host.Tenant("demo")
 	table := s.Host.Registry.Declarations()["Account"].Number
-	s.end(t)
+	s.Close(t)
 	rows := make([]entity.Write, people)
 	for i := range rows {
 		id := fmt.Sprint("p", i)
@@ -248,26 +248,26 @@ func crowded(t testing.TB, people int) *served {
 		rows[i] = entity.Write{Key: append(binary.BigEndian.AppendUint64(key, ref.ID), byte(table)), Val: val}
 	}
 	slices.SortFunc(rows, func(a, b entity.Write) int { return bytes.Compare(a.Key, b.Key) })
-	db, err := storage.Open(storage.Config{Dir: filepath.Join(s.dir, datadir.Store), Logger: slog.New(slog.DiscardHandler)})
+	db, err := storage.Open(storage.Config{Dir: filepath.Join(s.Dir, datadir.Store), Logger: slog.New(slog.DiscardHandler)})
 	must(t, err)
 	rows = append(rows, entity.StampRow(1, entity.Moment{At: s.Host.Now()}))
 	for some := range slices.Chunk(rows, 50_000) {
 		must(t, db.Commit(some))
 	}
 	must(t, db.Close())
-	return serve(t, s.dir, "storage.cache_bytes=64MiB")
+	return startServer(t, s.Dir, "storage.cache_bytes=64MiB")
 }
 
 func TestPagesAndPiecesHaveEverybodyOnce(t *testing.T) {
 	const people = 1300
-	s := crowded(t, people)
-	p, seen, items := s.consolePage(t), map[string]bool{}, 0
+	s := startWithAccounts(t, people)
+	p, seen, items := s.openConsole(t), map[string]bool{}, 0
 	for after, first := uint64(0), true; first || after != 0; first = false {
 		var page struct {
 			Items []struct{ ID string }
 			Next  uint64
 		}
-		p.ask("/admin/users", fmt.Sprintf(`{"after":%d}`, after), &page)
+		p.request("/admin/users", fmt.Sprintf(`{"after":%d}`, after), &page)
 		for _, one := range page.Items {
 			seen[one.ID] = true
 		}
@@ -290,32 +290,32 @@ func TestPagesAndPiecesHaveEverybodyOnce(t *testing.T) {
 // BenchmarkCrowd shows that the questions of the console cost about the same in a large store.
 func BenchmarkCrowd(b *testing.B) {
 	for _, people := range []int{10_000, 10_000_000} {
-		s := crowded(b, people)
-		p := s.consolePage(b)
+		s := startWithAccounts(b, people)
+		p := s.openConsole(b)
 		for _, q := range [][2]string{{"overview", "{}"}, {"users", `{"after":12345}`}, {"user", `{"user":"p777"}`}, {"conversations", "{}"}, {"storage", "{}"}} {
 			b.Run(fmt.Sprint(people, "/", q[0]), func(b *testing.B) {
 				b.ReportAllocs()
 				for b.Loop() {
-					p.ask("/admin/"+q[0], q[1])
+					p.request("/admin/"+q[0], q[1])
 				}
 			})
 		}
-		s.end(b)
+		s.Close(b)
 	}
 }
 
 func TestTopCountsMessagesAtBothDoors(t *testing.T) {
-	s := serve(t, t.TempDir())
-	talk := s.direct(t)
-	s.say(t, "ann", talk, "over HTTP")
-	send := CallCmd{DoorFlags: s.as("bob", s.WebSocketURL()), Method: "Messages.Send", Request: `{"conversation_id":` + talk.String() + `}`, Timeout: patience}
-	if send.run(nil, io.Discard) == nil {
+	s := startServer(t, t.TempDir())
+	talk := s.OpenDirect(t)
+	s.SendText(t, "ann", talk, "over HTTP")
+	send := CallCmd{DoorFlags: s.userFlags("bob", s.WebSocketURL()), Method: "Messages.Send", Request: `{"conversation_id":` + talk.String() + `}`, Timeout: stTimeout}
+	if send.Execute(nil, io.Discard) == nil {
 		t.Fatal("an empty message was sent")
 	}
 	var text, line bytes.Buffer
 	var o console.Overview
-	must(t, (&TopCmd{AdminFlags: s.admin(), Once: true}).run(t.Context(), &text))
-	must(t, (&TopCmd{AdminFlags: s.admin(), Once: true, JSON: true}).run(t.Context(), &line))
+	must(t, (&TopCmd{AdminFlags: s.adminFlags(), Once: true}).Execute(t.Context(), &text))
+	must(t, (&TopCmd{AdminFlags: s.adminFlags(), Once: true, JSON: true}).Execute(t.Context(), &line))
 	must(t, json.Unmarshal(line.Bytes(), &o))
 	if !regexp.MustCompile(`\nMessages.Send +2 .* 1\n`).Match(text.Bytes()) || strings.Contains(text.String(), "missing") || o.Now[monitor.Messages] == 0 || o.Now[monitor.SendMs] == 0 {
 		t.Errorf("want two messages, one of them refused:\n%s%s", &text, &line)
@@ -323,10 +323,10 @@ func TestTopCountsMessagesAtBothDoors(t *testing.T) {
 }
 
 func TestTheDashboardAndTheAlertsUseMetricsThatExist(t *testing.T) {
-	s := serve(t, t.TempDir())
-	s.echoingHook(t)
-	s.say(t, "ann", s.direct(t), "hello")
-	s.consolePage(t).await("/admin/overview", "webhook of demo")
+	s := startServer(t, t.TempDir())
+	s.setFailingWebhook(t)
+	s.SendText(t, "ann", s.OpenDirect(t), "hello")
+	s.openConsole(t).await("/admin/overview", "webhook of demo")
 	_, err := certs.New(certs.Config{Domains: []string{"chat.example"}}, certs.Deps{Dir: t.TempDir(), Now: time.Now, Log: s.Log, Metrics: s.Metrics})
 	must(t, err) // Only a server with TLS has its metric,
 	_, err = s.Host.Invite("127.0.0.1:0")

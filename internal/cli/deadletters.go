@@ -33,9 +33,9 @@ func (DeadLettersListCmd) Help() string {
 }
 
 // Run lists them.
-func (c *DeadLettersListCmd) Run() error { return c.run(os.Stdout) }
+func (c *DeadLettersListCmd) Run() error { return c.Execute(os.Stdout) }
 
-func (c *DeadLettersListCmd) run(out io.Writer) error {
+func (c *DeadLettersListCmd) Execute(out io.Writer) error {
 	var list httpapi.DeadLetters
 	if err := c.ask(context.Background(), http.MethodGet, "/admin/deadletters", nil, &list); err != nil {
 		return err
@@ -66,9 +66,9 @@ func (DeadLettersReplayCmd) Help() string {
 }
 
 // Run replays them.
-func (c *DeadLettersReplayCmd) Run() error { return c.run(os.Stdout) }
+func (c *DeadLettersReplayCmd) Run() error { return c.Execute(os.Stdout) }
 
-func (c *DeadLettersReplayCmd) run(out io.Writer) error {
+func (c *DeadLettersReplayCmd) Execute(out io.Writer) error {
 	var done httpapi.Replayed
 	if err := c.ask(context.Background(), http.MethodPost, "/admin/deadletters/replay", struct{}{}, &done); err != nil {
 		return err

@@ -21,7 +21,7 @@ func init() {
 }
 
 func TestADevelopmentClusterOutlivesItsLeaderAndNoNodeOutlivesIt(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
+	ctx, cancel := context.WithTimeout(t.Context(), 4*stTimeout)
 	defer cancel()
 	dev := exec.CommandContext(ctx, os.Args[0], "dev", "--nodes=3", "--listen-ws=127.0.0.1:0", "--set=storage.min_free_bytes=0")
 	dev.Env, dev.Stderr = append(os.Environ(), "RUN_AS_KITH=1", "TMPDIR="+t.TempDir()), os.Stderr

@@ -13,7 +13,7 @@ import (
 	"kith/loadtest/replay"
 )
 
-const smallDay = `=== dave [n=d@example]  has joined #ubuntu
+const sampleIRCLog = `=== dave [n=d@example]  has joined #ubuntu
 [23:58] <dave> does anybody know how to mount a usb stick?
 [23:58] <erin> dave: plug it in, it mounts itself
 [23:59]  * dave tries
@@ -24,22 +24,22 @@ const smallDay = `=== dave [n=d@example]  has joined #ubuntu
 `
 
 func TestAReplaySaysWhatTheLogSaysAndItsVisitorsSeeIt(t *testing.T) {
-	s := serve(t, t.TempDir())
+	s := startServer(t, t.TempDir())
 	log := filepath.Join(t.TempDir(), "2006-06-01.txt")
-	must(t, os.WriteFile(log, []byte(smallDay), 0o600))
+	must(t, os.WriteFile(log, []byte(sampleIRCLog), 0o600))
 	var said []string
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), stTimeout)
 	defer cancel()
 	must(t, replay.Run(ctx, replay.Config{
-		URL:   "ws://" + s.webSocket() + "/connection/websocket",
-		Token: s.townToken,
+		URL:   "ws://" + s.WebSocketAddr() + "/connection/websocket",
+		Token: s.UserToken,
 		Logs:  []string{log}, Pace: 10_000, Visitors: []string{"ann"}, Seed: 1,
 		Say: func(sentence string) { said = append(said, sentence) },
 	}))
 	if len(said) != 2 || !strings.HasSuffix(said[1], "the log has ended") {
 		t.Errorf("the replay said %q, want its beginning and its end", said)
 	}
-	events := s.seen(t, "ann")
+	events := s.visibleEvents(t, "ann")
 	want := []string{
 		"irc-dave: does anybody know how to mount a usb stick?", "irc-erin: dave: plug it in, it mounts itself",
 		"irc-dave: /me tries", "irc-dave: erin, thanks!", "irc-erin_away: bye",
@@ -60,14 +60,14 @@ func TestAReplaySaysWhatTheLogSaysAndItsVisitorsSeeIt(t *testing.T) {
 	}
 }
 
-// seen is what a visitor reads in the one conversation that they are in.
-func (s *served) seen(t *testing.T, user string) []*pb.Event {
+// visibleEvents is what a visitor reads in the one conversation that they are in.
+func (s *testServer) visibleEvents(t *testing.T, user string) []*pb.Event {
 	t.Helper()
-	token, err := s.townToken(user)
+	token, err := s.UserToken(user)
 	must(t, err)
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), stTimeout)
 	defer cancel()
-	c, err := client.Dial(ctx, client.Config{URL: "ws://" + s.webSocket() + "/connection/websocket", Token: token})
+	c, err := client.Dial(ctx, client.Config{URL: "ws://" + s.WebSocketAddr() + "/connection/websocket", Token: token})
 	must(t, err)
 	defer c.Close()
 	dialogs := &pb.ListDialogsResponse{}
@@ -81,16 +81,16 @@ func (s *served) seen(t *testing.T, user string) []*pb.Event {
 }
 
 func TestAReplayEndsWhenItIsToldTo(t *testing.T) {
-	s := serve(t, t.TempDir())
+	s := startServer(t, t.TempDir())
 	log := filepath.Join(t.TempDir(), "2006-06-01.txt")
-	must(t, os.WriteFile(log, []byte(smallDay), 0o600))
+	must(t, os.WriteFile(log, []byte(sampleIRCLog), 0o600))
 	ctx, stop := context.WithCancel(context.Background())
 	over := make(chan error, 1)
 	began := make(chan struct{})
 	go func() {
 		over <- replay.Run(ctx, replay.Config{
-			URL:   "ws://" + s.webSocket() + "/connection/websocket",
-			Token: s.townToken,
+			URL:   "ws://" + s.WebSocketAddr() + "/connection/websocket",
+			Token: s.UserToken,
 			Logs:  []string{log}, Pace: 0.001, Say: func(string) { close(began) },
 		})
 	}()
@@ -99,7 +99,7 @@ func TestAReplayEndsWhenItIsToldTo(t *testing.T) {
 	select {
 	case err := <-over:
 		must(t, err)
-	case <-time.After(patience):
+	case <-time.After(stTimeout):
 		t.Fatal("it goes on")
 	}
 }

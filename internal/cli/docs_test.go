@@ -17,7 +17,7 @@ func TestTheDocumentationFollowsTheConfiguration(t *testing.T) {
 		{"docs=false", "there is nothing at this path", "Try it"},
 	} {
 		t.Run(c.setting, func(t *testing.T) {
-			s := serve(t, t.TempDir(), "tenants.demo.profile=dev", c.setting)
+			s := startServer(t, t.TempDir(), "tenants.demo.profile=dev", c.setting)
 			client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 			resp, err := client.Get(s.HTTPURL() + "/docs/Messages.Edit")
 			must(t, err)

@@ -142,8 +142,8 @@ func refusal(err error) error {
 	return codedError{fmt.Errorf("%s: %w", name, err), exitRefused}
 }
 
-// exitCode returns the exit code of the program after an error.
-func exitCode(err error) int {
+// ExitCode returns the exit code of the program after an error.
+func ExitCode(err error) int {
 	var coded codedError
 	if errors.As(err, &coded) {
 		return coded.code

@@ -13,8 +13,8 @@ import (
 	"kith/internal/server"
 )
 
-// started runs a node with every door open.
-func started(t *testing.T) *server.Node {
+// startWithDefaults runs a node with every door open.
+func startWithDefaults(t *testing.T) *server.Node {
 	t.Helper()
 	c, err := config.Load(config.Flags{
 		DataDir: t.TempDir(), ListenWS: "127.0.0.1:0", ListenTCP: "127.0.0.1:0", ListenHTTP: "127.0.0.1:0", ListenInternal: "127.0.0.1:0",
@@ -32,11 +32,11 @@ func started(t *testing.T) *server.Node {
 	return n
 }
 
-// A caller runs a method in JSON, at one door.
-type caller func(method, request string) (string, error)
+// A transportCall runs a method in JSON, at one door.
+type transportCall func(method, request string) (string, error)
 
-// callers are the same person on the same device at each door.
-func callers(t *testing.T, n *server.Node, user string) map[string]caller {
+// callsByTransport are the same person on the same device at each door.
+func callsByTransport(t *testing.T, n *server.Node, user string) map[string]transportCall {
 	t.Helper()
 	claims, err := (&TokenCmd{User: user, Device: "phone", TTL: "1h"}).claims(n.Config, time.Now())
 	must(t, err)
@@ -44,7 +44,7 @@ func callers(t *testing.T, n *server.Node, user string) map[string]caller {
 	must(t, err)
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	t.Cleanup(cancel)
-	all := map[string]caller{"HTTP": func(method, request string) (string, error) {
+	all := map[string]transportCall{"HTTP": func(method, request string) (string, error) {
 		reply, err := client.Post(ctx, n.HTTPURL(), token, method, []byte(request))
 		return string(reply), err
 	}}
@@ -64,10 +64,10 @@ func callers(t *testing.T, n *server.Node, user string) map[string]caller {
 }
 
 func TestTheSameCallHasTheSameOutcomeAtEveryDoor(t *testing.T) {
-	n := started(t)
-	ann, bob := callers(t, n, "ann"), callers(t, n, "bob")
+	n := startWithDefaults(t)
+	ann, bob := callsByTransport(t, n, "ann"), callsByTransport(t, n, "bob")
 	for _, call := range []struct {
-		who             map[string]caller
+		who             map[string]transportCall
 		method, request string
 		refused         uint32 // the code; 0: it is not
 	}{

@@ -41,9 +41,9 @@ starts with a restored store erases them again before it serves anybody. So keep
 }
 
 // Run erases.
-func (c *EraseCmd) Run() error { return c.run(os.Stdin, os.Stdout) }
+func (c *EraseCmd) Run() error { return c.Execute(os.Stdin, os.Stdout) }
 
-func (c *EraseCmd) run(in io.Reader, out io.Writer) error {
+func (c *EraseCmd) Execute(in io.Reader, out io.Writer) error {
 	cfg, err := config.Load(config.Flags{File: c.File, Set: c.Set}, os.Environ())
 	if err != nil {
 		return err

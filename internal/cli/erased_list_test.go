@@ -17,23 +17,23 @@ import (
 	"kith/internal/datadir"
 )
 
-// A pastErasure is a stopped server that made a backup on another disk, and then erased ann.
-type pastErasure struct {
-	*served
+// A erasureFixture is a stopped server that made a backup on another disk, and then erased ann.
+type erasureFixture struct {
+	*testServer
 	setting string // names the folder for backups
 	backup  string
 	list    string // beside the backup
 }
 
-func eraseAfterBackup(t *testing.T) pastErasure {
+func eraseAfterBackup(t *testing.T) erasureFixture {
 	t.Helper()
 	backups := t.TempDir()
-	p := pastErasure{setting: "operator.backup_dir=" + backups, backup: filepath.Join(backups, "before"), list: filepath.Join(backups, datadir.ErasedFile)}
-	p.served = serve(t, t.TempDir(), p.setting)
-	p.direct(t)
-	must(t, (&BackupCmd{AdminFlags: p.admin(), Name: "before"}).run(io.Discard))
-	must(t, (&EraseCmd{AdminFlags: p.admin(), User: "ann", Yes: true}).run(nil, io.Discard))
-	p.end(t)
+	p := erasureFixture{setting: "operator.backup_dir=" + backups, backup: filepath.Join(backups, "before"), list: filepath.Join(backups, datadir.ErasedFile)}
+	p.testServer = startServer(t, t.TempDir(), p.setting)
+	p.OpenDirect(t)
+	must(t, (&BackupCmd{AdminFlags: p.adminFlags(), Name: "before"}).Execute(io.Discard))
+	must(t, (&EraseCmd{AdminFlags: p.adminFlags(), User: "ann", Yes: true}).Execute(nil, io.Discard))
+	p.Close(t)
 	return p
 }
 
@@ -44,30 +44,30 @@ func acceptNewKeys(t *testing.T, data string) {
 }
 
 func restore(from, to string) error {
-	return (&RestoreCmd{Src: from, Dest: to}).run(io.Discard, io.Discard)
+	return (&RestoreCmd{Src: from, Dest: to}).Execute(io.Discard, io.Discard)
 }
 
-// staysErased restores a backup, and checks that a server does not show ann.
-func staysErased(t *testing.T, from, to string, settings ...string) *served {
+// restoreAndWantErased restores a backup, and checks that a server does not show ann.
+func restoreAndWantErased(t *testing.T, from, to string, settings ...string) *testServer {
 	t.Helper()
 	must(t, restore(from, to))
 	acceptNewKeys(t, to)
-	s := serve(t, to, settings...)
-	if card := s.cards(t); !strings.Contains(card, `"gone":true`) {
+	s := startServer(t, to, settings...)
+	if card := s.annAsSeenByBob(t); !strings.Contains(card, `"gone":true`) {
 		t.Errorf("after the restore of %s bob sees %s", from, card)
 	}
 	return s
 }
 
-func bytesIn(t *testing.T, path string) []byte {
+func stReadFile(t *testing.T, path string) []byte {
 	t.Helper()
 	text, err := os.ReadFile(path)
 	must(t, err)
 	return text
 }
 
-// unmounted returns a folder that not even root can write, until mount is called.
-func unmounted(t *testing.T) (dir string, mount func()) {
+// unmountedDir returns a folder that not even root can write, until mount is called.
+func unmountedDir(t *testing.T) (dir string, mount func()) {
 	t.Helper()
 	dir, disk := filepath.Join(t.TempDir(), "backups"), filepath.Join(t.TempDir(), "disk")
 	must(t, os.Symlink(disk, dir))
@@ -75,10 +75,10 @@ func unmounted(t *testing.T) (dir string, mount func()) {
 }
 
 // awaitListNotice waits until the console has a notice about the list, or has none.
-func (s *served) awaitListNotice(t *testing.T, want bool) {
+func (s *testServer) awaitListNotice(t *testing.T, want bool) {
 	t.Helper()
-	for began := time.Now(); strings.Contains(fmt.Sprint(s.Notices()), datadir.ErasedFile) != want; time.Sleep(lookEvery) {
-		if time.Since(began) > patience {
+	for began := time.Now(); strings.Contains(fmt.Sprint(s.Notices()), datadir.ErasedFile) != want; time.Sleep(stPollInterval) {
+		if time.Since(began) > stTimeout {
 			t.Fatalf("the notices are %v; want one about the list: %t", s.Notices(), want)
 		}
 	}
@@ -89,7 +89,7 @@ func TestARestoreThatFailsAtTheListLeavesNoStore(t *testing.T) {
 	must(t, os.WriteFile(p.list, []byte("junk\n"), 0o600))
 	for _, salvage := range []bool{false, true} {
 		data := t.TempDir()
-		err := (&RestoreCmd{Src: p.backup, Dest: data, Salvage: salvage}).run(io.Discard, io.Discard)
+		err := (&RestoreCmd{Src: p.backup, Dest: data, Salvage: salvage}).Execute(io.Discard, io.Discard)
 		if _, missing := storeDir(data); err == nil || missing == nil {
 			t.Errorf("salvage %t: the error is %v, and a store is left: %t", salvage, err, missing == nil)
 		}
@@ -98,7 +98,7 @@ func TestARestoreThatFailsAtTheListLeavesNoStore(t *testing.T) {
 
 func TestAnyDamageToTheListIsFound(t *testing.T) {
 	p := eraseAfterBackup(t)
-	whole := bytesIn(t, p.list)
+	whole := stReadFile(t, p.list)
 	damaged := [][]byte{make([]byte, len(whole))}
 	for bit := range 8 * len(whole) {
 		text := bytes.Clone(whole)
@@ -114,56 +114,56 @@ func TestAnyDamageToTheListIsFound(t *testing.T) {
 			t.Fatalf("%q is accepted in place of %q", text, whole)
 		}
 	}
-	if _, err := tryToServe(t, p.dir, p.setting); err == nil || !strings.Contains(err.Error(), p.list+" is damaged") {
+	if _, err := tryStartServer(t, p.Dir, p.setting); err == nil || !strings.Contains(err.Error(), p.list+" is damaged") {
 		t.Errorf("the start: %v, want the name of the damaged file", err)
 	}
 	_, byHand, _ := bytes.Cut(whole, []byte("\n")) // As the error advises.
 	must(t, os.WriteFile(p.list, byHand, 0o600))
-	staysErased(t, p.backup, t.TempDir())
+	restoreAndWantErased(t, p.backup, t.TempDir())
 }
 
 func TestALostListIsWrittenAgain(t *testing.T) {
 	p := eraseAfterBackup(t)
 	must(t, os.Remove(p.list))
-	s := serve(t, p.dir, p.setting)
-	staysErased(t, p.backup, t.TempDir())
+	s := startServer(t, p.Dir, p.setting)
+	restoreAndWantErased(t, p.backup, t.TempDir())
 	must(t, os.Remove(p.list))
-	must(t, (&BackupCmd{AdminFlags: s.admin(), Name: "after"}).run(io.Discard))
-	staysErased(t, p.backup, t.TempDir())
+	must(t, (&BackupCmd{AdminFlags: s.adminFlags(), Name: "after"}).Execute(io.Discard))
+	restoreAndWantErased(t, p.backup, t.TempDir())
 }
 
 func TestTheListMovesToANewMachineUnchanged(t *testing.T) {
 	p := eraseAfterBackup(t)
-	for _, from := range []string{p.backup, p.dir} {
+	for _, from := range []string{p.backup, p.Dir} {
 		backups := t.TempDir()
-		staysErased(t, from, t.TempDir(), "operator.backup_dir="+backups)
-		if got, want := bytesIn(t, filepath.Join(backups, datadir.ErasedFile)), bytesIn(t, p.list); !bytes.Equal(got, want) {
+		restoreAndWantErased(t, from, t.TempDir(), "operator.backup_dir="+backups)
+		if got, want := stReadFile(t, filepath.Join(backups, datadir.ErasedFile)), stReadFile(t, p.list); !bytes.Equal(got, want) {
 			t.Errorf("the new list is %q, want %q", got, want)
 		}
 	}
 }
 
 func TestARestoredServerStartsThoughBackupsCannotBeWritten(t *testing.T) {
-	backups, _ := unmounted(t)
-	staysErased(t, eraseAfterBackup(t).backup, t.TempDir(), "operator.backup_dir="+backups).awaitListNotice(t, true)
+	backups, _ := unmountedDir(t)
+	restoreAndWantErased(t, eraseAfterBackup(t).backup, t.TempDir(), "operator.backup_dir="+backups).awaitListNotice(t, true)
 }
 
 func TestTheListIsFoundHoweverTheBackupIsNamed(t *testing.T) {
 	p := eraseAfterBackup(t)
 	link := filepath.Join(t.TempDir(), "latest")
 	must(t, os.Symlink(p.backup, link))
-	staysErased(t, link, t.TempDir())
+	restoreAndWantErased(t, link, t.TempDir())
 	t.Chdir(p.backup)
-	staysErased(t, ".", t.TempDir())
+	restoreAndWantErased(t, ".", t.TempDir())
 }
 
 func TestTheListOfAnotherStoreErasesNobody(t *testing.T) {
-	serve(t, t.TempDir(), eraseAfterBackup(t).setting).direct(t)
+	startServer(t, t.TempDir(), eraseAfterBackup(t).setting).OpenDirect(t)
 }
 
 // An erasure asks again if the disk is too slow. The answer must not need the disk then.
 func TestAnErasureThatAsksAgainDoesNotWaitAgain(t *testing.T) {
-	s := serve(t, t.TempDir())
+	s := startServer(t, t.TempDir())
 	for range 2 {
 		q := &entity.Question{To: entity.Ref{Tenant: 1}, Req: &pb.RecordErasureRequest{User: 17, At: 2, ClaimedAt: 1}}
 		done := make(chan struct{})
@@ -177,18 +177,18 @@ func TestAnErasureThatAsksAgainDoesNotWaitAgain(t *testing.T) {
 
 func TestAWebhookGetsNothingThatIsErasedAgain(t *testing.T) {
 	const messages = 200
-	h := newTenantServer(t)
+	h := newWebhookEndpoint(t)
 	h.down.Store(true)
-	s := serve(t, t.TempDir(), h.settings...)
-	id := s.direct(t)
+	s := startServer(t, t.TempDir(), h.settings...)
+	id := s.OpenDirect(t)
 	for range messages {
-		s.say(t, "ann", id, "canary")
+		s.SendText(t, "ann", id, "canary")
 	}
-	s.say(t, "bob", id, "the end")
-	must(t, (&BackupCmd{AdminFlags: s.admin(), Name: "before"}).run(io.Discard))
-	must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, io.Discard))
-	h = newTenantServer(t)
-	staysErased(t, filepath.Join(s.BackupDir, "before"), t.TempDir(), h.settings...)
+	s.SendText(t, "bob", id, "the end")
+	must(t, (&BackupCmd{AdminFlags: s.adminFlags(), Name: "before"}).Execute(io.Discard))
+	must(t, (&EraseCmd{AdminFlags: s.adminFlags(), User: "ann", Yes: true}).Execute(nil, io.Discard))
+	h = newWebhookEndpoint(t)
+	restoreAndWantErased(t, filepath.Join(s.BackupDir, "before"), t.TempDir(), h.settings...)
 	for body := ""; !strings.Contains(body, "the end"); {
 		if body = h.next(t); strings.Contains(body, "canary") {
 			t.Fatalf("the webhook got %s", body)
@@ -198,32 +198,34 @@ func TestAWebhookGetsNothingThatIsErasedAgain(t *testing.T) {
 
 // All people are in one shard, so that no rows of the server itself are between theirs.
 func TestABadBlockWithListedPeopleDoesNotStopTheStart(t *testing.T) {
-	s := serve(t, t.TempDir())
+	s := startServer(t, t.TempDir())
 	var list []byte
 	for i, people := 0, 0; people < 400; i++ {
 		id := fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, i)))
 		if who := entity.User(1, id); who.Shard() == 0 {
-			s.do(t, id, "Profiles.Change", `{"first_name":"somebody"}`, new(json.RawMessage))
+			s.MustCall(t, id, "Profiles.Change", `{"first_name":"somebody"}`, new(json.RawMessage))
 			list = fmt.Appendf(list, "2001-01-01T00:00:00Z %d demo 1\n", who.ID) // An earlier owner of the id.
 			people++
 		}
 	}
-	s.spoil(t)
+	s.corruptBlock(t)
 	must(t, os.MkdirAll(s.BackupDir, 0o700))
 	must(t, os.WriteFile(filepath.Join(s.BackupDir, datadir.ErasedFile), list, 0o600))
-	if len(serve(t, s.dir).DB.Damaged()) == 0 {
+	if len(startServer(t, s.Dir).DB.Damaged()) == 0 {
 		t.Error("the damage is not reported")
 	}
 }
 
 func TestAnErasureThatCannotBeListedIsReportedUntilItIs(t *testing.T) {
-	s := serve(t, t.TempDir())
-	s.direct(t)
-	backups, mount := unmounted(t)
+	s := startServer(t, t.TempDir())
+	s.OpenDirect(t)
+	backups, mount := unmountedDir(t)
 	must(t, os.RemoveAll(s.BackupDir))
 	must(t, os.Rename(backups, s.BackupDir))
 	done := make(chan error, 1)
-	go func() { done <- (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, io.Discard) }()
+	go func() {
+		done <- (&EraseCmd{AdminFlags: s.adminFlags(), User: "ann", Yes: true}).Execute(nil, io.Discard)
+	}()
 	s.awaitListNotice(t, true)
 	mount()
 	must(t, <-done)

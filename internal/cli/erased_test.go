@@ -24,25 +24,25 @@ import (
 // A canary is a text that only ann has written, so that it leads to nobody else.
 var canaries = []string{"canary-name", "canary-bio", "canary-word", "canary-contact", "canary-draft", "canary-request", "4915112345678"}
 
-// confide makes ann write all canaries, and returns her conversation with bob.
-func (s *served) confide(t *testing.T) json.Number {
+// writeCanaries makes ann write all canaries, and returns her conversation with bob.
+func (s *testServer) writeCanaries(t *testing.T) json.Number {
 	t.Helper()
 	var ignored json.RawMessage
-	s.do(t, "ann", "Profiles.Change", `{"first_name":"canary-name","bio":"canary-bio"}`, &ignored)
-	id := s.direct(t)
-	s.say(t, "ann", id, "canary-word")
-	s.say(t, "bob", id, "hello ann")
-	s.do(t, "ann", "Contacts.Save", `{"user_id":"bob","first_name":"canary-contact"}`, &ignored)
-	s.do(t, "ann", "Dialogs.SetDraft", `{"conversation_id":`+id.String()+`,"text":"canary-draft"}`, &ignored)
-	s.do(t, "ann", "Friends.Ask", `{"user_id":"bob","text":"canary-request"}`, &ignored)
-	s.do(t, "ann", "Consents.Give", `{"purpose":"contacts","version":1}`, &ignored)
-	s.do(t, "ann", "Contacts.Import", `{"contacts":[{"phone_number":"+4915112345678","first_name":"canary-contact"}]}`, &ignored)
+	s.MustCall(t, "ann", "Profiles.Change", `{"first_name":"canary-name","bio":"canary-bio"}`, &ignored)
+	id := s.OpenDirect(t)
+	s.SendText(t, "ann", id, "canary-word")
+	s.SendText(t, "bob", id, "hello ann")
+	s.MustCall(t, "ann", "Contacts.Save", `{"user_id":"bob","first_name":"canary-contact"}`, &ignored)
+	s.MustCall(t, "ann", "Dialogs.SetDraft", `{"conversation_id":`+id.String()+`,"text":"canary-draft"}`, &ignored)
+	s.MustCall(t, "ann", "Friends.Ask", `{"user_id":"bob","text":"canary-request"}`, &ignored)
+	s.MustCall(t, "ann", "Consents.Give", `{"purpose":"contacts","version":1}`, &ignored)
+	s.MustCall(t, "ann", "Contacts.Import", `{"contacts":[{"phone_number":"+4915112345678","first_name":"canary-contact"}]}`, &ignored)
 	return id
 }
 
-// leftIn returns the canaries that the files of a folder contain. Tables are also searched with their
+// findInFiles returns the canaries that the files of a folder contain. Tables are also searched with their
 // blocks uncompressed.
-func leftIn(t *testing.T, dir string, canaries ...string) (left []string) {
+func findInFiles(t *testing.T, dir string, canaries ...string) (left []string) {
 	t.Helper()
 	must(t, filepath.WalkDir(dir, func(path string, f fs.DirEntry, err error) error {
 		if err != nil || !f.Type().IsRegular() {
@@ -80,125 +80,125 @@ func allVersions(t *testing.T, table []byte) (all []byte) {
 	return all
 }
 
-// purgesAfter lets time pass for the purger, waits for the purge that must then come, and ends the server.
-func (s *served) purgesAfter(t *testing.T, passed time.Duration) {
+// purgeAndClose lets time pass for the purger, waits for the purge that must then come, and ends the server.
+func (s *testServer) purgeAndClose(t *testing.T, passed time.Duration) {
 	t.Helper()
-	s.settled()
+	s.AwaitSettled()
 	purged := s.AgePurge(passed)
-	for since := time.Now(); !purged(); time.Sleep(lookEvery) {
-		if time.Since(since) > patience {
+	for since := time.Now(); !purged(); time.Sleep(stPollInterval) {
+		if time.Since(since) > stTimeout {
 			t.Fatalf("%v later there is no purge", passed)
 		}
 	}
-	s.end(t)
+	s.Close(t)
 }
 
 func TestNoFileHasWhatAnErasedPersonWrote(t *testing.T) {
 	for _, restarts := range []bool{false, true} {
-		s := serve(t, t.TempDir())
-		s.confide(t)
+		s := startServer(t, t.TempDir())
+		s.writeCanaries(t)
 		if restarts {
-			s.end(t)
-			s = serve(t, s.dir)
-			s.end(t)
-			if left := leftIn(t, s.dir, canaries...); len(left) < len(canaries)-1 { // Phone numbers are stored as hashes.
+			s.Close(t)
+			s = startServer(t, s.Dir)
+			s.Close(t)
+			if left := findInFiles(t, s.Dir, canaries...); len(left) < len(canaries)-1 { // Phone numbers are stored as hashes.
 				t.Fatalf("the test does not find what is there: only %v", left)
 			}
-			s = serve(t, s.dir)
+			s = startServer(t, s.Dir)
 		}
 		var out bytes.Buffer
-		must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, &out))
+		must(t, (&EraseCmd{AdminFlags: s.adminFlags(), User: "ann", Yes: true}).Execute(nil, &out))
 		if !strings.HasPrefix(out.String(), "ann was erased at ") {
 			t.Errorf("kith erase printed %q", out.String())
 		}
 		if restarts {
-			s.end(t)
-			s = serve(t, s.dir)
+			s.Close(t)
+			s = startServer(t, s.Dir)
 		}
-		s.purgesAfter(t, server.PurgeAfter)
-		must(t, (&VerifyCmd{Dir: s.dir, Most: 10}).run(io.Discard, io.Discard))
-		if left := leftIn(t, s.dir, canaries...); len(left) > 0 {
+		s.purgeAndClose(t, server.PurgeAfter)
+		must(t, (&VerifyCmd{Dir: s.Dir, Most: 10}).Execute(io.Discard, io.Discard))
+		if left := findInFiles(t, s.Dir, canaries...); len(left) > 0 {
 			t.Errorf("restarts: %v; after the erasure there is still %v", restarts, left)
 		}
 	}
 }
 
 func TestNoFileHasARevokedMessageAfterADay(t *testing.T) {
-	s := serve(t, t.TempDir())
-	id := s.direct(t)
-	seq := s.say(t, "ann", id, "canary-word")
-	s.do(t, "ann", "Messages.Revoke", fmt.Sprintf(`{"conversation_id":%s,"seq":%d}`, id, seq), new(json.RawMessage))
-	s.purgesAfter(t, 24*time.Hour)
-	if left := leftIn(t, s.dir, canaries...); len(left) > 0 {
+	s := startServer(t, t.TempDir())
+	id := s.OpenDirect(t)
+	seq := s.SendText(t, "ann", id, "canary-word")
+	s.MustCall(t, "ann", "Messages.Revoke", fmt.Sprintf(`{"conversation_id":%s,"seq":%d}`, id, seq), new(json.RawMessage))
+	s.purgeAndClose(t, 24*time.Hour)
+	if left := findInFiles(t, s.Dir, canaries...); len(left) > 0 {
 		t.Errorf("there is still %v", left)
 	}
 }
 
-func (s *served) settled() {
+func (s *testServer) AwaitSettled() {
 	for !s.Host.Leading().Settled() {
 	}
 }
 
-// cards returns what bob sees of ann.
-func (s *served) cards(t *testing.T) string {
+// annAsSeenByBob returns what bob sees of ann.
+func (s *testServer) annAsSeenByBob(t *testing.T) string {
 	t.Helper()
-	out, err := s.call("bob", "People.Get", `{"user_ids":["ann"]}`)
+	out, err := s.Call("bob", "People.Get", `{"user_ids":["ann"]}`)
 	must(t, err)
 	return out
 }
 
 // The whole data folder is lost after the erasure; only the folder for backups is left.
 func TestABackupDoesNotBringBackAnErasedPerson(t *testing.T) {
-	s := serve(t, filepath.Join(t.TempDir(), "data"))
-	id := s.confide(t)
-	must(t, (&BackupCmd{AdminFlags: s.admin(), Name: "before"}).run(io.Discard))
-	must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, io.Discard))
-	s.settled()
+	s := startServer(t, filepath.Join(t.TempDir(), "data"))
+	id := s.writeCanaries(t)
+	must(t, (&BackupCmd{AdminFlags: s.adminFlags(), Name: "before"}).Execute(io.Discard))
+	must(t, (&EraseCmd{AdminFlags: s.adminFlags(), User: "ann", Yes: true}).Execute(nil, io.Discard))
+	s.AwaitSettled()
 	backups := filepath.Join(t.TempDir(), "elsewhere")
-	data := s.withKeys(t)
-	s.end(t)
-	must(t, os.Rename(filepath.Join(s.dir, "backups"), backups))
-	must(t, os.RemoveAll(s.dir))
+	data := s.newDataDirWithKeys(t)
+	s.Close(t)
+	must(t, os.Rename(filepath.Join(s.Dir, "backups"), backups))
+	must(t, os.RemoveAll(s.Dir))
 
 	var said bytes.Buffer
-	must(t, (&RestoreCmd{Src: filepath.Join(backups, "before"), Dest: data}).run(io.Discard, &said))
+	must(t, (&RestoreCmd{Src: filepath.Join(backups, "before"), Dest: data}).Execute(io.Discard, &said))
 	if said.Len() > 0 {
 		t.Errorf("kith restore said %q", said.String())
 	}
-	again := serve(t, data)
-	if card := again.cards(t); !strings.Contains(card, `"gone":true`) {
+	again := startServer(t, data)
+	if card := again.annAsSeenByBob(t); !strings.Contains(card, `"gone":true`) {
 		t.Errorf("after the restore bob sees %s", card)
 	}
-	if got := again.history(t, id); got[2] != "" || got[3] != "hello ann" {
+	if got := again.History(t, id); got[2] != "" || got[3] != "hello ann" {
 		t.Errorf("after the restore the conversation has %v", got)
 	}
-	again.purgesAfter(t, server.PurgeAfter)
-	if left := leftIn(t, data, canaries...); len(left) > 0 {
+	again.purgeAndClose(t, server.PurgeAfter)
+	if left := findInFiles(t, data, canaries...); len(left) > 0 {
 		t.Errorf("after the restore there is still %v", left)
 	}
 }
 
 // A copy of the data folder is a backup, too, if the folder for backups is not in it.
 func TestACopiedDataFolderDoesNotBringBackAnErasedPerson(t *testing.T) {
-	s := serve(t, filepath.Join(t.TempDir(), "data"))
-	s.confide(t)
-	s.end(t)
+	s := startServer(t, filepath.Join(t.TempDir(), "data"))
+	s.writeCanaries(t)
+	s.Close(t)
 	old := filepath.Join(t.TempDir(), "copy")
-	_, err := storage.Copy(filepath.Join(s.dir, datadir.Store), old, nil)
+	_, err := storage.Copy(filepath.Join(s.Dir, datadir.Store), old, nil)
 	must(t, err)
-	s = serve(t, s.dir)
-	must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, io.Discard))
-	s.end(t)
-	must(t, os.RemoveAll(filepath.Join(s.dir, datadir.Store)))
-	must(t, os.Rename(old, filepath.Join(s.dir, datadir.Store)))
-	if card := serve(t, s.dir).cards(t); !strings.Contains(card, `"gone":true`) {
+	s = startServer(t, s.Dir)
+	must(t, (&EraseCmd{AdminFlags: s.adminFlags(), User: "ann", Yes: true}).Execute(nil, io.Discard))
+	s.Close(t)
+	must(t, os.RemoveAll(filepath.Join(s.Dir, datadir.Store)))
+	must(t, os.Rename(old, filepath.Join(s.Dir, datadir.Store)))
+	if card := startServer(t, s.Dir).annAsSeenByBob(t); !strings.Contains(card, `"gone":true`) {
 		t.Errorf("with the copy bob sees %s", card)
 	}
 }
 
 func TestErasingAsksAPerson(t *testing.T) {
-	s := serve(t, t.TempDir())
-	s.confide(t)
+	s := startServer(t, t.TempDir())
+	s.writeCanaries(t)
 	for _, c := range []struct{ typed, user, want string }{
 		{"bob\n", "ann", "another user id"},
 		{"", "ann", "another user id"},
@@ -206,7 +206,7 @@ func TestErasingAsksAPerson(t *testing.T) {
 		{"ann\n", "ann", ""},
 		{"ann\n", "ann", ""}, // Twice.
 	} {
-		err := (&EraseCmd{AdminFlags: s.admin(), User: c.user}).run(strings.NewReader(c.typed), io.Discard)
+		err := (&EraseCmd{AdminFlags: s.adminFlags(), User: c.user}).Execute(strings.NewReader(c.typed), io.Discard)
 		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("erasing %s with %q typed: %v, want %q", c.user, c.typed, err, c.want)
 		}

@@ -30,9 +30,9 @@ func (ExamplesCmd) Help() string {
 const examplesTimeout = 10 * time.Second
 
 // Run prints lines for a shell on standard output.
-func (c *ExamplesCmd) Run() error { return c.run(os.Stdout) }
+func (c *ExamplesCmd) Run() error { return c.Execute(os.Stdout) }
 
-func (c *ExamplesCmd) run(out io.Writer) error {
+func (c *ExamplesCmd) Execute(out io.Writer) error {
 	ann := DoorFlags{File: c.File, DataDir: c.DataDir, Set: c.Set, Addr: c.Addr, Tenant: c.Tenant, As: people[0], Device: "examples"}
 	bob := ann
 	bob.As = people[1]

@@ -38,9 +38,9 @@ All their devices show that a copy was made. The server's log and kith inspectio
 }
 
 // Run saves the copy.
-func (c *ExportCmd) Run() error { return c.run(os.Stdout) }
+func (c *ExportCmd) Run() error { return c.Execute(os.Stdout) }
 
-func (c *ExportCmd) run(out io.Writer) (err error) {
+func (c *ExportCmd) Execute(out io.Writer) (err error) {
 	path := c.Path
 	if path == "" {
 		if path = c.User + ".zip"; !safeName(c.User) {

@@ -27,20 +27,20 @@ import (
 	"kith/internal/server"
 )
 
-// store uploads a file for a user, and returns its ref.
-func (s *served) store(t testing.TB, user, name, content string) string {
+// Upload uploads a file for a user, and returns its ref.
+func (s *testServer) Upload(t testing.TB, user, name, content string) string {
 	t.Helper()
-	token, err := s.townToken(user)
+	token, err := s.UserToken(user)
 	must(t, err)
 	ref, err := client.Upload(t.Context(), s.HTTPURL(), token, name, int64(len(content)), strings.NewReader(content))
 	must(t, err)
 	return ref
 }
 
-// stored returns a file as a user fetches it.
-func (s *served) stored(t testing.TB, user, place string) (string, error) {
+// download returns a file as a user fetches it.
+func (s *testServer) download(t testing.TB, user, place string) (string, error) {
 	t.Helper()
-	token, err := s.townToken(user)
+	token, err := s.UserToken(user)
 	must(t, err)
 	body, err := client.Fetch(t.Context(), s.HTTPURL(), token, place)
 	if err != nil {
@@ -51,24 +51,24 @@ func (s *served) stored(t testing.TB, user, place string) (string, error) {
 	return string(content), err
 }
 
-// carry sends a content in which each %q stands for a ref.
-func (s *served) carry(t testing.TB, user string, in json.Number, content string, refs ...any) (seq uint64) {
+// sendContent sends a content in which each %q stands for a ref.
+func (s *testServer) sendContent(t testing.TB, user string, in json.Number, content string, refs ...any) (seq uint64) {
 	t.Helper()
 	var sent struct{ Seq uint64 }
-	s.do(t, user, "Messages.Send", fmt.Sprintf(`{"conversation_id":%s,"content":%s}`, in, fmt.Sprintf(content, refs...)), &sent)
+	s.MustCall(t, user, "Messages.Send", fmt.Sprintf(`{"conversation_id":%s,"content":%s}`, in, fmt.Sprintf(content, refs...)), &sent)
 	return sent.Seq
 }
 
-// document sends a document whose name is its content.
-func (s *served) document(t testing.TB, user string, in json.Number, name string) (ref string) {
+// sendDocument sends a document whose name is its content.
+func (s *testServer) sendDocument(t testing.TB, user string, in json.Number, name string) (ref string) {
 	t.Helper()
-	ref = s.store(t, user, name, name)
-	s.carry(t, user, in, `{"file":{"media":{"ref":%q}}}`, ref)
+	ref = s.Upload(t, user, name, name)
+	s.sendContent(t, user, in, `{"file":{"media":{"ref":%q}}}`, ref)
 	return ref
 }
 
-// blank returns a PNG that is told from others by its width.
-func blank(t testing.TB, width int) string {
+// blankPNG returns a PNG that is told from others by its width.
+func blankPNG(t testing.TB, width int) string {
 	var b bytes.Buffer
 	must(t, png.Encode(&b, image.NewGray(image.Rect(0, 0, width, 40))))
 	return b.String()
@@ -88,11 +88,11 @@ func objectFiles(t testing.TB, dir string) map[string]string {
 	return all
 }
 
-// copyOf returns the files in the copy for a user, by path. It checks the manifest, and that each link leads to a file.
-func (s *served) copyOf(t *testing.T, user string) map[string]string {
+// exportFiles returns the files in the copy for a user, by path. It checks the manifest, and that each link leads to a file.
+func (s *testServer) exportFiles(t *testing.T, user string) map[string]string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "copy.zip")
-	must(t, (&ExportCmd{AdminFlags: s.admin(), User: user, Path: file, Language: "en"}).run(io.Discard))
+	must(t, (&ExportCmd{AdminFlags: s.adminFlags(), User: user, Path: file, Language: "en"}).Execute(io.Discard))
 	z, err := zip.OpenReader(file)
 	must(t, err)
 	defer z.Close()
@@ -133,15 +133,15 @@ func namesIn(all map[string]string, folder string) string {
 }
 
 func TestACopyHasAllFilesOfItsPerson(t *testing.T) {
-	s := serve(t, t.TempDir())
-	ab := s.direct(t)
-	s.document(t, "ann", ab, "sent.txt")
-	s.store(t, "ann", "sent.txt", "never sent")
-	s.store(t, "ann", `../<b>"#?%:.`+strings.Repeat("я", 60), "hostile")
-	s.store(t, "ann", `a"<i>#?%:я.t?t`, "hostile, too")
-	s.do(t, "ann", "Profiles.Change", fmt.Sprintf(`{"first_name":"Ann","avatar":%q}`, s.store(t, "ann", "me.exe", blank(t, 40))), &struct{}{})
-	s.do(t, "ann", "Files.Begin", `{"bytes":100,"name":"half"}`, &struct{}{})
-	all := s.copyOf(t, "ann")
+	s := startServer(t, t.TempDir())
+	ab := s.OpenDirect(t)
+	s.sendDocument(t, "ann", ab, "sent.txt")
+	s.Upload(t, "ann", "sent.txt", "never sent")
+	s.Upload(t, "ann", `../<b>"#?%:.`+strings.Repeat("я", 60), "hostile")
+	s.Upload(t, "ann", `a"<i>#?%:я.t?t`, "hostile, too")
+	s.MustCall(t, "ann", "Profiles.Change", fmt.Sprintf(`{"first_name":"Ann","avatar":%q}`, s.Upload(t, "ann", "me.exe", blankPNG(t, 40))), &struct{}{})
+	s.MustCall(t, "ann", "Files.Begin", `{"bytes":100,"name":"half"}`, &struct{}{})
+	all := s.exportFiles(t, "ann")
 	want := "_b______." + strings.Repeat("я", 35) + " a__i_____я.t_t me.png sent.txt sent.txt"
 	if got := namesIn(all, "files/yours/"); got != want {
 		t.Errorf("the files are %s, want %s", got, want)
@@ -155,14 +155,14 @@ func TestACopyHasAllFilesOfItsPerson(t *testing.T) {
 }
 
 func TestACopyHasTheFilesOfOthersThatItsPersonMayFetch(t *testing.T) {
-	s := serve(t, t.TempDir())
-	ab, nothing := s.direct(t), &struct{}{}
+	s := startServer(t, t.TempDir())
+	ab, nothing := s.OpenDirect(t), &struct{}{}
 	joined := func(method, request string) json.Number {
 		var made struct {
 			ID json.Number `json:"conversation_id"`
 		}
-		s.do(t, "bob", method, request, &made)
-		s.do(t, "ann", "Groups.Join", `{"conversation_id":`+made.ID.String()+`}`, nothing)
+		s.MustCall(t, "bob", method, request, &made)
+		s.MustCall(t, "ann", "Groups.Join", `{"conversation_id":`+made.ID.String()+`}`, nothing)
 		return made.ID
 	}
 	in := map[string]json.Number{"channel": joined("Channels.Create", `{"request_id":"c","name":"news","public":true}`)}
@@ -170,22 +170,22 @@ func TestACopyHasTheFilesOfOthersThatItsPersonMayFetch(t *testing.T) {
 		in[name] = joined("Groups.Create", fmt.Sprintf(`{"request_id":%q,"name":"team","join_rule":"OPEN"}`, name))
 	}
 	for name, id := range in {
-		s.document(t, "bob", id, name)
+		s.sendDocument(t, "bob", id, name)
 	}
-	s.do(t, "ann", "Groups.Leave", `{"conversation_id":`+in["left"].String()+`}`, nothing)
-	s.do(t, "bob", "Groups.Remove", `{"user_id":"ann","conversation_id":`+in["removed"].String()+`}`, nothing)
-	s.do(t, "bob", "Modes.SetProtected", `{"on":true,"conversation_id":`+in["protected"].String()+`}`, nothing)
-	s.carry(t, "bob", ab, `{"file":{"media":{"ref":%q}}}`, s.document(t, "bob", ab, "twice"))
-	s.carry(t, "bob", ab, `{"album":{"items":[{"image":{"media":{"ref":%q}}},{"image":{"media":{"ref":%q}}}]}}`,
-		s.store(t, "bob", "secret.png", blank(t, 41)), s.store(t, "bob", "secret.png", blank(t, 42)))
-	once := s.carry(t, "bob", ab, `{"image":{"once":true,"media":{"ref":%q}}}`, s.store(t, "bob", "once.png", blank(t, 43)))
-	s.do(t, "ann", "Files.Open", fmt.Sprintf(`{"conversation_id":%s,"seq":%d}`, ab, once), nothing)
-	s.do(t, "bob", "Files.Delete", fmt.Sprintf(`{"ref":%q}`, s.document(t, "bob", ab, "deleted")), nothing)
-	s.document(t, "bob", ab, "lost")
+	s.MustCall(t, "ann", "Groups.Leave", `{"conversation_id":`+in["left"].String()+`}`, nothing)
+	s.MustCall(t, "bob", "Groups.Remove", `{"user_id":"ann","conversation_id":`+in["removed"].String()+`}`, nothing)
+	s.MustCall(t, "bob", "Modes.SetProtected", `{"on":true,"conversation_id":`+in["protected"].String()+`}`, nothing)
+	s.sendContent(t, "bob", ab, `{"file":{"media":{"ref":%q}}}`, s.sendDocument(t, "bob", ab, "twice"))
+	s.sendContent(t, "bob", ab, `{"album":{"items":[{"image":{"media":{"ref":%q}}},{"image":{"media":{"ref":%q}}}]}}`,
+		s.Upload(t, "bob", "secret.png", blankPNG(t, 41)), s.Upload(t, "bob", "secret.png", blankPNG(t, 42)))
+	once := s.sendContent(t, "bob", ab, `{"image":{"once":true,"media":{"ref":%q}}}`, s.Upload(t, "bob", "once.png", blankPNG(t, 43)))
+	s.MustCall(t, "ann", "Files.Open", fmt.Sprintf(`{"conversation_id":%s,"seq":%d}`, ab, once), nothing)
+	s.MustCall(t, "bob", "Files.Delete", fmt.Sprintf(`{"ref":%q}`, s.sendDocument(t, "bob", ab, "deleted")), nothing)
+	s.sendDocument(t, "bob", ab, "lost")
 	must(t, os.Remove(objectFiles(t, s.Config.FilesDir())["lost"]))
-	s.settled()
+	s.AwaitSettled()
 
-	all := s.copyOf(t, "ann")
+	all := s.exportFiles(t, "ann")
 	if got, want := namesIn(all, "files/received/"), ".png .png group left twice"; got != want {
 		t.Errorf("the files are %q, want %q", got, want)
 	}
@@ -202,20 +202,20 @@ func TestACopyHasTheFilesOfOthersThatItsPersonMayFetch(t *testing.T) {
 }
 
 func TestACopyHasNoFileOfOthersThatWaitsForTheScanner(t *testing.T) {
-	s := serve(t, t.TempDir(), "tenants.demo.scanner.url=http://127.0.0.1:1/")
-	ab := s.direct(t)
-	s.document(t, "bob", ab, "held")
-	if ann, bob := namesIn(s.copyOf(t, "ann"), "files/received/"), namesIn(s.copyOf(t, "bob"), "files/yours/"); ann != "" || bob != "held" {
+	s := startServer(t, t.TempDir(), "tenants.demo.scanner.url=http://127.0.0.1:1/")
+	ab := s.OpenDirect(t)
+	s.sendDocument(t, "bob", ab, "held")
+	if ann, bob := namesIn(s.exportFiles(t, "ann"), "files/received/"), namesIn(s.exportFiles(t, "bob"), "files/yours/"); ann != "" || bob != "held" {
 		t.Errorf("ann gets %q and bob %q, want it only for bob", ann, bob)
 	}
 }
 
 func TestACopyFailsWhileTheStoreOfFilesIsDown(t *testing.T) {
-	s := serve(t, t.TempDir())
-	s.document(t, "bob", s.direct(t), "letter")
+	s := startServer(t, t.TempDir())
+	s.sendDocument(t, "bob", s.OpenDirect(t), "letter")
 	must(t, os.RemoveAll(filepath.Join(s.Config.FilesDir(), datadir.Objects)))
 	for _, user := range []string{"ann", "bob"} {
-		if err := (&ExportCmd{AdminFlags: s.admin(), User: user, Path: filepath.Join(t.TempDir(), "copy.zip")}).run(io.Discard); err == nil {
+		if err := (&ExportCmd{AdminFlags: s.adminFlags(), User: user, Path: filepath.Join(t.TempDir(), "copy.zip")}).Execute(io.Discard); err == nil {
 			t.Errorf("%s gets a copy that looks whole", user)
 		} else if text := err.Error(); !strings.Contains(text, "not complete") || !strings.Contains(text, "files cannot be stored or read") {
 			t.Errorf("the error for %s is %q, want the store of files as its cause", user, text)
@@ -223,13 +223,13 @@ func TestACopyFailsWhileTheStoreOfFilesIsDown(t *testing.T) {
 	}
 }
 
-// A dawdler takes 64 KiB in 10 ms at most, and calls a function after the first megabyte.
-type dawdler struct {
+// A slowWriter takes 64 KiB in 10 ms at most, and calls a function after the first megabyte.
+type slowWriter struct {
 	bytes  int
 	midway func()
 }
 
-func (d *dawdler) Write(b []byte) (int, error) {
+func (d *slowWriter) Write(b []byte) (int, error) {
 	if d.bytes += len(b); d.bytes > 1<<20 && d.midway != nil {
 		d.midway()
 		d.midway = nil
@@ -241,17 +241,17 @@ func (d *dawdler) Write(b []byte) (int, error) {
 func TestACopyEndsInTheMiddleOfAFile(t *testing.T) {
 	const size = 16 << 20
 	for _, what := range []string{"stop", "sign-out", "erasure"} {
-		s := serve(t, t.TempDir())
-		s.store(t, "ann", "large", strings.Repeat("x", size))
-		s.do(t, "ann", "Accounts.Export", `{"request_id":"1"}`, &struct{}{})
+		s := startServer(t, t.TempDir())
+		s.Upload(t, "ann", "large", strings.Repeat("x", size))
+		s.MustCall(t, "ann", "Accounts.Export", `{"request_id":"1"}`, &struct{}{})
 		who, err := (server.Operator{Node: s.Node}).Person("demo", "ann")
 		must(t, err)
 		var signedOut error
-		to := &dawdler{midway: map[string]func(){
-			"stop":     func() { s.do(t, "ann", "Accounts.StopExport", `{"request_id":"2"}`, &struct{}{}) },
+		to := &slowWriter{midway: map[string]func(){
+			"stop":     func() { s.MustCall(t, "ann", "Accounts.StopExport", `{"request_id":"2"}`, &struct{}{}) },
 			"sign-out": func() { signedOut = io.ErrClosedPipe },
 			"erasure": func() {
-				must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, io.Discard))
+				must(t, (&EraseCmd{AdminFlags: s.adminFlags(), User: "ann", Yes: true}).Execute(nil, io.Discard))
 			},
 		}[what]}
 		if err := (server.Exporter{Node: s.Node}).Export(to, who, "en", func() error { return signedOut }); err == nil || to.midway != nil || to.bytes > size/2 {
@@ -261,16 +261,16 @@ func TestACopyEndsInTheMiddleOfAFile(t *testing.T) {
 }
 
 func TestACopyForASuspendedPersonHasTheFiles(t *testing.T) {
-	s := serve(t, t.TempDir())
-	ab := s.direct(t)
-	s.document(t, "ann", ab, "own")
-	s.document(t, "bob", ab, "other")
+	s := startServer(t, t.TempDir())
+	ab := s.OpenDirect(t)
+	s.sendDocument(t, "ann", ab, "own")
+	s.sendDocument(t, "bob", ab, "other")
 	ann, err := (server.Operator{Node: s.Node}).Person("demo", "ann")
 	must(t, err)
 	_, err = s.CallOn(ann.Ref(), entity.Caller{Tenant: ann.Tenant}, "Users.Suspend", &pb.SuspendUserRequest{UserId: "ann", Reason: "spam"})
 	must(t, err)
-	s.settled()
-	if all := s.copyOf(t, "ann"); namesIn(all, "files/yours/") != "own" || namesIn(all, "files/received/") != "other" {
+	s.AwaitSettled()
+	if all := s.exportFiles(t, "ann"); namesIn(all, "files/yours/") != "own" || namesIn(all, "files/received/") != "other" {
 		t.Errorf("the copy has %q", slices.Sorted(maps.Keys(all)))
 	}
 }

@@ -17,10 +17,10 @@ import (
 	"kith/internal/server"
 )
 
-// download returns what GET /v1/export answers a user.
-func (s *served) download(t *testing.T, user string) (status int, body []byte) {
+// downloadExport returns what GET /v1/export answers a user.
+func (s *testServer) downloadExport(t *testing.T, user string) (status int, body []byte) {
 	t.Helper()
-	flags := s.as(user, s.HTTPURL())
+	flags := s.userFlags(user, s.HTTPURL())
 	token, err := flags.token()
 	must(t, err)
 	r, err := http.NewRequest(http.MethodGet, s.HTTPURL()+"/v1/export", nil)
@@ -50,18 +50,18 @@ func unzip(t *testing.T, file []byte) string {
 }
 
 func TestPeopleDownloadTheirData(t *testing.T) {
-	s := serve(t, t.TempDir())
-	s.say(t, "bob", s.direct(t), "a secret of two")
-	if status, body := s.download(t, "ann"); status != http.StatusNotFound {
+	s := startServer(t, t.TempDir())
+	s.SendText(t, "bob", s.OpenDirect(t), "a secret of two")
+	if status, body := s.downloadExport(t, "ann"); status != http.StatusNotFound {
 		t.Errorf("without Accounts.Export: %d %s, want 404", status, body)
 	}
-	s.do(t, "ann", "Accounts.Export", `{"request_id":"1"}`, &struct{}{})
-	status, file := s.download(t, "ann")
+	s.MustCall(t, "ann", "Accounts.Export", `{"request_id":"1"}`, &struct{}{})
+	status, file := s.downloadExport(t, "ann")
 	if status != http.StatusOK || !strings.Contains(unzip(t, file), "a secret of two") {
 		t.Errorf("the copy is not there: %d, %d bytes", status, len(file))
 	}
-	s.do(t, "ann", "Accounts.StopExport", `{"request_id":"2"}`, &struct{}{})
-	if status, body := s.download(t, "ann"); status != http.StatusNotFound {
+	s.MustCall(t, "ann", "Accounts.StopExport", `{"request_id":"2"}`, &struct{}{})
+	if status, body := s.downloadExport(t, "ann"); status != http.StatusNotFound {
 		t.Errorf("after Accounts.StopExport: %d %s, want 404", status, body)
 	}
 }
@@ -69,34 +69,34 @@ func TestPeopleDownloadTheirData(t *testing.T) {
 // The operator gets a copy for an authority or for somebody who has no device. The log says so, and
 // says nothing of what is in it.
 func TestAnExportHasMoreFilesThanOnePage(t *testing.T) {
-	s := serve(t, t.TempDir(), "tenants.demo.policy.page_items=10")
-	ann := s.sharer(t, "ann")
+	s := startServer(t, t.TempDir(), "tenants.demo.policy.page_items=10")
+	ann := s.clientFor(t, "ann")
 	for i := range 11 {
-		ann.uploads(fmt.Append(nil, "canary ", i), "")
+		ann.upload(fmt.Append(nil, "canary ", i), "")
 	}
-	ann.calls("Accounts.Export", "{}")
-	if _, body := s.download(t, "ann"); strings.Count(unzip(t, body), "canary") != 11 {
+	ann.call("Accounts.Export", "{}")
+	if _, body := s.downloadExport(t, "ann"); strings.Count(unzip(t, body), "canary") != 11 {
 		t.Errorf("the export has %d of 11 files", strings.Count(unzip(t, body), "canary"))
 	}
 }
 
 func TestAnOperatorExportsAPerson(t *testing.T) {
-	s := serve(t, t.TempDir())
+	s := startServer(t, t.TempDir())
 	var log bytes.Buffer
 	s.Log = slog.New(slog.NewTextHandler(&log, nil))
-	s.say(t, "bob", s.direct(t), "a secret of two")
+	s.SendText(t, "bob", s.OpenDirect(t), "a secret of two")
 	path := filepath.Join(t.TempDir(), "ann.zip")
-	command := ExportCmd{AdminFlags: s.admin(), User: "ann", Path: path, Language: "ru"}
+	command := ExportCmd{AdminFlags: s.adminFlags(), User: "ann", Path: path, Language: "ru"}
 	for _, silent := range []bool{true, false} {
 		command.Silent = silent
-		must(t, command.run(io.Discard))
+		must(t, command.Execute(io.Discard))
 		file, err := os.ReadFile(path)
 		must(t, err)
 		if !strings.Contains(unzip(t, file), "a secret of two") {
 			t.Error("the copy has no messages")
 		}
 		must(t, os.Remove(path))
-		told, err := s.call("ann", "Accounts.Exported", "{}")
+		told, err := s.Call("ann", "Accounts.Exported", "{}")
 		if must(t, err); strings.Contains(told, "operator_at") == silent {
 			t.Errorf("silent: %v, and the devices get %s", silent, told)
 		}
@@ -105,7 +105,7 @@ func TestAnOperatorExportsAPerson(t *testing.T) {
 		t.Errorf("the log has %s", log.String())
 	}
 	command.User = "nobody"
-	if err := command.run(io.Discard); err == nil || !strings.Contains(err.Error(), "there is no user nobody") {
+	if err := command.Execute(io.Discard); err == nil || !strings.Contains(err.Error(), "there is no user nobody") {
 		t.Errorf("for somebody who is not here: %v", err)
 	}
 	if _, err := os.Stat(path); err == nil {
@@ -114,18 +114,18 @@ func TestAnOperatorExportsAPerson(t *testing.T) {
 }
 
 func TestAnExportNeedsAUser(t *testing.T) {
-	if err := (&ExportCmd{}).run(nil); err == nil {
+	if err := (&ExportCmd{}).Execute(nil); err == nil {
 		t.Error("an empty user id is accepted")
 	}
 }
 
 func TestWhatCommandsDoToAPersonIsRecorded(t *testing.T) {
-	s := serve(t, t.TempDir())
-	s.direct(t)
+	s := startServer(t, t.TempDir())
+	s.OpenDirect(t)
 	var out bytes.Buffer
-	must(t, (&ExportCmd{AdminFlags: s.admin(), User: "ann", Path: filepath.Join(t.TempDir(), "ann.zip"), Silent: true}).run(&out))
-	must(t, (&MarkCmd{AdminFlags: s.admin(), User: "ann", Mark: "scam", Reason: "reports"}).run(&out))
-	must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, &out))
+	must(t, (&ExportCmd{AdminFlags: s.adminFlags(), User: "ann", Path: filepath.Join(t.TempDir(), "ann.zip"), Silent: true}).Execute(&out))
+	must(t, (&MarkCmd{AdminFlags: s.adminFlags(), User: "ann", Mark: "scam", Reason: "reports"}).Execute(&out))
+	must(t, (&EraseCmd{AdminFlags: s.adminFlags(), User: "ann", Yes: true}).Execute(nil, &out))
 	all, err := s.Host.Inspections(10)
 	if must(t, err); len(all) != 3 || all[0].Operator == "" || all[0].About == "" {
 		t.Errorf("recorded: %v, want all three, with the operator and the person", all)
@@ -134,34 +134,34 @@ func TestWhatCommandsDoToAPersonIsRecorded(t *testing.T) {
 
 // Nobody gets a file that looks whole: neither the person nor the operator.
 func TestAnErasureEndsDownloads(t *testing.T) {
-	for name, export := range map[string]func(*served, io.Writer, entity.Caller) error{
-		"the person": func(s *served, to io.Writer, who entity.Caller) error {
+	for name, export := range map[string]func(*testServer, io.Writer, entity.Caller) error{
+		"the person": func(s *testServer, to io.Writer, who entity.Caller) error {
 			return (server.Exporter{Node: s.Node}).Export(to, who, "en", func() error { return nil })
 		},
-		"the operator": func(s *served, to io.Writer, who entity.Caller) error {
+		"the operator": func(s *testServer, to io.Writer, who entity.Caller) error {
 			return (server.Operator{Node: s.Node}).Export(to, who, "en")
 		},
 	} {
-		s := serve(t, t.TempDir())
+		s := startServer(t, t.TempDir())
 		for i := range 30 { // So many that the file begins before the last one is read.
 			var group struct {
 				ID json.Number `json:"conversation_id"`
 			}
-			s.do(t, "ann", "Groups.Create", fmt.Sprintf(`{"request_id":"g%d","name":"team"}`, i), &group)
-			s.say(t, "ann", group.ID, "hello")
+			s.MustCall(t, "ann", "Groups.Create", fmt.Sprintf(`{"request_id":"g%d","name":"team"}`, i), &group)
+			s.SendText(t, "ann", group.ID, "hello")
 		}
-		s.do(t, "ann", "Accounts.Export", `{"request_id":"1"}`, &struct{}{})
+		s.MustCall(t, "ann", "Accounts.Export", `{"request_id":"1"}`, &struct{}{})
 		who, err := (server.Operator{Node: s.Node}).Person("demo", "ann")
 		must(t, err)
 		r, w := io.Pipe()
 		go func() { _ = w.CloseWithError(export(s, w, who)) }() // It never fails.
 		_, err = r.Read(make([]byte, 1))
 		must(t, err)
-		must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, io.Discard))
+		must(t, (&EraseCmd{AdminFlags: s.adminFlags(), User: "ann", Yes: true}).Execute(nil, io.Discard))
 		if _, err := io.ReadAll(r); err == nil {
 			t.Errorf("%s gets a copy that looks whole", name)
 		}
-		if status, body := s.download(t, "ann"); status != http.StatusUnauthorized {
+		if status, body := s.downloadExport(t, "ann"); status != http.StatusUnauthorized {
 			t.Errorf("a download after the erasure: %d %s, want 401", status, body)
 		}
 	}

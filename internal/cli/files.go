@@ -46,9 +46,9 @@ deleted. The exit code is 1 if problems remain.`
 }
 
 // Run checks.
-func (c *FilesCheckCmd) Run() error { return c.run(os.Stdout) }
+func (c *FilesCheckCmd) Run() error { return c.Execute(os.Stdout) }
 
-func (c *FilesCheckCmd) run(out io.Writer) error {
+func (c *FilesCheckCmd) Execute(out io.Writer) error {
 	var done files.Checked
 	err := c.ask(context.Background(), http.MethodPost, "/admin/files/check", httpapi.FilesCheckRequest{Delete: c.Delete, Read: c.Read}, &done)
 	switch {

@@ -23,18 +23,18 @@ import (
 )
 
 // backUp makes a backup, and returns its path and what the command has printed.
-func (s *served) backUp(t *testing.T, name string) (dir, said string) {
+func (s *testServer) backUp(t *testing.T, name string) (dir, said string) {
 	t.Helper()
 	var out bytes.Buffer
-	must(t, (&BackupCmd{AdminFlags: s.admin(), Name: name}).run(&out))
+	must(t, (&BackupCmd{AdminFlags: s.adminFlags(), Name: name}).Execute(&out))
 	return filepath.Join(s.BackupDir, name), out.String()
 }
 
 // checkFiles runs kith files check.
-func (s *served) checkFiles(t testing.TB, deleteUnnamed bool) (done files.Checked, failed error) {
+func (s *testServer) checkFiles(t testing.TB, deleteUnnamed bool) (done files.Checked, failed error) {
 	t.Helper()
 	var out bytes.Buffer
-	failed = (&FilesCheckCmd{AdminFlags: s.admin(), Delete: deleteUnnamed, JSON: true}).run(&out)
+	failed = (&FilesCheckCmd{AdminFlags: s.adminFlags(), Delete: deleteUnnamed, JSON: true}).Execute(&out)
 	if err := json.Unmarshal(out.Bytes(), &done); err != nil {
 		t.Fatal(failed, err)
 	}
@@ -44,12 +44,12 @@ func (s *served) checkFiles(t testing.TB, deleteUnnamed bool) (done files.Checke
 // awaitObjects waits until a folder for files has exactly these contents.
 func awaitObjects(t *testing.T, dir string, want ...string) {
 	t.Helper()
-	for began := time.Now(); ; time.Sleep(lookEvery) {
+	for began := time.Now(); ; time.Sleep(stPollInterval) {
 		got := slices.Sorted(maps.Keys(objectFiles(t, dir)))
 		if slices.Equal(got, want) {
 			return
 		}
-		if time.Since(began) > patience {
+		if time.Since(began) > stTimeout {
 			t.Fatalf("the objects are %q, want %q", got, want)
 		}
 	}
@@ -57,8 +57,8 @@ func awaitObjects(t *testing.T, dir string, want ...string) {
 
 func TestFilesAreRestoredWithTheirRows(t *testing.T) {
 	old := t.TempDir()
-	s := serve(t, filepath.Join(t.TempDir(), "data"), "files.dir="+old)
-	ref := s.document(t, "ann", s.direct(t), "letter")
+	s := startServer(t, filepath.Join(t.TempDir(), "data"), "files.dir="+old)
+	ref := s.sendDocument(t, "ann", s.OpenDirect(t), "letter")
 	backup, said := s.backUp(t, "now")
 	if !strings.Contains(said, "It has 1 objects of files, 6 bytes") {
 		t.Errorf("kith backup printed %s", said)
@@ -68,26 +68,26 @@ func TestFilesAreRestoredWithTheirRows(t *testing.T) {
 	if linked, err := os.Stat(objectFiles(t, filepath.Join(backup, datadir.Files))["letter"]); err != nil || !os.SameFile(original, linked) {
 		t.Errorf("the object in the backup is no link: %v", err)
 	}
-	s.end(t)
+	s.Close(t)
 	restored := ""
 	for _, c := range []RestoreCmd{
-		{Src: backup, Salvage: true}, {Src: backup, FilesDir: t.TempDir()}, {Src: s.dir, FilesFrom: old}, {Src: backup}, {Src: "the last one"},
+		{Src: backup, Salvage: true}, {Src: backup, FilesDir: t.TempDir()}, {Src: s.Dir, FilesFrom: old}, {Src: backup}, {Src: "the last one"},
 	} {
-		if c.Dest = s.withKeys(t); c.Src == "the last one" {
+		if c.Dest = s.newDataDirWithKeys(t); c.Src == "the last one" {
 			c.Src = filepath.Join(restored, datadir.Store)
 		}
-		must(t, c.run(io.Discard, io.Discard))
-		again := serve(t, c.Dest, "files.dir="+c.FilesDir)
-		if got, err := again.stored(t, "ann", ref); got != "letter" {
+		must(t, c.Execute(io.Discard, io.Discard))
+		again := startServer(t, c.Dest, "files.dir="+c.FilesDir)
+		if got, err := again.download(t, "ann", ref); got != "letter" {
 			t.Errorf("after %+v the file is %q: %v", c, got, err)
 		}
-		again.end(t)
+		again.Close(t)
 		restored = c.Dest
 	}
 	// In place, as the help says: only the store is moved out.
 	must(t, os.RemoveAll(filepath.Join(restored, datadir.Store)))
 	var hints bytes.Buffer
-	must(t, (&RestoreCmd{Src: backup, Dest: restored}).run(io.Discard, &hints))
+	must(t, (&RestoreCmd{Src: backup, Dest: restored}).Execute(io.Discard, &hints))
 	if !strings.Contains(hints.String(), "kith files check") {
 		t.Errorf("a restore among other files says %q", hints.String())
 	}
@@ -95,15 +95,15 @@ func TestFilesAreRestoredWithTheirRows(t *testing.T) {
 
 // Each upload replaces an equal one, whose object is deleted within milliseconds.
 func TestNoObjectIsMissedWhileEqualOnesTakeItsPlace(t *testing.T) {
-	s := serve(t, filepath.Join(t.TempDir(), "data"))
+	s := startServer(t, filepath.Join(t.TempDir(), "data"))
 	var over atomic.Bool
 	var uploading sync.WaitGroup
 	users := []string{"ann", "bob", "cat"}
 	for _, user := range users {
-		s.store(t, user, "same", "of "+user)
+		s.Upload(t, user, "same", "of "+user)
 		uploading.Go(func() {
 			for !over.Load() {
-				s.store(t, user, "same", "of "+user)
+				s.Upload(t, user, "same", "of "+user)
 			}
 		})
 	}
@@ -120,39 +120,39 @@ func TestNoObjectIsMissedWhileEqualOnesTakeItsPlace(t *testing.T) {
 	over.Store(true)
 	uploading.Wait()
 	for _, backup := range backups {
-		data := s.withKeys(t)
+		data := s.newDataDirWithKeys(t)
 		must(t, restore(backup, data))
-		again := serve(t, data)
-		again.settled()
+		again := startServer(t, data)
+		again.AwaitSettled()
 		if done, err := again.checkFiles(t, false); err != nil || done.Objects < int64(len(users)) {
 			t.Errorf("the backup %s has %+v", filepath.Base(backup), done)
 		}
-		again.end(t)
+		again.Close(t)
 	}
 }
 
 func TestTheFilesOfAnErasedPersonAreDeletedAfterARestore(t *testing.T) {
-	s := serve(t, filepath.Join(t.TempDir(), "data"))
-	ab := s.direct(t)
-	s.document(t, "ann", ab, "of ann")
-	s.store(t, "ann", "unsent", "unsent, of ann")
-	s.document(t, "bob", ab, "of bob")
+	s := startServer(t, filepath.Join(t.TempDir(), "data"))
+	ab := s.OpenDirect(t)
+	s.sendDocument(t, "ann", ab, "of ann")
+	s.Upload(t, "ann", "unsent", "unsent, of ann")
+	s.sendDocument(t, "bob", ab, "of bob")
 	backup, _ := s.backUp(t, "before")
-	must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, io.Discard))
+	must(t, (&EraseCmd{AdminFlags: s.adminFlags(), User: "ann", Yes: true}).Execute(nil, io.Discard))
 	awaitObjects(t, s.Config.FilesDir(), "of bob")
-	data := s.withKeys(t)
+	data := s.newDataDirWithKeys(t)
 	must(t, restore(backup, data))
 	awaitObjects(t, filepath.Join(data, datadir.Files), "of ann", "of bob", "unsent, of ann")
-	awaitObjects(t, serve(t, data).Config.FilesDir(), "of bob")
+	awaitObjects(t, startServer(t, data).Config.FilesDir(), "of bob")
 }
 
 func TestABackupHasOnlyTheObjectsOfItsRowsAndSaysWhatIsLost(t *testing.T) {
-	s := serve(t, filepath.Join(t.TempDir(), "data"))
-	s.store(t, "ann", "a", "kept")
-	s.store(t, "ann", "b", "lost")
-	s.settled()
+	s := startServer(t, filepath.Join(t.TempDir(), "data"))
+	s.Upload(t, "ann", "a", "kept")
+	s.Upload(t, "ann", "b", "lost")
+	s.AwaitSettled()
 	must(t, os.Remove(objectFiles(t, s.Config.FilesDir())["lost"]))
-	s.stray(t, strings.Repeat("0", 32), "stray", 0)
+	s.addOrphanObject(t, strings.Repeat("0", 32), "stray", 0)
 	backup, said := s.backUp(t, "now")
 	if awaitObjects(t, filepath.Join(backup, datadir.Files), "kept"); !strings.Contains(said, "has lost 1 more") {
 		t.Errorf("kith backup printed %s", said)
@@ -160,11 +160,11 @@ func TestABackupHasOnlyTheObjectsOfItsRowsAndSaysWhatIsLost(t *testing.T) {
 }
 
 func TestVerifyAndRestoreRefuseABackupThatHasLostFiles(t *testing.T) {
-	s := serve(t, filepath.Join(t.TempDir(), "data"), "files.dir="+t.TempDir())
-	s.store(t, "ann", "a", "kept")
-	s.store(t, "ann", "b", "harmed")
-	s.sharer(t, "ann").begins(9)
-	s.settled()
+	s := startServer(t, filepath.Join(t.TempDir(), "data"), "files.dir="+t.TempDir())
+	s.Upload(t, "ann", "a", "kept")
+	s.Upload(t, "ann", "b", "harmed")
+	s.clientFor(t, "ann").beginUpload(9)
+	s.AwaitSettled()
 	for name, c := range map[string]struct {
 		harm func(dir, object string) error
 		want string
@@ -180,27 +180,27 @@ func TestVerifyAndRestoreRefuseABackupThatHasLostFiles(t *testing.T) {
 		dir := filepath.Join(backup, datadir.Files)
 		must(t, c.harm(dir, objectFiles(t, dir)["harmed"]))
 		var out bytes.Buffer
-		if err := (&VerifyCmd{Dir: backup, Most: 9}).run(&out, io.Discard); (err == nil) != (name == "whole") || !strings.Contains(out.String(), c.want) {
+		if err := (&VerifyCmd{Dir: backup, Most: 9}).Execute(&out, io.Discard); (err == nil) != (name == "whole") || !strings.Contains(out.String(), c.want) {
 			t.Errorf("%s: verify says %q and %v, want %s", name, &out, err, c.want)
 		}
-		if err := restore(backup, s.withKeys(t)); (err == nil) != (name == "whole") {
+		if err := restore(backup, s.newDataDirWithKeys(t)); (err == nil) != (name == "whole") {
 			t.Errorf("%s: restore says %v", name, err)
 		}
-		must(t, (&RestoreCmd{Src: backup, Dest: s.withKeys(t), NoVerify: true}).run(io.Discard, io.Discard))
+		must(t, (&RestoreCmd{Src: backup, Dest: s.newDataDirWithKeys(t), NoVerify: true}).Execute(io.Discard, io.Discard))
 	}
-	s.end(t)
+	s.Close(t)
 	var out bytes.Buffer
-	if err := (&VerifyCmd{Dir: s.dir}).run(&out, io.Discard); err != nil || !strings.Contains(out.String(), "were not checked") {
+	if err := (&VerifyCmd{Dir: s.Dir}).Execute(&out, io.Discard); err != nil || !strings.Contains(out.String(), "were not checked") {
 		t.Errorf("with the files in another place, verify says %q and %v", &out, err)
 	}
 	must(t, os.Remove(objectFiles(t, s.Config.FilesDir())["harmed"]))
-	if err := (&RestoreCmd{Src: s.dir, Dest: s.withKeys(t), FilesFrom: s.Config.FilesDir()}).run(io.Discard, io.Discard); err == nil {
+	if err := (&RestoreCmd{Src: s.Dir, Dest: s.newDataDirWithKeys(t), FilesFrom: s.Config.FilesDir()}).Execute(io.Discard, io.Discard); err == nil {
 		t.Error("a restore with --files-from does not notice a lost file")
 	}
 }
 
-// stray puts an object of some age into the store, past the rows.
-func (s *served) stray(t *testing.T, object, content string, age time.Duration) {
+// addOrphanObject puts an object of some age into the store, past the rows.
+func (s *testServer) addOrphanObject(t *testing.T, object, content string, age time.Duration) {
 	t.Helper()
 	store, err := objects.Folder(filepath.Join(s.Config.FilesDir(), datadir.Objects))
 	must(t, err)
@@ -214,39 +214,39 @@ func TestWithS3ABackupHasNoObjectsAndACheckFindsWhatHasChangedSince(t *testing.T
 	bucket := objectstest.NewServer(t)
 	c := bucket.Config
 	settings := []string{"files.s3.url=" + c.URL, "files.s3.bucket=" + c.Bucket, "files.s3.access_key=" + c.AccessKey, "files.s3.secret_key_file=" + c.SecretKeyFile}
-	s := serve(t, filepath.Join(t.TempDir(), "data"), settings...)
-	ref := s.store(t, "ann", "a", "before")
+	s := startServer(t, filepath.Join(t.TempDir(), "data"), settings...)
+	ref := s.Upload(t, "ann", "a", "before")
 	backup, said := s.backUp(t, "now")
 	if _, err := os.Stat(filepath.Join(backup, datadir.Files)); err == nil || !strings.Contains(said, "they are in S3") {
 		t.Errorf("the backup has files: %t; kith backup printed %s", err == nil, said)
 	}
-	s.store(t, "ann", "b", "afterwards")
-	s.end(t)
+	s.Upload(t, "ann", "b", "afterwards")
+	s.Close(t)
 	all, err := filepath.Glob(filepath.Join(bucket.Dir, "1", "*"))
 	must(t, err)
 	for _, path := range all {
 		must(t, os.Chtimes(path, time.Time{}, time.Now().Add(-2*time.Hour)))
 	}
-	data := s.withKeys(t)
+	data := s.newDataDirWithKeys(t)
 	must(t, restore(backup, data))
-	again := serve(t, data, settings...)
+	again := startServer(t, data, settings...)
 	if done, err := again.checkFiles(t, true); err != nil || done.Deleted != 1 || done.Unnamed.Bytes != int64(len("afterwards")) {
 		t.Errorf("the check has found %+v: %v", done, err)
 	}
-	if got, err := again.stored(t, "ann", ref); got != "before" {
+	if got, err := again.download(t, "ann", ref); got != "before" {
 		t.Errorf("the file is %q: %v", got, err)
 	}
-	other := s.withKeys(t)
+	other := s.newDataDirWithKeys(t)
 	must(t, restore(backup, other))
-	soon(t, "a start with another prefix is refused", func() bool {
-		wrong, err := tryToServe(t, other, append(settings, "files.s3.prefix=another/")...)
+	stEventually(t, "a start with another prefix is refused", func() bool {
+		wrong, err := tryStartServer(t, other, append(settings, "files.s3.prefix=another/")...)
 		if err == nil { // The bucket may have answered too late.
-			wrong.end(t)
+			wrong.Close(t)
 		}
 		return err != nil && strings.Contains(err.Error(), "no objects below its prefix")
 	})
 	bucket.Stop()
-	if err := (&FilesCheckCmd{AdminFlags: again.admin()}).run(io.Discard); err == nil || strings.Contains(err.Error(), "cannot be fetched") {
+	if err := (&FilesCheckCmd{AdminFlags: again.adminFlags()}).Execute(io.Discard); err == nil || strings.Contains(err.Error(), "cannot be fetched") {
 		t.Errorf("a check without S3: %v, want its error", err)
 	}
 }

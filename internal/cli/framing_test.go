@@ -12,12 +12,12 @@ import (
 	"kith/gateway/socket"
 )
 
-// end is the end of a header.
-const end = "\r\n\r\n"
+// headerEnd is the end of a header.
+const headerEnd = "\r\n\r\n"
 
-// attacks change an ordinary request into one that a proxy in front may read
+// smugglingAttacks change an ordinary request into one that a proxy in front may read
 // differently, and so hide a second request in it: old becomes new.
-var attacks = []struct{ name, old, new string }{
+var smugglingAttacks = []struct{ name, old, new string }{
 	{"a first line that ends with a line feed alone", " HTTP/1.1\r\n", " HTTP/1.1\n"},
 	{"a line feed alone before the first line", "GET ", "\nGET "},
 	{"a header line that ends with a line feed alone", "Host: x\r\n", "Host: x\nA: b\r\n"},
@@ -38,8 +38,8 @@ var attacks = []struct{ name, old, new string }{
 	{"a Host with a path", "Host: x", "Host: x/y"},
 	{"a Host with a user", "Host: x", "Host: a@x"},
 
-	{"both lengths", end, "\r\nContent-Length: 5\r\nTransfer-Encoding: chunked" + end + "0" + end},
-	{"both lengths, the other way round", end, "\r\nTransfer-Encoding: chunked\r\nContent-Length: 5" + end + "0" + end},
+	{"both lengths", headerEnd, "\r\nContent-Length: 5\r\nTransfer-Encoding: chunked" + headerEnd + "0" + headerEnd},
+	{"both lengths, the other way round", headerEnd, "\r\nTransfer-Encoding: chunked\r\nContent-Length: 5" + headerEnd + "0" + headerEnd},
 	{"two lengths", "Host: x", "Host: x\r\nContent-Length: 0\r\nContent-Length: 5"},
 	{"two equal lengths", "Host: x", "Host: x\r\nContent-Length: 0\r\nContent-Length: 0"},
 	{"a list of lengths", "Host: x", "Host: x\r\nContent-Length: 0, 0"},
@@ -48,12 +48,12 @@ var attacks = []struct{ name, old, new string }{
 	{"a length in hex", "Host: x", "Host: x\r\nContent-Length: 0x0"},
 	{"a length of 2^64", "Host: x", "Host: x\r\nContent-Length: 18446744073709551616"},
 	{"an empty length", "Host: x", "Host: x\r\nContent-Length:"},
-	{"two codings", end, "\r\nTransfer-Encoding: chunked\r\nTransfer-Encoding: chunked" + end + "0" + end},
-	{"a list of codings", end, "\r\nTransfer-Encoding: gzip, chunked" + end + "0" + end},
+	{"two codings", headerEnd, "\r\nTransfer-Encoding: chunked\r\nTransfer-Encoding: chunked" + headerEnd + "0" + headerEnd},
+	{"a list of codings", headerEnd, "\r\nTransfer-Encoding: gzip, chunked" + headerEnd + "0" + headerEnd},
 	{"identity", "Host: x", "Host: x\r\nTransfer-Encoding: identity"},
 	{"identity and a length", "Host: x", "Host: x\r\nTransfer-Encoding: identity\r\nContent-Length: 0"},
-	{"xchunked", end, "\r\nTransfer-Encoding: xchunked" + end + "0" + end},
-	{"a control character before chunked", end, "\r\nTransfer-Encoding:\t\vchunked" + end + "0" + end},
+	{"xchunked", headerEnd, "\r\nTransfer-Encoding: xchunked" + headerEnd + "0" + headerEnd},
+	{"a control character before chunked", headerEnd, "\r\nTransfer-Encoding:\t\vchunked" + headerEnd + "0" + headerEnd},
 	{"chunks in HTTP/1.0", "HTTP/1.1\r\n", "HTTP/1.0\r\nTransfer-Encoding: chunked\r\n"},
 
 	{"a space before the colon", "Host: x", "Host: x\r\nContent-Length : 0"},
@@ -67,28 +67,28 @@ var attacks = []struct{ name, old, new string }{
 }
 
 func TestNoListenerReadsAHiddenRequest(t *testing.T) {
-	n := started(t)
+	n := startWithDefaults(t)
 	listeners := []struct {
 		name, addr, request string
 		want                int // the status of the ordinary request
 	}{
-		{"HTTP", n.Socket.Addr(socket.HTTP).String(), "GET / HTTP/1.1\r\nHost: x" + end, http.StatusOK},
-		{"internal", n.InternalPort.Addr().String(), "GET /healthz HTTP/1.1\r\nHost: x" + end, http.StatusOK},
+		{"HTTP", n.Socket.Addr(socket.HTTP).String(), "GET / HTTP/1.1\r\nHost: x" + headerEnd, http.StatusOK},
+		{"internal", n.InternalPort.Addr().String(), "GET /healthz HTTP/1.1\r\nHost: x" + headerEnd, http.StatusOK},
 		{"WebSocket", n.Socket.Addr(socket.WebSocket).String(), "GET /connection/websocket HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n" +
-			"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==" + end, http.StatusSwitchingProtocols},
+			"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==" + headerEnd, http.StatusSwitchingProtocols},
 	}
 	for _, l := range listeners {
 		t.Run(l.name, func(t *testing.T) {
-			if got := answers(t, l.addr, l.request); len(got) != 1 || got[0] != l.want {
+			if got := responseStatuses(t, l.addr, l.request); len(got) != 1 || got[0] != l.want {
 				t.Fatalf("an ordinary request is answered with %v, want %d", got, l.want)
 			}
-			for _, a := range attacks {
+			for _, a := range smugglingAttacks {
 				request := strings.Replace(l.request, a.old, a.new, 1)
 				if request == l.request {
 					t.Fatalf("%s: there is no %q in the request", a.name, a.old)
 				}
 				// One that was hidden would be answered, too, or tell by its status.
-				got := answers(t, l.addr, request+l.request)
+				got := responseStatuses(t, l.addr, request+l.request)
 				if len(got) != 1 || got[0] < 400 || got[0] >= 600 {
 					t.Errorf("%s is answered with %v, want one refusal", a.name, got)
 				}
@@ -97,14 +97,14 @@ func TestNoListenerReadsAHiddenRequest(t *testing.T) {
 	}
 }
 
-// answers sends bytes on a connection of their own, says that there are no more, and
+// responseStatuses sends bytes on a connection of their own, says that there are no more, and
 // returns the statuses of what came back until the server ended it.
-func answers(t *testing.T, addr, request string) (all []int) {
+func responseStatuses(t *testing.T, addr, request string) (all []int) {
 	t.Helper()
 	c, err := net.Dial("tcp", addr)
 	must(t, err)
 	defer func() { _ = c.Close() }() // All of it was read.
-	must(t, c.SetDeadline(time.Now().Add(patience)))
+	must(t, c.SetDeadline(time.Now().Add(stTimeout)))
 	_, err = io.WriteString(c, request)
 	must(t, err)
 	must(t, c.(*net.TCPConn).CloseWrite())

@@ -40,9 +40,9 @@ func (GeoAreasCmd) Help() string {
 }
 
 // Run makes or checks it.
-func (c *GeoAreasCmd) Run() error { return c.run(os.Stdout) }
+func (c *GeoAreasCmd) Run() error { return c.Execute(os.Stdout) }
 
-func (c *GeoAreasCmd) run(out io.Writer) error {
+func (c *GeoAreasCmd) Execute(out io.Writer) error {
 	if c.Map == "" && !c.Check {
 		return fmt.Errorf("name a file for the map, or add --check")
 	}

@@ -25,33 +25,33 @@ func TestAServerShowsPeopleOnTheMapOfItsOperator(t *testing.T) {
 	c := GeoAreasCmd{Census: filepath.Join(dir, "census.csv"), Map: filepath.Join(dir, "ours.areas")}
 	must(t, os.WriteFile(c.Census, []byte("# A town that the built-in map does not know.\n200000,38.6,-99.2\n"), 0o600))
 	var out bytes.Buffer
-	if err := c.run(&out); err == nil || !strings.Contains(err.Error(), "add --towns") {
+	if err := c.Execute(&out); err == nil || !strings.Contains(err.Error(), "add --towns") {
 		t.Fatalf("a whole town in one cell gives %v", err)
 	}
 	c.Towns = true
-	must(t, c.run(&out))
+	must(t, c.Execute(&out))
 	for want, settings := range map[string][]string{district: nil, farm: {"tenants.demo.areas=" + c.Map}} {
-		s := serve(t, t.TempDir(), settings...)
+		s := startServer(t, t.TempDir(), settings...)
 		var shown struct{ Area string }
-		s.do(t, "ann", "Consents.Give", `{"purpose": "nearby", "version": 1}`, &shown)
-		if s.do(t, "ann", "Nearby.Show", `{"cell": "`+farm+`"}`, &shown); shown.Area != want {
+		s.MustCall(t, "ann", "Consents.Give", `{"purpose": "nearby", "version": 1}`, &shown)
+		if s.MustCall(t, "ann", "Nearby.Show", `{"cell": "`+farm+`"}`, &shown); shown.Area != want {
 			t.Errorf("with %v she is shown in %s, want %s", settings, shown.Area, want)
 		}
 	}
 
 	must(t, os.WriteFile(c.Census, []byte("900 38.6 -99.2\n"), 0o600))
-	if c.Check = true; !strings.Contains(c.run(&out).Error(), "breaks its promise") {
+	if c.Check = true; !strings.Contains(c.Execute(&out).Error(), "breaks its promise") {
 		t.Error("the map passes although the town has shrunk")
 	}
 	must(t, os.Truncate(c.Map, 1000))
-	if _, err := tryToServe(t, t.TempDir(), "tenants.demo.areas="+c.Map); err == nil || !strings.Contains(err.Error(), "not a whole map") {
+	if _, err := tryStartServer(t, t.TempDir(), "tenants.demo.areas="+c.Map); err == nil || !strings.Contains(err.Error(), "not a whole map") {
 		t.Errorf("a server with a truncated map gives %v", err)
 	}
 }
 
-// formsOf returns an area as text, as the number in a request, as its order in a key, and its district, as in the
+// areaEncodings returns an area as text, as the number in a request, as its order in a key, and its district, as in the
 // address of an entity.
-func formsOf(a geo.Area) []string {
+func areaEncodings(a geo.Area) []string {
 	return []string{
 		a.String(), string(binary.LittleEndian.AppendUint64(nil, uint64(a))), string(binary.BigEndian.AppendUint64(nil, a.Order())),
 		string(binary.BigEndian.AppendUint64(nil, a.District())),
@@ -62,33 +62,33 @@ func formsOf(a geo.Area) []string {
 func TestNoFileSaysWhereSomebodyWasWhoHasHidden(t *testing.T) {
 	at := func(lat, lng float64) geo.Area { return geo.At(geo.Point{Lat: lat, Lng: lng}, geo.Finest) }
 	first, second, third, bobs := at(48.861, 2.336), at(41.39, 2.17), at(52.52, 13.4), at(51.51, -0.12)
-	hers := slices.Concat(formsOf(first), formsOf(second), formsOf(third))
+	hers := slices.Concat(areaEncodings(first), areaEncodings(second), areaEncodings(third))
 	for _, restarts := range []bool{false, true} {
-		s, ignored := serve(t, t.TempDir()), new(json.RawMessage)
+		s, ignored := startServer(t, t.TempDir()), new(json.RawMessage)
 		for _, user := range []string{"ann", "bob"} {
-			s.do(t, user, "Consents.Give", `{"purpose": "nearby", "version": 1}`, ignored)
+			s.MustCall(t, user, "Consents.Give", `{"purpose": "nearby", "version": 1}`, ignored)
 		}
-		s.do(t, "bob", "Nearby.Show", `{"cell": "`+bobs.String()+`"}`, ignored)
-		s.do(t, "ann", "Nearby.Show", `{"cell": "`+first.String()+`"}`, ignored)
-		s.do(t, "ann", "Nearby.Show", `{"cell": "`+second.String()+`"}`, ignored)
-		s.do(t, "ann", "Nearby.Move", `{"cell": "`+third.String()+`"}`, ignored)
-		s.do(t, "ann", "Nearby.Find", `{}`, ignored)
-		s.settled()
-		for _, form := range append(formsOf(second), third.String()) {
-			if len(leftIn(t, s.dir, form)) == 0 {
+		s.MustCall(t, "bob", "Nearby.Show", `{"cell": "`+bobs.String()+`"}`, ignored)
+		s.MustCall(t, "ann", "Nearby.Show", `{"cell": "`+first.String()+`"}`, ignored)
+		s.MustCall(t, "ann", "Nearby.Show", `{"cell": "`+second.String()+`"}`, ignored)
+		s.MustCall(t, "ann", "Nearby.Move", `{"cell": "`+third.String()+`"}`, ignored)
+		s.MustCall(t, "ann", "Nearby.Find", `{}`, ignored)
+		s.AwaitSettled()
+		for _, form := range append(areaEncodings(second), third.String()) {
+			if len(findInFiles(t, s.Dir, form)) == 0 {
 				t.Fatalf("the test does not find %q, which is there", form)
 			}
 		}
 		if restarts { // Then her rows are in tables, and their keys in a manifest.
-			s.end(t)
-			s = serve(t, s.dir)
+			s.Close(t)
+			s = startServer(t, s.Dir)
 		}
-		s.do(t, "ann", "Nearby.Hide", `{}`, ignored)
-		s.purgesAfter(t, 24*time.Hour)
-		if left := leftIn(t, s.dir, hers...); len(left) > 0 {
+		s.MustCall(t, "ann", "Nearby.Hide", `{}`, ignored)
+		s.purgeAndClose(t, 24*time.Hour)
+		if left := findInFiles(t, s.Dir, hers...); len(left) > 0 {
 			t.Errorf("restarts: %v; there is still %q", restarts, left)
 		}
-		if text, order := formsOf(bobs)[0], formsOf(bobs)[2]; len(leftIn(t, s.dir, text)) == 0 || len(leftIn(t, s.dir, order)) == 0 {
+		if text, order := areaEncodings(bobs)[0], areaEncodings(bobs)[2]; len(findInFiles(t, s.Dir, text)) == 0 || len(findInFiles(t, s.Dir, order)) == 0 {
 			t.Errorf("restarts: %v; after the purge the test does not find somebody who is shown", restarts)
 		}
 	}
@@ -114,7 +114,7 @@ func TestAMapFromAGridKeepsThePromiseWhereverInASquarePeopleLive(t *testing.T) {
 		dir := t.TempDir()
 		c := GeoAreasCmd{Census: filepath.Join(dir, "census.csv"), Map: filepath.Join(dir, "ours.areas")}
 		must(t, os.WriteFile(c.Census, []byte(lines), 0o600))
-		must(t, c.run(io.Discard))
+		must(t, c.Execute(io.Discard))
 		m, err := config.ReadAreas(c.Map)
 		must(t, err)
 		people, small, broken := map[geo.Area]int{}, 0, 0
@@ -137,8 +137,8 @@ func TestAMapFromAGridKeepsThePromiseWhereverInASquarePeopleLive(t *testing.T) {
 
 		// This map takes the people of each square to live at its centre.
 		c.Towns = true
-		must(t, c.run(io.Discard))
-		if c.Towns, c.Check = false, true; land.people > geo.Residents && c.run(io.Discard) == nil {
+		must(t, c.Execute(io.Discard))
+		if c.Towns, c.Check = false, true; land.people > geo.Residents && c.Execute(io.Discard) == nil {
 			t.Errorf("if people live %s, the check passes areas that are smaller than a square", name)
 		}
 	}

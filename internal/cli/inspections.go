@@ -25,9 +25,9 @@ func (InspectionsCmd) Help() string {
 }
 
 // Run lists them.
-func (c *InspectionsCmd) Run() error { return c.run(os.Stdout) }
+func (c *InspectionsCmd) Run() error { return c.Execute(os.Stdout) }
 
-func (c *InspectionsCmd) run(out io.Writer) error {
+func (c *InspectionsCmd) Execute(out io.Writer) error {
 	var list httpapi.Inspections
 	if err := c.ask(context.Background(), http.MethodGet, "/admin/inspections", nil, &list); err != nil {
 		return err

@@ -71,7 +71,7 @@ func (KeyCreateCmd) Help() string {
 
 // Run prints the key.
 func (c *KeyCreateCmd) Run() error {
-	return c.run(os.Stdout, httpapi.KeysRequest{Create: c.Name, Scopes: c.Scope, From: c.From}, c.TTL)
+	return c.Execute(os.Stdout, httpapi.KeysRequest{Create: c.Name, Scopes: c.Scope, From: c.From}, c.TTL)
 }
 
 // KeyListCmd lists keys.
@@ -86,7 +86,7 @@ func (KeyListCmd) Help() string {
 }
 
 // Run lists them.
-func (c *KeyListCmd) Run() error { return c.run(os.Stdout, httpapi.KeysRequest{}, "") }
+func (c *KeyListCmd) Run() error { return c.Execute(os.Stdout, httpapi.KeysRequest{}, "") }
 
 // KeyRevokeCmd revokes a key.
 type KeyRevokeCmd struct {
@@ -106,10 +106,10 @@ func (KeyRevokeCmd) Help() string {
 
 // Run revokes it, and lists the others.
 func (c *KeyRevokeCmd) Run() error {
-	return c.run(os.Stdout, httpapi.KeysRequest{Revoke: c.Name}, c.After)
+	return c.Execute(os.Stdout, httpapi.KeysRequest{Revoke: c.Name}, c.After)
 }
 
-func (f *KeyFlags) run(out io.Writer, req httpapi.KeysRequest, span string) error {
+func (f *KeyFlags) Execute(out io.Writer, req httpapi.KeysRequest, span string) error {
 	life, ok := config.ParseDuration(span)
 	if span != "" && (!ok || life < time.Second || life.Seconds() > math.MaxUint32) {
 		return usage(span + " is not a time such as 30m, 24h or 90d")

@@ -14,18 +14,18 @@ import (
 	"kith/loadtest/features"
 )
 
-func loadOfAnswers(t *testing.T, model *fake.Server) (*loadtest.Report, error) {
+func runAssistantLoad(t *testing.T, model *fake.Server) (*loadtest.Report, error) {
 	model.Pace = 5 * time.Millisecond
 	provider := httptest.NewServer(model)
 	t.Cleanup(provider.Close)
 	plan := loadtest.Plan{Kind: "assistant", Users: 5, Pieces: 200, Pace: model.Pace}
-	return features.Assistant(t.Context(), serve(t, t.TempDir(), loadAssistant(provider.URL, plan.Users)...).loaded(t), plan, model)
+	return features.Assistant(t.Context(), startServer(t, t.TempDir(), loadAssistant(provider.URL, plan.Users)...).loadTarget(t), plan, model)
 }
 
 func TestALoadOfAnswersMeasuresStreamsAndPieces(t *testing.T) {
-	report, err := loadOfAnswers(t, fake.New())
+	report, err := runAssistantLoad(t, fake.New())
 	must(t, err)
-	hasFiguresOf(t, "assistant", report)
+	wantObjectiveFigures(t, "assistant", report)
 	var table bytes.Buffer
 	must(t, report.WriteTable(&table, false))
 	if r := report.Details.(*features.AssistantReport); r.Signals < 1 || r.FirstP50Ms == nil || r.RSS == 0 || !strings.Contains(table.String(), "stopped, short and long 5") {
@@ -34,11 +34,11 @@ func TestALoadOfAnswersMeasuresStreamsAndPieces(t *testing.T) {
 }
 
 func TestALoadOfAnswersFindsAWrongOne(t *testing.T) {
-	_, err := loadOfAnswers(t, &fake.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool {
+	_, err := runAssistantLoad(t, &fake.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool {
 		body, _ := io.ReadAll(r.Body)
 		wrong := bytes.Contains(body, []byte("count to 200"))
 		if wrong {
-			says(modelDone, manyWords)(w, r)
+			streamDeltas(modelDone, manyWords)(w, r)
 		}
 		return wrong
 	}})

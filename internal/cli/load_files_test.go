@@ -15,9 +15,9 @@ import (
 	"kith/loadtest/features"
 )
 
-func (s *served) loaded(t *testing.T) *loadtest.Server {
+func (s *testServer) loadTarget(t *testing.T) *loadtest.Server {
 	t.Helper()
-	flags := loadFlags{DataDir: s.dir, Addr: s.webSocket(), Internal: s.InternalPort.Addr().String(), Set: []string{"tenants.demo.profile=bench"}}
+	flags := loadFlags{DataDir: s.Dir, Addr: s.WebSocketAddr(), Internal: s.InternalPort.Addr().String(), Set: []string{"tenants.demo.profile=bench"}}
 	server, err := flags.running()
 	must(t, err)
 	return server
@@ -25,19 +25,19 @@ func (s *served) loaded(t *testing.T) *loadtest.Server {
 
 func TestALoadOfFilesMeasuresDocumentsAndPictures(t *testing.T) {
 	for _, pictures := range []bool{false, true} {
-		s := serve(t, t.TempDir())
-		server := s.loaded(t)
+		s := startServer(t, t.TempDir())
+		server := s.loadTarget(t)
 		server.HTTP = s.HTTPURL()
 		plan := loadtest.Plan{Kind: "files", Users: 4, Size: 100_000, Pictures: pictures, Width: 400, Stored: 40, Duration: 200 * time.Millisecond}
 		report, err := features.Files(t.Context(), server, plan)
 		must(t, err)
-		hasFiguresOf(t, "files", report)
+		wantObjectiveFigures(t, "files", report)
 		var table bytes.Buffer
 		must(t, report.WriteTable(&table, false))
 		if r := report.Details.(*features.FilesReport); r.Files == 0 || r.TextP50Ms == nil || r.PeakRSS == nil || !strings.Contains(table.String(), "was fetched and compared") {
 			t.Errorf("the report is\n%s", table.String())
 		}
-		s.settled()
+		s.AwaitSettled()
 		if done, err := s.checkFiles(t, false); err != nil || done.Young > 0 || done.Objects != report.Details.(*features.FilesReport).Files+40 {
 			t.Errorf("after %d files and 40 more the server has %+v, want each to differ from all others", report.Details.(*features.FilesReport).Files, done)
 		}
@@ -45,7 +45,7 @@ func TestALoadOfFilesMeasuresDocumentsAndPictures(t *testing.T) {
 }
 
 func TestALoadOfFilesFindsOneWrongByte(t *testing.T) {
-	s := serve(t, t.TempDir())
+	s := startServer(t, t.TempDir())
 	to, err := url.Parse(s.HTTPURL())
 	must(t, err)
 	proxy := httputil.NewSingleHostReverseProxy(to)
@@ -59,7 +59,7 @@ func TestALoadOfFilesFindsOneWrongByte(t *testing.T) {
 	}
 	between := httptest.NewServer(proxy)
 	defer between.Close()
-	server := s.loaded(t)
+	server := s.loadTarget(t)
 	server.HTTP = between.URL
 	if _, err := features.Files(t.Context(), server, loadtest.Plan{Users: 2, Size: 100_000, Duration: time.Second}); err == nil || !strings.Contains(err.Error(), "is not what was uploaded") {
 		t.Errorf("the error is %v, want the wrong byte", err)

@@ -12,10 +12,10 @@ import (
 )
 
 func TestALoadOnSeveralNodesOutlastsTheLossOfOne(t *testing.T) {
-	a, b, c := trio(t)
-	addrs := []string{a.webSocket(), b.webSocket(), c.webSocket()}
+	a, b, c := startCluster(t)
+	addrs := []string{a.WebSocketAddr(), b.WebSocketAddr(), c.WebSocketAddr()}
 	direct := LoadDirectCmd{
-		loadFlags: loadFlags{Addr: strings.Join(addrs, ","), DataDir: a.dir, reportFlags: reportFlags{JSON: filepath.Join(t.TempDir(), "report"), NoProgress: true}},
+		loadFlags: loadFlags{Addr: strings.Join(addrs, ","), DataDir: a.Dir, reportFlags: reportFlags{JSON: filepath.Join(t.TempDir(), "report"), NoProgress: true}},
 		talkFlags: talkFlags{InFlight: 4, Size: 128, Duration: time.Second, protocolFlag: protocolFlag{"json"}}, nodeFlags: nodeFlags{1}, Users: 2,
 	}
 	must(t, direct.Run())
@@ -35,7 +35,7 @@ func TestALoadOnSeveralNodesOutlastsTheLossOfOne(t *testing.T) {
 	must(t, err)
 	for i := range 40 {
 		if i == 20 {
-			a.end(t)
+			a.Close(t)
 		}
 		_, err := load.Silence()
 		must(t, err)
@@ -47,9 +47,9 @@ func TestALoadOnSeveralNodesOutlastsTheLossOfOne(t *testing.T) {
 }
 
 func TestALoadSaysWhoseUsageItHas(t *testing.T) {
-	a, b, _ := trio(t)
+	a, b, _ := startCluster(t)
 	direct := LoadDirectCmd{
-		loadFlags: loadFlags{Addr: a.webSocket(), Internal: a.admin().Addr, DataDir: a.dir, reportFlags: reportFlags{JSON: filepath.Join(t.TempDir(), "report"), NoProgress: true}},
+		loadFlags: loadFlags{Addr: a.WebSocketAddr(), Internal: a.adminFlags().Addr, DataDir: a.Dir, reportFlags: reportFlags{JSON: filepath.Join(t.TempDir(), "report"), NoProgress: true}},
 		talkFlags: talkFlags{InFlight: 1, Size: 128, Duration: time.Second, protocolFlag: protocolFlag{"json"}}, nodeFlags: nodeFlags{1}, Users: 2,
 	}
 	must(t, direct.Run())
@@ -62,6 +62,6 @@ func TestALoadSaysWhoseUsageItHas(t *testing.T) {
 	if r.Fsyncs != nil && *r.Fsyncs < r.Acked/20 { // Two messages at most are in one entry.
 		t.Errorf("%d fsyncs for %d messages", *r.Fsyncs, r.Acked)
 	}
-	direct.Addr = b.webSocket()
-	wantRefusal(t, "the listener of another node", direct.Run(), "none of the load's connections")
+	direct.Addr = b.WebSocketAddr()
+	stWantError(t, "the listener of another node", direct.Run(), "none of the load's connections")
 }

@@ -59,7 +59,7 @@ func (c *reportFlags) report(plan loadtest.Plan, run planRun) error {
 	switch {
 	case report != nil:
 		return errors.Join(err, report.WriteTable(out, isColourful(out)), c.write(report))
-	case err == nil || exitCode(err) == exitUsage:
+	case err == nil || ExitCode(err) == exitUsage:
 		return err
 	}
 	failure := plan.Failure(err, c.flags) // Else a script would take the files of an earlier run for those of this one.

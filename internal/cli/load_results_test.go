@@ -17,27 +17,27 @@ import (
 	"kith/loadtest/result"
 )
 
-// kithLoad runs a command line, and returns its exit code.
-func kithLoad(t *testing.T, format string, args ...any) exit.Code {
+// runLoadCommand runs a command line, and returns its exit code.
+func runLoadCommand(t *testing.T, format string, args ...any) exit.Code {
 	t.Helper()
 	parsed, err := kong.Must(&LoadCmd{}).Parse(strings.Fields(fmt.Sprintf(format, args...)))
 	must(t, err)
 	if err := parsed.Run(); err != nil {
 		t.Log(err)
-		return exit.Code(exitCode(err))
+		return exit.Code(ExitCode(err))
 	}
 	return exit.Held
 }
 
 func TestASavedRunHasEachSecondOfTheServerAndCanBeShownAndCompared(t *testing.T) {
-	s, a := serve(t, t.TempDir()), filepath.Join(t.TempDir(), "a")
+	s, a := startServer(t, t.TempDir()), filepath.Join(t.TempDir(), "a")
 	lacking := strings.Fields("rate p99 server_cores memory heap gc_rate gc_pause fsync_rate fsync_time calls_waiting tells_waiting connections")
 	for seconds := 2; len(lacking) > 0; seconds *= 2 { // A starved machine may skip seconds.
 		if seconds > 32 {
 			t.Fatalf("the result has no series %v", lacking)
 		}
-		if code := kithLoad(t, "direct --users 2 --inflight 1 --warmup 200ms --duration %ds --addr %s --internal %s --data-dir %s --set tenants.demo.profile=bench --json %s",
-			seconds, s.webSocket(), s.InternalPort.Addr(), s.dir, a); code != exit.Held {
+		if code := runLoadCommand(t, "direct --users 2 --inflight 1 --warmup 200ms --duration %ds --addr %s --internal %s --data-dir %s --set tenants.demo.profile=bench --json %s",
+			seconds, s.WebSocketAddr(), s.InternalPort.Addr(), s.Dir, a); code != exit.Held {
 			t.Fatalf("the exit code is %d, want 0", code)
 		}
 		r, err := result.Read(a)
@@ -49,7 +49,7 @@ func TestASavedRunHasEachSecondOfTheServerAndCanBeShownAndCompared(t *testing.T)
 			t.Errorf("the parameters are %s, want also the defaults, and a setting without its value", got)
 		}
 	}
-	if shown, compared := kithLoad(t, "show %s --csv %[1]s.csv --html %[1]s.html", a), kithLoad(t, "diff %s %[1]s --html %[1]s.diff", a); shown+compared != exit.Held {
+	if shown, compared := runLoadCommand(t, "show %s --csv %[1]s.csv --html %[1]s.html", a), runLoadCommand(t, "diff %s %[1]s --html %[1]s.diff", a); shown+compared != exit.Held {
 		t.Fatalf("the exit codes are %d and %d, want 0", shown, compared)
 	}
 	for file, want := range map[string]string{".csv": "figure,p99.9,", ".html": "Latency by percentile", ".diff": "B: delivered after"} {
@@ -74,7 +74,7 @@ func TestARunThatFailsLeavesNoEarlierResultInItsPlace(t *testing.T) {
 		{"direct --addr 127.0.0.1:1 --json %s", exit.Server},
 		{"diff %s %[1]s", exit.Result},
 	} {
-		if got := kithLoad(t, c.line, a); got != c.want {
+		if got := runLoadCommand(t, c.line, a); got != c.want {
 			t.Errorf("%s: the exit code is %d, want %d", c.line, got, c.want)
 		}
 	}
@@ -82,7 +82,7 @@ func TestARunThatFailsLeavesNoEarlierResultInItsPlace(t *testing.T) {
 
 // A load reads them each second, and their cost counts as that of its messages.
 func TestBriefMetricsLeaveOutThoseOfEachMethod(t *testing.T) {
-	s := serve(t, t.TempDir())
+	s := startServer(t, t.TempDir())
 	for query, want := range map[string]bool{"": true, "?brief": false} {
 		resp, err := httpapi.Operator("").Get("http://" + s.InternalPort.Addr().String() + "/metrics" + query)
 		must(t, err)

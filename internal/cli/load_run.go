@@ -54,7 +54,7 @@ func (c scenarioArgs) run(instead runner) error {
 	}
 	flags := reportingOf(parsed.Selected())
 	flags.instead, flags.flags = instead, append(flags.flags, result.Setting{Name: "scenario", Value: s.Name})
-	if err = parsed.Run(); exitCode(err) == exitUsage {
+	if err = parsed.Run(); ExitCode(err) == exitUsage {
 		return fmt.Errorf("scenario %s: %w", s.Name, err)
 	}
 	return err

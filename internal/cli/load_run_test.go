@@ -31,8 +31,8 @@ func scenarioFile(t *testing.T, text string) string {
 	return file
 }
 
-// hasFiguresOf checks that a report has all that the objective of its built-in scenario names, in fitting units.
-func hasFiguresOf(t *testing.T, scenario string, r *loadtest.Report) {
+// wantObjectiveFigures checks that a report has all that the objective of its built-in scenario names, in fitting units.
+func wantObjectiveFigures(t *testing.T, scenario string, r *loadtest.Report) {
 	t.Helper()
 	plan, err := planOf(scenario)
 	must(t, err)
@@ -82,7 +82,7 @@ func TestABadScenarioEndsWithASentenceAndItsCode(t *testing.T) {
 		{"load = 'storm'\nusers = 100000000", exit.Machine, "descriptors"},
 	} {
 		err := scenarioArgs{scenarioFile(t, c.text), []string{"--spawn"}}.run(nil)
-		if err == nil || exitCode(err) != int(c.code) || !strings.Contains(err.Error(), c.says) {
+		if err == nil || ExitCode(err) != int(c.code) || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%q: %v, want the code %d and %q", c.text, err, c.code, c.says)
 		}
 	}

@@ -12,21 +12,21 @@ import (
 	"kith/loadtest/exit"
 )
 
-// smallLoad runs a built-in scenario with some flags, for a moment, and returns its figures.
-func smallLoad(t *testing.T, server *loadtest.Server, scenario string, run loadRun, flags ...string) (figure func(name string) float64) {
+// runShortLoad runs a built-in scenario with some flags, for a moment, and returns its figures.
+func runShortLoad(t *testing.T, server *loadtest.Server, scenario string, run loadRun, flags ...string) (figure func(name string) float64) {
 	t.Helper()
 	plan, err := planOf(scenario, flags...)
 	must(t, err)
 	plan.Warmup, plan.Duration = 0, min(plan.Duration, 300*time.Millisecond)
 	r, err := run(t.Context(), server, plan)
 	// On a machine that is too busy for the rate, the load is late, or nobody has their answers and may leave.
-	for plan.Rate > 1 && (exit.Of(err) == exit.Process || err == nil && !has(r, "returns")) {
+	for plan.Rate > 1 && (exit.Of(err) == exit.Process || err == nil && !hasFigure(r, "returns")) {
 		plan.Rate, plan.Churn, plan.Duration = plan.Rate/2, (plan.Churn+1)/2, 2*plan.Duration
 		r, err = run(t.Context(), server, plan)
 	}
 	must(t, err)
 	if scenario != "connect" { // So few logins may take less than a tick of the server's CPU time.
-		hasFiguresOf(t, scenario, r)
+		wantObjectiveFigures(t, scenario, r)
 	}
 	return func(name string) float64 {
 		f, _ := r.Figures().Find(name)
@@ -34,27 +34,27 @@ func smallLoad(t *testing.T, server *loadtest.Server, scenario string, run loadR
 	}
 }
 
-func has(r *loadtest.Report, figure string) bool {
+func hasFigure(r *loadtest.Report, figure string) bool {
 	_, found := r.Figures().Find(figure)
 	return found
 }
 
 func TestInADayAllArrivesAlsoForThoseWhoWereAway(t *testing.T) {
-	server := serve(t, t.TempDir(), "tenants.demo.profile=bench").loaded(t)
+	server := startServer(t, t.TempDir(), "tenants.demo.profile=bench").loadTarget(t)
 	for scenario, run := range map[string]loadRun{"day": loadtest.Day, "churn": loadtest.Churn} {
 		flags := []string{"--users=20", "--rate=40", "--churn=20", "--away=50ms"}
 		if scenario == "day" {
 			flags = append(flags, "--members=10", "--history=1", "--protocol=json")
 		}
-		figure := smallLoad(t, server, scenario, run, flags...)
+		figure := runShortLoad(t, server, scenario, run, flags...)
 		if figure("sent") == 0 || figure("acked") != figure("sent") || figure("returns") == 0 {
 			t.Errorf("%s: %v sent, %v acknowledged, %v returns", scenario, figure("sent"), figure("acked"), figure("returns"))
 		}
 	}
 }
 
-// turningAway returns the address of a proxy that closes the connections with some numbers at once.
-func turningAway(t *testing.T, to string, from, through int) string {
+// rejectingProxy returns the address of a proxy that closes the connections with some numbers at once.
+func rejectingProxy(t *testing.T, to string, from, through int) string {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	var all sync.WaitGroup
@@ -81,10 +81,10 @@ func turningAway(t *testing.T, to string, from, through int) string {
 }
 
 func TestAfterAStormAllRecoverAlsoIfTheyAreTurnedAwayFirst(t *testing.T) {
-	server := serve(t, t.TempDir(), "tenants.demo.profile=bench").loaded(t)
+	server := startServer(t, t.TempDir(), "tenants.demo.profile=bench").loadTarget(t)
 	const before = 3 * (8 + 2 + 2) // Those who are cut off, their writers and the bystanders connect three times.
-	server.Address = turningAway(t, server.Address, before+1, before+3)
-	figure := smallLoad(t, server, "storm", loadtest.Storm, "--users=8", "--bystanders=2", "--rate=60", "--away=200ms")
+	server.Address = rejectingProxy(t, server.Address, before+1, before+3)
+	figure := runShortLoad(t, server, "storm", loadtest.Storm, "--users=8", "--bystanders=2", "--rate=60", "--away=200ms")
 	if figure("returns") != 8 || figure("retries") != 3 || figure("all_back") == 0 || figure("delivered") < 2*figure("sent") {
 		t.Errorf("%v returns after %v retries in %v s, and %v deliveries of %v messages; want 8 after 3, and 2.5 of each",
 			figure("returns"), figure("retries"), figure("all_back"), figure("delivered"), figure("sent"))
@@ -92,9 +92,9 @@ func TestAfterAStormAllRecoverAlsoIfTheyAreTurnedAwayFirst(t *testing.T) {
 }
 
 func TestEachRoundOfLoginsBeginsWithARestart(t *testing.T) {
-	server, restarts := serve(t, t.TempDir(), "tenants.demo.profile=bench").loaded(t), 0
+	server, restarts := startServer(t, t.TempDir(), "tenants.demo.profile=bench").loadTarget(t), 0
 	server.Restart = func(context.Context) error { restarts++; return nil }
-	figure := smallLoad(t, server, "connect", loadtest.Connect, "--users=5", "--dialogs=4", "--rounds=2")
+	figure := runShortLoad(t, server, "connect", loadtest.Connect, "--users=5", "--dialogs=4", "--rounds=2")
 	if figure("logins") != 10 || figure("returns") != 10 || figure("return_p99") == 0 || restarts != 2 {
 		t.Errorf("%v logins and %v returns after %d restarts, want 10, 10 and 2", figure("logins"), figure("returns"), restarts)
 	}

@@ -7,7 +7,7 @@ import (
 )
 
 func TestNobodyElseCanBeLocalhostAtThePortForSigningIn(t *testing.T) {
-	s := serve(t, t.TempDir(), "tenants.demo.accounts=kith")
+	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith")
 	port := strings.TrimPrefix(s.SignInURL(), "http://localhost:")
 	for _, host := range []string{"::1", "::"} {
 		if other, err := net.Listen("tcp6", net.JoinHostPort(host, port)); err == nil {

@@ -29,9 +29,9 @@ func (MarkCmd) Help() string {
 }
 
 // Run marks them.
-func (c *MarkCmd) Run() error { return c.run(os.Stdout) }
+func (c *MarkCmd) Run() error { return c.Execute(os.Stdout) }
 
-func (c *MarkCmd) run(out io.Writer) error {
+func (c *MarkCmd) Execute(out io.Writer) error {
 	var done httpapi.Marked
 	req := httpapi.MarkRequest{Tenant: c.Tenant, User: c.User, Mark: c.Mark, Reason: c.Reason}
 	if err := c.ask(context.Background(), http.MethodPost, "/admin/mark", req, &done); err != nil {

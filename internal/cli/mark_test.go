@@ -8,11 +8,11 @@ import (
 )
 
 func TestOnlyTheOperatorMarksPeople(t *testing.T) {
-	s := serve(t, t.TempDir())
-	s.do(t, "ann", "Profiles.Change", `{"first_name":"Ann","request_id":"1"}`, &struct{}{})
+	s := startServer(t, t.TempDir())
+	s.MustCall(t, "ann", "Profiles.Change", `{"first_name":"Ann","request_id":"1"}`, &struct{}{})
 	mark := func(user, mark, reason, tenant string) string {
 		var out bytes.Buffer
-		if err := (&MarkCmd{AdminFlags: s.admin(), User: user, Mark: mark, Reason: reason, Tenant: tenant}).run(&out); err != nil {
+		if err := (&MarkCmd{AdminFlags: s.adminFlags(), User: user, Mark: mark, Reason: reason, Tenant: tenant}).Execute(&out); err != nil {
 			return err.Error()
 		}
 		return out.String()
@@ -30,7 +30,7 @@ func TestOnlyTheOperatorMarksPeople(t *testing.T) {
 		}
 	}
 	seen := func() string {
-		out, err := s.call("bob", "People.Get", `{"user_ids":["ann"]}`)
+		out, err := s.Call("bob", "People.Get", `{"user_ids":["ann"]}`)
 		must(t, err)
 		var got struct{ People []struct{ Mark string } }
 		must(t, json.Unmarshal([]byte(out), &got))
@@ -39,7 +39,7 @@ func TestOnlyTheOperatorMarksPeople(t *testing.T) {
 	if got := seen(); got != "SCAM" {
 		t.Errorf("others see the mark %q, want SCAM", got)
 	}
-	if out, err := s.call("ann", "Marks.Set", `{"user_id":"ann","mark":"VERIFIED","reason":"I say so"}`); err == nil {
+	if out, err := s.Call("ann", "Marks.Set", `{"user_id":"ann","mark":"VERIFIED","reason":"I say so"}`); err == nil {
 		t.Errorf("ann marks herself: %s", out)
 	}
 	mark("ann", "none", "it was somebody else", "")

@@ -8,15 +8,15 @@ import (
 
 // An open group admits whoever knows its id.
 func TestTheIdOfAGroupCannotBeComputed(t *testing.T) {
-	create := func(s *served) uint64 {
+	create := func(s *testServer) uint64 {
 		var made struct {
 			ID uint64 `json:"conversation_id"`
 		}
-		s.do(t, "ann", "Groups.Create", `{"request_id":"hello","name":"open","join_rule":"OPEN"}`, &made)
+		s.MustCall(t, "ann", "Groups.Create", `{"request_id":"hello","name":"open","join_rule":"OPEN"}`, &made)
 		return made.ID
 	}
 	dir := t.TempDir()
-	s := serve(t, dir)
+	s := startServer(t, dir)
 	number, _ := s.Host.Tenant("demo")
 	id := create(s)
 	if guess := (entity.Secret{}).CreatedNumber(number, "ann", "cli", "hello"); id == guess {
@@ -25,16 +25,16 @@ func TestTheIdOfAGroupCannotBeComputed(t *testing.T) {
 	if again := create(s); again != id {
 		t.Errorf("a retry finds %d, want %d", again, id)
 	}
-	if elsewhere := create(serve(t, t.TempDir())); elsewhere == id {
+	if elsewhere := create(startServer(t, t.TempDir())); elsewhere == id {
 		t.Errorf("another store gives it the same id, %d", id)
 	}
-	direct := s.direct(t)
-	s.end(t)
-	s = serve(t, dir)
+	direct := s.OpenDirect(t)
+	s.Close(t)
+	s = startServer(t, dir)
 	if again := create(s); again != id {
 		t.Errorf("a retry after a restart finds %d, want %d", again, id)
 	}
-	if again := s.direct(t); again != direct {
+	if again := s.OpenDirect(t); again != direct {
 		t.Errorf("the direct of ann and bob is %s after a restart, want %s", again, direct)
 	}
 }

@@ -18,24 +18,24 @@ func TestWebPushNeedsNoKeysAndKeepsItsKeyOverARestart(t *testing.T) {
 	}))
 	defer service.Close()
 	dir, settings := t.TempDir(), []string{"tenants.demo.push.insecure_endpoints=true", "tenants.demo.push.wait=1ms"}
-	s := serve(t, dir, settings...)
+	s := startServer(t, dir, settings...)
 	var offer struct {
 		Key string `json:"vapid_key"`
 	}
-	s.do(t, "bob", "Push.Get", `{}`, &offer)
-	s.do(t, "bob", "Consents.Give", `{"purpose":"push","version":1}`, &struct{}{})
-	s.do(t, "bob", "Push.Register", `{"address":{"provider":"WEB_PUSH","token":"`+service.URL+`/bob","auth":"BTBZMqHH6r4Tts7J_aSIgg",
+	s.MustCall(t, "bob", "Push.Get", `{}`, &offer)
+	s.MustCall(t, "bob", "Consents.Give", `{"purpose":"push","version":1}`, &struct{}{})
+	s.MustCall(t, "bob", "Push.Register", `{"address":{"provider":"WEB_PUSH","token":"`+service.URL+`/bob","auth":"BTBZMqHH6r4Tts7J_aSIgg",
 		"p256dh":"BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4"}}`, &struct{}{})
-	id := s.direct(t)
-	s.end(t)
+	id := s.OpenDirect(t)
+	s.Close(t)
 
-	serve(t, dir, settings...).say(t, "ann", id, "Lunch?")
+	startServer(t, dir, settings...).SendText(t, "ann", id, "Lunch?")
 	select {
 	case got := <-signed:
 		if offer.Key == "" || !strings.HasSuffix(got, ", k="+offer.Key) {
 			t.Errorf("Authorization = %q, want the key %q", got, offer.Key)
 		}
-	case <-time.After(patience):
+	case <-time.After(stTimeout):
 		t.Fatal("nothing was pushed")
 	}
 }

@@ -68,7 +68,7 @@ DEST/fingerprints: it then creates new keys, which signs everybody out.
 }
 
 // Run restores.
-func (c *RestoreCmd) Run() error { return c.run(os.Stdout, os.Stderr) }
+func (c *RestoreCmd) Run() error { return c.Execute(os.Stdout, os.Stderr) }
 
 // A restored is what --json prints.
 type restored struct {
@@ -79,7 +79,7 @@ type restored struct {
 	Objects httpapi.BackupFiles `json:"objects"`
 }
 
-func (c *RestoreCmd) run(out, terminal io.Writer) error {
+func (c *RestoreCmd) Execute(out, terminal io.Writer) error {
 	if c.Older && !c.Salvage {
 		return usage("--older needs --salvage")
 	}

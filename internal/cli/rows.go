@@ -44,9 +44,9 @@ table, the parts of its key, and its contents.`
 }
 
 // Run prints rows.
-func (c *RowsCmd) Run() error { return c.run(os.Stdout, os.Stderr) }
+func (c *RowsCmd) Run() error { return c.Execute(os.Stdout, os.Stderr) }
 
-func (c *RowsCmd) run(out, notes io.Writer) (err error) {
+func (c *RowsCmd) Execute(out, notes io.Writer) (err error) {
 	after, err := hex.DecodeString(c.After)
 	if err != nil {
 		return usage(fmt.Sprintf("--after %q is invalid; use the place that the last page has printed", c.After))

@@ -10,24 +10,24 @@ import (
 	"kith/actors/entity"
 )
 
-// rowsOf runs kith rows and returns what it printed and noted.
-func rowsOf(t *testing.T, c RowsCmd) (out, notes string) {
+// runRows runs kith rows and returns what it printed and noted.
+func runRows(t *testing.T, c RowsCmd) (out, notes string) {
 	t.Helper()
 	var printed, noted bytes.Buffer
-	must(t, c.run(&printed, &noted))
+	must(t, c.Execute(&printed, &noted))
 	return printed.String(), noted.String()
 }
 
 func TestRowsAreShownInWords(t *testing.T) {
 	dir := t.TempDir()
-	s := serve(t, dir)
-	conversation := s.direct(t)
-	seq := s.say(t, "ann", conversation, "hello\x1b[2J")
-	s.do(t, "bob", "Reactions.React", fmt.Sprintf(`{"conversation_id":%s,"seq":%d,"emoji":["👍"],"request_id":"r"}`, conversation, seq), &struct{}{})
-	s.end(t)
+	s := startServer(t, dir)
+	conversation := s.OpenDirect(t)
+	seq := s.SendText(t, "ann", conversation, "hello\x1b[2J")
+	s.MustCall(t, "bob", "Reactions.React", fmt.Sprintf(`{"conversation_id":%s,"seq":%d,"emoji":["👍"],"request_id":"r"}`, conversation, seq), &struct{}{})
+	s.Close(t)
 	here := "c:" + conversation.String()
 
-	out, notes := rowsOf(t, RowsCmd{Entity: here, Dir: dir, Most: 100})
+	out, notes := runRows(t, RowsCmd{Entity: here, Dir: dir, Most: 100})
 	for _, want := range []string{
 		fmt.Sprintf("Log seq=%d {", seq), `"by":"ann"`, `"text":"hello\u001b[2J"`, `Reaction seq=2 member=2 {"emoji":["👍"]`,
 		fmt.Sprintf("Member user=%d {", entity.UserNumber(1, "bob")), "\nConversation {",
@@ -43,7 +43,7 @@ func TestRowsAreShownInWords(t *testing.T) {
 	// In pages they are the same.
 	var paged strings.Builder
 	for after, more := "", true; more; {
-		page, notes := rowsOf(t, RowsCmd{Entity: here, Dir: dir, Most: 3, After: after})
+		page, notes := runRows(t, RowsCmd{Entity: here, Dir: dir, Most: 3, After: after})
 		paged.WriteString(page)
 		after, more = strings.CutPrefix(strings.TrimSpace(notes), "there are more rows: --after ")
 	}
@@ -52,7 +52,7 @@ func TestRowsAreShownInWords(t *testing.T) {
 	}
 
 	named := "1/CONVERSATION/" + conversation.String()
-	out, _ = rowsOf(t, RowsCmd{Entity: named, Dir: dir, Most: 100, Table: "reaction", JSON: true})
+	out, _ = runRows(t, RowsCmd{Entity: named, Dir: dir, Most: 100, Table: "reaction", JSON: true})
 	var row struct {
 		Table string
 		Key   map[string]string
@@ -61,17 +61,17 @@ func TestRowsAreShownInWords(t *testing.T) {
 	if err := json.Unmarshal([]byte(out), &row); err != nil || row.Table != "Reaction" || row.Key["member"] != "2" || row.Row.Emoji[0] != "👍" {
 		t.Errorf("as JSON a reaction is %s (%v)", out, err)
 	}
-	if out, _ := rowsOf(t, RowsCmd{Entity: "u:ann", Dir: dir, Most: 100, Table: "Dialog"}); !strings.HasPrefix(out, "Dialog conversation="+conversation.String()+" {") {
+	if out, _ := runRows(t, RowsCmd{Entity: "u:ann", Dir: dir, Most: 100, Table: "Dialog"}); !strings.HasPrefix(out, "Dialog conversation="+conversation.String()+" {") {
 		t.Errorf("ann has the dialogs %q", out)
 	}
-	if out, notes := rowsOf(t, RowsCmd{Entity: "u:eve", Dir: dir, Most: 100}); out != "" || notes != "u:eve has no rows here\n" {
+	if out, notes := runRows(t, RowsCmd{Entity: "u:eve", Dir: dir, Most: 100}); out != "" || notes != "u:eve has no rows here\n" {
 		t.Errorf("eve has %q, and it notes %q", out, notes)
 	}
 }
 
 func TestWhoseRowsIsUnderstoodOrRefused(t *testing.T) {
 	dir := t.TempDir()
-	serve(t, dir).end(t)
+	startServer(t, dir).Close(t)
 	for _, c := range []struct {
 		name string
 		cmd  RowsCmd
@@ -85,7 +85,7 @@ func TestWhoseRowsIsUnderstoodOrRefused(t *testing.T) {
 		{"no place", RowsCmd{Entity: "u:ann", After: "there"}, `--after "there" is invalid`},
 	} {
 		c.cmd.Dir = dir
-		if err := c.cmd.run(&bytes.Buffer{}, &bytes.Buffer{}); err == nil || !strings.Contains(err.Error(), c.want) {
+		if err := c.cmd.Execute(&bytes.Buffer{}, &bytes.Buffer{}); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", c.name, err, c.want)
 		}
 	}

@@ -18,35 +18,35 @@ import (
 	"kith/internal/datadir"
 )
 
-// spoiled is the data folder of a stopped server in which one block of the messages of
+// corruptDataDir is the data folder of a stopped server in which one block of the messages of
 // a conversation is damaged; there is another.
-func spoiled(t *testing.T) (dir string, bad, good json.Number) {
+func corruptDataDir(t *testing.T) (dir string, bad, good json.Number) {
 	t.Helper()
 	dir = t.TempDir()
-	s := serve(t, dir)
-	bad = s.direct(t)
+	s := startServer(t, dir)
+	bad = s.OpenDirect(t)
 	var other struct {
 		ID json.Number `json:"conversation_id"`
 	}
-	s.do(t, "bob", "Directs.Open", `{"user_id":"cat"}`, &other)
+	s.MustCall(t, "bob", "Directs.Open", `{"user_id":"cat"}`, &other)
 	good = other.ID
 	noise := rand.NewChaCha8([32]byte{})
 	for range 100 {
 		text := make([]byte, 600)
 		_, _ = noise.Read(text) // It never fails.
-		s.say(t, "ann", bad, base64.StdEncoding.EncodeToString(text))
+		s.SendText(t, "ann", bad, base64.StdEncoding.EncodeToString(text))
 	}
-	s.say(t, "bob", good, "hello")
-	s.spoil(t)
+	s.SendText(t, "bob", good, "hello")
+	s.corruptBlock(t)
 	return dir, bad, good
 }
 
-// spoil stops a server, and damages a block in the middle of its store.
-func (s *served) spoil(t *testing.T) {
+// corruptBlock stops a server, and damages a block in the middle of its store.
+func (s *testServer) corruptBlock(t *testing.T) {
 	t.Helper()
-	s.end(t)
-	serve(t, s.dir).end(t) // Which writes the log into a table.
-	tables, err := filepath.Glob(filepath.Join(s.dir, datadir.Store, "*.sst"))
+	s.Close(t)
+	startServer(t, s.Dir).Close(t) // Which writes the log into a table.
+	tables, err := filepath.Glob(filepath.Join(s.Dir, datadir.Store, "*.sst"))
 	must(t, err)
 	var largest []byte
 	var name string
@@ -64,11 +64,11 @@ func (s *served) spoil(t *testing.T) {
 // One bad block: who reads it gets an error, everybody else goes on, the operator
 // hears of it at every place, and the rest can be saved.
 func TestABadBlockCostsWhatIsInIt(t *testing.T) {
-	dir, bad, good := spoiled(t)
-	s := serve(t, dir)
+	dir, bad, good := corruptDataDir(t)
+	s := startServer(t, dir)
 	refused := 0
 	for after := range 100 {
-		_, err := s.call("ann", "Messages.History", fmt.Sprintf(`{"conversation_id":%s,"after":%d,"limit":1}`, bad, after))
+		_, err := s.Call("ann", "Messages.History", fmt.Sprintf(`{"conversation_id":%s,"after":%d,"limit":1}`, bad, after))
 		if err != nil && !strings.Contains(err.Error(), "damaged") {
 			t.Errorf("the history after %d: %v", after, err)
 		}
@@ -79,11 +79,11 @@ func TestABadBlockCostsWhatIsInIt(t *testing.T) {
 	if refused == 0 || refused > 40 {
 		t.Errorf("%d pages of 100 are refused", refused)
 	}
-	if texts := s.history(t, good); len(texts) == 0 {
+	if texts := s.History(t, good); len(texts) == 0 {
 		t.Error("the other conversation cannot be read")
 	}
-	s.say(t, "ann", bad, "we go on")
-	if err := (&BackupCmd{AdminFlags: s.admin(), Name: "now"}).run(io.Discard); err == nil || !strings.Contains(err.Error(), "damaged") {
+	s.SendText(t, "ann", bad, "we go on")
+	if err := (&BackupCmd{AdminFlags: s.adminFlags(), Name: "now"}).Execute(io.Discard); err == nil || !strings.Contains(err.Error(), "damaged") {
 		t.Errorf("kith backup = %v, want a failure", err)
 	}
 	resp, err := http.Get("http://" + s.InternalPort.Addr().String() + "/readyz")
@@ -97,10 +97,10 @@ func TestABadBlockCostsWhatIsInIt(t *testing.T) {
 	if !ready.Ready || !strings.Contains(ready.Checks["store"], ".sst") {
 		t.Errorf("/readyz says %+v, want ready, and the file", ready)
 	}
-	s.end(t)
+	s.Close(t)
 
 	var out bytes.Buffer
-	err = (&VerifyCmd{Dir: dir, Most: 100}).run(&out, &out)
+	err = (&VerifyCmd{Dir: dir, Most: 100}).Execute(&out, &out)
 	if err == nil || !strings.Contains(err.Error(), "kith restore --salvage") {
 		t.Errorf("kith verify = %v", err)
 	}
@@ -108,51 +108,51 @@ func TestABadBlockCostsWhatIsInIt(t *testing.T) {
 		t.Errorf("%q is not in\n%s", want, out.String())
 	}
 	to := filepath.Join(t.TempDir(), "saved")
-	if err := (&RestoreCmd{Src: dir, Dest: to}).run(&out, &out); err == nil || !strings.Contains(err.Error(), "--salvage") {
+	if err := (&RestoreCmd{Src: dir, Dest: to}).Execute(&out, &out); err == nil || !strings.Contains(err.Error(), "--salvage") {
 		t.Errorf("kith restore = %v", err)
 	}
 	out.Reset()
-	must(t, (&RestoreCmd{Src: dir, Dest: to, Salvage: true, JSON: true}).run(&out, &out))
+	must(t, (&RestoreCmd{Src: dir, Dest: to, Salvage: true, JSON: true}).Execute(&out, &out))
 	if !strings.Contains(out.String(), `"lost":["`) {
 		t.Errorf("kith restore --salvage printed %s", out.String())
 	}
 	acceptNewKeys(t, to)
-	again := serve(t, to)
-	if n := len(again.history(t, bad)); n < 60 || n > 101 {
+	again := startServer(t, to)
+	if n := len(again.History(t, bad)); n < 60 || n > 101 {
 		t.Errorf("%d messages are left of 101", n)
 	}
-	again.say(t, "ann", bad, "and on")
+	again.SendText(t, "ann", bad, "and on")
 }
 
 func TestAStoreThatHasLostItsOwnRowsIsNotServed(t *testing.T) {
 	for what, row := range map[string]entity.Write{"tenant": entity.TenantRow("demo", 1, 0), "last commit": entity.StampRow(1, entity.Moment{})} {
-		s := serve(t, t.TempDir())
-		s.direct(t)
-		s.end(t)
+		s := startServer(t, t.TempDir())
+		s.OpenDirect(t)
+		s.Close(t)
 		db, err := s.Config.OpenStore(s.Log)
 		must(t, err)
 		must(t, db.Commit([]entity.Write{{Key: row.Key}}))
 		must(t, db.Close())
-		if err := (&RestoreCmd{Src: s.dir, Dest: t.TempDir(), Salvage: true}).run(io.Discard, io.Discard); !errors.Is(err, entity.ErrNodeLost) {
+		if err := (&RestoreCmd{Src: s.Dir, Dest: t.TempDir(), Salvage: true}).Execute(io.Discard, io.Discard); !errors.Is(err, entity.ErrNodeLost) {
 			t.Errorf("a salvage without the %s: %v, want a failure", what, err)
 		}
-		if _, err := tryToServe(t, s.dir, "tenants.acme.profile=bench"); !errors.Is(err, entity.ErrNodeLost) {
+		if _, err := tryStartServer(t, s.Dir, "tenants.acme.profile=bench"); !errors.Is(err, entity.ErrNodeLost) {
 			t.Errorf("a start without the %s: %v, want a refusal", what, err)
 		}
 	}
 }
 
 func TestASalvageThatSavesNothingFails(t *testing.T) {
-	s := serve(t, t.TempDir())
-	s.direct(t)
-	s.end(t)
-	serve(t, s.dir).end(t) // Which writes the log into a table.
-	tables, err := filepath.Glob(filepath.Join(s.dir, datadir.Store, "*.sst"))
+	s := startServer(t, t.TempDir())
+	s.OpenDirect(t)
+	s.Close(t)
+	startServer(t, s.Dir).Close(t) // Which writes the log into a table.
+	tables, err := filepath.Glob(filepath.Join(s.Dir, datadir.Store, "*.sst"))
 	must(t, err)
 	for _, table := range tables {
-		must(t, os.WriteFile(table, make([]byte, len(bytesIn(t, table))), 0o600))
+		must(t, os.WriteFile(table, make([]byte, len(stReadFile(t, table))), 0o600))
 	}
-	if err := (&RestoreCmd{Src: s.dir, Dest: t.TempDir(), Salvage: true}).run(io.Discard, io.Discard); !errors.Is(err, entity.ErrNodeLost) {
+	if err := (&RestoreCmd{Src: s.Dir, Dest: t.TempDir(), Salvage: true}).Execute(io.Discard, io.Discard); !errors.Is(err, entity.ErrNodeLost) {
 		t.Errorf("the salvage: %v, want a failure", err)
 	}
 }
@@ -161,36 +161,36 @@ func TestASalvageThatSavesNothingFails(t *testing.T) {
 func TestASalvageCanTakeOlderRows(t *testing.T) {
 	for name, spoil := range map[string]func(table string) error{
 		"is missing": os.Remove,
-		"is empty":   func(table string) error { return os.WriteFile(table, make([]byte, len(bytesIn(t, table))), 0o600) },
+		"is empty":   func(table string) error { return os.WriteFile(table, make([]byte, len(stReadFile(t, table))), 0o600) },
 	} {
-		s := serve(t, t.TempDir())
-		id := s.direct(t)
-		s.say(t, "ann", id, "old")
+		s := startServer(t, t.TempDir())
+		id := s.OpenDirect(t)
+		s.SendText(t, "ann", id, "old")
 		must(t, s.DB.Purge(t.Context())) // Which moves everything to the last level.
-		s.say(t, "ann", id, "lost")
-		s.end(t)
+		s.SendText(t, "ann", id, "lost")
+		s.Close(t)
 		db, err := s.Config.OpenStore(s.Log) // Which writes the log into a table.
 		must(t, err)
 		lost, _, err := entity.ReadStamp(db)
 		must(t, errors.Join(err, db.Close()))
-		tables, err := filepath.Glob(filepath.Join(s.dir, datadir.Store, "*.sst"))
+		tables, err := filepath.Glob(filepath.Join(s.Dir, datadir.Store, "*.sst"))
 		must(t, errors.Join(err, spoil(tables[len(tables)-1])))
 
 		to := t.TempDir()
-		if err := (&RestoreCmd{Src: s.dir, Dest: t.TempDir(), Salvage: true}).run(io.Discard, io.Discard); err == nil || !strings.Contains(err.Error(), "--older") {
+		if err := (&RestoreCmd{Src: s.Dir, Dest: t.TempDir(), Salvage: true}).Execute(io.Discard, io.Discard); err == nil || !strings.Contains(err.Error(), "--older") {
 			t.Errorf("the table %s; a salvage: %v, want a failure that names --older", name, err)
 		}
-		must(t, (&RestoreCmd{Src: s.dir, Dest: to, Salvage: true, Older: true}).run(io.Discard, io.Discard))
+		must(t, (&RestoreCmd{Src: s.Dir, Dest: to, Salvage: true, Older: true}).Execute(io.Discard, io.Discard))
 		acceptNewKeys(t, to)
-		again := serve(t, to)
-		again.say(t, "ann", id, "new")
-		if got := again.history(t, id); got[2] != "old" || got[3] != "new" {
+		again := startServer(t, to)
+		again.SendText(t, "ann", id, "new")
+		if got := again.History(t, id); got[2] != "old" || got[3] != "new" {
 			t.Errorf("the table %s; the conversation has %v", name, got)
 		}
 		if stamp, _, err := entity.ReadStamp(again.DB); err != nil || stamp < lost+skippedCommits/2 {
 			t.Errorf("the last commit is %d (%v), and %d was used before", stamp, err, lost)
 		}
-		again.end(t)
-		must(t, (&VerifyCmd{Dir: to, Most: 10}).run(io.Discard, io.Discard))
+		again.Close(t)
+		must(t, (&VerifyCmd{Dir: to, Most: 10}).Execute(io.Discard, io.Discard))
 	}
 }

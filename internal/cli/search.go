@@ -31,9 +31,9 @@ func (SearchStatusCmd) Help() string {
 }
 
 // Run shows it.
-func (c *SearchStatusCmd) Run() error { return c.run(os.Stdout) }
+func (c *SearchStatusCmd) Run() error { return c.Execute(os.Stdout) }
 
-func (c *SearchStatusCmd) run(out io.Writer) error {
+func (c *SearchStatusCmd) Execute(out io.Writer) error {
 	var index httpapi.SearchIndex
 	if err := c.ask(context.Background(), http.MethodGet, "/admin/search", nil, &index); err != nil {
 		return err
@@ -59,9 +59,9 @@ func (SearchRebuildCmd) Help() string {
 const rebuildPoll = 200 * time.Millisecond
 
 // Run builds it, and waits until it is whole.
-func (c *SearchRebuildCmd) Run() error { return c.run(os.Stdout) }
+func (c *SearchRebuildCmd) Run() error { return c.Execute(os.Stdout) }
 
-func (c *SearchRebuildCmd) run(out io.Writer) error {
+func (c *SearchRebuildCmd) Execute(out io.Writer) error {
 	var index httpapi.SearchIndex
 	shown, began := &progress{out: os.Stderr}, time.Now()
 	err := c.ask(context.Background(), http.MethodPost, "/admin/search/rebuild", struct{}{}, &index)

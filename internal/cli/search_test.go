@@ -14,59 +14,59 @@ import (
 	"kith/internal/datadir"
 )
 
-// bury sends a text, and so many after it that only the index finds it. It returns when the index has them.
-func (s *served) bury(t *testing.T, text string) (conversation json.Number, seq uint64) {
+// sendIndexedOnly sends a text, and so many after it that only the index finds it. It returns when the index has them.
+func (s *testServer) sendIndexedOnly(t *testing.T, text string) (conversation json.Number, seq uint64) {
 	t.Helper()
-	conversation = s.direct(t)
-	seq = s.say(t, "ann", conversation, text)
+	conversation = s.OpenDirect(t)
+	seq = s.SendText(t, "ann", conversation, text)
 	for range 40 {
-		s.say(t, "bob", conversation, "hello")
+		s.SendText(t, "bob", conversation, "hello")
 	}
-	s.indexed(t)
+	s.awaitIndexed(t)
 	return conversation, seq
 }
 
-func (s *served) indexed(t *testing.T) {
+func (s *testServer) awaitIndexed(t *testing.T) {
 	t.Helper()
-	soon(t, "the index has everything", func() bool {
+	stEventually(t, "the index has everything", func() bool {
 		status, _ := s.Host.IndexStatus()
 		return status.Built == 1 && status.Behind == 0
 	})
 }
 
-func (s *served) wantFound(t *testing.T, word string) {
+func (s *testServer) wantFound(t *testing.T, word string) {
 	t.Helper()
-	if out, err := s.call("bob", "Search.Messages", `{"sought":{"words":"`+word+`"}}`); err != nil || !strings.Contains(out, word) {
+	if out, err := s.Call("bob", "Search.Messages", `{"sought":{"words":"`+word+`"}}`); err != nil || !strings.Contains(out, word) {
 		t.Errorf("a search for %s returns %s, %v", word, out, err)
 	}
 }
 
 func TestNoFileOfTheIndexHasAWordThatIsGone(t *testing.T) {
 	for _, erased := range []bool{false, true} {
-		s := serve(t, t.TempDir())
-		id, seq := s.bury(t, "kingfisher")
-		if s.end(t); len(leftIn(t, filepath.Join(s.dir, datadir.Index), "kingfisher")) == 0 {
+		s := startServer(t, t.TempDir())
+		id, seq := s.sendIndexedOnly(t, "kingfisher")
+		if s.Close(t); len(findInFiles(t, filepath.Join(s.Dir, datadir.Index), "kingfisher")) == 0 {
 			t.Fatal("the test does not find the word in the index")
 		}
-		if s = serve(t, s.dir); erased {
-			must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, io.Discard))
+		if s = startServer(t, s.Dir); erased {
+			must(t, (&EraseCmd{AdminFlags: s.adminFlags(), User: "ann", Yes: true}).Execute(nil, io.Discard))
 		} else {
-			s.do(t, "ann", "Messages.Revoke", fmt.Sprintf(`{"conversation_id":%s,"seq":%d}`, id, seq), new(json.RawMessage))
+			s.MustCall(t, "ann", "Messages.Revoke", fmt.Sprintf(`{"conversation_id":%s,"seq":%d}`, id, seq), new(json.RawMessage))
 		}
-		s.purgesAfter(t, 24*time.Hour) // At once: the purge has to wait for the index.
-		if left := leftIn(t, s.dir, "kingfisher"); len(left) > 0 {
+		s.purgeAndClose(t, 24*time.Hour) // At once: the purge has to wait for the index.
+		if left := findInFiles(t, s.Dir, "kingfisher"); len(left) > 0 {
 			t.Errorf("erased: %v; there is still %v", erased, left)
 		}
 	}
 }
 
 func TestTheIndexIsBuiltAnewWhenTheOperatorAsks(t *testing.T) {
-	s := serve(t, t.TempDir())
-	s.bury(t, "kingfisher")
+	s := startServer(t, t.TempDir())
+	s.sendIndexedOnly(t, "kingfisher")
 	var out bytes.Buffer
-	must(t, (&SearchRebuildCmd{AdminFlags: s.admin()}).run(&out))
-	must(t, (&SearchStatusCmd{AdminFlags: s.admin(), JSON: true}).run(&out))
-	if !strings.HasPrefix(out.String(), "The search index is up to date.") || !strings.Contains(out.String(), `"built":1`) || s.counted(t, "kith_index_builds_total", "asked") != 1 {
+	must(t, (&SearchRebuildCmd{AdminFlags: s.adminFlags()}).Execute(&out))
+	must(t, (&SearchStatusCmd{AdminFlags: s.adminFlags(), JSON: true}).Execute(&out))
+	if !strings.HasPrefix(out.String(), "The search index is up to date.") || !strings.Contains(out.String(), `"built":1`) || s.metric(t, "kith_index_builds_total", "asked") != 1 {
 		t.Errorf("the commands print %s", out.String())
 	}
 	s.wantFound(t, "kingfisher")
@@ -83,40 +83,40 @@ func TestADamagedIndexIsBuiltAnew(t *testing.T) {
 		"emptied": func(string, []byte) []byte { return nil },
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := serve(t, t.TempDir())
-			s.bury(t, "kingfisher")
+			s := startServer(t, t.TempDir())
+			s.sendIndexedOnly(t, "kingfisher")
 			must(t, s.Index.Purge(t.Context())) // Then it is all in a table.
-			s.end(t)
-			for _, file := range filesIn(filepath.Join(s.dir, datadir.Index)) {
-				must(t, os.WriteFile(file, spoil(file, bytesIn(t, file)), 0o600))
+			s.Close(t)
+			for _, file := range filesIn(filepath.Join(s.Dir, datadir.Index)) {
+				must(t, os.WriteFile(file, spoil(file, stReadFile(t, file)), 0o600))
 			}
-			s = serve(t, s.dir)
-			soon(t, "the index is begun anew", func() bool { return s.counted(t, "kith_index_builds_total", "") > 0 })
-			s.indexed(t)
+			s = startServer(t, s.Dir)
+			stEventually(t, "the index is begun anew", func() bool { return s.metric(t, "kith_index_builds_total", "") > 0 })
+			s.awaitIndexed(t)
 			s.wantFound(t, "kingfisher")
 		})
 	}
 }
 
 func TestAFullDiskKeepsItsIndex(t *testing.T) {
-	s := serve(t, t.TempDir(), "storage.min_free_bytes=1024GiB")
+	s := startServer(t, t.TempDir(), "storage.min_free_bytes=1024GiB")
 	if !s.DB.Low() {
 		t.Skip("this disk has more room than a server can be told to keep")
 	}
-	if err := (&SearchRebuildCmd{AdminFlags: s.admin()}).run(io.Discard); err == nil || !strings.Contains(err.Error(), "nearly full") {
+	if err := (&SearchRebuildCmd{AdminFlags: s.adminFlags()}).Execute(io.Discard); err == nil || !strings.Contains(err.Error(), "nearly full") {
 		t.Errorf("kith search rebuild says %v", err)
 	}
 }
 
 func TestAServerWithoutSearchKeepsNoIndex(t *testing.T) {
-	s := serve(t, t.TempDir())
-	s.bury(t, "kingfisher")
-	s.end(t)
-	s = serve(t, s.dir, "search=false")
-	if files := filesIn(filepath.Join(s.dir, datadir.Index)); len(files) > 0 {
+	s := startServer(t, t.TempDir())
+	s.sendIndexedOnly(t, "kingfisher")
+	s.Close(t)
+	s = startServer(t, s.Dir, "search=false")
+	if files := filesIn(filepath.Join(s.Dir, datadir.Index)); len(files) > 0 {
 		t.Errorf("there is still %v", files)
 	}
-	if err := (&SearchRebuildCmd{AdminFlags: s.admin()}).run(io.Discard); err == nil || !strings.Contains(err.Error(), "search = false") {
+	if err := (&SearchRebuildCmd{AdminFlags: s.adminFlags()}).Execute(io.Discard); err == nil || !strings.Contains(err.Error(), "search = false") {
 		t.Errorf("kith search rebuild says %v", err)
 	}
 	s.wantFound(t, "kingfisher") // It is among the latest messages.

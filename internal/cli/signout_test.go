@@ -16,8 +16,8 @@ import (
 	"kith/gateway/wire"
 )
 
-// aToken is what a device got a while ago.
-func (s *served) aToken(t *testing.T, user, device string, ago time.Duration) string {
+// DeviceToken is what a device got a while ago.
+func (s *testServer) DeviceToken(t *testing.T, user, device string, ago time.Duration) string {
 	t.Helper()
 	now := time.Now()
 	token, err := mint(s.Config, auth.Claims{
@@ -30,28 +30,28 @@ func (s *served) aToken(t *testing.T, user, device string, ago time.Duration) st
 // A socket is one connection of a device, and how it ended.
 type deviceSocket struct {
 	*client.Client
-	over chan uint32 // the code
+	closed chan uint32 // the code
 }
 
-// sockets are the addresses of all doors for them.
-func (s *served) sockets() []string {
-	return []string{"ws://" + s.webSocket() + wire.SocketPath, "tcp://" + s.Socket.Addr(socket.Stream).String()}
+// socketURLs are the addresses of all doors for them.
+func (s *testServer) socketURLs() []string {
+	return []string{"ws://" + s.WebSocketAddr() + wire.SocketPath, "tcp://" + s.Socket.Addr(socket.Stream).String()}
 }
 
 func dialAs(t *testing.T, url, token string) (*deviceSocket, error) {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), stTimeout)
 	defer cancel()
-	s := &deviceSocket{over: make(chan uint32, 1)}
+	s := &deviceSocket{closed: make(chan uint32, 1)}
 	var err error
-	s.Client, err = client.Dial(ctx, client.Config{URL: url, Token: token, Disconnected: func(code uint32, _ string) { s.over <- code }})
+	s.Client, err = client.Dial(ctx, client.Config{URL: url, Token: token, Disconnected: func(code uint32, _ string) { s.closed <- code }})
 	return s, err
 }
 
-// ends checks that the server has ended the connection, in time and for this reason.
-func (s *deviceSocket) ends(t *testing.T, within time.Duration) {
+// wantSignedOut checks that the server has ended the connection, in time and for this reason.
+func (s *deviceSocket) wantSignedOut(t *testing.T, within time.Duration) {
 	t.Helper()
 	select {
-	case code := <-s.over:
+	case code := <-s.closed:
 		if code != uint32(session.SignedOut.Code) {
 			t.Errorf("it ended with %d, want %d", code, session.SignedOut.Code)
 		}
@@ -60,7 +60,7 @@ func (s *deviceSocket) ends(t *testing.T, within time.Duration) {
 	}
 }
 
-func (s *served) post(t *testing.T, token, method, request string) error {
+func (s *testServer) callWithToken(t *testing.T, token, method, request string) error {
 	_, err := client.Post(t.Context(), s.HTTPURL(), token, method, []byte(request))
 	return err
 }
@@ -75,10 +75,10 @@ func wantSignedOut(t *testing.T, err error) {
 
 // A laptop is stolen. It has connections at every door, and the server remembers its token.
 func TestADeviceThatWasSignedOutIsOutAtEveryDoor(t *testing.T) {
-	s := serve(t, t.TempDir())
-	phone, laptop := s.aToken(t, "ann", "phone", time.Hour), s.aToken(t, "ann", "laptop", time.Hour)
+	s := startServer(t, t.TempDir())
+	phone, laptop := s.DeviceToken(t, "ann", "phone", time.Hour), s.DeviceToken(t, "ann", "laptop", time.Hour)
 	var his, ours []*deviceSocket
-	for _, url := range s.sockets() {
+	for _, url := range s.socketURLs() {
 		for range 2 {
 			stolen, err := dialAs(t, url, laptop)
 			must(t, err)
@@ -88,18 +88,18 @@ func TestADeviceThatWasSignedOutIsOutAtEveryDoor(t *testing.T) {
 		must(t, err)
 		ours = append(ours, kept)
 	}
-	must(t, s.post(t, laptop, "Devices.List", "{}"))
-	must(t, s.post(t, phone, "Devices.SignOut", `{"device_id":"laptop"}`))
+	must(t, s.callWithToken(t, laptop, "Devices.List", "{}"))
+	must(t, s.callWithToken(t, phone, "Devices.SignOut", `{"device_id":"laptop"}`))
 	for _, c := range his {
-		c.ends(t, time.Second)
+		c.wantSignedOut(t, time.Second)
 	}
 	shut := func() {
 		t.Helper()
 		for range 2 {
-			wantSignedOut(t, s.post(t, laptop, "Dialogs.List", "{}"))
-			wantSignedOut(t, s.post(t, laptop, "Directs.Open", `{"user_id":"bob"}`))
+			wantSignedOut(t, s.callWithToken(t, laptop, "Dialogs.List", "{}"))
+			wantSignedOut(t, s.callWithToken(t, laptop, "Directs.Open", `{"user_id":"bob"}`))
 		}
-		for _, url := range s.sockets() {
+		for _, url := range s.socketURLs() {
 			if c, err := dialAs(t, url, laptop); err == nil {
 				c.Close()
 				t.Errorf("it is in again at %s", url)
@@ -115,36 +115,36 @@ func TestADeviceThatWasSignedOutIsOutAtEveryDoor(t *testing.T) {
 		}
 		c.Close()
 	}
-	s.end(t)
-	s = serve(t, s.dir)
+	s.Close(t)
+	s = startServer(t, s.Dir)
 	shut()
-	must(t, s.post(t, phone, "Devices.List", "{}"))
-	newer := s.aToken(t, "ann", "laptop", -time.Second) // Whoever finds it signs in.
-	must(t, s.post(t, newer, "Devices.List", "{}"))
-	wantSignedOut(t, s.post(t, laptop, "Devices.List", "{}")) // Not by the same door in its wake.
-	c, err := dialAs(t, s.sockets()[0], newer)
+	must(t, s.callWithToken(t, phone, "Devices.List", "{}"))
+	newer := s.DeviceToken(t, "ann", "laptop", -time.Second) // Whoever finds it signs in.
+	must(t, s.callWithToken(t, newer, "Devices.List", "{}"))
+	wantSignedOut(t, s.callWithToken(t, laptop, "Devices.List", "{}")) // Not by the same door in its wake.
+	c, err := dialAs(t, s.socketURLs()[0], newer)
 	must(t, err)
 	c.Close()
 }
 
 // Whoever connects at the very moment is refused, or is in and then out.
 func TestNobodySlipsInWhileADeviceIsSignedOut(t *testing.T) {
-	s := serve(t, t.TempDir())
+	s := startServer(t, t.TempDir())
 	for round := range 40 {
 		user := fmt.Sprint("ann", round)
-		phone, laptop := s.aToken(t, user, "phone", time.Hour), s.aToken(t, user, "laptop", time.Hour)
-		must(t, s.post(t, laptop, "Devices.List", "{}"))
+		phone, laptop := s.DeviceToken(t, user, "phone", time.Hour), s.DeviceToken(t, user, "laptop", time.Hour)
+		must(t, s.callWithToken(t, laptop, "Devices.List", "{}"))
 		var all sync.WaitGroup
 		in := make(chan *deviceSocket, 16)
 		for i := range cap(in) {
 			all.Go(func() {
-				if c, err := dialAs(t, s.sockets()[i%2], laptop); err == nil {
+				if c, err := dialAs(t, s.socketURLs()[i%2], laptop); err == nil {
 					in <- c
 				}
 			})
 		}
 		all.Go(func() {
-			for end := time.Now().Add(patience); s.post(t, laptop, "Devices.List", "{}") == nil; {
+			for end := time.Now().Add(stTimeout); s.callWithToken(t, laptop, "Devices.List", "{}") == nil; {
 				if time.Now().After(end) {
 					t.Error("it is never refused over HTTP")
 					return
@@ -155,13 +155,13 @@ func TestNobodySlipsInWhileADeviceIsSignedOut(t *testing.T) {
 		if round%2 == 1 {
 			request = `{"all_others":true}`
 		}
-		must(t, s.post(t, phone, "Devices.SignOut", request))
+		must(t, s.callWithToken(t, phone, "Devices.SignOut", request))
 		all.Wait()
 		close(in)
 		for c := range in {
-			c.ends(t, patience)
+			c.wantSignedOut(t, stTimeout)
 		}
-		wantSignedOut(t, s.post(t, laptop, "Devices.List", "{}"))
+		wantSignedOut(t, s.callWithToken(t, laptop, "Devices.List", "{}"))
 		if t.Failed() {
 			return
 		}
@@ -170,17 +170,17 @@ func TestNobodySlipsInWhileADeviceIsSignedOut(t *testing.T) {
 
 // The answer comes before the end.
 func TestADeviceSignsItselfOut(t *testing.T) {
-	s := serve(t, t.TempDir())
-	for _, url := range s.sockets() {
+	s := startServer(t, t.TempDir())
+	for _, url := range s.socketURLs() {
 		for n := range 20 {
-			c, err := dialAs(t, url, s.aToken(t, fmt.Sprint(url[:2], n), "phone", time.Hour))
+			c, err := dialAs(t, url, s.DeviceToken(t, fmt.Sprint(url[:2], n), "phone", time.Hour))
 			must(t, err)
 			reply, err := c.CallJSON(t.Context(), "Devices.SignOut", []byte(`{"device_id":"phone"}`))
 			must(t, err)
 			if want := `{"device_ids":["phone"]}`; string(reply) != want {
 				t.Errorf("the answer is %s, want %s", reply, want)
 			}
-			c.ends(t, patience)
+			c.wantSignedOut(t, stTimeout)
 		}
 	}
 }

@@ -46,10 +46,10 @@ standard error. Ctrl-C ends it.`
 func (c *TailCmd) Run() error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	return c.run(ctx, os.Stdout, os.Stderr)
+	return c.Execute(ctx, os.Stdout, os.Stderr)
 }
 
-func (c *TailCmd) run(ctx context.Context, out, notes io.Writer) error {
+func (c *TailCmd) Execute(ctx context.Context, out, notes io.Writer) error {
 	switch {
 	case c.All && (c.Log != "" || c.Since >= 0 || c.As != ""):
 		return usage("--all follows all conversations from now on, for the operator; leave out the log, --since and --as")

@@ -38,7 +38,7 @@ func (c *TailCmd) watch(ctx context.Context, out, notes io.Writer) error {
 		switch {
 		case ctx.Err() != nil:
 			return nil
-		case err != nil && (req.After == 0 || exitCode(err) == exitRefused):
+		case err != nil && (req.After == 0 || ExitCode(err) == exitRefused):
 			return err
 		case err != nil && !lost:
 			note("the server does not answer; trying again")

@@ -13,23 +13,23 @@ import (
 // which is stored first.
 func TestAnOperatorSeesWhatHappensAndReadsOnlyWithAReason(t *testing.T) {
 	dir := t.TempDir()
-	s := serve(t, dir)
-	conversation := s.direct(t)
+	s := startServer(t, dir)
+	conversation := s.OpenDirect(t)
 	inspections := func() string {
 		var out bytes.Buffer
-		must(t, (&InspectionsCmd{AdminFlags: s.admin()}).run(&out))
+		must(t, (&InspectionsCmd{AdminFlags: s.adminFlags()}).Execute(&out))
 		return out.String()
 	}
-	watch := func(c TailCmd) (out, notes *lines) {
+	watch := func(c TailCmd) (out, notes *lineWriter) {
 		t.Helper()
-		c.All, c.Since, c.Addr = true, -1, s.admin().Addr
-		out, notes, _ = follow(t, c)
+		c.All, c.Since, c.Addr = true, -1, s.adminFlags().Addr
+		out, notes, _ = startTail(t, c)
 		notes.next(t) // It has begun.
 		return out, notes
 	}
 	plain, _ := watch(TailCmd{})
 	asJSON, _ := watch(TailCmd{JSON: true})
-	s.say(t, "ann", conversation, "canary")
+	s.SendText(t, "ann", conversation, "canary")
 	line := plain.next(t)
 	if _, err := time.Parse(clock, line[:len(clock)]); err != nil || strings.Join(strings.Fields(line[len(clock):]), " ") != "c:"+conversation.String()+" ann message sent" {
 		t.Errorf("the line is %q", line)
@@ -44,19 +44,19 @@ func TestAnOperatorSeesWhatHappensAndReadsOnlyWithAReason(t *testing.T) {
 	}
 
 	reader, _ := watch(TailCmd{Content: "ticket 4711"})
-	s.say(t, "ann", conversation, "hello")
+	s.SendText(t, "ann", conversation, "hello")
 	if line := reader.next(t); !strings.HasSuffix(line, "ann  hello") {
 		t.Errorf("the line is %q", line)
 	}
-	s.end(t)
-	s = serve(t, dir)
+	s.Close(t)
+	s = startServer(t, dir)
 	if said := inspections(); strings.Count(said, "\n") != 2 || !strings.HasSuffix(said, "  all     all    ticket 4711\n") {
 		t.Errorf("after a restart, the inspections are\n%s", said)
 	}
 }
 
 func TestWhatATailOfEverythingRefuses(t *testing.T) {
-	s := serve(t, t.TempDir())
+	s := startServer(t, t.TempDir())
 	for _, c := range []struct {
 		cmd  TailCmd
 		want string
@@ -65,9 +65,9 @@ func TestWhatATailOfEverythingRefuses(t *testing.T) {
 		{TailCmd{Since: -1, Log: "c:1", Content: "x"}, "--content needs --all"},
 		{TailCmd{Since: -1, Log: "c:1", All: true}, "leave out the log"},
 		{TailCmd{Since: 5, All: true}, "leave out the log"},
-		{TailCmd{Since: -1, All: true, DoorFlags: DoorFlags{Addr: s.admin().Addr, Tenant: "nobody"}}, "there is no tenant nobody"},
+		{TailCmd{Since: -1, All: true, DoorFlags: DoorFlags{Addr: s.adminFlags().Addr, Tenant: "nobody"}}, "there is no tenant nobody"},
 	} {
-		if err := c.cmd.run(t.Context(), newLines(), newLines()); err == nil || !strings.Contains(err.Error(), c.want) {
+		if err := c.cmd.Execute(t.Context(), newLineWriter(), newLineWriter()); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%+v: %v, want %q", c.cmd, err, c.want)
 		}
 	}

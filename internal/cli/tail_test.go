@@ -11,14 +11,14 @@ import (
 	"time"
 )
 
-// follow runs `kith tail` until the test ends, or stop is called, which returns how
+// startTail runs `kith tail` until the test ends, or stop is called, which returns how
 // it ended.
-func follow(t *testing.T, c TailCmd) (out, notes *lines, stop func() error) {
+func startTail(t *testing.T, c TailCmd) (out, notes *lineWriter, stop func() error) {
 	t.Helper()
-	out, notes = newLines(), newLines()
+	out, notes = newLineWriter(), newLineWriter()
 	ctx, cancel := context.WithCancel(t.Context())
 	over := make(chan error, 1)
-	go func() { over <- c.run(ctx, out, notes) }()
+	go func() { over <- c.Execute(ctx, out, notes) }()
 	ended := false
 	stop = func() error {
 		cancel()
@@ -29,7 +29,7 @@ func follow(t *testing.T, c TailCmd) (out, notes *lines, stop func() error) {
 		select {
 		case err := <-over:
 			return err
-		case <-time.After(patience):
+		case <-time.After(stTimeout):
 			t.Fatal("it goes on")
 			return nil
 		}
@@ -47,14 +47,14 @@ func seqOf(t *testing.T, line string) uint64 {
 }
 
 func TestATailBeginsWhereItIsToldTo(t *testing.T) {
-	s := serve(t, t.TempDir())
-	conversation := s.direct(t)
+	s := startServer(t, t.TempDir())
+	conversation := s.OpenDirect(t)
 	for n := range 5 {
-		s.say(t, "ann", conversation, fmt.Sprint("message ", n))
+		s.SendText(t, "ann", conversation, fmt.Sprint("message ", n))
 	}
 	for _, since := range []int64{0, 3, 6} {
-		c := TailCmd{DoorFlags: s.as("bob", "ws://"+s.webSocket()), Log: "c:" + conversation.String(), Since: since, JSON: true}
-		out, _, stop := follow(t, c)
+		c := TailCmd{DoorFlags: s.userFlags("bob", "ws://"+s.WebSocketAddr()), Log: "c:" + conversation.String(), Since: since, JSON: true}
+		out, _, stop := startTail(t, c)
 		for want := uint64(since) + 1; want <= 6; want++ {
 			if got := seqOf(t, out.next(t)); got != want {
 				t.Errorf("since %d: event %d, want %d", since, got, want)
@@ -62,8 +62,8 @@ func TestATailBeginsWhereItIsToldTo(t *testing.T) {
 		}
 		must(t, stop())
 	}
-	c := TailCmd{DoorFlags: s.as("bob", "ws://"+s.webSocket()), Log: "c:" + conversation.String(), Since: 7}
-	if err := c.run(t.Context(), newLines(), newLines()); err == nil || !strings.Contains(err.Error(), "the log only has events 1 to 6") {
+	c := TailCmd{DoorFlags: s.userFlags("bob", "ws://"+s.WebSocketAddr()), Log: "c:" + conversation.String(), Since: 7}
+	if err := c.Execute(t.Context(), newLineWriter(), newLineWriter()); err == nil || !strings.Contains(err.Error(), "the log only has events 1 to 6") {
 		t.Errorf("since 7 of 6: %v", err)
 	}
 }
@@ -72,11 +72,11 @@ func TestATailBeginsWhereItIsToldTo(t *testing.T) {
 // once, in order.
 func TestATailLosesAndDoublesNothing(t *testing.T) {
 	dir := t.TempDir()
-	s := serve(t, dir)
-	conversation := s.direct(t)
-	network := newCutter(t, s.webSocket())
-	c := TailCmd{DoorFlags: s.as("bob", network.Addr().String()), Log: "c:" + conversation.String(), Since: 0, JSON: true}
-	out, notes, stop := follow(t, c)
+	s := startServer(t, dir)
+	conversation := s.OpenDirect(t)
+	network := newFlakyProxy(t, s.WebSocketAddr())
+	c := TailCmd{DoorFlags: s.userFlags("bob", network.Addr().String()), Log: "c:" + conversation.String(), Since: 0, JSON: true}
+	out, notes, stop := startTail(t, c)
 	if got := seqOf(t, out.next(t)); got != 1 {
 		t.Fatalf("it begins with event %d", got)
 	}
@@ -84,9 +84,9 @@ func TestATailLosesAndDoublesNothing(t *testing.T) {
 	want := uint64(2)
 	for round := range rounds {
 		for n := range each {
-			s.say(t, "ann", conversation, fmt.Sprint("message ", n))
+			s.SendText(t, "ann", conversation, fmt.Sprint("message ", n))
 			if n == each/2 {
-				network.cut() // Some are on their way, some are still to come.
+				network.dropConnections() // Some are on their way, some are still to come.
 			}
 		}
 		for range each {
@@ -105,10 +105,10 @@ func TestATailLosesAndDoublesNothing(t *testing.T) {
 }
 
 func TestATailIsReadable(t *testing.T) {
-	s := serve(t, t.TempDir())
-	conversation := s.direct(t)
-	c := TailCmd{DoorFlags: s.as("bob", s.webSocket()), Log: "c:" + conversation.String(), Since: 0}
-	out, _, _ := follow(t, c)
+	s := startServer(t, t.TempDir())
+	conversation := s.OpenDirect(t)
+	c := TailCmd{DoorFlags: s.userFlags("bob", s.WebSocketAddr()), Log: "c:" + conversation.String(), Since: 0}
+	out, _, _ := startTail(t, c)
 	read := func(want string) {
 		t.Helper()
 		line := out.next(t)
@@ -117,74 +117,74 @@ func TestATailIsReadable(t *testing.T) {
 		}
 	}
 	read("      1  ann direct opened user_ids=ann, bob")
-	seq := s.say(t, "ann", conversation, "hello\x1b[2Jthere\nyou")
+	seq := s.SendText(t, "ann", conversation, "hello\x1b[2Jthere\nyou")
 	read("      2  ann hello\uFFFD[2Jthere⏎you")
 	request := fmt.Sprintf(`{"conversation_id":%s,"seq":%d`, conversation, seq)
 	var reply any
-	s.do(t, "ann", "Messages.Edit", request+`,"content":{"text":{"text":"bye"}}}`, &reply)
+	s.MustCall(t, "ann", "Messages.Edit", request+`,"content":{"text":{"text":"bye"}}}`, &reply)
 	read("      3  ann edited message 2: bye")
-	s.do(t, "ann", "Messages.Revoke", request+"}", &reply)
+	s.MustCall(t, "ann", "Messages.Revoke", request+"}", &reply)
 	read("      4  ann revoked message 2")
 }
 
 func TestOnesOwnLogNeedsNoName(t *testing.T) {
-	s := serve(t, t.TempDir())
-	ann := s.as("ann", s.webSocket())
-	out, _, _ := follow(t, TailCmd{DoorFlags: ann, Log: "u:", Since: 0})
-	conversation := s.direct(t)
+	s := startServer(t, t.TempDir())
+	ann := s.userFlags("ann", s.WebSocketAddr())
+	out, _, _ := startTail(t, TailCmd{DoorFlags: ann, Log: "u:", Since: 0})
+	conversation := s.OpenDirect(t)
 	for line := ""; !strings.HasSuffix(line, "is in the conversation c:"+conversation.String()+" with bob"); {
 		line = out.next(t)
 	}
 	token, err := ann.token()
 	must(t, err)
-	byToken, _, _ := follow(t, TailCmd{DoorFlags: DoorFlags{Addr: s.webSocket(), Token: token}, Log: "u:", Since: 0})
+	byToken, _, _ := startTail(t, TailCmd{DoorFlags: DoorFlags{Addr: s.WebSocketAddr(), Token: token}, Log: "u:", Since: 0})
 	if line := byToken.next(t); !strings.Contains(line, "user created") {
 		t.Errorf("the first line is %q", line)
 	}
 }
 
 func TestWhatCannotBeFollowedSaysWhy(t *testing.T) {
-	s := serve(t, t.TempDir())
-	conversation := s.direct(t)
-	ann := s.as("ann", s.webSocket())
+	s := startServer(t, t.TempDir())
+	conversation := s.OpenDirect(t)
+	ann := s.userFlags("ann", s.WebSocketAddr())
 	for _, c := range []struct {
 		log   string
 		flags DoorFlags
 		code  int
 		want  string
 	}{
-		{"c:" + conversation.String(), s.as("eve", s.webSocket()), exitRefused, "there is no log c:" + conversation.String() + ", or you may not read it"},
+		{"c:" + conversation.String(), s.userFlags("eve", s.WebSocketAddr()), exitRefused, "there is no log c:" + conversation.String() + ", or you may not read it"},
 		{"u:bob", ann, exitRefused, "there is no log u:bob, or you may not read it"},
-		{"c:17", DoorFlags{Addr: s.webSocket(), Token: "x"}, exitRefused, "unauthorized: "},
+		{"c:17", DoorFlags{Addr: s.WebSocketAddr(), Token: "x"}, exitRefused, "unauthorized: "},
 		{"c:hello", ann, exitUsage, "is invalid; use c:<conversation id>, which"},
 		{"c:0", ann, exitUsage, "is invalid; use c:<conversation id>, which"},
 		{"hello", ann, exitUsage, "is invalid; use c:<conversation id>, or"},
 		{"u", ann, exitUsage, "is invalid; use c:<conversation id>, or"},
-		{"c:17", s.as("ann", s.HTTPURL()), exitUsage, "needs a WebSocket address"},
-		{"c:17", s.as("ann", "127.0.0.1:1"), exitError, "connection refused"},
+		{"c:17", s.userFlags("ann", s.HTTPURL()), exitUsage, "needs a WebSocket address"},
+		{"c:17", s.userFlags("ann", "127.0.0.1:1"), exitError, "connection refused"},
 	} {
-		err := (&TailCmd{DoorFlags: c.flags, Log: c.log, Since: -1}).run(t.Context(), newLines(), newLines())
-		if err == nil || exitCode(err) != c.code || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %v (exit code %d), want %d and %q", c.log, err, exitCode(err), c.code, c.want)
+		err := (&TailCmd{DoorFlags: c.flags, Log: c.log, Since: -1}).Execute(t.Context(), newLineWriter(), newLineWriter())
+		if err == nil || ExitCode(err) != c.code || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: %v (exit code %d), want %d and %q", c.log, err, ExitCode(err), c.code, c.want)
 		}
 	}
 }
 
 // Whoever is taken out hears so, and then it is over.
 func TestATailEndsWithTheMembership(t *testing.T) {
-	s := serve(t, t.TempDir())
+	s := startServer(t, t.TempDir())
 	var group struct {
 		ID json.Number `json:"conversation_id"`
 	}
 	var reply any
-	s.do(t, "ann", "Groups.Create", `{"name":"team","join_rule":"OPEN"}`, &group)
-	s.do(t, "bob", "Groups.Join", `{"conversation_id":`+group.ID.String()+`}`, &reply)
-	out, notes := newLines(), newLines()
+	s.MustCall(t, "ann", "Groups.Create", `{"name":"team","join_rule":"OPEN"}`, &group)
+	s.MustCall(t, "bob", "Groups.Join", `{"conversation_id":`+group.ID.String()+`}`, &reply)
+	out, notes := newLineWriter(), newLineWriter()
 	over := make(chan error, 1)
-	c := TailCmd{DoorFlags: s.as("bob", s.webSocket()), Log: "c:" + group.ID.String(), Since: 0}
-	go func() { over <- c.run(t.Context(), out, notes) }()
+	c := TailCmd{DoorFlags: s.userFlags("bob", s.WebSocketAddr()), Log: "c:" + group.ID.String(), Since: 0}
+	go func() { over <- c.Execute(t.Context(), out, notes) }()
 	out.next(t) // It listens.
-	s.do(t, "ann", "Groups.Remove", `{"conversation_id":`+group.ID.String()+`,"user_id":"bob"}`, &reply)
+	s.MustCall(t, "ann", "Groups.Remove", `{"conversation_id":`+group.ID.String()+`,"user_id":"bob"}`, &reply)
 	for line := ""; !strings.Contains(line, "ann member removed user_id=bob"); {
 		line = out.next(t)
 	}
@@ -193,21 +193,21 @@ func TestATailEndsWithTheMembership(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "the log has ended: you are not in the conversation any more") {
 			t.Errorf("it ended with %v", err)
 		}
-	case <-time.After(patience):
+	case <-time.After(stTimeout):
 		t.Error("it goes on")
 	}
 }
 
 // Lines that nobody reads any more end the command, as they do with head.
 func TestATailEndsWhenNobodyReads(t *testing.T) {
-	s := serve(t, t.TempDir())
-	conversation := s.direct(t)
+	s := startServer(t, t.TempDir())
+	conversation := s.OpenDirect(t)
 	read, write, err := os.Pipe()
 	must(t, err)
 	must(t, read.Close())
 	defer func() { must(t, write.Close()) }()
-	c := TailCmd{DoorFlags: s.as("ann", s.webSocket()), Log: "c:" + conversation.String(), Since: 0}
-	if err := c.run(t.Context(), write, newLines()); err != nil {
+	c := TailCmd{DoorFlags: s.userFlags("ann", s.WebSocketAddr()), Log: "c:" + conversation.String(), Since: 0}
+	if err := c.Execute(t.Context(), write, newLineWriter()); err != nil {
 		t.Errorf("it ended with %v", err)
 	}
 }

@@ -41,9 +41,9 @@ func (TokenCmd) Help() string {
 }
 
 // Run prints a token on standard output.
-func (c *TokenCmd) Run() error { return c.run(os.Stdout, os.Environ(), time.Now()) }
+func (c *TokenCmd) Run() error { return c.Execute(os.Stdout, os.Environ(), time.Now()) }
 
-func (c *TokenCmd) run(out io.Writer, environ []string, now time.Time) error {
+func (c *TokenCmd) Execute(out io.Writer, environ []string, now time.Time) error {
 	cfg, err := config.Load(config.Flags{File: c.File, DataDir: c.DataDir, Set: c.Set}, environ)
 	if err != nil {
 		return err

@@ -16,8 +16,8 @@ import (
 	"kith/internal/config"
 )
 
-// mintWith runs `kith token` with args, and returns what it prints.
-func mintWith(t *testing.T, now time.Time, args ...string) (string, error) {
+// runToken runs `kith token` with args, and returns what it prints.
+func runToken(t *testing.T, now time.Time, args ...string) (string, error) {
 	t.Helper()
 	var c struct {
 		Token TokenCmd `cmd:""`
@@ -28,7 +28,7 @@ func mintWith(t *testing.T, now time.Time, args ...string) (string, error) {
 		return "", err
 	}
 	var out bytes.Buffer
-	err = c.Token.run(&out, nil, now)
+	err = c.Token.Execute(&out, nil, now)
 	return out.String(), err
 }
 
@@ -36,7 +36,7 @@ func mintWith(t *testing.T, now time.Time, args ...string) (string, error) {
 func twoTenants(t *testing.T) (path string, v *auth.Verifier, now time.Time) {
 	t.Helper()
 	now = time.Unix(1_800_000_000, 0)
-	path = configFile(t, "data_dir = \""+t.TempDir()+"\"\n[tenants.alpha]\nprofile = \"kaliu\"\naudience = \"kith\"\n[tenants.beta]\nprofile = \"dev\"\n")
+	path = stConfigFile(t, "data_dir = \""+t.TempDir()+"\"\n[tenants.alpha]\nprofile = \"kaliu\"\naudience = \"kith\"\n[tenants.beta]\nprofile = \"dev\"\n")
 	c, err := config.Load(config.Flags{File: path}, nil)
 	must(t, err)
 	var tenants []auth.Tenant
@@ -58,7 +58,7 @@ func twoTenants(t *testing.T) (path string, v *auth.Verifier, now time.Time) {
 
 func TestATokenIsPrintedAloneAndAccepted(t *testing.T) {
 	path, v, now := twoTenants(t)
-	out, err := mintWith(t, now, "ann", "--device", "phone", "--tenant", "alpha", "--ttl", "7d", "-c", path)
+	out, err := runToken(t, now, "ann", "--device", "phone", "--tenant", "alpha", "--ttl", "7d", "-c", path)
 	must(t, err)
 	token, rest, _ := strings.Cut(out, "\n")
 	if rest != "" || strings.ContainsAny(token, " \t") {
@@ -72,7 +72,7 @@ func TestATokenIsPrintedAloneAndAccepted(t *testing.T) {
 
 func TestATokenIsPrintedWithItsClaims(t *testing.T) {
 	path, v, now := twoTenants(t)
-	out, err := mintWith(t, now, "bob", "--tenant", "beta", "--json", "-c", path)
+	out, err := runToken(t, now, "bob", "--tenant", "beta", "--json", "-c", path)
 	must(t, err)
 	var said struct {
 		Token       string
@@ -90,7 +90,7 @@ func TestATokenIsPrintedWithItsClaims(t *testing.T) {
 
 func TestTokensThatNobodyWouldAcceptAreNotMade(t *testing.T) {
 	path, _, now := twoTenants(t)
-	foreign := configFile(t, "data_dir = \""+t.TempDir()+"\"\n[tenants.demo]\nkeys.eddsa = \"demo.pub\"")
+	foreign := stConfigFile(t, "data_dir = \""+t.TempDir()+"\"\n[tenants.demo]\nkeys.eddsa = \"demo.pub\"")
 	shared := filepath.Join(t.TempDir(), "data")
 	must(t, auth.MakeOwnKey(auth.OwnKeyPath(shared, "demo")))
 	must(t, os.Chmod(auth.OwnKeyPath(shared, "demo"), 0o644))
@@ -110,7 +110,7 @@ func TestTokensThatNobodyWouldAcceptAreNotMade(t *testing.T) {
 		{"ann -c /nowhere", "no such file"},
 		{"ann --set x=1", "x is not a setting"},
 	} {
-		out, err := mintWith(t, now, strings.Fields(c.args)...)
+		out, err := runToken(t, now, strings.Fields(c.args)...)
 		if err == nil || !strings.Contains(err.Error(), c.want) || out != "" {
 			t.Errorf("kith token %s: printed %q, %v\nwant an error with %q", c.args, out, err, c.want)
 		}
@@ -119,11 +119,11 @@ func TestTokensThatNobodyWouldAcceptAreNotMade(t *testing.T) {
 
 // What a service prints is in a log, for whoever reads logs.
 func TestTokensArePrintedOnATerminalAlone(t *testing.T) {
-	s := serve(t, t.TempDir())
+	s := startServer(t, t.TempDir())
 	for _, c := range []ServeCmd{{}, {JSON: true}} {
 		var out bytes.Buffer
 		must(t, c.welcome(&out, s.Node))
-		if text := out.String(); !strings.Contains(text, s.webSocket()) || strings.Contains(text, "eyJ") {
+		if text := out.String(); !strings.Contains(text, s.WebSocketAddr()) || strings.Contains(text, "eyJ") {
 			t.Errorf("printed\n%s", text)
 		}
 	}

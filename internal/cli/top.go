@@ -55,10 +55,10 @@ const (
 func (c *TopCmd) Run() error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	return c.run(ctx, os.Stdout)
+	return c.Execute(ctx, os.Stdout)
 }
 
-func (c *TopCmd) run(ctx context.Context, out io.Writer) error {
+func (c *TopCmd) Execute(ctx context.Context, out io.Writer) error {
 	screen := !c.Once && !c.JSON && onTerminal(out)
 	if screen {
 		fmt.Fprint(out, enterScreen)

@@ -15,9 +15,9 @@ import (
 )
 
 // dial connects somebody, whose events go to a function.
-func (s *served) dial(t *testing.T, ctx context.Context, user string, event func(channel string, e *pb.Event)) *client.Client {
+func (s *testServer) dial(t *testing.T, ctx context.Context, user string, event func(channel string, e *pb.Event)) *client.Client {
 	t.Helper()
-	token, err := s.townToken(user)
+	token, err := s.UserToken(user)
 	must(t, err)
 	c, err := client.Dial(ctx, client.Config{URL: s.WebSocketURL(), Token: token, Event: event})
 	must(t, err)
@@ -26,8 +26,8 @@ func (s *served) dial(t *testing.T, ctx context.Context, user string, event func
 }
 
 func TestATownIsBuiltOnceAndVisitorsFindAWorld(t *testing.T) {
-	s := serve(t, t.TempDir())
-	ctx, cancel := context.WithTimeout(context.Background(), 4*patience) // It waits for a whole town, twice.
+	s := startServer(t, t.TempDir())
+	ctx, cancel := context.WithTimeout(context.Background(), 4*stTimeout) // It waits for a whole town, twice.
 	defer cancel()
 	heads := map[uint64]uint64{} // of the logs that ann can read, after the first time
 	for again := range 2 {
@@ -69,7 +69,7 @@ func TestATownIsBuiltOnceAndVisitorsFindAWorld(t *testing.T) {
 		}
 		var pages string
 		for _, tribe := range tribes.Tribes {
-			pages += s.nobody(t).asks("GET", fmt.Sprint("/t/", tribe.ConversationId), nil).want(t, 200, "og:image").text
+			pages += s.anonymousClient(t).request("GET", fmt.Sprint("/t/", tribe.ConversationId), nil).Want(t, 200, "og:image").Text
 		}
 		for _, want := range []string{"Full, with a waiting list", "More dates follow", "Waiting for the fog to lift", "kayak"} {
 			if !strings.Contains(pages, want) {
@@ -88,8 +88,8 @@ func TestATownIsBuiltOnceAndVisitorsFindAWorld(t *testing.T) {
 	}
 }
 
-// quiet is a town in which people only answer.
-var quiet = fstest.MapFS{
+// replyOnlyScript is a town in which people only answer.
+var replyOnlyScript = fstest.MapFS{
 	"people.txt": {Data: []byte(`
 ann  Ann
     username: ann_visits
@@ -104,10 +104,10 @@ lev  Lev
 }
 
 func TestPeopleOfATownAnswerTheirVisitors(t *testing.T) {
-	s := serve(t, t.TempDir())
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	s := startServer(t, t.TempDir())
+	ctx, cancel := context.WithTimeout(context.Background(), stTimeout)
 	defer cancel()
-	script, err := demo.Read(quiet)
+	script, err := demo.Read(replyOnlyScript)
 	must(t, err)
 	c := townOf(s.Node, 1000)
 	c.Script = script
@@ -129,7 +129,7 @@ func TestPeopleOfATownAnswerTheirVisitors(t *testing.T) {
 	direct := &pb.OpenDirectResponse{} // The town does not know of it before.
 	must(t, ann.Call(ctx, "Directs.Open", &pb.OpenDirectRequest{UserId: "lev"}, direct))
 	text := func(text string) *pb.Content { return pb.TextContent(text) }
-	sound := &pb.Media{Ref: s.store(t, "ann", "voice.wav", "RIFF....WAVEfmt ")}
+	sound := &pb.Media{Ref: s.Upload(t, "ann", "voice.wav", "RIFF....WAVEfmt ")}
 	for _, c := range []struct {
 		content *pb.Content
 		want    string

@@ -16,7 +16,7 @@ import (
 // An address that is printed signs a browser in, which then connects to where the page came
 // from.
 func TestAPrintedAddressSignsIn(t *testing.T) {
-	s := serve(t, t.TempDir())
+	s := startServer(t, t.TempDir())
 	screen, err := os.OpenFile(os.DevNull, os.O_WRONLY, 0) // Like a terminal it is a character device.
 	must(t, err)
 	lines := strings.Fields(signInLinks(s.Node, screen, "ann", "bob"))
@@ -39,7 +39,7 @@ func TestAPrintedAddressSignsIn(t *testing.T) {
 }
 
 func TestNobodyIsSignedInByWhatAServicePrints(t *testing.T) {
-	s := serve(t, t.TempDir())
+	s := startServer(t, t.TempDir())
 	if links := signInLinks(s.Node, &bytes.Buffer{}, "ann"); links != "" {
 		t.Errorf("not on a terminal, but it prints %s", links)
 	}
@@ -52,13 +52,13 @@ func TestAnAddressWithATokenIsThatOfThePage(t *testing.T) {
 		"http://127.0.0.1:8001/#token=":    {"--set", "listen.http=0.0.0.0:8001", "--set", "listen.insecure=true"},
 		"https://chat.example.com/#token=": {"--set", "listen.ws=:443", "--set", "tls.domains=chat.example.com"},
 	} {
-		out, err := mintWith(t, time.Now(), append([]string{"ann", "--link", "--data-dir", dir}, set...)...)
+		out, err := runToken(t, time.Now(), append([]string{"ann", "--link", "--data-dir", dir}, set...)...)
 		must(t, err)
 		if token, ok := strings.CutPrefix(out, want); !ok || strings.Count(token, ".") != 2 {
 			t.Errorf("it prints %q, want %s and a token", out, want)
 		}
 	}
-	if _, err := mintWith(t, time.Now(), "ann", "--link", "--data-dir", dir, "--set", "web=false"); err == nil || !strings.Contains(err.Error(), "web = false") {
+	if _, err := runToken(t, time.Now(), "ann", "--link", "--data-dir", dir, "--set", "web=false"); err == nil || !strings.Contains(err.Error(), "web = false") {
 		t.Errorf("without a page it says %v", err)
 	}
 }

@@ -45,7 +45,7 @@ The exit code is 1 if there are problems.`
 }
 
 // Run verifies.
-func (c *VerifyCmd) Run() error { return c.run(os.Stdout, os.Stderr) }
+func (c *VerifyCmd) Run() error { return c.Execute(os.Stdout, os.Stderr) }
 
 // A verifyReport is what --json prints.
 type verifyReport struct {
@@ -63,7 +63,7 @@ type verifyProblem struct {
 	Text   string `json:"text"`
 }
 
-func (c *VerifyCmd) run(out, terminal io.Writer) error {
+func (c *VerifyCmd) Execute(out, terminal io.Writer) error {
 	dir, err := c.store(c.Dir)
 	if err != nil {
 		return err

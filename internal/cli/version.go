@@ -20,9 +20,9 @@ type VersionCmd struct {
 func (VersionCmd) Help() string { return "Examples:\n\n  kith version --json" }
 
 // Run prints it.
-func (c *VersionCmd) Run() error { return c.run(os.Stdout) }
+func (c *VersionCmd) Run() error { return c.Execute(os.Stdout) }
 
-func (c *VersionCmd) run(out io.Writer) error {
+func (c *VersionCmd) Execute(out io.Writer) error {
 	build := httpapi.ThisBuild(server.Version)
 	if c.JSON {
 		return printJSON(out, struct {

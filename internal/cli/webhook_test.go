@@ -12,15 +12,15 @@ import (
 	"time"
 )
 
-// A tenantServer is the endpoint of a webhook.
-type tenantServer struct {
-	lines    // the bodies that it has accepted
-	down     atomic.Bool
-	settings []string
+// A webhookEndpoint is the endpoint of a webhook.
+type webhookEndpoint struct {
+	lineWriter // the bodies that it has accepted
+	down       atomic.Bool
+	settings   []string
 }
 
-func newTenantServer(t *testing.T) *tenantServer {
-	h := &tenantServer{lines: lines{all: make(chan string, 10_000)}}
+func newWebhookEndpoint(t *testing.T) *webhookEndpoint {
+	h := &webhookEndpoint{lineWriter: lineWriter{all: make(chan string, 10_000)}}
 	up := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if h.down.Load() {
 			w.WriteHeader(http.StatusBadGateway)
@@ -39,7 +39,7 @@ func newTenantServer(t *testing.T) *tenantServer {
 }
 
 // await returns the next body that contains a text.
-func (h *tenantServer) await(t *testing.T, text string) (body string) {
+func (h *webhookEndpoint) await(t *testing.T, text string) (body string) {
 	t.Helper()
 	for !strings.Contains(body, text) {
 		body = h.next(t)
@@ -49,38 +49,38 @@ func (h *tenantServer) await(t *testing.T, text string) (body string) {
 
 // The log of the person is long gone when the endpoint answers again.
 func TestAWebhookHearsOfErasedAccounts(t *testing.T) {
-	h := newTenantServer(t)
+	h := newWebhookEndpoint(t)
 	h.down.Store(true)
-	s := serve(t, t.TempDir(), h.settings...)
-	s.direct(t)
-	must(t, (&EraseCmd{AdminFlags: s.admin(), User: "ann", Yes: true}).run(nil, io.Discard))
-	s.end(t)
+	s := startServer(t, t.TempDir(), h.settings...)
+	s.OpenDirect(t)
+	must(t, (&EraseCmd{AdminFlags: s.adminFlags(), User: "ann", Yes: true}).Execute(nil, io.Discard))
+	s.Close(t)
 	h.down.Store(false)
-	s = serve(t, s.dir, h.settings...)
+	s = startServer(t, s.Dir, h.settings...)
 	for _, user := range []string{"ann", "bob"} {
 		want := `"data":{"tenant":"demo","user_id":"` + user + `","event":{"type":"AccountErased"`
 		if body := h.await(t, `"account.erased"`); !strings.Contains(body, want) {
 			t.Errorf("the webhook got %s, want %s", body, want)
 		}
 		if user == "ann" {
-			s.do(t, "bob", "Accounts.Delete", `{"user_id":"bob"}`, new(json.RawMessage))
+			s.MustCall(t, "bob", "Accounts.Delete", `{"user_id":"bob"}`, new(json.RawMessage))
 		}
 	}
 }
 
 func TestAWebhookHearsWhoDoesNotGetAMessage(t *testing.T) {
-	h := newTenantServer(t)
-	s := serve(t, t.TempDir(), h.settings...)
-	id := s.direct(t)
+	h := newWebhookEndpoint(t)
+	s := startServer(t, t.TempDir(), h.settings...)
+	id := s.OpenDirect(t)
 	for _, c := range []struct {
 		method, text string
 		hidden       bool
 	}{{"", "before", false}, {"Privacy.Block", "during", true}, {"Privacy.Unblock", "after", false}} {
 		if c.method != "" {
-			s.do(t, "bob", c.method, `{"user_id":"ann"}`, new(json.RawMessage))
-			s.settled()
+			s.MustCall(t, "bob", c.method, `{"user_id":"ann"}`, new(json.RawMessage))
+			s.AwaitSettled()
 		}
-		s.say(t, "ann", id, c.text)
+		s.SendText(t, "ann", id, c.text)
 		if body := h.await(t, c.text); strings.Contains(body, `"hidden_from":["bob"]`) != c.hidden || strings.Contains(body, "hidden_from") != c.hidden {
 			t.Errorf("the webhook got %s; want that it is hidden from bob: %v", body, c.hidden)
 		}
@@ -88,12 +88,12 @@ func TestAWebhookHearsWhoDoesNotGetAMessage(t *testing.T) {
 }
 
 func TestAScheduledMessageDoesNotWaitForAWebhookThatIsDown(t *testing.T) {
-	h := newTenantServer(t)
-	s := serve(t, t.TempDir(), append(h.settings, "tenants.demo.webhook.check=refuse")...)
-	id := s.direct(t)
-	s.say(t, "ann", id, "canary-word")
+	h := newWebhookEndpoint(t)
+	s := startServer(t, t.TempDir(), append(h.settings, "tenants.demo.webhook.check=refuse")...)
+	id := s.OpenDirect(t)
+	s.SendText(t, "ann", id, "canary-word")
 	schedule := func(text string) error {
-		_, err := s.call("bob", "Timers.Schedule", fmt.Sprintf(`{"conversation_id":%s,"at":%d,"content":{"text":{"text":%q}}}`, id, time.Now().Add(time.Hour).UnixMilli(), text))
+		_, err := s.Call("bob", "Timers.Schedule", fmt.Sprintf(`{"conversation_id":%s,"at":%d,"content":{"text":{"text":%q}}}`, id, time.Now().Add(time.Hour).UnixMilli(), text))
 		return err
 	}
 	if schedule("advertising") == nil {
@@ -104,9 +104,9 @@ func TestAScheduledMessageDoesNotWaitForAWebhookThatIsDown(t *testing.T) {
 	if schedule("unchecked") == nil {
 		t.Error("a message that nobody has checked was scheduled")
 	}
-	s.do(t, "bob", "Timers.ChangeScheduled", fmt.Sprintf(`{"conversation_id":%s,"id":1,"now":true}`, id), new(json.RawMessage))
-	for since := time.Now(); s.history(t, id)[3] != "later"; time.Sleep(lookEvery) {
-		if time.Since(since) > patience/3 {
+	s.MustCall(t, "bob", "Timers.ChangeScheduled", fmt.Sprintf(`{"conversation_id":%s,"id":1,"now":true}`, id), new(json.RawMessage))
+	for since := time.Now(); s.History(t, id)[3] != "later"; time.Sleep(stPollInterval) {
+		if time.Since(since) > stTimeout/3 {
 			t.Fatal("the message waits for the webhook, and all work of its conversation behind it")
 		}
 	}

@@ -17,8 +17,8 @@ import (
 	"kith/internal/config"
 )
 
-// seenOnTerminal returns the few lines that print writes to standard output if that is a terminal.
-func seenOnTerminal(t *testing.T, print func() error) string {
+// captureTerminal returns the few lines that print writes to standard output if that is a terminal.
+func captureTerminal(t *testing.T, print func() error) string {
 	t.Helper()
 	screen, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
 	must(t, err)
@@ -39,17 +39,17 @@ func seenOnTerminal(t *testing.T, print func() error) string {
 
 func TestTheCommandThatDevSuggestsSignsSomebodyIn(t *testing.T) {
 	for clock, ahead := range map[uint16]time.Duration{1: 0, maxClockSpeed: 20 * 24 * time.Hour} {
-		s := serve(t, filepath.Join(t.TempDir(), "ann's folder"))
+		s := startServer(t, filepath.Join(t.TempDir(), "ann's folder"))
 		s.Config.ClockSpeed = clock
 		dev := DevCmd{Flags: config.Flags{ListenWS: "127.0.0.1:8123"}, Clock: clock, Logs: t.TempDir()}
-		banner := seenOnTerminal(t, func() error { return dev.people(t.Context(), s.Node) })
+		banner := captureTerminal(t, func() error { return dev.people(t.Context(), s.Node) })
 		command := regexp.MustCompile(`kith token (NAME --link[^\r]*?)(\. |\r)`).FindStringSubmatch(banner)
 		if command == nil {
 			t.Fatalf("it says %s", banner)
 		}
 		args, err := exec.Command("sh", "-c", `printf '%s\n' `+strings.Replace(command[1], "NAME", "dan", 1)).Output()
 		must(t, err)
-		link, err := mintWith(t, time.Now().Add(-ahead), strings.Split(strings.TrimSpace(string(args)), "\n")...)
+		link, err := runToken(t, time.Now().Add(-ahead), strings.Split(strings.TrimSpace(string(args)), "\n")...)
 		must(t, err)
 		token, ok := strings.CutPrefix(strings.TrimSpace(link), "http://127.0.0.1:8123"+tokenMark)
 		if !ok {

@@ -19,33 +19,33 @@ import (
 	"kith/internal/server"
 )
 
-// patience is how long a test waits for anything that ought to happen.
-const patience = 30 * time.Second
+// stTimeout is how long a test waits for anything that ought to happen.
+const stTimeout = 30 * time.Second
 
-// lookEvery is the pause between two looks at something that a test waits for.
-const lookEvery = 10 * time.Millisecond
+// stPollInterval is the pause between two looks at something that a test waits for.
+const stPollInterval = 10 * time.Millisecond
 
-// A served is a node that serves in this process, on a data folder.
-type served struct {
+// A testServer is a node that serves in this process, on a data folder.
+type testServer struct {
 	*server.Node
-	dir string
+	Dir string
 }
 
-// serve starts a node, which ends with the test.
-func serve(t testing.TB, dir string, set ...string) *served {
+// startServer starts a node, which ends with the test.
+func startServer(t testing.TB, dir string, set ...string) *testServer {
 	t.Helper()
-	s, err := tryToServe(t, dir, set...)
+	s, err := tryStartServer(t, dir, set...)
 	must(t, err)
 	return s
 }
 
-// tryToServe is serve for a data folder that may be refused.
-func tryToServe(t testing.TB, dir string, set ...string) (*served, error) {
+// tryStartServer is serve for a data folder that may be refused.
+func tryStartServer(t testing.TB, dir string, set ...string) (*testServer, error) {
 	t.Helper()
-	return start(t, configOf(t, dir, set...))
+	return startWithConfig(t, stConfig(t, dir, set...))
 }
 
-func configOf(t testing.TB, dir string, set ...string) config.Config {
+func stConfig(t testing.TB, dir string, set ...string) config.Config {
 	t.Helper()
 	var environ []string // Secrets are refused in flags.
 	for _, hook := range []string{"webhook", "scanner", "review.webhook"} {
@@ -53,100 +53,100 @@ func configOf(t testing.TB, dir string, set ...string) config.Config {
 			environ = append(environ, "KITH_TENANTS__DEMO__"+strings.ToUpper(strings.ReplaceAll(hook, ".", "__"))+"__SECRET=whsec_"+strings.Repeat("c2VjcmV0", 6))
 		}
 	}
-	c, err := config.Load(onLoopback(dir, append([]string{"tenants.demo.profile=bench"}, set...)...), environ)
+	c, err := config.Load(stFlags(dir, append([]string{"tenants.demo.profile=bench"}, set...)...), environ)
 	must(t, err)
 	return c
 }
 
-// onLoopback returns the flags of a small node with ports of its own.
-func onLoopback(dir string, set ...string) config.Flags {
+// stFlags returns the flags of a small node with ports of its own.
+func stFlags(dir string, set ...string) config.Flags {
 	return config.Flags{DataDir: dir, Set: append([]string{
 		"listen.ws=127.0.0.1:0", "listen.tcp=127.0.0.1:0", "listen.http=127.0.0.1:0", "listen.internal=127.0.0.1:0", "max_connections=200", "http.max_conns=200",
 		"storage.min_free_bytes=0", "storage.cache_bytes=1MiB", "storage.mem_table_bytes=1MiB", "shutdown_timeout=5s",
 	}, set...)}
 }
 
-func start(t testing.TB, c config.Config) (*served, error) {
+func startWithConfig(t testing.TB, c config.Config) (*testServer, error) {
 	t.Helper()
 	n, err := server.New(c, slog.New(slog.DiscardHandler), false)
 	if err != nil {
 		return nil, err
 	}
 	must(t, n.Start())
-	s := &served{n, c.DataDir}
-	t.Cleanup(func() { s.end(t) })
+	s := &testServer{n, c.DataDir}
+	t.Cleanup(func() { s.Close(t) })
 	return s, nil
 }
 
-// end ends the node as an operator does, once.
-func (s *served) end(t testing.TB) {
+// Close ends the node as an operator does, once.
+func (s *testServer) Close(t testing.TB) {
 	t.Helper()
 	select {
 	case <-s.Draining:
 		return
 	default:
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), stTimeout)
 	defer cancel()
 	must(t, s.Stop(ctx))
 }
 
-func (s *served) webSocket() string { return s.Socket.Addr(socket.WebSocket).String() }
+func (s *testServer) WebSocketAddr() string { return s.Socket.Addr(socket.WebSocket).String() }
 
-func (s *served) admin() AdminFlags { return AdminFlags{Addr: s.InternalPort.Addr().String()} }
+func (s *testServer) adminFlags() AdminFlags { return AdminFlags{Addr: s.InternalPort.Addr().String()} }
 
-// as are the flags of a user who talks to the node by an address.
-func (s *served) as(user, address string) DoorFlags {
-	return DoorFlags{DataDir: s.dir, Addr: address, As: user, Device: "cli"}
+// userFlags are the flags of a user who talks to the node by an address.
+func (s *testServer) userFlags(user, address string) DoorFlags {
+	return DoorFlags{DataDir: s.Dir, Addr: address, As: user, Device: "cli"}
 }
 
-// call runs `kith call` for a user, and returns what it prints.
-func (s *served) call(user, method, request string) (string, error) {
+// Call runs `kith call` for a user, and returns what it prints.
+func (s *testServer) Call(user, method, request string) (string, error) {
 	var out bytes.Buffer
-	c := CallCmd{DoorFlags: s.as(user, s.HTTPURL()), Method: method, Request: request, JSON: true, Timeout: patience}
-	err := c.run(strings.NewReader(""), &out)
+	c := CallCmd{DoorFlags: s.userFlags(user, s.HTTPURL()), Method: method, Request: request, JSON: true, Timeout: stTimeout}
+	err := c.Execute(strings.NewReader(""), &out)
 	return out.String(), err
 }
 
 // must is call for what is not refused; reply is read into what the reply has.
-func (s *served) do(t testing.TB, user, method, request string, reply any) {
+func (s *testServer) MustCall(t testing.TB, user, method, request string, reply any) {
 	t.Helper()
-	out, err := s.call(user, method, request)
+	out, err := s.Call(user, method, request)
 	must(t, err)
 	must(t, json.Unmarshal([]byte(out), reply))
 }
 
-// direct opens ann's conversation with bob from both sides, so that neither is asked first.
-func (s *served) direct(t testing.TB) json.Number {
+// OpenDirect opens ann's conversation with bob from both sides, so that neither is asked first.
+func (s *testServer) OpenDirect(t testing.TB) json.Number {
 	t.Helper()
 	var opened struct {
 		ID json.Number `json:"conversation_id"`
 	}
-	s.do(t, "ann", "Directs.Open", `{"user_id":"bob"}`, &opened)
-	s.do(t, "bob", "Directs.Open", `{"user_id":"ann"}`, &opened)
+	s.MustCall(t, "ann", "Directs.Open", `{"user_id":"bob"}`, &opened)
+	s.MustCall(t, "bob", "Directs.Open", `{"user_id":"ann"}`, &opened)
 	return opened.ID
 }
 
-// say sends a text to a conversation and returns its seq.
-func (s *served) say(t *testing.T, user string, conversation json.Number, text string) uint64 {
+// SendText sends a text to a conversation and returns its seq.
+func (s *testServer) SendText(t *testing.T, user string, conversation json.Number, text string) uint64 {
 	t.Helper()
 	var sent struct{ Seq uint64 }
 	quoted, err := json.Marshal(text)
 	must(t, err)
-	s.do(t, user, "Messages.Send", `{"conversation_id":`+conversation.String()+`,"content":{"text":{"text":`+string(quoted)+`}}}`, &sent)
+	s.MustCall(t, user, "Messages.Send", `{"conversation_id":`+conversation.String()+`,"content":{"text":{"text":`+string(quoted)+`}}}`, &sent)
 	return sent.Seq
 }
 
 // Lines is what a command prints, line by line, as it prints it.
-type lines struct {
+type lineWriter struct {
 	mu   sync.Mutex // guards what is below
 	rest []byte
 	all  chan string
 }
 
-func newLines() *lines { return &lines{all: make(chan string, 10_000)} }
+func newLineWriter() *lineWriter { return &lineWriter{all: make(chan string, 10_000)} }
 
-func (l *lines) Write(b []byte) (int, error) {
+func (l *lineWriter) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.rest = append(l.rest, b...)
@@ -161,19 +161,19 @@ func (l *lines) Write(b []byte) (int, error) {
 }
 
 // next waits for a line.
-func (l *lines) next(t *testing.T) string {
+func (l *lineWriter) next(t *testing.T) string {
 	t.Helper()
 	select {
 	case line := <-l.all:
 		return line
-	case <-time.After(patience):
+	case <-time.After(stTimeout):
 		t.Fatal("there is no next line")
 		return ""
 	}
 }
 
-// A cutter is a network that breaks: it passes connections on until it cuts them.
-type cutter struct {
+// A flakyProxy is a network that breaks: it passes connections on until it cuts them.
+type flakyProxy struct {
 	net.Listener
 	to string
 
@@ -181,12 +181,12 @@ type cutter struct {
 	conns []net.Conn
 }
 
-// newCutter passes on to an address until the test ends.
-func newCutter(t *testing.T, to string) *cutter {
+// newFlakyProxy passes on to an address until the test ends.
+func newFlakyProxy(t *testing.T, to string) *flakyProxy {
 	t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
-	c := &cutter{Listener: ln, to: to}
+	c := &flakyProxy{Listener: ln, to: to}
 	var running sync.WaitGroup
 	running.Go(func() {
 		for {
@@ -194,18 +194,18 @@ func newCutter(t *testing.T, to string) *cutter {
 			if err != nil {
 				return
 			}
-			running.Go(func() { c.pass(in) })
+			running.Go(func() { c.forward(in) })
 		}
 	})
 	t.Cleanup(func() {
 		_ = ln.Close() // It is closed only here.
-		c.cut()
+		c.dropConnections()
 		running.Wait()
 	})
 	return c
 }
 
-func (c *cutter) pass(in net.Conn) {
+func (c *flakyProxy) forward(in net.Conn) {
 	out, err := net.Dial("tcp", c.to)
 	if err != nil {
 		_ = in.Close()
@@ -226,8 +226,8 @@ func (c *cutter) pass(in net.Conn) {
 	<-over
 }
 
-// cut breaks every connection, in the middle of whatever it says.
-func (c *cutter) cut() {
+// dropConnections breaks every connection, in the middle of whatever it says.
+func (c *flakyProxy) dropConnections() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, conn := range c.conns {
@@ -236,10 +236,10 @@ func (c *cutter) cut() {
 	c.conns = nil
 }
 
-func (s *served) townToken(user string) (string, error) { return townTokens(s.Node)(user) }
+func (s *testServer) UserToken(user string) (string, error) { return townTokens(s.Node)(user) }
 
-// configFile puts a configuration into a file and returns its path.
-func configFile(t testing.TB, text string) string {
+// stConfigFile puts a configuration into a file and returns its path.
+func stConfigFile(t testing.TB, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "kith.toml")
 	must(t, os.WriteFile(path, []byte(text), 0o600))
