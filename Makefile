@@ -73,8 +73,8 @@ fuzz:     ## every fuzz target for 30 s each; FUZZTIME=10m for more
 bench:    ## where each microsecond of a message goes
 	$(GO) test ./bench -run '^$$' -bench 'Message|Stages|Decode|NewCall|SocketWrite|Followers' -benchmem -benchtime 400000x
 	$(GO) test ./bench -run '^$$' -bench 'Login|People|May|Nearby|Encounter' -benchtime 200x
-	$(GO) test ./bench ./internal/cli -run '^$$' -bench 'Dialogs|Invite|Open|Refresh|Passwords' -benchtime 10x
-	$(GO) test ./internal/cli -run '^$$' -bench Crowd -benchtime 20x
+	$(GO) test ./bench ./test/server -run '^$$' -bench 'Dialogs|Invite|Open|Refresh|Passwords' -benchtime 10x
+	$(GO) test ./test/server -run '^$$' -bench Crowd -benchtime 20x
 	$(GO) test ./actors/cluster -run '^$$' -bench Entry
 	@internal/tools/scripts/build
 	bin/kith load direct --spawn --inflight 8

@@ -35,6 +35,7 @@ It does not contain keys (<data_dir>/keys) and the configuration.`
 // Run backs up.
 func (c *BackupCmd) Run() error { return c.Execute(os.Stdout) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *BackupCmd) Execute(out io.Writer) error {
 	var done httpapi.BackupResult
 	if err := c.ask(context.Background(), http.MethodPost, "/admin/backup", httpapi.BackupRequest{Dir: c.Name}, &done); err != nil {

@@ -49,6 +49,7 @@ request, 2 if the command line is invalid, and 1 if the result is not known.`
 // Run calls a method, or lists methods.
 func (c *CallCmd) Run() error { return c.Execute(os.Stdin, os.Stdout) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *CallCmd) Execute(in io.Reader, out io.Writer) error {
 	registry, err := server.Registry()
 	if err != nil {

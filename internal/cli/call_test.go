@@ -2,21 +2,19 @@ package cli
 
 import (
 	"bytes"
+	"encoding/json"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/alecthomas/kong"
-
 	"kith/gateway/socket"
 	"kith/gateway/wire"
 	"kith/internal/config"
+	"kith/internal/server/servertest"
 )
 
 func TestAMethodIsCalledAtEveryDoor(t *testing.T) {
@@ -24,7 +22,7 @@ func TestAMethodIsCalledAtEveryDoor(t *testing.T) {
 	conversation := s.OpenDirect(t)
 	for _, address := range []string{s.HTTPURL(), s.Socket.Addr(socket.HTTP).String(), "ws://" + s.WebSocketAddr(), "ws://" + s.WebSocketAddr() + wire.SocketPath} {
 		var out bytes.Buffer
-		c := CallCmd{DoorFlags: s.userFlags("ann", address), Method: "Directs.Open", Request: "-", JSON: true, Timeout: stTimeout}
+		c := CallCmd{DoorFlags: s.userFlags("ann", address), Method: "Directs.Open", Request: "-", JSON: true, Timeout: servertest.Timeout}
 		must(t, c.Execute(strings.NewReader(`{"user_id":"bob"}`), &out))
 		if want := `{"conversation_id":` + conversation.String() + "}\n"; out.String() != want {
 			t.Errorf("%s: %q, want %q", address, out.String(), want)
@@ -35,7 +33,7 @@ func TestAMethodIsCalledAtEveryDoor(t *testing.T) {
 func TestAReplyIsPrintedForPeople(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	var out bytes.Buffer
-	c := CallCmd{DoorFlags: s.userFlags("ann", s.HTTPURL()), Method: "Directs.Open", Request: `{"user_id":"bob"}`, Timeout: stTimeout}
+	c := CallCmd{DoorFlags: s.userFlags("ann", s.HTTPURL()), Method: "Directs.Open", Request: `{"user_id":"bob"}`, Timeout: servertest.Timeout}
 	must(t, c.Execute(nil, &out))
 	if !strings.HasPrefix(out.String(), "{\n  \"conversation_id\": ") || strings.Contains(out.String(), "\x1b") {
 		t.Errorf("printed %q", out.String())
@@ -70,7 +68,7 @@ func TestWhatCannotBeCalledSaysWhyAndEndsWithItsCode(t *testing.T) {
 		{"no address", "Dialogs.List", ``, s.userFlags("ann", "http://"), exitUsage, "is invalid; examples are"},
 	} {
 		var out bytes.Buffer
-		cmd := CallCmd{DoorFlags: c.flags, Method: c.method, Request: c.request, Timeout: stTimeout}
+		cmd := CallCmd{DoorFlags: c.flags, Method: c.method, Request: c.request, Timeout: servertest.Timeout}
 		err := cmd.Execute(nil, &out)
 		if err == nil || ExitCode(err) != c.code || !strings.Contains(err.Error(), c.want) || out.Len() > 0 {
 			t.Errorf("%s: %v (exit code %d), printed %q, want %d and %q", c.name, err, ExitCode(err), out.String(), c.code, c.want)
@@ -81,13 +79,19 @@ func TestWhatCannotBeCalledSaysWhyAndEndsWithItsCode(t *testing.T) {
 // Whoever does not name a request cannot repeat it by mistake.
 func TestCommandsAreGivenARequestID(t *testing.T) {
 	s := startServer(t, t.TempDir())
+	create := func(request string, reply any) {
+		var out bytes.Buffer
+		c := CallCmd{DoorFlags: s.userFlags("ann", s.HTTPURL()), Method: "Groups.Create", Request: request, JSON: true, Timeout: servertest.Timeout}
+		must(t, c.Execute(nil, &out))
+		must(t, json.Unmarshal(out.Bytes(), reply))
+	}
 	var one, two, same, again struct {
 		ID uint64 `json:"conversation_id"`
 	}
-	s.MustCall(t, "ann", "Groups.Create", `{"name":"a"}`, &one)
-	s.MustCall(t, "ann", "Groups.Create", `{"name":"a"}`, &two)
-	s.MustCall(t, "ann", "Groups.Create", `{"name":"a","request_id":"x"}`, &same)
-	s.MustCall(t, "ann", "Groups.Create", `{"name":"a","requestId":"x"}`, &again)
+	create(`{"name":"a"}`, &one)
+	create(`{"name":"a"}`, &two)
+	create(`{"name":"a","request_id":"x"}`, &same)
+	create(`{"name":"a","requestId":"x"}`, &again)
 	if one.ID == two.ID || same.ID != again.ID {
 		t.Errorf("groups %d and %d are to differ, %d and %d to be one", one.ID, two.ID, same.ID, again.ID)
 	}
@@ -127,7 +131,7 @@ func TestTheTokenOfTheEnvironmentIsUsed(t *testing.T) {
 	token, err := ann.token()
 	must(t, err)
 	t.Setenv(config.EnvToken, token)
-	c := CallCmd{DoorFlags: DoorFlags{Addr: s.HTTPURL()}, Method: "Devices.List", JSON: true, Timeout: stTimeout}
+	c := CallCmd{DoorFlags: DoorFlags{Addr: s.HTTPURL()}, Method: "Devices.List", JSON: true, Timeout: servertest.Timeout}
 	var out bytes.Buffer
 	must(t, c.Execute(nil, &out))
 	if !strings.Contains(out.String(), `"device_id":"cli"`) {
@@ -151,73 +155,6 @@ func TestNoTokenGoesToWhoeverHasThePortOfAStoppedServer(t *testing.T) {
 	_, err := flags.call(t.Context(), "Dialogs.List", []byte("{}"))
 	if called.Load() || err == nil || !strings.Contains(err.Error(), "no server runs") {
 		t.Errorf("the port was called: %v; the error is %v", called.Load(), err)
-	}
-}
-
-// Whoever may write to the working directory, such as /tmp, can own the folder "data" there.
-func TestTheOwnerOfTheDefaultFolderIsNotBelieved(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "kith.toml")
-	must(t, os.WriteFile(file, nil, 0o600))
-	for want, flags := range map[string]AdminFlags{"": {}, "data": {File: file}, "/var/lib/kith": {Set: []string{"data_dir=/var/lib/kith"}}} {
-		if got := flags.namedDataDir(); got != want {
-			t.Errorf("with %+v the owner of %q is believed, want %q", flags, got, want)
-		}
-	}
-}
-
-func TestCompletionKnowsCommandsFlagsAndMethods(t *testing.T) {
-	var c commandLine
-	parser := kong.Must(&c, kong.Vars{"version": "x"})
-	methods := []string{"Messages.History", "Messages.Send", "Groups.Create"}
-	for _, k := range []struct {
-		line string
-		want []string // all of them, or some if it ends in "…"
-	}{
-		{"ca", []string{"call"}},
-		{"call m", []string{"Messages.History", "Messages.Send"}},
-		{"call --as ann Mess", []string{"Messages.History", "Messages.Send"}},
-		{"call --as ", nil},
-		{"call --json G", []string{"Groups.Create"}},
-		{"call Groups.Create ", nil},
-		{"call --ti", []string{"--timeout"}},
-		{"config ", []string{"check", "init", "show"}},
-		{"deadletters r", []string{"replay"}},
-		{"completion ", []string{"bash", "fish", "zsh"}},
-		{"__", nil},
-		{"", []string{"backup", "verify", "serve", "…"}},
-	} {
-		got := complete(parser.Model.Node, strings.Split(k.line, " "), methods)
-		if n := len(k.want); n > 0 && k.want[n-1] == "…" {
-			for _, want := range k.want[:n-1] {
-				if !slices.Contains(got, want) {
-					t.Errorf("%q: %q is not in %q", k.line, want, got)
-				}
-			}
-			continue
-		}
-		if !slices.Equal(got, k.want) {
-			t.Errorf("%q completes to %q, want %q", k.line, got, k.want)
-		}
-	}
-}
-
-func TestJSONIsColouredAndStaysTheSame(t *testing.T) {
-	text := "{\n  \"a\": \"x \\\" y\\\\\",\n  \"b\": [\n    1,\n    true,\n    null\n  ],\n  \"c\": {}\n}\n"
-	got := string(palette{true}.json([]byte(text)))
-	for _, want := range []string{"\x1b[34m\"a\"\x1b[0m: ", "\x1b[32m\"x \\\" y\\\\\"\x1b[0m,", "\x1b[33m1\x1b[0m,", "\x1b[33mtrue\x1b[0m", "\x1b[33mnull\x1b[0m"} {
-		if !strings.Contains(got, want) {
-			t.Errorf("%q is not in %q", want, got)
-		}
-	}
-	plain := got
-	for _, colour := range []string{"34", "32", "33"} {
-		plain = strings.ReplaceAll(plain, "\x1b["+colour+"m", "")
-	}
-	if plain = strings.ReplaceAll(plain, "\x1b[0m", ""); plain != text {
-		t.Errorf("without colours it is %q, want %q", plain, text)
-	}
-	if colours(&bytes.Buffer{}).on {
-		t.Error("what is no terminal has colours")
 	}
 }
 

@@ -1,4 +1,4 @@
-// Package cli is the command line of the program. Each subcommand has a file. Its tests are those that need a whole server.
+// Package cli is the command line of the program. Each subcommand has a file.
 package cli
 
 import (

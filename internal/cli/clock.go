@@ -34,6 +34,7 @@ func (ClockShowCmd) Help() string {
 // Run shows them.
 func (c *ClockShowCmd) Run() error { return c.Execute(os.Stdout) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *ClockShowCmd) Execute(out io.Writer) error {
 	var clock httpapi.Clock
 	if err := c.ask(context.Background(), http.MethodGet, "/admin/clock", nil, &clock); err != nil {
@@ -58,6 +59,7 @@ func (ClockAcceptCmd) Help() string {
 // Run accepts it.
 func (c *ClockAcceptCmd) Run() error { return c.Execute(os.Stdout) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *ClockAcceptCmd) Execute(out io.Writer) error {
 	var clock httpapi.Clock
 	if err := c.ask(context.Background(), http.MethodPost, "/admin/clock/accept", struct{}{}, &clock); err != nil {

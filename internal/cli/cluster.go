@@ -29,19 +29,19 @@ type ClusterCmd struct {
 	Recover ClusterRecoverCmd `cmd:"" help:"Go on with one stopped node when most others are lost for ever."`
 }
 
-// clusterFlags are those of the commands that ask a running node.
-type clusterFlags struct {
+// ClusterFlags are those of the commands that ask a running node.
+type ClusterFlags struct {
 	AdminFlags
 
 	JSON bool `name:"json" help:"Print the result as one line of JSON."`
 }
 
-func (f *clusterFlags) do(req httpapi.ClusterRequest, answer any) error {
+func (f *ClusterFlags) do(req httpapi.ClusterRequest, answer any) error {
 	return f.ask(context.Background(), http.MethodPost, "/admin/cluster/do", req, answer)
 }
 
 // change does something, and prints the status after it.
-func (f *clusterFlags) change(out io.Writer, req httpapi.ClusterRequest) error {
+func (f *ClusterFlags) change(out io.Writer, req httpapi.ClusterRequest) error {
 	var s cluster.Status
 	if err := f.do(req, &s); err != nil {
 		return err
@@ -53,7 +53,7 @@ func (f *clusterFlags) change(out io.Writer, req httpapi.ClusterRequest) error {
 }
 
 // ClusterStatusCmd shows the cluster.
-type ClusterStatusCmd struct{ clusterFlags }
+type ClusterStatusCmd struct{ ClusterFlags }
 
 // Help is what `kith cluster status --help` says below its first line.
 func (ClusterStatusCmd) Help() string {
@@ -65,6 +65,7 @@ func (ClusterStatusCmd) Help() string {
 // Run shows it.
 func (c *ClusterStatusCmd) Run() error { return c.Execute(os.Stdout) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *ClusterStatusCmd) Execute(out io.Writer) error {
 	var s cluster.Status
 	if err := c.ask(context.Background(), http.MethodGet, "/admin/cluster", nil, &s); err != nil {
@@ -116,7 +117,7 @@ func printCluster(out io.Writer, s cluster.Status, asJSON bool) error {
 
 // ClusterInviteCmd invites a node.
 type ClusterInviteCmd struct {
-	clusterFlags
+	ClusterFlags
 
 	Listen string `placeholder:"HOST:PORT" help:"For a single server without cluster.listen: the address at which the other nodes reach it."`
 }
@@ -131,6 +132,7 @@ func (ClusterInviteCmd) Help() string {
 // Run invites.
 func (c *ClusterInviteCmd) Run() error { return c.Execute(os.Stdout) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *ClusterInviteCmd) Execute(out io.Writer) error {
 	var i httpapi.Invitation
 	if err := c.do(httpapi.ClusterRequest{Do: httpapi.ClusterInvite, Listen: c.Listen}, &i); err != nil {
@@ -150,7 +152,7 @@ func (c *ClusterInviteCmd) Execute(out io.Writer) error {
 
 // ClusterLeadCmd hands the lead over.
 type ClusterLeadCmd struct {
-	clusterFlags
+	ClusterFlags
 
 	Name string `arg:"" help:"Name of the node."`
 }
@@ -167,7 +169,7 @@ func (c *ClusterLeadCmd) Run() error {
 
 // ClusterRemoveCmd removes a node.
 type ClusterRemoveCmd struct {
-	clusterFlags
+	ClusterFlags
 
 	Name string `arg:"" help:"Name of the node."`
 }
@@ -179,12 +181,15 @@ func (ClusterRemoveCmd) Help() string {
 }
 
 // Run removes it.
-func (c *ClusterRemoveCmd) Run() error {
-	return c.change(os.Stdout, httpapi.ClusterRequest{Do: httpapi.ClusterRemove, Name: c.Name})
+func (c *ClusterRemoveCmd) Run() error { return c.Execute(os.Stdout) }
+
+// Execute is Run with explicit inputs and outputs.
+func (c *ClusterRemoveCmd) Execute(out io.Writer) error {
+	return c.change(out, httpapi.ClusterRequest{Do: httpapi.ClusterRemove, Name: c.Name})
 }
 
 // ClusterCheckCmd compares the stores.
-type ClusterCheckCmd struct{ clusterFlags }
+type ClusterCheckCmd struct{ ClusterFlags }
 
 // Help is what `kith cluster check --help` says below its first line.
 func (ClusterCheckCmd) Help() string {
@@ -195,6 +200,7 @@ func (ClusterCheckCmd) Help() string {
 // Run compares them.
 func (c *ClusterCheckCmd) Run() error { return c.Execute(os.Stdout) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *ClusterCheckCmd) Execute(out io.Writer) (err error) {
 	var found cluster.Compared
 	if err := c.do(httpapi.ClusterRequest{Do: httpapi.ClusterCheck}, &found); err != nil {
@@ -236,6 +242,7 @@ func (ClusterRecoverCmd) Help() string {
 // Run recovers.
 func (c *ClusterRecoverCmd) Run() error { return c.Execute(os.Stdin, os.Stdout) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *ClusterRecoverCmd) Execute(in io.Reader, out io.Writer) error {
 	cfg, err := config.Load(c.Flags, os.Environ())
 	if err != nil {

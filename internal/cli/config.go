@@ -61,6 +61,7 @@ func (ConfigCheckCmd) Help() string {
 // Run checks the configuration, and returns an error if it has any.
 func (c *ConfigCheckCmd) Run() error { return c.Execute(os.Stdout, os.Environ()) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *ConfigCheckCmd) Execute(out io.Writer, environ []string) error {
 	if c.Path != "" && c.File != "" {
 		return usage("specify only one file, as an argument or with --config")
@@ -113,6 +114,7 @@ func (ConfigShowCmd) Help() string {
 // Run shows it.
 func (c *ConfigShowCmd) Run() error { return c.Execute(os.Stdout, os.Environ()) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *ConfigShowCmd) Execute(out io.Writer, environ []string) error {
 	cfg, err := config.Load(c.Flags, environ)
 	if err != nil {

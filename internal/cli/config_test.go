@@ -10,6 +10,7 @@ import (
 
 	"kith/internal/config"
 	"kith/internal/server"
+	"kith/internal/server/servertest"
 )
 
 func TestTheEnvironmentAndFlagsAreInWhatIsShown(t *testing.T) {
@@ -35,7 +36,7 @@ func TestTenantsDoNotShareASecret(t *testing.T) {
 		must(t, os.WriteFile(secret, []byte(strings.Repeat("k", 32)+end), 0o600))
 		text += fmt.Sprintf("[tenants.%s]\nprofile = \"dev\"\n[tenants.%[1]s.keys]\nhs256 = %q\n", tenant, secret)
 	}
-	path := stConfigFile(t, text)
+	path := servertest.ConfigFile(t, text)
 	var out strings.Builder
 	if err := (&ConfigCheckCmd{Path: path}).Execute(&out, nil); err == nil || !strings.Contains(out.String(), ": tenants.bolt.keys: hs256 has the same secret as tenant acme") {
 		t.Errorf("check = %v\n%s", err, out.String())

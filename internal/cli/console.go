@@ -32,6 +32,7 @@ in for twelve hours or until the server restarts. The console shows no messages,
 // Run prints the link.
 func (c *ConsoleCmd) Run() error { return c.Execute(os.Stdout) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *ConsoleCmd) Execute(out io.Writer) error {
 	var link httpapi.ConsoleLink
 	address, err := c.address()

@@ -35,6 +35,7 @@ func (DeadLettersListCmd) Help() string {
 // Run lists them.
 func (c *DeadLettersListCmd) Run() error { return c.Execute(os.Stdout) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *DeadLettersListCmd) Execute(out io.Writer) error {
 	var list httpapi.DeadLetters
 	if err := c.ask(context.Background(), http.MethodGet, "/admin/deadletters", nil, &list); err != nil {
@@ -68,6 +69,7 @@ func (DeadLettersReplayCmd) Help() string {
 // Run replays them.
 func (c *DeadLettersReplayCmd) Run() error { return c.Execute(os.Stdout) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *DeadLettersReplayCmd) Execute(out io.Writer) error {
 	var done httpapi.Replayed
 	if err := c.ask(context.Background(), http.MethodPost, "/admin/deadletters/replay", struct{}{}, &done); err != nil {

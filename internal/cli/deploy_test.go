@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"kith/internal/config"
+	"kith/internal/server/servertest"
 )
 
 func TestSystemdHearsWhenAServerIsReadyAndWhenItStops(t *testing.T) {
@@ -19,7 +20,7 @@ func TestSystemdHearsWhenAServerIsReadyAndWhenItStops(t *testing.T) {
 	systemd, err := net.ListenPacket("unixgram", socket)
 	must(t, err)
 	defer systemd.Close()
-	must(t, systemd.SetDeadline(time.Now().Add(2*stTimeout)))
+	must(t, systemd.SetDeadline(time.Now().Add(2*servertest.Timeout)))
 	server := exec.CommandContext(t.Context(), os.Args[0], "serve", "--data-dir="+filepath.Join(t.TempDir(), "data"), "--log-level=error",
 		"--listen-ws=127.0.0.1:0", "--listen-internal=127.0.0.1:0", "--set=storage.min_free_bytes=0")
 	server.Env, server.Stderr = append(os.Environ(), "RUN_AS_KITH=1", "NOTIFY_SOCKET="+socket), os.Stderr

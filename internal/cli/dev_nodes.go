@@ -104,7 +104,7 @@ func (d *devCluster) grow(ctx context.Context, pace float64) (*demo.Town, error)
 		var args []string
 		if i > 0 {
 			var invitation httpapi.Invitation
-			first := clusterFlags{AdminFlags: AdminFlags{Addr: d.node(0).Internal}}
+			first := ClusterFlags{AdminFlags: AdminFlags{Addr: d.node(0).Internal}}
 			if err := first.do(httpapi.ClusterRequest{Do: httpapi.ClusterInvite, Listen: "127.0.0.1:0"}, &invitation); err != nil {
 				return nil, err
 			}

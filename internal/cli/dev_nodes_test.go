@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"testing"
 	"time"
+
+	"kith/internal/server/servertest"
 )
 
 // Some tests need Kith as a process. The program of the tests can be it, and so can the nodes that kith dev starts.
@@ -21,7 +23,7 @@ func init() {
 }
 
 func TestADevelopmentClusterOutlivesItsLeaderAndNoNodeOutlivesIt(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), 4*stTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), 4*servertest.Timeout)
 	defer cancel()
 	dev := exec.CommandContext(ctx, os.Args[0], "dev", "--nodes=3", "--listen-ws=127.0.0.1:0", "--set=storage.min_free_bytes=0")
 	dev.Env, dev.Stderr = append(os.Environ(), "RUN_AS_KITH=1", "TMPDIR="+t.TempDir()), os.Stderr
@@ -41,7 +43,7 @@ func TestADevelopmentClusterOutlivesItsLeaderAndNoNodeOutlivesIt(t *testing.T) {
 		return ""
 	}
 	answers := func(url string) bool {
-		resp, err := http.Get(url)
+		resp, err := servertest.HTTPClient.Get(url)
 		return err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusOK
 	}
 	front := says(`(http://\S+)`)

@@ -43,6 +43,7 @@ starts with a restored store erases them again before it serves anybody. So keep
 // Run erases.
 func (c *EraseCmd) Run() error { return c.Execute(os.Stdin, os.Stdout) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *EraseCmd) Execute(in io.Reader, out io.Writer) error {
 	cfg, err := config.Load(config.Flags{File: c.File, Set: c.Set}, os.Environ())
 	if err != nil {

@@ -32,6 +32,7 @@ const examplesTimeout = 10 * time.Second
 // Run prints lines for a shell on standard output.
 func (c *ExamplesCmd) Run() error { return c.Execute(os.Stdout) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *ExamplesCmd) Execute(out io.Writer) error {
 	ann := DoorFlags{File: c.File, DataDir: c.DataDir, Set: c.Set, Addr: c.Addr, Tenant: c.Tenant, As: people[0], Device: "examples"}
 	bob := ann

@@ -40,6 +40,7 @@ All their devices show that a copy was made. The server's log and kith inspectio
 // Run saves the copy.
 func (c *ExportCmd) Run() error { return c.Execute(os.Stdout) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *ExportCmd) Execute(out io.Writer) (err error) {
 	path := c.Path
 	if path == "" {

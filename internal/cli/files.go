@@ -48,6 +48,7 @@ deleted. The exit code is 1 if problems remain.`
 // Run checks.
 func (c *FilesCheckCmd) Run() error { return c.Execute(os.Stdout) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *FilesCheckCmd) Execute(out io.Writer) error {
 	var done files.Checked
 	err := c.ask(context.Background(), http.MethodPost, "/admin/files/check", httpapi.FilesCheckRequest{Delete: c.Delete, Read: c.Read}, &done)

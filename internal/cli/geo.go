@@ -42,6 +42,7 @@ func (GeoAreasCmd) Help() string {
 // Run makes or checks it.
 func (c *GeoAreasCmd) Run() error { return c.Execute(os.Stdout) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *GeoAreasCmd) Execute(out io.Writer) error {
 	if c.Map == "" && !c.Check {
 		return fmt.Errorf("name a file for the map, or add --check")

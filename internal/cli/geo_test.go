@@ -2,18 +2,14 @@ package cli
 
 import (
 	"bytes"
-	"encoding/binary"
-	"encoding/json"
 	"fmt"
 	"io"
 	"math"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"kith/geo"
 	"kith/internal/config"
@@ -46,51 +42,6 @@ func TestAServerShowsPeopleOnTheMapOfItsOperator(t *testing.T) {
 	must(t, os.Truncate(c.Map, 1000))
 	if _, err := tryStartServer(t, t.TempDir(), "tenants.demo.areas="+c.Map); err == nil || !strings.Contains(err.Error(), "not a whole map") {
 		t.Errorf("a server with a truncated map gives %v", err)
-	}
-}
-
-// areaEncodings returns an area as text, as the number in a request, as its order in a key, and its district, as in the
-// address of an entity.
-func areaEncodings(a geo.Area) []string {
-	return []string{
-		a.String(), string(binary.LittleEndian.AppendUint64(nil, uint64(a))), string(binary.BigEndian.AppendUint64(nil, a.Order())),
-		string(binary.BigEndian.AppendUint64(nil, a.District())),
-	}
-}
-
-// She is shown in one city, then in another, and a move to a third waits. Bob stays, so the search must find him.
-func TestNoFileSaysWhereSomebodyWasWhoHasHidden(t *testing.T) {
-	at := func(lat, lng float64) geo.Area { return geo.At(geo.Point{Lat: lat, Lng: lng}, geo.Finest) }
-	first, second, third, bobs := at(48.861, 2.336), at(41.39, 2.17), at(52.52, 13.4), at(51.51, -0.12)
-	hers := slices.Concat(areaEncodings(first), areaEncodings(second), areaEncodings(third))
-	for _, restarts := range []bool{false, true} {
-		s, ignored := startServer(t, t.TempDir()), new(json.RawMessage)
-		for _, user := range []string{"ann", "bob"} {
-			s.MustCall(t, user, "Consents.Give", `{"purpose": "nearby", "version": 1}`, ignored)
-		}
-		s.MustCall(t, "bob", "Nearby.Show", `{"cell": "`+bobs.String()+`"}`, ignored)
-		s.MustCall(t, "ann", "Nearby.Show", `{"cell": "`+first.String()+`"}`, ignored)
-		s.MustCall(t, "ann", "Nearby.Show", `{"cell": "`+second.String()+`"}`, ignored)
-		s.MustCall(t, "ann", "Nearby.Move", `{"cell": "`+third.String()+`"}`, ignored)
-		s.MustCall(t, "ann", "Nearby.Find", `{}`, ignored)
-		s.AwaitSettled()
-		for _, form := range append(areaEncodings(second), third.String()) {
-			if len(findInFiles(t, s.Dir, form)) == 0 {
-				t.Fatalf("the test does not find %q, which is there", form)
-			}
-		}
-		if restarts { // Then her rows are in tables, and their keys in a manifest.
-			s.Close(t)
-			s = startServer(t, s.Dir)
-		}
-		s.MustCall(t, "ann", "Nearby.Hide", `{}`, ignored)
-		s.purgeAndClose(t, 24*time.Hour)
-		if left := findInFiles(t, s.Dir, hers...); len(left) > 0 {
-			t.Errorf("restarts: %v; there is still %q", restarts, left)
-		}
-		if text, order := areaEncodings(bobs)[0], areaEncodings(bobs)[2]; len(findInFiles(t, s.Dir, text)) == 0 || len(findInFiles(t, s.Dir, order)) == 0 {
-			t.Errorf("restarts: %v; after the purge the test does not find somebody who is shown", restarts)
-		}
 	}
 }
 

@@ -109,6 +109,7 @@ func (c *KeyRevokeCmd) Run() error {
 	return c.Execute(os.Stdout, httpapi.KeysRequest{Revoke: c.Name}, c.After)
 }
 
+// Execute sends a request about keys and prints the result. span is the value of --ttl or --after.
 func (f *KeyFlags) Execute(out io.Writer, req httpapi.KeysRequest, span string) error {
 	life, ok := config.ParseDuration(span)
 	if span != "" && (!ok || life < time.Second || life.Seconds() > math.MaxUint32) {

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -38,7 +39,8 @@ func TestALoadOfAnswersFindsAWrongOne(t *testing.T) {
 		body, _ := io.ReadAll(r.Body)
 		wrong := bytes.Contains(body, []byte("count to 200"))
 		if wrong {
-			streamDeltas(modelDone, manyWords)(w, r)
+			w.Header().Set("Content-Type", "text/event-stream")
+			fmt.Fprintf(w, `data: {"choices":[{"delta":{"content":%q}}]}`+"\n\ndata: [DONE]\n\n", strings.Repeat("word ", 100))
 		}
 		return wrong
 	}})

@@ -38,7 +38,7 @@ func TestALoadOfFilesMeasuresDocumentsAndPictures(t *testing.T) {
 			t.Errorf("the report is\n%s", table.String())
 		}
 		s.AwaitSettled()
-		if done, err := s.checkFiles(t, false); err != nil || done.Young > 0 || done.Objects != report.Details.(*features.FilesReport).Files+40 {
+		if done, err := s.checkFiles(); err != nil || done.Young > 0 || done.Objects != report.Details.(*features.FilesReport).Files+40 {
 			t.Errorf("after %d files and 40 more the server has %+v, want each to differ from all others", report.Details.(*features.FilesReport).Files, done)
 		}
 	}

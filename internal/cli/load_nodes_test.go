@@ -2,12 +2,14 @@ package cli
 
 import (
 	"encoding/json"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"kith/internal/server/servertest"
 	"kith/loadtest"
 )
 
@@ -63,5 +65,28 @@ func TestALoadSaysWhoseUsageItHas(t *testing.T) {
 		t.Errorf("%d fsyncs for %d messages", *r.Fsyncs, r.Acked)
 	}
 	direct.Addr = b.WebSocketAddr()
-	stWantError(t, "the listener of another node", direct.Run(), "none of the load's connections")
+	servertest.WantError(t, "the listener of another node", direct.Run(), "none of the load's connections")
+}
+
+// startCluster starts three nodes and waits until each of them has a vote.
+func startCluster(t *testing.T) (a, b, c *testServer) {
+	t.Helper()
+	start := func(name string, set ...string) *testServer {
+		s, err := servertest.StartNode(t, t.TempDir(), name, set...)
+		must(t, err)
+		return &testServer{s}
+	}
+	join := func(name string) *testServer {
+		invitation, err := a.Host.Invite(servertest.UniqueAddr())
+		must(t, err)
+		return start(name, "cluster.listen="+servertest.UniqueAddr(), "cluster.join="+invitation)
+	}
+	a = start("a")
+	b, c = join("b"), join("c")
+	for _, s := range []*testServer{a, b, c} {
+		servertest.Eventually(t, "the cluster is healthy", func() bool {
+			return (&ClusterStatusCmd{ClusterFlags{AdminFlags: s.adminFlags()}}).Execute(io.Discard) == nil
+		})
+	}
+	return a, b, c
 }

@@ -1,9 +1,7 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,7 +10,6 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"kith/gateway/httpapi"
 	"kith/loadtest/exit"
 	"kith/loadtest/result"
 )
@@ -76,20 +73,6 @@ func TestARunThatFailsLeavesNoEarlierResultInItsPlace(t *testing.T) {
 	} {
 		if got := runLoadCommand(t, c.line, a); got != c.want {
 			t.Errorf("%s: the exit code is %d, want %d", c.line, got, c.want)
-		}
-	}
-}
-
-// A load reads them each second, and their cost counts as that of its messages.
-func TestBriefMetricsLeaveOutThoseOfEachMethod(t *testing.T) {
-	s := startServer(t, t.TempDir())
-	for query, want := range map[string]bool{"": true, "?brief": false} {
-		resp, err := httpapi.Operator("").Get("http://" + s.InternalPort.Addr().String() + "/metrics" + query)
-		must(t, err)
-		text, err := io.ReadAll(resp.Body)
-		must(t, errors.Join(err, resp.Body.Close()))
-		if got := strings.Contains(string(text), "kith_gateway_rpc_seconds"); got != want || !strings.Contains(string(text), "kith_host_unreleased") {
-			t.Errorf("/metrics%s has those of methods: %v, want %v, and those of the host", query, got, want)
 		}
 	}
 }

@@ -31,6 +31,7 @@ func (MarkCmd) Help() string {
 // Run marks them.
 func (c *MarkCmd) Run() error { return c.Execute(os.Stdout) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *MarkCmd) Execute(out io.Writer) error {
 	var done httpapi.Marked
 	req := httpapi.MarkRequest{Tenant: c.Tenant, User: c.User, Mark: c.Mark, Reason: c.Reason}

@@ -79,6 +79,7 @@ type restored struct {
 	Objects httpapi.BackupFiles `json:"objects"`
 }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *RestoreCmd) Execute(out, terminal io.Writer) error {
 	if c.Older && !c.Salvage {
 		return usage("--older needs --salvage")

@@ -46,6 +46,7 @@ table, the parts of its key, and its contents.`
 // Run prints rows.
 func (c *RowsCmd) Run() error { return c.Execute(os.Stdout, os.Stderr) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *RowsCmd) Execute(out, notes io.Writer) (err error) {
 	after, err := hex.DecodeString(c.After)
 	if err != nil {

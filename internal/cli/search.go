@@ -33,6 +33,7 @@ func (SearchStatusCmd) Help() string {
 // Run shows it.
 func (c *SearchStatusCmd) Run() error { return c.Execute(os.Stdout) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *SearchStatusCmd) Execute(out io.Writer) error {
 	var index httpapi.SearchIndex
 	if err := c.ask(context.Background(), http.MethodGet, "/admin/search", nil, &index); err != nil {
@@ -61,6 +62,7 @@ const rebuildPoll = 200 * time.Millisecond
 // Run builds it, and waits until it is whole.
 func (c *SearchRebuildCmd) Run() error { return c.Execute(os.Stdout) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *SearchRebuildCmd) Execute(out io.Writer) error {
 	var index httpapi.SearchIndex
 	shown, began := &progress{out: os.Stderr}, time.Now()

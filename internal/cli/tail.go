@@ -49,6 +49,7 @@ func (c *TailCmd) Run() error {
 	return c.Execute(ctx, os.Stdout, os.Stderr)
 }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *TailCmd) Execute(ctx context.Context, out, notes io.Writer) error {
 	switch {
 	case c.All && (c.Log != "" || c.Since >= 0 || c.As != ""):

@@ -5,10 +5,15 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
+	"net"
 	"os"
 	"strings"
+	"sync"
 	"testing"
 	"time"
+
+	"kith/internal/server/servertest"
 )
 
 // startTail runs `kith tail` until the test ends, or stop is called, which returns how
@@ -29,7 +34,7 @@ func startTail(t *testing.T, c TailCmd) (out, notes *lineWriter, stop func() err
 		select {
 		case err := <-over:
 			return err
-		case <-time.After(stTimeout):
+		case <-time.After(servertest.Timeout):
 			t.Fatal("it goes on")
 			return nil
 		}
@@ -193,7 +198,7 @@ func TestATailEndsWithTheMembership(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "the log has ended: you are not in the conversation any more") {
 			t.Errorf("it ended with %v", err)
 		}
-	case <-time.After(stTimeout):
+	case <-time.After(servertest.Timeout):
 		t.Error("it goes on")
 	}
 }
@@ -230,4 +235,103 @@ func TestEventsAreWords(t *testing.T) {
 			t.Errorf("%s is shown as %q, want %q", c.text, got, c.want)
 		}
 	}
+}
+
+// Lines is what a command prints, line by line, as it prints it.
+type lineWriter struct {
+	mu   sync.Mutex // guards what is below
+	rest []byte
+	all  chan string
+}
+
+func newLineWriter() *lineWriter { return &lineWriter{all: make(chan string, 10_000)} }
+
+func (l *lineWriter) Write(b []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.rest = append(l.rest, b...)
+	for {
+		line, rest, ok := bytes.Cut(l.rest, []byte{'\n'})
+		if !ok {
+			return len(b), nil
+		}
+		l.all <- string(line)
+		l.rest = rest
+	}
+}
+
+// next waits for a line.
+func (l *lineWriter) next(t *testing.T) string {
+	t.Helper()
+	select {
+	case line := <-l.all:
+		return line
+	case <-time.After(servertest.Timeout):
+		t.Fatal("there is no next line")
+		return ""
+	}
+}
+
+// A flakyProxy is a network that breaks: it passes connections on until it cuts them.
+type flakyProxy struct {
+	net.Listener
+	to string
+
+	mu    sync.Mutex // guards what is below
+	conns []net.Conn
+}
+
+// newFlakyProxy passes on to an address until the test ends.
+func newFlakyProxy(t *testing.T, to string) *flakyProxy {
+	t.Helper()
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	c := &flakyProxy{Listener: ln, to: to}
+	var running sync.WaitGroup
+	running.Go(func() {
+		for {
+			in, err := ln.Accept()
+			if err != nil {
+				return
+			}
+			running.Go(func() { c.forward(in) })
+		}
+	})
+	t.Cleanup(func() {
+		_ = ln.Close() // It is closed only here.
+		c.dropConnections()
+		running.Wait()
+	})
+	return c
+}
+
+func (c *flakyProxy) forward(in net.Conn) {
+	out, err := net.Dial("tcp", c.to)
+	if err != nil {
+		_ = in.Close()
+		return
+	}
+	c.mu.Lock()
+	c.conns = append(c.conns, in, out)
+	c.mu.Unlock()
+	over := make(chan struct{}, 2)
+	for _, way := range [][2]net.Conn{{in, out}, {out, in}} {
+		go func() { // It ends with either connection, which are closed below.
+			_, _ = io.Copy(way[0], way[1])
+			over <- struct{}{}
+		}()
+	}
+	<-over
+	_, _ = in.Close(), out.Close()
+	<-over
+}
+
+// dropConnections breaks every connection, in the middle of whatever it says.
+func (c *flakyProxy) dropConnections() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, conn := range c.conns {
+		_ = conn.Close() // Some are closed already.
+	}
+	c.conns = nil
 }

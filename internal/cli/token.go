@@ -43,6 +43,7 @@ func (TokenCmd) Help() string {
 // Run prints a token on standard output.
 func (c *TokenCmd) Run() error { return c.Execute(os.Stdout, os.Environ(), time.Now()) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *TokenCmd) Execute(out io.Writer, environ []string, now time.Time) error {
 	cfg, err := config.Load(config.Flags{File: c.File, DataDir: c.DataDir, Set: c.Set}, environ)
 	if err != nil {

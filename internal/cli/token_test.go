@@ -14,6 +14,7 @@ import (
 	"kith/actors/entity"
 	"kith/gateway/auth"
 	"kith/internal/config"
+	"kith/internal/server/servertest"
 )
 
 // runToken runs `kith token` with args, and returns what it prints.
@@ -36,7 +37,7 @@ func runToken(t *testing.T, now time.Time, args ...string) (string, error) {
 func twoTenants(t *testing.T) (path string, v *auth.Verifier, now time.Time) {
 	t.Helper()
 	now = time.Unix(1_800_000_000, 0)
-	path = stConfigFile(t, "data_dir = \""+t.TempDir()+"\"\n[tenants.alpha]\nprofile = \"kaliu\"\naudience = \"kith\"\n[tenants.beta]\nprofile = \"dev\"\n")
+	path = servertest.ConfigFile(t, "data_dir = \""+t.TempDir()+"\"\n[tenants.alpha]\nprofile = \"kaliu\"\naudience = \"kith\"\n[tenants.beta]\nprofile = \"dev\"\n")
 	c, err := config.Load(config.Flags{File: path}, nil)
 	must(t, err)
 	var tenants []auth.Tenant
@@ -90,7 +91,7 @@ func TestATokenIsPrintedWithItsClaims(t *testing.T) {
 
 func TestTokensThatNobodyWouldAcceptAreNotMade(t *testing.T) {
 	path, _, now := twoTenants(t)
-	foreign := stConfigFile(t, "data_dir = \""+t.TempDir()+"\"\n[tenants.demo]\nkeys.eddsa = \"demo.pub\"")
+	foreign := servertest.ConfigFile(t, "data_dir = \""+t.TempDir()+"\"\n[tenants.demo]\nkeys.eddsa = \"demo.pub\"")
 	shared := filepath.Join(t.TempDir(), "data")
 	must(t, auth.MakeOwnKey(auth.OwnKeyPath(shared, "demo")))
 	must(t, os.Chmod(auth.OwnKeyPath(shared, "demo"), 0o644))

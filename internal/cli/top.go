@@ -58,6 +58,7 @@ func (c *TopCmd) Run() error {
 	return c.Execute(ctx, os.Stdout)
 }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *TopCmd) Execute(ctx context.Context, out io.Writer) error {
 	screen := !c.Once && !c.JSON && onTerminal(out)
 	if screen {

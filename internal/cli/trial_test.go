@@ -11,6 +11,7 @@ import (
 	"kith/gateway/auth"
 	"kith/gateway/client"
 	"kith/gateway/wire"
+	"kith/internal/server/servertest"
 )
 
 // An address that is printed signs a browser in, which then connects to where the page came
@@ -26,7 +27,7 @@ func TestAPrintedAddressSignsIn(t *testing.T) {
 	}
 	r, err := http.NewRequest(http.MethodGet, lines[1], nil)
 	must(t, err)
-	resp, err := http.DefaultTransport.RoundTrip(r)
+	resp, err := servertest.HTTPClient.Transport.RoundTrip(r)
 	must(t, err)
 	must(t, resp.Body.Close())
 	token, ok := strings.CutPrefix(resp.Header.Get("Location"), tokenMark)

@@ -63,6 +63,7 @@ type verifyProblem struct {
 	Text   string `json:"text"`
 }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *VerifyCmd) Execute(out, terminal io.Writer) error {
 	dir, err := c.store(c.Dir)
 	if err != nil {

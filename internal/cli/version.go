@@ -22,6 +22,7 @@ func (VersionCmd) Help() string { return "Examples:\n\n  kith version --json" }
 // Run prints it.
 func (c *VersionCmd) Run() error { return c.Execute(os.Stdout) }
 
+// Execute is Run with explicit inputs and outputs.
 func (c *VersionCmd) Execute(out io.Writer) error {
 	build := httpapi.ThisBuild(server.Version)
 	if c.JSON {

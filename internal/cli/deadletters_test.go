@@ -1,0 +1,55 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/binary"
+	"log/slog"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/internal/datadir"
+	"kith/storage"
+)
+
+func TestDeadLettersAreListedAndReplayed(t *testing.T) {
+	dir := t.TempDir()
+	startServer(t, dir).Close(t)
+	from, to := entity.Conversation(1, 7), entity.User(1, "ann")
+	key := entity.Key(binary.BigEndian.AppendUint16(nil, from.Shard())).U32(0)
+	key = append(key, 0, 7) // Kind 0, table of the dead letters.
+	for _, ref := range []entity.Ref{from, to} {
+		key = append(key.U32(uint32(ref.Tenant)), byte(ref.Kind)).U64(ref.ID)
+	}
+	row := &pb.DeadLetter{
+		Tell:   &pb.Outbox{Method: "Dialogs.Hid", User: "ann", Request: []byte{0x08}, At: 1_800_000_000_000},
+		Reason: "it panics", ParkedAt: 1_800_000_060_000,
+	}
+	val, err := row.MarshalVT()
+	must(t, err)
+	db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, datadir.Store), MustExist: true, Logger: slog.New(slog.DiscardHandler)})
+	must(t, err)
+	must(t, db.Commit([]entity.Write{{Key: key.U64(1), Val: val}}))
+	must(t, db.Close())
+
+	s := startServer(t, dir)
+	list := func(json bool) string {
+		var out bytes.Buffer
+		must(t, (&DeadLettersListCmd{AdminFlags: s.adminFlags(), JSON: json}).Execute(&out))
+		return out.String()
+	}
+	if text := list(false); !strings.Contains(text, "Dialogs.Hid  1/CONVERSATION/7  user  it panics\n") {
+		t.Errorf("the list is\n%s", text)
+	}
+	if text := list(true); !strings.HasPrefix(text, `{"total":1,"letters":[{"from":"1/CONVERSATION/7","to":"USER","number":1,"method":"Dialogs.Hid","reason":"it panics","sent":"2027-01-15T08:00:00Z"`) ||
+		strings.Contains(text, "ann") {
+		t.Errorf("the list is\n%s", text)
+	}
+	var out bytes.Buffer
+	must(t, (&DeadLettersReplayCmd{AdminFlags: s.adminFlags(), JSON: true}).Execute(&out))
+	if out.String() != "{\"replayed\":1}\n" {
+		t.Errorf("replay printed %s", out.String())
+	}
+}

@@ -1,0 +1,153 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/fstest"
+
+	"kith/actors/pb"
+	"kith/gateway/client"
+	"kith/internal/demo"
+	"kith/internal/server/servertest"
+)
+
+// dial connects somebody, whose events go to a function.
+func (s *testServer) dial(t *testing.T, ctx context.Context, user string, event func(channel string, e *pb.Event)) *client.Client {
+	t.Helper()
+	token, err := s.UserToken(user)
+	must(t, err)
+	c, err := client.Dial(ctx, client.Config{URL: s.WebSocketURL(), Token: token, Event: event})
+	must(t, err)
+	t.Cleanup(c.Close)
+	return c
+}
+
+func TestATownIsBuiltOnceAndVisitorsFindAWorld(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	ctx, cancel := context.WithTimeout(context.Background(), 4*servertest.Timeout) // It waits for a whole town, twice.
+	defer cancel()
+	heads := map[uint64]uint64{} // of the logs that ann can read, after the first time
+	for again := range 2 {
+		script, err := demo.BuiltIn()
+		must(t, err)
+		if again == 1 {
+			script.Chats[0].About += " And tea." // What is known by its name alone is found, too.
+		}
+		c := townOf(s.Node, 1)
+		c.Script = script
+		built, err := demo.Open(ctx, c)
+		must(t, err)
+		over, end := context.WithCancel(ctx)
+		end()
+		built.Live(over)
+
+		list := &pb.ListDialogsResponse{}
+		must(t, s.dial(t, ctx, "ann", nil).Call(ctx, "Dialogs.List", &pb.ListDialogsRequest{PinnedFirst: true, Totals: true}, list))
+		if again == 1 {
+			for _, d := range list.Dialogs {
+				if d.State.Head != heads[d.ConversationId] {
+					t.Errorf("%s%s has %d events, and had %d before the town was opened again", d.Peer, d.Info.Name, d.State.Head, heads[d.ConversationId])
+				}
+			}
+			continue
+		}
+		if len(list.Dialogs) < 10 || list.Totals.Unread == 0 || list.Totals.Mentions == 0 {
+			t.Errorf("ann has %d dialogs with the totals %v, want some unread messages and mentions", len(list.Dialogs), list.Totals)
+		}
+		missed := &pb.MissedOverviewResponse{}
+		must(t, s.dial(t, ctx, "ann", nil).Call(ctx, "Catchup.Overview", &pb.MissedOverviewRequest{}, missed))
+		if !slices.ContainsFunc(missed.Dialogs, func(d *pb.MissedResponse) bool { return d.Messages > 12 && slices.Contains(d.Topics, "lighthouse") }) {
+			t.Errorf("ann has missed %v, want a long talk about the lighthouse", missed)
+		}
+		tribes := &pb.ListTribesResponse{}
+		must(t, s.dial(t, ctx, "ann", nil).Call(ctx, "Tribes.List", &pb.ListTribesRequest{}, tribes))
+		if n := len(tribes.Tribes); n < 2 || n == len(script.Tribes) {
+			t.Errorf("ann has %d of %d tribes, want some, and others to find", n, len(script.Tribes))
+		}
+		var pages string
+		for _, tribe := range tribes.Tribes {
+			pages += s.Get(t, fmt.Sprint("/t/", tribe.ConversationId)).Want(t, 200, "og:image").Text
+		}
+		for _, want := range []string{"Full, with a waiting list", "More dates follow", "Waiting for the fog to lift", "kayak"} {
+			if !strings.Contains(pages, want) {
+				t.Errorf("the public pages of ann's tribes lack %q", want)
+			}
+		}
+		if first := list.Dialogs[0]; first.Info.Name != script.Chats[0].Name || first.Settings.GetPinned() != 1 {
+			t.Errorf("the first dialog is %v, want that of the first file, pinned", first)
+		}
+		for _, d := range list.Dialogs {
+			heads[d.ConversationId] = d.State.Head
+		}
+		if done, err := s.checkFiles(); err != nil || done.Objects == 0 {
+			t.Errorf("the town has the files %+v, want a picture: %v", done, err)
+		}
+	}
+}
+
+// replyOnlyScript is a town in which people only answer.
+var replyOnlyScript = fstest.MapFS{
+	"people.txt": {Data: []byte(`
+ann  Ann
+    username: ann_visits
+    visitor: yes
+lev  Lev
+    username: lev_lives
+    speaks: en
+`)},
+	"topics.txt":    {Data: []byte("photo 😍\nvoice 👍\nfile 👍\ngreeting 👋\n    hello\nquestion 🤔\nanything 👍\n")},
+	"answers.txt":   {Data: []byte("en\n    greeting: Hello yourself!\n    file: I will read it.\n    voice: I hear you.\n    question: Perhaps.\n    anything: I see.\n")},
+	"chats/all.txt": {Data: []byte("group: Everybody\n    with: lev ann\n\nlev: This is the square.\n")},
+}
+
+func TestPeopleOfATownAnswerTheirVisitors(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	ctx, cancel := context.WithTimeout(context.Background(), servertest.Timeout)
+	defer cancel()
+	script, err := demo.Read(replyOnlyScript)
+	must(t, err)
+	c := townOf(s.Node, 1000)
+	c.Script = script
+	lively, err := demo.Open(ctx, c)
+	must(t, err)
+	live, stop := context.WithCancel(ctx)
+	var over sync.WaitGroup
+	over.Go(func() { lively.Live(live) })
+	defer over.Wait()
+	defer stop()
+
+	said := make(chan string, 100)
+	ann := s.dial(t, ctx, "ann", func(_ string, e *pb.Event) {
+		body := &pb.MessageSent{}
+		if e.By == "lev" && body.UnmarshalVT(e.Body) == nil && body.Content != nil {
+			said <- body.Content.GetText().GetText()
+		}
+	})
+	direct := &pb.OpenDirectResponse{} // The town does not know of it before.
+	must(t, ann.Call(ctx, "Directs.Open", &pb.OpenDirectRequest{UserId: "lev"}, direct))
+	text := func(text string) *pb.Content { return pb.TextContent(text) }
+	sound := &pb.Media{Ref: s.Upload(t, "ann", "voice.wav", "RIFF....WAVEfmt ")}
+	for _, c := range []struct {
+		content *pb.Content
+		want    string
+	}{
+		{text("Hello!"), "Hello yourself!"}, {text("Is it far?"), "Perhaps."},
+		{&pb.Content{Type: &pb.Content_File{File: &pb.File{Media: sound}}}, "I will read it."},
+		{&pb.Content{Type: &pb.Content_Voice{Voice: &pb.Voice{Media: sound}}}, "I hear you."},
+	} {
+		send := &pb.SendRequest{ConversationId: direct.ConversationId, Content: c.content}
+		must(t, ann.Call(ctx, "Messages.Send", send, &pb.SendResponse{}))
+		select {
+		case got := <-said:
+			if got != c.want {
+				t.Errorf("the answer to %v is %q, want %q", c.content, got, c.want)
+			}
+		case <-ctx.Done():
+			t.Fatalf("nobody answers %v", c.content)
+		}
+	}
+}

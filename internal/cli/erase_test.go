@@ -1,0 +1,24 @@
+package cli
+
+import (
+	"io"
+	"strings"
+	"testing"
+)
+
+func TestErasingAsksAPerson(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	s.OpenDirect(t)
+	for _, c := range []struct{ typed, user, want string }{
+		{"bob\n", "ann", "another user id"},
+		{"", "ann", "another user id"},
+		{"nobody\n", "nobody", "there is no such user"},
+		{"ann\n", "ann", ""},
+		{"ann\n", "ann", ""}, // Twice.
+	} {
+		err := (&EraseCmd{AdminFlags: s.adminFlags(), User: c.user}).Execute(strings.NewReader(c.typed), io.Discard)
+		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
+			t.Errorf("erasing %s with %q typed: %v, want %q", c.user, c.typed, err, c.want)
+		}
+	}
+}

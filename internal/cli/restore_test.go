@@ -1,0 +1,87 @@
+package cli
+
+import (
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"kith/actors/entity"
+	"kith/internal/datadir"
+	"kith/internal/server/servertest"
+)
+
+func TestAStoreThatHasLostItsOwnRowsIsNotServed(t *testing.T) {
+	for what, row := range map[string]entity.Write{"tenant": entity.TenantRow("demo", 1, 0), "last commit": entity.StampRow(1, entity.Moment{})} {
+		s := startServer(t, t.TempDir())
+		s.OpenDirect(t)
+		s.Close(t)
+		db, err := s.Config.OpenStore(s.Log)
+		must(t, err)
+		must(t, db.Commit([]entity.Write{{Key: row.Key}}))
+		must(t, db.Close())
+		if err := (&RestoreCmd{Src: s.Dir, Dest: t.TempDir(), Salvage: true}).Execute(io.Discard, io.Discard); !errors.Is(err, entity.ErrNodeLost) {
+			t.Errorf("a salvage without the %s: %v, want a failure", what, err)
+		}
+		if _, err := tryStartServer(t, s.Dir, "tenants.acme.profile=bench"); !errors.Is(err, entity.ErrNodeLost) {
+			t.Errorf("a start without the %s: %v, want a refusal", what, err)
+		}
+	}
+}
+
+func TestASalvageThatSavesNothingFails(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	s.OpenDirect(t)
+	s.Close(t)
+	startServer(t, s.Dir).Close(t) // Which writes the log into a table.
+	tables, err := filepath.Glob(filepath.Join(s.Dir, datadir.Store, "*.sst"))
+	must(t, err)
+	for _, table := range tables {
+		must(t, os.WriteFile(table, make([]byte, len(servertest.ReadFile(t, table))), 0o600))
+	}
+	if err := (&RestoreCmd{Src: s.Dir, Dest: t.TempDir(), Salvage: true}).Execute(io.Discard, io.Discard); !errors.Is(err, entity.ErrNodeLost) {
+		t.Errorf("the salvage: %v, want a failure", err)
+	}
+}
+
+// The latest table has rows of everybody, so without it nothing is certain.
+func TestASalvageCanTakeOlderRows(t *testing.T) {
+	for name, spoil := range map[string]func(table string) error{
+		"is missing": os.Remove,
+		"is empty": func(table string) error {
+			return os.WriteFile(table, make([]byte, len(servertest.ReadFile(t, table))), 0o600)
+		},
+	} {
+		s := startServer(t, t.TempDir())
+		id := s.OpenDirect(t)
+		s.SendText(t, "ann", id, "old")
+		must(t, s.DB.Purge(t.Context())) // Which moves everything to the last level.
+		s.SendText(t, "ann", id, "lost")
+		s.Close(t)
+		db, err := s.Config.OpenStore(s.Log) // Which writes the log into a table.
+		must(t, err)
+		lost, _, err := entity.ReadStamp(db)
+		must(t, errors.Join(err, db.Close()))
+		tables, err := filepath.Glob(filepath.Join(s.Dir, datadir.Store, "*.sst"))
+		must(t, errors.Join(err, spoil(tables[len(tables)-1])))
+
+		to := t.TempDir()
+		if err := (&RestoreCmd{Src: s.Dir, Dest: t.TempDir(), Salvage: true}).Execute(io.Discard, io.Discard); err == nil || !strings.Contains(err.Error(), "--older") {
+			t.Errorf("the table %s; a salvage: %v, want a failure that names --older", name, err)
+		}
+		must(t, (&RestoreCmd{Src: s.Dir, Dest: to, Salvage: true, Older: true}).Execute(io.Discard, io.Discard))
+		must(t, os.RemoveAll(filepath.Join(to, datadir.Fingerprints))) // Accept new keys.
+		again := startServer(t, to)
+		again.SendText(t, "ann", id, "new")
+		if got := again.History(t, id); got[2] != "old" || got[3] != "new" {
+			t.Errorf("the table %s; the conversation has %v", name, got)
+		}
+		if stamp, _, err := entity.ReadStamp(again.DB); err != nil || stamp < lost+skippedCommits/2 {
+			t.Errorf("the last commit is %d (%v), and %d was used before", stamp, err, lost)
+		}
+		again.Close(t)
+		must(t, (&VerifyCmd{Dir: to, Most: 10}).Execute(io.Discard, io.Discard))
+	}
+}

@@ -1,0 +1,81 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/internal/datadir"
+	"kith/storage"
+)
+
+// inconsistentDataDir is a data folder of a stopped server whose store has damage of two kinds.
+func inconsistentDataDir(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	s := startServer(t, dir)
+	conversation := s.OpenDirect(t)
+	s.SendText(t, "ann", conversation, "hello")
+	s.Close(t)
+	id, err := conversation.Int64()
+	must(t, err)
+	ref := entity.Conversation(1, uint64(id))
+	key := binary.BigEndian.AppendUint16(nil, ref.Shard())
+	key = entity.Key(key).U32(1)
+	key = entity.Key(append(key, byte(pb.Kind_CONVERSATION))).U64(ref.ID)
+	log, strange := slices.Concat(key, entity.Key{1}.U64(1)), slices.Concat(key, []byte{0xEF, 0xFF})
+	db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, datadir.Store), MustExist: true, Logger: slog.New(slog.DiscardHandler)})
+	must(t, err)
+	must(t, db.Commit([]entity.Write{{Key: log}, {Key: strange, Val: []byte{}}}))
+	must(t, db.Close())
+	return dir
+}
+
+func TestDamageIsReportedAndNotRestored(t *testing.T) {
+	dir := inconsistentDataDir(t)
+	var out bytes.Buffer
+	err := (&VerifyCmd{Dir: dir, Most: 100}).Execute(&out, &out)
+	if err == nil || err.Error() != "the store has 2 problems" || ExitCode(err) != exitError {
+		t.Errorf("kith verify = %v\n%s", err, out.String())
+	}
+	for _, want := range []string{": events 1 to 1 are missing\n", ": it has a row of the table 0x6fff, which this program does not know\n", "; problems: 2\n"} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("%q is not in\n%s", want, out.String())
+		}
+	}
+	out.Reset()
+	if err := (&VerifyCmd{Dir: dir, Most: 1, JSON: true}).Execute(&out, &out); err == nil {
+		t.Error("as JSON nothing is wrong")
+	}
+	var report verifyReport
+	must(t, json.Unmarshal(out.Bytes(), &report))
+	if report.OK || report.Counts.Problems != 2 || len(report.Problems) != 1 || !strings.HasPrefix(report.Problems[0].Entity, "1/CONVERSATION/") {
+		t.Errorf("the report is %+v", report)
+	}
+	to := filepath.Join(t.TempDir(), "new")
+	err = (&RestoreCmd{Src: dir, Dest: to}).Execute(&out, &out)
+	if err == nil || !strings.Contains(err.Error(), "the backup has 2 problems, the first one is: 1/CONVERSATION/") {
+		t.Errorf("what is damaged was restored: %v", err)
+	}
+	if _, err := os.Stat(to); err == nil {
+		t.Error("something was restored")
+	}
+	must(t, (&RestoreCmd{Src: dir, Dest: to, NoVerify: true}).Execute(&out, &out))
+}
+
+func TestVerifyFindsTheStoreOfAConfiguration(t *testing.T) {
+	s, file := startServer(t, t.TempDir()), filepath.Join(t.TempDir(), "kith.toml")
+	s.Close(t)
+	must(t, os.WriteFile(file, fmt.Appendf(nil, "data_dir = %q\n", s.Dir), 0o600))
+	must(t, (&VerifyCmd{StoreFlags: StoreFlags{File: file}}).Execute(io.Discard, io.Discard))
+}

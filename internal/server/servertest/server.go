@@ -1,0 +1,101 @@
+// Package servertest starts whole servers inside a test process and calls them as a client would. It has the helpers that
+// the tests of internal/cli and test/server share.
+package servertest
+
+import (
+	"context"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"kith/gateway/socket"
+	"kith/internal/config"
+	"kith/internal/server"
+)
+
+// Server is a running server with the tenant "demo".
+type Server struct {
+	*server.Node
+	Dir string // the data directory
+}
+
+// Start starts a server, which stops when the test ends. It returns an error if the server refuses its configuration or
+// its data directory.
+func Start(t testing.TB, c config.Config) (*Server, error) {
+	t.Helper()
+	n, err := server.New(c, slog.New(slog.DiscardHandler), false)
+	if err != nil {
+		return nil, err
+	}
+	must(t, n.Start())
+	s := &Server{n, c.DataDir}
+	t.Cleanup(func() { s.Close(t) })
+	return s, nil
+}
+
+// StartNode starts a node of a cluster. Like kith serve, it first joins the cluster or fetches the store if necessary.
+func StartNode(t testing.TB, dir, name string, set ...string) (*Server, error) {
+	t.Helper()
+	c := Config(t, dir, append([]string{"cluster.name=" + name}, set...)...)
+	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
+	defer cancel()
+	if err := server.Prepare(ctx, c, slog.New(slog.DiscardHandler)); err != nil {
+		return nil, err
+	}
+	return Start(t, c)
+}
+
+// Config returns the configuration of a small server without rate limits, with additional KEY=VALUE
+// settings.
+func Config(t testing.TB, dir string, set ...string) config.Config {
+	t.Helper()
+	var environ []string // Secrets are refused in flags.
+	for _, hook := range []string{"webhook", "scanner", "review.webhook"} {
+		if strings.Contains(strings.Join(set, " "), "tenants.demo."+hook+".url=") {
+			environ = append(environ, "KITH_TENANTS__DEMO__"+strings.ToUpper(strings.ReplaceAll(hook, ".", "__"))+"__SECRET=whsec_"+strings.Repeat("c2VjcmV0", 6))
+		}
+	}
+	c, err := config.Load(Flags(dir, append([]string{"tenants.demo.profile=bench"}, set...)...), environ)
+	must(t, err)
+	return c
+}
+
+// Flags returns the flags of a small server that listens on free loopback ports.
+func Flags(dir string, set ...string) config.Flags {
+	return config.Flags{DataDir: dir, Set: append([]string{
+		"listen.ws=127.0.0.1:0", "listen.tcp=127.0.0.1:0", "listen.http=127.0.0.1:0", "listen.internal=127.0.0.1:0", "max_connections=200", "http.max_conns=200",
+		"storage.min_free_bytes=0", "storage.cache_bytes=1MiB", "storage.mem_table_bytes=1MiB", "shutdown_timeout=5s",
+	}, set...)}
+}
+
+// ConfigFile writes a configuration file and returns its path.
+func ConfigFile(t testing.TB, text string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "kith.toml")
+	must(t, os.WriteFile(path, []byte(text), 0o600))
+	return path
+}
+
+// Close stops the server gracefully, unless it has been stopped already.
+func (s *Server) Close(t testing.TB) {
+	t.Helper()
+	select {
+	case <-s.Draining:
+		return
+	default:
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
+	defer cancel()
+	must(t, s.Stop(ctx))
+}
+
+// WebSocketAddr returns the host and port of the WebSocket listener.
+func (s *Server) WebSocketAddr() string { return s.Socket.Addr(socket.WebSocket).String() }
+
+// AwaitSettled waits until the server, which must be the leader, has no pending calls or tells.
+func (s *Server) AwaitSettled() {
+	for !s.Host.Leading().Settled() {
+	}
+}

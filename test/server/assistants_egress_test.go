@@ -1,0 +1,145 @@
+package server_test
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"kith/internal/llm/fake"
+)
+
+// moderationWebhook returns the settings for a webhook that reviews. down says whether it gives no verdict on a text.
+func moderationWebhook(t *testing.T, down func(text string) bool) []string {
+	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if body, _ := io.ReadAll(r.Body); !down(string(body)) { // Without the body, the test fails.
+			fmt.Fprintf(w, `{"blocked":%v}`, strings.Contains(string(body), "poison"))
+		}
+	}))
+	t.Cleanup(hook.Close)
+	const at = "tenants.demo.review.webhook."
+	return []string{at + "url=" + hook.URL, at + "insecure_http=true", at + "insecure_private_addresses=true"}
+}
+
+func TestWhatIsDeletedWhileAQuestionWaitsForTheModelDoesNotLeave(t *testing.T) {
+	var reviewed atomic.Bool
+	model := &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
+		if n == 0 {
+			streamThenStall(w, r)
+		}
+		return n == 0
+	}}
+	a := newAssistantFixture(t, model, append(moderationWebhook(t, func(text string) bool {
+		reviewed.CompareAndSwap(false, strings.Contains(text, "Where is the key?"))
+		return false
+	}), "assistants.ask.max_streams=1")...)
+	group, busy := a.createGroup(t, "bob"), a.askUntilStreaming(t, "Hello")
+	secret := a.SendText(t, "bob", group, "The key is under the mat")
+	a.forward(t, "ann", group, secret, a.chat)
+	question := a.SendText(t, "ann", a.chat, "Where is the key?")
+	a.await(t, "the question was read", reviewed.Load)
+	a.callOK(t, "bob", "Privacy.Set", `{"act":"SHOW_TO_ASSISTANT","audience":"NOBODY"}`)
+	a.callOK(t, "ann", "Messages.Edit", `{"conversation_id":%s,"seq":%d,"content":{"text":{"text":"Where is the door?"}}}`, a.chat, question)
+	a.callOK(t, "ann", "Assistants.Stop", `{"conversation_id":%s,"question":%d}`, a.chat, busy)
+	a.awaitAnswer(t, a.chat, question)
+	wantContains(t, "what has left", a.lastModelInput(), "Where is the door?", "!the key", "!under the mat")
+}
+
+func TestWhatIsDeletedWhileTheReviewerIsDownDoesNotLeave(t *testing.T) {
+	var asked, deleted atomic.Bool
+	a := newAssistantFixture(t, fake.New(), moderationWebhook(t, func(text string) bool {
+		if !strings.Contains(text, "I bring") {
+			return false
+		}
+		asked.Store(true)
+		return !deleted.Load()
+	})...)
+	group := a.createGroup(t, "bob")
+	secret := a.SendText(t, "bob", group, "The key is under the mat")
+	a.SendText(t, "ann", group, "I bring paddles")
+	a.grant(t, group)
+	question := a.SendText(t, "ann", a.chat, "What is new?")
+	a.await(t, "the messages were read", asked.Load)
+	a.callOK(t, "bob", "Messages.Revoke", `{"conversation_id":%s,"seq":%d}`, group, secret)
+	deleted.Store(true)
+	a.awaitAnswer(t, a.chat, question)
+	wantContains(t, "what has left", a.lastModelInput(), "paddles", "!under the mat")
+}
+
+func TestAReviewerThatWasDownIsNotSentWhatHasGoneMeanwhile(t *testing.T) {
+	var asked atomic.Bool
+	a := newAssistantFixture(t, fake.New(), moderationWebhook(t, func(text string) bool {
+		asked.Store(true)
+		return strings.Contains(text, "under the mat")
+	})...)
+	group := a.createGroup(t, "bob")
+	a.forward(t, "ann", group, a.SendText(t, "bob", group, "The key is under the mat"), a.chat)
+	question := a.SendText(t, "ann", a.chat, "Where is it?")
+	a.await(t, "the reviewer was asked", asked.Load)
+	a.callOK(t, "bob", "Privacy.Set", `{"act":"SHOW_TO_ASSISTANT","audience":"NOBODY"}`)
+	if got := a.awaitAnswer(t, a.chat, question); got.Label.Ending != "COMPLETE" {
+		t.Errorf("answer = %+v, want one to the question alone", got)
+	}
+}
+
+func TestAConsentEndsWhenAnotherProviderGetsTheData(t *testing.T) {
+	model := &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
+		if n == 0 {
+			streamThenStall(w, r)
+		}
+		return n == 0
+	}}
+	const translator = "tenants.demo.translator.url=http://127.0.0.1:1"
+	a := newAssistantFixture(t, model, "assistants.ask.provider=First Ltd", translator)
+	a.consent(t, "ann", "translation")
+	given := func() int { return strings.Count(a.callOK(t, "ann", "Consents.List", `{}`), `"given"`) }
+	a.grant(t, a.createGroup(t))
+	open := a.askUntilStreaming(t, "Hello")
+	a.Close(t)
+	a.testServer = startServer(t, a.dir, append(a.settings, "assistants.ask.provider=Second Ltd")...)
+	a.ask(t, "Hello?") // That also begins the open one again.
+	if got := a.awaitAnswer(t, a.chat, open); given() != 1 || len(model.Requests()) != 1 || got.Label.Ending != "NOT_AGREED" {
+		t.Errorf("%d consents hold, %d requests have left, and the open answer is %+v; want only that to translation, 1 and NOT_AGREED", given(), len(model.Requests()), got)
+	}
+	a.consent(t, "ann", "assistants")
+	wantContains(t, "the answer", a.ask(t, "repeat: fine").Text, "fine")
+	wantContains(t, "the grants", a.callOK(t, "ann", "Assistants.Grants", `{}`), "!CONVERSATION")
+	wantContains(t, "the ledger", a.callOK(t, "ann", "Consents.History", `{"purpose":"assistants"}`), "First Ltd", "Second Ltd")
+}
+
+func TestAModelIsShownTheCommentsDatesAndLinksOfATribe(t *testing.T) {
+	w := newAIFixture(t, fake.New())
+	tribe, day := w.createHarbourTribe(), time.Now().AddDate(0, 0, 30).Format(time.DateOnly)
+	const gathering = `{"conversation_id":%s,"request_id":%q,"title":%[2]q,"starts":"%sT06:00","ends":"%[3]sT07:30","zone":"Asia/Tokyo","address":"canary pier"}`
+	w.callOK("ann", "Gatherings.Create", gathering, tribe, "Dawn paddle", day)
+	w.callOK("ann", "Gatherings.Cancel", `{"conversation_id":%s,"seq":%s}`, tribe, w.callOK("ann", "Gatherings.Create", gathering, tribe, "Regatta", day).Field("seq"))
+	comments := func(user, readers, text string) (post, thread string) {
+		post = w.callOK(user, "Messages.Send", `{"conversation_id":%s,"readers":{"kind":%q},"content":{"text":{"text":%q}}}`, tribe, readers, text).Field("seq")
+		return post, w.callOK(user, "Comments.Open", `{"conversation_id":%s,"seq":%s}`, tribe, post).Field("conversation_id")
+	}
+	post, thread := comments("ann", "MEMBERS", "Where shall we meet?")
+	comment := w.send("bob-canary", thread, "At the north slipway")
+	w.send("cat-canary", thread, "slipway canary")
+	_, hidden := comments("bob-canary", "ONLY_ME", "canary")
+	w.send("bob-canary", hidden, "slipway canary")
+	w.callOK("ann", "Messages.Send", `{"conversation_id":%s,"content":{"post":{"link":{"url":"https://example.com/tides","title":"Tides"}}}}`, tribe)
+	w.grant(`"scope":"CONVERSATION","conversation_id":%s`, tribe)
+
+	a := &assistantFixture{testServer: w.testServer, model: w.model}
+	talk := a.createConversation(t, "ann", "Directs.Open", `{"user_id":"assistant~sage"}`)
+	question := a.SendText(t, "ann", talk, "When is the paddle, and where do we meet?")
+	a.awaitUses(t, 1)
+	left := strings.ReplaceAll(a.lastModelInput(), `\"`, `"`)
+	wantContains(t, "what has left", left, day+" 06:00", day+" 07:30", "Asia/Tokyo", `"comment_on":3`, "north slipway", "https://example.com/tides", "!canary")
+	if _, after, _ := strings.Cut(left, "Regatta"); strings.Count(left, "called_off") != 1 || !strings.Contains(after, "called_off") {
+		t.Errorf("the model has got %s, want the second gathering called off", left)
+	}
+	w.callOK("ann", "Assistants.Receipt", `{"conversation_id":%s,"seq":%d}`, talk, question+2).
+		Want(t, 200, fmt.Sprintf(`{"conversation_id":%s,"seq":%s,"under":%s,"post":%s}`, thread, comment, tribe, post)).Want(t, 200, `"left_out":1`)
+	w.callOK("ann", "Messages.History", `{"conversation_id":%s,"around":%s,"limit":1}`, thread, comment).Want(t, 200, "north slipway")
+	w.wantToolResults("search_messages slipway", `{"source":1,"dialog":1,"chat":"Harbour","from":"Bob","text":"At the north slipway","is_comment":true}`)
+}

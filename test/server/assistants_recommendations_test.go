@@ -1,0 +1,55 @@
+package server_test
+
+import (
+	"strings"
+	"testing"
+
+	"kith/internal/llm/fake"
+)
+
+func TestAModelSeesRecommendationsOnlyAsTheirAuthorsAndTheAskerAllow(t *testing.T) {
+	a := newAssistantFixture(t, fake.New())
+	a.createConversation(t, "ann", "Tribes.Create", `{"name":"Secret Circle","visibility":"HIDDEN","tags":["kayak"]}`)
+	tribe := a.createConversation(t, "bob", "Tribes.Create", `{"name":"Harbour Paddlers","visibility":"PUBLIC","tags":["kayak"]}`)
+	a.callOK(t, "cat", "Groups.Join", `{"conversation_id":%s}`, tribe)
+	const post = `{"conversation_id":%s,"content":{"text":{"text":%q}},"readers":{"kind":%q}}`
+	inner := a.SendText(t, "bob", tribe, "for members")
+	a.callOK(t, "bob", "Messages.Send", post, tribe, "open day at the slipway", "PUBLIC")
+	ask := func() string {
+		a.callOK(t, "ann", "Assistants.Grant", `{"assistant":%q,"scope":"RECOMMENDATIONS"}`, assistantID)
+		a.ask(t, "what suits me?")
+		return a.lastModelInput()
+	}
+	wantContains(t, "what has left before ann has chosen recommendations", ask(), "!Harbour")
+
+	a.consent(t, "ann", "recommendations")
+	a.await(t, "the post was recommended", func() bool { return strings.Contains(a.callOK(t, "ann", "Discovery.Recommend", "{}"), "open day") })
+	wantContains(t, "what has left", ask(), "Harbour Paddlers", "open day", "recommended_source", "!for members", "!Secret Circle")
+
+	a.callOK(t, "bob", "Privacy.Set", `{"act":"SHOW_TO_ASSISTANT","audience":"NOBODY"}`)
+	wantContains(t, "what has left after its author has forbidden it", ask(), "Harbour Paddlers", "!open day", "!recommended_source")
+
+	// Whoever names the posts themselves gets no further.
+	a.callOK(t, "bob", "Privacy.Set", `{"act":"SHOW_TO_ASSISTANT","audience":"EVERYBODY"}`)
+	a.callOK(t, "ann", "Assistants.Grant", `{"assistant":%q,"scope":"MESSAGES","messages":[{"conversation_id":%s,"seq":%d},{"conversation_id":%[2]s,"seq":%[4]d}]}`, assistantID, tribe, inner, inner+1)
+	a.ask(t, "and these?")
+	wantContains(t, "what has left of chosen posts", a.lastModelInput(), "open day", "!for members")
+}
+
+func TestInterestsAndTribesThatTheRulesForbidDoNotLeave(t *testing.T) {
+	a := newAssistantFixture(t, fake.New(), "tenants.demo.review.rules.weapons.words=bomb*")
+	a.consent(t, "ann", "recommendations")
+	a.consent(t, "ann", "interests")
+	a.callOK(t, "ann", "Interests.Set", `{"tags":["kayak","bombs"]}`)
+	a.createConversation(t, "bob", "Tribes.Create", `{"name":"Harbour Paddlers","visibility":"PUBLIC","tags":["kayak"]}`)
+	a.createConversation(t, "cat", "Tribes.Create", `{"name":"Bomb Builders","visibility":"PUBLIC","tags":["kayak"]}`)
+	a.await(t, "both were recommended", func() bool {
+		all := a.callOK(t, "ann", "Discovery.Recommend", "{}")
+		return strings.Contains(all, "Paddlers") && strings.Contains(all, "Builders")
+	})
+	for _, scope := range []string{"RECOMMENDATIONS", "TAGS"} {
+		a.callOK(t, "ann", "Assistants.Grant", `{"assistant":%q,"scope":%q}`, assistantID, scope)
+	}
+	a.ask(t, "what suits me?")
+	wantContains(t, "what has left", a.lastModelInput(), "Harbour Paddlers", "interests_of_the_asker", "!Builders", "!bombs")
+}

@@ -1,0 +1,304 @@
+package server_test
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"maps"
+	"net/http"
+	"net/http/cookiejar"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/gateway/httpapi"
+	"kith/internal/cli"
+	"kith/internal/config"
+	"kith/internal/datadir"
+	"kith/internal/outbound"
+	"kith/internal/server"
+	"kith/internal/server/servertest"
+	"kith/internal/service/console"
+	"kith/storage"
+)
+
+// A consoleClient asks as the page does, after it was opened by `kith console`.
+type consoleClient struct {
+	t               testing.TB
+	client          http.Client
+	origin, session string
+}
+
+func (s *testServer) openConsole(t testing.TB) *consoleClient {
+	var out bytes.Buffer
+	must(t, (&cli.ConsoleCmd{AdminFlags: s.adminFlags()}).Execute(&out))
+	jar, err := cookiejar.New(nil)
+	must(t, err)
+	p := &consoleClient{t: t, client: http.Client{Jar: jar, Transport: &http.Transport{DisableKeepAlives: true}}}
+	p.origin, p.session, _ = strings.Cut(strings.TrimSpace(out.String()), "/console/#key=")
+	var entered struct{ Session string }
+	p.request("/console/session", "{}", &entered)
+	p.session = entered.Session
+	return p
+}
+
+// tryRequest is a GET without a body.
+func (p *consoleClient) tryRequest(path, body string, fields ...string) (int, string) {
+	r, err := http.NewRequest(map[bool]string{true: http.MethodGet, false: http.MethodPost}[body == ""], p.origin+path, strings.NewReader(body))
+	must(p.t, err)
+	for pair := range slices.Chunk(append([]string{"Content-Type", "application/json", "Kith-Console", p.session, "Origin", p.origin}, fields...), 2) {
+		r.Header.Set(pair[0], pair[1])
+	}
+	r.Host = r.Header.Get("Host")
+	resp, err := p.client.Do(r)
+	must(p.t, err)
+	text, err := io.ReadAll(resp.Body)
+	must(p.t, errors.Join(err, resp.Body.Close()))
+	return resp.StatusCode, string(text)
+}
+
+func (p *consoleClient) request(path, body string, into ...any) string {
+	p.t.Helper()
+	status, text := p.tryRequest(path, body)
+	if status != http.StatusOK {
+		p.t.Fatalf("%s %s: %s", path, body, text)
+	}
+	for _, v := range into {
+		must(p.t, json.Unmarshal([]byte(text), v))
+	}
+	return text
+}
+
+var hookSecret = "whsec_" + strings.Repeat("abcd", 8)
+
+// setFailingWebhook gives the tenant a webhook that fails, and repeats what it was sent.
+func (s *testServer) setFailingWebhook(t *testing.T) {
+	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		http.Error(w, string(body), http.StatusBadGateway)
+	}))
+	t.Cleanup(hook.Close)
+	_, err := s.Webhooks.Change("demo", outbound.Webhook{URL: hook.URL, Secret: hookSecret, InsecureHTTP: true, InsecurePrivateAddresses: true})
+	must(t, err)
+}
+
+func (p *consoleClient) await(path, text string) {
+	for end := time.Now().Add(servertest.Timeout); !strings.Contains(p.request(path, "{}"), text); time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(end) {
+			p.t.Fatalf("%s never had %q", path, text)
+		}
+	}
+}
+
+func TestOnlyTheConsoleMayAskItsQuestionsAndNothingElse(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	p := s.openConsole(t)
+	refused := func(path, body string, fields ...string) {
+		t.Helper()
+		if status, text := p.tryRequest(path, body, fields...); status != http.StatusForbidden && status != http.StatusUnauthorized {
+			t.Errorf("%s with %v: %d %.100s", path, fields, status, text)
+		}
+	}
+	for _, name := range slices.AppendSeq([]string{"backup", "deadletters", "deadletters/replay", "inspections"}, maps.Keys(s.Console.Questions())) {
+		for _, f := range [][]string{{"Kith-Console", ""}, {"Kith-Console", "guess"}, {"Origin", "http://127.0.0.1:1"}, {"Origin", "null"}, {"Sec-Fetch-Site", "same-site"}, {"Host", "evil.example", "Origin", "http://evil.example"}} {
+			refused("/admin/"+name, "{}", f...)
+		}
+	}
+	for _, name := range []string{"console", "export", "erase", "keys", "tail", "mark", "clock/accept"} {
+		refused("/admin/"+name, "{}")
+	}
+	refused("/debug/pprof/heap", "")
+	refused("/console/../debug/pprof/heap", "")
+}
+
+func TestTheConsoleShowsNoContentAndRecordsEachLook(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	talk, p := s.OpenDirect(t), s.openConsole(t)
+	s.setFailingWebhook(t)
+	var tail httpapi.TailResult
+	p.request("/admin/live", "{}", &tail)
+	s.SendText(t, "ann", talk, "canary")
+	p.await("/admin/webhooks", `"status":502`)
+	bodies := map[string]string{"user": `{"user":"bob"}`, "conversation": fmt.Sprintf(`{"id":%s}`, talk), "live": fmt.Sprintf(`{"after":%d}`, tail.After)}
+	all := ""
+	for range 2 {
+		for _, name := range slices.Sorted(maps.Keys(s.Console.Questions())) {
+			if !strings.Contains(name, "/") {
+				all += p.request("/admin/"+name, cmp.Or(bodies[name], "{}"))
+			}
+		}
+	}
+	if status, _ := p.tryRequest("/admin/live", `{"reason":"curious"}`); strings.Contains(all, "canary") || !strings.Contains(all, "MessageSent") || status != http.StatusBadRequest {
+		t.Errorf("the console shows content, or no event; with a reason: %d", status)
+	}
+	if status, _ := p.tryRequest("/admin/webhooks/again", fmt.Sprintf(`{"conversation_id":%s,"seq":99}`, talk)); status != http.StatusNotFound {
+		t.Errorf("sending any event to the webhook: %d", status)
+	}
+	var list httpapi.Inspections
+	p.request("/admin/inspections", "", &list)
+	var got []string
+	for _, i := range list.Inspections {
+		got = append(got, strings.TrimSpace(i.Reason+" "+i.About))
+	}
+	want := []string{
+		"listed users", "looked at a user u:bob", "listed reports", "listed conversations", "looked at the members of a conversation c:" + talk.String(),
+		"listed people who may be too young", "watched who does what, without content",
+	}
+	if !slices.Equal(got, want) || list.Inspections[0].Operator == "" {
+		t.Errorf("recorded: %v, want %q", list, want)
+	}
+	_, err := (server.Operator{Node: s.Node}).Erase("demo", "bob")
+	must(t, err)
+	if left := p.request("/admin/inspections", "") + p.request("/admin/users", "{}"); strings.Contains(left, `bob"`) || strings.Contains(left, "/USER/") {
+		t.Errorf("an erased person is named: %s", left)
+	}
+}
+
+func TestTheConsoleShowsTheSettingsThatAreInEffect(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	next := s.Config
+	demo := next.Tenants["demo"]
+	demo.Webhook = outbound.Webhook{URL: "https://hooks.example/kith/" + hookSecret, Secret: hookSecret}
+	next.MaxConnections, next.Tenants = 300, map[string]config.Tenant{"demo": demo, "new": demo}
+	s.Reread = func() (config.Config, error) { return next, nil }
+	s.Reload()
+	var shown struct{ Settings []console.Setting }
+	if strings.Contains(s.openConsole(t).request("/admin/configuration", "{}", &shown), hookSecret) {
+		t.Error("a secret is shown")
+	}
+	got := map[string]string{}
+	for _, one := range shown.Settings {
+		got[one.Key] = fmt.Sprintf("%s>%s %v", one.Value, one.Next, one.Default != "")
+	}
+	for key, want := range map[string]string{
+		"max_connections": "200>300 true", "tenants.demo.webhook.secret": `"(not shown)"> true`, "tenants.new.profile": `>"bench" false`, "tenants.demo.policy.code_pause": `"0s"> false`,
+	} {
+		if got[key] != want {
+			t.Errorf("%s: %s, want %s", key, got[key], want)
+		}
+	}
+}
+
+func TestTheConsoleSaysWhatHasGoneWrongSilently(t *testing.T) {
+	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith", "tenants.gone.profile=bench")
+	next := s.Config
+	demo := next.Tenants["demo"]
+	demo.SignIn.NetworkMaps = []string{"console_test.go"}
+	next.Tenants = map[string]config.Tenant{"demo": demo}
+	s.Reread = func() (config.Config, error) { return next, nil }
+	s.Reload()
+	said := s.openConsole(t).request("/admin/overview", "{}")
+	if !strings.Contains(said, "not in effect") || !strings.Contains(said, "tenants.gone") || next.ReadFiles() == nil {
+		t.Errorf("a map that is none and a removed tenant: %s; config check: %v", said, next.ReadFiles())
+	}
+}
+
+func TestTheConsoleWarnsOfWhatOutlastsAnErasure(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	p, backup := s.openConsole(t), filepath.Join(s.BackupDir, "old")
+	for _, c := range []struct {
+		user string
+		age  time.Duration
+		want int
+	}{{"ann", 29 * 24 * time.Hour, 0}, {"ann@example.org", 31 * 24 * time.Hour, 2}} {
+		s.MustCall(t, c.user, "Profiles.Change", `{"first_name":"Ann"}`, new(any))
+		must(t, errors.Join(os.MkdirAll(backup, 0o700), os.Chtimes(backup, time.Time{}, time.Now().Add(-c.age))))
+		said := p.request("/admin/overview", "{}")
+		if n := strings.Count(said, "look like mail") + strings.Count(said, "older than 30 days"); n != c.want || strings.Contains(said, c.user+`"`) {
+			t.Errorf("%d warnings, want %d: %.500s", n, c.want, said)
+		}
+	}
+}
+
+func TestTheConsoleActsOnlyOnWhatWasNamed(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	s.MustCall(t, "ann", "Profiles.ClaimName", `{"username":"annie"}`, new(any))
+	p := s.openConsole(t)
+	for _, c := range [][2]string{{"user/suspend", `{"user":"annie","reason":"spam"}`}, {"user/sign-out", `{"user":"ann"}`}, {"user", `{"user":"ann","tenant":"gone"}`}, {"backup", `{"dir":"a\nb"}`}} {
+		if status, text := p.tryRequest("/admin/"+c[0], c[1]); status != http.StatusNotFound && status != http.StatusBadRequest {
+			t.Errorf("%v: %d %s", c, status, text)
+		}
+	}
+}
+
+// startWithAccounts returns a server whose store has accounts, and nothing else about them.
+func startWithAccounts(t testing.TB, people int) *testServer {
+	s := startServer(t, t.TempDir())
+	tenant, _ := s.Host.Tenant("demo")
+	table := s.Host.Registry.Declarations()["Account"].Number
+	s.Close(t)
+	rows := make([]entity.Write, people)
+	for i := range rows {
+		id := fmt.Sprint("p", i)
+		ref := entity.User(tenant, id)
+		key := append(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint16(nil, ref.Shard()), uint32(tenant)), byte(ref.Kind))
+		val, _ := (&pb.Account{UserId: id, CreatedAt: 1}).MarshalVT()
+		rows[i] = entity.Write{Key: append(binary.BigEndian.AppendUint64(key, ref.ID), byte(table)), Val: val}
+	}
+	slices.SortFunc(rows, func(a, b entity.Write) int { return bytes.Compare(a.Key, b.Key) })
+	db, err := storage.Open(storage.Config{Dir: filepath.Join(s.Dir, datadir.Store), Logger: slog.New(slog.DiscardHandler)})
+	must(t, err)
+	rows = append(rows, entity.StampRow(1, entity.Moment{At: s.Host.Now()}))
+	for some := range slices.Chunk(rows, 50_000) {
+		must(t, db.Commit(some))
+	}
+	must(t, db.Close())
+	return startServer(t, s.Dir, "storage.cache_bytes=64MiB")
+}
+
+func TestPagesAndPiecesHaveEverybodyOnce(t *testing.T) {
+	const people = 1300
+	s := startWithAccounts(t, people)
+	p, seen, items := s.openConsole(t), map[string]bool{}, 0
+	for after, first := uint64(0), true; first || after != 0; first = false {
+		var page struct {
+			Items []struct{ ID string }
+			Next  uint64
+		}
+		p.request("/admin/users", fmt.Sprintf(`{"after":%d}`, after), &page)
+		for _, one := range page.Items {
+			seen[one.ID] = true
+		}
+		if after, items = page.Next, items+len(page.Items); len(page.Items) != 50 {
+			t.Fatalf("a page has %d people, want 50", len(page.Items))
+		}
+	}
+	accounts, census := s.Host.Registry.Declarations()["Account"], entity.Census{}
+	for !census.Done {
+		must(t, census.Count(s.DB, 7))
+		if n := census.Size(accounts).Rows; census.Shards > 16 && (n < people*3/4 || n > people*5/4) {
+			t.Fatalf("after %d shards the estimate is %d, want about %d", census.Shards, n, people)
+		}
+	}
+	if counted := census.Size(accounts).Rows; len(seen) != people || items != people || counted != people {
+		t.Errorf("%d different people in %d items, and %d counted; want %d", len(seen), items, counted, people)
+	}
+}
+
+// BenchmarkCrowd shows that the questions of the console cost about the same in a large store.
+func BenchmarkCrowd(b *testing.B) {
+	for _, people := range []int{10_000, 10_000_000} {
+		s := startWithAccounts(b, people)
+		p := s.openConsole(b)
+		for _, q := range [][2]string{{"overview", "{}"}, {"users", `{"after":12345}`}, {"user", `{"user":"p777"}`}, {"conversations", "{}"}, {"storage", "{}"}} {
+			b.Run(fmt.Sprint(people, "/", q[0]), func(b *testing.B) {
+				b.ReportAllocs()
+				for b.Loop() {
+					p.request("/admin/"+q[0], q[1])
+				}
+			})
+		}
+		s.Close(b)
+	}
+}

@@ -1,0 +1,193 @@
+package server_test
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"kith/internal/cli"
+	"kith/internal/datadir"
+	"kith/internal/server/servertest"
+)
+
+// These tests break what lies beside the store: the files of people, backups, and copies that are restored from them.
+
+func TestAServerDoesNotStartWithoutTheDiskOfItsFiles(t *testing.T) {
+	disk, away := filepath.Join(t.TempDir(), "disk"), filepath.Join(t.TempDir(), "away")
+	s := startServer(t, t.TempDir(), "files.dir="+disk)
+	ref := s.Upload(t, "ann", "a", "letter")
+	s.AwaitSettled()
+	s.Close(t)
+	must(t, os.Rename(disk, away))
+	for _, empty := range []string{disk, filepath.Join(disk, datadir.Objects)} { // A mount point, and one that was used by mistake.
+		must(t, os.MkdirAll(empty, 0o700))
+		if _, err := tryStartServer(t, s.Dir, "files.dir="+disk); err == nil || !strings.Contains(err.Error(), "mount") {
+			t.Fatalf("with an empty %s the start says %v", empty, err)
+		}
+	}
+	must(t, os.Mkdir(filepath.Join(disk, datadir.Objects, "0"), 0o700)) // The operator gives them up.
+	startServer(t, s.Dir, "files.dir="+disk).Close(t)
+	must(t, errors.Join(os.RemoveAll(disk), os.Rename(away, disk)))
+	if got, err := startServer(t, s.Dir, "files.dir="+disk).download(t, "ann", ref); got != "letter" {
+		t.Errorf("with its disk the file is %q: %v", got, err)
+	}
+}
+
+func TestAFileThatTheDiskHasChangedIsNamedAndNotPassedOn(t *testing.T) {
+	s, file := startServer(t, t.TempDir()), randomBytes(200_000)
+	ann := s.clientFor(t, "ann")
+	path := "/v1/files/" + ann.upload(file, "")
+	s.AwaitSettled()
+	object := objectFiles(t, s.Config.FilesDir())[string(file)]
+	must(t, os.WriteFile(object, append([]byte{1}, file[1:]...), 0o600))
+
+	unread, _ := s.backUp(t, "unread")
+	var out bytes.Buffer
+	if err := (&cli.VerifyCmd{Dir: unread, Most: 9}).Execute(&out, io.Discard); err == nil || !strings.Contains(out.String(), filepath.Base(object)) {
+		t.Errorf("verify says %q and %v", &out, err)
+	}
+	if pages := s.exportFiles(t, "ann"); !strings.Contains(pages["files/1.html"], "The server has lost this file.") {
+		t.Errorf("the copy says %s", pages["files/1.html"])
+	}
+	ann.request("GET", path, nil, "Range", "bytes=199000-").Want(t, 500, "has lost this file")
+	if ready := s.readiness(t); !strings.Contains(ready, filepath.Base(object)) {
+		t.Errorf("/readyz says %s", ready)
+	}
+	if _, said := s.backUp(t, "known"); !strings.Contains(said, "has lost 1 more") {
+		t.Errorf("kith backup printed %s", said)
+	}
+
+	must(t, os.WriteFile(object, file, 0o600))
+	ann.wantFile(path, file)
+	ann.request("GET", path, nil, "Range", "bytes=199000-").Want(t, 206, "")
+	if ready := s.readiness(t); strings.Contains(ready, filepath.Base(object)) {
+		t.Errorf("after the repair /readyz says %s", ready)
+	}
+}
+
+func TestACheckThatReadsFindsAChangedFileBeforeAnybodyFetchesIt(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	s.Upload(t, "ann", "a", "letter")
+	s.Upload(t, "ann", "b", "another")
+	s.AwaitSettled()
+	object := objectFiles(t, s.Config.FilesDir())["letter"]
+	for _, content := range []string{"litter", "letter"} {
+		must(t, os.WriteFile(object, []byte(content), 0o600))
+		var out bytes.Buffer
+		err := (&cli.FilesCheckCmd{AdminFlags: s.adminFlags(), Read: true}).Execute(&out)
+		changed, ready := content != "letter", s.readiness(t)
+		if (err != nil) != changed || strings.Contains(out.String(), filepath.Base(object)) != changed || strings.Contains(ready, filepath.Base(object)) != changed {
+			t.Errorf("with %q the check says %s and %v, and /readyz %s", content, &out, err, ready)
+		}
+	}
+}
+
+func TestAStartDeletesAnObjectWhoseEventNoFollowerHasAnyMore(t *testing.T) {
+	disk := t.TempDir()
+	s := startServer(t, t.TempDir(), "files.dir="+disk)
+	s.Upload(t, "ann", "a", "letter")
+	s.Close(t)
+	mark := filepath.Join(s.Dir, datadir.RehearsalFile) // Its follower drops the event.
+	must(t, os.WriteFile(mark, nil, 0o600))
+	s = startServer(t, s.Dir, "files.dir="+disk)
+	s.erase(t, "ann")
+	s.AwaitSettled()
+	s.Close(t)
+	awaitObjects(t, disk, "letter")
+	must(t, os.Remove(mark))
+	startServer(t, s.Dir, "files.dir="+disk)
+	awaitObjects(t, disk)
+}
+
+func TestAStartDeletesTheUploadsThatAreNotUnfinished(t *testing.T) {
+	s, file := startServer(t, t.TempDir()), randomBytes(1000)
+	ann := s.clientFor(t, "ann")
+	ref := ann.beginUpload(len(file))
+	ann.patch(ref, 0, file[:500]).Want(t, 204, "")
+	ann.upload(randomBytes(10), "")
+	s.Close(t)
+	uploads := filepath.Join(s.Config.FilesDir(), datadir.Uploads)
+	left := filepath.Join(uploads, "1-"+strings.Repeat("f", 32))
+	must(t, errors.Join(os.WriteFile(left, nil, 0o600), os.WriteFile(left+".clean", nil, 0o600), os.WriteFile(left+".vouched", nil, 0o600)))
+	ann = startServer(t, s.Dir).clientFor(t, "ann")
+	servertest.Eventually(t, "only the two files of the unfinished upload are left", func() bool { return len(filesIn(uploads)) == 2 })
+	ann.patch(ref, 500, file[500:]).Want(t, 204, "")
+	ann.wantFile("/v1/files/"+ref, file)
+}
+
+func TestAfterARestoreTheScannerHearsNothingOfSomebodyErased(t *testing.T) {
+	silent := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		_, _ = io.Copy(io.Discard, r.Body) // Only then does the context end with the connection.
+		<-r.Context().Done()
+	}))
+	t.Cleanup(silent.Close)
+	s := startServer(t, t.TempDir(), "tenants.demo.scanner.url="+silent.URL)
+	s.Upload(t, "ann", "diagnosis.pdf", "letter")
+	backup, _ := s.backUp(t, "before")
+	s.erase(t, "ann")
+	data, h := s.newDataDirWithKeys(t), newWebhookEndpoint(t)
+	must(t, restore(backup, data))
+	_, url, _ := strings.Cut(h.settings[0], "=")
+	startServer(t, data, "tenants.demo.scanner.url="+url).Upload(t, "bob", "recipe.pdf", "another")
+	if body := servertest.Receive(t, h.bodies); !strings.Contains(body, "recipe.pdf") {
+		t.Errorf("the scanner got %s", body)
+	}
+}
+
+func TestAStartDeletesWhatACrashHasLeftOfABackup(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	backup, _ := s.backUp(t, "half")
+	s.Close(t)
+	must(t, os.Rename(backup, backup+".unfinished"))
+	startServer(t, s.Dir)
+	if left := filesIn(backup + ".unfinished"); len(left) > 0 {
+		t.Errorf("there is still %v", left)
+	}
+}
+
+func TestARehearsalChangesNothingOutsideOfItsFolder(t *testing.T) {
+	h, shared, backups := newWebhookEndpoint(t), t.TempDir(), t.TempDir()
+	settings := []string{"files.dir=" + shared, "operator.backup_dir=" + backups}
+	s := startServer(t, t.TempDir(), settings...)
+	id := s.OpenDirect(t)
+	ref := s.sendDocument(t, "ann", id, "letter")
+	s.AwaitSettled()
+	backup, _ := s.backUp(t, "now")
+	list := servertest.ReadFile(t, filepath.Join(backups, datadir.ErasedFile))
+
+	data := s.newDataDirWithKeys(t)
+	var said strings.Builder
+	must(t, (&cli.RestoreCmd{Src: backup, Dest: data, Rehearsal: true}).Execute(&said, io.Discard))
+	if !strings.Contains(said.String(), "This is a rehearsal") {
+		t.Errorf("the restore says %q, want that it is a rehearsal", said.String())
+	}
+	must(t, os.RemoveAll(filepath.Join(data, datadir.Files))) // As with a bucket, it has the files of the real server.
+	r := startServer(t, data, append(settings, h.settings...)...)
+	if got, err := r.download(t, "ann", ref); got != "letter" || !strings.Contains(r.readiness(t), "rehearsal") {
+		t.Errorf("the file is %q (%v), and /readyz says %s", got, err, r.readiness(t))
+	}
+	r.SendText(t, "ann", id, "only a test")
+	r.erase(t, "ann")
+	r.AwaitSettled()
+	servertest.Eventually(t, "the followers are done", func() bool {
+		return r.metric(t, "kith_host_follower_behind", "") == 0 && r.Host.Leading().PendingTells() == 0
+	})
+	r.Close(t)
+	if got, err := s.download(t, "ann", ref); got != "letter" {
+		t.Errorf("on the real server the file is %q: %v", got, err)
+	}
+	if len(h.bodies) > 0 || !bytes.Equal(servertest.ReadFile(t, filepath.Join(backups, datadir.ErasedFile)), list) {
+		t.Errorf("the webhook got %d events, and the real list is %q", len(h.bodies), servertest.ReadFile(t, filepath.Join(backups, datadir.ErasedFile)))
+	}
+
+	must(t, os.RemoveAll(filepath.Join(data, datadir.Store)))
+	if err := restore(backup, data); err == nil || !strings.Contains(err.Error(), "rehearsal") {
+		t.Errorf("a real restore into its folder, whose list has ann, says %v", err)
+	}
+}

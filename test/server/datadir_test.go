@@ -1,0 +1,90 @@
+package server_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"kith/gateway/auth"
+	"kith/internal/cli"
+	"kith/internal/datadir"
+)
+
+func TestABackupIsRestoredInPlace(t *testing.T) {
+	p := eraseAfterBackup(t)
+	must(t, os.RemoveAll(filepath.Join(p.Dir, datadir.Store)))
+	must(t, os.Mkdir(filepath.Join(p.Dir, "certificates"), 0o700))
+	must(t, os.WriteFile(filepath.Join(p.Dir, ".new-17"), nil, 0o600)) // A power cut has left it.
+	restoreAndWantErased(t, p.backup, p.Dir)
+	if _, err := os.Stat(filepath.Join(p.Dir, ".new-17")); err == nil {
+		t.Error("the start has left a half-written file")
+	}
+}
+
+func TestALostStoreIsNotReplacedByAnEmptyOne(t *testing.T) {
+	dir := t.TempDir()
+	startServer(t, dir).Close(t)
+	must(t, os.RemoveAll(filepath.Join(dir, datadir.Store)))
+	if _, err := tryStartServer(t, dir); err == nil || !strings.Contains(err.Error(), "kith restore") {
+		t.Errorf("the start: %v, want a refusal that says what to do", err)
+	}
+}
+
+func TestAKeyChangesOnlyIfTheOperatorSaysSo(t *testing.T) {
+	for name, replace := range map[string]func(string) error{"lost": func(string) error { return nil }, "another": auth.MakeOwnKey} {
+		t.Run(name, func(t *testing.T) {
+			s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith")
+			key, fingerprint := auth.OwnKeyPath(s.Dir, "demo"), filepath.Join(s.Dir, "fingerprints", "demo")
+			must(t, os.Remove(key))
+			must(t, replace(key))
+			if s.Reload(); !s.ReloadFailed.Load() {
+				t.Error("a reload has accepted it")
+			}
+			s.Close(t)
+			if _, err := tryStartServer(t, s.Dir); err == nil || !strings.Contains(err.Error(), key) || !strings.Contains(err.Error(), fingerprint) {
+				t.Fatalf("the start: %v, want a refusal that names both files", err)
+			}
+			must(t, os.Remove(fingerprint))
+			startServer(t, s.Dir).OpenDirect(t)
+		})
+	}
+}
+
+func TestOnlyARestoreChangesSinceWhenAStoreIsServed(t *testing.T) {
+	p := eraseAfterBackup(t)
+	must(t, os.WriteFile(filepath.Join(p.Dir, "restored.txt"), fmt.Appendln(nil, p.DB.Incarnation(), 17), 0o600))
+	s := startServer(t, p.Dir)
+	if s.Close(t); s.Host.Restored != 17 {
+		t.Errorf("after a restart it is %d, want 17", s.Host.Restored)
+	}
+	must(t, os.RemoveAll(filepath.Join(p.Dir, datadir.Store)))
+	if got := restoreAndWantErased(t, p.backup, p.Dir).Host.Restored; got <= 17 {
+		t.Errorf("after a restore it is %d, want now", got)
+	}
+}
+
+func TestABackupIsNoDataFolder(t *testing.T) {
+	if _, err := tryStartServer(t, eraseAfterBackup(t).backup); err == nil || !strings.Contains(err.Error(), "kith restore") {
+		t.Errorf("the start: %v, want a refusal that says what to do", err)
+	}
+}
+
+func TestARestoreDoesNotSignEverybodyOutUnasked(t *testing.T) {
+	p := eraseAfterBackup(t)
+	for _, from := range []string{p.backup, p.Dir} {
+		data := t.TempDir()
+		key := auth.OwnKeyPath(data, "demo")
+		var said strings.Builder
+		must(t, (&cli.RestoreCmd{Src: from, Dest: data}).Execute(&said, &said))
+		if !strings.Contains(said.String(), key) {
+			t.Errorf("the restore of %s says %q, want the name of the missing key", from, said.String())
+		}
+		if _, err := tryStartServer(t, data); err == nil || !strings.Contains(err.Error(), key) {
+			t.Fatalf("the start after the restore of %s: %v, want a refusal that names the key", from, err)
+		}
+		must(t, os.CopyFS(filepath.Dir(key), os.DirFS(filepath.Join(p.Dir, "keys"))))
+		startServer(t, data).Close(t)
+	}
+}

@@ -1,0 +1,225 @@
+package server_test
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/internal/cli"
+	"kith/internal/datadir"
+	"kith/internal/server/servertest"
+	"kith/storage"
+)
+
+// A erasureFixture is a stopped server that made a backup on another disk, and then erased ann.
+type erasureFixture struct {
+	*testServer
+	setting string // names the folder for backups
+	backup  string
+	list    string // beside the backup
+}
+
+func eraseAfterBackup(t *testing.T) erasureFixture {
+	t.Helper()
+	backups := t.TempDir()
+	p := erasureFixture{setting: "operator.backup_dir=" + backups, backup: filepath.Join(backups, "before"), list: filepath.Join(backups, datadir.ErasedFile)}
+	p.testServer = startServer(t, t.TempDir(), p.setting)
+	p.OpenDirect(t)
+	must(t, (&cli.BackupCmd{AdminFlags: p.adminFlags(), Name: "before"}).Execute(io.Discard))
+	p.erase(t, "ann")
+	p.Close(t)
+	return p
+}
+
+// acceptNewKeys lets a restored server start without the keys of the old one.
+func acceptNewKeys(t *testing.T, data string) {
+	t.Helper()
+	must(t, os.RemoveAll(filepath.Join(data, datadir.Fingerprints)))
+}
+
+// restoreAndWantErased restores a backup, and checks that a server does not show ann.
+func restoreAndWantErased(t *testing.T, from, to string, settings ...string) *testServer {
+	t.Helper()
+	must(t, restore(from, to))
+	acceptNewKeys(t, to)
+	s := startServer(t, to, settings...)
+	if card := s.annAsSeenByBob(t); !strings.Contains(card, `"gone":true`) {
+		t.Errorf("after the restore of %s bob sees %s", from, card)
+	}
+	return s
+}
+
+// unmountedDir returns a folder that not even root can write, until mount is called.
+func unmountedDir(t *testing.T) (dir string, mount func()) {
+	t.Helper()
+	dir, disk := filepath.Join(t.TempDir(), "backups"), filepath.Join(t.TempDir(), "disk")
+	must(t, os.Symlink(disk, dir))
+	return dir, func() { must(t, os.Mkdir(disk, 0o700)) }
+}
+
+// awaitListNotice waits until the console has a notice about the list, or has none.
+func (s *testServer) awaitListNotice(t *testing.T, want bool) {
+	t.Helper()
+	for began := time.Now(); strings.Contains(fmt.Sprint(s.Notices()), datadir.ErasedFile) != want; time.Sleep(servertest.PollInterval) {
+		if time.Since(began) > servertest.Timeout {
+			t.Fatalf("the notices are %v; want one about the list: %t", s.Notices(), want)
+		}
+	}
+}
+
+func TestARestoreThatFailsAtTheListLeavesNoStore(t *testing.T) {
+	p := eraseAfterBackup(t)
+	must(t, os.WriteFile(p.list, []byte("junk\n"), 0o600))
+	for _, salvage := range []bool{false, true} {
+		data := t.TempDir()
+		err := (&cli.RestoreCmd{Src: p.backup, Dest: data, Salvage: salvage}).Execute(io.Discard, io.Discard)
+		if left, _ := storage.IsStore(filepath.Join(data, datadir.Store)); err == nil || left {
+			t.Errorf("salvage %t: the error is %v, and a store is left: %t", salvage, err, left)
+		}
+	}
+}
+
+func TestAnyDamageToTheListIsFound(t *testing.T) {
+	p := eraseAfterBackup(t)
+	whole := servertest.ReadFile(t, p.list)
+	damaged := [][]byte{make([]byte, len(whole))}
+	for bit := range 8 * len(whole) {
+		text := bytes.Clone(whole)
+		text[bit/8] ^= 1 << (bit % 8)
+		damaged = append(damaged, text)
+	}
+	for size := range len(whole) {
+		damaged = append(damaged, whole[:size])
+	}
+	for _, text := range damaged {
+		must(t, os.WriteFile(p.list, text, 0o600))
+		if _, err := datadir.ReadErased(p.list); err == nil {
+			t.Fatalf("%q is accepted in place of %q", text, whole)
+		}
+	}
+	if _, err := tryStartServer(t, p.Dir, p.setting); err == nil || !strings.Contains(err.Error(), p.list+" is damaged") {
+		t.Errorf("the start: %v, want the name of the damaged file", err)
+	}
+	_, byHand, _ := bytes.Cut(whole, []byte("\n")) // As the error advises.
+	must(t, os.WriteFile(p.list, byHand, 0o600))
+	restoreAndWantErased(t, p.backup, t.TempDir())
+}
+
+func TestALostListIsWrittenAgain(t *testing.T) {
+	p := eraseAfterBackup(t)
+	must(t, os.Remove(p.list))
+	s := startServer(t, p.Dir, p.setting)
+	restoreAndWantErased(t, p.backup, t.TempDir())
+	must(t, os.Remove(p.list))
+	must(t, (&cli.BackupCmd{AdminFlags: s.adminFlags(), Name: "after"}).Execute(io.Discard))
+	restoreAndWantErased(t, p.backup, t.TempDir())
+}
+
+func TestTheListMovesToANewMachineUnchanged(t *testing.T) {
+	p := eraseAfterBackup(t)
+	for _, from := range []string{p.backup, p.Dir} {
+		backups := t.TempDir()
+		restoreAndWantErased(t, from, t.TempDir(), "operator.backup_dir="+backups)
+		if got, want := servertest.ReadFile(t, filepath.Join(backups, datadir.ErasedFile)), servertest.ReadFile(t, p.list); !bytes.Equal(got, want) {
+			t.Errorf("the new list is %q, want %q", got, want)
+		}
+	}
+}
+
+func TestARestoredServerStartsThoughBackupsCannotBeWritten(t *testing.T) {
+	backups, _ := unmountedDir(t)
+	restoreAndWantErased(t, eraseAfterBackup(t).backup, t.TempDir(), "operator.backup_dir="+backups).awaitListNotice(t, true)
+}
+
+func TestTheListIsFoundHoweverTheBackupIsNamed(t *testing.T) {
+	p := eraseAfterBackup(t)
+	link := filepath.Join(t.TempDir(), "latest")
+	must(t, os.Symlink(p.backup, link))
+	restoreAndWantErased(t, link, t.TempDir())
+	t.Chdir(p.backup)
+	restoreAndWantErased(t, ".", t.TempDir())
+}
+
+func TestTheListOfAnotherStoreErasesNobody(t *testing.T) {
+	startServer(t, t.TempDir(), eraseAfterBackup(t).setting).OpenDirect(t)
+}
+
+// An erasure asks again if the disk is too slow. The answer must not need the disk then.
+func TestAnErasureThatAsksAgainDoesNotWaitAgain(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	for range 2 {
+		q := &entity.Question{To: entity.Ref{Tenant: 1}, Req: &pb.RecordErasureRequest{User: 17, At: 2, ClaimedAt: 1}}
+		done := make(chan struct{})
+		s.Erasures.Answer(q, func() { close(done) })
+		if <-done; q.Outcome().Err != nil {
+			t.Fatal(q.Outcome().Err)
+		}
+		must(t, os.WriteFile(filepath.Join(s.BackupDir, datadir.ErasedFile), []byte("junk\n"), 0o600))
+	}
+}
+
+func TestAWebhookGetsNothingThatIsErasedAgain(t *testing.T) {
+	const messages = 200
+	h := newWebhookEndpoint(t)
+	h.down.Store(true)
+	s := startServer(t, t.TempDir(), h.settings...)
+	id := s.OpenDirect(t)
+	for range messages {
+		s.SendText(t, "ann", id, "canary")
+	}
+	s.SendText(t, "bob", id, "the end")
+	must(t, (&cli.BackupCmd{AdminFlags: s.adminFlags(), Name: "before"}).Execute(io.Discard))
+	s.erase(t, "ann")
+	h = newWebhookEndpoint(t)
+	restoreAndWantErased(t, filepath.Join(s.BackupDir, "before"), t.TempDir(), h.settings...)
+	for body := ""; !strings.Contains(body, "the end"); {
+		if body = servertest.Receive(t, h.bodies); strings.Contains(body, "canary") {
+			t.Fatalf("the webhook got %s", body)
+		}
+	}
+}
+
+// All people are in one shard, so that no rows of the server itself are between theirs.
+func TestABadBlockWithListedPeopleDoesNotStopTheStart(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	var list []byte
+	for i, people := 0, 0; people < 400; i++ {
+		id := fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, i)))
+		if who := entity.User(1, id); who.Shard() == 0 {
+			s.MustCall(t, id, "Profiles.Change", `{"first_name":"somebody"}`, new(json.RawMessage))
+			list = fmt.Appendf(list, "2001-01-01T00:00:00Z %d demo 1\n", who.ID) // An earlier owner of the id.
+			people++
+		}
+	}
+	s.corruptBlock(t)
+	must(t, os.MkdirAll(s.BackupDir, 0o700))
+	must(t, os.WriteFile(filepath.Join(s.BackupDir, datadir.ErasedFile), list, 0o600))
+	if len(startServer(t, s.Dir).DB.Damaged()) == 0 {
+		t.Error("the damage is not reported")
+	}
+}
+
+func TestAnErasureThatCannotBeListedIsReportedUntilItIs(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	s.OpenDirect(t)
+	backups, mount := unmountedDir(t)
+	must(t, os.RemoveAll(s.BackupDir))
+	must(t, os.Rename(backups, s.BackupDir))
+	done := make(chan error, 1)
+	go func() {
+		done <- (&cli.EraseCmd{AdminFlags: s.adminFlags(), User: "ann", Yes: true}).Execute(nil, io.Discard)
+	}()
+	s.awaitListNotice(t, true)
+	mount()
+	must(t, <-done)
+	s.awaitListNotice(t, false)
+}

@@ -1,0 +1,194 @@
+package server_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/sstable"
+
+	"kith/internal/cli"
+	"kith/internal/datadir"
+	"kith/internal/server"
+	"kith/internal/server/servertest"
+	"kith/storage"
+)
+
+// A canary is a text that only ann has written, so that it leads to nobody else.
+var canaries = []string{"canary-name", "canary-bio", "canary-word", "canary-contact", "canary-draft", "canary-request", "4915112345678"}
+
+// writeCanaries makes ann write all canaries, and returns her conversation with bob.
+func (s *testServer) writeCanaries(t *testing.T) json.Number {
+	t.Helper()
+	var ignored json.RawMessage
+	s.MustCall(t, "ann", "Profiles.Change", `{"first_name":"canary-name","bio":"canary-bio"}`, &ignored)
+	id := s.OpenDirect(t)
+	s.SendText(t, "ann", id, "canary-word")
+	s.SendText(t, "bob", id, "hello ann")
+	s.MustCall(t, "ann", "Contacts.Save", `{"user_id":"bob","first_name":"canary-contact"}`, &ignored)
+	s.MustCall(t, "ann", "Dialogs.SetDraft", `{"conversation_id":`+id.String()+`,"text":"canary-draft"}`, &ignored)
+	s.MustCall(t, "ann", "Friends.Ask", `{"user_id":"bob","text":"canary-request"}`, &ignored)
+	s.MustCall(t, "ann", "Consents.Give", `{"purpose":"contacts","version":1}`, &ignored)
+	s.MustCall(t, "ann", "Contacts.Import", `{"contacts":[{"phone_number":"+4915112345678","first_name":"canary-contact"}]}`, &ignored)
+	return id
+}
+
+// findInFiles returns the canaries that the files of a folder contain. Tables are also searched with their
+// blocks uncompressed.
+func findInFiles(t *testing.T, dir string, canaries ...string) (left []string) {
+	t.Helper()
+	must(t, filepath.WalkDir(dir, func(path string, f fs.DirEntry, err error) error {
+		if err != nil || !f.Type().IsRegular() {
+			return err
+		}
+		text, err := os.ReadFile(path)
+		if filepath.Ext(path) == ".sst" {
+			text = append(text, allVersions(t, text)...)
+		}
+		for _, canary := range canaries {
+			if bytes.Contains(text, []byte(canary)) {
+				left = append(left, canary+" in "+filepath.Base(path))
+			}
+		}
+		return err
+	}))
+	return left
+}
+
+// allVersions returns all keys and values of a table, also those that are deleted or overwritten.
+func allVersions(t *testing.T, table []byte) (all []byte) {
+	t.Helper()
+	o := &pebble.Options{}
+	o.EnsureDefaults()
+	r, err := sstable.NewMemReader(table, o.MakeReaderOptions())
+	must(t, err)
+	it, err := r.NewIter(sstable.NoTransforms, nil, nil, sstable.AssertNoBlobHandles)
+	must(t, err)
+	for kv := it.First(); kv != nil; kv = it.Next() {
+		val, _, err := kv.Value(nil)
+		must(t, err)
+		all = append(append(all, kv.K.UserKey...), val...)
+	}
+	must(t, errors.Join(it.Close(), r.Close()))
+	return all
+}
+
+// purgeAndClose lets time pass for the purger, waits for the purge that must then come, and ends the server.
+func (s *testServer) purgeAndClose(t *testing.T, passed time.Duration) {
+	t.Helper()
+	s.AwaitSettled()
+	purged := s.AgePurge(passed)
+	for since := time.Now(); !purged(); time.Sleep(servertest.PollInterval) {
+		if time.Since(since) > servertest.Timeout {
+			t.Fatalf("%v later there is no purge", passed)
+		}
+	}
+	s.Close(t)
+}
+
+func TestNoFileHasWhatAnErasedPersonWrote(t *testing.T) {
+	for _, restarts := range []bool{false, true} {
+		s := startServer(t, t.TempDir())
+		s.writeCanaries(t)
+		if restarts {
+			s.Close(t)
+			s = startServer(t, s.Dir)
+			s.Close(t)
+			if left := findInFiles(t, s.Dir, canaries...); len(left) < len(canaries)-1 { // Phone numbers are stored as hashes.
+				t.Fatalf("the test does not find what is there: only %v", left)
+			}
+			s = startServer(t, s.Dir)
+		}
+		var out bytes.Buffer
+		must(t, (&cli.EraseCmd{AdminFlags: s.adminFlags(), User: "ann", Yes: true}).Execute(nil, &out))
+		if !strings.HasPrefix(out.String(), "ann was erased at ") {
+			t.Errorf("kith erase printed %q", out.String())
+		}
+		if restarts {
+			s.Close(t)
+			s = startServer(t, s.Dir)
+		}
+		s.purgeAndClose(t, server.PurgeAfter)
+		must(t, (&cli.VerifyCmd{Dir: s.Dir, Most: 10}).Execute(io.Discard, io.Discard))
+		if left := findInFiles(t, s.Dir, canaries...); len(left) > 0 {
+			t.Errorf("restarts: %v; after the erasure there is still %v", restarts, left)
+		}
+	}
+}
+
+func TestNoFileHasARevokedMessageAfterADay(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	id := s.OpenDirect(t)
+	seq := s.SendText(t, "ann", id, "canary-word")
+	s.MustCall(t, "ann", "Messages.Revoke", fmt.Sprintf(`{"conversation_id":%s,"seq":%d}`, id, seq), new(json.RawMessage))
+	s.purgeAndClose(t, 24*time.Hour)
+	if left := findInFiles(t, s.Dir, canaries...); len(left) > 0 {
+		t.Errorf("there is still %v", left)
+	}
+}
+
+// annAsSeenByBob returns what bob sees of ann.
+func (s *testServer) annAsSeenByBob(t *testing.T) string {
+	t.Helper()
+	out, err := s.Call("bob", "People.Get", `{"user_ids":["ann"]}`)
+	must(t, err)
+	return out
+}
+
+// The whole data folder is lost after the erasure; only the folder for backups is left.
+func TestABackupDoesNotBringBackAnErasedPerson(t *testing.T) {
+	s := startServer(t, filepath.Join(t.TempDir(), "data"))
+	id := s.writeCanaries(t)
+	must(t, (&cli.BackupCmd{AdminFlags: s.adminFlags(), Name: "before"}).Execute(io.Discard))
+	s.erase(t, "ann")
+	s.AwaitSettled()
+	backups := filepath.Join(t.TempDir(), "elsewhere")
+	data := s.newDataDirWithKeys(t)
+	s.Close(t)
+	must(t, os.Rename(filepath.Join(s.Dir, "backups"), backups))
+	must(t, os.RemoveAll(s.Dir))
+
+	var said bytes.Buffer
+	must(t, (&cli.RestoreCmd{Src: filepath.Join(backups, "before"), Dest: data}).Execute(io.Discard, &said))
+	if said.Len() > 0 {
+		t.Errorf("kith restore said %q", said.String())
+	}
+	again := startServer(t, data)
+	if card := again.annAsSeenByBob(t); !strings.Contains(card, `"gone":true`) {
+		t.Errorf("after the restore bob sees %s", card)
+	}
+	if got := again.History(t, id); got[2] != "" || got[3] != "hello ann" {
+		t.Errorf("after the restore the conversation has %v", got)
+	}
+	again.purgeAndClose(t, server.PurgeAfter)
+	if left := findInFiles(t, data, canaries...); len(left) > 0 {
+		t.Errorf("after the restore there is still %v", left)
+	}
+}
+
+// A copy of the data folder is a backup, too, if the folder for backups is not in it.
+func TestACopiedDataFolderDoesNotBringBackAnErasedPerson(t *testing.T) {
+	s := startServer(t, filepath.Join(t.TempDir(), "data"))
+	s.writeCanaries(t)
+	s.Close(t)
+	old := filepath.Join(t.TempDir(), "copy")
+	_, err := storage.Copy(filepath.Join(s.Dir, datadir.Store), old, nil)
+	must(t, err)
+	s = startServer(t, s.Dir)
+	s.erase(t, "ann")
+	s.Close(t)
+	must(t, os.RemoveAll(filepath.Join(s.Dir, datadir.Store)))
+	must(t, os.Rename(old, filepath.Join(s.Dir, datadir.Store)))
+	if card := startServer(t, s.Dir).annAsSeenByBob(t); !strings.Contains(card, `"gone":true`) {
+		t.Errorf("with the copy bob sees %s", card)
+	}
+}

@@ -1,0 +1,149 @@
+package server_test
+
+import (
+	"archive/zip"
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"kith/actors/entity"
+	"kith/internal/cli"
+	"kith/internal/server"
+	"kith/internal/server/servertest"
+)
+
+// downloadExport returns what GET /v1/export answers a user.
+func (s *testServer) downloadExport(t *testing.T, user string) (status int, body []byte) {
+	t.Helper()
+	token := s.DeviceToken(t, user, "cli", 0)
+	r, err := http.NewRequest(http.MethodGet, s.HTTPURL()+"/v1/export", nil)
+	must(t, err)
+	r.Header.Set("Authorization", "Bearer "+token)
+	resp, err := servertest.HTTPClient.Do(r)
+	must(t, err)
+	body, err = io.ReadAll(resp.Body)
+	must(t, err)
+	must(t, resp.Body.Close())
+	return resp.StatusCode, body
+}
+
+// unzip returns all files of a ZIP, one after another.
+func unzip(t *testing.T, file []byte) string {
+	t.Helper()
+	z, err := zip.NewReader(bytes.NewReader(file), int64(len(file)))
+	must(t, err)
+	var all strings.Builder
+	for _, f := range z.File {
+		r, err := f.Open()
+		must(t, err)
+		_, err = io.Copy(&all, r)
+		must(t, err)
+	}
+	return all.String()
+}
+
+func TestPeopleDownloadTheirData(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	s.SendText(t, "bob", s.OpenDirect(t), "a secret of two")
+	if status, body := s.downloadExport(t, "ann"); status != http.StatusNotFound {
+		t.Errorf("without Accounts.Export: %d %s, want 404", status, body)
+	}
+	s.MustCall(t, "ann", "Accounts.Export", `{"request_id":"1"}`, &struct{}{})
+	status, file := s.downloadExport(t, "ann")
+	if status != http.StatusOK || !strings.Contains(unzip(t, file), "a secret of two") {
+		t.Errorf("the copy is not there: %d, %d bytes", status, len(file))
+	}
+	s.MustCall(t, "ann", "Accounts.StopExport", `{"request_id":"2"}`, &struct{}{})
+	if status, body := s.downloadExport(t, "ann"); status != http.StatusNotFound {
+		t.Errorf("after Accounts.StopExport: %d %s, want 404", status, body)
+	}
+}
+
+// The operator gets a copy for an authority or for somebody who has no device. The log says so, and
+// says nothing of what is in it.
+func TestAnExportHasMoreFilesThanOnePage(t *testing.T) {
+	s := startServer(t, t.TempDir(), "tenants.demo.policy.page_items=10")
+	ann := s.clientFor(t, "ann")
+	for i := range 11 {
+		ann.upload(fmt.Append(nil, "canary ", i), "")
+	}
+	ann.call("Accounts.Export", "{}")
+	if _, body := s.downloadExport(t, "ann"); strings.Count(unzip(t, body), "canary") != 11 {
+		t.Errorf("the export has %d of 11 files", strings.Count(unzip(t, body), "canary"))
+	}
+}
+
+func TestAnOperatorExportsAPerson(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	var log bytes.Buffer
+	s.Log = slog.New(slog.NewTextHandler(&log, nil))
+	s.SendText(t, "bob", s.OpenDirect(t), "a secret of two")
+	path := filepath.Join(t.TempDir(), "ann.zip")
+	command := cli.ExportCmd{AdminFlags: s.adminFlags(), User: "ann", Path: path, Language: "ru"}
+	for _, silent := range []bool{true, false} {
+		command.Silent = silent
+		must(t, command.Execute(io.Discard))
+		file, err := os.ReadFile(path)
+		must(t, err)
+		if !strings.Contains(unzip(t, file), "a secret of two") {
+			t.Error("the copy has no messages")
+		}
+		must(t, os.Remove(path))
+		told, err := s.Call("ann", "Accounts.Exported", "{}")
+		if must(t, err); strings.Contains(told, "operator_at") == silent {
+			t.Errorf("silent: %v, and the devices get %s", silent, told)
+		}
+	}
+	if !strings.Contains(log.String(), "an operator exports") || strings.Contains(log.String(), "secret") || strings.Contains(log.String(), "ann") {
+		t.Errorf("the log has %s", log.String())
+	}
+	command.User = "nobody"
+	if err := command.Execute(io.Discard); err == nil || !strings.Contains(err.Error(), "there is no user nobody") {
+		t.Errorf("for somebody who is not here: %v", err)
+	}
+	if _, err := os.Stat(path); err == nil {
+		t.Error("there is a file for somebody who is not here")
+	}
+}
+
+// Nobody gets a file that looks whole: neither the person nor the operator.
+func TestAnErasureEndsDownloads(t *testing.T) {
+	for name, export := range map[string]func(*testServer, io.Writer, entity.Caller) error{
+		"the person": func(s *testServer, to io.Writer, who entity.Caller) error {
+			return (server.Exporter{Node: s.Node}).Export(to, who, "en", func() error { return nil })
+		},
+		"the operator": func(s *testServer, to io.Writer, who entity.Caller) error {
+			return (server.Operator{Node: s.Node}).Export(to, who, "en")
+		},
+	} {
+		s := startServer(t, t.TempDir())
+		for i := range 30 { // So many that the file begins before the last one is read.
+			var group struct {
+				ID json.Number `json:"conversation_id"`
+			}
+			s.MustCall(t, "ann", "Groups.Create", fmt.Sprintf(`{"request_id":"g%d","name":"team"}`, i), &group)
+			s.SendText(t, "ann", group.ID, "hello")
+		}
+		s.MustCall(t, "ann", "Accounts.Export", `{"request_id":"1"}`, &struct{}{})
+		who, err := (server.Operator{Node: s.Node}).Person("demo", "ann")
+		must(t, err)
+		r, w := io.Pipe()
+		go func() { _ = w.CloseWithError(export(s, w, who)) }() // It never fails.
+		_, err = r.Read(make([]byte, 1))
+		must(t, err)
+		s.erase(t, "ann")
+		if _, err := io.ReadAll(r); err == nil {
+			t.Errorf("%s gets a copy that looks whole", name)
+		}
+		if status, body := s.downloadExport(t, "ann"); status != http.StatusUnauthorized {
+			t.Errorf("a download after the erasure: %d %s, want 401", status, body)
+		}
+	}
+}

@@ -1,0 +1,244 @@
+package server_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"image/jpeg"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"kith/gateway/httpapi"
+	"kith/internal/cli"
+	"kith/internal/server/servertest"
+)
+
+// createGroup returns a group of ann, bob and cat.
+func (s *testServer) createGroup(t *testing.T) (id string) {
+	id = s.clientFor(t, "ann").call("Groups.Create", `{"request_id":"club","name":"Club","join_rule":"OPEN"}`).Field("conversation_id")
+	for _, user := range []string{"bob", "cat"} {
+		s.clientFor(t, user).call("Groups.Join", `{"conversation_id":%s}`, id)
+	}
+	return id
+}
+
+// A attachment is a file in a message.
+type attachment struct{ ref, conversation, seq string }
+
+func (p httpClient) sendFile(conversation, as, ref string) attachment {
+	p.t.Helper()
+	return attachment{ref, conversation, p.call("Messages.Send", `{"conversation_id":%s,"content":{%q:{"media":{"ref":%q}}}}`, conversation, as, ref).Field("seq")}
+}
+
+func (f attachment) path() string {
+	return fmt.Sprintf("/v1/files/%s?conversation_id=%s&seq=%s", f.ref, f.conversation, f.seq)
+}
+
+func (p httpClient) link(f attachment) string {
+	p.t.Helper()
+	return p.call("Files.Link", `{"file":{"ref":%q,"conversation_id":%s,"seq":%s}}`, f.ref, f.conversation, f.seq).Field("path")
+}
+
+func TestAPictureLosesItsMetadataAndGetsThumbnails(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	ann, bob := s.clientFor(t, "ann"), s.clientFor(t, "bob")
+	photo := ann.sendFile(s.createGroup(t), "image", ann.upload(jpegWithMetadata(t, "where ann lives"), "filename=at-the-clinic.jpg"))
+	bob.call("Messages.History", `{"conversation_id":%s}`, photo.conversation).Want(t, 200, `"width":1600,"height":400,"blur":"`)
+	for size, width := range map[string]int{"": 1600, "medium": 1280, "small": 320} {
+		got := bob.request("GET", photo.path()+"&size="+size, nil).Want(t, 200, "")
+		picture, err := jpeg.Decode(strings.NewReader(got.Text))
+		if must(t, err); picture.Bounds().Dx() != width || !strings.HasSuffix(got.Text, "\xFF\xD9") {
+			t.Errorf("size %q is %v, want %d wide and nothing after its end", size, picture.Bounds(), width)
+		}
+		if h := got.Header; h.Get("Content-Type") != "image/jpeg" || h.Get("Content-Disposition") != "inline" || h.Get("Cache-Control") != "no-store" {
+			t.Errorf("size %q has the header %v", size, h)
+		}
+	}
+	s.awaitFileCount(t, 1)
+	if stored, err := os.ReadFile(filesIn(s.Config.FilesDir())[0]); err != nil || bytes.Contains(stored, []byte("where ann lives")) {
+		t.Errorf("the metadata is stored (%v)", err)
+	}
+}
+
+func TestRanges(t *testing.T) {
+	ann := startServer(t, t.TempDir()).clientFor(t, "ann")
+	path := "/v1/files/" + ann.upload([]byte("0123456789"), "")
+	for field, want := range map[string]string{
+		"bytes=2-4": "206 bytes 2-4/10 234", "bytes=7-": "206 bytes 7-9/10 789", "bytes=-2": "206 bytes 8-9/10 89", "bytes=8-99": "206 bytes 8-9/10 89",
+		"bytes=0-0,5-6": "200  0123456789", "lines=1-2": "200  0123456789",
+		"bytes=10-": "416 bytes */10 {", "bytes=5-2": "416 bytes */10 {", "bytes=-0": "416 bytes */10 {", "bytes=99999999999999999999-": "416 bytes */10 {",
+	} {
+		a := ann.request("GET", path, nil, "Range", field)
+		if got := fmt.Sprint(a.StatusCode, " ", a.Header.Get("Content-Range"), " ", a.Text); got != want && !(a.StatusCode == 416 && strings.HasPrefix(got, want)) {
+			t.Errorf("%s = %s, want %s", field, got, want)
+		}
+	}
+	if got := ann.request("HEAD", path, nil).ContentLength; got != 10 {
+		t.Errorf("HEAD says %d bytes, want 10", got)
+	}
+}
+
+func TestADownloadEndsWithTheRightToIt(t *testing.T) {
+	t.Parallel()
+	s, file := startServer(t, t.TempDir()), randomBytes(48<<20) // More than the buffers of the kernel.
+	ann, bob, cat := s.clientFor(t, "ann"), s.clientFor(t, "bob"), s.clientFor(t, "cat")
+	film := ann.sendFile(s.createGroup(t), "file", ann.upload(file, ""))
+	key := httpClient{t, s.HTTPURL(), bearer(s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes}, ""), "ann")}
+	nobody := httpClient{t: t, url: s.HTTPURL()}
+	nobody.request("GET", film.path(), nil).Want(t, 401, "no token")
+	s.clientFor(t, "dan").request("GET", film.path(), nil).Want(t, 404, "")
+
+	for _, c := range []struct {
+		who    httpClient
+		end    func()
+		status int
+	}{
+		{bob, func() { ann.call("Groups.Remove", `{"conversation_id":%s,"user_id":"bob"}`, film.conversation) }, 403},
+		{cat, func() {
+			cat.call("Devices.SignOut", `{"device_id":"phone"}`) // Its reply is released just before the door hears of it.
+			servertest.Eventually(t, "the door knows", func() bool { return cat.request("HEAD", film.path(), nil).StatusCode == 401 })
+		}, 401},
+		{key, func() { s.runKey(t, httpapi.KeysRequest{Revoke: "shop"}, "") }, 401},
+		{ann, func() { ann.call("Messages.Revoke", `{"conversation_id":%s,"seq":%s}`, film.conversation, film.seq) }, 404},
+	} {
+		link := c.who.link(film)
+		nobody.request("GET", link, nil, "Range", "bytes=0-9").Want(t, 206, string(file[:10]))
+		running := nobody.open("GET", link, nil)
+		c.end()
+		c.who.request("GET", film.path(), nil).Want(t, c.status, "")
+		nobody.request("GET", link, nil).Want(t, c.status, "")
+		time.Sleep(time.Second) // That is the promise.
+		n, err := io.Copy(io.Discard, running.Body)
+		if must(t, running.Body.Close()); err == nil {
+			t.Errorf("before a %d, a running download got all %d bytes", c.status, n)
+		}
+	}
+	s.awaitFileCount(t, 0) // With its last message.
+}
+
+func TestAPausedDownloadDoesNotHoldUpAStop(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	ann := s.clientFor(t, "ann")
+	paused := ann.open("GET", "/v1/files/"+ann.upload(randomBytes(32<<20), ""), nil)
+	sent := 0.0
+	servertest.Eventually(t, "the buffers are full", func() bool {
+		before := sent
+		time.Sleep(50 * time.Millisecond)
+		sent = s.metric(t, "kith_files_sent_bytes_total", "")
+		return sent == before
+	})
+	s.Close(t)
+	must(t, paused.Body.Close())
+}
+
+func TestALinkOpensOnlyItsFile(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	ann, nobody := s.clientFor(t, "ann"), httpClient{t: t, url: s.HTTPURL()}
+	club := s.createGroup(t)
+	one, other := ann.sendFile(club, "file", ann.upload([]byte("one"), "")), ann.sendFile(club, "file", ann.upload([]byte("other"), ""))
+	link := ann.link(one)
+	nobody.wantFile(link+"&seq="+other.seq, []byte("one"))
+	nobody.request("GET", strings.Replace(link, one.ref, other.ref, 1), nil).Want(t, 401, "this link")
+	nobody.request("GET", link[:len(link)-4], nil).Want(t, 401, "this link")
+	nobody.request("DELETE", strings.Replace(link, "/files/", "/uploads/", 1), nil).Want(t, 401, "no token")
+	s.clientFor(t, "dan").request("POST", "/v1/Files.Link", []byte(`{"file":{"ref":"`+one.ref+`"}}`), "Content-Type", "application/json").Want(t, 404, "")
+}
+
+func TestWhoHasALinkDoesNotLockOutItsMaker(t *testing.T) {
+	s := startServer(t, t.TempDir(), "tenants.demo.policy.requests_per_minute=120", "tenants.demo.policy.request_burst=30")
+	ann, nobody := s.clientFor(t, "ann"), httpClient{t: t, url: s.HTTPURL()}
+	link := ann.link(ann.sendFile(s.createGroup(t), "file", ann.upload([]byte("one"), "")))
+	other := ann.link(ann.sendFile(s.createGroup(t), "file", ann.upload([]byte("two"), "")))
+	for range 200 {
+		nobody.request("GET", link, nil)
+	}
+	for range 3 {
+		nobody.request("GET", other, nil).Want(t, 200, "two")
+	}
+	for range 3 {
+		ann.call("Files.List", "{}")
+	}
+}
+
+func TestWhoHasALinkDoesNotTakeTheTransfersOfItsMaker(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	ann, nobody := s.clientFor(t, "ann"), httpClient{t: t, url: s.HTTPURL()}
+	link := ann.link(ann.sendFile(s.createGroup(t), "file", ann.upload(randomBytes(16<<20), "")))
+	for range 33 {
+		paused, err := nobody.tryOpen("GET", link, nil)
+		must(t, err)
+		defer paused.Body.Close()
+	}
+	other := ann.link(ann.sendFile(s.createGroup(t), "file", ann.upload([]byte("one more"), "")))
+	nobody.request("GET", other, nil).Want(t, 200, "one more")
+}
+
+func TestEqualFilesAreStoredOnceAndMendEachOther(t *testing.T) {
+	s, file := startServer(t, t.TempDir()), randomBytes(1000)
+	ann, bob := s.clientFor(t, "ann"), s.clientFor(t, "bob")
+	hers := ann.upload(file, "")
+	must(t, os.Truncate(filesIn(s.Config.FilesDir())[0], 10))
+	ann.request("GET", "/v1/files/"+hers, nil).Want(t, 500, "has lost this file")
+	s.wantFileProblem(t, "object_lost")
+
+	must(t, os.WriteFile(filesIn(s.Config.FilesDir())[0], randomBytes(len(file)), 0o600))
+	if resp, err := ann.tryOpen("GET", "/v1/files/"+hers, nil); err == nil {
+		if _, err := io.ReadAll(resp.Body); errors.Join(err, resp.Body.Close()) == nil {
+			t.Error("a file that the disk has changed arrives as if it were whole")
+		}
+	}
+
+	his := bob.upload(file, "")
+	s.awaitFileCount(t, 1)
+	ann.wantFile("/v1/files/"+hers, file)
+	bob.call("Files.Delete", `{"ref":%q}`, his)
+	s.AwaitSettled()
+	ann.wantFile("/v1/files/"+hers, file)
+	must(t, (&cli.EraseCmd{AdminFlags: s.adminFlags(), User: "ann", Yes: true}).Execute(strings.NewReader(""), io.Discard))
+	s.awaitFileCount(t, 0)
+}
+
+func TestAScannerHoldsAFileBackUntilItAnswers(t *testing.T) {
+	t.Parallel()
+	var decided atomic.Bool
+	scanner := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var scan struct{ Data struct{ URL string } }
+		if err := json.NewDecoder(r.Body).Decode(&scan); err != nil || r.Header.Get("Webhook-Signature") == "" {
+			t.Errorf("the request is not signed, or not JSON: %v", err)
+		}
+		switch file := (httpClient{t: t}).request("GET", scan.Data.URL, nil).Text; {
+		case file == "difficult":
+			w.WriteHeader(http.StatusAccepted)
+		case !decided.Load():
+			w.WriteHeader(http.StatusBadGateway)
+		default:
+			_, _ = fmt.Fprintf(w, `{"refused": %v}`, file != "harmless") // The server notices if that fails.
+		}
+	}))
+	t.Cleanup(scanner.Close)
+	s := startServer(t, t.TempDir(), "tenants.demo.scanner.url="+scanner.URL)
+	ann, bob, club := s.clientFor(t, "ann"), s.clientFor(t, "bob"), s.createGroup(t)
+	send := func(file string) attachment { return ann.sendFile(club, "file", ann.upload([]byte(file), "")) }
+	difficult, good, bad := send("difficult"), send("harmless"), send("a virus")
+	servertest.Eventually(t, "the scanner fails", func() bool { return s.metric(t, "kith_files_problems_total", "scanner_down") > 0 })
+	bob.request("GET", good.path(), nil).Want(t, 409, "being checked")
+
+	decided.Store(true) // The first file holds up no other.
+	servertest.Eventually(t, "the scanner answers", func() bool {
+		return bob.request("GET", bad.path(), nil).StatusCode != 409 && bob.request("GET", good.path(), nil).StatusCode != 409
+	})
+	bob.request("GET", difficult.path(), nil).Want(t, 409, "being checked")
+	bob.request("GET", bad.path(), nil).Want(t, 403, "not allowed here")
+	bob.wantFile(good.path(), []byte("harmless"))
+	s.wantFileProblem(t, "scan_refused")
+	s.awaitFileCount(t, 2)
+	ann.call("Files.Delete", `{"ref":%q}`, difficult.ref)
+	scanner.Close() // Before the server from which it fetches.
+}

@@ -1,0 +1,370 @@
+package server_test
+
+import (
+	"bufio"
+	"bytes"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"image"
+	"image/jpeg"
+	"image/png"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"kith/internal/cli"
+	"kith/internal/datadir"
+	"kith/internal/server/servertest"
+	"kith/storage/objects/objectstest"
+)
+
+// upload stores a file with one request, and returns its ref.
+func (p httpClient) upload(file []byte, query string) string {
+	p.t.Helper()
+	return p.request("POST", "/v1/uploads?"+query, file).Want(p.t, 201, "").Field("ref")
+}
+
+// beginUpload creates an upload, and returns its ref.
+func (p httpClient) beginUpload(length int) string {
+	p.t.Helper()
+	return p.request("POST", "/v1/uploads", nil, "Upload-Length", strconv.Itoa(length)).Want(p.t, 201, "").Field("ref")
+}
+
+func (p httpClient) patch(ref string, offset int, piece []byte, fields ...string) servertest.Response {
+	p.t.Helper()
+	return p.request("PATCH", "/v1/uploads/"+ref, piece, append(fields, "Upload-Offset", strconv.Itoa(offset), "Content-Type", "application/offset+octet-stream")...)
+}
+
+// stallUpload announces a piece, and sends only a part of it.
+func (p httpClient) stallUpload(ref string, length int, part []byte) net.Conn {
+	p.t.Helper()
+	c, err := net.Dial("tcp", strings.TrimPrefix(p.url, "http://"))
+	must(p.t, err)
+	p.t.Cleanup(func() { _ = c.Close() }) // The test may have closed it.
+	_, err = fmt.Fprintf(c, "PATCH /v1/uploads/%s HTTP/1.1\r\nHost: localhost\r\nAuthorization: %s\r\nUpload-Offset: 0\r\n"+
+		"Content-Type: application/offset+octet-stream\r\nContent-Length: %d\r\n\r\n%s", ref, p.headers[1], length, part)
+	must(p.t, err)
+	return c
+}
+
+func (p httpClient) offset(ref string) int {
+	p.t.Helper()
+	n, err := strconv.Atoi(p.request("HEAD", "/v1/uploads/"+ref, nil).Want(p.t, 200, "").Header.Get("Upload-Offset"))
+	must(p.t, err)
+	return n
+}
+
+func (p httpClient) wantFile(path string, want []byte) {
+	p.t.Helper()
+	if got := p.request("GET", path, nil); got.StatusCode != 200 || got.Text != string(want) {
+		p.t.Fatalf("GET = %d and %d bytes (%.80q), want the %d of the file", got.StatusCode, len(got.Text), got.Text, len(want))
+	}
+}
+
+// jpegWithMetadata returns a JPEG with a comment, and with something after its end.
+func jpegWithMetadata(t *testing.T, secret string) []byte {
+	pixels := image.NewGray(image.Rect(0, 0, 1600, 400))
+	copy(pixels.Pix, randomBytes(len(pixels.Pix)))
+	var b bytes.Buffer
+	must(t, jpeg.Encode(&b, pixels, nil))
+	return slices.Concat(b.Bytes()[:2], []byte{0xFF, 0xFE, 0, byte(2 + len(secret))}, []byte(secret), b.Bytes()[2:], []byte(secret))
+}
+
+func (s *testServer) wantFileProblem(t *testing.T, problem string) {
+	t.Helper()
+	if s.metric(t, "kith_files_problems_total", problem) == 0 {
+		t.Errorf("no metric counts %s", problem)
+	}
+}
+
+func (s *testServer) awaitFileCount(t *testing.T, n int) {
+	t.Helper()
+	servertest.Eventually(t, fmt.Sprint("the disk has ", n, " files"), func() bool { return len(filesIn(s.Config.FilesDir())) == n })
+}
+
+func TestAnUploadGoesOnWhereItBroke(t *testing.T) {
+	dir, file := t.TempDir(), randomBytes(1<<20)
+	s := startServer(t, dir)
+	ann := s.clientFor(t, "ann")
+	ref := ann.beginUpload(len(file))
+
+	// Nobody tells the server that this connection is dead. The next request must not wait for it.
+	ann.stallUpload(ref, len(file), file[:300<<10])
+	servertest.Eventually(t, "the bytes arrive", func() bool { return s.metric(t, "kith_files_received_bytes_total", "") >= 256<<10 })
+	offset := ann.offset(ref)
+	if offset < 256<<10 || offset > 300<<10 {
+		t.Fatalf("the offset is %d, want what has arrived", offset)
+	}
+	ann.patch(ref, offset+1, file[offset+1:offset+9]).Want(t, 409, "goes on at")
+	ann.patch(ref, offset, file[offset:500<<10]).Want(t, 204, "")
+
+	// After a power cut, the file may have anything behind what was acknowledged.
+	s.Close(t)
+	must(t, os.WriteFile(filesIn(s.Config.FilesDir())[0], slices.Concat(file[:500<<10], randomBytes(900<<10)), 0o600))
+	s = startServer(t, dir)
+	ann = s.clientFor(t, "ann")
+	if offset = ann.offset(ref); offset != 500<<10 {
+		t.Fatalf("after a restart the offset is %d, want %d", offset, 500<<10)
+	}
+	ann.request("GET", "/v1/files/"+ref, nil).Want(t, 409, "not complete")
+	s.clientFor(t, "bob").patch(ref, offset, file[offset:offset+9]).Want(t, 404, "no such file")
+	ann.patch(ref, offset, file[offset:]).Want(t, 204, "")
+	ann.wantFile("/v1/files/"+ref, file)
+	if offset = ann.offset(ref); offset != len(file) {
+		t.Errorf("at the end the offset is %d, want %d", offset, len(file))
+	}
+	s.awaitFileCount(t, 1)
+}
+
+func TestAnUploadThatStandsStillIsAnsweredAndCanGoOn(t *testing.T) {
+	t.Parallel() // It waits for half a minute.
+	s, file := startServer(t, t.TempDir()), randomBytes(100)
+	ann := s.clientFor(t, "ann")
+	ref := ann.beginUpload(len(file))
+	c := ann.stallUpload(ref, len(file), file[:40])
+	must(t, c.SetReadDeadline(time.Now().Add(2*time.Minute)))
+	resp, err := http.ReadResponse(bufio.NewReader(c), nil)
+	must(t, err)
+	servertest.ReadResponse(t, resp).Want(t, 408, "too slowly")
+	s.wantFileProblem(t, "stalled")
+
+	ann = s.clientFor(t, "ann") // The first token may have expired.
+	ann.patch(ref, 40, file[40:]).Want(t, 204, "")
+	ann.wantFile("/v1/files/"+ref, file)
+}
+
+func TestAnUploadWhoseBytesAreLostBeginsAgain(t *testing.T) {
+	s, file := startServer(t, t.TempDir()), randomBytes(100)
+	ann := s.clientFor(t, "ann")
+	ref := ann.beginUpload(len(file))
+	ann.patch(ref, 0, file[:50]).Want(t, 204, "")
+	must(t, os.Truncate(filesIn(s.Config.FilesDir())[0], 20))
+	ann.patch(ref, 50, file[50:]).Want(t, 409, "offset 0")
+	ann.patch(ref, 0, randomBytes(70), "Upload-Checksum", "sha1 AAAA").Want(t, 460, "") // These must not pass for the lost ones.
+	ann.patch(ref, ann.offset(ref), file).Want(t, 204, "")
+	ann.wantFile("/v1/files/"+ref, file)
+}
+
+func TestARepeatedPostGoesOnWithItsUpload(t *testing.T) {
+	ann, file := startServer(t, t.TempDir()).clientFor(t, "ann"), randomBytes(100)
+	fields := []string{"Idempotency-Key", "1", "Upload-Length", "100"}
+	ref := ann.request("POST", "/v1/uploads", file[:40], fields...).Want(t, 201, "").Field("ref")
+	for range 2 {
+		if got := ann.request("POST", "/v1/uploads", file, fields...).Want(t, 201, ref).Header.Get("Upload-Offset"); got != "100" {
+			t.Errorf("the offset is %s, want 100", got)
+		}
+	}
+	ann.wantFile("/v1/files/"+ref, file)
+	ann.request("POST", "/v1/uploads", file, "Upload-Defer-Length", "1").Want(t, 400, "Upload-Length")
+}
+
+func TestAPieceWithAWrongChecksumDoesNotCount(t *testing.T) {
+	s, file := startServer(t, t.TempDir()), randomBytes(100)
+	ann := s.clientFor(t, "ann")
+	ref, sum := ann.beginUpload(len(file)), sha256.Sum256(file)
+	checksum := []string{"Upload-Checksum", "sha256 " + base64.StdEncoding.EncodeToString(sum[:])}
+	ann.patch(ref, 0, randomBytes(100), checksum...).Want(t, 460, "checksum")
+	ann.patch(ref, 0, randomBytes(101)).Want(t, 413, "more than the 100 bytes")
+	ann.patch(ref, 0, file, "Upload-Checksum", "crc32 AAAA").Want(t, 400, "sha1 or sha256")
+	ann.patch(ref, 0, file, "Tus-Resumable", "0.2.2").Want(t, 412, "1.0.0")
+	ann.patch(ref, 0, file, checksum...).Want(t, 204, "")
+	ann.wantFile("/v1/files/"+ref, file)
+	s.wantFileProblem(t, "wrong_checksum")
+}
+
+func TestBadFilesAreRefusedAndLeaveNothing(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	ann := s.clientFor(t, "ann")
+	var tiny bytes.Buffer
+	must(t, png.Encode(&tiny, image.NewGray(image.Rect(0, 0, 1, 1))))
+	huge := tiny.Bytes()
+	binary.BigEndian.PutUint64(huge[16:], 100_000<<32|100_000)
+	binary.BigEndian.PutUint32(huge[29:], crc32.ChecksumIEEE(huge[12:29]))
+	for _, c := range []struct {
+		file, query string
+		status      int
+		sentence    string
+	}{
+		{"<script>alert(1)</script>", "filetype=image/png", 400, "not a whole picture"},
+		{"<svg onload='alert(1)'/>", "filetype=image/svg%2Bxml", 400, "not a whole picture"},
+		{"PK\x03\x04" + strings.Repeat("\x00", 1000), "filetype=image/jpeg", 400, "not a whole picture"},
+		{string(jpegWithMetadata(t, "")[:5000]), "", 400, "not a whole picture"},
+		{"MZ", "filetype=video/mp4", 400, "not a whole sound or film"},
+		{string(huge), "", 413, "too many pixels"},
+		{"", "", 400, "empty"},
+	} {
+		ann.request("POST", "/v1/uploads?"+c.query, []byte(c.file)).Want(t, c.status, c.sentence)
+	}
+	s.wantFileProblem(t, "false_type")
+	s.wantFileProblem(t, "too_many_pixels")
+	s.awaitFileCount(t, 0)
+	if list := ann.call("Files.List", "{}"); strings.Contains(list.Text, "used_bytes") {
+		t.Errorf("refused files take space: %s", list.Text)
+	}
+
+	// As a document it is only bytes, which no browser shows.
+	got := ann.request("GET", "/v1/files/"+ann.upload(huge, "original&filename=../../../a%22%0D%0A.html"), nil)
+	if h := got.Header; got.Text != string(huge) || h.Get("Content-Type") != "application/octet-stream" ||
+		h.Get("Content-Disposition") != `attachment; filename="a\".html"` || !strings.HasPrefix(h.Get("Content-Security-Policy"), "sandbox") {
+		t.Errorf("the document has %d bytes and the header %v", len(got.Text), h)
+	}
+	s.wantFileProblem(t, "unsafe_name")
+}
+
+func TestProblemsAreCountedHoweverAnUploadBegins(t *testing.T) {
+	s := startServer(t, t.TempDir(), "tenants.demo.policy.max_file_bytes=100")
+	s.clientFor(t, "ann").request("POST", "/v1/uploads", randomBytes(101)).Want(t, 413, "")
+	s.clientFor(t, "ann").upload(randomBytes(9), "filename=../a")
+	for _, address := range []string{s.HTTPURL(), s.WebSocketURL()} {
+		for request, fits := range map[string]bool{`{"bytes":101}`: false, `{"bytes":9,"name":"../a"}`: true, `{"bytes":9,"name":"a"}`: true} {
+			c := cli.CallCmd{DoorFlags: s.userFlags("ann", address), Method: "Files.Begin", Request: request, Timeout: servertest.Timeout}
+			if err := c.Execute(strings.NewReader(""), io.Discard); (err == nil) != fits {
+				t.Fatalf("%s at %s: %v", request, address, err)
+			}
+		}
+	}
+	for _, problem := range []string{"over_limit", "unsafe_name"} {
+		if got := s.metric(t, "kith_files_problems_total", problem); got != 3 {
+			t.Errorf("%s = %v, want 3", problem, got)
+		}
+	}
+}
+
+func TestOnePersonWithAThousandUploadsHarmsNobody(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	ann, bob := s.clientFor(t, "ann"), s.clientFor(t, "bob")
+	var refs []string
+	for range 1000 {
+		if a := ann.request("POST", "/v1/uploads", nil, "Upload-Length", "9"); a.StatusCode == 201 {
+			refs = append(refs, a.Field("ref"))
+		} else {
+			a.Want(t, 413, "at most 50 unfinished uploads")
+		}
+	}
+	for _, ref := range refs[:32] {
+		ann.stallUpload(ref, 9, []byte("x"))
+	}
+	servertest.Eventually(t, "32 uploads stand still", func() bool { return s.metric(t, "kith_files_transfers", "") == 32 })
+	ann.patch(refs[32], 0, randomBytes(9)).Want(t, 429, "too many files at once")
+	s.wantFileProblem(t, "over_limit")
+	s.wantFileProblem(t, "crowded")
+
+	bob.upload(randomBytes(9), "")
+	s.SendText(t, "ann", s.OpenDirect(t), "Messages go on.")
+	for _, ref := range refs {
+		ann.request("DELETE", "/v1/uploads/"+ref, nil).Want(t, 204, "")
+	}
+	servertest.Eventually(t, "the deleted uploads end", func() bool { return s.metric(t, "kith_files_transfers", "") == 0 })
+	s.awaitFileCount(t, 1)
+}
+
+func TestUploadsThatBeganTogetherDoNotPassTheLimitOfTheTenant(t *testing.T) {
+	s := startServer(t, t.TempDir(), "tenants.demo.policy.tenant_file_bytes=150")
+	ann := s.clientFor(t, "ann")
+	first, second := ann.beginUpload(100), ann.beginUpload(100)
+	ann.patch(first, 0, randomBytes(100)).Want(t, 204, "")
+	s.AwaitSettled()
+	ann.patch(second, 0, randomBytes(100)).Want(t, 413, "no more room")
+	s.awaitFileCount(t, 1)
+}
+
+func TestUploadsLeaveTheRestOfTheDiskToMessages(t *testing.T) {
+	dir := t.TempDir()
+	s := startServer(t, dir)
+	ref := s.clientFor(t, "ann").beginUpload(9)
+	s.Close(t)
+
+	var disk syscall.Statfs_t
+	must(t, syscall.Statfs(dir, &disk))
+	least := disk.Bavail * uint64(disk.Bsize) / 3 * 2
+	if least > 1<<40 {
+		t.Skip("this disk has more room than storage.min_free_bytes can keep")
+	}
+	s = startServer(t, dir, fmt.Sprint("storage.min_free_bytes=", least))
+	ann := s.clientFor(t, "ann")
+	ann.request("POST", "/v1/uploads", randomBytes(9)).Want(t, 507, "no room for files")
+	ann.patch(ref, 0, randomBytes(9)).Want(t, 507, "no room for files")
+	s.wantFileProblem(t, "disk_full")
+	if got := s.readiness(t); !strings.Contains(got, "uploads are refused") {
+		t.Errorf("/readyz says %s, want a warning", got)
+	}
+	s.SendText(t, "ann", s.OpenDirect(t), "Messages go on.")
+	s.Close(t)
+
+	startServer(t, dir).clientFor(t, "ann").patch(ref, 0, randomBytes(9)).Want(t, 204, "")
+}
+
+func TestAServerDoesNotStartWithFilesWhereItWouldNotDeleteThem(t *testing.T) {
+	dir, elsewhere, secret := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "secret")
+	s := startServer(t, dir)
+	ref := s.clientFor(t, "ann").upload([]byte("hers"), "")
+	s.Close(t)
+	must(t, os.WriteFile(secret, []byte("secret"), 0o600))
+	for _, settings := range [][]string{
+		{"files.dir=" + elsewhere},
+		{"files.s3.url=http://127.0.0.1:1", "files.s3.bucket=files", "files.s3.access_key=key", "files.s3.secret_key_file=" + secret},
+	} {
+		if _, err := tryStartServer(t, dir, settings...); err == nil || !strings.Contains(err.Error(), "move them") {
+			t.Fatalf("with %s: %v, want a refusal", settings[0], err)
+		}
+	}
+	moved := filepath.Join(elsewhere, "moved")
+	must(t, os.Rename(filepath.Join(dir, datadir.Files), moved))
+	startServer(t, dir, "files.dir="+moved).clientFor(t, "ann").wantFile("/v1/files/"+ref, []byte("hers"))
+}
+
+func TestABucketThatDoesNotExistIsReportedBeforeTheFirstUpload(t *testing.T) {
+	c := objectstest.S3(t)
+	s := startServer(t, t.TempDir(), "files.s3.url="+c.URL, "files.s3.bucket=another", "files.s3.access_key="+c.AccessKey, "files.s3.secret_key_file="+c.SecretKeyFile)
+	servertest.Eventually(t, "/readyz names the cause", func() bool { return strings.Contains(s.readiness(t), "NoSuchBucket") })
+}
+
+func TestNothingIsLostOrKeptWhenS3IsAway(t *testing.T) {
+	t.Parallel()
+	s3, dir, file := objectstest.NewServer(t), t.TempDir(), randomBytes(1<<20)
+	c := s3.Config
+	settings := []string{"files.s3.url=" + c.URL, "files.s3.bucket=" + c.Bucket, "files.s3.access_key=" + c.AccessKey, "files.s3.secret_key_file=" + c.SecretKeyFile}
+	s := startServer(t, dir, settings...)
+	ann := s.clientFor(t, "ann")
+	old := ann.upload(randomBytes(100), "")
+
+	s3.Stop()
+	ref := ann.beginUpload(len(file))
+	ann.patch(ref, 0, file).Want(t, 503, "try again later")
+	ann.request("GET", "/v1/files/"+old, nil).Want(t, 503, "try again later")
+	s.SendText(t, "ann", s.OpenDirect(t), "Messages go on.")
+	if s.wantFileProblem(t, "store_down"); s.Depot.Warning() == nil {
+		t.Error("/readyz has no warning")
+	}
+	ann.call("Files.Delete", `{"ref":%q}`, old)
+	for range 40 { // Some are on a shelf whose first deletion waits for S3.
+		unfinished := ann.beginUpload(9)
+		ann.patch(unfinished, 0, randomBytes(4)).Want(t, 204, "")
+		ann.call("Files.Delete", `{"ref":%q}`, unfinished)
+	}
+	s.awaitFileCount(t, 2) // The upload that waits, and the note of how much of it counts.
+	s.Close(t)             // The deletion outlasts the server, too.
+
+	s3.Start()
+	s = startServer(t, dir, settings...)
+	ann = s.clientFor(t, "ann")
+	if offset := ann.offset(ref); offset != len(file)-1 {
+		t.Fatalf("the offset is %d, want all but the last of %d bytes", offset, len(file))
+	}
+	ann.patch(ref, len(file)-1, file[len(file)-1:]).Want(t, 204, "")
+	ann.wantFile("/v1/files/"+ref, file)
+	ann.request("GET", "/v1/files/"+ref, nil, "Range", "bytes=1000-1099").Want(t, 206, string(file[1000:1100]))
+	servertest.Eventually(t, "the bucket has only the new file", func() bool { return len(filesIn(filepath.Join(s3.Dir, "1"))) == 1 })
+	s.awaitFileCount(t, 0)
+}

@@ -1,0 +1,214 @@
+// Package server_test tests whole servers and clusters through their listeners and the operator's commands. Files are
+// named <feature>_<aspect>_test.go. The tests of a single command are in internal/cli.
+package server_test
+
+import (
+	"bytes"
+	"crypto/rand"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"kith/gateway/auth"
+	"kith/gateway/client"
+	"kith/gateway/httpapi"
+	"kith/internal/cli"
+	"kith/internal/config"
+	"kith/internal/server/servertest"
+)
+
+// testServer adds this package's helpers to a server.
+type testServer struct{ *servertest.Server }
+
+// startServer starts a server with additional KEY=VALUE settings. It stops when the test ends.
+func startServer(t testing.TB, dir string, set ...string) *testServer {
+	t.Helper()
+	s, err := tryStartServer(t, dir, set...)
+	must(t, err)
+	return s
+}
+
+// tryStartServer is startServer for a start that may be refused.
+func tryStartServer(t testing.TB, dir string, set ...string) (*testServer, error) {
+	t.Helper()
+	s, err := servertest.Start(t, servertest.Config(t, dir, set...))
+	return &testServer{s}, err
+}
+
+func startWithConfig(t testing.TB, c config.Config) (*testServer, error) {
+	t.Helper()
+	s, err := servertest.Start(t, c)
+	return &testServer{s}, err
+}
+
+func (s *testServer) adminFlags() cli.AdminFlags {
+	return cli.AdminFlags{Addr: s.InternalPort.Addr().String()}
+}
+
+// userFlags are the flags of a user who talks to the node by an address.
+func (s *testServer) userFlags(user, address string) cli.DoorFlags {
+	return cli.DoorFlags{DataDir: s.Dir, Addr: address, As: user, Device: "cli"}
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// erase runs kith erase.
+func (s *testServer) erase(t *testing.T, user string) {
+	t.Helper()
+	must(t, (&cli.EraseCmd{AdminFlags: s.adminFlags(), User: user, Yes: true}).Execute(nil, io.Discard))
+}
+
+// backUp makes a backup, and returns its path and what the command has printed.
+func (s *testServer) backUp(t *testing.T, name string) (dir, said string) {
+	t.Helper()
+	var out bytes.Buffer
+	must(t, (&cli.BackupCmd{AdminFlags: s.adminFlags(), Name: name}).Execute(&out))
+	return filepath.Join(s.BackupDir, name), out.String()
+}
+
+func restore(from, to string) error {
+	return (&cli.RestoreCmd{Src: from, Dest: to}).Execute(io.Discard, io.Discard)
+}
+
+// newDataDirWithKeys is a data folder, on a disk of its own, with the keys of a node and all else
+// that it has when its store was taken away.
+func (s *testServer) newDataDirWithKeys(t *testing.T) string {
+	t.Helper()
+	data := filepath.Join(t.TempDir(), "restored")
+	must(t, os.MkdirAll(filepath.Join(data, "keys"), 0o700))
+	must(t, os.Mkdir(filepath.Join(data, "lost+found"), 0o700))
+	must(t, os.Mkdir(filepath.Join(data, "backups"), 0o700))
+	left, err := net.ListenUnix("unix", &net.UnixAddr{Name: filepath.Join(data, "operator.sock")})
+	must(t, err)
+	left.SetUnlinkOnClose(false) // As of a server that was killed.
+	must(t, left.Close())
+	key, err := os.ReadFile(auth.OwnKeyPath(s.Dir, "demo"))
+	must(t, err)
+	must(t, os.WriteFile(auth.OwnKeyPath(data, "demo"), key, 0o600))
+	return data
+}
+
+// runKey runs kith key, and returns what it prints.
+func (s *testServer) runKey(t *testing.T, req httpapi.KeysRequest, span string) string {
+	t.Helper()
+	var out strings.Builder
+	must(t, (&cli.KeyFlags{AdminFlags: s.adminFlags()}).Execute(&out, req, span))
+	return strings.TrimSpace(out.String())
+}
+
+func bearer(token string, as ...string) []string {
+	fields := []string{"Authorization", "Bearer " + token}
+	for _, user := range as {
+		fields = append(fields, "Kith-User", user)
+	}
+	return fields
+}
+
+func wantContains(t *testing.T, what, got string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if part, forbidden := strings.CutPrefix(part, "!"); strings.Contains(got, part) == forbidden {
+			t.Errorf("%s = %s\nhas %q: %v, want %v", what, got, part, forbidden, !forbidden)
+		}
+	}
+}
+
+// metric returns the sum of a metric, or only that of one label.
+func (s *testServer) metric(t *testing.T, name, label string) (sum float64) {
+	t.Helper()
+	all, err := s.Metrics.Gather()
+	must(t, err)
+	for _, family := range all {
+		for _, m := range family.Metric {
+			if family.GetName() == name && (label == "" || m.Label[0].GetValue() == label) {
+				sum += m.GetCounter().GetValue() + m.GetGauge().GetValue()
+			}
+		}
+	}
+	return sum
+}
+
+// readiness returns the answer of /readyz, which must say that the server is ready.
+func (s *testServer) readiness(t *testing.T) string {
+	t.Helper()
+	return httpClient{t: t, url: "http://" + s.InternalPort.Addr().String()}.request("GET", "/readyz", nil).Want(t, 200, "").Text
+}
+
+// filesIn returns the paths of all files below a folder.
+func filesIn(dir string) (paths []string) {
+	_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error { // Files may go meanwhile.
+		if err == nil && !e.IsDir() {
+			paths = append(paths, path)
+		}
+		return nil
+	})
+	return paths
+}
+
+func randomBytes(n int) []byte {
+	b := make([]byte, n)
+	_, _ = rand.Read(b[1:]) // It never fails. The first byte stays 0, which begins no picture and no sound.
+	return b
+}
+
+// A httpClient is a device that uploads and fetches files.
+type httpClient struct {
+	t       *testing.T
+	url     string
+	headers []string // of each request
+}
+
+func (s *testServer) clientFor(t *testing.T, user string) httpClient {
+	return httpClient{t, s.HTTPURL(), bearer(s.DeviceToken(t, user, "phone", time.Minute))}
+}
+
+// anonymousClient asks without a token.
+func (s *testServer) anonymousClient(t *testing.T) httpClient {
+	return httpClient{t: t, url: s.HTTPURL()}
+}
+
+// open sends a request, and returns the response before its body.
+func (p httpClient) open(verb, path string, body []byte, fields ...string) *http.Response {
+	p.t.Helper()
+	resp, err := p.tryOpen(verb, path, body, fields...)
+	must(p.t, err)
+	return resp
+}
+
+func (p httpClient) tryOpen(verb, path string, body []byte, fields ...string) (*http.Response, error) {
+	req, err := http.NewRequest(verb, p.url+path, bytes.NewReader(body))
+	must(p.t, err)
+	for field := range slices.Chunk(slices.Concat(p.headers, fields), 2) {
+		req.Header.Set(field[0], field[1])
+	}
+	return servertest.HTTPClient.Do(req)
+}
+
+func (p httpClient) request(verb, path string, body []byte, fields ...string) servertest.Response {
+	p.t.Helper()
+	resp := p.open(verb, path, body, fields...)
+	return servertest.ReadResponse(p.t, resp)
+}
+
+func (p httpClient) call(method, format string, args ...any) servertest.Response {
+	p.t.Helper()
+	return p.request("POST", "/v1/"+method, fmt.Appendf(nil, format, args...), "Content-Type", "application/json").Want(p.t, 200, "")
+}
+
+func (s *testServer) callWithToken(t *testing.T, token, method, request string) error {
+	_, err := client.Post(t.Context(), s.HTTPURL(), token, method, []byte(request))
+	return err
+}

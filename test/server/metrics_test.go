@@ -1,0 +1,60 @@
+package server_test
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"kith/gateway/certs"
+	"kith/gateway/httpapi"
+)
+
+func TestTheDashboardAndTheAlertsUseMetricsThatExist(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	s.setFailingWebhook(t)
+	s.SendText(t, "ann", s.OpenDirect(t), "hello")
+	s.openConsole(t).await("/admin/overview", "webhook of demo")
+	_, err := certs.New(certs.Config{Domains: []string{"chat.example"}}, certs.Deps{Dir: t.TempDir(), Now: time.Now, Log: s.Log, Metrics: s.Metrics})
+	must(t, err) // Only a server with TLS has its metric,
+	_, err = s.Host.Invite("127.0.0.1:0")
+	must(t, err) // and only a member of a cluster those of one.
+	resp, err := httpapi.Operator("").Get("http://" + s.InternalPort.Addr().String() + "/metrics")
+	must(t, err)
+	metrics, err := io.ReadAll(resp.Body)
+	must(t, errors.Join(err, resp.Body.Close()))
+	selector, equal := regexp.MustCompile(`\b((?:kith|go|process)_\w+)(\{.*?\})?`), regexp.MustCompile(`\w+="[^"]*"`)
+	for _, name := range []string{"grafana.json", "alerts.yml"} {
+		text, err := os.ReadFile("../../internal/monitor/" + name)
+		must(t, err)
+		used := selector.FindAllStringSubmatch(strings.ReplaceAll(string(text), `\"`, `"`), -1)
+		if len(used) < 10 || strings.HasSuffix(name, ".json") && !json.Valid(text) {
+			t.Errorf("%s is damaged; it uses %d metrics", name, len(used))
+		}
+		for _, m := range used {
+			for _, label := range append(equal.FindAllString(m[2], -1), "") {
+				if !regexp.MustCompile(`\n` + m[1] + `[ {].*` + regexp.QuoteMeta(label)).Match(metrics) {
+					t.Errorf("%s uses %s %s, which /metrics does not have", name, m[1], label)
+				}
+			}
+		}
+	}
+}
+
+// A load reads them each second, and their cost counts as that of its messages.
+func TestBriefMetricsLeaveOutThoseOfEachMethod(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	for query, want := range map[string]bool{"": true, "?brief": false} {
+		resp, err := httpapi.Operator("").Get("http://" + s.InternalPort.Addr().String() + "/metrics" + query)
+		must(t, err)
+		text, err := io.ReadAll(resp.Body)
+		must(t, errors.Join(err, resp.Body.Close()))
+		if got := strings.Contains(string(text), "kith_gateway_rpc_seconds"); got != want || !strings.Contains(string(text), "kith_host_unreleased") {
+			t.Errorf("/metrics%s has those of methods: %v, want %v, and those of the host", query, got, want)
+		}
+	}
+}

@@ -1,0 +1,73 @@
+package server_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"kith/gateway/httpapi"
+	"kith/internal/server/servertest"
+)
+
+func TestAKeyThatMayOnlyWriteReadsNoMessageByItsTranslation(t *testing.T) {
+	b := newTranslationFixture(t)
+	text, voice := b.send("The key is under the mat"), b.sendVoice(silentWAV(1))
+	asBob := func(scopes ...string) httpClient {
+		return httpClient{t, b.HTTPURL(), bearer(b.runKey(t, httpapi.KeysRequest{Create: strings.Join(scopes, "-"), Scopes: scopes}, ""), "bob-5582")}
+	}
+	writes := asBob("write")
+	b.translate(writes, text, "es").Want(t, 403, "scope read")
+	b.transcribe(writes, voice).Want(t, 403, "scope read")
+	b.translate(asBob("read"), text, "es").Want(t, 403, "scope write")
+	b.wantRequests(t, 0)
+	b.translate(asBob("read", "write"), text, "es").Want(t, 200, "the mat")
+}
+
+func TestADeviceThatIsSignedOutMeanwhileGetsNoTranscript(t *testing.T) {
+	b := newTranslationFixture(t)
+	voice, laptop := b.sendVoice(silentWAV(1)), httpClient{t, b.HTTPURL(), bearer(b.DeviceToken(t, "bob-5582", "laptop", servertest.Timeout))}
+	b.respondWith(func(w http.ResponseWriter, r *http.Request) {
+		laptop.call("Devices.SignOut", `{"device_id":"phone"}`)
+		textResponse("secreto")(w, r)
+	})
+	b.transcribe(b.bob, voice).Want(t, 401, "").WantNot(t, "secreto")
+}
+
+func TestTheCommentsOfAProtectedTribeStayInIt(t *testing.T) {
+	b := newTranslationFixture(t)
+	tribe := b.ann.createTribe("Paddlers", "")
+	b.bob.call("Groups.Join", `{"conversation_id":%s}`, tribe.id)
+	elsewhere := b.group
+	b.group = b.ann.call("Comments.Open", `{"conversation_id":%s,"seq":%s}`, tribe.id, tribe.postText("PUBLIC", "The caves are open")).Field("conversation_id")
+	seq := b.send("Take the north path")
+	forward := `{"to_conversation_id":` + elsewhere + `,"conversation_id":` + b.group + `,"seqs":[` + seq + `]}`
+	b.translate(b.bob, seq, "es").Want(t, 200, "north")
+	b.translate(b.cat, seq, "es").Want(t, 200, "north") // Who only visits.
+	b.ann.call("Modes.SetProtected", `{"conversation_id":%s,"on":true}`, tribe.id)
+	b.translate(b.bob, seq, "fr").Want(t, 403, "protected")
+	b.translate(b.cat, seq, "fr").Want(t, 403, "protected")
+	b.Post(t, "Messages.Forward", forward, b.bob.headers...).Want(t, 403, "protected")
+	b.wantRequests(t, 1)
+}
+
+func TestWhatTheTranslatorRefusesCannotBeSentWithoutEnd(t *testing.T) {
+	b := newTranslationFixture(t, "tenants.demo.policy.translated_chars_per_day=5000")
+	b.respondWith(fixedResponse(400, "application/json", `{"error":{"code":"content_filter"}}`))
+	seq := b.send(strings.Repeat("rude ", 700))
+	b.translate(b.bob, seq, "es").Want(t, 400, "nothing useful")
+	b.translate(b.bob, seq, "es").Want(t, 413, "5000 characters")
+	b.wantRequests(t, 1)
+}
+
+func TestNoRecordingIsFetchedWithoutEnd(t *testing.T) {
+	b := newTranslationFixture(t, "tenants.demo.policy.transcribed_seconds_per_day=300")
+	most, long, broken := b.sendVoice(silentWAV(280)), b.sendVoice(silentWAV(302)), b.sendVoice(silentWAV(1))
+	b.transcribe(b.bob, most).Want(t, 200, "stand-in")
+	b.transcribe(b.bob, long).Want(t, 413, "five minutes")
+	b.respondWith(fixedResponse(500, "text/plain", "cannot decode"))
+	b.transcribe(b.bob, broken).Want(t, 503, "does not answer")
+	for _, seq := range []string{most, long, broken} {
+		b.transcribe(b.bob, seq).Want(t, 413, "300 seconds")
+	}
+	b.wantRequests(t, 2)
+}
