@@ -36,18 +36,21 @@ const (
 // simulation, and that of a gateway runs the host.
 var imports = map[string]string{
 	"actors/pb":                    "",
-	"actors/entity":                "actors/pb",
+	"actors/mutant":                "",
+	"actors/mutant/mutanttest":     "actors/mutant",                      // Only for tests: no package may import it.
+	"actors/featuretest":           "actors/entity actors/pb actors/sim", // Only for tests: no package may import it.
+	"actors/entity":                "actors/pb actors/mutant",
 	"actors/entity/entitytest":     "actors/entity actors/pb", // Only for tests: no package may import it.
-	"actors/conversation":          "actors/entity actors/pb",
-	"actors/user":                  "actors/entity actors/pb",
+	"actors/conversation":          "actors/entity actors/pb actors/mutant",
+	"actors/user":                  "actors/entity actors/pb actors/mutant",
 	"actors/text":                  "actors/entity",
 	"actors/feature":               "actors/feature/ actors/entity",
-	"actors/feature/":              "actors/conversation actors/user actors/text actors/entity actors/pb geo", // no other feature
-	"actors/host":                  "actors/entity actors/pb",
+	"actors/feature/":              "actors/conversation actors/user actors/text actors/entity actors/pb geo actors/mutant", // no other feature
+	"actors/host":                  "actors/entity actors/pb actors/mutant",
 	"actors/cluster":               "actors/entity actors/pb actors/host actors/cluster/raft storage storage/objects storage/keyfile",
-	"actors/cluster/raft":          "actors/entity storage",
-	"actors/cluster/raft/rafttest": "actors/cluster/raft storage", // Only for tests: no package may import it.
-	"actors/sim":                   "actors/entity actors/host actors/pb storage internal/export",
+	"actors/cluster/raft":          "actors/entity storage actors/mutant",
+	"actors/cluster/raft/rafttest": "actors/cluster/raft storage actors/mutant", // Only for tests: no package may import it.
+	"actors/sim":                   "actors/entity actors/host actors/pb storage internal/export actors/mutant",
 	"storage":                      "actors/entity",
 	"storage/objects":              "",
 	"storage/objects/objectstest":  "storage/objects", // Only for tests: no package may import it.
@@ -376,10 +379,10 @@ func TestTheRepositoryKeepsTheArchitecture(t *testing.T) {
 	}
 }
 
-// lines repeats a line of a planted source.
+// lines repeats a line of a sample source.
 func lines(n int, line string) string { return strings.Repeat(line+"\n", n) }
 
-func TestPlantedViolationsAreSeen(t *testing.T) {
+func TestArchitecture_DetectsViolations(t *testing.T) {
 	const doc = "// Package p is documented.\npackage p\n"
 	cases := []struct {
 		name, path, text string

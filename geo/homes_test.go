@@ -23,19 +23,19 @@ func TestNoHomeIsFoundAfterSixtyNights(t *testing.T) {
 		fixes string
 		rough float64
 	}{{"exact", 0}, {"half of them rough", .5}, {"all rough", 1}} {
-		for _, rule := range []string{"Kith: the phone remembers where it stays", "planted: the cell of each fix"} {
-			planted := rule[0] == 'p'
+		for _, rule := range []string{"Kith: the phone remembers where it stays", "mutant: the cell of each fix"} {
+			isMutant := rule[0] == 'm'
 			var found []float64
 			for len(found) < *homes {
 				if home := moved(cell.Centre(), (r.Float64()-.5)*1200, (r.Float64()-.5)*1200); At(home, Finest) == cell {
-					found = append(found, w.finds(home, nights(r, home, c.rough, !planted)))
+					found = append(found, w.finds(home, nights(r, home, c.rough, !isMutant)))
 				}
 			}
 			slices.Sort(found)
 			small, _ := slices.BinarySearch(found, .1)
 			worst := found[len(found)/100]
 			fmt.Printf("| %s | %s | %d | %.1f %% | %.3f km² | %.2f km² |\n", c.fixes, rule, len(found), 100*float64(small)/float64(len(found)), worst, found[len(found)/2])
-			if red := worst < .5; red != planted {
+			if red := worst < .5; red != isMutant {
 				t.Errorf("%s, with fixes that are %s: the worst 1 %% of the homes are found within %.3f km²", rule, c.fixes, worst)
 			}
 		}

@@ -10,6 +10,8 @@ import (
 	"kith/actors/cluster/raft/rafttest"
 	"kith/actors/entity"
 	"kith/actors/feature"
+	"kith/actors/mutant"
+	"kith/actors/mutant/mutanttest"
 	"kith/actors/sim"
 	"kith/storage"
 )
@@ -19,32 +21,29 @@ var steps = flag.Int("steps", 3000, "how much happens in one simulation")
 // A simulation is a cluster in one thread: the calls and the oracle of package sim, on the faults of package rafttest.
 type simulation struct {
 	cluster     *sim.Cluster
-	bug         bug
+	mutant      mutant.ID
 	incarnation uint64
 	nodes       map[uint64]*simNode // the last life of each
 	terms       map[uint64]*simTerm
 }
 
-// A bug is a deliberate mistake around the log, which the simulation must find.
-type bug uint8
-
+// These mutants are in the simulated nodes and clients, so they need no build tag.
 const (
-	noBug         bug = iota
-	newIDs            // clients repeat calls with other request ids
-	untold            // sessions do not hear what an earlier leader has committed and not told
-	viewAhead         // the leader's store has a group before the log has
-	outOfOrder        // open commands are sent again in another order
-	attachesEarly     // they are sent again before the entries that answer them are passed on
-	forgetsStream     // the leader takes a new stream while commands of the earlier one are on their way
+	newIDs        mutant.ID = "new-ids"        // clients repeat calls with other request ids
+	eventsLost    mutant.ID = "events-lost"    // sessions do not hear what an earlier leader has committed and not told
+	viewAhead     mutant.ID = "view-ahead"     // the leader's store has a group before the log has
+	outOfOrder    mutant.ID = "out-of-order"   // open commands are sent again in another order
+	attachesEarly mutant.ID = "attaches-early" // they are sent again before the entries that answer them are passed on
+	forgetsStream mutant.ID = "forgets-stream" // the leader takes a new stream while commands of the earlier one are on their way
 )
 
-func simulate(t *testing.T, o rafttest.Options, steps int, planted bug) (digest uint64, err error) {
+func simulate(t *testing.T, o rafttest.Options, steps int, active mutant.ID) (digest uint64, err error) {
 	w := rafttest.New(t, o)
-	s := &simulation{bug: planted, nodes: map[uint64]*simNode{}, terms: map[uint64]*simTerm{}}
+	s := &simulation{mutant: active, nodes: map[uint64]*simNode{}, terms: map[uint64]*simTerm{}}
 	if s.cluster, err = sim.NewCluster(sim.Run{Seed: o.Seed, Trace: o.Trace}, w, feature.All...); err != nil {
 		t.Fatal(err)
 	}
-	s.cluster.NewIDs, s.cluster.Counts = planted == newIDs, w.Counts
+	s.cluster.NewIDs, s.cluster.Counts = active == newIDs, w.Counts
 	err = w.Run(func() {
 		w.Found(s, rafttest.NewDisk())
 		w.Check(s.cluster.Run(steps))
@@ -87,36 +86,30 @@ func (s *simulation) roster(m rafttest.Members) *roster {
 // Nothing that was sent to anybody by any node may be lost, doubled, reordered, or shown to people who may not see it.
 func TestSimulatedClustersAreLikeOneServer(t *testing.T) {
 	rafttest.Seeds(t, "./actors/cluster", 2, func(o rafttest.Options) error {
-		_, err := simulate(t, o, *steps, noBug)
+		_, err := simulate(t, o, *steps, mutant.None)
 		return err
 	})
 }
 
 func TestSimulatedClustersRepeatWithTheirSeed(t *testing.T) {
 	const few = 500
-	first, err := simulate(t, rafttest.Options{Seed: 1}, few, noBug)
-	second, again := simulate(t, rafttest.Options{Seed: 1}, few, noBug)
+	first, err := simulate(t, rafttest.Options{Seed: 1}, few, mutant.None)
+	second, again := simulate(t, rafttest.Options{Seed: 1}, few, mutant.None)
 	if err = errors.Join(err, again); err != nil || first != second {
 		t.Errorf("the traces have the hashes %x and %x (%v), want the same twice", first, second, err)
 	}
 }
 
-// The bugs of the log itself are planted in package raft.
-func TestSimulatedBugsAreFound(t *testing.T) {
-	for _, c := range []struct {
-		name string
-		bug
-	}{
-		{"retries with new ids", newIDs},
-		{"the last leader's events are not told", untold},
-		{"view ahead of the log", viewAhead},
-		{"commands out of order", outOfOrder},
-		{"sent again too early", attachesEarly},
-		{"the earlier stream is forgotten", forgetsStream},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			rafttest.Find(t, 1, func(seed uint64) error {
-				_, err := simulate(t, rafttest.Options{Seed: seed}, *steps, c.bug)
+// Package raft tests the mutants of the log itself.
+func TestMutants(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	const maxSeeds = 200
+	for _, id := range []mutant.ID{newIDs, eventsLost, viewAhead, outOfOrder, attachesEarly, forgetsStream} {
+		t.Run(string(id), func(t *testing.T) {
+			mutanttest.Detect(t, string(id), maxSeeds, func(seed uint64) error {
+				_, err := simulate(t, rafttest.Options{Seed: seed}, *steps, id)
 				return err
 			})
 		})

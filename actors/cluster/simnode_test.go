@@ -75,7 +75,7 @@ func (n *simNode) applied(index uint64, e *entry) {
 	if t := n.s.terms[n.applying.Term]; t != nil && len(t.proposed) > 0 && bytes.Equal(t.proposed, n.applying.Data) {
 		t.host.Applied(n.host)
 	}
-	if n.s.bug == untold && n.applying.Term < n.Member.Status().Term {
+	if n.s.mutant == eventsLost && n.applying.Term < n.Member.Status().Term {
 		for i := range e.bulletin.Notices {
 			e.bulletin.Notices[i].Events = nil
 		}
@@ -131,10 +131,10 @@ func (n *simNode) steer() {
 }
 
 func (n *simNode) attach(index uint64, l line, ended func() bool) {
-	if n.s.bug == outOfOrder {
+	if n.s.mutant == outOfOrder {
 		l = &backwards{line: l, n: n}
 	}
-	if n.s.bug == attachesEarly {
+	if n.s.mutant == attachesEarly {
 		index = 0
 	}
 	n.errand(errand{index: index, do: func() { n.router.attach(l, ended) }})
@@ -178,7 +178,7 @@ func (t *simTerm) propose(e *entry) (err error) {
 	if t.proposed, err = e.encode(); err != nil {
 		return err
 	}
-	if t.n.s.bug == viewAhead {
+	if t.n.s.mutant == viewAhead {
 		t.n.Check(t.n.DB.Apply(e.writes))
 	}
 	over := false
@@ -236,7 +236,7 @@ func (s *simStream) accept(leader *simNode, term uint64) {
 		s.redial()
 		return
 	}
-	if n.s.bug == forgetsStream {
+	if n.s.mutant == forgetsStream {
 		s.to.reception.intakes = nil
 	}
 	if s.in = s.to.reception.takeOver(n.router.id, s.end); s.in == nil {

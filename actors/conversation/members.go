@@ -2,6 +2,7 @@ package conversation
 
 import (
 	"kith/actors/entity"
+	"kith/actors/mutant"
 	"kith/actors/pb"
 )
 
@@ -223,7 +224,7 @@ func ClearMessages(tx *entity.Tx, user uint64) {
 // unseat updates the rows of a member who has left with the event at seq.
 func unseat(tx *entity.Tx, info *pb.Conversation, key pb.MemberKey, seq uint64) {
 	m := Members.Edit(tx, key)
-	if lapse(info, m); tx.Planted(entity.RestrictionShed) {
+	if lapse(info, m); tx.Mutant(mutant.RestrictionLost) {
 		m.Restriction = nil
 	}
 	closeAt(m, seq)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kith/actors/entity"
+	"kith/actors/mutant"
 	"kith/actors/pb"
 )
 
@@ -255,7 +256,7 @@ func (r *Reader) admits(e *entity.Event) (kind pb.Readers_Kind, may bool) {
 	case kind <= pb.Readers_MEMBERS:
 		kind, may = pb.Readers_MEMBERS, true
 	case kind == pb.Readers_CHOSEN:
-		may = e.By != "" && (slices.Contains(row.Chosen, r.member.Number) || entity.Planted(r.v, entity.PostForMore))
+		may = e.By != "" && (slices.Contains(row.Chosen, r.member.Number) || entity.QueryMutant(r.v, mutant.PostForMore))
 	default:
 		may = e.By != "" && kind != pb.Readers_ONLY_ME
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kith/actors/entity"
+	"kith/actors/mutant"
 	"kith/actors/pb"
 )
 
@@ -111,7 +112,7 @@ func shut(tx *entity.Tx, info *pb.Conversation, user string) {
 		closeAt(m, head)
 	}
 	putMember(tx, key, m)
-	if !tx.Planted(entity.ClosedSideHears) {
+	if !tx.Mutant(mutant.EventToClosedSide) {
 		Present.Delete(tx, pb.PresentKey(key))
 	}
 	info.Members--

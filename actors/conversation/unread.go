@@ -2,6 +2,7 @@ package conversation
 
 import (
 	"kith/actors/entity"
+	"kith/actors/mutant"
 	"kith/actors/pb"
 )
 
@@ -156,7 +157,7 @@ func Mention(tx *entity.Tx, member uint32, ordinal uint64, on bool) {
 
 // NoteRevoked marks a message as gone for everybody.
 func NoteRevoked(tx *entity.Tx, seq uint64) {
-	if e := tx.Event(seq); e != nil && !tx.Planted(entity.DriftingUnread) {
+	if e := tx.Event(seq); e != nil && !tx.Mutant(mutant.DriftingUnread) {
 		setMark(tx, 0, markGone, e.Ordinal(), true)
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"kith/actors/mutant"
 	"kith/actors/pb"
 )
 
@@ -156,7 +157,7 @@ func (tx *Tx) recall(q *Question) *Question {
 	if known := tx.answers[q.key]; known != nil {
 		return known
 	}
-	if tx.memory.planted == DraftKept {
+	if tx.Mutant(mutant.DraftKept) {
 		for key, s := range tx.local {
 			tx.memory.remember(key, s)
 		}

@@ -18,7 +18,7 @@ func BenchmarkStep(b *testing.B) {
 	}
 	policy, _ := entity.Profile("bench")
 	store := &Store{}
-	m := entity.NewMemory(one, func() (entity.Reader, func()) { return store.Rows(), func() {} }, entity.NoBug)
+	m := entity.NewMemory(one, func() (entity.Reader, func()) { return store.Rows(), func() {} })
 	turn := entity.Turn{Now: time.Unix(1_770_000_000, 0), Policy: &policy}
 	grant := &DoRequest{CounterId: 1, Acts: []*Act{Allow(&Grant{UserId: "ann", Number: 1}), Allow(&Grant{UserId: "bob", Number: 2})}}
 	send := &DoRequest{CounterId: 1, Acts: []*Act{Say("a message of about fifty bytes, as people write them")}}

@@ -10,7 +10,7 @@ import (
 	"kith/actors/pb"
 )
 
-// field declares a field of a planted message.
+// field declares a field of a sample message.
 func field(name string, number int32, kind descriptorpb.FieldDescriptorProto_Type) *descriptorpb.FieldDescriptorProto {
 	return &descriptorpb.FieldDescriptorProto{
 		Name: proto.String(name), Number: proto.Int32(number), Type: kind.Enum(),

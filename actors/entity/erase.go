@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"kith/actors/mutant"
 	"kith/actors/pb"
 )
 
@@ -95,7 +96,7 @@ func (e *eraser) keyed(number uint32, parts []pb.Table_Part, from Key) (last Key
 	who := Key(nil).U64(e.who.User)
 	if parts[i] == pb.Table_MEMBER {
 		who = Key(nil).U32(e.who.Member)
-		if e.who.Member == 0 || e.Planted(TableForgotten) {
+		if e.who.Member == 0 || e.Mutant(mutant.TableForgotten) {
 			return nil
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sort"
 	"strings"
+
+	"kith/actors/mutant"
 )
 
 // A Memory has what a loaded entity keeps between Steps: the head of its log, rows that it
@@ -35,11 +37,11 @@ type Memory struct {
 	derived     map[any]derived
 	derivedFrom map[uint32][]any
 
-	reader  Reader  // the durable view; nil until a Step needs it
-	done    func()  // closes it
-	scratch []byte  // reused for keys and requests
-	extra   []Write // reused for the kernel's own writes
-	planted Bug
+	reader  Reader        // the durable view; nil until a Step needs it
+	done    func()        // closes it
+	scratch []byte        // reused for keys and requests
+	extra   []Write       // reused for the kernel's own writes
+	Mutant  mutant.Switch // for tests
 }
 
 type pendingRow struct {
@@ -68,8 +70,8 @@ const (
 // NewMemory returns the memory of an entity that has just been loaded. open opens a durable
 // view and returns a function that closes it. Steps open one only if they need it, and close
 // it at their end.
-func NewMemory(ref Ref, open func() (Reader, func()), planted Bug) *Memory {
-	m := &Memory{ref: ref, open: open, planted: planted}
+func NewMemory(ref Ref, open func() (Reader, func())) *Memory {
+	m := &Memory{ref: ref, open: open}
 	m.forgetRows()
 	return m
 }
@@ -166,7 +168,7 @@ func (m *Memory) load() error {
 	if err != nil {
 		return err
 	}
-	if m.planted == SeqReused && head.Seq > 0 {
+	if m.Mutant.Is(mutant.SeqReused) && head.Seq > 0 {
 		head.Seq--
 	}
 	m.head, m.loaded = head, true
@@ -330,13 +332,13 @@ func (m *Memory) keep(tx *Tx, extra []Write) []Write {
 		m.remember(key, s)
 		m.pending = append(m.pending, pendingRow{m.version, key})
 		w := Write{Key: []byte(key), Val: s.val}
-		if s.stamped && m.planted != LostStamp {
+		if s.stamped && !m.Mutant.Is(mutant.RevisionLost) {
 			w.Val, w.Stamped = bytes.Clone(s.val), true // The stamp is written into the copy while Steps read the original.
 		}
 		writes = append(writes, w)
 	}
 	for _, table := range tx.touched {
-		if m.planted == TellRemoved || m.planted == MemberDropped && tx.watched() {
+		if m.Mutant.Is(mutant.EventToRemoved) || m.Mutant.Is(mutant.MemberDropped) && tx.watched() {
 			break
 		}
 		for _, d := range m.derivedFrom[table] {

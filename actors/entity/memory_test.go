@@ -283,7 +283,7 @@ func TestAViewIsOpenedOnlyByAStepThatNeedsOne(t *testing.T) {
 	m := entity.NewMemory(one, func() (entity.Reader, func()) {
 		opened++
 		return w.store.Rows(), func() {}
-	}, entity.NoBug)
+	})
 	c := w.call(ann, &DoRequest{CounterId: 1, RequestId: "r", Acts: []*Act{Get("a"), Say("y")}})
 	for i, want := range []int{1, 1, 1} {
 		c.RequestID = fmt.Sprint(i)
@@ -307,7 +307,7 @@ func TestBothDirectionsOfAnOverlayAgree(t *testing.T) {
 			w.must(Say("y"))
 		}
 		m := w.memory(one)
-		view := m.Undurable(w.store.Snapshot())
+		view := entity.UndurableView(m, w.store.Snapshot())
 		lower, upper := entity.Range(one, logTable)
 		var up, down []string
 		for _, reverse := range []bool{false, true} {

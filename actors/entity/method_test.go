@@ -199,12 +199,12 @@ func declare(f *descriptorpb.FileDescriptorProto, name string, option protorefle
 // checked declares messages in a file of their own and checks them.
 func checked(t *testing.T, declare func(*descriptorpb.FileDescriptorProto)) (tables, events string) {
 	t.Helper()
-	return checkedIn(t, "kith.planted", declare)
+	return checkedIn(t, "kith.sample", declare)
 }
 
 func checkedIn(t *testing.T, pkg string, declare func(*descriptorpb.FileDescriptorProto)) (tables, events string) {
 	t.Helper()
-	f := &descriptorpb.FileDescriptorProto{Name: proto.String("planted.proto"), Package: proto.String(pkg)}
+	f := &descriptorpb.FileDescriptorProto{Name: proto.String("sample.proto"), Package: proto.String(pkg)}
 	declare(f)
 	file, err := protodesc.NewFile(f, nil)
 	if err != nil {
@@ -314,11 +314,11 @@ func TestATableOrAnEventWithAMapStartsNoServer(t *testing.T) {
 		},
 	}
 	words := &descriptorpb.FieldDescriptorProto{
-		Name: proto.String("words"), Number: proto.Int32(1), TypeName: proto.String(".kith.planted.Inner.WordsEntry"),
+		Name: proto.String("words"), Number: proto.Int32(1), TypeName: proto.String(".kith.sample.Inner.WordsEntry"),
 		Type: descriptorpb.FieldDescriptorProto_TYPE_MESSAGE.Enum(), Label: descriptorpb.FieldDescriptorProto_LABEL_REPEATED.Enum(),
 	}
 	inner := &descriptorpb.FieldDescriptorProto{
-		Name: proto.String("inner"), Number: proto.Int32(1), TypeName: proto.String(".kith.planted.Inner"),
+		Name: proto.String("inner"), Number: proto.Int32(1), TypeName: proto.String(".kith.sample.Inner"),
 		Type: descriptorpb.FieldDescriptorProto_TYPE_MESSAGE.Enum(), Label: optional,
 	}
 	tables, events := checked(t, func(f *descriptorpb.FileDescriptorProto) {
@@ -344,7 +344,7 @@ func TestAFieldIsJoinedByASeq(t *testing.T) {
 		options := &descriptorpb.FieldOptions{}
 		proto.SetExtension(options, pb.E_Joined, by)
 		said := &descriptorpb.FieldDescriptorProto{
-			Name: proto.String("said"), Number: proto.Int32(2), TypeName: proto.String(".kith.planted.First"), Options: options,
+			Name: proto.String("said"), Number: proto.Int32(2), TypeName: proto.String(".kith.sample.First"), Options: options,
 			Type: descriptorpb.FieldDescriptorProto_TYPE_MESSAGE.Enum(), Label: descriptorpb.FieldDescriptorProto_LABEL_OPTIONAL.Enum(),
 		}
 		_, got := checked(t, func(f *descriptorpb.FileDescriptorProto) {

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
+	"kith/actors/mutant"
 	"kith/actors/pb"
 )
 
@@ -32,7 +33,7 @@ type Registry struct {
 	defined   map[any]definition   // by definitionKey
 	followers map[string]*Follower // by name
 	secret    Secret
-	planted   Bug
+	Mutant    mutant.Switch // for tests: a mutant of queries, set before the first call
 }
 
 // Keyed is the same Registry for a store that has a secret.

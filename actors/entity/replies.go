@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"kith/actors/mutant"
 	"kith/actors/pb"
 )
 
@@ -175,7 +176,7 @@ func readAnswer(tx *Tx, seq uint64, key requestKey, oldest uint32) *requested {
 // load reads all requests in the log since a bucket.
 func (a *replies) load(m *Memory, q *requests, tx *Tx, from uint32) {
 	*a = replies{loaded: true, from: from}
-	if m.planted == ForgetRequests {
+	if m.Mutant.Is(mutant.RequestsForgotten) {
 		return
 	}
 	q.walk(m, from, requestKey{}, func(k requestKey, bucket uint32, val []byte) bool {

@@ -117,7 +117,7 @@ func TestRequestsAreTheSameWithAColdMemory(t *testing.T) {
 			}
 			by := []entity.Caller{ann, bob}[rng.IntN(2)]
 			c := w.call(by, &TallyRequest{CounterId: 1, RequestId: id, Acts: acts})
-			cold := spell(entity.NewMemory(one, w.open, entity.NoBug).Step(w.reg, c, w.turn))
+			cold := spell(entity.NewMemory(one, w.open).Step(w.reg, c, w.turn))
 			out := w.step(c)
 			if out.Repeat {
 				repeats++
@@ -187,7 +187,7 @@ func TestAnswersOfAClockThatIsSetBack(t *testing.T) {
 	wantRepeat(t, "the last", w.request(ann, "r", Say("y")), entity.StretchEvents+2)
 	// The list of the first stretch is gone, for whoever remembers it, too.
 	second := w.call(ann, &TallyRequest{CounterId: 1, RequestId: fmt.Sprint(start.Unix()), Acts: []*Act{Say("x")}})
-	cold := spell(entity.NewMemory(one, w.open, entity.NoBug).Step(w.reg, second, w.turn))
+	cold := spell(entity.NewMemory(one, w.open).Step(w.reg, second, w.turn))
 	if warm := spell(w.step(second)); warm != cold {
 		t.Errorf("the same rows gave\n%s\nwarm, and cold\n%s", warm, cold)
 	}

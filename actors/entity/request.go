@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
+	"kith/actors/mutant"
 	"kith/actors/pb"
 )
 
@@ -119,7 +120,7 @@ func (q *requests) find(m *Memory, r *Registry, c *Call, turn Turn) (asked reque
 func (q *requests) findRow(m *Memory, k requestKey, from uint32) *requested {
 	had, ok := q.loaded[k.user]
 	if !ok || from < had.from {
-		had = loaded{from, m.planted == ForgetRequests || q.load(m, k.user, from)}
+		had = loaded{from, m.Mutant.Is(mutant.RequestsForgotten) || q.load(m, k.user, from)}
 		if q.loaded == nil {
 			q.loaded = map[uint64]loaded{}
 		}

@@ -130,7 +130,7 @@ func TestASmallEntityIsLoadedInThreeSeeksAndALargeOneIsStillWhole(t *testing.T) 
 			gets = append(gets, Get(fmt.Sprint(i)))
 		}
 		view, call := &seeking{Reader: w.store.Rows()}, w.call(ann, &DoRequest{CounterId: 1, RequestId: "r", Acts: gets})
-		out := entity.NewMemory(call.To, func() (entity.Reader, func()) { return view, func() {} }, entity.NoBug).Step(w.reg, call, w.turn)
+		out := entity.NewMemory(call.To, func() (entity.Reader, func()) { return view, func() {} }).Step(w.reg, call, w.turn)
 		if got := out.Reply.(*DoResponse).Numbers; !slices.Equal(got, slices.Repeat([]uint64{1}, rows)) || view.seeks > most {
 			t.Errorf("%d rows are read as %v in %d seeks, want ones in at most %d", rows, got, view.seeks, most)
 		}

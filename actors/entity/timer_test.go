@@ -445,7 +445,7 @@ func TestASweepThatIsKnownToBeDueCostsAsMuchAsOneThatIsNot(t *testing.T) {
 	w := newWorld(t)
 	w.must(Say("x"), Note(1))
 	for reads := range 30 {
-		warm := entity.NewMemory(one, w.open, entity.NoBug)
+		warm := entity.NewMemory(one, w.open)
 		entity.StepReads.Set(&w.policy, 1000)
 		if out := warm.Step(w.reg, w.call(ann, &DoRequest{CounterId: 1, Acts: []*Act{Note(1)}}), w.turn); out.Err != nil {
 			t.Fatal(out.Err)
@@ -453,7 +453,7 @@ func TestASweepThatIsKnownToBeDueCostsAsMuchAsOneThatIsNot(t *testing.T) {
 		entity.StepReads.Set(&w.policy, reads)
 		again := w.call(ann, &DoRequest{CounterId: 1, Acts: []*Act{Note(1)}})
 		out := warm.Step(w.reg, again, w.turn)
-		cold := entity.NewMemory(one, w.open, entity.NoBug).Step(w.reg, again, w.turn)
+		cold := entity.NewMemory(one, w.open).Step(w.reg, again, w.turn)
 		if (out.Err == nil) != (cold.Err == nil) {
 			t.Errorf("with %d reads a warm memory says %v, a cold one %v", reads, out.Err, cold.Err)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"kith/actors/mutant"
 	"kith/actors/pb"
 )
 
@@ -258,7 +259,7 @@ func (tx *Tx) Rewrite(seq uint64, body Message) {
 	}
 	val := encodeEvent(seq, &h, t, body)
 	PutStamp(val, old.stamp())
-	if tx.memory.planted == RevokedBodyStays {
+	if tx.Mutant(mutant.RevokedBodyStays) {
 		return
 	}
 	tx.gone = append(tx.gone, seqs{seq, seq})

@@ -88,7 +88,7 @@ func caller(user string) entity.Caller {
 func (w *world) memory(ref entity.Ref) *entity.Memory {
 	m := w.live[ref]
 	if m == nil {
-		m = entity.NewMemory(ref, w.open, entity.NoBug)
+		m = entity.NewMemory(ref, w.open)
 		w.live[ref] = m
 	}
 	return m

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/mutant"
 )
 
 const (
@@ -54,7 +55,7 @@ func senderOf(j *Job) sender {
 // holds reports whether a job must wait, because an earlier one of its sender waits for
 // answers, and queues it. A call for which there is no room is refused.
 func (b *Box) holds(j *Job) bool {
-	if len(b.held) == 0 || j.aside != nil || b.core.Planted == entity.CallOvertakes {
+	if len(b.held) == 0 || j.aside != nil || b.core.Mutant.Is(mutant.CallOvertakes) {
 		return false
 	}
 	s := senderOf(j)
@@ -165,7 +166,7 @@ func (r *round) ask() {
 func (r *round) answer(questions []*entity.Question) {
 	c := r.box.core
 	view, began := c.Storage.Snapshot(), c.Clock.Elapsed()
-	if c.Planted == entity.UndurableAnswer {
+	if c.Mutant.Is(mutant.UndurableAnswer) {
 		c.giveBack(view)
 		view = c.undurable(questions[0].To)
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/mutant"
 )
 
 // A Box is an entity that is loaded: its rows in memory and its jobs.
@@ -231,17 +232,17 @@ func (c *Core) wake(shard uint16) {
 	}
 }
 
-// early implements three planted bugs, in which a reply does not wait for the fsync.
+// early implements three mutants, in which a reply does not wait for the fsync.
 func (c *Core) early(it *item) bool {
 	switch {
-	case c.Planted == entity.NoBug || it.job == nil || it.job.done == nil:
+	case !mutant.Enabled || it.job == nil || it.job.done == nil:
 		return false
 	case it.out.Err != nil:
-		return c.Planted == entity.RefusalBeforeSync
+		return c.Mutant.Is(mutant.RefusalBeforeSync)
 	case it.out.Repeat:
-		return c.Planted == entity.RepeatBeforeSync
+		return c.Mutant.Is(mutant.RepeatBeforeSync)
 	default:
-		return c.Planted == entity.ReplyBeforeSync
+		return c.Mutant.Is(mutant.ReplyBeforeSync)
 	}
 }
 
@@ -272,7 +273,7 @@ func (c *Core) Tick() {
 				continue
 			}
 			// No job is running, so its memory may be used here.
-			if b.memory.Durable(b.durable.Load()); b.memory.Pending() && c.Planted != entity.PassivatePending {
+			if b.memory.Durable(b.durable.Load()); b.memory.Pending() && !c.Mutant.Is(mutant.PassivatePending) {
 				continue
 			}
 			c.putAway(s, b)

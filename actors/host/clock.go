@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/mutant"
 )
 
 // The server keeps its own time: it adds the time that has passed, by a clock that cannot
@@ -241,7 +242,7 @@ func (k *timekeeper) moment() entity.Moment {
 
 // Now returns the server's time, which everything uses.
 func (r *Replica) Now() time.Time {
-	if r.Planted == entity.ClockBelieved {
+	if r.Mutant.Is(mutant.ClockTrusted) {
 		return r.Clock.Now()
 	}
 	return r.time.now()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/mutant"
 )
 
 // Storage is what a Core needs of the store.
@@ -153,8 +154,8 @@ type Config struct {
 	// It is for the simulation, too.
 	Answered func([]*entity.Question)
 
-	// Planted is a deliberate bug, which tests must find.
-	Planted entity.Bug
+	// Mutant activates a deliberate bug, in builds with -tags mutants.
+	Mutant mutant.Switch
 }
 
 // The defaults of Config.
@@ -303,7 +304,8 @@ func (c *Core) post(ref entity.Ref, j *Job, bound int) bool {
 	b := s.boxes[ref]
 	if b == nil {
 		b = &Box{core: c}
-		b.memory = entity.NewMemory(ref, b.openView, c.Planted)
+		b.memory = entity.NewMemory(ref, b.openView)
+		b.memory.Mutant = c.Mutant
 		s.boxes[ref], b.place = b, s.byUse.PushBack(b)
 		c.Scheduler.Spawn(b)
 		c.metrics.entities.Inc()

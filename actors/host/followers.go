@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/mutant"
 )
 
 // A Follower handles the events that a feature follows (see entity.Follower).
@@ -350,7 +351,7 @@ func (f *following) failed(err error) {
 // recent on are of the past.
 func (f *following) add(events []entity.Entry, recent, room int) {
 	p := &page{until: &entity.Progress{Follower: f.Name, Commit: f.commit, Read: f.walked, StuckAt: f.stuckAt}, left: len(events)}
-	if f.core.Planted == entity.FollowerAhead {
+	if f.core.Mutant.Is(mutant.ConsumerAhead) {
 		f.come.Store(p.until)
 	}
 	type first struct {

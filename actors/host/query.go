@@ -2,6 +2,7 @@ package host
 
 import (
 	"kith/actors/entity"
+	"kith/actors/mutant"
 )
 
 // Query runs a query on the durable view, in the pool.
@@ -150,30 +151,30 @@ func (r *Replica) noteRead(ref entity.Ref, fault error) {
 	}
 }
 
-// reader returns the durable view, or, with a planted bug, one with rows that are not
+// reader returns the durable view, or, with a mutant, one with rows that are not
 // durable.
 func (r *Replica) reader(ref entity.Ref) entity.Snapshot {
-	if r.Planted == entity.UndurableQuery {
+	if r.Mutant.Is(mutant.UndurableQuery) {
 		return r.core.Load().undurable(ref)
 	}
 	return r.Storage.Snapshot()
 }
 
 func (r *Replica) positionReader(ref entity.Ref) entity.Snapshot {
-	if r.Planted == entity.UndurablePosition {
+	if r.Mutant.Is(mutant.UndurablePosition) {
 		return r.core.Load().undurable(ref)
 	}
 	return r.Storage.Snapshot()
 }
 
-// undurable returns a view with the rows in an entity's memory. Only planted bugs use it.
+// undurable returns a view with the rows in an entity's memory. Only mutants use it.
 func (c *Core) undurable(ref entity.Ref) entity.Snapshot {
 	view := c.Storage.Snapshot()
 	s := &c.shards[ref.Shard()]
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if b := s.boxes[ref]; b != nil {
-		return b.memory.Undurable(view)
+		return entity.UndurableView(b.memory, view)
 	}
 	return view
 }

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"kith/actors/entity"
+	"kith/actors/mutant"
 )
 
 // A Replica is what every node does with its copy of the store: it answers queries, keeps an index, and passes
@@ -141,7 +142,7 @@ func (r *Replica) policyOf(call *entity.Call) *entity.Policy {
 // announce passes durable events, or signals, to the listener.
 func (r *Replica) announce(events []*entity.Event) {
 	for _, e := range events {
-		if e.Seq != 0 && r.Planted != entity.HeadStands {
+		if e.Seq != 0 && !r.Mutant.Is(mutant.StaleHead) {
 			r.heads.moved(e)
 		}
 		r.publish(e)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/mutant"
 )
 
 // TaskGiveUp is exported for the code that performs tasks.
@@ -76,7 +77,7 @@ func pairOf(t *entity.Tell) pair { return pair{t.From, t.Call.To} }
 
 // resume loads the tells that were not delivered when the node stopped.
 func (c *Core) resume(view entity.Reader) error {
-	if c.Planted == entity.OutboxNotResumed {
+	if c.Mutant.Is(mutant.OutboxNotResumed) {
 		return nil
 	}
 	for shard := range uint16(entity.Shards) {

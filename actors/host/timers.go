@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/mutant"
 )
 
 // timers runs the commands of timers when they are due. Timers stay in the store; in memory
@@ -261,7 +262,7 @@ func keyOf(d *entity.Due) timerKey { return timerKey{d.Ref, d.Name()} }
 
 // released handles what a durable outcome says about timers.
 func (t *timers) released(it *item) {
-	if it.out.Wake != 0 && t.core.Planted != entity.TimerDropped {
+	if it.out.Wake != 0 && !t.core.Mutant.Is(mutant.TimerDropped) {
 		t.lower(it.box.Ref().Shard(), it.out.Wake)
 	}
 	if it.out.Wake != 0 && time.UnixMilli(it.at).Sub(t.core.Now()) > maxLate {

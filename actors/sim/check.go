@@ -9,6 +9,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/host"
+	"kith/actors/mutant"
 	"kith/actors/pb"
 )
 
@@ -139,7 +140,8 @@ func (c *checker) observe(b *host.Box, j *host.Job, turn entity.Turn, out *entit
 
 // compare repeats the Step on the model, with an empty cache.
 func (c *checker) compare(b *host.Box, j *host.Job, turn entity.Turn, out *entity.Outcome) {
-	cold := entity.NewMemory(b.Ref(), func() (entity.Reader, func()) { return c.current, func() {} }, c.w.bug.Anywhere())
+	cold := entity.NewMemory(b.Ref(), func() (entity.Reader, func()) { return c.current, func() {} })
+	cold.Mutant = mutant.Activate(mutant.InModel(c.w.mutant))
 	var want entity.Outcome
 	switch {
 	case j.Call() != nil:

@@ -31,7 +31,7 @@ type Machines interface {
 // The models follow the latest leader. An earlier one that knows nothing of it runs no more Steps, but its last group is
 // still on its way. And the oracle knows one durable state, so a query waits until its node has exactly that.
 type Cluster struct {
-	// NewIDs is a deliberate mistake of the clients: they repeat a call with another request id.
+	// NewIDs is a mutant of the clients: they repeat a call with another request id.
 	NewIDs bool
 	// Counts gets how often each thing has happened.
 	Counts map[string]int

@@ -8,14 +8,15 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/mutant"
 	"kith/actors/pb"
 )
 
 // A Run is one simulation. Everything that happens in it depends on the seed.
 type Run struct {
-	Seed  uint64
-	Steps int        // number of random actions before the final checks
-	Bug   entity.Bug // an intentional fault in the real code; the run must fail
+	Seed   uint64
+	Steps  int       // number of random actions before the final checks
+	Mutant mutant.ID // a deliberate bug in the real code; the run must fail
 
 	// Tally, if set, counts the results of calls, by the name of the method.
 	Tally map[string]Tally
@@ -64,8 +65,8 @@ func newDriver(run Run, features []entity.Feature) (*driver, error) {
 	if err != nil {
 		return nil, err
 	}
-	reg.Plant(run.Bug)
-	w := newWorld(run.Seed, reg, run.Bug, run.Trace)
+	reg.Mutant = mutant.Activate(run.Mutant)
+	w := newWorld(run.Seed, reg, run.Mutant, run.Trace)
 	w.tally, w.tables = run.Tally, run.Tables
 	return &driver{w: w, features: features}, nil
 }

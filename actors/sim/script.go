@@ -22,6 +22,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"kith/actors/entity"
+	"kith/actors/mutant"
 	"kith/actors/pb"
 )
 
@@ -116,8 +117,8 @@ type Server struct {
 	Ahead time.Duration
 	// Restored is when the store was restored, in Unix seconds.
 	Restored int64
-	// Planted is a mistake that its Steps make.
-	Planted entity.Bug
+	// Mutant activates a deliberate bug in its Steps.
+	Mutant mutant.Switch
 	// Heard, if it is set, receives every event and every signal.
 	Heard func(*entity.Event)
 	// Online, if it is set, reports whether a user is connected.
@@ -561,7 +562,9 @@ func (s *Server) once(ref entity.Ref, step func(*entity.Memory) entity.Outcome) 
 }
 
 func (s *Server) memory(ref entity.Ref) *entity.Memory {
-	return entity.NewMemory(ref, func() (entity.Reader, func()) { return s.rows, func() {} }, s.Planted)
+	m := entity.NewMemory(ref, func() (entity.Reader, func()) { return s.rows, func() {} })
+	m.Mutant = s.Mutant
+	return m
 }
 
 // sameRows compares written rows except for ranges. When and what a sweep deletes may depend

@@ -12,6 +12,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/host"
+	"kith/actors/mutant"
 	"kith/actors/pb"
 	"kith/storage"
 )
@@ -22,7 +23,7 @@ type world struct {
 	rng      *rand.Rand
 	reg      *entity.Registry
 	policies map[string]*entity.Policy // by tenant
-	bug      entity.Bug
+	mutant   mutant.ID
 	trace    func(format string, args ...any)
 
 	disk *vfs.MemFS
@@ -93,9 +94,9 @@ func tenants() map[string]*entity.Policy {
 func policyCount(p *entity.Policy, key string) int { return entity.PolicyKeyOf(key).Value(p).(int) }
 
 // newWorld returns a world whose node has not started.
-func newWorld(seed uint64, reg *entity.Registry, bug entity.Bug, trace func(string, ...any)) *world {
+func newWorld(seed uint64, reg *entity.Registry, active mutant.ID, trace func(string, ...any)) *world {
 	w := &world{
-		rng: rand.New(rand.NewPCG(seed, 0)), reg: reg, bug: bug, trace: trace, policies: tenants(),
+		rng: rand.New(rand.NewPCG(seed, 0)), reg: reg, mutant: active, trace: trace, policies: tenants(),
 		disk: vfs.NewCrashableMem(), clocks: newClocks(),
 	}
 	w.check = newChecker(w)
@@ -133,7 +134,7 @@ func (w *world) config(db *storage.DB) host.Config {
 	config := host.Config{
 		Registry: w.reg, Storage: db, Clock: w, Scheduler: w,
 		Log: slog.New(slog.DiscardHandler), Tenants: w.policies, Fatal: w.fatal,
-		IdleAfter: time.Minute, Planted: w.bug, Adviser: w, Guests: roomers, Followers: w.hire(),
+		IdleAfter: time.Minute, Mutant: mutant.Activate(w.mutant), Adviser: w, Guests: roomers, Followers: w.hire(),
 		MaxTellsOfOne: 3, // So that it is reached.
 	}
 	if w.check != nil {

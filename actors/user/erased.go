@@ -4,6 +4,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
+	"kith/actors/mutant"
 	"kith/actors/pb"
 )
 
@@ -58,7 +59,7 @@ func gone(v entity.Viewer, req proto.Message) error {
 	case *pb.ForgetRelativeRequest: // A refusal would be answered with the same request, for ever.
 		return nil
 	}
-	if tx, ok := v.(*entity.Tx); ok && tx.Planted(entity.ErasedReturns) {
+	if tx, ok := v.(*entity.Tx); ok && tx.Mutant(mutant.ErasedReturns) {
 		Accounts.Delete(tx)
 		return nil
 	}

@@ -18,18 +18,18 @@ import (
 // A fuse panics once: at the n-th call of burn after it was lit.
 type fuse struct{ left atomic.Int32 }
 
-type planted struct{}
+type injectedPanic struct{}
 
 func (f *fuse) burn() {
 	if f.left.Load() > 0 && f.left.Add(-1) == 0 {
-		panic(planted{})
+		panic(injectedPanic{})
 	}
 }
 
 // contained recovers from panics, as the host does for its listeners.
 func (w *world) contained(turn func()) {
 	defer func() {
-		if r := recover(); r != nil && r != (planted{}) {
+		if r := recover(); r != nil && r != (injectedPanic{}) {
 			panic(r)
 		}
 	}()

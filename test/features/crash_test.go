@@ -9,6 +9,8 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/feature"
+	"kith/actors/mutant"
+	"kith/actors/mutant/mutanttest"
 	"kith/actors/sim"
 )
 
@@ -63,21 +65,16 @@ func TestCrash(t *testing.T) {
 	}
 }
 
-// plantedSeeds is the number of seeds within which a planted bug must be found.
-const plantedSeeds = 60
-
-// TestPlanted plants each bug in the real code. The simulation must find it.
-func TestPlanted(t *testing.T) {
-	for _, bug := range entity.Bugs() {
-		t.Run(bug.String(), func(t *testing.T) {
-			for s := range uint64(plantedSeeds) {
-				err := sim.Crash(sim.Run{Seed: s + 1, Steps: *steps, Bug: bug}, feature.All...)
-				if err != nil {
-					t.Logf("found by seed %d: %.300s", s+1, err)
-					return
-				}
-			}
-			t.Errorf("%d seeds did not find it", plantedSeeds)
+// TestMutants activates each mutant in the real code. The simulation must detect it.
+func TestMutants(t *testing.T) {
+	mutanttest.Require(t)
+	const maxSeeds = 200
+	for _, id := range mutant.Server() {
+		t.Run(string(id), func(t *testing.T) {
+			t.Parallel()
+			mutanttest.Detect(t, string(id), maxSeeds, func(seed uint64) error {
+				return sim.Crash(sim.Run{Seed: seed, Steps: *steps, Mutant: id}, feature.All...)
+			})
 		})
 	}
 }

@@ -153,7 +153,7 @@ func TestTwoErasedPeopleDoNotAnswerEachOtherForEver(t *testing.T) {
 		if n == 1000 {
 			t.Fatalf("there were %d tells, want an end", n)
 		}
-		m := entity.NewMemory(tells[0].Call.To, func() (entity.Reader, func()) { return s.Rows(), func() {} }, entity.NoBug)
+		m := entity.NewMemory(tells[0].Call.To, func() (entity.Reader, func()) { return s.Rows(), func() {} })
 		tells = m.Hear(s.reg, tells[0], entity.Turn{Now: s.Now(), Policy: &policy}).Tells
 	}
 }

@@ -19,7 +19,7 @@ func TestGuessesOfSeveralDevicesAtOnceAreLimited(t *testing.T) {
 	})
 	policy, _ := entity.Profile("dev")
 	turn := entity.Turn{Now: time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC), Policy: &policy}
-	memory := entity.NewMemory(bob.Ref(), func() (entity.Reader, func()) { return s.Rows(), func() {} }, entity.NoBug)
+	memory := entity.NewMemory(bob.Ref(), func() (entity.Reader, func()) { return s.Rows(), func() {} })
 	var calls []*entity.Call
 	var answers []entity.Answers
 	for i, guess := range []string{"red", "green", "white", "black", "blue"} {

@@ -251,7 +251,7 @@ func (c *multitude) measure(group uint64) (cost cost) {
 		}
 	}()
 	rows := &counted{Reader: view}
-	m := entity.NewMemory(entity.Conversation(c.tenant, group), func() (entity.Reader, func()) { return rows, func() {} }, entity.NoBug)
+	m := entity.NewMemory(entity.Conversation(c.tenant, group), func() (entity.Reader, func()) { return rows, func() {} })
 	call := c.call(c.person(1), "Messages.Send", &pb.SendRequest{ConversationId: group, Content: say("hello")})
 	send := func() {
 		out := m.Step(c.reg, call, entity.Turn{Now: time.Now(), Policy: c.policy})

@@ -2,6 +2,7 @@ package features_test
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"flag"
 	"fmt"
@@ -12,7 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
+	"kith/actors/mutant"
+	"kith/actors/mutant/mutanttest"
 	"kith/actors/pb"
 	"kith/geo"
 )
@@ -40,11 +42,20 @@ func (s *server) passes(d time.Duration) {
 	}
 }
 
+// withAndWithout runs an attack on the correct code, and on a mutant against which it must succeed.
+func withAndWithout(t *testing.T, id mutant.ID, attack func(*testing.T, mutant.ID)) {
+	attack(t, mutant.None)
+	t.Run(string(id), func(t *testing.T) {
+		mutanttest.Require(t)
+		attack(t, id)
+	})
+}
+
 // spyOn returns all that an attacker gets, who has accounts all around a place and asks with them each minute,
 // while somebody goes where they go.
-func spyOn(t *testing.T, bug entity.Bug, around geo.Point, minutes int, target func(minute int) geo.Point) (answers []string) {
+func spyOn(t *testing.T, id mutant.ID, around geo.Point, minutes int, target func(minute int) geo.Point) (answers []string) {
 	s, reach := newServer(t), 1
-	if s.Planted = bug; *longAttack {
+	if s.Mutant = mutant.Activate(id); *longAttack {
 		reach = 3
 	}
 	var spies []string
@@ -87,20 +98,20 @@ func TestNobodyIsFoundMoreExactlyThanTheirArea(t *testing.T) {
 	if *longAttack {
 		minutes = len(inside)
 	}
-	for _, bug := range []entity.Bug{entity.NoBug, entity.CellShown} {
-		stands := spyOn(t, bug, south, minutes, func(int) geo.Point { return inside[0] })
-		walks := spyOn(t, bug, south, minutes, func(minute int) geo.Point { return inside[(minute*37+80)%len(inside)] })
+	withAndWithout(t, mutant.CellShown, func(t *testing.T, id mutant.ID) {
+		stands := spyOn(t, id, south, minutes, func(int) geo.Point { return inside[0] })
+		walks := spyOn(t, id, south, minutes, func(minute int) geo.Point { return inside[(minute*37+80)%len(inside)] })
 		differ := 0
 		for i := range stands {
 			if stands[i] != walks[i] {
 				differ++
 			}
 		}
-		fmt.Printf("| place | %s | %d | %d |\n", bug, len(stands), differ)
-		if (differ > 0) != (bug != entity.NoBug) {
-			t.Errorf("with the bug %s, %d answers say where in the area somebody is", bug, differ)
+		fmt.Printf("| place | %s | %d | %d |\n", cmp.Or(id, "none"), len(stands), differ)
+		if (differ > 0) != (id != mutant.None) {
+			t.Errorf("with the mutant %q, %d answers say where in the area somebody is", id, differ)
 		}
-	}
+	})
 }
 
 func TestNobodyLearnsTheMinuteInWhichABorderWasCrossed(t *testing.T) {
@@ -109,22 +120,22 @@ func TestNobodyLearnsTheMinuteInWhichABorderWasCrossed(t *testing.T) {
 	if *longAttack {
 		step = 1
 	}
-	for _, bug := range []entity.Bug{entity.NoBug, entity.MoveShownAtOnce} {
+	withAndWithout(t, mutant.MoveShownAtOnce, func(t *testing.T, id mutant.ID) {
 		worlds, apart := 0, map[string]bool{}
 		for crosses := 1; crosses < minutes; crosses += step {
 			worlds++
-			apart[strings.Join(spyOn(t, bug, louvre, minutes+15, func(minute int) geo.Point {
+			apart[strings.Join(spyOn(t, id, louvre, minutes+15, func(minute int) geo.Point {
 				if minute >= crosses {
 					return beyond
 				}
 				return louvre
 			}), "\n")] = true
 		}
-		fmt.Printf("| minute | %s | %d | %d |\n", bug, worlds, len(apart))
-		if len(apart) < 2 || (len(apart) > ticks) != (bug != entity.NoBug) {
-			t.Errorf("with the bug %s, %d of %d minutes can be told apart", bug, len(apart), worlds)
+		fmt.Printf("| minute | %s | %d | %d |\n", cmp.Or(id, "none"), worlds, len(apart))
+		if len(apart) < 2 || (len(apart) > ticks) != (id != mutant.None) {
+			t.Errorf("with the mutant %q, %d of %d minutes can be told apart", id, len(apart), worlds)
 		}
-	}
+	})
 }
 
 // A timer can be late. If the next move then took the place of the one that is due, others would see that minute.

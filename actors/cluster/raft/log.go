@@ -12,6 +12,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"kith/actors/entity"
+	"kith/actors/mutant"
 	"kith/storage"
 )
 
@@ -30,9 +31,9 @@ var First = Place{Index: 1, Term: 1}
 //
 // It implements raft.Storage. One goroutine writes it, and any number read.
 type Log struct {
-	db      *storage.DB
-	planted Bug
-	state   hardState // the writer's; the commit may be newer than on the disk
+	db     *storage.DB
+	mutant mutant.Switch
+	state  hardState // the writer's; the commit may be newer than on the disk
 
 	mu     sync.RWMutex // guards what is below
 	begin  Place
@@ -100,7 +101,7 @@ func (l *Log) meet(applied Place) error {
 	if applied.Index < l.begin.Index {
 		return ErrBehind
 	}
-	if l.state.term < applied.Term || l.planted == VoteNotKept {
+	if l.state.term < applied.Term || l.mutant.Is(mutant.VoteNotKept) {
 		l.state.term, l.state.vote = max(applied.Term, l.Last().Term), 0
 	}
 	if term, err := l.Term(applied.Index); err == nil && term == applied.Term {
@@ -140,7 +141,7 @@ func (l *Log) write(asked []*pb.Message) error {
 		return nil
 	}
 	commit := l.db.Commit
-	if l.planted == LogNotSynced {
+	if l.mutant.Is(mutant.LogNotSynced) {
 		commit = l.db.Apply
 	}
 	if err := commit(append(writes, l.stateRow())); err != nil {

@@ -11,6 +11,8 @@ import (
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
+
+	"kith/actors/mutant"
 )
 
 // A Message goes from one member to another. It may be lost, late, or come twice.
@@ -45,7 +47,7 @@ type Config struct {
 	Changed func()      // the leader or the term has changed, or this member has begun to lead
 	Fail    func(error) // the member has ended: with ErrBehind or ErrRolledBack, or because of its disk
 
-	Planted Bug
+	Mutant mutant.Switch // for tests
 }
 
 var (
@@ -106,7 +108,7 @@ type Status struct {
 
 // Start continues a member where its log and its machine are.
 func Start(cfg Config) (*Member, error) {
-	cfg.Log.planted = cfg.Planted
+	cfg.Log.mutant = cfg.Mutant
 	if err := cfg.Log.meet(cfg.Applied); err != nil {
 		return nil, err
 	}
@@ -235,7 +237,7 @@ func (m *Member) noteLeader() {
 		return
 	}
 	m.status.Term, m.status.Leader = now.GetTerm(), now.Lead
-	m.status.Leading = m.cfg.Planted == LeadsEarly && now.Lead == m.cfg.ID
+	m.status.Leading = m.cfg.Mutant.Is(mutant.LeadsEarly) && now.Lead == m.cfg.ID
 	m.lose()
 	m.cfg.Changed()
 	m.askAgain()
@@ -269,7 +271,7 @@ func (m *Member) route(msg *pb.Message) {
 // leader answer the next command from a machine that lacks it. Entries and heartbeats do not wait for that.
 func (m *Member) send(msg *pb.Message) {
 	switch kind, applied := msg.GetType(), m.status.Applied.Index; {
-	case kind != pb.MsgApp && kind != pb.MsgHeartbeat, msg.GetCommit() <= applied, m.cfg.Planted == FollowerAhead:
+	case kind != pb.MsgApp && kind != pb.MsgHeartbeat, msg.GetCommit() <= applied, m.cfg.Mutant.Is(mutant.FollowerAhead):
 	case kind == pb.MsgApp && len(msg.Entries) == 0:
 		m.early = append(slices.DeleteFunc(m.early, func(old *pb.Message) bool { return old.GetTo() == msg.GetTo() }), msg)
 		return

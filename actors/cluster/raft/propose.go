@@ -8,6 +8,8 @@ import (
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
+
+	"kith/actors/mutant"
 )
 
 // ErrChanging refuses a change of the members while another one is not applied yet.
@@ -51,7 +53,7 @@ func (m *Member) Change(term, id uint64, role Role, data []byte, done func(error
 }
 
 func (m *Member) propose(p *proposal) {
-	if m.cfg.Planted == StaleTerm {
+	if m.cfg.Mutant.Is(mutant.StaleTerm) {
 		p.term = m.status.Term
 	}
 	if m.drain(); !m.status.Leading || m.status.Term != p.term {

@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 
 	"go.etcd.io/raft/v3"
+
+	"kith/actors/mutant"
 )
 
 // reads are those who wait until this member has everything that was committed before they came. It asks the leader how
@@ -46,7 +48,7 @@ func (m *Member) Confirm(done func(sure bool)) {
 	switch {
 	case m.ended:
 		m.failReads()
-	case m.cfg.Planted == UnconfirmedRead:
+	case m.cfg.Mutant.Is(mutant.UnconfirmedRead):
 		m.tell(m.reads.waiting, true)
 		m.reads.waiting = nil
 	case m.reads.asking == nil:

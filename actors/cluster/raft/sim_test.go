@@ -12,6 +12,8 @@ import (
 	"kith/actors/cluster/raft"
 	"kith/actors/cluster/raft/rafttest"
 	"kith/actors/entity"
+	"kith/actors/mutant"
+	"kith/actors/mutant/mutanttest"
 	"kith/storage"
 )
 
@@ -244,28 +246,26 @@ func TestSimulatedRunsRepeatWithTheirSeed(t *testing.T) {
 	}
 }
 
-func TestSimulatedBugsAreFound(t *testing.T) {
-	for _, c := range []struct {
-		name string
-		rafttest.Options
-	}{
-		{"log not synced", rafttest.Options{Seed: 5, Planted: raft.LogNotSynced}},
-		{"no quorum", rafttest.Options{Seed: 1, Planted: raft.NoQuorum}},
-		{"stale term", rafttest.Options{Seed: 1, Planted: raft.StaleTerm}},
-		{"leads early", rafttest.Options{Seed: 1, Planted: raft.LeadsEarly}},
-		{"unsynced trim", rafttest.Options{Seed: 1, Planted: raft.UnsyncedTrim}},
-		{"vote not kept", rafttest.Options{Seed: 16, Planted: raft.VoteNotKept}},
-		{"unconfirmed read", rafttest.Options{Seed: 1, Planted: raft.UnconfirmedRead}},
-		{"follower ahead", rafttest.Options{Seed: 1, Planted: raft.FollowerAhead}},
-		{"empty under its old id", rafttest.Options{Seed: 48, EmptyReturns: true}},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			rafttest.Find(t, c.Seed, func(seed uint64) error {
-				c.Seed = seed
-				return simulate(rafttest.New(t, c.Options))
+func TestMutants(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	const maxSeeds = 250
+	detect := func(name string, o rafttest.Options) {
+		t.Run(name, func(t *testing.T) {
+			if o.Mutant != mutant.None {
+				mutanttest.Require(t)
+			}
+			mutanttest.Detect(t, name, maxSeeds, func(seed uint64) error {
+				o.Seed = seed
+				return simulate(rafttest.New(t, o))
 			})
 		})
 	}
+	for _, id := range mutant.Raft() {
+		detect(string(id), rafttest.Options{Mutant: id})
+	}
+	detect("empty-member-returns", rafttest.Options{EmptyReturns: true})
 }
 
 // The time is from the leader's power cut until another node acknowledges something.

@@ -8,6 +8,8 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
+
+	"kith/actors/mutant"
 )
 
 // Run ticks, writes and applies until ctx ends. Then it stops the member.
@@ -56,7 +58,7 @@ func (m *Member) Write() bool {
 	}
 	m.mu.Lock()
 	defer m.unlock()
-	if m.writing = 0; m.cfg.Planted == NoQuorum {
+	if m.writing = 0; m.cfg.Mutant.Is(mutant.NoQuorum) {
 		m.settle(m.log.Last().Index)
 	}
 	return true
@@ -94,7 +96,7 @@ func (m *Member) Apply() bool {
 			err = m.apply(msg.Entries[i])
 		}
 	}
-	if trim.wanted > trim.synced && err == nil && m.cfg.Planted != UnsyncedTrim {
+	if trim.wanted > trim.synced && err == nil && !m.cfg.Mutant.Is(mutant.UnsyncedTrim) {
 		err = m.cfg.Machine.Sync()
 	}
 	m.finish(asked, err, "apply the cluster's log")

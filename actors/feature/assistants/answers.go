@@ -8,6 +8,7 @@ import (
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
+	"kith/actors/mutant"
 	"kith/actors/pb"
 )
 
@@ -257,7 +258,7 @@ func labelOf(tx *entity.Tx, question uint64, assistant string, ending pb.Generat
 
 func closeAnswer(tx *entity.Tx, question, answer uint64) {
 	key := pb.OpenAnswerKey{Seq: question}
-	if !tx.Planted(entity.AnswerEndsTwice) {
+	if !tx.Mutant(mutant.AnswerEndsTwice) {
 		open.Delete(tx, key)
 	}
 	forget(tx, question)

@@ -8,6 +8,7 @@ import (
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
+	"kith/actors/mutant"
 	"kith/actors/pb"
 	"kith/actors/user"
 )
@@ -85,7 +86,7 @@ func userOf(v entity.Viewer, number uint64) entity.Ref {
 
 func detach(tx *entity.Tx, seq uint64, row *pb.Attached) {
 	attached.Delete(tx, pb.AttachedKey{Seq: seq})
-	if !row.Closed && !tx.Planted(entity.FileKept) {
+	if !row.Closed && !tx.Mutant(mutant.FileKept) {
 		tellOwners(tx, row.Refs, true)
 	}
 	if row.Until != 0 {

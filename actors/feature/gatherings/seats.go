@@ -8,6 +8,7 @@ import (
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
+	"kith/actors/mutant"
 	"kith/actors/pb"
 )
 
@@ -117,7 +118,7 @@ func (d date) decide(tx *entity.Tx, old *pb.GatheringAnswer, req *pb.AnswerGathe
 	case was == req.State, was == pb.Attendance_WAITING && req.State == pb.Attendance_GOING:
 		row.State, row.Ticket, row.Arrived = was, old.Ticket, old.Arrived
 	case req.State != pb.Attendance_GOING, t.Waiting == 0 && d.hasRoom(t, 1+req.Guests):
-	case t.Waiting == 0 && t.Going == d.of.Seats && tx.Planted(entity.SeatTwice):
+	case t.Waiting == 0 && t.Going == d.of.Seats && tx.Mutant(mutant.SeatTwice):
 	case t.Waiting >= maxWaiting:
 		return nil, entity.Errorf(entity.TooLarge, "all seats are taken, and %d people are waiting", maxWaiting)
 	default:

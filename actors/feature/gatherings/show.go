@@ -6,6 +6,7 @@ import (
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
+	"kith/actors/mutant"
 	"kith/actors/pb"
 	"kith/actors/user"
 )
@@ -62,7 +63,7 @@ func (d date) show(v *entity.View, reader *conversation.Reader, post *entity.Eve
 		item.Arrived = t.Arrived
 	}
 	// A seat on a date that is over does not show where the next ones are.
-	seated := item.Mine.GetState() == pb.Attendance_GOING || item.Mine != nil && entity.Planted(v, entity.AddressForAll)
+	seated := item.Mine.GetState() == pb.Attendance_GOING || item.Mine != nil && entity.QueryMutant(v, mutant.AddressForAll)
 	if item.Organises || item.HasAddress && seated && d.comes(v) && g.welcomes(v, reader) && mayBeLed(v, post.By) {
 		item.Address = address
 	}

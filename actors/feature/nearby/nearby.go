@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/mutant"
 	"kith/actors/pb"
 	"kith/actors/user"
 	"kith/geo"
@@ -119,7 +120,7 @@ func areaOf(tx *entity.Tx, text string) (geo.Area, error) {
 	switch own, _ := tx.Policy().Areas.(*geo.Map); {
 	case !ok:
 		return 0, entity.Errorf(entity.Invalid, "cell must be an H3 cell of resolution %d to %d", geo.Coarsest, geo.Finest)
-	case tx.Planted(entity.CellShown):
+	case tx.Mutant(mutant.CellShown):
 		return cell, nil
 	case own != nil:
 		return own.Shown(cell), nil
@@ -164,7 +165,7 @@ func move(tx *entity.Tx, req *pb.MoveNearbyRequest) (*pb.MoveNearbyResponse, err
 // nextTick depends on the user and on the two areas, and not on when they went from one to the other. Each user
 // has a phase of their own, so that the world does not move at once.
 func nextTick(tx *entity.Tx, from, to geo.Area) time.Time {
-	if tx.Planted(entity.MoveShownAtOnce) {
+	if tx.Mutant(mutant.MoveShownAtOnce) {
 		return tx.Now()
 	}
 	every := int64(tick/time.Second) << (geo.Finest - min(from.Res(), to.Res()))

@@ -8,6 +8,7 @@ import (
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
+	"kith/actors/mutant"
 	"kith/actors/pb"
 	"kith/actors/user"
 )
@@ -161,14 +162,14 @@ func shown(v *entity.View, req *pb.PostShownRequest) (*pb.PostShownResponse, err
 		return &pb.PostShownResponse{Yes: true}, nil
 	}
 	page, err := entity.Ask[*pb.FollowingResponse](v, &pb.FollowingRequest{Owner: req.Author, UserId: req.Reader})
-	return &pb.PostShownResponse{Yes: page.GetYes() && !entity.Planted(v, entity.PostForFewer)}, err
+	return &pb.PostShownResponse{Yes: page.GetYes() && !entity.QueryMutant(v, mutant.PostForFewer)}, err
 }
 
 // standing runs on the tribe or the page, for the thread of a post.
 func standing(v *entity.View, req *pb.PostStandingRequest) (*pb.PostStandingResponse, error) {
 	reader, post := conversation.ReaderOf(v, v.Person(req.UserId)), v.Event(req.Seq)
 	me := reader.Member()
-	if entity.Planted(v, entity.BanStopsAtThread) && conversation.Bans.Has(v, pb.BanKey{User: v.Person(req.UserId).Number}) {
+	if entity.QueryMutant(v, mutant.BanStopsAtThread) && conversation.Bans.Has(v, pb.BanKey{User: v.Person(req.UserId).Number}) {
 		return &pb.PostStandingResponse{Reads: true, Member: true}, nil
 	}
 	row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: req.Seq})

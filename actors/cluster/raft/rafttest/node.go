@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"kith/actors/cluster/raft"
+	"kith/actors/mutant"
 	"kith/storage"
 )
 
@@ -132,7 +133,7 @@ func (n *Node) open() (err error) {
 		return err
 	}
 	n.Member, err = raft.Start(raft.Config{
-		ID: n.ID, Log: n.log, Machine: watched{n}, Applied: applied, Voters: members.Voters, Learners: members.Learners, Planted: n.Planted,
+		ID: n.ID, Log: n.log, Machine: watched{n}, Applied: applied, Voters: members.Voters, Learners: members.Learners, Mutant: mutant.Activate(n.Mutant),
 		Send: n.send, Changed: func() { n.After(0, n.changed) }, Fail: func(err error) { n.After(0, func() { n.failed(err) }) },
 	})
 	return err

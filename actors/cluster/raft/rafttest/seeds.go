@@ -48,18 +48,3 @@ func Seeds(t *testing.T, pkg string, least int, run func(Options) error) {
 	}
 	t.Log(counts)
 }
-
-// plantedSeeds is the number of seeds within which a planted bug must be found.
-const plantedSeeds = 200
-
-// Find fails unless a simulation with a planted bug does. It begins with a seed that is known to find it soon. After a
-// change of the simulation that may be another one, which the test's log names.
-func Find(t *testing.T, first uint64, run func(seed uint64) error) {
-	for seed := first; seed < first+plantedSeeds; seed++ {
-		if err := run(seed); err != nil {
-			t.Logf("found by seed %d: %.200s", seed, err)
-			return
-		}
-	}
-	t.Errorf("%d seeds did not find it", plantedSeeds)
-}

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"kith/actors/cluster/raft"
+	"kith/actors/mutant"
 	"kith/storage"
 )
 
@@ -47,8 +48,8 @@ type Options struct {
 	Counts Counts // gets what has happened; may be nil
 	Trace  func(format string, args ...any)
 
-	Planted raft.Bug
-	// EmptyReturns is a deliberate mistake of the operator: a member that has lost its disk comes back under its old id.
+	Mutant mutant.ID
+	// EmptyReturns is a mutant of the operator's procedure: a member that has lost its disk comes back under its old id.
 	EmptyReturns bool
 }
 
