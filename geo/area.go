@@ -33,8 +33,8 @@ type Point struct{ Lat, Lng float64 }
 // Valid reports whether the point is on the earth.
 func (p Point) Valid() bool { return p.Lat >= -90 && p.Lat <= 90 && p.Lng >= -180 && p.Lng <= 180 }
 
-// Metres returns the distance between two points.
-func Metres(p, q Point) float64 { return h3.GreatCircleDistanceM(h3.LatLng(p), h3.LatLng(q)) }
+// DistanceMetres returns the distance between two points.
+func DistanceMetres(p, q Point) float64 { return h3.GreatCircleDistanceM(h3.LatLng(p), h3.LatLng(q)) }
 
 // An Area is a cell of a resolution from Coarsest to Finest. Zero is none.
 type Area uint64
@@ -64,8 +64,8 @@ func (a Area) Valid() bool { return h3.Cell(a).IsValid() && a.Res() >= Coarsest 
 // Res returns its resolution.
 func (a Area) Res() int { return int(a >> orderBits & 15) }
 
-// In returns the area of a resolution that contains a, or a itself if that is no finer.
-func (a Area) In(res int) Area {
+// Parent returns the area of a resolution that contains a, or a itself if that is no finer.
+func (a Area) Parent(res int) Area {
 	if res >= a.Res() {
 		return a
 	}
@@ -76,7 +76,7 @@ func (a Area) In(res int) Area {
 func unused(res int) uint64 { return 1<<(digitBits*(digits-res)) - 1 }
 
 // District returns the number of the coarsest area that contains a. It has 52 bits, like that of any entity.
-func (a Area) District() uint64 { return a.In(Coarsest).Order() }
+func (a Area) District() uint64 { return a.Parent(Coarsest).Order() }
 
 // IsDistrict reports whether a number is that of a district.
 func IsDistrict(number uint64) bool {
@@ -90,8 +90,8 @@ func (a Area) Order() uint64 { return uint64(a) & (1<<orderBits - 1) }
 // Span returns the first and the last Order of all that lies in the area.
 func (a Area) Span() (first, last uint64) { return a.Order() &^ unused(a.Res()), a.Order() }
 
-// Around returns the area and then its neighbours: six, or five for one of the twelve pentagons.
-func (a Area) Around() []Area {
+// WithNeighbours returns the area and then its neighbours: six, or five for one of the twelve pentagons.
+func (a Area) WithNeighbours() []Area {
 	cells, _ := h3.Cell(a).GridDisk(1) // It fails only for what is no cell.
 	around := append(make([]Area, 0, len(cells)), a)
 	for _, c := range cells {
@@ -118,12 +118,12 @@ func (a Area) SquareKm() float64 {
 // outline a little.
 var radiusKm = [...]float64{5: 11.8, 6: 4.5, 7: 1.7, 8: .64}
 
-// Within returns the first of 2, 5, 10, 25 and 50 km that the distance of two people in a and b cannot exceed.
+// DistanceBand returns the first of 2, 5, 10, 25 and 50 km that the distance of two people in a and b cannot exceed.
 // If there is none, they are not near.
-func Within(a, b Area) (km uint32, near bool) {
+func DistanceBand(a, b Area) (km uint32, near bool) {
 	most := radiusKm[a.Res()] + radiusKm[b.Res()]
 	if a != b {
-		most += Metres(a.Centre(), b.Centre()) / 1000
+		most += DistanceMetres(a.Centre(), b.Centre()) / 1000
 	}
 	for _, km := range [...]uint32{2, 5, 10, 25, 50} {
 		if most <= float64(km) {

@@ -16,15 +16,15 @@ import (
 )
 
 const (
-	// Residents is the least number of people who live in an area that is smaller than a district. What hides
+	// MinResidents is the least number of people who live in an area that is smaller than a district. What hides
 	// somebody is doors, and not other users: four false accounts would make a crowd of five.
-	Residents = 1000
-	// leastSquareKm is the size of the smallest hexagon of the resolution Finest. Only the pentagons are smaller.
-	leastSquareKm = 0.44
-	// mostInACell are more people than live in any cell of that resolution.
-	mostInACell = 150_000
-	// mostInATown are more than live in any town.
-	mostInATown = 50_000_000
+	MinResidents = 1000
+	// minSquareKm is the size of the smallest hexagon of the resolution Finest. Only the pentagons are smaller.
+	minSquareKm = 0.44
+	// maxCellPopulation are more people than live in any cell of that resolution.
+	maxCellPopulation = 150_000
+	// maxTownPopulation are more than live in any town.
+	maxTownPopulation = 50_000_000
 
 	// Towns is in place of the side of a square if each line of a census is a whole town.
 	Towns = 0
@@ -73,7 +73,7 @@ func parseLine(fields []string) (people float64, at Point, ok bool) {
 			return 0, at, false
 		}
 	}
-	return people, at, people >= 0 && people <= mostInATown && at.Valid()
+	return people, at, people >= 0 && people <= maxTownPopulation && at.Valid()
 }
 
 func (c *Census) add(people float64, at Point) {
@@ -95,21 +95,21 @@ func (c *Census) AddTown(people float64, at Point) {
 	}
 }
 
-// ErrNobody says that a census is empty.
-var ErrNobody = errors.New("nobody lives there")
+// ErrEmptyCensus says that a census is empty.
+var ErrEmptyCensus = errors.New("nobody lives there")
 
-// Plausible returns an error if the lines of a census cannot be where their people live. A map from it would call
+// Validate returns an error if the lines of a census cannot be where their people live. A map from it would call
 // cells crowded in which few have their door.
-func (c *Census) Plausible() error {
-	all, most := 0.0, mostInACell*max(1, c.side*c.side/1e6)
+func (c *Census) Validate() error {
+	all, most := 0.0, maxCellPopulation*max(1, c.side*c.side/1e6)
 	for _, a := range slices.Sorted(maps.Keys(c.cells)) {
 		if all += c.cells[a]; c.cells[a] > most {
 			return fmt.Errorf("%.0f people cannot live on the %.2f km² around %s", c.cells[a], a.SquareKm(), a.Centre())
 		}
 	}
-	switch alone := c.alone(); {
+	switch alone := c.isolatedPopulation(); {
 	case all == 0:
-		return ErrNobody
+		return ErrEmptyCensus
 	case alone > all/2:
 		return fmt.Errorf("%.0f %% of the people live in squares of %.0f m that have no neighbours, so the lines are for larger regions", 100*alone/all, c.side)
 	}
@@ -128,13 +128,13 @@ func (c *Census) Divide(base *Map) *Map {
 	}
 	var divide func(Area)
 	divide = func(a Area) {
-		for _, part := range ownParts(a, sums) {
-			parts[a.Res()-Coarsest][short(a)] |= 1 << digit(part)
+		for _, part := range standaloneChildren(a, sums) {
+			parts[a.Res()-Coarsest][compactOrder(a)] |= 1 << digit(part)
 			divide(part)
 		}
 	}
 	for _, a := range c.districts() {
-		counted[short(a)] = true
+		counted[compactOrder(a)] = true
 		divide(a)
 	}
 	m := &Map{}
@@ -157,7 +157,7 @@ func (c *Census) districts() []Area {
 	districts := map[Area]bool{}
 	for a, people := range c.cells {
 		if people > 0 {
-			districts[a.In(Coarsest)] = true
+			districts[a.Parent(Coarsest)] = true
 		}
 	}
 	return slices.Sorted(maps.Keys(districts))
@@ -168,7 +168,7 @@ func (c *Census) sums() map[Area]float64 {
 	sums := map[Area]float64{}
 	add := func(people float64, a Area) {
 		for res := Coarsest; res <= a.Res(); res++ {
-			sums[a.In(res)] += people
+			sums[a.Parent(res)] += people
 		}
 	}
 	if c.side == Towns {
@@ -177,21 +177,21 @@ func (c *Census) sums() map[Area]float64 {
 		}
 	}
 	for _, s := range c.squares {
-		if a, ok := holder(s.centre, c.reach()); ok {
+		if a, ok := enclosingCell(s.centre, c.squareRadius()); ok {
 			add(s.people, a)
 		}
 	}
 	return sums
 }
 
-// ownParts returns the parts of a cell that are areas of their own. Those with too few people stay together, with as
+// standaloneChildren returns the parts of a cell that are areas of their own. Those with too few people stay together, with as
 // many of the others as they need. So a coast does not make a city coarse, and what is left over is never small.
-func ownParts(a Area, sums map[Area]float64) []Area {
+func standaloneChildren(a Area, sums map[Area]float64) []Area {
 	if a.Res() == Finest {
 		return nil
 	}
-	parts := a.parts()
-	enough := func(part Area) bool { return sums[part] >= Residents && part.SquareKm() >= leastSquareKm }
+	parts := a.children()
+	enough := func(part Area) bool { return sums[part] >= MinResidents && part.SquareKm() >= minSquareKm }
 	slices.SortStableFunc(parts, func(p, q Area) int { return cmp.Compare(sums[p], sums[q]) })
 	own, rest := slices.DeleteFunc(slices.Clone(parts), func(part Area) bool { return !enough(part) }), 0.0
 	for _, part := range parts {
@@ -200,13 +200,13 @@ func ownParts(a Area, sums map[Area]float64) []Area {
 		}
 	}
 	// A pentagon is too small even with enough people, so it always gets a neighbour.
-	if len(own) > 0 && len(own) < len(parts) && (rest < Residents || len(own) == len(parts)-1) {
+	if len(own) > 0 && len(own) < len(parts) && (rest < MinResidents || len(own) == len(parts)-1) {
 		own = own[1:]
 	}
 	return own
 }
 
-func (a Area) parts() (parts []Area) {
+func (a Area) children() (parts []Area) {
 	cells, _ := h3.Cell(a).Children(a.Res() + 1) // It fails only for what is no cell.
 	for _, c := range cells {
 		parts = append(parts, Area(c))
@@ -231,7 +231,7 @@ func (c *Census) Survey(m *Map) (s Survey, err error) {
 	}
 	sure := map[Area]float64{}
 	for _, square := range c.squares {
-		if a, ok := m.shownAround(square.centre, c.reach()); ok {
+		if a, ok := m.publicAreaOfCircle(square.centre, c.squareRadius()); ok {
 			sure[a] += square.people
 		}
 	}
@@ -239,17 +239,17 @@ func (c *Census) Survey(m *Map) (s Survey, err error) {
 		cells, _ := h3.Cell(district).Children(Finest) // It fails only for what is no cell.
 		people, inside := map[Area]float64{}, map[Area][]Area{}
 		for _, cell := range cells {
-			a := m.Shown(Area(cell))
+			a := m.PublicArea(Area(cell))
 			people[a], inside[a] = people[a]+c.cells[Area(cell)], append(inside[a], Area(cell))
 		}
 		for _, a := range slices.Sorted(maps.Keys(people)) {
 			switch first := inside[a][0]; {
 			case len(inside[a]) == len(cells):
-			case c.side != Towns && math.Round(sure[a]) < Residents:
+			case c.side != Towns && math.Round(sure[a]) < MinResidents:
 				return s, fmt.Errorf("only %.0f people are sure to live in the area %s, around %s", sure[a], a, first.Centre())
-			case c.side == Towns && math.Round(people[a]) < Residents:
+			case c.side == Towns && math.Round(people[a]) < MinResidents:
 				return s, fmt.Errorf("only %.0f people live in the area %s, around %s", people[a], a, first.Centre())
-			case len(inside[a]) == 1 && first.SquareKm() < leastSquareKm:
+			case len(inside[a]) == 1 && first.SquareKm() < minSquareKm:
 				return s, fmt.Errorf("the area %s, around %s, has only %.2f km²", a, first.Centre(), first.SquareKm())
 			}
 			s[Finest-a.Res()].Areas++

@@ -40,19 +40,19 @@ func scan(t *testing.T, fields []string, into ...any) {
 	}
 }
 
-func TestPlacesAreShownAsTheVectorsSay(t *testing.T) {
+func TestMap_MatchesVectors(t *testing.T) {
 	for _, want := range vectors(t, "areas.tsv") {
 		var p Point
 		scan(t, want[1:3], &p.Lat, &p.Lng)
 		cell, _ := Parse(want[3])
-		shown := World().Shown(cell)
+		shown := World().PublicArea(cell)
 		if got := strings.Fields(fmt.Sprint(At(p, Finest), shown, shown.Res(), cell.District())); !slices.Equal(got, want[3:]) {
 			t.Errorf("%s gives %v, want %v", want[0], got, want[3:])
 		}
 	}
 }
 
-func TestOnlyCellsOfFourResolutionsAreAreas(t *testing.T) {
+func TestArea_AcceptsOnlyFourResolutions(t *testing.T) {
 	for _, text := range []string{"", "0", "Paris", "-881fb4675bfffff", "881fb4675bffff0", "881fb4675bfffff0", "1881fb4675bfffff", At(louvre, 4).String(), At(louvre, 9).String()} {
 		if a, ok := Parse(text); ok || a != 0 {
 			t.Errorf("%q is the area %v", text, a)
@@ -63,7 +63,7 @@ func TestOnlyCellsOfFourResolutionsAreAreas(t *testing.T) {
 	}
 }
 
-func TestTheBitsOfAnAreaAgreeWithTheLibrary(t *testing.T) {
+func TestArea_BitsMatchH3(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	var cells []h3.Cell
 	for range 20_000 {
@@ -73,38 +73,38 @@ func TestTheBitsOfAnAreaAgreeWithTheLibrary(t *testing.T) {
 		pentagons, _ := h3.Pentagons(res)
 		for _, p := range pentagons {
 			disk, _ := p.GridDisk(2)
-			if cells = append(cells, disk...); len(Area(p).Around()) != 6 {
-				t.Fatalf("around the pentagon %v are %v", p, Area(p).Around())
+			if cells = append(cells, disk...); len(Area(p).WithNeighbours()) != 6 {
+				t.Fatalf("around the pentagon %v are %v", p, Area(p).WithNeighbours())
 			}
 		}
 	}
 	for _, c := range cells {
 		for res := Coarsest; res <= c.Resolution(); res++ {
 			parent, _ := c.Parent(res)
-			if got := Area(c).In(res); got != Area(parent) {
+			if got := Area(c).Parent(res); got != Area(parent) {
 				t.Fatalf("%v in resolution %d is %v, want %v", c, res, got, parent)
 			}
-			for i, next := range Area(parent).Around() {
+			for i, next := range Area(parent).WithNeighbours() {
 				if first, last := next.Span(); (first <= Area(c).Order() && Area(c).Order() <= last) != (i == 0) {
 					t.Fatalf("%v lies in %v, and the span of %v is %x to %x", c, parent, next, first, last)
 				}
 			}
 		}
-		if shown := World().Shown(Area(c)); World().Shown(shown) != shown || Area(c).In(shown.Res()) != shown {
-			t.Fatalf("%v is shown as %v, and that as %v", c, shown, World().Shown(shown))
+		if shown := World().PublicArea(Area(c)); World().PublicArea(shown) != shown || Area(c).Parent(shown.Res()) != shown {
+			t.Fatalf("%v is shown as %v, and that as %v", c, shown, World().PublicArea(shown))
 		}
 	}
 }
 
-func TestNobodyIsFurtherAwayThanWithinSays(t *testing.T) {
+func TestDistanceBand_IsUpperBound(t *testing.T) {
 	r, said := rand.New(rand.NewPCG(2, 1)), map[uint32]int{}
 	for range 50_000 {
 		p, degrees := anywhere(r), math.Pow(10, r.Float64()*2-.5)/111
 		q := Point{min(90, max(-90, p.Lat+degrees*r.NormFloat64())), p.Lng + degrees*r.NormFloat64()/max(.001, math.Cos(p.Lat*math.Pi/180))}
-		a, b := At(p, Finest).In(Coarsest+r.IntN(4)), At(q, Finest).In(Coarsest+r.IntN(4))
-		km, near := Within(a, b)
-		if said[km]++; near && Metres(p, q) > float64(km)*1000 {
-			t.Fatalf("%v and %v are %.0f m apart, but said to be within %d km", p, q, Metres(p, q), km)
+		a, b := At(p, Finest).Parent(Coarsest+r.IntN(4)), At(q, Finest).Parent(Coarsest+r.IntN(4))
+		km, near := DistanceBand(a, b)
+		if said[km]++; near && DistanceMetres(p, q) > float64(km)*1000 {
+			t.Fatalf("%v and %v are %.0f m apart, but said to be within %d km", p, q, DistanceMetres(p, q), km)
 		}
 	}
 	if len(said) != 6 {
@@ -112,33 +112,33 @@ func TestNobodyIsFurtherAwayThanWithinSays(t *testing.T) {
 	}
 }
 
-func TestThePartsOfAnAreaLieWithinItsRadius(t *testing.T) {
+func TestArea_ChildrenLieWithinRadius(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 1))
 	for range 20_000 {
 		cell := At(anywhere(r), Finest)
 		corners, _ := h3.Cell(cell).Boundary()
 		for res := Coarsest; res <= Finest; res++ {
-			if km := Metres(cell.In(res).Centre(), Point(corners[r.IntN(len(corners))])) / 1000; km > radiusKm[res] {
-				t.Fatalf("a corner of %v is %.2f km from the centre of %v", cell, km, cell.In(res))
+			if km := DistanceMetres(cell.Parent(res).Centre(), Point(corners[r.IntN(len(corners))])) / 1000; km > radiusKm[res] {
+				t.Fatalf("a corner of %v is %.2f km from the centre of %v", cell, km, cell.Parent(res))
 			}
 		}
 	}
 }
 
-func TestAPhoneSaysWhatTheVectorsSay(t *testing.T) {
+func TestStays_MatchesVectors(t *testing.T) {
 	var s Stays
 	for i, want := range vectors(t, "stays.tsv") {
 		var f Fix
 		var minute int64
 		scan(t, want[:4], &minute, &f.Lat, &f.Lng, &f.Accuracy)
 		f.At = time.Unix(60*minute, 0)
-		if got := s.Say(f).String(); got != want[5] {
+		if got := s.Report(f).String(); got != want[5] {
 			t.Errorf("for fix %d it says %s, want %s", i+1, got, want[5])
 		}
 	}
 }
 
-func TestAHomeAtABorderIsAlwaysInOneCell(t *testing.T) {
+func TestStays_HomeAtBorderKeepsOneCell(t *testing.T) {
 	corners, _ := h3.Cell(At(louvre, Finest)).Boundary()
 	home := Point{(corners[0].Lat + corners[1].Lat) / 2, (corners[0].Lng + corners[1].Lng) / 2}
 	r, now := rand.New(rand.NewPCG(1, 1)), time.Unix(0, 0)
@@ -147,14 +147,14 @@ func TestAHomeAtABorderIsAlwaysInOneCell(t *testing.T) {
 	for range 400 { // Longer than a place is remembered, and with more places than that.
 		now = now.Add(24 * time.Hour)
 		elsewhere := Fix{Point{home.Lat + .01 + r.Float64(), home.Lng + r.Float64()}, 20, now}
-		s.Say(elsewhere)
-		elsewhere.At = now.Add(leastStay)
-		s.Say(elsewhere)
-		s.Say(Fix{Point{home.Lat - .01 - r.Float64(), home.Lng}, 20, now})
+		s.Report(elsewhere)
+		elsewhere.At = now.Add(minStay)
+		s.Report(elsewhere)
+		s.Report(Fix{Point{home.Lat - .01 - r.Float64(), home.Lng}, 20, now})
 		for range 8 {
 			now = now.Add(15 * time.Minute)
 			p := Point{home.Lat + r.NormFloat64()*.00012, home.Lng + r.NormFloat64()*.00016}
-			fixed[At(p, Finest)], said[s.Say(Fix{p, 20, now})] = true, true
+			fixed[At(p, Finest)], said[s.Report(Fix{p, 20, now})] = true, true
 		}
 	}
 	if len(fixed) < 2 || len(said) != 1 {
@@ -162,30 +162,30 @@ func TestAHomeAtABorderIsAlwaysInOneCell(t *testing.T) {
 	}
 }
 
-func TestAWalkWithManyFixesIsNoPlace(t *testing.T) {
+func TestStays_IgnoresWalks(t *testing.T) {
 	var s Stays
 	for second := range 3600 {
 		f := Fix{moved(louvre, 1.3*float64(second), 0), 10, time.Unix(int64(second), 0)}
-		if said := s.Say(f); Metres(said.Centre(), f.Point) > radiusKm[Finest]*1000+samePlace || s.known[0].fixes > 0 {
-			t.Fatalf("after %d s it says a cell that is %.0f m away, and remembers %v", second, Metres(said.Centre(), f.Point), s.known)
+		if said := s.Report(f); DistanceMetres(said.Centre(), f.Point) > radiusKm[Finest]*1000+samePlace || s.known[0].fixes > 0 {
+			t.Fatalf("after %d s it says a cell that is %.0f m away, and remembers %v", second, DistanceMetres(said.Centre(), f.Point), s.known)
 		}
 	}
 }
 
-func TestAPhoneRemembersFewPlacesAndNotForEver(t *testing.T) {
+func TestStays_AreBoundedAndExpire(t *testing.T) {
 	var s Stays
 	for i := range 2 * (maxStays + 50) {
-		s.Say(Fix{Point: Point{float64(i/2) / 10, 0}, At: time.Time{}.Add(time.Duration(i) * leastStay)})
+		s.Report(Fix{Point: Point{float64(i/2) / 10, 0}, At: time.Time{}.Add(time.Duration(i) * minStay)})
 	}
 	if len(s.known) != maxStays {
 		t.Errorf("it remembers %d places, want %d", len(s.known), maxStays)
 	}
-	if s.Say(Fix{Point: louvre, At: time.Time{}.Add(2 * stayLife)}); len(s.known) != 1 {
+	if s.Report(Fix{Point: louvre, At: time.Time{}.Add(2 * stayTTL)}); len(s.known) != 1 {
 		t.Errorf("it still remembers %d more", len(s.known)-1)
 	}
 }
 
-func TestEveryMapFromACensusKeepsThePromise(t *testing.T) {
+func TestCensus_TownMapPassesSurvey(t *testing.T) {
 	pentagons, _ := h3.Pentagons(Finest)
 	r, finest := rand.New(rand.NewPCG(4, 1)), 0
 	for _, at := range []Point{louvre, {-16.85, 179.999}, {89.9, 0}, Area(pentagons[0]).Centre(), anywhere(r), anywhere(r)} {
@@ -200,10 +200,10 @@ func TestEveryMapFromACensusKeepsThePromise(t *testing.T) {
 			t.Fatal(err)
 		}
 		s, err := c.Survey(m)
-		if finest += s[0].Areas; err != nil || c.Plausible() != nil {
-			t.Errorf("around %v: %v, %v", at, err, c.Plausible())
+		if finest += s[0].Areas; err != nil || c.Validate() != nil {
+			t.Errorf("around %v: %v, %v", at, err, c.Validate())
 		}
-		if suva := At(Point{-18.14, 178.44}, Finest); m.Shown(suva) != suva {
+		if suva := At(Point{-18.14, 178.44}, Finest); m.PublicArea(suva) != suva {
 			t.Errorf("a census around %v has changed another district", at)
 		}
 	}
@@ -214,7 +214,7 @@ func TestEveryMapFromACensusKeepsThePromise(t *testing.T) {
 
 // grid returns a census of 40 by 40 squares, each of which has up to so many people.
 func grid(t *testing.T, r *rand.Rand, around Point, side, most float64) *Census {
-	at := inSpace(around)
+	at := toVector(around)
 	east := vector{-at[1], at[0], 0}
 	north := vector{0, 0, 1}.plus(-at[2]/at.dot(at), at)
 	var lines strings.Builder
@@ -229,7 +229,7 @@ func grid(t *testing.T, r *rand.Rand, around Point, side, most float64) *Census 
 	return c
 }
 
-func TestEveryMapFromAGridPassesItsSurvey(t *testing.T) {
+func TestCensus_GridMapPassesSurvey(t *testing.T) {
 	pentagons, _ := h3.Pentagons(Finest)
 	r := rand.New(rand.NewPCG(5, 1))
 	for _, g := range []struct {
@@ -240,8 +240,8 @@ func TestEveryMapFromAGridPassesItsSurvey(t *testing.T) {
 		for _, at := range []Point{louvre, {-16.85, 179.999}, {89.99, 0}, Area(pentagons[0]).Centre()} {
 			c := grid(t, r, at, g.side, g.most)
 			s, err := c.Survey(c.Divide(World()))
-			if areas += s[Finest-g.finest].Areas; err != nil || c.Plausible() != nil {
-				t.Errorf("squares of %.0f m around %v: %v, %v", g.side, at, err, c.Plausible())
+			if areas += s[Finest-g.finest].Areas; err != nil || c.Validate() != nil {
+				t.Errorf("squares of %.0f m around %v: %v, %v", g.side, at, err, c.Validate())
 			}
 		}
 		if areas < 10 {
@@ -250,18 +250,18 @@ func TestEveryMapFromAGridPassesItsSurvey(t *testing.T) {
 	}
 }
 
-func TestASurveyFindsAnAreaWithFewPeople(t *testing.T) {
+func TestCensus_SurveyFindsSparseArea(t *testing.T) {
 	few := Census{}
-	few.add(Residents-1, louvre)
+	few.add(MinResidents-1, louvre)
 	if _, err := few.Survey(World()); err == nil {
 		t.Error("Paris keeps the promise with 999 people")
 	}
-	if m := few.Divide(World()); m.Shown(At(louvre, Finest)).Res() != Coarsest {
+	if m := few.Divide(World()); m.PublicArea(At(louvre, Finest)).Res() != Coarsest {
 		t.Error("the census has not replaced its district")
 	}
 }
 
-func TestACensusThatCannotBeTrueIsRefused(t *testing.T) {
+func TestCensus_RejectsImplausibleData(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                   "nobody lives there",
 		"# people lat lng\n\n10 48.8":        "line 3 must have three numbers",
@@ -274,7 +274,7 @@ func TestACensusThatCannotBeTrueIsRefused(t *testing.T) {
 	} {
 		c, err := ReadCensus(strings.NewReader(text), 1000)
 		if err == nil {
-			err = c.Plausible()
+			err = c.Validate()
 		}
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q gives %v, want %q", text, err, want)
@@ -282,7 +282,7 @@ func TestACensusThatCannotBeTrueIsRefused(t *testing.T) {
 	}
 }
 
-func TestAMapThatIsCutIsRefused(t *testing.T) {
+func TestMap_RejectsTruncatedFile(t *testing.T) {
 	if !bytes.Equal(World().Bytes(), builtIn) {
 		t.Error("the built-in map is not written as it was read")
 	}
@@ -298,22 +298,22 @@ func FuzzParseMap(f *testing.F) {
 	c.AddTown(50_000, louvre)
 	f.Add(c.Divide(&Map{}).Bytes())
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if m, err := ParseMap(b); err == nil && !m.Shown(At(louvre, Finest)).Valid() {
+		if m, err := ParseMap(b); err == nil && !m.PublicArea(At(louvre, Finest)).Valid() {
 			t.Error("it shows what is no area")
 		}
 	})
 }
 
-func BenchmarkShown(b *testing.B) {
+func BenchmarkPublicArea(b *testing.B) {
 	m, a := World(), At(louvre, Finest)
 	for b.Loop() {
-		m.Shown(a)
+		m.PublicArea(a)
 	}
 }
 
-func BenchmarkWithin(b *testing.B) {
+func BenchmarkDistanceBand(b *testing.B) {
 	here, there := At(louvre, Finest), At(Point{48.87, 2.35}, Finest)
 	for b.Loop() {
-		Within(here, there)
+		DistanceBand(here, there)
 	}
 }

@@ -16,22 +16,22 @@ type square struct {
 	centre Point
 }
 
-// reach returns the radius of that circle in metres.
-func (c *Census) reach() float64 { return c.side / math.Sqrt2 }
+// squareRadius returns the radius of that circle in metres.
+func (c *Census) squareRadius() float64 { return c.side / math.Sqrt2 }
 
-// holder returns the smallest cell whose parts cover a circle, or false if no district does.
-func holder(centre Point, metres float64) (Area, bool) {
-	at, touched := inSpace(centre), []Area{At(centre, Finest)}
+// enclosingCell returns the smallest cell whose parts cover a circle, or false if no district does.
+func enclosingCell(centre Point, metres float64) (Area, bool) {
+	at, touched := toVector(centre), []Area{At(centre, Finest)}
 	all := touched[0]
 	if all.fromOutline(at) > metres {
 		return all, true
 	}
 	for i := 0; i < len(touched); i++ {
-		for _, next := range touched[i].Around()[1:] {
+		for _, next := range touched[i].WithNeighbours()[1:] {
 			if slices.Contains(touched, next) || next.fromOutline(at) > metres {
 				continue
 			}
-			for touched = append(touched, next); next.In(all.Res()) != all; all = all.In(all.Res() - 1) {
+			for touched = append(touched, next); next.Parent(all.Res()) != all; all = all.Parent(all.Res() - 1) {
 				if all.Res() == Coarsest {
 					return 0, false
 				}
@@ -44,28 +44,28 @@ func holder(centre Point, metres float64) (Area, bool) {
 // fromOutline returns the metres from a place to the outline of a cell, less one for the curve of the earth.
 func (a Area) fromOutline(at vector) float64 {
 	corners, _ := h3.Cell(a).Boundary() // It fails only for what is no cell.
-	least, from := math.Inf(1), inSpace(Point(corners[len(corners)-1]))
+	least, from := math.Inf(1), toVector(Point(corners[len(corners)-1]))
 	for _, corner := range corners {
-		to := inSpace(Point(corner))
+		to := toVector(Point(corner))
 		edge, way := to.plus(-1, from), at.plus(-1, from)
 		least, from = min(least, way.plus(-min(1, max(0, way.dot(edge)/edge.dot(edge))), edge).length()), to
 	}
 	return least - 1
 }
 
-// shownAround returns the area in which a map shows all of a circle, or false if there are several. It is the check
+// publicAreaOfCircle returns the area in which a map shows all of a circle, or false if there are several. It is the check
 // of holder, so it goes another way: it asks the map about points on rings, and most closely on the outermost.
-func (m *Map) shownAround(centre Point, metres float64) (Area, bool) {
+func (m *Map) publicAreaOfCircle(centre Point, metres float64) (Area, bool) {
 	const betweenRings, onTheRim = 200, 25 // metres between two points
 	sinLat, cosLat := math.Sincos(centre.Lat * math.Pi / 180)
 	sinLng, cosLng := math.Sincos(centre.Lng * math.Pi / 180)
-	at, north, east := inSpace(centre), vector{-sinLat * cosLng, -sinLat * sinLng, cosLat}, vector{-sinLng, cosLng, 0}
-	a := m.Shown(At(centre, Finest))
+	at, north, east := toVector(centre), vector{-sinLat * cosLng, -sinLat * sinLng, cosLat}, vector{-sinLng, cosLng, 0}
+	a := m.PublicArea(At(centre, Finest))
 	for far, step := metres, float64(onTheRim); far > 0; far, step = far-betweenRings, betweenRings {
 		points := math.Ceil(2 * math.Pi * far / step)
 		for i := 0.0; i < points; i++ {
 			sin, cos := math.Sincos(2 * math.Pi * i / points)
-			if m.Shown(At(at.plus(far*cos, north).plus(far*sin, east).point(), Finest)) != a {
+			if m.PublicArea(At(at.plus(far*cos, north).plus(far*sin, east).point(), Finest)) != a {
 				return 0, false
 			}
 		}
@@ -73,19 +73,19 @@ func (m *Map) shownAround(centre Point, metres float64) (Area, bool) {
 	return a, true
 }
 
-// alone returns how many people live in squares that have no other at any of their sides.
-func (c *Census) alone() (people float64) {
+// isolatedPopulation returns how many people live in squares that have no other at any of their sides.
+func (c *Census) isolatedPopulation() (people float64) {
 	next := 1.2 * c.side // Coordinates are rounded.
 	boxOf := func(v vector) [3]int32 {
 		return [3]int32{int32(math.Floor(v[0] / next)), int32(math.Floor(v[1] / next)), int32(math.Floor(v[2] / next))}
 	}
 	boxes := map[[3]int32][]vector{}
 	for _, s := range c.squares {
-		at := inSpace(s.centre)
+		at := toVector(s.centre)
 		boxes[boxOf(at)] = append(boxes[boxOf(at)], at)
 	}
 	for _, s := range c.squares {
-		at, found := inSpace(s.centre), false
+		at, found := toVector(s.centre), false
 		for i, box := int32(0), boxOf(at); i < 27 && !found; i++ {
 			found = slices.ContainsFunc(boxes[[3]int32{box[0] + i%3 - 1, box[1] + i/3%3 - 1, box[2] + i/9 - 1}], func(other vector) bool {
 				return other != at && other.plus(-1, at).length() <= next
@@ -101,7 +101,7 @@ func (c *Census) alone() (people float64) {
 // A vector is in metres from the centre of the earth, so poles and the date line are like anywhere else.
 type vector [3]float64
 
-func inSpace(p Point) vector {
+func toVector(p Point) vector {
 	sinLat, cosLat := math.Sincos(p.Lat * math.Pi / 180)
 	sinLng, cosLng := math.Sincos(p.Lng * math.Pi / 180)
 	return vector{earthMetres * cosLat * cosLng, earthMetres * cosLat * sinLng, earthMetres * sinLat}

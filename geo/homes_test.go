@@ -15,10 +15,10 @@ var homes = flag.Int("homes", 300, "how many homes the attacker looks for")
 
 // An attacker sees the cell of somebody's phone at each of eight fixes a night, for 60 nights. They know the rule and
 // how fixes err, and compute the smallest area that holds 90 % of where the home may be.
-func TestNoHomeIsFoundAfterSixtyNights(t *testing.T) {
+func TestStays_HidesHomeForSixtyNights(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
 	cell := At(louvre, Finest)
-	w := newWatcher(r, cell.Centre())
+	w := newAttacker(r, cell.Centre())
 	for _, c := range []struct {
 		fixes string
 		rough float64
@@ -53,7 +53,7 @@ const usualError, rareError = 12, 50
 // A rough fix says so. It is within its accuracy two times in three, as Android defines that.
 const roughError, roughAccuracy = 265, 400
 
-func wobbled(r *rand.Rand, p Point, by float64) Point {
+func jitter(r *rand.Rand, p Point, by float64) Point {
 	return moved(p, r.NormFloat64()*by, r.NormFloat64()*by)
 }
 
@@ -61,11 +61,11 @@ func wobbled(r *rand.Rand, p Point, by float64) Point {
 func fixAt(r *rand.Rand, p Point, rough float64, now time.Time) Fix {
 	switch {
 	case r.Float64() < rough:
-		return Fix{wobbled(r, p, roughError), roughAccuracy, now}
+		return Fix{jitter(r, p, roughError), roughAccuracy, now}
 	case r.IntN(10) == 0:
-		return Fix{wobbled(r, p, rareError), 20, now}
+		return Fix{jitter(r, p, rareError), 20, now}
 	}
-	return Fix{wobbled(r, p, usualError), 20, now}
+	return Fix{jitter(r, p, usualError), 20, now}
 }
 
 // nights returns how often each cell was news at home. From a phone that remembers, it is none if the last news lies in
@@ -75,13 +75,13 @@ func nights(r *rand.Rand, home Point, rough float64, remembers bool) map[Area]in
 	news, last, now := map[Area]int{}, Area(0), time.Unix(0, 0)
 	for range 60 {
 		now = now.Add(16 * time.Hour)
-		way := phone.Say(fixAt(r, wobbled(r, home, 3000), rough, now))
+		way := phone.Report(fixAt(r, jitter(r, home, 3000), rough, now))
 		for range 8 {
 			now = now.Add(time.Hour)
 			fix := fixAt(r, home, rough, now)
 			if !remembers {
-				news[new(Stays).Say(fix)]++
-			} else if cell := phone.Say(fix); cell != way && last.In(cell.Res()) != cell {
+				news[new(Stays).Report(fix)]++
+			} else if cell := phone.Report(fix); cell != way && last.Parent(cell.Res()) != cell {
 				news[cell]++
 				last, way = cell, 0
 			}
@@ -90,31 +90,31 @@ func nights(r *rand.Rand, home Point, rough float64, remembers bool) map[Area]in
 	return news
 }
 
-// A watcher has, for each point of a grid, the chance that a first fix there gives each cell: a fine one if it is
+// A attacker has, for each point of a grid, the chance that a first fix there gives each cell: a fine one if it is
 // exact, and a coarse one if it is rough.
-type watcher []spot
+type attacker []gridPoint
 
-type spot struct {
+type gridPoint struct {
 	Point
 	chance map[Area]float64
 }
 
 const gridMetres = 40
 
-func newWatcher(r *rand.Rand, centre Point) (w watcher) {
+func newAttacker(r *rand.Rand, centre Point) (w attacker) {
 	const reach, samples, roughSamples = 1520, 60, 150 // The cell and its neighbours.
 	for east := -reach; east <= reach; east += gridMetres {
 		for north := -reach; north <= reach; north += gridMetres {
 			p, chance := moved(centre, float64(east), float64(north)), map[Area]float64{}
 			for range samples {
-				chance[At(wobbled(r, p, usualError), Finest)] += .9 / samples
-				chance[At(wobbled(r, p, rareError), Finest)] += .1 / samples
+				chance[At(jitter(r, p, usualError), Finest)] += .9 / samples
+				chance[At(jitter(r, p, rareError), Finest)] += .1 / samples
 			}
 			same := rand.New(rand.NewPCG(1, 1)) // So that the chances of neighbouring points fit together.
 			for range roughSamples {
-				chance[new(Stays).Say(fixAt(same, p, 1, time.Time{}))] += 1.0 / roughSamples
+				chance[new(Stays).Report(fixAt(same, p, 1, time.Time{}))] += 1.0 / roughSamples
 			}
-			w = append(w, spot{p, chance})
+			w = append(w, gridPoint{p, chance})
 		}
 	}
 	return w
@@ -122,16 +122,16 @@ func newWatcher(r *rand.Rand, centre Point) (w watcher) {
 
 // finds returns the km² in which the home is. A phone that remembers draws one cell for a place, so only the first time
 // of each cell says something. The watcher also counts all times, and gets that area if the home is in it.
-func (w watcher) finds(home Point, news map[Area]int) float64 {
+func (w attacker) finds(home Point, news map[Area]int) float64 {
 	once := w.narrows(news, 1)
-	if all := w.narrows(news, math.MaxInt); len(all) < len(once) && slices.ContainsFunc(all, func(i int) bool { return Metres(w[i].Point, home) <= gridMetres }) {
+	if all := w.narrows(news, math.MaxInt); len(all) < len(once) && slices.ContainsFunc(all, func(i int) bool { return DistanceMetres(w[i].Point, home) <= gridMetres }) {
 		once = all
 	}
 	return float64(len(once)) * gridMetres * gridMetres / 1e6
 }
 
 // narrows returns the fewest points that hold 90 % of where the home may be, if each cell counts at most so many times.
-func (w watcher) narrows(news map[Area]int, most int) (points []int) {
+func (w attacker) narrows(news map[Area]int, most int) (points []int) {
 	const unseen = 1e-5 // The chance of what no sample has shown.
 	odds, sum := make([]float64, len(w)), 0.0
 	for cell, times := range news {

@@ -21,11 +21,11 @@ type level struct {
 	parts []byte   // of each cell. Bit d: the part with the digit d is an area of its own.
 }
 
-// short returns the Order of a cell without the digits that are the same in all of its resolution.
-func short(a Area) uint64 { return a.Order() >> (digitBits * (digits - a.Res())) }
+// compactOrder returns the Order of a cell without the digits that are the same in all of its resolution.
+func compactOrder(a Area) uint64 { return a.Order() >> (digitBits * (digits - a.Res())) }
 
 // digit returns which part of its parent a cell is.
-func digit(a Area) uint64 { return short(a) & (1<<digitBits - 1) }
+func digit(a Area) uint64 { return compactOrder(a) & (1<<digitBits - 1) }
 
 // builtIn is made from 162,740 towns of GeoNames (geonames.org, CC BY 4.0), as Census.AddTown spreads them.
 //
@@ -41,12 +41,12 @@ var World = sync.OnceValue(func() *Map {
 	return m
 })
 
-// Shown returns the area that others are told for somebody who is in a cell.
-func (m *Map) Shown(a Area) Area {
+// PublicArea returns the area that others are told for somebody who is in a cell.
+func (m *Map) PublicArea(a Area) Area {
 	for res := Coarsest; res < a.Res(); res++ {
 		l := &m.levels[res-Coarsest]
-		if i, divided := slices.BinarySearch(l.cells, short(a.In(res))); !divided || l.parts[i]>>digit(a.In(res+1))&1 == 0 {
-			return a.In(res)
+		if i, divided := slices.BinarySearch(l.cells, compactOrder(a.Parent(res))); !divided || l.parts[i]>>digit(a.Parent(res+1))&1 == 0 {
+			return a.Parent(res)
 		}
 	}
 	return a

@@ -8,22 +8,22 @@ import (
 
 const (
 	// samePlace is the distance in metres within which two exact fixes are of one place. With 100, the rare fixes that are
-	// far off betray a third of all homes: see TestNoHomeIsFoundAfterSixtyNights.
+	// far off betray a third of all homes: see TestStays_HidesHomeForSixtyNights.
 	samePlace = 250
-	// farOff is how many times its accuracy a fix may be off. One in three is further off than it says, and the same home has hundreds.
-	farOff = 3
-	// mostKept is the distance in metres up to which an exact fix keeps to the cell of a rough one. If that was further
+	// accuracyFactor is how many times its accuracy a fix may be off. One in three is further off than it says, and the same home has hundreds.
+	accuracyFactor = 3
+	// maxStickyMetres is the distance in metres up to which an exact fix keeps to the cell of a rough one. If that was further
 	// off, it says little about a border.
-	mostKept = 1000
-	// leastStay is how long a phone has to be at a place to remember it. So a walk does not push out the home.
-	leastStay = 5 * time.Minute
+	maxStickyMetres = 1000
+	// minStay is how long a phone has to be at a place to remember it. So a walk does not push out the home.
+	minStay = 5 * time.Minute
 	// sameVisit is how long after the last fix a rough one changes nothing. Later it must not name the small area of a
 	// place at which its user may not be.
 	sameVisit = time.Hour
 	// maxStays bounds the places that a phone remembers. Those that it has not seen for longest go first.
 	maxStays = 200
-	// stayLife is how long it remembers a place without a visit.
-	stayLife = 90 * 24 * time.Hour
+	// stayTTL is how long it remembers a place without a visit.
+	stayTTL = 90 * 24 * time.Hour
 )
 
 // insideMetres is half the width of the smallest cell of a resolution. A fix that is less exact needs a coarser one.
@@ -40,34 +40,34 @@ type Fix struct {
 // Fixes wobble: near a border their cell flips, and whoever counts that finds the home. Clients in other languages
 // do the same, and test it with testdata/stays.tsv. The zero value remembers nothing.
 type Stays struct {
-	known []stay // the one that was visited last comes last
-	said  Area   // for the last fix
+	known    []stay // the one that was visited last comes last
+	reported Area   // for the last fix
 }
 
 // A stay is a place, by its first fix and the time of its last one.
 type stay struct {
 	Fix
 	cell Area
-	// fixes counts those since the phone has been there for leastStay. While it is 0, At is that of the first fix, and the
+	// fixes counts those since the phone has been there for minStay. While it is 0, At is that of the first fix, and the
 	// next place makes the phone forget this one.
 	fixes int
 }
 
-// Say returns the cell to tell the server.
-func (s *Stays) Say(f Fix) Area {
+// Report returns the cell to tell the server.
+func (s *Stays) Report(f Fix) Area {
 	res := Finest
 	for res > Coarsest && f.Accuracy > insideMetres[res] {
 		res--
 	}
-	s.known = slices.DeleteFunc(s.known, func(k stay) bool { return f.At.Sub(k.At) > stayLife })
+	s.known = slices.DeleteFunc(s.known, func(k stay) bool { return f.At.Sub(k.At) > stayTTL })
 	var here stay
 	if i := s.placeOf(f); i < 0 {
 		here = stay{Fix: f, cell: s.newCell(f, res)}
 	} else {
 		if here = s.known[i]; s.stillAt(i, f) {
-			res = max(res, s.said.Res())
+			res = max(res, s.reported.Res())
 		}
-		if here.fixes > 0 || f.At.Sub(here.At) >= leastStay {
+		if here.fixes > 0 || f.At.Sub(here.At) >= minStay {
 			here.At, here.fixes = f.At, here.fixes+1
 		}
 		s.known = slices.Delete(s.known, i, i+1)
@@ -76,8 +76,8 @@ func (s *Stays) Say(f Fix) Area {
 	if here.fixes > 0 {
 		s.known = s.known[max(0, len(s.known)-maxStays):]
 	}
-	s.said = here.cell.In(res)
-	return s.said
+	s.reported = here.cell.Parent(res)
+	return s.reported
 }
 
 // placeOf returns the index of the place at which a fix is, or -1. A rough fix stays where the last one was, if it can.
@@ -86,10 +86,10 @@ func (s *Stays) Say(f Fix) Area {
 func (s *Stays) placeOf(f Fix) int {
 	found, least := -1, math.Inf(1)
 	for i, k := range s.known {
-		d := Metres(k.Point, f.Point)
+		d := DistanceMetres(k.Point, f.Point)
 		switch score := d / float64(k.fixes+1); {
-		case d > reach(k.Accuracy, f.Accuracy), reach(k.Accuracy, 0) > 2*reach(f.Accuracy, 0): // Or the fix knows much better.
-		case score <= least, reach(f.Accuracy, 0) > samePlace && s.stillAt(i, f):
+		case d > samePlaceRadius(k.Accuracy, f.Accuracy), samePlaceRadius(k.Accuracy, 0) > 2*samePlaceRadius(f.Accuracy, 0): // Or the fix knows much better.
+		case score <= least, samePlaceRadius(f.Accuracy, 0) > samePlace && s.stillAt(i, f):
 			found, least = i, score
 		}
 	}
@@ -105,23 +105,23 @@ func (s *Stays) stillAt(i int, f Fix) bool {
 // may be another, and share only a sliver with it. If a rougher fix has named a cell here, it is a part of that
 // cell, or else that cell itself: one across its border would say that the place is near the border.
 func (s *Stays) newCell(f Fix, res int) Area {
-	cell := At(f.Point, Finest).In(res)
+	cell := At(f.Point, Finest).Parent(res)
 	for _, k := range slices.Backward(s.known) {
-		if Metres(k.Point, f.Point) <= min(reach(k.Accuracy, f.Accuracy), mostKept) && cell.In(k.cell.Res()) != k.cell {
+		if DistanceMetres(k.Point, f.Point) <= min(samePlaceRadius(k.Accuracy, f.Accuracy), maxStickyMetres) && cell.Parent(k.cell.Res()) != k.cell {
 			return k.cell
 		}
 	}
 	return cell
 }
 
-// Private has the places at which somebody wants to be neither shown nor met, each by the fix with which they marked it.
+// PrivacyZones has the places at which somebody wants to be neither shown nor met, each by the fix with which they marked it.
 // Only their phone has it.
-type Private []Fix
+type PrivacyZones []Fix
 
-// Has reports whether a fix can be at one of the places. So a rough fix, or a rough place, reaches further.
-func (p Private) Has(f Fix) bool {
-	return slices.ContainsFunc(p, func(k Fix) bool { return Metres(k.Point, f.Point) <= reach(k.Accuracy, f.Accuracy) })
+// Contains reports whether a fix can be at one of the places. So a rough fix, or a rough place, reaches further.
+func (p PrivacyZones) Contains(f Fix) bool {
+	return slices.ContainsFunc(p, func(k Fix) bool { return DistanceMetres(k.Point, f.Point) <= samePlaceRadius(k.Accuracy, f.Accuracy) })
 }
 
-// reach returns how many metres apart two fixes of one place can be, by their accuracies.
-func reach(a, b float64) float64 { return max(samePlace, farOff*math.Hypot(a, b)) }
+// samePlaceRadius returns how many metres apart two fixes of one place can be, by their accuracies.
+func samePlaceRadius(a, b float64) float64 { return max(samePlace, accuracyFactor*math.Hypot(a, b)) }

@@ -9,14 +9,16 @@ import (
 
 // An assistant's answer can repeat all that its model was shown. So it leaves the server only while the authors of all that allow it.
 
-// maxQuoted bounds the authors that an answer remembers, and those whom one Outlet asks. Beyond it, an answer stays here.
+// maxQuoted bounds the authors that an answer remembers, and those whom one EgressFilter asks. Beyond it, an answer stays here.
 // 400 cost half of query_asks at most.
 const maxQuoted = 400
 
-type quoting func(v entity.Viewer, seq uint64) []*pb.QuotedAuthor
+type quotedAuthorsFunc func(v entity.Viewer, seq uint64) []*pb.QuotedAuthor
 
-// AnswersQuote says how to find those whose words the answer at a seq may repeat.
-func AnswersQuote(authors quoting) entity.Part { return entity.Define("assistants", authors) }
+// DefineQuotedAuthors says how to find those whose words the answer at a seq may repeat.
+func DefineQuotedAuthors(authors quotedAuthorsFunc) entity.Part {
+	return entity.Define("assistants", authors)
+}
 
 type authorKey struct {
 	in, copy uint64
@@ -25,8 +27,8 @@ type authorKey struct {
 
 func keyOfAuthor(a *pb.QuotedAuthor) authorKey { return authorKey{a.ConversationId, a.Copy, a.Member} }
 
-// EachOnce returns authors as an answer remembers them. It changes the slice.
-func EachOnce(authors []*pb.QuotedAuthor) []*pb.QuotedAuthor {
+// DedupAuthors returns authors as an answer remembers them. It changes the slice.
+func DedupAuthors(authors []*pb.QuotedAuthor) []*pb.QuotedAuthor {
 	seen := map[authorKey]bool{}
 	return slices.DeleteFunc(authors, func(a *pb.QuotedAuthor) bool {
 		drop := seen[keyOfAuthor(a)] || len(seen) > maxQuoted
@@ -36,7 +38,7 @@ func EachOnce(authors []*pb.QuotedAuthor) []*pb.QuotedAuthor {
 }
 
 // Authors returns those whose words are in a message that may leave.
-func (o *Outlet) Authors(e *entity.Event, sent *pb.MessageSent) []*pb.QuotedAuthor {
+func (o *EgressFilter) Authors(e *entity.Event, sent *pb.MessageSent) []*pb.QuotedAuthor {
 	all := o.quotedBy(e.Seq, sent)
 	if !entity.IsAssistant(e.By) {
 		m, _ := Member(o.v, e.By) // Without a signature, the conversation stands for the author.
@@ -48,15 +50,15 @@ func (o *Outlet) Authors(e *entity.Event, sent *pb.MessageSent) []*pb.QuotedAuth
 	return all
 }
 
-func (o *Outlet) quotedBy(seq uint64, sent *pb.MessageSent) []*pb.QuotedAuthor {
-	if authors, defined := entity.Defined[quoting](o.v, "assistants"); defined && sent.Generated != nil && !sent.Generated.Notice {
+func (o *EgressFilter) quotedBy(seq uint64, sent *pb.MessageSent) []*pb.QuotedAuthor {
+	if authors, defined := entity.Defined[quotedAuthorsFunc](o.v, "assistants"); defined && sent.Generated != nil && !sent.Generated.Notice {
 		return authors(o.v, seq)
 	}
 	return nil
 }
 
-// mayRepeat is the part of MayLeave for answers. A copy does not know whom its original quotes, nor who has asked.
-func (o *Outlet) mayRepeat(seq uint64, sent *pb.MessageSent) bool {
+// mayRepeat is the part of Check for answers. A copy does not know whom its original quotes, nor who has asked.
+func (o *EgressFilter) mayRepeat(seq uint64, sent *pb.MessageSent) bool {
 	if sent.Forwarded != nil {
 		return sent.Generated == nil || sent.Generated.Notice
 	}
@@ -64,7 +66,7 @@ func (o *Outlet) mayRepeat(seq uint64, sent *pb.MessageSent) bool {
 }
 
 // Allows reports whether an author, and their conversation, let the caller send their words away.
-func (o *Outlet) Allows(a *pb.QuotedAuthor) bool {
+func (o *EgressFilter) Allows(a *pb.QuotedAuthor) bool {
 	yes, known := o.quoted[keyOfAuthor(a)]
 	switch {
 	case known || len(o.quoted) == maxQuoted:
@@ -77,7 +79,7 @@ func (o *Outlet) Allows(a *pb.QuotedAuthor) bool {
 		yes = Of(o.v).GetDissolvedAt() == 0
 	case a.Copy == 0:
 		yes = o.ask(Name(o.v, a.Member)).GetYes()
-	case Stands(o.v, a.Copy):
+	case MessageExists(o.v, a.Copy):
 		yes = o.ask(o.v.Event(a.Copy).Body.(*pb.MessageSent).Forwarded.GetBy()).GetYes()
 	}
 	o.quoted[keyOfAuthor(a)] = yes

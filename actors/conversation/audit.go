@@ -21,12 +21,12 @@ var keepsOriginals = entity.NewSwitch("admin_log_originals", false, entity.Setti
 		"false: its words are gone at once. chatters, kaliu: their rules say so."})
 
 const (
-	// adminLogLife is how long an entry is shown, as in Telegram.
-	adminLogLife = 48 * time.Hour
+	// adminLogTTL is how long an entry is shown, as in Telegram.
+	adminLogTTL = 48 * time.Hour
 	// purgeSlack is how much later it is deleted at most, so that one Step deletes the entries of some minutes.
 	purgeSlack = 4 * time.Minute
-	// actsAtOnce is the number of entries that one Step or query reads. Each can have two messages.
-	actsAtOnce = 200
+	// adminLogBatch is the number of entries that one Step or query reads. Each can have two messages.
+	adminLogBatch = 200
 )
 
 var (
@@ -38,9 +38,9 @@ var (
 // of the change: only those who can read that event see the entry. The person in it must have a row that leads here.
 func Audit(tx *entity.Tx, act *pb.AdminAct) { audit(tx, &pb.AdminLogRow{Act: act}) }
 
-// AuditBelow is Audit for a tell that says what its caller has done under this tribe.
-func AuditBelow(tx *entity.Tx, act *pb.AdminAct) {
-	audit(tx, &pb.AdminLogRow{Act: act, By: person(tx, tx.Caller()).GetNumber()})
+// AuditFromChild is Audit for a tell that says what its caller has done under this tribe.
+func AuditFromChild(tx *entity.Tx, act *pb.AdminAct) {
+	audit(tx, &pb.AdminLogRow{Act: act, By: lookupMember(tx, tx.Caller()).GetNumber()})
 }
 
 // AuditSetting notes that a setting has changed, if it has.
@@ -73,7 +73,7 @@ func AuditMessage(tx *entity.Tx, message *entity.Event, sent *pb.MessageSent, af
 	if after != nil {
 		row.Act.What = pb.AdminAct_EDITED
 	}
-	if mayKeep(tx, message, sent) {
+	if mayKeepOriginal(tx, message, sent) {
 		row.Act.Before, row.Act.After, row.Wrote = sent.Content, after, sent.Edited
 	} else if message.By != "" && message.By == tx.Caller().User {
 		return
@@ -81,36 +81,36 @@ func AuditMessage(tx *entity.Tx, message *entity.Event, sent *pb.MessageSent, af
 	audit(tx, row)
 }
 
-// OriginalsKept returns for how long moderators can read what was edited or revoked here.
-func OriginalsKept(v entity.Viewer) time.Duration {
-	if info := Of(v); keepsOriginals.Of(v) && Managed(info) && (info.Large || info.Type != pb.Conversation_GROUP) {
-		return adminLogLife
+// OriginalsRetention returns for how long moderators can read what was edited or revoked here.
+func OriginalsRetention(v entity.Viewer) time.Duration {
+	if info := Of(v); keepsOriginals.Of(v) && IsManaged(info) && (info.Large || info.Type != pb.Conversation_GROUP) {
+		return adminLogTTL
 	}
 	return 0
 }
 
-func mayKeep(tx *entity.Tx, message *entity.Event, sent *pb.MessageSent) bool {
+func mayKeepOriginal(tx *entity.Tx, message *entity.Event, sent *pb.MessageSent) bool {
 	life := entity.MessageLife.Of(tx)
 	switch {
-	case OriginalsKept(tx) == 0, sent.AutoDeleteSeconds != 0, sent.Forwarded != nil, sent.Content.GetImage().GetOnce(), ForFewer(tx, message.Seq):
+	case OriginalsRetention(tx) == 0, sent.AutoDeleteSeconds != 0, sent.Forwarded != nil, sent.Content.GetImage().GetOnce(), IsRestrictedPost(tx, message.Seq):
 		return false
-	case life != entity.Unlimited && tx.Now().Sub(tx.Happened(message))+adminLogLife+purgeSlack > life:
+	case life != entity.Unlimited && tx.Now().Sub(tx.Happened(message))+adminLogTTL+purgeSlack > life:
 		return false
 	}
 	return message.By != "" || sent.System || HidesMembers(tx) && !Of(tx).Signatures // Or else its author was erased.
 }
 
 func audit(tx *entity.Tx, row *pb.AdminLogRow) {
-	if info := Of(tx); !Managed(info) || info.DissolvedAt != 0 {
+	if info := Of(tx); !IsManaged(info) || info.DissolvedAt != 0 {
 		return
 	}
 	row.Act.At, row.Next = tx.Now().UnixMilli(), tx.Head().Seq+1
 	if !tx.Told() {
-		row.By = person(tx, tx.Caller()).GetNumber()
+		row.By = lookupMember(tx, tx.Caller()).GetNumber()
 	}
 	head := adminLogHead.Edit(tx)
 	if head.Last++; head.Last == 1 {
-		tx.TellAtUnsigned(nil, tx.Now().Add(adminLogLife+purgeSlack), &pb.PurgeAdminLogRequest{})
+		tx.TellAtUnsigned(nil, tx.Now().Add(adminLogTTL+purgeSlack), &pb.PurgeAdminLogRequest{})
 	} else if last, _ := adminLog.Get(tx, pb.AdminLogRowKey{Number: head.Last - 1}); last.GetAct().GetAt() > row.Act.At {
 		tx.TellAtUnsigned(nil, tx.Now(), &pb.PurgeAdminLogRequest{}) // The clock was set back, so the timer may be too late for this entry.
 	}
@@ -124,18 +124,18 @@ func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminAct
 	if before == 0 {
 		before = math.MaxUint64
 	}
-	reach, reader, looked, weight := v.Reach(v.Caller()), ReaderOf(v, v.Caller()), 0, 0
+	reach, reader, looked, weight := v.Reach(v.Caller()), NewReader(v, v.Caller()), 0, 0
 	for key, row := range adminLog.ScanBefore(v, pb.AdminLogRowKey{Number: before}) {
-		if looked++; looked > actsAtOnce || len(page) == limit {
+		if looked++; looked > adminLogBatch || len(page) == limit {
 			return page, entity.Cursor(before)
 		}
 		act := row.Act.CloneVT()
 		if act.By = Name(v, row.By); act.What == pb.AdminAct_JOINED && act.How != pb.Admission_ADDED && act.How != pb.Admission_APPROVED {
 			act.By = act.UserId // They may have had no number yet.
 		}
-		if !overdue(v, act) && wanted(act) && witnessed(reach, reader, row) {
+		if !isEntryExpired(v, act) && wanted(act) && canSeeEntry(reach, reader, row) {
 			// A tenant reads no messages. And the policy may have changed, or the author their mind.
-			if v.Caller().IsTenant() || OriginalsKept(v) == 0 || act.Seq != 0 && (v.Event(act.Seq) == nil || ForFewer(v, act.Seq)) {
+			if v.Caller().IsTenant() || OriginalsRetention(v) == 0 || act.Seq != 0 && (v.Event(act.Seq) == nil || IsRestrictedPost(v, act.Seq)) {
 				act.Before, act.After = nil, nil
 			}
 			if weight += entity.Weight(act); weight > entity.MaxPageBytes && len(page) > 0 {
@@ -148,8 +148,8 @@ func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminAct
 	return page, ""
 }
 
-// witnessed reports whether a viewer could have seen what an entry is about.
-func witnessed(reach entity.Reach, r *Reader, row *pb.AdminLogRow) bool {
+// canSeeEntry reports whether a viewer could have seen what an entry is about.
+func canSeeEntry(reach entity.Reach, r *Reader, row *pb.AdminLogRow) bool {
 	missed := func(seq uint64) bool { return seq != 0 && !reach.Covers(seq) }
 	switch author := row.Act.UserId; {
 	case slices.ContainsFunc([]uint64{row.Next, row.Wrote, row.Act.Seq}, missed):
@@ -158,15 +158,15 @@ func witnessed(reach entity.Reach, r *Reader, row *pb.AdminLogRow) bool {
 		return true
 	case !HasPosts(r.v):
 		return reach.Allows(row.Act.Seq)
-	default: // Nobody may read a revoked post, so this asks what Reads would have asked.
-		return author == "" || author == r.who.User || Can(r.v, r.member, pb.Right_DELETE_MESSAGES) || r.shownBy(author, pb.Readers_MEMBERS)
+	default: // Nobody may read a revoked post, so this asks what CanRead would have asked.
+		return author == "" || author == r.who.User || Can(r.v, r.member, pb.Right_DELETE_MESSAGES) || r.authorAllows(author, pb.Readers_MEMBERS)
 	}
 }
 
-// overdue is also true of what was written by a clock that was ahead.
-func overdue(v entity.Viewer, act *pb.AdminAct) bool {
+// isEntryExpired is also true of what was written by a clock that was ahead.
+func isEntryExpired(v entity.Viewer, act *pb.AdminAct) bool {
 	at := time.UnixMilli(act.At)
-	return v.Now().Sub(at) >= adminLogLife || at.After(v.Latest().Add(purgeSlack))
+	return v.Now().Sub(at) >= adminLogTTL || at.After(v.Latest().Add(purgeSlack))
 }
 
 // PurgeAdminLog deletes a page of old entries, and sets the timer for the next. The sweep of the kernel would be up to eight hours late.
@@ -175,16 +175,16 @@ func PurgeAdminLog(tx *entity.Tx) {
 	oldest, looked := int64(math.MaxInt64), 0
 	for key, row := range adminLog.Scan(tx, nil) {
 		// If the clock was set back, an entry may be older than one before it. Then that one is too old as well.
-		if aged := tx.Now().Sub(time.UnixMilli(row.Act.At)) >= adminLogLife; aged || oldest == math.MaxInt64 && overdue(tx, row.Act) {
+		if aged := tx.Now().Sub(time.UnixMilli(row.Act.At)) >= adminLogTTL; aged || oldest == math.MaxInt64 && isEntryExpired(tx, row.Act) {
 			stay.Number, oldest = key.Number+1, math.MaxInt64
 		} else {
 			oldest = min(oldest, row.Act.At)
 		}
-		if looked++; looked == actsAtOnce {
+		if looked++; looked == adminLogBatch {
 			break
 		}
 	}
-	if oldest == math.MaxInt64 && looked < actsAtOnce {
+	if oldest == math.MaxInt64 && looked < adminLogBatch {
 		ClearAdminLog(tx)
 		return
 	}
@@ -194,7 +194,7 @@ func PurgeAdminLog(tx *entity.Tx) {
 	if oldest == math.MaxInt64 {
 		tx.Continue(&pb.PurgeAdminLogRequest{})
 	} else {
-		tx.TellAtUnsigned(nil, time.UnixMilli(oldest).Add(adminLogLife+purgeSlack), &pb.PurgeAdminLogRequest{})
+		tx.TellAtUnsigned(nil, time.UnixMilli(oldest).Add(adminLogTTL+purgeSlack), &pb.PurgeAdminLogRequest{})
 	}
 }
 

@@ -12,26 +12,26 @@ import (
 // CalendarPath is the beginning of the path of every calendar.
 const CalendarPath = "/calendar/"
 
-// CalendarProofBytes is the length of the secret in the address of a calendar.
-const CalendarProofBytes = 16
+// CalendarSecretBytes is the length of the secret in the address of a calendar.
+const CalendarSecretBytes = 16
 
 // A CalendarAddress says whose calendar a program wants. The feature gatherings gives it out, and the gateway reads it.
 type CalendarAddress struct {
-	Owner entity.Ref
-	Tribe uint64 // 0: all of their own gatherings
-	Proof [CalendarProofBytes]byte
+	Owner  entity.Ref
+	Tribe  uint64 // 0: all of their own gatherings
+	Secret [CalendarSecretBytes]byte
 }
 
 // calendarBytes is an address as it is in a path.
 type calendarBytes struct {
 	Tenant      uint32
 	User, Tribe uint64
-	Proof       [CalendarProofBytes]byte
+	Secret      [CalendarSecretBytes]byte
 }
 
 // Path returns the address on this server.
 func (a CalendarAddress) Path() string {
-	packed, _ := binary.Append(nil, binary.BigEndian, calendarBytes{uint32(a.Owner.Tenant), a.Owner.ID, a.Tribe, a.Proof}) // Its size is fixed.
+	packed, _ := binary.Append(nil, binary.BigEndian, calendarBytes{uint32(a.Owner.Tenant), a.Owner.ID, a.Tribe, a.Secret}) // Its size is fixed.
 	return CalendarPath + base64.RawURLEncoding.EncodeToString(packed) + ".ics"
 }
 
@@ -42,11 +42,11 @@ func ParseCalendarPath(path string) (a CalendarAddress, ok bool) {
 	if err == nil {
 		_, err = binary.Decode(packed, binary.BigEndian, &b)
 	}
-	a = CalendarAddress{entity.Ref{Tenant: entity.Tenant(b.Tenant), Kind: pb.Kind_USER, ID: b.User}, b.Tribe, b.Proof}
+	a = CalendarAddress{entity.Ref{Tenant: entity.Tenant(b.Tenant), Kind: pb.Kind_USER, ID: b.User}, b.Tribe, b.Secret}
 	return a, err == nil && a.Path() == path && b.User != 0 && b.User < 1<<entity.NumberBits
 }
 
-// NoCalendar is the error for every address that leads to no calendar.
-func NoCalendar() *entity.Error {
+// ErrCalendarNotFound is the error for every address that leads to no calendar.
+func ErrCalendarNotFound() *entity.Error {
 	return entity.Errorf(entity.NotFound, "there is no such calendar; its address may have changed")
 }

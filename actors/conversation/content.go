@@ -44,13 +44,13 @@ func ValidateContent(v entity.Viewer, c *pb.Content, own ...string) error {
 	case *pb.Content_SharedPost:
 		return validateShared(t.SharedPost)
 	case *pb.Content_File:
-		return firstError(media(t.File.GetMedia()), caption(p, t.File.GetCaption()))
+		return firstError(validateMedia(t.File.GetMedia()), validateCaption(p, t.File.GetCaption()))
 	case *pb.Content_Sticker:
-		return media(t.Sticker.GetMedia())
+		return validateMedia(t.Sticker.GetMedia())
 	case *pb.Content_Link:
 		return nonEmpty(t.Link.GetUrl(), "a link needs a url")
 	case *pb.Content_Location:
-		return location(t.Location)
+		return validateLocation(t.Location)
 	case *pb.Content_Live:
 		return entity.Errorf(entity.Denied, "a live location begins with Live.Start")
 	case *pb.Content_Contact:
@@ -158,8 +158,8 @@ func validateLength(p *entity.Policy, noun, text string, units int) error {
 	return nil
 }
 
-// Fit returns the longest beginning of a text that a message can have, whatever its characters are.
-func Fit(v entity.Viewer, text string) string {
+// TruncateText returns the longest beginning of a text that a message can have, whatever its characters are.
+func TruncateText(v entity.Viewer, text string) string {
 	const around = 64 // bytes of protobuf and JSON
 	fits := func(n int) bool {
 		t := entity.Clip(text, n)
@@ -172,8 +172,8 @@ func Fit(v entity.Viewer, text string) string {
 	return entity.Clip(text, sort.Search(len(text), func(n int) bool { return !fits(n + 1) }))
 }
 
-// Words returns the text or the caption of a content.
-func Words(c *pb.Content) string {
+// PlainText returns the text or the caption of a content.
+func PlainText(c *pb.Content) string {
 	switch t := c.GetType().(type) {
 	case *pb.Content_Text:
 		return t.Text.GetText()
@@ -199,8 +199,8 @@ func TextOf(c *pb.Content) *pb.Text {
 	return c.GetText()
 }
 
-// Mentioned returns the user ids that a message mentions, in the order of the text and each once. A forwarded text mentions nobody.
-func Mentioned(sent *pb.MessageSent) (ids []string) {
+// MentionedUsers returns the user ids that a message mentions, in the order of the text and each once. A forwarded text mentions nobody.
+func MentionedUsers(sent *pb.MessageSent) (ids []string) {
 	for _, part := range TextOf(sent.GetContent()).GetEntities() {
 		if part.Type == mention && sent.Forwarded == nil && !slices.Contains(ids, part.Value) {
 			ids = append(ids, part.Value)
@@ -217,15 +217,15 @@ func UTF16Units(s string) (n int) {
 	return n
 }
 
-func caption(p *entity.Policy, s string) error {
+func validateCaption(p *entity.Policy, s string) error {
 	if n := UTF16Units(s); n > maxCaptionUTF16.Of(p) {
 		return entity.Errorf(entity.TooLarge, "a caption has at most %d UTF-16 units, this one has %d", maxCaptionUTF16.Of(p), n)
 	}
 	return nil
 }
 
-// location checks the coordinates. The condition is negated so that it refuses NaN, too.
-func location(l *pb.Location) error {
+// validateLocation checks the coordinates. The condition is negated so that it refuses NaN, too.
+func validateLocation(l *pb.Location) error {
 	if lat, long := l.GetLatitude(), l.GetLongitude(); !(lat >= -90 && lat <= 90 && long >= -180 && long <= 180) {
 		return entity.Errorf(entity.Invalid, "a location has a latitude from -90 to 90 and a longitude from -180 to 180")
 	}
@@ -248,9 +248,9 @@ func firstError(errs ...error) error {
 	return nil
 }
 
-// Period formats a duration for people: in the largest unit that divides it. Up to two days
+// FormatDuration formats a duration for people: in the largest unit that divides it. Up to two days
 // are given in hours.
-func Period(d time.Duration) string {
+func FormatDuration(d time.Duration) string {
 	for _, unit := range []struct {
 		name string
 		size time.Duration
@@ -266,8 +266,8 @@ func Period(d time.Duration) string {
 	return d.String()
 }
 
-// ValidateProse checks a text that is no message, such as a description. noun begins the sentence of a refusal.
-func ValidateProse(noun, text string, mostChars int) error {
+// ValidateTextField checks a text that is no message, such as a description. noun begins the sentence of a refusal.
+func ValidateTextField(noun, text string, mostChars int) error {
 	switch {
 	case utf8.RuneCountInString(text) > mostChars:
 		return entity.Errorf(entity.TooLarge, "%s has at most %d characters", noun, mostChars)

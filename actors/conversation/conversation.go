@@ -8,14 +8,14 @@ import (
 	"kith/actors/pb"
 )
 
-// The tables of a conversation. Only this package writes Members, Numbers, Present and
+// The tables of a conversation. Only this package writes Members, Numbers, CurrentMembers and
 // Admins, so that they stay consistent.
 var (
-	Info    = entity.OneRow[pb.Conversation]()
-	Members = entity.TableBy[pb.MemberKey]()  // current and former members
-	Present = entity.TableBy[pb.PresentKey]() // current members only
-	Admins  = entity.TableBy[pb.StaffKey]()   // current admins, and the owner
-	Numbers = entity.TableBy[pb.MemberNumberKey]()
+	Info           = entity.OneRow[pb.Conversation]()
+	Members        = entity.TableBy[pb.MemberKey]()  // current and former members
+	CurrentMembers = entity.TableBy[pb.PresentKey]() // current members only
+	Admins         = entity.TableBy[pb.StaffKey]()   // current admins, and the owner
+	Numbers        = entity.TableBy[pb.MemberNumberKey]()
 
 	// The feature groups writes these.
 	Bans       = entity.TableBy[pb.BanKey]()
@@ -27,9 +27,9 @@ var (
 	HiddenCounts = entity.TableBy[pb.HiddenCountKey]()
 )
 
-// NotHere is the error for users who are not in a conversation. It is the same if the
+// ErrNotFound is the error for users who are not in a conversation. It is the same if the
 // conversation does not exist, so that nobody can find out which ones do.
-func NotHere() error {
+func ErrNotFound() error {
 	return entity.Errorf(entity.NotFound, "there is no such conversation, or you are not in it")
 }
 
@@ -43,14 +43,14 @@ func Of(v entity.Viewer) *pb.Conversation {
 // RequireMember returns the caller's member row, or an error if they are not a current
 // member.
 func RequireMember(v entity.Viewer) (*pb.Member, error) {
-	m := person(v, v.Caller())
+	m := lookupMember(v, v.Caller())
 	switch {
-	case present(m):
+	case isCurrent(m):
 		return m, nil
 	case len(m.GetReadable()) > 0 && Of(v).GetType() == pb.Conversation_DIRECT:
 		return nil, entity.Errorf(entity.Denied, "you have closed this conversation: unblock the other person, or open it again")
 	default:
-		return nil, NotHere()
+		return nil, ErrNotFound()
 	}
 }
 
@@ -59,15 +59,15 @@ func RequireMember(v entity.Viewer) (*pb.Member, error) {
 func RequireReader(v entity.Viewer) (*pb.Member, error) {
 	m := participant(v, v.Caller())
 	if len(m.GetReadable()) == 0 {
-		return nil, NotHere()
+		return nil, ErrNotFound()
 	}
 	return m, nil
 }
 
-// RequireParty is like RequireMember, but also accepts somebody who has blocked the other person of a
+// RequireMemberOrBlocker is like RequireMember, but also accepts somebody who has blocked the other person of a
 // direct conversation: they need not hear from them again to take back or protect their own words.
-func RequireParty(v entity.Viewer) (*pb.Member, error) {
-	if Of(v).GetType() == pb.Conversation_DIRECT && !Unanswered(v, person(v, v.Caller())) {
+func RequireMemberOrBlocker(v entity.Viewer) (*pb.Member, error) {
+	if Of(v).GetType() == pb.Conversation_DIRECT && !HasPendingRequest(v, lookupMember(v, v.Caller())) {
 		return RequireReader(v)
 	}
 	return RequireMember(v)
@@ -79,37 +79,37 @@ func RequireSender(v entity.Viewer) (*pb.Member, error) { return Require(v, pb.R
 // Member returns a current or former member by their user id, or nil, and whether they are
 // a current one.
 func Member(v entity.Viewer, userID string) (*pb.Member, bool) {
-	m := person(v, v.Person(userID))
-	return m, present(m)
+	m := lookupMember(v, v.Person(userID))
+	return m, isCurrent(m)
 }
 
-// person returns the row of a current or former member, or nil. If the conversation was
+// lookupMember returns the row of a current or former member, or nil. If the conversation was
 // dissolved, the member has left, even if their stored row does not say so yet.
-func person(v entity.Viewer, c entity.Caller) *pb.Member {
+func lookupMember(v entity.Viewer, c entity.Caller) *pb.Member {
 	if c.IsTenant() {
-		return tenant(v)
+		return tenantMember(v)
 	}
 	m, ok := Members.Get(v, pb.MemberKey{User: c.Number})
 	if !ok || m.UserId != c.User { // Another user with the same number is not a member.
 		return nil
 	}
-	if at := Of(v).GetDissolvedAt(); at != 0 && present(m) {
+	if at := Of(v).GetDissolvedAt(); at != 0 && isCurrent(m) {
 		m = m.CloneVT()
 		closeAt(m, at)
 	}
 	return m
 }
 
-// tenant returns what stands for a server key that acts as the tenant: an owner without a number and
+// tenantMember returns what stands for a server key that acts as the tenant: an owner without a number and
 // without a row. Only methods with the option as_tenant meet it.
-func tenant(v entity.Viewer) *pb.Member {
+func tenantMember(v entity.Viewer) *pb.Member {
 	if info := Of(v); info == nil || info.DissolvedAt != 0 || info.Type == pb.Conversation_ROOM {
 		return nil
 	}
 	return &pb.Member{Role: pb.Role_OWNER, Readable: []*pb.Interval{{From: 1}}}
 }
 
-func present(m *pb.Member) bool { return m.GetRole() != pb.Role_ROLE_UNSPECIFIED }
+func isCurrent(m *pb.Member) bool { return m.GetRole() != pb.Role_ROLE_UNSPECIFIED }
 
 func memberKey(v entity.Viewer, userID string) pb.MemberKey {
 	return pb.MemberKey{User: entity.UserNumber(v.Self().Tenant, userID)}

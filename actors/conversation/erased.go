@@ -10,22 +10,22 @@ var EraseMessages = entity.NewSwitch("account_delete_messages", true, entity.Set
 	In:    map[string]bool{"kaliu": false},
 	About: "deletes all messages of somebody who deletes their account, also for others. false: the messages stay, without a name. kaliu: its rules leave them to the group."})
 
-// Forget deletes the rows that make an erased person a member, so that their number has no name any
+// EraseMember deletes the rows that make an erased person a member, so that their number has no name any
 // more. The kernel deletes all other rows about them. It returns the range of the log that can have
 // messages of theirs.
-func Forget(tx *entity.Tx, m *pb.Member) (from, through uint64) {
+func EraseMember(tx *entity.Tx, m *pb.Member) (from, through uint64) {
 	SetDiscreet(tx, m, false)
 	if peer := Peer(tx, m); peer != nil {
 		tx.Tell(entity.User(tx.Self().Tenant, peer.UserId), &pb.DialogDesertedRequest{ConversationId: tx.Self().ID})
 	}
 	info, key := Info.Edit(tx), memberKey(tx, m.UserId)
 	if info.Type == pb.Conversation_DIRECT { // The protection of a group is not that of one person.
-		Unwish(info, m.Number)
+		ClearProtection(info, m.Number)
 	}
-	if Present.Has(tx, pb.PresentKey(key)) {
+	if CurrentMembers.Has(tx, pb.PresentKey(key)) {
 		info.Members--
 		info.Large = info.Large && int(info.Members) >= smallBelow.Of(tx)
-		Present.Delete(tx, pb.PresentKey(key))
+		CurrentMembers.Delete(tx, pb.PresentKey(key))
 	}
 	if Admins.Has(tx, pb.StaffKey(key)) {
 		Admins.Delete(tx, pb.StaffKey(key))
@@ -53,9 +53,9 @@ func Forget(tx *entity.Tx, m *pb.Member) (from, through uint64) {
 	return m.Readable[0].From, through
 }
 
-// Deserted reports whether all people who could read the conversation were erased. Then nobody needs
+// AllMembersErased reports whether all people who could read the conversation were erased. Then nobody needs
 // its name any more either.
-func Deserted(tx *entity.Tx) bool {
+func AllMembersErased(tx *entity.Tx) bool {
 	for _, m := range Members.Scan(tx, nil) {
 		if !entity.IsAssistant(m.UserId) {
 			return false
@@ -68,20 +68,20 @@ func Deserted(tx *entity.Tx) bool {
 	return true
 }
 
-// RevokedAtOnce is the number of messages that one Step revokes. Each takes about ten rows and one for each
+// RevokeBatch is the number of messages that one Step revokes. Each takes about ten rows and one for each
 // mention, and twenty tells at most.
-const RevokedAtOnce = 20
+const RevokeBatch = 20
 
-// TakeBack revokes a message for the server, unless it does not exist any more.
-func TakeBack(tx *entity.Tx, seq uint64) {
-	if Stands(tx, seq) {
+// RevokeAsServer revokes a message for the server, unless it does not exist any more.
+func RevokeAsServer(tx *entity.Tx, seq uint64) {
+	if MessageExists(tx, seq) {
 		tx.Rewrite(seq, &pb.MessageSent{Revoked: true})
 		tx.EmitUnsigned(&pb.MessageRevoked{Seq: seq})
 	}
 }
 
-// Stands reports whether a message exists and was not revoked.
-func Stands(v entity.Viewer, seq uint64) bool {
+// MessageExists reports whether a message exists and was not revoked.
+func MessageExists(v entity.Viewer, seq uint64) bool {
 	if e := v.Event(seq); e != nil {
 		sent, ok := e.Body.(*pb.MessageSent)
 		return ok && !sent.Revoked

@@ -11,8 +11,8 @@ import (
 	"kith/actors/pb"
 )
 
-// FileLife is counted from the beginning of the upload.
-var FileLife = entity.NewSpan("file_life", entity.Unlimited, entity.Setting[time.Duration]{Least: 24 * time.Hour, Most: entity.Unlimited,
+// FileTTL is counted from the beginning of the upload.
+var FileTTL = entity.NewSpan("file_life", entity.Unlimited, entity.Setting[time.Duration]{Least: 24 * time.Hour, Most: entity.Unlimited,
 	In:    map[string]time.Duration{"easemob": 7 * 24 * time.Hour},
 	About: "is how long a file is kept at most, although messages carry it. Pictures of profiles and covers of tribes stay. easemob: 7 d, as in Easemob."})
 
@@ -32,10 +32,10 @@ const (
 // IsFile reports whether a ref names a file on this server. Other refs belong to the app.
 func IsFile(ref string) bool { return strings.HasPrefix(ref, FilePrefix) }
 
-// Accept is ValidateContent for what a client sends. Its files must be the caller's own, or those of the
+// AcceptContent is ValidateContent for what a client sends. Its files must be the caller's own, or those of the
 // content that it replaces, if there is one. What it says about them is replaced by what the server knows.
 // A content without new files asks nobody.
-func Accept(tx *entity.Tx, c, replaced *pb.Content) (*pb.Content, error) {
+func AcceptContent(tx *entity.Tx, c, replaced *pb.Content) (*pb.Content, error) {
 	if err := ValidateContent(tx, c); err != nil {
 		return nil, err
 	}
@@ -43,12 +43,12 @@ func Accept(tx *entity.Tx, c, replaced *pb.Content) (*pb.Content, error) {
 	if len(refs) == 0 || tx.Told() { // It was accepted when it was scheduled.
 		return c, nil
 	}
-	known, err := describe(tx, refs, replaced)
+	known, err := describeFiles(tx, refs, replaced)
 	if err != nil {
 		return nil, err
 	}
 	c = c.CloneVT()
-	for _, s := range slots(c) {
+	for _, s := range fileSlots(c) {
 		if f := known[s.media.GetRef()]; f != nil {
 			if err := s.fill(f); err != nil {
 				return nil, err
@@ -58,11 +58,11 @@ func Accept(tx *entity.Tx, c, replaced *pb.Content) (*pb.Content, error) {
 	return c, ValidateContent(tx, c)
 }
 
-// describe returns what is known about files, by their refs. A caption can be changed also when the file is
+// describeFiles returns what is known about files, by their refs. A caption can be changed also when the file is
 // gone, or belongs to another admin of a channel.
-func describe(tx *entity.Tx, refs []string, replaced *pb.Content) (map[string]*pb.OwnFile, error) {
+func describeFiles(tx *entity.Tx, refs []string, replaced *pb.Content) (map[string]*pb.OwnFile, error) {
 	known := map[string]*pb.OwnFile{}
-	for _, s := range slots(replaced) {
+	for _, s := range fileSlots(replaced) {
 		if IsFile(s.media.GetRef()) {
 			known[s.media.Ref] = s.file()
 		}
@@ -82,7 +82,7 @@ func describe(tx *entity.Tx, refs []string, replaced *pb.Content) (map[string]*p
 
 // Files returns the refs of the files on this server that a content carries, each once.
 func Files(c *pb.Content) (refs []string) {
-	for _, s := range slots(c) {
+	for _, s := range fileSlots(c) {
 		if ref := s.media.GetRef(); IsFile(ref) && !slices.Contains(refs, ref) {
 			refs = append(refs, ref)
 		}
@@ -90,16 +90,16 @@ func Files(c *pb.Content) (refs []string) {
 	return refs
 }
 
-// Reserve keeps the files of a message that is not sent yet, or lets them go.
-func Reserve(tx *entity.Tx, refs []string, ended bool) {
+// ReserveFiles keeps the files of a message that is not sent yet, or lets them go.
+func ReserveFiles(tx *entity.Tx, refs []string, ended bool) {
 	if len(refs) > 0 {
 		tx.Continue(&pb.ReserveFilesRequest{Refs: refs, Ended: ended})
 	}
 }
 
-// RequireFetcher is RequireReader without those who were removed. They keep the words that their devices
+// RequireFileAccess is RequireReader without those who were removed. They keep the words that their devices
 // have got anyway, but not the chance to fetch all that they have never opened.
-func RequireFetcher(v entity.Viewer) (*pb.Member, error) {
+func RequireFileAccess(v entity.Viewer) (*pb.Member, error) {
 	me, err := RequireReader(v)
 	if me.GetExpelled() {
 		return nil, entity.Errorf(entity.Denied, "you were removed from this conversation, so you can only read its old texts")
@@ -107,69 +107,69 @@ func RequireFetcher(v entity.Viewer) (*pb.Member, error) {
 	return me, err
 }
 
-// Fetched returns a message whose files the caller may fetch. Of a post they need not be a member, and me is nil.
-func Fetched(v *entity.View, seq uint64) (me *pb.Member, message *pb.MessageSent, err error) {
+// MessageForDownload returns a message whose files the caller may fetch. Of a post they need not be a member, and me is nil.
+func MessageForDownload(v *entity.View, seq uint64) (me *pb.Member, message *pb.MessageSent, err error) {
 	if HasPosts(v) {
 		if _, post, err := Post(v, seq); err == nil && !post.Content.GetImage().GetOnce() {
 			return nil, post, nil
 		}
 	}
-	if me, err = RequireFetcher(v); err == nil {
+	if me, err = RequireFileAccess(v); err == nil {
 		_, message, err = Message(v, seq)
 	}
 	return me, message, err
 }
 
-// A slot is a place for a file in a content.
-type slot struct {
+// A fileSlot is a place for a file in a content.
+type fileSlot struct {
 	media *pb.Media
 	in    entity.Message
 }
 
-func slots(c *pb.Content) []slot {
+func fileSlots(c *pb.Content) []fileSlot {
 	switch t := c.GetType().(type) {
 	case *pb.Content_Image:
-		return visual(t.Image, nil)
+		return visualSlots(t.Image, nil)
 	case *pb.Content_Video:
-		return visual(nil, t.Video)
+		return visualSlots(nil, t.Video)
 	case *pb.Content_Voice:
-		return []slot{{t.Voice.GetMedia(), t.Voice}}
+		return []fileSlot{{t.Voice.GetMedia(), t.Voice}}
 	case *pb.Content_File:
-		return []slot{{t.File.GetMedia(), t.File}}
+		return []fileSlot{{t.File.GetMedia(), t.File}}
 	case *pb.Content_Sticker:
-		return []slot{{t.Sticker.GetMedia(), t.Sticker}}
+		return []fileSlot{{t.Sticker.GetMedia(), t.Sticker}}
 	case *pb.Content_Link:
-		return []slot{{t.Link.GetMedia(), t.Link}}
+		return []fileSlot{{t.Link.GetMedia(), t.Link}}
 	case *pb.Content_Album:
 		return slotsOfItems(t.Album.GetItems())
 	case *pb.Content_Post:
-		return append(slotsOfItems(t.Post.GetItems()), slot{t.Post.GetLink().GetMedia(), t.Post.GetLink()})
+		return append(slotsOfItems(t.Post.GetItems()), fileSlot{t.Post.GetLink().GetMedia(), t.Post.GetLink()})
 	}
 	return nil
 }
 
-func slotsOfItems(items []*pb.Album_Item) (all []slot) {
+func slotsOfItems(items []*pb.Album_Item) (all []fileSlot) {
 	for _, item := range items {
-		all = append(all, visual(item.GetImage(), item.GetVideo())...)
+		all = append(all, visualSlots(item.GetImage(), item.GetVideo())...)
 	}
 	return all
 }
 
-// visual returns the slots of a picture or of a film.
-func visual(image *pb.Image, video *pb.Video) []slot {
+// visualSlots returns the slots of a picture or of a film.
+func visualSlots(image *pb.Image, video *pb.Video) []fileSlot {
 	if video == nil {
-		return []slot{{image.GetMedia(), image}}
+		return []fileSlot{{image.GetMedia(), image}}
 	}
-	return []slot{{video.GetPoster().GetMedia(), video.Poster}, {video.Media, video}}
+	return []fileSlot{{video.GetPoster().GetMedia(), video.Poster}, {video.Media, video}}
 }
 
 // fill writes what is known about a file into its slot, unless it is of the wrong kind.
-func (s slot) fill(f *pb.OwnFile) error {
+func (s fileSlot) fill(f *pb.OwnFile) error {
 	facts := f.Facts
 	s.media.Mime, s.media.Bytes = facts.Mime, facts.Bytes
 	switch in := s.in.(type) {
 	case *pb.File:
-		in.Name = FileName(cmp.Or(in.Name, f.Name))
+		in.Name = SanitizeFileName(cmp.Or(in.Name, f.Name))
 		return nil
 	case *pb.Voice: // Browsers record sound in the formats of films.
 		return requireKind(facts.Kind == pb.FileFacts_SOUND || facts.Kind == pb.FileFacts_FILM, "sound")
@@ -187,7 +187,7 @@ func (s slot) fill(f *pb.OwnFile) error {
 }
 
 // file is the reverse of fill.
-func (s slot) file() *pb.OwnFile {
+func (s fileSlot) file() *pb.OwnFile {
 	f := &pb.OwnFile{Facts: &pb.FileFacts{Kind: pb.FileFacts_PICTURE, Mime: s.media.Mime, Bytes: s.media.Bytes}}
 	switch in := s.in.(type) {
 	case *pb.File:
@@ -209,9 +209,9 @@ func requireKind(is bool, noun string) error {
 	return nil
 }
 
-// FileName returns a name that is safe to save a file under: without folders, and without the invisible
+// SanitizeFileName returns a name that is safe to save a file under: without folders, and without the invisible
 // characters that make "photo\u202egpj.exe" look like a picture. A long one loses its beginning.
-func FileName(name string) string {
+func SanitizeFileName(name string) string {
 	name = strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) {
 			return -1
@@ -226,7 +226,7 @@ func validateImage(p *entity.Policy, image *pb.Image) error {
 	if image.GetOnce() && !IsFile(image.Media.GetRef()) {
 		return entity.Errorf(entity.Invalid, "only a picture that was uploaded to this server can open once")
 	}
-	return firstError(media(image.GetMedia()), caption(p, image.GetCaption()))
+	return firstError(validateMedia(image.GetMedia()), validateCaption(p, image.GetCaption()))
 }
 
 // validatePart checks a picture that is a part of something else.
@@ -234,7 +234,7 @@ func validatePart(image *pb.Image) error {
 	if image.Once || image.Caption != "" {
 		return entity.Errorf(entity.Invalid, "a poster or a picture of an album has no caption, and cannot open once")
 	}
-	return media(image.Media)
+	return validateMedia(image.Media)
 }
 
 func validateVideo(p *entity.Policy, video *pb.Video) error {
@@ -243,21 +243,21 @@ func validateVideo(p *entity.Policy, video *pb.Video) error {
 			return err
 		}
 	}
-	return firstError(media(video.GetMedia()), caption(p, video.GetCaption()))
+	return firstError(validateMedia(video.GetMedia()), validateCaption(p, video.GetCaption()))
 }
 
 func validateVoice(voice *pb.Voice) error {
 	if len(voice.GetWaveform()) > maxWaveform {
 		return entity.Errorf(entity.TooLarge, "a waveform has at most %d values", maxWaveform)
 	}
-	return media(voice.GetMedia())
+	return validateMedia(voice.GetMedia())
 }
 
 func validateAlbum(p *entity.Policy, album *pb.Album) error {
 	if n := len(album.GetItems()); n < 2 || n > maxAlbum {
 		return entity.Errorf(entity.Invalid, "an album has 2 to %d pictures or films", maxAlbum)
 	}
-	return firstError(validateItems(p, album.Items), caption(p, album.Caption))
+	return firstError(validateItems(p, album.Items), validateCaption(p, album.Caption))
 }
 
 func validateItems(p *entity.Policy, items []*pb.Album_Item) error {
@@ -273,4 +273,4 @@ func validateItems(p *entity.Policy, items []*pb.Album_Item) error {
 	return nil
 }
 
-func media(m *pb.Media) error { return nonEmpty(m.GetRef(), "the medium needs a ref") }
+func validateMedia(m *pb.Media) error { return nonEmpty(m.GetRef(), "the medium needs a ref") }

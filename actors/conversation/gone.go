@@ -29,9 +29,9 @@ func Expire(tx *entity.Tx, from, through uint64) bool {
 	return true
 }
 
-func firstMessage(tx *entity.Tx, from uint64) (at Place) {
+func firstMessage(tx *entity.Tx, from uint64) (at Position) {
 	tx.MessagesAfter(max(from, 1)-1, func(e *entity.Event) bool {
-		at = Place{e.Seq, e.Ordinal()}
+		at = Position{e.Seq, e.Ordinal()}
 		return false
 	})
 	return at
@@ -39,17 +39,17 @@ func firstMessage(tx *entity.Tx, from uint64) (at Place) {
 
 // expireOldest notes that all messages up to one are gone. This takes one row for any number
 // of messages.
-func expireOldest(tx *entity.Tx, last Place) {
-	lastGone.Put(tx, &pb.Expired{Seq: last.Seq, Ordinal: last.Ordinal})
-	marked.DeleteRange(tx, markKey(0, markGone, 0), markKey(0, markGone, (last.Ordinal+1)/markBlock))
+func expireOldest(tx *entity.Tx, last Position) {
+	lastExpired.Put(tx, &pb.Expired{Seq: last.Seq, Ordinal: last.Ordinal})
+	bitmaps.DeleteRange(tx, markKey(0, markGone, 0), markKey(0, markGone, (last.Ordinal+1)/markBlock))
 	HiddenCounts.DeleteRange(tx, pb.HiddenCountKey{}, pb.HiddenCountKey{Seq: last.Seq + 1})
 }
 
 // expireAmong marks each message as gone. If one of them implied how far its author has
 // read, it moves the author's marker there.
-func expireAmong(tx *entity.Tx, first, last Place) {
+func expireAmong(tx *entity.Tx, first, last Position) {
 	var authors []string
-	wrote := map[string]Place{}
+	wrote := map[string]Position{}
 	tx.MessagesAfter(first.Seq-1, func(e *entity.Event) bool {
 		if e.Seq > last.Seq {
 			return false
@@ -58,7 +58,7 @@ func expireAmong(tx *entity.Tx, first, last Place) {
 		if _, ok := wrote[e.By]; !ok {
 			authors = append(authors, e.By)
 		}
-		wrote[e.By] = Place{e.Seq, e.Ordinal()}
+		wrote[e.By] = Position{e.Seq, e.Ordinal()}
 		return true
 	})
 	for _, user := range authors {
@@ -68,24 +68,24 @@ func expireAmong(tx *entity.Tx, first, last Place) {
 	}
 }
 
-// hiddenTimes is how many of a member's last Delete calls are kept for their other devices.
+// maxHiddenBatches is how many of a member's last Delete calls are kept for their other devices.
 // A device that missed an earlier one synchronizes from scratch.
-const hiddenTimes = 64
+const maxHiddenBatches = 64
 
-// NoteHidden stores which messages a member has just deleted for themselves with Hide, for
+// RecordHidden stores which messages a member has just deleted for themselves with Hide, for
 // their other devices. Without seqs, these load all messages again.
 // It leaves their marker alone, because the other person of a direct conversation notices when that is written.
-func NoteHidden(tx *entity.Tx, reader *pb.Member, seqs []uint64) {
+func RecordHidden(tx *entity.Tx, reader *pb.Member, seqs []uint64) {
 	key := pb.HiddenLatelyKey{Member: reader.Number, Time: 1}
-	for last := range lately.ScanBefore(tx, pb.HiddenLatelyKey{Member: reader.Number + 1}) {
+	for last := range recentlyHidden.ScanBefore(tx, pb.HiddenLatelyKey{Member: reader.Number + 1}) {
 		if last.Member == reader.Number {
 			key.Time = last.Time + 1
 		}
 		break
 	}
-	lately.Put(tx, key, &pb.HiddenLately{Seqs: seqs})
-	if key.Time > hiddenTimes {
-		lately.Delete(tx, pb.HiddenLatelyKey{Member: reader.Number, Time: key.Time - hiddenTimes})
+	recentlyHidden.Put(tx, key, &pb.HiddenLately{Seqs: seqs})
+	if key.Time > maxHiddenBatches {
+		recentlyHidden.Delete(tx, pb.HiddenLatelyKey{Member: reader.Number, Time: key.Time - maxHiddenBatches})
 	}
 }
 
@@ -93,7 +93,7 @@ func NoteHidden(tx *entity.Tx, reader *pb.Member, seqs []uint64) {
 // after since, up to until. ok is false if the list may be incomplete.
 func HiddenBetween(v *entity.View, m *pb.Member, since, until uint64) (seqs []uint64, ok bool) {
 	kept := 0
-	for key, time := range lately.Scan(v, pb.HiddenLatelyByMember(m.Number)) {
+	for key, time := range recentlyHidden.Scan(v, pb.HiddenLatelyByMember(m.Number)) {
 		if kept++; kept == 1 && key.Time > 1 && time.Stamp > since { // Earlier rows were deleted.
 			return nil, false
 		}
@@ -139,8 +139,8 @@ func Send(tx *entity.Tx, message *pb.MessageSent) uint64 {
 	return tx.Emit(message)
 }
 
-// Reword replaces the content of a message, and returns the seq of the event that says so. If nothing changes, there is none.
-func Reword(tx *entity.Tx, message *entity.Event, content *pb.Content) uint64 {
+// EditContent replaces the content of a message, and returns the seq of the event that says so. If nothing changes, there is none.
+func EditContent(tx *entity.Tx, message *entity.Event, content *pb.Content) uint64 {
 	sent := message.Body.(*pb.MessageSent)
 	if proto.Equal(sent.Content, content) {
 		return 0
@@ -158,9 +158,9 @@ func Reword(tx *entity.Tx, message *entity.Event, content *pb.Content) uint64 {
 	return tx.Emit(edited)
 }
 
-// GoneBy returns the life of a message if that is over before a time in Unix milliseconds, and otherwise 0. seconds are those after
+// ExpiresBefore returns the life of a message if that is over before a time in Unix milliseconds, and otherwise 0. seconds are those after
 // which it deletes itself, or 0.
-func GoneBy(v entity.Viewer, at int64, sent time.Time, seconds uint32) time.Duration {
+func ExpiresBefore(v entity.Viewer, at int64, sent time.Time, seconds uint32) time.Duration {
 	for _, life := range []time.Duration{time.Duration(seconds) * time.Second, entity.MessageLife.Of(v)} {
 		if life != 0 && life != entity.Unlimited && at > sent.Add(life).UnixMilli() {
 			return life
@@ -169,10 +169,10 @@ func GoneBy(v entity.Viewer, at int64, sent time.Time, seconds uint32) time.Dura
 	return 0
 }
 
-// RequireLasting refuses a plan for a message that is deleted before a time in Unix milliseconds.
-func RequireLasting(v *entity.View, e *entity.Event, sent *pb.MessageSent, until int64) error {
-	if life := GoneBy(v, until, v.Happened(e), sent.AutoDeleteSeconds); life != 0 {
-		return entity.Errorf(entity.Conflict, "this message deletes itself after %s; choose an earlier time", Period(life))
+// RequireUnexpiredAt refuses a plan for a message that is deleted before a time in Unix milliseconds.
+func RequireUnexpiredAt(v *entity.View, e *entity.Event, sent *pb.MessageSent, until int64) error {
+	if life := ExpiresBefore(v, until, v.Happened(e), sent.AutoDeleteSeconds); life != 0 {
+		return entity.Errorf(entity.Conflict, "this message deletes itself after %s; choose an earlier time", FormatDuration(life))
 	}
 	return nil
 }

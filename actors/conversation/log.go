@@ -16,16 +16,16 @@ var Kind = entity.KindRules{
 	Name:     name,
 	Member:   memberOf,
 	Audience: audience,
-	Veil:     veil,
-	Named:    named,
+	Veil:     stubMode,
+	Named:    sendsToAllMembers,
 	Expire:   func(tx *entity.Tx, from, through uint64) { Expire(tx, from, through) },
 }
 
 // author returns the member number that an event stores, or 0. In a channel only admins
 // sign, and only if it has signatures, because subscribers must stay anonymous.
 func author(v entity.Viewer, c entity.Caller) uint32 {
-	m := person(v, c)
-	if !present(m) && Of(v).GetType() != pb.Conversation_DIRECT && !IsThread(v) || !signs(v, m) {
+	m := lookupMember(v, c)
+	if !isCurrent(m) && Of(v).GetType() != pb.Conversation_DIRECT && !IsThread(v) || !signs(v, m) {
 		return 0
 	}
 	return m.GetNumber() // Also with a closed side, which must not show.
@@ -44,12 +44,12 @@ func audience(v entity.Viewer) *entity.Audience {
 	case info.GetLarge():
 		return entity.WhoeverWatches
 	default:
-		return hearers.Of(v).audience
+		return audienceCache.Of(v).audience
 	}
 }
 
-// named reports whether the events are sent to all members, and not only to subscribers.
-func named(v *entity.View) bool {
+// sendsToAllMembers reports whether the events are sent to all members, and not only to subscribers.
+func sendsToAllMembers(v *entity.View) bool {
 	info := Of(v)
 	return info.GetDissolvedAt() == 0 && !info.GetLarge()
 }
@@ -62,7 +62,7 @@ func name(v entity.Viewer, number uint32) string {
 // memberOf implements KindRules. Who could never read anything does not know that the conversation
 // exists: somebody whom they have blocked may have opened it.
 func memberOf(v *entity.View, who entity.Caller) (number uint32, knows bool) {
-	m := person(v, who)
+	m := lookupMember(v, who)
 	return m.GetNumber(), len(m.GetReadable()) > 0
 }
 
@@ -70,7 +70,7 @@ func reach(v *entity.View, viewer entity.Caller) entity.Reach {
 	if IsThread(v) {
 		return threadReach(v, viewer)
 	}
-	m := person(v, viewer)
+	m := lookupMember(v, viewer)
 	if m == nil && Of(v).GetType() == pb.Conversation_ROOM {
 		return reachInRoom(v, viewer)
 	}
@@ -87,17 +87,17 @@ func reach(v *entity.View, viewer entity.Caller) entity.Reach {
 
 // ownReach returns the time of a member, without what they have deleted for themselves.
 func ownReach(v *entity.View, m *pb.Member) entity.Reach {
-	h := hiding{view: v, member: m.Number}
+	h := hiddenSet{view: v, member: m.Number}
 	return entity.Reach{Intervals: m.Readable, Hidden: h.hides, Since: m.Since}
 }
 
-// wholeHiding is how many hidden messages of a member are read at once. Few people have
+// maxCachedHidden is how many hidden messages of a member are read at once. Few people have
 // more; for them each event is looked up.
-const wholeHiding = 256
+const maxCachedHidden = 256
 
-// A hiding has the messages that a member deleted for themselves. They are read when they
+// A hiddenSet has the messages that a member deleted for themselves. They are read when they
 // are first needed.
-type hiding struct {
+type hiddenSet struct {
 	view   *entity.View
 	member uint32
 	loaded bool
@@ -105,7 +105,7 @@ type hiding struct {
 	more   bool
 }
 
-func (h *hiding) hides(seq uint64) bool {
+func (h *hiddenSet) hides(seq uint64) bool {
 	if !h.loaded {
 		h.read()
 	}
@@ -115,10 +115,10 @@ func (h *hiding) hides(seq uint64) bool {
 	return h.seqs[seq]
 }
 
-func (h *hiding) read() {
+func (h *hiddenSet) read() {
 	h.loaded = true
 	for key := range Hidden.Scan(h.view, pb.HiddenByMember(h.member)) {
-		if h.more = len(h.seqs) == wholeHiding; h.more {
+		if h.more = len(h.seqs) == maxCachedHidden; h.more {
 			return
 		}
 		if h.seqs == nil {
@@ -128,15 +128,15 @@ func (h *hiding) read() {
 	}
 }
 
-// hearing is what a loaded conversation keeps in memory about its current members.
-type hearing struct {
+// cachedAudience is what a loaded conversation keeps in memory about its current members.
+type cachedAudience struct {
 	audience *entity.Audience
 	from     uint64 // all of them may read everything from this seq on
 }
 
-var hearers = entity.NewDerived(Present, func(v entity.Viewer) hearing {
-	h := hearing{audience: &entity.Audience{}}
-	for key, p := range Present.Scan(v, nil) {
+var audienceCache = entity.NewDerived(CurrentMembers, func(v entity.Viewer) cachedAudience {
+	h := cachedAudience{audience: &entity.Audience{}}
+	for key, p := range CurrentMembers.Scan(v, nil) {
 		h.audience.Users = append(h.audience.Users, key.User)
 		h.from = max(h.from, p.From)
 	}
@@ -144,7 +144,7 @@ var hearers = entity.NewDerived(Present, func(v entity.Viewer) hearing {
 })
 
 // Message returns the message at seq, if the caller may see it, as it is now. If it was
-// revoked, it has no content and Revoked is set; if it was edited after the caller left, it
+// revoked, it has no content and ErrRevoked is set; if it was edited after the caller left, it
 // has no content either. If the caller may not see it, the error is the same as if there
 // were none.
 func Message(v entity.Viewer, seq uint64) (*entity.Event, *pb.MessageSent, error) {
@@ -165,21 +165,21 @@ func MessageWithin(v entity.Viewer, seq uint64, reach entity.Reach) (*entity.Eve
 	return nil, nil, entity.Errorf(entity.NotFound, "there is no message %d", seq)
 }
 
-// Revoked returns the error for a request about a message that was revoked.
-func Revoked(seq uint64) error {
+// ErrRevoked returns the error for a request about a message that was revoked.
+func ErrRevoked(seq uint64) error {
 	return entity.Errorf(entity.NotFound, "message %d was revoked", seq)
 }
 
-// Answered returns the message that a reply refers to, or an error if the caller cannot
+// ReplyTarget returns the message that a reply refers to, or an error if the caller cannot
 // reply to it.
-func Answered(v entity.Viewer, to *pb.Reply) (*entity.Event, *pb.MessageSent, error) {
+func ReplyTarget(v entity.Viewer, to *pb.Reply) (*entity.Event, *pb.MessageSent, error) {
 	event, answered, err := Message(v, to.GetSeq())
 	switch {
 	case err != nil:
 		return nil, nil, err
 	case answered.Revoked:
-		return nil, nil, Revoked(to.Seq)
-	case uint64(to.QuoteOffset)+uint64(to.QuoteLength) > uint64(UTF16Units(Words(answered.Content))):
+		return nil, nil, ErrRevoked(to.Seq)
+	case uint64(to.QuoteOffset)+uint64(to.QuoteLength) > uint64(UTF16Units(PlainText(answered.Content))):
 		return nil, nil, entity.Errorf(entity.Invalid, "the quote is not within the text of message %d", to.Seq)
 	}
 	return event, answered, nil
@@ -189,22 +189,22 @@ func Answered(v entity.Viewer, to *pb.Reply) (*entity.Event, *pb.MessageSent, er
 // can be included in an event that is sent to all of them. It returns false if it would have
 // to read too much to be sure; clients then request the message.
 func AllMayRead(tx *entity.Tx, seq uint64) bool {
-	if Veils(tx, seq) {
+	if IsStubbed(tx, seq) {
 		return false
 	}
 	info := Of(tx)
 	from := info.GetLatestFrom()
 	if !info.GetLarge() {
-		from = hearers.Of(tx).from
+		from = audienceCache.Of(tx).from
 	}
 	return seq >= from && !HiddenCounts.Has(tx, pb.HiddenCountKey{Seq: seq})
 }
 
-// Wrote reports whether the caller counts as the author of a message. Posts without a
+// IsAuthor reports whether the caller counts as the author of a message. Posts without a
 // signature belong to the channel, so all its admins do.
-func Wrote(v entity.Viewer, message *entity.Event) bool {
+func IsAuthor(v entity.Viewer, message *entity.Event) bool {
 	if message.By == "" && HidesMembers(v) {
-		return person(v, v.Caller()).GetRole() >= pb.Role_ADMIN
+		return lookupMember(v, v.Caller()).GetRole() >= pb.Role_ADMIN
 	}
 	return message.By == v.Caller().User
 }
@@ -221,12 +221,12 @@ func Hide(tx *entity.Tx, reader *pb.Member, seq uint64) (hidden, gone bool) {
 	count := HiddenCounts.Edit(tx, pb.HiddenCountKey{Seq: seq})
 	count.Members++
 	HiddenCounts.Put(tx, pb.HiddenCountKey{Seq: seq}, count)
-	return true, goneForAll(tx, seq, count.Members)
+	return true, hiddenByAll(tx, seq, count.Members)
 }
 
-// goneForAll reports whether all current and former members have deleted a message for themselves,
+// hiddenByAll reports whether all current and former members have deleted a message for themselves,
 // except those who were erased, and assistants, which never delete anything.
-func goneForAll(tx *entity.Tx, seq uint64, by uint32) bool {
+func hiddenByAll(tx *entity.Tx, seq uint64, by uint32) bool {
 	info := Of(tx)
 	left := info.NextNumber - 1 - by
 	for range Members.ScanAfter(tx, nil, pb.MemberKey{User: entity.FirstAssistant - 1}) {
@@ -243,15 +243,15 @@ func goneForAll(tx *entity.Tx, seq uint64, by uint32) bool {
 	return left == 0
 }
 
-// LetGo notes that a message is erased because everybody has deleted it for themselves.
-func LetGo(tx *entity.Tx, seq uint64) {
+// MarkDeletedByAll notes that a message is erased because everybody has deleted it for themselves.
+func MarkDeletedByAll(tx *entity.Tx, seq uint64) {
 	count := HiddenCounts.Edit(tx, pb.HiddenCountKey{Seq: seq})
 	count.LetGo = true
 	HiddenCounts.Put(tx, pb.HiddenCountKey{Seq: seq}, count)
 }
 
-// WasLetGo reports whether a message was erased for that reason, and not revoked.
-func WasLetGo(v entity.Viewer, seq uint64) bool {
+// WasDeletedByAll reports whether a message was erased for that reason, and not revoked.
+func WasDeletedByAll(v entity.Viewer, seq uint64) bool {
 	count, _ := HiddenCounts.Get(v, pb.HiddenCountKey{Seq: seq})
 	return count.GetLetGo()
 }

@@ -6,7 +6,7 @@ import (
 	"kith/actors/pb"
 )
 
-// Enter adds members with a role, and then emits said, which is the first event that they
+// AddMembers adds members with a role, and then emits said, which is the first event that they
 // receive. It returns the seq of that event. New members may read from there on, or from the
 // beginning if the conversation shows its history to them. Members who return keep their
 // numbers, and what they could read before. Their dialogs are updated by tells.
@@ -14,11 +14,11 @@ import (
 // If the conversation is large, or if said is nil, no event is emitted: otherwise a hundred
 // thousand joins would fill the log. Enter then returns the seq of the last event, which is
 // BecameLarge if these members have made it so.
-func Enter(tx *entity.Tx, said entity.Message, role pb.Role, users ...string) (uint64, error) {
-	return enter(tx, said, role, pb.Admission_HOW_UNSPECIFIED, 0, users)
+func AddMembers(tx *entity.Tx, said entity.Message, role pb.Role, users ...string) (uint64, error) {
+	return addMembers(tx, said, role, pb.Admission_HOW_UNSPECIFIED, 0, users)
 }
 
-// Admit is Enter for ordinary members of a conversation with admins. Their rows and the admin log say how they have come.
+// Admit is AddMembers for ordinary members of a conversation with admins. Their rows and the admin log say how they have come.
 // by is the member number of whoever has let them in; 0: nobody.
 func Admit(tx *entity.Tx, said entity.Message, how pb.Admission_How, by uint32, users ...string) error {
 	if !HidesMembers(tx) {
@@ -26,18 +26,18 @@ func Admit(tx *entity.Tx, said entity.Message, how pb.Admission_How, by uint32, 
 			Audit(tx, &pb.AdminAct{What: pb.AdminAct_JOINED, UserId: user, How: how})
 		}
 	}
-	_, err := enter(tx, said, pb.Role_MEMBER, how, by, users)
+	_, err := addMembers(tx, said, pb.Role_MEMBER, how, by, users)
 	return err
 }
 
-func enter(tx *entity.Tx, said entity.Message, role pb.Role, how pb.Admission_How, by uint32, users []string) (uint64, error) {
+func addMembers(tx *entity.Tx, said entity.Message, role pb.Role, how pb.Admission_How, by uint32, users []string) (uint64, error) {
 	info := Info.Edit(tx)
 	from := max(1, info.Begins)
 	if info.HistoryHidden {
 		from = tx.Head().Seq + 1 // The seq of said.
 	}
 	for _, user := range users {
-		if err := seat(tx, info, user, role, how, from); err != nil {
+		if err := activateMember(tx, info, user, role, how, from); err != nil {
 			return 0, err
 		}
 	}
@@ -58,23 +58,23 @@ func enter(tx *entity.Tx, said entity.Message, role pb.Role, how pb.Admission_Ho
 		tx.Tell(entity.User(tx.Self().Tenant, user), &pb.DialogJoinedRequest{ConversationId: tx.Self().ID, Seq: seq, UserId: user, PageOf: info.PageOf})
 	}
 	if info.Type == pb.Conversation_TRIBE || info.Type == pb.Conversation_GROUP && info.Under != 0 {
-		entered, _ := entity.Defined[gate](tx, "tribes")
+		entered, _ := entity.Defined[tribeJoinHook](tx, "tribes")
 		return seq, entered(tx, users, by)
 	}
 	return seq, nil
 }
 
-// TribeGate declares what runs after people have entered a tribe or one of its groups. It can refuse them. A hook
+// OnTribeJoin declares what runs after people have entered a tribe or one of its groups. It can refuse them. A hook
 // would not do: there are many doors, and large conversations have no events for joins.
-func TribeGate(entered func(tx *entity.Tx, users []string, by uint32) error) entity.Part {
-	return entity.Define("tribes", gate(entered))
+func OnTribeJoin(entered func(tx *entity.Tx, users []string, by uint32) error) entity.Part {
+	return entity.Define("tribes", tribeJoinHook(entered))
 }
 
-type gate func(tx *entity.Tx, users []string, by uint32) error
+type tribeJoinHook func(tx *entity.Tx, users []string, by uint32) error
 
-// TakingPart returns those of some users who are members, and have shown that they want to be: they have
+// ActiveMembers returns those of some users who are members, and have shown that they want to be: they have
 // joined by themselves, or have written something. An app brings together whom it likes.
-func TakingPart(v entity.Viewer, users []string) (they []string) {
+func ActiveMembers(v entity.Viewer, users []string) (they []string) {
 	for _, user := range users {
 		m, there := Member(v, user)
 		if there && m.Added {
@@ -88,9 +88,9 @@ func TakingPart(v entity.Viewer, users []string) (they []string) {
 	return they
 }
 
-// Introduced returns those of some members whom the caller knows by the way in which both have come. Anybody can find an open
+// AcquaintedMembers returns those of some members whom the caller knows by the way in which both have come. Anybody can find an open
 // tribe and walk in, so that introduces nobody, also after it was closed. For whoever has walked into one of its groups, the tribe decides.
-func Introduced(v entity.Viewer, me *pb.Member, users []string) (they []string) {
+func AcquaintedMembers(v entity.Viewer, me *pb.Member, users []string) (they []string) {
 	info := Of(v)
 	if info.Type != pb.Conversation_TRIBE && info.Under == 0 {
 		return users
@@ -114,8 +114,8 @@ func Introduced(v entity.Viewer, me *pb.Member, users []string) (they []string) 
 // new members. Their row has an interval for each time.
 const maxIntervals = 256
 
-// Seatable returns an error if a user can never be a member, whoever invites them.
-func Seatable(tx *entity.Tx, user string) error {
+// RequireEligible returns an error if a user can never be a member, whoever invites them.
+func RequireEligible(tx *entity.Tx, user string) error {
 	switch m, ok := Members.Get(tx, memberKey(tx, user)); {
 	case ok && m.UserId != user:
 		return entity.Errorf(entity.Conflict, "%s cannot be in this conversation, because their number belongs to another member", user)
@@ -125,15 +125,15 @@ func Seatable(tx *entity.Tx, user string) error {
 	return nil
 }
 
-// seat writes the rows of a new or returning member, who may read from a seq on.
-func seat(tx *entity.Tx, info *pb.Conversation, user string, role pb.Role, how pb.Admission_How, from uint64) error {
-	if err := Seatable(tx, user); err != nil {
+// activateMember writes the rows of a new or returning member, who may read from a seq on.
+func activateMember(tx *entity.Tx, info *pb.Conversation, user string, role pb.Role, how pb.Admission_How, from uint64) error {
+	if err := RequireEligible(tx, user); err != nil {
 		return err
 	}
 	if entity.IsAssistant(user) && info.Type != pb.Conversation_DIRECT && info.Type != pb.Conversation_GROUP {
 		return entity.Errorf(entity.Invalid, "an assistant can only be added to a group")
 	}
-	key, m := enroll(tx, info, user)
+	key, m := editOrCreateMember(tx, info, user)
 	m.Role, m.JoinedAt, m.Since = role, tx.Now().UnixMilli(), tx.Head().Seq
 	m.JoinedOrdinal, m.Expelled, m.How = tx.Head().Ordinal, false, how
 	m.Added = how == pb.Admission_ADDED && tx.Caller().Key() == ""
@@ -141,15 +141,15 @@ func seat(tx *entity.Tx, info *pb.Conversation, user string, role pb.Role, how p
 		by, _ := Member(tx, tx.Caller().User)
 		m.AddedBy = by.GetNumber()
 	}
-	m.Readable = open(m.Readable, from)
+	m.Readable = openInterval(m.Readable, from)
 	putMember(tx, key, m)
-	Present.Put(tx, pb.PresentKey(key), &pb.Present{From: m.Readable[len(m.Readable)-1].From})
+	CurrentMembers.Put(tx, pb.PresentKey(key), &pb.Present{From: m.Readable[len(m.Readable)-1].From})
 	info.Members++
 	return nil
 }
 
-// enroll returns the row of a member for changes. A new one gets a number.
-func enroll(tx *entity.Tx, info *pb.Conversation, user string) (pb.MemberKey, *pb.Member) {
+// editOrCreateMember returns the row of a member for changes. A new one gets a number.
+func editOrCreateMember(tx *entity.Tx, info *pb.Conversation, user string) (pb.MemberKey, *pb.Member) {
 	key := memberKey(tx, user)
 	m := Members.Edit(tx, key)
 	if m.Number == 0 {
@@ -173,8 +173,8 @@ func putMember(tx *entity.Tx, key pb.MemberKey, m *pb.Member) {
 	}
 }
 
-// open adds [from, …) to what a member may read. Intervals stay sorted and do not touch.
-func open(readable []*pb.Interval, from uint64) []*pb.Interval {
+// openInterval adds [from, …) to what a member may read. Intervals stay sorted and do not touch.
+func openInterval(readable []*pb.Interval, from uint64) []*pb.Interval {
 	for len(readable) > 0 {
 		last := readable[len(readable)-1]
 		if last.Through+1 < from {
@@ -186,9 +186,9 @@ func open(readable []*pb.Interval, from uint64) []*pb.Interval {
 	return append(readable, &pb.Interval{From: from})
 }
 
-// Exit emits said and then removes a member. It is the last event that they receive and may
+// RemoveMember emits said and then removes a member. It is the last event that they receive and may
 // read, also in a large conversation. Their dialogs are updated by a tell.
-func Exit(tx *entity.Tx, said entity.Message, user string) {
+func RemoveMember(tx *entity.Tx, said entity.Message, user string) {
 	key := memberKey(tx, user)
 	if _, removed := said.(*pb.MemberRemoved); removed && !Bans.Has(tx, pb.BanKey(key)) {
 		Audit(tx, &pb.AdminAct{What: pb.AdminAct_REMOVED, UserId: user})
@@ -197,13 +197,13 @@ func Exit(tx *entity.Tx, said entity.Message, user string) {
 	}
 	seq := tx.EmitLast(said, key.User)
 	info := Info.Edit(tx)
-	unseat(tx, info, key, seq)
+	deactivateMember(tx, info, key, seq)
 	info.Large = info.Large && int(info.Members) >= smallBelow.Of(tx)
 	Info.Put(tx, info)
 }
 
-// Expel notes that somebody is not a member any more against their will, also if they had left just in time.
-func Expel(tx *entity.Tx, user string) {
+// MarkExpelled notes that somebody is not a member any more against their will, also if they had left just in time.
+func MarkExpelled(tx *entity.Tx, user string) {
 	key := memberKey(tx, user)
 	if m := Members.Edit(tx, key); m.Number != 0 && !m.Expelled {
 		m.Expelled = true
@@ -221,10 +221,10 @@ func ClearMessages(tx *entity.Tx, user uint64) {
 	}
 }
 
-// unseat updates the rows of a member who has left with the event at seq.
-func unseat(tx *entity.Tx, info *pb.Conversation, key pb.MemberKey, seq uint64) {
+// deactivateMember updates the rows of a member who has left with the event at seq.
+func deactivateMember(tx *entity.Tx, info *pb.Conversation, key pb.MemberKey, seq uint64) {
 	m := Members.Edit(tx, key)
-	if lapse(info, m); tx.Mutant(mutant.RestrictionLost) {
+	if retainDenials(info, m); tx.Mutant(mutant.RestrictionLost) {
 		m.Restriction = nil
 	}
 	closeAt(m, seq)
@@ -232,7 +232,7 @@ func unseat(tx *entity.Tx, info *pb.Conversation, key pb.MemberKey, seq uint64) 
 		Attributes.Delete(tx, card)
 	}
 	putMember(tx, key, m)
-	Present.Delete(tx, pb.PresentKey(key))
+	CurrentMembers.Delete(tx, pb.PresentKey(key))
 	info.Members--
 	tx.Tell(entity.User(tx.Self().Tenant, m.UserId), &pb.DialogLeftRequest{ConversationId: tx.Self().ID, Seq: seq, UserId: m.UserId})
 }
@@ -259,12 +259,12 @@ func Dissolve(tx *entity.Tx, said entity.Message) {
 func ClosePage(tx *entity.Tx, after uint64) (last uint64, more bool) {
 	info := Info.Edit(tx)
 	most := MaxInvites.Of(tx)
-	for key := range Present.ScanAfter(tx, nil, pb.PresentKey{User: after}) {
+	for key := range CurrentMembers.ScanAfter(tx, nil, pb.PresentKey{User: after}) {
 		if more = most == 0; more {
 			break
 		}
 		most--
-		unseat(tx, info, pb.MemberKey(key), info.DissolvedAt)
+		deactivateMember(tx, info, pb.MemberKey(key), info.DissolvedAt)
 		last = key.User
 	}
 	Info.Put(tx, info)
@@ -275,7 +275,7 @@ func ClosePage(tx *entity.Tx, after uint64) (last uint64, more bool) {
 // one of them, and the cursor of the next page; empty: there is none.
 func MembersAfter(v entity.Viewer, after uint64, limit int) (users []string, cursor string) {
 	last := uint64(0)
-	for key := range Present.ScanAfter(v, nil, pb.PresentKey{User: after}) {
+	for key := range CurrentMembers.ScanAfter(v, nil, pb.PresentKey{User: after}) {
 		if len(users) == limit {
 			return users, entity.Cursor(last)
 		}

@@ -7,7 +7,7 @@ import (
 	"kith/actors/pb"
 )
 
-func TestIntervalsStayRisingAndApart(t *testing.T) {
+func TestOpenInterval_StaysSortedAndDisjoint(t *testing.T) {
 	cases := []struct {
 		name     string
 		readable []*pb.Interval
@@ -23,7 +23,7 @@ func TestIntervalsStayRisingAndApart(t *testing.T) {
 	}
 	for _, c := range cases {
 		got := ""
-		for _, in := range open(c.readable, c.from) {
+		for _, in := range openInterval(c.readable, c.from) {
 			got += fmt.Sprintf("[%d,%d]", in.From, in.Through)
 		}
 		if got != c.want {

@@ -8,19 +8,19 @@ import (
 	"kith/actors/pb"
 )
 
-// RequireLoose returns an error if the caller must leave a message in this conversation. What holds for a
+// RequireUnprotected returns an error if the caller must leave a message in this conversation. What holds for a
 // message also holds for all later ones.
-func RequireLoose(v entity.Viewer, seq uint64) error {
-	if (len(Of(v).GetProtectedBy()) > 0 || IsThread(v)) && Binds(v, person(v, v.Caller()), seq) {
+func RequireUnprotected(v entity.Viewer, seq uint64) error {
+	if (len(Of(v).GetProtectedBy()) > 0 || IsThread(v)) && ProtectionApplies(v, lookupMember(v, v.Caller()), seq) {
 		return entity.Errorf(entity.Denied, "this conversation is protected: its messages cannot be forwarded")
 	}
 	return nil
 }
 
-// Binds reports whether a wish for protection holds for a member and a message. In a direct conversation, the wish
+// ProtectionApplies reports whether a wish for protection holds for a member and a message. In a direct conversation, the wish
 // of the other person holds only for somebody who has taken part and whose side has been open since it was made,
 // and not for what they had with an erased person of the same id. Comments are protected with their post.
-func Binds(v entity.Viewer, m *pb.Member, seq uint64) bool {
+func ProtectionApplies(v entity.Viewer, m *pb.Member, seq uint64) bool {
 	info := Of(v)
 	if IsThread(v) {
 		above, err := entity.Ask[*pb.BoundResponse](v, &pb.BoundRequest{ConversationId: info.Under, Seq: info.Post})
@@ -33,15 +33,15 @@ func Binds(v entity.Viewer, m *pb.Member, seq uint64) bool {
 	if m.Number == info.Asked || m.Number == info.Silent {
 		return false
 	}
-	if other := Peer(v, m); other != nil && succeeds(v, other) && (len(other.Readable) == 0 || seq < other.Readable[0].From) {
+	if other := Peer(v, m); other != nil && reusesErasedID(v, other) && (len(other.Readable) == 0 || seq < other.Readable[0].From) {
 		return false
 	}
 	heard := entity.Reach{Intervals: m.Readable}.Last(math.MaxUint64)
-	return present(m) || slices.ContainsFunc(info.WishedAt, func(at uint64) bool { return at <= heard })
+	return isCurrent(m) || slices.ContainsFunc(info.WishedAt, func(at uint64) bool { return at <= heard })
 }
 
-// Unwish takes back the wish of a member, if they have one.
-func Unwish(info *pb.Conversation, number uint32) {
+// ClearProtection takes back the wish of a member, if they have one.
+func ClearProtection(info *pb.Conversation, number uint32) {
 	if i := slices.Index(info.ProtectedBy, number); i >= 0 {
 		info.ProtectedBy = slices.Delete(info.ProtectedBy, i, i+1)
 		if i < len(info.WishedAt) {
@@ -79,15 +79,15 @@ func Discreet(v entity.Viewer, m *pb.Member) bool {
 	return row.GetDiscreet()
 }
 
-// SignalOpenly sends a signal about the caller to the members who are not discreet, except to some
+// SignalNonDiscreet sends a signal about the caller to the members who are not discreet, except to some
 // user numbers, which are sorted. Members may be read one by one, so it is for small conversations.
-func SignalOpenly(tx *entity.Tx, body entity.Message, except []uint64) {
+func SignalNonDiscreet(tx *entity.Tx, body entity.Message, except []uint64) {
 	if Of(tx).GetDiscreet() == 0 && len(except) == 0 {
 		tx.Signal(body)
 		return
 	}
 	var users []uint64
-	for key := range Present.Scan(tx, nil) {
+	for key := range CurrentMembers.Scan(tx, nil) {
 		_, excepted := slices.BinarySearch(except, key.User)
 		if m, _ := Members.Get(tx, pb.MemberKey(key)); !excepted && !Discreet(tx, m) {
 			users = append(users, key.User)

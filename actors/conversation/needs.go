@@ -11,12 +11,12 @@ import (
 // RequireContent returns an error if the caller may send messages, but not with this content. The feature groups calls it
 // for each message and each edit. A text without a link reads no row.
 func RequireContent(v entity.Viewer, c *pb.Content) error {
-	needs := Needs(c)
+	needs := RequiredRights(c)
 	if needs == 0 {
 		return nil
 	}
 	me := participant(v, v.Caller())
-	if !present(me) {
+	if !isCurrent(me) {
 		return nil // No member sends it, but the server.
 	}
 	for _, right := range (needs &^ RightsOf(v, me)).List() {
@@ -25,41 +25,41 @@ func RequireContent(v entity.Viewer, c *pb.Content) error {
 	return nil
 }
 
-// Needs returns the rights that a content needs besides SEND. A poll is a text, so its feature asks for SEND_POLLS.
-func Needs(c *pb.Content) (needs Rights) {
-	texts := [2]string{Words(c)}
+// RequiredRights returns the rights that a content needs besides SEND. A poll is a text, so its feature asks for SEND_POLLS.
+func RequiredRights(c *pb.Content) (needs Rights) {
+	texts := [2]string{PlainText(c)}
 	switch t := c.GetType().(type) {
 	case nil: // Nobody knows what a newer client shows of it.
-		return SetOf(pb.Right_SEND_PICTURES, pb.Right_SEND_FILMS, pb.Right_SEND_VOICE, pb.Right_SEND_FILES, pb.Right_SEND_LINKS)
+		return NewRights(pb.Right_SEND_PICTURES, pb.Right_SEND_FILMS, pb.Right_SEND_VOICE, pb.Right_SEND_FILES, pb.Right_SEND_LINKS)
 	case *pb.Content_Text:
-		needs = marksNeed(t.Text.GetEntities())
+		needs = rightsForEntities(t.Text.GetEntities())
 	case *pb.Content_Post:
-		if needs = marksNeed(t.Post.GetText().GetEntities()); t.Post.GetLink() != nil {
-			needs = SetOf(pb.Right_SEND_LINKS)
+		if needs = rightsForEntities(t.Post.GetText().GetEntities()); t.Post.GetLink() != nil {
+			needs = NewRights(pb.Right_SEND_LINKS)
 		}
 	case *pb.Content_Link, *pb.Content_SharedPost:
-		needs = SetOf(pb.Right_SEND_LINKS)
+		needs = NewRights(pb.Right_SEND_LINKS)
 	case *pb.Content_Location:
 		texts[1] = t.Location.GetName()
 	case *pb.Content_Contact:
 		texts = [2]string{t.Contact.GetName(), t.Contact.GetPhone()}
 	}
 	if hasLink(texts[0]) || hasLink(texts[1]) {
-		needs |= SetOf(pb.Right_SEND_LINKS)
+		needs |= NewRights(pb.Right_SEND_LINKS)
 	}
-	return needs | filesNeed(slots(c))
+	return needs | rightsForFiles(fileSlots(c))
 }
 
-func marksNeed(marks []*pb.TextEntity) Rights {
+func rightsForEntities(marks []*pb.TextEntity) Rights {
 	if slices.ContainsFunc(marks, func(e *pb.TextEntity) bool {
 		return e.Type == "link" || e.Type == "url" || e.Type != mention && hasLink(e.Value)
 	}) {
-		return SetOf(pb.Right_SEND_LINKS)
+		return NewRights(pb.Right_SEND_LINKS)
 	}
 	return 0
 }
 
-func filesNeed(all []slot) (needs Rights) {
+func rightsForFiles(all []fileSlot) (needs Rights) {
 	for i, s := range all {
 		switch in := s.in.(type) {
 		case *pb.Image:
@@ -68,33 +68,33 @@ func filesNeed(all []slot) (needs Rights) {
 					continue
 				}
 			}
-			needs |= SetOf(pb.Right_SEND_PICTURES) | textNeeds(in.GetCaption())
+			needs |= NewRights(pb.Right_SEND_PICTURES) | rightsForText(in.GetCaption())
 		case *pb.Video:
-			needs |= SetOf(pb.Right_SEND_FILMS) | textNeeds(in.GetCaption())
+			needs |= NewRights(pb.Right_SEND_FILMS) | rightsForText(in.GetCaption())
 		case *pb.Voice:
-			needs |= SetOf(pb.Right_SEND_VOICE)
+			needs |= NewRights(pb.Right_SEND_VOICE)
 		case *pb.File:
-			needs |= SetOf(pb.Right_SEND_FILES)
+			needs |= NewRights(pb.Right_SEND_FILES)
 		default: // A sticker, or the picture of a link.
 			if s.media != nil {
-				needs |= SetOf(pb.Right_SEND_PICTURES)
+				needs |= NewRights(pb.Right_SEND_PICTURES)
 			}
 		}
 	}
 	return needs
 }
 
-// MayName returns an error if the name or the announcement of a group in a tribe has a link that a member may not send.
-func MayName(v entity.Viewer, m *pb.Member, name, announcement string) error {
+// RequireNameRights returns an error if the name or the announcement of a group in a tribe has a link that a member may not send.
+func RequireNameRights(v entity.Viewer, m *pb.Member, name, announcement string) error {
 	if Of(v).Under == 0 || !hasLink(name) && !hasLink(announcement) {
 		return nil
 	}
 	return RequireRight(v, m, pb.Right_SEND_LINKS)
 }
 
-func textNeeds(text string) Rights {
+func rightsForText(text string) Rights {
 	if hasLink(text) {
-		return SetOf(pb.Right_SEND_LINKS)
+		return NewRights(pb.Right_SEND_LINKS)
 	}
 	return 0
 }

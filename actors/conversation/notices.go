@@ -13,9 +13,9 @@ func Notify(tx *entity.Tx, notice *pb.NotifyOfPostRequest) {
 	tx.Tell(entity.User(tx.Self().Tenant, notice.UserId), notice)
 }
 
-// Instigator returns who has caused a message: its author or, for the answer of an assistant, whoever has asked. Somebody who
+// Originator returns who has caused a message: its author or, for the answer of an assistant, whoever has asked. Somebody who
 // has blocked that person must not be reached by it.
-func Instigator(v entity.Viewer, e *entity.Event) string {
+func Originator(v entity.Viewer, e *entity.Event) string {
 	if sent, ok := e.Body.(*pb.MessageSent); ok && entity.IsAssistant(e.By) && sent.ReplyTo != 0 {
 		if question := v.Event(sent.ReplyTo); question != nil {
 			return question.By
@@ -34,14 +34,14 @@ func Owner(v entity.Viewer) string {
 	return ""
 }
 
-// maxOnDuty bounds the moderators who get a notice of what waits for them. A tribe can have hundreds, who need not all come running.
-const maxOnDuty = 20
+// maxNotifiedModerators bounds the moderators who get a notice of what waits for them. A tribe can have hundreds, who need not all come running.
+const maxNotifiedModerators = 20
 
-// OnDuty returns the first moderators who have a right, except one.
-func OnDuty(v entity.Viewer, right pb.Right_Kind, except string) (they []*pb.Member) {
+// ModeratorsToNotify returns the first moderators who have a right, except one.
+func ModeratorsToNotify(v entity.Viewer, right pb.Right_Kind, except string) (they []*pb.Member) {
 	for m := range Moderators(v) {
 		if m.UserId != except && Can(v, m, right) {
-			if they = append(they, m); len(they) == maxOnDuty {
+			if they = append(they, m); len(they) == maxNotifiedModerators {
 				break
 			}
 		}

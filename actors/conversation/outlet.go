@@ -10,40 +10,40 @@ import (
 	"kith/actors/pb"
 )
 
-// maxMentionsAsked bounds the mentioned people whom one Outlet asks. Further ones become "somebody".
+// maxMentionsAsked bounds the mentioned people whom one EgressFilter asks. Further ones become "somebody".
 const maxMentionsAsked = 100
 
-// An Outlet decides which messages of a conversation the caller may send to another server: a model, a translator or a
+// An EgressFilter decides which messages of a conversation the caller may send to another server: a model, a translator or a
 // transcriber. There is no other place where that is decided. Whoever sends asks again after each wait, so that nothing
 // leaves that was deleted or forbidden meanwhile. It remembers what each person has said.
-type Outlet struct {
+type EgressFilter struct {
 	v      *entity.View
 	among  uint64            // the conversation whose members may be acquainted with the caller
-	above  *pb.BoundResponse // what holds for the post of a thread; nil: it is no thread
+	parent *pb.BoundResponse // what holds for the post of a thread; nil: it is no thread
 	people map[string]*pb.AllowsShowingResponse
 	named  map[string]string  // what has become of the mentions of others
 	quoted map[authorKey]bool // whether those allow it whom answers may quote
 	asked  int
 }
 
-// OutletOf returns the Outlet for the caller.
-func OutletOf(v *entity.View) *Outlet {
-	o := &Outlet{v: v, among: v.Self().ID, people: map[string]*pb.AllowsShowingResponse{}, named: map[string]string{}, quoted: map[authorKey]bool{}}
+// NewEgressFilter returns the EgressFilter for the caller.
+func NewEgressFilter(v *entity.View) *EgressFilter {
+	o := &EgressFilter{v: v, among: v.Self().ID, people: map[string]*pb.AllowsShowingResponse{}, named: map[string]string{}, quoted: map[authorKey]bool{}}
 	if !IsThread(v) {
 		return o
 	}
 	o.among = Of(v).Under
 	above, _ := entity.Ask[*pb.BoundResponse](v, &pb.BoundRequest{ConversationId: Of(v).Under, Seq: Of(v).Post})
-	o.above = cmp.Or(above, &pb.BoundResponse{Yes: true}) // Without an answer, nothing leaves.
+	o.parent = cmp.Or(above, &pb.BoundResponse{Yes: true}) // Without an answer, nothing leaves.
 	return o
 }
 
-// MayLeave returns an error that says why a message must stay here, if it must. The caller must be able to read it.
+// Check returns an error that says why a message must stay here, if it must. The caller must be able to read it.
 //
 // Its author must allow it, and that of its original; one who was erased allows nothing. A message may name none. A copy must: otherwise nobody can be asked,
 // and it is those who block or hide, and minors, whom copies do not name.
-func (o *Outlet) MayLeave(e *entity.Event, sent *pb.MessageSent) error {
-	if err := o.MayBeKept(e.Seq, sent); err != nil {
+func (o *EgressFilter) Check(e *entity.Event, sent *pb.MessageSent) error {
+	if err := o.CheckRetention(e.Seq, sent); err != nil {
 		return err
 	}
 	if e.Signed() && !o.ask(e.By).GetYes() || sent.Forwarded != nil && !o.ask(sent.Forwarded.By).GetYes() {
@@ -55,35 +55,35 @@ func (o *Outlet) MayLeave(e *entity.Event, sent *pb.MessageSent) error {
 	return nil
 }
 
-// MayBeKept is the part of MayLeave that holds whatever people allow: a message is not to outlive its place.
-func (o *Outlet) MayBeKept(seq uint64, sent *pb.MessageSent) error {
+// CheckRetention is the part of Check that holds whatever people allow: a message is not to outlive its place.
+func (o *EgressFilter) CheckRetention(seq uint64, sent *pb.MessageSent) error {
 	switch {
 	case o.protects(seq):
 		return entity.Errorf(entity.Denied, "this conversation is protected: its messages do not leave the server")
-	case o.above.GetFleeting() || Fleeting(sent):
+	case o.parent.GetFleeting() || IsEphemeral(sent):
 		return entity.Errorf(entity.Denied, "this message is meant to disappear, so it does not leave the server")
 	}
 	return nil
 }
 
-func (o *Outlet) protects(seq uint64) bool {
-	return o.above.GetYes() || o.above == nil && RequireLoose(o.v, seq) != nil
+func (o *EgressFilter) protects(seq uint64) bool {
+	return o.parent.GetYes() || o.parent == nil && RequireUnprotected(o.v, seq) != nil
 }
 
-// Fleeting reports whether a message is meant to disappear: it or its original deletes itself, or it opens once.
-func Fleeting(sent *pb.MessageSent) bool {
+// IsEphemeral reports whether a message is meant to disappear: it or its original deletes itself, or it opens once.
+func IsEphemeral(sent *pb.MessageSent) bool {
 	return sent.AutoDeleteSeconds != 0 || sent.Forwarded.GetFleeting() || sent.Content.GetImage().GetOnce()
 }
 
-// Words returns the words of a content as they may leave: each mention has become a first name, or "somebody".
-func (o *Outlet) Words(c *pb.Content) string {
+// RedactedText returns the words of a content as they may leave: each mention has become a first name, or "somebody".
+func (o *EgressFilter) RedactedText(c *pb.Content) string {
 	all := slices.DeleteFunc(slices.Clone(TextOf(c).GetEntities()), func(e *pb.TextEntity) bool { return e.Type != mention })
 	if len(all) == 0 {
-		return Words(c)
+		return PlainText(c)
 	}
 	slices.SortStableFunc(all, func(a, b *pb.TextEntity) int { return cmp.Compare(a.Offset, b.Offset) })
 	var b strings.Builder
-	units, done := utf16.Encode([]rune(Words(c))), uint32(0)
+	units, done := utf16.Encode([]rune(PlainText(c))), uint32(0)
 	for _, m := range all {
 		if m.Offset >= done {
 			b.WriteString(string(utf16.Decode(units[done:m.Offset])))
@@ -95,16 +95,16 @@ func (o *Outlet) Words(c *pb.Content) string {
 }
 
 // Author returns the first name of the author of a message that may leave, or "".
-func (o *Outlet) Author(e *entity.Event) string {
+func (o *EgressFilter) Author(e *entity.Event) string {
 	return o.ask(e.By).GetFirstName()
 }
 
-// Asked returns how many queries it has made about people so far.
-func (o *Outlet) Asked() int { return o.asked }
+// QueryCount returns how many queries it has made about people so far.
+func (o *EgressFilter) QueryCount() int { return o.asked }
 
 // mentioned returns the first name of somebody who allows that, or "". Anybody can mention any id, and the answer would tell who is a
 // minor or has blocked them. So only those are asked who are acquainted with the caller here, or whose words have been judged already.
-func (o *Outlet) mentioned(user string) string {
+func (o *EgressFilter) mentioned(user string) string {
 	if _, known := o.people[user]; known || user == o.v.Caller().User || entity.IsAssistant(user) {
 		return o.ask(user).GetFirstName()
 	}
@@ -120,7 +120,7 @@ func (o *Outlet) mentioned(user string) string {
 
 // ask returns what somebody allows the caller. Without an answer, that is nothing. Most people allow it to everybody, so
 // it matters only for the others whether the two are acquainted.
-func (o *Outlet) ask(user string) *pb.AllowsShowingResponse {
+func (o *EgressFilter) ask(user string) *pb.AllowsShowingResponse {
 	said, known := o.people[user]
 	if known || !entity.ValidUserID(user) {
 		return said
@@ -132,13 +132,13 @@ func (o *Outlet) ask(user string) *pb.AllowsShowingResponse {
 	return said
 }
 
-func (o *Outlet) allows(user string, acquainted bool) *pb.AllowsShowingResponse {
+func (o *EgressFilter) allows(user string, acquainted bool) *pb.AllowsShowingResponse {
 	o.asked++
 	said, _ := entity.Ask[*pb.AllowsShowingResponse](o.v, &pb.AllowsShowingRequest{UserId: user, Acquainted: acquainted})
 	return said
 }
 
-func (o *Outlet) isAcquainted(user string) bool {
+func (o *EgressFilter) isAcquainted(user string) bool {
 	o.asked++
 	return AcquaintedIn(o.v, o.among, user)
 }

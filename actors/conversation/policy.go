@@ -15,7 +15,7 @@ var (
 	maxTextUTF16 = entity.NewCount("max_text_utf16", 4096, entity.Setting[int]{Unit: "UTF-16 units", Least: 0, Most: 16 << 10,
 		In:    map[string]int{"easemob": 0},
 		About: "bounds a text in UTF-16 units, which clients use; 0: only max_text_bytes applies. 4,096: as in Telegram.",
-		Check: someBound})
+		Check: checkTextLimit})
 	maxCaptionUTF16 = entity.NewCount("max_caption_utf16", 1024, entity.Setting[int]{Unit: "UTF-16 units", Least: 0, Most: 16 << 10,
 		About: "bounds the caption of an image, a video or a file. 1,024: as in Telegram."})
 	maxPostUTF16 = entity.NewCount("max_post_utf16", 5000, entity.Setting[int]{Unit: "UTF-16 units", Least: 1, Most: 8000,
@@ -50,17 +50,17 @@ var (
 	smallBelow = entity.NewCount("small_below", 400, entity.Setting[int]{Unit: "members", Least: 1, Most: 499,
 		About: "is the number of members below which a large conversation is small again. 400: clearly less than large_above, " +
 			"so that a single member who joins and leaves does not switch it each time.",
-		Check: belowLarge})
+		Check: checkSmallBelow})
 )
 
-func someBound(p *entity.Policy, units int) error {
+func checkTextLimit(p *entity.Policy, units int) error {
 	if units == 0 && maxTextBytes.Of(p) == 0 {
 		return errors.New("max_text_bytes and max_text_utf16 are both 0; at least one of them must limit texts")
 	}
 	return nil
 }
 
-func belowLarge(p *entity.Policy, members int) error {
+func checkSmallBelow(p *entity.Policy, members int) error {
 	if large := largeAbove.Of(p); members >= large {
 		return fmt.Errorf("small_below is %d; it must be less than large_above (%d)", members, large)
 	}

@@ -16,14 +16,14 @@ import (
 // Like is the reaction that counts as a like: the red heart as keyboards send it.
 const Like = "\u2764\ufe0f"
 
-// MaxChosen bounds the people who can be chosen as the readers of a post. Their numbers are in one row.
-const MaxChosen = 100
+// MaxChosenReaders bounds the people who can be chosen as the readers of a post. Their numbers are in one row.
+const MaxChosenReaders = 100
 
 const (
-	// metAtOnce bounds the people whom a page of a list asks about blocks. Each takes two of the query_asks.
-	metAtOnce = 60
-	// stretchSeqs is the least number of events through which a page goes back, if posts are chosen by their content.
-	stretchSeqs = 4096
+	// maxBlockChecksPerPage bounds the people whom a page of a list asks about blocks. Each takes two of the query_asks.
+	maxBlockChecksPerPage = 60
+	// scanWindowSeqs is the least number of events through which a page goes back, if posts are chosen by their content.
+	scanWindowSeqs = 4096
 )
 
 // The tables of posts. The features posts, reactions, comments and gatherings write them.
@@ -42,15 +42,15 @@ func HasPosts(v entity.Viewer) bool {
 	return is == pb.Conversation_TRIBE || is == pb.Conversation_PAGE
 }
 
-// ReadOneByOne reports whether no message here is certain to be for all members: in a tribe and in comments,
+// HasPerReaderVisibility reports whether no message here is certain to be for all members: in a tribe and in comments,
 // a block hides two people from each other.
-func ReadOneByOne(v entity.Viewer) bool {
+func HasPerReaderVisibility(v entity.Viewer) bool {
 	is := Of(v).GetType()
 	return is == pb.Conversation_TRIBE || is == pb.Conversation_THREAD
 }
 
-// ForFewer reports whether the message at seq is a post that its author has not meant for all members.
-func ForFewer(v entity.Viewer, seq uint64) bool {
+// IsRestrictedPost reports whether the message at seq is a post that its author has not meant for all members.
+func IsRestrictedPost(v entity.Viewer, seq uint64) bool {
 	if !HasPosts(v) {
 		return false
 	}
@@ -58,25 +58,29 @@ func ForFewer(v entity.Viewer, seq uint64) bool {
 	return row.GetKind() > pb.Readers_MEMBERS
 }
 
-// Veils reports whether the message at seq is never sent to anybody, so that each reader has to ask for it.
-func Veils(v entity.Viewer, seq uint64) bool { return ReadOneByOne(v) || ForFewer(v, seq) }
+// IsStubbed reports whether the message at seq is never sent to anybody, so that each reader has to ask for it.
+func IsStubbed(v entity.Viewer, seq uint64) bool {
+	return HasPerReaderVisibility(v) || IsRestrictedPost(v, seq)
+}
 
-// StretchBefore returns the first seq of a page of posts that are chosen by their content, or 0 if the page reaches the beginning.
+// ScanWindowStart returns the first seq of a page of posts that are chosen by their content, or 0 if the page reaches the beginning.
 // Such a page must not end after some number of hidden posts: a second account could write all but one of them, and the cursor
-// would tell what that one has. Read it in v.Unlimited: it has twice stretchSeqs events at most.
-func StretchBefore(v entity.Viewer, before uint64) uint64 {
-	if from := (max(1, (before-1)/stretchSeqs) - 1) * stretchSeqs; from > Of(v).GetBegins() {
+// would tell what that one has. Read it in v.Unlimited: it has twice scanWindowSeqs events at most.
+func ScanWindowStart(v entity.Viewer, before uint64) uint64 {
+	if from := (max(1, (before-1)/scanWindowSeqs) - 1) * scanWindowSeqs; from > Of(v).GetBegins() {
 		return from
 	}
 	return 0
 }
 
-// SentReach is the caller's Reach without the messages that are veiled. It asks nobody, so a list of dialogs costs the same
+// DeliveredReach is the caller's Reach without the messages that are veiled. It asks nobody, so a list of dialogs costs the same
 // with tribes in it, and no device is given a post that it would have to delete after a block.
-func SentReach(v *entity.View, m *pb.Member) entity.Reach {
+func DeliveredReach(v *entity.View, m *pb.Member) entity.Reach {
 	reach := ownReach(v, m)
 	if own := reach.Hidden; HasPosts(v) {
-		reach.Hidden = func(seq uint64) bool { return own(seq) || (Veils(v, seq) || !present(m)) && isMessage(v.Event(seq)) }
+		reach.Hidden = func(seq uint64) bool {
+			return own(seq) || (IsStubbed(v, seq) || !isCurrent(m)) && isMessage(v.Event(seq))
+		}
 	}
 	return reach
 }
@@ -89,7 +93,7 @@ func Publish(tx *entity.Tx, message *pb.MessageSent, readers *pb.Readers) (uint6
 		return Send(tx, message), nil
 	}
 	row := &pb.PostSettings{}
-	if err := Address(tx, row, readers); err != nil {
+	if err := SetReaders(tx, row, readers); err != nil {
 		return 0, err
 	}
 	seq := tx.Head().Seq + 1
@@ -99,8 +103,8 @@ func Publish(tx *entity.Tx, message *pb.MessageSent, readers *pb.Readers) (uint6
 	return seq, nil
 }
 
-// Address checks the readers that the caller has chosen for a post, and writes them into its settings.
-func Address(v entity.Viewer, row *pb.PostSettings, readers *pb.Readers) error {
+// SetReaders checks the readers that the caller has chosen for a post, and writes them into its settings.
+func SetReaders(v entity.Viewer, row *pb.PostSettings, readers *pb.Readers) error {
 	info, kind := Of(v), cmp.Or(readers.Kind, pb.Readers_MEMBERS)
 	switch {
 	case !HasPosts(v):
@@ -113,15 +117,15 @@ func Address(v entity.Viewer, row *pb.PostSettings, readers *pb.Readers) error {
 		return entity.Errorf(entity.Invalid, "the app can only post for all members, or for everybody")
 	case (kind == pb.Readers_CHOSEN) != (len(readers.UserIds) > 0):
 		return entity.Errorf(entity.Invalid, "user_ids lists the readers for the kind CHOSEN, and is empty for all others")
-	case kind == pb.Readers_CHOSEN && !present(person(v, v.Caller())): // The refusal below would tell them who is a member.
+	case kind == pb.Readers_CHOSEN && !isCurrent(lookupMember(v, v.Caller())): // The refusal below would tell them who is a member.
 		return entity.Errorf(entity.Denied, "you are not a member any more, so you cannot choose readers")
-	case len(readers.UserIds) > MaxChosen:
-		return entity.Errorf(entity.TooLarge, "at most %d people can be chosen as readers", MaxChosen)
+	case len(readers.UserIds) > MaxChosenReaders:
+		return entity.Errorf(entity.TooLarge, "at most %d people can be chosen as readers", MaxChosenReaders)
 	case kind == pb.Readers_MEMBERS, kind == pb.Readers_FOLLOWERS && info.Type == pb.Conversation_PAGE:
 		kind = pb.Readers_KIND_UNSPECIFIED // Most posts then need no row.
 	}
 	if kind != row.Kind {
-		row.OnWeb = kind == pb.Readers_PUBLIC && OnWeb(v)
+		row.OnWeb = kind == pb.Readers_PUBLIC && HasPublicPage(v)
 	}
 	row.Kind, row.Chosen = kind, nil
 	for i, id := range readers.UserIds {
@@ -141,9 +145,9 @@ func OpenToStrangers(info *pb.Conversation) bool {
 	return info.GetType() == pb.Conversation_PAGE || info.GetVisibility() == pb.Conversation_PUBLIC && !info.Frozen
 }
 
-// NoteAnswer notes that the caller has voted in a post or answered to it, in front of those for whom it is now.
-func NoteAnswer(tx *entity.Tx, seq uint64) {
-	if !ForFewer(tx, seq) || tx.Event(seq).By == tx.Caller().User {
+// RecordResponse notes that the caller has voted in a post or answered to it, in front of those for whom it is now.
+func RecordResponse(tx *entity.Tx, seq uint64) {
+	if !IsRestrictedPost(tx, seq) || tx.Event(seq).By == tx.Caller().User {
 		return
 	}
 	if row := PostSettings.Edit(tx, pb.PostSettingsKey{Seq: seq}); !row.Answered {
@@ -152,8 +156,8 @@ func NoteAnswer(tx *entity.Tx, seq uint64) {
 	}
 }
 
-// Resettle stores other settings for a post.
-func Resettle(tx *entity.Tx, seq uint64, row *pb.PostSettings) {
+// UpdatePostSettings stores other settings for a post.
+func UpdatePostSettings(tx *entity.Tx, seq uint64, row *pb.PostSettings) {
 	putSettings(tx, seq, row)
 	recountPost(tx, seq)
 }
@@ -169,7 +173,7 @@ func putSettings(tx *entity.Tx, seq uint64, row *pb.PostSettings) {
 // recountPost makes a post for fewer count as unread for nobody: the count is the same for all members.
 func recountPost(tx *entity.Tx, seq uint64) {
 	ordinal := tx.Event(seq).Ordinal()
-	if fewer := ForFewer(tx, seq); fewer || marked.Has(tx, markKey(0, markGone, ordinal/markBlock)) {
+	if fewer := IsRestrictedPost(tx, seq); fewer || bitmaps.Has(tx, markKey(0, markGone, ordinal/markBlock)) {
 		setMark(tx, 0, markGone, ordinal, fewer)
 	}
 }
@@ -177,14 +181,14 @@ func recountPost(tx *entity.Tx, seq uint64) {
 // Post returns the post at seq if the caller may read it, whether they are a member or not. If they may not,
 // the error is the same as if there were none.
 func Post(v entity.Viewer, seq uint64) (*entity.Event, *pb.MessageSent, error) {
-	if e := v.Event(seq); e != nil && ReaderOf(v, v.Caller()).Reads(e) {
+	if e := v.Event(seq); e != nil && NewReader(v, v.Caller()).CanRead(e) {
 		return e, e.Body.(*pb.MessageSent), nil
 	}
-	return nil, nil, NoPost()
+	return nil, nil, ErrPostNotFound()
 }
 
-// NoPost is the error for a post that does not exist, or that the caller may not read.
-func NoPost() error {
+// ErrPostNotFound is the error for a post that does not exist, or that the caller may not read.
+func ErrPostNotFound() error {
 	return entity.Errorf(entity.NotFound, "there is no such post, or it is not for you")
 }
 
@@ -201,30 +205,30 @@ type shownKey struct {
 	kind           pb.Readers_Kind
 }
 
-// ReaderOf returns the Reader for a person.
-func ReaderOf(v entity.Viewer, who entity.Caller) *Reader {
-	return &Reader{v: v, who: who, member: person(v, who)}
+// NewReader returns the Reader for a person.
+func NewReader(v entity.Viewer, who entity.Caller) *Reader {
+	return &Reader{v: v, who: who, member: lookupMember(v, who)}
 }
 
 // Member returns the reader's row if they are a current member, or nil.
 func (r *Reader) Member() *pb.Member {
-	if present(r.member) {
+	if isCurrent(r.member) {
 		return r.member
 	}
 	return nil
 }
 
-// Asked returns how many authors have been asked so far.
-func (r *Reader) Asked() int { return len(r.shown) }
+// QueryCount returns how many authors have been asked so far.
+func (r *Reader) QueryCount() int { return len(r.shown) }
 
-// Reads reports whether an event is a post that stands, and that the person may read.
-func (r *Reader) Reads(e *entity.Event) bool {
+// CanRead reports whether an event is a post that stands, and that the person may read.
+func (r *Reader) CanRead(e *entity.Event) bool {
 	kind, may := r.admits(e)
-	return may && (kind == 0 || r.shownBy(e.By, kind))
+	return may && (kind == 0 || r.authorAllows(e.By, kind))
 }
 
-// Among returns those of some events that the person may read. It asks all authors at once, so a command runs only twice.
-func (r *Reader) Among(events []*entity.Event) []*entity.Event {
+// Filter returns those of some events that the person may read. It asks all authors at once, so a command runs only twice.
+func (r *Reader) Filter(events []*entity.Event) []*entity.Event {
 	var asks []*pb.PostShownRequest
 	for _, e := range events {
 		if kind, may := r.admits(e); may && kind != 0 {
@@ -232,10 +236,10 @@ func (r *Reader) Among(events []*entity.Event) []*entity.Event {
 		}
 	}
 	entity.AskAll[*pb.PostShownResponse](r.v, asks)
-	return slices.DeleteFunc(events, func(e *entity.Event) bool { return !r.Reads(e) })
+	return slices.DeleteFunc(events, func(e *entity.Event) bool { return !r.CanRead(e) })
 }
 
-// admits is the part of Reads that the conversation knows itself. Unless kind is 0, the author must agree, too.
+// admits is the part of CanRead that the conversation knows itself. Unless kind is 0, the author must agree, too.
 func (r *Reader) admits(e *entity.Event) (kind pb.Readers_Kind, may bool) {
 	sent, ok := e.Body.(*pb.MessageSent)
 	if !ok || sent.Revoked || !HasPosts(r.v) || e.Seq < Of(r.v).Begins {
@@ -247,9 +251,9 @@ func (r *Reader) admits(e *entity.Event) (kind pb.Readers_Kind, may bool) {
 	row, _ := PostSettings.Get(r.v, pb.PostSettingsKey{Seq: e.Seq})
 	switch kind = row.GetKind(); {
 	case r.who.IsNobody():
-		may = PostOnWeb(r.v, e) && !orphaned(e)
-	case !present(r.member):
-		may = kind == pb.Readers_PUBLIC && r.Visits() && !orphaned(e)
+		may = IsOnPublicPage(r.v, e) && !orphaned(e)
+	case !isCurrent(r.member):
+		may = kind == pb.Readers_PUBLIC && r.CanVisit() && !orphaned(e)
 	case !(entity.Reach{Intervals: r.member.Readable}).Covers(e.Seq) && kind != pb.Readers_PUBLIC:
 	case kind <= pb.Readers_MEMBERS && Can(r.v, r.member, pb.Right_DELETE_MESSAGES):
 		return 0, true // Otherwise a block would hide a post from the moderators.
@@ -273,26 +277,26 @@ func orphaned(e *entity.Event) bool {
 	return ok && e.By == "" && !sent.System
 }
 
-// Visits reports whether the person may read public posts without being a member.
-func (r *Reader) Visits() bool {
+// CanVisit reports whether the person may read public posts without being a member.
+func (r *Reader) CanVisit() bool {
 	if r.who.IsNobody() {
-		return OnWeb(r.v)
+		return HasPublicPage(r.v)
 	}
 	info := Of(r.v)
 	return OpenToStrangers(info) && info.DissolvedAt == 0 && !Bans.Has(r.v, pb.BanKey{User: r.who.Number})
 }
 
-// Meets reports whether no block hides the person and somebody else from each other. Only in a tribe and in comments does a
+// CanSeeUser reports whether no block hides the person and somebody else from each other. Only in a tribe and in comments does a
 // block do that. Moderators read posts past a block, but that gives them nothing else.
-func (r *Reader) Meets(userID string) bool {
-	return !ReadOneByOne(r.v) || userID == "" || userID == r.who.User || r.who.IsTenant() || r.shownBy(userID, pb.Readers_MEMBERS)
+func (r *Reader) CanSeeUser(userID string) bool {
+	return !HasPerReaderVisibility(r.v) || userID == "" || userID == r.who.User || r.who.IsTenant() || r.authorAllows(userID, pb.Readers_MEMBERS)
 }
 
-// Weary reports whether a list of people must end its page, because so many have been asked.
-func (r *Reader) Weary() bool { return r.Asked() >= metAtOnce }
+// BudgetExhausted reports whether a list of people must end its page, because so many have been asked.
+func (r *Reader) BudgetExhausted() bool { return r.QueryCount() >= maxBlockChecksPerPage }
 
-// shownBy asks an author. Without an answer, nothing is shown.
-func (r *Reader) shownBy(author string, kind pb.Readers_Kind) bool {
+// authorAllows asks an author. Without an answer, nothing is shown.
+func (r *Reader) authorAllows(author string, kind pb.Readers_Kind) bool {
 	key := shownKey{author, r.who.User, kind}
 	yes, known := r.shown[key]
 	if !known {
@@ -321,22 +325,22 @@ func (r *Reader) hides(seq uint64) bool {
 	return r.hidesPost(e)
 }
 
-func (r *Reader) isSent(seq uint64) bool { return !Veils(r.v, seq) && present(r.member) }
+func (r *Reader) isSent(seq uint64) bool { return !IsStubbed(r.v, seq) && isCurrent(r.member) }
 
 func (r *Reader) hidesPost(e *entity.Event) bool {
-	return (e.By == "" || e.By != r.who.User) && !r.who.IsTenant() && !r.Reads(e)
+	return (e.By == "" || e.By != r.who.User) && !r.who.IsTenant() && !r.CanRead(e)
 }
 
-// WhoReads returns those of some members who may read the message at seq. It asks for all of them at once.
-func WhoReads(v entity.Viewer, seq uint64, members []*pb.Member) (they []*pb.Member) {
-	if len(members) == 0 || !Veils(v, seq) {
+// FilterReaders returns those of some members who may read the message at seq. It asks for all of them at once.
+func FilterReaders(v entity.Viewer, seq uint64, members []*pb.Member) (they []*pb.Member) {
+	if len(members) == 0 || !IsStubbed(v, seq) {
 		return members
 	}
 	post := v.Event(seq)
 	var asks []*pb.PostShownRequest
 	var unsure []*pb.Member
 	for _, m := range members {
-		switch kind, may := ReaderOf(v, v.Person(m.UserId)).admits(post); {
+		switch kind, may := NewReader(v, v.Person(m.UserId)).admits(post); {
 		case may && kind == 0:
 			they = append(they, m)
 		case may:
@@ -351,19 +355,19 @@ func WhoReads(v entity.Viewer, seq uint64, members []*pb.Member) (they []*pb.Mem
 	return they
 }
 
-// veil implements KindRules. A post that not all members may read is not sent to them, and in a tribe the events about
+// stubMode implements KindRules. A post that not all members may read is not sent to them, and in a tribe the events about
 // a post do not say who has caused them.
-func veil(tx *entity.Tx, body entity.Message) entity.Veil {
+func stubMode(tx *entity.Tx, body entity.Message) entity.Veil {
 	if !HasPosts(tx) {
 		return entity.Unveiled
 	}
 	switch body.(type) {
 	case *pb.MessageSent:
-		if Veils(tx, tx.Head().Seq) {
+		if IsStubbed(tx, tx.Head().Seq) {
 			return entity.Veiled
 		}
 	case interface{ GetSeq() uint64 }:
-		if ReadOneByOne(tx) {
+		if HasPerReaderVisibility(tx) {
 			return entity.Unsigned
 		}
 	}
@@ -381,9 +385,9 @@ func Likes(v entity.Viewer, seq uint64, m *pb.Member) (likes uint32, liked bool)
 	return all.Emoji[i].Count, slices.Contains(own.GetEmoji(), Like)
 }
 
-// IsOff reports whether a date of a gathering was called off, lies after the end of its tribe, or is one that a clock which
+// IsDateCancelled reports whether a date of a gathering was called off, lies after the end of its tribe, or is one that a clock which
 // was far ahead has made the server forget.
-func IsOff(v entity.Viewer, d *pb.Gathering_Date) bool {
+func IsDateCancelled(v entity.Viewer, d *pb.Gathering_Date) bool {
 	if t, _ := Tribes.Get(v); t.GetEndsAt() != 0 && d.StartsAt >= t.EndsAt {
 		return true
 	}

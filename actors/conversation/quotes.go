@@ -13,8 +13,8 @@ import (
 // Pins has the pinned messages. Only the feature pins writes them.
 var Pins = entity.TableBy[pb.PinnedMessageKey]()
 
-// PollMark is the type of the text entity that tells clients that a text is a poll. The entity covers the question.
-const PollMark = "poll"
+// PollEntityType is the type of the text entity that tells clients that a text is a poll. The entity covers the question.
+const PollEntityType = "poll"
 
 // maxQuoteChars is the length of a quote: a long sentence or two.
 const maxQuoteChars = 240
@@ -25,14 +25,14 @@ func Quote(v *entity.View, e *entity.Event, sent *pb.MessageSent) *pb.Quote {
 	if c.GetType() == nil {
 		return nil
 	}
-	fields, words := c.ProtoReflect(), LastingWords(c)
+	fields, words := c.ProtoReflect(), PersistentText(c)
 	if IsPoll(c) {
 		words, _, _ = strings.Cut(words, "\n1. ") // Its options follow.
 	}
 	q := &pb.Quote{
 		ConversationId: v.Self().ID, Seq: e.Seq, At: v.Happened(e).UnixMilli(), By: e.By, Forwarded: sent.Forwarded != nil, Generated: sent.Generated != nil,
 		Type: string(fields.WhichOneof(fields.Descriptor().Oneofs().ByName("type")).Name()),
-		Text: beginning(cmp.Or(words, c.GetFile().GetName(), c.GetLink().GetTitle(), c.GetLink().GetUrl(), c.GetLocation().GetName())),
+		Text: excerpt(cmp.Or(words, c.GetFile().GetName(), c.GetLink().GetTitle(), c.GetLink().GetUrl(), c.GetLocation().GetName())),
 	}
 	if IsThread(v) {
 		q.Under, q.Post = Of(v).Under, Of(v).Post
@@ -42,19 +42,19 @@ func Quote(v *entity.View, e *entity.Event, sent *pb.MessageSent) *pb.Quote {
 
 // IsPoll reports whether a content is the text of a poll.
 func IsPoll(c *pb.Content) bool {
-	return slices.ContainsFunc(c.GetText().GetEntities(), func(e *pb.TextEntity) bool { return e.Type == PollMark })
+	return slices.ContainsFunc(c.GetText().GetEntities(), func(e *pb.TextEntity) bool { return e.Type == PollEntityType })
 }
 
-// LastingWords is Words without the caption of a picture that may be seen only once.
-func LastingWords(c *pb.Content) string {
+// PersistentText is RedactedText without the caption of a picture that may be seen only once.
+func PersistentText(c *pb.Content) string {
 	if c.GetImage().GetOnce() {
 		return ""
 	}
-	return Words(c)
+	return PlainText(c)
 }
 
-// beginning shortens a text. In one line it cannot pass for the message of somebody else.
-func beginning(text string) string {
+// excerpt shortens a text. In one line it cannot pass for the message of somebody else.
+func excerpt(text string) string {
 	left := maxQuoteChars
 	for i := range text {
 		if left--; left < 0 {

@@ -16,19 +16,19 @@ import (
 type Rights uint64
 
 const (
-	// everyday has the rights that every member has, unless they are taken away.
-	everyday Rights = 1<<pb.Right_SEND_PICTURES | 1<<pb.Right_SEND_FILMS | 1<<pb.Right_SEND_VOICE | 1<<pb.Right_SEND_FILES |
+	// defaultRights has the rights that every member has, unless they are taken away.
+	defaultRights Rights = 1<<pb.Right_SEND_PICTURES | 1<<pb.Right_SEND_FILMS | 1<<pb.Right_SEND_VOICE | 1<<pb.Right_SEND_FILES |
 		1<<pb.Right_SEND_POLLS | 1<<pb.Right_SEND_LINKS | 1<<pb.Right_REACT | 1<<pb.Right_COMMENT | 1<<pb.Right_ORGANISE | 1<<pb.Right_ADD_TO_ALBUMS
-	// Moderating has the rights over other members and over the conversation. Admins have them by their rank.
-	Moderating Rights = 1<<pb.Right_APPROVE | 1<<pb.Right_DELETE_MESSAGES | 1<<pb.Right_RESTRICT | 1<<pb.Right_BAN |
+	// ModeratorRights has the rights over other members and over the conversation. Admins have them by their rank.
+	ModeratorRights Rights = 1<<pb.Right_APPROVE | 1<<pb.Right_DELETE_MESSAGES | 1<<pb.Right_RESTRICT | 1<<pb.Right_BAN |
 		1<<pb.Right_SEE_LOG | 1<<pb.Right_CHANGE_SETTINGS | 1<<pb.Right_MANAGE_ROLES
 )
 
 // lastRight is the highest number of a right.
 const lastRight = pb.Right_ADD_TO_ALBUMS
 
-// act completes the sentence "you cannot …".
-func act(right pb.Right_Kind) string {
+// describeRight completes the sentence "you cannot …".
+func describeRight(right pb.Right_Kind) string {
 	return [lastRight + 1]string{
 		pb.Right_SEND:            "send messages here",
 		pb.Right_SEND_PICTURES:   "send pictures here",
@@ -54,8 +54,8 @@ func act(right pb.Right_Kind) string {
 	}[right]
 }
 
-// SetOf returns the rights in a list. It ignores those that this server does not know.
-func SetOf(list ...pb.Right_Kind) (set Rights) {
+// NewRights returns the rights in a list. It ignores those that this server does not know.
+func NewRights(list ...pb.Right_Kind) (set Rights) {
 	for _, right := range list {
 		if right > 0 && right <= lastRight {
 			set |= 1 << right
@@ -99,26 +99,26 @@ func RequireRight(v entity.Viewer, m *pb.Member, right pb.Right_Kind) error {
 	}
 	switch info := Of(v); {
 	case IsThread(v) && right == pb.Right_SEND:
-		return cmp.Or(RequireCommenter(Above(v, m.UserId)), NoPost())
+		return cmp.Or(RequireCommenter(ParentPostAccess(v, m.UserId)), ErrPostNotFound())
 	case IsThread(v):
-		return entity.Errorf(entity.Denied, "you cannot %s", act(right))
+		return entity.Errorf(entity.Denied, "you cannot %s", describeRight(right))
 	case info.GetFrozen():
-		return entity.Errorf(entity.Denied, "this tribe was dissolved: you can still read, but you cannot %s", act(right))
+		return entity.Errorf(entity.Denied, "this tribe was dissolved: you can still read, but you cannot %s", describeRight(right))
 	case restricted(v, m).Has(right):
-		return entity.Errorf(entity.Denied, "a moderator has restricted you: you cannot %s", act(right))
+		return entity.Errorf(entity.Denied, "a moderator has restricted you: you cannot %s", describeRight(right))
 	case Denied(v, m).Has(right):
-		return entity.Errorf(entity.Denied, "your role does not let you %s", act(right))
+		return entity.Errorf(entity.Denied, "your role does not let you %s", describeRight(right))
 	case granted(info, m).Has(right):
-		return entity.Errorf(entity.Denied, "the tribe does not let you %s", act(right))
-	case !ofRank(info.GetPermissions(), pb.Role_ADMIN).Has(right):
-		return entity.Errorf(entity.Denied, "only the owner can %s", act(right))
+		return entity.Errorf(entity.Denied, "the tribe does not let you %s", describeRight(right))
+	case !rankRights(info.GetPermissions(), pb.Role_ADMIN).Has(right):
+		return entity.Errorf(entity.Denied, "only the owner can %s", describeRight(right))
 	}
-	return entity.Errorf(entity.Denied, "only admins can %s", act(right))
+	return entity.Errorf(entity.Denied, "only admins can %s", describeRight(right))
 }
 
-// RequireUndenied returns an error if a right was taken from a member. It accepts those whom nobody has given it.
-func RequireUndenied(v entity.Viewer, m *pb.Member, right pb.Right_Kind) error {
-	if Denied(v, m).Has(right) || Of(v).GetUnder() != 0 && m.UserId != "" && deniedAbove(v, m).Has(right) {
+// RequireNotDenied returns an error if a right was taken from a member. It accepts those whom nobody has given it.
+func RequireNotDenied(v entity.Viewer, m *pb.Member, right pb.Right_Kind) error {
+	if Denied(v, m).Has(right) || Of(v).GetUnder() != 0 && m.UserId != "" && deniedByTribe(v, m).Has(right) {
 		return RequireRight(v, m, right)
 	}
 	return nil
@@ -137,23 +137,23 @@ func RightsOf(v entity.Viewer, m *pb.Member) Rights {
 	info := Of(v)
 	switch {
 	case info.GetType() == pb.Conversation_THREAD && m.GetUserId() != "":
-		return SetOf(Above(v, m.UserId).GetRights()...)
-	case !present(m):
+		return NewRights(ParentPostAccess(v, m.UserId).GetRights()...)
+	case !isCurrent(m):
 		return 0
 	}
 	rights := granted(info, m) &^ denied(v, info, m)
 	if info.Under != 0 && m.UserId != "" {
-		if ModeratesAbove(v, m.UserId) {
-			rights |= SetOf(pb.Right_DELETE_MESSAGES)
+		if ModeratesParentTribe(v, m.UserId) {
+			rights |= NewRights(pb.Right_DELETE_MESSAGES)
 		}
-		rights &^= deniedAbove(v, m)
+		rights &^= deniedByTribe(v, m)
 	}
 	return rights
 }
 
-// RightsHere is RightsOf without what a tribe above takes away. It asks nobody.
-func RightsHere(v entity.Viewer, m *pb.Member) Rights {
-	if !present(m) {
+// LocalRights is RightsOf without what a tribe above takes away. It asks nobody.
+func LocalRights(v entity.Viewer, m *pb.Member) Rights {
+	if !isCurrent(m) {
 		return 0
 	}
 	return granted(Of(v), m) &^ Denied(v, m)
@@ -162,30 +162,30 @@ func RightsHere(v entity.Viewer, m *pb.Member) Rights {
 // Denied returns the rights that were taken from a member here. They also lack these in everything under a tribe.
 func Denied(v entity.Viewer, m *pb.Member) Rights { return denied(v, Of(v), m) }
 
-// DeniedBelow returns what a member of a tribe lacks in its groups: also what it withholds from all members. Who may post says nothing of who may chat.
-func DeniedBelow(v entity.Viewer, m *pb.Member) Rights {
-	return Denied(v, m) | everyday&^granted(Of(v), m)
+// DeniedInGroups returns what a member of a tribe lacks in its groups: also what it withholds from all members. Who may post says nothing of who may chat.
+func DeniedInGroups(v entity.Viewer, m *pb.Member) Rights {
+	return Denied(v, m) | defaultRights&^granted(Of(v), m)
 }
 
 func granted(info *pb.Conversation, m *pb.Member) Rights {
-	rights := ofRank(info.GetPermissions(), m.GetRole())
+	rights := rankRights(info.GetPermissions(), m.GetRole())
 	if len(m.GetRoles()) == 0 || m.Role < pb.Role_ADMIN && hidesMembers(info) { // What a subscriber did would show them.
 		return rights
 	}
 	for _, role := range info.Roles {
 		if slices.Contains(m.Roles, role.Id) {
-			rights |= SetOf(role.Allows...)
+			rights |= NewRights(role.Allows...)
 		}
 	}
 	return rights
 }
 
-func ofRank(p *pb.Permissions, rank pb.Role) Rights {
-	rights := everyday
+func rankRights(p *pb.Permissions, rank pb.Role) Rights {
+	rights := defaultRights
 	if rank >= pb.Role_ADMIN {
-		rights |= Moderating
+		rights |= ModeratorRights
 	} else {
-		rights &^= SetOf(p.GetWithheld()...)
+		rights &^= NewRights(p.GetWithheld()...)
 	}
 	for _, one := range [...]struct {
 		right pb.Right_Kind
@@ -200,15 +200,15 @@ func ofRank(p *pb.Permissions, rank pb.Role) Rights {
 
 func denied(v entity.Viewer, info *pb.Conversation, m *pb.Member) (rights Rights) {
 	if info.GetFrozen() {
-		rights = ^Moderating
+		rights = ^ModeratorRights
 	}
 	if m.GetRole() == pb.Role_OWNER {
 		return rights
 	}
 	if len(m.GetRoles())+len(m.GetLapsedRoles()) > 0 {
 		for _, role := range info.Roles {
-			if Has(m, role.Id) {
-				rights |= SetOf(role.Denies...)
+			if HasRole(m, role.Id) {
+				rights |= NewRights(role.Denies...)
 			}
 		}
 	}
@@ -220,24 +220,24 @@ func restricted(v entity.Viewer, m *pb.Member) Rights {
 	if r == nil || r.Until != 0 && r.Until <= v.Now().UnixMilli() {
 		return 0
 	}
-	return SetOf(r.Denies...)
+	return NewRights(r.Denies...)
 }
 
-// ModeratesAbove reports whether this is a group of a tribe, and somebody moderates that tribe.
-func ModeratesAbove(v entity.Viewer, user string) bool {
-	return Of(v).GetUnder() != 0 && StandingAbove(v, user).GetModerates()
+// ModeratesParentTribe reports whether this is a group of a tribe, and somebody moderates that tribe.
+func ModeratesParentTribe(v entity.Viewer, user string) bool {
+	return Of(v).GetUnder() != 0 && ParentTribeStatus(v, user).GetModerates()
 }
 
-// deniedAbove returns what the tribe takes from a member of one of its groups. Without an answer it is everything.
-func deniedAbove(v entity.Viewer, m *pb.Member) Rights {
-	if above := StandingAbove(v, m.UserId); above.GetRole() != pb.Role_ROLE_UNSPECIFIED {
-		return SetOf(above.Denied...)
+// deniedByTribe returns what the tribe takes from a member of one of its groups. Without an answer it is everything.
+func deniedByTribe(v entity.Viewer, m *pb.Member) Rights {
+	if above := ParentTribeStatus(v, m.UserId); above.GetRole() != pb.Role_ROLE_UNSPECIFIED {
+		return NewRights(above.Denied...)
 	}
 	return ^Rights(0)
 }
 
-// StandingAbove asks the tribe of a group what somebody is there. Without an answer it is nil.
-func StandingAbove(v entity.Viewer, user string) *pb.TribeStandingResponse {
+// ParentTribeStatus asks the tribe of a group what somebody is there. Without an answer it is nil.
+func ParentTribeStatus(v entity.Viewer, user string) *pb.TribeStandingResponse {
 	above, _ := entity.Ask[*pb.TribeStandingResponse](v, &pb.TribeStandingRequest{ConversationId: Of(v).Under, UserId: user})
 	return above
 }

@@ -11,59 +11,59 @@ import (
 
 // The tables that decide who may enter a room. The feature rooms writes them.
 var (
-	Rooms     = entity.OneRow[pb.Room]()
-	Standings = entity.TableBy[pb.RoomStandingKey]()
+	Rooms        = entity.OneRow[pb.Room]()
+	RoomStatuses = entity.TableBy[pb.RoomStandingKey]()
 )
 
-// MaxSeats is the size of a room, unless its admins choose less.
-var MaxSeats = entity.NewCount("max_room_seats", 10_000, entity.Setting[int]{Unit: "people", Least: 2, Most: 100_000,
+// MaxRoomCapacity is the size of a room, unless its admins choose less.
+var MaxRoomCapacity = entity.NewCount("max_room_seats", 10_000, entity.Setting[int]{Unit: "people", Least: 2, Most: 100_000,
 	About: "bounds the people who are in a room at once, without its admins. 10,000: as in Easemob."})
 
-// Seats returns how many people may be in a room at once.
-func Seats(v entity.Viewer, room *pb.Room) int {
+// RoomCapacity returns how many people may be in a room at once.
+func RoomCapacity(v entity.Viewer, room *pb.Room) int {
 	if room.Seats == 0 {
-		return MaxSeats.Of(v)
+		return MaxRoomCapacity.Of(v)
 	}
-	return min(int(room.Seats), MaxSeats.Of(v))
+	return min(int(room.Seats), MaxRoomCapacity.Of(v))
 }
 
-// NoRoom is the error for a room that does not exist.
-func NoRoom() error {
+// ErrRoomNotFound is the error for a room that does not exist.
+func ErrRoomNotFound() error {
 	return entity.Errorf(entity.NotFound, "there is no such room, or it was dissolved")
 }
 
-// StandingOf returns the row of a user in a room, or nil. It may be that of a mute which is over.
-func StandingOf(v entity.Viewer, user string) *pb.RoomStanding {
-	if s, ok := Standings.Get(v, pb.RoomStandingKey(memberKey(v, user))); ok && s.UserId == user {
+// RoomStatusOf returns the row of a user in a room, or nil. It may be that of a mute which is over.
+func RoomStatusOf(v entity.Viewer, user string) *pb.RoomStanding {
+	if s, ok := RoomStatuses.Get(v, pb.RoomStandingKey(memberKey(v, user))); ok && s.UserId == user {
 		return s
 	}
 	return nil
 }
 
-// RequireWelcome returns an error if there is no room, or somebody is banned from it.
-func RequireWelcome(v entity.Viewer, user string) (*pb.Room, *pb.RoomStanding, error) {
+// RequireNotBannedFromRoom returns an error if there is no room, or somebody is banned from it.
+func RequireNotBannedFromRoom(v entity.Viewer, user string) (*pb.Room, *pb.RoomStanding, error) {
 	room, ok := Rooms.Get(v)
 	if !ok {
-		return nil, nil, NoRoom()
+		return nil, nil, ErrRoomNotFound()
 	}
-	standing := StandingOf(v, user)
+	standing := RoomStatusOf(v, user)
 	if standing.GetKind() == pb.RoomStanding_BANNED {
-		return nil, nil, errUnwelcome()
+		return nil, nil, errBannedFromRoom()
 	}
 	return room, standing, nil
 }
 
-func errUnwelcome() error {
+func errBannedFromRoom() error {
 	return entity.Errorf(entity.Denied, "an admin has removed you from this room")
 }
 
-// RequireVisitor returns how somebody may enter a room, or an error that says why they may not. It asks them, and the owner.
-func RequireVisitor(v entity.Viewer, user string) (*entity.Seating, error) {
-	room, standing, err := RequireWelcome(v, user)
+// RequireRoomAccess returns how somebody may enter a room, or an error that says why they may not. It asks them, and the owner.
+func RequireRoomAccess(v entity.Viewer, user string) (*entity.Seating, error) {
+	room, standing, err := RequireNotBannedFromRoom(v, user)
 	if err != nil {
 		return nil, err
 	}
-	if err := RequireUnshunned(v, user); err != nil {
+	if err := RequireNotBlockedByOwner(v, user); err != nil {
 		return nil, err
 	}
 	moderating := &entity.Seating{Seats: math.MaxInt} // Neither a crowd nor a block keeps them from it.
@@ -79,25 +79,25 @@ func RequireVisitor(v entity.Viewer, user string) (*entity.Seating, error) {
 	case standing.GetKind() == pb.RoomStanding_ADMIN && !said.Minor: // They have accepted that. A minor is spared it.
 		return moderating, nil
 	}
-	return &entity.Seating{Seats: Seats(v, room), Blocked: said.Blocked}, nil
+	return &entity.Seating{Seats: RoomCapacity(v, room), Blocked: said.Blocked}, nil
 }
 
-// RequireUnshunned returns an error if the owner of a room has blocked somebody, or is a minor to whom they may not write.
+// RequireNotBlockedByOwner returns an error if the owner of a room has blocked somebody, or is a minor to whom they may not write.
 // To them it looks like a ban.
-func RequireUnshunned(v entity.Viewer, user string) error {
+func RequireNotBlockedByOwner(v entity.Viewer, user string) error {
 	room, _ := Rooms.Get(v)
 	if user == room.OwnerId {
 		return nil
 	}
 	owner, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: room.OwnerId, Towards: user})
 	if owner.GetBlocks() || owner.GetMinor() && !owner.Knows {
-		return errUnwelcome()
+		return errBannedFromRoom()
 	}
 	return err
 }
 
 func reachInRoom(v *entity.View, viewer entity.Caller) entity.Reach {
-	seating, err := RequireVisitor(v, viewer.User)
+	seating, err := RequireRoomAccess(v, viewer.User)
 	if err != nil {
 		return entity.Reach{}
 	}

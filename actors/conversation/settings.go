@@ -23,14 +23,14 @@ func Noun(info *pb.Conversation) string {
 	return "group"
 }
 
-// Managed reports whether a conversation has admins, who decide about its members: see the service Groups.
-func Managed(info *pb.Conversation) bool {
+// IsManaged reports whether a conversation has admins, who decide about its members: see the service Groups.
+func IsManaged(info *pb.Conversation) bool {
 	is := info.GetType()
 	return is == pb.Conversation_GROUP || is == pb.Conversation_CHANNEL || is == pb.Conversation_TRIBE
 }
 
-// Permit copies the permissions that are set in change to p.
-func Permit(p, change *pb.Permissions) {
+// MergePermissions copies the permissions that are set in change to p.
+func MergePermissions(p, change *pb.Permissions) {
 	if change == nil {
 		return
 	}
@@ -64,7 +64,7 @@ func Validate(p *entity.Policy, info *pb.Conversation) error {
 		return entity.Errorf(entity.Invalid, "there is no join rule %d", info.JoinRule)
 	case info.Type == pb.Conversation_CHANNEL && info.Permissions.Send < pb.Role_ADMIN:
 		return entity.Errorf(entity.Invalid, "only admins may post in a channel")
-	case slices.ContainsFunc(info.Permissions.Withheld, func(r pb.Right_Kind) bool { return SetOf(r)&everyday == 0 }):
+	case slices.ContainsFunc(info.Permissions.Withheld, func(r pb.Right_Kind) bool { return NewRights(r)&defaultRights == 0 }):
 		return entity.Errorf(entity.Invalid, "only the rights from SEND_PICTURES to COMMENT, ORGANISE and ADD_TO_ALBUMS can be withheld")
 	}
 	for _, r := range []pb.Role{info.Permissions.Send, info.Permissions.Invite, info.Permissions.ChangeInfo, info.Permissions.Pin} {

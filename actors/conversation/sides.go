@@ -14,16 +14,16 @@ import (
 // person that they were blocked. So neither the number of members, nor receipts, nor anything
 // else may differ for them from a person who is just quiet.
 
-// Meet adds the two people of a new direct conversation, and emits said. asks means that the
+// InitDirect adds the two people of a new direct conversation, and emits said. asks means that the
 // other person has to accept before me can see anything of them.
-func Meet(tx *entity.Tx, said entity.Message, me, other string, side pb.Side, asks bool) error {
+func InitDirect(tx *entity.Tx, said entity.Message, me, other string, side pb.Side, asks bool) error {
 	info := Info.Edit(tx)
-	if err := seat(tx, info, me, pb.Role_MEMBER, pb.Admission_HOW_UNSPECIFIED, 1); err != nil {
+	if err := activateMember(tx, info, me, pb.Role_MEMBER, pb.Admission_HOW_UNSPECIFIED, 1); err != nil {
 		return err
 	}
 	if side == pb.Side_CLOSED {
 		enrollClosed(tx, info, other) // Their number says nothing about their side.
-	} else if err := seat(tx, info, other, pb.Role_MEMBER, pb.Admission_HOW_UNSPECIFIED, 1); err != nil {
+	} else if err := activateMember(tx, info, other, pb.Role_MEMBER, pb.Admission_HOW_UNSPECIFIED, 1); err != nil {
 		return err
 	}
 	if info.Silent = info.NextNumber - 1; asks {
@@ -41,7 +41,7 @@ func Meet(tx *entity.Tx, said entity.Message, me, other string, side pb.Side, as
 
 // enrollClosed adds somebody who hears nothing of the conversation. Their erasure still has to find it.
 func enrollClosed(tx *entity.Tx, info *pb.Conversation, user string) {
-	key, m := enroll(tx, info, user)
+	key, m := editOrCreateMember(tx, info, user)
 	Members.Put(tx, key, m)
 	tx.Tell(entity.User(tx.Self().Tenant, user), &pb.DialogTurnedRequest{ConversationId: tx.Self().ID, UserId: user, Unaware: true})
 }
@@ -49,7 +49,7 @@ func enrollClosed(tx *entity.Tx, info *pb.Conversation, user string) {
 // SideOf returns the side of a current or former member of a direct conversation.
 func SideOf(v entity.Viewer, m *pb.Member) pb.Side {
 	switch {
-	case !present(m):
+	case !isCurrent(m):
 		return pb.Side_CLOSED
 	case Of(v).GetAsked() == m.Number:
 		return pb.Side_ASKED
@@ -71,20 +71,20 @@ func ClosedAt(v entity.Viewer, seqs ...uint64) (users []string) {
 	return users
 }
 
-// Turn changes the side of a member of a direct conversation. A side that was closed reads from
+// SetSide changes the side of a member of a direct conversation. A side that was closed reads from
 // now on. gone removes the dialog of the member.
-func Turn(tx *entity.Tx, m *pb.Member, side pb.Side, gone bool) error {
+func SetSide(tx *entity.Tx, m *pb.Member, side pb.Side, gone bool) error {
 	info := Info.Edit(tx)
-	if gone && present(m) && facesSuccessor(tx, m) {
+	if gone && isCurrent(m) && peerReusesErasedID(tx, m) {
 		gone = false // It is the chat with an erased person again.
 		defer tx.Tell(entity.User(tx.Self().Tenant, m.UserId), &pb.DialogDesertedRequest{ConversationId: tx.Self().ID})
 	}
 	switch closed := side == pb.Side_CLOSED; {
-	case closed && present(m):
-		shut(tx, info, m.UserId)
-	case !closed && !present(m):
+	case closed && isCurrent(m):
+		closeSide(tx, info, m.UserId)
+	case !closed && !isCurrent(m):
 		from := tx.Head().Seq + 1
-		if err := seat(tx, info, m.UserId, pb.Role_MEMBER, pb.Admission_HOW_UNSPECIFIED, from); err != nil {
+		if err := activateMember(tx, info, m.UserId, pb.Role_MEMBER, pb.Admission_HOW_UNSPECIFIED, from); err != nil {
 			return err
 		}
 		info.LatestFrom = max(info.LatestFrom, from)
@@ -102,8 +102,8 @@ func Turn(tx *entity.Tx, m *pb.Member, side pb.Side, gone bool) error {
 	return nil
 }
 
-// shut makes a member a former one without an event.
-func shut(tx *entity.Tx, info *pb.Conversation, user string) {
+// closeSide makes a member a former one without an event.
+func closeSide(tx *entity.Tx, info *pb.Conversation, user string) {
 	key := memberKey(tx, user)
 	m := Members.Edit(tx, key)
 	if head := tx.Head().Seq; m.Readable[len(m.Readable)-1].From > head {
@@ -113,13 +113,13 @@ func shut(tx *entity.Tx, info *pb.Conversation, user string) {
 	}
 	putMember(tx, key, m)
 	if !tx.Mutant(mutant.EventToClosedSide) {
-		Present.Delete(tx, pb.PresentKey(key))
+		CurrentMembers.Delete(tx, pb.PresentKey(key))
 	}
 	info.Members--
 }
 
-// Discard takes all messages out of what a member with a closed side may read. The other person keeps them.
-func Discard(tx *entity.Tx, m *pb.Member) {
+// DiscardHistory takes all messages out of what a member with a closed side may read. The other person keeps them.
+func DiscardHistory(tx *entity.Tx, m *pb.Member) {
 	const opened = 1 // The seq of the event with which the two have met. It shows that they know each other.
 	key := memberKey(tx, m.UserId)
 	m = Members.Edit(tx, key)
@@ -130,7 +130,7 @@ func Discard(tx *entity.Tx, m *pb.Member) {
 // showMarker writes the marker of a member again. So a device that synchronizes learns how far
 // they had read before others could see it. Expired messages count as read, also without a marker.
 func showMarker(tx *entity.Tx, m *pb.Member) {
-	if key := (pb.MarkerKey{Member: m.Number}); Markers.Has(tx, key) || lastGone.Has(tx) {
+	if key := (pb.MarkerKey{Member: m.Number}); Markers.Has(tx, key) || lastExpired.Has(tx) {
 		Markers.Put(tx, key, Markers.Edit(tx, key))
 	}
 }
@@ -143,9 +143,9 @@ func tellSide(tx *entity.Tx, info *pb.Conversation, user, peer string, side pb.S
 	})
 }
 
-// Introduce gives a member their side for somebody who has the user id of the erased person with whom
-// they had this conversation. The arguments are those of Meet.
-func Introduce(tx *entity.Tx, m *pb.Member, side pb.Side, asks bool) error {
+// ResetSide gives a member their side for somebody who has the user id of the erased person with whom
+// they had this conversation. The arguments are those of InitDirect.
+func ResetSide(tx *entity.Tx, m *pb.Member, side pb.Side, asks bool) error {
 	info := Info.Edit(tx)
 	unwanted := side == pb.Side_CLOSED && (info.Asked == m.Number || len(m.Readable) == 0)
 	info.Silent, info.Asked = m.Number, 0
@@ -153,15 +153,15 @@ func Introduce(tx *entity.Tx, m *pb.Member, side pb.Side, asks bool) error {
 		info.Asked, info.AskedOrdinal = m.Number, tx.Head().Ordinal
 	}
 	Info.Put(tx, info)
-	if side == pb.Side_CLOSED && !present(m) || side == pb.Side_ASKED && present(m) { // For the latter, see Announce.
+	if side == pb.Side_CLOSED && !isCurrent(m) || side == pb.Side_ASKED && isCurrent(m) { // For the latter, see AnnounceRequest.
 		return nil
 	}
-	return Turn(tx, m, side, unwanted)
+	return SetSide(tx, m, side, unwanted)
 }
 
-// Announce is for a Step that has sent a message. If it is the first of a request from somebody who has the id of
+// AnnounceRequest is for a Step that has sent a message. If it is the first of a request from somebody who has the id of
 // an erased person, the other one's dialog becomes that request. Until then it stays their old chat.
-func Announce(tx *entity.Tx) {
+func AnnounceRequest(tx *entity.Tx) {
 	if info := Of(tx); info.Asked == 0 || info.Erased == 0 || tx.Head().Ordinal != info.AskedOrdinal+1 {
 		return
 	}
@@ -213,15 +213,15 @@ func Readmit(tx *entity.Tx, users ...string) {
 	Info.Put(tx, info)
 }
 
-// Unanswered reports whether a member was asked, by a request, and has not accepted yet. Until
+// HasPendingRequest reports whether a member was asked, by a request, and has not accepted yet. Until
 // then nobody may notice what they do.
-func Unanswered(v entity.Viewer, m *pb.Member) bool {
+func HasPendingRequest(v entity.Viewer, m *pb.Member) bool {
 	asked := Of(v).GetAsked()
 	return asked != 0 && asked == m.GetNumber()
 }
 
-// Heads returns the number of members as a member sees it.
-func Heads(info *pb.Conversation, m *pb.Member) uint32 {
+// VisibleMemberCount returns the number of members as a member sees it.
+func VisibleMemberCount(info *pb.Conversation, m *pb.Member) uint32 {
 	switch {
 	case info.GetType() == pb.Conversation_DIRECT:
 		return 2 // Also if one of them has a closed side.
@@ -232,13 +232,13 @@ func Heads(info *pb.Conversation, m *pb.Member) uint32 {
 	}
 }
 
-// ReadShown returns how far others see that a member has read. What was sent while their side was
+// VisibleReadPosition returns how far others see that a member has read. What was sent while their side was
 // closed does not count as read when it opens again.
-func ReadShown(v *entity.View, m *pb.Member) Place {
-	if read := ReadTo(v, m); read.Ordinal > m.JoinedOrdinal {
+func VisibleReadPosition(v *entity.View, m *pb.Member) Position {
+	if read := ReadPosition(v, m); read.Ordinal > m.JoinedOrdinal {
 		return read
 	}
-	return ReadTo(v, &pb.Member{Number: m.Number})
+	return ReadPosition(v, &pb.Member{Number: m.Number})
 }
 
 // Clear deletes all messages of a direct conversation, however many there are, and emits
@@ -251,23 +251,23 @@ func Clear(tx *entity.Tx, me *pb.Member) uint64 {
 		return 0
 	}
 	info, earlier := Info.Edit(tx), uint64(0)
-	if succeeds(tx, me) {
+	if reusesErasedID(tx, me) {
 		earlier = me.Readable[0].From - 1
 		kept = earlier
 	}
 	for key, m := range Members.Scan(tx, nil) {
-		if !present(m) {
+		if !isCurrent(m) {
 			kept = max(kept, entity.Reach{Intervals: m.Readable}.Last(head.Seq))
 			continue
 		}
 		m = m.CloneVT()
 		m.Readable, m.Since, m.JoinedOrdinal = append(upTo(m.Readable, earlier), &pb.Interval{From: head.Seq + 1}), head.Seq, head.Ordinal
 		putMember(tx, key, m)
-		Present.Put(tx, pb.PresentKey(key), &pb.Present{From: head.Seq + 1})
+		CurrentMembers.Put(tx, pb.PresentKey(key), &pb.Present{From: head.Seq + 1})
 	}
 	info.LatestFrom = head.Seq + 1
 	Info.Put(tx, info)
-	marked.DeleteAll(tx, nil) // Only later messages are counted from now on.
+	bitmaps.DeleteAll(tx, nil) // Only later messages are counted from now on.
 	for number := uint32(1); number < info.NextNumber; number++ {
 		Hidden.DeleteRange(tx, pb.HiddenKey{Member: number, Seq: kept + 1}, pb.HiddenKey{Member: number + 1})
 	}
@@ -289,17 +289,17 @@ func upTo(all []*pb.Interval, seq uint64) (parts []*pb.Interval) {
 	return parts
 }
 
-// succeeds reports whether a member has the id of an erased person with whom the other one had this
+// reusesErasedID reports whether a member has the id of an erased person with whom the other one had this
 // conversation.
-func succeeds(v entity.Viewer, m *pb.Member) bool {
+func reusesErasedID(v entity.Viewer, m *pb.Member) bool {
 	peer := Peer(v, m)
 	return m.Number > 2 && peer != nil && peer.Number < m.Number
 }
 
-// facesSuccessor reports whether the other person succeeds somebody with whom a member had this conversation.
-func facesSuccessor(v entity.Viewer, m *pb.Member) bool {
+// peerReusesErasedID reports whether the other person succeeds somebody with whom a member had this conversation.
+func peerReusesErasedID(v entity.Viewer, m *pb.Member) bool {
 	peer := Peer(v, m)
-	return peer != nil && succeeds(v, peer)
+	return peer != nil && reusesErasedID(v, peer)
 }
 
 // FirstDeleted returns the seq from which the messages of an event are really deleted. After Clear,
@@ -316,15 +316,15 @@ func hasClosedSide(v entity.Viewer) bool {
 	return info.GetType() == pb.Conversation_DIRECT && info.Members < 2
 }
 
-// Outdate is for a change of messages from a seq on. Whoever has a closed side gets no event about it,
+// InvalidateClosedSides is for a change of messages from a seq on. Whoever has a closed side gets no event about it,
 // so their devices have to load these messages again.
-func Outdate(tx *entity.Tx, from uint64) {
+func InvalidateClosedSides(tx *entity.Tx, from uint64) {
 	if !hasClosedSide(tx) {
 		return
 	}
 	for _, m := range Members.Scan(tx, nil) {
-		if !present(m) && from <= (entity.Reach{Intervals: m.Readable}).Last(tx.Head().Seq) {
-			NoteHidden(tx, m, nil)
+		if !isCurrent(m) && from <= (entity.Reach{Intervals: m.Readable}).Last(tx.Head().Seq) {
+			RecordHidden(tx, m, nil)
 			tx.Tell(entity.User(tx.Self().Tenant, m.UserId), &pb.DialogHidRequest{ConversationId: tx.Self().ID})
 		}
 	}

@@ -7,69 +7,69 @@ import (
 	"kith/actors/pb"
 )
 
-// sievedSeqs is for how many seqs a Sieve reads the settings at once.
-const sievedSeqs = 256
+// filterBlockSeqs is for how many seqs a PostFilter reads the settings at once.
+const filterBlockSeqs = 256
 
-// A Sieve says which posts or comments are hidden from the caller, by the rules of their Reader, without reading any. Use it before
+// A PostFilter says which posts or comments are hidden from the caller, by the rules of their Reader, without reading any. Use it before
 // anything is done with their words, or the time that this takes betrays them (299). Of each sort of post it judges only one.
 // What it lets through may still be revoked or deleted, so read that through the caller's Reach.
-type Sieve struct {
+type PostFilter struct {
 	reader   *Reader
-	above    *pb.PostStandingResponse // in a thread
+	parent   *pb.PostStandingResponse // in a thread
 	settings map[uint64]*pb.PostSettings
-	loaded   map[uint64]bool // by seq / sievedSeqs
-	judged   map[postSort]bool
+	loaded   map[uint64]bool // by seq / filterBlockSeqs
+	hidden   map[visibilityClass]bool
 }
 
-// A postSort has all by which a Reader tells two posts apart.
-type postSort struct {
+// A visibilityClass has all by which a Reader tells two posts apart.
+type visibilityClass struct {
 	author                          uint32
 	kind                            pb.Readers_Kind
 	chosen, covered, onWeb, expired bool
 }
 
-// SieveOf returns the Sieve for the caller, in a conversation with posts or comments.
-func SieveOf(v entity.Viewer) *Sieve {
-	s := &Sieve{reader: ReaderOf(v, v.Caller()), settings: map[uint64]*pb.PostSettings{}, loaded: map[uint64]bool{}, judged: map[postSort]bool{}}
+// NewPostFilter returns the PostFilter for the caller, in a conversation with posts or comments.
+func NewPostFilter(v entity.Viewer) *PostFilter {
+	s := &PostFilter{reader: NewReader(v, v.Caller()), settings: map[uint64]*pb.PostSettings{}, loaded: map[uint64]bool{}, hidden: map[visibilityClass]bool{}}
 	if IsThread(v) && !v.Caller().IsTenant() {
-		s.above = Above(v, v.Caller().User)
+		s.parent = ParentPostAccess(v, v.Caller().User)
 	}
 	return s
 }
 
-// Sorts returns how many sorts it has judged.
-func (s *Sieve) Sorts() int { return len(s.judged) }
+// ClassCount returns how many sorts it has judged.
+func (s *PostFilter) ClassCount() int { return len(s.hidden) }
 
 // Hides reports whether the message at seq is hidden, whose author has some member number.
-func (s *Sieve) Hides(seq uint64, author uint32) bool {
-	r, sort := s.reader, s.sortOf(seq, author)
-	hidden, known := s.judged[sort]
-	if known && s.above.GetWidened() == 0 || r.who.IsTenant() {
+func (s *PostFilter) Hides(seq uint64, author uint32) bool {
+	r, sort := s.reader, s.classOf(seq, author)
+	hidden, known := s.hidden[sort]
+	if known && s.parent.GetWidened() == 0 || r.who.IsTenant() {
 		return hidden
 	}
 	blank := &entity.Event{Seq: seq, By: name(r.v, author), Type: &entity.EventType{Class: pb.Class_HISTORY}, Body: &pb.MessageSent{System: author == 0}}
 	if IsThread(r.v) {
-		hidden = r.hidesComment(blank, s.above)
+		hidden = r.hidesComment(blank, s.parent)
 	} else {
 		hidden = !r.isSent(seq) && r.hidesPost(blank)
 	}
-	s.judged[sort] = hidden
+	s.hidden[sort] = hidden
 	return hidden
 }
 
-func (s *Sieve) sortOf(seq uint64, author uint32) postSort {
+func (s *PostFilter) classOf(seq uint64, author uint32) visibilityClass {
 	v, me := s.reader.v, s.reader.member
 	if IsThread(v) {
-		return postSort{author: author}
+		return visibilityClass{author: author}
 	}
-	if part := seq / sievedSeqs; !s.loaded[part] {
+	if part := seq / filterBlockSeqs; !s.loaded[part] {
 		s.loaded[part] = true
-		for key, row := range PostSettings.ScanRange(v, pb.PostSettingsKey{Seq: part * sievedSeqs}, pb.PostSettingsKey{Seq: (part + 1) * sievedSeqs}) {
+		for key, row := range PostSettings.ScanRange(v, pb.PostSettingsKey{Seq: part * filterBlockSeqs}, pb.PostSettingsKey{Seq: (part + 1) * filterBlockSeqs}) {
 			s.settings[key.Seq] = row
 		}
 	}
 	row := s.settings[seq]
-	return postSort{
+	return visibilityClass{
 		author: author, kind: row.GetKind(), chosen: slices.Contains(row.GetChosen(), me.GetNumber()),
 		covered: entity.Reach{Intervals: me.GetReadable()}.Covers(seq), onWeb: row.GetOnWeb(), expired: seq < Of(v).GetBegins(),
 	}

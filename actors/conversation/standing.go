@@ -12,26 +12,26 @@ import (
 // admins outrank moderators, and moderators the other members. A moderator has a custom role that allows a moderating
 // right. Denials do not count, or somebody whom the owner has restricted could be set free by their equals.
 func Outranks(v entity.Viewer, me, them *pb.Member) bool {
-	return standing(Of(v), me) > standing(Of(v), them)
+	return rankLevel(Of(v), me) > rankLevel(Of(v), them)
 }
 
 const (
-	standsAsMember = iota
-	standsAsModerator
-	standsAsAdmin
-	standsAsOwner
+	levelMember = iota
+	levelModerator
+	levelAdmin
+	levelOwner
 )
 
-func standing(info *pb.Conversation, m *pb.Member) int {
+func rankLevel(info *pb.Conversation, m *pb.Member) int {
 	switch {
 	case m.GetRole() == pb.Role_OWNER:
-		return standsAsOwner
+		return levelOwner
 	case m.GetRole() == pb.Role_ADMIN:
-		return standsAsAdmin
-	case present(m) && granted(info, m)&Moderating != 0:
-		return standsAsModerator
+		return levelAdmin
+	case isCurrent(m) && granted(info, m)&ModeratorRights != 0:
+		return levelModerator
 	}
-	return standsAsMember
+	return levelMember
 }
 
 // Moderators yields the owner, the admins and the moderators. There are at most a few hundred.
@@ -43,7 +43,7 @@ func Moderators(v entity.Viewer) iter.Seq[*pb.Member] {
 			}
 		}
 		for _, number := range Of(v).GetModerators() {
-			if m, _ := Member(v, Name(v, number)); standing(Of(v), m) == standsAsModerator && !yield(m) {
+			if m, _ := Member(v, Name(v, number)); rankLevel(Of(v), m) == levelModerator && !yield(m) {
 				return
 			}
 		}
@@ -54,7 +54,7 @@ func Moderators(v entity.Viewer) iter.Seq[*pb.Member] {
 func SignalModerators(tx *entity.Tx, right pb.Right_Kind, signal entity.Message) {
 	var users []uint64
 	for m := range Moderators(tx) {
-		if RightsHere(tx, m).Has(right) {
+		if LocalRights(tx, m).Has(right) {
 			users = append(users, memberKey(tx, m.UserId).User)
 		}
 	}
@@ -63,16 +63,16 @@ func SignalModerators(tx *entity.Tx, right pb.Right_Kind, signal entity.Message)
 	}
 }
 
-// Has reports whether a member has a custom role, be it only its denials.
-func Has(m *pb.Member, role uint32) bool {
+// HasRole reports whether a member has a custom role, be it only its denials.
+func HasRole(m *pb.Member, role uint32) bool {
 	return slices.Contains(m.GetRoles(), role) || slices.Contains(m.GetLapsedRoles(), role)
 }
 
-// lapse keeps the denials of somebody who leaves, so that they cannot shake them off by coming back.
-func lapse(info *pb.Conversation, m *pb.Member) {
+// retainDenials keeps the denials of somebody who leaves, so that they cannot shake them off by coming back.
+func retainDenials(info *pb.Conversation, m *pb.Member) {
 	var kept []uint32
 	for _, role := range info.Roles {
-		if len(role.Denies) > 0 && Has(m, role.Id) {
+		if len(role.Denies) > 0 && HasRole(m, role.Id) {
 			kept = append(kept, role.Id)
 		}
 	}
@@ -87,20 +87,20 @@ func EditMember(tx *entity.Tx, user string, edit func(*pb.Member)) {
 	Members.Put(tx, key, m)
 }
 
-// TellRights lets the devices of a member know that their rights have changed. It is no event, because others must not
+// NotifyRightsChanged lets the devices of a member know that their rights have changed. It is no event, because others must not
 // see it. Their marker gets a new stamp, by which a sync finds the dialog.
-func TellRights(tx *entity.Tx, m *pb.Member) {
-	if present(m) {
+func NotifyRightsChanged(tx *entity.Tx, m *pb.Member) {
+	if isCurrent(m) {
 		key := pb.MarkerKey{Member: m.Number}
 		Markers.Put(tx, key, Markers.Edit(tx, key))
 		tx.SignalUnsigned([]uint64{memberKey(tx, m.UserId).User}, &pb.OwnRightsChanged{})
 	}
 }
 
-// Special returns the rights of a current member if their rank and the permissions do not say all, or else nil.
-func Special(v entity.Viewer, m *pb.Member) *pb.MemberRights {
+// CustomRights returns the rights of a current member if their rank and the permissions do not say all, or else nil.
+func CustomRights(v entity.Viewer, m *pb.Member) *pb.MemberRights {
 	rights, restriction := RightsOf(v, m), RestrictionOf(v, m)
-	if rights == ofRank(Of(v).GetPermissions(), m.Role)|everyday && restriction == nil {
+	if rights == rankRights(Of(v).GetPermissions(), m.Role)|defaultRights && restriction == nil {
 		return nil
 	}
 	return &pb.MemberRights{Rights: rights.List(), Restriction: restriction}
@@ -114,33 +114,33 @@ func RestrictionOf(v entity.Viewer, m *pb.Member) *pb.Restriction {
 	return m.Restriction.CloneVT()
 }
 
-// RequireGivable returns an error unless a member has all the rights that they want to give to others, or to decide about.
-func RequireGivable(v entity.Viewer, me *pb.Member, rights Rights) error {
+// RequireGrantable returns an error unless a member has all the rights that they want to give to others, or to decide about.
+func RequireGrantable(v entity.Viewer, me *pb.Member, rights Rights) error {
 	if rights == 0 {
 		return nil
 	}
 	for _, right := range (rights &^ RightsOf(v, me)).List() {
-		return entity.Errorf(entity.Denied, "you cannot %s, so you cannot decide whether others can", act(right))
+		return entity.Errorf(entity.Denied, "you cannot %s, so you cannot decide whether others can", describeRight(right))
 	}
 	return nil
 }
 
-// RequirePermitter returns an error unless a member may change the permissions of the conversation to others.
-func RequirePermitter(v entity.Viewer, me *pb.Member, to *pb.Permissions) error {
+// RequirePermissionChange returns an error unless a member may change the permissions of the conversation to others.
+func RequirePermissionChange(v entity.Viewer, me *pb.Member, to *pb.Permissions) error {
 	from := Of(v).GetPermissions()
-	ofAdmins := ofRank(from, pb.Role_ADMIN) ^ ofRank(to, pb.Role_ADMIN)
-	if ofAdmins != 0 && standing(Of(v), me) < standsAsAdmin {
+	ofAdmins := rankRights(from, pb.Role_ADMIN) ^ rankRights(to, pb.Role_ADMIN)
+	if ofAdmins != 0 && rankLevel(Of(v), me) < levelAdmin {
 		return entity.Errorf(entity.Denied, "only admins can change what admins may do")
 	}
-	return RequireGivable(v, me, ofAdmins|(ofRank(from, pb.Role_MEMBER)^ofRank(to, pb.Role_MEMBER)))
+	return RequireGrantable(v, me, ofAdmins|(rankRights(from, pb.Role_MEMBER)^rankRights(to, pb.Role_MEMBER)))
 }
 
 // ValidRights returns the rights in a list from a client, or an error if this server does not know one.
 func ValidRights(list []pb.Right_Kind) (Rights, error) {
 	for _, right := range list {
-		if SetOf(right) == 0 {
+		if NewRights(right) == 0 {
 			return 0, entity.Errorf(entity.Invalid, "there is no right %d", right)
 		}
 	}
-	return SetOf(list...), nil
+	return NewRights(list...), nil
 }

@@ -18,8 +18,8 @@ const (
 	maxTagChars = 30
 )
 
-// TidyTags returns tags in lower case, each once. If there are too many, it stops after one more than is allowed.
-func TidyTags(given []string) (tags []string) {
+// NormalizeTags returns tags in lower case, each once. If there are too many, it stops after one more than is allowed.
+func NormalizeTags(given []string) (tags []string) {
 	for _, tag := range given {
 		if tag = strings.ToLower(strings.Join(strings.Fields(tag), " ")); !slices.Contains(tags, tag) && len(tags) <= MaxTags {
 			tags = append(tags, tag)

@@ -17,8 +17,8 @@ var Comments = entity.TableBy[pb.CommentKey]()
 // IsThread reports whether the conversation is a thread.
 func IsThread(v entity.Viewer) bool { return Of(v).GetType() == pb.Conversation_THREAD }
 
-// Above returns what the tribe or page says about somebody and the post of this thread. Without an answer they may do nothing.
-func Above(v entity.Viewer, userID string) *pb.PostStandingResponse {
+// ParentPostAccess returns what the tribe or page says about somebody and the post of this thread. Without an answer they may do nothing.
+func ParentPostAccess(v entity.Viewer, userID string) *pb.PostStandingResponse {
 	info := Of(v)
 	if info.GetDissolvedAt() != 0 {
 		return nil
@@ -31,7 +31,7 @@ func Above(v entity.Viewer, userID string) *pb.PostStandingResponse {
 func RequireCommenter(above *pb.PostStandingResponse) error {
 	switch {
 	case !above.GetReads():
-		return NoPost()
+		return ErrPostNotFound()
 	case above.Closed:
 		return entity.Errorf(entity.Denied, "the comments on this post are closed")
 	case !above.Member && above.Page:
@@ -47,8 +47,8 @@ func RequireCommenter(above *pb.PostStandingResponse) error {
 // participant is person, except that whoever may read the post of a thread counts as its member. Their number may be 0.
 // That takes an account: comments are not on the open web.
 func participant(v entity.Viewer, c entity.Caller) *pb.Member {
-	m := person(v, c)
-	if present(m) || !IsThread(v) || c.IsNobody() || !Above(v, c.User).GetReads() {
+	m := lookupMember(v, c)
+	if isCurrent(m) || !IsThread(v) || c.IsNobody() || !ParentPostAccess(v, c.User).GetReads() {
 		return m
 	}
 	return &pb.Member{Number: m.GetNumber(), UserId: c.User, Role: pb.Role_MEMBER, Readable: entity.Everything.Intervals}
@@ -57,18 +57,18 @@ func participant(v entity.Viewer, c entity.Caller) *pb.Member {
 // requireInThread is Require for a thread. In a command it gives the caller a number.
 func requireInThread(v entity.Viewer, right pb.Right_Kind) (*pb.Member, error) {
 	me := participant(v, v.Caller())
-	if !present(me) {
-		return nil, NoPost()
+	if !isCurrent(me) {
+		return nil, ErrPostNotFound()
 	}
 	if err := RequireRight(v, me, right); err != nil {
 		return nil, err
 	}
 	if tx, ok := v.(*entity.Tx); ok && me.Number == 0 && !v.Caller().IsTenant() {
-		if err := Seatable(tx, me.UserId); err != nil {
+		if err := RequireEligible(tx, me.UserId); err != nil {
 			return nil, err
 		}
 		info := Info.Edit(tx)
-		key, row := enroll(tx, info, me.UserId)
+		key, row := editOrCreateMember(tx, info, me.UserId)
 		row.Readable, me.Number = []*pb.Interval{{From: 1, Through: 1}}, row.Number
 		Members.Put(tx, key, row)
 		info.LatestFrom = 1
@@ -78,8 +78,8 @@ func requireInThread(v entity.Viewer, right pb.Right_Kind) (*pb.Member, error) {
 	return me, nil
 }
 
-// NoteComment extends what stays the caller's own to the end of the log.
-func NoteComment(tx *entity.Tx) {
+// RecordComment extends what stays the caller's own to the end of the log.
+func RecordComment(tx *entity.Tx) {
 	key := memberKey(tx, tx.Caller().User)
 	if m := Members.Edit(tx, key); m.Number != 0 {
 		m.Readable[0].Through = tx.Head().Seq
@@ -90,9 +90,9 @@ func NoteComment(tx *entity.Tx) {
 // threadReach returns all comments but those of people who are hidden from the viewer. Whoever may not read the post has only their own.
 func threadReach(v *entity.View, viewer entity.Caller) entity.Reach {
 	if viewer.IsTenant() {
-		return entity.Reach{Intervals: tenant(v).GetReadable(), Silent: true}
+		return entity.Reach{Intervals: tenantMember(v).GetReadable(), Silent: true}
 	}
-	above, reader := Above(v, viewer.User), ReaderOf(v, viewer)
+	above, reader := ParentPostAccess(v, viewer.User), NewReader(v, viewer)
 	reach := entity.Reach{Intervals: reader.member.GetReadable(), Silent: true}
 	if above.GetReads() {
 		reach.Intervals = entity.Everything.Intervals
@@ -112,9 +112,9 @@ func (r *Reader) hidesComment(e *entity.Event, above *pb.PostStandingResponse) b
 	case e.By == "":
 		return !above.Member && orphaned(e)
 	case above.Member:
-		return !r.shownBy(e.By, CommentReaders(above))
+		return !r.authorAllows(e.By, CommentReaders(above))
 	}
-	return !r.shownBy(e.By, pb.Readers_PUBLIC)
+	return !r.authorAllows(e.By, pb.Readers_PUBLIC)
 }
 
 // CommentReaders returns as whom members read the comments on a post. No moderator reads those on a post for fewer, so there

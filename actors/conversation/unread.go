@@ -22,20 +22,20 @@ var MaxMentionNotices = entity.NewCount("max_mention_notices", 5, entity.Setting
 	About: "is the number of people who are notified in their own logs when a message in a large conversation mentions them. 5, as in Telegram."})
 
 var (
-	marked   = entity.TableBy[pb.MarkedKey]()
-	lastGone = entity.OneRow[pb.Expired]()
-	lately   = entity.TableBy[pb.HiddenLatelyKey]()
+	bitmaps        = entity.TableBy[pb.MarkedKey]()
+	lastExpired    = entity.OneRow[pb.Expired]()
+	recentlyHidden = entity.TableBy[pb.HiddenLatelyKey]()
 )
 
 const (
 	// MaxUnread stands for this number or more: no client shows five digits.
 	MaxUnread = 9_999
 
-	// OwnWithin is how many messages after a marker are searched for one by the member.
+	// OwnMessageLookahead is how many messages after a marker are searched for one by the member.
 	// Writing implies having read everything before, but the marker is only moved if it is
 	// this far behind, or if the member has not written for as long. So writing rarely needs
 	// another row.
-	OwnWithin = 64
+	OwnMessageLookahead = 64
 
 	// markBlock is the number of messages that one row of marks covers, in up to 128 bytes.
 	markBlock = 1024
@@ -50,10 +50,10 @@ const (
 	markMentioned mark = 2
 )
 
-// A Place is the position of a message in a log. The zero Place is the beginning.
-type Place struct{ Seq, Ordinal uint64 }
+// A Position is the position of a message in a log. The zero Position is the beginning.
+type Position struct{ Seq, Ordinal uint64 }
 
-func later(a, b Place) Place {
+func later(a, b Position) Position {
 	if b.Ordinal > a.Ordinal {
 		return b
 	}
@@ -61,66 +61,66 @@ func later(a, b Place) Place {
 }
 
 // MessageAt returns the last message at or before a seq.
-func MessageAt(v *entity.View, seq uint64) (at Place) {
+func MessageAt(v *entity.View, seq uint64) (at Position) {
 	v.MessagesBefore(min(seq, v.Head().Seq)+1, func(e *entity.Event) bool {
-		at = Place{e.Seq, e.Ordinal()}
+		at = Position{e.Seq, e.Ordinal()}
 		return false
 	})
 	return at
 }
 
-// ReadTo returns how far a current member has read.
-func ReadTo(v *entity.View, m *pb.Member) Place {
+// ReadPosition returns how far a current member has read.
+func ReadPosition(v *entity.View, m *pb.Member) Position {
 	from := readFrom(v, m)
-	if v.Head().Ordinal == from.Ordinal || silent(v, m) {
+	if v.Head().Ordinal == from.Ordinal || isLurker(v, m) {
 		return from
 	}
-	if seq, ordinal := v.LastBy(m.Number, from.Seq, from.Ordinal+OwnWithin-1); seq != 0 {
-		return Place{seq, ordinal}
+	if seq, ordinal := v.LastBy(m.Number, from.Seq, from.Ordinal+OwnMessageLookahead-1); seq != 0 {
+		return Position{seq, ordinal}
 	}
 	return from
 }
 
-// silent reports whether a member has written nothing yet, or nothing for long. Then their
-// next message moves the marker, so there is none by them after it, and ReadTo does not have
+// isLurker reports whether a member has written nothing yet, or nothing for long. Then their
+// next message moves the marker, so there is none by them after it, and ReadPosition does not have
 // to search. In most conversations most members only read.
-func silent(v entity.Viewer, m *pb.Member) bool {
+func isLurker(v entity.Viewer, m *pb.Member) bool {
 	row, _ := Markers.Get(v, pb.MarkerKey{Member: m.Number})
-	return row.GetWrote() == 0 || row.Ordinal >= row.Wrote+OwnWithin
+	return row.GetWrote() == 0 || row.Ordinal >= row.Wrote+OwnMessageLookahead
 }
 
 // readFrom returns how far a member has read, without considering what they have written
 // since. Expired messages, and those from before they joined, count as read.
-func readFrom(v *entity.View, m *pb.Member) Place {
+func readFrom(v *entity.View, m *pb.Member) Position {
 	row, _ := Markers.Get(v, pb.MarkerKey{Member: m.Number})
-	gone, _ := lastGone.Get(v)
-	at := later(Place{row.GetRead(), row.GetOrdinal()}, Place{m.Since, m.JoinedOrdinal})
-	return later(at, Place{gone.GetSeq(), gone.GetOrdinal()})
+	gone, _ := lastExpired.Get(v)
+	at := later(Position{row.GetRead(), row.GetOrdinal()}, Position{m.Since, m.JoinedOrdinal})
+	return later(at, Position{gone.GetSeq(), gone.GetOrdinal()})
 }
 
-// NoteOwn is called when a member has written the last message of the log. It moves their
-// marker if ReadTo would not find the message.
-func NoteOwn(tx *entity.Tx, m *pb.Member) {
+// RecordOwnMessage is called when a member has written the last message of the log. It moves their
+// marker if ReadPosition would not find the message.
+func RecordOwnMessage(tx *entity.Tx, m *pb.Member) {
 	head := tx.Head()
-	if !signs(tx, m) || silent(tx, m) || head.Ordinal >= readFrom(&tx.View, m).Ordinal+OwnWithin {
-		advanceToOwn(tx, m, Place{head.Message, head.Ordinal})
+	if !signs(tx, m) || isLurker(tx, m) || head.Ordinal >= readFrom(&tx.View, m).Ordinal+OwnMessageLookahead {
+		advanceToOwn(tx, m, Position{head.Message, head.Ordinal})
 	}
 }
 
 // advanceToOwn moves the marker of a member to a message that they have written.
-func advanceToOwn(tx *entity.Tx, m *pb.Member, own Place) {
+func advanceToOwn(tx *entity.Tx, m *pb.Member, own Position) {
 	row := Markers.Edit(tx, pb.MarkerKey{Member: m.Number})
 	row.Wrote = own.Ordinal
 	advance(tx, m, row, own)
 }
 
-// Advance moves the marker of a member forward. Marks before it are no longer needed, and
+// AdvanceMarker moves the marker of a member forward. Marks before it are no longer needed, and
 // are deleted in whole blocks.
-func Advance(tx *entity.Tx, m *pb.Member, to Place) {
+func AdvanceMarker(tx *entity.Tx, m *pb.Member, to Position) {
 	advance(tx, m, Markers.Edit(tx, pb.MarkerKey{Member: m.Number}), to)
 }
 
-func advance(tx *entity.Tx, m *pb.Member, row *pb.Marker, to Place) {
+func advance(tx *entity.Tx, m *pb.Member, row *pb.Marker, to Position) {
 	was := row.Ordinal / markBlock
 	row.Read, row.Ordinal = to.Seq, to.Ordinal
 	Markers.Put(tx, pb.MarkerKey{Member: m.Number}, row)
@@ -129,16 +129,16 @@ func advance(tx *entity.Tx, m *pb.Member, row *pb.Marker, to Place) {
 		return
 	}
 	for _, what := range []mark{markGone, markMentioned} {
-		marked.DeleteRange(tx, markKey(m.Number, what, 0), markKey(m.Number, what, now))
+		bitmaps.DeleteRange(tx, markKey(m.Number, what, 0), markKey(m.Number, what, now))
 	}
-	if gone, ok := lastGone.Get(tx); ok {
+	if gone, ok := lastExpired.Get(tx); ok {
 		Hidden.DeleteRange(tx, pb.HiddenKey{Member: m.Number}, pb.HiddenKey{Member: m.Number, Seq: gone.Seq + 1})
 	}
 }
 
 // Unread returns the number of unread messages of a current member, and how many of them
-// mention the member, each up to MaxUnread. read is the result of ReadTo.
-func Unread(v *entity.View, m *pb.Member, read Place) (unread, mentions uint32) {
+// mention the member, each up to MaxUnread. read is the result of ReadPosition.
+func Unread(v *entity.View, m *pb.Member, read Position) (unread, mentions uint32) {
 	after, head := read.Ordinal, v.Head().Ordinal
 	if after >= head {
 		return 0, 0
@@ -150,13 +150,13 @@ func Unread(v *entity.View, m *pb.Member, read Place) (unread, mentions uint32) 
 	return uint32(min(count, MaxUnread)), uint32(min(mentioned.count(after, head, gone), MaxUnread))
 }
 
-// Mention sets or clears the mark that a message mentions a member.
-func Mention(tx *entity.Tx, member uint32, ordinal uint64, on bool) {
+// SetMentioned sets or clears the mark that a message mentions a member.
+func SetMentioned(tx *entity.Tx, member uint32, ordinal uint64, on bool) {
 	setMark(tx, member, markMentioned, ordinal, on)
 }
 
-// NoteRevoked marks a message as gone for everybody.
-func NoteRevoked(tx *entity.Tx, seq uint64) {
+// MarkRevoked marks a message as gone for everybody.
+func MarkRevoked(tx *entity.Tx, seq uint64) {
 	if e := tx.Event(seq); e != nil && !tx.Mutant(mutant.DriftingUnread) {
 		setMark(tx, 0, markGone, e.Ordinal(), true)
 	}
@@ -169,7 +169,7 @@ func markKey(member uint32, what mark, block uint64) pb.MarkedKey {
 // setMark sets or clears a mark of one message.
 func setMark(tx *entity.Tx, member uint32, what mark, ordinal uint64, on bool) {
 	key := markKey(member, what, ordinal/markBlock)
-	row := marked.Edit(tx, key)
+	row := bitmaps.Edit(tx, key)
 	at, bit := int(ordinal%markBlock/8), byte(1)<<(ordinal%8)
 	for len(row.Bits) <= at {
 		row.Bits = append(row.Bits, 0)
@@ -183,10 +183,10 @@ func setMark(tx *entity.Tx, member uint32, what mark, ordinal uint64, on bool) {
 		row.Bits = row.Bits[:len(row.Bits)-1]
 	}
 	if len(row.Bits) == 0 {
-		marked.Delete(tx, key)
+		bitmaps.Delete(tx, key)
 		return
 	}
-	marked.Put(tx, key, row)
+	bitmaps.Put(tx, key, row)
 }
 
 // marks is a set of ordinals, by block.
@@ -196,7 +196,7 @@ type marks map[uint64]*[markBlock / 8]byte
 // to gone and mentioned. It uses one scan for both, because most members have no marks.
 func readMarks(v *entity.View, member uint32, after, through uint64, gone, mentioned marks) {
 	first, last := (after+1)/markBlock, through/markBlock
-	for key, row := range marked.ScanRange(v, markKey(member, markGone, first), pb.MarkedKey{Member: member + 1}) {
+	for key, row := range bitmaps.ScanRange(v, markKey(member, markGone, first), pb.MarkedKey{Member: member + 1}) {
 		switch {
 		case key.Block < first || key.Block > last:
 		case mark(key.Mark) == markGone:

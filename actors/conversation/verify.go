@@ -11,7 +11,7 @@ import (
 // Check verifies the rows of a conversation: its members, by user and by number, who is a
 // current member or an admin, and what members have deleted for themselves.
 func Check(v *entity.View, report func(sentence string)) {
-	c := check{View: v, say: report, info: Of(v), numbers: map[uint32]string{}}
+	c := verifier{View: v, say: report, info: Of(v), numbers: map[uint32]string{}}
 	c.members()
 	c.names()
 	c.presence()
@@ -19,8 +19,8 @@ func Check(v *entity.View, report func(sentence string)) {
 	c.hidden()
 }
 
-// A check is the state of one Check.
-type check struct {
+// A verifier is the state of one Check.
+type verifier struct {
 	*entity.View
 	say func(sentence string)
 
@@ -29,10 +29,10 @@ type check struct {
 	present uint32
 }
 
-func (c *check) report(format string, args ...any) { c.say(fmt.Sprintf(format, args...)) }
+func (c *verifier) report(format string, args ...any) { c.say(fmt.Sprintf(format, args...)) }
 
 // members verifies the row of each member.
-func (c *check) members() {
+func (c *verifier) members() {
 	head := c.Head().Seq
 	for key, m := range Members.Scan(c, nil) {
 		if m.UserId != "" && key.User != entity.UserNumber(c.Self().Tenant, m.UserId) {
@@ -49,14 +49,14 @@ func (c *check) members() {
 			c.report("member %d is not found by their number", m.Number)
 		}
 		c.readable(m, head)
-		if present(m) {
+		if isCurrent(m) {
 			c.present++
 		}
 		last := &pb.Interval{}
 		if n := len(m.Readable); n > 0 {
 			last = m.Readable[n-1]
 		}
-		if here, ok := Present.Get(c, pb.PresentKey(key)); ok != present(m) || ok && here.From != last.From {
+		if here, ok := CurrentMembers.Get(c, pb.PresentKey(key)); ok != isCurrent(m) || ok && here.From != last.From {
 			c.report("member %d is present in one table and not, or otherwise, in another", m.Number)
 		}
 		if Admins.Has(c, pb.StaffKey(key)) != (m.Role >= pb.Role_ADMIN) {
@@ -80,7 +80,7 @@ func (c *check) members() {
 // readable verifies what a member may read: the intervals are sorted and do not touch, the
 // last one is open if the member has not left, and none goes beyond the log or beyond the
 // dissolution of the conversation.
-func (c *check) readable(m *pb.Member, head uint64) {
+func (c *verifier) readable(m *pb.Member, head uint64) {
 	next := uint64(1)
 	for i, in := range m.Readable {
 		last := i == len(m.Readable)-1
@@ -88,19 +88,19 @@ func (c *check) readable(m *pb.Member, head uint64) {
 		if at := c.info.GetDissolvedAt(); at != 0 && max(in.From, in.Through) > at {
 			c.report("member %d may read what was said after the conversation was dissolved: %v", m.Number, m.Readable)
 		}
-		if in.From < next || in.From > head+1 || in.Through > head || !open && in.Through < in.From || open != (last && present(m)) {
+		if in.From < next || in.From > head+1 || in.Through > head || !open && in.Through < in.From || open != (last && isCurrent(m)) {
 			c.report("what member %d may read is not rising, apart and within the log: %v", m.Number, m.Readable)
 			return
 		}
 		next = in.Through + 2
 	}
-	if len(m.Readable) == 0 && (present(m) || c.info.GetType() != pb.Conversation_DIRECT) { // A side may be closed from the beginning.
+	if len(m.Readable) == 0 && (isCurrent(m) || c.info.GetType() != pb.Conversation_DIRECT) { // A side may be closed from the beginning.
 		c.report("member %d may read nothing", m.Number)
 	}
 }
 
 // names finds numbers that belong to no member.
-func (c *check) names() {
+func (c *verifier) names() {
 	for key := range Numbers.Scan(c, nil) {
 		if _, ok := c.numbers[key.Member]; !ok {
 			c.report("the number %d is no member's", key.Member)
@@ -109,8 +109,8 @@ func (c *check) names() {
 }
 
 // presence finds current members without a member row.
-func (c *check) presence() {
-	for key := range Present.Scan(c, nil) {
+func (c *verifier) presence() {
+	for key := range CurrentMembers.Scan(c, nil) {
 		if !Members.Has(c, pb.MemberKey(key)) {
 			c.report("the user %d is present and was never a member", key.User)
 		}
@@ -118,7 +118,7 @@ func (c *check) presence() {
 }
 
 // admins finds admins without a member row.
-func (c *check) admins() {
+func (c *verifier) admins() {
 	for key := range Admins.Scan(c, nil) {
 		if !Members.Has(c, pb.MemberKey(key)) {
 			c.report("the user %d is an admin and was never a member", key.User)
@@ -127,10 +127,10 @@ func (c *check) admins() {
 }
 
 // hidden verifies the counts of messages that members deleted for themselves.
-func (c *check) hidden() {
+func (c *verifier) hidden() {
 	head := c.Head().Seq
 	counts := map[uint64]uint32{}
-	gone, _ := lastGone.Get(c)
+	gone, _ := lastExpired.Get(c)
 	for key := range Hidden.Scan(c, nil) {
 		if key.Member == 0 || key.Member >= c.info.GetNextNumber() || key.Seq == 0 || key.Seq > head {
 			c.report("member %d has deleted the message %d, and one of them does not exist", key.Member, key.Seq)

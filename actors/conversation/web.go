@@ -12,29 +12,29 @@ var publicPages = entity.NewSwitch("public_pages", true, entity.Setting[bool]{
 	About: "gives each public tribe a page at /t/<id> that anybody can read without an account, and search engines, too. It has only " +
 		"posts that were made public while this was true. easemob: its clients would not tell the authors."})
 
-// HasWeb reports whether the tenant gives its public tribes pages on the open web.
-func HasWeb(v entity.Viewer) bool { return publicPages.Of(v) }
+// PublicPagesEnabled reports whether the tenant gives its public tribes pages on the open web.
+func PublicPagesEnabled(v entity.Viewer) bool { return publicPages.Of(v) }
 
-// OnWeb reports whether this is a tribe that has a page on the open web.
-func OnWeb(v entity.Viewer) bool {
+// HasPublicPage reports whether this is a tribe that has a page on the open web.
+func HasPublicPage(v entity.Viewer) bool {
 	info := Of(v)
-	return info.GetType() == pb.Conversation_TRIBE && OpenToStrangers(info) && info.DissolvedAt == 0 && info.Members > 0 && HasWeb(v)
+	return info.GetType() == pb.Conversation_TRIBE && OpenToStrangers(info) && info.DissolvedAt == 0 && info.Members > 0 && PublicPagesEnabled(v)
 }
 
 // CoverFor returns the cover of a tribe, or nil. On the web it is judged like a public post of whoever has set it.
 func CoverFor(v entity.Viewer) *pb.Image {
 	t, _ := Tribes.Get(v)
 	if t.GetCover() != nil && v.Caller().IsNobody() {
-		if by := Name(v, t.CoverBy); by == "" || !ReaderOf(v, v.Caller()).shownBy(by, pb.Readers_PUBLIC) {
+		if by := Name(v, t.CoverBy); by == "" || !NewReader(v, v.Caller()).authorAllows(by, pb.Readers_PUBLIC) {
 			return nil
 		}
 	}
 	return t.GetCover()
 }
 
-// PostOnWeb reports whether a post was meant for the open web, and its tribe is there. A forwarded one never is: its real author was not asked.
-func PostOnWeb(v entity.Viewer, post *entity.Event) bool {
+// IsOnPublicPage reports whether a post was meant for the open web, and its tribe is there. A forwarded one never is: its real author was not asked.
+func IsOnPublicPage(v entity.Viewer, post *entity.Event) bool {
 	row, _ := PostSettings.Get(v, pb.PostSettingsKey{Seq: post.Seq})
 	sent, _ := post.Body.(*pb.MessageSent)
-	return row.GetOnWeb() && sent.GetForwarded() == nil && OnWeb(v)
+	return row.GetOnWeb() && sent.GetForwarded() == nil && HasPublicPage(v)
 }

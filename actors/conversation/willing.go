@@ -19,7 +19,7 @@ func MayShowAdmins(tx *entity.Tx) bool {
 	for key := range Admins.Scan(tx, nil) {
 		switch m, _ := Members.Get(tx, pb.MemberKey(key)); {
 		case m.UserId == tx.Caller().User:
-		case TakesPart(tx, m.UserId):
+		case IsActiveMember(tx, m.UserId):
 			active = append(active, m.UserId)
 		default:
 			silent = append(silent, m.UserId)
@@ -68,7 +68,7 @@ func Addable(tx *entity.Tx, users, acquainted []string) (willing []string) {
 	return willing
 }
 
-// TakesPart reports whether a user is a member who was not only added.
-func TakesPart(v entity.Viewer, user string) bool {
-	return len(TakingPart(v, []string{user})) > 0
+// IsActiveMember reports whether a user is a member who was not only added.
+func IsActiveMember(v entity.Viewer, user string) bool {
+	return len(ActiveMembers(v, []string{user})) > 0
 }

@@ -21,15 +21,15 @@ var (
 	RevokeWindowDirect = entity.NewSpan("revoke_window_direct", 2*day, entity.Setting[time.Duration]{Least: 0, Most: entity.Unlimited,
 		In:    map[string]time.Duration{"baba": 2 * time.Minute, "easemob": 2 * time.Minute, "chatters": entity.Unlimited},
 		About: "is how long after sending a message its author can revoke it (delete it for everybody) in a direct conversation, by the server's clock.",
-		Check: directPromise})
+		Check: checkDirectWindow})
 	RevokeWindowGroup = entity.NewSpan("revoke_window_group", 2*day, entity.Setting[time.Duration]{Least: 0, Most: entity.Unlimited,
 		In:    map[string]time.Duration{"easemob": 2 * time.Minute},
 		About: "is the same for a group. Admins of a group can revoke messages at any time, in every profile.",
-		Check: groupPromise})
+		Check: checkGroupWindow})
 	RevokeDirectByEither = entity.NewSwitch("revoke_direct_by_either", false, entity.Setting[bool]{
 		In:    map[string]bool{"chatters": true},
 		About: "lets both people of a direct conversation revoke all messages in it, including those of the other person. If revoke_window_direct is unlimited, too, each can clear it for both.",
-		Check: eitherPromise})
+		Check: checkRevokeByEither})
 )
 
 // Clearable reports whether people can delete a whole direct conversation for both. They can if they
@@ -42,30 +42,30 @@ func Clearable(p *entity.Policy) bool {
 // limits".
 const chattersDirect = "profile chatters promises that either side can revoke in a direct conversation at any time: "
 
-func directPromise(p *entity.Policy, window time.Duration) error {
+func checkDirectWindow(p *entity.Policy, window time.Duration) error {
 	if p.Name == "chatters" && window != entity.Unlimited {
 		return errors.New(chattersDirect + "revoke_window_direct must be unlimited")
 	}
-	return recall(p, "revoke_window_direct", window)
+	return checkEasemobWindow(p, "revoke_window_direct", window)
 }
 
-func eitherPromise(p *entity.Policy, either bool) error {
+func checkRevokeByEither(p *entity.Policy, either bool) error {
 	if p.Name == "chatters" && !either {
 		return errors.New(chattersDirect + "revoke_direct_by_either must be true")
 	}
 	return nil
 }
 
-func groupPromise(p *entity.Policy, window time.Duration) error {
+func checkGroupWindow(p *entity.Policy, window time.Duration) error {
 	if p.Name == "chatters" && window != entity.Unlimited && window < 2*day {
 		return fmt.Errorf("revoke_window_group is %v; profile chatters promises at least 48h", window)
 	}
-	return recall(p, "revoke_window_group", window)
+	return checkEasemobWindow(p, "revoke_window_group", window)
 }
 
-// recall returns an error if a window is longer than Easemob allows, which is 7 days:
+// checkEasemobWindow returns an error if a window is longer than Easemob allows, which is 7 days:
 // doc.easemob.com/product/limitation.
-func recall(p *entity.Policy, key string, window time.Duration) error {
+func checkEasemobWindow(p *entity.Policy, key string, window time.Duration) error {
 	switch {
 	case p.Name != "easemob":
 		return nil

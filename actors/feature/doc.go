@@ -100,7 +100,7 @@
 // order, and must not delay anybody. package host runs it; internal/service/webhooks is an example. One follower
 // keeps an entity.Index, which queries can read (see search/index.go).
 //
-// Messages are pushed by themselves, and search finds their conversation.Words. To tell one person of something else in a tribe
+// Messages are pushed by themselves, and search finds their conversation.PlainText. To tell one person of something else in a tribe
 // or on a page, call conversation.Notify with a new PostNotice.Why, and give that a phrase in push/notices.go.
 //
 // Data of a person that the feature does not need for messages requires their consent. Declare
@@ -118,7 +118,7 @@
 //	tx.Signal(event), tx.SignalTo(users, event)               sends an event that may be lost; tx.SignalUnsigned leaves out its author
 //	tx.EmitLast(event, user), tx.EmitUnsigned(event)          emits the last event that a user receives; emits an event without its author
 //	tx.Spend(quota)                                           limits the rate of a command that only signals (see rooms)
-//	user.Spend(tx, name, ration, n)                           limits what one person does in a day, in all conversations together
+//	user.SpendQuota(tx, name, ration, n)                           limits what one person does in a day, in all conversations together
 //	tx.DropMessages(from, through)                            deletes messages from the log; also emit an event about it
 //	table.DeleteAll(tx, prefix), table.DeleteRange(…)         deletes many rows with one write
 //	entity.Ask, entity.AskAll                                 queries other entities; hooks and queries can do this, too
@@ -137,7 +137,7 @@
 //   - Use tx.Now() as the only clock. Do not use goroutines, random numbers or map order. The clock may have been ahead:
 //     then every timer runs once, and so does entity.OnClockBack.
 //   - RequireMember accepts current members. RequireReader also accepts people who have left:
-//     they may read the messages of their time. Others get conversation.NotHere.
+//     they may read the messages of their time. Others get conversation.ErrNotFound.
 //   - To allow something, ask conversation.Require or Can for a right, and do not compare ranks. In the comments under a post,
 //     RequireMember refuses everybody, so only commands that need a right work there.
 //   - A post may be hidden from a member. Read messages only through the caller's Reach, and put nothing of one into
@@ -152,7 +152,7 @@
 //   - Your own type of content is a part, conversation.Content. Its rules say what clients may
 //     send (see docs/example). If your feature sends it, call RequireSender,
 //     ValidateContent and Send, and prefer a text that all clients can show (see polls).
-//   - If clients give you a content to send, use conversation.Accept instead: it checks their files.
+//   - If clients give you a content to send, use conversation.AcceptContent instead: it checks their files.
 //   - Each text is stored in only one row of the log. An event that refers to it contains its
 //     seq, and the text is joined on delivery (see MessageEdited).
 //   - Strings are always valid UTF-8. You must limit their lengths.
@@ -166,8 +166,8 @@
 //   - When a person is erased, the kernel deletes rows as their tables say. If more must happen, add a
 //     hook: After(AccountErased) runs on the person, Before(ForgetPersonRequest) on each conversation.
 //   - The eraser follows the person's own rows to all places that know them. If you store something
-//     about somebody in another entity, and no row of theirs has it in its key, call user.Leads.
-//     A row that allows something to a user id must end with that person: see user.Retie.
+//     about somebody in another entity, and no row of theirs has it in its key, call user.AddDataLocation.
+//     A row that allows something to a user id must end with that person: see user.SyncRelation.
 //   - If rows must agree with other rows, add an entity.Verify. `kith verify` runs it.
 //   - Features do not import each other: share code in actors/conversation or actors/user.
 //

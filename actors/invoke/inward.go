@@ -23,8 +23,8 @@ type Node interface {
 	Tenant(name string) (entity.Tenant, bool)
 }
 
-// A Pending is a call that has begun. It gets exactly one result, which nobody has to wait for.
-type Pending <-chan entity.Result
+// A Future is a call that has begun. It gets exactly one result, which nobody has to wait for.
+type Future <-chan entity.Result
 
 // Call calls a method, which may be internal, and returns its reply as Await does.
 func Call[Resp proto.Message](ctx context.Context, node Submitter, registry *entity.Registry, caller entity.Caller, req proto.Message) (Resp, error) {
@@ -32,7 +32,7 @@ func Call[Resp proto.Message](ctx context.Context, node Submitter, registry *ent
 }
 
 // Start begins a call of a method, which may be internal.
-func Start(node Submitter, registry *entity.Registry, caller entity.Caller, req proto.Message) Pending {
+func Start(node Submitter, registry *entity.Registry, caller entity.Caller, req proto.Message) Future {
 	call, refused := registry.OwnCall(caller, req)
 	if refused == nil {
 		return Submit(node, call)
@@ -43,7 +43,7 @@ func Start(node Submitter, registry *entity.Registry, caller entity.Caller, req 
 }
 
 // Submit begins a call that has its address already.
-func Submit(node Submitter, call *entity.Call) Pending {
+func Submit(node Submitter, call *entity.Call) Future {
 	result := make(chan entity.Result, 1)
 	node.Submit(call, func(r entity.Result) { result <- r })
 	return result
@@ -51,7 +51,7 @@ func Submit(node Submitter, call *entity.Call) Pending {
 
 // Await returns the reply of a call, or its refusal as an *entity.Error. If ctx ends first, it returns the cause of
 // that, and a command may still take effect.
-func Await[Resp proto.Message](ctx context.Context, call Pending) (reply Resp, err error) {
+func Await[Resp proto.Message](ctx context.Context, call Future) (reply Resp, err error) {
 	select {
 	case <-ctx.Done():
 		return reply, context.Cause(ctx)

@@ -10,30 +10,30 @@ import (
 )
 
 const (
-	// maxSoughtChars and maxSoughtWords bound what somebody looks for: a long sentence.
-	maxSoughtChars = 256
-	maxSoughtWords = 16
-	// leastBegun is the shortest word that also finds longer ones, and its other forms. "an" would find half of all messages.
-	leastBegun = 3
-	// leastForgiven is the shortest word in which a typo is forgiven. Shorter words are mostly one typo apart.
-	leastForgiven = 4
+	// maxQueryChars and maxQueryWords bound what somebody looks for: a long sentence.
+	maxQueryChars = 256
+	maxQueryWords = 16
+	// minPrefixChars is the shortest word that also finds longer ones, and its other forms. "an" would find half of all messages.
+	minPrefixChars = 3
+	// minFuzzyChars is the shortest word in which a typo is forgiven. Shorter words are mostly one typo apart.
+	minFuzzyChars = 4
 	// rareBytes is what a character costs that has to be looked up in Unicode's tables.
 	rareBytes = 64
 	// maxSpans bounds the places of one phrase in a text. More than an excerpt marks.
 	maxSpans = 32
 )
 
-// A Manner says how loosely words are compared.
-type Manner struct {
-	Names   bool // each word finds all that begin with it
-	Forgive bool // and those that are one typo away
+// A MatchOptions says how loosely words are compared.
+type MatchOptions struct {
+	Prefix bool // each word finds all that begin with it
+	Fuzzy  bool // and those that are one typo away
 }
 
-// A Phrases is what somebody looks for. A text must have all of them.
-type Phrases struct {
+// A Query is what somebody looks for. A text must have all of them.
+type Query struct {
 	all   []phrase
-	text  Terms // of the text that was looked at last
-	stems Stems // of that text only: what a hidden one has must not change what is found
+	text  Terms     // of the text that was looked at last
+	stems StemCache // of that text only: what a hidden one has must not change what is found
 }
 
 // A phrase has words that must stand together: those in quotation marks, and those that were typed without a space, as in "wi-fi".
@@ -42,19 +42,19 @@ type phrase []Word
 // A Word finds terms. The index has terms as they were written, and stems are only computed here: so the index costs less, and a
 // better stemmer needs no new one. All terms that a word finds begin with its first letter, and so are in one row of each block.
 type Word struct {
-	Term    []byte
-	begins  bool   // it also finds longer terms
-	stem    string // it also finds terms with this stem; empty: none
-	root    []byte // all of these begin so
-	forgive bool
+	Term   []byte
+	prefix bool   // it also finds longer terms
+	stem   string // it also finds terms with this stem; empty: none
+	root   []byte // all of these begin so
+	fuzzy  bool
 }
 
-// Parse returns the phrases that somebody has typed.
-func Parse(typed string, m Manner) (*Phrases, error) {
-	if len(typed) > utf8.UTFMax*maxSoughtChars || utf8.RuneCountInString(typed) > maxSoughtChars || len(strings.Fields(typed)) > maxSoughtWords {
-		return nil, entity.Errorf(entity.TooLarge, "search for at most %d words and %d characters", maxSoughtWords, maxSoughtChars)
+// ParseQuery returns the phrases that somebody has typed.
+func ParseQuery(typed string, m MatchOptions) (*Query, error) {
+	if len(typed) > utf8.UTFMax*maxQueryChars || utf8.RuneCountInString(typed) > maxQueryChars || len(strings.Fields(typed)) > maxQueryWords {
+		return nil, entity.Errorf(entity.TooLarge, "search for at most %d words and %d characters", maxQueryWords, maxQueryChars)
 	}
-	p := &Phrases{stems: Stems{most: maxTextStems}}
+	p := &Query{stems: StemCache{limit: maxTextStems}}
 	for i, part := range strings.Split(strings.Map(plainQuotes, typed), `"`) {
 		if i%2 == 1 {
 			p.add(part, nil)
@@ -75,17 +75,17 @@ func plainQuotes(r rune) rune {
 }
 
 // add adds a phrase. Its last word is compared in a manner, unless that is nil.
-func (p *Phrases) add(text string, m *Manner) {
+func (p *Query) add(text string, m *MatchOptions) {
 	p.text.Split(text)
 	var words phrase
 	for i, t := range p.text.all {
 		w := Word{Term: bytes.Clone(p.text.At(i))}
 		switch letters := utf8.RuneCount(w.Term); {
 		case t.unspaced:
-			w.begins = true // In the text, the last character may be followed by another one.
+			w.prefix = true // In the text, the last character may be followed by another one.
 		case m != nil && i == len(p.text.all)-1:
-			w.begins, w.forgive = m.Names || letters >= leastBegun, m.Forgive && letters >= leastForgiven && !bytes.ContainsAny(w.Term, "0123456789")
-			if !m.Names && (letters >= leastBegun || isShortVerb(w.Term)) {
+			w.prefix, w.fuzzy = m.Prefix || letters >= minPrefixChars, m.Fuzzy && letters >= minFuzzyChars && !bytes.ContainsAny(w.Term, "0123456789")
+			if !m.Prefix && (letters >= minPrefixChars || isShortVerb(w.Term)) {
 				w.stem = stemOf(w.Term)
 				w.root = rootOf(w.stem)
 			}
@@ -98,15 +98,15 @@ func (p *Phrases) add(text string, m *Manner) {
 }
 
 // Words returns the words of all phrases.
-func (p *Phrases) Words() (words []Word) {
+func (p *Query) Words() (words []Word) {
 	for _, phrase := range p.all {
 		words = append(words, phrase...)
 	}
 	return words
 }
 
-// Cost returns about how long In takes for a text, in bytes of plain text that could be compared with one word meanwhile.
-func (p *Phrases) Cost(text string) uint64 {
+// Cost returns about how long Match takes for a text, in bytes of plain text that could be compared with one word meanwhile.
+func (p *Query) Cost(text string) uint64 {
 	words := 0
 	for _, phrase := range p.all {
 		words += len(phrase)
@@ -120,13 +120,13 @@ func (p *Phrases) Cost(text string) uint64 {
 	return uint64(cost)
 }
 
-// Forgives reports whether a typo is forgiven in any word.
-func (p *Phrases) Forgives() bool {
-	return slices.ContainsFunc(p.all, func(words phrase) bool { return words[len(words)-1].forgive })
+// IsFuzzy reports whether a typo is forgiven in any word.
+func (p *Query) IsFuzzy() bool {
+	return slices.ContainsFunc(p.all, func(words phrase) bool { return words[len(words)-1].fuzzy })
 }
 
-// In returns the first places where a text has the phrases, in the order of the text, and whether it has all of them.
-func (p *Phrases) In(text string) (found []Span, all bool) {
+// Match returns the first places where a text has the phrases, in the order of the text, and whether it has all of them.
+func (p *Query) Match(text string) (found []Span, all bool) {
 	if len(p.all) == 0 {
 		return nil, true
 	}
@@ -135,7 +135,7 @@ func (p *Phrases) In(text string) (found []Span, all bool) {
 	for _, words := range p.all {
 		before := len(found)
 		for i := 0; i+len(words) <= len(p.text.all) && len(found)-before < maxSpans; i++ {
-			if p.at(words, i) {
+			if p.matchesAt(words, i) {
 				found = append(found, Span{p.text.all[i].From, p.text.all[i+len(words)-1].To})
 			}
 		}
@@ -147,30 +147,30 @@ func (p *Phrases) In(text string) (found []Span, all bool) {
 	return found, true
 }
 
-// at reports whether the text has a phrase from a term on.
-func (p *Phrases) at(words phrase, first int) bool {
+// matchesAt reports whether the text has a phrase from a term on.
+func (p *Query) matchesAt(words phrase, first int) bool {
 	if first+len(words) > p.text.plain && (len(words) > 1 || len(words[0].Term) <= p.text.all[first].first) {
 		return false // A joined term has no neighbours, and its first word is found by itself.
 	}
 	for i := range words {
-		if !words[i].Finds(p.text.At(first+i), &p.stems) {
+		if !words[i].Matches(p.text.At(first+i), &p.stems) {
 			return false
 		}
 	}
 	return true
 }
 
-// Finds reports whether the word finds a term. Without stems it finds all terms with its root.
-func (w *Word) Finds(term []byte, known *Stems) bool {
+// Matches reports whether the word finds a term. Without stems it finds all terms with its root.
+func (w *Word) Matches(term []byte, known *StemCache) bool {
 	switch {
 	case term[0] != w.Term[0]:
 		return false
-	case bytes.HasPrefix(term, w.Term) && (w.begins || len(term) == len(w.Term)):
+	case bytes.HasPrefix(term, w.Term) && (w.prefix || len(term) == len(w.Term)):
 		return true
 	case w.stem != "" && bytes.HasPrefix(term, w.root) && known.has(term, w.stem):
 		return true
 	}
-	return w.forgive && oneTypoApart(term, w.Term)
+	return w.fuzzy && oneTypoApart(term, w.Term)
 }
 
 // oneTypoApart reports whether a letter after the first one was left out, added, mistyped or swapped with the next.

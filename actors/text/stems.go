@@ -9,14 +9,14 @@ import (
 	"github.com/blevesearch/snowballstem/russian"
 )
 
-// A Stems has the stems that were computed for some terms.
-type Stems struct {
+// A StemCache has the stems that were computed for some terms.
+type StemCache struct {
 	known map[string]string
-	most  int // no other terms have a stem when so many are known; 0: any number
+	limit int // no other terms have a stem when so many are known; 0: any number
 }
 
 // Len returns the number of stems that were computed.
-func (s *Stems) Len() int { return len(s.known) }
+func (s *StemCache) Len() int { return len(s.known) }
 
 const (
 	// StemBytes is how many bytes can be read in the time of one stem.
@@ -27,12 +27,12 @@ const (
 )
 
 // has reports whether a term has a stem. Without stems, it may.
-func (s *Stems) has(term []byte, stem string) bool {
+func (s *StemCache) has(term []byte, stem string) bool {
 	if s == nil {
 		return true
 	}
 	own, ok := s.known[string(term)]
-	if !ok && (s.most == 0 || len(s.known) < s.most) {
+	if !ok && (s.limit == 0 || len(s.known) < s.limit) {
 		if own = stemOf(term); s.known == nil {
 			s.known = map[string]string{}
 		}

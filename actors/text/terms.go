@@ -47,7 +47,7 @@ func (ts *Terms) At(i int) []byte { return ts.bytes[ts.all[i].begin:ts.all[i].en
 // Split finds the terms of a text.
 func (ts *Terms) Split(text string) {
 	ts.bytes, ts.all = ts.bytes[:0], ts.all[:0]
-	last := between
+	last := separator
 	for i := 0; i < len(text); {
 		r, size := rune(text[i]), 1
 		if r >= utf8.RuneSelf {
@@ -55,10 +55,10 @@ func (ts *Terms) Split(text string) {
 		}
 		class, at := classOf(r), Span{i, i + size}
 		switch i += size; {
-		case class == silent && last != between, class == letter && last == letter:
+		case class == ignorable && last != separator, class == alphanumeric && last == alphanumeric:
 			ts.extend(r, class, at)
-		case class == silent, class == between:
-			last = between
+		case class == ignorable, class == separator:
+			last = separator
 		default:
 			if class == unspaced && last == unspaced {
 				ts.fold(r, class)
@@ -68,7 +68,7 @@ func (ts *Terms) Split(text string) {
 			ts.extend(r, class, at)
 			last = class
 		}
-		if last == letter {
+		if last == alphanumeric {
 			i = ts.extendByASCII(text, i)
 		}
 	}
@@ -135,9 +135,9 @@ func (ts *Terms) withMark(pair [2]rune) rune {
 }
 
 // extend adds a character to the last term.
-func (ts *Terms) extend(r rune, class class, at Span) {
+func (ts *Terms) extend(r rune, class charClass, at Span) {
 	t := &ts.all[len(ts.all)-1]
-	if class != silent && len(ts.bytes)-t.begin < maxTermBytes {
+	if class != ignorable && len(ts.bytes)-t.begin < maxTermBytes {
 		ts.fold(r, class)
 	}
 	t.end, t.To = len(ts.bytes), at.To
@@ -159,36 +159,36 @@ func (ts *Terms) extendByASCII(text string, i int) int {
 
 func isASCIILetter(b byte) bool { return (b|0x20)-'a' < 26 || b-'0' < 10 }
 
-// A class says what a character does in a text.
-type class int8
+// A charClass says what a character does in a text.
+type charClass int8
 
 const (
-	between  class = iota // it separates terms
-	letter                // also a digit
-	unspaced              // a letter of a script without spaces
-	emoji                 // also the sign of a currency
-	silent                // people leave it out when they search: an accent, a soft hyphen, the colour of an emoji
+	separator    charClass = iota // it separates terms
+	alphanumeric                  // also a digit
+	unspaced                      // a letter of a script without spaces
+	emoji                         // also the sign of a currency
+	ignorable                     // people leave it out when they search: an accent, a soft hyphen, the colour of an emoji
 )
 
-func classOf(r rune) class {
+func classOf(r rune) charClass {
 	switch {
 	case r < utf8.RuneSelf:
 		if isASCIILetter(byte(r)) {
-			return letter
+			return alphanumeric
 		}
-		return between
+		return separator
 	case isCommonHan(r), isSyllable(r):
 		return unspaced
 	case isAccent(r), r == tatweel, unicode.In(r, unicode.Cf, unicode.Variation_Selector) && r != '\u200b', 0x1F3FB <= r && r <= 0x1F3FF:
-		return silent
+		return ignorable
 	case unicode.In(r, unicode.So, unicode.Sc):
 		return emoji
 	case !unicode.In(r, unicode.L, unicode.N, unicode.M):
-		return between
+		return separator
 	case r == 'ー' || r == 'ｰ' || r >= 0x0E00 && unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul, unicode.Thai, unicode.Lao, unicode.Khmer, unicode.Myanmar):
 		return unspaced
 	}
-	return letter
+	return alphanumeric
 }
 
 // tatweel stretches an Arabic word.
@@ -201,7 +201,7 @@ func isCommonHan(r rune) bool { return 0x4E00 <= r && r <= 0x9FFF }
 func isAccent(r rune) bool { return 0x0300 <= r && r <= 0x065F && unicode.Is(unicode.Mn, r) }
 
 // fold appends a character as it is compared.
-func (ts *Terms) fold(r rune, class class) {
+func (ts *Terms) fold(r rune, class charClass) {
 	r = unicode.ToLower(r)
 	if r < utf8.RuneSelf || 'а' <= r && r <= 'я' || class == emoji || isCommonHan(r) || isSyllable(r) { // "й" is a letter of its own.
 		ts.bytes = utf8.AppendRune(ts.bytes, r)
@@ -221,7 +221,7 @@ func (ts *Terms) fold(r rune, class class) {
 // maxRare bounds Terms.rare. 4,096: more than any language needs. One character can stand for eighteen, which takes microseconds to find out.
 const maxRare = 4096
 
-func foldRare(r rune, class class) string {
+func foldRare(r rune, class charClass) string {
 	if class == unspaced {
 		return norm.NFKC.String(string(r))
 	}

@@ -6,7 +6,7 @@ import (
 )
 
 // This character stands for eighteen. To find out that it takes no accent cost ten times what Phrases.Cost counts.
-func TestOnlyWhatCanBeComposedIsLookedUp(t *testing.T) {
+func TestTerms_LooksUpOnlyComposableCharacters(t *testing.T) {
 	var terms Terms
 	text := strings.Repeat("\ufdfa\u0306각\u11a8ゟﾞ", 100)
 	if n := testing.AllocsPerRun(1, func() { terms.Split(text) }); n > 0 {

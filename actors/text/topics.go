@@ -9,16 +9,16 @@ import (
 )
 
 const (
-	// maxGistBytes is how much of a text is read: what it is about is mostly said at its beginning.
-	maxGistBytes = 600
+	// maxTopicTextBytes is how much of a text is read: what it is about is mostly said at its beginning.
+	maxTopicTextBytes = 600
 	// maxTopicTerms bounds the different words, because each needs its stem. 500 usual messages have half as many.
 	maxTopicTerms = 4000
-	// leastTopicLetters leaves out short words, of which too many mean nothing.
-	leastTopicLetters = 4
-	// leastTexts is how many texts must have a word before they are about it.
-	leastTexts = 2
-	// leastQuestionTerms leaves out "really?".
-	leastQuestionTerms = 3
+	// minTopicChars leaves out short words, of which too many mean nothing.
+	minTopicChars = 4
+	// minTexts is how many texts must have a word before they are about it.
+	minTexts = 2
+	// minQuestionTerms leaves out "really?".
+	minQuestionTerms = 3
 )
 
 // Words are listed as terms, between spaces. There are lists for English, Russian and Chinese.
@@ -56,11 +56,11 @@ type topic struct {
 	in       []int // the texts that have it
 }
 
-// A Gist is what a text does, as far as its words show it.
-type Gist struct{ Asks, NamesTime bool }
+// A Traits is what a text does, as far as its words show it.
+type Traits struct{ IsQuestion, MentionsTime bool }
 
 // Add reads the next text.
-func (t *Topics) Add(text string) (g Gist) {
+func (t *Topics) Add(text string) (g Traits) {
 	if t.byTerm == nil {
 		t.byTerm, t.byStem, t.timely = map[string]*topic{}, map[string]*topic{}, map[string]bool{}
 		for word := range strings.FieldsSeq(commonWords + timeWords) {
@@ -73,18 +73,18 @@ func (t *Topics) Add(text string) (g Gist) {
 	text = prose(text)
 	t.terms.Split(text)
 	for i, term := range t.terms.all {
-		g.NamesTime = g.NamesTime || t.timely[string(t.terms.At(i))]
+		g.MentionsTime = g.MentionsTime || t.timely[string(t.terms.At(i))]
 		if found := t.topicOf(i, text[term.From:term.To]); found != nil && (len(found.in) == 0 || found.in[len(found.in)-1] != t.texts) {
 			found.in = append(found.in, t.texts)
 		}
 	}
 	t.texts++
-	return Gist{Asks: strings.ContainsAny(text, "?？؟") && t.terms.Len() >= leastQuestionTerms, NamesTime: g.NamesTime || namesHour(text)}
+	return Traits{IsQuestion: strings.ContainsAny(text, "?？؟") && t.terms.Len() >= minQuestionTerms, MentionsTime: g.MentionsTime || mentionsClockTime(text)}
 }
 
 // prose returns the beginning of a text, without links and usernames.
 func prose(text string) string {
-	fields := strings.Fields(strings.ToValidUTF8(text[:min(len(text), maxGistBytes)], ""))
+	fields := strings.Fields(strings.ToValidUTF8(text[:min(len(text), maxTopicTextBytes)], ""))
 	return strings.Join(slices.DeleteFunc(fields, func(f string) bool { return f[0] == '@' || strings.Contains(f, "://") }), " ")
 }
 
@@ -99,7 +99,7 @@ func (t *Topics) topicOf(i int, written string) *topic {
 		return nil
 	case unspaced:
 		written = term
-	case letters < leastTopicLetters || strings.ContainsFunc(term, unicode.IsDigit) || len(term) >= maxTermBytes || len(written) > 2*maxTermBytes:
+	case letters < minTopicChars || strings.ContainsFunc(term, unicode.IsDigit) || len(term) >= maxTermBytes || len(written) > 2*maxTermBytes:
 		return nil
 	}
 	stem := cmp.Or(stemOf([]byte(term)), term)
@@ -114,7 +114,7 @@ func (t *Topics) topicOf(i int, written string) *topic {
 // Top returns up to n words, the most frequent first, and how many of them each text has.
 func (t *Topics) Top(n int) (words []string, having []int) {
 	having = make([]int, t.texts)
-	all := slices.DeleteFunc(slices.Clone(t.all), func(one *topic) bool { return len(one.in) < leastTexts })
+	all := slices.DeleteFunc(slices.Clone(t.all), func(one *topic) bool { return len(one.in) < minTexts })
 	slices.SortStableFunc(all, func(a, b *topic) int { return len(b.in) - len(a.in) })
 	for i, one := range all {
 		// Pairs of characters that overlap in the same texts are one word: 图书 and 书馆 are 图书馆.
@@ -135,8 +135,8 @@ func (t *Topics) Top(n int) (words []string, having []int) {
 	return words, having
 }
 
-// namesHour reports whether a text has a time like 18:30, 7 pm or 3点.
-func namesHour(text string) bool {
+// mentionsClockTime reports whether a text has a time like 18:30, 7 pm or 3点.
+func mentionsClockTime(text string) bool {
 	isDigit := func(i int) bool { return i < len(text) && '0' <= text[i] && text[i] <= '9' }
 	for i := range len(text) {
 		if !isDigit(i) || isDigit(i+1) {

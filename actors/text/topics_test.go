@@ -5,11 +5,11 @@ import (
 	"testing"
 )
 
-func TestAGistKnowsQuestionsAndTimes(t *testing.T) {
-	for text, want := range map[string]Gist{
-		"Who has the key?": {Asks: true}, "谁有钥匙？": {Asks: true}, "really?": {}, "look at this https://example.com/a?b=10:30": {},
-		"at 18:30": {NamesTime: true}, "7pm.": {NamesTime: true}, "On Friday": {NamesTime: true}, "Придёшь в субботу?": {true, true}, "下午3点见": {NamesTime: true},
-		"我们明天见": {NamesTime: true}, "we won 3:1": {}, "2 amps": {}, "1:1000": {}, "": {},
+func TestTopics_DetectsQuestionsAndTimes(t *testing.T) {
+	for text, want := range map[string]Traits{
+		"Who has the key?": {IsQuestion: true}, "谁有钥匙？": {IsQuestion: true}, "really?": {}, "look at this https://example.com/a?b=10:30": {},
+		"at 18:30": {MentionsTime: true}, "7pm.": {MentionsTime: true}, "On Friday": {MentionsTime: true}, "Придёшь в субботу?": {true, true}, "下午3点见": {MentionsTime: true},
+		"我们明天见": {MentionsTime: true}, "we won 3:1": {}, "2 amps": {}, "1:1000": {}, "": {},
 	} {
 		if got := new(Topics).Add(text); got != want {
 			t.Errorf("Add(%q) = %+v, want %+v", text, got, want)
@@ -17,7 +17,7 @@ func TestAGistKnowsQuestionsAndTimes(t *testing.T) {
 	}
 }
 
-func TestTextsOfEverNewWordsCostOnlySoManyStems(t *testing.T) {
+func TestTopics_BoundsStemming(t *testing.T) {
 	var topics Topics
 	for i := range 26 * 26 * 26 {
 		topics.Add(string([]rune{'x', rune('a' + i%26), rune('a' + i/26%26), rune('a' + i/26/26)}))
@@ -27,7 +27,7 @@ func TestTextsOfEverNewWordsCostOnlySoManyStems(t *testing.T) {
 	}
 }
 
-func TestTopicsAreWordsThatSeveralTextsHave(t *testing.T) {
+func TestTopics_FindsSharedWords(t *testing.T) {
 	for _, c := range []struct{ texts, want []string }{
 		{[]string{"Tents would be good", "I would bring a tent to the café", "tent, Cafe, @robert", "kayak kayak kayak @robert"}, []string{"tents", "café"}},
 		{[]string{"Палатка будет", "а палатки будет две"}, []string{"палатка"}},

@@ -11,9 +11,9 @@ import (
 // What is known about the age of the user, who doubts it, and who has posed as a minor to them. Only the
 // feature ages writes these.
 var (
-	Ages      = entity.OneRow[pb.Age]()
-	AgeDoubts = entity.OneRow[pb.AgeDoubt]()
-	Posers    = entity.TableBy[pb.PoserKey]()
+	Ages           = entity.OneRow[pb.Age]()
+	AgeCases       = entity.OneRow[pb.AgeDoubt]()
+	FalseAgeAdults = entity.TableBy[pb.PoserKey]()
 )
 
 // These settings say how old the users of a tenant are.
@@ -28,7 +28,7 @@ var (
 		},
 		About: "requires people to say when they were born before they can use the server, unless their token has the claim birthdate. " +
 			"Only their age band is stored. If it is false, that is stored only for those whose token says that they are minors, and the other settings about ages have no effect."})
-	LeastAge = entity.NewCount("least_age", 0, entity.Setting[int]{Unit: "years", Least: 0, Most: 18,
+	MinAge = entity.NewCount("least_age", 0, entity.Setting[int]{Unit: "years", Least: 0, Most: 18,
 		In:       map[string]int{"kaliu": 14, "baba": 13},
 		Promised: map[string][2]int{"kaliu": {14, 18}, "baba": {13, 18}},
 		About:    "is the age from which people can use the server. Many countries have a law about it, with ages from 13 to 16: see least_age_by_country."})
@@ -36,16 +36,16 @@ var (
 		About: "is how long people who are too young cannot give another birth date, on their device also with other accounts. 24 h: until then most have stopped trying."})
 )
 
-// Minor reports whether the user is known to be younger than 18. Functions that decide who may
+// IsMinor reports whether the user is known to be younger than 18. Functions that decide who may
 // see or do what protect minors from strangers.
-func Minor(v entity.Viewer) bool {
+func IsMinor(v entity.Viewer) bool {
 	age, ok := Ages.Get(v)
 	return ok && age.Band != pb.AgeBand_ADULT
 }
 
-// Under16 reports whether the user is known to be younger than 16. Such people cannot turn off
+// IsUnder16 reports whether the user is known to be younger than 16. Such people cannot turn off
 // what protects minors.
-func Under16(v entity.Viewer) bool {
+func IsUnder16(v entity.Viewer) bool {
 	age, ok := Ages.Get(v)
 	return ok && age.Band < pb.AgeBand_FROM_16_TO_17
 }
@@ -62,15 +62,15 @@ func AgeRefused(v entity.Viewer, until int64) int64 {
 	return until
 }
 
-// Suspended reports whether the tenant has suspended the user, or they wait for a check of their age.
-func Suspended(v entity.Viewer) bool {
+// IsSuspended reports whether the tenant has suspended the user, or they wait for a check of their age.
+func IsSuspended(v entity.Viewer) bool {
 	account, _ := Accounts.Get(v)
 	return account.GetSuspendedFor() != "" || FrozenUntil(v) != 0
 }
 
 // FrozenUntil returns until when at most the user waits for a check of their age, or 0.
 func FrozenUntil(v entity.Viewer) int64 {
-	if doubt, _ := AgeDoubts.Get(v); doubt.GetFrozen() {
+	if doubt, _ := AgeCases.Get(v); doubt.GetFrozen() {
 		return doubt.Until
 	}
 	return 0
@@ -86,7 +86,7 @@ func ageRequirement(v entity.Viewer) pb.Requirement {
 		return pb.Requirement_BE_OLDER
 	case age.GetBand() == pb.AgeBand_AGE_UNKNOWN:
 		return pb.Requirement_DECLARE_AGE
-	case age.Band != pb.AgeBand_ADULT && BandEnds(age.Band) <= LeastAge.Of(v): // The setting was changed.
+	case age.Band != pb.AgeBand_ADULT && BandEnds(age.Band) <= MinAge.Of(v): // The setting was changed.
 		return pb.Requirement_BE_OLDER
 	case FrozenUntil(v) != 0:
 		return pb.Requirement_HAVE_AGE_CHECKED

@@ -9,32 +9,32 @@ import (
 )
 
 // The tables of what a card shows. The feature profiles writes Profiles, the feature presence
-// LastSeen, the feature marks Marks, and the feature pages Follows.
+// LastSeen, the feature marks Marks, and the feature pages FollowCounts.
 var (
-	Profiles = entity.OneRow[pb.Profile]()
-	LastSeen = entity.OneRow[pb.Seen]()
-	Marks    = entity.OneRow[pb.PersonMark]()
-	Follows  = entity.OneRow[pb.Follows]()
+	Profiles     = entity.OneRow[pb.Profile]()
+	LastSeen     = entity.OneRow[pb.Seen]()
+	Marks        = entity.OneRow[pb.PersonMark]()
+	FollowCounts = entity.OneRow[pb.Follows]()
 )
 
-// A Wanted is a person whose card somebody wants.
-type Wanted struct {
+// A CardQuery is a person whose card somebody wants.
+type CardQuery struct {
 	UserID string
 	Via    uint64 // a group in which both may be acquainted, or 0
 }
 
 // Cards returns the cards of people as the caller may see them. The caller must be the user of
 // this entity. Of people who do not exist, or not any more, they only say that.
-func Cards(v *entity.View, who []Wanted) []entity.Answer[*pb.PersonItem] {
+func Cards(v *entity.View, who []CardQuery) []entity.Answer[*pb.PersonItem] {
 	asks := make([]*pb.CardRequest, len(who))
 	for i, w := range who {
 		asks[i] = &pb.CardRequest{UserId: w.UserID, Direct: HasDirect(v, v.Person(w.UserID))}
 	}
-	introduce(v, who, asks)
+	resolveAcquaintance(v, who, asks)
 	cards := make([]entity.Answer[*pb.PersonItem], len(who))
 	for i, a := range entity.AskAll[*pb.CardResponse](v, asks) {
 		if cards[i].Err = a.Err; a.Reply.GetPerson() != nil {
-			cards[i].Reply = ownSide(v, a.Reply.Person, asks[i])
+			cards[i].Reply = addViewerFields(v, a.Reply.Person, asks[i])
 		} else if a.Err == nil {
 			cards[i].Reply = &pb.PersonItem{UserId: who[i].UserID, Gone: true}
 		}
@@ -42,8 +42,8 @@ func Cards(v *entity.View, who []Wanted) []entity.Answer[*pb.PersonItem] {
 	return cards
 }
 
-// introduce asks each group once who is acquainted with the caller there.
-func introduce(v *entity.View, who []Wanted, asks []*pb.CardRequest) {
+// resolveAcquaintance asks each group once who is acquainted with the caller there.
+func resolveAcquaintance(v *entity.View, who []CardQuery, asks []*pb.CardRequest) {
 	var groups []*pb.AcquaintedRequest
 	for i, w := range who {
 		if w.Via == 0 || asks[i].Direct {
@@ -64,10 +64,10 @@ func introduce(v *entity.View, who []Wanted, asks []*pb.CardRequest) {
 	}
 }
 
-// ownSide adds to somebody's card what only the caller's own rows say. Whoever hides their
+// addViewerFields adds to somebody's card what only the caller's own rows say. Whoever hides their
 // presence from somebody sees the presence of that person only roughly.
-func ownSide(v *entity.View, card *pb.PersonItem, known *pb.CardRequest) *pb.PersonItem {
-	other := Other{Caller: v.Person(card.UserId), Acquainted: known.Acquainted || known.Direct}
+func addViewerFields(v *entity.View, card *pb.PersonItem, known *pb.CardRequest) *pb.PersonItem {
+	other := Requester{Caller: v.Person(card.UserId), Acquainted: known.Acquainted || known.Direct}
 	card = card.CloneVT()
 	card.Friend, card.Blocked = IsFriend(v, other.Caller), HasBlocked(v, other.Caller)
 	if card.Blocked { // It would be a way to write to them. The name stays, or they would not know whom they have blocked.
@@ -77,13 +77,13 @@ func ownSide(v *entity.View, card *pb.PersonItem, known *pb.CardRequest) *pb.Per
 		card.Named = &pb.PersonNamed{FirstName: c.FirstName, LastName: c.LastName}
 	}
 	if !May(v, other, pb.Act_SEE_PRESENCE).Allowed {
-		card.Presence = Roughly(v.Now(), card.Presence)
+		card.Presence = ApproximatePresence(v.Now(), card.Presence)
 	}
 	return card
 }
 
-// Roughly returns a presence as people get it who may not see it exactly.
-func Roughly(now time.Time, p *pb.PersonPresence) *pb.PersonPresence {
+// ApproximatePresence returns a presence as people get it who may not see it exactly.
+func ApproximatePresence(now time.Time, p *pb.PersonPresence) *pb.PersonPresence {
 	away := now.Sub(time.UnixMilli(p.GetLastSeen()))
 	switch {
 	case p.GetRoughly() != pb.Roughly_ROUGHLY_UNSPECIFIED:

@@ -7,7 +7,7 @@ import (
 	"kith/actors/pb"
 )
 
-// Consents is the ledger of what a user has agreed to. Only Record writes it.
+// Consents is the ledger of what a user has agreed to. Only RecordConsent writes it.
 var Consents = entity.TableBy[pb.ConsentKey]()
 
 // ImportContacts is the purpose of storing the contacts of somebody's phone.
@@ -21,9 +21,9 @@ var acceptTerms = entity.NewSwitch("accept_terms", false, entity.Setting[bool]{
 	About: "requires people to accept the terms before they can use the server, and again after a material change. " +
 		"Usually false: an app needs a page for it, or asks when people sign up."})
 
-// maxEntries is the number of entries that a user can have for each purpose, because they are
+// maxConsentEntries is the number of entries that a user can have for each purpose, because they are
 // never deleted. A consent can always be withdrawn, so the last one is reserved for that.
-const maxEntries = 1000
+const maxConsentEntries = 1000
 
 // Consented reports whether the user agrees now that their data is used for a purpose. It reads
 // one row. Ask it in each command that stores or uses the data, also if the work goes on in
@@ -48,11 +48,11 @@ func lastConsent(v entity.Viewer, purpose string) (key pb.ConsentKey, last *pb.C
 	return key, last
 }
 
-// Record adds an entry to the ledger: the user has agreed to a version, or has withdrawn it.
-func Record(tx *entity.Tx, purpose string, version uint32, given bool) error {
+// RecordConsent adds an entry to the ledger: the user has agreed to a version, or has withdrawn it.
+func RecordConsent(tx *entity.Tx, purpose string, version uint32, given bool) error {
 	key, last := lastConsent(tx, purpose)
 	if last == nil {
-		key = pb.ConsentKey{Purpose: purpose, Room: maxEntries + 1}
+		key = pb.ConsentKey{Purpose: purpose, Room: maxConsentEntries + 1}
 	}
 	if key.Room--; given && key.Room < 2 {
 		return entity.Errorf(entity.TooLarge, "you have changed this consent too often; it can only be withdrawn now")
@@ -68,13 +68,13 @@ func Record(tx *entity.Tx, purpose string, version uint32, given bool) error {
 	return nil
 }
 
-// Withdraw ends a consent, if there is one. The features that use the data delete it in
+// WithdrawConsent ends a consent, if there is one. The features that use the data delete it in
 // After(ConsentWithdrawn).
-func Withdraw(tx *entity.Tx, p entity.Purpose) error {
+func WithdrawConsent(tx *entity.Tx, p entity.Purpose) error {
 	if !LastConsent(tx, p.Name).GetGiven() {
 		return nil
 	}
-	if err := Record(tx, p.Name, p.Version, false); err != nil {
+	if err := RecordConsent(tx, p.Name, p.Version, false); err != nil {
 		return err
 	}
 	tx.Emit(&pb.ConsentWithdrawn{Purpose: p.Name})

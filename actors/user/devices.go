@@ -21,10 +21,10 @@ const (
 	// with each logout.
 	maxSignedOut = 64
 
-	// ConnectedEvery is the precision of the time at which a device last connected. A
+	// ConnectedAtPrecision is the precision of the time at which a device last connected. A
 	// higher precision would cost a write for every reconnection, and nobody needs it to
 	// recognise their own phone.
-	ConnectedEvery = time.Hour
+	ConnectedAtPrecision = time.Hour
 )
 
 // SignOut signs out the device that an event names, and reports whether it was signed in. The gateway
@@ -37,9 +37,9 @@ func SignOut(tx *entity.Tx, out *pb.DeviceSignedOut, why pb.SecurityEntry_What) 
 	}
 	Devices.Delete(tx, key)
 	dead := SignedOut.Edit(tx)
-	SetDeadThrough(dead, out.DeviceId, max(IssuedThrough(tx, device), DeadThrough(dead, out.DeviceId)))
+	SetRevokedThrough(dead, out.DeviceId, max(IssuedThrough(tx, device), RevokedThrough(dead, out.DeviceId)))
 	SignedOut.Put(tx, dead)
-	Log(tx, &pb.SecurityEntry{What: why, Detail: cmp.Or(entity.DeviceName(device.Model, device.Os), out.DeviceId)})
+	LogSecurityEvent(tx, &pb.SecurityEntry{What: why, Detail: cmp.Or(entity.DeviceName(device.Model, device.Os), out.DeviceId)})
 	tx.Emit(out)
 	return true
 }
@@ -47,18 +47,18 @@ func SignOut(tx *entity.Tx, out *pb.DeviceSignedOut, why pb.SecurityEntry_What) 
 // SignOutOthers is SignOut for all devices except the caller's. It returns the ids of those that were in the list.
 func SignOutOthers(tx *entity.Tx) []string {
 	dead := SignedOut.Edit(tx)
-	ids := EndOthers(tx, dead)
+	ids := RevokeOtherDevices(tx, dead)
 	SignedOut.Put(tx, dead)
-	Log(tx, &pb.SecurityEntry{What: pb.SecurityEntry_SIGNED_OUT})
+	LogSecurityEvent(tx, &pb.SecurityEntry{What: pb.SecurityEntry_SIGNED_OUT})
 	tx.Emit(&pb.DeviceSignedOut{KeptDeviceId: tx.Caller().Device})
 	return ids
 }
 
-// EndOthers signs out all devices except the caller's, and returns the ids of those that were
+// RevokeOtherDevices signs out all devices except the caller's, and returns the ids of those that were
 // in the list. It also makes the tokens of devices dead that are no longer in the list.
-func EndOthers(tx *entity.Tx, dead *pb.SignedOut) (ids []string) {
+func RevokeOtherDevices(tx *entity.Tx, dead *pb.SignedOut) (ids []string) {
 	me := tx.Caller().Device
-	mine := DeadThrough(dead, me)
+	mine := RevokedThrough(dead, me)
 	through := IssuedThrough(tx, nil)
 	for key, d := range Devices.Scan(tx, nil) {
 		if key.Device == me {
@@ -77,7 +77,7 @@ func EndOthers(tx *entity.Tx, dead *pb.SignedOut) (ids []string) {
 	if dead.OthersThrough <= tx.Latest().Add(entity.TokenLeeway.Of(tx)).Unix() {
 		dead.Devices = nil
 	}
-	SetDeadThrough(dead, me, mine)
+	SetRevokedThrough(dead, me, mine)
 	return ids
 }
 
@@ -92,8 +92,8 @@ func IssuedThrough(tx *entity.Tx, device *pb.Device) int64 {
 	return max(now.Unix(), device.GetIssuedAt())
 }
 
-// DeadThrough returns the second up to which the tokens of a device are dead, or 0 if none is.
-func DeadThrough(dead *pb.SignedOut, id string) int64 {
+// RevokedThrough returns the second up to which the tokens of a device are dead, or 0 if none is.
+func RevokedThrough(dead *pb.SignedOut, id string) int64 {
 	for _, d := range dead.GetDevices() {
 		if d.DeviceId == id {
 			return d.Through
@@ -102,10 +102,10 @@ func DeadThrough(dead *pb.SignedOut, id string) int64 {
 	return dead.GetOthersThrough()
 }
 
-// SetDeadThrough stores the second up to which the tokens of a device are dead. If there are too
+// SetRevokedThrough stores the second up to which the tokens of a device are dead. If there are too
 // many devices, it removes the oldest entry and applies its second to all devices without
 // an entry.
-func SetDeadThrough(dead *pb.SignedOut, id string, second int64) {
+func SetRevokedThrough(dead *pb.SignedOut, id string, second int64) {
 	dead.Devices = slices.DeleteFunc(dead.Devices, func(d *pb.SignedOut_Device) bool { return d.DeviceId == id })
 	dead.Devices = append(dead.Devices, &pb.SignedOut_Device{DeviceId: id, Through: second})
 	if len(dead.Devices) > maxSignedOut {
@@ -114,8 +114,8 @@ func SetDeadThrough(dead *pb.SignedOut, id string, second int64) {
 	}
 }
 
-// NotSignedIn is the error for a device that was signed out.
-func NotSignedIn() error {
+// ErrNotSignedIn is the error for a device that was signed out.
+func ErrNotSignedIn() error {
 	return entity.Errorf(entity.Unauthorized, "this device was signed out; sign in on it again")
 }
 

@@ -12,29 +12,29 @@ import (
 // for a webhook. It refuses everything that still comes for them: calls of their devices, and tells
 // that were on their way. The feature accounts writes it.
 
-// Traces has the entities that know something about the user, if no other row of the user names
+// DataLocations has the entities that know something about the user, if no other row of the user names
 // them.
-var Traces = entity.TableBy[pb.TraceKey]()
+var DataLocations = entity.TableBy[pb.TraceKey]()
 
-// Leads notes that another entity may have rows about the user of this one. Every feature that
+// AddDataLocation notes that another entity may have rows about the user of this one. Every feature that
 // stores such rows elsewhere must call it, unless another row of the user names that entity.
-func Leads(tx *entity.Tx, to entity.Ref) {
-	if key := traceKey(to); !Traces.Has(tx, key) {
-		Traces.Put(tx, key, &pb.Trace{})
+func AddDataLocation(tx *entity.Tx, to entity.Ref) {
+	if key := dataLocationKey(to); !DataLocations.Has(tx, key) {
+		DataLocations.Put(tx, key, &pb.Trace{})
 	}
 }
 
-func traceKey(to entity.Ref) pb.TraceKey {
+func dataLocationKey(to entity.Ref) pb.TraceKey {
 	return pb.TraceKey{Entity: pb.Entity{Tenant: uint32(to.Tenant), Kind: to.Kind, Number: to.ID}}
 }
 
-// Erased is in a dialog instead of the user id of somebody who was erased. Nobody can have this id.
-const Erased = "(deleted)"
+// ErasedID is in a dialog instead of the user id of somebody who was erased. Nobody can have this id.
+const ErasedID = "(deleted)"
 
-// LeadsToPair is Leads to the entity of the pair that the user and somebody else are.
-func LeadsToPair(tx *entity.Tx, me, other string) {
+// AddPairDataLocation is AddDataLocation to the entity of the pair that the user and somebody else are.
+func AddPairDataLocation(tx *entity.Tx, me, other string) {
 	if pair := tx.DirectNumber(me, other); !Dialogs.Has(tx, pb.DialogKey{Conversation: pair}) {
-		Leads(tx, entity.Conversation(tx.Self().Tenant, pair))
+		AddDataLocation(tx, entity.Conversation(tx.Self().Tenant, pair))
 	}
 }
 
@@ -48,8 +48,8 @@ func errErased() error {
 	return entity.Errorf(entity.Unauthorized, "this account was deleted")
 }
 
-// gone refuses all commands for an erased person, except those that erase them.
-func gone(v entity.Viewer, req proto.Message) error {
+// rejectIfErased refuses all commands for an erased person, except those that erase them.
+func rejectIfErased(v entity.Viewer, req proto.Message) error {
 	if !IsErased(v) {
 		return nil
 	}
@@ -69,16 +69,16 @@ func gone(v entity.Viewer, req proto.Message) error {
 	return errErased()
 }
 
-// late tells whoever has told something to an erased person to forget them, too. So nothing is left
+// onLateTell tells whoever has told something to an erased person to forget them, too. So nothing is left
 // of a person who was invited, or became a member, while they were erased.
-func late(tx *entity.Tx, from entity.Ref) {
+func onLateTell(tx *entity.Tx, from entity.Ref) {
 	if IsErased(tx) {
-		Forgotten(tx, from)
+		PropagateErasure(tx, from)
 	}
 }
 
-// Forgotten tells another entity to forget the user of this one.
-func Forgotten(tx *entity.Tx, by entity.Ref) {
+// PropagateErasure tells another entity to forget the user of this one.
+func PropagateErasure(tx *entity.Tx, by entity.Ref) {
 	me := tx.Self().ID
 	switch by.Kind {
 	case pb.Kind_CONVERSATION:

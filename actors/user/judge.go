@@ -5,21 +5,21 @@ import (
 	"kith/actors/pb"
 )
 
-// Judge returns the decisions of the caller, who must be the user of this entity, about a person
+// Evaluator returns the decisions of the caller, who must be the user of this entity, about a person
 // or, with `as`, about anybody in an audience. The conversation is a group in which both may be
 // acquainted, or 0.
-func Judge(v *entity.View, userID string, as pb.Audience, conversation uint64) (func(pb.Act) Decision, error) {
+func Evaluator(v *entity.View, userID string, as pb.Audience, conversation uint64) (func(pb.Act) Decision, error) {
 	if (userID == "") == (as == pb.Audience_AUDIENCE_UNSPECIFIED) {
 		return nil, entity.Errorf(entity.Invalid, "name either a person in user_id or an audience in `as`")
 	}
 	if userID == "" {
-		return func(act pb.Act) Decision { return Suppose(v, as, act) }, nil
+		return func(act pb.Act) Decision { return MayAudience(v, as, act) }, nil
 	}
-	other, err := SomebodyElse(v, userID)
+	other, err := RequireOther(v, userID)
 	if err != nil {
 		return nil, err
 	}
-	who := Other{Caller: other, Acquainted: acquainted(v, other, conversation)}
+	who := Requester{Caller: other, Acquainted: acquainted(v, other, conversation)}
 	return func(act pb.Act) Decision { return May(v, who, act) }, nil
 }
 
@@ -44,8 +44,8 @@ func shares(v entity.Viewer, req *pb.AcquaintedRequest) bool {
 	return err == nil && len(shared.UserIds) > 0
 }
 
-// Standing asks a person from an entity that is not theirs.
-func Standing(v entity.Viewer, userID string) (*pb.PersonStandingResponse, error) {
+// QueryStatus asks a person from an entity that is not theirs.
+func QueryStatus(v entity.Viewer, userID string) (*pb.PersonStandingResponse, error) {
 	return entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: userID})
 }
 

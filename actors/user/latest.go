@@ -8,24 +8,24 @@ import (
 
 // Short lists of a user are tables by what their rows are about, so that each thing is there once. They are sorted by time when they are read.
 
-// A dated row has a time in Unix milliseconds.
-type dated interface{ GetAt() int64 }
+// A timedRow row has a time in Unix milliseconds.
+type timedRow interface{ GetAt() int64 }
 
-type keyed[K any, M dated] struct {
+type keyedRow[K any, M timedRow] struct {
 	key K
 	row M
 }
 
 // LatestFirst returns rows by their time.
-func LatestFirst[K any, M dated](rows iter.Seq2[K, M]) (list []M) {
+func LatestFirst[K any, M timedRow](rows iter.Seq2[K, M]) (list []M) {
 	for _, one := range byTime(rows) {
 		list = append(list, one.row)
 	}
 	return list
 }
 
-// Beyond returns the keys of the rows that are not among the latest n.
-func Beyond[K any, M dated](rows iter.Seq2[K, M], n int) (keys []K) {
+// KeysBeyondLatest returns the keys of the rows that are not among the latest n.
+func KeysBeyondLatest[K any, M timedRow](rows iter.Seq2[K, M], n int) (keys []K) {
 	all := byTime(rows)
 	for _, one := range all[min(n, len(all)):] {
 		keys = append(keys, one.key)
@@ -33,10 +33,10 @@ func Beyond[K any, M dated](rows iter.Seq2[K, M], n int) (keys []K) {
 	return keys
 }
 
-func byTime[K any, M dated](rows iter.Seq2[K, M]) (all []keyed[K, M]) {
+func byTime[K any, M timedRow](rows iter.Seq2[K, M]) (all []keyedRow[K, M]) {
 	for key, row := range rows {
-		all = append(all, keyed[K, M]{key, row})
+		all = append(all, keyedRow[K, M]{key, row})
 	}
-	slices.SortStableFunc(all, func(a, b keyed[K, M]) int { return cmp.Compare(b.row.GetAt(), a.row.GetAt()) })
+	slices.SortStableFunc(all, func(a, b keyedRow[K, M]) int { return cmp.Compare(b.row.GetAt(), a.row.GetAt()) })
 	return all
 }

@@ -23,8 +23,8 @@ var strangersAsk = entity.NewSwitch("strangers_ask", true, entity.Setting[bool]{
 var foundByNumber = entity.NewSwitch("found_by_number", false, entity.Setting[bool]{
 	About: "lets everybody who has a person's phone number find them, unless the person chooses otherwise. false: only people whose number the person has, too, so that nobody can find out who is here by trying numbers."})
 
-// An Other is somebody who wants to see something of a user, or to reach them.
-type Other struct {
+// An Requester is somebody who wants to see something of a user, or to reach them.
+type Requester struct {
 	entity.Caller
 	// Acquainted reports whether both are in a conversation in which they can see each other.
 	// Whoever asks must have checked it: neither side's rows say it for both.
@@ -32,8 +32,8 @@ type Other struct {
 	// Saved reports whether the user has their phone number in the address book. It only counts for
 	// FIND_BY_NUMBER.
 	Saved bool
-	// Unchosen makes a friend whom only a rule of the user has let in count as none.
-	Unchosen bool
+	// IgnoreAutoAccepted makes a friend whom only a rule of the user has let in count as none.
+	IgnoreAutoAccepted bool
 }
 
 // A Decision says whether somebody may do something, and why.
@@ -49,7 +49,7 @@ type Decision struct {
 // come new: what already exists between two people is changed only by a block.
 //
 // It reads three to ten rows, see BenchmarkMay.
-func May(v entity.Viewer, other Other, act pb.Act) Decision {
+func May(v entity.Viewer, other Requester, act pb.Act) Decision {
 	rule := ruleFor(v, act)
 	audience, reason := audienceOf(v, act, rule)
 	if other.Ref() == v.Self() {
@@ -61,7 +61,7 @@ func May(v entity.Viewer, other Other, act pb.Act) Decision {
 	if b := blocked(v, other.Caller); b != nil {
 		return Decision{false, pb.Reason_BLOCKED, audience, b.At}
 	}
-	if hasPosed(v, other.Caller) {
+	if gaveFalseAge(v, other.Caller) {
 		return Decision{false, pb.Reason_MINOR, audience, 0}
 	}
 	if rule.GetExceptions() > 0 { // Most people make none, so this saves a row.
@@ -70,11 +70,11 @@ func May(v entity.Viewer, other Other, act pb.Act) Decision {
 			return Decision{e.Allowed, pb.Reason_EXCEPTION, audience, 0}
 		}
 	}
-	if likePicture(act, rule) {
+	if usesAvatarRule(act, rule) {
 		return May(v, other, pb.Act_SEE_PROFILE)
 	}
-	allowed := belongs(v, other, audience)
-	if !allowed && wavedIn(v, other.Caller, act) {
+	allowed := inAudience(v, other, audience)
+	if !allowed && allowedByWave(v, other.Caller, act) {
 		return Decision{true, pb.Reason_WAVED, audience, 0}
 	}
 	return Decision{allowed, reason, audience, 0}
@@ -84,42 +84,42 @@ func May(v entity.Viewer, other Other, act pb.Act) Decision {
 // follower or chosen is known elsewhere. PUBLIC means that they are a stranger there.
 func MayRead(v entity.Viewer, reader entity.Caller, kind pb.Readers_Kind) bool {
 	switch {
-	case IsErased(v) || HasBlocked(v, reader) || hasPosed(v, reader):
+	case IsErased(v) || HasBlocked(v, reader) || gaveFalseAge(v, reader):
 		return false
 	case kind == pb.Readers_PUBLIC:
-		return !Minor(v)
+		return !IsMinor(v)
 	}
 	return kind != pb.Readers_FRIENDS || IsFriend(v, reader)
 }
 
-// wavedIn reports whether the user and somebody have waved at each other, and that allows an act. It ends
+// allowedByWave reports whether the user and somebody have waved at each other, and that allows an act. It ends
 // when the user leaves them out of Nearby, for then the encounter is in no list from which they could forget it.
-func wavedIn(v entity.Viewer, other entity.Caller, act pb.Act) bool {
+func allowedByWave(v entity.Viewer, other entity.Caller, act pb.Act) bool {
 	if act != pb.Act_SEND_MESSAGE {
 		return false
 	}
 	w, ok := Waves.Get(v, pb.MutualWaveKey{User: other.Number})
-	return ok && w.UserId == other.User && !Minor(v) && May(v, Other{Caller: other}, pb.Act_SEE_NEARBY).Allowed
+	return ok && w.UserId == other.User && !IsMinor(v) && May(v, Requester{Caller: other}, pb.Act_SEE_NEARBY).Allowed
 }
 
 // MayKnowWhere reports whether somebody may learn that the user is nearby, or has met them.
 func MayKnowWhere(v *entity.View, other entity.Caller) bool {
 	acquainted := AudienceOf(v, pb.Act_SEE_NEARBY) == pb.Audience_ACQUAINTED && HasDirect(v, other)
-	return May(v, Other{Caller: other, Acquainted: acquainted}, pb.Act_SEE_NEARBY).Allowed
+	return May(v, Requester{Caller: other, Acquainted: acquainted}, pb.Act_SEE_NEARBY).Allowed
 }
 
-// hasPosed reports whether the user is a minor to whom somebody has posed as one. Then nothing lets them
+// gaveFalseAge reports whether the user is a minor to whom somebody has posed as one. Then nothing lets them
 // through, except a new friendship, for which only the minor can ask. To delete contacts and exceptions would not be
 // enough: an address book brings a contact back, and a rule that a minor has opened names nobody.
-func hasPosed(v entity.Viewer, other entity.Caller) bool {
-	if !Minor(v) || !Posers.Has(v, pb.PoserKey{User: other.Number}) {
+func gaveFalseAge(v entity.Viewer, other entity.Caller) bool {
+	if !IsMinor(v) || !FalseAgeAdults.Has(v, pb.PoserKey{User: other.Number}) {
 		return false
 	}
-	return !belongs(v, Other{Caller: other, Unchosen: true}, pb.Audience_FRIENDS)
+	return !inAudience(v, Requester{Caller: other, IgnoreAutoAccepted: true}, pb.Audience_FRIENDS)
 }
 
-// likePicture reports whether the rule for the picture decides about an act.
-func likePicture(act pb.Act, rule *pb.PrivacyRule) bool {
+// usesAvatarRule reports whether the rule for the picture decides about an act.
+func usesAvatarRule(act pb.Act, rule *pb.PrivacyRule) bool {
 	return act == pb.Act_SEE_BIO && rule.GetAudience() == pb.Audience_AUDIENCE_UNSPECIFIED
 }
 
@@ -128,9 +128,9 @@ func ruleFor(v entity.Viewer, act pb.Act) *pb.PrivacyRule {
 	return rule
 }
 
-// Suppose is May for anybody who belongs to an audience but to no smaller one, and for whom
+// MayAudience is May for anybody who belongs to an audience but to no smaller one, and for whom
 // there is no exception.
-func Suppose(v entity.Viewer, who pb.Audience, act pb.Act) Decision {
+func MayAudience(v entity.Viewer, who pb.Audience, act pb.Act) Decision {
 	audience, reason := audienceOf(v, act, ruleFor(v, act))
 	return Decision{audience <= who && audience != pb.Audience_NOBODY, reason, audience, 0}
 }
@@ -154,14 +154,14 @@ func AudienceOf(v entity.Viewer, act pb.Act) pb.Audience {
 }
 
 func audienceOf(v entity.Viewer, act pb.Act, rule *pb.PrivacyRule) (pb.Audience, pb.Reason) {
-	if likePicture(act, rule) {
+	if usesAvatarRule(act, rule) {
 		act, rule = pb.Act_SEE_PROFILE, ruleFor(v, pb.Act_SEE_PROFILE)
 	}
 	audience, chosen := rule.GetAudience(), rule.GetAudience() != pb.Audience_AUDIENCE_UNSPECIFIED
 	if !chosen {
 		audience = defaultAudience(v.Policy(), act)
 	}
-	if audience < pb.Audience_CONTACTS && Minor(v) && (!chosen || Under16(v)) {
+	if audience < pb.Audience_CONTACTS && IsMinor(v) && (!chosen || IsUnder16(v)) {
 		return pb.Audience_CONTACTS, pb.Reason_MINOR
 	}
 	return audience, pb.Reason_RULE
@@ -188,9 +188,9 @@ func defaultAudience(p *entity.Policy, act pb.Act) pb.Audience {
 	return pb.Audience_ACQUAINTED
 }
 
-// belongs reports whether somebody is in an audience. The audiences contain each other, so the
+// inAudience reports whether somebody is in an audience. The audiences contain each other, so the
 // cheapest one that is enough decides.
-func belongs(v entity.Viewer, other Other, audience pb.Audience) bool {
+func inAudience(v entity.Viewer, other Requester, audience pb.Audience) bool {
 	switch {
 	case audience == pb.Audience_EVERYBODY:
 		return true
@@ -200,12 +200,12 @@ func belongs(v entity.Viewer, other Other, audience pb.Audience) bool {
 		return true
 	}
 	f, ok := Friends.Get(v, pb.FriendKey{User: other.Number})
-	return ok && f.UserId == other.User && !(other.Unchosen && f.ByRule) || audience <= pb.Audience_CONTACTS && (contact(v, other.Caller) != nil || isGuardian(v, other.Caller))
+	return ok && f.UserId == other.User && !(other.IgnoreAutoAccepted && f.ByRule) || audience <= pb.Audience_CONTACTS && (contact(v, other.Caller) != nil || isGuardian(v, other.Caller))
 }
 
 // IsClose reports whether the user has chosen somebody: as a friend, a contact or their guardian.
 func IsClose(v entity.Viewer, other entity.Caller) bool {
-	return belongs(v, Other{Caller: other, Unchosen: true}, pb.Audience_CONTACTS) && !HasBlocked(v, other) && !hasPosed(v, other)
+	return inAudience(v, Requester{Caller: other, IgnoreAutoAccepted: true}, pb.Audience_CONTACTS) && !HasBlocked(v, other) && !gaveFalseAge(v, other)
 }
 
 func isGuardian(v entity.Viewer, other entity.Caller) bool {
@@ -227,30 +227,30 @@ func contact(v entity.Viewer, other entity.Caller) *pb.SavedContact {
 	return nil
 }
 
-// An Approach is what becomes of somebody who wants to reach a user: to write to them, or to add
+// An ContactOutcome is what becomes of somebody who wants to reach a user: to write to them, or to add
 // them to a group.
-type Approach int
+type ContactOutcome int
 
 const (
-	Admitted Approach = iota // They may.
-	Asks                     // They may send a request, which the user accepts or declines.
-	Ignored                  // The user hears nothing of it, and the other person does not learn that. So it is for strangers of minors.
+	ContactAllowed      ContactOutcome = iota // They may.
+	ContactNeedsRequest                       // They may send a request, which the user accepts or declines.
+	ContactIgnored                            // The user hears nothing of it, and the other person does not learn that. So it is for strangers of minors.
 )
 
-// Approached decides about somebody who wants to reach the user with an act.
-func Approached(v entity.Viewer, other Other, act pb.Act) Approach {
+// DecideContact decides about somebody who wants to reach the user with an act.
+func DecideContact(v entity.Viewer, other Requester, act pb.Act) ContactOutcome {
 	switch d := May(v, other, act); {
 	case d.Allowed:
-		return Admitted
-	case d.Reason == pb.Reason_RULE && d.Audience != pb.Audience_NOBODY && !Minor(v):
-		return Asks
+		return ContactAllowed
+	case d.Reason == pb.Reason_RULE && d.Audience != pb.Audience_NOBODY && !IsMinor(v):
+		return ContactNeedsRequest
 	default:
-		return Ignored
+		return ContactIgnored
 	}
 }
 
-// Ordinarily reports whether somebody could do something if the user had neither blocked nor
+// MayIgnoringOverrides reports whether somebody could do something if the user had neither blocked nor
 // excepted them. Whoever was blocked must not notice a difference to this.
-func Ordinarily(v entity.Viewer, other Other, act pb.Act) bool {
-	return belongs(v, other, AudienceOf(v, act)) && !hasPosed(v, other.Caller)
+func MayIgnoringOverrides(v entity.Viewer, other Requester, act pb.Act) bool {
+	return inAudience(v, other, AudienceOf(v, act)) && !gaveFalseAge(v, other.Caller)
 }

@@ -26,21 +26,21 @@ func ValidateNames(g entity.Governed, first, last string) error {
 // ValidateOwnNames is stricter, because other people read these names.
 func ValidateOwnNames(g entity.Governed, first, last string) error {
 	switch {
-	case strings.ContainsFunc(first+last, Steers):
+	case strings.ContainsFunc(first+last, IsLayoutControl):
 		return entity.Errorf(entity.Invalid, "names must not contain control characters")
-	case !strings.ContainsFunc(first, shows):
+	case !strings.ContainsFunc(first, isVisibleRune):
 		return entity.Errorf(entity.Invalid, "a name needs a character that can be seen")
 	}
 	return ValidateNames(g, first, last)
 }
 
-// Steers reports whether a character breaks the line, or turns the text after it around.
-func Steers(r rune) bool {
+// IsLayoutControl reports whether a character breaks the line, or turns the text after it around.
+func IsLayoutControl(r rune) bool {
 	const rightToLeftOverride = '\u202e'
 	return unicode.In(r, unicode.Cc, unicode.Zl, unicode.Zp) || r == rightToLeftOverride
 }
 
-func shows(r rune) bool {
+func isVisibleRune(r rune) bool {
 	return !unicode.In(r, unicode.Z, unicode.Cf, unicode.M, unicode.Other_Default_Ignorable_Code_Point)
 }
 

@@ -7,62 +7,62 @@ import (
 	"kith/actors/pb"
 )
 
-// A Ration is how often somebody may do something in a day. A row needs only one time for it, in Unix
+// A DailyQuota is how often somebody may do something in a day. A row needs only one time for it, in Unix
 // milliseconds: until when what they have done counts.
 //
 // The entity that checks a ration is not the one that stores it, so calls at the same moment can exceed
 // it. These are taken from the following days.
-type Ration int
+type DailyQuota int
 
-// mostOwed is how far ahead a ration can be used. A row with a later time was written by a wrong clock.
-const mostOwed = 30 * day
+// maxQuotaDebt is how far ahead a ration can be used. A row with a later time was written by a wrong clock.
+const maxQuotaDebt = 30 * day
 
-// UsedUp reports whether once more would be too often.
-func (r Ration) UsedUp(now time.Time, until int64) bool {
+// Exhausted reports whether once more would be too often.
+func (r DailyQuota) Exhausted(now time.Time, until int64) bool {
 	return r.Use(now, until) > now.Add(day).UnixMilli()
 }
 
-// Left returns how many more uses there are now.
-func (r Ration) Left(now time.Time, until int64) int {
+// Remaining returns how many more uses there are now.
+func (r DailyQuota) Remaining(now time.Time, until int64) int {
 	step := day.Milliseconds() / int64(r)
 	return int(min(int64(r), max(0, (now.Add(day).UnixMilli()-r.Use(now, until)+step)/step)))
 }
 
 // Use returns the time for the row after one more use.
-func (r Ration) Use(now time.Time, until int64) int64 { return r.UseMany(now, until, 1) }
+func (r DailyQuota) Use(now time.Time, until int64) int64 { return r.UseMany(now, until, 1) }
 
 // UseMany is Use for n uses. A negative n gives them back.
-func (r Ration) UseMany(now time.Time, until int64, n int) int64 {
-	latest := now.Add(mostOwed).UnixMilli()
+func (r DailyQuota) UseMany(now time.Time, until int64, n int) int64 {
+	latest := now.Add(maxQuotaDebt).UnixMilli()
 	if until < now.UnixMilli() || until > latest {
 		until = now.UnixMilli()
 	}
 	return min(until+day.Milliseconds()*int64(n)/int64(r), latest)
 }
 
-// Spend runs on a conversation. It takes n from the caller's daily ration of some name, unless that is used up; the
+// SpendQuota runs on a conversation. It takes n from the caller's daily ration of some name, unless that is used up; the
 // call that exceeds it is the last one. An app does what it likes.
-func Spend(tx *entity.Tx, name string, r Ration, n int) (ok bool, err error) {
+func SpendQuota(tx *entity.Tx, name string, r DailyQuota, n int) (ok bool, err error) {
 	if n == 0 || tx.Caller().Key() != "" {
 		return true, nil
 	}
 	spent, err := entity.Ask[*pb.SpentResponse](tx, &pb.SpentRequest{Name: name})
-	if err != nil || r.UsedUp(tx.Now(), spent.CountsUntil) {
+	if err != nil || r.Exhausted(tx.Now(), spent.CountsUntil) {
 		return false, err
 	}
 	tx.Tell(tx.Caller().Ref(), &pb.SpendRequest{Name: name, PerDay: uint32(r), Count: uint32(n)})
 	return true, nil
 }
 
-var rations = entity.TableBy[pb.SpentRationKey]()
+var quotaUsage = entity.TableBy[pb.SpentRationKey]()
 
-// Spent runs on a person, and returns the time that their ration of some name has stored.
-func Spent(v entity.Viewer, name string) (until int64) {
-	row, _ := rations.Get(v, pb.SpentRationKey{Name: name})
+// QuotaUsage runs on a person, and returns the time that their ration of some name has stored.
+func QuotaUsage(v entity.Viewer, name string) (until int64) {
+	row, _ := quotaUsage.Get(v, pb.SpentRationKey{Name: name})
 	return row.GetCountsUntil()
 }
 
-// NoteSpent runs on a person, and takes n from their ration of some name.
-func NoteSpent(tx *entity.Tx, name string, r Ration, n int) {
-	rations.Put(tx, pb.SpentRationKey{Name: name}, &pb.SpentRation{CountsUntil: r.UseMany(tx.Now(), Spent(tx, name), n)})
+// RecordQuotaUsage runs on a person, and takes n from their ration of some name.
+func RecordQuotaUsage(tx *entity.Tx, name string, r DailyQuota, n int) {
+	quotaUsage.Put(tx, pb.SpentRationKey{Name: name}, &pb.SpentRation{CountsUntil: r.UseMany(tx.Now(), QuotaUsage(tx, name), n)})
 }

@@ -20,8 +20,8 @@ var (
 
 const day = 24 * time.Hour
 
-// LongestWait bounds unusual_sign_in_delay. A wait that ends later began while the clock was ahead.
-const LongestWait = 7 * day
+// MaxProbation bounds unusual_sign_in_delay. A wait that ends later began while the clock was ahead.
+const MaxProbation = 7 * day
 
 // This key is used by the table SecurityLog, whose rows go up to eight hours later.
 var _ = entity.NewSpan("security_log_life", 180*day, entity.Setting[time.Duration]{Least: 30 * day, Most: 1094 * day,
@@ -31,9 +31,9 @@ var _ = entity.NewSpan("security_log_life", 180*day, entity.Setting[time.Duratio
 	},
 	About: "is how long people can see their sign-ins, their earlier usernames, and what server keys have done in their name. 180 d; baba promises less than 90 d."})
 
-// Log adds an entry to the user's security log, unless it has the same one. Without a time, it
+// LogSecurityEvent adds an entry to the user's security log, unless it has the same one. Without a time, it
 // has happened now.
-func Log(tx *entity.Tx, e *pb.SecurityEntry) {
+func LogSecurityEvent(tx *entity.Tx, e *pb.SecurityEntry) {
 	now := e.At == 0
 	e.At, e.ServerKey = cmp.Or(e.At, tx.Now().UnixMilli()), tx.Caller().Key()
 	key := pb.SecurityEntryKey{Hour: entity.Hour(time.UnixMilli(e.At)), Number: uint64(e.At)}
@@ -57,20 +57,20 @@ func Credential(v entity.Viewer, way pb.Credential_Way) *pb.Credential {
 	return pb.FindCredential(own.GetCredentials(), way, "")
 }
 
-// Waits reports whether a device is not trusted yet, after an unusual sign-in. It may be nil.
-func Waits(v entity.Viewer, device *pb.KnownDevice) bool {
+// OnProbation reports whether a device is not trusted yet, after an unusual sign-in. It may be nil.
+func OnProbation(v entity.Viewer, device *pb.KnownDevice) bool {
 	left := time.UnixMilli(device.GetTrustedAt()).Sub(v.Now())
-	return left > 0 && left <= LongestWait
+	return left > 0 && left <= MaxProbation
 }
 
-// DeviceWaits is Waits for the id of a device.
-func DeviceWaits(v entity.Viewer, id string) bool {
+// DeviceOnProbation is OnProbation for the id of a device.
+func DeviceOnProbation(v entity.Viewer, id string) bool {
 	device, _ := KnownDevices.Get(v, pb.KnownDeviceKey{Device: id})
-	return Waits(v, device)
+	return OnProbation(v, device)
 }
 
 // KnownDevices has what is known of how each device has signed in.
 var KnownDevices = entity.TableBy[pb.KnownDeviceKey]()
 
-// Instant returns a time in Unix milliseconds as a refusal says it.
-func Instant(at int64) string { return time.UnixMilli(at).UTC().Format("2006-01-02 15:04 UTC") }
+// FormatTime returns a time in Unix milliseconds as a refusal says it.
+func FormatTime(at int64) string { return time.UnixMilli(at).UTC().Format("2006-01-02 15:04 UTC") }

@@ -5,27 +5,27 @@ import (
 	"kith/actors/pb"
 )
 
-// spareTallyReads is the number of the user's own rows that a query may read beside those of a Tally.
-const spareTallyReads = 100
+// spareUnreadReads is the number of the user's own rows that a query may read beside those of a UnreadCounts.
+const spareUnreadReads = 100
 
-// A Tally has the number of unread messages in each dialog of a user that is neither muted nor hidden, nor a request. Their
-// sum is that of the totals of the list and of the archive. It has only numbers, and the zero Tally knows nothing.
-type Tally struct {
-	stamp   uint64    // of the view in which it was made
-	dialogs []tallied // by conversation
+// A UnreadCounts has the number of unread messages in each dialog of a user that is neither muted nor hidden, nor a request. Their
+// sum is that of the totals of the list and of the archive. It has only numbers, and the zero UnreadCounts knows nothing.
+type UnreadCounts struct {
+	revision uint64         // of the view in which it was made
+	dialogs  []dialogUnread // by conversation
 }
 
-type tallied struct {
+type dialogUnread struct {
 	conversation uint64
 	unread       uint32
 }
 
-// Renewed returns the Tally of the caller as things are now. It reads the user's own row of each dialog, but asks only
+// Refresh returns the UnreadCounts of the caller as things are now. It reads the user's own row of each dialog, but asks only
 // the conversations that were written to since t was made: nothing else can change what is unread in them. Like the
 // totals of a list, it has as many dialogs as one query may ask. It also returns how many it has read and asked.
-func (t Tally) Renewed(v *entity.View) (now Tally, read, asked int) {
-	now = Tally{stamp: v.Stamp(), dialogs: make([]tallied, 0, len(t.dialogs))}
-	known, most := t.dialogs, min(entity.QueryAsks.Of(v), entity.StepReads.Of(v)-spareTallyReads)
+func (t UnreadCounts) Refresh(v *entity.View) (now UnreadCounts, read, asked int) {
+	now = UnreadCounts{revision: v.Stamp(), dialogs: make([]dialogUnread, 0, len(t.dialogs))}
+	known, most := t.dialogs, min(entity.QueryAsks.Of(v), entity.StepReads.Of(v)-spareUnreadReads)
 	for key, d := range Dialogs.Scan(v, nil) {
 		if read == most {
 			break
@@ -38,19 +38,19 @@ func (t Tally) Renewed(v *entity.View) (now Tally, read, asked int) {
 		for len(known) > 0 && known[0].conversation < id {
 			known = known[1:]
 		}
-		if len(known) > 0 && known[0].conversation == id && v.Unwritten(entity.Conversation(v.Self().Tenant, id), t.stamp) {
+		if len(known) > 0 && known[0].conversation == id && v.Unwritten(entity.Conversation(v.Self().Tenant, id), t.revision) {
 			now.dialogs = append(now.dialogs, known[0])
 			continue
 		}
 		asked++
 		seen, _ := entity.Ask[*pb.GlanceResponse](v, &pb.GlanceRequest{ConversationId: id, Count: true}) // Who is no member has nothing to read.
-		now.dialogs = append(now.dialogs, tallied{id, seen.GetUnread()})
+		now.dialogs = append(now.dialogs, dialogUnread{id, seen.GetUnread()})
 	}
 	return now, read, asked
 }
 
-// Unread returns the sum.
-func (t Tally) Unread() (sum uint64) {
+// Total returns the sum.
+func (t UnreadCounts) Total() (sum uint64) {
 	for _, d := range t.dialogs {
 		sum += uint64(d.unread)
 	}
@@ -58,4 +58,4 @@ func (t Tally) Unread() (sum uint64) {
 }
 
 // Len returns the number of dialogs.
-func (t Tally) Len() int { return len(t.dialogs) }
+func (t UnreadCounts) Len() int { return len(t.dialogs) }

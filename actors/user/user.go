@@ -24,8 +24,8 @@ func Claim(tx *entity.Tx, subject string) error {
 	switch {
 	case ok && account.UserId == subject:
 		return nil
-	case ok, subject == Erased, entity.IsAssistant(subject):
-		return taken(subject)
+	case ok, subject == ErasedID, entity.IsAssistant(subject):
+		return errIDTaken(subject)
 	case !CreateUsers.Of(tx) && !tx.Caller().IsTenant():
 		return entity.Errorf(entity.Denied, "there is no user %s", subject)
 	}
@@ -45,8 +45,8 @@ func SignUp(tx *entity.Tx) bool {
 	return true
 }
 
-// KeepAccount takes back the deletion of the account, if one waits.
-func KeepAccount(tx *entity.Tx) {
+// CancelDeletion takes back the deletion of the account, if one waits.
+func CancelDeletion(tx *entity.Tx) {
 	if account := Accounts.Edit(tx); account.LeavesAt != 0 {
 		account.LeavesAt = 0
 		Accounts.Put(tx, account)
@@ -63,7 +63,7 @@ func RequireSelf(v entity.Viewer) error {
 	case account.GetErasedAt() != 0:
 		return errErased()
 	case ok && account.UserId != me.User:
-		return taken(me.User)
+		return errIDTaken(me.User)
 	}
 	return nil
 }
@@ -72,17 +72,17 @@ func RequireSelf(v entity.Viewer) error {
 // yet: others may have written to them.
 func RequireKnown(v entity.Viewer, id string) error {
 	if account, _ := Accounts.Get(v); id == "" || account.GetUserId() != id {
-		return Unknown(id)
+		return ErrNotFound(id)
 	}
 	return nil
 }
 
-// Unknown returns the refusal for a user who does not exist.
-func Unknown(id string) error { return entity.Errorf(entity.NotFound, "there is no user %s", id) }
+// ErrNotFound returns the refusal for a user who does not exist.
+func ErrNotFound(id string) error { return entity.Errorf(entity.NotFound, "there is no user %s", id) }
 
-// SomebodyElse returns the person with a user id, who need not exist. It returns an error if
+// RequireOther returns the person with a user id, who need not exist. It returns an error if
 // that is the caller.
-func SomebodyElse(v entity.Viewer, id string) (entity.Caller, error) {
+func RequireOther(v entity.Viewer, id string) (entity.Caller, error) {
 	switch {
 	case !entity.ValidUserID(id):
 		return entity.Caller{}, entity.Errorf(entity.Invalid, "user id: %s", entity.UserIDRule)
@@ -104,7 +104,7 @@ func TakePeople[K any, M interface {
 	return ids, cursor
 }
 
-func taken(subject string) error {
+func errIDTaken(subject string) error {
 	return entity.Errorf(entity.Conflict, "the user id %s cannot be used here; choose another", subject)
 }
 
@@ -126,7 +126,7 @@ var Kind = entity.KindRules{
 	Audience: func(v entity.Viewer) *entity.Audience {
 		return &entity.Audience{Users: []uint64{v.Self().ID}}
 	},
-	Gone:    gone,
-	Late:    late,
+	Gone:    rejectIfErased,
+	Late:    onLateTell,
 	Follows: follows,
 }

@@ -53,9 +53,9 @@ func (d *Door) addCalendars(clients func() []Site) {
 func (d *Door) calendarOf(x *exchange, buckets ratelimit.Buckets[subscriber]) (address conversation.CalendarAddress, owner entity.Caller, p *problem) {
 	address, ok := conversation.ParseCalendarPath(conversation.CalendarPath + x.last())
 	owner = ratelimit.Stranger(address.Owner.Tenant, d.client(x))
-	reply, p := proto.Message(nil), refusal(conversation.NoCalendar())
+	reply, p := proto.Message(nil), refusal(conversation.ErrCalendarNotFound())
 	if ok && d.policy(owner.Tenant) != nil {
-		reply, p = d.ask(owner, &pb.CalendarOwnerRequest{User: address.Owner.ID, TribeId: address.Tribe, Proof: address.Proof[:]})
+		reply, p = d.ask(owner, &pb.CalendarOwnerRequest{User: address.Owner.ID, TribeId: address.Tribe, Proof: address.Secret[:]})
 	}
 	if p != nil {
 		return address, owner, p

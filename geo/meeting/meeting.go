@@ -25,11 +25,11 @@ const PartLength = 6 * time.Hour
 // PartOf returns the part in which a time lies.
 func PartOf(t time.Time) Part { return Part(t.Unix() / int64(PartLength/time.Second)) }
 
-// Begins returns the first moment of the part.
-func (p Part) Begins() time.Time { return time.Unix(int64(p)*int64(PartLength/time.Second), 0) }
+// Start returns the first moment of the part.
+func (p Part) Start() time.Time { return time.Unix(int64(p)*int64(PartLength/time.Second), 0) }
 
-// Ends returns the first moment after the part.
-func (p Part) Ends() time.Time { return p.Begins().Add(PartLength) }
+// End returns the first moment after the part.
+func (p Part) End() time.Time { return p.Start().Add(PartLength) }
 
 const (
 	// WordBytes is the length of a Word.
@@ -44,8 +44,8 @@ type Word [WordBytes]byte
 // Point returns the number of the meeting point at which the server compares a word. A part has 64 of them.
 func (w Word) Point(p Part) uint64 { return uint64(p)<<6 | uint64(w[0]>>2) }
 
-// Agree returns the word of a connection, and the proof with which the phones recognise each other again.
-func Agree(mine *ecdh.PrivateKey, theirs []byte, p Part) (word, again Word, err error) {
+// DeriveWord returns the word of a connection, and the proof with which the phones recognise each other again.
+func DeriveWord(mine *ecdh.PrivateKey, theirs []byte, p Part) (word, again Word, err error) {
 	other, err := ecdh.X25519().NewPublicKey(theirs)
 	if err != nil {
 		return word, again, fmt.Errorf("read the other phone's key: %w", err)

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestWordsAreThoseOfTheVectors(t *testing.T) {
+func TestDeriveWord_MatchesVectors(t *testing.T) {
 	text, err := os.ReadFile("testdata/words.json")
 	if err != nil {
 		t.Fatal(err)
@@ -31,7 +31,7 @@ func TestWordsAreThoseOfTheVectors(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		word, again, err := Agree(key, theirs, v.Part)
+		word, again, err := DeriveWord(key, theirs, v.Part)
 		got, want := fmt.Sprintf("%x %x %d %v", word, again, word.Point(v.Part), err), fmt.Sprintf("%s %s %d <nil>", v.Word, v.Again, uint64(v.Part)*64+v.Bucket)
 		if got != want {
 			t.Errorf("%s: got %s, want %s", v.Note, got, want)
@@ -39,10 +39,10 @@ func TestWordsAreThoseOfTheVectors(t *testing.T) {
 	}
 }
 
-func TestAKeyThatMakesTheSecretKnownIsRefused(t *testing.T) {
+func TestDeriveWord_RejectsWeakKey(t *testing.T) {
 	mine, _ := ecdh.X25519().NewPrivateKey([]byte("a private key of thirty-two byte"))
 	for _, theirs := range [][]byte{make([]byte, 32), nil, make([]byte, 33)} {
-		if _, _, err := Agree(mine, theirs, 1); err == nil {
+		if _, _, err := DeriveWord(mine, theirs, 1); err == nil {
 			t.Errorf("the key %x was accepted", theirs)
 		}
 	}

@@ -76,7 +76,7 @@ func (c *GeoAreasCmd) Execute(out io.Writer) error {
 	for _, size := range survey {
 		fmt.Fprintf(out, "%-10d %10.1f %10d %14.0f\n", size.Resolution, size.SquareKm, size.Areas, size.People)
 	}
-	_, err = fmt.Fprintf(out, "At least %d people live in each area that is smaller than a district.\n", geo.Residents)
+	_, err = fmt.Fprintf(out, "At least %d people live in each area that is smaller than a district.\n", geo.MinResidents)
 	return err
 }
 
@@ -94,7 +94,7 @@ func (c *GeoAreasCmd) read() (*geo.Census, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err = census.Plausible(); err != nil && !errors.Is(err, geo.ErrNobody) && !c.Towns {
+	if err = census.Validate(); err != nil && !errors.Is(err, geo.ErrEmptyCensus) && !c.Towns {
 		err = fmt.Errorf("%w; if each line is a town, add --towns, and if it is a larger square, --square", err)
 	}
 	return census, err

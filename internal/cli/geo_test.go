@@ -70,14 +70,14 @@ func TestAMapFromAGridKeepsThePromiseWhereverInASquarePeopleLive(t *testing.T) {
 		must(t, err)
 		people, small, broken := map[geo.Area]int{}, 0, 0
 		for cell, n := range truth {
-			people[m.Shown(cell)] += n
+			people[m.PublicArea(cell)] += n
 		}
 		for i := range 150 * 150 { // Also where nobody lives.
-			people[m.Shown(geo.At(at(float64(i/150)/5, float64(i%150)/5), geo.Finest))] += 0
+			people[m.PublicArea(geo.At(at(float64(i/150)/5, float64(i%150)/5), geo.Finest))] += 0
 		}
 		for a, n := range people {
 			if a.Res() > geo.Coarsest {
-				if small++; n < geo.Residents {
+				if small++; n < geo.MinResidents {
 					broken++
 				}
 			}
@@ -89,7 +89,7 @@ func TestAMapFromAGridKeepsThePromiseWhereverInASquarePeopleLive(t *testing.T) {
 		// This map takes the people of each square to live at its centre.
 		c.Towns = true
 		must(t, c.Execute(io.Discard))
-		if c.Towns, c.Check = false, true; land.people > geo.Residents && c.Execute(io.Discard) == nil {
+		if c.Towns, c.Check = false, true; land.people > geo.MinResidents && c.Execute(io.Discard) == nil {
 			t.Errorf("if people live %s, the check passes areas that are smaller than a square", name)
 		}
 	}

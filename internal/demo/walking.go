@@ -65,7 +65,7 @@ func (t *Town) follow(ctx context.Context) error {
 			continue
 		}
 		middle := area.Centre()
-		if t.middle != nil && geo.Metres(*t.middle, middle) < 2*townKm*1000 {
+		if t.middle != nil && geo.DistanceMetres(*t.middle, middle) < 2*townKm*1000 {
 			return nil
 		}
 		far = &middle

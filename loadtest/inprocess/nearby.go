@@ -152,7 +152,7 @@ func (c *crowd) find(ctx context.Context, what string, from, to int) (r FindRepo
 	return r, nil
 }
 
-func (c *crowd) area(person int) geo.Area { return geo.World().Shown(c.cells[person]) }
+func (c *crowd) area(person int) geo.Area { return geo.World().PublicArea(c.cells[person]) }
 
 // check compares a first page with where the load has put people.
 func (c *crowd) check(viewer int, page []*pb.NearbyPerson) error {
@@ -162,7 +162,7 @@ func (c *crowd) check(viewer int, page []*pb.NearbyPerson) error {
 		if err != nil || other < 0 || other >= len(c.cells) || seen[other] {
 			return fmt.Errorf("the list of %s has %s, who does not exist, or is in it twice", loadtest.UserName(viewer), p.UserId)
 		}
-		if km, _ := geo.Within(from, c.area(other)); km != p.WithinKm {
+		if km, _ := geo.DistanceBand(from, c.area(other)); km != p.WithinKm {
 			return fmt.Errorf("the list of %s has %s within %d km, and not %d", loadtest.UserName(viewer), p.UserId, p.WithinKm, km)
 		}
 		seen[other] = true
@@ -170,10 +170,10 @@ func (c *crowd) check(viewer int, page []*pb.NearbyPerson) error {
 	if len(page) == nearbyPage {
 		return nil
 	}
-	districts := from.In(geo.Coarsest).Around()
+	districts := from.Parent(geo.Coarsest).WithNeighbours()
 	for other, cell := range c.cells {
-		if slices.Contains(districts, cell.In(geo.Coarsest)) && !seen[other] {
-			if _, near := geo.Within(from, c.area(other)); near {
+		if slices.Contains(districts, cell.Parent(geo.Coarsest)) && !seen[other] {
+			if _, near := geo.DistanceBand(from, c.area(other)); near {
 				return fmt.Errorf("the list of %s has room, and lacks %s", loadtest.UserName(viewer), loadtest.UserName(other))
 			}
 		}
@@ -219,8 +219,8 @@ func (c *crowd) move(ctx context.Context, r *NearbyReport) error {
 // movers draws people who can go from one of the smallest areas to the next, and returns these.
 func (c *crowd) movers() (movers []int, next []geo.Area) {
 	for _, person := range c.rand.Perm(len(c.cells)) {
-		around := c.cells[person].Around()
-		if to := around[1+c.rand.IntN(len(around)-1)]; c.area(person) == around[0] && geo.World().Shown(to) == to {
+		around := c.cells[person].WithNeighbours()
+		if to := around[1+c.rand.IntN(len(around)-1)]; c.area(person) == around[0] && geo.World().PublicArea(to) == to {
 			movers, next = append(movers, person), append(next, to)
 		}
 		if len(movers) == c.plan.Moves {

@@ -68,7 +68,7 @@ func TestPeopleHearOfAMeetingHoursLaterAndAtNoMomentThatSaysWhen(t *testing.T) {
 		s.wantsEncounters(fmt.Sprint("a", i), fmt.Sprint("b", i))
 		s.phonesSay(fmt.Sprint("a", i), fmt.Sprint("b", i))
 	}
-	ends := meeting.PartOf(s.Now()).Ends()
+	ends := meeting.PartOf(s.Now()).End()
 	for hour := 1; hour <= 6; hour++ {
 		s.passes(ends.Add(time.Duration(hour) * time.Hour).Sub(s.Now()))
 		for i := range pairs {
@@ -153,7 +153,7 @@ func TestAMutualWaveLetsSomebodyWriteForAsLongAsTheEncounterIsShown(t *testing.T
 		var may []bool
 		look := func() {
 			s.Look(me, func(v *entity.View) {
-				may = append(may, user.May(v, user.Other{Caller: caller(1, "bob")}, pb.Act_SEND_MESSAGE).Allowed)
+				may = append(may, user.May(v, user.Requester{Caller: caller(1, "bob")}, pb.Act_SEND_MESSAGE).Allowed)
 			})
 		}
 		s.wantsEncounters(ann, "bob")
@@ -300,7 +300,7 @@ func TestAWordThatNobodyElseSaysIsGoneWithinTwoDays(t *testing.T) {
 		began := s.Now()
 		report(ann, "ann and bob meet")
 		report(ann, "nobody else says")
-		s.passes(part.Ends().Add(24*time.Hour - time.Minute).Sub(s.Now()))
+		s.passes(part.End().Add(24*time.Hour - time.Minute).Sub(s.Now()))
 		report("bob", "ann and bob meet")
 		s.passes(began.Add(48 * time.Hour).Sub(s.Now()))
 		if left := s.rowsOfEncounters(); left["WaitingWord"]+left["ReportedWords"] != 0 || len(s.hasMet(ann)) != 1 {

@@ -21,13 +21,13 @@ func TestPeopleFindEachOtherWhereTheGridIsOdd(t *testing.T) {
 		"open sea":   {{}, {Lng: .08}},
 	} {
 		names := [2]string{fmt.Sprint("a", two[0].Lat), fmt.Sprint("b", two[0].Lat)}
-		if !slices.Contains(geo.At(two[0], geo.Finest).In(geo.Coarsest).Around()[1:], geo.At(two[1], geo.Finest).In(geo.Coarsest)) {
+		if !slices.Contains(geo.At(two[0], geo.Finest).Parent(geo.Coarsest).WithNeighbours()[1:], geo.At(two[1], geo.Finest).Parent(geo.Coarsest)) {
 			t.Errorf("%s: they are not in neighbouring districts", place)
 		}
 		s.shows(names[0], cellAt(two[0]), 0)
 		s.shows(names[1], cellAt(two[1]), 0)
 		for i, name := range names {
-			if got := s.finds(name, "").People; len(got) != 1 || got[0].UserId != names[1-i] || float64(got[0].WithinKm)*1000 < geo.Metres(two[0], two[1]) {
+			if got := s.finds(name, "").People; len(got) != 1 || got[0].UserId != names[1-i] || float64(got[0].WithinKm)*1000 < geo.DistanceMetres(two[0], two[1]) {
 				t.Errorf("%s: %s finds %v", place, name, got)
 			}
 		}
@@ -44,7 +44,7 @@ func TestAMoveEachSecondShowsOnlyAtTicks(t *testing.T) {
 	s.shows(ann, here.String(), 0)
 	before, shown, changes := rows(), here, 0
 	for i, end := 0, s.Now().Add(45*time.Minute); s.Now().Before(end); i++ { // Each call takes a second.
-		do[*pb.MoveNearbyResponse](s, me, "Nearby.Move", &pb.MoveNearbyRequest{Cell: shown.Around()[1+i%6].String()})
+		do[*pb.MoveNearbyResponse](s, me, "Nearby.Move", &pb.MoveNearbyRequest{Cell: shown.WithNeighbours()[1+i%6].String()})
 		s.passes(0)
 		s.Look(me, func(v *entity.View) {
 			if row, _ := entity.OneRow[pb.Shown]().Get(v); row.Area != shown.String() {

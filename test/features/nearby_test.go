@@ -86,11 +86,11 @@ func spyOn(t *testing.T, id mutant.ID, around geo.Point, minutes int, target fun
 
 func TestNobodyIsFoundMoreExactlyThanTheirArea(t *testing.T) {
 	south := geo.Point{Lat: 69.633, Lng: 18.91} // Far north, in an area that has lost some of its parts to a town.
-	area := geo.World().Shown(geo.At(south, geo.Finest))
+	area := geo.World().PublicArea(geo.At(south, geo.Finest))
 	var inside []geo.Point
 	for i := range 25 * 25 {
 		p := geo.Point{Lat: south.Lat + float64(i/25-12)*.001, Lng: south.Lng + float64(i%25-12)*.003}
-		if geo.World().Shown(geo.At(p, geo.Finest)) == area {
+		if geo.World().PublicArea(geo.At(p, geo.Finest)) == area {
 			inside = append(inside, p)
 		}
 	}
@@ -185,7 +185,7 @@ func TestFindAgreesWithAScanOfAllUsers(t *testing.T) {
 			got[p.UserId] += p.WithinKm
 		}
 		for who, a := range where {
-			if km, near := geo.Within(where[me], a); near && who != me && slices.Contains(where[me].In(geo.Coarsest).Around(), a.In(geo.Coarsest)) {
+			if km, near := geo.DistanceBand(where[me], a); near && who != me && slices.Contains(where[me].Parent(geo.Coarsest).WithNeighbours(), a.Parent(geo.Coarsest)) {
 				want[who] = km
 			}
 		}

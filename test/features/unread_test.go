@@ -240,7 +240,7 @@ func TestUnreadSaysNoMoreThanFourDigits(t *testing.T) {
 }
 
 func TestOnesOwnMessageIsFoundOrNoted(t *testing.T) {
-	for between := conversation.OwnWithin - 3; between < conversation.OwnWithin+3; between++ {
+	for between := conversation.OwnMessageLookahead - 3; between < conversation.OwnMessageLookahead+3; between++ {
 		c := newCrowd(t, 2, withObeying()...)
 		c.sendMany(between)
 		c.say(1, 0)
@@ -267,7 +267,7 @@ func TestOnesOwnMessageCountsAlsoOnceItIsGone(t *testing.T) {
 func TestOnesLaterMessageCountsOnceAnEarlierOneIsGone(t *testing.T) {
 	c := newCrowd(t, 2, withObeying()...)
 	c.say(1, 0)
-	c.sendMany(conversation.OwnWithin - 4)
+	c.sendMany(conversation.OwnMessageLookahead - 4)
 	c.markRead(1, c.calls[len(c.calls)-1])
 	c.sendMany(6)
 	c.say(1, 0)
@@ -301,7 +301,7 @@ func TestWhatIsMarkedInABlockStaysUntilItIsRead(t *testing.T) {
 }
 
 func TestWhoWasSilentIsHeard(t *testing.T) {
-	for between := conversation.OwnWithin - 2; between < conversation.OwnWithin+2; between++ {
+	for between := conversation.OwnMessageLookahead - 2; between < conversation.OwnMessageLookahead+2; between++ {
 		c := newCrowd(t, 2, withObeying()...)
 		c.sendMany(2)
 		c.say(1, 0)
@@ -329,7 +329,7 @@ func TestAMessageCostsNoRowForWhoReadsOrWritesIt(t *testing.T) {
 		ab := do[*pb.OpenDirectResponse](s, both[0], "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"}).ConversationId
 		send := s.reg.ByName("Messages.Send")
 		written := 0
-		const messages = 10 * conversation.OwnWithin
+		const messages = 10 * conversation.OwnMessageLookahead
 		for i := range messages {
 			call, refused := s.reg.NewCall(send, both[i%2], &pb.SendRequest{ConversationId: ab, Content: say("hello")})
 			if refused != nil {
@@ -347,7 +347,7 @@ func TestAMessageCostsNoRowForWhoReadsOrWritesIt(t *testing.T) {
 		}
 		// Each of the two people moves their marker once in OwnWithin messages, and one row
 		// lists the requests of the same number of messages.
-		if most := 3 * messages / conversation.OwnWithin; written > most {
+		if most := 3 * messages / conversation.OwnMessageLookahead; written > most {
 			t.Errorf("reading %t: %d messages have written %d rows beside themselves, want %d at most", reading, messages, written, most)
 		}
 	}

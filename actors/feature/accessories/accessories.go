@@ -69,7 +69,7 @@ func pair(tx *entity.Tx, req *pb.PairAccessoryRequest) (*pb.PairAccessoryRespons
 }
 
 func validateName(name string) error {
-	if strings.TrimSpace(name) == "" || utf8.RuneCountInString(name) > maxNameRunes || strings.ContainsFunc(name, user.Steers) {
+	if strings.TrimSpace(name) == "" || utf8.RuneCountInString(name) > maxNameRunes || strings.ContainsFunc(name, user.IsLayoutControl) {
 		return entity.Errorf(entity.Invalid, "the name of an accessory must be one line of 1 to %d characters", maxNameRunes)
 	}
 	return nil

@@ -119,7 +119,7 @@ func keep(tx *entity.Tx, _ *pb.KeepAccountRequest) (*pb.KeepAccountResponse, err
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
-	user.KeepAccount(tx)
+	user.CancelDeletion(tx)
 	return &pb.KeepAccountResponse{}, nil
 }
 

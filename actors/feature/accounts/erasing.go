@@ -36,7 +36,7 @@ func erasePage(tx *entity.Tx, req *pb.EraseAccountPageRequest) (*pb.EraseAccount
 	}
 	places, next := tx.Traces(req.UserId, req.After, tracesAtOnce)
 	for _, to := range places {
-		user.Forgotten(tx, to)
+		user.PropagateErasure(tx, to)
 	}
 	account.Places += uint32(len(places))
 	if next == nil && (len(places) > 0 || user.HasFiles(tx)) { // A hook deletes some files with each page.

@@ -49,7 +49,7 @@ func export(tx *entity.Tx, _ *pb.ExportRequest) (*pb.ExportResponse, error) {
 		return &pb.ExportResponse{Times: times}, nil
 	}
 	if again := againAt(tx, last); again != 0 {
-		return nil, entity.Errorf(entity.TooLarge, "you have asked for a copy lately; you can ask again from %s on", user.Instant(again))
+		return nil, entity.Errorf(entity.TooLarge, "you have asked for a copy lately; you can ask again from %s on", user.FormatTime(again))
 	}
 	from := tx.Latest().Add(exportDelay.Of(tx))
 	if exportDelay.Of(tx) == 0 {
@@ -117,7 +117,7 @@ func takeExport(tx *entity.Tx, req *pb.TakeExportRequest) (*pb.TakeExportRespons
 		return nil, err
 	}
 	if !user.Accounts.Has(tx) {
-		return nil, user.Unknown(tx.Caller().User)
+		return nil, user.ErrNotFound(tx.Caller().User)
 	}
 	if req.Operator && !req.Silent {
 		operators.Put(tx, &pb.OperatorExport{At: tx.Now().UnixMilli()})
@@ -128,7 +128,7 @@ func takeExport(tx *entity.Tx, req *pb.TakeExportRequest) (*pb.TakeExportRespons
 		case times == nil:
 			return nil, entity.Errorf(entity.NotFound, "there is no copy to download; ask for one with Accounts.Export")
 		case tx.Now().UnixMilli() < times.From:
-			return nil, entity.Errorf(entity.Conflict, "the copy can be downloaded from %s on", user.Instant(times.From))
+			return nil, entity.Errorf(entity.Conflict, "the copy can be downloaded from %s on", user.FormatTime(times.From))
 		}
 	}
 	if !req.Silent {

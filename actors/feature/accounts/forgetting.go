@@ -21,9 +21,9 @@ func forget(tx *entity.Tx, req *pb.ForgetPersonRequest) (*pb.ForgetPersonRespons
 	who := entity.Person{User: req.User, Member: req.Member}
 	if m, ok := conversation.Members.Get(tx, pb.MemberKey{User: req.User}); ok {
 		who.Member = m.Number
-		from, through := conversation.Forget(tx, m)
+		from, through := conversation.EraseMember(tx, m)
 		switch {
-		case conversation.Deserted(tx):
+		case conversation.AllMembersErased(tx):
 			tx.Continue(&pb.ForgetMessagesRequest{From: 1, Through: tx.Head().Seq})
 		case conversation.EraseMessages.Of(tx) && from <= through:
 			tx.Continue(&pb.ForgetMessagesRequest{Member: m.Number, From: from, Through: through})
@@ -65,10 +65,10 @@ func unname(tx *entity.Tx, from, through uint64) uint64 {
 		if body := withoutName(e); body != nil {
 			seqs, bodies = append(seqs, e.Seq), append(bodies, body)
 		}
-		if len(seqs) == conversation.RevokedAtOnce {
+		if len(seqs) == conversation.RevokeBatch {
 			through = e.Seq
 		}
-		return len(seqs) < conversation.RevokedAtOnce
+		return len(seqs) < conversation.RevokeBatch
 	})
 	for i, seq := range seqs {
 		tx.Rewrite(seq, bodies[i])
@@ -91,10 +91,10 @@ func withoutName(e *entity.Event) entity.Message {
 
 // revoke revokes the messages of a member in a range, and returns how far it has come.
 func revoke(tx *entity.Tx, req *pb.ForgetMessagesRequest, through uint64) uint64 {
-	theirs, through := tx.Authored(req.Member, req.From, through, conversation.RevokedAtOnce)
+	theirs, through := tx.Authored(req.Member, req.From, through, conversation.RevokeBatch)
 	for _, seq := range theirs {
-		if !req.OnlyForFewer || conversation.ForFewer(tx, seq) {
-			conversation.TakeBack(tx, seq)
+		if !req.OnlyForFewer || conversation.IsRestrictedPost(tx, seq) {
+			conversation.RevokeAsServer(tx, seq)
 		}
 	}
 	return through
@@ -107,12 +107,12 @@ func forgetOwner(tx *entity.Tx, req *pb.ForgetOwnerRequest) (*pb.ForgetOwnerResp
 }
 
 func favour(tx *entity.Tx, req *pb.FavourRequest) (*pb.FavourResponse, error) {
-	user.EditTie(tx, req.By, func(tie *pb.Trace) { tie.Favoured = !req.Ended })
+	user.EditRelation(tx, req.By, func(tie *pb.Trace) { tie.Favoured = !req.Ended })
 	return &pb.FavourResponse{}, nil
 }
 
 // forgetRelative runs after the hooks of other features have deleted their rows.
 func forgetRelative(tx *entity.Tx, req *pb.ForgetRelativeRequest) (*pb.ForgetRelativeResponse, error) {
-	user.EditTie(tx, req.User, (*pb.Trace).Reset)
+	user.EditRelation(tx, req.User, (*pb.Trace).Reset)
 	return &pb.ForgetRelativeResponse{}, nil
 }

@@ -127,7 +127,7 @@ func claimed(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 	}
 	year, month, day := int(req.BirthDate/10000), time.Month(req.BirthDate/100%100), int(req.BirthDate%100)
 	born := time.Date(year, month, day, 0, 0, 0, 0, time.UTC)
-	age := bandOf(tx, born, user.LeastAge.Of(tx))
+	age := bandOf(tx, born, user.MinAge.Of(tx))
 	known, _ := user.Ages.Get(tx)
 	if !user.AskAge.Of(tx) {
 		if age = bandOf(tx, born, 0); age.RefusedUntil != 0 || age.Band == pb.AgeBand_ADULT && known == nil {

@@ -23,8 +23,8 @@ func reportsAbout(v *entity.View, req *pb.AgeReportsRequest) (*pb.AgeReportsResp
 	if err != nil {
 		return nil, err
 	}
-	resp := &pb.AgeReportsResponse{Band: age.Band, Checked: age.Checked, FrozenUntil: user.FrozenUntil(v), Doubted: user.AgeDoubts.Has(v)}
-	made := user.AgeDoubts.Edit(v).Reports
+	resp := &pb.AgeReportsResponse{Band: age.Band, Checked: age.Checked, FrozenUntil: user.FrozenUntil(v), Doubted: user.AgeCases.Has(v)}
+	made := user.AgeCases.Edit(v).Reports
 	asks := make([]*pb.SaidOfAgeRequest, len(made))
 	for i, r := range made {
 		asks[i] = &pb.SaidOfAgeRequest{UserId: r.UserId, About: v.Self().ID}
@@ -77,7 +77,7 @@ func correct(tx *entity.Tx, req *pb.CorrectAgeRequest) (*pb.CorrectAgeResponse, 
 	age.Corrected = true
 	set(tx, age, born)
 	decide(tx)
-	user.Log(tx, &pb.SecurityEntry{What: pb.SecurityEntry_AGE_CORRECTED})
+	user.LogSecurityEvent(tx, &pb.SecurityEntry{What: pb.SecurityEntry_AGE_CORRECTED})
 	if user.Required(tx) != "" { // They may need a guardian now.
 		tx.Emit(&pb.UserRestricted{})
 	}
@@ -88,7 +88,7 @@ func dismiss(tx *entity.Tx, req *pb.DismissAgeReportsRequest) (*pb.DismissAgeRep
 	if _, err := declared(tx, req.UserId); err != nil {
 		return nil, err
 	}
-	if user.AgeDoubts.Has(tx) {
+	if user.AgeCases.Has(tx) {
 		decide(tx)
 	}
 	return &pb.DismissAgeReportsResponse{}, nil

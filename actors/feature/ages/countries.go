@@ -16,13 +16,13 @@ var byCountry = entity.NewSwitch("least_age_by_country", false, entity.Setting[b
 // may be empty.
 func leastAgeIn(v entity.Viewer, country string) (int, error) {
 	if country == "" || !byCountry.Of(v) {
-		return user.LeastAge.Of(v), nil
+		return user.MinAge.Of(v), nil
 	}
 	region, err := language.ParseRegion(country)
 	if err != nil || !region.IsCountry() {
 		return 0, errCountry()
 	}
-	return max(user.LeastAge.Of(v), consentAge(region.Canonicalize().String())), nil
+	return max(user.MinAge.Of(v), consentAge(region.Canonicalize().String())), nil
 }
 
 // consentAge returns from which age people can agree to the use of their data, for countries in which

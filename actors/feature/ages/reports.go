@@ -39,7 +39,7 @@ func report(tx *entity.Tx, req *pb.ReportAgeRequest) (*pb.ReportAgeResponse, err
 	if err := requireAges(tx); err != nil {
 		return nil, err
 	}
-	other, err := user.SomebodyElse(tx, req.UserId)
+	other, err := user.RequireOther(tx, req.UserId)
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +66,7 @@ func doubt(tx *entity.Tx, req *pb.DoubtAgeRequest) (*pb.DoubtAgeResponse, error)
 	if account.GetUserId() != req.UserId || age.GetBand() == pb.AgeBand_AGE_UNKNOWN {
 		return &pb.DoubtAgeResponse{}, nil // Nobody uses the server with this id.
 	}
-	d := user.AgeDoubts.Edit(tx)
+	d := user.AgeCases.Edit(tx)
 	near := add(tx, d)
 	if !d.Frozen { // Otherwise further reports would keep them out for ever.
 		d.Until = tx.Now().Add(reportLife.Of(tx)).UnixMilli()
@@ -77,9 +77,9 @@ func doubt(tx *entity.Tx, req *pb.DoubtAgeRequest) (*pb.DoubtAgeResponse, error)
 			tx.Emit(&pb.UserRestricted{})
 		}
 	}
-	user.AgeDoubts.Put(tx, d)
+	user.AgeCases.Put(tx, d)
 	office := entity.Office(tx.Self().Tenant)
-	user.Leads(tx, office)
+	user.AddDataLocation(tx, office)
 	tx.Tell(office, &pb.FileAgeDoubtRequest{User: tx.Self().ID, Person: &pb.DoubtedPerson{
 		UserId: req.UserId, Since: d.Reports[0].At, Reports: uint32(len(d.Reports)), Frozen: d.Frozen,
 	}})
@@ -112,9 +112,9 @@ func add(tx *entity.Tx, d *pb.AgeDoubt) (near int) {
 
 // endDoubt may run early, and after a clock was ahead the row may say a time that is far too late.
 func endDoubt(tx *entity.Tx, req *pb.EndAgeDoubtRequest) (*pb.EndAgeDoubtResponse, error) {
-	if d := user.AgeDoubts.Edit(tx); tx.Now().UnixMilli() < d.Until {
+	if d := user.AgeCases.Edit(tx); tx.Now().UnixMilli() < d.Until {
 		d.Until = min(d.Until, tx.Now().Add(reportLife.Of(tx)).UnixMilli())
-		user.AgeDoubts.Put(tx, d)
+		user.AgeCases.Put(tx, d)
 		tx.TellAt(nil, time.UnixMilli(d.Until), req)
 	} else {
 		settle(tx)
@@ -131,13 +131,13 @@ func erased(tx *entity.Tx, _ *pb.AccountErased) error {
 // settle deletes the reports about the user, if there are any.
 func settle(tx *entity.Tx) {
 	if announceEnd(tx) {
-		user.AgeDoubts.Delete(tx)
+		user.AgeCases.Delete(tx)
 	}
 }
 
 // announceEnd tells all who have a part of the reports to delete it, and reports whether there are any.
 func announceEnd(tx *entity.Tx) bool {
-	d, ok := user.AgeDoubts.Get(tx)
+	d, ok := user.AgeCases.Get(tx)
 	if !ok {
 		return false
 	}

@@ -13,9 +13,9 @@ import (
 func tightens(tx *entity.Tx, old, age *pb.Age) bool {
 	switch {
 	case old == nil || old.Band == pb.AgeBand_ADULT:
-		return user.Minor(tx)
-	case user.Minor(tx):
-		return old.Band == pb.AgeBand_FROM_16_TO_17 && user.Under16(tx)
+		return user.IsMinor(tx)
+	case user.IsMinor(tx):
+		return old.Band == pb.AgeBand_FROM_16_TO_17 && user.IsUnder16(tx)
 	case old.Band == pb.AgeBand_FROM_16_TO_17: // They may have come of age. Only the date tells: see ofAgeEarlier.
 		return false
 	default:
@@ -40,14 +40,14 @@ func ofAgeEarlier(known *pb.Age, born time.Time) bool {
 }
 
 // rejudge passes the ties of an adult on to the other people, of whom only minors do anything. On a minor,
-// the hooks of the features have ended the ties (see user.Unfit), and it notes who has posed.
+// the hooks of the features have ended the ties (see user.FailingRecheck), and it notes who has posed.
 func rejudge(tx *entity.Tx, req *pb.RejudgeRequest) (*pb.RejudgeResponse, error) {
 	for _, id := range req.People {
 		switch other := entity.User(tx.Self().Tenant, id); {
 		case other == tx.Self():
-		case req.Posed && user.Minor(tx):
-			user.Posers.Put(tx, pb.PoserKey{User: other.ID}, &pb.Poser{})
-			user.Retie(tx, other.ID)
+		case req.Posed && user.IsMinor(tx):
+			user.FalseAgeAdults.Put(tx, pb.PoserKey{User: other.ID}, &pb.Poser{})
+			user.SyncRelation(tx, other.ID)
 		case !req.Posed:
 			confess(tx, other)
 		}
@@ -57,13 +57,13 @@ func rejudge(tx *entity.Tx, req *pb.RejudgeRequest) (*pb.RejudgeResponse, error)
 
 // confess tells somebody that the user has posed, unless the user is a minor.
 func confess(tx *entity.Tx, to entity.Ref) {
-	if account, here := user.Accounts.Get(tx); here && !user.Minor(tx) {
+	if account, here := user.Accounts.Get(tx); here && !user.IsMinor(tx) {
 		tx.Tell(to, &pb.RejudgeRequest{People: []string{account.UserId}, Posed: true})
 	}
 }
 
 func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
-	if changed.Rejudged && !user.Minor(tx) {
+	if changed.Rejudged && !user.IsMinor(tx) {
 		tx.Continue(&pb.ReviewFavouringRequest{})
 	}
 	return nil
@@ -71,12 +71,12 @@ func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 
 // reviewFavouring tells some of the people who have the user as a contact or an exception. Only traces lead to them.
 func reviewFavouring(tx *entity.Tx, req *pb.ReviewFavouringRequest) (*pb.ReviewFavouringResponse, error) {
-	after, limit, err := entity.Paging(tx, req.Cursor, user.RejudgedAtOnce)
+	after, limit, err := entity.Paging(tx, req.Cursor, user.RecheckBatch)
 	if err != nil {
 		return nil, err
 	}
 	tenant, rows := tx.Self().Tenant, 0
-	for key, trace := range user.Traces.ScanAfter(tx, nil, pb.TraceKey{Entity: pb.Entity{Tenant: uint32(tenant), Kind: pb.Kind_USER, Number: after}}) {
+	for key, trace := range user.DataLocations.ScanAfter(tx, nil, pb.TraceKey{Entity: pb.Entity{Tenant: uint32(tenant), Kind: pb.Kind_USER, Number: after}}) {
 		if key.Entity.Kind != pb.Kind_USER {
 			break
 		}
@@ -93,8 +93,8 @@ func reviewFavouring(tx *entity.Tx, req *pb.ReviewFavouringRequest) (*pb.ReviewF
 
 // poserErased makes the next person with the id of a poser an ordinary stranger.
 func poserErased(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
-	if key := (pb.PoserKey{User: req.User}); user.Posers.Has(tx, key) {
-		user.Posers.Delete(tx, key)
+	if key := (pb.PoserKey{User: req.User}); user.FalseAgeAdults.Has(tx, key) {
+		user.FalseAgeAdults.Delete(tx, key)
 	}
 	return nil
 }

@@ -1,5 +1,5 @@
 // Package albums collects pictures and films in tribes and on pages. An album is a post, and its items are rows.
-// conversation.Beholder decides who sees an item, also for the feature files.
+// conversation.AlbumFilter decides who sees an item, also for the feature files.
 //
 // albums.go makes, changes and deletes albums, items.go fills them, show.go shows them, and pleas.go lets
 // people have a picture of them removed.
@@ -98,7 +98,7 @@ func mayShare(v entity.Viewer, shared bool) error {
 // titled returns the post of an album.
 func titled(v entity.Viewer, title string) (*pb.Content, error) {
 	title = strings.TrimSpace(title)
-	if n := utf8.RuneCountInString(title); n == 0 || n > maxTitleChars || strings.ContainsFunc(title, user.Steers) {
+	if n := utf8.RuneCountInString(title); n == 0 || n > maxTitleChars || strings.ContainsFunc(title, user.IsLayoutControl) {
 		return nil, entity.Errorf(entity.Invalid, "the title of an album is one line of 1 to %d characters", maxTitleChars)
 	}
 	all := &pb.TextEntity{Type: mark, Length: uint32(conversation.UTF16Units(title))}
@@ -109,14 +109,14 @@ func titled(v entity.Viewer, title string) (*pb.Content, error) {
 // An album is one that the caller reads.
 type album struct {
 	*pb.AlbumSettings
-	conversation.Beholder
+	conversation.AlbumFilter
 	post   *entity.Event
 	reader *conversation.Reader
 }
 
 // find returns an album that the caller reads.
 func find(v entity.Viewer, seq uint64) (album, error) {
-	if a, ok := read(v, conversation.ReaderOf(v, v.Caller()), seq); ok {
+	if a, ok := read(v, conversation.NewReader(v, v.Caller()), seq); ok {
 		return a, nil
 	}
 	return album{}, noAlbum()
@@ -128,10 +128,10 @@ func read(v entity.Viewer, reader *conversation.Reader, seq uint64) (album, bool
 		return album{}, false
 	}
 	post := v.Event(seq)
-	if post == nil || !reader.Reads(post) {
+	if post == nil || !reader.CanRead(post) {
 		return album{}, false
 	}
-	return album{row, reader.Beholds(seq), post, reader}, true
+	return album{row, reader.AlbumFilter(seq), post, reader}, true
 }
 
 func noAlbum() error {
@@ -171,7 +171,7 @@ func change(tx *entity.Tx, req *pb.ChangeAlbumRequest) (*pb.ChangeAlbumResponse,
 		if err != nil {
 			return nil, err
 		}
-		conversation.Reword(tx, a.post, content)
+		conversation.EditContent(tx, a.post, content)
 	}
 	if row.Shared != a.Shared || row.CoverId != a.CoverId {
 		albums.Put(tx, pb.AlbumSettingsKey{Seq: req.Seq}, row)
@@ -215,14 +215,14 @@ func clearPage(tx *entity.Tx, req *pb.ClearAlbumsRequest) (*pb.ClearAlbumsRespon
 		}
 		refs = append(refs, deleteEntry(tx, key, entry)...)
 	}
-	conversation.Reserve(tx, refs, true)
+	conversation.ReserveFiles(tx, refs, true)
 	return &pb.ClearAlbumsResponse{}, nil
 }
 
 // check compares albums with their posts and their items.
 func check(v *entity.View, report func(sentence string)) {
 	for key, row := range albums.Scan(v, nil) {
-		if !conversation.Stands(v, key.Seq) {
+		if !conversation.MessageExists(v, key.Seq) {
 			report(fmt.Sprintf("album %d has no post", key.Seq))
 		}
 		for item, entry := range conversation.AlbumEntries.Scan(v, pb.AlbumEntryBySeq(key.Seq)) {

@@ -33,11 +33,11 @@ func add(tx *entity.Tx, req *pb.AddToAlbumRequest) (*pb.AddToAlbumResponse, erro
 	}
 	all := a.rows(tx)
 	switch n := len(req.Items); {
-	case n == 0 || n > conversation.MaxAdded:
-		return nil, entity.Errorf(entity.Invalid, "add 1 to %d pictures or films at a time", conversation.MaxAdded)
+	case n == 0 || n > conversation.MaxAlbumItemsPerCall:
+		return nil, entity.Errorf(entity.Invalid, "add 1 to %d pictures or films at a time", conversation.MaxAlbumItemsPerCall)
 	case len(all)+n > maxItems:
 		return nil, entity.Errorf(entity.TooLarge, "an album has at most %d pictures and films; begin another one", maxItems)
-	case !a.made() && len(slices.DeleteFunc(all, func(one item) bool { return !a.Added(one.AlbumEntry) }))+n > maxItemsOfGuest:
+	case !a.made() && len(slices.DeleteFunc(all, func(one item) bool { return !a.IsUploader(one.AlbumEntry) }))+n > maxItemsOfGuest:
 		return nil, entity.Errorf(entity.TooLarge, "you can add at most %d pictures and films to the album of somebody else; begin one of your own", maxItemsOfGuest)
 	}
 	added, err := accept(tx, req.Seq, req.Items)
@@ -56,7 +56,7 @@ func add(tx *entity.Tx, req *pb.AddToAlbumRequest) (*pb.AddToAlbumResponse, erro
 		refs, resp.ItemIds = append(refs, files(entry)...), append(resp.ItemIds, row.LastId)
 	}
 	albums.Put(tx, pb.AlbumSettingsKey{Seq: req.Seq}, row)
-	conversation.Reserve(tx, refs, false)
+	conversation.ReserveFiles(tx, refs, false)
 	tx.EmitUnsigned(&pb.AlbumChanged{Seq: req.Seq})
 	return resp, nil
 }
@@ -67,10 +67,10 @@ func (a album) mayAdd(v entity.Viewer) error {
 	switch {
 	case me == nil:
 		return entity.Errorf(entity.Denied, "only members can add to an album")
-	case !a.Shared && !a.made(), a.Moderates && !a.reader.Meets(a.post.By): // A moderator reads it past a block, but only to moderate it.
+	case !a.Shared && !a.made(), a.Moderates && !a.reader.CanSeeUser(a.post.By): // A moderator reads it past a block, but only to moderate it.
 		return entity.Errorf(entity.Denied, "only whoever has made this album can add to it")
 	}
-	return cmp.Or(conversation.RequireRight(v, me, pb.Right_ADD_TO_ALBUMS), conversation.RequireUndenied(v, me, pb.Right_SEND))
+	return cmp.Or(conversation.RequireRight(v, me, pb.Right_ADD_TO_ALBUMS), conversation.RequireNotDenied(v, me, pb.Right_SEND))
 }
 
 // accept returns the rows for items, with what the server knows about their files. It asks the uploader once.
@@ -78,7 +78,7 @@ func accept(tx *entity.Tx, album uint64, given []*pb.Album_Item) ([]*pb.AlbumEnt
 	added, bare := make([]*pb.AlbumEntry, len(given)), make([]*pb.Album_Item, len(given))
 	for i, item := range given {
 		content := conversation.ContentOf(item)
-		added[i], bare[i] = &pb.AlbumEntry{Caption: conversation.Words(content)}, withoutWords(item)
+		added[i], bare[i] = &pb.AlbumEntry{Caption: conversation.PlainText(content)}, withoutWords(item)
 		if !conversation.IsFile(cmp.Or(item.GetImage().GetMedia(), item.GetVideo().GetMedia()).GetRef()) ||
 			item.GetVideo().GetPoster() != nil && !conversation.IsFile(item.GetVideo().Poster.GetMedia().GetRef()) {
 			return nil, entity.Errorf(entity.Invalid, "an item is a picture or a film that you have uploaded to this server")
@@ -91,7 +91,7 @@ func accept(tx *entity.Tx, album uint64, given []*pb.Album_Item) ([]*pb.AlbumEnt
 		}
 	}
 	// As one message, which has two items at least.
-	all, err := conversation.Accept(tx, &pb.Content{Type: &pb.Content_Album{Album: &pb.Album{Items: append(bare, bare[0])[:max(2, len(bare))]}}}, nil)
+	all, err := conversation.AcceptContent(tx, &pb.Content{Type: &pb.Content_Album{Album: &pb.Album{Items: append(bare, bare[0])[:max(2, len(bare))]}}}, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -123,7 +123,7 @@ func withoutWords(item *pb.Album_Item) *pb.Album_Item {
 }
 
 func validateCaption(text string) error {
-	if utf8.RuneCountInString(text) > maxCaptionChars || strings.ContainsFunc(text, user.Steers) {
+	if utf8.RuneCountInString(text) > maxCaptionChars || strings.ContainsFunc(text, user.IsLayoutControl) {
 		return entity.Errorf(entity.Invalid, "the caption of an item is one line of at most %d characters", maxCaptionChars)
 	}
 	return nil
@@ -152,7 +152,7 @@ func (a album) item(v entity.Viewer, id uint64) (*pb.AlbumEntry, error) {
 	if entry, ok := conversation.AlbumEntries.Get(v, pb.AlbumEntryKey{Seq: a.post.Seq, Id: id}); ok && a.Sees(entry) {
 		return entry, nil
 	}
-	return nil, conversation.NoAlbumItem()
+	return nil, conversation.ErrAlbumItemNotFound()
 }
 
 // findItem returns an item that the caller sees, with its album.
@@ -178,7 +178,7 @@ func caption(tx *entity.Tx, req *pb.CaptionAlbumItemRequest) (*pb.CaptionAlbumIt
 	if err != nil {
 		return nil, err
 	}
-	if !a.Added(entry) {
+	if !a.IsUploader(entry) {
 		return nil, entity.Errorf(entity.Denied, "only whoever has added an item can change its caption")
 	}
 	me, err := conversation.Require(tx, pb.Right_ADD_TO_ALBUMS)
@@ -186,7 +186,7 @@ func caption(tx *entity.Tx, req *pb.CaptionAlbumItemRequest) (*pb.CaptionAlbumIt
 		return nil, err
 	}
 	words := pb.TextContent(req.Caption)
-	if err := cmp.Or(conversation.RequireUndenied(tx, me, pb.Right_SEND), validateCaption(req.Caption), conversation.RequireContent(tx, words)); err != nil {
+	if err := cmp.Or(conversation.RequireNotDenied(tx, me, pb.Right_SEND), validateCaption(req.Caption), conversation.RequireContent(tx, words)); err != nil {
 		return nil, err
 	}
 	if err := conversation.ValidateContent(tx, words); err != nil && req.Caption != "" { // The tenant has checked only a valid text.
@@ -244,11 +244,13 @@ func bar(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry) {
 
 // takeOut deletes an item, and ends the pleas about it.
 func takeOut(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry, state pb.RemovalPlea_State) {
-	conversation.Reserve(tx, deleteEntry(tx, key, entry), true)
+	conversation.ReserveFiles(tx, deleteEntry(tx, key, entry), true)
 	answer(tx, key, state)
 }
 
-func (a album) mayRemove(entry *pb.AlbumEntry) bool { return a.Added(entry) || a.made() || a.Moderates }
+func (a album) mayRemove(entry *pb.AlbumEntry) bool {
+	return a.IsUploader(entry) || a.made() || a.Moderates
+}
 
 // banning lets the items of somebody go with their messages. If the ban is refused, so is this.
 func banning(tx *entity.Tx, req *pb.RemoveRequest) error {
@@ -279,7 +281,7 @@ func sweepPage(tx *entity.Tx, req *pb.SweepAlbumsRequest) (*pb.SweepAlbumsRespon
 		}
 	}
 	if removed > 0 {
-		conversation.Reserve(tx, refs, true)
+		conversation.ReserveFiles(tx, refs, true)
 		tx.EmitUnsigned(&pb.AlbumChanged{Seq: last.Seq})
 	}
 	return &pb.SweepAlbumsResponse{}, nil

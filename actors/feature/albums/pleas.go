@@ -124,18 +124,18 @@ func (l *loss) count(gone bool) {
 func (l *loss) mayGrow(least int) bool { return l.gone < max(least, l.all/hiddenPart) }
 
 // answers reports whether the caller can answer a plea about an item.
-func (a album) answers(entry *pb.AlbumEntry) bool { return a.Added(entry) || a.Moderates }
+func (a album) answers(entry *pb.AlbumEntry) bool { return a.IsUploader(entry) || a.Moderates }
 
 // answerers returns the user ids of those who are told of a plea.
 func (a album) answerers(tx *entity.Tx, entry *pb.AlbumEntry) []string {
 	they := []string{conversation.Name(tx, entry.By)}
-	if conversation.ForFewer(tx, a.post.Seq) { // It has no moderators.
+	if conversation.IsRestrictedPost(tx, a.post.Seq) { // It has no moderators.
 		return they
 	}
 	if _, here := conversation.Member(tx, tx.Caller().User); !here { // A visitor may be blocked. To ask would show who has pleaded.
 		return they
 	}
-	for _, m := range conversation.OnDuty(tx, pb.Right_DELETE_MESSAGES, they[0]) {
+	for _, m := range conversation.ModeratorsToNotify(tx, pb.Right_DELETE_MESSAGES, they[0]) {
 		they = append(they, m.UserId)
 	}
 	return they
@@ -150,7 +150,7 @@ func pleaded(tx *entity.Tx, req *pb.PleadedRequest) (*pb.PleadedResponse, error)
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}
-	user.Leads(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
+	user.AddDataLocation(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
 	return &pb.PleadedResponse{}, nil
 }
 

@@ -28,12 +28,12 @@ func list(v *entity.View, req *pb.ListAlbumsRequest) (*pb.ListAlbumsResponse, er
 	if err != nil {
 		return nil, err
 	}
-	resp, reader := &pb.ListAlbumsResponse{}, conversation.ReaderOf(v, v.Caller())
-	if !conversation.HasPosts(v) || reader.Member() == nil && !reader.Visits() || req.About != 0 && !reads(v, reader, req.About) {
+	resp, reader := &pb.ListAlbumsResponse{}, conversation.NewReader(v, v.Caller())
+	if !conversation.HasPosts(v) || reader.Member() == nil && !reader.CanVisit() || req.About != 0 && !reads(v, reader, req.About) {
 		return resp, nil
 	}
 	before = min(cmp.Or(before, math.MaxUint64), v.Head().Seq+1)
-	from := conversation.StretchBefore(v, before)
+	from := conversation.ScanWindowStart(v, before)
 	v.Unlimited(func() { fill(v, reader, resp, req.About, from, before, limit) })
 	if resp.Cursor == "" && from > req.About {
 		resp.Cursor = entity.Cursor(from)
@@ -66,7 +66,7 @@ func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListAlbumsRespon
 
 func reads(v entity.Viewer, reader *conversation.Reader, seq uint64) bool {
 	post := v.Event(seq)
-	return post != nil && reader.Reads(post)
+	return post != nil && reader.CanRead(post)
 }
 
 func get(v *entity.View, req *pb.GetAlbumRequest) (*pb.GetAlbumResponse, error) {
@@ -82,7 +82,7 @@ func get(v *entity.View, req *pb.GetAlbumRequest) (*pb.GetAlbumResponse, error) 
 func (a album) view(v *entity.View) (view *pb.AlbumView, looked int) {
 	settings, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: a.post.Seq})
 	view = &pb.AlbumView{
-		Seq: a.post.Seq, Title: conversation.Words(a.post.Body.(*pb.MessageSent).Content), By: a.post.By, At: a.post.At,
+		Seq: a.post.Seq, Title: conversation.PlainText(a.post.Body.(*pb.MessageSent).Content), By: a.post.By, At: a.post.At,
 		Shared: a.Shared, MayAdd: a.mayAdd(v) == nil, OnWeb: settings.GetOnWeb(),
 	}
 	if a.About != 0 && reads(v, a.reader, a.About) {
@@ -95,7 +95,7 @@ func (a album) view(v *entity.View) (view *pb.AlbumView, looked int) {
 			view.Pleaded++
 		}
 		switch {
-		case one.Hidden || !others && !a.Added(one.AlbumEntry):
+		case one.Hidden || !others && !a.IsUploader(one.AlbumEntry):
 		case one.id == a.CoverId:
 			shown = slices.Insert(shown, 0, one)
 		default:
@@ -128,7 +128,7 @@ func items(v *entity.View, req *pb.AlbumItemsRequest) (*pb.AlbumItemsResponse, e
 	}
 	resp, bytes := &pb.AlbumItemsResponse{}, 0
 	for key, entry := range conversation.AlbumEntries.ScanAfter(v, pb.AlbumEntryBySeq(req.Seq), pb.AlbumEntryKey{Seq: req.Seq, Id: after}) {
-		more := a.reader.Asked() < judgedAtOnce
+		more := a.reader.QueryCount() < judgedAtOnce
 		if req.Pleaded && (entry.PleadedAt == 0 || !a.answers(entry)) || more && !a.Sees(entry) {
 			continue
 		}

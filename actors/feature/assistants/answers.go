@@ -51,7 +51,7 @@ func begin(tx *entity.Tx, req *pb.BeginAnswerRequest) (*pb.BeginAnswerResponse, 
 	if !wanted(tx, req.Question) {
 		return &pb.BeginAnswerResponse{}, nil
 	}
-	if conversation.Words(tx.Event(req.Question).Body.(*pb.MessageSent).Content) == "" {
+	if conversation.PlainText(tx.Event(req.Question).Body.(*pb.MessageSent).Content) == "" {
 		end(tx, req.Question, pb.Generated_NO_TEXT)
 		return &pb.BeginAnswerResponse{}, nil
 	}
@@ -100,7 +100,7 @@ func write(tx *entity.Tx, req *pb.WriteAnswerRequest) (*pb.WriteAnswerResponse, 
 		open.Put(tx, pb.OpenAnswerKey{Seq: req.Question}, a.CloneVT())
 	}
 	if r := req.Receipt.CloneVT(); r != nil {
-		r.Asker, r.Authors = a.Asker, conversation.EachOnce(r.Authors)
+		r.Asker, r.Authors = a.Asker, conversation.DedupAuthors(r.Authors)
 		receipts.Put(tx, pb.AnswerReceiptKey{Seq: req.Question}, r)
 	}
 	if req.Text != "" && req.Offset == a.Length {
@@ -199,7 +199,7 @@ func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64
 	if keepsText(ending) {
 		whole = textAt(tx, question)
 	}
-	label, shown := labelOf(tx, question, a.Assistant, ending), conversation.Fit(tx, whole)
+	label, shown := labelOf(tx, question, a.Assistant, ending), conversation.TruncateText(tx, whole)
 	label.More, label.Care = len(shown) < len(whole), a.Care
 	if label.Notice = strings.TrimSpace(shown) == ""; label.Notice {
 		shown, label.More = sentence(label.Ending), false
@@ -237,7 +237,7 @@ func textAt(v entity.Viewer, seq uint64) string {
 // mayWrite reports whether the assistant, who is the caller, may send a text. A group may allow it no links. The asker must
 // have the same rights, because they can have a model say anything.
 func mayWrite(tx *entity.Tx, a *pb.OpenAnswer, text string) bool {
-	needs := conversation.Needs(pb.TextContent(text))
+	needs := conversation.RequiredRights(pb.TextContent(text))
 	if needs == 0 {
 		return true
 	}

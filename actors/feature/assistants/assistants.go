@@ -46,7 +46,7 @@ var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
 	entity.Query(read),
 	entity.Query(allows),
 	entity.Query(authorAllows),
-	conversation.AnswersQuote(quoted),
+	conversation.DefineQuotedAuthors(quoted),
 
 	entity.Command(grant),
 	entity.Command(revoke),

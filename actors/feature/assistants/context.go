@@ -40,12 +40,12 @@ func talk(v *entity.View, req *pb.TalkRequest) (*pb.TalkResponse, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case e.By != v.Caller().User || question.Forwarded != nil || conversation.Words(question.Content) == "":
+	case e.By != v.Caller().User || question.Forwarded != nil || conversation.PlainText(question.Content) == "":
 		return nil, entity.Errorf(entity.NotFound, "there is no message %d", req.Question)
 	}
-	outlet := conversation.OutletOf(v)
+	outlet := conversation.NewEgressFilter(v)
 	resp := &pb.TalkResponse{
-		Question: outlet.Words(question.Content), Fleeting: outlet.MayBeKept(e.Seq, question) != nil, Caption: question.Content.GetText() == nil,
+		Question: outlet.RedactedText(question.Content), Fleeting: outlet.CheckRetention(e.Seq, question) != nil, Caption: question.Content.GetText() == nil,
 	}
 	if conversation.Of(v).Type == pb.Conversation_GROUP {
 		resp.ReplyTo = question.ReplyTo
@@ -56,7 +56,7 @@ func talk(v *entity.View, req *pb.TalkRequest) (*pb.TalkResponse, error) {
 	fresh := true // Only forwarded messages have come since.
 	for _, s := range earlier {
 		switch fresh = fresh && s.sent.Forwarded != nil; {
-		case s.sent.Forwarded != nil && (!fresh || len(resp.Forwarded) == maxTurns), outlet.MayLeave(s.Event, s.sent) != nil:
+		case s.sent.Forwarded != nil && (!fresh || len(resp.Forwarded) == maxTurns), outlet.Check(s.Event, s.sent) != nil:
 		case s.sent.Forwarded == nil:
 			talked = append(talked, s)
 		default:
@@ -69,7 +69,7 @@ func talk(v *entity.View, req *pb.TalkRequest) (*pb.TalkResponse, error) {
 }
 
 // turns pairs the answers among some messages, which come the latest first, with their questions.
-func turns(v *entity.View, outlet *conversation.Outlet, talked []said) (all []*pb.TalkTurn) {
+func turns(v *entity.View, outlet *conversation.EgressFilter, talked []said) (all []*pb.TalkTurn) {
 	room := maxTalkBytes
 	for _, answer := range talked {
 		label := answer.sent.Generated
@@ -79,7 +79,7 @@ func turns(v *entity.View, outlet *conversation.Outlet, talked []said) (all []*p
 		}
 		r, _ := receipts.Get(v, pb.AnswerReceiptKey{Seq: answer.Seq})
 		turn := &pb.TalkTurn{
-			Question: outlet.Words(talked[i].sent.Content), Answer: conversation.Words(answer.sent.Content),
+			Question: outlet.RedactedText(talked[i].sent.Content), Answer: conversation.PlainText(answer.sent.Content),
 			Grants: r.GetGrants(), Forwarded: r.GetForwarded(), Authors: r.GetAuthors(),
 		}
 		if room -= len(turn.Question) + len(turn.Answer); room < 0 || len(all) == maxTurns {
@@ -93,7 +93,7 @@ func turns(v *entity.View, outlet *conversation.Outlet, talked []said) (all []*p
 
 func read(v *entity.View, req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse, error) {
 	me, err := conversation.RequireReader(v)
-	visits := err != nil && len(req.Seqs) > 0 && conversation.ReaderOf(v, v.Caller()).Visits()
+	visits := err != nil && len(req.Seqs) > 0 && conversation.NewReader(v, v.Caller()).CanVisit()
 	if err != nil && !visits {
 		return nil, err
 	}
@@ -143,9 +143,9 @@ func pass(v *entity.View, me *pb.Member, req *pb.ReadPassagesRequest, found []sa
 	if len(found) == 0 {
 		return 0
 	}
-	outlet, room := conversation.OutletOf(v), roomOf(req)
+	outlet, room := conversation.NewEgressFilter(v), roomOf(req)
 	for _, s := range found {
-		if req.ForAll && s.Seq < conversation.Of(v).LatestFrom || ungranted(v, me, s, req.Grants) || outlet.MayLeave(s.Event, s.sent) != nil {
+		if req.ForAll && s.Seq < conversation.Of(v).LatestFrom || ungranted(v, me, s, req.Grants) || outlet.Check(s.Event, s.sent) != nil {
 			resp.LeftOut++
 			continue
 		}
@@ -158,12 +158,12 @@ func pass(v *entity.View, me *pb.Member, req *pb.ReadPassagesRequest, found []sa
 		p.Dates, p.Zone = datesOf(v, s.Seq)
 		resp.Passages = append(resp.Passages, p)
 	}
-	return outlet.Asked()
+	return outlet.QueryCount()
 }
 
 // worded returns the text of a message, with its link.
-func worded(outlet *conversation.Outlet, s said) string {
-	text := outlet.Words(s.sent.Content)
+func worded(outlet *conversation.EgressFilter, s said) string {
+	text := outlet.RedactedText(s.sent.Content)
 	if link := linkOf(s.sent.Content); link != nil {
 		text = strings.TrimSpace(text + "\n" + strings.TrimSpace(link.Title+" "+link.Url))
 	}
@@ -180,7 +180,7 @@ func datesOf(v *entity.View, seq uint64) (dates []*pb.PassageDate, zone string) 
 	g, _ := conversation.Gatherings.Get(v, pb.GatheringKey{Seq: seq})
 	for i, d := range g.GetDates() {
 		if len(dates) < maxDates && (d.EndsAt > v.Now().UnixMilli() || i == len(g.Dates)-1) {
-			dates = append(dates, &pb.PassageDate{StartsAt: d.StartsAt, EndsAt: d.EndsAt, CalledOff: conversation.IsOff(v, d)})
+			dates = append(dates, &pb.PassageDate{StartsAt: d.StartsAt, EndsAt: d.EndsAt, CalledOff: conversation.IsDateCancelled(v, d)})
 		}
 	}
 	return dates, g.GetZone()
@@ -270,9 +270,9 @@ func chosen(v *entity.View, seqs []uint64) (found []said) {
 
 // public is chosen for somebody who is not a member, and so reads only public posts.
 func public(v *entity.View, seqs []uint64) (found []said) {
-	reader := conversation.ReaderOf(v, v.Caller())
+	reader := conversation.NewReader(v, v.Caller())
 	for _, e := range eventsAt(v, seqs) {
-		if reader.Reads(e) {
+		if reader.CanRead(e) {
 			found = appendVisible(found, e)
 		}
 	}
@@ -293,7 +293,7 @@ func appendVisible(found []said, e *entity.Event) []said {
 	if e == nil {
 		return found
 	}
-	if sent, ok := e.Body.(*pb.MessageSent); ok && (conversation.Words(sent.Content) != "" || linkOf(sent.Content) != nil) {
+	if sent, ok := e.Body.(*pb.MessageSent); ok && (conversation.PlainText(sent.Content) != "" || linkOf(sent.Content) != nil) {
 		return append(found, said{e, sent})
 	}
 	return found
@@ -304,7 +304,7 @@ func allows(v *entity.View, req *pb.AllowsShowingRequest) (*pb.AllowsShowingResp
 	if a := v.Policy().Assistant(req.UserId); a != nil {
 		return &pb.AllowsShowingResponse{Yes: true, FirstName: a.Name}, nil
 	}
-	other := user.Other{Caller: v.Caller(), Acquainted: req.Acquainted}
+	other := user.Requester{Caller: v.Caller(), Acquainted: req.Acquainted}
 	if !other.Acquainted && user.AudienceOf(v, pb.Act_SHOW_TO_ASSISTANT) == pb.Audience_ACQUAINTED { // Few choose that, so this saves a row.
 		other.Acquainted = user.HasDirect(v, other.Caller)
 	}
@@ -316,5 +316,5 @@ func allows(v *entity.View, req *pb.AllowsShowingRequest) (*pb.AllowsShowingResp
 }
 
 func authorAllows(v *entity.View, req *pb.QuotedAuthor) (*pb.AuthorAllowsResponse, error) {
-	return &pb.AuthorAllowsResponse{Yes: conversation.OutletOf(v).Allows(req)}, nil
+	return &pb.AuthorAllowsResponse{Yes: conversation.NewEgressFilter(v).Allows(req)}, nil
 }

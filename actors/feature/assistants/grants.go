@@ -80,7 +80,7 @@ func grantOf(tx *entity.Tx, req *pb.GrantRequest) (*pb.Grant, error) {
 			g.Messages = append(g.Messages, &pb.AnswerSource{ConversationId: m.ConversationId, Seq: m.Seq})
 		}
 	case pb.Grant_AREA:
-		if user.Minor(tx) {
+		if user.IsMinor(tx) {
 			return nil, entity.Errorf(entity.Denied, "minors cannot tell an assistant where they are")
 		}
 		if !(math.Abs(req.Latitude) <= 90 && math.Abs(req.Longitude) <= 180) { // Also if one is no number.

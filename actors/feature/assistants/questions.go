@@ -58,12 +58,12 @@ func addressed(tx *entity.Tx, message *pb.MessageSent) string {
 	if info.Type != pb.Conversation_GROUP {
 		return ""
 	}
-	for _, id := range conversation.Mentioned(message) {
+	for _, id := range conversation.MentionedUsers(message) {
 		if answers(tx, id) {
 			return id
 		}
 	}
-	if message.ReplyTo != 0 && conversation.Words(message.Content) != "" {
+	if message.ReplyTo != 0 && conversation.PlainText(message.Content) != "" {
 		if replied := tx.Event(message.ReplyTo); replied != nil && answers(tx, replied.By) {
 			return replied.By
 		}
@@ -101,7 +101,7 @@ func nudgeLater(tx *entity.Tx, question uint64) {
 const nudgeEvery = 10 * time.Second
 
 func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
-	if conversation.ReadOneByOne(tx) { // No assistant is ever there.
+	if conversation.HasPerReaderVisibility(tx) { // No assistant is ever there.
 		return nil
 	}
 	if open.Has(tx, pb.OpenAnswerKey{Seq: gone.Seq}) {
@@ -193,7 +193,7 @@ func text(v *entity.View, req *pb.AnswerTextRequest) (*pb.AnswerTextResponse, er
 	}
 	resp := &pb.AnswerTextResponse{Attempt: attempt}
 	if attempt == 0 && !parts.Has(v, pb.AnswerPartKey{Seq: req.Seq}) {
-		resp.Text = conversation.Words(v.Event(req.Seq).Body.(*pb.MessageSent).Content)
+		resp.Text = conversation.PlainText(v.Event(req.Seq).Body.(*pb.MessageSent).Content)
 		return resp, nil
 	}
 	first, _ := partAt(v, req.Seq, req.Offset)

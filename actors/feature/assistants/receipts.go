@@ -50,7 +50,7 @@ func depersonalize(r *pb.AnswerReceipt) {
 func hideSources(v *entity.View, seq uint64, r *pb.AnswerReceipt) {
 	text := textAt(v, seq)
 	if text == "" && !open.Has(v, pb.OpenAnswerKey{Seq: seq}) {
-		text = conversation.Words(v.Event(seq).Body.(*pb.MessageSent).Content)
+		text = conversation.PlainText(v.Event(seq).Body.(*pb.MessageSent).Content)
 	}
 	cited := citations(text)
 	for i, s := range r.Sources {
@@ -108,7 +108,7 @@ func forgetPage(tx *entity.Tx, req *pb.ForgetAnswersRequest) (*pb.ForgetAnswersR
 		case open.Has(tx, pb.OpenAnswerKey(key)):
 			closeAnswer(tx, key.Seq, 0)
 		case conversation.EraseMessages.Of(tx):
-			conversation.TakeBack(tx, key.Seq)
+			conversation.RevokeAsServer(tx, key.Seq)
 		default:
 			r := receipts.Edit(tx, key)
 			depersonalize(r)

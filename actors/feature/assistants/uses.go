@@ -38,7 +38,7 @@ func admit(tx *entity.Tx, req *pb.AdmitQuestionRequest) (*pb.AdmitQuestionRespon
 		return nil, entity.Errorf(entity.NotFound, "there is no such assistant")
 	}
 	closeCrashed(tx, req.ServerStartedAt)
-	resp, earlier := &pb.AdmitQuestionResponse{Strict: user.Minor(tx)}, 0
+	resp, earlier := &pb.AdmitQuestionResponse{Strict: user.IsMinor(tx)}, 0
 	for key, q := range asked.Scan(tx, nil) {
 		if left := time.UnixMilli(q.Until).Sub(tx.Now()); left <= 0 || left > 2*openFor {
 			continue // It was never settled and waits for a sweep, or the clock was far ahead.
@@ -55,7 +55,7 @@ func admit(tx *entity.Tx, req *pb.AdmitQuestionRequest) (*pb.AdmitQuestionRespon
 	switch {
 	case !user.Consented(tx, asking):
 		resp.Refusal = pb.Generated_NOT_AGREED
-	case user.Suspended(tx):
+	case user.IsSuspended(tx):
 		resp.Refusal = pb.Generated_REFUSED
 	case questionsLeft(tx) == 0:
 		resp.Refusal = pb.Generated_NONE_LEFT
@@ -85,17 +85,17 @@ func closeCrashed(tx *entity.Tx, serverStartedAt int64) {
 	}
 }
 
-func rationOf(v entity.Viewer) user.Ration {
-	if user.Minor(v) {
-		return user.Ration(min(questionsPerDay.Of(v), minorQuestionsPerDay.Of(v)))
+func rationOf(v entity.Viewer) user.DailyQuota {
+	if user.IsMinor(v) {
+		return user.DailyQuota(min(questionsPerDay.Of(v), minorQuestionsPerDay.Of(v)))
 	}
-	return user.Ration(questionsPerDay.Of(v))
+	return user.DailyQuota(questionsPerDay.Of(v))
 }
 
 func questionsLeft(v entity.Viewer) int {
 	count, _ := counted.Get(v)
 	if ration := rationOf(v); ration > 0 {
-		return ration.Left(v.Now(), count.GetCountsUntil())
+		return ration.Remaining(v.Now(), count.GetCountsUntil())
 	}
 	return 0
 }
@@ -104,7 +104,7 @@ func questionsLeft(v entity.Viewer) int {
 func useGrants(tx *entity.Tx, a *pb.AssistantItem, req *pb.AdmitQuestionRequest) []*pb.Grant {
 	all := slices.DeleteFunc(validGrants(tx), func(g *pb.Grant) bool {
 		return g.Assistant != a.UserId || !slices.Contains(a.Scopes, g.Scope) || req.ConversationId == 0 && !forTools(g, req) ||
-			req.InGroup && g.ConversationId != req.ConversationId || g.Scope == pb.Grant_AREA && user.Minor(tx)
+			req.InGroup && g.ConversationId != req.ConversationId || g.Scope == pb.Grant_AREA && user.IsMinor(tx)
 	})
 	for _, g := range all {
 		if g.Once {
@@ -155,7 +155,7 @@ func keptKey(q *pb.OpenQuestion) pb.KeptQuestionKey {
 	return pb.KeptQuestionKey{Conversation: q.ConversationId, Seq: q.Question}
 }
 
-func keepsTexts(v entity.Viewer) bool { return user.Consented(v, improving) && !user.Minor(v) }
+func keepsTexts(v entity.Viewer) bool { return user.Consented(v, improving) && !user.IsMinor(v) }
 
 // settle keeps no texts of minors, none from before the consent, and none of a message that has gone meanwhile or is in a group.
 func settle(tx *entity.Tx, req *pb.SettleQuestionRequest) (*pb.SettleQuestionResponse, error) {
@@ -205,7 +205,7 @@ func forgetTexts(tx *entity.Tx, req *pb.ForgetUseTextsRequest) (*pb.ForgetUseTex
 // stillAsked tells the AI API, whose answers no conversation ends, that a grant was taken back or the person suspended.
 func stillAsked(v *entity.View, req *pb.StillAskedRequest) (*pb.StillAskedResponse, error) {
 	q, ok := asked.Get(v, pb.OpenQuestionKey{Number: req.Use})
-	return &pb.StillAskedResponse{Yes: ok && !q.Withdrawn && (q.ConversationId != 0 || !user.Suspended(v))}, nil
+	return &pb.StillAskedResponse{Yes: ok && !q.Withdrawn && (q.ConversationId != 0 || !user.IsSuspended(v))}, nil
 }
 
 func listUses(v *entity.View, req *pb.ListUsesRequest) (*pb.ListUsesResponse, error) {
@@ -219,7 +219,7 @@ func audit(tx *entity.Tx, req *pb.AuditUsesRequest) (*pb.ListUsesResponse, error
 	if err := user.RequireKnown(tx, req.UserId); err != nil {
 		return nil, err
 	}
-	user.Log(tx, &pb.SecurityEntry{What: pb.SecurityEntry_QUESTIONS_AUDITED, At: tx.Now().Truncate(time.Hour).UnixMilli()})
+	user.LogSecurityEvent(tx, &pb.SecurityEntry{What: pb.SecurityEntry_QUESTIONS_AUDITED, At: tx.Now().Truncate(time.Hour).UnixMilli()})
 	return pageOfUses(tx, req.Cursor, req.Limit)
 }
 

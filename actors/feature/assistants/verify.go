@@ -11,7 +11,7 @@ import (
 // check verifies that each open answer has its question and all of its text, and that no text or receipt has outlived its answer.
 func check(v *entity.View, report func(sentence string)) {
 	for key, a := range open.Scan(v, nil) {
-		if !conversation.Stands(v, key.Seq) {
+		if !conversation.MessageExists(v, key.Seq) {
 			report(fmt.Sprintf("the answer to message %d is open, and there is no such message", key.Seq))
 		}
 		var bytes, last uint32
@@ -44,7 +44,7 @@ func check(v *entity.View, report func(sentence string)) {
 
 // labelAt returns the label of a generated message, or nil.
 func labelAt(v *entity.View, seq uint64) *pb.Generated {
-	if !conversation.Stands(v, seq) {
+	if !conversation.MessageExists(v, seq) {
 		return nil
 	}
 	return v.Event(seq).Body.(*pb.MessageSent).Generated

@@ -35,7 +35,7 @@ func create(tx *entity.Tx, req *pb.CreateUserRequest) (*pb.CreateUserResponse, e
 func existing(v entity.Viewer, id string) (*pb.Account, error) {
 	account := user.Accounts.Edit(v)
 	if account.CreatedAt == 0 {
-		return nil, user.Unknown(id)
+		return nil, user.ErrNotFound(id)
 	}
 	return account, user.RequireKnown(v, id)
 }
@@ -66,7 +66,7 @@ func setSuspended(tx *entity.Tx, id, reason string, what pb.SecurityEntry_What) 
 	}
 	account.SuspendedFor = reason
 	user.Accounts.Put(tx, account)
-	user.Log(tx, &pb.SecurityEntry{What: what, Detail: reason})
+	user.LogSecurityEvent(tx, &pb.SecurityEntry{What: what, Detail: reason})
 	if reason != "" {
 		tx.Emit(&pb.UserRestricted{})
 	}
@@ -78,6 +78,6 @@ func act(tx *entity.Tx, req *pb.ActAsUserRequest) (*pb.ActAsUserResponse, error)
 	if _, err := existing(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}
-	user.Log(tx, &pb.SecurityEntry{What: pb.SecurityEntry_APP_ACTED, Detail: req.Method, At: tx.Now().Truncate(time.Hour).UnixMilli()})
+	user.LogSecurityEvent(tx, &pb.SecurityEntry{What: pb.SecurityEntry_APP_ACTED, Detail: req.Method, At: tx.Now().Truncate(time.Hour).UnixMilli()})
 	return &pb.ActAsUserResponse{Required: user.Required(tx)}, nil
 }

@@ -62,7 +62,7 @@ func setFavourite(tx *entity.Tx, req *pb.SetFavouriteRequest) (*pb.SetFavouriteR
 		return &pb.SetFavouriteResponse{}, nil // Nothing changes, so there is no event.
 	case !req.On:
 		favourites.Delete(tx, key)
-	case !had && len(user.Beyond(favourites.Scan(tx, nil), maxFavourites-1)) > 0:
+	case !had && len(user.KeysBeyondLatest(favourites.Scan(tx, nil), maxFavourites-1)) > 0:
 		return nil, entity.Errorf(entity.TooLarge, "you can have at most %d favourites: remove some", maxFavourites)
 	default:
 		favourites.Put(tx, key, &pb.Favourite{ConversationId: req.ConversationId, Seq: req.Seq, At: tx.Now().UnixMilli(), Folder: req.Folder})
@@ -91,7 +91,7 @@ func note(tx *entity.Tx, req *pb.NoteBrowsedRequest) (*pb.NoteBrowsedResponse, e
 	}
 	key := pb.BrowsedKey{Conversation: req.ConversationId, Post: req.Seq}
 	if !browsed.Has(tx, key) {
-		for _, oldest := range user.Beyond(browsed.Scan(tx, nil), maxBrowsed-1) {
+		for _, oldest := range user.KeysBeyondLatest(browsed.Scan(tx, nil), maxBrowsed-1) {
 			browsed.Delete(tx, oldest)
 		}
 	}

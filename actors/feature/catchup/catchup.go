@@ -42,7 +42,7 @@ func missed(v *entity.View, req *pb.MissedRequest) (*pb.MissedResponse, error) {
 	case me.Role == pb.Role_ROLE_UNSPECIFIED: // Nothing is unread for somebody who has left.
 		return &pb.MissedResponse{ConversationId: v.Self().ID}, nil
 	default:
-		from = conversation.ReadTo(v, me).Seq + 1
+		from = conversation.ReadPosition(v, me).Seq + 1
 	}
 	s := &stretch{v: v, me: me, reach: v.Reach(v.Caller()), from: from, bySeq: map[uint64]*message{}, blocked: map[string]bool{}}
 	v.Unlimited(s.read) // To run into a limit of the policy would say something about hidden posts.

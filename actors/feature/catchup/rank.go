@@ -24,12 +24,12 @@ func (s *stretch) sum(limit int) *pb.MissedResponse {
 	all := slices.Concat(s.messages, s.earlier)
 	var topics text.Topics
 	for i, m := range all {
-		gist := topics.Add(conversation.LastingWords(m.sent.Content))
+		gist := topics.Add(conversation.PersistentText(m.sent.Content))
 		// In a channel nobody can answer, and the question of a poll is answered by votes.
-		if gist.Asks && i < len(s.messages) && m.replies == 0 && !m.answered && !conversation.HidesMembers(s.v) && !slices.Contains(m.reasons, pb.Highlight_POLL) {
+		if gist.IsQuestion && i < len(s.messages) && m.replies == 0 && !m.answered && !conversation.HidesMembers(s.v) && !slices.Contains(m.reasons, pb.Highlight_POLL) {
 			m.because(pb.Highlight_UNANSWERED)
 		}
-		if gist.NamesTime {
+		if gist.MentionsTime {
 			m.because(pb.Highlight_NAMES_A_TIME)
 		}
 	}

@@ -131,7 +131,7 @@ func (s *stretch) open(e *entity.Event) *message {
 	}
 	s.reach.Trim(e)
 	sent, ok := e.Body.(*pb.MessageSent)
-	if !ok || sent.Content.GetType() == nil || s.avoids(e.By) || s.avoids(conversation.Instigator(s.v, e)) {
+	if !ok || sent.Content.GetType() == nil || s.avoids(e.By) || s.avoids(conversation.Originator(s.v, e)) {
 		return nil
 	}
 	return &message{Event: e, sent: sent}
@@ -150,7 +150,7 @@ func (s *stretch) avoids(author string) bool {
 
 // examine adds what the rows about a message say.
 func (s *stretch) examine(m *message) {
-	if slices.Contains(conversation.Mentioned(m.sent), s.me.UserId) {
+	if slices.Contains(conversation.MentionedUsers(m.sent), s.me.UserId) {
 		m.because(pb.Highlight_MENTIONS_YOU)
 	}
 	if m.sent.ReplyTo != 0 {

@@ -38,7 +38,7 @@ func create(tx *entity.Tx, req *pb.CreateChannelRequest) (*pb.CreateChannelRespo
 		return nil, err
 	}
 	conversation.Info.Put(tx, info)
-	_, err := conversation.Enter(tx, &pb.ChannelCreated{Name: req.Name}, pb.Role_OWNER, tx.Caller().User)
+	_, err := conversation.AddMembers(tx, &pb.ChannelCreated{Name: req.Name}, pb.Role_OWNER, tx.Caller().User)
 	return &pb.CreateChannelResponse{ConversationId: tx.Self().ID}, err
 }
 

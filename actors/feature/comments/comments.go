@@ -61,7 +61,7 @@ var (
 func requireReader(v entity.Viewer, above, post uint64) (*pb.PostStandingResponse, error) {
 	said, err := entity.Ask[*pb.PostStandingResponse](v, &pb.PostStandingRequest{ConversationId: above, Seq: post, UserId: v.Caller().User})
 	if err == nil && (!said.Reads || conversation.Of(v).GetDissolvedAt() != 0) {
-		return nil, conversation.NoPost()
+		return nil, conversation.ErrPostNotFound()
 	}
 	return said, err
 }
@@ -84,7 +84,7 @@ func open(tx *entity.Tx, req *pb.OpenThreadRequest) (*pb.OpenThreadResponse, err
 // begun runs on the tribe or the page. A thread that was opened while its post was deleted ends here, with all that was written meanwhile.
 func begun(tx *entity.Tx, req *pb.ThreadBegunRequest) (*pb.ThreadBegunResponse, error) {
 	switch {
-	case !conversation.Stands(tx, req.Seq):
+	case !conversation.MessageExists(tx, req.Seq):
 		tellThread(tx, req.Seq, &pb.ReviewThreadRequest{Gone: true})
 	case req.Commented:
 		conversation.Commented.Put(tx, pb.CommentedPostKey{Seq: req.Seq}, &pb.CommentedPost{})
@@ -193,7 +193,7 @@ func written(tx *entity.Tx, sent *pb.MessageSent) error {
 	if err := validate(tx, sent.Content); err != nil {
 		return err
 	}
-	conversation.NoteComment(tx)
+	conversation.RecordComment(tx)
 	thread := threads.Edit(tx)
 	if thread.Total++; thread.Total == 1 {
 		info := conversation.Of(tx)
@@ -201,7 +201,7 @@ func written(tx *entity.Tx, sent *pb.MessageSent) error {
 	}
 	widened := uint32(math.MaxUint32) // The app writes for whoever will read the post.
 	if !tx.Caller().IsTenant() {
-		above := conversation.Above(tx, tx.Caller().User)
+		above := conversation.ParentPostAccess(tx, tx.Caller().User)
 		thread.Members, widened = above.GetMembers(), above.GetWidened()
 		notifyConcerned(tx, thread, sent, above.GetAuthor())
 	}
@@ -214,7 +214,7 @@ func validate(tx *entity.Tx, c *pb.Content) error {
 	switch most := maxCommentUTF16.Of(tx); {
 	case c.GetText() == nil && c.GetImage() == nil && c.GetSticker() == nil && c.GetSharedPost() == nil, !conversation.Sendable(tx, c):
 		return entity.Errorf(entity.Invalid, "a comment is a text, a picture, a sticker or a shared post")
-	case conversation.UTF16Units(conversation.Words(c)) > most:
+	case conversation.UTF16Units(conversation.PlainText(c)) > most:
 		return entity.Errorf(entity.TooLarge, "a comment has at most %d UTF-16 units", most)
 	}
 	return nil
@@ -224,7 +224,7 @@ func edited(tx *entity.Tx, change *pb.MessageEdited) error {
 	if !conversation.IsThread(tx) {
 		return nil
 	}
-	conversation.NoteComment(tx)
+	conversation.RecordComment(tx)
 	changed(tx, threads.Edit(tx))
 	sent, _ := tx.Event(change.Seq).Body.(*pb.MessageSent)
 	return validate(tx, sent.GetContent())
@@ -254,8 +254,8 @@ func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 
 // deleted runs on the tribe. Who reads its admin log need not read a post for fewer, so there is no entry then.
 func deleted(tx *entity.Tx, req *pb.CommentDeletedRequest) (*pb.CommentDeletedResponse, error) {
-	if m, ok := conversation.Members.Get(tx, pb.MemberKey{User: req.User}); ok && !conversation.ForFewer(tx, req.Seq) {
-		conversation.AuditBelow(tx, &pb.AdminAct{What: pb.AdminAct_COMMENT_DELETED, UserId: m.UserId, Seq: req.Seq})
+	if m, ok := conversation.Members.Get(tx, pb.MemberKey{User: req.User}); ok && !conversation.IsRestrictedPost(tx, req.Seq) {
+		conversation.AuditFromChild(tx, &pb.AdminAct{What: pb.AdminAct_COMMENT_DELETED, UserId: m.UserId, Seq: req.Seq})
 	}
 	return &pb.CommentDeletedResponse{}, nil
 }

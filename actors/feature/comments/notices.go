@@ -26,7 +26,7 @@ const (
 
 // mentionedIn returns the first people whom a message mentions, without the caller.
 func mentionedIn(tx *entity.Tx, sent *pb.MessageSent) []string {
-	all := slices.DeleteFunc(conversation.Mentioned(sent), func(id string) bool { return id == tx.Caller().User })
+	all := slices.DeleteFunc(conversation.MentionedUsers(sent), func(id string) bool { return id == tx.Caller().User })
 	return all[:min(len(all), maxMentioned)]
 }
 
@@ -39,7 +39,7 @@ func notifyMentioned(tx *entity.Tx, sent *pb.MessageSent) {
 		}
 	}
 	row := &pb.Noticed{}
-	for _, m := range conversation.WhoReads(tx, tx.Head().Message, members) {
+	for _, m := range conversation.FilterReaders(tx, tx.Head().Message, members) {
 		conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Seq: tx.Head().Message, Why: pb.PostNotice_MENTIONED})
 		row.Members = append(row.Members, m.Number)
 	}
@@ -56,7 +56,7 @@ func notifyConcerned(tx *entity.Tx, thread *pb.Thread, sent *pb.MessageSent, aut
 		if id != "" && id != me && !slices.ContainsFunc(all, func(n *pb.NotifyOfPostRequest) bool { return n.UserId == id }) {
 			all = append(all, &pb.NotifyOfPostRequest{UserId: id, ConversationId: info.Under, Seq: info.Post, Why: why, Comment: tx.Head().Message})
 			above = append(above, &pb.PostStandingRequest{ConversationId: info.Under, Seq: info.Post, UserId: id})
-			shown = append(shown, &pb.PostShownRequest{Author: me, Reader: id, Kind: conversation.CommentReaders(conversation.Above(tx, me))})
+			shown = append(shown, &pb.PostShownRequest{Author: me, Reader: id, Kind: conversation.CommentReaders(conversation.ParentPostAccess(tx, me))})
 		}
 	}
 	for _, id := range mentionedIn(tx, sent) {
@@ -120,7 +120,7 @@ func formerReaders(tx *entity.Tx, seq uint64, numbers []uint32) []uint32 {
 			members = append(members, m)
 		}
 	}
-	readers := conversation.WhoReads(tx, seq, members)
+	readers := conversation.FilterReaders(tx, seq, members)
 	return slices.DeleteFunc(slices.Clone(numbers), func(number uint32) bool {
 		return slices.ContainsFunc(readers, func(m *pb.Member) bool { return m.Number == number })
 	})
@@ -145,7 +145,7 @@ func reviewNoticed(tx *entity.Tx) {
 func recall(tx *entity.Tx, req *pb.RecallNoticesRequest) (*pb.RecallNoticesResponse, error) {
 	if req.Comment != 0 {
 		tellWithdrawn(tx, req)
-	} else if conversation.Stands(tx, req.Seq) && conversation.ForFewer(tx, req.Seq) {
+	} else if conversation.MessageExists(tx, req.Seq) && conversation.IsRestrictedPost(tx, req.Seq) {
 		tellWithdrawn(tx, &pb.RecallNoticesRequest{Seq: req.Seq, Members: formerReaders(tx, req.Seq, req.Members)})
 	}
 	return &pb.RecallNoticesResponse{}, nil

@@ -40,7 +40,7 @@ func give(tx *entity.Tx, req *pb.GiveConsentRequest) (*pb.GiveConsentResponse, e
 	case user.NeedsGuardian(tx) && !slices.Contains(guardian.GetPurposes(), p.Name):
 		return nil, entity.Errorf(entity.Denied, "your guardian has to allow this first")
 	}
-	if err := user.Record(tx, p.Name, p.Version, true); err != nil {
+	if err := user.RecordConsent(tx, p.Name, p.Version, true); err != nil {
 		return nil, err
 	}
 	tx.Emit(&pb.ConsentGiven{Purpose: p.Name})
@@ -52,7 +52,7 @@ func withdraw(tx *entity.Tx, req *pb.WithdrawConsentRequest) (*pb.WithdrawConsen
 	if err != nil {
 		return nil, err
 	}
-	return &pb.WithdrawConsentResponse{}, user.Withdraw(tx, p)
+	return &pb.WithdrawConsentResponse{}, user.WithdrawConsent(tx, p)
 }
 
 // find returns the purpose of a request, if the caller is the user.

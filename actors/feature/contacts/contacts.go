@@ -48,7 +48,7 @@ var maxContacts = entity.NewCount("max_contacts", 5000, entity.Setting[int]{Unit
 var books = entity.OneRow[pb.ContactBook]()
 
 func save(tx *entity.Tx, req *pb.SaveContactRequest) (*pb.SaveContactResponse, error) {
-	other, err := user.SomebodyElse(tx, req.UserId)
+	other, err := user.RequireOther(tx, req.UserId)
 	if err != nil {
 		return nil, err
 	}
@@ -71,7 +71,7 @@ func save(tx *entity.Tx, req *pb.SaveContactRequest) (*pb.SaveContactResponse, e
 	user.Contacts.Put(tx, key, &pb.SavedContact{
 		UserId: req.UserId, FirstName: req.FirstName, LastName: req.LastName, At: tx.Now().UnixMilli(),
 	})
-	user.Retie(tx, other.Number)
+	user.SyncRelation(tx, other.Number)
 	tx.Emit(&pb.ContactChanged{UserId: req.UserId})
 	return &pb.SaveContactResponse{}, nil
 }
@@ -87,7 +87,7 @@ func remove(tx *entity.Tx, req *pb.RemoveContactRequest) (*pb.RemoveContactRespo
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
-	other, err := user.SomebodyElse(tx, req.UserId)
+	other, err := user.RequireOther(tx, req.UserId)
 	if err != nil {
 		return nil, err
 	}
@@ -96,7 +96,7 @@ func remove(tx *entity.Tx, req *pb.RemoveContactRequest) (*pb.RemoveContactRespo
 		return &pb.RemoveContactResponse{}, nil
 	}
 	user.Contacts.Delete(tx, key)
-	user.Retie(tx, other.Number)
+	user.SyncRelation(tx, other.Number)
 	tx.Emit(&pb.ContactChanged{UserId: req.UserId})
 	unlink(tx, other.Number)
 	return &pb.RemoveContactResponse{}, count(tx, -1)

@@ -171,7 +171,7 @@ func discover(tx *entity.Tx, number, id string, later bool) bool {
 	user.Contacts.Put(tx, contact, &pb.SavedContact{
 		UserId: id, FirstName: row.FirstName, LastName: row.LastName, At: tx.Now().UnixMilli(), Imported: true, Newcomer: later,
 	})
-	user.Retie(tx, contact.User)
+	user.SyncRelation(tx, contact.User)
 	return true
 }
 
@@ -249,7 +249,7 @@ func clear(tx *entity.Tx, req *pb.ClearContactsRequest) (*pb.ClearContactsRespon
 	}
 	for _, key := range gone {
 		user.Contacts.Delete(tx, key)
-		user.Retie(tx, key.User)
+		user.SyncRelation(tx, key.User)
 	}
 	if err := count(tx, -len(gone)); err != nil {
 		return nil, err

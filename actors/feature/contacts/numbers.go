@@ -118,7 +118,7 @@ func hold(tx *entity.Tx, req *pb.HoldNumberRequest) (*pb.HoldNumberResponse, err
 // erased gives up the phone number of an erased person.
 func erased(tx *entity.Tx, _ *pb.AccountErased) error {
 	if own, _ := owns.Get(tx); own.GetNumber() != "" {
-		user.Forgotten(tx, entity.Name(tx.Self().Tenant, own.Number))
+		user.PropagateErasure(tx, entity.Name(tx.Self().Tenant, own.Number))
 	}
 	return nil
 }
@@ -147,7 +147,7 @@ func find(v *entity.View, req *pb.FindNumberRequest) (*pb.FindNumberResponse, er
 // mayFind runs on the entity of whoever has a number.
 func mayFind(v *entity.View, req *pb.MayFindNumberRequest) (*pb.MayFindNumberResponse, error) {
 	saved := imported.Has(v, pb.ImportedContactKey{Number: req.OwnNumber})
-	may := user.May(v, user.Other{Caller: v.Caller(), Saved: saved}, pb.Act_FIND_BY_NUMBER)
+	may := user.May(v, user.Requester{Caller: v.Caller(), Saved: saved}, pb.Act_FIND_BY_NUMBER)
 	account, _ := user.Accounts.Get(v)
 	return &pb.MayFindNumberResponse{Yes: may.Allowed && account.GetUserId() == req.UserId}, nil
 }

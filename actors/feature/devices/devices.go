@@ -41,7 +41,7 @@ func connect(tx *entity.Tx, req *pb.ConnectDeviceRequest) (*pb.ConnectDeviceResp
 		return nil, err
 	}
 	if account, _ := user.Accounts.Get(tx); req.OwnToken && account.GetCreatedAt() == 0 {
-		return nil, user.NotSignedIn() // A backup from before their sign-up was restored.
+		return nil, user.ErrNotSignedIn() // A backup from before their sign-up was restored.
 	}
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
@@ -85,7 +85,7 @@ func note(tx *entity.Tx, req *pb.ConnectDeviceRequest, extra bool) bool {
 	key := pb.DeviceKey{Device: id}
 	row := &pb.Device{
 		Model: req.Model, Os: req.Os, Sdk: req.Sdk, App: req.App, Extra: extra,
-		AddedAt: tx.Now().UnixMilli(), ConnectedAt: tx.Now().Truncate(user.ConnectedEvery).UnixMilli(),
+		AddedAt: tx.Now().UnixMilli(), ConnectedAt: tx.Now().Truncate(user.ConnectedAtPrecision).UnixMilli(),
 	}
 	if req.IssuedAt > tx.Now().Unix() {
 		row.IssuedAt = req.IssuedAt

@@ -31,7 +31,7 @@ func makeRoom(tx *entity.Tx, os string) (extra bool, err error) {
 			if refuseNewest.Of(tx) && kind != platform(mine.GetOs()) {
 				return false, entity.Errorf(entity.Denied, "you are signed in on too many devices of this kind (at most %d); sign one of them out first", most)
 			}
-			if user.DeviceWaits(tx, tx.Caller().Device) {
+			if user.DeviceOnProbation(tx, tx.Caller().Device) {
 				return true, nil
 			}
 			replace(tx, id)
@@ -41,7 +41,7 @@ func makeRoom(tx *entity.Tx, os string) (extra bool, err error) {
 		return false, nil
 	}
 	for _, id := range surplus(tx, maxDevices.Of(tx), "") {
-		if user.DeviceWaits(tx, tx.Caller().Device) {
+		if user.DeviceOnProbation(tx, tx.Caller().Device) {
 			return true, nil
 		}
 		forget(tx, id)

@@ -27,8 +27,8 @@ func signOut(tx *entity.Tx, req *pb.SignOutDeviceRequest) (*pb.SignOutDeviceResp
 		return nil, err
 	}
 	dead, me := user.SignedOut.Edit(tx), tx.Caller().Device
-	if tx.Caller().Key() == "" && user.DeadThrough(dead, me) != 0 && !user.Devices.Has(tx, pb.DeviceKey{Device: me}) {
-		return nil, user.NotSignedIn() // It sent this request before its connection was closed.
+	if tx.Caller().Key() == "" && user.RevokedThrough(dead, me) != 0 && !user.Devices.Has(tx, pb.DeviceKey{Device: me}) {
+		return nil, user.ErrNotSignedIn() // It sent this request before its connection was closed.
 	}
 	resp := &pb.SignOutDeviceResponse{}
 	switch id := req.GetDeviceId(); {
@@ -49,7 +49,7 @@ func signOut(tx *entity.Tx, req *pb.SignOutDeviceRequest) (*pb.SignOutDeviceResp
 func erased(tx *entity.Tx, _ *pb.AccountErased) error {
 	dead := user.SignedOut.Edit(tx)
 	mine, _ := user.Devices.Get(tx, pb.DeviceKey{Device: tx.Caller().Device})
-	user.EndOthers(tx, dead)
+	user.RevokeOtherDevices(tx, dead)
 	user.SignedOut.Put(tx, &pb.SignedOut{OthersThrough: max(dead.OthersThrough, mine.GetIssuedAt())})
 	return nil
 }
@@ -64,7 +64,7 @@ func requireAlive(tx *entity.Tx, issued int64) error {
 	}
 	me, now := tx.Caller().Device, tx.Now().Unix()
 	leeway, life := int64(entity.TokenLeeway.Of(tx)/time.Second), int64(entity.TokenMaxLife.Of(tx)/time.Second)
-	switch last := user.DeadThrough(dead, me); {
+	switch last := user.RevokedThrough(dead, me); {
 	case last == 0 || issued > last:
 		return nil
 	case issued == 0 && now > last+life+leeway:
@@ -75,11 +75,11 @@ func requireAlive(tx *entity.Tx, issued int64) error {
 		// The server's clock was ahead when the device was signed out. This token was issued
 		// just now, so it cannot be older.
 		dead = user.SignedOut.Edit(tx)
-		user.SetDeadThrough(dead, me, issued-1)
+		user.SetRevokedThrough(dead, me, issued-1)
 		user.SignedOut.Put(tx, dead)
 		return nil
 	case now <= last+leeway && issued >= last-leeway:
 		return entity.Errorf(entity.Expired, "this device was signed out a moment ago; connect again with a new token")
 	}
-	return user.NotSignedIn()
+	return user.ErrNotSignedIn()
 }

@@ -100,7 +100,7 @@ func turned(tx *entity.Tx, req *pb.DialogTurnedRequest) (*pb.DialogTurnedRespons
 	old, known := user.Dialogs.Get(tx, key)
 	switch fresh := !known || old.Left; {
 	case req.Unaware:
-		user.Leads(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
+		user.AddDataLocation(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
 	case old.GetTurn() >= req.Turn: // The row is already newer.
 	case req.Gone:
 		remove(tx, req.ConversationId, &pb.Dialog{Turn: req.Turn})
@@ -111,7 +111,7 @@ func turned(tx *entity.Tx, req *pb.DialogTurnedRequest) (*pb.DialogTurnedRespons
 			row = &pb.Dialog{JoinedAt: tx.Now().UnixMilli()}
 		}
 		if fresh || req.Side != pb.Side_CLOSED { // A closed side does not hear of somebody new with the same id.
-			row.Peer = cmp.Or(req.Peer, user.Erased)
+			row.Peer = cmp.Or(req.Peer, user.ErasedID)
 		}
 		row.Side, row.Turn, row.Silent = req.Side, req.Turn, req.Silent
 		if opens {
@@ -128,7 +128,7 @@ func turned(tx *entity.Tx, req *pb.DialogTurnedRequest) (*pb.DialogTurnedRespons
 func deserted(tx *entity.Tx, req *pb.DialogDesertedRequest) (*pb.DialogDesertedResponse, error) {
 	key := pb.DialogKey{Conversation: req.ConversationId}
 	if row := user.Dialogs.Edit(tx, key); row.Peer != "" {
-		row.Peer = user.Erased
+		row.Peer = user.ErasedID
 		user.Dialogs.Put(tx, key, row)
 		if !row.Left {
 			tx.Emit(&pb.DialogChanged{ConversationId: req.ConversationId})

@@ -35,12 +35,12 @@ func roomFor(people bool) room {
 
 // peopleIn returns the cards of the people whom dialogs name, beginning with the caller's own.
 func peopleIn(v *entity.View, dialogs []*pb.DialogItem) (people []*pb.PersonItem) {
-	who := []user.Wanted{{UserID: v.Caller().User}}
+	who := []user.CardQuery{{UserID: v.Caller().User}}
 	known := map[string]bool{"": true, v.Caller().User: true} // The last message has no author if it is not signed.
 	for _, d := range dialogs {
-		one := user.Wanted{UserID: cmp.Or(d.Peer, d.GetInfo().GetPageOf())}
+		one := user.CardQuery{UserID: cmp.Or(d.Peer, d.GetInfo().GetPageOf())}
 		if one.UserID == "" {
-			one = user.Wanted{UserID: d.GetState().GetLast().GetBy(), Via: d.ConversationId}
+			one = user.CardQuery{UserID: d.GetState().GetLast().GetBy(), Via: d.ConversationId}
 		}
 		if !known[one.UserID] {
 			known[one.UserID] = true

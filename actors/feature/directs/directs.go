@@ -99,7 +99,7 @@ func open(tx *entity.Tx, req *pb.OpenDirectRequest) (*pb.OpenDirectResponse, err
 		info.Assistant = other
 	}
 	conversation.Info.Put(tx, info)
-	return resp, conversation.Meet(tx, &pb.DirectOpened{UserIds: []string{me, other}}, me, other, side, said.Asks)
+	return resp, conversation.InitDirect(tx, &pb.DirectOpened{UserIds: []string{me, other}}, me, other, side, said.Asks)
 }
 
 // meetAnew treats two people as strangers, although their ids have a conversation.
@@ -107,7 +107,7 @@ func meetAnew(tx *entity.Tx, mine, theirs *pb.Member, side pb.Side, asks bool) e
 	if err := takePart(tx, mine); err != nil {
 		return err
 	}
-	return conversation.Introduce(tx, theirs, side, asks)
+	return conversation.ResetSide(tx, theirs, side, asks)
 }
 
 func deleted() error {
@@ -162,12 +162,12 @@ func turn(tx *entity.Tx, m *pb.Member, side pb.Side) error {
 		door.Declined = false
 		doors.Put(tx, key, door)
 	}
-	return conversation.Turn(tx, m, side, false)
+	return conversation.SetSide(tx, m, side, false)
 }
 
 // approach runs on the other person. It asks for a shared conversation only if that can matter.
 func approach(v *entity.View, req *pb.ApproachDirectRequest) (*pb.ApproachDirectResponse, error) {
-	if user.IsErased(v) || req.UserId == user.Erased {
+	if user.IsErased(v) || req.UserId == user.ErasedID {
 		return nil, deleted()
 	}
 	if v.Policy().Assistant(req.UserId) != nil {
@@ -176,7 +176,7 @@ func approach(v *entity.View, req *pb.ApproachDirectRequest) (*pb.ApproachDirect
 	if entity.IsAssistant(req.UserId) || !user.CreateUsers.Of(v) && !user.Accounts.Has(v) { // They could not keep the dialog.
 		return nil, entity.Errorf(entity.NotFound, "there is nobody with the user id %s", req.UserId)
 	}
-	who := user.Other{Caller: v.Caller()}
+	who := user.Requester{Caller: v.Caller()}
 	side, asks := approached(v, who)
 	if asks && user.SharesGroup(v, req.UserId, req.ConversationId) {
 		who.Acquainted = true
@@ -193,14 +193,14 @@ func approach(v *entity.View, req *pb.ApproachDirectRequest) (*pb.ApproachDirect
 
 // approached returns the user's side for somebody, and whether the user has to accept them first.
 // For somebody whom the user ignores, the latter is as if they did not.
-func approached(v entity.Viewer, who user.Other) (side pb.Side, asks bool) {
-	switch user.Approached(v, who, pb.Act_SEND_MESSAGE) {
-	case user.Admitted:
+func approached(v entity.Viewer, who user.Requester) (side pb.Side, asks bool) {
+	switch user.DecideContact(v, who, pb.Act_SEND_MESSAGE) {
+	case user.ContactAllowed:
 		return pb.Side_SIDE_UNSPECIFIED, false
-	case user.Asks:
+	case user.ContactNeedsRequest:
 		return pb.Side_ASKED, true
 	default:
-		return pb.Side_CLOSED, !user.Ordinarily(v, who, pb.Act_SEND_MESSAGE)
+		return pb.Side_CLOSED, !user.MayIgnoringOverrides(v, who, pb.Act_SEND_MESSAGE)
 	}
 }
 
@@ -216,9 +216,9 @@ func unblocked(tx *entity.Tx, who *pb.PersonUnblocked) error {
 
 func tellPair(tx *entity.Tx, id string, blocked bool) {
 	t := tx.Self().Tenant
-	other := user.Other{Caller: tx.Person(id)}
+	other := user.Requester{Caller: tx.Person(id)}
 	side, _ := approached(tx, other)
-	user.LeadsToPair(tx, tx.Caller().User, id)
+	user.AddPairDataLocation(tx, tx.Caller().User, id)
 	tx.Tell(entity.Conversation(t, tx.DirectNumber(tx.Caller().User, id)), &pb.ShutDirectRequest{
 		UserId: id, Blocked: blocked, Seq: tx.Head().Seq, Side: side,
 	})
@@ -235,12 +235,12 @@ func shut(tx *entity.Tx, req *pb.ShutDirectRequest) (*pb.ShutDirectResponse, err
 	door.Blocked, door.Seq, door.Side = req.Blocked, req.Seq, req.Side
 	doors.Put(tx, key, door)
 	me, here := conversation.Member(tx, tx.Caller().User)
-	asked := conversation.Unanswered(tx, me)
+	asked := conversation.HasPendingRequest(tx, me)
 	switch {
 	case me == nil || conversation.Of(tx).GetType() != pb.Conversation_DIRECT || here != req.Blocked:
 		return &pb.ShutDirectResponse{}, nil
 	case req.Blocked:
-		return &pb.ShutDirectResponse{}, conversation.Turn(tx, me, pb.Side_CLOSED, asked)
+		return &pb.ShutDirectResponse{}, conversation.SetSide(tx, me, pb.Side_CLOSED, asked)
 	case !asked && len(me.Readable) > 0: // They had accepted this person.
 		return &pb.ShutDirectResponse{}, turn(tx, me, pb.Side_SIDE_UNSPECIFIED)
 	case req.Side == pb.Side_CLOSED || req.Side == pb.Side_ASKED && door.Declined:
@@ -251,16 +251,16 @@ func shut(tx *entity.Tx, req *pb.ShutDirectRequest) (*pb.ShutDirectResponse, err
 }
 
 func edited(tx *entity.Tx, changed *pb.MessageEdited) error {
-	conversation.Outdate(tx, changed.Seq)
+	conversation.InvalidateClosedSides(tx, changed.Seq)
 	return nil
 }
 
 func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
-	conversation.Outdate(tx, gone.Seq)
+	conversation.InvalidateClosedSides(tx, gone.Seq)
 	return nil
 }
 
 func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
-	conversation.Outdate(tx, conversation.FirstDeleted(tx, gone))
+	conversation.InvalidateClosedSides(tx, conversation.FirstDeleted(tx, gone))
 	return nil
 }

@@ -26,11 +26,11 @@ func review(tx *entity.Tx, req *pb.ReviewDirectsRequest) (*pb.ReviewDirectsRespo
 	var people []string
 	dialogs, cursor := entity.TakePage(user.Dialogs.ScanAfter(tx, nil, pb.DialogKey{Conversation: after}), limit, func(k pb.DialogKey) uint64 { return k.Conversation })
 	for _, d := range dialogs {
-		if d.Peer != "" && d.Peer != user.Erased {
+		if d.Peer != "" && d.Peer != user.ErasedID {
 			people = append(people, d.Peer)
 		}
 	}
-	if user.Rejudge(tx, tx.Self(), people); cursor != "" {
+	if user.Recheck(tx, tx.Self(), people); cursor != "" {
 		tx.Continue(&pb.ReviewDirectsRequest{Cursor: cursor})
 	}
 	return &pb.ReviewDirectsResponse{}, nil
@@ -39,7 +39,7 @@ func review(tx *entity.Tx, req *pb.ReviewDirectsRequest) (*pb.ReviewDirectsRespo
 // rejudged closes conversations that the user has never answered.
 func rejudged(tx *entity.Tx, req *pb.RejudgeRequest) error {
 	account, _ := user.Accounts.Get(tx)
-	for _, id := range user.Unfit(tx, req, pb.Act_SEND_MESSAGE) {
+	for _, id := range user.FailingRecheck(tx, req, pb.Act_SEND_MESSAGE) {
 		number := tx.DirectNumber(account.GetUserId(), id)
 		if d, _ := user.Dialogs.Get(tx, pb.DialogKey{Conversation: number}); d.GetPeer() == id && !d.Left && (d.Silent || d.Side == pb.Side_ASKED) {
 			tx.Tell(entity.Conversation(tx.Self().Tenant, number), &pb.WardOffRequest{UserId: account.UserId})
@@ -54,5 +54,5 @@ func wardOff(tx *entity.Tx, req *pb.WardOffRequest) (*pb.WardOffResponse, error)
 	if !here || minor.Number != info.Asked && minor.Number != info.Silent {
 		return &pb.WardOffResponse{}, nil
 	}
-	return &pb.WardOffResponse{Closed: true}, conversation.Turn(tx, minor, pb.Side_CLOSED, true)
+	return &pb.WardOffResponse{Closed: true}, conversation.SetSide(tx, minor, pb.Side_CLOSED, true)
 }

@@ -21,7 +21,7 @@ var requestsMade = entity.OneRow[pb.RequestsMade]()
 // mayRequest and requested run on the person who asks. An app brings together whom it likes.
 func mayRequest(v *entity.View, _ *pb.MayRequestRequest) (*pb.MayRequestResponse, error) {
 	made, _ := requestsMade.Get(v)
-	return &pb.MayRequestResponse{Yes: v.Caller().Key() != "" || !user.Ration(maxRequests.Of(v)).UsedUp(v.Now(), made.GetCountsUntil())}, nil
+	return &pb.MayRequestResponse{Yes: v.Caller().Key() != "" || !user.DailyQuota(maxRequests.Of(v)).Exhausted(v.Now(), made.GetCountsUntil())}, nil
 }
 
 func requested(tx *entity.Tx, req *pb.DialogTurnedRequest) error {
@@ -42,7 +42,7 @@ func countRequest(tx *entity.Tx, _ *pb.CountRequestRequest) (*pb.CountRequestRes
 func spend(tx *entity.Tx) {
 	if tx.Caller().Key() == "" {
 		made := requestsMade.Edit(tx)
-		made.CountsUntil = user.Ration(maxRequests.Of(tx)).Use(tx.Now(), made.CountsUntil)
+		made.CountsUntil = user.DailyQuota(maxRequests.Of(tx)).Use(tx.Now(), made.CountsUntil)
 		requestsMade.Put(tx, made)
 	}
 }
@@ -83,7 +83,7 @@ func answers[Req proto.Message](tx *entity.Tx, _ Req) error { return answer(tx) 
 
 // waits is answers for a command of which people do not expect that it accepts a request.
 func waits[Req proto.Message](tx *entity.Tx, _ Req) error {
-	if me, here := conversation.Member(tx, tx.Caller().User); here && conversation.Unanswered(tx, me) {
+	if me, here := conversation.Member(tx, tx.Caller().User); here && conversation.HasPendingRequest(tx, me) {
 		return unanswered()
 	}
 	return answer(tx)
@@ -107,9 +107,9 @@ func decline(tx *entity.Tx, _ *pb.DeclineDirectRequest) (*pb.DeclineDirectRespon
 		door.Declined = true
 		doors.Put(tx, key, door)
 	case pb.Side_CLOSED:
-		conversation.Discard(tx, me)
+		conversation.DiscardHistory(tx, me)
 	}
-	return &pb.DeclineDirectResponse{}, conversation.Turn(tx, me, pb.Side_CLOSED, true)
+	return &pb.DeclineDirectResponse{}, conversation.SetSide(tx, me, pb.Side_CLOSED, true)
 }
 
 func clear(tx *entity.Tx, _ *pb.ClearDirectRequest) (*pb.ClearDirectResponse, error) {
@@ -120,7 +120,7 @@ func clear(tx *entity.Tx, _ *pb.ClearDirectRequest) (*pb.ClearDirectResponse, er
 	switch {
 	case err != nil:
 		return nil, err
-	case conversation.Unanswered(tx, me):
+	case conversation.HasPendingRequest(tx, me):
 		return nil, unanswered()
 	case !conversation.Clearable(tx.Policy()) && conversation.Of(tx).Assistant == "": // An assistant has nothing to lose.
 		return nil, entity.Errorf(entity.Denied, "a conversation cannot be cleared for both people here; you can delete messages for yourself")
@@ -137,7 +137,7 @@ func sent(tx *entity.Tx, _ *pb.MessageSent) error {
 	}
 	me, here := conversation.Member(tx, tx.Caller().User)
 	if info.Asked != me.GetNumber() {
-		conversation.Announce(tx)
+		conversation.AnnounceRequest(tx)
 	}
 	switch most := maxRequestMessages.Of(tx); {
 	case !here: // The server itself sends it.

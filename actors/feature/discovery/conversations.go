@@ -52,7 +52,7 @@ func show(v *entity.View, req *pb.ShowDiscoveredRequest) (*pb.Discovered, error)
 	if l == nil || conversation.Bans.Has(v, pb.BanKey{User: v.Caller().Number}) || !l.has(req.Sought) || !isFit(v, l.holder) || l.host != "" && !isFit(v, l.host) {
 		return nil, errNotListed()
 	}
-	if v.Caller().IsNobody() && !conversation.OnWeb(v) {
+	if v.Caller().IsNobody() && !conversation.HasPublicPage(v) {
 		return nil, errNotListed()
 	}
 	if req.Seq != 0 {

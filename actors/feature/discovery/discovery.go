@@ -87,11 +87,11 @@ func find(tx *entity.Tx, req *pb.DiscoverRequest) (*pb.DiscoverResponse, error) 
 	if err := requireOffered(tx); err != nil {
 		return nil, err
 	}
-	if user.Minor(tx) && (req.District != "" || req.Kind == pb.Discovered_GATHERING || req.Kind == pb.Discovered_PAGE) {
+	if user.IsMinor(tx) && (req.District != "" || req.Kind == pb.Discovered_GATHERING || req.Kind == pb.Discovered_PAGE) {
 		return nil, entity.Errorf(entity.Denied, "only adults can look for gatherings, for pages, or in an area")
 	}
 	spend(tx)
-	return entity.Ask[*pb.DiscoverResponse](tx, &pb.GatherDiscoveredRequest{Sought: req, Minor: user.Minor(tx)})
+	return entity.Ask[*pb.DiscoverResponse](tx, &pb.GatherDiscoveredRequest{Sought: req, Minor: user.IsMinor(tx)})
 }
 
 func requireOffered(tx *entity.Tx) error {
@@ -119,7 +119,7 @@ func gather(v *entity.View, req *pb.GatherDiscoveredRequest) (*pb.DiscoverRespon
 	}
 	kinds := []pb.Discovered_Kind{pb.Discovered_TRIBE, pb.Discovered_CHANNEL, pb.Discovered_GATHERING, pb.Discovered_PAGE}
 	switch {
-	case v.Caller().IsNobody() && (!offered.Of(v) || !conversation.HasWeb(v)):
+	case v.Caller().IsNobody() && (!offered.Of(v) || !conversation.PublicPagesEnabled(v)):
 		return nil, errNotListed()
 	case v.Caller().IsNobody():
 		kinds = kinds[:1]

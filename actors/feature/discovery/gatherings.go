@@ -20,7 +20,7 @@ const reviewPause = 10 * time.Second
 // its tribe, its home unless it has an area of its own, and its rank only if an admin has announced it: anybody can join the largest tribe.
 func gatheringListing(v entity.Viewer, seq uint64) *listing {
 	g, _ := conversation.Gatherings.Get(v, pb.GatheringKey{Seq: seq})
-	if g.GetLastEndsAt() <= v.Now().UnixMilli() || !conversation.OpenToStrangers(conversation.Of(v)) || !conversation.Stands(v, seq) {
+	if g.GetLastEndsAt() <= v.Now().UnixMilli() || !conversation.OpenToStrangers(conversation.Of(v)) || !conversation.MessageExists(v, seq) {
 		return nil
 	}
 	settings, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: seq})
@@ -28,7 +28,7 @@ func gatheringListing(v entity.Viewer, seq uint64) *listing {
 	if tribe == nil || settings.GetKind() != pb.Readers_PUBLIC || post.By == "" {
 		return nil
 	}
-	words := conversation.Words(post.Body.(*pb.MessageSent).Content)
+	words := conversation.PlainText(post.Body.(*pb.MessageSent).Content)
 	l := &listing{kind: pb.Discovered_GATHERING, holder: post.By, host: tribe.holder, text: words, tags: tribe.tags, area: cmp.Or(g.Area, tribe.area)}
 	for _, d := range slices.Backward(g.Dates) {
 		if !d.Cancelled && d.EndsAt > v.Now().UnixMilli() {

@@ -85,7 +85,7 @@ func keyOf(v entity.Viewer, kind pb.Discovered_Kind, sort, text string) uint64 {
 // districtsAround returns the district of an area and those next to it. So a search looks up one key, and has no border next to the searcher.
 func districtsAround(area string) []geo.Area {
 	if a, ok := geo.Parse(area); ok {
-		return a.In(geo.Coarsest).Around()
+		return a.Parent(geo.Coarsest).WithNeighbours()
 	}
 	return nil
 }
@@ -117,7 +117,7 @@ func (l *listing) has(req *pb.DiscoverRequest) bool {
 	if err != nil {
 		return false
 	}
-	_, has := s.phrases.In(l.words())
+	_, has := s.phrases.Match(l.words())
 	return has && (s.tag == "" || slices.ContainsFunc(l.tags, func(tag string) bool { return plainTag(tag) == s.tag })) &&
 		(s.district == 0 || slices.Contains(districtsAround(l.area), s.district))
 }
@@ -134,13 +134,13 @@ func (l *listing) shown() *pb.Discovered {
 // A sought is a request that has been checked.
 type sought struct {
 	*pb.DiscoverRequest
-	phrases  *text.Phrases
+	phrases  *text.Query
 	tag      string
 	district geo.Area
 }
 
 func parseSought(req *pb.DiscoverRequest) (*sought, error) {
-	phrases, err := text.Parse(req.GetWords(), text.Manner{Names: true})
+	phrases, err := text.ParseQuery(req.GetWords(), text.MatchOptions{Prefix: true})
 	if err != nil {
 		return nil, err
 	}

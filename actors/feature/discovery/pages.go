@@ -21,11 +21,11 @@ func setPage(tx *entity.Tx, req *pb.SetListedPageRequest) (*pb.SetListedPageResp
 	if err := requireOffered(tx); err != nil {
 		return nil, err
 	}
-	if !user.Consented(tx, listedPage) || user.Minor(tx) {
+	if !user.Consented(tx, listedPage) || user.IsMinor(tx) {
 		return nil, entity.Errorf(entity.Denied, "only adults who let people find their page can give it tags or a district (Consents.Give)")
 	}
 	district, err := parseDistrict(req.District)
-	row := &pb.ListedPage{Tags: conversation.TidyTags(req.Tags)}
+	row := &pb.ListedPage{Tags: conversation.NormalizeTags(req.Tags)}
 	if len(row.Tags) > conversation.MaxTags {
 		return nil, entity.Errorf(entity.TooLarge, "a page has at most %d tags", conversation.MaxTags)
 	}
@@ -54,16 +54,16 @@ func getPage(v *entity.View, _ *pb.GetListedPageRequest) (*pb.GetListedPageRespo
 // pageListing returns the listing of the user's page, or nil. It has only what everybody may see.
 func pageListing(v entity.Viewer) *listing {
 	account, _ := user.Accounts.Get(v)
-	if account.GetUserId() == "" || !user.Consented(v, listedPage) || user.Minor(v) {
+	if account.GetUserId() == "" || !user.Consented(v, listedPage) || user.IsMinor(v) {
 		return nil
 	}
 	profile, _ := user.Profiles.Get(v)
 	own, _ := described.Get(v)
 	l := &listing{kind: pb.Discovered_PAGE, holder: account.UserId, name: nameOf(profile), tags: own.GetTags(), area: own.GetDistrict()}
-	if user.Suppose(v, pb.Audience_EVERYBODY, pb.Act_SEE_BIO).Allowed {
+	if user.MayAudience(v, pb.Audience_EVERYBODY, pb.Act_SEE_BIO).Allowed {
 		l.text = profile.GetBio()
 	}
-	if follows, ok := user.Follows.Get(v); ok && user.Suppose(v, pb.Audience_EVERYBODY, pb.Act_SEE_FOLLOWS).Allowed {
+	if follows, ok := user.FollowCounts.Get(v); ok && user.MayAudience(v, pb.Audience_EVERYBODY, pb.Act_SEE_FOLLOWS).Allowed {
 		l.members = follows.Followers // The order and the cursors show its rank.
 	}
 	return l
@@ -91,7 +91,7 @@ func showPage(v *entity.View, req *pb.ShowDiscoveredPageRequest) (*pb.Discovered
 	caller, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: v.Caller().User, Towards: l.holder})
 	card, _ := entity.Ask[*pb.CardResponse](v, &pb.CardRequest{UserId: l.holder}) // Without one, nothing is shown.
 	person := card.GetPerson()
-	if may := user.May(v, user.Other{Caller: v.Caller()}, pb.Act_SEE_BIO); !may.Allowed && may.Reason == pb.Reason_EXCEPTION {
+	if may := user.May(v, user.Requester{Caller: v.Caller()}, pb.Act_SEE_BIO); !may.Allowed && may.Reason == pb.Reason_EXCEPTION {
 		l.tags, l.area = nil, "" // Somebody from whom the user hides their bio by name must not learn their district, either.
 	}
 	if profile, _ := user.Profiles.Get(v); person != nil {
@@ -115,7 +115,7 @@ func agreed(tx *entity.Tx, given *pb.ConsentGiven) error {
 	switch {
 	case given.Purpose != listedPage.Name && given.Purpose != recommending.Name:
 		return nil
-	case user.Minor(tx):
+	case user.IsMinor(tx):
 		return entity.Errorf(entity.Denied, "only adults can agree to this")
 	}
 	return pageChanged(tx, given)
@@ -132,13 +132,13 @@ func withdrawn(tx *entity.Tx, gone *pb.ConsentWithdrawn) error {
 }
 
 func ageChanged(tx *entity.Tx, _ *pb.AgeChanged) error {
-	if !user.Minor(tx) {
+	if !user.IsMinor(tx) {
 		return nil
 	}
-	if err := user.Withdraw(tx, listedPage); err != nil {
+	if err := user.WithdrawConsent(tx, listedPage); err != nil {
 		return err
 	}
-	return user.Withdraw(tx, recommending)
+	return user.WithdrawConsent(tx, recommending)
 }
 
 func erased(tx *entity.Tx, _ *pb.AccountErased) error {

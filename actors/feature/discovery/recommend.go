@@ -58,7 +58,7 @@ func requireConsent(tx *entity.Tx) error {
 	if err := requireOffered(tx); err != nil {
 		return err
 	}
-	if !user.Consented(tx, recommending) || user.Minor(tx) {
+	if !user.Consented(tx, recommending) || user.IsMinor(tx) {
 		return entity.Errorf(entity.Denied, "recommendations are for adults who have chosen them (Consents.Give)")
 	}
 	return nil
@@ -73,7 +73,7 @@ func dismiss(tx *entity.Tx, req *pb.DismissRecommendedRequest) (*pb.DismissRecom
 		return nil, entity.Errorf(entity.Invalid, "conversation_id must be the id of a tribe, and seq that of a post or 0")
 	}
 	if key := (pb.DismissedKey{Conversation: req.ConversationId, Post: req.Seq}); !dismissed.Has(tx, key) {
-		for _, oldest := range user.Beyond(dismissed.Scan(tx, nil), maxDismissed-1) {
+		for _, oldest := range user.KeysBeyondLatest(dismissed.Scan(tx, nil), maxDismissed-1) {
 			dismissed.Delete(tx, oldest)
 		}
 		dismissed.Put(tx, key, &pb.Dismissed{ConversationId: req.ConversationId, Seq: req.Seq, At: tx.Now().UnixMilli()})

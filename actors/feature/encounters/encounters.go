@@ -65,7 +65,7 @@ func requireOn(v entity.Viewer) error {
 	switch unmet := user.RequireMet(v); {
 	case !offered.Of(v):
 		return entity.Errorf(entity.Unsupported, "encounters are not offered here")
-	case user.Minor(v):
+	case user.IsMinor(v):
 		return entity.Errorf(entity.Denied, "encounters are only for adults")
 	case unmet != nil:
 		return unmet
@@ -105,7 +105,7 @@ func learn(tx *entity.Tx, req *pb.LearnEncounterRequest) (*pb.LearnEncounterResp
 
 func know(tx *entity.Tx, other entity.Caller, part uint32) {
 	row := known.Edit(tx, pb.EncounterKey{User: other.Number})
-	row.UserId, row.At = other.User, max(row.At, meeting.Part(part).Begins().UnixMilli())
+	row.UserId, row.At = other.User, max(row.At, meeting.Part(part).Start().UnixMilli())
 	keep(tx, other.Number, row)
 	changed(tx)
 }
@@ -145,7 +145,7 @@ func list(v *entity.View, req *pb.ListEncountersRequest) (*pb.ListEncountersResp
 	if err := cmp.Or(user.RequireSelf(v), err); err != nil {
 		return nil, err
 	}
-	resp := &pb.ListEncountersResponse{Offered: offered.Of(v) && !user.Minor(v), On: requireOn(v) == nil}
+	resp := &pb.ListEncountersResponse{Offered: offered.Of(v) && !user.IsMinor(v), On: requireOn(v) == nil}
 	if !resp.On {
 		return resp, nil
 	}
@@ -238,7 +238,7 @@ func withdrawn(tx *entity.Tx, said *pb.ConsentWithdrawn) error {
 }
 
 func ageChanged(tx *entity.Tx, _ *pb.AgeChanged) error {
-	if user.Minor(tx) {
+	if user.IsMinor(tx) {
 		end(tx)
 	}
 	return nil

@@ -40,7 +40,7 @@ func met(tx *entity.Tx, req *pb.MetRequest) (*pb.MetResponse, error) {
 	if meetings.Has(tx, key) || tookBack(tx, req.Part, req.Word) || !agreed(tx, other) {
 		return &pb.MetResponse{}, nil
 	}
-	row := &pb.Meeting{At: part.Begins().UnixMilli()}
+	row := &pb.Meeting{At: part.Start().UnixMilli()}
 	if days, told := thatWeek(tx, key); !told && (days <= mostDays || user.IsFriend(tx, other)) {
 		row.Told, row.RevealAt = true, revealTime(tx, key).UnixMilli()
 		tx.TellAt(key.AppendTo(nil), time.UnixMilli(row.RevealAt), &pb.RevealRequest{Part: req.Part, OtherId: other.User})
@@ -78,7 +78,7 @@ func thatWeek(tx *entity.Tx, of pb.MeetingKey) (days int, told bool) {
 func revealTime(tx *entity.Tx, key pb.MeetingKey) time.Time {
 	chance := binary.BigEndian.Uint64(tx.Seal("encounter", fmt.Sprint(tx.Self().ID, key.User, key.Part, tx.Now().UnixMilli())))
 	delay := leastDelay + time.Duration(chance%uint64(mostDelay-leastDelay))
-	return tx.Now().Add(max(0, meeting.Part(key.Part).Ends().Sub(tx.Now())) + delay)
+	return tx.Now().Add(max(0, meeting.Part(key.Part).End().Sub(tx.Now())) + delay)
 }
 
 // reveal may run early. A time that is further away than any can be was set by a clock that was ahead.
@@ -103,7 +103,7 @@ func reveal(tx *entity.Tx, req *pb.RevealRequest) (*pb.RevealResponse, error) {
 }
 
 func lead(tx *entity.Tx, req *pb.LeadToMeetingRequest) (*pb.LeadToMeetingResponse, error) {
-	if keepLead(tx, req.User, meeting.Part(req.Part)); !user.Consented(tx, purpose) || user.Minor(tx) || tookBack(tx, req.Part, req.Word) { // That has changed since they were asked.
+	if keepLead(tx, req.User, meeting.Part(req.Part)); !user.Consented(tx, purpose) || user.IsMinor(tx) || tookBack(tx, req.Part, req.Word) { // That has changed since they were asked.
 		unmeetBoth(tx, req.User)
 	}
 	return &pb.LeadToMeetingResponse{}, nil
@@ -115,7 +115,7 @@ func leadTo(tx *entity.Tx, other uint64) pb.MeetingLeadKey {
 
 func keepLead(tx *entity.Tx, other uint64, part meeting.Part) {
 	key := leadTo(tx, other)
-	leads.Put(tx, key, &pb.MeetingLead{At: max(leads.Edit(tx, key).At, part.Ends().UnixMilli())})
+	leads.Put(tx, key, &pb.MeetingLead{At: max(leads.Edit(tx, key).At, part.End().UnixMilli())})
 }
 
 func unmeet(tx *entity.Tx, req *pb.UnmeetRequest) (*pb.UnmeetResponse, error) {

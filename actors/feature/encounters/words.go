@@ -51,7 +51,7 @@ func report(tx *entity.Tx, req *pb.ReportMeetingsRequest) (*pb.ReportMeetingsRes
 	}
 	if len(row.Words) > old {
 		tellPoints(tx, part, row.Words[old:], func(words [][]byte) entity.Message { return &pb.CompareWordsRequest{Part: req.Part, Words: words} })
-		row.Until = part.Ends().UnixMilli()
+		row.Until = part.End().UnixMilli()
 		reported.Put(tx, key, row)
 	}
 	return &pb.ReportMeetingsResponse{}, nil
@@ -68,7 +68,7 @@ func tookBack(tx *entity.Tx, part uint32, word []byte) bool {
 }
 
 func over(tx *entity.Tx, part meeting.Part) bool {
-	return tx.Now().Sub(part.Ends()) >= reportTime.Of(tx)
+	return tx.Now().Sub(part.End()) >= reportTime.Of(tx)
 }
 
 // tellPoints sends each meeting point those of the words that belong there.
@@ -96,7 +96,7 @@ func retractAll(tx *entity.Tx) {
 
 // keyOf has the hour in which the part ends, so that all words of a meeting point are deleted together.
 func keyOf(part uint32, word []byte) pb.WaitingWordKey {
-	return pb.WaitingWordKey{Hour: entity.Hour(meeting.Part(part).Ends().Add(-time.Millisecond)), Word: string(word)}
+	return pb.WaitingWordKey{Hour: entity.Hour(meeting.Part(part).End().Add(-time.Millisecond)), Word: string(word)}
 }
 
 // compare joins the first two people who say a word. A third one waits in vain: nobody can say a word twice.

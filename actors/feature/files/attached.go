@@ -73,9 +73,9 @@ func attach(tx *entity.Tx, seq uint64, row *pb.Attached) {
 // copied runs on the owner of a file.
 func copied(tx *entity.Tx, req *pb.FileCopiedRequest) (*pb.FileCopiedResponse, error) {
 	if there := entity.Conversation(tx.Self().Tenant, req.ConversationId); user.Accounts.Has(tx) {
-		user.Leads(tx, there)
+		user.AddDataLocation(tx, there)
 	} else {
-		user.Forgotten(tx, there)
+		user.PropagateErasure(tx, there)
 	}
 	return &pb.FileCopiedResponse{}, nil
 }
@@ -118,7 +118,7 @@ func reserve(tx *entity.Tx, req *pb.ReserveFilesRequest) (*pb.ReserveFilesRespon
 	}
 	n := min(len(req.Refs), filesAtOnce)
 	tellOwners(tx, req.Refs[:n], req.Ended)
-	conversation.Reserve(tx, req.Refs[n:], req.Ended)
+	conversation.ReserveFiles(tx, req.Refs[n:], req.Ended)
 	return &pb.ReserveFilesResponse{}, nil
 }
 
@@ -167,19 +167,19 @@ func forgetPage(tx *entity.Tx, req *pb.ForgetFilesPageRequest) (*pb.ForgetFilesP
 		if ownedBy(tx, row, req.User) {
 			theirs = append(theirs, key.Seq)
 		}
-		if looked++; looked == lookedAtOnce || len(theirs) == conversation.RevokedAtOnce {
+		if looked++; looked == lookedAtOnce || len(theirs) == conversation.RevokeBatch {
 			tx.Continue(&pb.ForgetFilesPageRequest{User: req.User, After: key.Seq})
 			break
 		}
 	}
 	for _, seq := range theirs {
-		conversation.TakeBack(tx, seq)
+		conversation.RevokeAsServer(tx, seq)
 	}
 	return &pb.ForgetFilesPageResponse{}, nil
 }
 
 func shared(v *entity.View, req *pb.SharedFilesRequest) (*pb.SharedFilesResponse, error) {
-	if _, err := conversation.RequireFetcher(v); err != nil {
+	if _, err := conversation.RequireFileAccess(v); err != nil {
 		return nil, err
 	}
 	resp, reach := &pb.SharedFilesResponse{}, v.Reach(v.Caller())
@@ -189,7 +189,7 @@ func shared(v *entity.View, req *pb.SharedFilesRequest) (*pb.SharedFilesResponse
 		fill(v, reach, resp, filed(v, reach, 0, before), limit, lookedAtOnce)
 		return resp, nil
 	}
-	from := conversation.StretchBefore(v, before)
+	from := conversation.ScanWindowStart(v, before)
 	v.Unlimited(func() { fill(v, reach, resp, filed(v, reach, from, before), limit, math.MaxInt) })
 	if resp.Before == 0 && len(reach.Intervals) > 0 && from > reach.Intervals[0].From {
 		resp.Before = from

@@ -39,7 +39,7 @@ var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Query(describe),
 	entity.Command(use),
 	entity.Command(due),
-	entity.OnChange(conversation.FileLife, pb.Kind_USER, lifeChanged),
+	entity.OnChange(conversation.FileTTL, pb.Kind_USER, lifeChanged),
 	entity.Command(review),
 	entity.Before(portray),
 	entity.Before(erasing),

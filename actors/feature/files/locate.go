@@ -33,7 +33,7 @@ func seenAt(v *entity.View, at *pb.FilePlace, owner uint64) (name string, err er
 	case v.Caller().IsTenant() && (at.UserId != "" || at.Seq != 0): // A key that moderates gets what was reported, and reads nothing else.
 		return "", noFile()
 	case at.UserId != "":
-		card := user.Cards(v, []user.Wanted{{UserID: at.UserId, Via: at.ConversationId}})[0]
+		card := user.Cards(v, []user.CardQuery{{UserID: at.UserId, Via: at.ConversationId}})[0]
 		if card.Err != nil {
 			return "", card.Err
 		}
@@ -56,12 +56,12 @@ func seenAt(v *entity.View, at *pb.FilePlace, owner uint64) (name string, err er
 }
 
 func carries(v *entity.View, req *pb.CarriesFileRequest) (*pb.CarriesFileResponse, error) {
-	me, message, err := conversation.Fetched(v, req.Seq)
+	me, message, err := conversation.MessageForDownload(v, req.Seq)
 	switch {
 	case err != nil:
 		return nil, err
 	case message.Revoked:
-		return nil, conversation.Revoked(req.Seq)
+		return nil, conversation.ErrRevoked(req.Seq)
 	case !slices.Contains(conversation.Files(message.Content), req.Ref) && !conversation.InAlbum(v, req.Seq, req.Ref):
 		return nil, noFile()
 	case message.Content.GetImage().GetOnce():

@@ -65,7 +65,7 @@ func openable(v *entity.View, req *pb.OpenableRequest) (*pb.OpenableResponse, er
 // mayOpen returns the caller's row, or why they cannot open a picture. The author gets the same answer
 // whether it was opened or not.
 func mayOpen(v entity.Viewer, seq uint64) (*pb.Member, error) {
-	me, err := conversation.RequireFetcher(v)
+	me, err := conversation.RequireFileAccess(v)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func mayOpen(v entity.Viewer, seq uint64) (*pb.Member, error) {
 	row, _ := attached.Get(v, pb.AttachedKey{Seq: seq})
 	switch {
 	case message.Revoked:
-		return nil, conversation.Revoked(seq)
+		return nil, conversation.ErrRevoked(seq)
 	case row.GetUntil() == 0:
 		return nil, entity.Errorf(entity.Invalid, "message %d has no picture that opens once", seq)
 	case event.By == me.UserId || me.Since >= seq:

@@ -54,7 +54,7 @@ func put(tx *entity.Tx, id uint64, f *pb.OwnFile) {
 
 // endOf returns when something has to happen to a file, in Unix milliseconds; 0: never.
 func endOf(tx *entity.Tx, id uint64, f *pb.OwnFile) int64 {
-	switch life := conversation.FileLife.Of(tx); {
+	switch life := conversation.FileTTL.Of(tx); {
 	case f.Closing:
 		return cmp.Or(f.Due, tx.Now().Add(closeWait).UnixMilli())
 	case f.Uses == 0:

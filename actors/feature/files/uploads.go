@@ -29,7 +29,7 @@ func begin(tx *entity.Tx, req *pb.BeginFileRequest) (*pb.BeginFileResponse, erro
 		return nil, err
 	}
 	f := &pb.OwnFile{
-		Name: conversation.FileName(req.Name), At: tx.Now().UnixMilli(), Length: req.Bytes, ClaimedMime: strings.ToLower(req.Mime), Original: req.Original,
+		Name: conversation.SanitizeFileName(req.Name), At: tx.Now().UnixMilli(), Length: req.Bytes, ClaimedMime: strings.ToLower(req.Mime), Original: req.Original,
 	}
 	space := spaces.Edit(tx)
 	if err := admit(tx, space, f); err != nil {

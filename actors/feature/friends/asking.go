@@ -10,7 +10,7 @@ import (
 )
 
 func ask(tx *entity.Tx, req *pb.AskFriendRequest) (*pb.AskFriendResponse, error) {
-	other, err := user.SomebodyElse(tx, req.UserId)
+	other, err := user.RequireOther(tx, req.UserId)
 	if err != nil {
 		return nil, err
 	}
@@ -32,7 +32,7 @@ func ask(tx *entity.Tx, req *pb.AskFriendRequest) (*pb.AskFriendResponse, error)
 	if err := mayAsk(tx, other); err != nil {
 		return nil, err
 	}
-	said, err := entity.Ask[*pb.KnockFriendResponse](tx, &pb.KnockFriendRequest{UserId: req.UserId, Answers: req.Answers, Minor: user.Minor(tx)})
+	said, err := entity.Ask[*pb.KnockFriendResponse](tx, &pb.KnockFriendRequest{UserId: req.UserId, Answers: req.Answers, Minor: user.IsMinor(tx)})
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +70,7 @@ func send(tx *entity.Tx, other entity.Caller, req *pb.AskFriendRequest, said *pb
 func tellPair(tx *entity.Tx, other string, req *pb.DecideFriendRequest) {
 	account, _ := user.Accounts.Get(tx)
 	req.By, req.About = account.GetUserId(), other
-	user.LeadsToPair(tx, req.By, other)
+	user.AddPairDataLocation(tx, req.By, other)
 	tx.Tell(entity.Conversation(tx.Self().Tenant, tx.DirectNumber(req.By, other)), req)
 }
 
@@ -189,7 +189,7 @@ func find(tx *entity.Tx, id string) (entity.Caller, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return entity.Caller{}, err
 	}
-	return user.SomebodyElse(tx, id)
+	return user.RequireOther(tx, id)
 }
 
 func decline(tx *entity.Tx, req *pb.DeclineFriendRequest) (*pb.DeclineFriendResponse, error) {
@@ -238,7 +238,7 @@ func part(tx *entity.Tx, other entity.Caller, why pb.DecideFriendRequest_Decisio
 
 // blocked tells the pair in any case: a request of the other one may be on its way.
 func blocked(tx *entity.Tx, e *pb.PersonBlocked) error {
-	other, err := user.SomebodyElse(tx, e.UserId)
+	other, err := user.RequireOther(tx, e.UserId)
 	if err == nil {
 		part(tx, other, pb.DecideFriendRequest_BLOCK)
 	}

@@ -123,7 +123,7 @@ func told(tx *entity.Tx, req *pb.FriendToldRequest) (*pb.FriendToldResponse, err
 		return nil, err
 	}
 	other := tx.Person(req.OtherId)
-	user.LeadsToPair(tx, req.UserId, req.OtherId)
+	user.AddPairDataLocation(tx, req.UserId, req.OtherId)
 	key, resp := pb.FriendKey{User: other.Number}, &pb.FriendToldResponse{}
 	request, asked := pending.Get(tx, pb.PendingFriendKey(key))
 	switch req.State {

@@ -33,7 +33,7 @@ func review(tx *entity.Tx, req *pb.ReviewFriendsRequest) (*pb.ReviewFriendsRespo
 		people, next.Cursor = user.TakePeople(pending.ScanAfter(tx, nil, pb.PendingFriendKey{User: after}), limit, func(k pb.PendingFriendKey) uint64 { return k.User })
 		next.Friends = next.Cursor == ""
 	}
-	user.Rejudge(tx, tx.Self(), people)
+	user.Recheck(tx, tx.Self(), people)
 	if next.Cursor != "" || !req.Friends {
 		tx.Continue(next)
 	}
@@ -42,7 +42,7 @@ func review(tx *entity.Tx, req *pb.ReviewFriendsRequest) (*pb.ReviewFriendsRespo
 
 // rejudged ends friendships and requests. A minor may ask anybody, if they know whom they ask.
 func rejudged(tx *entity.Tx, req *pb.RejudgeRequest) error {
-	for _, id := range user.Unfit(tx, req, pb.Act_SEND_MESSAGE) {
+	for _, id := range user.FailingRecheck(tx, req, pb.Act_SEND_MESSAGE) {
 		other := tx.Person(id)
 		switch p, asked := pending.Get(tx, pb.PendingFriendKey{User: other.Number}); {
 		case asked && !p.Sent:

@@ -37,7 +37,7 @@ func rulesFor(v entity.Viewer, id string) (*pb.FriendRules, error) {
 		return nil, entity.Errorf(entity.NotFound, "there is nobody with the user id %s", id)
 	}
 	chosen := rules.Edit(v)
-	switch quiet := user.HasBlocked(v, v.Caller()) || user.Under16(v); {
+	switch quiet := user.HasBlocked(v, v.Caller()) || user.IsUnder16(v); {
 	case chosen.Rule == pb.FriendRules_RULE_UNSPECIFIED, quiet && chosen.Rule == pb.FriendRules_AT_ONCE:
 		chosen.Rule = pb.FriendRules_CONFIRM
 	case quiet && chosen.Rule == pb.FriendRules_ANSWER:
@@ -53,7 +53,7 @@ func setRules(tx *entity.Tx, req *pb.SetFriendRulesRequest) (*pb.SetFriendRulesR
 	if err := validateRules(req); err != nil {
 		return nil, err
 	}
-	if joins(req.Rule) && user.Under16(tx) {
+	if joins(req.Rule) && user.IsUnder16(tx) {
 		return nil, entity.Errorf(entity.Denied, "you have to confirm each friend until you are 16")
 	}
 	old, _ := rules.Get(tx)
@@ -138,9 +138,9 @@ func knock(v *entity.View, req *pb.KnockFriendRequest) (*pb.KnockFriendResponse,
 		Joins: joins(chosen.Rule) && requireRoom(v) == nil, // Otherwise it is a request, which waits for room.
 		Reads: chosen.Rule == pb.FriendRules_REVIEW,
 	}
-	who := user.Other{Caller: v.Caller(), Acquainted: user.HasDirect(v, v.Caller())}
-	resp.Wordless = user.Approached(v, who, pb.Act_SEND_MESSAGE) == user.Ignored
-	resp.Unheard = resp.Wordless && user.Minor(v) && !req.Minor
+	who := user.Requester{Caller: v.Caller(), Acquainted: user.HasDirect(v, v.Caller())}
+	resp.Wordless = user.DecideContact(v, who, pb.Act_SEND_MESSAGE) == user.ContactIgnored
+	resp.Unheard = resp.Wordless && user.IsMinor(v) && !req.Minor
 	for i, q := range chosen.Questions {
 		// All answers are compared, so that the time does not tell which one is wrong.
 		if chosen.Rule == pb.FriendRules_ANSWER && !hmac.Equal(hashAnswer(v, chosen.At, i, req.Answers[i]), q.Answer) {

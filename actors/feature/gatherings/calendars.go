@@ -32,19 +32,19 @@ func listCalendars(v *entity.View, _ *pb.ListCalendarsRequest) (*pb.ListCalendar
 		return nil, err
 	}
 	resp := &pb.ListCalendarsResponse{}
-	if user.DeviceWaits(v, v.Caller().Device) { // An address would outlive it.
+	if user.DeviceOnProbation(v, v.Caller().Device) { // An address would outlive it.
 		return resp, nil
 	}
 	for key, row := range calendars.Scan(v, nil) {
-		address := conversation.CalendarAddress{Owner: v.Self(), Tribe: key.Tribe, Proof: proof(v, key, row)}
+		address := conversation.CalendarAddress{Owner: v.Self(), Tribe: key.Tribe, Secret: proof(v, key, row)}
 		resp.Calendars = append(resp.Calendars, &pb.CalendarItem{TribeId: key.Tribe, Path: address.Path(), At: row.At})
 	}
 	return resp, nil
 }
 
 // proof is the secret part of an address. With the time it also differs from one that a restored backup has lost, or an earlier user with this id had.
-func proof(v *entity.View, key pb.CalendarKey, row *pb.Calendar) [conversation.CalendarProofBytes]byte {
-	return [conversation.CalendarProofBytes]byte(v.Seal("calendar", entity.JoinCursor(v.Self().ID, key.Tribe, row.Opened, uint64(row.At))))
+func proof(v *entity.View, key pb.CalendarKey, row *pb.Calendar) [conversation.CalendarSecretBytes]byte {
+	return [conversation.CalendarSecretBytes]byte(v.Seal("calendar", entity.JoinCursor(v.Self().ID, key.Tribe, row.Opened, uint64(row.At))))
 }
 
 func closeCalendar(tx *entity.Tx, req *pb.CloseCalendarRequest) (*pb.CloseCalendarResponse, error) {
@@ -98,7 +98,7 @@ func calendarOwner(v *entity.View, req *pb.CalendarOwnerRequest) (*pb.CalendarOw
 			return &pb.CalendarOwnerResponse{UserId: account.GetUserId()}, user.RequireMet(v)
 		}
 	}
-	return nil, conversation.NoCalendar()
+	return nil, conversation.ErrCalendarNotFound()
 }
 
 // readCalendar fails if a tribe does. A calendar program would delete what is missing.

@@ -69,8 +69,8 @@ func newDate(now, starts, ends time.Time) *pb.Gathering_Date {
 
 // requireInTime refuses a date that its post would call off by its deletion: after message_life, or after so many seconds that are not 0.
 func requireInTime(v entity.Viewer, d *pb.Gathering_Date, posted time.Time, seconds uint32) error {
-	if life := conversation.GoneBy(v, d.EndsAt, posted, seconds); life != 0 {
-		return entity.Errorf(entity.Conflict, "this post deletes itself after %s, and the gathering must be over by then", conversation.Period(life))
+	if life := conversation.ExpiresBefore(v, d.EndsAt, posted, seconds); life != 0 {
+		return entity.Errorf(entity.Conflict, "this post deletes itself after %s, and the gathering must be over by then", conversation.FormatDuration(life))
 	}
 	return nil
 }
@@ -197,4 +197,4 @@ func (d date) isOver(v entity.Viewer) bool {
 	return d.EndsAt <= v.Now().UnixMilli() || d.Stage == pb.Gathering_Date_FORGOTTEN
 }
 
-func (d date) isOff(v entity.Viewer) bool { return conversation.IsOff(v, d.Gathering_Date) }
+func (d date) isOff(v entity.Viewer) bool { return conversation.IsDateCancelled(v, d.Gathering_Date) }

@@ -39,7 +39,7 @@ func (g gathering) soon(tx *entity.Tx) {
 }
 
 func tick(tx *entity.Tx, req *pb.TickGatheringRequest) (*pb.TickGatheringResponse, error) {
-	if g, ok := load(tx, req.Seq); ok && conversation.Stands(tx, req.Seq) && g.settle(tx) {
+	if g, ok := load(tx, req.Seq); ok && conversation.MessageExists(tx, req.Seq) && g.settle(tx) {
 		tx.EmitUnsigned(&pb.GatheringChanged{Seq: g.seq})
 	}
 	return &pb.TickGatheringResponse{}, nil
@@ -157,13 +157,13 @@ func tellPage(tx *entity.Tx, req *pb.TellGatheredRequest) (*pb.TellGatheredRespo
 	members, next := d.page(tx, req)
 	switch {
 	case req.Why == pb.PostNotice_CALLED_OFF: // Also who may not read it any more must not come in vain.
-	case !d.comes(tx) || !conversation.Stands(tx, g.seq):
+	case !d.comes(tx) || !conversation.MessageExists(tx, g.seq):
 		members = nil
 	case req.Unseat:
 		d.keepReaders(tx, members)
 		members = nil
 	default:
-		members = conversation.WhoReads(tx, g.seq, members)
+		members = conversation.FilterReaders(tx, g.seq, members)
 	}
 	for _, m := range members {
 		if knows := m.Number == g.Organiser && m.UserId == tx.Caller().User && !isReminder(req.Why); !knows && !g.mayComeOn(tx, m.Number, req.Dates[1:]) {
@@ -210,7 +210,7 @@ func (d date) page(tx *entity.Tx, req *pb.TellGatheredRequest) (members []*pb.Me
 
 // keepReaders withdraws the answers of those among some members who may not read the gathering.
 func (d date) keepReaders(tx *entity.Tx, members []*pb.Member) {
-	readers := conversation.WhoReads(tx, d.of.seq, members)
+	readers := conversation.FilterReaders(tx, d.of.seq, members)
 	for _, m := range members {
 		if !slices.Contains(readers, m) {
 			d.giveBack(tx, m.Number)

@@ -57,7 +57,7 @@ func (d date) giveBack(tx *entity.Tx, member uint32) {
 
 // readersChanged takes the seats of those for whom a gathering is not any more.
 func readersChanged(tx *entity.Tx, e *pb.PostChanged) error {
-	if g, ok := load(tx, e.Seq); ok && conversation.ForFewer(tx, e.Seq) {
+	if g, ok := load(tx, e.Seq); ok && conversation.IsRestrictedPost(tx, e.Seq) {
 		g.unseatOthers(tx)
 	}
 	return nil
@@ -83,9 +83,9 @@ func part(tx *entity.Tx, req *pb.PartRequest) (*pb.PartResponse, error) {
 	}
 	for _, pair := range [][2]*pb.Member{{me, other}, {other, me}} {
 		guest, organiser := pair[0], pair[1]
-		reader := conversation.ReaderOf(tx, tx.Person(guest.UserId))
+		reader := conversation.NewReader(tx, tx.Person(guest.UserId))
 		for _, d := range answeredBy(tx, guest.Number, false) {
-			if post := tx.Event(d.of.seq); d.of.Organiser == organiser.Number && post != nil && !(reader.Reads(post) && d.of.welcomes(tx, reader)) {
+			if post := tx.Event(d.of.seq); d.of.Organiser == organiser.Number && post != nil && !(reader.CanRead(post) && d.of.welcomes(tx, reader)) {
 				d.giveBack(tx, guest.Number)
 			}
 		}
@@ -104,7 +104,7 @@ func answeredBy(tx *entity.Tx, member uint32, turnedAway bool) (dates []date) {
 }
 
 func abandon(tx *entity.Tx, req *pb.AbandonGatheringRequest) (*pb.AbandonGatheringResponse, error) {
-	if g, ok := load(tx, req.Seq); ok && conversation.Stands(tx, req.Seq) && conversation.Of(tx).DissolvedAt == 0 {
+	if g, ok := load(tx, req.Seq); ok && conversation.MessageExists(tx, req.Seq) && conversation.Of(tx).DissolvedAt == 0 {
 		g.callOff(tx, g.coming(tx))
 	}
 	return &pb.AbandonGatheringResponse{}, nil

@@ -144,13 +144,13 @@ func mayOrganise(tx *entity.Tx, me *pb.Member, forFewer bool) error {
 		return err
 	}
 	if info.Visibility != pb.Conversation_HIDDEN { // Strangers would learn where and when to find them.
-		if standing, err := user.Standing(tx, me.UserId); err != nil || standing.Minor {
+		if standing, err := user.QueryStatus(tx, me.UserId); err != nil || standing.Minor {
 			return cmp.Or[error](err, entity.Errorf(entity.Denied, "only adults can organise a gathering in a tribe that strangers can find"))
 		}
 	}
 	all, coming, own := 0, 0, 0
 	for key, row := range conversation.OpenGatherings.Scan(tx, nil) {
-		if all++; row.EndsAt > tx.Now().UnixMilli() && conversation.ForFewer(tx, key.Seq) == forFewer && !isCalledOff(tx, key.Seq) {
+		if all++; row.EndsAt > tx.Now().UnixMilli() && conversation.IsRestrictedPost(tx, key.Seq) == forFewer && !isCalledOff(tx, key.Seq) {
 			coming++
 		}
 		if row.Organiser == me.Number {
@@ -180,7 +180,7 @@ func isCalledOff(v entity.Viewer, seq uint64) bool {
 // text returns the words of a gathering as a text, which every client can show.
 func text(v entity.Viewer, title, description string) (*pb.Content, error) {
 	title, description = strings.TrimSpace(title), strings.TrimSpace(description)
-	if title == "" || strings.ContainsFunc(title, user.Steers) {
+	if title == "" || strings.ContainsFunc(title, user.IsLayoutControl) {
 		return nil, entity.Errorf(entity.Invalid, "a gathering needs a title of one line")
 	}
 	all := &pb.Text{
@@ -189,14 +189,14 @@ func text(v entity.Viewer, title, description string) (*pb.Content, error) {
 	}
 	content := &pb.Content{Type: &pb.Content_Text{Text: all}}
 	return content, cmp.Or(
-		conversation.ValidateProse("the title", title, maxTitleChars),
-		conversation.ValidateProse("the description", description, maxDescriptionChars),
+		conversation.ValidateTextField("the title", title, maxTitleChars),
+		conversation.ValidateTextField("the description", description, maxDescriptionChars),
 		conversation.ValidateContent(v, content, mark))
 }
 
 // words is the reverse of text.
 func words(post *entity.Event) (title, description string) {
-	title, description, _ = strings.Cut(conversation.Words(post.Body.(*pb.MessageSent).Content), "\n")
+	title, description, _ = strings.Cut(conversation.PlainText(post.Body.(*pb.MessageSent).Content), "\n")
 	return title, description
 }
 
@@ -230,7 +230,7 @@ func (g gathering) setAddress(tx *entity.Tx, address string) error {
 	}
 	addresses.Put(tx, g.addressKey(), &pb.GatheringAddress{Address: address})
 	return cmp.Or(
-		conversation.ValidateProse("the address", address, maxAddressChars),
+		conversation.ValidateTextField("the address", address, maxAddressChars),
 		conversation.RequireContent(tx, pb.TextContent(address)))
 }
 
@@ -267,7 +267,7 @@ func change(tx *entity.Tx, req *pb.ChangeGatheringRequest) (*pb.ChangeGatheringR
 			return nil, err
 		}
 	}
-	moved, reworded := g.Area != old.Area || g.address(tx) != address, conversation.Reword(tx, post, content) != 0
+	moved, reworded := g.Area != old.Area || g.address(tx) != address, conversation.EditContent(tx, post, content) != 0
 	if moved {
 		g.tell(tx, pb.PostNotice_RESCHEDULED, coming...)
 	}

@@ -26,7 +26,7 @@ func download(v *entity.View, req *pb.DownloadGatheringRequest) (*pb.DownloadGat
 	if req.Date != 0 || len(numbers) == 0 {
 		numbers = []uint32{max(req.Date, 1)}
 	}
-	reader, file := conversation.ReaderOf(v, v.Caller()), ics.NewCalendarFor("Kith")
+	reader, file := conversation.NewReader(v, v.Caller()), ics.NewCalendarFor("Kith")
 	for i, number := range numbers {
 		d, err := g.date(number)
 		if err != nil {

@@ -70,8 +70,8 @@ func showsThemselves(v *entity.View, id string) bool {
 
 // seen runs on somebody who comes. The list says where they will be, so a minor is in it only for people whom they know.
 func seen(v *entity.View, req *pb.SeenAtGatheringRequest) (*pb.SeenAtGatheringResponse, error) {
-	may := user.May(v, user.Other{Caller: v.Caller(), Acquainted: req.Acquainted}, pb.Act_SEE_PROFILE).Allowed
-	return &pb.SeenAtGatheringResponse{Yes: may && !user.IsErased(v) && (!user.Minor(v) || user.IsClose(v, v.Caller()))}, nil
+	may := user.May(v, user.Requester{Caller: v.Caller(), Acquainted: req.Acquainted}, pb.Act_SEE_PROFILE).Allowed
+	return &pb.SeenAtGatheringResponse{Yes: may && !user.IsErased(v) && (!user.IsMinor(v) || user.IsClose(v, v.Caller()))}, nil
 }
 
 func turnAway(tx *entity.Tx, req *pb.TurnAwayRequest) (*pb.TurnAwayResponse, error) {
@@ -116,7 +116,7 @@ func checkIn(tx *entity.Tx, req *pb.CheckInRequest) (*pb.CheckInResponse, error)
 	case (req.Code == "") == (req.UserId == ""):
 		return nil, entity.Errorf(entity.Invalid, "give either a code or a user_id")
 	case time.UnixMilli(d.StartsAt).Sub(tx.Now()) > doorsOpen:
-		return nil, entity.Errorf(entity.Denied, "people can be checked in from %s before the beginning", conversation.Period(doorsOpen))
+		return nil, entity.Errorf(entity.Denied, "people can be checked in from %s before the beginning", conversation.FormatDuration(doorsOpen))
 	}
 	member := d.holderOf(tx, req.Code)
 	if m, _ := conversation.Member(tx, req.UserId); m != nil {

@@ -51,7 +51,7 @@ func answer(tx *entity.Tx, req *pb.AnswerGatheringRequest) (*pb.AnswerGatheringR
 	if !proto.Equal(row, old) {
 		d.withdraw(tx, me.Number)
 		d.enter(tx, me.Number, row)
-		conversation.NoteAnswer(tx, req.Seq)
+		conversation.RecordResponse(tx, req.Seq)
 		if left := d.fill(tx, atOnce); left == 0 {
 			d.of.soon(tx)
 		}
@@ -69,7 +69,7 @@ func answerable(tx *entity.Tx, me *pb.Member, req *pb.AnswerGatheringRequest) (d
 	declines := req.State == 0 || req.State == pb.Attendance_NOT_GOING
 	g, stands := load(tx, req.Seq)
 	key := pb.GatheringAnswerKey{Member: me.Number, Seq: req.Seq, Date: max(1, req.Date)}
-	if !declines || !stands || !answers.Has(tx, key) || !conversation.Stands(tx, req.Seq) {
+	if !declines || !stands || !answers.Has(tx, key) || !conversation.MessageExists(tx, req.Seq) {
 		if _, _, err := find(tx, req.Seq); err != nil {
 			return date{}, err
 		}
@@ -81,7 +81,7 @@ func answerable(tx *entity.Tx, me *pb.Member, req *pb.AnswerGatheringRequest) (d
 		return date{}, entity.Errorf(entity.Invalid, "only somebody who is going can bring guests")
 	case !declines && conversation.Of(tx).Frozen:
 		return date{}, entity.Errorf(entity.Denied, "this tribe was dissolved: you can only give back your seat")
-	case !declines && !g.welcomes(tx, conversation.ReaderOf(tx, tx.Caller())):
+	case !declines && !g.welcomes(tx, conversation.NewReader(tx, tx.Caller())):
 		return date{}, entity.Errorf(entity.Denied, "you cannot take part in this gathering")
 	case req.State == pb.Attendance_GOING && g.address(tx) != "" && !mayBeLed(tx, conversation.Name(tx, g.Organiser)):
 		return date{}, entity.Errorf(entity.Denied, "minors can only go to an address that a moderator or somebody whom they know has given")
@@ -93,7 +93,7 @@ func answerable(tx *entity.Tx, me *pb.Member, req *pb.AnswerGatheringRequest) (d
 
 // welcomes reports whether somebody who reads a gathering may also come. A moderator reads it past a block, to moderate it.
 func (g gathering) welcomes(v entity.Viewer, reader *conversation.Reader) bool {
-	return reader.Meets(conversation.Name(v, g.Organiser))
+	return reader.CanSeeUser(conversation.Name(v, g.Organiser))
 }
 
 // decide returns what somebody gets who has an answer, or none, and gives a new one. It is nil if they take it back.

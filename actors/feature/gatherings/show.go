@@ -28,7 +28,7 @@ func get(v *entity.View, req *pb.GetGatheringRequest) (*pb.GetGatheringResponse,
 	if err != nil {
 		return nil, err
 	}
-	return &pb.GetGatheringResponse{Gathering: d.show(v, conversation.ReaderOf(v, v.Caller()), post, maxWaiting)}, nil
+	return &pb.GetGatheringResponse{Gathering: d.show(v, conversation.NewReader(v, v.Caller()), post, maxWaiting)}, nil
 }
 
 // next returns the number of the next date that can take place, or else of the last.
@@ -49,7 +49,7 @@ func (d date) show(v *entity.View, reader *conversation.Reader, post *entity.Eve
 	if located {
 		item.Area = g.Area
 	}
-	if me == nil && !reader.Visits() {
+	if me == nil && !reader.CanVisit() {
 		return item // It is their own, and they have left: they learn nothing of what has happened since.
 	}
 	t, address := d.tally(v), g.address(v)
@@ -76,7 +76,7 @@ func isSheltered(v entity.Viewer, organiser string) bool {
 	if organiser == "" || conversation.Of(v).Visibility == pb.Conversation_HIDDEN {
 		return false
 	}
-	they, err := user.Standing(v, organiser)
+	they, err := user.QueryStatus(v, organiser)
 	return err != nil || they.Minor && !they.Knows
 }
 
@@ -91,7 +91,7 @@ func mayBeLed(v entity.Viewer, organiser string) bool {
 		return err == nil
 	}
 	m, _ := conversation.Member(v, organiser)
-	return conversation.Can(v, m, pb.Right_DELETE_MESSAGES) && conversation.ReaderOf(v, v.Person(organiser)).Meets(v.Caller().User)
+	return conversation.Can(v, m, pb.Right_DELETE_MESSAGES) && conversation.NewReader(v, v.Person(organiser)).CanSeeUser(v.Caller().User)
 }
 
 func list(v *entity.View, req *pb.ListGatheringsRequest) (*pb.ListGatheringsResponse, error) {
@@ -99,8 +99,8 @@ func list(v *entity.View, req *pb.ListGatheringsRequest) (*pb.ListGatheringsResp
 	if req.Cursor != "" && !ok {
 		return nil, entity.WrongCursor()
 	}
-	resp, reader := &pb.ListGatheringsResponse{}, conversation.ReaderOf(v, v.Caller())
-	if !conversation.HasPosts(v) || reader.Member() == nil && (req.Mine || !reader.Visits()) {
+	resp, reader := &pb.ListGatheringsResponse{}, conversation.NewReader(v, v.Caller())
+	if !conversation.HasPosts(v) || reader.Member() == nil && (req.Mine || !reader.CanVisit()) {
 		return resp, nil
 	}
 	limit, bytes := int(min(cmp.Or(req.Limit, usualPage), maxPage)), 0
@@ -111,7 +111,7 @@ func list(v *entity.View, req *pb.ListGatheringsRequest) (*pb.ListGatheringsResp
 		}
 		post, known := posts[d.of.seq]
 		if !known {
-			if e := v.Event(d.of.seq); e != nil && reader.Reads(e) {
+			if e := v.Event(d.of.seq); e != nil && reader.CanRead(e) {
 				post = e
 			}
 			posts[d.of.seq] = post

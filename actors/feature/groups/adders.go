@@ -34,8 +34,8 @@ var (
 func addsTooOften(v *entity.View) bool {
 	row, _ := adders.Get(v, pb.AdderKey{User: v.Caller().Number})
 	all, _ := rations.Get(v)
-	return v.Caller().Key() == "" && (user.Ration(maxAdded.Of(v)).UsedUp(v.Now(), row.GetCountsUntil()) ||
-		user.Ration(addersAtOnce*maxAdded.Of(v)).UsedUp(v.Now(), all.GetAddedUntil()) && !user.IsClose(v, v.Caller()))
+	return v.Caller().Key() == "" && (user.DailyQuota(maxAdded.Of(v)).Exhausted(v.Now(), row.GetCountsUntil()) ||
+		user.DailyQuota(addersAtOnce*maxAdded.Of(v)).Exhausted(v.Now(), all.GetAddedUntil()) && !user.IsClose(v, v.Caller()))
 }
 
 func added(tx *entity.Tx, said *pb.DialogJoined) error {
@@ -49,11 +49,11 @@ func added(tx *entity.Tx, said *pb.DialogJoined) error {
 	key := pb.AdderKey{User: by.Number}
 	row := adders.Edit(tx, key)
 	row.ConversationIds = append(row.ConversationIds[max(0, len(row.ConversationIds)+1-maxRemembered):], said.ConversationId)
-	row.CountsUntil = user.Ration(maxAdded.Of(tx)).Use(tx.Now(), row.CountsUntil)
+	row.CountsUntil = user.DailyQuota(maxAdded.Of(tx)).Use(tx.Now(), row.CountsUntil)
 	adders.Put(tx, key, row)
 	if !user.IsClose(tx, by) {
 		all := rations.Edit(tx)
-		all.AddedUntil = user.Ration(addersAtOnce*maxAdded.Of(tx)).Use(tx.Now(), all.AddedUntil)
+		all.AddedUntil = user.DailyQuota(addersAtOnce*maxAdded.Of(tx)).Use(tx.Now(), all.AddedUntil)
 		rations.Put(tx, all)
 	}
 	return nil
@@ -61,7 +61,7 @@ func added(tx *entity.Tx, said *pb.DialogJoined) error {
 
 // spend runs on the conversation. It takes invitations from the caller's ration.
 func spend(tx *entity.Tx, n int) error {
-	if ok, err := user.Spend(tx, "invitations", user.Ration(maxInvited.Of(tx)), n); ok || err != nil {
+	if ok, err := user.SpendQuota(tx, "invitations", user.DailyQuota(maxInvited.Of(tx)), n); ok || err != nil {
 		return err
 	}
 	return entity.Errorf(entity.TooLarge, "you have invited many people who do not know you; try again tomorrow")
@@ -71,7 +71,7 @@ func addedBy(v *entity.View, req *pb.AddedByRequest) (*pb.AddedByResponse, error
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	other, err := user.SomebodyElse(v, req.UserId)
+	other, err := user.RequireOther(v, req.UserId)
 	if err != nil {
 		return nil, err
 	}

@@ -51,19 +51,19 @@ func remove(tx *entity.Tx, req *pb.RemoveRequest) (*pb.RemoveResponse, error) {
 		return nil, entity.Errorf(entity.Denied, "the owner cannot be removed; suspend them, or use Groups.Dissolve")
 	case !conversation.Outranks(tx, me, them):
 		return nil, notOver(me, them, "remove")
-	case conversation.Of(tx).JoinRule == pb.JoinRule_OPEN && conversation.ModeratesAbove(tx, req.UserId):
+	case conversation.Of(tx).JoinRule == pb.JoinRule_OPEN && conversation.ModeratesParentTribe(tx, req.UserId):
 		return nil, entity.Errorf(entity.Denied, "an open group of a tribe is open to the tribe's moderators; close it first")
 	}
 	if until := endOfSanction(tx, req.Until); old == nil || old.Until != until {
 		ban(tx, &pb.Ban{UserId: req.UserId, By: me.Number, At: tx.Now().UnixMilli(), Until: until})
 	}
 	if there {
-		conversation.Exit(tx, farewell(tx, &pb.MemberRemoved{UserId: req.UserId}), req.UserId)
+		conversation.RemoveMember(tx, farewell(tx, &pb.MemberRemoved{UserId: req.UserId}), req.UserId)
 		reviewInvitations(tx, them)
 	} else if old == nil { // They may be reading what is public.
 		tx.SignalUnsigned([]uint64{banKey(tx, req.UserId).User}, &pb.AccessChanged{})
 	}
-	conversation.Expel(tx, req.UserId)
+	conversation.MarkExpelled(tx, req.UserId)
 	if req.DeleteMessages && them != nil {
 		conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_ALL_DELETED, UserId: req.UserId})
 		conversation.ClearMessages(tx, banKey(tx, req.UserId).User)

@@ -27,7 +27,7 @@ func getMembers(v *entity.View, req *pb.GetGroupMembersRequest) (*pb.GetGroupMem
 	if len(req.UserIds) > maxCardsAtOnce {
 		return nil, entity.Errorf(entity.TooLarge, "at most %d members can be read at a time", maxCardsAtOnce)
 	}
-	resp, moderator, reader := &pb.GetGroupMembersResponse{}, seesSanctions(v, me), conversation.ReaderOf(v, v.Caller())
+	resp, moderator, reader := &pb.GetGroupMembersResponse{}, seesSanctions(v, me), conversation.NewReader(v, v.Caller())
 	for i, id := range req.UserIds {
 		m, here := conversation.Member(v, id)
 		if !here || slices.Contains(req.UserIds[:i], id) || m.Number != me.Number && !conversation.SeesMembers(v, me) && !conversation.SeesMembers(v, m) {
@@ -35,7 +35,7 @@ func getMembers(v *entity.View, req *pb.GetGroupMembersRequest) (*pb.GetGroupMem
 		}
 		card := cardOf(v, m, moderator || m.Number == me.Number)
 		card.Outranked = conversation.Outranks(v, me, m)
-		if row, ok := conversation.Attributes.Get(v, pb.MemberAttributesKey{Member: m.Number}); ok && (moderator || reader.Meets(id)) {
+		if row, ok := conversation.Attributes.Get(v, pb.MemberAttributesKey{Member: m.Number}); ok && (moderator || reader.CanSeeUser(id)) {
 			card.Attributes = row.CloneVT().Attributes
 		}
 		resp.Members = append(resp.Members, card)
@@ -44,7 +44,7 @@ func getMembers(v *entity.View, req *pb.GetGroupMembersRequest) (*pb.GetGroupMem
 }
 
 func seesSanctions(v entity.Viewer, me *pb.Member) bool {
-	return conversation.RightsHere(v, me)&conversation.Moderating != 0
+	return conversation.LocalRights(v, me)&conversation.ModeratorRights != 0
 }
 
 // cardOf describes a member. Only the whole card says what was taken from them, and how they came.
@@ -80,7 +80,7 @@ func setTitle(tx *entity.Tx, req *pb.SetMemberTitleRequest) (*pb.SetMemberTitleR
 	}
 	conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_TITLE_SET, UserId: them.UserId, Name: title})
 	conversation.EditMember(tx, them.UserId, func(m *pb.Member) { m.Title = title })
-	conversation.TellRights(tx, them)
+	conversation.NotifyRightsChanged(tx, them)
 	return &pb.SetMemberTitleResponse{}, nil
 }
 
@@ -104,7 +104,7 @@ func setAttributes(tx *entity.Tx, req *pb.SetMemberAttributesRequest) (*pb.SetMe
 		return nil, err
 	}
 	if slices.ContainsFunc(req.Attributes, func(a *pb.MemberAttribute) bool { return a.GetValue() != "" }) { // Others read them.
-		if err := conversation.RequireUndenied(tx, me, pb.Right_SEND); err != nil {
+		if err := conversation.RequireNotDenied(tx, me, pb.Right_SEND); err != nil {
 			return nil, err
 		}
 		if them.Number != me.Number && !mayRaise(tx, them) {

@@ -20,7 +20,7 @@ const heirsAsked = 20
 // is dissolved.
 func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	info := conversation.Of(tx)
-	if conversation.Managed(info) {
+	if conversation.IsManaged(info) {
 		tx.CancelTold(pb.BanKey{User: req.User}.AppendTo(nil), &pb.SanctionEndsRequest{})
 	}
 	erased, _ := conversation.Members.Get(tx, pb.MemberKey{User: req.User})
@@ -67,7 +67,7 @@ func heirOf(tx *entity.Tx, owner *pb.Member) string {
 	for user := range heirs(tx) {
 		switch {
 		case user == owner.UserId || entity.IsAssistant(user) || slices.Contains(active, user):
-		case conversation.TakesPart(tx, user):
+		case conversation.IsActiveMember(tx, user):
 			active = append(active, user)
 		case !showsRoles(tx) && len(silent) < heirsAsked && !slices.Contains(silent, user):
 			silent = append(silent, user)

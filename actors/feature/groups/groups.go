@@ -126,12 +126,12 @@ func create(tx *entity.Tx, req *pb.CreateGroupRequest) (*pb.CreateGroupResponse,
 	if req.JoinRule != pb.JoinRule_JOIN_RULE_UNSPECIFIED {
 		info.JoinRule = req.JoinRule
 	}
-	conversation.Permit(info.Permissions, req.Permissions)
+	conversation.MergePermissions(info.Permissions, req.Permissions)
 	if err := conversation.Validate(tx.Policy(), info); err != nil {
 		return nil, err
 	}
 	conversation.Info.Put(tx, info)
-	if _, err := conversation.Enter(tx, &pb.GroupCreated{Name: req.Name}, pb.Role_OWNER, tx.Caller().User); err != nil {
+	if _, err := conversation.AddMembers(tx, &pb.GroupCreated{Name: req.Name}, pb.Role_OWNER, tx.Caller().User); err != nil {
 		return nil, err
 	}
 	resp := &pb.CreateGroupResponse{ConversationId: tx.Self().ID}
@@ -160,7 +160,7 @@ func get(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupResponse, error) 
 		Members: info.Members, Permissions: info.Permissions.CloneVT(), HistoryHidden: info.HistoryHidden,
 		JoinRule: info.JoinRule, CreatedAt: info.CreatedAt, Role: me.Role,
 		Type: info.Type, Signatures: info.Signatures, Large: info.Large, TribeId: info.Under,
-		Me: cardOf(v, me, true), OriginalsKeptMs: conversation.OriginalsKept(v).Milliseconds(),
+		Me: cardOf(v, me, true), OriginalsKeptMs: conversation.OriginalsRetention(v).Milliseconds(),
 	}
 	for _, role := range info.Roles {
 		resp.Roles = append(resp.Roles, role.CloneVT())
@@ -196,7 +196,7 @@ func change(tx *entity.Tx, req *pb.ChangeGroupRequest) (*pb.ChangeGroupResponse,
 		return nil, err
 	}
 	if req.Name != nil || req.Announcement != nil {
-		if err := cmp.Or(conversation.RequireRight(tx, me, pb.Right_CHANGE_INFO), conversation.MayName(tx, me, req.GetName(), req.GetAnnouncement())); err != nil {
+		if err := cmp.Or(conversation.RequireRight(tx, me, pb.Right_CHANGE_INFO), conversation.RequireNameRights(tx, me, req.GetName(), req.GetAnnouncement())); err != nil {
 			return nil, err
 		}
 	}
@@ -213,7 +213,7 @@ func change(tx *entity.Tx, req *pb.ChangeGroupRequest) (*pb.ChangeGroupResponse,
 	if err := conversation.Validate(tx.Policy(), info); err != nil {
 		return nil, err
 	}
-	if err := conversation.RequirePermitter(tx, me, info.Permissions); err != nil {
+	if err := conversation.RequirePermissionChange(tx, me, info.Permissions); err != nil {
 		return nil, err
 	}
 	if proto.Equal(old, info) {
@@ -245,7 +245,7 @@ func apply(info *pb.Conversation, req *pb.ChangeGroupRequest) {
 	if req.WithholdNothing {
 		info.Permissions.Withheld = nil
 	}
-	conversation.Permit(info.Permissions, req.Permissions)
+	conversation.MergePermissions(info.Permissions, req.Permissions)
 }
 
 // requireRight returns the caller's row, or an error if they lack a right in a conversation that has admins.
@@ -265,7 +265,7 @@ func require(v entity.Viewer) (*pb.Conversation, *pb.Member, error) {
 		return nil, nil, err
 	}
 	switch info := conversation.Of(v); {
-	case conversation.Managed(info):
+	case conversation.IsManaged(info):
 		return info, me, nil
 	case info.Type == pb.Conversation_PAGE:
 		return nil, nil, entity.Errorf(entity.Invalid, "this is the page of a person: use the methods of Pages")

@@ -64,15 +64,15 @@ func payInvitations(tx *entity.Tx, users []string) error {
 // payBlindly is payInvitations for somebody who may not see the members. The number of open invitations would tell them who is
 // one. So everybody whom they name counts, towards a ration that allows max_invitations in the time that an invitation lasts.
 func payBlindly(tx *entity.Tx, named int) error {
-	if row, _ := channelRations.Get(tx); maxInvitations.Of(tx) == 0 || channelRation(tx).UsedUp(tx.Now(), row.GetCountsUntil()) {
+	if row, _ := channelRations.Get(tx); maxInvitations.Of(tx) == 0 || channelRation(tx).Exhausted(tx.Now(), row.GetCountsUntil()) {
 		return entity.Errorf(entity.TooLarge, "many people have been invited here today; try again tomorrow")
 	}
 	useChannelRation(tx, named)
 	return spend(tx, named)
 }
 
-func channelRation(tx *entity.Tx) user.Ration {
-	return user.Ration(max(1, time.Duration(maxInvitations.Of(tx))*24*time.Hour/invitationWindow.Of(tx)))
+func channelRation(tx *entity.Tx) user.DailyQuota {
+	return user.DailyQuota(max(1, time.Duration(maxInvitations.Of(tx))*24*time.Hour/invitationWindow.Of(tx)))
 }
 
 func useChannelRation(tx *entity.Tx, n int) {
@@ -136,7 +136,7 @@ func hasReceived(v entity.Viewer) bool {
 func anyMayInvite(v entity.Viewer, numbers []uint32) bool {
 	return slices.ContainsFunc(numbers, func(number uint32) bool {
 		m, _ := conversation.Member(v, conversation.Name(v, number))
-		return conversation.RightsHere(v, m).Has(pb.Right_INVITE)
+		return conversation.LocalRights(v, m).Has(pb.Right_INVITE)
 	})
 }
 
@@ -196,7 +196,7 @@ func endInvitation(tx *entity.Tx, user string) bool {
 func decline(tx *entity.Tx, _ *pb.DeclineInvitationRequest) (*pb.DeclineInvitationResponse, error) {
 	by, key := inviters(tx), invitedKey(tx, tx.Caller().User)
 	if len(by) == 0 {
-		return nil, conversation.NotHere()
+		return nil, conversation.ErrNotFound()
 	}
 	row := invitedPeople.Edit(tx, key)
 	row.By, row.Earlier, row.Declined = 0, nil, append(row.Declined, by...)
@@ -218,8 +218,8 @@ func mayAdd(v *entity.View, req *pb.MayAddRequest) (*pb.MayAddResponse, error) {
 	if account, _ := user.Accounts.Get(v); account.GetUserId() != req.UserId {
 		return &pb.MayAddResponse{}, nil // They do not exist, which looks like a closed door.
 	}
-	other := user.Other{Caller: v.Caller(), Acquainted: req.Acquainted || user.HasDirect(v, v.Caller())}
-	return &pb.MayAddResponse{Yes: user.Approached(v, other, pb.Act_INVITE) == user.Admitted && !addsTooOften(v)}, nil
+	other := user.Requester{Caller: v.Caller(), Acquainted: req.Acquainted || user.HasDirect(v, v.Caller())}
+	return &pb.MayAddResponse{Yes: user.DecideContact(v, other, pb.Act_INVITE) == user.ContactAllowed && !addsTooOften(v)}, nil
 }
 
 // invited runs on the user who was invited. What they do not want to receive is dropped here.
@@ -230,8 +230,8 @@ func invited(tx *entity.Tx, req *pb.InvitedRequest) (*pb.InvitedResponse, error)
 		return &pb.InvitedResponse{}, nil
 	}
 	key := pb.InvitationKey{Conversation: req.ConversationId}
-	if user.Approached(tx, user.Other{Caller: tx.Caller()}, pb.Act_INVITE) == user.Ignored || !user.Invitations.Has(tx, key) && full(tx) {
-		user.Leads(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
+	if user.DecideContact(tx, user.Requester{Caller: tx.Caller()}, pb.Act_INVITE) == user.ContactIgnored || !user.Invitations.Has(tx, key) && full(tx) {
+		user.AddDataLocation(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
 		return &pb.InvitedResponse{}, nil
 	}
 	row := &pb.Invitation{ConversationId: req.ConversationId, By: tx.Caller().User, At: tx.Now().UnixMilli()}
@@ -254,7 +254,7 @@ func full(tx *entity.Tx) bool {
 func uninvited(tx *entity.Tx, req *pb.UninvitedRequest) (*pb.UninvitedResponse, error) {
 	if key := (pb.InvitationKey{Conversation: req.ConversationId}); user.Invitations.Has(tx, key) {
 		if req.Declined {
-			user.Leads(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
+			user.AddDataLocation(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
 		}
 		user.Invitations.Delete(tx, key)
 		tx.Emit(&pb.InvitationEnded{ConversationId: req.ConversationId})
@@ -284,7 +284,7 @@ func drop(tx *entity.Tx, from func(userID string) bool) {
 	for key, row := range user.Invitations.Scan(tx, nil) {
 		if from(row.By) {
 			user.Invitations.Delete(tx, key)
-			user.Leads(tx, entity.Conversation(tx.Self().Tenant, row.ConversationId))
+			user.AddDataLocation(tx, entity.Conversation(tx.Self().Tenant, row.ConversationId))
 			tx.Emit(&pb.InvitationEnded{ConversationId: row.ConversationId})
 		}
 	}

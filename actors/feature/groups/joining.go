@@ -100,7 +100,7 @@ func vouch(v *entity.View, req *pb.VouchRequest) (*pb.VouchResponse, error) {
 	users = slices.DeleteFunc(users, entity.IsAssistant) // Only who names one adds it.
 	resp := &pb.VouchResponse{UserIds: users, Cursor: cursor}
 	if int(conversation.Of(v).Members) <= conversation.MaxAcquainted.Of(v) {
-		resp.Acquainted = conversation.Introduced(v, me, conversation.TakingPart(v, users))
+		resp.Acquainted = conversation.AcquaintedMembers(v, me, conversation.ActiveMembers(v, users))
 	}
 	return resp, nil
 }
@@ -122,7 +122,7 @@ func admitAll(tx *entity.Tx, users, willing []string, amnesty bool) (*pb.InviteR
 		m, there := conversation.Member(tx, user)
 		left := m != nil && !there && !entity.IsAssistant(user) // It could not accept an invitation.
 		will := slices.Contains(willing, user)
-		barred := !there && (!amnesty && banned(tx, user) || conversation.Seatable(tx, user) != nil)
+		barred := !there && (!amnesty && banned(tx, user) || conversation.RequireEligible(tx, user) != nil)
 		switch {
 		case there || barred:
 		case will && !left:
@@ -240,8 +240,8 @@ func wayIn(v entity.Viewer, token string) (way, error) {
 	case w == way{} && token != "":
 		return w, entity.Errorf(entity.NotFound, "this link does not work: it may have expired, or have been revoked or used up")
 	case w == way{}:
-		return w, conversation.NotHere()
-	case w.how == pb.Admission_OPEN && conversation.ModeratesAbove(v, v.Caller().User): // No member has a corner of a tribe that is open to all but them.
+		return w, conversation.ErrNotFound()
+	case w.how == pb.Admission_OPEN && conversation.ModeratesParentTribe(v, v.Caller().User): // No member has a corner of a tribe that is open to all but them.
 		return w, nil
 	}
 	return w, requireUnbanned(v)

@@ -38,7 +38,7 @@ func createLink(tx *entity.Tx, req *pb.CreateInviteLinkRequest) (*pb.CreateInvit
 	case err != nil:
 		return nil, err
 	case ended(tx, req.Until) || req.Until > tx.Now().Add(longestSanction).UnixMilli():
-		return nil, entity.Errorf(entity.Invalid, "a link expires within the next %s, or never", conversation.Period(longestSanction))
+		return nil, entity.Errorf(entity.Invalid, "a link expires within the next %s, or never", conversation.FormatDuration(longestSanction))
 	case req.MaxUses > maxLinkUses:
 		return nil, entity.Errorf(entity.TooLarge, "a link can be limited to at most %d people", maxLinkUses)
 	case req.MaxUses != 0 && req.NeedsApproval:
@@ -164,7 +164,7 @@ func revokeLink(tx *entity.Tx, req *pb.RevokeInviteLinkRequest) (*pb.RevokeInvit
 // reviewLinks deletes the links whose makers may not invite any more, so that they do not work again when the right comes back.
 func reviewLinks(tx *entity.Tx) {
 	for key, row := range links.Scan(tx, nil) {
-		if maker, _ := conversation.Member(tx, conversation.Name(tx, row.By)); !conversation.RightsHere(tx, maker).Has(pb.Right_INVITE) {
+		if maker, _ := conversation.Member(tx, conversation.Name(tx, row.By)); !conversation.LocalRights(tx, maker).Has(pb.Right_INVITE) {
 			links.Delete(tx, key)
 		}
 	}

@@ -48,14 +48,14 @@ func listed(v *entity.View, me *pb.Member, admins bool, after uint64) iter.Seq[u
 			}
 		case conversation.HidesMembers(v):
 			shown := 0
-			for key := range conversation.Present.Scan(v, nil) {
+			for key := range conversation.CurrentMembers.Scan(v, nil) {
 				shown++
 				if shown > subscribersShown.Of(v) || key.User > after && !yield(key.User) {
 					return
 				}
 			}
 		default:
-			for key := range conversation.Present.ScanAfter(v, nil, pb.PresentKey{User: after}) {
+			for key := range conversation.CurrentMembers.ScanAfter(v, nil, pb.PresentKey{User: after}) {
 				if !yield(key.User) {
 					return
 				}
@@ -117,7 +117,7 @@ func showsRoles(v entity.Viewer) bool {
 // has not chosen the conversation, so where strangers see roles they have to be somebody whom the caller could add.
 // So has, everywhere, whoever has blocked the person who added them: the caller may be a second account of that person.
 func mayRaise(tx *entity.Tx, them *pb.Member) bool {
-	if tx.Caller().Key() == "" && (showsRoles(tx) && !conversation.TakesPart(tx, them.UserId) || len(conversation.Blockers(tx, []string{them.UserId}, "", false)) > 0) {
+	if tx.Caller().Key() == "" && (showsRoles(tx) && !conversation.IsActiveMember(tx, them.UserId) || len(conversation.Blockers(tx, []string{them.UserId}, "", false)) > 0) {
 		return len(conversation.Addable(tx, []string{them.UserId}, nil)) > 0
 	}
 	return len(user.WithoutBlockers(tx, []*pb.Member{them})) > 0
@@ -147,7 +147,7 @@ func leave(tx *entity.Tx, _ *pb.LeaveRequest) (*pb.LeaveResponse, error) {
 	if !bequeath(tx, me) {
 		return nil, entity.Errorf(entity.Denied, "make somebody else the owner before you leave, or dissolve the %s", conversation.Noun(conversation.Of(tx)))
 	}
-	conversation.Exit(tx, farewell(tx, &pb.MemberLeft{UserId: me.UserId}), me.UserId)
+	conversation.RemoveMember(tx, farewell(tx, &pb.MemberLeft{UserId: me.UserId}), me.UserId)
 	reviewInvitations(tx, me)
 	return &pb.LeaveResponse{}, nil
 }

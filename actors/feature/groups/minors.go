@@ -19,7 +19,7 @@ func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 	for _, row := range user.Invitations.Scan(tx, nil) {
 		people = append(people, row.By)
 	}
-	user.Rejudge(tx, tx.Self(), slices.DeleteFunc(people, func(id string) bool { return id == "" }))
+	user.Recheck(tx, tx.Self(), slices.DeleteFunc(people, func(id string) bool { return id == "" }))
 	tx.Continue(&pb.ReviewJoinedRequest{})
 	return nil
 }
@@ -34,7 +34,7 @@ func reviewJoined(tx *entity.Tx, req *pb.ReviewJoinedRequest) (*pb.ReviewJoinedR
 	rows := 0
 	for key, d := range user.Dialogs.ScanAfter(tx, nil, pb.DialogKey{Conversation: after}) {
 		if d.Peer == "" {
-			tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), &pb.ReviewAddedRequest{UserId: account.GetUserId(), Minor: user.Minor(tx)})
+			tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), &pb.ReviewAddedRequest{UserId: account.GetUserId(), Minor: user.IsMinor(tx)})
 		}
 		if rows++; rows == limit {
 			tx.Continue(&pb.ReviewJoinedRequest{Cursor: entity.Cursor(key.Conversation)})
@@ -67,19 +67,19 @@ func reviewAdded(tx *entity.Tx, req *pb.ReviewAddedRequest) (*pb.ReviewAddedResp
 		page, cursor := conversation.MembersAfter(tx, after, limit)
 		people = slices.DeleteFunc(page, func(id string) bool {
 			m, _ := conversation.Member(tx, id)
-			return m.GetAddedBy() != subject.Number || conversation.TakesPart(tx, id)
+			return m.GetAddedBy() != subject.Number || conversation.IsActiveMember(tx, id)
 		})
 		tx.Continue(&pb.ReviewAddedRequest{UserId: req.UserId, Cursor: cursor, Invited: cursor == ""})
-	} else if by := conversation.Name(tx, subject.AddedBy); here && !conversation.TakesPart(tx, req.UserId) && entity.ValidUserID(by) {
+	} else if by := conversation.Name(tx, subject.AddedBy); here && !conversation.IsActiveMember(tx, req.UserId) && entity.ValidUserID(by) {
 		people = []string{by}
 	}
-	user.Rejudge(tx, entity.User(tx.Self().Tenant, req.UserId), people)
+	user.Recheck(tx, entity.User(tx.Self().Tenant, req.UserId), people)
 	return &pb.ReviewAddedResponse{}, nil
 }
 
 // rejudged ends the user's invitations from some people, and takes back that these have added them.
 func rejudged(tx *entity.Tx, req *pb.RejudgeRequest) error {
-	unfit := user.Unfit(tx, req, pb.Act_INVITE)
+	unfit := user.FailingRecheck(tx, req, pb.Act_INVITE)
 	if len(unfit) > 0 {
 		drop(tx, func(by string) bool { return slices.Contains(unfit, by) })
 	}
@@ -111,7 +111,7 @@ func undoAdding(tx *entity.Tx, req *pb.UndoAddingRequest) (*pb.UndoAddingRespons
 // the conversation is dissolved.
 func withdraw(tx *entity.Tx, req *pb.WithdrawMinorRequest) (*pb.WithdrawMinorResponse, error) {
 	minor, here := conversation.Member(tx, req.UserId)
-	if !here || conversation.TakesPart(tx, req.UserId) {
+	if !here || conversation.IsActiveMember(tx, req.UserId) {
 		return &pb.WithdrawMinorResponse{}, nil
 	}
 	showOut(tx, minor)

@@ -103,13 +103,13 @@ func notifyOfRequests(tx *entity.Tx, withdrawn bool) {
 	if conversation.Of(tx).Type != pb.Conversation_TRIBE {
 		return
 	}
-	for _, m := range conversation.OnDuty(tx, pb.Right_APPROVE, "") {
+	for _, m := range conversation.ModeratorsToNotify(tx, pb.Right_APPROVE, "") {
 		conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Why: pb.PostNotice_ASKED_TO_JOIN, Withdrawn: withdrawn})
 	}
 }
 
 func requireRoomForRequest(tx *entity.Tx) error {
-	if err := conversation.Seatable(tx, tx.Caller().User); err != nil {
+	if err := conversation.RequireEligible(tx, tx.Caller().User); err != nil {
 		return err
 	}
 	own, err := entity.Ask[*pb.OwnJoinRequestsResponse](tx, &pb.OwnJoinRequestsRequest{})
@@ -245,7 +245,7 @@ func noteRequest(tx *entity.Tx, req *pb.NoteJoinRequestRequest) (*pb.NoteJoinReq
 		if err := user.Claim(tx, req.UserId); err != nil {
 			return nil, err
 		}
-		user.Leads(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
+		user.AddDataLocation(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
 		ownRequests.Put(tx, key, &pb.OwnJoinRequest{Until: req.Until})
 	case ownRequests.Has(tx, key):
 		ownRequests.Delete(tx, key)

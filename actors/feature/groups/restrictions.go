@@ -35,19 +35,19 @@ func restrict(tx *entity.Tx, req *pb.RestrictMemberRequest) (*pb.RestrictMemberR
 		now = &pb.Restriction{Denies: denies.List(), Until: endOfSanction(tx, req.Until)}
 	}
 	old := conversation.RestrictionOf(tx, them)
-	back := conversation.SetOf(old.GetDenies()...)
+	back := conversation.NewRights(old.GetDenies()...)
 	if back == denies && old.GetUntil() == now.GetUntil() {
 		return &pb.RestrictMemberResponse{}, nil
 	}
 	if sooner := now.GetUntil() != 0 && (old.GetUntil() == 0 || now.Until < old.Until); !sooner {
 		back &^= denies
 	}
-	if err := conversation.RequireGivable(tx, me, back); err != nil {
+	if err := conversation.RequireGrantable(tx, me, back); err != nil {
 		return nil, err
 	}
 	conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_RESTRICTED, UserId: them.UserId, Denies: now.GetDenies(), Until: now.GetUntil()})
 	conversation.EditMember(tx, them.UserId, func(m *pb.Member) { m.Restriction = now })
-	conversation.TellRights(tx, them)
+	conversation.NotifyRightsChanged(tx, them)
 	timeSanctions(tx, banKey(tx, them.UserId))
 	reviewInviters(tx)
 	return &pb.RestrictMemberResponse{}, nil
@@ -87,7 +87,7 @@ func sanctionEnds(tx *entity.Tx, req *pb.SanctionEndsRequest) (*pb.SanctionEndsR
 	}
 	if m, _ := conversation.Members.Get(tx, pb.MemberKey(key)); ended(tx, m.GetRestriction().GetUntil()) {
 		conversation.EditMember(tx, m.UserId, func(m *pb.Member) { m.Restriction = nil })
-		conversation.TellRights(tx, m)
+		conversation.NotifyRightsChanged(tx, m)
 	}
 	timeSanctions(tx, key)
 	return &pb.SanctionEndsResponse{}, nil

@@ -86,11 +86,11 @@ func requireOverRole(tx *entity.Tx, id uint32) (*pb.Member, *pb.CustomRole, erro
 	if err != nil || me.Role == pb.Role_OWNER {
 		return me, role, err
 	}
-	if conversation.Has(me, id) {
+	if conversation.HasRole(me, id) {
 		return nil, nil, entity.Errorf(entity.Denied, "you cannot change or delete a role that you have")
 	}
 	for m := range conversation.Moderators(tx) {
-		if conversation.Has(m, id) && !conversation.Outranks(tx, me, m) {
+		if conversation.HasRole(m, id) && !conversation.Outranks(tx, me, m) {
 			return nil, nil, entity.Errorf(entity.Denied, "somebody whom you do not outrank has this role")
 		}
 	}
@@ -105,7 +105,7 @@ func findRole(tx *entity.Tx, me *pb.Member, id uint32) (*pb.CustomRole, error) {
 		return nil, entity.Errorf(entity.NotFound, "there is no role %d", id)
 	}
 	role := info.Roles[i]
-	return role, conversation.RequireGivable(tx, me, conversation.SetOf(role.Allows...)|conversation.SetOf(role.Denies...))
+	return role, conversation.RequireGrantable(tx, me, conversation.NewRights(role.Allows...)|conversation.NewRights(role.Denies...))
 }
 
 func indexOfRole(info *pb.Conversation, id uint32) int {
@@ -113,7 +113,7 @@ func indexOfRole(info *pb.Conversation, id uint32) int {
 }
 
 func moderates(role *pb.CustomRole) bool {
-	return conversation.SetOf(role.Allows...)&conversation.Moderating != 0
+	return conversation.NewRights(role.Allows...)&conversation.ModeratorRights != 0
 }
 
 // acceptRole checks a new or changed role, and sorts its lists.
@@ -132,7 +132,7 @@ func acceptRole(tx *entity.Tx, me *pb.Member, role *pb.CustomRole) error {
 	case slices.ContainsFunc(conversation.Of(tx).Roles, namesake):
 		return entity.Errorf(entity.Conflict, "another role has this name")
 	}
-	return conversation.RequireGivable(tx, me, allows|denies)
+	return conversation.RequireGrantable(tx, me, allows|denies)
 }
 
 func validateLine(text, what string, most int) error {
@@ -191,7 +191,7 @@ func assignRoles(tx *entity.Tx, req *pb.AssignRolesRequest) (*pb.AssignRolesResp
 	conversation.EditMember(tx, them.UserId, func(m *pb.Member) {
 		m.Roles, m.LapsedRoles = existing(info, now.Roles), existing(info, now.LapsedRoles)
 	})
-	conversation.TellRights(tx, them)
+	conversation.NotifyRightsChanged(tx, them)
 	reviewInviters(tx)
 	return &pb.AssignRolesResponse{}, nil
 }
@@ -207,7 +207,7 @@ func assign(tx *entity.Tx, info *pb.Conversation, me, them *pb.Member, req *pb.A
 			return false, false, err
 		case give && slices.Contains(req.Take, id):
 			return false, false, entity.Errorf(entity.Invalid, "role %d cannot be both given and taken", id)
-		case give && slices.Contains(them.Roles, id), !give && !conversation.Has(them, id), resigns && !slices.Contains(them.Roles, id):
+		case give && slices.Contains(them.Roles, id), !give && !conversation.HasRole(them, id), resigns && !slices.Contains(them.Roles, id):
 			continue
 		}
 		act := &pb.AdminAct{What: pb.AdminAct_ROLE_TAKEN, UserId: them.UserId, Name: role.Name}

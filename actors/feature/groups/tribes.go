@@ -17,14 +17,14 @@ func takeOut(tx *entity.Tx, req *pb.TakeOutRequest) (*pb.TakeOutResponse, error)
 		showOut(tx, m)
 	}
 	if req.Expelled {
-		conversation.Expel(tx, row.UserId)
+		conversation.MarkExpelled(tx, row.UserId)
 	}
 	return &pb.TakeOutResponse{}, nil
 }
 
 func showOut(tx *entity.Tx, m *pb.Member) {
 	if bequeath(tx, m) {
-		conversation.Exit(tx, farewell(tx, &pb.MemberLeft{UserId: m.UserId}), m.UserId)
+		conversation.RemoveMember(tx, farewell(tx, &pb.MemberLeft{UserId: m.UserId}), m.UserId)
 	} else {
 		disband(tx)
 	}
@@ -42,7 +42,7 @@ func disbandForTribe(tx *entity.Tx, _ *pb.DisbandRequest) (*pb.DisbandResponse, 
 // outsideTribe reports whether this is a group of a tribe that the caller is not in. It only hides the group from them:
 // the tribe has the last word when they enter.
 func outsideTribe(v entity.Viewer) bool {
-	return conversation.Of(v).Under != 0 && conversation.StandingAbove(v, v.Caller().User).GetRole() == pb.Role_ROLE_UNSPECIFIED
+	return conversation.Of(v).Under != 0 && conversation.ParentTribeStatus(v, v.Caller().User).GetRole() == pb.Role_ROLE_UNSPECIFIED
 }
 
 // opener returns the member number of whoever has opened a way in, for the records of a tribe; 0: nobody.

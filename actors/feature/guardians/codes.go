@@ -38,7 +38,7 @@ func invite(tx *entity.Tx, req *pb.InviteGuardianRequest) (*pb.InviteGuardianRes
 	code := spell(binary.BigEndian.Uint64(tx.Seal("guardian code", me.User, strconv.FormatInt(expires, 10))))
 	if renews {
 		ownCode.Put(tx, &pb.OwnGuardianCode{ExpiresAt: expires})
-		user.Leads(tx, entity.Name(me.Tenant, code))
+		user.AddDataLocation(tx, entity.Name(me.Tenant, code))
 		tx.Tell(entity.Name(me.Tenant, code), &pb.OfferGuardianRequest{Code: code, UserId: me.User, DeviceId: me.Device, ExpiresAt: expires})
 	}
 	return &pb.InviteGuardianResponse{Code: code, ExpiresAt: expires}, nil

@@ -10,10 +10,10 @@ import (
 func erased(tx *entity.Tx, _ *pb.AccountErased) error {
 	t := tx.Self().Tenant
 	if g, ok := user.Guardians.Get(tx); ok {
-		user.Forgotten(tx, entity.User(t, g.UserId))
+		user.PropagateErasure(tx, entity.User(t, g.UserId))
 	}
 	for key := range wards.Scan(tx, nil) {
-		user.Forgotten(tx, entity.Ref{Tenant: t, Kind: pb.Kind_USER, ID: key.User})
+		user.PropagateErasure(tx, entity.Ref{Tenant: t, Kind: pb.Kind_USER, ID: key.User})
 	}
 	return nil
 }

@@ -77,7 +77,7 @@ func restrict(tx *entity.Tx, purposes []string) error {
 		if slices.Contains(purposes, p.Name) {
 			continue
 		}
-		if err := user.Withdraw(tx, p); err != nil {
+		if err := user.WithdrawConsent(tx, p); err != nil {
 			return err
 		}
 	}
@@ -108,7 +108,7 @@ func grown(tx *entity.Tx, _ *pb.AgeChanged) error {
 
 // younger ends the guardianships of somebody who has turned out to be a minor.
 func younger(tx *entity.Tx, _ *pb.AgeChanged) error {
-	if !user.Minor(tx) {
+	if !user.IsMinor(tx) {
 		return nil
 	}
 	account, _ := user.Accounts.Get(tx)
@@ -126,14 +126,14 @@ func younger(tx *entity.Tx, _ *pb.AgeChanged) error {
 
 // posed names the wards of somebody whose age was wrong. They stay their guardian, or the wards could not use the server.
 func posed(tx *entity.Tx, changed *pb.AgeChanged) error {
-	if !changed.Rejudged || user.Minor(tx) {
+	if !changed.Rejudged || user.IsMinor(tx) {
 		return nil
 	}
 	var people []string
 	for _, w := range wards.Scan(tx, nil) {
 		people = append(people, w.UserId)
 	}
-	user.Rejudge(tx, tx.Self(), people)
+	user.Recheck(tx, tx.Self(), people)
 	return nil
 }
 

@@ -84,7 +84,7 @@ func start(tx *entity.Tx, req *pb.StartLiveRequest) (*pb.StartLiveResponse, erro
 	case info.Large || info.Members > maxMembers:
 		return nil, entity.Errorf(entity.TooLarge, "this group has too many members for a live location")
 	case lasts < shortest || lasts > most:
-		return nil, entity.Errorf(entity.Invalid, "a live location lasts from a minute to %s", conversation.Period(most))
+		return nil, entity.Errorf(entity.Invalid, "a live location lasts from a minute to %s", conversation.FormatDuration(most))
 	}
 	may, err := entity.Ask[*pb.MayStartLiveResponse](tx, &pb.MayStartLiveRequest{ConversationId: tx.Self().ID})
 	if err != nil {
@@ -148,7 +148,7 @@ func (s share) end(tx *entity.Tx) {
 	tx.CancelTold(s.timer(), &pb.EndLiveRequest{})
 	tx.Tell(entity.User(tx.Self().Tenant, conversation.Name(tx, s.Member)), &pb.NoteLiveRequest{ConversationId: tx.Self().ID, Seq: s.Seq})
 	var readers []uint64
-	for key, m := range conversation.Present.Scan(tx, nil) {
+	for key, m := range conversation.CurrentMembers.Scan(tx, nil) {
 		if m.From <= s.Seq {
 			readers = append(readers, key.User)
 		}

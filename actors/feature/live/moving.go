@@ -33,7 +33,7 @@ const (
 func move(tx *entity.Tx, req *pb.MoveLiveRequest) (*pb.MoveLiveResponse, error) {
 	me, err := conversation.RequireMember(tx)
 	if err == nil {
-		err = conversation.RequireUndenied(tx, me, pb.Right_SEND)
+		err = conversation.RequireNotDenied(tx, me, pb.Right_SEND)
 	}
 	if err != nil {
 		return nil, err
@@ -109,7 +109,7 @@ func within(v entity.Viewer, at int64, span time.Duration) bool {
 func (s share) witnessed(m *pb.Member) bool { return m.GetSince() < s.Seq }
 
 func witnesses(v entity.Viewer, s share) (users []string) {
-	for key := range conversation.Present.Scan(v, nil) {
+	for key := range conversation.CurrentMembers.Scan(v, nil) {
 		if m, _ := conversation.Members.Get(v, pb.MemberKey(key)); s.witnessed(m) {
 			users = append(users, m.UserId)
 		}
@@ -136,7 +136,7 @@ func (s share) sender(v entity.Viewer) uint64 {
 
 // compare tells both if an approach begins for either of them. The caller stores mine.
 func compare(tx *entity.Tx, mine, other share, both []uint64) {
-	metres := geo.Metres(onEarth(mine.row.Point), onEarth(other.row.Point))
+	metres := geo.DistanceMetres(onEarth(mine.row.Point), onEarth(other.row.Point))
 	begins := approach(tx, mine.row, other.Seq, metres)
 	if other.row.NearM > 0 {
 		theirs := other.row.CloneVT()

@@ -39,7 +39,7 @@ func full(v entity.Viewer, conversation uint64) bool {
 
 func deadThrough(v entity.Viewer, device string) int64 {
 	dead, _ := user.SignedOut.Get(v)
-	return user.DeadThrough(dead, device)
+	return user.RevokedThrough(dead, device)
 }
 
 // lasts reports whether nothing has happened to the user that ends a live location.
@@ -71,9 +71,9 @@ func viewers(v *entity.View, req *pb.LiveViewersRequest) (*pb.LiveViewersRespons
 	if !resp.Lasts {
 		return resp, nil
 	}
-	minor := user.Minor(v)
+	minor := user.IsMinor(v)
 	for _, id := range req.Among {
-		if other := v.Person(id); user.May(v, user.Other{Caller: other, Acquainted: true, Unchosen: minor}, pb.Act_SEE_LIVE).Allowed {
+		if other := v.Person(id); user.May(v, user.Requester{Caller: other, Acquainted: true, IgnoreAutoAccepted: minor}, pb.Act_SEE_LIVE).Allowed {
 			resp.Users = append(resp.Users, other.Number)
 		}
 	}

@@ -62,7 +62,7 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 	if err != nil {
 		return nil, err
 	}
-	if ok, err := user.Spend(tx, "forwards", user.Ration(maxForwarded.Of(tx)), len(lent.Messages)); !ok {
+	if ok, err := user.SpendQuota(tx, "forwards", user.DailyQuota(maxForwarded.Of(tx)), len(lent.Messages)); !ok {
 		return nil, cmp.Or[error](err, entity.Errorf(entity.TooLarge, "you have forwarded many messages today; try again tomorrow"))
 	}
 	resp, named := &pb.ForwardResponse{}, nameable(tx, lent.Messages)
@@ -119,16 +119,16 @@ func bound(v *entity.View, req *pb.BoundRequest) (*pb.BoundResponse, error) {
 	if err != nil && !conversation.HasPosts(v) { // A thread also asks for visitors.
 		return nil, err
 	}
-	resp := &pb.BoundResponse{Yes: conversation.Binds(v, me, req.Seq)}
-	if conversation.HasPosts(v) && conversation.Stands(v, req.Seq) {
-		resp.Fleeting = conversation.Fleeting(v.Event(req.Seq).Body.(*pb.MessageSent))
+	resp := &pb.BoundResponse{Yes: conversation.ProtectionApplies(v, me, req.Seq)}
+	if conversation.HasPosts(v) && conversation.MessageExists(v, req.Seq) {
+		resp.Fleeting = conversation.IsEphemeral(v.Event(req.Seq).Body.(*pb.MessageSent))
 	}
 	return resp, nil
 }
 
 // mayName runs on the author.
 func mayName(v *entity.View, _ *pb.MayNameRequest) (*pb.MayNameResponse, error) {
-	other := user.Other{Caller: v.Caller(), Acquainted: user.HasDirect(v, v.Caller())}
+	other := user.Requester{Caller: v.Caller(), Acquainted: user.HasDirect(v, v.Caller())}
 	return &pb.MayNameResponse{Yes: user.May(v, other, pb.Act_CREDIT).Allowed}, nil
 }
 
@@ -136,7 +136,7 @@ func lend(v entity.Viewer, req *pb.LendRequest) (*pb.LendResponse, error) {
 	if _, err := conversation.RequireReader(v); err != nil {
 		return nil, err
 	}
-	if err := conversation.RequireLoose(v, slices.Max(append([]uint64{0}, req.Seqs...))); err != nil {
+	if err := conversation.RequireUnprotected(v, slices.Max(append([]uint64{0}, req.Seqs...))); err != nil {
 		return nil, err
 	}
 	switch most := maxForwards.Of(v); {
@@ -173,8 +173,8 @@ func copyOf(v entity.Viewer, seq uint64, reach entity.Reach) (*pb.ForwardedMessa
 	made, _ := copies.Get(v, copiesKey(v, seq))
 	switch {
 	case sent.Revoked:
-		return nil, conversation.Revoked(seq)
-	case conversation.Veils(v, seq) || sent.Content.GetPost() != nil:
+		return nil, conversation.ErrRevoked(seq)
+	case conversation.IsStubbed(v, seq) || sent.Content.GetPost() != nil:
 		return nil, entity.Errorf(entity.Denied, "this cannot be forwarded: share the post, so that only its readers see it")
 	case wasCleared(v, seq):
 		return nil, entity.Errorf(entity.Denied, "message %d cannot be forwarded, because the other person has deleted the chat", seq)
@@ -183,7 +183,7 @@ func copyOf(v entity.Viewer, seq uint64, reach entity.Reach) (*pb.ForwardedMessa
 	case len(made.GetCopies()) >= maxCopies:
 		return nil, entity.Errorf(entity.TooLarge, "one person can forward a message at most %d times", maxCopies)
 	}
-	if _, err := conversation.RequireFetcher(v); err != nil && len(conversation.Files(sent.Content)) > 0 {
+	if _, err := conversation.RequireFileAccess(v); err != nil && len(conversation.Files(sent.Content)) > 0 {
 		return nil, err // They could fetch them from the copy.
 	}
 	lent := &pb.ForwardedMessage{
@@ -237,7 +237,7 @@ func recall(tx *entity.Tx, all []*pb.ForwardedCopy, onlyName bool) {
 		in[made.ConversationId] = append(in[made.ConversationId], made.Seq)
 	}
 	for _, id := range slices.Sorted(maps.Keys(in)) {
-		for seqs := range slices.Chunk(in[id], conversation.RevokedAtOnce) {
+		for seqs := range slices.Chunk(in[id], conversation.RevokeBatch) {
 			pass(tx, id, &pb.TakeBackRequest{Seqs: seqs, OnlyName: onlyName})
 		}
 	}
@@ -249,7 +249,7 @@ func lends(tx *entity.Tx, seq uint64) bool {
 	if wasCleared(tx, seq) {
 		return false
 	}
-	return conversation.Stands(tx, seq) && !conversation.ForFewer(tx, seq) || tx.Event(seq) != nil && conversation.WasLetGo(tx, seq)
+	return conversation.MessageExists(tx, seq) && !conversation.IsRestrictedPost(tx, seq) || tx.Event(seq) != nil && conversation.WasDeletedByAll(tx, seq)
 }
 
 // wasCleared is for a message that is still there. Somebody with a closed side has kept it, and its author cannot reach it.
@@ -264,8 +264,8 @@ func takeBack(tx *entity.Tx, req *pb.TakeBackRequest) (*pb.TakeBackResponse, err
 	for _, seq := range req.Seqs {
 		switch {
 		case !req.OnlyName:
-			conversation.TakeBack(tx, seq)
-		case conversation.Stands(tx, seq):
+			conversation.RevokeAsServer(tx, seq)
+		case conversation.MessageExists(tx, seq):
 			sent := tx.Event(seq).Body.(*pb.MessageSent).CloneVT()
 			sent.Forwarded.By = ""
 			tx.Rewrite(seq, sent)
@@ -278,7 +278,7 @@ func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	if key := (pb.ForwardedFromKey{Seq: gone.Seq}); copiedFrom.Has(tx, key) {
 		copiedFrom.Delete(tx, key)
 	}
-	if !conversation.WasLetGo(tx, gone.Seq) {
+	if !conversation.WasDeletedByAll(tx, gone.Seq) {
 		takeBackAll(tx, gone.Seq, gone.Seq)
 	}
 	return nil
@@ -286,7 +286,7 @@ func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 
 // narrowed takes back the copies of a post that is for fewer people now.
 func narrowed(tx *entity.Tx, changed *pb.PostChanged) error {
-	if conversation.ForFewer(tx, changed.Seq) {
+	if conversation.IsRestrictedPost(tx, changed.Seq) {
 		takeBackAll(tx, changed.Seq, changed.Seq)
 	}
 	return nil

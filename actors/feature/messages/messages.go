@@ -43,7 +43,7 @@ func send(tx *entity.Tx, req *pb.SendRequest) (*pb.SendResponse, error) {
 	if _, err := conversation.RequireTimedSender(tx, req.AutoDeleteSeconds); err != nil {
 		return nil, err
 	}
-	content, err := conversation.Accept(tx, req.Content, nil)
+	content, err := conversation.AcceptContent(tx, req.Content, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +60,7 @@ func reply(tx *entity.Tx, message *pb.MessageSent, to *pb.Reply) error {
 	if to.GetSeq() == 0 {
 		return nil
 	}
-	answered, replied, err := conversation.Answered(tx, to)
+	answered, replied, err := conversation.ReplyTarget(tx, to)
 	if err != nil {
 		return err
 	}
@@ -79,10 +79,10 @@ func edit(tx *entity.Tx, req *pb.EditRequest) (*pb.EditResponse, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case !conversation.Wrote(tx, message) || sent.System:
+	case !conversation.IsAuthor(tx, message) || sent.System:
 		return nil, entity.Errorf(entity.Denied, "only the author of a message can edit it")
 	case sent.Revoked:
-		return nil, conversation.Revoked(req.Seq)
+		return nil, conversation.ErrRevoked(req.Seq)
 	case sent.Forwarded != nil:
 		return nil, entity.Errorf(entity.Denied, "a forwarded message cannot be edited, because it has the words of its original author")
 	case !conversation.Sendable(tx, sent.Content):
@@ -91,11 +91,11 @@ func edit(tx *entity.Tx, req *pb.EditRequest) (*pb.EditResponse, error) {
 	if err := within(tx, message, conversation.EditWindow.Of(tx), "edited"); err != nil {
 		return nil, err
 	}
-	content, err := conversation.Accept(tx, req.Content, sent.Content)
+	content, err := conversation.AcceptContent(tx, req.Content, sent.Content)
 	if err != nil {
 		return nil, err
 	}
-	return &pb.EditResponse{Seq: conversation.Reword(tx, message, content)}, nil
+	return &pb.EditResponse{Seq: conversation.EditContent(tx, message, content)}, nil
 }
 
 func revoke(tx *entity.Tx, req *pb.RevokeRequest) (*pb.RevokeResponse, error) {
@@ -122,7 +122,7 @@ func revoke(tx *entity.Tx, req *pb.RevokeRequest) (*pb.RevokeResponse, error) {
 // forwarded copies, and whoever removes them must not decide that this is for good.
 func requireRevoker(tx *entity.Tx) (*pb.Member, error) {
 	if conversation.Of(tx).GetType() == pb.Conversation_DIRECT {
-		return conversation.RequireParty(tx)
+		return conversation.RequireMemberOrBlocker(tx)
 	}
 	return conversation.RequireReader(tx)
 }
@@ -144,7 +144,7 @@ func mayRevoke(tx *entity.Tx, member *pb.Member, message *entity.Event) error {
 		return nil
 	case !author:
 		return entity.Errorf(entity.Denied, "only the author of a message and admins can revoke it")
-	case conversation.ReadOneByOne(tx): // A post or a comment stays where people find it, so it stays its author's.
+	case conversation.HasPerReaderVisibility(tx): // A post or a comment stays where people find it, so it stays its author's.
 		return nil
 	}
 	return within(tx, message, conversation.RevokeWindowGroup.Of(policy), "revoked")
@@ -158,7 +158,7 @@ func deleteForMe(tx *entity.Tx, req *pb.DeleteRequest) (*pb.DeleteResponse, erro
 		return nil, err
 	}
 	switch most := conversation.HistoryPage.Of(tx); {
-	case conversation.ReadOneByOne(tx):
+	case conversation.HasPerReaderVisibility(tx):
 		return nil, entity.Errorf(entity.Invalid, "posts of tribes and comments cannot be deleted for one reader")
 	case len(req.Seqs) == 0:
 		return nil, entity.Errorf(entity.Invalid, "seqs is empty: list the messages to delete")
@@ -177,13 +177,13 @@ func deleteForMe(tx *entity.Tx, req *pb.DeleteRequest) (*pb.DeleteResponse, erro
 			deleted.Seqs = append(deleted.Seqs, seq)
 		}
 		if gone && !sent.Revoked { // Everybody has deleted it. Other features need the event to delete their rows about it.
-			conversation.LetGo(tx, seq)
+			conversation.MarkDeletedByAll(tx, seq)
 			tx.Rewrite(seq, &pb.MessageSent{Revoked: true})
 			tx.EmitUnsigned(&pb.MessageRevoked{Seq: seq})
 		}
 	}
 	if len(deleted.Seqs) > 0 {
-		conversation.NoteHidden(tx, reader, deleted.Seqs)
+		conversation.RecordHidden(tx, reader, deleted.Seqs)
 		// The event is in the caller's own log, for their other devices, because others
 		// can read the log of the conversation.
 		tx.Tell(tx.Caller().Ref(), deleted)
@@ -219,7 +219,7 @@ func within(tx *entity.Tx, message *entity.Event, window time.Duration, done str
 	case window == 0:
 		return entity.Errorf(entity.Expired, "messages cannot be %s here", done)
 	case tx.Now().Sub(tx.Happened(message)) > window:
-		return entity.Errorf(entity.Expired, "a message can be %s for %s after it was sent", done, conversation.Period(window))
+		return entity.Errorf(entity.Expired, "a message can be %s for %s after it was sent", done, conversation.FormatDuration(window))
 	}
 	return nil
 }

@@ -35,14 +35,14 @@ func chosen(tx *entity.Tx, req *pb.DiscreetChosenRequest) (*pb.DiscreetChosenRes
 }
 
 func setProtected(tx *entity.Tx, req *pb.SetProtectedRequest) (*pb.SetProtectedResponse, error) {
-	me, err := conversation.RequireParty(tx)
+	me, err := conversation.RequireMemberOrBlocker(tx)
 	if err != nil {
 		return nil, err
 	}
 	info := conversation.Info.Edit(tx)
 	before := len(info.ProtectedBy)
 	if info.Type == pb.Conversation_DIRECT {
-		conversation.Unwish(info, me.Number)
+		conversation.ClearProtection(info, me.Number)
 	} else {
 		if err := conversation.RequireRight(tx, me, pb.Right_CHANGE_SETTINGS); err != nil {
 			return nil, err

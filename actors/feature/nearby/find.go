@@ -138,7 +138,7 @@ func (s *search) run() error {
 		return err
 	}
 	for res := min(s.from.Res(), geo.Finest-1); res >= geo.Coarsest; res-- {
-		for _, area := range s.from.In(res).Around() {
+		for _, area := range s.from.Parent(res).WithNeighbours() {
 			if err := s.lookIn(area); err != nil {
 				return err
 			}
@@ -177,7 +177,7 @@ func (s *search) lookAt(id string) {
 		return
 	}
 	if said, _ := entity.Ask[*pb.OneNearbyResponse](s, &pb.OneNearbyRequest{UserId: id, Tags: s.tags}); said.GetArea() != 0 {
-		if km, near := geo.Within(s.from, geo.Area(said.Area)); near {
+		if km, near := geo.DistanceBand(s.from, geo.Area(said.Area)); near {
 			s.found = append(s.found, &pb.NearbyPerson{UserId: id, WithinKm: km, Shared: said.Shared})
 		}
 	}

@@ -90,9 +90,9 @@ func common(tags, others []string) (both []string) {
 }
 
 func countAdded(tx *entity.Tx, tags int) error {
-	ration, row := user.Ration(maxAdded.Of(tx)), added.Edit(tx)
+	ration, row := user.DailyQuota(maxAdded.Of(tx)), added.Edit(tx)
 	for range tags {
-		if ration.UsedUp(tx.Now(), row.CountsUntil) {
+		if ration.Exhausted(tx.Now(), row.CountsUntil) {
 			return entity.Errorf(entity.TooLarge, "you can add at most %d interests a day", ration)
 		}
 		row.CountsUntil = ration.Use(tx.Now(), row.CountsUntil)
@@ -147,7 +147,7 @@ func matchingWithdrawn(tx *entity.Tx, said *pb.ConsentWithdrawn) error {
 }
 
 func tooYoungToMatch(tx *entity.Tx, _ *pb.AgeChanged) error {
-	if user.Minor(tx) {
+	if user.IsMinor(tx) {
 		keepInterests(tx, nil, interests.Edit(tx).Paused)
 	}
 	return nil

@@ -106,7 +106,7 @@ func requireAdult(v entity.Viewer) error {
 	switch unmet := user.RequireMet(v); {
 	case !offered.Of(v):
 		return entity.Errorf(entity.Unsupported, "people nearby are not offered here")
-	case user.Minor(v):
+	case user.IsMinor(v):
 		return entity.Errorf(entity.Denied, "people nearby are only for adults")
 	case unmet != nil:
 		return unmet
@@ -123,14 +123,14 @@ func areaOf(tx *entity.Tx, text string) (geo.Area, error) {
 	case tx.Mutant(mutant.CellShown):
 		return cell, nil
 	case own != nil:
-		return own.Shown(cell), nil
+		return own.PublicArea(cell), nil
 	}
-	return geo.World().Shown(cell), nil
+	return geo.World().PublicArea(cell), nil
 }
 
 func countShow(tx *entity.Tx) error {
-	ration, row := user.Ration(maxShows.Of(tx)), shows.Edit(tx)
-	if ration.UsedUp(tx.Now(), row.CountsUntil) {
+	ration, row := user.DailyQuota(maxShows.Of(tx)), shows.Edit(tx)
+	if ration.Exhausted(tx.Now(), row.CountsUntil) {
 		return entity.Errorf(entity.TooLarge, "you can show yourself at most %d times a day", ration)
 	}
 	row.CountsUntil = ration.Use(tx.Now(), row.CountsUntil)
@@ -195,7 +195,7 @@ func state(v *entity.View, _ *pb.NearbyStateRequest) (*pb.NearbyStateResponse, e
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	if !offered.Of(v) || user.Minor(v) {
+	if !offered.Of(v) || user.IsMinor(v) {
 		return &pb.NearbyStateResponse{}, nil
 	}
 	row := now(v)
@@ -272,7 +272,7 @@ func signedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 }
 
 func ageChanged(tx *entity.Tx, _ *pb.AgeChanged) error {
-	if user.Minor(tx) {
+	if user.IsMinor(tx) {
 		end(tx)
 	}
 	return nil

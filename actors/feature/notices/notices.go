@@ -82,7 +82,7 @@ func makeRoom(tx *entity.Tx, place uint64) {
 				}
 			}
 		}
-		for _, oldest := range user.Beyond(rows, most) {
+		for _, oldest := range user.KeysBeyondLatest(rows, most) {
 			user.PostNotices.Delete(tx, oldest)
 		}
 	}

@@ -31,10 +31,10 @@ func count(tx *entity.Tx, _ *pb.CountFollowersRequest) (*pb.CountFollowersRespon
 }
 
 func counted(tx *entity.Tx, req *pb.FollowersCountedRequest) (*pb.FollowersCountedResponse, error) {
-	row := user.Follows.Edit(tx)
+	row := user.FollowCounts.Edit(tx)
 	if row.Followers != req.Followers || row.Requests != req.Requests {
 		row.Followers, row.Requests = req.Followers, req.Requests
-		user.Follows.Put(tx, row)
+		user.FollowCounts.Put(tx, row)
 		tx.Emit(&pb.FollowersChanged{Followers: req.Followers, Requests: req.Requests})
 	}
 	return &pb.FollowersCountedResponse{}, nil
@@ -47,9 +47,9 @@ func joined(tx *entity.Tx, said *pb.DialogJoined) error {
 		return nil
 	}
 	user.Followed.Put(tx, key, &pb.Followed{UserId: said.PageOf})
-	row := user.Follows.Edit(tx)
+	row := user.FollowCounts.Edit(tx)
 	row.Followed++
-	user.Follows.Put(tx, row)
+	user.FollowCounts.Put(tx, row)
 	return nil
 }
 
@@ -59,15 +59,15 @@ func left(tx *entity.Tx, said *pb.DialogLeft) error {
 		return nil
 	}
 	user.Followed.Delete(tx, key)
-	row := user.Follows.Edit(tx)
+	row := user.FollowCounts.Edit(tx)
 	row.Followed--
-	user.Follows.Put(tx, row)
+	user.FollowCounts.Put(tx, row)
 	return nil
 }
 
 // check compares the number of people whom the user follows with their list.
 func check(v *entity.View, report func(sentence string)) {
-	row, _ := user.Follows.Get(v)
+	row, _ := user.FollowCounts.Get(v)
 	if uint32(user.Followed.Count(v, nil)) != row.GetFollowed() {
 		report("the number of people whom the user follows differs from their list")
 	}

@@ -59,13 +59,13 @@ func lead(tx *entity.Tx, req *pb.LeadToPageRequest) (*pb.LeadToPageResponse, err
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err
 	}
-	user.Leads(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
+	user.AddDataLocation(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
 	return &pb.LeadToPageResponse{}, nil
 }
 
 func follow(tx *entity.Tx, req *pb.FollowRequest) (*pb.FollowResponse, error) {
 	me := tx.Caller().User
-	if _, err := user.SomebodyElse(tx, req.UserId); err != nil {
+	if _, err := user.RequireOther(tx, req.UserId); err != nil {
 		return nil, err
 	}
 	if _, here := conversation.Member(tx, me); here {
@@ -129,7 +129,7 @@ func admit(tx *entity.Tx, owner, id string) error {
 	door.Asked, door.Refused = false, false
 	putDoor(tx, id, door)
 	changed(tx)
-	_, err := conversation.Enter(tx, nil, pb.Role_MEMBER, id)
+	_, err := conversation.AddMembers(tx, nil, pb.Role_MEMBER, id)
 	return err
 }
 
@@ -138,14 +138,14 @@ func admit(tx *entity.Tx, owner, id string) error {
 func exclude(tx *entity.Tx, id string) bool {
 	_, here := conversation.Member(tx, id)
 	if here {
-		conversation.Exit(tx, &pb.SubscriberLeft{}, id)
+		conversation.RemoveMember(tx, &pb.SubscriberLeft{}, id)
 		changed(tx)
 	}
 	return here
 }
 
 func unfollow(tx *entity.Tx, req *pb.UnfollowRequest) (*pb.UnfollowResponse, error) {
-	if _, err := user.SomebodyElse(tx, req.UserId); err != nil {
+	if _, err := user.RequireOther(tx, req.UserId); err != nil {
 		return nil, err
 	}
 	me := tx.Caller().User
@@ -166,10 +166,10 @@ func approach(v *entity.View, req *pb.ApproachPageRequest) (*pb.ApproachPageResp
 		return nil, err
 	}
 	resp := &pb.ApproachPageResponse{Sees: user.May(v, who, pb.Act_SEE_FOLLOWS).Allowed}
-	switch user.Approached(v, who, pb.Act_FOLLOW) {
-	case user.Admitted:
+	switch user.DecideContact(v, who, pb.Act_FOLLOW) {
+	case user.ContactAllowed:
 		resp.Follows = true
-	case user.Asks:
+	case user.ContactNeedsRequest:
 		resp.Asks = true
 	}
 	said, err := entity.Ask[*pb.AvoidsResponse](v, &pb.AvoidsRequest{UserId: req.UserId})
@@ -187,7 +187,7 @@ func requireOwn(tx *entity.Tx, other string) error {
 	if conversation.Of(tx).GetPageOf() != tx.Caller().User { // There is none, or it was that of an erased person.
 		return entity.Errorf(entity.NotFound, "nobody follows you or has asked for it")
 	}
-	_, err := user.SomebodyElse(tx, other)
+	_, err := user.RequireOther(tx, other)
 	return err
 }
 
@@ -221,7 +221,7 @@ func remove(tx *entity.Tx, req *pb.RemoveFollowerRequest) (*pb.RemoveFollowerRes
 		return nil, err
 	}
 	followed := exclude(tx, req.UserId)
-	if conversation.Expel(tx, req.UserId); followed {
+	if conversation.MarkExpelled(tx, req.UserId); followed {
 		door := doors.Edit(tx, doorKey(tx, req.UserId))
 		door.Refused = true
 		putDoor(tx, req.UserId, door)
@@ -245,7 +245,7 @@ func shut(tx *entity.Tx, req *pb.ShutPageRequest) (*pb.ShutPageResponse, error) 
 	row.Count++
 	shuts.Put(tx, row)
 	exclude(tx, req.UserId)
-	conversation.Expel(tx, req.UserId)
+	conversation.MarkExpelled(tx, req.UserId)
 	if door := doors.Edit(tx, doorKey(tx, req.UserId)); door.Asked {
 		door.Asked, door.Quiet = req.UserId != tx.Caller().User, true
 		putDoor(tx, req.UserId, door)

@@ -17,7 +17,7 @@ func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 	if page, has := ownPage(tx); has {
 		tx.Tell(page, &pb.ReviewFollowersRequest{})
 	}
-	if !user.Minor(tx) { // A minor may follow anybody.
+	if !user.IsMinor(tx) { // A minor may follow anybody.
 		tx.Continue(&pb.ReviewFollowedRequest{})
 	}
 	return nil
@@ -44,7 +44,7 @@ func reviewFollowers(tx *entity.Tx, req *pb.ReviewFollowersRequest) (*pb.ReviewF
 		people, next.Cursor = user.TakePeople(asking.ScanAfter(tx, nil, pb.AskingFollowerKey{User: after}), limit, func(k pb.AskingFollowerKey) uint64 { return k.User })
 		next.Followers = next.Cursor == ""
 	}
-	user.Rejudge(tx, entity.User(tx.Self().Tenant, owner), people)
+	user.Recheck(tx, entity.User(tx.Self().Tenant, owner), people)
 	if next.Cursor != "" || !req.Followers {
 		tx.Continue(next)
 	}
@@ -58,7 +58,7 @@ func reviewFollowed(tx *entity.Tx, req *pb.ReviewFollowedRequest) (*pb.ReviewFol
 		return nil, err
 	}
 	people, cursor := followedAfter(tx, after, limit)
-	user.Rejudge(tx, tx.Self(), people)
+	user.Recheck(tx, tx.Self(), people)
 	if cursor != "" {
 		tx.Continue(&pb.ReviewFollowedRequest{Cursor: cursor})
 	}
@@ -69,7 +69,7 @@ func reviewFollowed(tx *entity.Tx, req *pb.ReviewFollowedRequest) (*pb.ReviewFol
 func rejudged(tx *entity.Tx, req *pb.RejudgeRequest) error {
 	account, _ := user.Accounts.Get(tx)
 	page, has := ownPage(tx)
-	for _, id := range user.Unfit(tx, req, pb.Act_FOLLOW) {
+	for _, id := range user.FailingRecheck(tx, req, pb.Act_FOLLOW) {
 		if has {
 			tx.Tell(page, &pb.ShutPageRequest{Owner: account.UserId, UserId: id})
 		}

@@ -67,7 +67,7 @@ func create(tx *entity.Tx, owner string) error {
 	}
 	info.PageOf, info.CreatedAt = owner, tx.Now().UnixMilli()
 	conversation.Info.Put(tx, info)
-	_, err := conversation.Enter(tx, &pb.PageOpened{UserId: owner}, pb.Role_OWNER, owner)
+	_, err := conversation.AddMembers(tx, &pb.PageOpened{UserId: owner}, pb.Role_OWNER, owner)
 	return err
 }
 
@@ -167,9 +167,9 @@ func hidden() error {
 
 // visitor returns the caller as the user of this entity sees them. It returns an error if there is
 // no such user. The group is one that both may share, or 0.
-func visitor(v *entity.View, userID string, group uint64) (user.Other, error) {
+func visitor(v *entity.View, userID string, group uint64) (user.Requester, error) {
 	if account, _ := user.Accounts.Get(v); account.GetUserId() != userID {
-		return user.Other{}, entity.Errorf(entity.NotFound, "there is no such person")
+		return user.Requester{}, entity.Errorf(entity.NotFound, "there is no such person")
 	}
-	return user.Other{Caller: v.Caller(), Acquainted: user.HasDirect(v, v.Caller()) || user.SharesGroup(v, userID, group)}, nil
+	return user.Requester{Caller: v.Caller(), Acquainted: user.HasDirect(v, v.Caller()) || user.SharesGroup(v, userID, group)}, nil
 }

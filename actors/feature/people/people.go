@@ -32,9 +32,9 @@ func get(v *entity.View, req *pb.GetPeopleRequest) (*pb.GetPeopleResponse, error
 	if len(req.UserIds) > entity.MaxPeople {
 		return nil, entity.Errorf(entity.TooLarge, "at most %d people can be requested at a time", entity.MaxPeople)
 	}
-	who := make([]user.Wanted, len(req.UserIds))
+	who := make([]user.CardQuery, len(req.UserIds))
 	for i, id := range req.UserIds {
-		who[i] = user.Wanted{UserID: id, Via: req.ConversationId}
+		who[i] = user.CardQuery{UserID: id, Via: req.ConversationId}
 	}
 	resp := &pb.GetPeopleResponse{}
 	for i, one := range user.Cards(v, who) {
@@ -58,7 +58,7 @@ func card(v *entity.View, req *pb.CardRequest) (*pb.CardResponse, error) {
 	if account, _ := user.Accounts.Get(v); account.GetUserId() != req.UserId {
 		return &pb.CardResponse{}, nil // Nobody, or another subject with the same number.
 	}
-	who := user.Other{Caller: v.Caller(), Acquainted: req.Acquainted || req.Direct && user.HasDirect(v, v.Caller())}
+	who := user.Requester{Caller: v.Caller(), Acquainted: req.Acquainted || req.Direct && user.HasDirect(v, v.Caller())}
 	return &pb.CardResponse{Person: show(v, req.UserId, func(act pb.Act) user.Decision { return user.May(v, who, act) })}, nil
 }
 
@@ -67,12 +67,12 @@ func standing(v *entity.View, req *pb.PersonStandingRequest) (*pb.PersonStanding
 	if req.Towards != "" {
 		other = v.Person(req.Towards)
 	}
-	resp := &pb.PersonStandingResponse{Blocks: user.HasBlocked(v, other), Suspended: user.Suspended(v), Minor: user.Minor(v)}
+	resp := &pb.PersonStandingResponse{Blocks: user.HasBlocked(v, other), Suspended: user.IsSuspended(v), Minor: user.IsMinor(v)}
 	if v.Caller().Ref() == v.Self() { // Only their scheduled messages need it, so a mention does not read this row.
 		own, _ := user.Credentials.Get(v)
 		resp.TakenBackAt, resp.TakenBackBy = own.GetTakenBackAt(), own.GetTakenBackBy()
 	}
-	resp.Knows = resp.Minor && user.May(v, user.Other{Caller: other}, pb.Act_SEND_MESSAGE).Allowed
+	resp.Knows = resp.Minor && user.May(v, user.Requester{Caller: other}, pb.Act_SEND_MESSAGE).Allowed
 	return resp, nil
 }
 
@@ -81,7 +81,7 @@ func look(v *entity.View, req *pb.LookRequest) (*pb.LookResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	decide, err := user.Judge(v, req.UserId, req.As, req.ConversationId)
+	decide, err := user.Evaluator(v, req.UserId, req.As, req.ConversationId)
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +107,7 @@ func show(v *entity.View, userID string, decide func(pb.Act) user.Decision) *pb.
 	}
 	card.Avatar, card.Bio = shown(p.GetAvatar(), pb.Act_SEE_PROFILE), shown(p.GetBio(), pb.Act_SEE_BIO)
 	card.Gender, card.PhoneNumber = shown(p.GetGender(), pb.Act_SEE_GENDER), shown(p.GetPhoneNumber(), pb.Act_SEE_NUMBER)
-	if follows, ok := user.Follows.Get(v); ok && decide(pb.Act_SEE_FOLLOWS).Allowed {
+	if follows, ok := user.FollowCounts.Get(v); ok && decide(pb.Act_SEE_FOLLOWS).Allowed {
 		card.Followers, card.Followed = follows.GetFollowers(), follows.GetFollowed()
 	}
 	seen, _ := user.LastSeen.Get(v)
@@ -116,7 +116,7 @@ func show(v *entity.View, userID string, decide func(pb.Act) user.Decision) *pb.
 		if d.Since != 0 && (v.Online() || seen.GetAt() > d.Since) { // As if the user had never come back since the block, so that nothing shows it.
 			card.Presence = &pb.PersonPresence{LastSeen: d.Since}
 		}
-		card.Presence = user.Roughly(v.Now(), card.Presence)
+		card.Presence = user.ApproximatePresence(v.Now(), card.Presence)
 	}
 	return card
 }
@@ -140,9 +140,9 @@ func acquainted(v *entity.View, req *pb.AcquaintedRequest) (*pb.AcquaintedRespon
 	switch {
 	case req.ForGroup:
 	case !req.OfCaller:
-		others = conversation.TakingPart(v, others)
-	case conversation.TakingPart(v, []string{me.UserId}) == nil:
+		others = conversation.ActiveMembers(v, others)
+	case conversation.ActiveMembers(v, []string{me.UserId}) == nil:
 		others = nil
 	}
-	return &pb.AcquaintedResponse{UserIds: conversation.Introduced(v, me, others)}, nil
+	return &pb.AcquaintedResponse{UserIds: conversation.AcquaintedMembers(v, me, others)}, nil
 }

@@ -6,16 +6,16 @@ import (
 	"kith/actors/user"
 )
 
-// This is the side of user.Spend that runs on the person.
+// This is the side of user.SpendQuota that runs on the person.
 
 func spent(v *entity.View, req *pb.SpentRequest) (*pb.SpentResponse, error) {
-	return &pb.SpentResponse{CountsUntil: user.Spent(v, req.Name)}, nil
+	return &pb.SpentResponse{CountsUntil: user.QuotaUsage(v, req.Name)}, nil
 }
 
 func spend(tx *entity.Tx, req *pb.SpendRequest) (*pb.SpendResponse, error) {
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}
-	user.NoteSpent(tx, req.Name, user.Ration(req.PerDay), int(req.Count))
+	user.RecordQuotaUsage(tx, req.Name, user.DailyQuota(req.PerDay), int(req.Count))
 	return &pb.SpendResponse{}, nil
 }

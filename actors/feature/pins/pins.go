@@ -33,7 +33,7 @@ func pin(tx *entity.Tx, req *pb.PinRequest) (*pb.PinResponse, error) {
 	case err != nil:
 		return nil, err
 	case sent.Revoked:
-		return nil, conversation.Revoked(req.Seq)
+		return nil, conversation.ErrRevoked(req.Seq)
 	case conversation.Pins.Has(tx, key):
 		return &pb.PinResponse{}, nil // Nothing changes, so there is no event.
 	}
@@ -98,7 +98,7 @@ func list(v *entity.View, req *pb.ListPinsRequest) (*pb.ListPinsResponse, error)
 			continue
 		}
 		item := &pb.PinItem{Message: v.Visible(message, reach).Wire(), At: rows[seq].At}
-		if conversation.SeesMembers(v, me) && !conversation.ReadOneByOne(v) { // As in the event.
+		if conversation.SeesMembers(v, me) && !conversation.HasPerReaderVisibility(v) { // As in the event.
 			item.By = conversation.Name(v, rows[seq].By)
 		}
 		if bytes += entity.Weight(item); bytes > entity.MaxPageBytes && len(resp.Pins) > 0 {

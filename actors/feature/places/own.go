@@ -24,7 +24,7 @@ func own(v *entity.View, _ *pb.OwnPlacesRequest) (*pb.OwnPlacesResponse, error) 
 
 // requireFit returns an error if the user cannot use the map. It leads to strangers, and to where they meet.
 func requireFit(v entity.Viewer) error {
-	if user.Minor(v) {
+	if user.IsMinor(v) {
 		return entity.Errorf(entity.Denied, "the map is only for adults")
 	}
 	return user.RequireMet(v)
@@ -85,7 +85,7 @@ func restricted(tx *entity.Tx, _ *pb.UserRestricted) error {
 }
 
 func ageChanged(tx *entity.Tx, _ *pb.AgeChanged) error {
-	if user.Minor(tx) {
+	if user.IsMinor(tx) {
 		giveUp(tx, ownPlaces(tx)...)
 	}
 	return nil

@@ -15,7 +15,7 @@ import (
 
 // Feature is polls.
 var Feature = entity.Feature{Name: "polls", Parts: []entity.Part{
-	conversation.Content(conversation.PollMark, conversation.ContentRules{}), // Only this feature sends polls.
+	conversation.Content(conversation.PollEntityType, conversation.ContentRules{}), // Only this feature sends polls.
 	entity.Command(create),
 	entity.Command(vote),
 	entity.Command(closeNow),
@@ -27,7 +27,7 @@ var Feature = entity.Feature{Name: "polls", Parts: []entity.Part{
 	entity.Verify(pb.Kind_CONVERSATION, check),
 }, Trial: entity.Trial{
 	Values:   map[string][]string{"question": {"where?"}, "options": {"1", "2"}, "option": {"1", "2"}, "auto_delete_seconds": {"0"}},
-	Mark:     conversation.PollMark,
+	Mark:     conversation.PollEntityType,
 	Together: []string{"Polls.Create", "Polls.Vote"},
 }}
 
@@ -71,7 +71,7 @@ func create(tx *entity.Tx, req *pb.CreatePollRequest) (*pb.CreatePollResponse, e
 	if req.Seconds > 0 {
 		closes := tx.Now().Add(time.Duration(req.Seconds) * time.Second)
 		poll.ClosesAt = closes.UnixMilli()
-		if err := conversation.RequireLasting(&tx.View, tx.Event(seq), sent, poll.ClosesAt); err != nil {
+		if err := conversation.RequireUnexpiredAt(&tx.View, tx.Event(seq), sent, poll.ClosesAt); err != nil {
 			return nil, err
 		}
 		tx.TellAt(timer(seq), closes, &pb.PollTimeOutRequest{Seq: seq})
@@ -107,7 +107,7 @@ func validate(tx *entity.Tx, req *pb.CreatePollRequest) (*pb.Content, error) {
 		}
 	}
 	message := text(req)
-	return message, conversation.ValidateContent(tx, message, conversation.PollMark)
+	return message, conversation.ValidateContent(tx, message, conversation.PollEntityType)
 }
 
 // text returns the poll as a text, for clients that do not support polls and for the tenant's
@@ -117,7 +117,7 @@ func text(req *pb.CreatePollRequest) *pb.Content {
 	for i, option := range req.Options {
 		all += "\n" + strconv.Itoa(i+1) + ". " + option
 	}
-	question := &pb.TextEntity{Type: conversation.PollMark, Length: uint32(conversation.UTF16Units(req.Question))}
+	question := &pb.TextEntity{Type: conversation.PollEntityType, Length: uint32(conversation.UTF16Units(req.Question))}
 	return pb.TextContent(all, question)
 }
 
@@ -142,7 +142,7 @@ func find(v entity.Viewer, seq uint64) (*entity.Event, *pb.Poll, error) {
 func vote(tx *entity.Tx, req *pb.PollVoteRequest) (*pb.PollVoteResponse, error) {
 	me, err := conversation.RequireMember(tx)
 	if err == nil && len(req.Options) > 0 { // Anybody can take their vote back.
-		err = conversation.RequireUndenied(tx, me, pb.Right_REACT)
+		err = conversation.RequireNotDenied(tx, me, pb.Right_REACT)
 	}
 	if err != nil {
 		return nil, err
@@ -173,7 +173,7 @@ func vote(tx *entity.Tx, req *pb.PollVoteRequest) (*pb.PollVoteResponse, error) 
 		votes.Delete(tx, key)
 	} else {
 		votes.Put(tx, key, &pb.PollVote{Options: chosen})
-		conversation.NoteAnswer(tx, req.Seq)
+		conversation.RecordResponse(tx, req.Seq)
 	}
 	tally.Seq = tx.EmitUnsigned(&pb.PollVoted{Seq: req.Seq})
 	tallies.Put(tx, pb.PollTallyKey{Seq: req.Seq}, tally)
@@ -222,7 +222,7 @@ func closeNow(tx *entity.Tx, req *pb.ClosePollRequest) (*pb.ClosePollResponse, e
 	if err != nil {
 		return nil, err
 	}
-	if !conversation.Wrote(tx, message) && !conversation.Can(tx, me, pb.Right_DELETE_MESSAGES) {
+	if !conversation.IsAuthor(tx, message) && !conversation.Can(tx, me, pb.Right_DELETE_MESSAGES) {
 		return nil, entity.Errorf(entity.Denied, "only its author and admins can close a poll")
 	}
 	tally := tallies.Edit(tx, pb.PollTallyKey{Seq: req.Seq})

@@ -17,8 +17,8 @@ func list(v *entity.View, req *pb.ListPollsRequest) (*pb.ListPollsResponse, erro
 	if len(req.Seqs) > maxListed {
 		return nil, entity.Errorf(entity.TooLarge, "at most %d polls can be requested at a time", maxListed)
 	}
-	reader := conversation.ReaderOf(v, v.Caller())
-	visits := reader.Member() == nil && reader.Visits()
+	reader := conversation.NewReader(v, v.Caller())
+	visits := reader.Member() == nil && reader.CanVisit()
 	me, err := conversation.RequireReader(v)
 	resp, reach := &pb.ListPollsResponse{}, v.Reach(v.Caller())
 	for _, seq := range req.Seqs {
@@ -40,7 +40,7 @@ func list(v *entity.View, req *pb.ListPollsRequest) (*pb.ListPollsResponse, erro
 func isPublic(v *entity.View, reader *conversation.Reader, seq uint64) bool {
 	row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: seq})
 	post := v.Event(seq)
-	return row.GetKind() == pb.Readers_PUBLIC && post != nil && reader.Reads(post)
+	return row.GetKind() == pb.Readers_PUBLIC && post != nil && reader.CanRead(post)
 }
 
 // show returns a poll as a reader sees it. Current members see the current result, even if
@@ -85,14 +85,14 @@ func voters(v *entity.View, req *pb.PollVotersRequest) (*pb.PollVotersResponse, 
 	}
 	page := pb.PollVoteKey{Seq: req.Seq, Member: uint32(from)}
 	resp, last, looked := &pb.PollVotersResponse{}, uint32(0), 0
-	reader := conversation.ReaderOf(v, v.Caller())
+	reader := conversation.NewReader(v, v.Caller())
 	for key, vote := range votes.ScanAfter(v, pb.PollVoteBySeq(req.Seq), page) {
-		if looked++; looked > limit || reader.Weary() {
+		if looked++; looked > limit || reader.BudgetExhausted() {
 			resp.Cursor = entity.Cursor(uint64(last))
 			break
 		}
 		last = key.Member
-		if id := conversation.Name(v, last); (req.Option == 0 || slices.Contains(vote.Options, req.Option)) && reader.Meets(id) {
+		if id := conversation.Name(v, last); (req.Option == 0 || slices.Contains(vote.Options, req.Option)) && reader.CanSeeUser(id) {
 			resp.Voters = append(resp.Voters, &pb.PollVoter{UserId: id, Options: vote.Options})
 		}
 	}

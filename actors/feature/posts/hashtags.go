@@ -112,7 +112,7 @@ func check(v *entity.View, report func(sentence string)) {
 		}
 	}
 	for key := range conversation.PostSettings.Scan(v, nil) {
-		if !conversation.Stands(v, key.Seq) {
+		if !conversation.MessageExists(v, key.Seq) {
 			report(fmt.Sprintf("there are settings of post %d, which does not exist", key.Seq))
 		}
 	}

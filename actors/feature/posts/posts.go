@@ -58,8 +58,8 @@ func list(v *entity.View, req *pb.ListPostsRequest) (*pb.ListPostsResponse, erro
 	if err != nil {
 		return nil, err
 	}
-	resp, reader := &pb.ListPostsResponse{}, conversation.ReaderOf(v, v.Caller())
-	if !conversation.HasPosts(v) || reader.Member() == nil && !reader.Visits() {
+	resp, reader := &pb.ListPostsResponse{}, conversation.NewReader(v, v.Caller())
+	if !conversation.HasPosts(v) || reader.Member() == nil && !reader.CanVisit() {
 		return resp, nil
 	}
 	before = min(cmp.Or(before, math.MaxUint64), v.Head().Seq+1)
@@ -70,7 +70,7 @@ func list(v *entity.View, req *pb.ListPostsRequest) (*pb.ListPostsResponse, erro
 		}
 		return resp, nil
 	}
-	from := conversation.StretchBefore(v, before)
+	from := conversation.ScanWindowStart(v, before)
 	v.Unlimited(func() { fill(v, reader, resp, withHashtag(v, req.Hashtag, from, before), limit, math.MaxInt) })
 	if resp.Cursor == "" && from != 0 {
 		resp.Cursor = entity.Cursor(from)
@@ -82,7 +82,7 @@ func list(v *entity.View, req *pb.ListPostsRequest) (*pb.ListPostsResponse, erro
 func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsResponse, posts iter.Seq[*entity.Event], limit, most int) {
 	looked, bytes := 0, 0
 	for post := range posts {
-		if looked++; looked <= most && !reader.Reads(post) {
+		if looked++; looked <= most && !reader.CanRead(post) {
 			continue // Also when the page is full: its cursor would say that a hidden post has the hashtag.
 		}
 		if looked > most || len(resp.Posts) == limit || bytes > entity.MaxPageBytes/2 {
@@ -96,11 +96,11 @@ func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsRespons
 
 // fillAfterRun is fill for a page that has met only posts that are not for its reader, up to a seq. Anybody can write thousands of those.
 func fillAfterRun(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsResponse, before uint64, limit int) {
-	sieve, from := conversation.SieveOf(v), before-min(before, passedSeqs)
+	sieve, from := conversation.NewPostFilter(v), before-min(before, passedSeqs)
 	resp.Cursor = ""
 	v.Skim(before, func(seq uint64, author uint32, body []byte) bool {
 		switch {
-		case seq < from || sieve.Sorts() == lookedAtOnce:
+		case seq < from || sieve.ClassCount() == lookedAtOnce:
 			resp.Cursor = entity.Cursor(seq + 1)
 		case sieve.Hides(seq, author) || isRevoked(body):
 			return true
@@ -154,7 +154,7 @@ func get(v *entity.View, req *pb.GetPostRequest) (*pb.GetPostResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &pb.GetPostResponse{Post: show(v, conversation.ReaderOf(v, v.Caller()), post)}, nil
+	return &pb.GetPostResponse{Post: show(v, conversation.NewReader(v, v.Caller()), post)}, nil
 }
 
 // show returns a post that the reader may read.
@@ -176,11 +176,11 @@ func show(v *entity.View, reader *conversation.Reader, post *entity.Event) *pb.P
 	if reader.Member() != nil {
 		author, _ := conversation.Member(v, post.By)
 		item.Role = author.GetRole()
-	} else if !reader.Visits() {
+	} else if !reader.CanVisit() {
 		return item // It is their own, and they have left: they learn nothing of what has happened since.
 	}
 	me, _ := conversation.Member(v, v.Caller().User)
-	item.Tribe, item.Views, item.OnWeb = info.Name, viewsOf(v, post.Seq), conversation.PostOnWeb(v, post)
+	item.Tribe, item.Views, item.OnWeb = info.Name, viewsOf(v, post.Seq), conversation.IsOnPublicPage(v, post)
 	item.Likes, item.Liked = conversation.Likes(v, post.Seq, me)
 	thread, _ := entity.Ask[*pb.GlanceAtThreadResponse](v, &pb.GlanceAtThreadRequest{ConversationId: v.Self().ID, Seq: post.Seq}) // A damaged thread hides no post.
 	item.Comments, item.Latest = thread.GetTotal(), thread.GetLatest()

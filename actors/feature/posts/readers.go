@@ -26,7 +26,7 @@ func change(tx *entity.Tx, req *pb.ChangePostRequest) (*pb.ChangePostResponse, e
 		return nil, entity.Errorf(entity.Denied, "only the author can change who reads a post, and only they and moderators can close its comments")
 	}
 	if req.Readers != nil {
-		if err := conversation.Address(tx, row, req.Readers); err != nil {
+		if err := conversation.SetReaders(tx, row, req.Readers); err != nil {
 			return nil, err
 		}
 	}
@@ -44,7 +44,7 @@ func change(tx *entity.Tx, req *pb.ChangePostRequest) (*pb.ChangePostResponse, e
 		}
 		row.Widened++
 	}
-	conversation.Resettle(tx, req.Seq, row)
+	conversation.UpdatePostSettings(tx, req.Seq, row)
 	tx.Emit(&pb.PostChanged{Seq: req.Seq})
 	return &pb.ChangePostResponse{}, nil
 }
@@ -113,7 +113,7 @@ func audience(v *entity.View, _ *pb.PostAudienceRequest) (*pb.PostAudienceRespon
 	}
 	info, resp := conversation.Of(v), &pb.PostAudienceResponse{}
 	offer := func(kind pb.Readers_Kind, people uint32) {
-		onWeb := kind == pb.Readers_PUBLIC && conversation.OnWeb(v)
+		onWeb := kind == pb.Readers_PUBLIC && conversation.HasPublicPage(v)
 		resp.Audiences = append(resp.Audiences, &pb.AudienceItem{Kind: kind, AtMost: min(people, info.Members-1), OnWeb: onWeb})
 	}
 	if own.Public && conversation.OpenToStrangers(info) {
@@ -128,14 +128,14 @@ func audience(v *entity.View, _ *pb.PostAudienceRequest) (*pb.PostAudienceRespon
 		offer(pb.Readers_FOLLOWERS, page.Followers)
 	}
 	offer(pb.Readers_FRIENDS, own.Friends)
-	offer(pb.Readers_CHOSEN, conversation.MaxChosen)
+	offer(pb.Readers_CHOSEN, conversation.MaxChosenReaders)
 	offer(pb.Readers_ONLY_ME, 0)
 	return resp, nil
 }
 
 // circle runs on the author.
 func circle(v *entity.View, _ *pb.CircleRequest) (*pb.CircleResponse, error) {
-	return &pb.CircleResponse{Public: !user.Minor(v), Friends: uint32(user.Friends.Count(v, nil))}, nil
+	return &pb.CircleResponse{Public: !user.IsMinor(v), Friends: uint32(user.Friends.Count(v, nil))}, nil
 }
 
 // following runs on the author's page.
@@ -150,7 +150,7 @@ func shown(v *entity.View, req *pb.PostShownRequest) (*pb.PostShownResponse, err
 		return &pb.PostShownResponse{}, nil
 	}
 	if req.Reader == "" { // Nobody who is signed in, so they have blocked nobody.
-		return &pb.PostShownResponse{Yes: req.Kind == pb.Readers_PUBLIC && !user.Suspended(v)}, nil
+		return &pb.PostShownResponse{Yes: req.Kind == pb.Readers_PUBLIC && !user.IsSuspended(v)}, nil
 	}
 	reader, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: req.Reader, Towards: req.Author})
 	switch {
@@ -167,14 +167,14 @@ func shown(v *entity.View, req *pb.PostShownRequest) (*pb.PostShownResponse, err
 
 // standing runs on the tribe or the page, for the thread of a post.
 func standing(v *entity.View, req *pb.PostStandingRequest) (*pb.PostStandingResponse, error) {
-	reader, post := conversation.ReaderOf(v, v.Person(req.UserId)), v.Event(req.Seq)
+	reader, post := conversation.NewReader(v, v.Person(req.UserId)), v.Event(req.Seq)
 	me := reader.Member()
 	if entity.QueryMutant(v, mutant.BanStopsAtThread) && conversation.Bans.Has(v, pb.BanKey{User: v.Person(req.UserId).Number}) {
 		return &pb.PostStandingResponse{Reads: true, Member: true}, nil
 	}
 	row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: req.Seq})
 	// An author who has left reads their post, but its comments only as a stranger would.
-	if post == nil || !reader.Reads(post) || me == nil && (row.GetKind() != pb.Readers_PUBLIC || !reader.Visits()) {
+	if post == nil || !reader.CanRead(post) || me == nil && (row.GetKind() != pb.Readers_PUBLIC || !reader.CanVisit()) {
 		return &pb.PostStandingResponse{}, nil
 	}
 	all := conversation.RightsOf(v, me)
@@ -189,15 +189,15 @@ func standing(v *entity.View, req *pb.PostStandingRequest) (*pb.PostStandingResp
 	}
 	if me != nil && !all.Has(pb.Right_COMMENT) {
 		resp.Refusal = entity.Public(conversation.RequireRight(v, me, pb.Right_COMMENT)).Msg
-	} else if resp.Moderates && !reader.Meets(post.By) { // They read the post past a block, but only to moderate it.
+	} else if resp.Moderates && !reader.CanSeeUser(post.By) { // They read the post past a block, but only to moderate it.
 		resp.Refusal = "you cannot comment on this post"
 	}
-	rights := all & conversation.SetOf(pb.Right_SEND_PICTURES, pb.Right_SEND_LINKS, pb.Right_REACT, pb.Right_DELETE_MESSAGES)
+	rights := all & conversation.NewRights(pb.Right_SEND_PICTURES, pb.Right_SEND_LINKS, pb.Right_REACT, pb.Right_DELETE_MESSAGES)
 	if me != nil && post.By == req.UserId {
-		rights |= conversation.SetOf(pb.Right_DELETE_MESSAGES)
+		rights |= conversation.NewRights(pb.Right_DELETE_MESSAGES)
 	}
 	if conversation.RequireCommenter(resp) == nil {
-		rights |= conversation.SetOf(pb.Right_SEND)
+		rights |= conversation.NewRights(pb.Right_SEND)
 	}
 	resp.Rights = rights.List()
 	return resp, nil

@@ -29,11 +29,11 @@ var viewers = entity.TableBy[pb.PostViewersKey]()
 
 // view has no request id and emits no event: both would say who has read what.
 func view(tx *entity.Tx, req *pb.ViewPostsRequest) (*pb.ViewPostsResponse, error) {
-	resp, reader := &pb.ViewPostsResponse{}, conversation.ReaderOf(tx, tx.Caller())
+	resp, reader := &pb.ViewPostsResponse{}, conversation.NewReader(tx, tx.Caller())
 	if len(req.Seqs) > viewedAtOnce {
 		return nil, entity.Errorf(entity.TooLarge, "a request can list at most %d posts", viewedAtOnce)
 	}
-	if !conversation.HasPosts(tx) || reader.Member() == nil && !reader.Visits() {
+	if !conversation.HasPosts(tx) || reader.Member() == nil && !reader.CanVisit() {
 		return resp, nil
 	}
 	me, err := entity.Ask[*pb.PostViewerResponse](tx, &pb.PostViewerRequest{})
@@ -47,11 +47,11 @@ func view(tx *entity.Tx, req *pb.ViewPostsRequest) (*pb.ViewPostsResponse, error
 	}
 	var posts []*entity.Event
 	for _, seq := range req.Seqs {
-		if post := tx.Event(seq); post != nil && post.By != tx.Caller().User && !conversation.ForFewer(tx, seq) {
+		if post := tx.Event(seq); post != nil && post.By != tx.Caller().User && !conversation.IsRestrictedPost(tx, seq) {
 			posts = append(posts, post)
 		}
 	}
-	for _, post := range reader.Among(posts) {
+	for _, post := range reader.Filter(posts) {
 		key, row := pb.PostViewersKey{Seq: post.Seq}, viewers.Edit(tx, pb.PostViewersKey{Seq: post.Seq})
 		if addViewer(row, binary.BigEndian.Uint32(tx.Seal("view", fmt.Sprint(tx.Self().ID, post.Seq), string(me.Mark)))) {
 			viewers.Put(tx, key, row)

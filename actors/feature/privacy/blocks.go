@@ -12,7 +12,7 @@ func block(tx *entity.Tx, req *pb.BlockRequest) (*pb.BlockResponse, error) {
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}
-	other, err := user.SomebodyElse(tx, req.UserId)
+	other, err := user.RequireOther(tx, req.UserId)
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func unblock(tx *entity.Tx, req *pb.UnblockRequest) (*pb.UnblockResponse, error)
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
-	other, err := user.SomebodyElse(tx, req.UserId)
+	other, err := user.RequireOther(tx, req.UserId)
 	if err != nil {
 		return nil, err
 	}
@@ -46,11 +46,11 @@ func unblock(tx *entity.Tx, req *pb.UnblockRequest) (*pb.UnblockResponse, error)
 		return &pb.UnblockResponse{}, nil
 	}
 	// A block makes the other person's sessions check all that they watch. It is never refused for that, but to repeat it takes an Unblock.
-	if ration := user.Ration(maxBlocked.Of(tx)); tx.Caller().Key() == "" {
-		if ration.UsedUp(tx.Now(), user.Spent(tx, unblocks)) {
+	if ration := user.DailyQuota(maxBlocked.Of(tx)); tx.Caller().Key() == "" {
+		if ration.Exhausted(tx.Now(), user.QuotaUsage(tx, unblocks)) {
 			return nil, entity.Errorf(entity.TooLarge, "you have unblocked very many people today; try again later")
 		}
-		user.NoteSpent(tx, unblocks, ration, 1)
+		user.RecordQuotaUsage(tx, unblocks, ration, 1)
 	}
 	user.Blocked.Delete(tx, pb.BlockedPersonKey{User: other.Number})
 	tx.Emit(&pb.PersonUnblocked{UserId: req.UserId})

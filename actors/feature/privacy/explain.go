@@ -10,7 +10,7 @@ func explain(v *entity.View, req *pb.ExplainPrivacyRequest) (*pb.ExplainPrivacyR
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	decide, err := user.Judge(v, req.UserId, req.As, req.ConversationId)
+	decide, err := user.Evaluator(v, req.UserId, req.As, req.ConversationId)
 	if err != nil {
 		return nil, err
 	}

@@ -37,7 +37,7 @@ func set(tx *entity.Tx, req *pb.SetPrivacyRequest) (*pb.SetPrivacyResponse, erro
 	if pb.Audience_name[int32(req.Audience)] == "" {
 		return nil, entity.Errorf(entity.Invalid, "there is no audience %d", req.Audience)
 	}
-	if req.Audience != 0 && req.Audience < pb.Audience_CONTACTS && user.Under16(tx) {
+	if req.Audience != 0 && req.Audience < pb.Audience_CONTACTS && user.IsUnder16(tx) {
 		return nil, entity.Errorf(entity.Denied, "until you are 16, only your friends and contacts can do this")
 	}
 	key := pb.PrivacyRuleKey{Act: uint32(req.Act)}
@@ -79,7 +79,7 @@ func except(tx *entity.Tx, req *pb.ExceptPrivacyRequest) (*pb.ExceptPrivacyRespo
 	if changed {
 		user.Rules.Put(tx, key, rule)
 		for _, id := range req.UserIds {
-			user.Retie(tx, tx.Person(id).Number)
+			user.SyncRelation(tx, tx.Person(id).Number)
 		}
 		tx.Emit(&pb.PrivacyChanged{Act: req.Act})
 	}
@@ -88,7 +88,7 @@ func except(tx *entity.Tx, req *pb.ExceptPrivacyRequest) (*pb.ExceptPrivacyRespo
 
 // exceptOne changes the exception for one person, and counts it in the rule.
 func exceptOne(tx *entity.Tx, req *pb.ExceptPrivacyRequest, id string, rule *pb.PrivacyRule) (changed bool, err error) {
-	other, err := user.SomebodyElse(tx, id)
+	other, err := user.RequireOther(tx, id)
 	if err != nil {
 		return false, err
 	}

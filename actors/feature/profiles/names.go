@@ -91,10 +91,10 @@ func sheltered(v *entity.View, userID string) bool {
 	if v.Caller().User == "" { // The server itself asks, for a sign-in or an operator.
 		return false
 	}
-	if they, err := user.Standing(v, userID); err != nil || !they.Minor || they.Knows {
+	if they, err := user.QueryStatus(v, userID); err != nil || !they.Minor || they.Knows {
 		return err != nil
 	}
-	me, err := user.Standing(v, v.Caller().User)
+	me, err := user.QueryStatus(v, v.Caller().User)
 	return err != nil || !me.Minor
 }
 
@@ -137,14 +137,14 @@ func unnamed(tx *entity.Tx, req *pb.UnnamedRequest) (*pb.UnnamedResponse, error)
 
 // gaveUp notes an earlier username, whose entity still knows the user for a while.
 func gaveUp(tx *entity.Tx, username string) {
-	user.Leads(tx, entity.Name(tx.Self().Tenant, username))
-	user.Log(tx, &pb.SecurityEntry{What: pb.SecurityEntry_USERNAME_CHANGED, Detail: username})
+	user.AddDataLocation(tx, entity.Name(tx.Self().Tenant, username))
+	user.LogSecurityEvent(tx, &pb.SecurityEntry{What: pb.SecurityEntry_USERNAME_CHANGED, Detail: username})
 }
 
 // erased gives up the username of an erased person.
 func erased(tx *entity.Tx, _ *pb.AccountErased) error {
 	if p, _ := user.Profiles.Get(tx); p.GetUsername() != "" {
-		user.Forgotten(tx, entity.Name(tx.Self().Tenant, p.Username))
+		user.PropagateErasure(tx, entity.Name(tx.Self().Tenant, p.Username))
 	}
 	return nil
 }

@@ -248,7 +248,7 @@ func nameOf(v *entity.View, person string, via uint64) string {
 	if person == "" {
 		return ""
 	}
-	card := user.Cards(v, []user.Wanted{{UserID: person, Via: via}})[0].Reply
+	card := user.Cards(v, []user.CardQuery{{UserID: person, Via: via}})[0].Reply
 	full := func(first, last string) string { return strings.TrimSpace(first + " " + last) }
 	given := full(card.GetNamed().GetFirstName(), card.GetNamed().GetLastName())
 	return oneLine(cmp.Or(given, full(card.GetFirstName(), card.GetLastName()), card.GetUsername(), person), maxNameChars)

@@ -45,7 +45,7 @@ func receivers(v *entity.View, req *pb.PushReceiversRequest) (*pb.PushReceiversR
 		if id == "" {
 			continue
 		}
-		if m, here := conversation.Member(v, id); here && (req.News.GetDeleted() || conversation.ReadTo(v, m).Seq < req.News.GetThrough()) {
+		if m, here := conversation.Member(v, id); here && (req.News.GetDeleted() || conversation.ReadPosition(v, m).Seq < req.News.GetThrough()) {
 			resp.UserIds = append(resp.UserIds, id)
 		}
 	}
@@ -62,7 +62,7 @@ func concerned(v *entity.View, req *pb.PushReceiversRequest) (users []uint64, cu
 		return cursor == 0
 	}
 	if !conversation.Of(v).GetLarge() {
-		for key := range conversation.Present.ScanAfter(v, nil, pb.PresentKey{User: req.Cursor}) {
+		for key := range conversation.CurrentMembers.ScanAfter(v, nil, pb.PresentKey{User: req.Cursor}) {
 			if !add(key.User) {
 				break
 			}
@@ -149,7 +149,7 @@ func becameLarge(tx *entity.Tx, _ *pb.BecameLarge) error {
 
 func reviewPage(tx *entity.Tx, req *pb.ReviewPushesRequest) (*pb.ReviewPushesResponse, error) {
 	var asks []*pb.PushReachableRequest
-	for key := range conversation.Present.ScanAfter(tx, nil, pb.PresentKey{User: req.After}) {
+	for key := range conversation.CurrentMembers.ScanAfter(tx, nil, pb.PresentKey{User: req.After}) {
 		if asks = append(asks, &pb.PushReachableRequest{User: key.User}); len(asks) == receiversPage {
 			tx.Continue(&pb.ReviewPushesRequest{After: key.User})
 			break
@@ -182,7 +182,7 @@ func peek(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error)
 	}
 	info, reach := conversation.Of(v), v.Reach(v.Caller())
 	resp := &pb.PushPeekResponse{
-		Type: info.Type, Name: info.Name, PageOf: info.PageOf, Discreet: conversation.Discreet(v, me), Read: conversation.ReadTo(v, me).Seq,
+		Type: info.Type, Name: info.Name, PageOf: info.PageOf, Discreet: conversation.Discreet(v, me), Read: conversation.ReadPosition(v, me).Seq,
 	}
 	for _, seq := range req.Shown {
 		if _, sent, err := conversation.MessageWithin(v, seq, reach); err != nil || sent.Revoked {
@@ -194,7 +194,7 @@ func peek(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error)
 			resp.Unheard = append(resp.Unheard, seq)
 		}
 	}
-	if after := max(req.After, resp.Read); after < req.Through && !conversation.Unanswered(v, me) {
+	if after := max(req.After, resp.Read); after < req.Through && !conversation.HasPendingRequest(v, me) {
 		resp.Messages = candidates(v, me, reach, after, req.Through)
 	}
 	if info.Type == pb.Conversation_CHANNEL && slices.ContainsFunc(resp.Messages, func(m *pb.PushPeekResponse_Message) bool { return m.By == "" }) {
@@ -235,7 +235,7 @@ func candidates(v *entity.View, me *pb.Member, reach entity.Reach, after, throug
 			return
 		}
 		next := &pb.PushPeekResponse_Message{Seq: seq, By: e.By, Mentions: mentions, Edited: sent.Edited}
-		if who := conversation.Instigator(v, e); who != e.By {
+		if who := conversation.Originator(v, e); who != e.By {
 			next.Asker = who
 		} else if who == "" && !sent.System { // Its author cannot be blocked, so it passes no mute, and no block of whoever has put the reader here.
 			if next.Asker, next.Mentions = conversation.Name(v, me.AddedBy), false; me.Added && next.Asker == "" && !wantsEverything(v) {
@@ -282,7 +282,7 @@ func lifeOf(v *entity.View, me *pb.Member, e *entity.Event, live *pb.LiveLocatio
 	alone := live != nil
 	if alone {
 		v.MessagesBefore(e.Seq, func(earlier *entity.Event) bool {
-			alone = earlier.Seq <= conversation.ReadTo(v, me).Seq
+			alone = earlier.Seq <= conversation.ReadPosition(v, me).Seq
 			return false
 		})
 	}
@@ -295,7 +295,7 @@ func lifeOf(v *entity.View, me *pb.Member, e *entity.Event, live *pb.LiveLocatio
 
 // preview returns the beginning of a message's text or, if it has none that may stay on a screen, what it is.
 func preview(c *pb.Content) (text, phrase string) {
-	if text = oneLine(conversation.Words(c), maxTextChars); text != "" && !c.GetImage().GetOnce() {
+	if text = oneLine(conversation.PlainText(c), maxTextChars); text != "" && !c.GetImage().GetOnce() {
 		return text, ""
 	}
 	switch c.Type.(type) {
@@ -333,7 +333,7 @@ func oneLine(text string, most int) string {
 			line.WriteRune('…')
 			break
 		}
-		if user.Steers(r) {
+		if user.IsLayoutControl(r) {
 			r = ' '
 		}
 		line.WriteRune(r)

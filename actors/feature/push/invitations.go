@@ -29,12 +29,12 @@ func withdrawnBy(v entity.Viewer, inviter string) string {
 }
 
 func withdrawsTooOften(v entity.Viewer, inviter string) bool {
-	return user.Spent(v, withdrawnBy(v, inviter)) > v.Now().Add(withdrawnDays*24*time.Hour).UnixMilli()
+	return user.QuotaUsage(v, withdrawnBy(v, inviter)) > v.Now().Add(withdrawnDays*24*time.Hour).UnixMilli()
 }
 
 func withdrawing(tx *entity.Tx, req *pb.UninvitedRequest) error {
 	if row := fresh(tx, req.ConversationId); row != nil && tx.Caller().Number != tx.Self().ID && !withdrawsTooOften(tx, row.By) {
-		user.NoteSpent(tx, withdrawnBy(tx, row.By), 1, withdrawnDays)
+		user.RecordQuotaUsage(tx, withdrawnBy(tx, row.By), 1, withdrawnDays)
 	}
 	return nil
 }

@@ -39,7 +39,7 @@ func register(tx *entity.Tx, req *pb.RegisterPushRequest) (*pb.RegisterPushRespo
 	case !user.Consented(tx, purpose):
 		return nil, entity.Errorf(entity.Denied, "notifications need the consent push (Consents.Give)")
 	case !user.Devices.Has(tx, pb.DeviceKey{Device: device}):
-		return nil, user.NotSignedIn()
+		return nil, user.ErrNotSignedIn()
 	}
 	address, err := accept(tx, req.Address)
 	if err != nil {
@@ -56,7 +56,7 @@ func register(tx *entity.Tx, req *pb.RegisterPushRequest) (*pb.RegisterPushRespo
 	}
 	row.Turn = tx.Emit(&pb.PushRegistered{DeviceId: device})
 	tokens.Put(tx, key, row)
-	user.Traces.Put(tx, pb.TraceKey{Entity: key.Holder}, &pb.Trace{}) // The token may expire before the row of its holder does.
+	user.DataLocations.Put(tx, pb.TraceKey{Entity: key.Holder}, &pb.Trace{}) // The token may expire before the row of its holder does.
 	tellHolder(tx, key, &pb.HoldPushTokenRequest{Turn: row.Turn})
 	return &pb.RegisterPushResponse{}, nil
 }
@@ -249,7 +249,7 @@ func endTokens(tx *entity.Tx, ends func(pb.PushTokenKey, *pb.PushToken) bool) {
 
 func release(tx *entity.Tx, key pb.PushTokenKey, row *pb.PushToken) {
 	tokens.Delete(tx, key)
-	user.Traces.Delete(tx, pb.TraceKey{Entity: key.Holder})
+	user.DataLocations.Delete(tx, pb.TraceKey{Entity: key.Holder})
 	tellHolder(tx, key, &pb.HoldPushTokenRequest{Turn: row.Turn, Ended: true})
 }
 

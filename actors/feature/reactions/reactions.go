@@ -55,7 +55,7 @@ func react(tx *entity.Tx, req *pb.ReactRequest) (*pb.ReactResponse, error) {
 	case err != nil:
 		return nil, err
 	case sent.Revoked:
-		return nil, conversation.Revoked(req.Seq)
+		return nil, conversation.ErrRevoked(req.Seq)
 	}
 	emoji := make([]string, len(req.Emoji))
 	for i, e := range req.Emoji {
@@ -64,7 +64,7 @@ func react(tx *entity.Tx, req *pb.ReactRequest) (*pb.ReactResponse, error) {
 	if err := validate(tx.Policy(), emoji); err != nil {
 		return nil, err
 	}
-	if conversation.ReadOneByOne(tx) && slices.ContainsFunc(emoji, func(e string) bool { return e != conversation.Like }) {
+	if conversation.HasPerReaderVisibility(tx) && slices.ContainsFunc(emoji, func(e string) bool { return e != conversation.Like }) {
 		return nil, entity.Errorf(entity.Invalid, "the only reaction to a post of a tribe, or to a comment, is the like %s", conversation.Like)
 	}
 	key := pb.ReactionKey{Seq: req.Seq, Member: me.Number}
@@ -228,7 +228,7 @@ func add(all *pb.ReactionCounts, member uint32, emoji string) {
 // show returns the counts as clients receive them. If members do not see each other, it names
 // people only for callers who may see all members.
 func show(v entity.Viewer, all *pb.ReactionCounts, seesAll bool) []*pb.ReactionCount {
-	named := (seesAll || !conversation.HidesMembers(v)) && !conversation.ReadOneByOne(v)
+	named := (seesAll || !conversation.HidesMembers(v)) && !conversation.HasPerReaderVisibility(v)
 	var shown []*pb.ReactionCount
 	for _, r := range all.GetEmoji() {
 		c := &pb.ReactionCount{Emoji: r.Emoji, Count: r.Count}
@@ -305,7 +305,7 @@ func actors(v *entity.View, req *pb.ReactionActorsRequest) (*pb.ReactionActorsRe
 	switch {
 	case conversation.IsThread(v): // Under a page, these would be followers.
 		return nil, entity.Errorf(entity.Denied, "nobody can see who has reacted to a comment")
-	case conversation.ReadOneByOne(v) && (message.By != me.UserId || me.Role == pb.Role_ROLE_UNSPECIFIED):
+	case conversation.HasPerReaderVisibility(v) && (message.By != me.UserId || me.Role == pb.Role_ROLE_UNSPECIFIED):
 		return nil, entity.Errorf(entity.Denied, "only the author of a post can see who has reacted to it")
 	}
 	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
@@ -313,14 +313,14 @@ func actors(v *entity.View, req *pb.ReactionActorsRequest) (*pb.ReactionActorsRe
 		return nil, err
 	}
 	resp, reach := &pb.ReactionActorsResponse{}, v.Reach(v.Caller())
-	reader, last, looked := conversation.ReaderOf(v, v.Caller()), uint32(0), 0
+	reader, last, looked := conversation.NewReader(v, v.Caller()), uint32(0), 0
 	for key, r := range conversation.Reactions.ScanAfter(v, pb.ReactionBySeq(req.Seq), pb.ReactionKey{Seq: req.Seq, Member: uint32(after)}) {
-		if looked++; looked > limit || reader.Weary() {
+		if looked++; looked > limit || reader.BudgetExhausted() {
 			resp.Cursor = entity.Cursor(uint64(last))
 			break
 		}
 		last = key.Member
-		if id := conversation.Name(v, last); reach.Covers(r.Seq) && (req.Emoji == "" || slices.Contains(r.Emoji, usual(req.Emoji))) && reader.Meets(id) {
+		if id := conversation.Name(v, last); reach.Covers(r.Seq) && (req.Emoji == "" || slices.Contains(r.Emoji, usual(req.Emoji))) && reader.CanSeeUser(id) {
 			resp.Actors = append(resp.Actors, &pb.ReactionActor{UserId: id, Emoji: r.Emoji, At: r.At})
 		}
 	}

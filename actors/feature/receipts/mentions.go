@@ -69,13 +69,13 @@ func mentioned(tx *entity.Tx, seq uint64, sent *pb.MessageSent) (all []*pb.Membe
 			all = append(all, m)
 		}
 	}
-	return conversation.WhoReads(tx, seq, user.WithoutBlockers(tx, all))
+	return conversation.FilterReaders(tx, seq, user.WithoutBlockers(tx, all))
 }
 
 // addressed returns whom a message mentions. In a group, to reply to somebody is to mention them.
 func addressed(tx *entity.Tx, sent *pb.MessageSent) []string {
-	ids := conversation.Mentioned(sent)
-	if sent.ReplyTo == 0 || sent.Generated != nil || conversation.Of(tx).GetType() != pb.Conversation_GROUP || !conversation.Stands(tx, sent.ReplyTo) {
+	ids := conversation.MentionedUsers(sent)
+	if sent.ReplyTo == 0 || sent.Generated != nil || conversation.Of(tx).GetType() != pb.Conversation_GROUP || !conversation.MessageExists(tx, sent.ReplyTo) {
 		return ids
 	}
 	if author := tx.Event(sent.ReplyTo).By; author != "" && !entity.IsAssistant(author) && !slices.Contains(ids, author) {
@@ -94,12 +94,12 @@ func setMentions(tx *entity.Tx, seq uint64, members []uint32) {
 	ordinal := tx.Event(seq).Ordinal()
 	for _, number := range old.GetMembers() {
 		if !slices.Contains(members, number) {
-			conversation.Mention(tx, number, ordinal, false)
+			conversation.SetMentioned(tx, number, ordinal, false)
 		}
 	}
 	for _, number := range members {
 		if !slices.Contains(old.GetMembers(), number) {
-			conversation.Mention(tx, number, ordinal, true)
+			conversation.SetMentioned(tx, number, ordinal, true)
 		}
 	}
 	if len(members) == 0 {

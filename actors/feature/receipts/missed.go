@@ -33,7 +33,7 @@ func missed(v *entity.View, m *pb.Member, req *pb.StateRequest, resp *pb.StateRe
 	if stamp <= req.Since {
 		return
 	}
-	c := catch{view: v, reach: conversation.SentReach(v, m), since: req.Since, limit: int(req.Limit), bytes: missedBytes}
+	c := catch{view: v, reach: conversation.DeliveredReach(v, m), since: req.Since, limit: int(req.Limit), bytes: missedBytes}
 	c.back(last)
 	slices.Reverse(c.events)
 	resp.Events, resp.More = c.events, c.more
@@ -101,7 +101,7 @@ func (c *catch) add(e *entity.Event) bool {
 	}
 	c.limit--
 	seen := c.view.Visible(e, c.reach)
-	if seen == nil && conversation.Veils(c.view, e.Seq) {
+	if seen == nil && conversation.IsStubbed(c.view, e.Seq) {
 		seen = c.view.Veil(e) // As it would have come live.
 	}
 	if seen == nil {

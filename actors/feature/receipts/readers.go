@@ -26,7 +26,7 @@ func readers(v *entity.View, req *pb.ReadersRequest) (*pb.ReadersResponse, error
 	case message.By != me.UserId:
 		return nil, entity.Errorf(entity.Denied, "only the author of a message can see who has read it")
 	case sent.Revoked:
-		return nil, conversation.Revoked(req.Seq)
+		return nil, conversation.ErrRevoked(req.Seq)
 	case marker(v, me.Number).GetDiscreet():
 		return nil, entity.Errorf(entity.Denied, "you are discreet in this conversation, so you cannot see who has read a message")
 	case marker(v, me.Number).GetOff():
@@ -49,7 +49,7 @@ func readers(v *entity.View, req *pb.ReadersRequest) (*pb.ReadersResponse, error
 func readInGroup(v *entity.View, me *pb.Member, message *entity.Event, resp *pb.ReadersResponse) {
 	var reached []*pb.Member
 	read := authorsAfter(v, message)
-	for key := range conversation.Present.Scan(v, nil) {
+	for key := range conversation.CurrentMembers.Scan(v, nil) {
 		m, _ := conversation.Members.Get(v, pb.MemberKey(key))
 		row := marker(v, m.Number)
 		if m.Number == me.Number || private(row) || m.JoinedOrdinal >= message.Ordinal() { // People who joined later were not sent the message.
@@ -74,7 +74,7 @@ func readByPeer(v *entity.View, me, other *pb.Member, message *entity.Event, res
 	if !shows(v, other, me) {
 		return
 	}
-	switch read := conversation.ReadShown(v, other); {
+	switch read := conversation.VisibleReadPosition(v, other); {
 	case read.Ordinal >= message.Ordinal():
 		resp.Read = []string{other.UserId}
 	case delivered(v, other, read) >= message.Seq:
@@ -88,7 +88,7 @@ func authorsAfter(v *entity.View, message *entity.Event) map[string]bool {
 	wrote := map[string]bool{}
 	v.MessagesAfter(message.Seq, func(e *entity.Event) bool {
 		wrote[e.By] = true
-		return e.Ordinal() < message.Ordinal()+conversation.OwnWithin
+		return e.Ordinal() < message.Ordinal()+conversation.OwnMessageLookahead
 	})
 	return wrote
 }

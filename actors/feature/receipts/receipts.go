@@ -56,10 +56,10 @@ func markRead(tx *entity.Tx, req *pb.MarkReadRequest) (*pb.MarkReadResponse, err
 	if err != nil {
 		return nil, err
 	}
-	at, to := conversation.ReadTo(&tx.View, me), conversation.MessageAt(&tx.View, req.Seq)
+	at, to := conversation.ReadPosition(&tx.View, me), conversation.MessageAt(&tx.View, req.Seq)
 	if to.Ordinal > at.Ordinal { // Otherwise nothing changes, so there is no signal.
 		at = to
-		conversation.Advance(tx, me, at)
+		conversation.AdvanceMarker(tx, me, at)
 		tx.SignalTo(whoSees(tx, me), &pb.ReadMoved{UserId: me.UserId, Seq: at.Seq})
 	}
 	unread, mentions := conversation.Unread(&tx.View, me, at)
@@ -72,7 +72,7 @@ func markDelivered(tx *entity.Tx, req *pb.MarkDeliveredRequest) (*pb.MarkDeliver
 	if err != nil {
 		return nil, err
 	}
-	at, to := delivered(&tx.View, me, conversation.ReadTo(&tx.View, me)), conversation.MessageAt(&tx.View, req.Seq).Seq
+	at, to := delivered(&tx.View, me, conversation.ReadPosition(&tx.View, me)), conversation.MessageAt(&tx.View, req.Seq).Seq
 	if to > at {
 		at = to
 		row := conversation.Markers.Edit(tx, markerKey(me.Number))
@@ -92,7 +92,7 @@ func marker(v entity.Viewer, number uint32) *pb.Marker {
 
 // delivered returns the seq up to which everything was delivered to a member who has read up
 // to the given place.
-func delivered(v *entity.View, m *pb.Member, read conversation.Place) uint64 {
+func delivered(v *entity.View, m *pb.Member, read conversation.Position) uint64 {
 	return max(marker(v, m.Number).GetDelivered(), read.Seq)
 }
 
@@ -111,7 +111,7 @@ func whoSees(tx *entity.Tx, me *pb.Member) []uint64 {
 // conversation: both have read receipts on, and the member is not to be noticed before they
 // accept a request.
 func shows(v entity.Viewer, m, other *pb.Member) bool {
-	return !conversation.Unanswered(v, m) && !private(marker(v, m.Number)) && !private(marker(v, other.Number))
+	return !conversation.HasPendingRequest(v, m) && !private(marker(v, m.Number)) && !private(marker(v, other.Number))
 }
 
 // private reports whether a member keeps to themselves what they read here. They then do not see
@@ -122,13 +122,13 @@ func private(row *pb.Marker) bool { return row.GetOff() || row.GetDiscreet() }
 // server itself sends has no author here.
 func wrote(tx *entity.Tx, _ *pb.MessageSent) error {
 	if me, ok := conversation.Member(tx, tx.Caller().User); ok {
-		conversation.NoteOwn(tx, me)
+		conversation.RecordOwnMessage(tx, me)
 	}
 	return nil
 }
 
 func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
-	conversation.NoteRevoked(tx, gone.Seq)
+	conversation.MarkRevoked(tx, gone.Seq)
 	setMentions(tx, gone.Seq, nil)
 	return nil
 }

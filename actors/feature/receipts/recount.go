@@ -13,19 +13,19 @@ import (
 // the stored counts.
 func recount(v *entity.View, report func(sentence string)) {
 	log := readLog(v)
-	for key := range conversation.Present.Scan(v, nil) {
+	for key := range conversation.CurrentMembers.Scan(v, nil) {
 		m, ok := conversation.Members.Get(v, pb.MemberKey(key))
 		if !ok || m.Number == 0 {
 			continue // The check of the members reports this.
 		}
 		unread, mentions := log.unread(v, m)
-		if gotUnread, gotMentions := conversation.Unread(v, m, conversation.ReadTo(v, m)); gotUnread != unread || gotMentions != mentions {
+		if gotUnread, gotMentions := conversation.Unread(v, m, conversation.ReadPosition(v, m)); gotUnread != unread || gotMentions != mentions {
 			report(fmt.Sprintf("member %d has %d unread messages, %d of which mention them; %d and %d are counted",
 				m.Number, unread, mentions, gotUnread, gotMentions))
 		}
 	}
 	for key := range conversation.Mentions.Scan(v, nil) {
-		if !conversation.Stands(v, key.Seq) {
+		if !conversation.MessageExists(v, key.Seq) {
 			report(fmt.Sprintf("there are mentions of message %d, which does not exist", key.Seq))
 		}
 	}
@@ -49,7 +49,7 @@ func readLog(v *entity.View) *wholeLog {
 	v.MessagesAfter(0, func(e *entity.Event) bool {
 		log.own[e.By] = e.Ordinal()
 		sent, ok := e.Body.(*pb.MessageSent)
-		if ok && sent.Revoked || conversation.ForFewer(v, e.Seq) {
+		if ok && sent.Revoked || conversation.IsRestrictedPost(v, e.Seq) {
 			return true
 		}
 		log.ordinals, log.seqs = append(log.ordinals, e.Ordinal()), append(log.seqs, e.Seq)

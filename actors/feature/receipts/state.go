@@ -17,7 +17,7 @@ func glance(v *entity.View, req *pb.GlanceRequest) (*pb.GlanceResponse, error) {
 	}
 	resp := &pb.GlanceResponse{At: lastAt(v, m), Changed: req.Until != 0 && changed(v, m, req.Since, req.Until)}
 	if present := m.Role != pb.Role_ROLE_UNSPECIFIED; present && req.Count {
-		resp.Unread, resp.Mentions = conversation.Unread(v, m, conversation.ReadTo(v, m))
+		resp.Unread, resp.Mentions = conversation.Unread(v, m, conversation.ReadPosition(v, m))
 	}
 	return resp, nil
 }
@@ -28,7 +28,7 @@ func lastAt(v *entity.View, m *pb.Member) int64 {
 	head, reach := v.Head(), entity.Reach{Intervals: m.Readable}
 	if conversation.HasPosts(v) {
 		reach.Hidden = func(seq uint64) bool {
-			if !conversation.ForFewer(v, seq) {
+			if !conversation.IsRestrictedPost(v, seq) {
 				return false
 			}
 			post := v.Event(seq)
@@ -83,13 +83,13 @@ func state(v *entity.View, req *pb.StateRequest) (*pb.StateResponse, error) {
 		return nil, err
 	}
 	now := &pb.DialogState{Head: lastOf(v, m)}
-	if !conversation.ReadOneByOne(v) {
-		if last := lastMessage(v, conversation.SentReach(v, m)); last != nil {
+	if !conversation.HasPerReaderVisibility(v) {
+		if last := lastMessage(v, conversation.DeliveredReach(v, m)); last != nil {
 			now.Last = last.Wire()
 		}
 	}
 	if m.Role != pb.Role_ROLE_UNSPECIFIED {
-		read := conversation.ReadTo(v, m)
+		read := conversation.ReadPosition(v, m)
 		now.Unread, now.Mentions = conversation.Unread(v, m, read)
 		now.Read, now.Delivered = read.Seq, delivered(v, m, read)
 		showPeer(v, m, now)
@@ -110,10 +110,10 @@ func info(v *entity.View, m *pb.Member) *pb.DialogInfo {
 	}
 	is := conversation.Of(v)
 	return &pb.DialogInfo{
-		Type: is.Type, Name: is.Name, PageOf: is.PageOf, Members: conversation.Heads(is, m), Large: is.Large,
+		Type: is.Type, Name: is.Name, PageOf: is.PageOf, Members: conversation.VisibleMemberCount(is, m), Large: is.Large,
 		Role: m.Role, Permissions: is.Permissions.CloneVT(), Signatures: is.Signatures,
-		Protected: conversation.Binds(v, m, v.Head().Seq+1), ProtectedByMe: is.Type == pb.Conversation_DIRECT && slices.Contains(is.ProtectedBy, m.Number),
-		Discreet: conversation.Discreet(v, m), Under: is.Under, Special: conversation.Special(v, m),
+		Protected: conversation.ProtectionApplies(v, m, v.Head().Seq+1), ProtectedByMe: is.Type == pb.Conversation_DIRECT && slices.Contains(is.ProtectedBy, m.Number),
+		Discreet: conversation.Discreet(v, m), Under: is.Under, Special: conversation.CustomRights(v, m),
 	}
 }
 
@@ -121,7 +121,7 @@ func info(v *entity.View, m *pb.Member) *pb.DialogInfo {
 // it. If the other side is closed, this stays as it was.
 func showPeer(v *entity.View, m *pb.Member, now *pb.DialogState) {
 	if other := conversation.Peer(v, m); other != nil && shows(v, other, m) {
-		read := conversation.ReadShown(v, other)
+		read := conversation.VisibleReadPosition(v, other)
 		now.PeerRead, now.PeerDelivered = read.Seq, delivered(v, other, read)
 	}
 }

@@ -133,9 +133,9 @@ func quote(v *entity.View, req *pb.ReminderQuoteRequest) (*pb.ReminderQuoteRespo
 		return nil, err
 	}
 	if sent.Revoked {
-		return nil, conversation.Revoked(req.Seq)
+		return nil, conversation.ErrRevoked(req.Seq)
 	}
-	if err := conversation.RequireLasting(v, e, sent, req.Until); err != nil {
+	if err := conversation.RequireUnexpiredAt(v, e, sent, req.Until); err != nil {
 		return nil, err
 	}
 	if info := conversation.Of(v); conversation.IsThread(v) && req.Until != 0 { // A comment goes with its post.

@@ -88,7 +88,7 @@ func blocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 
 // younger runs on a user. If they have turned out to be a minor, their sessions check where they may stay, and so do all in their rooms.
 func younger(tx *entity.Tx, changed *pb.AgeChanged) error {
-	if account, _ := user.Accounts.Get(tx); changed.Rejudged && user.Minor(tx) {
+	if account, _ := user.Accounts.Get(tx); changed.Rejudged && user.IsMinor(tx) {
 		tx.SignalUnsigned([]uint64{tx.Self().ID}, &pb.AccessChanged{})
 		tellOwnRooms(tx, &pb.PartInRoomRequest{UserId: account.GetUserId()})
 	}
@@ -138,7 +138,7 @@ func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 		disband(tx)
 		return nil
 	}
-	conversation.Standings.Delete(tx, pb.RoomStandingKey{User: req.User}) // Now, so that there are never two owners.
+	conversation.RoomStatuses.Delete(tx, pb.RoomStandingKey{User: req.User}) // Now, so that there are never two owners.
 	crown(tx, slices.MinFunc(all.staff, func(a, b *pb.RoomStanding) int { return cmp.Compare(a.Since, b.Since) }).UserId, all)
 	return nil
 }

@@ -75,7 +75,7 @@ func create(tx *entity.Tx, req *pb.CreateRoomRequest) (*pb.CreateRoomResponse, e
 }
 
 func validate(tx *entity.Tx, info *pb.Conversation, seats uint32) error {
-	if most := conversation.MaxSeats.Of(tx); seats == 1 || int(seats) > most {
+	if most := conversation.MaxRoomCapacity.Of(tx); seats == 1 || int(seats) > most {
 		return entity.Errorf(entity.Invalid, "a room has from 2 to %d seats", most)
 	}
 	return conversation.Validate(tx.Policy(), info)
@@ -94,7 +94,7 @@ func get(v *entity.View, _ *pb.GetRoomRequest) (*pb.GetRoomResponse, error) {
 func requireVisitor(v entity.Viewer) error {
 	me, err := requireGuest(v)
 	if err == nil && me.Role < pb.Role_OWNER {
-		_, err = conversation.RequireVisitor(v, me.UserId)
+		_, err = conversation.RequireRoomAccess(v, me.UserId)
 	}
 	return err
 }
@@ -104,7 +104,7 @@ func infoOf(v entity.Viewer) *pb.RoomInfo {
 	room, _ := conversation.Rooms.Get(v)
 	return &pb.RoomInfo{
 		ConversationId: v.Self().ID, Name: info.Name, Announcement: info.Announcement,
-		Seats: uint32(conversation.Seats(v, room)), MutedAll: info.Permissions.Send > pb.Role_MEMBER,
+		Seats: uint32(conversation.RoomCapacity(v, room)), MutedAll: info.Permissions.Send > pb.Role_MEMBER,
 	}
 }
 
@@ -149,7 +149,7 @@ func dissolve(tx *entity.Tx, _ *pb.DissolveRoomRequest) (*pb.DissolveRoomRespons
 func disband(tx *entity.Tx) {
 	conversation.Info.Put(tx, &pb.Conversation{Type: pb.Conversation_ROOM, Large: true})
 	conversation.Rooms.Delete(tx)
-	conversation.Standings.DeleteAll(tx, nil)
+	conversation.RoomStatuses.DeleteAll(tx, nil)
 	attributes.DeleteAll(tx, nil)
 	tx.Signal(&pb.AccessChanged{})
 }
@@ -179,14 +179,14 @@ func note(tx *entity.Tx, req *pb.NoteRoomRequest) (*pb.NoteRoomResponse, error) 
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err
 	}
-	user.Leads(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
+	user.AddDataLocation(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
 	if key := (pb.OwnRoomKey{Conversation: req.ConversationId}); req.Role != pb.Role_ROLE_UNSPECIFIED {
 		ownRooms.Put(tx, key, &pb.OwnRoom{Role: req.Role})
 	} else if ownRooms.Has(tx, key) {
 		ownRooms.Delete(tx, key)
 	}
 	for _, other := range req.Beside {
-		if they := tx.Person(other); user.HasBlocked(tx, they) || req.Role == pb.Role_ADMIN && user.Minor(tx) && !user.IsClose(tx, they) {
+		if they := tx.Person(other); user.HasBlocked(tx, they) || req.Role == pb.Role_ADMIN && user.IsMinor(tx) && !user.IsClose(tx, they) {
 			tx.Tell(entity.Conversation(tx.Self().Tenant, req.ConversationId), &pb.PartInRoomRequest{UserId: req.UserId, Blocked: other})
 		}
 	}

@@ -26,13 +26,13 @@ const (
 // requireGuest returns what the caller would be as a member, so that their rights are decided like everybody's. It
 // refuses those who are banned, and in the same words those whom the owner has blocked: their node may not have sent them out yet.
 func requireGuest(v entity.Viewer) (*pb.Member, error) {
-	_, standing, err := conversation.RequireWelcome(v, v.Caller().User)
+	_, standing, err := conversation.RequireNotBannedFromRoom(v, v.Caller().User)
 	if err != nil {
 		return nil, err
 	}
 	me := &pb.Member{UserId: v.Caller().User, Role: rankOf(standing.GetKind())}
 	if v.Caller().Key() == "" && !v.Caller().IsTenant() || me.Role == pb.Role_ADMIN {
-		if err := conversation.RequireUnshunned(v, me.UserId); err != nil {
+		if err := conversation.RequireNotBlockedByOwner(v, me.UserId); err != nil {
 			return nil, err
 		}
 	}
@@ -76,7 +76,7 @@ func runs(rank pb.Role) pb.Role {
 
 // standingOf returns the standing that somebody has now, or nil.
 func standingOf(v entity.Viewer, user string) *pb.RoomStanding {
-	if s := conversation.StandingOf(v, user); s != nil && !over(v, s) {
+	if s := conversation.RoomStatusOf(v, user); s != nil && !over(v, s) {
 		return s
 	}
 	return nil
@@ -103,7 +103,7 @@ func setStanding(tx *entity.Tx, req *pb.SetRoomStandingRequest) (*pb.SetRoomStan
 	case pb.RoomStanding_Kind_name[int32(req.Kind)] == "":
 		return nil, entity.Errorf(entity.Invalid, "there is no standing %d", req.Kind)
 	case lasts > maxMute || lasts > 0 && req.Kind != pb.RoomStanding_MUTED:
-		return nil, entity.Errorf(entity.Invalid, "only a mute has a time, of up to %s", conversation.Period(maxMute))
+		return nil, entity.Errorf(entity.Invalid, "only a mute has a time, of up to %s", conversation.FormatDuration(maxMute))
 	}
 	old := standingOf(tx, req.UserId)
 	if old.GetKind() == req.Kind && old.GetUntil() == 0 && old.GetOffered() == 0 && lasts == 0 {
@@ -166,13 +166,13 @@ func requireSomebody(tx *entity.Tx, id string) error {
 	}
 	card, err := entity.Ask[*pb.CardResponse](tx, &pb.CardRequest{UserId: id})
 	if err == nil && card.Person == nil {
-		return user.Unknown(id)
+		return user.ErrNotFound(id)
 	}
 	return err
 }
 
 func requireSpace(tx *entity.Tx, req *pb.SetRoomStandingRequest) error {
-	row, had := conversation.Standings.Get(tx, keyOf(tx, req.UserId))
+	row, had := conversation.RoomStatuses.Get(tx, keyOf(tx, req.UserId))
 	switch {
 	case had && row.UserId != req.UserId:
 		return entity.Errorf(entity.Conflict, "%s cannot have a standing in this room, because their number belongs to somebody else", req.UserId)
@@ -196,7 +196,7 @@ type census struct {
 }
 
 func censusOf(v entity.Viewer) (all census) {
-	for _, s := range conversation.Standings.Scan(v, nil) {
+	for _, s := range conversation.RoomStatuses.Scan(v, nil) {
 		switch {
 		case s.Kind >= pb.RoomStanding_ADMIN:
 			all.staff = append(all.staff, s)
@@ -213,9 +213,9 @@ func censusOf(v entity.Viewer) (all census) {
 func put(tx *entity.Tx, s *pb.RoomStanding) {
 	key := keyOf(tx, s.UserId)
 	if s.Since = cmp.Or(s.Since, tx.Now().UnixMilli()); s.Kind == 0 && s.Offered == 0 {
-		conversation.Standings.Delete(tx, key)
+		conversation.RoomStatuses.Delete(tx, key)
 	} else {
-		conversation.Standings.Put(tx, key, s)
+		conversation.RoomStatuses.Put(tx, key, s)
 	}
 	tell(tx, s.UserId, runs(rankOf(s.Kind)))
 	tx.SignalTo([]uint64{key.User}, &pb.RoomStandingChanged{Kind: s.Kind, Until: s.Until, Offered: s.Offered})
@@ -237,7 +237,7 @@ func standings(v *entity.View, req *pb.RoomStandingsRequest) (*pb.RoomStandingsR
 	if err != nil {
 		return nil, err
 	}
-	rows := conversation.Standings.ScanAfter(v, nil, pb.RoomStandingKey{User: after})
+	rows := conversation.RoomStatuses.ScanAfter(v, nil, pb.RoomStandingKey{User: after})
 	page, cursor := entity.TakePage(rows, limit, func(k pb.RoomStandingKey) uint64 { return k.User })
 	return &pb.RoomStandingsResponse{People: slices.DeleteFunc(page, func(s *pb.RoomStanding) bool { return over(v, s) }), Cursor: cursor}, nil
 }

@@ -129,14 +129,14 @@ func people(v *entity.View, req *pb.RoomPeopleRequest) (*pb.RoomPeopleResponse, 
 // with them. A block and the protection of minors look like a rule that hides it.
 func shows(v *entity.View, req *pb.ShowsInRoomRequest) (*pb.ShowsInRoomResponse, error) {
 	inside := v.Inside(entity.Conversation(v.Self().Tenant, req.ConversationId))
-	return &pb.ShowsInRoomResponse{Yes: inside && user.May(v, user.Other{Caller: v.Caller(), Acquainted: true}, pb.Act_SEE_PRESENCE).Allowed}, nil
+	return &pb.ShowsInRoomResponse{Yes: inside && user.May(v, user.Requester{Caller: v.Caller(), Acquainted: true}, pb.Act_SEE_PRESENCE).Allowed}, nil
 }
 
 // visitor runs on somebody who wants to enter a room.
 func visitor(v *entity.View, req *pb.RoomVisitorRequest) (*pb.RoomVisitorResponse, error) {
 	tenant := v.Self().Tenant
 	owner := entity.UserCaller(tenant, req.OwnerId, "")
-	resp := &pb.RoomVisitorResponse{Minor: user.Minor(v), TooYoung: user.Minor(v) && !user.IsClose(v, owner)}
+	resp := &pb.RoomVisitorResponse{Minor: user.IsMinor(v), TooYoung: user.IsMinor(v) && !user.IsClose(v, owner)}
 	for key := range user.Blocked.Scan(v, nil) {
 		resp.Blocked = append(resp.Blocked, key.User)
 	}

@@ -16,7 +16,7 @@ func textOf(c *pb.Content) string {
 	if link == nil {
 		link = c.GetPost().GetLink()
 	}
-	text := conversation.Words(c)
+	text := conversation.PlainText(c)
 	for _, more := range [...]string{c.GetFile().GetName(), link.GetTitle(), link.GetUrl(), c.GetLocation().GetName(), c.GetContact().GetName()} {
 		if text == "" {
 			text = more
@@ -35,7 +35,7 @@ func kindsOf(c *pb.Content) (kinds []pb.Sought_Kind) {
 	if c.GetType() == nil || c.GetSticker() != nil || c.GetSharedPost() != nil {
 		return nil
 	}
-	needs := conversation.Needs(c)
+	needs := conversation.RequiredRights(c)
 	for kind, right := range [...]pb.Right_Kind{
 		pb.Sought_PICTURE: pb.Right_SEND_PICTURES, pb.Sought_FILM: pb.Right_SEND_FILMS, pb.Sought_VOICE: pb.Right_SEND_VOICE,
 		pb.Sought_FILE: pb.Right_SEND_FILES, pb.Sought_LINK: pb.Right_SEND_LINKS,

@@ -59,7 +59,7 @@ func frequent(v *entity.View, _ *pb.FrequentRequest) (*pb.FrequentResponse, erro
 		if d.Peer == "" {
 			list = &resp.Groups
 		}
-		if len(*list) < maxFrequent && d.Side != pb.Side_CLOSED && d.Peer != user.Erased {
+		if len(*list) < maxFrequent && d.Side != pb.Side_CLOSED && d.Peer != user.ErasedID {
 			*list = append(*list, &pb.FrequentDialog{ConversationId: id, Peer: d.Peer})
 		}
 	}
@@ -78,7 +78,7 @@ func rate(v *entity.View, req *pb.RateDialogRequest) (*pb.RateDialogResponse, er
 		return resp, nil
 	}
 	var own []uint64
-	w := &walk{v: v, phrases: &text.Phrases{}, author: me.Number, yield: func(seq uint64) bool { own = append(own, seq); return true }}
+	w := &walk{v: v, phrases: &text.Query{}, author: me.Number, yield: func(seq uint64) bool { own = append(own, seq); return true }}
 	w.most = &pb.SearchEffort{Rows: ratedBlocks, Misses: leastMisses, Fresh: leastFresh, Bytes: 8 * leastBytes}
 	w.run(me.Readable, v.Head().Seq+1)
 	for counted := 0; counted < len(own); {
@@ -113,7 +113,7 @@ func forgetFrequent(tx *entity.Tx, req *pb.ForgetFrequentRequest) (*pb.ForgetFre
 		return nil, err
 	}
 	if d, ok := user.Dialogs.Get(tx, pb.DialogKey{Conversation: req.ConversationId}); !ok || d.Left {
-		return nil, conversation.NotHere()
+		return nil, conversation.ErrNotFound()
 	}
 	if setting, _ := settings.Get(tx); !setting.GetOff() {
 		row := &pb.FrequentForgotten{Since: tx.Now().UnixMilli() + 1, Until: tx.Now().Add(ratingHorizon).UnixMilli()}

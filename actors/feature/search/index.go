@@ -346,10 +346,10 @@ func blockRows(v *entity.View, w *text.Word, first, end uint64, yield func(block
 }
 
 // findIn returns the messages that a word finds in a row.
-func findIn(row []byte, w *text.Word, known *text.Stems) (set offsets) {
+func findIn(row []byte, w *text.Word, known *text.StemCache) (set offsets) {
 	for len(row) > 0 {
 		term, messages, rest := cutPosting(row)
-		if string(term) == anyTerm || w.Finds(term, known) {
+		if string(term) == anyTerm || w.Matches(term, known) {
 			for _, offset := range messages {
 				set.add(offset)
 			}

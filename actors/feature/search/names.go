@@ -74,8 +74,8 @@ func names(v *entity.View, req *pb.SearchNamesRequest) (*pb.SearchNamesResponse,
 	return resp, nil
 }
 
-func parseName(typed string, forgive bool) (*text.Phrases, error) {
-	p, err := text.Parse(typed, text.Manner{Names: true, Forgive: forgive})
+func parseName(typed string, forgive bool) (*text.Query, error) {
+	p, err := text.ParseQuery(typed, text.MatchOptions{Prefix: true, Fuzzy: forgive})
 	if err == nil && len(p.Words()) == 0 {
 		err = entity.Errorf(entity.Invalid, "search for a name")
 	}
@@ -100,7 +100,7 @@ func knownAfter(v *entity.View, list, after uint64) (all []known, next *known) {
 	}
 	if list == amongDialogs {
 		for key, d := range user.Dialogs.ScanAfter(v, nil, pb.DialogKey{Conversation: after}) {
-			if !take(known{list: list, number: key.Conversation, userID: d.Peer}, isListed(d) && d.Peer != user.Erased && !isSaved(v, d.Peer)) {
+			if !take(known{list: list, number: key.Conversation, userID: d.Peer}, isListed(d) && d.Peer != user.ErasedID && !isSaved(v, d.Peer)) {
 				return all, next
 			}
 		}
@@ -135,7 +135,7 @@ func isSaved(v *entity.View, userID string) bool {
 func describe(v *entity.View, all []known) {
 	for i := range all {
 		if k := &all[i]; k.userID != "" {
-			k.person = user.Cards(v, []user.Wanted{{UserID: k.userID}})[0].Reply
+			k.person = user.Cards(v, []user.CardQuery{{UserID: k.userID}})[0].Reply
 		} else {
 			k.group, _ = entity.Ask[*pb.FoundConversation](v, &pb.SearchTitleRequest{ConversationId: k.number}) // The user may have left.
 		}
@@ -143,10 +143,10 @@ func describe(v *entity.View, all []known) {
 }
 
 // named returns the page of those whose names have some words. Its cursor names the owner of the username, who is on the first page.
-func named(all []known, words *text.Phrases, next *known, owner uint64) *pb.SearchNamesResponse {
+func named(all []known, words *text.Query, next *known, owner uint64) *pb.SearchNamesResponse {
 	resp := &pb.SearchNamesResponse{}
 	for i, k := range all {
-		if _, has := words.In(k.group.GetName()); has {
+		if _, has := words.Match(k.group.GetName()); has {
 			resp.Conversations = append(resp.Conversations, k.group)
 		} else if isCalled(k.person, words) {
 			resp.People = append(resp.People, k.person)
@@ -162,8 +162,8 @@ func named(all []known, words *text.Phrases, next *known, owner uint64) *pb.Sear
 	return resp
 }
 
-func isCalled(p *pb.PersonItem, words *text.Phrases) bool {
-	_, has := words.In(strings.Join([]string{p.GetFirstName(), p.GetLastName(), p.GetUsername(), p.GetNamed().GetFirstName(), p.GetNamed().GetLastName()}, " "))
+func isCalled(p *pb.PersonItem, words *text.Query) bool {
+	_, has := words.Match(strings.Join([]string{p.GetFirstName(), p.GetLastName(), p.GetUsername(), p.GetNamed().GetFirstName(), p.GetNamed().GetLastName()}, " "))
 	return has
 }
 
@@ -193,9 +193,9 @@ func members(v *entity.View, req *pb.SearchMembersRequest) (*pb.SearchMembersRes
 		if err != nil {
 			return nil, err
 		}
-		var who []user.Wanted
+		var who []user.CardQuery
 		for _, m := range list.Members {
-			who = append(who, user.Wanted{UserID: m.UserId, Via: req.ConversationId})
+			who = append(who, user.CardQuery{UserID: m.UserId, Via: req.ConversationId})
 		}
 		for _, card := range user.Cards(v, who) {
 			if isCalled(card.Reply, words) {

@@ -126,7 +126,7 @@ func findPage(sought *pb.Sought, text string, limit uint32, fill func(*page) (ne
 			return nil, err
 		}
 		resp := p.close(next)
-		if from.stage != nothingYet || len(resp.Found) > 0 || resp.Cursor != "" || !loosely.Forgives() {
+		if from.stage != nothingYet || len(resp.Found) > 0 || resp.Cursor != "" || !loosely.IsFuzzy() {
 			return resp, nil
 		}
 		from = cursor{stage: forgiving}

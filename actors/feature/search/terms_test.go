@@ -61,11 +61,11 @@ func TestWhatAWordFinds(t *testing.T) {
 		{typed: "cat", input: "cut", forgive: true},
 		{typed: "kingfisher", input: "kimgfishor", forgive: true},
 	} {
-		p, err := text.Parse(c.typed, text.Manner{Forgive: c.forgive})
+		p, err := text.ParseQuery(c.typed, text.MatchOptions{Fuzzy: c.forgive})
 		if err != nil {
 			t.Fatal(err)
 		}
-		spans, _ := p.In(c.input)
+		spans, _ := p.Match(c.input)
 		var got []string
 		for _, s := range spans {
 			got = append(got, c.input[s.From:s.To])
@@ -82,7 +82,7 @@ func FuzzTexts(f *testing.F) {
 	f.Add("\u0301a ﷺ", "\u00ad\u0301a\x00 ﷺ ㍿ ½")
 	f.Add(`"a a" a`, "a a a")
 	f.Fuzz(func(t *testing.T, typed, input string) {
-		p, err := text.Parse(typed, text.Manner{Forgive: true})
+		p, err := text.ParseQuery(typed, text.MatchOptions{Fuzzy: true})
 		if err != nil || !utf8.ValidString(input) || !utf8.ValidString(typed) {
 			return
 		}
@@ -93,12 +93,12 @@ func FuzzTexts(f *testing.F) {
 				t.Fatalf("%q has the term %q", input, term)
 			}
 			for _, word := range p.Words() {
-				if word.Finds(all.At(i), nil) && shelfOf(word.Term) != shelfOf(all.At(i)) {
+				if word.Matches(all.At(i), nil) && shelfOf(word.Term) != shelfOf(all.At(i)) {
 					t.Fatalf("%q finds %q on another shelf", word.Term, all.At(i))
 				}
 			}
 		}
-		spans, _ := p.In(input)
+		spans, _ := p.Match(input)
 		shown, marks := excerpt(input, spans)
 		end := uint32(0)
 		for _, m := range marks {

@@ -27,7 +27,7 @@ const (
 // hidden messages are sieved out first.
 type walk struct {
 	v       *entity.View
-	phrases *text.Phrases
+	phrases *text.Query
 	author  uint32 // 0: any
 	kind    pb.Sought_Kind
 	since   int64 // Unix milliseconds; older messages need not be yielded
@@ -36,11 +36,11 @@ type walk struct {
 
 	most      *pb.SearchEffort
 	effort    pb.SearchEffort
-	sieve     *conversation.Sieve // nil: it was not needed yet
-	in        *pb.Interval        // where it is
-	stems     text.Stems          // of the terms in the index
-	unindexed uint64              // seqs that it has skipped
-	stopped   *entity.Event       // the last message that it has not looked at, if it has given up
+	sieve     *conversation.PostFilter // nil: it was not needed yet
+	in        *pb.Interval             // where it is
+	stems     text.StemCache           // of the terms in the index
+	unindexed uint64                   // seqs that it has skipped
+	stopped   *entity.Event            // the last message that it has not looked at, if it has given up
 }
 
 // run walks through the intervals below a seq.
@@ -84,7 +84,7 @@ func (w *walk) hasLeft() bool { return w.in.Through != 0 }
 
 func (w *walk) hides(seq uint64, author uint32) bool {
 	if w.veiled && w.sieve == nil {
-		w.sieve = conversation.SieveOf(w.v)
+		w.sieve = conversation.NewPostFilter(w.v)
 	}
 	return w.veiled && w.sieve.Hides(seq, author)
 }
@@ -95,7 +95,7 @@ func (w *walk) mayHave(c *pb.Content, bytes int) bool {
 	if w.read(text, bytes); c == nil || !hasKind(c, w.kind) {
 		return false
 	}
-	_, has := w.phrases.In(text)
+	_, has := w.phrases.Match(text)
 	return has
 }
 

@@ -110,9 +110,9 @@ func endOf(v *entity.View, req *pb.SearchPartRequest) uint64 {
 }
 
 // show returns a message as it is found, or nil if it is not wanted.
-func show(v *entity.View, e *entity.Event, c *pb.Content, phrases *text.Phrases, sought *pb.Sought) *pb.FoundMessage {
+func show(v *entity.View, e *entity.Event, c *pb.Content, phrases *text.Query, sought *pb.Sought) *pb.FoundMessage {
 	text := textOf(c)
-	spans, has := phrases.In(text)
+	spans, has := phrases.Match(text)
 	if !has || sought.From != "" && e.By != sought.From || !hasKind(c, sought.Kind) {
 		return nil
 	}
@@ -128,8 +128,8 @@ func show(v *entity.View, e *entity.Event, c *pb.Content, phrases *text.Phrases,
 }
 
 // parseSought checks what somebody looks for, and returns its words.
-func parseSought(s *pb.Sought, forgive bool) (*text.Phrases, error) {
-	p, err := text.Parse(s.GetWords(), text.Manner{Forgive: forgive})
+func parseSought(s *pb.Sought, forgive bool) (*text.Query, error) {
+	p, err := text.ParseQuery(s.GetWords(), text.MatchOptions{Fuzzy: forgive})
 	switch {
 	case err != nil:
 		return nil, err

@@ -121,7 +121,7 @@ func beforeDisplacing(tx *entity.Tx, c *pb.Credential) error {
 // requireNoFollower returns an error if a credential has to stay, except for a server key.
 func requireNoFollower(v entity.Viewer, c *pb.Credential) error {
 	if c != nil && same(follower(v), c) && v.Caller().Key() == "" {
-		return entity.Errorf(entity.Conflict, "the oldest way to sign in has left this account lately, so this one has to stay until %s, unless that one comes back", user.Instant(wayBack(v).Until))
+		return entity.Errorf(entity.Conflict, "the oldest way to sign in has left this account lately, so this one has to stay until %s, unless that one comes back", user.FormatTime(wayBack(v).Until))
 	}
 	return nil
 }
@@ -153,7 +153,7 @@ func endWayBack(tx *entity.Tx) {
 
 func tellName(tx *entity.Tx, f *pb.FormerName, until int64) {
 	if until != 0 { // The row there can outlast the one here, and an erasure must find it.
-		user.Leads(tx, entity.Name(tx.Self().Tenant, f.Credential.Name))
+		user.AddDataLocation(tx, entity.Name(tx.Self().Tenant, f.Credential.Name))
 	}
 	tx.Tell(entity.Name(tx.Self().Tenant, f.Credential.Name), &pb.LeaveNameRequest{UserId: user.Accounts.Edit(tx).UserId, Until: until, AddedAt: f.Credential.AddedAt})
 }

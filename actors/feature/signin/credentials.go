@@ -43,7 +43,7 @@ func list(v *entity.View, _ *pb.ListCredentialsRequest) (*pb.ListCredentialsResp
 		resp.TakeBack = &pb.TakeBackItem{At: row.At, Here: row.Device == v.Caller().Device}
 	}
 	for key, d := range user.KnownDevices.Scan(v, nil) {
-		if key == thisDevice(v) && user.Waits(v, d) {
+		if key == thisDevice(v) && user.OnProbation(v, d) {
 			resp.TrustedAt = d.TrustedAt
 		}
 		if judges(v, d) {
@@ -188,7 +188,7 @@ func unlist(tx *entity.Tx, own *pb.OwnCredentials, c *pb.Credential) {
 func changed(tx *entity.Tx, own *pb.OwnCredentials, way pb.Credential_Way, what pb.SecurityEntry_What) {
 	user.Credentials.Put(tx, own)
 	if way != pb.Credential_OTHER_DEVICE {
-		user.Log(tx, &pb.SecurityEntry{What: what, Way: way})
+		user.LogSecurityEvent(tx, &pb.SecurityEntry{What: what, Way: way})
 		tx.Emit(&pb.CredentialsChanged{})
 	}
 }
@@ -276,7 +276,7 @@ func erased(tx *entity.Tx, _ *pb.AccountErased) error {
 	for _, c := range all {
 		if c.Way.Leads() {
 			barName(tx, c)
-			user.Forgotten(tx, entity.Name(tx.Self().Tenant, c.Name))
+			user.PropagateErasure(tx, entity.Name(tx.Self().Tenant, c.Name))
 		}
 	}
 	return nil

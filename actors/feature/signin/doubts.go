@@ -20,7 +20,7 @@ const (
 func doubts(tx *entity.Tx, req *pb.EnterRequest) (all []pb.SecurityEntry_Doubt) {
 	usualNetwork, tooFar, lately := false, false, 0
 	for _, d := range user.KnownDevices.Scan(tx, nil) {
-		if !user.Waits(tx, d) {
+		if !user.OnProbation(tx, d) {
 			usualNetwork = usualNetwork || d.Network == req.Network
 			tooFar = tooFar || within(tx, d.SeenAt, journey(d.Region, req.Region))
 		}
@@ -51,6 +51,6 @@ func journey(from, to *pb.Region) time.Duration {
 		return 0
 	}
 	point := func(r *pb.Region) geo.Point { return geo.Point{Lat: float64(r.Latitude), Lng: float64(r.Longitude)} }
-	km := geo.Metres(point(from), point(to))/1000 - float64(from.RadiusKm) - float64(to.RadiusKm)
+	km := geo.DistanceMetres(point(from), point(to))/1000 - float64(from.RadiusKm) - float64(to.RadiusKm)
 	return time.Duration(max(0, km)) * time.Hour / fastestKmPerHour
 }

@@ -188,7 +188,7 @@ func rotate(tx *entity.Tx, req *pb.RotateRequest) (*pb.RotateResponse, error) {
 	device, _ := user.Devices.Get(tx, pb.DeviceKey(thisDevice(tx)))
 	login := device.GetLogin()
 	if login == nil || login.Id != req.Login {
-		return nil, user.NotSignedIn()
+		return nil, user.ErrNotSignedIn()
 	}
 	repeated := req.Rotations+1 == login.Rotations && req.Request == login.Request
 	if req.Elsewhere || req.Rotations < login.Rotations && !repeated {
@@ -196,7 +196,7 @@ func rotate(tx *entity.Tx, req *pb.RotateRequest) (*pb.RotateResponse, error) {
 		distrust(tx)
 		return &pb.RotateResponse{}, nil
 	}
-	if !within(tx, device.ConnectedAt, user.ConnectedEvery) { // It stays known for as long as it is used.
+	if !within(tx, device.ConnectedAt, user.ConnectedAtPrecision) { // It stays known for as long as it is used.
 		remember(tx, user.KnownDevices.Edit(tx, thisDevice(tx)))
 	}
 	return &pb.RotateResponse{IssuedAt: issue(tx, &pb.Login{Id: login.Id, Rotations: req.Rotations + 1, Request: req.Request}, device.City)}, nil
@@ -208,10 +208,10 @@ func issue(tx *entity.Tx, login *pb.Login, city string) int64 {
 	key, now := pb.DeviceKey(thisDevice(tx)), tx.Now().Unix()
 	device := user.Devices.Edit(tx, key)
 	dead, _ := user.SignedOut.Get(tx)
-	if last := user.DeadThrough(dead, key.Device); last >= now && last < now+int64(entity.TokenLeeway.Of(tx)/time.Second) {
+	if last := user.RevokedThrough(dead, key.Device); last >= now && last < now+int64(entity.TokenLeeway.Of(tx)/time.Second) {
 		now, device.IssuedAt = last+1, last+1
 	}
-	device.Login, device.City, device.ConnectedAt = login, city, tx.Now().Truncate(user.ConnectedEvery).UnixMilli()
+	device.Login, device.City, device.ConnectedAt = login, city, tx.Now().Truncate(user.ConnectedAtPrecision).UnixMilli()
 	user.Devices.Put(tx, key, device)
 	return time.Unix(now, 0).UnixMilli()
 }

@@ -13,7 +13,7 @@ import (
 // device is asked about again when the phone is back with its owner, and no earlier answer counts for that.
 // Asking for a confirmation before a link would not do: the code for it arrives on the same phone.
 
-var remindAfter = entity.NewSpan("new_device_reminder", 3*time.Hour, entity.Setting[time.Duration]{Least: time.Second, Most: user.LongestWait,
+var remindAfter = entity.NewSpan("new_device_reminder", 3*time.Hour, entity.Setting[time.Duration]{Least: time.Second, Most: user.MaxProbation,
 	About: "is how long after a sign-in on a new device the other devices ask about it again, whatever was answered before. " +
 		"3 h: whoever had borrowed an unlocked phone has given it back."})
 
@@ -38,7 +38,7 @@ func remindLater(tx *entity.Tx, mine *pb.KnownDevice) {
 func reminded(v entity.Viewer, key pb.KnownDeviceKey, device *pb.KnownDevice) bool {
 	mine, _ := user.KnownDevices.Get(v, thisDevice(v))
 	return device.Reminder != nil && !within(v, device.Reminder.At, remindAfter.Of(v)) &&
-		key != thisDevice(v) && !user.Waits(v, mine) && !slices.Contains(device.AcceptedBy, v.Caller().Device)
+		key != thisDevice(v) && !user.OnProbation(v, mine) && !slices.Contains(device.AcceptedBy, v.Caller().Device)
 }
 
 // endReminder ends the reminder of a device. If the caller's has one itself, it may be the thief's other

@@ -20,7 +20,7 @@ func endConfirmations(tx *entity.Tx) {
 
 // endWaitsWith signs out the devices that wait, and came in a way whose credential is gone.
 func endWaitsWith(tx *entity.Tx, way pb.Credential_Way) {
-	expel(tx, others(tx, func(d *pb.KnownDevice) bool { return user.Waits(tx, d) && d.Unusual.GetWay() == way })...)
+	expel(tx, others(tx, func(d *pb.KnownDevice) bool { return user.OnProbation(tx, d) && d.Unusual.GetWay() == way })...)
 }
 
 // disown ends the device of a stranger, and later ones that the owner has not accepted. Following

@@ -19,14 +19,14 @@ var takeBacks = entity.OneRow[pb.TakeBack]()
 // beginTakeBack is called when the caller's device has signed in with the anchor. If another device has begun,
 // the caller's takes its place, and the time stays. With unlocks the second password goes, too.
 func beginTakeBack(tx *entity.Tx, with *pb.Credential, unlocks bool) error {
-	user.KeepAccount(tx)
+	user.CancelDeletion(tx)
 	dropNewNumber(tx)
 	stopReset(tx)
 	device, _ := user.KnownDevices.Get(tx, thisDevice(tx))
 	old, begun := takeBacks.Get(tx)
 	row := &pb.TakeBack{Credential: with, At: device.TrustedAt, Device: tx.Caller().Device, Unlocks: unlocks || old.GetUnlocks()}
 	switch own, _ := user.Credentials.Get(tx); {
-	case !user.Waits(tx, device):
+	case !user.OnProbation(tx, device):
 		takeBack(tx, row)
 		return nil
 	case within(tx, max(own.TakeBackStoppedAt, own.TakenBackAt), confirmedFor): // Its owner may be changing a password that others know.
@@ -101,7 +101,7 @@ func stopTakeBack(tx *entity.Tx, req *pb.ObjectToTakeBackRequest) (*pb.ObjectToT
 	if user.Credential(tx, pb.Credential_SECOND_PASSWORD) == nil {
 		setConfirmed(tx)
 	}
-	expel(tx, others(tx, func(d *pb.KnownDevice) bool { return user.Waits(tx, d) })...)
+	expel(tx, others(tx, func(d *pb.KnownDevice) bool { return user.OnProbation(tx, d) })...)
 	return &pb.ObjectToTakeBackResponse{}, nil
 }
 
@@ -124,7 +124,7 @@ func forgetTakeBack(tx *entity.Tx) {
 // requireNoTakeBack returns an error while the account is being taken back, except for a server key.
 func requireNoTakeBack(v entity.Viewer) error {
 	if row, ok := takeBacks.Get(v); ok && v.Caller().Key() == "" {
-		return entity.Errorf(entity.Denied, "this account is being taken back, so this cannot be done until %s", user.Instant(row.At))
+		return entity.Errorf(entity.Denied, "this account is being taken back, so this cannot be done until %s", user.FormatTime(row.At))
 	}
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 	"kith/actors/user"
 )
 
-var probation = entity.NewSpan("unusual_sign_in_delay", day, entity.Setting[time.Duration]{Least: 0, Most: user.LongestWait,
+var probation = entity.NewSpan("unusual_sign_in_delay", day, entity.Setting[time.Duration]{Least: 0, Most: user.MaxProbation,
 	About: "is how long a new device cannot change how its user signs in, sign others out or delete the account, if it had one factor and its sign-in was unusual in another way, too. " +
 		"Another device can end the wait. 24 h: the owner has seen the warning by then."})
 
@@ -42,7 +42,7 @@ func remember(tx *entity.Tx, device *pb.KnownDevice) {
 // familiar reports whether the caller's device is known, and does not wait.
 func familiar(v entity.Viewer) bool {
 	device, ok := user.KnownDevices.Get(v, thisDevice(v))
-	return ok && !user.Waits(v, device)
+	return ok && !user.OnProbation(v, device)
 }
 
 // distrust is for a device whose secrets were copied. A warning about it stays.
@@ -67,7 +67,7 @@ func meet(tx *entity.Tx, req *pb.EnterRequest) {
 	case own.SignedIn || req.First.NewSimCard || hasElder(tx, tx.Now().UnixMilli()):
 		entry.Doubts = doubts(tx, req)
 	}
-	user.Log(tx, entry)
+	user.LogSecurityEvent(tx, entry)
 	if len(entry.Doubts) > 0 {
 		device.Unusual, device.Reminder = entry, entry
 		remindLater(tx, device)
@@ -82,7 +82,7 @@ func meet(tx *entity.Tx, req *pb.EnterRequest) {
 		device.ConfirmedAt = tx.Now().UnixMilli()
 	}
 	device.Network, device.Region, device.SeenAt = req.Network, req.Region, tx.Now().UnixMilli()
-	if user.Waits(tx, device) {
+	if user.OnProbation(tx, device) {
 		endWaiting(tx)
 	}
 	forgetFormer(tx)
@@ -94,7 +94,7 @@ func meet(tx *entity.Tx, req *pb.EnterRequest) {
 func endWaiting(tx *entity.Tx) {
 	var waiting []string
 	for key, d := range user.KnownDevices.Scan(tx, nil) {
-		if device, in := user.Devices.Get(tx, pb.DeviceKey(key)); in && key != thisDevice(tx) && (user.Waits(tx, d) || device.Extra) {
+		if device, in := user.Devices.Get(tx, pb.DeviceKey(key)); in && key != thisDevice(tx) && (user.OnProbation(tx, d) || device.Extra) {
 			waiting = append(waiting, key.Device)
 		}
 	}
@@ -127,7 +127,7 @@ func requireSignedIn(v entity.Viewer) error {
 		return err
 	}
 	if user.Credentials.Has(v) && !user.Devices.Has(v, pb.DeviceKey(thisDevice(v))) {
-		return user.NotSignedIn()
+		return user.ErrNotSignedIn()
 	}
 	return nil
 }
@@ -137,8 +137,8 @@ func requireTrusted(v entity.Viewer) error {
 	if err := requireSignedIn(v); err != nil || v.Caller().Key() != "" {
 		return err
 	}
-	if device, _ := user.KnownDevices.Get(v, thisDevice(v)); user.Waits(v, device) {
-		return entity.Errorf(entity.Denied, "this device is new: say on another one that it is yours, or wait until %s", user.Instant(device.TrustedAt))
+	if device, _ := user.KnownDevices.Get(v, thisDevice(v)); user.OnProbation(v, device) {
+		return entity.Errorf(entity.Denied, "this device is new: say on another one that it is yours, or wait until %s", user.FormatTime(device.TrustedAt))
 	}
 	return nil
 }
@@ -190,7 +190,7 @@ func setConfirmed(tx *entity.Tx) {
 // are, so that a stranger with two devices cannot end the warning about each of them with the other.
 func judges(v entity.Viewer, device *pb.KnownDevice) bool {
 	mine, _ := user.KnownDevices.Get(v, thisDevice(v))
-	return device.Unusual != nil && mine.GetAddedAt() < device.AddedAt && device.ApprovedBy != v.Caller().Device && !user.Waits(v, mine) && vouched(v, mine)
+	return device.Unusual != nil && mine.GetAddedAt() < device.AddedAt && device.ApprovedBy != v.Caller().Device && !user.OnProbation(v, mine) && vouched(v, mine)
 }
 
 // vouched reports whether the owner has accepted the caller's device, or has no older one on which they could.

@@ -77,7 +77,7 @@ func accept(tx *entity.Tx, req *pb.AcceptTermsRequest) (*pb.AcceptTermsResponse,
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}
-	if err := user.Record(tx, user.Terms, req.Version, true); err != nil {
+	if err := user.RecordConsent(tx, user.Terms, req.Version, true); err != nil {
 		return nil, err
 	}
 	tx.Emit(&pb.TermsAccepted{Version: req.Version})

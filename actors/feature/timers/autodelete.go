@@ -76,7 +76,7 @@ func setAutoDelete(tx *entity.Tx, req *pb.SetAutoDeleteRequest) (*pb.SetAutoDele
 	switch length := time.Duration(req.Seconds) * time.Second; {
 	case length%step != 0 || length > most:
 		return nil, entity.Errorf(entity.Invalid, "the time must be a multiple of %s and at most %s",
-			conversation.Period(step), conversation.Period(most))
+			conversation.FormatDuration(step), conversation.FormatDuration(most))
 	case last.Seconds == req.Seconds:
 		return &pb.SetAutoDeleteResponse{}, nil // Nothing changes, so there is no event.
 	case ok && tx.Head().Message < last.from:

@@ -53,9 +53,9 @@ func accept(tx *entity.Tx, row *pb.ScheduledMessage, replaced *pb.Content) (err 
 	case row.Content.GetImage().GetOnce(): // By then the conversation may be too large for it.
 		return entity.Errorf(entity.Invalid, "a picture that opens once cannot be scheduled")
 	case wait > most:
-		return entity.Errorf(entity.TooLarge, "a message can be scheduled at most %s ahead", conversation.Period(most))
+		return entity.Errorf(entity.TooLarge, "a message can be scheduled at most %s ahead", conversation.FormatDuration(most))
 	}
-	if row.Content, err = conversation.Accept(tx, row.Content, replaced); err != nil {
+	if row.Content, err = conversation.AcceptContent(tx, row.Content, replaced); err != nil {
 		return err
 	}
 	if err := requireFiles(tx, row); err != nil {
@@ -69,14 +69,14 @@ const timeToFetch = 12 * time.Hour
 
 // requireFiles refuses a message whose files would be gone before its readers have them.
 func requireFiles(tx *entity.Tx, row *pb.ScheduledMessage) error {
-	life, refs := conversation.FileLife.Of(tx), conversation.Files(row.Content)
+	life, refs := conversation.FileTTL.Of(tx), conversation.Files(row.Content)
 	if life == entity.Unlimited || len(refs) == 0 {
 		return nil
 	}
 	own, err := entity.Ask[*pb.DescribeFilesResponse](tx, &pb.DescribeFilesRequest{Refs: refs})
 	for _, f := range own.GetFiles() {
 		if row.At > tx.CaughtUp(f.At).Add(life-timeToFetch).UnixMilli() {
-			return entity.Errorf(entity.Conflict, "files are deleted %s after their upload; choose an earlier time", conversation.Period(life))
+			return entity.Errorf(entity.Conflict, "files are deleted %s after their upload; choose an earlier time", conversation.FormatDuration(life))
 		}
 	}
 	return err
@@ -90,8 +90,8 @@ func put(tx *entity.Tx, me *pb.Member, id uint64, row *pb.ScheduledMessage) {
 		turns.Delete(tx, turnOf(key, old))
 	}
 	turns.Put(tx, turnOf(key, row), &pb.ScheduledTurn{})
-	conversation.Reserve(tx, filesOnlyIn(row, old), false)
-	conversation.Reserve(tx, filesOnlyIn(old, row), true)
+	conversation.ReserveFiles(tx, filesOnlyIn(row, old), false)
+	conversation.ReserveFiles(tx, filesOnlyIn(old, row), true)
 	row.ChangedAt, row.ChangedBy, row.Refused = tx.Now().UnixMilli(), tx.Caller().Device, false
 	waiting.Put(tx, key, row)
 	tx.TellAt(key.AppendTo(nil), time.UnixMilli(row.At), &pb.SendScheduledRequest{Member: me.Number, Id: id})
@@ -113,7 +113,7 @@ func drop(tx *entity.Tx, key pb.ScheduledMessageKey, row *pb.ScheduledMessage) {
 	waiting.Delete(tx, key)
 	turns.Delete(tx, turnOf(key, row))
 	tx.CancelTold(key.AppendTo(nil), &pb.SendScheduledRequest{})
-	conversation.Reserve(tx, conversation.Files(row.Content), true)
+	conversation.ReserveFiles(tx, conversation.Files(row.Content), true)
 }
 
 // remove is drop for the author, whose devices it informs.
@@ -184,7 +184,7 @@ func scheduled(v *entity.View, req *pb.ScheduledRequest) (*pb.ScheduledResponse,
 	}
 	resp, bytes := &pb.ScheduledResponse{}, 0
 	last := pb.ScheduledMessageKey{Member: me.Number, Id: req.After}
-	author, _ := user.Standing(v, v.Caller().User) // Without an answer the list is still of use.
+	author, _ := user.QueryStatus(v, v.Caller().User) // Without an answer the list is still of use.
 	for key, row := range waiting.ScanAfter(v, pb.ScheduledMessageByMember(me.Number), last) {
 		if row.Leaving {
 			continue
@@ -215,7 +215,7 @@ func peerErased(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 		for _, row := range waiting.Scan(tx, nil) {
 			files = append(files, conversation.Files(row.Content)...)
 		}
-		conversation.Reserve(tx, files, true)
+		conversation.ReserveFiles(tx, files, true)
 		waiting.DeleteAll(tx, nil)
 		turns.DeleteAll(tx, nil)
 	}
@@ -263,7 +263,7 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 		remove(tx, key, row)
 		return &pb.SendScheduledResponse{}, nil
 	}
-	author, err := user.Standing(tx, tx.Caller().User)
+	author, err := user.QueryStatus(tx, tx.Caller().User)
 	if err != nil { // They may be suspended. A refusal as overloaded would hold up the other timers here.
 		tx.TellAt(key.AppendTo(nil), tx.Now().Add(askAgainAfter), req)
 		return &pb.SendScheduledResponse{}, nil
@@ -298,7 +298,7 @@ func leave(tx *entity.Tx, key pb.ScheduledMessageKey) {
 	waiting.Put(tx, key, row)
 	turns.Delete(tx, turnOf(key, row))
 	send := &pb.SendRequest{ConversationId: tx.Self().ID, Content: row.Content}
-	if _, _, err := conversation.Answered(tx, row.Reply); err == nil {
+	if _, _, err := conversation.ReplyTarget(tx, row.Reply); err == nil {
 		send.Reply = row.Reply
 	}
 	tx.Continue(send)

@@ -36,23 +36,23 @@ var (
 )
 
 func original(v *entity.View, req *pb.OriginalRequest) (*pb.OriginalResponse, error) {
-	_, message, err := conversation.Fetched(v, req.Seq)
+	_, message, err := conversation.MessageForDownload(v, req.Seq)
 	switch {
 	case err != nil:
 		return nil, err
 	case message.Revoked:
-		return nil, conversation.Revoked(req.Seq)
+		return nil, conversation.ErrRevoked(req.Seq)
 	}
-	outlet := conversation.OutletOf(v)
-	if err := outlet.MayLeave(v.Event(req.Seq), message); err != nil {
+	outlet := conversation.NewEgressFilter(v)
+	if err := outlet.Check(v.Event(req.Seq), message); err != nil {
 		return nil, err
 	}
 	voice := message.Content.GetVoice()
-	return &pb.OriginalResponse{Text: outlet.Words(message.Content), Voice: voice.GetMedia().GetRef(), DurationMs: voice.GetDurationMs()}, nil
+	return &pb.OriginalResponse{Text: outlet.RedactedText(message.Content), Voice: voice.GetMedia().GetRef(), DurationMs: voice.GetDurationMs()}, nil
 }
 
 func allowed(v *entity.View, req *pb.TranslationAllowedRequest) (*pb.TranslationAllowedResponse, error) {
-	return &pb.TranslationAllowedResponse{Strict: user.Minor(v)}, requireConsent(v, req.Voice)
+	return &pb.TranslationAllowedResponse{Strict: user.IsMinor(v)}, requireConsent(v, req.Voice)
 }
 
 func requireConsent(v entity.Viewer, voice bool) error {
@@ -73,7 +73,7 @@ func spend(tx *entity.Tx, req *pb.SpendTranslationRequest) (*pb.SpendTranslation
 		key.Kind, most, unit = 1, secondsPerDay.Of(tx), "seconds of voice transcribed"
 	}
 	row, counts := quotas.Get(tx, key)
-	ration, amount := user.Ration(most), int(req.Amount)
+	ration, amount := user.DailyQuota(most), int(req.Amount)
 	if req.Back {
 		if counts {
 			quotas.Put(tx, key, &pb.TranslationQuota{Until: max(ration.UseMany(tx.Now(), row.Until, -amount), tx.Now().UnixMilli())})

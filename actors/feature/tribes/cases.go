@@ -90,7 +90,7 @@ func file(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseReport) e
 	about.Grave = about.Grave || isGrave(said.Reason)
 	var onDuty []*pb.Member
 	if !beyondModerators(tx, about) {
-		onDuty = conversation.OnDuty(tx, pb.Right_DELETE_MESSAGES, about.Accused)
+		onDuty = conversation.ModeratorsToNotify(tx, pb.Right_DELETE_MESSAGES, about.Accused)
 	}
 	moderators, operator := loadsOf(tx, about.Accused)
 	needsOperator := len(onDuty) == 0 || about.Grave || about.Accused == conversation.Owner(tx) // An owner chooses the moderators.
@@ -142,7 +142,7 @@ func open(tx *entity.Tx, about *pb.ReportCase, content *pb.Content) (id uint64) 
 	if content != nil {
 		copies.Put(tx, key, &pb.CaseCopy{Content: content})
 	}
-	conversation.Reserve(tx, about.Refs, false)
+	conversation.ReserveFiles(tx, about.Refs, false)
 	tx.TellAtUnsigned(key.AppendTo(nil), tx.Now().Add(reportLife.Of(tx)), &pb.ReportLapsesRequest{CaseId: key.Id})
 	return key.Id
 }
@@ -277,7 +277,7 @@ func decide(tx *entity.Tx, req *pb.DecideReportRequest) (*pb.DecideReportRespons
 // withdrawNotices is for a Step that has decided a case about somebody. A moderator's notice goes with the last case that they can see:
 // if it stayed for one about them, it would give that away.
 func withdrawNotices(tx *entity.Tx, accused string) {
-	done := conversation.OnDuty(tx, pb.Right_DELETE_MESSAGES, accused)
+	done := conversation.ModeratorsToNotify(tx, pb.Right_DELETE_MESSAGES, accused)
 	for _, c := range cases.Scan(tx, nil) {
 		if done = slices.DeleteFunc(done, func(m *pb.Member) bool { return !c.OnlyOperator && c.Accused != m.UserId }); len(done) == 0 {
 			return
@@ -316,7 +316,7 @@ func remove(tx *entity.Tx, c *pb.ReportCase, reason string) error {
 	case c.ItemId != 0:
 		tx.Continue(&pb.RemoveReportedRequest{Seq: c.Seq, ItemId: c.ItemId})
 	case c.PlaceId == 0:
-		conversation.TakeBack(tx, c.Seq)
+		conversation.RevokeAsServer(tx, c.Seq)
 	default:
 		tell(tx, c.PlaceId, &pb.RemoveReportedRequest{Seq: c.Seq})
 	}
@@ -340,7 +340,7 @@ func revoking(tx *entity.Tx, req *pb.RevokeRequest) error {
 	case conversation.IsThread(tx):
 		notice.ConversationId, notice.Kind, notice.PlaceId = conversation.Of(tx).Under, pb.ReportCase_COMMENT, tx.Self().ID
 		if moderates = tx.Caller().IsTenant(); !moderates {
-			above := conversation.Above(tx, tx.Caller().User)
+			above := conversation.ParentPostAccess(tx, tx.Caller().User)
 			moderates = above.GetModerates() && !above.Page
 		}
 	}
@@ -352,7 +352,7 @@ func revoking(tx *entity.Tx, req *pb.RevokeRequest) error {
 			return err
 		}
 	}
-	if moderates && conversation.Stands(tx, req.Seq) && tx.Event(req.Seq).By != tx.Caller().User {
+	if moderates && conversation.MessageExists(tx, req.Seq) && tx.Event(req.Seq).By != tx.Caller().User {
 		tellAuthor(tx, tx.Event(req.Seq).By, notice)
 	}
 	return nil
@@ -361,7 +361,7 @@ func revoking(tx *entity.Tx, req *pb.RevokeRequest) error {
 // removeReported also runs in a group that was detached since: the message was reported while it belonged to the tribe.
 func removeReported(tx *entity.Tx, req *pb.RemoveReportedRequest) (*pb.RemoveReportedResponse, error) {
 	if req.ItemId == 0 {
-		conversation.TakeBack(tx, req.Seq)
+		conversation.RevokeAsServer(tx, req.Seq)
 	}
 	return &pb.RemoveReportedResponse{}, nil
 }
@@ -371,7 +371,7 @@ func closeCase(tx *entity.Tx, id uint64, c *pb.ReportCase) {
 	cases.Delete(tx, pb.ReportCaseKey(key))
 	copies.Delete(tx, key)
 	statements.DeleteAll(tx, pb.CaseReportById(id))
-	conversation.Reserve(tx, c.Refs, true)
+	conversation.ReserveFiles(tx, c.Refs, true)
 	tx.CancelTold(key.AppendTo(nil), &pb.ReportLapsesRequest{})
 	if c.ForOperator {
 		refer(tx, id, c, true)

@@ -59,7 +59,7 @@ func tellOfEnd(tx *entity.Tx, req *pb.TellOfTribeEndRequest) (*pb.TellOfTribeEnd
 		return &pb.TellOfTribeEndResponse{}, nil
 	}
 	owner := conversation.Owner(tx)
-	for key := range conversation.Present.ScanAfter(tx, nil, pb.PresentKey{User: req.After}) {
+	for key := range conversation.CurrentMembers.ScanAfter(tx, nil, pb.PresentKey{User: req.After}) {
 		if m, _ := conversation.Members.Get(tx, pb.MemberKey(key)); m.Role != pb.Role_OWNER {
 			conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Why: pb.PostNotice_DISSOLVED, By: owner, Withdrawn: !info.Frozen})
 		}

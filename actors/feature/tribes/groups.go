@@ -45,11 +45,11 @@ func createGroup(tx *entity.Tx, req *pb.CreateTribeGroupRequest) (*pb.CreateTrib
 	}
 	conversation.Info.Put(tx, info)
 	tell(tx, req.TribeId, &pb.AdoptTribeGroupRequest{GroupId: tx.Self().ID})
-	if _, err := conversation.Enter(tx, &pb.GroupCreated{Name: req.Name}, pb.Role_OWNER, tx.Caller().User); err != nil {
+	if _, err := conversation.AddMembers(tx, &pb.GroupCreated{Name: req.Name}, pb.Role_OWNER, tx.Caller().User); err != nil {
 		return nil, err
 	}
 	me, _ := conversation.Member(tx, tx.Caller().User)
-	return &pb.CreateTribeGroupResponse{ConversationId: tx.Self().ID}, conversation.MayName(tx, me, req.Name, req.Announcement)
+	return &pb.CreateTribeGroupResponse{ConversationId: tx.Self().ID}, conversation.RequireNameRights(tx, me, req.Name, req.Announcement)
 }
 
 func standing(v *entity.View, req *pb.TribeStandingRequest) (*pb.TribeStandingResponse, error) {
@@ -57,7 +57,7 @@ func standing(v *entity.View, req *pb.TribeStandingRequest) (*pb.TribeStandingRe
 	if !here {
 		return &pb.TribeStandingResponse{}, nil
 	}
-	return &pb.TribeStandingResponse{Role: m.Role, Denied: conversation.DeniedBelow(v, m).List(), Moderates: conversation.Can(v, m, pb.Right_DELETE_MESSAGES)}, nil
+	return &pb.TribeStandingResponse{Role: m.Role, Denied: conversation.DeniedInGroups(v, m).List(), Moderates: conversation.Can(v, m, pb.Right_DELETE_MESSAGES)}, nil
 }
 
 func admits(v *entity.View, req *pb.TribeAdmitsRequest) (*pb.TribeAdmitsResponse, error) {
@@ -104,7 +104,7 @@ func requireInsiders(tx *entity.Tx, users []string) error {
 	case err != nil:
 		return err
 	case len(said.Outsiders) > 0 && said.Outsiders[0] == tx.Caller().User:
-		return conversation.NotHere()
+		return conversation.ErrNotFound()
 	case len(said.Outsiders) > 0:
 		return entity.Errorf(entity.Denied, "this group is only for members of its tribe, and %s is not one", said.Outsiders[0])
 	case said.Frozen:
@@ -209,7 +209,7 @@ func listGroups(v *entity.View, _ *pb.TribeGroupsRequest) (*pb.TribeGroupsRespon
 func groupCard(v *entity.View, req *pb.TribeGroupCardRequest) (*pb.TribeGroupCard, error) {
 	info := conversation.Of(v)
 	if !inTribe(v) || info.DissolvedAt != 0 {
-		return nil, conversation.NotHere()
+		return nil, conversation.ErrNotFound()
 	}
 	me, _ := conversation.Member(v, v.Caller().User)
 	return &pb.TribeGroupCard{ConversationId: req.ConversationId, Name: info.Name, Members: info.Members, JoinRule: info.JoinRule, Role: me.GetRole()}, nil

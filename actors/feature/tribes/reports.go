@@ -48,7 +48,7 @@ func report(tx *entity.Tx, req *pb.SendReportRequest) (*pb.SendReportResponse, e
 	case req.Reason == 0 || pb.CaseReport_Reason_name[int32(req.Reason)] == "":
 		return nil, entity.Errorf(entity.Invalid, "a report needs a reason")
 	}
-	if err := conversation.ValidateProse("the text of a report", req.Text, maxReportChars); err != nil {
+	if err := conversation.ValidateTextField("the text of a report", req.Text, maxReportChars); err != nil {
 		return nil, err
 	}
 	object := objectOf(tx, found, req.Reason)
@@ -91,7 +91,7 @@ func look(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedResponse, 
 	case req.ItemId != 0 && (req.Seq == 0 || req.PlaceId != 0):
 		return nil, entity.Errorf(entity.Invalid, "item_id needs the seq of an album, and no place_id")
 	case !conversation.HasPosts(tx) || info.DissolvedAt != 0:
-		return nil, conversation.NotHere()
+		return nil, conversation.ErrNotFound()
 	case req.Seq == 0 && req.UserId == "" && isTribe(tx):
 		return copyOfTribe(tx)
 	case req.Seq == 0 && req.UserId == "":
@@ -109,12 +109,12 @@ func look(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedResponse, 
 	found, err := lookAtMessage(tx, req)
 	if err != nil {
 		if _, here := conversation.Member(tx, tx.Caller().User); !here {
-			return nil, conversation.NotHere()
+			return nil, conversation.ErrNotFound()
 		}
 		return nil, err
 	}
 	if m, _ := conversation.Member(tx, found.About.Accused); m == nil && found.About.Accused != "" { // They are being erased.
-		return nil, conversation.Revoked(req.Seq)
+		return nil, conversation.ErrRevoked(req.Seq)
 	}
 	return found, nil
 }
@@ -148,7 +148,7 @@ func copyOfTribe(tx *entity.Tx) (*pb.QuoteReportedResponse, error) {
 	if m, _ := conversation.Member(tx, tx.Caller().User); m == nil && info.Visibility == pb.Conversation_HIDDEN {
 		theirs, _ := entity.Ask[*pb.InvitationsResponse](tx, &pb.InvitationsRequest{}) // Without an answer there is none.
 		if !slices.ContainsFunc(theirs.GetInvitations(), func(i *pb.Invitation) bool { return i.ConversationId == tx.Self().ID }) {
-			return nil, conversation.NotHere()
+			return nil, conversation.ErrNotFound()
 		}
 	}
 	t, _ := conversation.Tribes.Get(tx)
@@ -160,7 +160,7 @@ func copyOfTribe(tx *entity.Tx) (*pb.QuoteReportedResponse, error) {
 func copyOfPage(tx *entity.Tx) (*pb.QuoteReportedResponse, error) {
 	owner := conversation.Of(tx).PageOf
 	if owner == "" {
-		return nil, conversation.NotHere()
+		return nil, conversation.ErrNotFound()
 	}
 	card, err := entity.Ask[*pb.CardResponse](tx, &pb.CardRequest{UserId: owner})
 	if err != nil {
@@ -168,7 +168,7 @@ func copyOfPage(tx *entity.Tx) (*pb.QuoteReportedResponse, error) {
 	}
 	p := card.GetPerson()
 	if p == nil { // They are being erased.
-		return nil, conversation.NotHere()
+		return nil, conversation.ErrNotFound()
 	}
 	var avatar *pb.Image
 	if p.Avatar != "" {
@@ -190,18 +190,18 @@ func front(about *pb.ReportCase, picture *pb.Image, texts ...string) *pb.QuoteRe
 
 // quote runs on a thread or a group. For a case it also runs on the tribe or the page.
 func quote(v *entity.View, req *pb.QuoteReportedRequest) (*pb.QuoteReportedResponse, error) {
-	if req.OfCase && conversation.Stands(v, req.Seq) {
+	if req.OfCase && conversation.MessageExists(v, req.Seq) {
 		if sent := v.Event(req.Seq).Body.(*pb.MessageSent); sent.Forwarded != nil {
 			return &pb.QuoteReportedResponse{Content: sent.Content}, nil
 		}
 	}
 	if _, err := conversation.RequireReader(v); err != nil || req.TribeId == 0 || conversation.Of(v).GetUnder() != req.TribeId {
-		return nil, conversation.NotHere()
+		return nil, conversation.ErrNotFound()
 	}
 	about := &pb.ReportCase{Kind: pb.ReportCase_COMMENT, PlaceId: req.ConversationId, Seq: req.Seq, Post: conversation.Of(v).Post}
 	if inTribe(v) {
-		if _, here := conversation.Member(v, v.Caller().User); !here && conversation.ModeratesAbove(v, v.Caller().User) {
-			return nil, conversation.NotHere() // The case would give them files that they can no longer fetch.
+		if _, here := conversation.Member(v, v.Caller().User); !here && conversation.ModeratesParentTribe(v, v.Caller().User) {
+			return nil, conversation.ErrNotFound() // The case would give them files that they can no longer fetch.
 		}
 		about.Kind = pb.ReportCase_MESSAGE
 	}
@@ -219,7 +219,7 @@ func copyOf(v entity.Viewer, about *pb.ReportCase) (*pb.QuoteReportedResponse, e
 	case err != nil:
 		return nil, err
 	case message.Revoked:
-		return nil, conversation.Revoked(about.Seq)
+		return nil, conversation.ErrRevoked(about.Seq)
 	}
 	about.Accused, about.EditedAt = event.By, message.EditedAt
 	if message.Forwarded != nil { // A copy of it would outlive the erasure of its real author, who has never been here.
@@ -285,7 +285,7 @@ func mayReport(v *entity.View, req *pb.MaySendReportRequest) (*pb.MaySendReportR
 	ration, _ := rations.Get(v)
 	return &pb.MaySendReportResponse{
 		Repeated: sentReports.Has(v, pb.SentReportKey{Object: req.Object}),
-		UsedUp:   user.Ration(maxReports.Of(v)).UsedUp(v.Now(), ration.GetCountsUntil()),
+		UsedUp:   user.DailyQuota(maxReports.Of(v)).Exhausted(v.Now(), ration.GetCountsUntil()),
 	}, nil
 }
 
@@ -293,9 +293,9 @@ func reported(tx *entity.Tx, req *pb.ReportSentRequest) (*pb.ReportSentResponse,
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}
-	user.Leads(tx, entity.Conversation(tx.Self().Tenant, req.Report.ConversationId))
+	user.AddDataLocation(tx, entity.Conversation(tx.Self().Tenant, req.Report.ConversationId))
 	ration, row := rations.Edit(tx), req.Report.CloneVT()
-	ration.CountsUntil, row.At = user.Ration(maxReports.Of(tx)).Use(tx.Now(), ration.CountsUntil), tx.Now().UnixMilli()
+	ration.CountsUntil, row.At = user.DailyQuota(maxReports.Of(tx)).Use(tx.Now(), ration.CountsUntil), tx.Now().UnixMilli()
 	rations.Put(tx, ration)
 	sentReports.Put(tx, pb.SentReportKey{Object: req.Object}, row)
 	return &pb.ReportSentResponse{}, nil
@@ -325,8 +325,8 @@ func notify(tx *entity.Tx, req *pb.NotifyRemovalRequest) (*pb.NotifyRemovalRespo
 // found a tribe. So it must not be a way around a block, or to a minor.
 func hearsReason(tx *entity.Tx) bool {
 	by := tx.Caller()
-	if user.Minor(tx) && !by.IsTenant() {
-		return user.May(tx, user.Other{Caller: by}, pb.Act_SEND_MESSAGE).Allowed
+	if user.IsMinor(tx) && !by.IsTenant() {
+		return user.May(tx, user.Requester{Caller: by}, pb.Act_SEND_MESSAGE).Allowed
 	}
 	return !user.HasBlocked(tx, by)
 }

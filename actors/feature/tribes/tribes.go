@@ -33,7 +33,7 @@ var Feature = entity.Feature{Name: "tribes", Parts: []entity.Part{
 	entity.Command(claim),
 	entity.Command(lost),
 
-	conversation.TribeGate(entered),
+	conversation.OnTribeJoin(entered),
 	entity.After(memberLeft),
 	entity.After(memberRemoved),
 	entity.Before(banning),
@@ -116,7 +116,7 @@ func create(tx *entity.Tx, req *pb.CreateTribeRequest) (*pb.CreateTribeResponse,
 			pb.Right_PIN, pb.Right_APPROVE, pb.Right_DELETE_MESSAGES, pb.Right_RESTRICT, pb.Right_BAN, pb.Right_SEE_LOG,
 		}}},
 	})
-	if _, err := conversation.Enter(tx, &pb.TribeFounded{Name: req.Name}, pb.Role_OWNER, tx.Caller().User); err != nil {
+	if _, err := conversation.AddMembers(tx, &pb.TribeFounded{Name: req.Name}, pb.Role_OWNER, tx.Caller().User); err != nil {
 		return nil, err
 	}
 	err := apply(tx, &pb.ChangeTribeRequest{
@@ -137,7 +137,7 @@ func get(v *entity.View, req *pb.GetTribeRequest) (*pb.GetTribeResponse, error) 
 	resp := &pb.GetTribeResponse{
 		ConversationId: req.ConversationId, Name: info.Name, Description: t.Description, Rules: t.Rules, Tags: t.Tags,
 		Cover: conversation.CoverFor(v), Home: t.Home, Question: t.Question, Visibility: info.Visibility, JoinRule: info.JoinRule,
-		Members: info.Members, CreatedAt: info.CreatedAt, EndsAt: t.EndsAt, OnWeb: conversation.OnWeb(v),
+		Members: info.Members, CreatedAt: info.CreatedAt, EndsAt: t.EndsAt, OnWeb: conversation.HasPublicPage(v),
 	}
 	if me == nil {
 		resp.Banned = conversation.Bans.Has(v, pb.BanKey{User: v.Caller().Number})
@@ -154,7 +154,7 @@ func shownToStranger(v *entity.View, link string) bool {
 	case !isTribe(v) || info.DissolvedAt != 0 || info.Members == 0:
 		return false
 	case v.Caller().IsNobody():
-		return conversation.OnWeb(v)
+		return conversation.HasPublicPage(v)
 	case info.Visibility != pb.Conversation_HIDDEN:
 		return true
 	}
@@ -178,8 +178,8 @@ func change(tx *entity.Tx, req *pb.ChangeTribeRequest) (*pb.ChangeTribeResponse,
 		}
 	}
 	wanted := old.Permissions.CloneVT()
-	conversation.Permit(wanted, req.Permissions)
-	if err := conversation.RequirePermitter(tx, me, wanted); err != nil {
+	conversation.MergePermissions(wanted, req.Permissions)
+	if err := conversation.RequirePermissionChange(tx, me, wanted); err != nil {
 		return nil, err
 	}
 	was, _ := conversation.Tribes.Get(tx)
@@ -220,7 +220,7 @@ func apply(tx *entity.Tx, req *pb.ChangeTribeRequest) error {
 		info.Visibility, info.JoinRule, t.NameLost = req.Visibility, defaultJoinRule(req.Visibility), false
 	}
 	info.JoinRule = cmp.Or(req.JoinRule, info.JoinRule)
-	conversation.Permit(info.Permissions, req.Permissions)
+	conversation.MergePermissions(info.Permissions, req.Permissions)
 	exposes := info.Visibility > old.Visibility || req.GetHome() != "" && req.GetHome() != t.Home
 	for _, text := range []struct{ to, from *string }{
 		{&info.Name, req.Name}, {&t.Description, req.Description}, {&t.Rules, req.Rules}, {&t.Home, req.Home}, {&t.Question, req.Question},
@@ -230,7 +230,7 @@ func apply(tx *entity.Tx, req *pb.ChangeTribeRequest) error {
 		}
 	}
 	if req.Tags != nil {
-		t.Tags = conversation.TidyTags(req.Tags.Tags)
+		t.Tags = conversation.NormalizeTags(req.Tags.Tags)
 	}
 	if err := cmp.Or(validate(t), mayOpen(tx, old, info)); err != nil {
 		return err
@@ -271,9 +271,9 @@ func validate(t *pb.Tribe) error {
 		return entity.Errorf(entity.Invalid, "home must be an H3 cell of resolution %d, in lower case", homeResolution)
 	}
 	return cmp.Or(
-		conversation.ValidateProse("the description", t.Description, maxDescriptionChars),
-		conversation.ValidateProse("the text of the rules", t.Rules, maxRulesChars),
-		conversation.ValidateProse("the question", t.Question, maxQuestionChars))
+		conversation.ValidateTextField("the description", t.Description, maxDescriptionChars),
+		conversation.ValidateTextField("the text of the rules", t.Rules, maxRulesChars),
+		conversation.ValidateTextField("the question", t.Question, maxQuestionChars))
 }
 
 // mayOpen returns an error if strangers would come to see somebody with a role who has not chosen the tribe.
@@ -308,7 +308,7 @@ func setCover(tx *entity.Tx, t *pb.Tribe, ref string) error {
 	if !conversation.IsFile(ref) {
 		return entity.Errorf(entity.Invalid, "the cover must be a picture that you have uploaded to this server")
 	}
-	picture, err := conversation.Accept(tx, &pb.Content{Type: &pb.Content_Image{Image: &pb.Image{Media: &pb.Media{Ref: ref}}}}, nil)
+	picture, err := conversation.AcceptContent(tx, &pb.Content{Type: &pb.Content_Image{Image: &pb.Image{Media: &pb.Media{Ref: ref}}}}, nil)
 	if err != nil {
 		return err
 	}
@@ -339,7 +339,7 @@ func settle(tx *entity.Tx) error {
 	switch n := utf8.RuneCountInString(info.Name); {
 	case n < minNameChars || n > maxNameChars:
 		return entity.Errorf(entity.Invalid, "the name of a tribe has %d to %d characters", minNameChars, maxNameChars)
-	case strings.ContainsFunc(info.Name, func(r rune) bool { return user.Steers(r) || unicode.Is(unicode.Bidi_Control, r) }):
+	case strings.ContainsFunc(info.Name, func(r rune) bool { return user.IsLayoutControl(r) || unicode.Is(unicode.Bidi_Control, r) }):
 		return entity.Errorf(entity.Invalid, "the name of a tribe must not contain control characters")
 	case info.Visibility != pb.Conversation_HIDDEN && strings.ContainsAny(info.Name, checkMarks):
 		return entity.Errorf(entity.Invalid, "the name of a tribe must not contain a check mark, which would look as if it were verified")

@@ -28,8 +28,8 @@ func typed(tx *entity.Tx, req *pb.TypeRequest) (*pb.TypeResponse, error) {
 	if pb.Activity_name[int32(req.Activity)] == "" {
 		return nil, entity.Errorf(entity.Invalid, "there is no activity %d", req.Activity)
 	}
-	if int(conversation.Of(tx).Members) > maxTypingMembers.Of(tx) || conversation.HidesMembers(tx) || conversation.ReadOneByOne(tx) ||
-		conversation.Unanswered(tx, me) || conversation.Discreet(tx, me) {
+	if int(conversation.Of(tx).Members) > maxTypingMembers.Of(tx) || conversation.HidesMembers(tx) || conversation.HasPerReaderVisibility(tx) ||
+		conversation.HasPendingRequest(tx, me) || conversation.Discreet(tx, me) {
 		return &pb.TypeResponse{}, nil
 	}
 	var blocked *pb.ShunnedResponse
@@ -38,7 +38,7 @@ func typed(tx *entity.Tx, req *pb.TypeRequest) (*pb.TypeResponse, error) {
 			return nil, err
 		}
 	}
-	conversation.SignalOpenly(tx, &pb.Typed{Activity: req.Activity}, blocked.GetUsers())
+	conversation.SignalNonDiscreet(tx, &pb.Typed{Activity: req.Activity}, blocked.GetUsers())
 	return &pb.TypeResponse{}, nil
 }
 

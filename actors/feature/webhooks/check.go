@@ -80,7 +80,7 @@ func checkAside(tx *entity.Tx, text string) error {
 
 // checkAdded checks what is added to an album, as if it were sent as one message.
 func checkAdded(tx *entity.Tx, req *pb.AddToAlbumRequest) error {
-	if !Checked.Of(tx) || len(req.Items) == 0 || len(req.Items) > conversation.MaxAdded {
+	if !Checked.Of(tx) || len(req.Items) == 0 || len(req.Items) > conversation.MaxAlbumItemsPerCall {
 		return nil
 	}
 	if _, err := conversation.Require(tx, pb.Right_ADD_TO_ALBUMS); err != nil {
@@ -88,7 +88,7 @@ func checkAdded(tx *entity.Tx, req *pb.AddToAlbumRequest) error {
 	}
 	all, captions := &pb.Album{Items: req.Items}, []string{}
 	for _, item := range req.Items {
-		captions = append(captions, conversation.Words(conversation.ContentOf(item)))
+		captions = append(captions, conversation.PlainText(conversation.ContentOf(item)))
 	}
 	all.Caption = strings.TrimSpace(strings.Join(captions, "\n"))
 	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: &pb.Content{Type: &pb.Content_Album{Album: all}}})

@@ -77,7 +77,7 @@ func settingOf(v entity.Viewer, seq uint64) *pb.WebhookSetting {
 	case conversation.IsThread(v):
 		above, _ := entity.Ask[*pb.ShowWebhookResponse](v, &pb.ShowWebhookRequest{ConversationId: s.Under, Seq: s.Post})
 		s.Readers = cmp.Or(above.GetSetting().GetReaders(), pb.Readers_ONLY_ME) // The post is gone.
-	case conversation.HasPosts(v) && conversation.Stands(v, seq):
+	case conversation.HasPosts(v) && conversation.MessageExists(v, seq):
 		row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: seq})
 		s.Readers = cmp.Or(row.GetKind(), pb.Readers_MEMBERS)
 	}

@@ -51,7 +51,7 @@ type Sighting struct {
 type Phone struct {
 	// Private has the places at which it neither greets nor answers. That counts from its first fix there to its first one
 	// elsewhere, so an app asks for a fix when it finds another phone and its last one is old.
-	Private geo.Private
+	Private geo.PrivacyZones
 
 	fix     geo.Fix  // the last one
 	cell    geo.Area // what it said for that; zero: nothing
@@ -74,10 +74,10 @@ type greeting struct {
 // the app calls Nearby.Hide.
 func (p *Phone) Moves(f geo.Fix) (cell geo.Area, private bool) {
 	p.forgetAreas(f.At)
-	if p.fix, p.cell = f, 0; p.Private.Has(f) {
+	if p.fix, p.cell = f, 0; p.Private.Contains(f) {
 		return 0, true
 	}
-	p.cell = p.stays.Say(f)
+	p.cell = p.stays.Report(f)
 	return p.cell, false
 }
 
@@ -138,7 +138,7 @@ func (p *Phone) Where(part meeting.Part) []geo.Area { return slices.Clone(p.area
 
 // silent reports whether the phone may be at a private place. Without a fix that can be any of them.
 func (p *Phone) silent() bool {
-	return len(p.Private) > 0 && (p.fix == geo.Fix{} || p.Private.Has(p.fix))
+	return len(p.Private) > 0 && (p.fix == geo.Fix{} || p.Private.Contains(p.fix))
 }
 
 func (p *Phone) forgetAreas(now time.Time) {
@@ -161,7 +161,7 @@ func newKey() *ecdh.PrivateKey {
 }
 
 func (p *Phone) greet(s Sighting, key *ecdh.PrivateKey, theirs []byte, part meeting.Part) error {
-	word, again, err := meeting.Agree(key, theirs, part)
+	word, again, err := meeting.DeriveWord(key, theirs, part)
 	if err != nil {
 		return err
 	}

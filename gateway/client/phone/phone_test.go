@@ -112,7 +112,7 @@ func TestAPhoneAtAPrivatePlaceNeitherGreetsNorAnswers(t *testing.T) {
 		{"without a fix", nil, true},
 	} {
 		for _, connects := range []bool{true, false} {
-			me, other := &Phone{Private: geo.Private{north(-9000, 20), north(0, 20)}}, &Phone{}
+			me, other := &Phone{Private: geo.PrivacyZones{north(-9000, 20), north(0, 20)}}, &Phone{}
 			for i, f := range c.fixes {
 				if cell, private := me.Moves(f); i == len(c.fixes)-1 && (private != c.private || private != (cell == 0)) {
 					t.Errorf("%s: it says %v, private: %v", c.name, cell, private)
@@ -135,7 +135,7 @@ func TestAGreetingDoesNotCountAtAPlaceThatWasMarkedSince(t *testing.T) {
 	var me, other Phone
 	me.Moves(north(0, 20))
 	sees(&me, &other, evening)
-	me.Private = geo.Private{north(0, 20)}
+	me.Private = geo.PrivacyZones{north(0, 20)}
 	sees(&me, &other, evening.Add(Stay))
 	_ = other.Sees(Sighting{"a", -60, evening.Add(Stay)}, Air(&me, Sighting{"b", -60, evening.Add(Stay)})) // The words show it.
 	if len(me.Words())+len(other.Words()) > 0 {

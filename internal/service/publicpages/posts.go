@@ -38,7 +38,7 @@ func (v *Visit) post(item *pb.PostItem) (*post, *entity.Error) {
 	content, at := item.Content, time.UnixMilli(item.At).UTC()
 	p := &post{
 		Path: v.path(item.Seq), At: at, Day: v.Language.Day(at), Likes: int(item.Likes), Comments: int(item.Comments),
-		words: conversation.Words(content),
+		words: conversation.PlainText(content),
 	}
 	name := v.name(item.By)
 	p.Author, p.Named = cmp.Or(name, v.Language.Say("A member")), name != ""

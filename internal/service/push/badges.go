@@ -29,7 +29,7 @@ const (
 // A badge is the number of unread messages in the dialogs of a person that are not muted.
 type badge struct {
 	mu    sync.Mutex // guards the fields below; it is held during a count, so that the devices of a person share the work
-	tally user.Tally
+	tally user.UnreadCounts
 	until time.Time // it is not counted again before this
 }
 
@@ -52,17 +52,17 @@ func (w *Worker) badgeOf(e errand) (unread uint64, counted bool) {
 	}
 	defer func() { w.badges.grow(badgeWeight + b.tally.Len() - weighed) }()
 	if time.Now().Before(b.until) {
-		return b.tally.Unread(), true
+		return b.tally.Total(), true
 	}
 	var read, asked int
-	if err := w.node.Look(who, func(v *entity.View) { b.tally, read, asked = b.tally.Renewed(v) }); err != nil {
+	if err := w.node.Look(who, func(v *entity.View) { b.tally, read, asked = b.tally.Refresh(v) }); err != nil {
 		return 0, false
 	}
 	w.metrics.glances.Add(float64(asked))
 	if rows := read + askRows*asked; rows >= dearRows {
 		b.until = time.Now().Add(time.Duration(rows) * perDearRow)
 	}
-	return b.tally.Unread(), true
+	return b.tally.Total(), true
 }
 
 // of returns the badge of a person, and whether it was in the recent generation. Now it is.

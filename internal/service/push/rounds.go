@@ -185,7 +185,7 @@ func (w *Worker) tellMembers(l *line, news *pb.PushNews) error {
 
 // tellPage makes its calls together, so that they share a commit. One that is refused for good stops no other.
 func (w *Worker) tellPage(of entity.Ref, news *pb.PushNews, users []string) (failure error) {
-	results := make([]invoke.Pending, len(users))
+	results := make([]invoke.Future, len(users))
 	for i, user := range users {
 		results[i] = w.start(of.Tenant, user, &pb.OwePushRequest{ConversationId: of.ID, News: news})
 	}

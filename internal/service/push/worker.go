@@ -148,7 +148,7 @@ func (w *Worker) Stop(ctx context.Context) {
 }
 
 // start makes a call of the server, as a user or, without one, in nobody's name.
-func (w *Worker) start(t entity.Tenant, user string, req proto.Message) invoke.Pending {
+func (w *Worker) start(t entity.Tenant, user string, req proto.Message) invoke.Future {
 	caller := entity.Caller{Tenant: t}
 	if user != "" {
 		caller = entity.UserCaller(t, user, "")
@@ -157,6 +157,6 @@ func (w *Worker) start(t entity.Tenant, user string, req proto.Message) invoke.P
 }
 
 // await returns the reply of a call.
-func await[Resp proto.Message](w *Worker, call invoke.Pending) (Resp, error) {
+func await[Resp proto.Message](w *Worker, call invoke.Future) (Resp, error) {
 	return invoke.Await[Resp](w.crew.Finishing(), call)
 }

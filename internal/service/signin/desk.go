@@ -178,7 +178,7 @@ func (v *visit) admit(req proto.Message) error {
 	case len(secret) < leastSecret || len(secret) > mostSecret:
 		return entity.Errorf(entity.Invalid, "installation.secret must be %d to %d random characters, which the app keeps", leastSecret, mostSecret)
 	default:
-		if strings.ContainsFunc(v.installation.Model+v.installation.Os, user.Steers) { // The owner reads them before they let it in.
+		if strings.ContainsFunc(v.installation.Model+v.installation.Os, user.IsLayoutControl) { // The owner reads them before they let it in.
 			return entity.Errorf(entity.Invalid, "installation.model and os must not contain control characters")
 		}
 		v.device = v.sealed("installation", secret)[1:]

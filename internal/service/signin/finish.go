@@ -46,7 +46,7 @@ func (v *visit) lookUp(c *pb.Credential) (found account, err error) {
 	case err != nil || pb.FindCredential(at.Credentials, c.Way, c.Name) != nil:
 		return at, err
 	case holder.BarredUntil != 0:
-		return account{barred: entity.Errorf(entity.Denied, "this belonged to an account that was not allowed here; it can be used again from %s", user.Instant(holder.BarredUntil))}, nil
+		return account{barred: entity.Errorf(entity.Denied, "this belonged to an account that was not allowed here; it can be used again from %s", user.FormatTime(holder.BarredUntil))}, nil
 	case at.Erased: // The name has not heard of it yet, and may be about to be barred.
 		return account{stale: holder.UserId, barred: errBeingDeleted()}, nil
 	case holder.Reserved:
