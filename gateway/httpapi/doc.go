@@ -1,7 +1,7 @@
 // Package httpapi is the HTTP API: every method of the registry as POST
 // /v1/<Service>.<Method>, in JSON or protobuf, with a bearer token. The package knows methods
 // by name only to find out who calls: with a token (authenticate.go) or a server key (keys.go).
-// Those with which people get a token go to a Desk (visit.go).
+// Those with which people get a token go to a Desk (handler.go).
 //
 // A request passes through wrappers, each of which does one thing for all methods, and
 // then reaches one handler, which turns it into an entity.Call and waits for the Result:
@@ -26,7 +26,7 @@
 //
 // The AI API (ai.go) has the same wrappers, but speaks the OpenAI API, and its answers may stream.
 //
-// The Door also serves the files of the web client (page.go), with a content security policy
+// The Door also serves the files of the web client (static.go), with a content security policy
 // that allows connections only to this server.
 //
 // Internal is the second server in this package. At a TCP address it reports whether the

@@ -200,7 +200,7 @@ const maxHeld = 1000
 
 // deliver handles an event or signal that was just published. named means that it names
 // this user, and does not only go to sessions that have the channel. f is its frame,
-// shared with all other sessions. deliver reports whether f was queued. With crowded it may wait there: see held.go.
+// shared with all other sessions. deliver reports whether f was queued. With crowded it may wait there: see coalesce.go.
 func (s *Session) deliver(e *entity.Event, f *wire.Frame, named, crowded bool) bool {
 	defer s.caught()
 	s.mu.Lock()

@@ -23,7 +23,7 @@
 // The reply to a connect command has the channels of the user's latest conversations, so
 // that the client can tell its positions after a disconnect. Most of these channels are
 // quiet: the client has all of their events, and the session stores only 8 bytes for each
-// (quiet.go).
+// (compact.go).
 //
 // An event goes to the sessions of the users whom it names. If a session does not have the
 // channel yet, it adds the channel and tells the client with a `subscribe` push. An event
@@ -39,7 +39,7 @@
 //
 // Whoever has subscribed to the channel of a room is in it (rooms.go).
 //
-// The channel of a person is no log. Its publications are the person's cards (people.go).
+// The channel of a person is no log. Its publications are the person's cards (cards.go).
 //
 // The queue has a budget. If it is half full, new signals are dropped. If it is full only
 // because the event loop has not written yet, new events are not queued, and are read from

@@ -5,7 +5,7 @@
 // who has a token note what their devices are owed (rounds.go). With that the events are done: from then on a row and a timer
 // of the receiver stand for the notification, so no provider can hold up the journal, and whatever is dropped here comes again.
 //
-// Each device that is owed something gets a courier (courier.go), which waits for room at its provider (lanes.go),
+// Each device that is owed something gets a courier (sender.go), which waits for room at its provider (pools.go),
 // has the notification composed, sends it and reports the outcome.
 //
 // Tokens and texts are never logged. The providers are spoken to without libraries: each is one signed request, and

@@ -3,7 +3,7 @@
 //
 //	upload     Begin ▶ Write, Write, … ▶ clean ▶ store ▶ Files.Finish     (upload.go, finish.go)
 //	download   Files.Locate ▶ read, and ask again twice a second          (download.go)
-//	followers  delete discarded objects; ask a tenant's scanner           (followers.go, scan.go)
+//	followers  delete discarded objects; ask a tenant's scanner           (consumers.go, scan.go)
 //	check      compare the store with the rows                            (check.go, losses.go)
 //
 // An unfinished upload is a file in a folder of this machine, of which its row says how much is durable.

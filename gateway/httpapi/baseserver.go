@@ -1,0 +1,81 @@
+package httpapi
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/valyala/fasthttp"
+)
+
+// server is a fasthttp server with a limited listener and an orderly shutdown.
+type server struct {
+	http   *fasthttp.Server
+	limits limits
+	crowd  crowd
+
+	mu      sync.Mutex // guards the fields below
+	ln      *listener
+	stopped bool
+}
+
+func newServer(http *fasthttp.Server, l limits, c crowd) *server {
+	http.Handler = oneByOne(http.Handler)
+	return &server{http: http, limits: l, crowd: c}
+}
+
+// settings returns the fasthttp settings that all servers of this package have in common.
+func settings(read, idle, write time.Duration) *fasthttp.Server {
+	return &fasthttp.Server{
+		ReadTimeout: read, IdleTimeout: idle, WriteTimeout: write,
+		CloseOnShutdown:              true,
+		DisablePreParseMultipartForm: true,
+		ReduceMemoryUsage:            true, // Idle connections have no buffers, and large buffers are freed.
+		NoDefaultContentType:         true,
+		NoDefaultServerHeader:        true,
+		SecureErrorLogMessage:        true,
+		Logger:                       mute{},
+	}
+}
+
+// mute discards fasthttp's log, which may contain header fields and therefore tokens. Its
+// errors also appear in responses, in metrics or as the result of Serve.
+type mute struct{}
+
+func (mute) Printf(string, ...any) {}
+
+// serve serves ln until shutdown, or until ln fails.
+func (s *server) serve(ln net.Listener) error {
+	s.mu.Lock()
+	limited := newListener(ln, s.limits, s.crowd)
+	s.ln = limited
+	stopped := s.stopped
+	s.mu.Unlock()
+	if stopped {
+		return ln.Close()
+	}
+	if err := s.http.Serve(limited); err != nil {
+		return fmt.Errorf("accept http connections: %w", err)
+	}
+	return nil
+}
+
+// shutdown ends serve. See Door.Shutdown.
+func (s *server) shutdown(ctx context.Context) error {
+	s.mu.Lock()
+	s.stopped = true
+	ln := s.ln
+	s.mu.Unlock()
+	if ln == nil {
+		return nil
+	}
+	err := s.http.ShutdownWithContext(ctx)
+	// fasthttp does not close the connections whose requests take too long. And it may not
+	// have registered a new listener yet. So shut closes both.
+	if cut := ln.shut(); err != nil {
+		return fmt.Errorf("shut down http: %w; %d connections were closed early", err, cut)
+	}
+	return nil
+}
