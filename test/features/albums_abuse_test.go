@@ -202,3 +202,75 @@ func TestTheWebHasNothingOfSomebodyWhoIsSuspended(t *testing.T) {
 		t.Errorf("the web has the posts %v and %d items, want only the empty album of somebody else", posts, g.seen(nobody))
 	}
 }
+
+func TestWhatWasRemovedFromAnAlbumStaysOut(t *testing.T) {
+	g := newGallery(t, 4)
+	maker, uploader := g.people[1], g.people[2]
+	again := func(ref string) bool {
+		_, err := g.try(uploader, "Albums.Add", g.adding(ref, 1))
+		return err == nil
+	}
+	remove := func(who entity.Caller, id uint64) {
+		do[*pb.RemoveAlbumItemResponse](g.server, who, "Albums.Remove", &pb.RemoveAlbumItemRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: id})
+	}
+	own, unwanted, pleaded, reported := g.add(uploader, 1), g.add(uploader, 1), g.add(uploader, 1), g.add(uploader, 1)
+	remove(uploader, 1)
+	remove(maker, 2)
+	g.plead(g.people[3], 3)
+	remove(uploader, 3)
+	do[*pb.DecideReportResponse](g.server, g.people[0], "Reports.Decide", &pb.DecideReportRequest{ConversationId: g.tribe, CaseId: g.reports(g.people[3], 4)[0].Id, Remove: true, Reason: "no"})
+	uploadAgain := func(like string) string {
+		ref := do[*pb.BeginFileResponse](g.server, uploader, "Files.Begin", &pb.BeginFileRequest{Bytes: 9}).Ref
+		g.callInside(uploader, "Files.Finish", &pb.FinishFileRequest{Ref: ref, Hash: []byte(like), Facts: &pb.FileFacts{Kind: pb.FileFacts_PICTURE, Bytes: 9}})
+		return ref
+	}
+	for ref, want := range map[string]bool{own: true, unwanted: false, pleaded: false, reported: false} {
+		if got := again(uploadAgain(ref)); got != want {
+			t.Errorf("%s can be added again: %v, want %v", ref, got, want)
+		}
+	}
+}
+
+func TestAFewCannotUseUpASharedAlbum(t *testing.T) {
+	g := newGallery(t, 4)
+	ref := g.add(g.people[2], 100)
+	if _, err := g.try(g.people[2], "Albums.Add", g.adding(ref, 1)); err == nil || err.Code != entity.TooLarge {
+		t.Errorf("item 101 of a member: %v, want too_large", err)
+	}
+	for i := range 10 {
+		troll := g.signUp(fmt.Sprint("troll", i))
+		for id := 1; id <= 30; id++ {
+			g.plead(troll, id+60*(i%2))
+		}
+		g.after(time.Second)
+	}
+	for i := 0; g.rowsOfTable("RemovalPlea") < 300; i++ { // They cannot plead about what is hidden.
+		troll := g.signUp(fmt.Sprint("another", i))
+		for id := 31; id <= 60; id++ {
+			g.plead(troll, id)
+		}
+	}
+	if err := g.plead(g.people[3], 100); err != nil || g.rowsOfTable("RemovalPlea") != 300 {
+		t.Errorf("a first plea is answered with %v, and there are %d; want it among 300", err, g.rowsOfTable("RemovalPlea"))
+	}
+}
+
+func TestAModeratorWhoIsBlockedAddsNothingToAnAlbum(t *testing.T) {
+	g := newGallery(t, 2)
+	ref := g.add(g.people[0], 1)
+	g.block(g.people[1], g.people[0])
+	if _, refused := g.try(g.people[0], "Albums.Add", g.adding(ref, 1)); refused == nil {
+		t.Error("their pictures and captions reach the maker past the block")
+	}
+}
+
+func TestAPleaOfABlockedVisitorGivesAModeratorNoNotice(t *testing.T) {
+	g := newGallery(t, 2)
+	owner, maker, ex := g.people[0], g.people[1], g.signUp("ex")
+	g.seq = do[*pb.CreateAlbumResponse](g.server, maker, "Albums.Create", &pb.CreateAlbumRequest{ConversationId: g.tribe, Title: "Caves", Readers: &pb.Readers{Kind: pb.Readers_PUBLIC}}).Seq
+	g.add(maker, 1)
+	g.block(owner, ex)
+	if err := g.plead(ex, 1); err != nil || len(g.notices(owner)) != 0 || len(g.notices(maker)) != 1 {
+		t.Errorf("%v, and the notices %v and %v; want one for whoever has added the picture", err, g.notices(owner), g.notices(maker))
+	}
+}

@@ -84,14 +84,6 @@ func TestAFullAlbumOfManyPeopleIsReadAndDeletedWithinTheSmallestLimits(t *testin
 	}
 }
 
-func (s *server) limits(keys map[string]any) {
-	policy, _ := entity.Profile("dev")
-	for key, value := range keys {
-		entity.PolicyKeyOf(key).Set(&policy, value)
-	}
-	s.Policy(policy)
-}
-
 func TestTrollsCannotEmptyAnAlbum(t *testing.T) {
 	g := newGallery(t, 3)
 	g.add(g.people[1], 40)
@@ -229,27 +221,5 @@ func TestStrangersDoNotSeeWhatAMinorHasAdded(t *testing.T) {
 	}
 	if n := g.seen(g.people[1]); n != 2 {
 		t.Errorf("a member sees %d items, want 2", n)
-	}
-}
-
-func TestOnlyPostsWhoseAuthorsWereToldAreOnTheWeb(t *testing.T) {
-	d, nobody := newDiscussion(t, 2), entity.Caller{Tenant: 1, Number: 77}
-	told := d.post
-	onWeb := func() (seqs []uint64) {
-		for _, post := range do[*pb.ListPostsResponse](d.server, nobody, "Posts.List", &pb.ListPostsRequest{ConversationId: d.tribe}).Posts {
-			seqs = append(seqs, post.Seq)
-		}
-		return seqs
-	}
-	d.limit("public_pages", false)
-	d.publish(say("only for this server"))
-	widest := do[*pb.PostAudienceResponse](d.server, d.people[0], "Posts.Audience", &pb.PostAudienceRequest{ConversationId: d.tribe}).Audiences[0]
-	if seqs := onWeb(); len(seqs) > 0 || widest.OnWeb {
-		t.Errorf("without public pages the web has %v, and the audience is %v", seqs, widest)
-	}
-	d.limit("public_pages", true)
-	do[*pb.ChangePostResponse](d.server, d.people[0], "Posts.Change", &pb.ChangePostRequest{ConversationId: d.tribe, Seq: d.post, Readers: &pb.Readers{Kind: pb.Readers_PUBLIC}})
-	if seqs := onWeb(); !slices.Equal(seqs, []uint64{told}) {
-		t.Errorf("the web has %v, want only %d", seqs, told)
 	}
 }

@@ -6,9 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protoreflect"
-
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/sim"
@@ -20,20 +17,6 @@ func (s *server) hire(profile string) {
 	policy, _ := entity.Profile(profile)
 	policy.Assistants = []*pb.AssistantItem{sim.Assistant("ask")}
 	s.Policy(policy)
-}
-
-// serverCalls makes a call of the server itself, which must succeed.
-func serverCalls[Resp proto.Message](s *server, who entity.Caller, req proto.Message) Resp {
-	s.t.Helper()
-	call, refused := s.reg.OwnCall(who, req)
-	if refused != nil {
-		s.t.Fatal(refused)
-	}
-	out, err := s.Call(call)
-	if err != nil || out.Err != nil {
-		s.t.Fatalf("%s: %v %v %s", call.Method.Name, err, out.Err, out.Bound)
-	}
-	return out.Reply.(Resp)
 }
 
 // answer writes the first piece of an answer.
@@ -54,40 +37,6 @@ func (s *server) verified(conversation uint64) recounted {
 	rows := s.Rows().Clone()
 	rows.Commit([]entity.Write{entity.TenantRow("acme", 1, 0), entity.StampRow(1_000_000, entity.Moment{At: time.Now()})})
 	return recounted{s.t, rows, s.reg, entity.Conversation(1, conversation)}
-}
-
-// Its rows would be a list of who talks to it, and all of them would have to pass through one entity.
-func TestNoCallGivesAnAssistantRows(t *testing.T) {
-	for _, who := range []entity.Caller{caller(1, ann), entity.KeyCaller(1, "shop", "")} {
-		s := newStreet(t)
-		do[*pb.OpenDirectResponse](s.server, caller(1, ann), "Directs.Open", &pb.OpenDirectRequest{UserId: assistant})
-		do[*pb.InviteResponse](s.server, caller(1, ann), "Groups.Invite", &pb.InviteRequest{ConversationId: s.team, UserIds: []string{assistant}})
-		for _, m := range s.reg.Methods() {
-			fields := m.New().ProtoReflect().Descriptor().Fields()
-			one, many := fields.ByName("user_id"), fields.ByName("user_ids")
-			if one == nil && many == nil || m.Admits(who) != nil {
-				continue
-			}
-			req := s.about(m, s.team).ProtoReflect()
-			if one != nil {
-				req.Set(one, protoreflect.ValueOfString(assistant))
-			} else {
-				req.Mutable(many).List().Set(0, protoreflect.ValueOfString(assistant))
-			}
-			if _, refused := s.try(who, m.Name, req.Interface()); refused != nil && refused.Code == entity.Internal {
-				t.Errorf("%s: %v", m.Name, refused)
-			}
-			for key := range s.keys() {
-				if entity.RefOfKey([]byte(key)).OfAssistant() {
-					table, _ := s.reg.TableOf([]byte(key))
-					t.Fatalf("after %s the assistant has a row of the table %s", m.Name, table)
-				}
-			}
-		}
-		if got := s.verified(s.team).verify(); got != "" {
-			t.Errorf("Verify = %s, want nothing", got)
-		}
-	}
 }
 
 func (s *server) keys() map[string][]byte {

@@ -121,3 +121,32 @@ func TestANameIsFoundAmongAThousandContacts(t *testing.T) {
 		t.Error("there is no next page")
 	}
 }
+
+func TestANumberInAnAddressBookMakesAContactOnlyOnce(t *testing.T) {
+	s, kim, eve := posing(t)
+	grounds["imported contact"](s, kim, eve)
+	s.unmask(eve)
+	do[*pb.DeleteAccountResponse](s, eve, "Accounts.Delete", &pb.DeleteAccountRequest{UserId: eve.User})
+	again := s.signUp("leo")
+	s.signIn(again, bobsNumber)
+	do[*pb.SetPrivacyResponse](s, again, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FIND_BY_NUMBER, Audience: pb.Audience_EVERYBODY})
+	s.after(24 * time.Hour)
+	s.signIn(kim, 15550000007) // This begins a search.
+	s.importBob(kim)
+	if got := do[*pb.ListContactsResponse](s, kim, "Contacts.List", &pb.ListContactsRequest{}).Contacts; len(got) != 0 {
+		t.Errorf("kim has the contacts %v", got)
+	}
+}
+
+func TestAnAddressBookKeepsNoIDOfAContactWhoWasRemoved(t *testing.T) {
+	s, kim, eve := posing(t)
+	grounds["imported contact"](s, kim, eve)
+	do[*pb.RemoveContactResponse](s, kim, "Contacts.Remove", &pb.RemoveContactRequest{UserId: eve.User})
+	s.Look(kim, func(v *entity.View) {
+		for _, row := range entity.TableBy[pb.ImportedContactKey]().Scan(v, nil) {
+			if row.UserId != "" {
+				t.Errorf("her address book has %v", row)
+			}
+		}
+	})
+}

@@ -2,6 +2,7 @@ package features_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -123,5 +124,14 @@ func TestADialogKeepsItsPlaceWhenItsLastMessageExpires(t *testing.T) {
 	s.after(time.Hour)
 	if got := do[*pb.ListDialogsResponse](s, alice, "Dialogs.List", &pb.ListDialogsRequest{}).Dialogs[0]; got.At < got.State.Last.At {
 		t.Errorf("the dialog is at %d, want at least its last message's %d", got.At, got.State.Last.At)
+	}
+}
+
+func TestADraftIsNoLargerThanAMessage(t *testing.T) {
+	s := newServer(t)
+	alice := caller(1, "alice")
+	mark := []*pb.TextEntity{{Type: "link", Length: 1, Value: strings.Repeat("x", 60<<10)}}
+	if _, refused := s.try(alice, "Dialogs.SetDraft", &pb.SetDraftRequest{ConversationId: s.openGroup(alice), Text: "a", Entities: mark}); refused == nil {
+		t.Error("a draft of 60 KiB was stored, want a refusal")
 	}
 }

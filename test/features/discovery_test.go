@@ -256,3 +256,233 @@ func TestChangesOfATribeShareOneWalkOverItsGatherings(t *testing.T) {
 		t.Errorf("ten changes took %d tells, and the last tag finds the 45th gathering after %v; want at most 30, and two pauses", tells, took)
 	}
 }
+
+func (s *server) founds(c entity.Caller, req *pb.CreateTribeRequest) uint64 {
+	s.t.Helper()
+	req.Visibility = pb.Conversation_PUBLIC
+	return do[*pb.CreateTribeResponse](s, c, "Tribes.Create", req).ConversationId
+}
+
+// discovers returns the names on all pages.
+func (s *server) discovers(c entity.Caller, req *pb.DiscoverRequest) (names []string) {
+	s.t.Helper()
+	for {
+		page := do[*pb.DiscoverResponse](s, c, "Discovery.Find", req)
+		for _, found := range page.Found {
+			names = append(names, found.Name+found.Person.GetFirstName())
+		}
+		if req.Cursor = page.Cursor; req.Cursor == "" {
+			return names
+		}
+	}
+}
+
+// announces makes a gathering that is in two days.
+func (s *server) announces(c entity.Caller, tribe uint64, title string, readers pb.Readers_Kind) uint64 {
+	s.t.Helper()
+	day := s.Now().UTC().AddDate(0, 0, 2).Format(time.DateOnly)
+	return do[*pb.CreateGatheringResponse](s, c, "Gatherings.Create", &pb.CreateGatheringRequest{
+		ConversationId: tribe, Title: title, Starts: day + "T10:00", Ends: day + "T12:00", Zone: "UTC", Area: "881fb46751fffff", Readers: &pb.Readers{Kind: readers},
+	}).Seq
+}
+
+func (s *server) rowsOfDirectory() int {
+	return s.rowsOfTable("KeyedEntry") + s.rowsOfTable("ShelfEntry") + s.rowsOfTable("Shelved")
+}
+
+func TestWhatEndsIsNotFoundAndLeavesNoRowInTheDirectory(t *testing.T) {
+	owner, reader := caller(1, "owner"), caller(1, "reader")
+	erased := func(s *server, _ uint64) {
+		s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
+		s.deleteAccount(owner)
+	}
+	tribe := func(s *server) uint64 {
+		return s.founds(owner, &pb.CreateTribeRequest{Name: "Canary", Tags: []string{"bird"}, Home: "861fb4667ffffff"})
+	}
+	channel := func(s *server) uint64 {
+		return do[*pb.CreateChannelResponse](s, owner, "Channels.Create", &pb.CreateChannelRequest{Name: "Canary", Public: true}).ConversationId
+	}
+	gathering := func(s *server) uint64 {
+		id := s.founds(owner, &pb.CreateTribeRequest{Name: "Birds"})
+		s.announces(owner, id, "Canary", pb.Readers_PUBLIC)
+		return id
+	}
+	// Whatever has become of the gathering, its tribe must then go without telling anybody of it.
+	thenHidden := func(ends func(*server, uint64)) func(*server, uint64) {
+		return func(s *server, id uint64) {
+			ends(s, id)
+			if got := s.discovers(reader, &pb.DiscoverRequest{}); len(got) != 1 || s.rowsOfTable("ShelfEntry") != 1 {
+				s.t.Errorf("%v is found, and the shelves have %d entries; want only the tribe", got, s.rowsOfTable("ShelfEntry"))
+			}
+			s.try(owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: id, Visibility: pb.Conversation_HIDDEN})
+		}
+	}
+	page := func(s *server) uint64 {
+		s.try(owner, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: new("Canary")})
+		s.try(owner, "Consents.Give", &pb.GiveConsentRequest{Purpose: "listed_page", Version: 1})
+		return 0
+	}
+	for name, c := range map[string]struct {
+		opens func(*server) uint64
+		ends  func(*server, uint64)
+	}{
+		"tribe hidden": {tribe, func(s *server, id uint64) {
+			s.try(owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: id, Visibility: pb.Conversation_HIDDEN})
+		}},
+		"tribe dissolved": {tribe, func(s *server, id uint64) {
+			s.try(owner, "Tribes.Dissolve", &pb.DissolveTribeRequest{ConversationId: id})
+		}},
+		"tribe erased": {tribe, erased},
+		"channel closed": {channel, func(s *server, id uint64) {
+			s.try(owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_INVITED})
+		}},
+		"channel dissolved": {channel, func(s *server, id uint64) { s.try(owner, "Groups.Dissolve", &pb.DissolveRequest{ConversationId: id}) }},
+		"channel left":      {channel, func(s *server, id uint64) { s.try(owner, "Groups.Leave", &pb.LeaveRequest{ConversationId: id}) }},
+		"channel erased":    {channel, erased},
+		"gathering over":    {gathering, thenHidden(func(s *server, _ uint64) { s.moveTime(4 * 24 * time.Hour) })},
+		"gathering called off": {gathering, thenHidden(func(s *server, id uint64) {
+			s.try(owner, "Gatherings.Cancel", &pb.CancelGatheringRequest{ConversationId: id, Seq: 2})
+		})},
+		"gathering revoked": {gathering, thenHidden(func(s *server, id uint64) {
+			s.try(owner, "Messages.Revoke", &pb.RevokeRequest{ConversationId: id, Seq: 2})
+		})},
+		"gathering narrowed": {gathering, thenHidden(func(s *server, id uint64) {
+			s.try(owner, "Posts.Change", &pb.ChangePostRequest{ConversationId: id, Seq: 2, Readers: &pb.Readers{Kind: pb.Readers_MEMBERS}})
+		})},
+		"gathering's tribe only listed": {gathering, thenHidden(func(s *server, id uint64) {
+			s.try(owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: id, Visibility: pb.Conversation_LISTED})
+		})},
+		"gathering erased": {gathering, erased},
+		"page withdrawn": {page, func(s *server, _ uint64) {
+			s.try(owner, "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: "listed_page"})
+		}},
+		"page of a minor": {page, func(s *server, _ uint64) { s.turnsOutAMinor(owner) }},
+		"page erased":     {page, erased},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newServer(t)
+			s.signUp(owner.User)
+			id := c.opens(s)
+			if got := s.discovers(reader, &pb.DiscoverRequest{Words: "canary"}); len(got) != 1 || s.rowsOfDirectory() == 0 || s.rowsWith("canar") > 0 {
+				t.Fatalf("at first %v is found, and %d rows have the term", got, s.rowsWith("canar"))
+			}
+			c.ends(s, id)
+			if got := s.discovers(reader, &pb.DiscoverRequest{Words: "canary"}); len(got) > 0 || s.rowsOfDirectory() > 0 {
+				t.Errorf("%v is found, and %d rows are left", got, s.rowsOfDirectory())
+			}
+		})
+	}
+}
+
+func TestWhoIsBannedDoesNotFindTheTribe(t *testing.T) {
+	d := newDiscussion(t, 3)
+	do[*pb.RemoveResponse](d.server, d.people[0], "Groups.Remove", &pb.RemoveRequest{ConversationId: d.tribe, UserId: d.people[1].User})
+	if banned, other := d.discovers(d.people[1], &pb.DiscoverRequest{}), d.discovers(d.people[2], &pb.DiscoverRequest{}); len(banned) != 0 || len(other) != 1 {
+		t.Errorf("the banned person finds %v, and another %v", banned, other)
+	}
+}
+
+func TestNobodyCrowdsOutWhatPeopleHaveJoined(t *testing.T) {
+	s := newServer(t)
+	for i := range 10 * 30 {
+		do[*pb.CreateChannelResponse](s, caller(1, fmt.Sprint("spammer", i%10)), "Channels.Create", &pb.CreateChannelRequest{Name: fmt.Sprint("Kayak deal ", i), Public: true})
+	}
+	id := s.founds(caller(1, "owner"), &pb.CreateTribeRequest{Name: "Kayakers"})
+	for i := range 4 {
+		s.enter(s.signUp(fmt.Sprint("member", i)), id)
+	}
+	got := s.discovers(caller(1, "reader"), &pb.DiscoverRequest{Words: "kayak"})
+	if different := len(slices.Compact(slices.Sorted(slices.Values(got)))); got[0] != "Kayakers" || len(got) != 1+10*20 || different != len(got) {
+		t.Errorf("%s comes first of %d, of which %d differ; want the tribe, and 20 of each spammer", got[0], len(got), different)
+	}
+	s.verify("with a full directory")
+}
+
+func TestTheLongestListingFitsIntoTheSmallestStep(t *testing.T) {
+	s, owner := newServer(t), caller(1, "owner")
+	s.limit("step_writes", 1000)
+	for _, first := range []rune{0x4E00, 0x6000} {
+		var text strings.Builder
+		for i := range rune(1000) {
+			text.WriteRune(first + i)
+		}
+		if first == 0x4E00 {
+			s.founds(owner, &pb.CreateTribeRequest{Name: "Long", Description: text.String()})
+			continue
+		}
+		id := do[*pb.DiscoverResponse](s, owner, "Discovery.Find", &pb.DiscoverRequest{}).Found[0].ConversationId
+		do[*pb.ChangeTribeResponse](s, owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: id, Description: new(text.String())})
+	}
+	if got := s.discovers(owner, &pb.DiscoverRequest{Words: "\u6001\u6002\u6003"}); len(got) != 1 {
+		t.Errorf("%v is found by the new description", got)
+	}
+}
+
+func TestPublicGatheringsAreFoundByWordsTagAndAreaWhileTheirTribeIsPublic(t *testing.T) {
+	s, owner, reader := newServer(t), caller(1, "owner"), caller(1, "reader")
+	id := s.founds(owner, &pb.CreateTribeRequest{Name: "Birds", Tags: []string{"owls"}})
+	want, last := 0, uint64(0)
+	for i := range 3 {
+		organiser := s.signUp(fmt.Sprint("organiser", i))
+		s.enter(organiser, id)
+		s.announces(organiser, id, "Night walk for members", pb.Readers_MEMBERS)
+		for range 15 {
+			want, last = want+1, s.announces(organiser, id, "Night walk", pb.Readers_PUBLIC)
+		}
+	}
+	for _, c := range []struct {
+		visibility pb.Conversation_Visibility
+		want       int
+	}{{pb.Conversation_PUBLIC, want}, {pb.Conversation_LISTED, 0}, {pb.Conversation_PUBLIC, want}} {
+		do[*pb.ChangeTribeResponse](s, owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: id, Visibility: c.visibility})
+		for _, who := range []entity.Caller{owner, reader} {
+			if got := s.discovers(who, &pb.DiscoverRequest{Words: "walk", Tag: "owls", District: "851fb467fffffff"}); len(got) != c.want {
+				t.Errorf("%s finds %d gatherings of a tribe that is %s, want %d", who.User, len(got), c.visibility, c.want)
+			}
+		}
+	}
+	do[*pb.ChangeGatheringResponse](s, caller(1, "organiser2"), "Gatherings.Change", &pb.ChangeGatheringRequest{ConversationId: id, Seq: last, Title: new("Dawn chorus")})
+	if got := s.discovers(reader, &pb.DiscoverRequest{Words: "chorus"}); len(got) != 1 {
+		t.Errorf("%v is found by the new title", got)
+	}
+	s.block(caller(1, "organiser2"), reader)
+	if got := s.discovers(reader, &pb.DiscoverRequest{Words: "chorus"}); len(got) != 0 {
+		t.Errorf("%v is found across a block", got)
+	}
+}
+
+func TestFindingAndRecommendingShareThirtyRequestsAMinute(t *testing.T) {
+	s := newServer(t)
+	me := s.signUp("reader")
+	do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "recommendations", Version: 1})
+	for method, req := range map[string]entity.Message{"Discovery.Find": &pb.DiscoverRequest{}, "Discovery.Recommend": &pb.RecommendRequest{}} {
+		if got := s.callInside(me, method, req).Quotas; len(got) != 1 || got[0].Key != 0 || got[0].Burst != 15 || got[0].Every != 4*time.Second {
+			t.Errorf("%s spends %v", method, got)
+		}
+	}
+}
+
+func TestAListingGoesWithItsTribeToAnotherOwner(t *testing.T) {
+	d := newDiscussion(t, 3)
+	do[*pb.SetRoleResponse](d.server, d.people[0], "Groups.SetRole", &pb.SetRoleRequest{ConversationId: d.tribe, UserId: d.people[1].User, Role: pb.Role_OWNER})
+	d.Outside("Accounts.Record", &pb.RecordErasureResponse{})
+	for _, gone := range d.people[:2] {
+		d.deleteAccount(gone)
+		if got := d.discovers(d.people[2], &pb.DiscoverRequest{}); len(got) != 1 || d.rowsOfTable("ShelfEntry") != 1 {
+			t.Errorf("without %s, %v is found, and the shelves have %d entries", gone.User, got, d.rowsOfTable("ShelfEntry"))
+		}
+	}
+}
+
+func TestAHiddenTribeIsNoReasonForARecommendation(t *testing.T) {
+	p := newPocket(t)
+	own := p.run("ann", "Tribes.Create", `request_id: "2" name: "Shelter" visibility: PUBLIC tags: "help"`).(*pb.CreateTribeResponse).ConversationId
+	p.run("cat", "Tribes.Create", `request_id: "2" name: "Helpers" visibility: PUBLIC tags: "help"`)
+	p.run("ann", "Consents.Give", `purpose: "recommendations" version: 1`)
+	for hidden, want := range []int{1, 0} {
+		p.run("ann", "Dialogs.SetHidden", "conversation_id: %d hidden: %t", own, hidden == 1)
+		if got := p.run("ann", "Discovery.Recommend", "").(*pb.RecommendResponse).Recommended; len(got) != want {
+			t.Errorf("with hidden = %d, %v is recommended, want %d", hidden, got, want)
+		}
+	}
+}

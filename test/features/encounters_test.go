@@ -356,3 +356,18 @@ func TestOnlyEncountersReadTheirTables(t *testing.T) {
 		t.Errorf("the tables are used in %v (%v), want only their feature", readers, err)
 	}
 }
+
+// The wave arrives after bob has forgotten ann and met her anew, which here is that only his tell is late.
+func TestAWaveDoesNotOutliveTheEncounterOfWhoWaved(t *testing.T) {
+	s, me, bob := newServer(t), caller(1, ann), caller(1, "bob")
+	s.wantsEncounters(ann, "bob")
+	s.phonesSay(ann, "bob")
+	s.passes(toldBy)
+	part := s.hasMet(ann)[0].Part
+	do[*pb.WaveResponse](s, me, "Encounters.Wave", &pb.WaveRequest{UserId: "bob"})
+	s.callInside(me, "Encounters.Unlearn", &pb.UnlearnEncounterRequest{User: bob.Number})
+	s.callInside(me, "Encounters.Learn", &pb.LearnEncounterRequest{UserId: "bob", Part: part})
+	if do[*pb.WaveResponse](s, bob, "Encounters.Wave", &pb.WaveRequest{UserId: ann}).Both {
+		t.Errorf("he is told that both have waved, and she has %v", s.hasMet(ann))
+	}
+}

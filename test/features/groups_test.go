@@ -275,3 +275,28 @@ func TestAnAdminInheritsAlthoughTheyHaveBlockedAFounderWhoHasLeft(t *testing.T) 
 	s.block(ann, dan)
 	do[*pb.LeaveResponse](s, olga, "Groups.Leave", &pb.LeaveRequest{ConversationId: id})
 }
+
+// TestWhoHasLeftCostsNothing lets more people join and leave a group than the number of rows
+// that a Step may read.
+func TestWhoHasLeftCostsNothing(t *testing.T) {
+	s := newServer(t)
+	policy, _ := entity.Profile("dev")
+	entity.StepReads.Set(&policy, 1000)
+	s.Policy(policy)
+	alice := caller(1, "alice")
+	team := s.openGroup(alice)
+	for i := range entity.StepReads.Of(&policy) + 1 {
+		guest := caller(1, fmt.Sprint("guest", i))
+		do[*pb.JoinResponse](s, guest, "Groups.Join", &pb.JoinRequest{ConversationId: team})
+		do[*pb.LeaveResponse](s, guest, "Groups.Leave", &pb.LeaveRequest{ConversationId: team})
+	}
+	s.send(alice, team, "alone again")
+	list := do[*pb.GroupMembersResponse](s, alice, "Groups.Members", &pb.GroupMembersRequest{ConversationId: team})
+	if len(list.Members) != 1 || list.Cursor != "" {
+		t.Errorf("members = %v, want alice alone", list)
+	}
+	page := do[*pb.HistoryResponse](s, alice, "Messages.History", &pb.HistoryRequest{ConversationId: team})
+	if len(page.Events) != 1 {
+		t.Errorf("history = %v, want the one message", page.Events)
+	}
+}

@@ -57,20 +57,6 @@ func (w *walker) moves(to *pb.LivePoint) []*entity.Event {
 	return out.Signals
 }
 
-func (s *server) joinsAll(talk uint64, users ...string) {
-	s.t.Helper()
-	for _, user := range users {
-		do[*pb.JoinResponse](s, caller(1, user), "Groups.Join", &pb.JoinRequest{ConversationId: talk})
-	}
-}
-
-func (s *server) under(key string, value any) {
-	s.t.Helper()
-	p, _ := entity.Profile("dev")
-	entity.PolicyKeyOf(key).Set(&p, value)
-	s.Policy(p)
-}
-
 func TestNoPointIsLeftWhenALiveLocationHasEnded(t *testing.T) {
 	ann, bob, laptop := caller(1, "ann"), caller(1, "bob"), caller(1, "ann")
 	laptop.Device = "laptop"

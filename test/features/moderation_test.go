@@ -7,8 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"kith/actors/entity"
 	"kith/actors/pb"
 )
@@ -200,169 +198,168 @@ func TestAnAuthorLearnsThatAModeratorHasDeletedTheirs(t *testing.T) {
 	}
 }
 
-func TestWhatWasRemovedFromAnAlbumStaysOut(t *testing.T) {
-	g := newGallery(t, 4)
-	maker, uploader := g.people[1], g.people[2]
-	again := func(ref string) bool {
-		_, err := g.try(uploader, "Albums.Add", g.adding(ref, 1))
-		return err == nil
-	}
-	remove := func(who entity.Caller, id uint64) {
-		do[*pb.RemoveAlbumItemResponse](g.server, who, "Albums.Remove", &pb.RemoveAlbumItemRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: id})
-	}
-	own, unwanted, pleaded, reported := g.add(uploader, 1), g.add(uploader, 1), g.add(uploader, 1), g.add(uploader, 1)
-	remove(uploader, 1)
-	remove(maker, 2)
-	g.plead(g.people[3], 3)
-	remove(uploader, 3)
-	do[*pb.DecideReportResponse](g.server, g.people[0], "Reports.Decide", &pb.DecideReportRequest{ConversationId: g.tribe, CaseId: g.reports(g.people[3], 4)[0].Id, Remove: true, Reason: "no"})
-	uploadAgain := func(like string) string {
-		ref := do[*pb.BeginFileResponse](g.server, uploader, "Files.Begin", &pb.BeginFileRequest{Bytes: 9}).Ref
-		g.callInside(uploader, "Files.Finish", &pb.FinishFileRequest{Ref: ref, Hash: []byte(like), Facts: &pb.FileFacts{Kind: pb.FileFacts_PICTURE, Bytes: 9}})
-		return ref
-	}
-	for ref, want := range map[string]bool{own: true, unwanted: false, pleaded: false, reported: false} {
-		if got := again(uploadAgain(ref)); got != want {
-			t.Errorf("%s can be added again: %v, want %v", ref, got, want)
+func TestAReportIsNoLetterFromTheBannedOrToAMinor(t *testing.T) {
+	d := newDiscussion(t, 3)
+	kid, eve := d.people[1], d.people[2]
+	do[*pb.AssignRolesResponse](d.server, d.people[0], "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: kid.User, Give: []uint32{1}})
+	d.turnsOutAMinor(kid)
+	group := do[*pb.CreateTribeGroupResponse](d.server, d.people[0], "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: d.tribe, Name: "crew"}).ConversationId
+	d.enter(eve, group)
+	seq := d.send(d.people[0], group, "hello")
+	d.ban(eve)
+	do[*pb.SendReportResponse](d.server, eve, "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, PlaceId: group, Seq: seq, Reason: pb.CaseReport_SPAM, Text: "banned"})
+	do[*pb.SendReportResponse](d.server, d.signUp("stranger"), "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.post, Reason: pb.CaseReport_SPAM, Text: "stranger"})
+	texts := func(c entity.Caller) (all []string) {
+		for _, item := range do[*pb.ListReportsResponse](d.server, c, "Reports.List", &pb.ListReportsRequest{ConversationId: d.tribe}).Cases {
+			all = append(all, item.Reports[0].Text)
 		}
+		return all
+	}
+	if got := texts(kid); !slices.Equal(got, []string{"", ""}) {
+		t.Errorf("a minor reads %q", got)
+	}
+	if got := texts(entity.KeyCaller(1, "shop", "")); !slices.Equal(got, []string{"", "stranger"}) {
+		t.Errorf("other moderators read %q", got)
 	}
 }
 
-func TestAFewCannotUseUpASharedAlbum(t *testing.T) {
-	g := newGallery(t, 4)
-	ref := g.add(g.people[2], 100)
-	if _, err := g.try(g.people[2], "Albums.Add", g.adding(ref, 1)); err == nil || err.Code != entity.TooLarge {
-		t.Errorf("item 101 of a member: %v, want too_large", err)
-	}
-	for i := range 10 {
-		troll := g.signUp(fmt.Sprint("troll", i))
-		for id := 1; id <= 30; id++ {
-			g.plead(troll, id+60*(i%2))
-		}
-		g.after(time.Second)
-	}
-	for i := 0; g.rowsOfTable("RemovalPlea") < 300; i++ { // They cannot plead about what is hidden.
-		troll := g.signUp(fmt.Sprint("another", i))
-		for id := 31; id <= 60; id++ {
-			g.plead(troll, id)
-		}
-	}
-	if err := g.plead(g.people[3], 100); err != nil || g.rowsOfTable("RemovalPlea") != 300 {
-		t.Errorf("a first plea is answered with %v, and there are %d; want it among 300", err, g.rowsOfTable("RemovalPlea"))
-	}
-}
-
-func TestAnInvitationIsPushedWithoutWordsAndOnceAnHour(t *testing.T) {
-	const invited = "|You have an invitation"
+func TestAReportDoesNotSayWhoWasInATribeBefore(t *testing.T) {
 	p := newPocket(t)
-	p.openTo(caller(1, "bob"), pb.Audience_FRIENDS)
-	var groups []uint64
-	invite := func() {
-		groups = append(groups, p.run("ann", "Groups.Create", `request_id: "g%d" name: "Abuse"`, len(groups)).(*pb.CreateGroupResponse).ConversationId)
-		p.run("ann", "Groups.Invite", `conversation_id: %d user_ids: "bob"`, groups[len(groups)-1])
+	tribe := p.tribe()
+	p.run("bob", "Groups.Leave", "conversation_id: %d", tribe)
+	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
+	report := func(by, of string) *entity.Error {
+		_, refused := p.try(caller(1, by), "Reports.Send", &pb.SendReportRequest{ConversationId: tribe, UserId: of, Reason: pb.CaseReport_SPAM})
+		return refused
 	}
-	declineAll := func() {
-		for _, i := range p.run("bob", "Groups.Invitations", "").(*pb.InvitationsResponse).Invitations {
-			p.run("bob", "Groups.Decline", "conversation_id: %d", i.ConversationId)
+	if refused := report("ann", "bob"); refused != nil {
+		t.Errorf("somebody escapes a report by leaving: %v", refused)
+	}
+	if former, never := report("cat", "bob"), report("cat", "eve"); former == nil || former.Msg != never.Msg {
+		t.Errorf("a former member gets %v, want the same as a stranger: %v", former, never)
+	}
+}
+
+func TestABlockedStrangerDoesNotWriteToAModeratorInReports(t *testing.T) {
+	d := newDiscussion(t, 3)
+	ann, bob, cat, ex, eve := d.people[0], d.people[1], d.people[2], d.signUp("ex"), d.signUp("eve")
+	post := d.postFor(bob, say("hello"), pb.Readers_PUBLIC)
+	d.block(ann, ex)
+	d.block(ann, cat) // If the text of a member were dropped, blocks would find out who has reported.
+	for _, c := range []entity.Caller{cat, ex, eve} {
+		do[*pb.SendReportResponse](d.server, c, "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, Seq: post, Reason: pb.CaseReport_SPAM, Text: c.User})
+	}
+	var texts []string
+	for _, said := range do[*pb.ListReportsResponse](d.server, ann, "Reports.List", &pb.ListReportsRequest{ConversationId: d.tribe}).Cases[0].Reports {
+		texts = append(texts, said.Text)
+	}
+	if got, want := fmt.Sprintf("%q", texts), `["" "eve" "person2"]`; got != want {
+		t.Errorf("the texts are %s, want %s", got, want)
+	}
+}
+
+func TestTheBlockOfAnyModeratorKeepsOutTheTextOfAStranger(t *testing.T) {
+	d := newDiscussion(t, 23)
+	owner, author, admins := d.people[0], d.people[1], d.people[2:]
+	for _, admin := range admins {
+		do[*pb.SetRoleResponse](d.server, owner, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: d.tribe, UserId: admin.User, Role: pb.Role_ADMIN})
+	}
+	for i, admin := range admins {
+		ex := d.signUp(fmt.Sprint("ex", i))
+		d.block(admin, ex)
+		d.complains(ex, &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.postFor(author, say("hello"), pb.Readers_PUBLIC), Text: "canary"})
+		open := d.cases(admin, d.tribe)[0]
+		if open.Reports[0].Text != "" {
+			t.Errorf("%s reads %q from somebody whom they have blocked", admin.User, open.Reports[0].Text)
 		}
+		do[*pb.DecideReportResponse](d.server, owner, "Reports.Decide", &pb.DecideReportRequest{ConversationId: d.tribe, CaseId: open.Id})
 	}
-	invite()
-	p.want("the first", invited)
-	invite()
-	p.want("the second")
-	p.after(time.Hour)
-	p.want("an hour later", invited)
-	declineAll()
-	p.want("none is left", "back")
-	invite()
-	p.want("another within the hour", invited+" (silent)")
 }
 
-func TestAPushThatIsGivenUpIsAnEvent(t *testing.T) {
-	p, givenUp := newPocket(t), 0
-	p.Heard = func(e *entity.Event) {
-		if p.hear(e); e.Type.Name == "PushGivenUp" {
-			givenUp++
+func TestABlockedModeratorDoesNotWriteInReasons(t *testing.T) {
+	d := newDiscussion(t, 3)
+	ex, author, guest := d.people[0], d.people[1], d.people[2]
+	first, second := d.send(author, d.tribe, "one"), d.send(author, d.tribe, "two")
+	do[*pb.SendReportResponse](d.server, guest, "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, Seq: second, Reason: pb.CaseReport_SPAM})
+	d.block(author, ex)
+	do[*pb.RevokeResponse](d.server, ex, "Messages.Revoke", &pb.RevokeRequest{ConversationId: d.tribe, Seq: first, Reason: "I will find you"})
+	id := do[*pb.ListReportsResponse](d.server, ex, "Reports.List", &pb.ListReportsRequest{ConversationId: d.tribe}).Cases[0].Id
+	do[*pb.DecideReportResponse](d.server, ex, "Reports.Decide", &pb.DecideReportRequest{ConversationId: d.tribe, CaseId: id, Remove: true, Reason: "tonight"})
+	if got := fmt.Sprint(d.removals(author)); got != "[POST POST]" {
+		t.Errorf("the notices are %s, want both without a reason", got)
+	}
+}
+
+func TestLightReportsKeepNoGraveOneFromTheOperator(t *testing.T) {
+	d := newDiscussion(t, 4)
+	owner, friend, puppet, witness := d.people[0], d.people[1], d.people[2], d.people[3]
+	do[*pb.AssignRolesResponse](d.server, owner, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: friend.User, Give: []uint32{1}})
+	for range 20 {
+		d.complains(puppet, &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.send(owner, d.tribe, "harmless")})
+	}
+	d.complains(witness, &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.post, Reason: pb.CaseReport_CHILD_SAFETY})
+	if all := do[*pb.WaitingReportsResponse](d.server, moderator, "Reports.Waiting", &pb.WaitingReportsRequest{}).All; all.Grave != 1 {
+		t.Errorf("the operator has %v, want a grave case", all)
+	}
+	for range 9 {
+		d.complains(puppet, &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.send(owner, d.tribe, "harmless"), Reason: pb.CaseReport_ILLEGAL})
+	}
+	if _, err := d.try(witness, "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.send(owner, d.tribe, "vile"), Reason: pb.CaseReport_ILLEGAL}); err == nil {
+		t.Error("a grave report is accepted, though the operator has no room for it")
+	}
+}
+
+func TestAStrangerWhoModeratesDoesNotWriteToAMinorInReasons(t *testing.T) {
+	s := withAges(t)
+	eve, _ := s.born("eve", adult)
+	kim, _ := s.born("kim", "2011-06-15")
+	d := &discussion{server: s, people: []entity.Caller{eve, kim}}
+	d.found("Paddlers")
+	remove := func(by entity.Caller, place uint64, reason string) {
+		do[*pb.RevokeResponse](s, by, "Messages.Revoke", &pb.RevokeRequest{ConversationId: place, Seq: d.send(kim, place, "hi"), Reason: reason})
+	}
+	remove(eve, d.tribe, "write to me elsewhere")
+	remove(eve, d.thread, "tell nobody")
+	remove(moderator, d.tribe, "of the operator")
+	do[*pb.AskFriendResponse](s, kim, "Friends.Ask", &pb.AskFriendRequest{UserId: "eve"})
+	do[*pb.AcceptFriendResponse](s, eve, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "kim"})
+	remove(eve, d.tribe, "of a friend")
+	if got, want := fmt.Sprint(s.removals(kim)), "[POST of a friend POST of the operator COMMENT POST]"; got != want {
+		t.Errorf("the notices are %s, want %s", got, want)
+	}
+}
+
+// Otherwise a block would be a test of who has reported or pleaded.
+func TestAVisitorsReportDoesNotSilenceThatOfAMember(t *testing.T) {
+	g := newGallery(t, 3)
+	owner, post := g.people[0], g.postFor(g.people[1], say("rude"), pb.Readers_PUBLIC)
+	for i := range 10 { // As many as a case keeps.
+		g.complains(g.signUp(fmt.Sprint("visitor", i)), &pb.SendReportRequest{ConversationId: g.tribe, Seq: post})
+	}
+	g.complains(g.people[2], &pb.SendReportRequest{ConversationId: g.tribe, Seq: post})
+	if got := g.notices(owner); len(got) != 1 || got[0].Why != pb.PostNotice_REPORTED {
+		t.Errorf("the notices are %v, want one of the report", got)
+	}
+}
+
+func TestAModeratorsNoticesDoNotDependOnWhomTheyHaveBlocked(t *testing.T) {
+	noticed := func(blocks bool) (why []pb.PostNotice_Why) {
+		g := newGallery(t, 2)
+		owner, visitor := g.people[0], g.signUp("visitor")
+		g.add(g.people[1], 1)
+		if blocks {
+			g.block(owner, visitor)
 		}
+		g.complains(visitor, &pb.SendReportRequest{ConversationId: g.tribe, Seq: g.seq})
+		if err := g.plead(visitor, 1); err != nil || len(g.cases(owner, g.tribe)) != 1 {
+			t.Fatalf("%v, and the cases %v; want one", err, g.cases(owner, g.tribe))
+		}
+		for _, n := range g.notices(owner) {
+			why = append(why, n.Why)
+		}
+		return why
 	}
-	for i := range 51 {
-		group := p.run("ann", "Groups.Create", `request_id: "g%d" name: "Garden" join_rule: OPEN`, i).(*pb.CreateGroupResponse).ConversationId
-		p.run("bob", "Groups.Join", "conversation_id: %d", group)
-		p.say("ann", group, "hello")
-		p.owe() // Nothing is sent.
-	}
-	if givenUp != 1 {
-		t.Errorf("%d of 51 were given up at once, want 1", givenUp)
-	}
-	for range 27 {
-		p.after(time.Hour)
-	}
-	if givenUp != 51 {
-		t.Errorf("%d were given up after a day, want 51", givenUp)
-	}
-}
-
-// groupIn returns an open group that a member has made in the tribe.
-func (d *discussion) groupIn(maker entity.Caller) uint64 {
-	return do[*pb.CreateTribeGroupResponse](d.server, maker, "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: d.tribe, Name: "Corner"}).ConversationId
-}
-
-func TestWhatATribeWithholdsIsWithheldInItsGroups(t *testing.T) {
-	d := newDiscussion(t, 2)
-	owner, member := d.people[0], d.people[1]
-	group := d.groupIn(member)
-	do[*pb.ChangeGroupResponse](d.server, owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: d.tribe, Permissions: &pb.Permissions{Send: pb.Role_ADMIN, Withheld: []pb.Right_Kind{pb.Right_SEND_LINKS}}})
-	d.send(member, group, "only posts are for admins")
-	if _, refused := d.try(member, "Messages.Send", &pb.SendRequest{ConversationId: group, Content: say("https://example.com")}); refused == nil {
-		t.Error("a member sends a link in their own group")
-	}
-	do[*pb.ChangeGroupResponse](d.server, owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: d.tribe, Permissions: &pb.Permissions{Send: pb.Role_MEMBER}})
-	if _, refused := d.try(member, "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: d.tribe, Name: "https://example.com"}); refused == nil {
-		t.Error("a member lists a link as the name of a group")
-	}
-	if _, refused := d.try(member, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: group, Announcement: proto.String("https://example.com")}); refused == nil {
-		t.Error("a member announces a link")
-	}
-}
-
-func TestTheOpenGroupsOfATribeAreOpenToItsModerators(t *testing.T) {
-	d := newDiscussion(t, 2)
-	owner, maker := d.people[0], d.people[1]
-	group := d.groupIn(maker)
-	remove := &pb.RemoveRequest{ConversationId: group, UserId: owner.User}
-	closeAndRemove := func() {
-		do[*pb.ChangeGroupResponse](d.server, maker, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: group, JoinRule: pb.JoinRule_INVITED})
-		do[*pb.RemoveResponse](d.server, maker, "Groups.Remove", remove)
-	}
-	d.joins(owner.User, group)
-	if _, refused := d.try(maker, "Groups.Remove", remove); refused == nil {
-		t.Fatal("a moderator is removed, and could come back at once")
-	}
-	closeAndRemove()
-	do[*pb.ChangeGroupResponse](d.server, maker, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: group, JoinRule: pb.JoinRule_OPEN})
-	d.joins(owner.User, group)
-	do[*pb.RevokeResponse](d.server, owner, "Messages.Revoke", &pb.RevokeRequest{ConversationId: group, Seq: d.send(maker, group, "abuse")})
-	seq := d.send(maker, group, "private")
-	closeAndRemove()
-	if _, refused := d.try(owner, "Groups.Join", &pb.JoinRequest{ConversationId: group}); refused == nil {
-		t.Error("a moderator enters a closed group")
-	}
-	if _, refused := d.try(owner, "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, PlaceId: group, Seq: seq, Reason: pb.CaseReport_SPAM}); refused == nil {
-		t.Error("a moderator who was removed gets a message with its files by reporting it to themselves")
-	}
-}
-
-func TestAMemberGivesUpWhatARoleAllowsButNotWhatItDenies(t *testing.T) {
-	d := newDiscussion(t, 2)
-	owner, bob := d.people[0], d.people[1]
-	quiet := do[*pb.CreateCustomRoleResponse](d.server, owner, "Groups.CreateRole", &pb.CreateCustomRoleRequest{ConversationId: d.tribe, Name: "quiet", Allows: []pb.Right_Kind{pb.Right_DELETE_MESSAGES}, Denies: []pb.Right_Kind{pb.Right_SEND_LINKS}}).RoleId
-	do[*pb.AssignRolesResponse](d.server, owner, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: bob.User, Give: []uint32{1, quiet}})
-	do[*pb.SetRoleResponse](d.server, owner, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: d.tribe, UserId: bob.User, Role: pb.Role_ADMIN})
-	do[*pb.SetRoleResponse](d.server, bob, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: d.tribe, UserId: bob.User, Role: pb.Role_MEMBER})
-	do[*pb.AssignRolesResponse](d.server, bob, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: bob.User, Take: []uint32{1, quiet}})
-	do[*pb.AssignRolesResponse](d.server, bob, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: bob.User, Take: []uint32{quiet}})
-	rights := do[*pb.GetGroupResponse](d.server, bob, "Groups.Get", &pb.GetGroupRequest{ConversationId: d.tribe}).Rights
-	if slices.Contains(rights, pb.Right_DELETE_MESSAGES) || slices.Contains(rights, pb.Right_SEND_LINKS) {
-		t.Errorf("his rights are %v", rights)
+	if with, without := noticed(true), noticed(false); len(with) != len(without) {
+		t.Errorf("the notices are %v with a block, and %v without", with, without)
 	}
 }

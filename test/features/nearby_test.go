@@ -36,12 +36,6 @@ func (s *server) finds(user, cursor string) *pb.FindNearbyResponse {
 	return do[*pb.FindNearbyResponse](s, caller(1, user), "Nearby.Find", &pb.FindNearbyRequest{Cursor: cursor})
 }
 
-func (s *server) passes(d time.Duration) {
-	if err := s.Advance(d); err != nil {
-		s.t.Fatal(err)
-	}
-}
-
 // withAndWithout runs an attack on the correct code, and on a mutant against which it must succeed.
 func withAndWithout(t *testing.T, id mutant.ID, attack func(*testing.T, mutant.ID)) {
 	attack(t, mutant.None)

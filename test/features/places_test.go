@@ -31,19 +31,9 @@ func (s *server) around(at geo.Point, limit uint32) (all []*pb.Place) {
 	}
 }
 
-func (s *server) joins(who string, id uint64) {
-	s.t.Helper()
-	do[*pb.JoinResponse](s, caller(1, who), "Groups.Join", &pb.JoinRequest{ConversationId: id})
-}
-
 func (s *server) groupForMap(c entity.Caller) uint64 {
 	s.t.Helper()
 	return do[*pb.CreateGroupResponse](s, c, "Groups.Create", &pb.CreateGroupRequest{Name: "team", JoinRule: pb.JoinRule_OPEN, HistoryHidden: true}).ConversationId
-}
-
-func (s *server) openChannel(c entity.Caller) uint64 {
-	s.t.Helper()
-	return do[*pb.CreateChannelResponse](s, c, "Channels.Create", &pb.CreateChannelRequest{Name: "news", Public: true}).ConversationId
 }
 
 func TestAPlaceThatEndsLeavesNoRowAndMembersAreTold(t *testing.T) {
@@ -162,5 +152,20 @@ func TestAPlaceIsFoundAtThePolesAndFromBothSidesOfTheDateLine(t *testing.T) {
 		if got := s.around(from, 0); len(got) != 1 || math.Signbit(got[0].Longitude) {
 			t.Errorf("from %v the place at %v is %v", from, at, got)
 		}
+	}
+}
+
+func TestAMinorGetsThePointOfAPlaceOnlyAsAMember(t *testing.T) {
+	s := newServer(t)
+	ann, mia := s.signUp("ann"), s.signUp("mia")
+	s.turnsOutAMinor(mia)
+	channel := s.openChannel(ann)
+	s.puts("ann", channel, geo.Point{Lat: 52.5, Lng: 13.4}, 0)
+	get := &pb.GetPlaceRequest{ConversationId: channel}
+	if got := do[*pb.GetPlaceResponse](s, mia, "Places.Get", get); got.Place != nil {
+		t.Errorf("a minor who has found the channel gets %v", got)
+	}
+	if s.joins("mia", channel); do[*pb.GetPlaceResponse](s, mia, "Places.Get", get).Place == nil {
+		t.Error("a member does not get it")
 	}
 }

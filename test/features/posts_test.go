@@ -6,9 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
-
-	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -45,89 +42,6 @@ func (d *discussion) publish(content *pb.Content) {
 	d.thread = do[*pb.OpenThreadResponse](d.server, d.people[0], "Comments.Open", &pb.OpenThreadRequest{ConversationId: d.tribe, Seq: d.post}).ConversationId
 }
 
-func (d *discussion) comments(reader entity.Caller, order pb.ListCommentsRequest_Order, cursor string) *pb.ListCommentsResponse {
-	return do[*pb.ListCommentsResponse](d.server, reader, "Comments.List", &pb.ListCommentsRequest{ConversationId: d.tribe, Seq: d.post, Order: order, Cursor: cursor, Limit: 7})
-}
-
-func TestPagesOfCommentsStandStillWhileMoreAreWritten(t *testing.T) {
-	for _, order := range []pb.ListCommentsRequest_Order{pb.ListCommentsRequest_LATEST, pb.ListCommentsRequest_OLDEST, pb.ListCommentsRequest_HOT} {
-		d := newDiscussion(t, 3)
-		var written, read []uint64
-		for range 30 {
-			written = append(written, d.send(d.people[1], d.thread, "well"))
-		}
-		for page := d.comments(d.people[2], order, ""); ; page = d.comments(d.people[2], order, page.Cursor) {
-			for _, c := range page.Comments {
-				read = append(read, c.Seq)
-			}
-			if d.send(d.people[1], d.thread, "more"); page.Cursor == "" {
-				break
-			}
-		}
-		if order == pb.ListCommentsRequest_LATEST {
-			slices.Reverse(read)
-		}
-		if !slices.Equal(read[:len(written)], written) || len(slices.Compact(slices.Clone(read))) != len(read) {
-			t.Errorf("%s: the pages have %v, want %v first", order, read, written)
-		}
-	}
-}
-
-func TestHoweverManyCommentsThereAreTheyGoWithTheirPost(t *testing.T) {
-	d := newDiscussion(t, 4)
-	d.limit("step_writes", 1000)
-	for i := range 1500 {
-		req := &pb.SendRequest{ConversationId: d.thread, Content: say("canary")}
-		if i%3 > 0 {
-			req.Reply = &pb.Reply{Seq: 2}
-		}
-		do[*pb.SendResponse](d.server, d.people[i%4], "Messages.Send", req)
-	}
-	do[*pb.RevokeResponse](d.server, d.people[0], "Messages.Revoke", &pb.RevokeRequest{ConversationId: d.tribe, Seq: d.post})
-	d.after(time.Second)
-	if n := d.rowsWith("canary"); n > 0 {
-		t.Errorf("%d rows still have a comment", n)
-	}
-}
-
-func TestAnErasedPersonsCommentsGoAlsoAfterTheyHaveLeft(t *testing.T) {
-	d := newDiscussion(t, 3)
-	erased := d.people[1]
-	first := d.send(erased, d.thread, "canary")
-	do[*pb.SendResponse](d.server, d.people[2], "Messages.Send", &pb.SendRequest{ConversationId: d.thread, Content: say("stays"), Reply: &pb.Reply{Seq: first}})
-	d.send(erased, d.thread, "canary")
-	do[*pb.LeaveResponse](d.server, erased, "Groups.Leave", &pb.LeaveRequest{ConversationId: d.tribe})
-	d.deleteAccount(erased)
-	d.after(time.Second)
-	page := d.comments(d.people[0], 0, "")
-	if d.rowsWith("canary") > 0 || page.Total != 1 || len(page.Comments) != 1 || page.Comments[0].By != "" || page.Comments[0].Replies != 1 {
-		t.Errorf("%d rows have their words, and the comments are %v; want only the place of the one that has a reply", d.rowsWith("canary"), page)
-	}
-}
-
-// A sync counts its questions, so a tribe must not add any.
-func TestSomebodyInManyBusyTribesCanSync(t *testing.T) {
-	d := newDiscussion(t, 25)
-	d.limit("query_asks", 200)
-	reader := d.people[24]
-	tribes := []uint64{d.tribe}
-	for i := range 7 {
-		d.found(fmt.Sprint("Tribe ", strings.Repeat("a", i+1)))
-		tribes = append(tribes, d.tribe)
-	}
-	token := do[*pb.SyncResponse](d.server, reader, "Dialogs.Sync", &pb.SyncRequest{}).Token
-	for _, tribe := range tribes {
-		for _, author := range d.people[1:21] {
-			d.send(author, tribe, "canary")
-		}
-	}
-	synced := do[*pb.SyncResponse](d.server, reader, "Dialogs.Sync", &pb.SyncRequest{Token: token})
-	text, err := wire.AppendJSON(nil, synced)
-	if err != nil || strings.Contains(string(text), "canary") || strings.Count(string(text), "Veiled") != 20*len(tribes) {
-		t.Errorf("the sync is %s (%v), want a veil for each post", text, err)
-	}
-}
-
 func TestAPageOfTheLargestPostsAndCommentsFitsIntoAFrame(t *testing.T) {
 	d := newDiscussion(t, 2)
 	marks := slices.Repeat([]*pb.TextEntity{{Type: "link", Length: 1, Value: strings.Repeat("x", 180)}}, 100)
@@ -161,26 +75,6 @@ func TestTheListsOfAPersonHaveLimits(t *testing.T) {
 	}
 }
 
-func TestABanThatDeletesMessagesDeletesThemEverywhereInTheTribe(t *testing.T) {
-	d := newDiscussion(t, 3)
-	for range 45 {
-		d.publish(say("news"))
-		d.send(d.people[1], d.thread, "canary")
-		d.send(d.people[2], d.thread, "stays")
-	}
-	group := do[*pb.CreateTribeGroupResponse](d.server, d.people[1], "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: d.tribe, Name: "chat"}).ConversationId
-	d.enter(d.people[2], group)
-	d.send(d.people[1], group, "canary")
-	ban := &pb.RemoveRequest{ConversationId: d.tribe, UserId: d.people[1].User, DeleteMessages: true}
-	if _, refused := d.try(d.people[2], "Groups.Remove", ban); refused == nil || d.rowsWith("canary") != 46 {
-		t.Fatalf("a member's attempt: %v, and %d comments are left", refused, d.rowsWith("canary"))
-	}
-	do[*pb.RemoveResponse](d.server, d.people[0], "Groups.Remove", ban)
-	if d.after(time.Second); d.rowsWith("canary") != 0 || d.rowsWith("stays") != 45 {
-		t.Errorf("%d of their comments are left, and %d of another member's 45", d.rowsWith("canary"), d.rowsWith("stays"))
-	}
-}
-
 func TestAPostThatWasEditedAfterAReportCanBeReportedAgain(t *testing.T) {
 	d := newDiscussion(t, 3)
 	seq := d.send(d.people[1], d.tribe, "harmless")
@@ -193,34 +87,6 @@ func TestAPostThatWasEditedAfterAReportCanBeReportedAgain(t *testing.T) {
 	all := do[*pb.ListReportsResponse](d.server, d.people[0], "Reports.List", &pb.ListReportsRequest{ConversationId: d.tribe}).Cases
 	if len(all) != 3 || all[1].Content.GetText().GetText() != "abuse" {
 		t.Errorf("the cases are %v, want one for each version, and one about the person who has left", all)
-	}
-}
-
-func TestTheGroupsAndCasesOfATribeHaveLimits(t *testing.T) {
-	d := newDiscussion(t, 12)
-	until := func(who entity.Caller, method string, req func() proto.Message) (done int) {
-		for ; done <= 60; done++ {
-			if _, refused := d.try(who, method, req()); refused != nil {
-				break
-			}
-		}
-		return done
-	}
-	group := func() proto.Message { return &pb.CreateTribeGroupRequest{TribeId: d.tribe, Name: "chat"} }
-	if ofMember, ofOwner := until(d.people[1], "Tribes.CreateGroup", group), until(d.people[0], "Tribes.CreateGroup", group); ofMember != 5 || ofOwner != 45 {
-		t.Errorf("a member has created %d groups and the owner %d, want 5 and 45", ofMember, ofOwner)
-	}
-	open := func() uint32 {
-		return do[*pb.ListReportsResponse](d.server, d.people[0], "Reports.List", &pb.ListReportsRequest{ConversationId: d.tribe}).Open
-	}
-	d.limit("max_reports_per_day", 200)
-	for i, accused := range d.people[1:] {
-		until(d.people[1+(i+1)%11], "Reports.Send", func() proto.Message {
-			return &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.send(accused, d.tribe, "spam"), Reason: 1}
-		})
-		if want := uint32(min(50*(i+1), 500)); open() != want {
-			t.Fatalf("after reports about %d people there are %d cases, want %d", i+1, open(), want)
-		}
 	}
 }
 
@@ -242,28 +108,57 @@ func TestAForwardedAnswerKeepsItsLabelsAsAPostACommentAndAHit(t *testing.T) {
 	}
 }
 
-func TestAPageOfCommentsBeginsWhereALinkLeadsUnlessThatIsHidden(t *testing.T) {
-	p := newPocket(t)
-	tribe, post, thread := p.discussion()
-	first, second := p.say("bob", thread, "first"), p.say("bob", thread, "second")
-	reply := func(who string) uint64 {
-		return p.run(who, "Messages.Send", `conversation_id: %d content {text {text: "reply"}} reply {seq: %d}`, thread, second).(*pb.SendResponse).Seq
+func TestARunOfHiddenPostsIsPassedInPages(t *testing.T) {
+	s := newServer(t)
+	eve, bob := caller(1, "eve"), caller(1, "bob")
+	tribe := do[*pb.CreateTribeResponse](s, eve, "Tribes.Create", &pb.CreateTribeRequest{RequestId: "1", Name: "Walks", Visibility: pb.Conversation_PUBLIC}).ConversationId
+	do[*pb.JoinResponse](s, bob, "Groups.Join", &pb.JoinRequest{ConversationId: tribe})
+	for range 6000 {
+		do[*pb.SendResponse](s, eve, "Messages.Send", &pb.SendRequest{ConversationId: tribe, Content: pb.TextContent("mine"), Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}})
 	}
-	early, late, gone := reply("bob"), reply("ann"), reply("bob")
-	p.run("bob", "Messages.Revoke", "conversation_id: %d seq: %d", thread, gone)
-	begins := func(parent, from, want uint64) {
-		t.Helper()
-		page := p.run("bob", "Comments.List", "conversation_id: %d seq: %d parent: %d from: %d", tribe, post, parent, from).(*pb.ListCommentsResponse)
-		if got := page.Comments[0].Seq; got != want {
-			t.Errorf("from %d, the list under %d begins with %d, want %d", from, parent, got, want)
+	last, at := s.send(eve, tribe, "for all"), uint64(0)
+	policy, _ := entity.Profile("dev")
+	for more := true; more; {
+		page := s.reg.Replay(s.Rows(), entity.Conversation(1, tribe), bob, &policy, at, 64)
+		if page.Err != nil || page.Through > at+500 {
+			t.Errorf("the page after %d reaches %d (%v)", at, page.Through, page.Err)
+		}
+		at, more = page.Through, page.More
+	}
+	if at != last {
+		t.Errorf("the recovery ends at %d, want %d", at, last)
+	}
+	do[*pb.EditResponse](s, eve, "Messages.Edit", &pb.EditRequest{ConversationId: tribe, Seq: last - 1, Content: pb.TextContent("still mine")})
+	if page := s.reg.Replay(s.Rows(), entity.Conversation(1, tribe), bob, &policy, last, 64); page.Hidden != 1 {
+		t.Errorf("the edit of a hidden post counts as %d", page.Hidden)
+	}
+	if page := do[*pb.HistoryResponse](s, bob, "Messages.History", &pb.HistoryRequest{ConversationId: tribe, Where: &pb.HistoryRequest_At{At: 1}}); !page.MoreAfter {
+		t.Errorf("the history from a time on does not lead to the last post: %v", page)
+	}
+}
+
+func TestAListOfPostsPassesALongRunThatIsNotForItsReader(t *testing.T) {
+	d := newDiscussion(t, 4)
+	posts := func(n int, readers *pb.Readers) {
+		for range n {
+			do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: say("noise"), Readers: readers})
 		}
 	}
-	begins(0, second, second)
-	begins(0, late, second)
-	begins(second, late, late)
-	begins(second, first, early)
-	begins(0, gone, first)
-	begins(0, 1<<40, first)
-	p.run("bob", "Privacy.Block", `user_id: "ann"`)
-	begins(0, late, first)
+	chosen := func(who entity.Caller) *pb.Readers {
+		return &pb.Readers{Kind: pb.Readers_CHOSEN, UserIds: []string{who.User}}
+	}
+	posts(250, &pb.Readers{Kind: pb.Readers_FRIENDS})
+	posts(1, chosen(d.people[2]))
+	posts(250, chosen(d.people[3]))
+	posts(1, nil)
+	do[*pb.RevokeResponse](d.server, d.people[1], "Messages.Revoke", &pb.RevokeRequest{ConversationId: d.tribe, Seq: d.send(d.people[1], d.tribe, "gone")})
+	posts(250, &pb.Readers{Kind: pb.Readers_ONLY_ME})
+	var got []int
+	for req := (&pb.ListPostsRequest{ConversationId: d.tribe}); len(got) == 0 || req.Cursor != ""; {
+		page := do[*pb.ListPostsResponse](d.server, d.people[2], "Posts.List", req)
+		got, req.Cursor = append(got, len(page.Posts)), page.Cursor
+	}
+	if !slices.Equal(got, []int{1, 1, 1}) {
+		t.Errorf("the pages have %v posts, want three with one each", got)
+	}
 }

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -77,33 +76,6 @@ func TestToSpeakInARoomWritesNothing(t *testing.T) {
 	}
 	if want := " 5/1s 40/50ms 5/1s 20/50ms 60/50ms"; bursts != want {
 		t.Errorf("the quotas of a normal and a low message, and of a high one of the tenant are%s, want%s", bursts, want)
-	}
-}
-
-// Otherwise something could be stored in a room, or about it in a list of chats.
-func TestOtherMethodsTakeARoomForAConversationThatDoesNotExist(t *testing.T) {
-	s := newServer(t)
-	ann := s.signUp("ann")
-	room := s.openRoom(ann)
-	for _, m := range s.reg.Offered() {
-		fields := m.New().ProtoReflect().Descriptor().Fields()
-		if m.Gateway || m.Feature == "rooms" || fields.ByName("conversation_id") == nil {
-			continue
-		}
-		ask := func(who entity.Caller, conversation uint64) string {
-			req := m.New().ProtoReflect()
-			req.Set(fields.ByName("conversation_id"), protoreflect.ValueOfUint64(conversation))
-			if content := fields.ByName("content"); content != nil {
-				req.Set(content, protoreflect.ValueOfMessage(say("hello").ProtoReflect()))
-			}
-			reply, refused := s.try(who, m.Name, req.Interface())
-			return strings.ReplaceAll(fmt.Sprint(reply, refused), fmt.Sprint(conversation), "ID")
-		}
-		for _, who := range []entity.Caller{ann, entity.KeyCaller(1, "shop", "")} {
-			if got, want := ask(who, room), ask(who, room+1); got != want {
-				t.Errorf("%s of %q = %s, want %s", m.Name, who.User, got, want)
-			}
-		}
 	}
 }
 

@@ -1,0 +1,343 @@
+package features_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/encoding/prototext"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/sim"
+	"kith/actors/user"
+)
+
+// A .seen file also contains what other people can notice of what a person does for themselves:
+// every command of a user needs a line for each field of its request. An example:
+//
+//	noticed  Profiles.Change  direct member stranger  bio: "gardener"
+//
+// The test creates two worlds. They differ only in this call of ann's, which is made in one of
+// them. Then somebody calls every method that there is, about ann, in both worlds. They notice the
+// call if any reply or any event differs. So this also finds what no single field shows. Fields
+// that cannot be tried in this way are in a line that begins with "apart", below the reason.
+
+// onlookers are the people who look at ann, in the order of the lines.
+var onlookers = []string{
+	"direct",   // has a direct conversation with ann
+	"member",   // is in a group with ann
+	"friend",   // is a friend of ann
+	"contact",  // was saved by ann as a contact
+	"asker",    // has asked ann to be a friend
+	"stranger", // has nothing to do with ann
+	"former",   // was in a group with ann
+	"follower", // follows ann, and ann follows them
+	"blocked",  // has a direct conversation with ann and was blocked by her
+}
+
+func TestWhatOthersNotice(t *testing.T) {
+	covered := map[string][]string{} // the fields that are in a line, by method
+	quiet := map[string][]string{}   // what somebody finds if ann does nothing
+	leftOut := map[string]bool{}     // the features whose lines -run does not select
+	for _, who := range onlookers {
+		s := newStreet(t)
+		s.rest()
+		quiet[who] = s.look(who)
+	}
+	for _, line := range readSeen(t) {
+		if line.words[0] == "apart" {
+			covered[line.words[1]] = append(covered[line.words[1]], line.words[2:]...)
+		}
+		if line.words[0] != "noticed" {
+			continue
+		}
+		method, want, text := parseNoticed(line.words)
+		leftOut[line.feature] = true
+		t.Run(line.feature+" "+method+" "+text, func(t *testing.T) {
+			delete(leftOut, line.feature)
+			var got []string
+			for _, who := range onlookers {
+				s := newStreet(t)
+				covered[method] = append(covered[method], s.act(method, text)...)
+				seen := s.look(who)
+				if found := onlyInTheCopy(quiet[who], seen); found != "" {
+					t.Errorf("only the copy of their data tells %s: %s", who, found)
+				}
+				if found := difference(quiet[who], seen); found != "" {
+					got = append(got, who)
+					if !slices.Contains(want, who) {
+						t.Errorf("%s notices it: %s", who, found)
+					}
+				}
+			}
+			if !slices.Equal(got, want) {
+				t.Errorf("noticed by %v, want %v", got, want)
+			}
+		})
+	}
+	for _, m := range newServer(t).reg.Methods() {
+		for _, field := range personal(m) {
+			if !slices.Contains(covered[m.Name], field) && !leftOut[m.Feature] {
+				t.Errorf("add to %s/%s.seen who notices %s with the field %s", m.Feature, m.Feature, m.Name, field)
+			}
+		}
+	}
+}
+
+// A blocked person must not find out that they are blocked. What they find is what somebody finds
+// to whom ann shows nothing, and whom she does not answer.
+func TestABlockLooksLikeSilence(t *testing.T) {
+	for _, who := range []string{"direct", "member", "stranger", "follower"} {
+		silent, calls := newStreet(t), len(pb.Act_name)-1
+		if who == "follower" { // Whom ann has removed, and does not follow any more.
+			silent.act("Pages.Remove", fmt.Sprintf("user_id: %q", who))
+			silent.act("Pages.Unfollow", fmt.Sprintf("user_id: %q", who))
+			calls += 2
+		}
+		for act := pb.Act_ACT_UNSPECIFIED + 1; pb.Act_name[int32(act)] != ""; act++ {
+			silent.act("Privacy.Except", fmt.Sprintf("act: %s user_ids: %q rule: REFUSED", act, who))
+		}
+		blocked := newStreet(t)
+		blocked.act("Privacy.Block", fmt.Sprintf("user_id: %q", who))
+		for range calls - 1 {
+			blocked.rest()
+		}
+		if found := difference(silent.look(who), blocked.look(who)); found != "" {
+			t.Errorf("a blocked %s notices it: %s", who, found)
+		}
+	}
+}
+
+// A stranger to a minor must not reach them, and finds what others find who are refused everything.
+func TestAMinorLooksLikeSilence(t *testing.T) {
+	silent, minor := newStreet(t), newStreet(t)
+	minor.act("Ages.Declare", `birth_date: "2011-06-01"`)
+	for act := pb.Act_ACT_UNSPECIFIED + 1; pb.Act_name[int32(act)] != ""; act++ {
+		silent.act("Privacy.Except", fmt.Sprintf(`act: %s user_ids: "stranger" rule: REFUSED`, act))
+		if act > 1 {
+			minor.rest()
+		}
+	}
+	// Adults must not find a minor by their username, although whoever knows it can notice that. No card tells it to a stranger.
+	finds := func(line string) bool { return strings.HasPrefix(line, "Profiles.Find ") }
+	if found := difference(slices.DeleteFunc(silent.look("stranger"), finds), slices.DeleteFunc(minor.look("stranger"), finds)); found != "" {
+		t.Errorf("a stranger to a minor notices it: %s", found)
+	}
+}
+
+// parseNoticed splits a line into the method, who notices it, and the request.
+func parseNoticed(words []string) (method string, who []string, text string) {
+	for i, word := range words[2:] {
+		if !slices.Contains(onlookers, word) && word != "nobody" {
+			return words[1], who, strings.Join(words[2+i:], " ")
+		}
+		if word != "nobody" {
+			who = append(who, word)
+		}
+	}
+	return words[1], who, ""
+}
+
+// personal returns the fields of a command with which people change something of their own.
+func personal(m *entity.Method) (fields []string) {
+	if m.Internal || m.ReadOnly() || m.On == pb.Kind_CONVERSATION {
+		return nil
+	}
+	all := m.New().ProtoReflect().Descriptor().Fields()
+	for i := range all.Len() {
+		if name := string(all.Get(i).Name()); name != "request_id" {
+			fields = append(fields, name)
+		}
+	}
+	return fields
+}
+
+// A street is a world in which ann lives among the onlookers.
+type street struct {
+	*server
+	direct, blocked, team, page uint64 // the conversations of ann
+}
+
+func newStreet(t *testing.T) *street {
+	s := &street{server: newServer(t)}
+	me := caller(1, ann)
+	tablet := me
+	tablet.Device = "tablet"
+	people := []entity.Caller{me, tablet}
+	for _, who := range onlookers {
+		people = append(people, caller(1, who))
+	}
+	for _, c := range people {
+		connect := s.reg.ByName("Devices.Connect")
+		if _, err := s.Call(&entity.Call{Method: connect, To: c.Ref(), Caller: c, Req: connect.New()}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.signIn(me, 15550000009)
+	s.Online = func(ref entity.Ref) bool { return ref == me.Ref() }
+	policy, _ := entity.Profile("dev")
+	user.AskAge.Set(&policy, true)
+	policy.Assistants = []*pb.AssistantItem{sim.Assistant("ask")}
+	s.Policy(policy)
+	do[*pb.GiveConsentResponse](s.server, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "assistants", Version: 1})
+	name, bio, avatar := "Ann", "sailor", "img/1"
+	do[*pb.ChangeProfileResponse](s.server, me, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &name, Bio: &bio, Avatar: &avatar})
+	do[*pb.SaveContactResponse](s.server, me, "Contacts.Save", &pb.SaveContactRequest{UserId: "contact", FirstName: "Con"})
+	do[*pb.ClaimNameResponse](s.server, me, "Profiles.ClaimName", &pb.ClaimNameRequest{Username: "ann_the_first"})
+	do[*pb.AskFriendResponse](s.server, me, "Friends.Ask", &pb.AskFriendRequest{UserId: "friend"})
+	do[*pb.AcceptFriendResponse](s.server, caller(1, "friend"), "Friends.Accept", &pb.AcceptFriendRequest{UserId: ann})
+	do[*pb.AskFriendResponse](s.server, me, "Friends.Ask", &pb.AskFriendRequest{UserId: "former"})
+	do[*pb.AskFriendResponse](s.server, caller(1, "asker"), "Friends.Ask", &pb.AskFriendRequest{UserId: ann})
+	open := func(who string) uint64 {
+		id := do[*pb.OpenDirectResponse](s.server, me, "Directs.Open", &pb.OpenDirectRequest{UserId: who}).ConversationId
+		do[*pb.AcceptDirectResponse](s.server, caller(1, who), "Directs.Accept", &pb.AcceptDirectRequest{ConversationId: id})
+		return id
+	}
+	s.direct, s.blocked = open("direct"), open("blocked")
+	s.team = s.openGroup(me)
+	for _, who := range []string{"member", "former"} {
+		do[*pb.JoinResponse](s.server, caller(1, who), "Groups.Join", &pb.JoinRequest{ConversationId: s.team})
+	}
+	s.page = do[*pb.OpenPageResponse](s.server, me, "Pages.Open", &pb.OpenPageRequest{}).ConversationId
+	follow := func(fan, star entity.Caller) {
+		do[*pb.FollowResponse](s.server, fan, "Pages.Follow", &pb.FollowRequest{UserId: star.User})
+		do[*pb.AcceptFollowerResponse](s.server, star, "Pages.Accept", &pb.AcceptFollowerRequest{UserId: fan.User})
+	}
+	follow(caller(1, "follower"), me)
+	follow(me, caller(1, "follower"))
+	for _, id := range []uint64{s.direct, s.blocked, s.team, s.page} {
+		s.send(me, id, "hello")
+	}
+	do[*pb.LeaveResponse](s.server, caller(1, "former"), "Groups.Leave", &pb.LeaveRequest{ConversationId: s.team})
+	do[*pb.BlockResponse](s.server, me, "Privacy.Block", &pb.BlockRequest{UserId: "blocked"})
+	return s
+}
+
+// act makes ann's call, and returns the fields of its request.
+func (s *street) act(method, text string) (fields []string) {
+	s.t.Helper()
+	return s.actAs(ann, method, text)
+}
+
+func (s *street) actAs(who, method, text string) (fields []string) {
+	s.t.Helper()
+	m := s.reg.ByName(method)
+	if m == nil {
+		s.t.Fatalf("there is no method %s", method)
+	}
+	req := m.New()
+	text = strings.NewReplacer("$direct", fmt.Sprint(s.direct), "$team", fmt.Sprint(s.team)).Replace(text)
+	if err := prototext.Unmarshal([]byte(text), req); err != nil {
+		s.t.Fatal(err)
+	}
+	for _, word := range strings.Fields(text) {
+		name, _, _ := strings.Cut(word, "{")
+		fields = append(fields, strings.TrimSuffix(name, ":"))
+	}
+	if _, refused := s.try(caller(1, who), method, req); refused != nil {
+		s.t.Fatalf("%s: %v", method, refused)
+	}
+	return fields
+}
+
+// rest lets as much time pass as a call of ann's takes.
+func (s *street) rest() {
+	s.requests++
+	if err := s.Advance(time.Second); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// look calls every method as somebody who is interested in ann: first all queries, then all
+// commands. It returns what they receive.
+func (s *street) look(who string) (all []string) {
+	if err := s.Advance(time.Minute); err != nil { // Until then a card can lack the latest follower.
+		s.t.Fatal(err)
+	}
+	me := caller(1, who)
+	s.Heard = func(e *entity.Event) {
+		if slices.Contains(e.Audience.Users, me.Number) {
+			all = append(all, fmt.Sprintf("event %s %s", e.Type.Name, plain(e.Body)))
+		}
+	}
+	for _, readOnly := range []bool{true, false} {
+		for _, m := range s.reg.Methods() {
+			if m.Internal || m.ReadOnly() != readOnly {
+				continue
+			}
+			for _, conversation := range []uint64{s.direct, s.blocked, s.team, s.page} {
+				reply, refused := s.try(me, m.Name, s.about(m, conversation))
+				if refused != nil {
+					all = append(all, fmt.Sprintf("%s refused %v", m.Name, refused))
+				} else {
+					all = append(all, fmt.Sprintf("%s %s", m.Name, plain(reply)))
+				}
+				if m.New().ProtoReflect().Descriptor().Fields().ByName("conversation_id") == nil {
+					break // The other calls would be the same.
+				}
+			}
+		}
+		all = append(all, s.copyFor(me)...)
+	}
+	return all
+}
+
+// about returns a request that asks for everything about ann.
+func (s *street) about(m *entity.Method, conversation uint64) proto.Message {
+	req := m.New().ProtoReflect()
+	for name, value := range map[protoreflect.Name]any{
+		"conversation_id": conversation, "user_id": ann, "username": "ann_the_first", "name": "club", "seq": uint64(2), "people": true, "totals": true,
+		"content": say("hello").ProtoReflect(),
+	} {
+		if fd := req.Descriptor().Fields().ByName(name); fd != nil {
+			req.Set(fd, protoreflect.ValueOf(value))
+		}
+	}
+	if fd := req.Descriptor().Fields().ByName("user_ids"); fd != nil {
+		req.Mutable(fd).List().Append(protoreflect.ValueOfString(ann))
+	}
+	return req.Interface()
+}
+
+// plain formats a message without sync tokens, which are never the same.
+func plain(m proto.Message) string {
+	m = proto.Clone(m)
+	strip(m.ProtoReflect())
+	return sim.Format(entity.Outcome{Reply: m})
+}
+
+func strip(m protoreflect.Message) {
+	m.Range(func(fd protoreflect.FieldDescriptor, v protoreflect.Value) bool {
+		switch {
+		case fd.Name() == "token":
+			m.Clear(fd)
+		case fd.Message() != nil && fd.IsList():
+			for i := range v.List().Len() {
+				strip(v.List().Get(i).Message())
+			}
+		case fd.Message() != nil:
+			strip(v.Message())
+		}
+		return true
+	})
+}
+
+// difference returns the first difference between two worlds, or "".
+func difference(quiet, found []string) string {
+	for i := range max(len(quiet), len(found)) {
+		switch {
+		case i >= len(quiet):
+			return "also " + found[i]
+		case i >= len(found):
+			return "without " + quiet[i]
+		case quiet[i] != found[i]:
+			return found[i] + ", otherwise " + quiet[i]
+		}
+	}
+	return ""
+}

@@ -1,0 +1,153 @@
+package features_test
+
+import (
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+const protectingWait = 24 * time.Hour
+
+func (s *server) moveTime(by time.Duration) {
+	s.t.Helper()
+	if err := s.Advance(by); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s *server) isErased(c entity.Caller) bool {
+	return s.callInside(c, "Accounts.Erasure", &pb.ErasureRequest{}).Reply.(*pb.ErasureResponse).ErasedAt != 0
+}
+
+// beginWaits returns a server on which ann has asked for a copy and for the end of the account.
+func beginWaits(t *testing.T, ahead time.Duration) (*server, entity.Caller) {
+	s, ann := newServer(t), caller(1, "ann")
+	policy, _ := entity.Profile("dev")
+	entity.PolicyKeyOf("account_delete_delay").Set(&policy, protectingWait)
+	entity.PolicyKeyOf("export_delay").Set(&policy, protectingWait)
+	s.Policy(policy)
+	s.Ahead = ahead
+	do[*pb.ExportResponse](s, ann, "Accounts.Export", &pb.ExportRequest{})
+	do[*pb.DeleteAccountResponse](s, ann, "Accounts.Delete", &pb.DeleteAccountRequest{UserId: "ann"})
+	return s, ann
+}
+
+// wantWaits checks that a copy takes one more wait, and that the account ends within two.
+func (s *server) wantWaits(ann entity.Caller) {
+	s.t.Helper()
+	from := do[*pb.ExportResponse](s, ann, "Accounts.Export", &pb.ExportRequest{}).Times.From
+	if left := time.UnixMilli(from).Sub(s.Now()); left.Round(time.Hour) != protectingWait {
+		s.t.Errorf("the copy is ready in %v, want %v", left, protectingWait)
+	}
+	for range 2 {
+		s.moveTime(protectingWait + time.Minute)
+	}
+	if !s.isErased(ann) {
+		s.t.Error("the account is still there after two waits")
+	}
+}
+
+func TestWaitsDoNotEndWhenTheTimeCatchesUp(t *testing.T) {
+	s, ann := beginWaits(t, 3*protectingWait)
+	s.Ahead = 0
+	s.moveTime(3 * protectingWait)
+	s.wantWaits(ann)
+}
+
+func TestWaitsEndThoughTheMachineWasFarAhead(t *testing.T) {
+	s, ann := beginWaits(t, 300*protectingWait)
+	s.Ahead = 0
+	s.wantWaits(ann)
+}
+
+func TestWaitsEndAfterTheTimeWasSetBack(t *testing.T) {
+	s, ann := beginWaits(t, 0)
+	s.moveTime(-300 * protectingWait)
+	s.callInside(ann, "Accounts.Erase", &pb.EraseAccountRequest{Due: true}) // The host recalls all timers.
+	s.wantWaits(ann)
+}
+
+func TestASignOutEndsTokensWhateverTheClockDid(t *testing.T) {
+	others := &pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_AllOthers{AllOthers: true}}
+	one := &pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_DeviceId{DeviceId: "stolen"}}
+	ann, thief := caller(1, "ann"), caller(1, "ann")
+	thief.Device = "stolen"
+	for name, before := range map[string]func(*server){
+		"is behind": func(s *server) { s.Ahead = 72 * time.Hour },
+		"was ahead": func(s *server) {
+			do[*pb.SignOutDeviceResponse](s, ann, "Devices.SignOut", others)
+			s.moveTime(-7200 * time.Hour)
+		},
+	} {
+		for _, req := range []*pb.SignOutDeviceRequest{one, others} {
+			s := newServer(t)
+			token := func() *pb.ConnectDeviceRequest {
+				return &pb.ConnectDeviceRequest{IssuedAt: s.Now().Add(s.Ahead).Unix()}
+			}
+			connect := func() {
+				if err := s.callInside(thief, "Devices.Connect", token()).Err; err != nil {
+					t.Fatalf("the time %s: a new token is refused: %v", name, err)
+				}
+				s.moveTime(time.Second)
+			}
+			before(s)
+			connect()
+			unused := token()
+			do[*pb.SignOutDeviceResponse](s, ann, "Devices.SignOut", req)
+			if s.callInside(thief, "Devices.Connect", unused).Err == nil {
+				t.Errorf("the time %s: a token works after the sign-out %v", name, req)
+			}
+			s.moveTime(time.Second)
+			connect()
+		}
+	}
+}
+
+// Both may have come back after the backup.
+func TestWaitsBeginAgainAfterARestore(t *testing.T) {
+	const month = 30 * 24 * time.Hour
+	leaving, ann := beginWaits(t, 0)
+	idle := newServer(t)
+	policy, _ := entity.Profile("dev")
+	entity.PolicyKeyOf("account_idle_kept").Set(&policy, month)
+	idle.Policy(policy)
+	idle.callInside(ann, "Devices.Connect", &pb.ConnectDeviceRequest{})
+	idle.moveTime(month) // The warning.
+	for name, s := range map[string]*server{"leaving": leaving, "idle": idle} {
+		s.Restored = s.Now().Add(month).Unix()
+		for _, want := range []bool{false, true} {
+			if s.moveTime(month); s.isErased(ann) != want {
+				t.Errorf("who was %s is erased: %t, want %t", name, !want, want)
+			}
+		}
+	}
+}
+
+func TestAKeyEndsInTimeAfterTheTimeWasSetBack(t *testing.T) {
+	const day = 24 * time.Hour
+	s, server := newServer(t), entity.Caller{Tenant: 1}
+	call := func(method string, req entity.Message) entity.Outcome {
+		out, err := s.Call(&entity.Call{Method: s.reg.ByName(method), To: entity.Office(1), Caller: server, Req: req})
+		if err != nil || out.Err != nil {
+			t.Fatal(err, out.Err)
+		}
+		return out
+	}
+	for _, name := range []string{"limited-", "replaced"} {
+		call("Keys.Create", &pb.CreateKeyRequest{Key: &pb.ServerKey{Name: name, Hash: []byte(name), Until: s.Now().Add(day).UnixMilli()}})
+	}
+	call("Keys.Revoke", &pb.RevokeKeyRequest{Name: "replaced"})
+	call("Keys.Create", &pb.CreateKeyRequest{Key: &pb.ServerKey{Name: "replaced", Hash: []byte("for ever")}})
+	s.moveTime(-1000 * day)
+	if err := s.Recall(); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []int{2, 1} {
+		s.moveTime(day * 3 / 4)
+		if keys := call("Keys.List", &pb.ListKeysRequest{}).Reply.(*pb.ListKeysResponse).Keys; len(keys) != want {
+			t.Errorf("the keys are %v, want %d", keys, want)
+		}
+	}
+}

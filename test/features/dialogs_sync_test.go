@@ -1,0 +1,281 @@
+package features_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// groups creates groups that alice owns.
+func (s *server) groups(alice entity.Caller, n int) []uint64 {
+	s.t.Helper()
+	var all []uint64
+	for range n {
+		all = append(all, s.openGroup(alice))
+	}
+	return all
+}
+
+// lists reads a list of dialogs page by page.
+func (s *server) lists(who entity.Caller, req *pb.ListDialogsRequest) (all []*pb.DialogItem, pages int) {
+	s.t.Helper()
+	for {
+		resp := do[*pb.ListDialogsResponse](s, who, "Dialogs.List", req)
+		all, pages = append(all, resp.Dialogs...), pages+1
+		if req.Cursor = resp.Cursor; req.Cursor == "" {
+			return all, pages
+		}
+	}
+}
+
+// syncs reads a sync page by page, and returns the token for the next one.
+func (s *server) syncs(who entity.Caller, token string, req *pb.SyncRequest) (all []*pb.SyncedDialog, next string, pages int) {
+	s.t.Helper()
+	req.Token = token
+	for {
+		resp := do[*pb.SyncResponse](s, who, "Dialogs.Sync", req)
+		all, pages = append(all, resp.Dialogs...), pages+1
+		if req.Token = resp.Token; !resp.More {
+			return all, resp.Token, pages
+		}
+	}
+}
+
+func TestAListOfManyDialogsIsWholeAndInOrder(t *testing.T) {
+	s := newServer(t)
+	alice := caller(1, "alice")
+	all := s.groups(alice, 450)
+	for i, id := range all {
+		if i%3 == 0 {
+			s.send(alice, id, "hello")
+		}
+	}
+	check := func(name string, parts int, req *pb.ListDialogsRequest) {
+		t.Helper()
+		got, _ := s.lists(alice, req)
+		seen, turns := map[uint64]bool{}, 0
+		for i, item := range got {
+			if seen[item.ConversationId] {
+				t.Errorf("%s: %d is listed twice", name, item.ConversationId)
+			}
+			seen[item.ConversationId] = true
+			if i > 0 && item.At > got[i-1].At {
+				turns++
+			}
+		}
+		if len(got) != len(all) || turns != parts-1 {
+			t.Errorf("%s: %d dialogs in %d parts, want %d in %d", name, len(got), turns+1, len(all), parts)
+		}
+	}
+	check("one part", 1, &pb.ListDialogsRequest{Limit: 70})
+	policy, _ := entity.Profile("dev")
+	entity.QueryAsks.Set(&policy, 200) // Enough to order 130 dialogs and to show 70.
+	s.Policy(policy)
+	check("few questions", 5, &pb.ListDialogsRequest{Limit: 70, Totals: true})
+	entity.PageItems.Set(&policy, 1000)
+	s.Policy(policy)
+	check("pages larger than the questions", 5, &pb.ListDialogsRequest{})
+	policy, _ = entity.Profile("dev")
+	entity.StepReads.Set(&policy, 2000)
+	s.Policy(policy)
+	check("few reads", 1, &pb.ListDialogsRequest{})
+}
+
+func TestASyncOfManyDialogsTellsEachOnce(t *testing.T) {
+	s := newServer(t)
+	alice := caller(1, "alice")
+	all := s.groups(alice, 1100)
+	policy, _ := entity.Profile("dev")
+	entity.QueryAsks.Set(&policy, 200)
+	entity.StepReads.Set(&policy, 2000)
+	s.Policy(policy)
+	got, token, pages := s.syncs(alice, "", &pb.SyncRequest{})
+	if len(got) != len(all) || pages < 11 {
+		t.Errorf("the first sync has %d dialogs in %d pages, want %d in 11", len(got), pages, len(all))
+	}
+	for _, i := range []int{3, 700, 1099} {
+		s.send(alice, all[i], "hello")
+	}
+	got, token, _ = s.syncs(alice, token, &pb.SyncRequest{})
+	if len(got) != 3 || len(got[0].Events) != 1 || got[0].Reset_ {
+		t.Errorf("after three messages: %v", got)
+	}
+	if got, _, _ = s.syncs(alice, token, &pb.SyncRequest{}); len(got) != 0 {
+		t.Errorf("nothing has changed, and the sync has %v", got)
+	}
+}
+
+// TestAPageOfASyncFitsAFrame fills every dialog with as much data as possible.
+func TestAPageOfASyncFitsAFrame(t *testing.T) {
+	s := newServer(t)
+	alice := caller(1, "alice")
+	all := s.groups(alice, 4)
+	_, token, _ := s.syncs(alice, "", &pb.SyncRequest{})
+	text := strings.Repeat("x", 4000)
+	for _, id := range all {
+		for range 30 {
+			s.send(alice, id, text)
+		}
+		do[*pb.SetDraftResponse](s, alice, "Dialogs.SetDraft", &pb.SetDraftRequest{ConversationId: id, Text: text})
+	}
+	req, seen := &pb.SyncRequest{Token: token, Events: 100}, 0
+	for more := true; more; {
+		resp := do[*pb.SyncResponse](s, alice, "Dialogs.Sync", req)
+		if size := resp.SizeVT(); size > 100<<10 {
+			t.Errorf("a page has %d bytes", size)
+		}
+		for _, item := range resp.Dialogs {
+			if seen++; !item.More || len(item.Events) < 5 || item.Through != item.Events[len(item.Events)-1].Seq {
+				t.Errorf("a dialog with %d events up to %d, more: %v", len(item.Events), item.Through, item.More)
+			}
+		}
+		req.Token, more = resp.Token, resp.More
+	}
+	if seen != len(all) {
+		t.Errorf("%d dialogs, want %d", seen, len(all))
+	}
+}
+
+// TestADeviceHearsWhatWasDeletedElsewhere deletes messages more often than the server stores
+// individually.
+func TestADeviceHearsWhatWasDeletedElsewhere(t *testing.T) {
+	s := newServer(t)
+	alice := caller(1, "alice")
+	id := s.openGroup(alice)
+	var seqs []uint64
+	for i := range 100 {
+		seqs = append(seqs, s.send(alice, id, fmt.Sprint(i)))
+	}
+	hide := func(n int) {
+		for _, seq := range seqs[:n] {
+			do[*pb.DeleteResponse](s, alice, "Messages.Delete", &pb.DeleteRequest{ConversationId: id, Seqs: []uint64{seq}})
+		}
+		seqs = seqs[n:]
+	}
+	_, token, _ := s.syncs(alice, "", &pb.SyncRequest{})
+	hide(5)
+	got, next, _ := s.syncs(alice, token, &pb.SyncRequest{})
+	if len(got) != 1 || len(got[0].Hidden) != 5 || got[0].Reset_ {
+		t.Fatalf("after five: %v", got)
+	}
+	hide(63)
+	if got, _, _ = s.syncs(alice, next, &pb.SyncRequest{}); len(got) != 1 || len(got[0].Hidden) != 63 || got[0].Reset_ {
+		t.Errorf("after 63 more: %v", got)
+	}
+	if got, _, _ = s.syncs(alice, token, &pb.SyncRequest{}); len(got) != 1 || !got[0].Reset_ {
+		t.Errorf("from before all of them, of which some are forgotten: %v", got)
+	}
+}
+
+func TestASyncTellsOfARequestThatIsAcceptedAfterItsMessagesHaveExpired(t *testing.T) {
+	s := newServer(t)
+	ann, dan := caller(1, "ann"), caller(1, "dan")
+	id := do[*pb.OpenDirectResponse](s, ann, "Directs.Open", &pb.OpenDirectRequest{UserId: "dan"}).ConversationId
+	do[*pb.SetAutoDeleteResponse](s, ann, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: id, Seconds: 24 * 3600})
+	seq := s.send(ann, id, "hello")
+	if err := s.Advance(48 * time.Hour); err != nil {
+		t.Fatal(err)
+	}
+	_, token, _ := s.syncs(ann, "", &pb.SyncRequest{})
+	do[*pb.AcceptDirectResponse](s, dan, "Directs.Accept", &pb.AcceptDirectRequest{ConversationId: id})
+	if got, _, _ := s.syncs(ann, token, &pb.SyncRequest{}); len(got) != 1 || got[0].Dialog.State.PeerRead != seq {
+		t.Errorf("the sync has %v, want peer_read %d, as in the list", got, seq)
+	}
+}
+
+func TestASyncSaysWhereADialogIsInTheList(t *testing.T) {
+	s := newServer(t)
+	alice := caller(1, "alice")
+	team := s.openGroup(alice)
+	for range 2 {
+		if got, _, _ := s.syncs(alice, "", &pb.SyncRequest{}); got[0].Dialog.At != s.dialogs(alice)[0].At {
+			t.Errorf("at = %d, want %d as in the list", got[0].Dialog.At, s.dialogs(alice)[0].At)
+		}
+		s.after(time.Hour)
+		s.send(alice, team, "hello")
+	}
+}
+
+func TestASyncDoesNotSkipWhatItCouldNotRead(t *testing.T) {
+	s := newServer(t)
+	alice, bob := caller(1, "alice"), caller(1, "bob")
+	ab := s.openDirect(alice, bob)
+	token := do[*pb.SyncResponse](s, alice, "Dialogs.Sync", &pb.SyncRequest{}).Token
+	s.send(bob, ab, "hello")
+	policy, _ := entity.Profile("dev")
+	call, _ := s.reg.NewCall(s.reg.ByName("Dialogs.Sync"), alice, &pb.SyncRequest{Token: token})
+	out := s.reg.Query(hiccup{s.Rows(), entity.Conversation(1, ab)}, call, entity.Turn{Now: s.Now(), Policy: &policy, Incarnation: 1})
+	first, _ := out.Reply.(*pb.SyncResponse)
+	next := do[*pb.SyncResponse](s, alice, "Dialogs.Sync", &pb.SyncRequest{Token: first.GetToken()})
+	if len(first.GetDialogs())+len(next.Dialogs) == 0 {
+		t.Error("neither sync has the dialog, want its message, a reset or an error")
+	}
+}
+
+// On a quiet server the number of commits after a request would tell whether its receiver has blocked the caller.
+func TestNoClientCanCountCommits(t *testing.T) {
+	s := newServer(t)
+	alice := caller(1, "alice")
+	s.openDirect(alice, caller(1, "bob"))
+	sync := func(who entity.Caller, token string) *pb.SyncResponse {
+		return do[*pb.SyncResponse](s, who, "Dialogs.Sync", &pb.SyncRequest{Token: token})
+	}
+	first := sync(alice, "").Token
+	second := sync(alice, first)
+	if second.Reset_ || alike(first, second.Token) {
+		t.Errorf("without a commit between them the tokens are %s and %s, with reset %v", first, second.Token, second.Reset_)
+	}
+	if !sync(caller(1, "bob"), first).Reset_ {
+		t.Error("her token works for him")
+	}
+	policy, _ := entity.Profile("dev")
+	epoch := func() string {
+		return s.reg.Position(s.Rows(), entity.Conversation(1, s.openGroup(alice)), alice, &policy, 1<<60).Epoch
+	}
+	if a, b := epoch(), epoch(); alike(a, b) {
+		t.Errorf("two groups, one made after the other, have the epochs %s and %s", a, b)
+	}
+	s.Look(alice, func(v *entity.View) {
+		v.Export(alice.Ref(), nil, func(row entity.ExportedRow) {
+			if strings.Contains(fmt.Sprint(row.Row), "stamp") {
+				t.Errorf("her copy has %v", row.Row)
+			}
+		})
+	})
+}
+
+// alike reports whether a third of the characters of two texts are the same.
+func alike(a, b string) bool {
+	same := 0
+	for i := range min(len(a), len(b)) {
+		if a[i] == b[i] {
+			same++
+		}
+	}
+	return 3*same >= len(a)
+}
+
+// A device that does not know it would wait for events that only subscribers get.
+func TestASyncSaysThatAConversationHasBecomeLarge(t *testing.T) {
+	for _, create := range []func(*server, entity.Caller) uint64{
+		(*server).openGroup,
+		func(s *server, c entity.Caller) uint64 {
+			return do[*pb.CreateChannelResponse](s, c, "Channels.Create", &pb.CreateChannelRequest{Name: "news", Public: true}).ConversationId
+		},
+	} {
+		s, alice := newServer(t), caller(1, "alice")
+		join := &pb.JoinRequest{ConversationId: create(s, alice)}
+		for i := range 499 {
+			do[*pb.JoinResponse](s, caller(1, fmt.Sprint("member", i)), "Groups.Join", join)
+		}
+		_, token, _ := s.syncs(alice, "", &pb.SyncRequest{})
+		do[*pb.JoinResponse](s, caller(1, "last"), "Groups.Join", join)
+		if got, _, _ := s.syncs(alice, token, &pb.SyncRequest{}); len(got) != 1 || !got[0].Dialog.Info.Large {
+			t.Errorf("the sync has %v, want a large conversation", got)
+		}
+	}
+}

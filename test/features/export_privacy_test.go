@@ -1,0 +1,167 @@
+package features_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// The copy of somebody's data must not tell them more about others than the API does. Rows outside of
+// their own entity are also written by the commands of others, so each such table needs a line in a
+// .seen file, with the fields that the copy has:
+//
+//	copied  PollVote  options
+//
+// The comment above the line says why they may know these fields, and that the row exists at all.
+
+func TestEachRowElsewhereIsCopiedOnPurpose(t *testing.T) {
+	lines := map[string][]string{}
+	for _, line := range readSeen(t) {
+		if line.words[0] == "copied" {
+			lines[line.words[1]] = line.words[2:]
+		}
+	}
+	protoregistry.GlobalTypes.RangeMessages(func(m protoreflect.MessageType) bool {
+		d := m.Descriptor()
+		table, _ := proto.GetExtension(d.Options(), pb.E_Table).(*pb.Table)
+		if !entity.ExportedElsewhere(table) {
+			return true
+		}
+		name, fields := string(d.Name()), copiedFields(d)
+		if said, ok := lines[name]; !ok || !slices.Equal(said, fields) {
+			t.Errorf("people's copies have rows of %s that others may write or delete. If neither a field nor the row itself says what somebody else "+
+				"has decided, say why in a .seen file, above the line: copied %s %s", name, name, strings.Join(fields, " "))
+		}
+		delete(lines, name)
+		return true
+	})
+	for name := range lines {
+		t.Errorf("no copy has rows of %s from elsewhere: delete its line", name)
+	}
+}
+
+func copiedFields(d protoreflect.MessageDescriptor) (names []string) {
+	for i := range d.Fields().Len() {
+		if f := d.Fields().Get(i); !proto.GetExtension(f.Options(), pb.E_Withheld).(bool) {
+			names = append(names, string(f.Name()))
+		}
+	}
+	return names
+}
+
+// In each case there are several worlds, in which ann decides differently about somebody. The replies that
+// they get are the same in all of them, so their copies must be, too.
+func TestACopyDoesNotTellWhatOthersHaveDecided(t *testing.T) {
+	const (
+		leaves, asks = `they Pages.Unfollow user_id: "ann"`, `they Pages.Follow user_id: "ann"`
+		rests        = ""
+		declines     = `ann Pages.Decline user_id: "$who"`
+		removes      = `ann Pages.Remove user_id: "$who"`
+		blocks       = `ann Privacy.Block user_id: "$who"`
+		expels       = `ann Groups.Remove conversation_id: $team user_id: "$who"`
+		forgives     = `ann Groups.Unban conversation_id: $team user_id: "$who"`
+		befriends    = `they Friends.Ask user_id: "ann"`
+		writes       = `they Directs.Open user_id: "ann"`
+	)
+	for _, c := range []struct {
+		name, who string
+		worlds    [][]string
+	}{
+		{"a former follower asks again", "follower", [][]string{
+			{leaves, rests, asks, rests}, {leaves, rests, asks, declines}, {leaves, rests, asks, blocks}, {leaves, blocks, asks, rests},
+			{removes, rests, asks, rests}, {blocks, rests, asks, rests},
+		}},
+		{"a follower is out", "follower", [][]string{{removes}, {blocks}}},
+		{"a former follower takes a request back", "follower", [][]string{{leaves, asks, rests, leaves}, {leaves, asks, declines, leaves}}},
+		{"a stranger asks to follow", "stranger", [][]string{{asks, rests}, {asks, declines}, {asks, blocks}}},
+		{"a stranger asks to be a friend", "stranger", [][]string{{befriends, rests}, {befriends, `ann Friends.Decline user_id: "$who"`}, {befriends, blocks}}},
+		{"a stranger writes", "stranger", [][]string{{rests, writes, rests}, {rests, writes, blocks}, {blocks, writes, rests}}},
+		{"a ban is lifted", "member", [][]string{{expels, rests}, {expels, forgives}}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			var first []string
+			for i, steps := range c.worlds {
+				s := newStreet(t)
+				s.act("Pages.Unfollow", `user_id: "follower"`) // A block would end this, which they see.
+				s.play(c.who, steps)
+				if rows := s.copyFor(caller(1, c.who)); i == 0 {
+					first = rows
+				} else if found := difference(first, rows); found != "" {
+					t.Errorf("after %q the copy differs from that after %q: %s", steps, c.worlds[0], found)
+				}
+			}
+		})
+	}
+}
+
+// The numbers of members count everybody who has ever come.
+func TestACopyDoesNotCountEarlierFollowers(t *testing.T) {
+	copyAfter := func(earlier string) []string {
+		s, me := newStreet(t), caller(1, "contact")
+		for _, who := range []string{earlier, me.User} {
+			s.play(who, []string{`they Pages.Follow user_id: "ann"`, `ann Pages.Accept user_id: "$who"`})
+		}
+		do[*pb.ReactResponse](s.server, me, "Reactions.React", &pb.ReactRequest{ConversationId: s.page, Seq: 2, Emoji: []string{"👍"}})
+		return s.copyFor(me)
+	}
+	if found := difference(copyAfter("follower"), copyAfter("stranger")); found != "" {
+		t.Errorf("the copy shows that somebody else has begun to follow: %s", found)
+	}
+}
+
+// play makes calls of ann's and of somebody else. An empty step takes as long as a call.
+func (s *street) play(who string, steps []string) {
+	s.t.Helper()
+	for _, step := range steps {
+		words := strings.SplitN(strings.ReplaceAll(step, "$who", who), " ", 3)
+		switch words[0] {
+		case "":
+			s.rest()
+		case ann:
+			s.act(words[1], words[2])
+		default:
+			s.actAs(who, words[1], words[2])
+		}
+	}
+	if err := s.Advance(time.Minute); err != nil { // Cards count their followers a little later.
+		s.t.Fatal(err)
+	}
+}
+
+// copyFor returns the rows in somebody's copy of their data. It finds them as package archive does.
+func (s *street) copyFor(me entity.Caller) (all []string) {
+	out := s.Look(me, func(v *entity.View) {
+		places, _ := v.Traces(me.User, nil, 1000)
+		for _, ref := range append(places, me.Ref()) {
+			for next, more := (entity.Key)(nil), true; more; more = next != nil {
+				next = v.Export(ref, next, func(row entity.ExportedRow) {
+					all = append(all, fmt.Sprintf("row %s of %s %v %s", row.Table, ref.Kind, row.Key, plain(row.Row)))
+				})
+			}
+		}
+	})
+	if out.Err != nil {
+		s.t.Fatalf("the copy for %s: %v %s", me.User, out.Err, out.Panic)
+	}
+	return all
+}
+
+// onlyInTheCopy returns the first difference between two results of look, if their replies and events are equal.
+func onlyInTheCopy(quiet, found []string) string {
+	told := func(lines []string) []string {
+		return slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return strings.HasPrefix(line, "row ") })
+	}
+	if !slices.Equal(told(quiet), told(found)) {
+		return ""
+	}
+	return difference(quiet, found)
+}

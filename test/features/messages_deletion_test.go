@@ -1,0 +1,151 @@
+package features_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// clearing is the policy under which people can clear a direct conversation.
+var clearing = map[string]any{"revoke_direct_by_either": true, "revoke_window_direct": entity.Unlimited}
+
+func TestOnlyWhoMayRevokeEveryMessageClearsAConversation(t *testing.T) {
+	for name, policy := range map[string]map[string]any{
+		"only their own":  {"revoke_window_direct": entity.Unlimited},
+		"only for a time": {"revoke_direct_by_either": true},
+	} {
+		s := newServer(t)
+		s.with(policy)
+		ann, bob := caller(1, "ann"), caller(1, "bob")
+		chat := s.openDirect(ann, bob)
+		s.send(bob, chat, "mine")
+		_, err := s.try(ann, "Directs.Clear", &pb.ClearDirectRequest{ConversationId: chat})
+		if got := s.texts(bob, chat); err == nil || !slices.Equal(got, []string{"mine"}) {
+			t.Errorf("%s: Clear = %v and bob reads %q, want a refusal and his message", name, err, got)
+		}
+	}
+}
+
+func TestFormerMembersRevokeTheirOwnMessagesWithTheCopies(t *testing.T) {
+	ann, bob, cat := caller(1, "ann"), caller(1, "bob"), caller(1, "cat")
+	for name, end := range map[string]func(*server, uint64){
+		"left": func(s *server, team uint64) {
+			do[*pb.LeaveResponse](s, bob, "Groups.Leave", &pb.LeaveRequest{ConversationId: team})
+		},
+		"removed": func(s *server, team uint64) {
+			do[*pb.RemoveResponse](s, ann, "Groups.Remove", &pb.RemoveRequest{ConversationId: team, UserId: "bob"})
+		},
+		"dissolved": func(s *server, team uint64) {
+			do[*pb.DissolveResponse](s, ann, "Groups.Dissolve", &pb.DissolveRequest{ConversationId: team})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newServer(t)
+			team, chat := s.openGroup(ann), s.openDirect(ann, cat)
+			do[*pb.JoinResponse](s, bob, "Groups.Join", &pb.JoinRequest{ConversationId: team})
+			do[*pb.SetRoleResponse](s, ann, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: team, UserId: "bob", Role: pb.Role_ADMIN})
+			old := s.send(bob, team, "long ago")
+			s.after(3 * 24 * time.Hour)
+			own, other := s.send(bob, team, "tulips"), s.send(ann, team, "roses")
+			s.forwardTo(ann, team, chat, own)
+			end(s, team)
+			do[*pb.RevokeResponse](s, bob, "Messages.Revoke", &pb.RevokeRequest{ConversationId: team, Seq: own})
+			if rows := s.rowsWith("tulips"); rows > 0 {
+				t.Errorf("%d rows have the message, and cat reads %q", rows, s.texts(cat, chat))
+			}
+			for _, seq := range []uint64{old, other} { // Only an admin could.
+				if _, err := s.try(bob, "Messages.Revoke", &pb.RevokeRequest{ConversationId: team, Seq: seq}); err == nil {
+					t.Errorf("bob has revoked message %d", seq)
+				}
+			}
+		})
+	}
+}
+
+func TestClientsLearnWhatTheyCanOffer(t *testing.T) {
+	s := newServer(t)
+	s.with(map[string]any{"edit_window": time.Duration(0), "revoke_window_group": time.Minute, "revoke_window_direct": entity.Unlimited, "revoke_direct_by_either": true})
+	got := do[*pb.MessageLimitsResponse](s, caller(1, "ann"), "Messages.Limits", &pb.MessageLimitsRequest{})
+	if got.EditMs != 0 || got.RevokeGroupMs != 60_000 || got.RevokeDirectMs != -1 || !got.RevokeDirectByEither || !got.ClearDirect || got.Now != s.Now().UnixMilli() {
+		t.Errorf("the limits are %v", got)
+	}
+}
+
+func TestTextThatIsGoneIsInNoRow(t *testing.T) {
+	const canary = "tulips at noon"
+	alice, bob := caller(1, "alice"), caller(1, "bob")
+	ways := map[string]func(s *server, ab, seq uint64){
+		"revoked": func(s *server, ab, seq uint64) {
+			do[*pb.RevokeResponse](s, alice, "Messages.Revoke", &pb.RevokeRequest{ConversationId: ab, Seq: seq})
+		},
+		"edited": func(s *server, ab, seq uint64) {
+			do[*pb.EditResponse](s, alice, "Messages.Edit", &pb.EditRequest{ConversationId: ab, Seq: seq, Content: say("roses")})
+		},
+		"edited and revoked": func(s *server, ab, seq uint64) {
+			do[*pb.EditResponse](s, alice, "Messages.Edit", &pb.EditRequest{ConversationId: ab, Seq: seq, Content: say(canary + "!")})
+			do[*pb.RevokeResponse](s, alice, "Messages.Revoke", &pb.RevokeRequest{ConversationId: ab, Seq: seq})
+		},
+		"deleted by both": func(s *server, ab, seq uint64) {
+			for _, who := range []entity.Caller{alice, bob} {
+				do[*pb.DeleteResponse](s, who, "Messages.Delete", &pb.DeleteRequest{ConversationId: ab, Seqs: []uint64{seq}})
+			}
+		},
+	}
+	for name, end := range ways {
+		t.Run(name, func(t *testing.T) {
+			s := newServer(t)
+			ab := do[*pb.OpenDirectResponse](s, alice, "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"}).ConversationId
+			seq := s.send(alice, ab, canary)
+			if n := s.rowsWith(canary); n != 1 {
+				t.Errorf("the text is in %d rows, want 1", n)
+			}
+			end(s, ab, seq)
+			if n := s.rowsWith(canary); n != 0 {
+				t.Errorf("the text is in %d rows, want 0", n)
+			}
+		})
+	}
+}
+
+// TestManyDeletedMessagesStayDeleted deletes more messages than are read at once.
+func TestManyDeletedMessagesStayDeleted(t *testing.T) {
+	s := newServer(t)
+	alice, bob := caller(1, "alice"), caller(1, "bob")
+	ab := s.openDirect(alice, bob)
+	var deleted []uint64
+	hidden := map[uint64]bool{}
+	for i := range 600 {
+		if seq := s.send(alice, ab, fmt.Sprint(i)); i%2 == 0 {
+			deleted, hidden[seq] = append(deleted, seq), true
+		}
+	}
+	for len(deleted) > 0 {
+		do[*pb.DeleteResponse](s, bob, "Messages.Delete", &pb.DeleteRequest{ConversationId: ab, Seqs: deleted[:100]})
+		deleted = deleted[100:]
+	}
+	seen, holes := 0, 0
+	for after, more := uint64(0), true; more; {
+		page := do[*pb.HistoryResponse](s, bob, "Messages.History", &pb.HistoryRequest{
+			ConversationId: ab, Where: &pb.HistoryRequest_After{After: after}, Limit: 70,
+		})
+		for _, e := range page.Events {
+			after = e.Seq
+			if e.By == "" {
+				holes++
+				continue
+			}
+			seen++
+			if hidden[e.Seq] {
+				t.Errorf("bob sees message %d, which bob has deleted", e.Seq)
+			}
+		}
+		more = page.MoreAfter
+	}
+	if seen != 300 || holes != 300 {
+		t.Errorf("bob sees %d messages and %d holes, want 300 and 300", seen, holes)
+	}
+}

@@ -1,0 +1,128 @@
+package features_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"kith/actors/pb"
+)
+
+const (
+	notBlocked = "ann direct member friend contact asker stranger former follower"
+	everybody  = notBlocked + " blocked"
+	acquainted = "ann direct member friend contact"
+	near       = "ann friend contact"
+)
+
+// onCards has every field of ann's card: its value, and who gets it while she has chosen no rules, as an
+// adult and as a minor. For all others it is empty. The onlookers are those of noticing_test.go.
+var onCards = map[string]struct{ value, adult, minor string }{
+	"user_id":      {"ann", everybody, everybody},
+	"first_name":   {"Ann", everybody, everybody},
+	"last_name":    {"Lee", everybody, everybody},
+	"username":     {"ann_the_first", acquainted, near},
+	"avatar":       {"img/1", notBlocked, near},
+	"bio":          {"sailor", notBlocked, near},
+	"gender":       {"woman", near, near},
+	"phone_number": {"+15550000009", near, near},
+	"followers":    {"1", acquainted, near},
+	"followed":     {"1", acquainted, near},
+	"may_write":    {"true", acquainted, near},
+	"may_invite":   {"true", acquainted, near},
+	"friend":       {"true", "friend", "friend"},
+
+	// The contact has not saved ann, so they hide their own presence from her.
+	"presence.online":    {"true", "ann direct member friend", "ann friend"},
+	"presence.last_seen": {"1767225600000", "ann direct member friend", "ann friend"},
+	"presence.status":    {"at sea", "ann direct member friend", "ann friend"},
+	"presence.roughly":   {"1", "contact asker stranger former follower blocked", "direct member contact asker stranger former follower blocked"},
+
+	// Nobody has named, blocked or marked her, she has not gone, and she is no assistant.
+	"named.first_name": {}, "named.last_name": {}, "blocked": {}, "mark": {}, "gone": {}, "assistant": {},
+}
+
+func TestEveryFieldOfACard(t *testing.T) {
+	for _, minor := range []bool{false, true} {
+		s := newStreet(t)
+		s.act("Profiles.Change", `last_name: "Lee" gender: "woman" phone_number: "+15550000009"`)
+		s.act("Presence.SetStatus", `status: "at sea"`)
+		if minor {
+			s.act("Ages.Declare", `birth_date: "2011-06-01"`)
+			s.follow(caller(1, "friend"), ann) // Instead of the stranger, whom a minor loses.
+		}
+		s.after(time.Minute)
+		for _, who := range append([]string{ann}, onlookers...) {
+			leaves("", s.card(caller(1, who), caller(1, ann), s.team).ProtoReflect(), func(field, got string) {
+				row, listed := onCards[field]
+				if minor {
+					row.adult = row.minor
+				}
+				if !slices.Contains(strings.Fields(row.adult), who) {
+					row.value = ""
+				}
+				if !listed {
+					t.Fatalf("add to onCards who sees the field %s", field)
+				} else if got != row.value {
+					t.Errorf("minor: %t; %s gets %s = %q, want %q", minor, who, field, got, row.value)
+				}
+			})
+		}
+	}
+}
+
+// leaves yields all fields that a message can have, with "" for those that it has not.
+func leaves(prefix string, m protoreflect.Message, yield func(field, value string)) {
+	fields := m.Descriptor().Fields()
+	for i := range fields.Len() {
+		switch f := fields.Get(i); {
+		case f.Message() != nil && !f.IsList():
+			leaves(prefix+f.TextName()+".", m.Get(f).Message(), yield)
+		case m.Has(f):
+			yield(prefix+f.TextName(), fmt.Sprint(m.Get(f)))
+		default:
+			yield(prefix+f.TextName(), "")
+		}
+	}
+}
+
+func TestTheBioFollowsThePictureUntilItHasItsOwnRule(t *testing.T) {
+	s := newStreet(t)
+	for _, step := range []struct{ method, text, want string }{
+		{"Privacy.Except", `act: SEE_PROFILE user_ids: "friend" rule: REFUSED`, ""},
+		{"Privacy.Except", `act: SEE_BIO user_ids: "member" rule: REFUSED`, ""},
+		{"Privacy.Set", `act: SEE_BIO audience: FRIENDS`, "sailor"},
+	} {
+		s.act(step.method, step.text)
+		if card := s.card(caller(1, "friend"), caller(1, ann), 0); card.Avatar+card.Bio != step.want {
+			t.Errorf("after %s a friend gets %v", step.text, card)
+		}
+	}
+}
+
+func TestAProfileHasOnlyTheNumberOfItsOwner(t *testing.T) {
+	s, me, other := newStreet(t), caller(1, ann), "+15550000008"
+	if _, refused := s.try(me, "Profiles.Change", &pb.ChangeProfileRequest{PhoneNumber: &other}); refused == nil {
+		t.Error("ann shows somebody else's number")
+	}
+	s.act("Profiles.Change", `phone_number: "+15550000009"`)
+	s.callInside(caller(1, "stranger"), "Devices.Connect", &pb.ConnectDeviceRequest{IssuedAt: 200, PhoneNumber: 15550000009})
+	if s.rowsWith("+15550000009") > 0 {
+		t.Error("the number stays, although it has a new owner")
+	}
+}
+
+func TestTheBioOfSomebodyWhoIsBlockedIsNotShown(t *testing.T) {
+	s := newServer(t)
+	ann, ex, bio := s.signUp("ann"), s.signUp("ex"), "Ann, answer me"
+	s.send(ex, s.openDirect(ann, ex), "hi")
+	s.block(ann, ex)
+	do[*pb.ChangeProfileResponse](s, ex, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &ex.User, Bio: &bio})
+	if card := do[*pb.GetPeopleResponse](s, ann, "People.Get", &pb.GetPeopleRequest{UserIds: []string{"ex"}}).People[0]; card.Bio != "" {
+		t.Errorf("she reads %q", card.Bio)
+	}
+}

@@ -1,0 +1,59 @@
+package features_test
+
+import (
+	"fmt"
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+func TestAnExceptionCanBeEndedAfterTheLimitWasLowered(t *testing.T) {
+	s := newServer(t)
+	alice := s.signUp("alice")
+	for i := range 5 {
+		do[*pb.ExceptPrivacyResponse](s, alice, "Privacy.Except", &pb.ExceptPrivacyRequest{Act: pb.Act_SEE_PRESENCE, UserIds: []string{fmt.Sprint("friend", i)}, Rule: pb.ExceptPrivacyRequest_ALLOWED})
+	}
+	s.limit("max_privacy_exceptions", 2)
+	do[*pb.ExceptPrivacyResponse](s, alice, "Privacy.Except", &pb.ExceptPrivacyRequest{Act: pb.Act_SEE_PRESENCE, UserIds: []string{"friend0"}})
+}
+
+func TestAMinorIsToldWhyStrangersSeeLess(t *testing.T) {
+	s := newStreet(t)
+	s.act("Ages.Declare", `birth_date: "2011-06-01"`)
+	said := do[*pb.ExplainPrivacyResponse](s.server, caller(1, ann), "Privacy.Explain", &pb.ExplainPrivacyRequest{UserId: "stranger"})
+	if d := said.Decisions[0]; d.Allowed || d.Reason != pb.Reason_MINOR {
+		t.Errorf("the decision is %v", d)
+	}
+}
+
+func TestARuleWithTenThousandExceptionsIsNoDearerToAsk(t *testing.T) {
+	const most, atOnce = 10_000, 100
+	s := newServer(t)
+	policy, _ := entity.Profile("dev")
+	entity.PolicyKeyOf("max_privacy_exceptions").Set(&policy, most)
+	entity.StepReads.Set(&policy, 2000) // The least, so nothing may read all of them.
+	s.Policy(policy)
+	ann, first, other := s.signUp("ann"), s.signUp("p0"), s.signUp("other")
+	do[*pb.ChangeProfileResponse](s, ann, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: proto.String("Ann"), Bio: proto.String("gardener")})
+	req := &pb.ExceptPrivacyRequest{Act: pb.Act_SEE_BIO, Rule: pb.ExceptPrivacyRequest_REFUSED}
+	for i := range most {
+		if req.UserIds = append(req.UserIds, fmt.Sprint("p", i)); len(req.UserIds) == atOnce {
+			do[*pb.ExceptPrivacyResponse](s, ann, "Privacy.Except", req)
+			req.UserIds = nil
+		}
+	}
+	req.UserIds = []string{"other"}
+	if _, refused := s.try(ann, "Privacy.Except", req); refused == nil || refused.Code != entity.TooLarge {
+		t.Errorf("one more: %v, want too_large", refused)
+	}
+	if excepted, usual := s.card(first, ann, 0).Bio, s.card(other, ann, 0).Bio; excepted != "" || usual == "" {
+		t.Errorf("the excepted person sees %q and another one %q, want that only the second sees the bio", excepted, usual)
+	}
+	s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
+	if s.deleteAccount(ann); s.rowsWith("p9999") != 0 {
+		t.Error("exceptions have outlived their owner")
+	}
+}

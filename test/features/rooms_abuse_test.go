@@ -1,0 +1,151 @@
+package features_test
+
+import (
+	"testing"
+
+	"kith/actors/pb"
+)
+
+func TestWhomTheOwnerHasBlockedStaysOutOfTheRoom(t *testing.T) {
+	s := newServer(t)
+	ann, bob := s.signUp("ann"), s.signUp("bob")
+	room := s.openRoom(ann, "bob")
+	do[*pb.BlockResponse](s, ann, "Privacy.Block", &pb.BlockRequest{UserId: "bob"})
+	_, blocked := s.try(bob, "Rooms.Get", &pb.GetRoomRequest{ConversationId: room})
+	if s.seating(bob, room) != nil || blocked == nil {
+		t.Fatal("he may enter")
+	}
+	do[*pb.UnblockResponse](s, ann, "Privacy.Unblock", &pb.UnblockRequest{UserId: "bob"})
+	if s.seating(bob, room) == nil {
+		t.Error("he may not enter after the block has ended")
+	}
+	s.setStanding(ann, room, "bob", pb.RoomStanding_BANNED)
+	if _, banned := s.try(bob, "Rooms.Get", &pb.GetRoomRequest{ConversationId: room}); banned.Msg != blocked.Msg {
+		t.Errorf("a block says %q, want the same as a ban: %q", blocked.Msg, banned.Msg)
+	}
+}
+
+func TestAnAdminOfARoomHearsAllAndIsNotAboveTheOwnersBlock(t *testing.T) {
+	s := newServer(t)
+	ann, bob, eve := s.signUp("ann"), s.signUp("bob"), s.signUp("eve")
+	room := s.openRoom(ann, "bob", "eve")
+	s.appoint(ann, room, bob, pb.RoomStanding_ADMIN)
+	if s.block(bob, eve); len(s.seating(bob, room).Blocked) > 0 {
+		t.Error("an admin does not hear somebody whom they must moderate")
+	}
+	if s.block(ann, bob); s.seating(bob, room) != nil || s.setStanding(bob, room, "eve", pb.RoomStanding_BANNED) == nil {
+		t.Error("an admin whom the owner has blocked enters the room, or runs it")
+	}
+}
+
+func TestAMinorWhoIsAnAdminEntersOnlyTheRoomOfSomebodyClose(t *testing.T) {
+	s := newServer(t)
+	eve, mia := s.signUp("eve"), s.signUp("mia")
+	room := s.openRoom(eve, "mia")
+	s.appoint(eve, room, mia, pb.RoomStanding_ADMIN)
+	if s.turnsOutAMinor(mia); s.seating(mia, room) != nil {
+		t.Error("a minor may enter the room of a stranger")
+	}
+	do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "eve", FirstName: "Eve"})
+	if s.seating(mia, room) == nil {
+		t.Error("a minor may not enter the room of a contact")
+	}
+	if s.block(mia, eve); s.seating(mia, room) != nil {
+		t.Error("a minor may enter, and hears an owner whom they have blocked")
+	}
+}
+
+func TestTheRoomOfAMinorIsOnlyForThoseWhoMayWriteToThem(t *testing.T) {
+	s := newServer(t)
+	eve, mia := s.signUp("eve"), s.signUp("mia")
+	room := s.openRoom(eve, "mia")
+	s.appoint(eve, room, mia, pb.RoomStanding_ADMIN)
+	s.appoint(eve, room, mia, pb.RoomStanding_OWNER)
+	if s.turnsOutAMinor(mia); s.seating(eve, room) != nil || s.seating(mia, room) == nil {
+		t.Error("a stranger may enter the room of a minor, or the minor may not")
+	}
+	do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "eve", FirstName: "Eve"})
+	if s.seating(eve, room) == nil {
+		t.Error("a contact may not enter")
+	}
+}
+
+func TestAMinorWhoIsAnAdminDoesNotHearWhomTheyHaveBlocked(t *testing.T) {
+	s := newServer(t)
+	ann, eve, mia := s.signUp("ann"), s.signUp("eve"), s.signUp("mia")
+	s.turnsOutAMinor(mia)
+	do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "ann", FirstName: "Ann"})
+	room := s.openRoom(ann, "mia", "eve")
+	s.block(mia, eve)
+	if s.appoint(ann, room, mia, pb.RoomStanding_ADMIN); len(s.seating(mia, room).Blocked) != 1 {
+		t.Errorf("the seat is %v, want one that leaves eve out", s.seating(mia, room))
+	}
+}
+
+func TestNobodyRunsARoomWithoutAcceptingIt(t *testing.T) {
+	s := newServer(t)
+	eve, ann, ex := s.signUp("eve"), s.signUp("ann"), s.signUp("ex")
+	room := s.openRoom(eve, "ann", "ex")
+	s.block(ann, ex)
+	s.setStanding(eve, room, "ann", pb.RoomStanding_ADMIN)
+	if len(s.ownRooms(ann)) > 0 || len(s.seating(ann, room).Blocked) == 0 {
+		t.Fatal("she has the room in her list, or hears whom she has blocked, before she has answered")
+	}
+	s.setStanding(eve, room, "ann", pb.RoomStanding_KIND_UNSPECIFIED)
+	if s.acceptRole(ann, room) == nil {
+		t.Error("she accepts an offer that was taken back")
+	}
+	s.appoint(eve, room, ann, pb.RoomStanding_ADMIN)
+	s.setStanding(eve, room, "ex", pb.RoomStanding_ADMIN)
+	s.appoint(eve, room, ann, pb.RoomStanding_OWNER)
+	if s.acceptRole(ex, room) == nil {
+		t.Error("the offer of a former owner still holds")
+	}
+}
+
+func TestABlockBetweenTheOwnerAndAnAdminEndsTheRole(t *testing.T) {
+	for _, byOwner := range []bool{true, false} {
+		s := newServer(t)
+		ann, bob := s.signUp("ann"), s.signUp("bob")
+		room := s.openRoom(ann, "bob")
+		s.appoint(ann, room, bob, pb.RoomStanding_ADMIN)
+		if byOwner {
+			s.block(ann, bob)
+		} else {
+			s.block(bob, ann)
+		}
+		all := do[*pb.RoomStandingsResponse](s, ann, "Rooms.Standings", &pb.RoomStandingsRequest{ConversationId: room}).People
+		if len(all) != 1 || len(s.ownRooms(bob)) > 0 {
+			t.Errorf("by the owner: %v; the standings are %v, and he runs %v", byOwner, all, s.ownRooms(bob))
+		}
+	}
+}
+
+func TestABlockEndsARoleAlsoIfItIsOlderThanTheOwner(t *testing.T) {
+	for _, heir := range []string{"ann", "eve"} {
+		s := newServer(t)
+		first, ann, eve := s.signUp("olivia"), s.signUp("ann"), s.signUp("eve")
+		room := s.openRoom(first, "ann", "eve")
+		s.appoint(first, room, ann, pb.RoomStanding_ADMIN)
+		s.appoint(first, room, eve, pb.RoomStanding_ADMIN)
+		s.block(ann, eve)
+		s.appoint(first, room, caller(1, heir), pb.RoomStanding_OWNER)
+		if all := do[*pb.RoomStandingsResponse](s, first, "Rooms.Standings", &pb.RoomStandingsRequest{ConversationId: room}).People; len(all) != 2 {
+			t.Errorf("%s is the owner, and the standings are %v", heir, all)
+		}
+	}
+}
+
+func TestAMinorIsNoAdminOfTheRoomOfAStranger(t *testing.T) {
+	s := newServer(t)
+	ann, eve, mia := s.signUp("ann"), s.signUp("eve"), s.signUp("mia")
+	s.turnsOutAMinor(mia)
+	do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "ann", FirstName: "Ann"})
+	room := s.openRoom(ann, "mia", "eve")
+	s.appoint(ann, room, mia, pb.RoomStanding_ADMIN)
+	s.appoint(ann, room, eve, pb.RoomStanding_ADMIN)
+	s.appoint(ann, room, eve, pb.RoomStanding_OWNER)
+	if all := do[*pb.RoomStandingsResponse](s, eve, "Rooms.Standings", &pb.RoomStandingsRequest{ConversationId: room}).People; len(all) != 2 {
+		t.Errorf("the standings are %v; the minor would inherit the words of a stranger", all)
+	}
+}

@@ -1,0 +1,118 @@
+package features_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+func TestChangesBetweenMessagesDoNotKeepThemFromExpiring(t *testing.T) {
+	s := newServer(t)
+	team, who := s.joined(1)
+	do[*pb.SetAutoDeleteResponse](s, who[0], "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team, Seconds: 3600})
+	seq := s.send(who[0], team, "first")
+	for i := range 1200 {
+		req := &pb.ReactRequest{ConversationId: team, Seq: seq}
+		if i%2 == 0 {
+			req.Emoji = []string{"👍"}
+		}
+		do[*pb.ReactResponse](s, who[0], "Reactions.React", req)
+	}
+	s.send(who[0], team, "second")
+	s.after(2 * time.Hour)
+	if got := s.texts(who[0], team); len(got) != 0 {
+		t.Errorf("after an hour, the messages are %q", got)
+	}
+}
+
+// A device is away while messages are deleted automatically. When it returns, it receives
+// their expiry, the other events among them, and the messages that are left.
+func TestWhoWasAwayWhileMessagesExpiredRecovers(t *testing.T) {
+	s := newServer(t)
+	team, who := s.joined(1)
+	ann, ref := who[0], entity.Conversation(1, team)
+	heard := s.send(ann, team, "heard")
+	do[*pb.SetAutoDeleteResponse](s, ann, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team, Seconds: 3600})
+	s.send(ann, team, "for an hour")
+	s.send(ann, team, "for an hour")
+	do[*pb.JoinResponse](s, caller(1, "bob"), "Groups.Join", &pb.JoinRequest{ConversationId: team})
+	s.send(ann, team, "for an hour")
+	s.after(2 * time.Hour)
+	s.send(ann, team, "alive")
+
+	policy, _ := entity.Profile("dev")
+	if p := s.reg.Position(s.Rows(), ref, ann, &policy, 1); heard+1 < p.Floor {
+		t.Errorf("a device that has received seq %d cannot recover: the floor is %d", heard, p.Floor)
+	}
+	for limit := 1; limit < 8; limit++ {
+		var got []string
+		for at, more := heard, true; more; {
+			page := s.reg.Replay(s.Rows(), ref, ann, &policy, at, limit)
+			if page.Err != nil || len(page.Events) > limit {
+				t.Fatalf("%d events after %d: %v", len(page.Events), at, page.Err)
+			}
+			for _, e := range page.Events {
+				if hole, ok := e.Body.(*pb.Hole); e.Seq != at+1 && (!ok || hole.From != at+1) {
+					t.Errorf("%s %d comes after %d", e.Type.Name, e.Seq, at)
+				}
+				at = e.Seq
+				got = append(got, e.Type.Name)
+			}
+			more = page.More
+		}
+		if want := "AutoDeleteChanged Hole MemberJoined Hole MessagesExpired MessageSent"; strings.Join(got, " ") != want {
+			t.Errorf("in pages of %d they receive %q, want %q", limit, got, want)
+		}
+	}
+}
+
+func TestMessagesOfAThousandAuthorsExpire(t *testing.T) {
+	s := newServer(t)
+	team, who := s.joined(1200)
+	s.send(who[0], team, "stays")
+	do[*pb.SetAutoDeleteResponse](s, who[0], "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team, Seconds: 36000})
+	seq := uint64(1)
+	// Each has read the earlier messages, so their own message counts as their marker.
+	for _, c := range who {
+		do[*pb.MarkReadResponse](s, c, "Receipts.MarkRead", &pb.MarkReadRequest{ConversationId: team, Seq: seq})
+		seq = s.send(c, team, "hi")
+	}
+	s.after(11 * time.Hour)
+	if got := s.texts(who[0], team); strings.Join(got, " ") != "stays" {
+		t.Errorf("after their time there are %d messages: %q", len(got), got)
+	}
+}
+
+func TestWhoChangesTheTimeWithoutSendingCanAlwaysChangeIt(t *testing.T) {
+	s := newServer(t)
+	team, who := s.joined(1)
+	for i := range 100 {
+		do[*pb.SetAutoDeleteResponse](s, who[0], "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team, Seconds: uint32(i%2) * 60})
+	}
+	for range 50 { // Each setting leaves no row when its messages have expired.
+		do[*pb.SetAutoDeleteResponse](s, who[0], "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team, Seconds: 60})
+		s.send(who[0], team, "for a minute")
+		do[*pb.SetAutoDeleteResponse](s, who[0], "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team})
+		s.send(who[0], team, "stays")
+		s.after(2 * time.Minute)
+	}
+	if got := s.texts(who[0], team); len(got) != 50 {
+		t.Errorf("%d messages stay, want 50", len(got))
+	}
+}
+
+func TestNobodyCanKeepTheOtherFromChangingTheTime(t *testing.T) {
+	s := newServer(t)
+	alice, bob := caller(1, "alice"), caller(1, "bob")
+	ab := s.openDirect(alice, bob)
+	for i := range uint32(64) {
+		do[*pb.SetAutoDeleteResponse](s, bob, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: ab, Seconds: (365 - i) * 86400})
+		s.send(bob, ab, ".")
+	}
+	if _, refused := s.try(alice, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: ab}); refused != nil {
+		t.Errorf("alice gets %v, want to turn it off", refused)
+	}
+}

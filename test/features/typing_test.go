@@ -1,0 +1,39 @@
+package features_test
+
+import (
+	"slices"
+	"testing"
+
+	"kith/actors/entity"
+	"kith/actors/feature"
+	"kith/actors/pb"
+)
+
+// Typing signals are limited in frequency, but the end of typing must always be shown.
+func TestOnlyWhoStopsTypingEndsAState(t *testing.T) {
+	reg, err := entity.New(feature.All...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for number, name := range pb.Activity_name {
+		activity := pb.Activity(number)
+		if got := reg.ByName("Typing.Type").Ends(&pb.TypeRequest{Activity: activity}); got != (activity == pb.Activity_IDLE) {
+			t.Errorf("%s ends a state: %v", name, got)
+		}
+	}
+}
+
+func TestWhoIsBlockedSeesNoTypingInAGroup(t *testing.T) {
+	s := newServer(t)
+	ann, bob, cid := s.signUp("ann"), s.signUp("bob"), s.signUp("cid")
+	group := s.openGroup(ann)
+	s.enter(bob, group)
+	s.enter(cid, group)
+	s.block(ann, bob)
+	var heard []uint64
+	s.Heard = func(e *entity.Event) { heard = append(heard, e.Audience.Users...) }
+	do[*pb.TypeResponse](s, ann, "Typing.Type", &pb.TypeRequest{ConversationId: group})
+	if slices.Contains(heard, bob.Number) || !slices.Contains(heard, cid.Number) {
+		t.Errorf("%v see it, want %d and not %d", heard, cid.Number, bob.Number)
+	}
+}
