@@ -28,7 +28,7 @@ func TestAYear(t *testing.T) {
 	}
 }
 
-// The host sweeps all entities of a tenant when this number changes. accounts/changed.txt shows what the sweep does.
+// The host sweeps all entities of a tenant when this number changes. accounts/idle_policy.txt shows what the sweep does.
 func TestANewLimitForIdleAccountsCausesASweep(t *testing.T) {
 	reg := newServer(t).reg
 	policy, _ := entity.Profile("dev")

@@ -1,8 +1,8 @@
 // Package accounts lets people have a copy of everything that is stored about them, and delete it.
 //
 // export.go decides when they can download the copy; package archive makes it. accounts.go decides
-// when somebody is erased, and idle.go does it for people who no longer come. erasing.go erases their
-// own rows and tells all places that may know them, and forgetting.go is what these places do.
+// when somebody is erased, and idle.go does it for people who no longer come. erase_user.go erases their
+// own rows and tells all places that may know them, and erase_references.go is what these places do.
 //
 // Other features take part with a hook After(AccountErased), which runs on the person, or
 // Before(ForgetPersonRequest), which runs on each of their conversations. Rows need no code: the

@@ -1,5 +1,5 @@
 // Package ages keeps children out and makes minors known, in tenants that ask for the age. Of a
-// birth date it stores only the age band. reports.go has what others say about it, and checking.go
+// birth date it stores only the age band. reports.go has what others say about it, and review.go
 // what the tenant decides then.
 package ages
 

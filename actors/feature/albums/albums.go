@@ -1,7 +1,7 @@
 // Package albums collects pictures and films in tribes and on pages. An album is a post, and its items are rows.
 // conversation.AlbumFilter decides who sees an item, also for the feature files.
 //
-// albums.go makes, changes and deletes albums, items.go fills them, show.go shows them, and pleas.go lets
+// albums.go makes, changes and deletes albums, items.go fills them, queries.go shows them, and removal_requests.go lets
 // people have a picture of them removed.
 package albums
 

@@ -3,7 +3,7 @@
 // by the follower in internal/service/assistants.
 //
 // In the conversation, questions.go finds the questions, answers.go grows and ends their answers, context.go reads what a
-// model is shown, and receipts.go says that afterwards. With the person, grants.go has what they allow, and uses.go admits and records their questions.
+// model is shown, and receipts.go says that afterwards. With the person, grants.go has what they allow, and usage.go admits and records their questions.
 package assistants
 
 import (

@@ -1,4 +1,4 @@
-// Package catchup tells people what they have missed, without a model. stretch.go reads messages as the caller may see them, and
+// Package catchup tells people what they have missed, without a model. log_range.go reads messages as the caller may see them, and
 // rank.go picks those that matter.
 package catchup
 

@@ -1,7 +1,7 @@
 // Package comments keeps the comments on posts. Those on one post are a conversation, its thread, in which the features
 // messages and reactions write; package conversation decides who may (threads.go there).
 //
-// comments.go opens and ends threads, lists.go keeps the comments in two levels and in their orders, announce.go tells
+// comments.go opens and ends threads, lists.go keeps the comments in two levels and in their orders, signals.go tells
 // those who have a thread open, and notices.go those whom a comment concerns.
 package comments
 

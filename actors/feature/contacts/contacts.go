@@ -1,7 +1,7 @@
 // Package contacts lets people save others under names of their own, which nobody else sees, and
 // find those whose phone numbers they have.
 //
-// importing.go has the address book of a user. It looks from the user's side for those who are not
+// import.go has the address book of a user. It looks from the user's side for those who are not
 // here yet, so nothing about them is stored anywhere else, and the book can be deleted at
 // once. numbers.go says who has a phone number, and who may know it.
 package contacts

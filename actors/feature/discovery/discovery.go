@@ -1,7 +1,7 @@
 // Package discovery finds tribes, channels, gatherings and pages that are open to strangers, and recommends some of them.
 //
 // listing.go says what can be found and under which keys. conversations.go, gatherings.go and pages.go tell the shelves when that changes, and
-// shelves.go keeps those. discovery.go looks there, and reads each hit from its owner. recommend.go does so for a person's tags and areas.
+// directory.go keeps those. discovery.go looks there, and reads each hit from its owner. recommend.go does so for a person's tags and areas.
 package discovery
 
 import (

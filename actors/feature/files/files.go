@@ -3,9 +3,9 @@
 //
 // Three entities know a file:
 //
-//	its owner        has its row, their quota, and counts the messages that carry it (own.go)
-//	a conversation   has the messages, and decides who may fetch what they carry (attached.go)
-//	a shelf          counts the files with equal content, and discards their object with the last (shelves.go)
+//	its owner        has its row, their quota, and counts the messages that carry it (owner.go)
+//	a conversation   has the messages, and decides who may fetch what they carry (attachments.go)
+//	a shelf          counts the files with equal content, and discards their object with the last (blob_index.go)
 package files
 
 import (

@@ -1,8 +1,8 @@
 // Package friends lets two people become friends, in the way that each of them has chosen.
 //
-// The entity of the pair (see decide.go) decides who is a friend of whom. It is told what each of
+// The entity of the pair (see pair.go) decides who is a friend of whom. It is told what each of
 // the two wants, and tells both what has become of it, in the same order. So their lists agree as
-// soon as all tells have arrived. The user's own entity (asking.go) limits what they send, and
+// soon as all tells have arrived. The user's own entity (requests.go) limits what they send, and
 // rules.go applies the rules of whoever is asked.
 package friends
 

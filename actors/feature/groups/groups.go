@@ -1,11 +1,11 @@
 // Package groups implements conversations with roles: an owner, admins and members. It also
 // has everything that channels share with groups; package channels has the rest.
 //
-// groups.go creates groups and changes their settings, joining.go lets people in, invitations.go
+// groups.go creates groups and changes their settings, join.go lets people in, invitations.go
 // asks those who decide for themselves, members.go lists people, changes their roles and removes
 // them, bans.go keeps the bans, and minors.go takes back what a wrong age has allowed. roles.go has custom roles,
-// cards.go titles and attributes, restrictions.go what ends after a time, requests.go and links.go two more ways in,
-// and log.go the admin log.
+// cards.go titles and attributes, restrictions.go what ends after a time, join_requests.go and links.go two more ways in,
+// and admin_log.go the admin log.
 package groups
 
 import (

@@ -1,7 +1,7 @@
 // Package live shows the members of a conversation where somebody is, for as long as that person chooses. The message
 // has no point. Points are signals, and one row has the last one until the live location ends.
 //
-// live.go begins and ends it in the conversation, moving.go has the points and who comes near, and sender.go what
+// live.go begins and ends it in the conversation, updates.go has the points and who comes near, and sender.go what
 // the sender's own entity decides.
 package live
 

@@ -1,7 +1,7 @@
 // Package notices keeps the notices of a person, and decides when one of them rings. Other features send them with
 // conversation.Notify, and push brings them to devices.
 //
-// causes.go has what a notice stands for, and rings.go when and how often it rings.
+// causes.go has what a notice stands for, and alerts.go when and how often it rings.
 package notices
 
 import (

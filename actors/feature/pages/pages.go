@@ -2,8 +2,8 @@
 // they write. Following somebody is being a member of their page, so there are no other rows about
 // it, except that each person's own entity lists whom they follow.
 //
-// pages.go opens pages and lists who follows whom, following.go lets people in, asks the owner and
-// keeps others away, and counting.go keeps the numbers on people's cards. minors.go ends follows
+// pages.go opens pages and lists who follows whom, follow.go lets people in, asks the owner and
+// keeps others away, and counts.go keeps the numbers on people's cards. minors.go ends follows
 // that began while somebody had a wrong age.
 package pages
 

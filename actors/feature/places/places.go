@@ -1,7 +1,7 @@
 // Package places puts open groups and channels on the map, where every adult can find them.
 //
 // The conversation's own row says where it is (places.go). A district knows which conversations may be there, and each
-// answer asks them (district.go). Each place is that of the admin who has put it there, and one person has few (own.go).
+// answer asks them (district.go). Each place is that of the admin who has put it there, and one person has few (owner.go).
 package places
 
 import (

@@ -6,7 +6,7 @@
 // receiver composes the notification from what they can read at that moment (compose.go), and the gateway tells them
 // how it has ended. Until then a timer reminds the gateway, so nothing is lost in a crash.
 //
-// tokens.go keeps the addresses of devices, settings.go what people have chosen, and attention.go whether they are there.
+// tokens.go keeps the addresses of devices, settings.go what people have chosen, and foreground.go whether they are there.
 package push
 
 import (

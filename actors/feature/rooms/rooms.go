@@ -1,7 +1,7 @@
 // Package rooms implements conversations in which nothing that is said is stored. To be in a room is to be subscribed to its
 // channel, which only the gateway knows: see gateway/session/rooms.go.
 //
-// rooms.go creates, changes and dissolves rooms, talking.go sends messages and says who is there, standings.go has mutes
+// rooms.go creates, changes and dissolves rooms, messages.go sends messages and says who is there, statuses.go has mutes
 // and bans, roles.go admins and owners, and attributes.go the values of apps.
 package rooms
 

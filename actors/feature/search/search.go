@@ -1,7 +1,7 @@
 // Package search finds messages, people and conversations.
 //
 // Package wording cuts texts into terms, and compares them with what somebody has typed. index.go keeps the index,
-// walk.go finds in it where a conversation may have a word, and within.go reads these messages as the caller may see them.
+// scanner.go finds in it where a conversation may have a word, and within.go reads these messages as the caller may see them.
 // comments.go does so in the threads of a tribe or a page. search.go puts the messages of all dialogs into pages. names.go and frequent.go are about people and conversations.
 package search
 

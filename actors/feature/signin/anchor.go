@@ -11,7 +11,7 @@ import (
 
 // Whoever holds an unlocked phone can prove the names of its account: the address, the number and other services.
 // They can do all that the owner can, except to have been there first. So the oldest name is the account's anchor.
-// It can take the account back (takeback.go), also for a week after it has left, and past a second password of the
+// It can take the account back (reclaim.go), also for a week after it has left, and past a second password of the
 // last week. Nothing else has such a way back, so whatever the owner removes besides is gone for good.
 //
 // A name that will be the anchor in some days has no way back yet. So until then no code can displace it.

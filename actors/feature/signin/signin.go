@@ -2,11 +2,11 @@
 // signatures, and tells the entities here what was proved.
 //
 // attempts.go and names.go run on the entity of an address or another name: they count guesses, and lead
-// to the user. The rest runs on the user: enter.go decides whether proofs are enough, trust.go what a
+// to the user. The rest runs on the user: login.go decides whether proofs are enough, trust.go what a
 // device may do afterwards, credentials.go changes the ways to sign in, and numbers.go the phone number.
 // reset.go is the way in without the second password. reminders.go asks about each new device a second
-// time, and strangers.go removes one that was not the owner's. If a thief has got further, anchor.go says
-// who wins, and takeback.go gives them the account.
+// time, and unrecognized_devices.go removes one that was not the owner's. If a thief has got further, anchor.go says
+// who wins, and reclaim.go gives them the account.
 package signin
 
 import (

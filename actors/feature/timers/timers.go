@@ -1,5 +1,5 @@
 // Package timers does things in a conversation at a set time: autodelete.go deletes old
-// messages, scheduled.go sends scheduled ones, and booked.go limits these.
+// messages, scheduled.go sends scheduled ones, and quota.go limits these.
 package timers
 
 import (

@@ -2,7 +2,7 @@
 // and bans are in package groups.
 //
 // tribes.go founds and changes tribes, names.go keeps them from looking alike, members.go notes who comes and
-// goes, groups.go has the groups of a tribe, ending.go dissolves one, reports.go and cases.go bring
+// goes, groups.go has the groups of a tribe, dissolve.go dissolves one, reports.go and cases.go bring
 // complaints to its moderators, and operator.go those that they cannot decide to whoever runs the server.
 package tribes
 
