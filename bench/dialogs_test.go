@@ -58,11 +58,11 @@ func newDialogUser(b testing.TB) *dialogUser {
 }
 
 // start starts the host, with followers.
-func (m *dialogUser) start(followers map[string]host.Follower) {
+func (m *dialogUser) start(followers map[string]host.Consumer) {
 	var err error
 	m.host, err = host.Start(host.Config{
-		Registry: m.reg, Storage: m.store, Log: slog.New(slog.DiscardHandler), Followers: followers,
-		Tenants: map[string]*entity.Policy{tenant: benchPolicy(m.b)}, Fatal: func(err error) { panic(err) }, Adviser: recorder{},
+		Registry: m.reg, Storage: m.store, Log: slog.New(slog.DiscardHandler), Consumers: followers,
+		Tenants: map[string]*entity.Policy{tenant: benchPolicy(m.b)}, Fatal: func(err error) { panic(err) }, Resolver: recorder{},
 	})
 	if err != nil {
 		m.b.Fatal(err)

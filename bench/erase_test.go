@@ -63,8 +63,8 @@ func (m *dialogUser) erasure() uint32 {
 // A recorder answers the questions that go outside of the server.
 type recorder struct{}
 
-// Answer implements host.Adviser.
-func (recorder) Answer(q *entity.Question, done func()) {
+// Answer implements host.ExternalResolver.
+func (recorder) Answer(q *entity.PendingAsk, done func()) {
 	q.Answer(q.Method.NewReply(), nil)
 	go done() // It ends when done returns.
 }

@@ -26,7 +26,7 @@ func BenchmarkFollowers(b *testing.B) {
 	f := &idle{}
 	client := clientCost(b, dialects[0].Dialect)
 	without := newWorld(b, dialects[0].Dialect, runtime.GOMAXPROCS(0), nil)
-	with := newWorld(b, dialects[0].Dialect, runtime.GOMAXPROCS(0), map[string]host.Follower{"webhooks": f})
+	with := newWorld(b, dialects[0].Dialect, runtime.GOMAXPROCS(0), map[string]host.Consumer{"webhooks": f})
 	var plain, followed, more []float64
 	b.ResetTimer()
 	for range turns {
@@ -56,7 +56,7 @@ type idle struct{ handled atomic.Int64 }
 
 func (*idle) Wants(entity.Tenant) bool { return true }
 
-func (f *idle) Handle(_ entity.Entry, done func(error)) {
+func (f *idle) Handle(_ entity.JournalEntry, done func(error)) {
 	f.handled.Add(1)
 	go done(nil) // It ends when done returns.
 }
@@ -91,7 +91,7 @@ func BenchmarkPast(b *testing.B) {
 	stop()
 	f := &idle{}
 	historian := entity.Feature{Name: "historian", Parts: []entity.Part{
-		entity.FollowedBy(entity.Follower{Name: "historian", Events: []proto.Message{&pb.MessageSent{}}, Past: true}),
+		entity.ConsumedBy(entity.Consumer{Name: "historian", Events: []proto.Message{&pb.MessageSent{}}, Backfill: true}),
 	}}
 	reg, err := entity.New(append(slices.Clone(feature.All), historian)...)
 	if err != nil {
@@ -100,7 +100,7 @@ func BenchmarkPast(b *testing.B) {
 	began := cpuOf(b, syscall.RUSAGE_SELF)
 	b.ResetTimer()
 	m.reg = reg
-	m.start(map[string]host.Follower{"historian": f})
+	m.start(map[string]host.Consumer{"historian": f})
 	with, withSlow := took()
 	for f.handled.Load() < int64(b.N) {
 		time.Sleep(time.Millisecond)

@@ -77,7 +77,7 @@ func BenchmarkMay(b *testing.B) {
 	w.call(friend, "Privacy.Except", &pb.ExceptPrivacyRequest{Act: pb.Act_INVITE, UserIds: []string{"somebody"}, Rule: pb.ExceptPrivacyRequest_REFUSED})
 	r := w.hub.Registry
 	call := &entity.Call{Method: r.ByName("Groups.MayAdd"), To: friend.Ref(), Caller: me, Req: &pb.MayAddRequest{UserId: "friend0"}}
-	view, turn := w.store.Snapshot(), entity.Turn{Now: time.Now(), Policy: benchPolicy(b)}
+	view, turn := w.store.Snapshot(), entity.Env{Now: time.Now(), Policy: benchPolicy(b)}
 	defer func() { _ = view.Close() }() // It only reads.
 	b.ReportAllocs()
 	began := cpuOf(b, syscall.RUSAGE_SELF)

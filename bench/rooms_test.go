@@ -14,14 +14,14 @@ import (
 // everywhere stands for the gateway: everybody is in every room.
 type everywhere struct{}
 
-func (everywhere) Inside(entity.Ref, uint64) bool                       { return true }
-func (everywhere) Guests(entity.Ref, uint64, int) ([]entity.Guest, int) { return nil, 0 }
+func (everywhere) InRoom(entity.Ref, uint64) bool                             { return true }
+func (everywhere) Occupants(entity.Ref, uint64, int) ([]entity.Occupant, int) { return nil, 0 }
 
 // BenchmarkRoom measures what is said in a room beside a message to a group, through the real host and store, one at a
 // time. Nobody listens: BenchmarkPublished in package session measures that.
 func BenchmarkRoom(b *testing.B) {
 	w := newLoginServer(b, 0)
-	w.host.Guests = everywhere{}
+	w.host.Rooms = everywhere{}
 	number, _ := w.host.Tenant(tenant)
 	for _, key := range []string{"room_messages_per_second", "speaker_messages_per_minute"} {
 		entity.PolicyKeyOf(key).Set(w.host.Policy(number), 1_000_000_000) // More than a configuration may say.

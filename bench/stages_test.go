@@ -73,7 +73,7 @@ type stagedServer struct {
 }
 
 type job struct {
-	box *host.Box
+	box *host.Activation
 	job *host.Job
 }
 
@@ -97,16 +97,16 @@ func (l *stagedConn) Write(b []byte) int {
 
 // A stagedServer implements host.Scheduler, host.Clock and session.Flusher.
 
-func (*stagedServer) Spawn(*host.Box)                         {}
-func (*stagedServer) Stop(*host.Box)                          {}
+func (*stagedServer) Spawn(*host.Activation)                  {}
+func (*stagedServer) Stop(*host.Activation)                   {}
 func (*stagedServer) Wake()                                   {}
 func (*stagedServer) Flush()                                  {}
-func (y *stagedServer) Send(b *host.Box, j *host.Job)         { y.jobs = append(y.jobs, job{b, j}) }
+func (y *stagedServer) Send(b *host.Activation, j *host.Job)  { y.jobs = append(y.jobs, job{b, j}) }
 func (y *stagedServer) Query(f func()) bool                   { y.queries = append(y.queries, f); return true }
 func (*stagedServer) After(time.Duration, func()) func() bool { return func() bool { return true } }
 func (*stagedServer) Now() time.Time                          { return time.Now() }
 func (*stagedServer) Elapsed() time.Duration                  { return time.Since(epoch) }
-func (*stagedServer) Witness() (w host.Witness)               { return w }
+func (*stagedServer) Status() (w host.ClockStatus)            { return w }
 
 var epoch = time.Now()
 

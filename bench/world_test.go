@@ -81,7 +81,7 @@ func openStore(b testing.TB) *storage.DB {
 
 // newWorld starts a server, connects all people and sends one message in each
 // direction, so that the benchmark measures the steady state. followers may be nil.
-func newWorld(b testing.TB, d wire.Dialect, loops int, followers map[string]host.Follower) *world {
+func newWorld(b testing.TB, d wire.Dialect, loops int, followers map[string]host.Consumer) *world {
 	w := &world{b: b, dialect: d, store: &counting{DB: openStore(b)}}
 	r, policy := registry(b), benchPolicy(b)
 	hub, err := session.NewHub(session.Config{Registry: r, Version: "bench"})
@@ -93,7 +93,7 @@ func newWorld(b testing.TB, d wire.Dialect, loops int, followers map[string]host
 	w.host, err = host.Start(host.Config{
 		Registry: r, Storage: w.store, Listener: hub, Log: slog.New(slog.DiscardHandler),
 		Tenants: map[string]*entity.Policy{tenant: policy}, Fatal: func(err error) { panic(err) },
-		Followers: followers,
+		Consumers: followers,
 	})
 	if err != nil {
 		b.Fatal(err)

@@ -58,7 +58,7 @@ func (s *site) link(n ast.Node, written []byte) {
 
 // address returns where a method or an event is described, or "".
 func (s *site) address(name string) string {
-	if m := s.Registry.ByName(name); m != nil && m.Offered() {
+	if m := s.Registry.ByName(name); m != nil && m.IsPublic() {
 		return home + "/" + name
 	}
 	if s.events[name] != nil {

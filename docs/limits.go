@@ -14,7 +14,7 @@ import (
 // respect. All others are left out, so that the pages do not tell how fast to guess codes and phone
 // numbers, which age to claim, or what the server does silently.
 func public(k *entity.PolicyKey) bool {
-	if k == nil || k.Told || path.Base(k.Owner) == "signin" || strings.HasSuffix(k.Name, "_lookups") {
+	if k == nil || k.ServerSet || path.Base(k.Owner) == "signin" || strings.HasSuffix(k.Name, "_lookups") {
 		return false
 	}
 	words := strings.Split(k.Name, "_")

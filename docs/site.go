@@ -49,7 +49,7 @@ func newSite(server Server) *site {
 		types: map[string]protoreflect.Descriptor{}, layout: must(template.ParseFS(embedded, "look/page.html")),
 	}
 	packages := map[protoreflect.FullName]bool{}
-	for _, m := range server.Registry.Offered() {
+	for _, m := range server.Registry.PublicMethods() {
 		pkg := m.New().ProtoReflect().Descriptor().ParentFile().Package()
 		rpc := must(protoregistry.GlobalFiles.FindDescriptorByName(pkg + "." + protoreflect.FullName(m.Name))).(protoreflect.MethodDescriptor)
 		s.methods, packages[pkg] = append(s.methods, &method{Method: m, rpc: rpc}), true

@@ -9,22 +9,22 @@ import (
 	"kith/actors/entity"
 )
 
-// Lost is a gap: rows between two readable ones that cannot be read. A nil key stands
+// Gap is a gap: rows between two readable ones that cannot be read. A nil key stands
 // for the beginning or the end of the store.
-type Lost struct {
+type Gap struct {
 	After, Before []byte
 	File          string // the damaged file
 }
 
-// Around returns a reader that skips damaged rows as if they did not exist. lost is
+// SkipDamaged returns a reader that skips damaged rows as if they did not exist. lost is
 // called once for each gap that a scan of the whole store finds. One goroutine at a time may read.
-func Around(v *View, lost func(Lost)) entity.Reader {
+func SkipDamaged(v *View, lost func(Gap)) entity.Reader {
 	return &around{view: v, lost: lost}
 }
 
 type around struct {
 	view *View
-	lost func(Lost)
+	lost func(Gap)
 	gaps []gap // measured so far
 }
 
@@ -74,7 +74,7 @@ func (a *around) Scan(lower, upper []byte, reverse bool, yield func(key, val []b
 			return skipErr
 		}
 		if everything {
-			a.lost(Lost{last, next, damagedFile(err)})
+			a.lost(Gap{last, next, damagedFile(err)})
 		}
 		if next == nil {
 			return nil

@@ -46,9 +46,9 @@ type Config struct {
 	// writes. Up to four of them exist while the disk is slow. Default 64 MiB.
 	MemTableBytes int64
 
-	// Fleeting says that rows are deleted within seconds, and seldom read. Then they are not compressed, and compactions
+	// ShortLived says that rows are deleted within seconds, and seldom read. Then they are not compressed, and compactions
 	// begin later, when most of what they would copy is gone. 53 → 46 µs a message on three nodes, kith load direct.
-	Fleeting bool
+	ShortLived bool
 
 	// MaxOpenFiles bounds the table files that are open at the same time. They count
 	// against the process's limit of file descriptors, like sockets. Default
@@ -186,7 +186,7 @@ func (d *DB) pebbleOptions(fresh bool) *pebble.Options {
 	for i := range o.Levels {
 		o.Levels[i].FilterPolicy = bloom.FilterPolicy(bloomBitsPerKey)
 	}
-	if d.cfg.Fleeting {
+	if d.cfg.ShortLived {
 		o.L0CompactionThreshold = l0Fleeting
 		o.ApplyCompressionSettings(func() pebble.DBCompressionSettings { return pebble.DBCompressionNone })
 	}

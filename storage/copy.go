@@ -11,8 +11,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// A Copied is the progress of Copy.
-type Copied struct {
+// A CopyProgress is the progress of Copy.
+type CopyProgress struct {
 	Files int   `json:"files"`
 	Bytes int64 `json:"bytes"`
 }
@@ -23,7 +23,7 @@ type Copied struct {
 // in the original are not valid in it. An interrupted copy cannot be opened, and no
 // empty store is created in its place. If progress is not nil, it is called after each
 // file.
-func Copy(from, to string, progress func(Copied)) (done Copied, err error) {
+func Copy(from, to string, progress func(CopyProgress)) (done CopyProgress, err error) {
 	cfg := Config{Dir: from, ReadOnly: true}
 	cfg.setDefaults()
 	dir, err := openDir(&cfg)
@@ -57,7 +57,7 @@ func draft(disk vfs.FS, to string, fill func(draft string) error) error {
 	if len(files) > 0 {
 		return fmt.Errorf("%s is not empty: it contains %s; choose a new directory", to, files[0])
 	}
-	made := disk.PathJoin(to) + DraftSuffix
+	made := disk.PathJoin(to) + TempSuffix
 	if err := disk.RemoveAll(made); err != nil {
 		return err
 	}
@@ -83,18 +83,18 @@ func makeInside(disk vfs.FS, dir string) error {
 	if _, err := disk.Stat(around); !errors.Is(err, fs.ErrNotExist) {
 		return errors.Join(err, makeDir(&Config{FS: disk, Dir: dir}, disk))
 	}
-	inside := disk.PathJoin(around+DraftSuffix, disk.PathBase(dir))
+	inside := disk.PathJoin(around+TempSuffix, disk.PathBase(dir))
 	if err := makeDir(&Config{FS: disk, Dir: inside}, disk); err != nil {
 		return err
 	}
-	if err := disk.Rename(around+DraftSuffix, around); err != nil {
+	if err := disk.Rename(around+TempSuffix, around); err != nil {
 		return err
 	}
 	return syncDir(disk, disk.PathDir(around))
 }
 
 // copyFiles copies the files of a store, except its identity.
-func copyFiles(from, to string, progress func(Copied)) (done Copied, err error) {
+func copyFiles(from, to string, progress func(CopyProgress)) (done CopyProgress, err error) {
 	files, err := os.ReadDir(from)
 	if err != nil {
 		return done, err

@@ -119,7 +119,7 @@ func TestACopyIsAnotherStoreWithTheSameRows(t *testing.T) {
 	born := d.Incarnation()
 	mustClose(t, d)
 	calls := 0
-	done, err := Copy(from, to, func(Copied) { calls++ })
+	done, err := Copy(from, to, func(CopyProgress) { calls++ })
 	if err != nil || done.Files == 0 || done.Bytes == 0 || calls != done.Files {
 		t.Fatalf("copied %+v with %d calls: %v", done, calls, err)
 	}

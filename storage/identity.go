@@ -26,14 +26,14 @@ const FormatVersion = 2
 
 // These errors say why a directory is refused, and what to do.
 var (
-	ErrInUse   = errors.New("it is already open, in another process or in this one; stop that one first")
-	ErrForeign = errors.New("the directory is not a store, because it has no file KITH, and it is not empty; choose an empty one")
-	ErrVersion = errors.New("it was written by a different version of this program; use that version")
-	ErrDamaged = errors.New("the store is damaged; kith verify shows the damage, kith restore replaces the store by a backup or saves what is left")
-	ErrHalf    = errors.New("a restore into it was interrupted; run it again")
-	ErrMissing = errors.New("there is no store")
-	ErrFull    = errors.New("the disk is full; free some space first")
-	ErrStuck   = errors.New("the disk is stuck")
+	ErrInUse             = errors.New("it is already open, in another process or in this one; stop that one first")
+	ErrForeign           = errors.New("the directory is not a store, because it has no file KITH, and it is not empty; choose an empty one")
+	ErrVersion           = errors.New("it was written by a different version of this program; use that version")
+	ErrDamaged           = errors.New("the store is damaged; kith verify shows the damage, kith restore replaces the store by a backup or saves what is left")
+	ErrIncompleteRestore = errors.New("a restore into it was interrupted; run it again")
+	ErrMissing           = errors.New("there is no store")
+	ErrFull              = errors.New("the disk is full; free some space first")
+	ErrStuck             = errors.New("the disk is stuck")
 )
 
 // A directory is a store when it contains identityFile. While a store is being created,
@@ -45,9 +45,9 @@ const (
 	birthFile    = "KITH.birth"
 )
 
-// DraftSuffix is added to the names of these files, and of a directory into which a
+// TempSuffix is added to the names of these files, and of a directory into which a
 // store is copied, until they are complete and durable.
-const DraftSuffix = ".draft"
+const TempSuffix = ".draft"
 
 // maxIdentityBytes bounds how much of an identity file is read. It has 200 bytes, and
 // 40 for each manifest and log, of which there are about ten.
@@ -92,9 +92,9 @@ func checkHalf(cfg *Config, disk vfs.FS) error {
 		return nil
 	}
 	dir := disk.PathJoin(cfg.Dir)
-	for _, draft := range []string{dir + DraftSuffix, disk.PathDir(dir) + DraftSuffix} {
+	for _, draft := range []string{dir + TempSuffix, disk.PathDir(dir) + TempSuffix} {
 		if _, err := disk.Stat(draft); err == nil {
-			return fmt.Errorf("%w, or delete what is left of it: %s", ErrHalf, draft)
+			return fmt.Errorf("%w, or delete what is left of it: %s", ErrIncompleteRestore, draft)
 		}
 	}
 	return nil
@@ -249,7 +249,7 @@ func isStore(cfg *Config, disk vfs.FS) (bool, error) {
 // files that this package writes, and lost+found, which the root of a file system has.
 func ours(name string) bool {
 	return name == "LOCK" || name == "lost+found" || name == birthFile || name == reserveFile ||
-		name == birthFile+DraftSuffix || name == identityFile+DraftSuffix
+		name == birthFile+TempSuffix || name == identityFile+TempSuffix
 }
 
 // checkSpace refuses to open a store on a full disk, where Pebble would retry to flush
@@ -444,7 +444,7 @@ func readIdentity(disk vfs.FS, path string) (identity, error) {
 // file, the old or the new one.
 func writeIdentity(disk vfs.FS, dir, name string, id identity) error {
 	path := disk.PathJoin(dir, name)
-	f, err := disk.Create(path+DraftSuffix, vfs.WriteCategoryUnspecified)
+	f, err := disk.Create(path+TempSuffix, vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return err
 	}
@@ -457,7 +457,7 @@ func writeIdentity(disk vfs.FS, dir, name string, id identity) error {
 	if err = errors.Join(err, f.Close()); err != nil {
 		return err
 	}
-	if err := disk.Rename(path+DraftSuffix, path); err != nil {
+	if err := disk.Rename(path+TempSuffix, path); err != nil {
 		return err
 	}
 	return syncDir(disk, dir)

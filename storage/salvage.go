@@ -13,8 +13,8 @@ import (
 	"kith/actors/entity"
 )
 
-// A Salvaged is the progress of Salvage.
-type Salvaged struct {
+// A SalvageProgress is the progress of Salvage.
+type SalvageProgress struct {
 	Rows  int64 `json:"rows"`
 	Bytes int64 `json:"bytes"`
 }
@@ -28,7 +28,7 @@ const groupBytes = 4 << 20
 // no empty store is created in its place.
 //
 // With older, each gap is filled with the rows that the store would have without its damaged tables.
-func Salvage(from, to string, older bool, lost func(Lost), bad func(file string, err error), progress func(Salvaged)) (done Salvaged, err error) {
+func Salvage(from, to string, older bool, lost func(Gap), bad func(file string, err error), progress func(SalvageProgress)) (done SalvageProgress, err error) {
 	cfg := Config{Dir: from, Salvage: bad, Logger: slog.New(slog.DiscardHandler)}
 	source, err := Open(cfg)
 	if err != nil {
@@ -45,9 +45,9 @@ func Salvage(from, to string, older bool, lost func(Lost), bad func(file string,
 			return err
 		}
 		defer func() { err = errors.Join(err, made.Close()) }()
-		var gaps []Lost
+		var gaps []Gap
 		view := source.View()
-		err = made.take(Around(view, func(l Lost) { gaps = append(gaps, l); lost(l) }), Lost{}, &done, progress)
+		err = made.take(SkipDamaged(view, func(l Gap) { gaps = append(gaps, l); lost(l) }), Gap{}, &done, progress)
 		if err = errors.Join(err, view.Close(), source.Close()); err != nil || !older {
 			return err
 		}
@@ -58,13 +58,13 @@ func Salvage(from, to string, older bool, lost func(Lost), bad func(file string,
 }
 
 // fill stores the rows that another store has in some gaps.
-func (d *DB) fill(from Config, gaps []Lost, done *Salvaged, progress func(Salvaged)) error {
+func (d *DB) fill(from Config, gaps []Gap, done *SalvageProgress, progress func(SalvageProgress)) error {
 	source, err := Open(from)
 	if err != nil {
 		return err
 	}
 	view := source.View()
-	rows := Around(view, func(Lost) {}) // Damage that the first one has hidden is in a gap, too.
+	rows := SkipDamaged(view, func(Gap) {}) // Damage that the first one has hidden is in a gap, too.
 	for _, gap := range gaps {
 		if gap.After != nil { // That row is there, and an older one must not replace it.
 			gap.After = append(bytes.Clone(gap.After), 0)
@@ -84,7 +84,7 @@ func emptyTable() (vfs.File, error) {
 }
 
 // take stores the rows that a reader has between two keys, and counts them.
-func (d *DB) take(rows entity.Reader, between Lost, done *Salvaged, progress func(Salvaged)) (err error) {
+func (d *DB) take(rows entity.Reader, between Gap, done *SalvageProgress, progress func(SalvageProgress)) (err error) {
 	var group []entity.Write
 	size := 0
 	commit := func() {

@@ -75,10 +75,10 @@ func TestWhatIsLeftOfADamagedStoreIsSaved(t *testing.T) {
 	}
 	damageFile(t, logs[len(logs)-1])
 
-	var lost []Lost
+	var lost []Gap
 	var bad []string
 	to := filepath.Join(t.TempDir(), "saved")
-	done, err := Salvage(dir, to, false, func(l Lost) { lost = append(lost, l) }, func(file string, _ error) { bad = append(bad, file) }, nil)
+	done, err := Salvage(dir, to, false, func(l Gap) { lost = append(lost, l) }, func(file string, _ error) { bad = append(bad, file) }, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -215,9 +215,9 @@ func TestAnInterruptedCopyDoesNotBecomeAnEmptyStore(t *testing.T) {
 	tries := 0
 	cut := errors.New("the power goes")
 	err := draft(vfs.Default, to, func(made string) error {
-		_, err := copyFiles(from, made, func(Copied) {
+		_, err := copyFiles(from, made, func(CopyProgress) {
 			tries++
-			if _, err := Open(onDisk(to)); !errors.Is(err, ErrHalf) {
+			if _, err := Open(onDisk(to)); !errors.Is(err, ErrIncompleteRestore) {
 				t.Errorf("after %d files: %v, want ErrHalf", tries, err)
 			}
 		})
@@ -232,7 +232,7 @@ func TestAnInterruptedCopyDoesNotBecomeAnEmptyStore(t *testing.T) {
 	if _, err := Copy(from, to, nil); err != nil {
 		t.Fatalf("the second attempt: %v", err)
 	}
-	if err := os.Mkdir(to+DraftSuffix, 0o700); err != nil { // Another attempt was interrupted earlier.
+	if err := os.Mkdir(to+TempSuffix, 0o700); err != nil { // Another attempt was interrupted earlier.
 		t.Fatal(err)
 	}
 	d = mustOpen(t, onDisk(to))
@@ -255,7 +255,7 @@ func TestADataFolderAppearsTogetherWithItsStore(t *testing.T) {
 				continue // The copy has not begun.
 			}
 			d, err := Open(cfg)
-			if errors.Is(err, ErrHalf) {
+			if errors.Is(err, ErrIncompleteRestore) {
 				half++
 				continue
 			}
@@ -384,7 +384,7 @@ func TestAGapIsMeasuredOnce(t *testing.T) {
 	damageFile(t, tables(t, dir)[0])
 	d = mustOpen(t, Config{Dir: dir, Logger: slog.New(slog.DiscardHandler), Salvage: func(string, error) {}})
 	view := d.View()
-	rows := Around(view, func(Lost) {})
+	rows := SkipDamaged(view, func(Gap) {})
 	for _, reverse := range []bool{false, true} {
 		across := func() (keys []string, reads float64) {
 			before := values(t, d)["kith_storage_corruptions_total"]

@@ -69,9 +69,9 @@ func (g *group) ask(p *peer, path string, question, answer any) error {
 	return g.link.ask(ctx, p.address(), path, question, answer)
 }
 
-// ToAll returns a function that has all other nodes run do. It returns nil when most voters have done it, this one
+// Broadcast returns a function that has all other nodes run do. It returns nil when most voters have done it, this one
 // included, which has to do it first. The others are not waited for.
-func ToAll[Question any](n *Node, name string, do func(Question) error) func(Question) error {
+func Broadcast[Question any](n *Node, name string, do func(Question) error) func(Question) error {
 	n.routes.Handle("POST /all/"+name, answering(func(_ *http.Request, q Question) (struct{}, error) { return struct{}{}, do(q) }))
 	return func(q Question) error {
 		if g := n.group.Load(); g != nil {
@@ -118,10 +118,10 @@ type leaderAsks struct {
 	lead    func(string) (struct{}, error)
 	compare func(struct{}) (uint64, error)
 
-	inspect func(entity.Inspection) (struct{}, error)
+	inspect func(entity.AuditRecord) (struct{}, error)
 	replay  func(struct{}) (int, error)
 	clock   func(struct{}) (time.Duration, error)
-	owed    func(owedQuestion) ([]entity.Entry, error)
+	owed    func(owedQuestion) ([]entity.JournalEntry, error)
 }
 
 type owedQuestion struct {
@@ -135,16 +135,16 @@ func (a *leaderAsks) register(n *Node) {
 	a.invite, a.admit = inTerm(n, "invite", (*term).invite), inTerm(n, "admit", (*term).admit)
 	a.remove, a.lead = inTerm(n, "remove", (*term).remove), inTerm(n, "lead", (*term).giveLead)
 	a.compare = inTerm(n, "compare", (*term).compareAll)
-	a.inspect = AtLeader(n, "inspect", func(h *host.Host, i entity.Inspection) (struct{}, error) { return struct{}{}, h.Inspect(i) })
+	a.inspect = AtLeader(n, "inspect", func(h *host.Host, i entity.AuditRecord) (struct{}, error) { return struct{}{}, h.RecordAudit(i) })
 	a.replay = AtLeader(n, "replay", func(h *host.Host, _ struct{}) (int, error) { return h.ReplayDeadLetters() })
 	a.clock = AtLeader(n, "clock", func(h *host.Host, _ struct{}) (time.Duration, error) { return h.AcceptClock(), nil })
-	a.owed = AtLeader(n, "owed", func(h *host.Host, q owedQuestion) ([]entity.Entry, error) {
-		return h.Owed(q.Follower, q.Tenant, q.Hurry), nil
+	a.owed = AtLeader(n, "owed", func(h *host.Host, q owedQuestion) ([]entity.JournalEntry, error) {
+		return h.PendingEvents(q.Follower, q.Tenant, q.Hurry), nil
 	})
 }
 
-// Inspect is host.Core.Inspect.
-func (n *Node) Inspect(i entity.Inspection) error {
+// RecordAudit is host.Core.Inspect.
+func (n *Node) RecordAudit(i entity.AuditRecord) error {
 	if _, err := n.asks.inspect(i); err != nil {
 		return err
 	}
@@ -160,8 +160,8 @@ func (n *Node) AcceptClock() error {
 	return err
 }
 
-// Owed is host.Core.Owed.
-func (n *Node) Owed(follower string, tenant entity.Tenant, hurry bool) ([]entity.Entry, error) {
+// PendingEvents is host.Core.Owed.
+func (n *Node) PendingEvents(follower string, tenant entity.Tenant, hurry bool) ([]entity.JournalEntry, error) {
 	return n.asks.owed(owedQuestion{follower, tenant, hurry})
 }
 

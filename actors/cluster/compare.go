@@ -104,28 +104,28 @@ func hashOf(ctx context.Context, rows entity.Reader, shards []uint32) (hash uint
 	return digest.Sum64(), err
 }
 
-// A Compared says which nodes have equal stores.
-type Compared struct {
+// A ComparisonResult says which nodes have equal stores.
+type ComparisonResult struct {
 	Entry  uint64     `json:"entry"`
 	Groups [][]string `json:"groups"` // of the names of nodes with the same rows, the largest first
 	Away   []string   `json:"away,omitempty"`
 }
 
 // Compare has all nodes that are running read their whole stores as they are after one entry.
-func (n *Node) Compare() (Compared, error) {
+func (n *Node) Compare() (ComparisonResult, error) {
 	from, err := n.asks.compare(struct{}{})
 	if err != nil {
-		return Compared{}, err
+		return ComparisonResult{}, err
 	}
 	for g := n.group.Load(); sleep(g.ctx, pulseEvery); {
 		if c, done := g.compared(from); done {
 			return c, nil
 		}
 	}
-	return Compared{}, errStopping
+	return ComparisonResult{}, errStopping
 }
 
-func (g *group) compared(from uint64) (c Compared, done bool) {
+func (g *group) compared(from uint64) (c ComparisonResult, done bool) {
 	c.Entry = g.pulse.Load().Sum.Index
 	groups := map[uint64][]string{}
 	for _, m := range g.machine.roster.Load().Members {

@@ -16,7 +16,7 @@ import (
 // An entry is what the log has at one index. It has rows and not commands, so followers run no feature, and versions may differ.
 type entry struct {
 	writes   []entity.Write
-	bulletin host.Bulletin
+	bulletin host.CommitResults
 	roster   *roster  // nil: as before
 	compare  []uint32 // the shards whose rows each node adds up
 
@@ -25,17 +25,17 @@ type entry struct {
 
 func (e *entry) encode() ([]byte, error) {
 	b := &e.bulletin
-	carried := &pb.CarriedEntry{Writes: encodeWrites(e.writes), Stamp: b.Stamp, Written: b.Written, Journaled: b.Journaled, Compare: e.compare}
+	carried := &pb.CarriedEntry{Writes: encodeWrites(e.writes), Stamp: b.Revision, Written: b.Written, Journaled: b.Journaled, Compare: e.compare}
 	if e.roster != nil {
 		carried.Roster = e.roster.text()
 	}
-	outcomes, audiences, events := make([]pb.CarriedOutcome, len(b.Notices)), map[*entity.Audience]uint32{}, uint32(0)
-	for i := range b.Notices {
+	outcomes, audiences, events := make([]pb.CarriedOutcome, len(b.Calls)), map[*entity.Audience]uint32{}, uint32(0)
+	for i := range b.Calls {
 		out := &outcomes[i]
-		if err := encodeResult(out, &b.Notices[i]); err != nil {
+		if err := encodeResult(out, &b.Calls[i]); err != nil {
 			return nil, err
 		}
-		for _, event := range b.Notices[i].Events {
+		for _, event := range b.Calls[i].Events {
 			events++
 			earlier := audiences[event.Audience]
 			if earlier != 0 {
@@ -44,7 +44,7 @@ func (e *entry) encode() ([]byte, error) {
 			} else if event.Audience != nil && len(event.Audience.Users) > smallAudience {
 				audiences[event.Audience] = events
 			}
-			text, err := event.Carry()
+			text, err := event.Marshal()
 			if err != nil {
 				return nil, err
 			}
@@ -58,12 +58,12 @@ func (e *entry) encode() ([]byte, error) {
 // smallAudience is the size up to which an audience is cheaper to repeat than to look up.
 const smallAudience = 8
 
-func encodeResult(out *pb.CarriedOutcome, n *host.Notice) (err error) {
-	if n.Ticket.Router == 0 {
+func encodeResult(out *pb.CarriedOutcome, n *host.CallResult) (err error) {
+	if n.ID.Router == 0 {
 		return nil
 	}
 	r := &n.Result
-	out.Router, out.Number, out.Awaited = n.Ticket.Router, n.Ticket.Number, n.Awaited
+	out.Router, out.Number, out.Awaited = n.ID.Router, n.ID.Number, n.TellsPending
 	out.Cost = []uint64{uint64(r.Rows), uint64(r.Bytes), uint64(r.Written), uint64(r.Effects), uint64(r.Took)}
 	if r.Err != nil {
 		out.Refused, out.Code, out.Message = true, uint32(r.Err.Code), r.Err.Msg
@@ -79,23 +79,23 @@ func decodeEntry(data []byte, registry *entity.Registry, router uint64) (e *entr
 	if err := carried.UnmarshalVT(data); err != nil {
 		return nil, err
 	}
-	e = &entry{bulletin: host.Bulletin{Stamp: carried.Stamp, Written: carried.Written, Journaled: carried.Journaled}, compare: carried.Compare}
+	e = &entry{bulletin: host.CommitResults{Revision: carried.Stamp, Written: carried.Written, Journaled: carried.Journaled}, compare: carried.Compare}
 	if e.writes, err = decodeWrites(carried.Writes); err != nil {
 		return nil, err
 	}
 	if e.roster, err = decodeRoster(carried.Roster); err != nil || registry == nil {
 		return e, err
 	}
-	e.bulletin.Notices, e.replies = make([]host.Notice, len(carried.Outcomes)), map[uint64][]byte{}
+	e.bulletin.Calls, e.replies = make([]host.CallResult, len(carried.Outcomes)), map[uint64][]byte{}
 	events := make([]*entity.Event, 0, len(carried.Outcomes))
 	for i, out := range carried.Outcomes {
-		n := &e.bulletin.Notices[i]
+		n := &e.bulletin.Calls[i]
 		if out.Router == router {
 			decodeResult(n, out)
 			e.replies[out.Number] = out.Reply
 		}
 		for j, text := range out.Events {
-			event, err := registry.CarriedEvent(text)
+			event, err := registry.UnmarshalEvent(text)
 			if err != nil || j >= len(out.Audiences) || int(out.Audiences[j]) > len(events) {
 				return nil, errors.Join(errMalformed, err)
 			}
@@ -109,10 +109,10 @@ func decodeEntry(data []byte, registry *entity.Registry, router uint64) (e *entr
 	return e, nil
 }
 
-func decodeResult(n *host.Notice, out *pb.CarriedOutcome) {
+func decodeResult(n *host.CallResult, out *pb.CarriedOutcome) {
 	var cost [5]uint64
 	copy(cost[:], out.Cost)
-	n.Ticket, n.Awaited = host.Ticket{Router: out.Router, Number: out.Number}, out.Awaited
+	n.ID, n.TellsPending = host.CallID{Router: out.Router, Number: out.Number}, out.Awaited
 	n.Result = entity.Result{Rows: int(cost[0]), Bytes: int(cost[1]), Written: int(cost[2]), Effects: int(cost[3]), Took: time.Duration(cost[4])}
 	if out.Refused {
 		n.Result.Err = &entity.Error{Code: entity.Code(out.Code), Msg: out.Message}

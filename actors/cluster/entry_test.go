@@ -38,17 +38,17 @@ func entryOfMessages(t testing.TB, registry *entity.Registry, first, count uint6
 	if err != nil {
 		t.Fatal(err)
 	}
-	e, audience := &entry{bulletin: host.Bulletin{Stamp: first, Written: []uint64{9}}}, &entity.Audience{Users: make([]uint64, 20)}
+	e, audience := &entry{bulletin: host.CommitResults{Revision: first, Written: []uint64{9}}}, &entity.Audience{Users: make([]uint64, 20)}
 	for seq := first; seq < first+count; seq++ {
 		text, _ := (&pb.CarriedEvent{Of: &pb.CarriedRef{Tenant: 1, Kind: pb.Kind_CONVERSATION, Id: 9}, Type: messageSent, Seq: seq, Body: body}).MarshalVT() // It cannot fail.
-		event, err := registry.CarriedEvent(text)
+		event, err := registry.UnmarshalEvent(text)
 		if err != nil || event.Body == nil {
 			t.Fatalf("the event is %+v (%v), want a message", event, err)
 		}
 		event.Audience = audience
 		e.writes = append(e.writes, entity.Write{Key: fmt.Appendf(nil, "%024d", seq), Val: body})
-		e.bulletin.Notices = append(e.bulletin.Notices, host.Notice{
-			Ticket: host.Ticket{Router: ownRouter + seq%3, Number: seq}, Result: entity.Result{Reply: &pb.SendResponse{Seq: seq}}, Events: []*entity.Event{event},
+		e.bulletin.Calls = append(e.bulletin.Calls, host.CallResult{
+			ID: host.CallID{Router: ownRouter + seq%3, Number: seq}, Result: entity.Result{Reply: &pb.SendResponse{Seq: seq}}, Events: []*entity.Event{event},
 		})
 	}
 	return e
@@ -82,7 +82,7 @@ func FuzzEntry(f *testing.F) {
 	f.Add(encoded(f, entryOfMessages(f, registry, 1, 3)))
 	f.Add(encoded(f, &entry{writes: everyKindOfWrite, compare: []uint32{1}}))
 	f.Add(encoded(f, &entry{roster: &roster{Cluster: 1, Members: []member{{ID: 1, Name: "a", Voter: true}}}}))
-	f.Add(encoded(f, &entry{bulletin: host.Bulletin{Notices: []host.Notice{{Ticket: host.Ticket{Router: ownRouter}, Result: entity.Result{Err: errCrowded}}}}}))
+	f.Add(encoded(f, &entry{bulletin: host.CommitResults{Calls: []host.CallResult{{ID: host.CallID{Router: ownRouter}, Result: entity.Result{Err: errCrowded}}}}}))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		first, err := decodeEntry(data, registry, ownRouter)
 		if err != nil {

@@ -80,13 +80,13 @@ func send(w http.ResponseWriter, body io.ReadCloser, r *http.Request) {
 	_, _ = io.CopyN(patient{w}, body, int64(numberIn(length))) // The other side notices.
 }
 
-// A Fit reports whether a SHA-256 is that of an object. nil: any is.
-type Fit = func(hash []byte) (bool, error)
+// A HashCheck reports whether a SHA-256 is that of an object. nil: any is.
+type HashCheck = func(hash []byte) (bool, error)
 
 var errChanged = errors.New("the disk of the other node has changed its bytes")
 
 // keep stores an object that comes from another node.
-func (f *Files) keep(ctx context.Context, name string, body io.Reader, length int64, fits Fit) error {
+func (f *Files) keep(ctx context.Context, name string, body io.Reader, length int64, fits HashCheck) error {
 	if f.node.DB.Low() {
 		return errors.New("its disk is nearly full")
 	}
@@ -196,7 +196,7 @@ func (f *Files) mendIfLacking(name string, offset, length int64) {
 		defer f.lacking.Store(false)
 		sleep(g.ctx, namedWithin)
 		if body, err := f.Store.Open(g.ctx, name, offset, length); err != nil || body.Close() != nil {
-			f.Mend()
+			f.Repair()
 		}
 	})
 }
@@ -248,7 +248,7 @@ func (c cancelling) Close() error {
 }
 
 // Fetch makes sure that this node has an object of a size, and reports whether it had to get it.
-func (f *Files) Fetch(ctx context.Context, name string, length int64, fits Fit) (fetched bool, err error) {
+func (f *Files) Fetch(ctx context.Context, name string, length int64, fits HashCheck) (fetched bool, err error) {
 	body, err := f.Store.Open(ctx, name, 0, length)
 	if err == nil {
 		return false, body.Close()
@@ -260,14 +260,14 @@ func (f *Files) Fetch(ctx context.Context, name string, length int64, fits Fit) 
 }
 
 // Replace gets an object from a node whose copy fits, in place of any that this one has.
-func (f *Files) Replace(ctx context.Context, name string, length int64, fits Fit) error {
+func (f *Files) Replace(ctx context.Context, name string, length int64, fits HashCheck) error {
 	return f.askOthers(ctx, fmt.Sprintf("/objects/%s?length=%d", name, length), func(body io.ReadCloser) error {
 		return errors.Join(f.keep(ctx, name, body, length, fits), body.Close())
 	})
 }
 
-// Mend has this node compare its objects with its rows soon.
-func (f *Files) Mend() { f.node.Met() }
+// Repair has this node compare its objects with its rows soon.
+func (f *Files) Repair() { f.node.OnReconnect() }
 
 // Clustered reports whether the node is a member of a cluster.
 func (f *Files) Clustered() bool { return f.node.Clustered() }

@@ -95,7 +95,7 @@ func (f Folders) openLog(c *card, log *slog.Logger) (*storage.DB, *raft.Log, err
 		}
 	}
 	db, err := storage.Open(storage.Config{
-		Dir: dir, MustExist: c.Log != 0, Fleeting: true, CacheBytes: logCacheBytes, MemTableBytes: logMemTableBytes, MaxOpenFiles: logFiles, Logger: log,
+		Dir: dir, MustExist: c.Log != 0, ShortLived: true, CacheBytes: logCacheBytes, MemTableBytes: logMemTableBytes, MaxOpenFiles: logFiles, Logger: log,
 	})
 	if errors.Is(err, storage.ErrMissing) || errors.Is(err, storage.ErrDamaged) {
 		err = unfit(fmt.Sprintf("the log in %s is missing or damaged", dir))

@@ -36,7 +36,7 @@ func (g *group) handOver() bool {
 		p := g.pulseOf(id)
 		return id == g.card.ID || p == nil || p.Unfit
 	})
-	return len(fit) > 0 && g.member.HandOver(fit...)
+	return len(fit) > 0 && g.member.TransferLeadership(fit...)
 }
 
 // amend gives a vote to a node that has caught up, and notes new names, addresses and versions.
@@ -90,7 +90,7 @@ func (t *term) change(id uint64, role raft.Role, next *roster) error {
 		return err
 	}
 	result := make(chan error, 1)
-	t.member.Change(t.number, id, role, data, func(err error) { result <- err })
+	t.member.ProposeRoleChange(t.number, id, role, data, func(err error) { result <- err })
 	return lostAsRefusal(<-result)
 }
 
@@ -132,7 +132,7 @@ func (t *term) admit(a application) (none struct{}, err error) {
 	case namesake != nil:
 		t.Log.Warn("a node has come back with an empty folder, and joins as a new one", "node", a.Name)
 		old := namesake.ID
-		if err := t.change(old, raft.Gone, t.machine.roster.Load().without(old)); err != nil {
+		if err := t.change(old, raft.Removed, t.machine.roster.Load().without(old)); err != nil {
 			return none, err
 		}
 		next = next.without(old)
@@ -159,7 +159,7 @@ func (t *term) giveLead(name string) (none struct{}, err error) {
 	if p := t.pulseOf(m.ID); !m.Voter || p == nil || p.Unfit {
 		return none, entity.Errorf(entity.Conflict, "%s cannot lead: it has no vote, is away or stopping, or has a problem with its disk or its clock", name)
 	}
-	if err := t.yield(func() bool { return t.member.HandOver(m.ID) }); err != nil {
+	if err := t.yield(func() bool { return t.member.TransferLeadership(m.ID) }); err != nil {
 		return none, err
 	}
 	return none, errNotLeading // So the next leader says whether it is the one.
@@ -193,8 +193,8 @@ func (n *Node) Remove(name string) error {
 	return err
 }
 
-// GiveLead returns when a node leads.
-func (n *Node) GiveLead(name string) error {
+// TransferLeadership returns when a node leads.
+func (n *Node) TransferLeadership(name string) error {
 	_, err := n.asks.lead(name)
 	return err
 }

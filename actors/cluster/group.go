@@ -48,7 +48,7 @@ type group struct {
 
 	meeting    sync.Mutex // held to replace peers
 	peers      atomic.Pointer[map[uint64]*peer]
-	pulse      atomic.Pointer[Pulse]
+	pulse      atomic.Pointer[Heartbeat]
 	comparison comparison
 	copies     atomic.Int64 // of the store that are being sent
 	copied     atomic.Int64 // when the last one ended, since born
@@ -111,7 +111,7 @@ func (n *Node) openMember(c *card, cfg host.Config) error {
 	if err != nil {
 		return err
 	}
-	if err = g.numberTenants(cfg.Lives()); err == nil {
+	if err = g.numberTenants(cfg.RetentionHashes()); err == nil {
 		g.machine.mu.Lock()
 		if n.Reader, err = host.Open(cfg); err == nil {
 			g.serve()
@@ -145,7 +145,7 @@ func (n *Node) startGroup(c *card, found func(addr string) error) (g *group, err
 	n.DB.CountFsyncsOf(g.logStore)
 	g.takeOwnPulse()
 	g.handle()
-	g.Sessions.Watch(func(m entity.Move) { g.tell(note{move: m}) })
+	g.Sessions.WatchPresence(func(m entity.PresenceChange) { g.tell(note{move: m}) })
 	g.followRoster(g.machine.roster.Load())
 	g.porch = newPorch(listener)
 	g.server = &http.Server{
@@ -176,7 +176,7 @@ func (g *group) startMember(found func(addr string) error) (err error) {
 	}
 	g.router.id, g.commitWait = newID(), newCommitWait()
 	g.machine.db, g.machine.router, g.machine.applied = g.DB, g.router.id, g.applied
-	g.machine.signOuts.ousts = g.Sessions.Ousts
+	g.machine.signOuts.ousts = g.Sessions.SignedOutDevices
 	g.machine.roster.Store(r)
 	g.peers.Store(&map[uint64]*peer{})
 	g.member, err = raft.Start(raft.Config{
@@ -305,7 +305,7 @@ func (g *group) noteBehind() error {
 		}
 	}
 	_, applied, err := readRoster(g.DB, c.Cluster)
-	c.After = max(applied.Index+1, g.entries.Begin().Index)
+	c.After = max(applied.Index+1, g.entries.LastTrimmed().Index)
 	return errors.Join(err, g.Folders.writeCard(&c))
 }
 
@@ -337,7 +337,7 @@ func (n *Node) PurgeLog(ctx context.Context, must bool) error {
 	if g.appliedByAll() < through && !must {
 		return errors.New("the cluster's log is kept for a node that is away, until the next regular purge")
 	}
-	for g.member.Trim(through); g.entries.Begin().Index < through; {
+	for g.member.Trim(through); g.entries.LastTrimmed().Index < through; {
 		if !sleep(ctx, pollEvery) {
 			return ctx.Err()
 		}

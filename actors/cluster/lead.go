@@ -17,7 +17,7 @@ import (
 func (g *group) steer(ctx context.Context) {
 	part := func() raft.Status {
 		s := g.member.Status()
-		s.Applied = raft.Place{}
+		s.Applied = raft.EntryID{}
 		return s
 	}
 	for known := (raft.Status{}); ctx.Err() == nil; {
@@ -59,14 +59,14 @@ func (g *group) lead(ctx context.Context, number uint64) {
 	r := &reception{registry: g.Registry, propose: func(e *entry) error { return g.propose(number, e) }, signal: g.signal, signOuts: &g.machine.signOuts}
 	t, runner := &term{group: g, number: number, ctx: ctx, reception: r}, g.alone.Load()
 	if runner != nil {
-		runner.Share(r)
+		runner.Replicate(r)
 	} else {
 		var err error
 		if runner, err = g.Lead(r, g.commitFailed); err != nil {
 			g.commitFailed(err)
 			return
 		}
-		g.Leads(ctx, runner)
+		g.OnLead(ctx, runner)
 	}
 	r.runner = runner
 	g.host.Store(runner)
@@ -78,7 +78,7 @@ func (g *group) lead(ctx context.Context, number uint64) {
 	g.term.Store(nil)
 	g.host.Store(nil)
 	runner.Abandon()
-	g.Yields()
+	g.OnStepDown()
 }
 
 func (n *Node) commitFailed(err error) {
@@ -91,7 +91,7 @@ func (n *Node) commitFailed(err error) {
 func (g *group) attach(ctx context.Context, index uint64, l line) {
 	g.afterEntry(index, func() {
 		g.router.attach(l, func() bool { return ctx.Err() != nil })
-		g.Sessions.Doubt()
+		g.Sessions.SignalsLost()
 	})
 }
 
@@ -144,7 +144,7 @@ func (g *group) follow(ctx context.Context, s raft.Status) {
 // A remote is the line to a leader on another node.
 type remote struct{ *outlet[ticketed] }
 
-func (r remote) send(call *entity.Call, t host.Ticket, seen uint64) {
+func (r remote) send(call *entity.Call, t host.CallID, seen uint64) {
 	r.add(ticketed{call, t.Number, seen}, 1)
 }
 

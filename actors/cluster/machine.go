@@ -24,7 +24,7 @@ type machine struct {
 	replica *host.Replica // nil until the tenants have their numbers: nobody is connected yet
 }
 
-// Apply implements raft.Machine.
+// Apply implements raft.StateMachine.
 func (m *machine) Apply(from raft.Entry) (err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -39,10 +39,10 @@ func (m *machine) Apply(from raft.Entry) (err error) {
 		}
 	}
 	if m.replica != nil {
-		m.replica.Expect(&e.bulletin)
+		m.replica.BeforeApply(&e.bulletin)
 		m.signOuts.note(from.Index, &e.bulletin)
 	}
-	writes := append(e.writes[:len(e.writes):len(e.writes)], placeRow(from.Place))
+	writes := append(e.writes[:len(e.writes):len(e.writes)], placeRow(from.EntryID))
 	if e.roster != nil {
 		writes = append(writes, entity.ClusterRow(rosterRow, e.roster.text()))
 	}
@@ -56,7 +56,7 @@ func (m *machine) Apply(from raft.Entry) (err error) {
 	return nil
 }
 
-// Sync implements raft.Machine.
+// Sync implements raft.StateMachine.
 func (m *machine) Sync() error { return m.db.Sync() }
 
 // A courier passes on entries and signals, each when those before it have been. One goroutine uses it.

@@ -27,17 +27,17 @@ type Config struct {
 
 	// These are only called in a cluster, and only after Begin.
 
-	// Leads is called when this node has begun to lead, before it takes commands. ctx ends when it leads no more.
-	Leads func(ctx context.Context, h *host.Host)
-	// Yields is called when it leads no more.
-	Yields func()
+	// OnLead is called when this node has begun to lead, before it takes commands. ctx ends when it leads no more.
+	OnLead func(ctx context.Context, h *host.Host)
+	// OnStepDown is called when it leads no more.
+	OnStepDown func()
 	// Describe adds to the node's pulse.
-	Describe func() About
+	Describe func() NodeInfo
 
 	// These are called at any time, and must not block.
 
-	// Met is called when a stream from another node has begun, or this one is in touch again: it may have missed something.
-	Met func()
+	// OnReconnect is called when a stream from another node has begun, or this one is in touch again: it may have missed something.
+	OnReconnect func()
 	// Fail is called when the node cannot go on. With ErrBehind it has to be started again.
 	Fail func(error)
 }
@@ -78,7 +78,7 @@ func (n *Node) Open(cfg host.Config) (err error) {
 		return 0, false
 	}
 	if cfg.Clock == nil {
-		cfg.Clock = host.MachineClock()
+		cfg.Clock = host.SystemClock()
 	}
 	n.clock = cfg.Clock
 	c, err := n.ownCard()
@@ -149,7 +149,7 @@ func (n *Node) SharedKey(purpose string) []byte {
 // that any node has acknowledged before.
 func (n *Node) Submit(call *entity.Call, done func(entity.Result)) {
 	if n.alone.Load() != nil || !call.Method.ReadOnly() {
-		n.SubmitHere(call, done)
+		n.SubmitLocal(call, done)
 		return
 	}
 	done = n.group.Load().guard(call, done)
@@ -162,8 +162,8 @@ func (n *Node) Submit(call *entity.Call, done func(entity.Result)) {
 	})
 }
 
-// SubmitHere is Submit for a caller that stays with this node: a query sees everything that this one has acknowledged, and asks no other.
-func (n *Node) SubmitHere(call *entity.Call, done func(entity.Result)) {
+// SubmitLocal is Submit for a caller that stays with this node: a query sees everything that this one has acknowledged, and asks no other.
+func (n *Node) SubmitLocal(call *entity.Call, done func(entity.Result)) {
 	if h := n.alone.Load(); h != nil {
 		h.Submit(call, done)
 		return
@@ -193,7 +193,7 @@ func (n *Node) confirm(then func(refused *entity.Error)) {
 	case g.cutOff.Load():
 		then(errCutOff)
 	default:
-		g.member.Confirm(func(sure bool) {
+		g.member.ReadIndex(func(sure bool) {
 			if sure {
 				then(nil)
 			} else {

@@ -12,23 +12,23 @@ import (
 
 // Sessions are the clients that are connected to this node. session.Hub has them.
 type Sessions interface {
-	// Watch has moved called, without blocking, for everybody who comes or leaves from now on.
-	Watch(moved func(entity.Move))
-	// Present returns a move for everybody who is here.
-	Present() []entity.Move
-	// Elsewhere takes a move on another node. For each node, coming and leaving alternate.
-	Elsewhere(entity.Move)
-	// Doubt says that signals may have been lost.
-	Doubt()
-	// CutOff sends all clients to other nodes.
-	CutOff()
-	// Ousts returns which devices of its user an event signs out, or nil if none.
-	Ousts(*entity.Event) func(device string) bool
+	// WatchPresence has moved called, without blocking, for everybody who comes or leaves from now on.
+	WatchPresence(moved func(entity.PresenceChange))
+	// LocalPresence returns a move for everybody who is here.
+	LocalPresence() []entity.PresenceChange
+	// ApplyRemotePresence takes a move on another node. For each node, coming and leaving alternate.
+	ApplyRemotePresence(entity.PresenceChange)
+	// SignalsLost says that signals may have been lost.
+	SignalsLost()
+	// DisconnectAll sends all clients to other nodes.
+	DisconnectAll()
+	// SignedOutDevices returns which devices of its user an event signs out, or nil if none.
+	SignedOutDevices(*entity.Event) func(device string) bool
 }
 
 // A note is a move, or an encoded pb.CarriedNote.
 type note struct {
-	move entity.Move
+	move entity.PresenceChange
 	text []byte
 }
 
@@ -56,7 +56,7 @@ func (g *group) sendNotes(ctx context.Context, p *peer) {
 	p.notes.reset(true)
 	defer p.notes.reset(false)
 	b := appendNote(nil, g.pulseFor(p))
-	for some := range slices.Chunk(g.Sessions.Present(), movesAtOnce) {
+	for some := range slices.Chunk(g.Sessions.LocalPresence(), movesAtOnce) {
 		if _, err := conn.Write(appendMoves(b, some)); err != nil {
 			return
 		}
@@ -66,7 +66,7 @@ func (g *group) sendNotes(ctx context.Context, p *peer) {
 		return
 	}
 	_ = p.notes.writeTo(ctx, conn, func(b []byte, all []note) ([]byte, error) { // It begins again.
-		var moves []entity.Move
+		var moves []entity.PresenceChange
 		for _, n := range all {
 			if n.text == nil {
 				moves = append(moves, n.move)
@@ -88,7 +88,7 @@ func appendNote(b []byte, n note) []byte {
 	return b
 }
 
-func appendMoves(b []byte, moves []entity.Move) []byte {
+func appendMoves(b []byte, moves []entity.PresenceChange) []byte {
 	if len(moves) == 0 {
 		return b
 	}
@@ -122,28 +122,28 @@ func (g *group) readNotes(w http.ResponseWriter, r *http.Request) {
 // takeNote is called while p.reading is held.
 func (g *group) takeNote(p *peer, n *pb.CarriedNote) error {
 	if n.Pulse != nil {
-		var pulse Pulse
+		var pulse Heartbeat
 		if err := json.Unmarshal(n.Pulse, &pulse); err != nil {
 			return err
 		}
 		g.takePulse(p, pulse)
 	}
 	for _, m := range n.Moves {
-		who := entity.Move{Tenant: entity.Tenant(m.Tenant), User: m.User, Room: m.Room}
+		who := entity.PresenceChange{Tenant: entity.Tenant(m.Tenant), User: m.User, Room: m.Room}
 		_, was := p.present[who]
 		if p.present[who] = p.stream; m.Left {
 			delete(p.present, who)
 		}
 		if who.Left = m.Left; was == m.Left {
-			g.Sessions.Elsewhere(who)
+			g.Sessions.ApplyRemotePresence(who)
 		}
 	}
 	if n.Complete {
 		g.dropPeople(p, func(stream uint64) bool { return stream != p.stream })
 		if g.member.Status().Leader == p.id {
-			g.Sessions.Doubt()
+			g.Sessions.SignalsLost()
 		}
-		g.Met()
+		g.OnReconnect()
 	}
 	return g.takeSignals(n)
 }
@@ -164,7 +164,7 @@ func (g *group) dropPeople(p *peer, gone func(stream uint64) bool) {
 		if gone(stream) {
 			delete(p.present, who)
 			who.Left = true
-			g.Sessions.Elsewhere(who)
+			g.Sessions.ApplyRemotePresence(who)
 		}
 	}
 }
@@ -174,7 +174,7 @@ func (g *group) signal(signals []*entity.Event) {
 	n := &pb.CarriedNote{After: g.member.Status().Applied.Index}
 	g.afterEntry(n.After, func() { g.Replica.Signal(signals) })
 	for _, s := range signals {
-		if text, err := s.Carry(); err == nil { // Its session would not get it either.
+		if text, err := s.Marshal(); err == nil { // Its session would not get it either.
 			n.Signals = append(n.Signals, text)
 		}
 	}
@@ -191,7 +191,7 @@ func (g *group) takeSignals(n *pb.CarriedNote) error {
 	signals := make([]*entity.Event, len(n.Signals))
 	for i, text := range n.Signals {
 		var err error
-		if signals[i], err = g.Registry.CarriedEvent(text); err != nil {
+		if signals[i], err = g.Registry.UnmarshalEvent(text); err != nil {
 			return err
 		}
 	}

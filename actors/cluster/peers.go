@@ -33,7 +33,7 @@ type peer struct {
 	missed  atomic.Bool           // an object of this node has not reached it, and it does not know yet
 
 	reading sync.Mutex // held while its notes are read; guards what is below
-	present map[entity.Move]uint64
+	present map[entity.PresenceChange]uint64
 	stream  uint64 // counts its streams of notes; present says which has last named somebody
 	reader  atomic.Pointer[context.CancelFunc]
 }
@@ -45,14 +45,14 @@ const (
 	maxWaitingBytes = 32 << 20
 )
 
-// IsOut reports whether an error ends a node for good: it was removed, or given up.
-func IsOut(err error) bool { return errors.Is(err, ErrRemoved) || errors.Is(err, ErrGivenUp) }
+// IsRemoved reports whether an error ends a node for good: it was removed, or given up.
+func IsRemoved(err error) bool { return errors.Is(err, ErrRemoved) || errors.Is(err, ErrAbandoned) }
 
-// IsVerdict reports whether an error is what the cluster has decided about a node. Nothing is broken then, so the node stops in order.
-func IsVerdict(err error) bool { return IsOut(err) || errors.Is(err, ErrBehind) }
+// IsOrderlyStop reports whether an error is what the cluster has decided about a node. Nothing is broken then, so the node stops in order.
+func IsOrderlyStop(err error) bool { return IsRemoved(err) || errors.Is(err, ErrBehind) }
 
-// ErrGivenUp ends a node whose cluster has been replaced by a recovered one.
-var ErrGivenUp = errors.New("kith cluster recover has given this node up for lost, and a new cluster has taken the place of its own. " +
+// ErrAbandoned ends a node whose cluster has been replaced by a recovered one.
+var ErrAbandoned = errors.New("kith cluster recover has given this node up for lost, and a new cluster has taken the place of its own. " +
 	"Its data folder may have messages that the new one lacks: move it aside, and let the node join with an empty one")
 
 // ErrRemoved ends a node that is no member any more.
@@ -73,7 +73,7 @@ func (g *group) meet(id uint64, addr string) *peer {
 		return p
 	}
 	p := &peer{
-		id: id, since: time.Now(), present: map[entity.Move]uint64{},
+		id: id, since: time.Now(), present: map[entity.PresenceChange]uint64{},
 		messages: newOutlet[*raft.Message](maxWaitingBytes), notes: newOutlet[note](maxWaitingBytes),
 	}
 	p.addr.Store(&addr)
@@ -186,7 +186,7 @@ func (g *group) sendMessages(ctx context.Context, p *peer) {
 	case statusOf(err) == http.StatusGone:
 		g.fail(ErrRemoved)
 	case statusOf(err) == http.StatusLocked:
-		g.fail(ErrGivenUp)
+		g.fail(ErrAbandoned)
 	case p.failure.Swap(&err) == nil:
 		g.Log.Warn("a node cannot be reached", "node", g.nameOf(p.id), "address", *p.addr.Load(), "error", err)
 	}

@@ -11,8 +11,8 @@ import (
 	"kith/actors/pb"
 )
 
-// A Pulse is what each node tells the others about itself, four times a second.
-type Pulse struct {
+// A Heartbeat is what each node tells the others about itself, four times a second.
+type Heartbeat struct {
 	Name     string `json:"name"`
 	Version  string `json:"version"`
 	Contract uint32 `json:"contract"`
@@ -28,11 +28,11 @@ type Pulse struct {
 	Sum     sum       `json:"sum"`     // of the last comparison
 	Seen    uint64    `json:"seen"`    // the highest Applied that it has heard from the receiver
 
-	About
+	NodeInfo
 }
 
-// About is what a node says of the parts that this package does not know.
-type About struct {
+// NodeInfo is what a node says of the parts that this package does not know.
+type NodeInfo struct {
 	Settings    string    `json:"settings"`  // a hash of what has to be the same on all nodes
 	HasFiles    bool      `json:"has_files"` // it has compared them since it could last have missed one
 	FilesAt     uint64    `json:"files_at"`  // it has all files up to this entry; 0: it has not compared them since its start
@@ -43,7 +43,7 @@ type About struct {
 
 // heard is the last pulse of a peer.
 type heard struct {
-	Pulse
+	Heartbeat
 	at      time.Time
 	ahead   time.Duration // its machine's clock, of ours
 	highest uint64        // of all its Applied
@@ -72,12 +72,12 @@ func (p *peer) silence() time.Duration {
 func (p *peer) alive() bool { return p.heard.Load() != nil && p.silence() < aliveFor }
 
 // pulseOf returns the pulse of a member that is running, or nil.
-func (g *group) pulseOf(id uint64) *Pulse {
+func (g *group) pulseOf(id uint64) *Heartbeat {
 	if id == g.card.ID {
 		return g.pulse.Load()
 	}
 	if p := g.peer(id); p != nil && p.alive() {
-		return &p.heard.Load().Pulse
+		return &p.heard.Load().Heartbeat
 	}
 	return nil
 }
@@ -100,7 +100,7 @@ func (g *group) beat(ctx context.Context) {
 		}
 		if time.Since(trimmed) >= trimEvery && !g.copying() {
 			trimmed = time.Now()
-			g.member.Trim(max(g.appliedByAll(), g.entries.Before(g.Settings.KeptLogBytes)))
+			g.member.Trim(max(g.appliedByAll(), g.entries.TrimIndex(g.Settings.KeptLogBytes)))
 		}
 	}
 }
@@ -113,7 +113,7 @@ func (g *group) lacksRoom() bool {
 
 func (g *group) takeOwnPulse() {
 	s := g.member.Status()
-	p := &Pulse{
+	p := &Heartbeat{
 		Name: g.Settings.name(), Version: g.Version, Contract: entity.Contract, Leader: s.Leader, Applied: s.Applied.Index,
 		DiskLow: g.DB.Low(), Machine: g.clock.Now().UTC(), Sum: g.comparison.own(),
 	}
@@ -122,7 +122,7 @@ func (g *group) takeOwnPulse() {
 		if p.Indexed = indexed; !has {
 			p.Indexed = math.MaxUint64
 		}
-		p.Time, p.Ready, p.About = g.Now().UTC(), g.Ready() == nil, g.Describe()
+		p.Time, p.Ready, p.NodeInfo = g.Now().UTC(), g.Ready() == nil, g.Describe()
 		p.HasFiles = p.HasFiles && g.untouched() < aliveFor // After a pause, this pulse comes before Met.
 	}
 	p.Unfit = !g.begun.Load() || p.DiskLow || g.leaving.Load() || g.clockIsOdd() || len(g.DB.Damaged()) > 0
@@ -151,8 +151,8 @@ func (g *group) pulseFor(p *peer) note {
 	return encodeNote(&pb.CarriedNote{Pulse: text})
 }
 
-func (g *group) takePulse(p *peer, pulse Pulse) {
-	h := &heard{Pulse: pulse, at: time.Now(), ahead: pulse.Machine.Sub(g.clock.Now()), highest: pulse.Applied}
+func (g *group) takePulse(p *peer, pulse Heartbeat) {
+	h := &heard{Heartbeat: pulse, at: time.Now(), ahead: pulse.Machine.Sub(g.clock.Now()), highest: pulse.Applied}
 	if before := p.heard.Load(); before != nil {
 		h.highest = max(h.highest, before.highest)
 	}
@@ -200,10 +200,10 @@ func (g *group) othersIndexed() uint64 {
 func (g *group) checkTouch() {
 	if !g.confirming.Swap(true) {
 		asked := time.Since(g.born)
-		g.member.Confirm(func(sure bool) {
+		g.member.ReadIndex(func(sure bool) {
 			if _, attached, _ := g.router.state(); sure && attached && g.alive(g.member.Status().Leader) {
 				if before := time.Duration(g.touched.Swap(int64(asked))); asked-before > aliveFor/2 {
-					g.Met() // The others may have left it out, although no stream has ended.
+					g.OnReconnect() // The others may have left it out, although no stream has ended.
 				}
 				g.inTouch.Store(true)
 			}
@@ -216,7 +216,7 @@ func (g *group) checkTouch() {
 	}
 	if g.router.refuse(cut); cut {
 		g.Log.Error("this node has no leader; its clients are told to connect to another one")
-		g.Sessions.CutOff()
+		g.Sessions.DisconnectAll()
 	} else {
 		g.Log.Info("this node has a leader, and serves clients")
 	}

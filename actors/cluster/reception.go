@@ -16,8 +16,8 @@ type reception struct {
 	signal   func([]*entity.Event)
 	signOuts *signOuts
 	runner   interface { // is set before the first command
-		Order(*entity.Call, host.Ticket)
-		Refuse(host.Ticket, *entity.Error)
+		SubmitWithID(*entity.Call, host.CallID)
+		Refuse(host.CallID, *entity.Error)
 	}
 
 	mu      sync.Mutex // guards intakes and their fields
@@ -30,11 +30,11 @@ type intake struct {
 	end  func() // ends its stream, without blocking; nil: it has none
 }
 
-// Append implements host.SharedLog.
-func (r *reception) Append(writes []entity.Write, b *host.Bulletin) error {
+// Append implements host.ReplicatedLog.
+func (r *reception) Append(writes []entity.Write, b *host.CommitResults) error {
 	answered := map[uint64]int{}
-	for i := range b.Notices {
-		answered[b.Notices[i].Ticket.Router]++
+	for i := range b.Calls {
+		answered[b.Calls[i].ID.Router]++
 	}
 	if err := r.propose(&entry{writes: writes, bulletin: *b}); err != nil {
 		return err
@@ -47,14 +47,14 @@ func (r *reception) Append(writes []entity.Write, b *host.Bulletin) error {
 	return nil
 }
 
-// Signal implements host.SharedLog.
+// Signal implements host.ReplicatedLog.
 func (r *reception) Signal(signals []*entity.Event) { r.signal(signals) }
 
-func (r *reception) send(call *entity.Call, ticket host.Ticket, seen uint64) {
+func (r *reception) send(call *entity.Call, ticket host.CallID, seen uint64) {
 	if r.signOuts.since(seen, call.Caller) {
 		r.runner.Refuse(ticket, errOvertaken)
 	} else {
-		r.runner.Order(call, ticket)
+		r.runner.SubmitWithID(call, ticket)
 	}
 }
 
@@ -89,7 +89,7 @@ type ticketed struct {
 }
 
 func (t ticketed) appendTo(b []byte) ([]byte, error) {
-	call, err := t.call.Carry()
+	call, err := t.call.Marshal()
 	return append(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, t.number), t.seen), call...), err
 }
 
@@ -101,8 +101,8 @@ func (r *reception) order(in *intake, router uint64, frame []byte) error {
 	r.mu.Lock()
 	in.open++
 	r.mu.Unlock()
-	ticket := host.Ticket{Router: router, Number: binary.BigEndian.Uint64(frame)}
-	if call, err := r.registry.CarriedCall(frame[16:]); err != nil {
+	ticket := host.CallID{Router: router, Number: binary.BigEndian.Uint64(frame)}
+	if call, err := r.registry.UnmarshalCall(frame[16:]); err != nil {
 		r.runner.Refuse(ticket, entity.Errorf(entity.Unsupported, "the leader of the cluster does not know this method yet; try again when all nodes are upgraded"))
 	} else {
 		r.send(call, ticket, binary.BigEndian.Uint64(frame[8:]))

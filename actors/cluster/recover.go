@@ -16,7 +16,7 @@ import (
 // A standing is what a running node tells one that may be its last survivor.
 type standing struct {
 	ID, Leader uint64
-	Last       raft.Place
+	Last       raft.EntryID
 }
 
 // A Recovery says what Recover is going to do.
@@ -62,7 +62,7 @@ func Recover(ctx context.Context, s Settings, f Folders, db *storage.DB, log *sl
 	}
 	if plan.HasLog {
 		m := &machine{db: db, applied: func(uint64, *entry) {}}
-		if err := entries.Rest(applied, m.Apply); err != nil && !errors.Is(err, ErrBehind) {
+		if err := entries.EntriesAfter(applied, m.Apply); err != nil && !errors.Is(err, ErrBehind) {
 			return err
 		}
 	}
@@ -83,7 +83,7 @@ func recoverWithoutCard(db *storage.DB, s Settings, agree func(Recovery) error) 
 }
 
 // requireNoMajority asks the other members. To recover beside a cluster that lives would make two.
-func requireNoMajority(ctx context.Context, c *card, r *roster, own raft.Place) error {
+func requireNoMajority(ctx context.Context, c *card, r *roster, own raft.EntryID) error {
 	l, err := newLink(c.Key)
 	if err != nil {
 		return err

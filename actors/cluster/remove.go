@@ -31,7 +31,7 @@ func (t *term) remove(name string) (none struct{}, err error) {
 	}
 	if m.ID != t.card.ID {
 		t.Log.Info("a node is removed", "node", name)
-		return none, t.change(m.ID, raft.Gone, next)
+		return none, t.change(m.ID, raft.Removed, next)
 	}
 	if err := t.yield(t.handOver); err != nil {
 		return none, err
@@ -69,7 +69,7 @@ func (t *term) handOverFiles(name string) (*roster, error) {
 	// A look that is running, or has counted, is not begun again: it may take longer than an attempt.
 	needsLook := func(id uint64) bool { p := t.pulseOf(id); return first || p != nil && p.HasFiles && !has(id) }
 	if needsLook(t.card.ID) {
-		t.Met()
+		t.OnReconnect()
 	}
 	_ = t.byMost(func(p *peer) error { // Their pulses say what has come of it.
 		if !needsLook(p.id) {
@@ -90,7 +90,7 @@ func (t *term) handOverFiles(name string) (*roster, error) {
 
 // answerStock is the other side of handOverFiles and tellMissed.
 func (g *group) answerStock(*http.Request, struct{}) (none struct{}, err error) {
-	g.Met()
+	g.OnReconnect()
 	return none, nil
 }
 

@@ -49,23 +49,23 @@ const (
 const rosterRow, appliedRow = "roster", "applied"
 
 // readRoster returns the roster of a store and the last entry that it has, or nil if the store is in no cluster.
-func readRoster(rows entity.Reader, incarnation uint64) (*roster, raft.Place, error) {
+func readRoster(rows entity.Reader, incarnation uint64) (*roster, raft.EntryID, error) {
 	text, err := entity.ReadClusterRow(rows, rosterRow)
 	place, placeErr := entity.ReadClusterRow(rows, appliedRow)
 	if err = errors.Join(err, placeErr); err != nil || text == nil {
-		return nil, raft.Place{}, err
+		return nil, raft.EntryID{}, err
 	}
 	r, err := decodeRoster(text)
 	if err != nil || len(place) != 16 {
-		return nil, raft.Place{}, errors.New("the store's rows about its cluster are damaged")
+		return nil, raft.EntryID{}, errors.New("the store's rows about its cluster are damaged")
 	}
 	if r.Cluster != incarnation {
-		return nil, raft.Place{}, nil
+		return nil, raft.EntryID{}, nil
 	}
-	return r, raft.Place{Index: binary.BigEndian.Uint64(place), Term: binary.BigEndian.Uint64(place[8:])}, nil
+	return r, raft.EntryID{Index: binary.BigEndian.Uint64(place), Term: binary.BigEndian.Uint64(place[8:])}, nil
 }
 
-func placeRow(p raft.Place) entity.Write {
+func placeRow(p raft.EntryID) entity.Write {
 	return entity.ClusterRow(appliedRow, binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, p.Index), p.Term))
 }
 

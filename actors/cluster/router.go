@@ -35,7 +35,7 @@ type order struct {
 
 // A line takes commands to the leader, in order. If it loses one, it loses all later ones. send must not block.
 type line interface {
-	send(call *entity.Call, t host.Ticket, seen uint64)
+	send(call *entity.Call, t host.CallID, seen uint64)
 }
 
 // maxOrders bounds the commands from the oldest open one on. Twice what a leader accepts.
@@ -69,7 +69,7 @@ func (r *router) send(i int) {
 			r.again++
 		}
 		o.sent = true
-		r.line.send(o.call, host.Ticket{Router: r.id, Number: r.first + uint64(i)}, o.seen)
+		r.line.send(o.call, host.CallID{Router: r.id, Number: r.first + uint64(i)}, o.seen)
 	}
 }
 
@@ -97,15 +97,15 @@ func (r *router) detach() {
 func (r *router) claim(e *entry) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for i := range e.bulletin.Notices {
-		n := &e.bulletin.Notices[i]
-		at := n.Ticket.Number - r.first
-		if n.Ticket.Router != r.id || at >= uint64(len(r.open)) || r.open[at].call == nil {
+	for i := range e.bulletin.Calls {
+		n := &e.bulletin.Calls[i]
+		at := n.ID.Number - r.first
+		if n.ID.Router != r.id || at >= uint64(len(r.open)) || r.open[at].call == nil {
 			continue
 		}
 		o := r.open[at]
 		r.open[at], n.Done, n.To = order{}, o.done, o.call.To
-		if reply, encoded := e.replies[n.Ticket.Number]; encoded && n.Result.Err == nil {
+		if reply, encoded := e.replies[n.ID.Number]; encoded && n.Result.Err == nil {
 			if n.Result.Reply = o.call.Method.NewReply(); n.Result.Reply.(entity.Message).UnmarshalVT(reply) != nil {
 				n.Result.Reply, n.Result.Err = nil, entity.Errorf(entity.Unknown, "it was done, but this server cannot read the reply")
 			}

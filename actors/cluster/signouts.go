@@ -33,9 +33,9 @@ const maxSignOuts = 8192
 var errOvertaken = entity.Errorf(entity.Overloaded, "this server was behind the others of its cluster; try again with the same request_id")
 
 // note is called before the rows of an entry can be read.
-func (s *signOuts) note(index uint64, b *host.Bulletin) {
-	for i := 0; i < len(b.Notices) && s.ousts != nil; i++ {
-		for _, e := range b.Notices[i].Events {
+func (s *signOuts) note(index uint64, b *host.CommitResults) {
+	for i := 0; i < len(b.Calls) && s.ousts != nil; i++ {
+		for _, e := range b.Calls[i].Events {
 			if ends := s.ousts(e); ends != nil {
 				s.mu.Lock()
 				s.latest = append(s.latest[max(0, len(s.latest)+1-maxSignOuts):], signOut{index, e.Ref, ends})

@@ -58,7 +58,7 @@ func (s *simulation) Found(db *storage.DB, m rafttest.Members) error {
 }
 
 // Read implements rafttest.App.
-func (s *simulation) Read(db *storage.DB) (raft.Place, rafttest.Members, error) {
+func (s *simulation) Read(db *storage.DB) (raft.EntryID, rafttest.Members, error) {
 	r, applied, err := readRoster(db, db.Incarnation())
 	if r == nil {
 		return applied, rafttest.Members{}, cmp.Or(err, errors.New("the store is in no cluster"))

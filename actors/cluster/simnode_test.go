@@ -35,7 +35,7 @@ type simNode struct {
 }
 
 // Start implements rafttest.App.
-func (s *simulation) Start(at *rafttest.Node) (_ raft.Machine, err error) {
+func (s *simulation) Start(at *rafttest.Node) (_ raft.StateMachine, err error) {
 	n := &simNode{Node: at, s: s}
 	if n.host, err = s.cluster.Start(at.DB, n); err != nil {
 		return nil, err
@@ -57,7 +57,7 @@ func (n *simNode) Submit(call *entity.Call, done func(entity.Result)) *entity.Er
 
 func (n *simNode) Confirm(done func(bool)) {
 	n.After(0, func() {
-		n.Member.Confirm(func(sure bool) { n.After(0, func() { done(sure) }) })
+		n.Member.ReadIndex(func(sure bool) { n.After(0, func() { done(sure) }) })
 		n.Stir()
 	})
 }
@@ -76,8 +76,8 @@ func (n *simNode) applied(index uint64, e *entry) {
 		t.host.Applied(n.host)
 	}
 	if n.s.mutant == eventsLost && n.applying.Term < n.Member.Status().Term {
-		for i := range e.bulletin.Notices {
-			e.bulletin.Notices[i].Events = nil
+		for i := range e.bulletin.Calls {
+			e.bulletin.Calls[i].Events = nil
 		}
 	}
 	n.errand(errand{index: index, entry: e})
@@ -114,7 +114,7 @@ func (n *simNode) checkTouch(touched time.Duration) {
 
 func (n *simNode) steer() {
 	s := n.Member.Status()
-	if s.Applied = (raft.Place{}); s == n.part {
+	if s.Applied = (raft.EntryID{}); s == n.part {
 		return
 	}
 	if n.term != nil {
@@ -194,18 +194,18 @@ func (t *simTerm) propose(e *entry) (err error) {
 	return err
 }
 
-// Order checks a call that was decoded, and orders the original, by which the oracle knows it.
-func (t *simTerm) Order(call *entity.Call, ticket host.Ticket) {
+// SubmitWithID checks a call that was decoded, and orders the original, by which the oracle knows it.
+func (t *simTerm) SubmitWithID(call *entity.Call, ticket host.CallID) {
 	if sent := t.arriving; sent != nil {
 		if call.Method != sent.Method || call.To != sent.To || call.Caller != sent.Caller || call.RequestID != sent.RequestID || !proto.Equal(call.Req, sent.Req) {
 			t.n.Fail("the call %+v has arrived as %+v", sent, call)
 		}
 		call = sent
 	}
-	t.host.Order(call, ticket)
+	t.host.SubmitWithID(call, ticket)
 }
 
-func (t *simTerm) Refuse(_ host.Ticket, why *entity.Error) {
+func (t *simTerm) Refuse(_ host.CallID, why *entity.Error) {
 	t.n.Fail("a call cannot be read: %w", why)
 }
 
@@ -274,7 +274,7 @@ func (s *simStream) redial() {
 	})
 }
 
-func (s *simStream) send(call *entity.Call, t host.Ticket, seen uint64) {
+func (s *simStream) send(call *entity.Call, t host.CallID, seen uint64) {
 	if s.waiting = append(s.waiting, ticketed{call, t.Number, seen}); len(s.waiting) == 1 {
 		s.deliver(s.from.Latency())
 	}
@@ -312,7 +312,7 @@ type backwards struct {
 	held []func()
 }
 
-func (b *backwards) send(call *entity.Call, t host.Ticket, seen uint64) {
+func (b *backwards) send(call *entity.Call, t host.CallID, seen uint64) {
 	b.held = append(b.held, func() { b.line.send(call, t, seen) })
 	b.n.After(0, func() {
 		last := len(b.held) - 1

@@ -36,7 +36,7 @@ type NodeStatus struct {
 	Version string `json:"version"`
 	DiskLow bool   `json:"disk_low"`
 	Differs bool   `json:"differs"` // its store, from this one's
-	About
+	NodeInfo
 }
 
 // warnSkew is the difference of two clocks at which an operator should look.
@@ -113,10 +113,10 @@ func (g *group) statusOf(m member, running bool, leader, newest uint64) NodeStat
 		if h == nil {
 			return s
 		}
-		pulse, s.AheadMs = &h.Pulse, h.ahead.Milliseconds()
+		pulse, s.AheadMs = &h.Heartbeat, h.ahead.Milliseconds()
 	}
 	s.Ready, s.Behind = pulse.Ready && s.Running, newest-min(newest, pulse.Applied)
-	s.Version, s.DiskLow, s.About = pulse.Version, pulse.DiskLow, pulse.About
+	s.Version, s.DiskLow, s.NodeInfo = pulse.Version, pulse.DiskLow, pulse.NodeInfo
 	return s
 }
 
@@ -136,7 +136,7 @@ func (s *Status) verdict(voters int) string {
 	return fmt.Sprintf("The cluster survives the loss of any %d nodes.", s.Spare)
 }
 
-func (s *Status) warnings(own *Pulse) []string {
+func (s *Status) warnings(own *Heartbeat) []string {
 	all := []string{}
 	warn := func(format string, is func(NodeStatus) bool) {
 		var names []string
@@ -194,7 +194,7 @@ func (c collector) Collect(to chan<- prometheus.Metric) {
 	put("spare_voters", "How many more nodes with a vote the cluster can lose; negative: it has lost too many.", float64(s.Spare))
 	put("open_commands", "Commands of this node that wait for the log.", float64(open))
 	put("repeated_commands_total", "Commands that were sent again, because a leader had not run them.", float64(again))
-	put("log_entries", "Entries that this node keeps in its log.", float64(g.entries.Last().Index-g.entries.Begin().Index))
+	put("log_entries", "Entries that this node keeps in its log.", float64(g.entries.Last().Index-g.entries.LastTrimmed().Index))
 	put("copies", "Copies of the store that this node is sending.", float64(g.copies.Load()))
 	to <- g.commitWait
 	for _, n := range s.Nodes {

@@ -15,8 +15,8 @@ import (
 // The admin log is the only place where the words of an edited or revoked message can outlive it. So it keeps them only
 // where members are told so, and never those that would have to go for another reason before the entry does.
 
-var keepsOriginals = entity.NewSwitch("admin_log_originals", false, entity.Setting[bool]{
-	In: map[string]bool{"chatters": true, "kaliu": true},
+var keepsOriginals = entity.NewBool("admin_log_originals", false, entity.Setting[bool]{
+	Profiles: map[string]bool{"chatters": true, "kaliu": true},
 	About: "lets the moderators of large groups, channels and tribes read for 48 hours what a message said before it was edited or revoked. " +
 		"false: its words are gone at once. chatters, kaliu: their rules say so."})
 
@@ -90,11 +90,11 @@ func OriginalsRetention(v entity.Viewer) time.Duration {
 }
 
 func mayKeepOriginal(tx *entity.Tx, message *entity.Event, sent *pb.MessageSent) bool {
-	life := entity.MessageLife.Of(tx)
+	life := entity.MessageTTL.Of(tx)
 	switch {
 	case OriginalsRetention(tx) == 0, sent.AutoDeleteSeconds != 0, sent.Forwarded != nil, sent.Content.GetImage().GetOnce(), IsRestrictedPost(tx, message.Seq):
 		return false
-	case life != entity.Unlimited && tx.Now().Sub(tx.Happened(message))+adminLogTTL+purgeSlack > life:
+	case life != entity.Unlimited && tx.Now().Sub(tx.EventTime(message))+adminLogTTL+purgeSlack > life:
 		return false
 	}
 	return message.By != "" || sent.System || HidesMembers(tx) && !Of(tx).Signatures // Or else its author was erased.
@@ -105,14 +105,14 @@ func audit(tx *entity.Tx, row *pb.AdminLogRow) {
 		return
 	}
 	row.Act.At, row.Next = tx.Now().UnixMilli(), tx.Head().Seq+1
-	if !tx.Told() {
+	if !tx.IsTell() {
 		row.By = lookupMember(tx, tx.Caller()).GetNumber()
 	}
 	head := adminLogHead.Edit(tx)
 	if head.Last++; head.Last == 1 {
-		tx.TellAtUnsigned(nil, tx.Now().Add(adminLogTTL+purgeSlack), &pb.PurgeAdminLogRequest{})
+		tx.TellAtAnonymous(nil, tx.Now().Add(adminLogTTL+purgeSlack), &pb.PurgeAdminLogRequest{})
 	} else if last, _ := adminLog.Get(tx, pb.AdminLogRowKey{Number: head.Last - 1}); last.GetAct().GetAt() > row.Act.At {
-		tx.TellAtUnsigned(nil, tx.Now(), &pb.PurgeAdminLogRequest{}) // The clock was set back, so the timer may be too late for this entry.
+		tx.TellAtAnonymous(nil, tx.Now(), &pb.PurgeAdminLogRequest{}) // The clock was set back, so the timer may be too late for this entry.
 	}
 	adminLogHead.Put(tx, head)
 	adminLog.Put(tx, pb.AdminLogRowKey{Number: head.Last}, row)
@@ -124,7 +124,7 @@ func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminAct
 	if before == 0 {
 		before = math.MaxUint64
 	}
-	reach, reader, looked, weight := v.Reach(v.Caller()), NewReader(v, v.Caller()), 0, 0
+	reach, reader, looked, weight := v.ReadScope(v.Caller()), NewReader(v, v.Caller()), 0, 0
 	for key, row := range adminLog.ScanBefore(v, pb.AdminLogRowKey{Number: before}) {
 		if looked++; looked > adminLogBatch || len(page) == limit {
 			return page, entity.Cursor(before)
@@ -138,7 +138,7 @@ func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminAct
 			if v.Caller().IsTenant() || OriginalsRetention(v) == 0 || act.Seq != 0 && (v.Event(act.Seq) == nil || IsRestrictedPost(v, act.Seq)) {
 				act.Before, act.After = nil, nil
 			}
-			if weight += entity.Weight(act); weight > entity.MaxPageBytes && len(page) > 0 {
+			if weight += entity.EncodedSize(act); weight > entity.MaxPageBytes && len(page) > 0 {
 				return page, entity.Cursor(before)
 			}
 			page = append(page, act)
@@ -149,7 +149,7 @@ func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminAct
 }
 
 // canSeeEntry reports whether a viewer could have seen what an entry is about.
-func canSeeEntry(reach entity.Reach, r *Reader, row *pb.AdminLogRow) bool {
+func canSeeEntry(reach entity.ReadScope, r *Reader, row *pb.AdminLogRow) bool {
 	missed := func(seq uint64) bool { return seq != 0 && !reach.Covers(seq) }
 	switch author := row.Act.UserId; {
 	case slices.ContainsFunc([]uint64{row.Next, row.Wrote, row.Act.Seq}, missed):
@@ -166,7 +166,7 @@ func canSeeEntry(reach entity.Reach, r *Reader, row *pb.AdminLogRow) bool {
 // isEntryExpired is also true of what was written by a clock that was ahead.
 func isEntryExpired(v entity.Viewer, act *pb.AdminAct) bool {
 	at := time.UnixMilli(act.At)
-	return v.Now().Sub(at) >= adminLogTTL || at.After(v.Latest().Add(purgeSlack))
+	return v.Now().Sub(at) >= adminLogTTL || at.After(v.MaxNow().Add(purgeSlack))
 }
 
 // PurgeAdminLog deletes a page of old entries, and sets the timer for the next. The sweep of the kernel would be up to eight hours late.
@@ -194,7 +194,7 @@ func PurgeAdminLog(tx *entity.Tx) {
 	if oldest == math.MaxInt64 {
 		tx.Continue(&pb.PurgeAdminLogRequest{})
 	} else {
-		tx.TellAtUnsigned(nil, time.UnixMilli(oldest).Add(adminLogTTL+purgeSlack), &pb.PurgeAdminLogRequest{})
+		tx.TellAtAnonymous(nil, time.UnixMilli(oldest).Add(adminLogTTL+purgeSlack), &pb.PurgeAdminLogRequest{})
 	}
 }
 
@@ -203,6 +203,6 @@ func ClearAdminLog(tx *entity.Tx) {
 	if adminLogHead.Has(tx) {
 		adminLog.DeleteAll(tx, nil)
 		adminLogHead.Delete(tx)
-		tx.CancelTold(nil, &pb.PurgeAdminLogRequest{})
+		tx.CancelTimer(nil, &pb.PurgeAdminLogRequest{})
 	}
 }

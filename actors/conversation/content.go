@@ -142,7 +142,7 @@ func validateSize(p *entity.Policy, noun string, m entity.Message) error {
 	switch escaped := most + most/2; {
 	case size > most:
 		return entity.Errorf(entity.TooLarge, "a %s has at most %d bytes, this one has %d", noun, most, size)
-	case size*entity.MaxEscape > escaped && entity.Weight(m) > escaped:
+	case size*entity.MaxEscape > escaped && entity.EncodedSize(m) > escaped:
 		return entity.Errorf(entity.TooLarge, "this %s has too many control characters or quotation marks; send data as base64", noun)
 	}
 	return nil
@@ -162,14 +162,14 @@ func validateLength(p *entity.Policy, noun, text string, units int) error {
 func TruncateText(v entity.Viewer, text string) string {
 	const around = 64 // bytes of protobuf and JSON
 	fits := func(n int) bool {
-		t := entity.Clip(text, n)
+		t := entity.Truncate(text, n)
 		return validateLength(v.Policy(), "text", t, UTF16Units(t)) == nil && len(t)+around <= maxContentBytes.Of(v) &&
 			validateSize(v.Policy(), "message", pb.TextContent(t)) == nil
 	}
 	if fits(len(text)) {
 		return text
 	}
-	return entity.Clip(text, sort.Search(len(text), func(n int) bool { return !fits(n + 1) }))
+	return entity.Truncate(text, sort.Search(len(text), func(n int) bool { return !fits(n + 1) }))
 }
 
 // PlainText returns the text or the caption of a content.

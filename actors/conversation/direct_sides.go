@@ -64,7 +64,7 @@ func ClosedAt(v entity.Viewer, seqs ...uint64) (users []string) {
 		return nil
 	}
 	for _, m := range Members.Scan(v, nil) {
-		if slices.ContainsFunc(seqs, func(seq uint64) bool { return !entity.Reach{Intervals: m.Readable}.Allows(seq) }) {
+		if slices.ContainsFunc(seqs, func(seq uint64) bool { return !entity.ReadScope{Intervals: m.Readable}.Allows(seq) }) {
 			users = append(users, m.UserId)
 		}
 	}
@@ -257,7 +257,7 @@ func Clear(tx *entity.Tx, me *pb.Member) uint64 {
 	}
 	for key, m := range Members.Scan(tx, nil) {
 		if !isCurrent(m) {
-			kept = max(kept, entity.Reach{Intervals: m.Readable}.Last(head.Seq))
+			kept = max(kept, entity.ReadScope{Intervals: m.Readable}.Last(head.Seq))
 			continue
 		}
 		m = m.CloneVT()
@@ -273,10 +273,10 @@ func Clear(tx *entity.Tx, me *pb.Member) uint64 {
 	}
 	HiddenCounts.DeleteRange(tx, pb.HiddenCountKey{Seq: kept + 1}, pb.HiddenCountKey{Seq: head.Seq + 1})
 	if kept < head.Seq {
-		tx.Forget(kept+1, head.Seq)
+		tx.DropUnreadable(kept+1, head.Seq)
 	}
 	// All of them, because nobody will receive earlier events about messages that have expired.
-	return tx.EmitUnsigned(&pb.MessagesExpired{From: earlier + 1, Through: head.Seq})
+	return tx.EmitAnonymous(&pb.MessagesExpired{From: earlier + 1, Through: head.Seq})
 }
 
 // upTo returns the parts of some intervals that end with a seq at the latest.
@@ -323,7 +323,7 @@ func InvalidateClosedSides(tx *entity.Tx, from uint64) {
 		return
 	}
 	for _, m := range Members.Scan(tx, nil) {
-		if !isCurrent(m) && from <= (entity.Reach{Intervals: m.Readable}).Last(tx.Head().Seq) {
+		if !isCurrent(m) && from <= (entity.ReadScope{Intervals: m.Readable}).Last(tx.Head().Seq) {
 			RecordHidden(tx, m, nil)
 			tx.Tell(entity.User(tx.Self().Tenant, m.UserId), &pb.DialogHidRequest{ConversationId: tx.Self().ID})
 		}

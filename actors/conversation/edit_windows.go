@@ -12,24 +12,24 @@ const day = 24 * time.Hour
 
 // How long a message can be edited and revoked.
 var (
-	EditWindow = entity.NewSpan("edit_window", 2*day, entity.Setting[time.Duration]{Least: 0, Most: entity.Unlimited,
+	EditWindow = entity.NewDuration("edit_window", 2*day, entity.Setting[time.Duration]{Min: 0, Max: entity.Unlimited,
 		About: "is how long after sending a message its author can edit it. 48 h, as in Telegram."})
 	// If a product can both recall a message and delete it for everybody, this is the longer
 	// of the two times, because both remove the whole message. In Baba, people can delete a
 	// direct message from their own devices at any time, but for both people they can only
 	// recall it, within 120 seconds.
-	RevokeWindowDirect = entity.NewSpan("revoke_window_direct", 2*day, entity.Setting[time.Duration]{Least: 0, Most: entity.Unlimited,
-		In:    map[string]time.Duration{"baba": 2 * time.Minute, "easemob": 2 * time.Minute, "chatters": entity.Unlimited},
-		About: "is how long after sending a message its author can revoke it (delete it for everybody) in a direct conversation, by the server's clock.",
-		Check: checkDirectWindow})
-	RevokeWindowGroup = entity.NewSpan("revoke_window_group", 2*day, entity.Setting[time.Duration]{Least: 0, Most: entity.Unlimited,
-		In:    map[string]time.Duration{"easemob": 2 * time.Minute},
-		About: "is the same for a group. Admins of a group can revoke messages at any time, in every profile.",
-		Check: checkGroupWindow})
-	RevokeDirectByEither = entity.NewSwitch("revoke_direct_by_either", false, entity.Setting[bool]{
-		In:    map[string]bool{"chatters": true},
-		About: "lets both people of a direct conversation revoke all messages in it, including those of the other person. If revoke_window_direct is unlimited, too, each can clear it for both.",
-		Check: checkRevokeByEither})
+	RevokeWindowDirect = entity.NewDuration("revoke_window_direct", 2*day, entity.Setting[time.Duration]{Min: 0, Max: entity.Unlimited,
+		Profiles: map[string]time.Duration{"baba": 2 * time.Minute, "easemob": 2 * time.Minute, "chatters": entity.Unlimited},
+		About:    "is how long after sending a message its author can revoke it (delete it for everybody) in a direct conversation, by the server's clock.",
+		Check:    checkDirectWindow})
+	RevokeWindowGroup = entity.NewDuration("revoke_window_group", 2*day, entity.Setting[time.Duration]{Min: 0, Max: entity.Unlimited,
+		Profiles: map[string]time.Duration{"easemob": 2 * time.Minute},
+		About:    "is the same for a group. Admins of a group can revoke messages at any time, in every profile.",
+		Check:    checkGroupWindow})
+	RevokeDirectByEither = entity.NewBool("revoke_direct_by_either", false, entity.Setting[bool]{
+		Profiles: map[string]bool{"chatters": true},
+		About:    "lets both people of a direct conversation revoke all messages in it, including those of the other person. If revoke_window_direct is unlimited, too, each can clear it for both.",
+		Check:    checkRevokeByEither})
 )
 
 // Clearable reports whether people can delete a whole direct conversation for both. They can if they

@@ -46,7 +46,7 @@ func (o *EgressFilter) Check(e *entity.Event, sent *pb.MessageSent) error {
 	if err := o.CheckRetention(e.Seq, sent); err != nil {
 		return err
 	}
-	if e.Signed() && !o.ask(e.By).GetYes() || sent.Forwarded != nil && !o.ask(sent.Forwarded.By).GetYes() {
+	if e.HasAuthor() && !o.ask(e.By).GetYes() || sent.Forwarded != nil && !o.ask(sent.Forwarded.By).GetYes() {
 		return entity.Errorf(entity.Denied, "the author of this message does not let it leave the server")
 	}
 	if !o.mayRepeat(e.Seq, sent) {

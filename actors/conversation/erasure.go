@@ -6,9 +6,9 @@ import (
 )
 
 // EraseMessages says whether the messages of an erased person go with them.
-var EraseMessages = entity.NewSwitch("account_delete_messages", true, entity.Setting[bool]{
-	In:    map[string]bool{"kaliu": false},
-	About: "deletes all messages of somebody who deletes their account, also for others. false: the messages stay, without a name. kaliu: its rules leave them to the group."})
+var EraseMessages = entity.NewBool("account_delete_messages", true, entity.Setting[bool]{
+	Profiles: map[string]bool{"kaliu": false},
+	About:    "deletes all messages of somebody who deletes their account, also for others. false: the messages stay, without a name. kaliu: its rules leave them to the group."})
 
 // EraseMember deletes the rows that make an erased person a member, so that their number has no name any
 // more. The kernel deletes all other rows about them. It returns the range of the log that can have
@@ -76,7 +76,7 @@ const RevokeBatch = 20
 func RevokeAsServer(tx *entity.Tx, seq uint64) {
 	if MessageExists(tx, seq) {
 		tx.Rewrite(seq, &pb.MessageSent{Revoked: true})
-		tx.EmitUnsigned(&pb.MessageRevoked{Seq: seq})
+		tx.EmitAnonymous(&pb.MessageRevoked{Seq: seq})
 	}
 }
 

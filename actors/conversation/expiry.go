@@ -25,7 +25,7 @@ func Expire(tx *entity.Tx, from, through uint64) bool {
 		expireAmong(tx, first, last)
 	}
 	tx.DropMessages(first.Seq, last.Seq)
-	tx.EmitUnsigned(&pb.MessagesExpired{From: first.Seq, Through: last.Seq})
+	tx.EmitAnonymous(&pb.MessagesExpired{From: first.Seq, Through: last.Seq})
 	return true
 }
 
@@ -161,7 +161,7 @@ func EditContent(tx *entity.Tx, message *entity.Event, content *pb.Content) uint
 // ExpiresBefore returns the life of a message if that is over before a time in Unix milliseconds, and otherwise 0. seconds are those after
 // which it deletes itself, or 0.
 func ExpiresBefore(v entity.Viewer, at int64, sent time.Time, seconds uint32) time.Duration {
-	for _, life := range []time.Duration{time.Duration(seconds) * time.Second, entity.MessageLife.Of(v)} {
+	for _, life := range []time.Duration{time.Duration(seconds) * time.Second, entity.MessageTTL.Of(v)} {
 		if life != 0 && life != entity.Unlimited && at > sent.Add(life).UnixMilli() {
 			return life
 		}
@@ -171,7 +171,7 @@ func ExpiresBefore(v entity.Viewer, at int64, sent time.Time, seconds uint32) ti
 
 // RequireUnexpiredAt refuses a plan for a message that is deleted before a time in Unix milliseconds.
 func RequireUnexpiredAt(v *entity.View, e *entity.Event, sent *pb.MessageSent, until int64) error {
-	if life := ExpiresBefore(v, until, v.Happened(e), sent.AutoDeleteSeconds); life != 0 {
+	if life := ExpiresBefore(v, until, v.EventTime(e), sent.AutoDeleteSeconds); life != 0 {
 		return entity.Errorf(entity.Conflict, "this message deletes itself after %s; choose an earlier time", FormatDuration(life))
 	}
 	return nil

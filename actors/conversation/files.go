@@ -12,9 +12,9 @@ import (
 )
 
 // FileTTL is counted from the beginning of the upload.
-var FileTTL = entity.NewSpan("file_life", entity.Unlimited, entity.Setting[time.Duration]{Least: 24 * time.Hour, Most: entity.Unlimited,
-	In:    map[string]time.Duration{"easemob": 7 * 24 * time.Hour},
-	About: "is how long a file is kept at most, although messages carry it. Pictures of profiles and covers of tribes stay. easemob: 7 d, as in Easemob."})
+var FileTTL = entity.NewDuration("file_life", entity.Unlimited, entity.Setting[time.Duration]{Min: 24 * time.Hour, Max: entity.Unlimited,
+	Profiles: map[string]time.Duration{"easemob": 7 * 24 * time.Hour},
+	About:    "is how long a file is kept at most, although messages carry it. Pictures of profiles and covers of tribes stay. easemob: 7 d, as in Easemob."})
 
 const (
 	// FilePrefix begins the refs of files that were uploaded to this server.
@@ -40,7 +40,7 @@ func AcceptContent(tx *entity.Tx, c, replaced *pb.Content) (*pb.Content, error) 
 		return nil, err
 	}
 	refs := Files(c)
-	if len(refs) == 0 || tx.Told() { // It was accepted when it was scheduled.
+	if len(refs) == 0 || tx.IsTell() { // It was accepted when it was scheduled.
 		return c, nil
 	}
 	known, err := describeFiles(tx, refs, replaced)

@@ -10,15 +10,15 @@ import (
 // member numbers. Events are sent to the current members, or, in a large conversation, to
 // subscribers.
 var Kind = entity.KindRules{
-	Channel:  "c:",
-	Reach:    reach,
-	Author:   author,
-	Name:     name,
-	Member:   memberOf,
-	Audience: audience,
-	Veil:     stubMode,
-	Named:    sendsToAllMembers,
-	Expire:   func(tx *entity.Tx, from, through uint64) { Expire(tx, from, through) },
+	Channel:       "c:",
+	ReadScope:     reach,
+	Author:        author,
+	Name:          name,
+	Member:        memberOf,
+	Audience:      audience,
+	Redaction:     stubMode,
+	PushToMembers: sendsToAllMembers,
+	Expire:        func(tx *entity.Tx, from, through uint64) { Expire(tx, from, through) },
 }
 
 // author returns the member number that an event stores, or 0. In a channel only admins
@@ -42,7 +42,7 @@ func audience(v entity.Viewer) *entity.Audience {
 	case info.GetDissolvedAt() != 0 || info.GetType() == pb.Conversation_THREAD:
 		return &entity.Audience{}
 	case info.GetLarge():
-		return entity.WhoeverWatches
+		return entity.AllSubscribers
 	default:
 		return audienceCache.Of(v).audience
 	}
@@ -66,7 +66,7 @@ func memberOf(v *entity.View, who entity.Caller) (number uint32, knows bool) {
 	return m.GetNumber(), len(m.GetReadable()) > 0
 }
 
-func reach(v *entity.View, viewer entity.Caller) entity.Reach {
+func reach(v *entity.View, viewer entity.Caller) entity.ReadScope {
 	if IsThread(v) {
 		return threadReach(v, viewer)
 	}
@@ -75,7 +75,7 @@ func reach(v *entity.View, viewer entity.Caller) entity.Reach {
 		return reachInRoom(v, viewer)
 	}
 	if m == nil {
-		return entity.Reach{}
+		return entity.ReadScope{}
 	}
 	reach := ownReach(v, m)
 	if own := reach.Hidden; HasPosts(v) {
@@ -86,9 +86,9 @@ func reach(v *entity.View, viewer entity.Caller) entity.Reach {
 }
 
 // ownReach returns the time of a member, without what they have deleted for themselves.
-func ownReach(v *entity.View, m *pb.Member) entity.Reach {
+func ownReach(v *entity.View, m *pb.Member) entity.ReadScope {
 	h := hiddenSet{view: v, member: m.Number}
-	return entity.Reach{Intervals: m.Readable, Hidden: h.hides, Since: m.Since}
+	return entity.ReadScope{Intervals: m.Readable, Hidden: h.hides, Since: m.Since}
 }
 
 // maxCachedHidden is how many hidden messages of a member are read at once. Few people have
@@ -148,12 +148,12 @@ var audienceCache = entity.NewDerived(CurrentMembers, func(v entity.Viewer) cach
 // has no content either. If the caller may not see it, the error is the same as if there
 // were none.
 func Message(v entity.Viewer, seq uint64) (*entity.Event, *pb.MessageSent, error) {
-	return MessageWithin(v, seq, v.Reach(v.Caller()))
+	return MessageWithin(v, seq, v.ReadScope(v.Caller()))
 }
 
 // MessageWithin is Message with another reach than the caller's, for instance one that
 // includes what they deleted for themselves.
-func MessageWithin(v entity.Viewer, seq uint64, reach entity.Reach) (*entity.Event, *pb.MessageSent, error) {
+func MessageWithin(v entity.Viewer, seq uint64, reach entity.ReadScope) (*entity.Event, *pb.MessageSent, error) {
 	if reach.Allows(seq) {
 		if e := v.Event(seq); e != nil {
 			if sent, ok := e.Body.(*pb.MessageSent); ok {

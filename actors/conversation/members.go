@@ -47,7 +47,7 @@ func addMembers(tx *entity.Tx, said entity.Message, role pb.Role, how pb.Admissi
 	switch {
 	case info.Large:
 	case int(info.Members) > largeAbove.Of(tx):
-		seq = tx.EmitUnsigned(&pb.BecameLarge{}) // While it is still small, so that all members get it.
+		seq = tx.EmitAnonymous(&pb.BecameLarge{}) // While it is still small, so that all members get it.
 		info = Info.Edit(tx)
 		info.Large = true
 		Info.Put(tx, info)

@@ -36,7 +36,7 @@ func ProtectionApplies(v entity.Viewer, m *pb.Member, seq uint64) bool {
 	if other := Peer(v, m); other != nil && reusesErasedID(v, other) && (len(other.Readable) == 0 || seq < other.Readable[0].From) {
 		return false
 	}
-	heard := entity.Reach{Intervals: m.Readable}.Last(math.MaxUint64)
+	heard := entity.ReadScope{Intervals: m.Readable}.Last(math.MaxUint64)
 	return isCurrent(m) || slices.ContainsFunc(info.WishedAt, func(at uint64) bool { return at <= heard })
 }
 

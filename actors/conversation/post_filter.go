@@ -71,6 +71,6 @@ func (s *PostFilter) classOf(seq uint64, author uint32) visibilityClass {
 	row := s.settings[seq]
 	return visibilityClass{
 		author: author, kind: row.GetKind(), chosen: slices.Contains(row.GetChosen(), me.GetNumber()),
-		covered: entity.Reach{Intervals: me.GetReadable()}.Covers(seq), onWeb: row.GetOnWeb(), expired: seq < Of(v).GetBegins(),
+		covered: entity.ReadScope{Intervals: me.GetReadable()}.Covers(seq), onWeb: row.GetOnWeb(), expired: seq < Of(v).GetBegins(),
 	}
 }

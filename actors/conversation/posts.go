@@ -75,7 +75,7 @@ func ScanWindowStart(v entity.Viewer, before uint64) uint64 {
 
 // DeliveredReach is the caller's Reach without the messages that are veiled. It asks nobody, so a list of dialogs costs the same
 // with tribes in it, and no device is given a post that it would have to delete after a block.
-func DeliveredReach(v *entity.View, m *pb.Member) entity.Reach {
+func DeliveredReach(v *entity.View, m *pb.Member) entity.ReadScope {
 	reach := ownReach(v, m)
 	if own := reach.Hidden; HasPosts(v) {
 		reach.Hidden = func(seq uint64) bool {
@@ -250,11 +250,11 @@ func (r *Reader) admits(e *entity.Event) (kind pb.Readers_Kind, may bool) {
 	}
 	row, _ := PostSettings.Get(r.v, pb.PostSettingsKey{Seq: e.Seq})
 	switch kind = row.GetKind(); {
-	case r.who.IsNobody():
+	case r.who.IsAnonymous():
 		may = IsOnPublicPage(r.v, e) && !orphaned(e)
 	case !isCurrent(r.member):
 		may = kind == pb.Readers_PUBLIC && r.CanVisit() && !orphaned(e)
-	case !(entity.Reach{Intervals: r.member.Readable}).Covers(e.Seq) && kind != pb.Readers_PUBLIC:
+	case !(entity.ReadScope{Intervals: r.member.Readable}).Covers(e.Seq) && kind != pb.Readers_PUBLIC:
 	case kind <= pb.Readers_MEMBERS && Can(r.v, r.member, pb.Right_DELETE_MESSAGES):
 		return 0, true // Otherwise a block would hide a post from the moderators.
 	case kind <= pb.Readers_MEMBERS:
@@ -279,7 +279,7 @@ func orphaned(e *entity.Event) bool {
 
 // CanVisit reports whether the person may read public posts without being a member.
 func (r *Reader) CanVisit() bool {
-	if r.who.IsNobody() {
+	if r.who.IsAnonymous() {
 		return HasPublicPage(r.v)
 	}
 	info := Of(r.v)
@@ -357,21 +357,21 @@ func FilterReaders(v entity.Viewer, seq uint64, members []*pb.Member) (they []*p
 
 // stubMode implements KindRules. A post that not all members may read is not sent to them, and in a tribe the events about
 // a post do not say who has caused them.
-func stubMode(tx *entity.Tx, body entity.Message) entity.Veil {
+func stubMode(tx *entity.Tx, body entity.Message) entity.Redaction {
 	if !HasPosts(tx) {
-		return entity.Unveiled
+		return entity.RedactNone
 	}
 	switch body.(type) {
 	case *pb.MessageSent:
 		if IsStubbed(tx, tx.Head().Seq) {
-			return entity.Veiled
+			return entity.RedactToStub
 		}
 	case interface{ GetSeq() uint64 }:
 		if HasPerReaderVisibility(tx) {
-			return entity.Unsigned
+			return entity.RedactAuthor
 		}
 	}
-	return entity.Unveiled
+	return entity.RedactNone
 }
 
 // Likes returns how many people like a post or a comment, and whether a member does, who may be nil.

@@ -7,8 +7,8 @@ import (
 
 // People who are not signed in read through the same Reader as everybody else. It shows them less: only what is on the web.
 
-var publicPages = entity.NewSwitch("public_pages", true, entity.Setting[bool]{
-	In: map[string]bool{"easemob": false},
+var publicPages = entity.NewBool("public_pages", true, entity.Setting[bool]{
+	Profiles: map[string]bool{"easemob": false},
 	About: "gives each public tribe a page at /t/<id> that anybody can read without an account, and search engines, too. It has only " +
 		"posts that were made public while this was true. easemob: its clients would not tell the authors."})
 
@@ -24,7 +24,7 @@ func HasPublicPage(v entity.Viewer) bool {
 // CoverFor returns the cover of a tribe, or nil. On the web it is judged like a public post of whoever has set it.
 func CoverFor(v entity.Viewer) *pb.Image {
 	t, _ := Tribes.Get(v)
-	if t.GetCover() != nil && v.Caller().IsNobody() {
+	if t.GetCover() != nil && v.Caller().IsAnonymous() {
 		if by := Name(v, t.CoverBy); by == "" || !NewReader(v, v.Caller()).authorAllows(by, pb.Readers_PUBLIC) {
 			return nil
 		}

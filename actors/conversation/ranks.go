@@ -59,7 +59,7 @@ func SignalModerators(tx *entity.Tx, right pb.Right_Kind, signal entity.Message)
 		}
 	}
 	if len(users) > 0 {
-		tx.SignalUnsigned(users, signal)
+		tx.SignalAnonymous(users, signal)
 	}
 }
 
@@ -93,7 +93,7 @@ func NotifyRightsChanged(tx *entity.Tx, m *pb.Member) {
 	if isCurrent(m) {
 		key := pb.MarkerKey{Member: m.Number}
 		Markers.Put(tx, key, Markers.Edit(tx, key))
-		tx.SignalUnsigned([]uint64{memberKey(tx, m.UserId).User}, &pb.OwnRightsChanged{})
+		tx.SignalAnonymous([]uint64{memberKey(tx, m.UserId).User}, &pb.OwnRightsChanged{})
 	}
 }
 

@@ -16,7 +16,7 @@ var (
 )
 
 // MaxRoomCapacity is the size of a room, unless its admins choose less.
-var MaxRoomCapacity = entity.NewCount("max_room_seats", 10_000, entity.Setting[int]{Unit: "people", Least: 2, Most: 100_000,
+var MaxRoomCapacity = entity.NewInt("max_room_seats", 10_000, entity.Setting[int]{Unit: "people", Min: 2, Max: 100_000,
 	About: "bounds the people who are in a room at once, without its admins. 10,000: as in Easemob."})
 
 // RoomCapacity returns how many people may be in a room at once.
@@ -58,7 +58,7 @@ func errBannedFromRoom() error {
 }
 
 // RequireRoomAccess returns how somebody may enter a room, or an error that says why they may not. It asks them, and the owner.
-func RequireRoomAccess(v entity.Viewer, user string) (*entity.Seating, error) {
+func RequireRoomAccess(v entity.Viewer, user string) (*entity.RoomAccess, error) {
 	room, standing, err := RequireNotBannedFromRoom(v, user)
 	if err != nil {
 		return nil, err
@@ -66,7 +66,7 @@ func RequireRoomAccess(v entity.Viewer, user string) (*entity.Seating, error) {
 	if err := RequireNotBlockedByOwner(v, user); err != nil {
 		return nil, err
 	}
-	moderating := &entity.Seating{Seats: math.MaxInt} // Neither a crowd nor a block keeps them from it.
+	moderating := &entity.RoomAccess{Capacity: math.MaxInt} // Neither a crowd nor a block keeps them from it.
 	if user == room.OwnerId {
 		return moderating, nil
 	}
@@ -79,7 +79,7 @@ func RequireRoomAccess(v entity.Viewer, user string) (*entity.Seating, error) {
 	case standing.GetKind() == pb.RoomStanding_ADMIN && !said.Minor: // They have accepted that. A minor is spared it.
 		return moderating, nil
 	}
-	return &entity.Seating{Seats: RoomCapacity(v, room), Blocked: said.Blocked}, nil
+	return &entity.RoomAccess{Capacity: RoomCapacity(v, room), Blocked: said.Blocked}, nil
 }
 
 // RequireNotBlockedByOwner returns an error if the owner of a room has blocked somebody, or is a minor to whom they may not write.
@@ -96,10 +96,10 @@ func RequireNotBlockedByOwner(v entity.Viewer, user string) error {
 	return err
 }
 
-func reachInRoom(v *entity.View, viewer entity.Caller) entity.Reach {
+func reachInRoom(v *entity.View, viewer entity.Caller) entity.ReadScope {
 	seating, err := RequireRoomAccess(v, viewer.User)
 	if err != nil {
-		return entity.Reach{}
+		return entity.ReadScope{}
 	}
-	return entity.Reach{Intervals: entity.Everything.Intervals, Silent: true, Seating: seating}
+	return entity.ReadScope{Intervals: entity.FullScope.Intervals, SignalsOnly: true, RoomAccess: seating}
 }

@@ -48,10 +48,10 @@ func RequireCommenter(above *pb.PostStandingResponse) error {
 // That takes an account: comments are not on the open web.
 func participant(v entity.Viewer, c entity.Caller) *pb.Member {
 	m := lookupMember(v, c)
-	if isCurrent(m) || !IsThread(v) || c.IsNobody() || !ParentPostAccess(v, c.User).GetReads() {
+	if isCurrent(m) || !IsThread(v) || c.IsAnonymous() || !ParentPostAccess(v, c.User).GetReads() {
 		return m
 	}
-	return &pb.Member{Number: m.GetNumber(), UserId: c.User, Role: pb.Role_MEMBER, Readable: entity.Everything.Intervals}
+	return &pb.Member{Number: m.GetNumber(), UserId: c.User, Role: pb.Role_MEMBER, Readable: entity.FullScope.Intervals}
 }
 
 // requireInThread is Require for a thread. In a command it gives the caller a number.
@@ -88,14 +88,14 @@ func RecordComment(tx *entity.Tx) {
 }
 
 // threadReach returns all comments but those of people who are hidden from the viewer. Whoever may not read the post has only their own.
-func threadReach(v *entity.View, viewer entity.Caller) entity.Reach {
+func threadReach(v *entity.View, viewer entity.Caller) entity.ReadScope {
 	if viewer.IsTenant() {
-		return entity.Reach{Intervals: tenantMember(v).GetReadable(), Silent: true}
+		return entity.ReadScope{Intervals: tenantMember(v).GetReadable(), SignalsOnly: true}
 	}
 	above, reader := ParentPostAccess(v, viewer.User), NewReader(v, viewer)
-	reach := entity.Reach{Intervals: reader.member.GetReadable(), Silent: true}
+	reach := entity.ReadScope{Intervals: reader.member.GetReadable(), SignalsOnly: true}
 	if above.GetReads() {
-		reach.Intervals = entity.Everything.Intervals
+		reach.Intervals = entity.FullScope.Intervals
 	}
 	reach.Hidden = func(seq uint64) bool { return reader.hidesComment(v.Event(seq), above) }
 	return reach

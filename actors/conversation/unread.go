@@ -18,7 +18,7 @@ var Markers = entity.TableBy[pb.MarkerKey]()
 var Mentions = entity.TableBy[pb.MentionsKey]()
 
 // MaxMentionNotices bounds the notifications for one message.
-var MaxMentionNotices = entity.NewCount("max_mention_notices", 5, entity.Setting[int]{Unit: "people", Least: 0, Most: 100,
+var MaxMentionNotices = entity.NewInt("max_mention_notices", 5, entity.Setting[int]{Unit: "people", Min: 0, Max: 100,
 	About: "is the number of people who are notified in their own logs when a message in a large conversation mentions them. 5, as in Telegram."})
 
 var (

@@ -56,8 +56,8 @@ type Answer[Resp proto.Message] struct {
 	Err   *Error // nil if there is a reply
 }
 
-// A Question is a query to another entity whose answer a Step needs.
-type Question struct {
+// A PendingAsk is a query to another entity whose answer a Step needs.
+type PendingAsk struct {
 	Method *Method
 	To     Ref
 	Caller Caller
@@ -70,31 +70,31 @@ type Question struct {
 }
 
 // Answer sets the answer: a reply or an error.
-func (q *Question) Answer(reply proto.Message, err *Error) {
+func (q *PendingAsk) Answer(reply proto.Message, err *Error) {
 	if q.err, q.answered = err, true; err == nil {
 		q.reply = reply
 	}
 }
 
 // Outcome returns the answer as the outcome of a query.
-func (q *Question) Outcome() Outcome { return Outcome{Reply: q.reply, Err: q.err} }
+func (q *PendingAsk) Outcome() Outcome { return Outcome{Reply: q.reply, Err: q.err} }
 
 // Answers has the questions of a Step that have been answered.
-type Answers map[string]*Question
+type Answers map[string]*PendingAsk
 
 // Add adds questions that have been answered.
-func (a Answers) Add(questions []*Question) {
+func (a Answers) Add(questions []*PendingAsk) {
 	for _, q := range questions {
 		a[q.key] = q
 	}
 }
 
 // asking is the panic that aborts a Step until its questions are answered.
-type asking []*Question
+type asking []*PendingAsk
 
 // ask returns a question. In a query it is answered at once; in a command it is answered if
 // the answer came before this run of the Step.
-func (v *View) ask(req Message) *Question {
+func (v *View) ask(req Message) *PendingAsk {
 	m := v.reg.byReq[req.ProtoReflect().Descriptor().FullName()]
 	if m == nil || !m.ReadOnly() || m.On == pb.Kind_OUTSIDE && v.tx == nil {
 		panic(fmt.Sprintf("entity: %s cannot be asked here", req.ProtoReflect().Descriptor().Name()))
@@ -105,7 +105,7 @@ func (v *View) ask(req Message) *Question {
 	if v.inquiry.asks--; v.inquiry.asks < 0 {
 		panic(tooMuch{"queries asked"})
 	}
-	q := &Question{Method: m, Caller: v.caller, Req: req}
+	q := &PendingAsk{Method: m, Caller: v.caller, Req: req}
 	to, refusal := m.target(&Call{Method: m, Caller: v.caller, Req: req}, v.reg.secret)
 	q.To = to
 	switch {
@@ -148,7 +148,7 @@ func Once[K comparable, T any](viewer Viewer, key K, compute func() T) T {
 }
 
 // recall returns the answered question, if an earlier run of the Step has asked it.
-func (tx *Tx) recall(q *Question) *Question {
+func (tx *Tx) recall(q *PendingAsk) *PendingAsk {
 	body, err := q.Req.MarshalVT()
 	if err != nil {
 		panic(fault{err})
@@ -202,13 +202,13 @@ func (q *inquiry) keep(of Ref, read *durable) {
 
 // Answer answers the questions of a Step on the durable view. If that fails, the outcome has
 // an Err.
-func (r *Registry) Answer(rows Reader, questions []*Question, turn Turn) (out Outcome) {
+func (r *Registry) Answer(rows Reader, questions []*PendingAsk, turn Env) (out Outcome) {
 	defer contain(&out)
 	var v *View
 	for _, q := range questions {
 		if v == nil {
 			v = r.query(rows, Ref{}, q.Caller, turn.Policy)
-			v.now, v.inquiry.Turn = turn.Now, turn
+			v.now, v.inquiry.Env = turn.Now, turn
 		}
 		said := v.ask(q.Req)
 		q.Answer(said.reply, said.err)

@@ -19,8 +19,8 @@ const FirstAssistant = 1<<NumberBits - 1<<24
 // IsAssistant reports whether a user id is reserved for an assistant, whether there is one or not.
 func IsAssistant(userID string) bool { return strings.HasPrefix(userID, AssistantPrefix) }
 
-// OfAssistant reports whether the Ref is that of such a user id.
-func (r Ref) OfAssistant() bool { return r.Kind == pb.Kind_USER && r.ID >= FirstAssistant }
+// IsAssistant reports whether the Ref is that of such a user id.
+func (r Ref) IsAssistant() bool { return r.Kind == pb.Kind_USER && r.ID >= FirstAssistant }
 
 // Assistant returns the tenant's assistant with a user id, or nil.
 func (p *Policy) Assistant(userID string) *pb.AssistantItem {

@@ -19,7 +19,7 @@ func BenchmarkStep(b *testing.B) {
 	policy, _ := entity.Profile("bench")
 	store := &Store{}
 	m := entity.NewMemory(one, func() (entity.Reader, func()) { return store.Rows(), func() {} })
-	turn := entity.Turn{Now: time.Unix(1_770_000_000, 0), Policy: &policy}
+	turn := entity.Env{Now: time.Unix(1_770_000_000, 0), Policy: &policy}
 	grant := &DoRequest{CounterId: 1, Acts: []*Act{Allow(&Grant{UserId: "ann", Number: 1}), Allow(&Grant{UserId: "bob", Number: 2})}}
 	send := &DoRequest{CounterId: 1, Acts: []*Act{Say("a message of about fifty bytes, as people write them")}}
 	run := func(req *DoRequest, id string) {
@@ -32,7 +32,7 @@ func BenchmarkStep(b *testing.B) {
 		if out.Err != nil {
 			b.Fatal(out.Err, out.Panic)
 		}
-		m.Durable(out.Version)
+		m.MarkDurable(out.Version)
 	}
 	run(grant, "")
 	ids := make([]string, 1<<12)

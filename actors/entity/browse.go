@@ -36,9 +36,9 @@ func EntitiesAfter(rows Reader, last Ref, most int) (next []Ref, err error) {
 	return next, err
 }
 
-// A Census counts the rows of each table, a piece at a time. Keys begin with their entity, so nothing
+// A TableStats counts the rows of each table, a piece at a time. Keys begin with their entity, so nothing
 // but reading all of them tells. The zero Census is at the beginning.
-type Census struct {
+type TableStats struct {
 	Shards int // that are counted completely
 	Done   bool
 
@@ -50,7 +50,7 @@ type Census struct {
 type TableSize struct{ Rows, Bytes int64 }
 
 // Count counts the next rows.
-func (c *Census) Count(rows Reader, most int) error {
+func (c *TableStats) Count(rows Reader, most int) error {
 	if c.whole == nil {
 		c.whole, c.current = map[uint32]TableSize{}, map[uint32]TableSize{}
 	}
@@ -71,7 +71,7 @@ func (c *Census) Count(rows Reader, most int) error {
 	return err
 }
 
-func (c *Census) reach(shard int) {
+func (c *TableStats) reach(shard int) {
 	for table, size := range c.current {
 		c.whole[table] = c.whole[table].plus(size)
 	}
@@ -85,7 +85,7 @@ func (s TableSize) plus(more TableSize) TableSize {
 
 // Size returns the size of a table. Until the Census is done, it assumes that all shards are like those
 // that it has counted; within the first one it returns what it has seen.
-func (c *Census) Size(t *pb.Table) TableSize {
+func (c *TableStats) Size(t *pb.Table) TableSize {
 	if c.Shards == 0 {
 		return c.current[t.Number]
 	}
@@ -93,8 +93,8 @@ func (c *Census) Size(t *pb.Table) TableSize {
 	return TableSize{s.Rows * Shards / int64(c.Shards), s.Bytes * Shards / int64(c.Shards)}
 }
 
-// Declarations returns what each table says about itself, by its name.
-func (r *Registry) Declarations() map[string]*pb.Table {
+// TableSchemas returns what each table says about itself, by its name.
+func (r *Registry) TableSchemas() map[string]*pb.Table {
 	all := map[string]*pb.Table{}
 	for _, t := range r.tables {
 		all[string(t.Descriptor().Name())] = tableOf(t.Descriptor())

@@ -43,8 +43,8 @@ func KeyCaller(t Tenant, key, user string) Caller {
 // IsTenant reports whether a server key makes the call in nobody's name.
 func (c Caller) IsTenant() bool { return c.Number == tenantNumber }
 
-// IsNobody reports whether the call is made for somebody who is not signed in.
-func (c Caller) IsNobody() bool { return c.User == "" && c.Number != 0 && !c.IsTenant() }
+// IsAnonymous reports whether the call is made for somebody who is not signed in.
+func (c Caller) IsAnonymous() bool { return c.User == "" && c.Number != 0 && !c.IsTenant() }
 
 // Key returns the name of the server key that makes the call, or "".
 func (c Caller) Key() string {
@@ -62,9 +62,9 @@ type Call struct {
 	RequestID string // chosen by the client, for retries; empty: none
 	Req       proto.Message
 
-	// Gone reports whether the caller has disconnected, so that a query need not be run. It
+	// Canceled reports whether the caller has disconnected, so that a query need not be run. It
 	// may be nil, and is not used for commands.
-	Gone func() bool
+	Canceled func() bool
 }
 
 // A Result is what the caller gets, once it is durable.
@@ -81,19 +81,19 @@ type Result struct {
 
 // A Position is the state of a log for one viewer, in the durable view.
 type Position struct {
-	Ref   Ref
-	Head  uint64 // seq of the last event that the viewer may see; 0: none
-	Floor uint64 // a viewer whose last event is before Floor-1 has missed events that are deleted
-	Epoch string // seqs of different epochs cannot be compared
-	Ended bool   // the viewer has left and will get no event after Head
-	Stamp uint64 // of the last event of the log
-	Named bool   // events are sent to all members, and not only to subscribers
-	Since uint64 // the last seq when the viewer joined; 0: at the beginning
-	Came  uint64 // seq of the event in the viewer's own log that says they joined; only in a Welcome
-	Err   *Error // NotFound: there is no such log, or the viewer may not know of it
-	Fault error  // the cause of an internal Err, for the server's log
+	Ref           Ref
+	Head          uint64 // seq of the last event that the viewer may see; 0: none
+	Floor         uint64 // a viewer whose last event is before Floor-1 has missed events that are deleted
+	Epoch         string // seqs of different epochs cannot be compared
+	Ended         bool   // the viewer has left and will get no event after Head
+	Revision      uint64 // of the last event of the log
+	PushToMembers bool   // events are sent to all members, and not only to subscribers
+	Since         uint64 // the last seq when the viewer joined; 0: at the beginning
+	JoinSeq       uint64 // seq of the event in the viewer's own log that says they joined; only in a Welcome
+	Err           *Error // NotFound: there is no such log, or the viewer may not know of it
+	Fault         error  // the cause of an internal Err, for the server's log
 
-	Seating *Seating // only of a room
+	RoomAccess *RoomAccess // only of a room
 }
 
 // A Page is a part of a log as one viewer may see it, in order, with a Hole for each part

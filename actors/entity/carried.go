@@ -15,8 +15,8 @@ func carriedRef(r Ref) *pb.CarriedRef {
 
 func refCarried(e *pb.CarriedRef) Ref { return Ref{Tenant(e.GetTenant()), e.GetKind(), e.GetId()} }
 
-// Carry encodes a call.
-func (c *Call) Carry() ([]byte, error) {
+// Marshal encodes a call.
+func (c *Call) Marshal() ([]byte, error) {
 	request, err := c.Req.(Message).MarshalVT()
 	if err != nil {
 		return nil, fmt.Errorf("encode the request of %s: %w", c.Method.Name, err)
@@ -27,9 +27,9 @@ func (c *Call) Carry() ([]byte, error) {
 	}).MarshalVT()
 }
 
-// CarriedCall decodes a call. If this server does not know the method, the error is
+// UnmarshalCall decodes a call. If this server does not know the method, the error is
 // Unsupported.
-func (r *Registry) CarriedCall(b []byte) (*Call, error) {
+func (r *Registry) UnmarshalCall(b []byte) (*Call, error) {
 	var carried pb.CarriedCall
 	if err := carried.UnmarshalVT(b); err != nil {
 		return nil, fmt.Errorf("decode a call: %w", err)
@@ -46,15 +46,15 @@ func (r *Registry) CarriedCall(b []byte) (*Call, error) {
 	return c, nil
 }
 
-// Carry encodes an event or a signal, with its audience.
-func (e *Event) Carry() ([]byte, error) {
+// Marshal encodes an event or a signal, with its audience.
+func (e *Event) Marshal() ([]byte, error) {
 	carried := &pb.CarriedEvent{
-		Of: carriedRef(e.Ref), Type: e.Type.Number, Seq: e.Seq, Stamp: e.Stamp, At: e.At, By: e.By, Unreadable: e.Body == nil,
-		Class: e.header.class, Ordinal: e.header.ordinal, Prev: e.header.prev, Author: e.header.by, KeyId: e.header.keyID, Leaving: e.Leaving,
-		Veiled: e.Veiled,
+		Of: carriedRef(e.Ref), Type: e.Type.Number, Seq: e.Seq, Stamp: e.Revision, At: e.At, By: e.By, Unreadable: e.Body == nil,
+		Class: e.header.class, Ordinal: e.header.ordinal, Prev: e.header.prev, Author: e.header.by, KeyId: e.header.keyID, Leaving: e.LastFor,
+		Veiled: e.Stubbed,
 	}
 	if e.Audience != nil {
-		carried.Audience, carried.Users, carried.Watchers = true, e.Audience.Users, e.Audience.Watchers
+		carried.Audience, carried.Users, carried.Watchers = true, e.Audience.Users, e.Audience.Subscribers
 	}
 	if e.Body != nil {
 		var err error
@@ -65,16 +65,16 @@ func (e *Event) Carry() ([]byte, error) {
 	return carried.MarshalVT()
 }
 
-// CarriedEvent decodes an event or a signal. If this server does not know its type, it
+// UnmarshalEvent decodes an event or a signal. If this server does not know its type, it
 // becomes Unreadable.
-func (r *Registry) CarriedEvent(b []byte) (*Event, error) {
+func (r *Registry) UnmarshalEvent(b []byte) (*Event, error) {
 	var carried pb.CarriedEvent
 	if err := carried.UnmarshalVT(b); err != nil {
 		return nil, fmt.Errorf("decode an event: %w", err)
 	}
 	e := &Event{
-		Ref: refCarried(carried.Of), Seq: carried.Seq, Stamp: carried.Stamp, At: carried.At, By: carried.By, Leaving: carried.Leaving,
-		Type: r.events.byNumber[carried.Type], Veiled: carried.Veiled,
+		Ref: refCarried(carried.Of), Seq: carried.Seq, Revision: carried.Stamp, At: carried.At, By: carried.By, LastFor: carried.Leaving,
+		Type: r.events.byNumber[carried.Type], Stubbed: carried.Veiled,
 	}
 	e.header = header{
 		class: carried.Class, ordinal: carried.Ordinal, prev: carried.Prev, by: carried.Author, keyID: carried.KeyId,
@@ -83,7 +83,7 @@ func (r *Registry) CarriedEvent(b []byte) (*Event, error) {
 		e.header.number, e.header.at = carried.Type, carried.At
 	}
 	if carried.Audience {
-		e.Audience = &Audience{Users: carried.Users, Watchers: carried.Watchers}
+		e.Audience = &Audience{Users: carried.Users, Subscribers: carried.Watchers}
 	}
 	if e.Type == nil {
 		e.Type = r.events.of(&pb.Unreadable{})

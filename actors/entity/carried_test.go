@@ -22,22 +22,22 @@ func TestEveryEventSurvivesTheWayToAnotherServer(t *testing.T) {
 		t.Fatalf("there are %d types of events", len(types))
 	}
 	for _, typ := range types {
-		for _, audience := range []*entity.Audience{nil, {}, {Users: []uint64{1, 1 << 51}}, entity.WhoeverWatches} {
+		for _, audience := range []*entity.Audience{nil, {}, {Users: []uint64{1, 1 << 51}}, entity.AllSubscribers} {
 			event := entity.Event{
-				Ref: entity.Conversation(3, 7), Seq: 300, Stamp: 1 << 40, At: 1772366400000, By: "ann", Type: typ, Body: typ.New(),
-				Audience: audience, Leaving: entity.Everybody,
+				Ref: entity.Conversation(3, 7), Seq: 300, Revision: 1 << 40, At: 1772366400000, By: "ann", Type: typ, Body: typ.New(),
+				Audience: audience, LastFor: entity.Everybody,
 			}
 			h := entity.Header{Class: typ.Class, Number: typ.Number, Ordinal: 9, Prev: 290, At: event.At, By: 4, KeyID: 5}
 			if typ.Class == pb.Class_SIGNAL {
-				event.Seq, event.Stamp, event.Leaving, h = 0, 0, 0, entity.Header{By: 4}
+				event.Seq, event.Revision, event.LastFor, h = 0, 0, 0, entity.Header{By: 4}
 			}
 			event.SetHeader(h)
 			sim.Fill(event.Body)
-			b, err := event.Carry()
+			b, err := event.Marshal()
 			if err != nil {
 				t.Fatal(err)
 			}
-			got, err := r.CarriedEvent(b)
+			got, err := r.UnmarshalEvent(b)
 			if err != nil {
 				t.Fatalf("%s: %v", typ.Name, err)
 			}
@@ -48,11 +48,11 @@ func TestEveryEventSurvivesTheWayToAnotherServer(t *testing.T) {
 		}
 	} // What a newer server says keeps its place.
 	strange := &entity.Event{Ref: one, Seq: 3, Type: &entity.EventType{Number: 0x7ABC}, Body: &Said{Text: "x"}}
-	b, err := strange.Carry()
+	b, err := strange.Marshal()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := r.CarriedEvent(b); err != nil || got.Seq != 3 || got.Body != nil || got.Type.Name != "Unreadable" {
+	if got, err := r.UnmarshalEvent(b); err != nil || got.Seq != 3 || got.Body != nil || got.Type.Name != "Unreadable" {
 		t.Errorf("an event of a type that nobody knows became %+v, %v", got, err)
 	}
 }

@@ -38,9 +38,9 @@ func (tx *Tx) deleteRange(lower, upper []byte) {
 // because it has the last seq.
 func (tx *Tx) Drop(from, through uint64) { tx.drop(from, through, through) }
 
-// Forget deletes events that no member may read any more, as one write. So devices that have not
+// DropUnreadable deletes events that no member may read any more, as one write. So devices that have not
 // received them can still recover.
-func (tx *Tx) Forget(from, through uint64) { tx.drop(from, through, 0) }
+func (tx *Tx) DropUnreadable(from, through uint64) { tx.drop(from, through, 0) }
 
 // DropMessages deletes the messages in [from, through] from the entity's log. Changes among
 // them are kept until the recovery window is over. The same Step must then emit an event

@@ -6,9 +6,9 @@ import (
 	"kith/actors/pb"
 )
 
-// A Parked is what an operator may see of a dead letter, or of a command with an unknown
+// A DeadLetter is what an operator may see of a dead letter, or of a command with an unknown
 // method: everything except its request and its caller.
-type Parked struct {
+type DeadLetter struct {
 	From, To Ref
 	Number   uint64 // of the tell
 	Method   string
@@ -17,9 +17,9 @@ type Parked struct {
 	ParkedAt time.Time // zero: it is no dead letter, but has an unknown method
 }
 
-// ReadParked calls yield with every dead letter of a shard, by sender, receiver
+// ReadDeadLetters calls yield with every dead letter of a shard, by sender, receiver
 // and number.
-func ReadParked(rows Reader, shard uint16, yield func(Parked) bool) error {
+func ReadDeadLetters(rows Reader, shard uint16, yield func(DeadLetter) bool) error {
 	prefix := systemPrefix(shard, deadLetters.num)
 	var bad error
 	err := rows.Scan(prefix, after(prefix), false, func(key, val []byte) bool {
@@ -28,7 +28,7 @@ func ReadParked(rows Reader, shard uint16, yield func(Parked) bool) error {
 			return false
 		}
 		k, _ := pb.DeadLetterKey{}.TakeFrom(key[len(prefix):])
-		return yield(Parked{
+		return yield(DeadLetter{
 			From: refOf(k.From), To: refOf(k.To), Number: k.Number,
 			Method: row.Tell.GetMethod(), Reason: row.Reason,
 			Sent: time.UnixMilli(row.Tell.GetAt()), ParkedAt: time.UnixMilli(row.ParkedAt),
@@ -40,33 +40,33 @@ func ReadParked(rows Reader, shard uint16, yield func(Parked) bool) error {
 	return err
 }
 
-// Gone returns the write that deletes a dead letter.
-func (p Parked) Gone() Write {
+// Delete returns the write that deletes a dead letter.
+func (p DeadLetter) Delete() Write {
 	key := pb.DeadLetterKey{From: p.From.key(), To: p.To.key(), Number: p.Number}
 	return Write{Key: key.AppendTo(systemPrefix(p.From.Shard(), deadLetters.num))}
 }
 
 // ReadUnknown calls yield with every tell and timer of a shard whose method this server
 // does not know, until it returns false.
-func (r *Registry) ReadUnknown(rows Reader, shard uint16, yield func(Parked) bool) error {
+func (r *Registry) ReadUnknown(rows Reader, shard uint16, yield func(DeadLetter) bool) error {
 	const reason = "this server does not know the method"
 	more := true
 	err := r.Outbox(rows, shard, func(t *Tell) bool {
 		if t.Unknown {
-			more = yield(Parked{From: t.From, To: t.Call.To, Number: t.Number, Method: t.Method(), Reason: reason, Sent: t.At})
+			more = yield(DeadLetter{From: t.From, To: t.Call.To, Number: t.Number, Method: t.Method(), Reason: reason, Sent: t.At})
 		}
 		return more
 	})
 	if err != nil || !more {
 		return err
 	}
-	return TimersAfter(rows, shard, nil, func(d Due) bool {
-		return r.Knows(&d) || yield(Parked{From: d.Ref, To: d.Ref, Method: d.Method(), Reason: reason, Sent: time.UnixMilli(d.At)})
+	return TimersAfter(rows, shard, nil, func(d DueTimer) bool {
+		return r.HasTimerMethod(&d) || yield(DeadLetter{From: d.Ref, To: d.Ref, Method: d.Method(), Reason: reason, Sent: time.UnixMilli(d.At)})
 	})
 }
 
-// Knows reports whether this server has the method of a timer.
-func (r *Registry) Knows(d *Due) bool {
+// HasTimerMethod reports whether this server has the method of a timer.
+func (r *Registry) HasTimerMethod(d *DueTimer) bool {
 	method := d.Method()
 	return method == "" || r.byName[method] != nil
 }

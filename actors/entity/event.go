@@ -18,71 +18,71 @@ import (
 // An Event is one durable fact in an entity's log, or, with Seq 0, a signal.
 // It is shared by everybody who hears it and never changes.
 type Event struct {
-	Ref   Ref
-	Seq   uint64 // from 1, dense, never reused, even when a message is revoked
-	Stamp uint64 // of its commit; 0 until it is durable
-	At    int64  // unix milliseconds
-	By    string // user id of the author; empty: the server
-	Type  *EventType
-	Body  proto.Message // nil: the row could not be read
+	Ref      Ref
+	Seq      uint64 // from 1, dense, never reused, even when a message is revoked
+	Revision uint64 // of its commit; 0 until it is durable
+	At       int64  // unix milliseconds
+	By       string // user id of the author; empty: the server
+	Type     *EventType
+	Body     proto.Message // nil: the row could not be read
 
 	Audience *Audience // who hears it live; nil in pages
-	Leaving  uint64    // the number of the user for whom this is the last event of the log; 0: nobody; or Everybody
-	Veiled   bool      // its audience hears only that there is an event: see Registry.Live
+	LastFor  uint64    // the number of the user for whom this is the last event of the log; 0: nobody; or Everybody
+	Stubbed  bool      // its audience hears only that there is an event: see Registry.Live
 
 	header header
 }
 
-// A Veil hides something of an event from its audience.
-type Veil uint8
+// A Redaction hides something of an event from its audience.
+type Redaction uint8
 
 // The veils, the thinnest first.
 const (
-	Unveiled Veil = iota
-	Unsigned      // it has no author, not even in the log
-	Veiled        // they get pb.Veiled in its place, and read the log if their Reach allows it
+	RedactNone   Redaction = iota
+	RedactAuthor           // it has no author, not even in the log
+	RedactToStub           // they get pb.Veiled in its place, and read the log if their Reach allows it
 )
 
-// Live returns an event as its audience receives it.
-func (r *Registry) Live(e *Event) *Event {
-	if !e.Veiled {
+// ForAudience returns an event as its audience receives it.
+func (r *Registry) ForAudience(e *Event) *Event {
+	if !e.Stubbed {
 		return e
 	}
 	return r.veil(e)
 }
 
-// Veil returns the event that stands for another one, which its reader has to ask for.
-func (v *View) Veil(e *Event) *Event { return v.reg.veil(e) }
+// Stub returns the event that stands for another one, which its reader has to ask for.
+func (v *View) Stub(e *Event) *Event { return v.reg.veil(e) }
 
 func (r *Registry) veil(e *Event) *Event {
 	body := &pb.Veiled{}
-	return &Event{Ref: e.Ref, Seq: e.Seq, Stamp: e.Stamp, At: e.At, Type: r.events.of(body), Body: body, Audience: e.Audience, Leaving: e.Leaving}
+	return &Event{Ref: e.Ref, Seq: e.Seq, Revision: e.Revision, At: e.At, Type: r.events.of(body), Body: body, Audience: e.Audience, LastFor: e.LastFor}
 }
 
 // Everybody, as the user of EmitLast, is all who hear the log. Nobody has it as their
 // number: it does not fit NumberBits.
 const Everybody = ^uint64(0)
 
-// Ends reports whether this is the last event of the log that a user hears.
-func (e *Event) Ends(user uint64) bool { return e.Leaving == user || e.Leaving == Everybody }
+// IsLastFor reports whether this is the last event of the log that a user hears.
+func (e *Event) IsLastFor(user uint64) bool { return e.LastFor == user || e.LastFor == Everybody }
 
 // Ordinal is how many history events there were in the log up to this event,
 // itself included.
 func (e *Event) Ordinal() uint64 { return e.header.ordinal }
 
-// Signed reports whether the event has had an author. If By is empty all the same, they were erased.
-func (e *Event) Signed() bool { return e.By != "" || e.header.by != 0 }
+// HasAuthor reports whether the event has had an author. If By is empty all the same, they were erased.
+func (e *Event) HasAuthor() bool { return e.By != "" || e.header.by != 0 }
 
 // An Audience is who hears an event: the sessions of some users, and, where
 // there are too many users to name, whoever watches the log at the moment. It is
 // shared by many events and never changes.
 type Audience struct {
-	Users    []uint64 // by number, sorted
-	Watchers bool     // also every session that has the log's channel
+	Users       []uint64 // by number, sorted
+	Subscribers bool     // also every session that has the log's channel
 }
 
-// WhoeverWatches is the audience of what has too many hearers to name.
-var WhoeverWatches = &Audience{Watchers: true}
+// AllSubscribers is the audience of what has too many hearers to name.
+var AllSubscribers = &Audience{Subscribers: true}
 
 // An EventType is a message with an (event) option.
 type EventType struct {
@@ -244,8 +244,8 @@ type answered struct {
 // stampAt is where a stamp lies in the value of a row that has one.
 const stampAt = 1
 
-// PutStamp fills in the stamp of a Stamped write.
-func PutStamp(val []byte, stamp uint64) { binary.LittleEndian.PutUint64(val[stampAt:], stamp) }
+// PutRevision fills in the stamp of a Stamped write.
+func PutRevision(val []byte, stamp uint64) { binary.LittleEndian.PutUint64(val[stampAt:], stamp) }
 
 func getStamp(val []byte) uint64 { return binary.LittleEndian.Uint64(val[stampAt:]) }
 

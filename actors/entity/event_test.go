@@ -31,7 +31,7 @@ func TestTheFormatOfAnEventRowIsGolden(t *testing.T) {
 	}
 	body := encode(&Said{Text: "hello"})
 	got := entity.AppendEvent(1300, h, body)
-	entity.PutStamp(got, 0x0807060504030201)
+	entity.PutRevision(got, 0x0807060504030201)
 	if !bytes.Equal(got, want) {
 		t.Errorf("row = %x, want %x", got, want)
 	}

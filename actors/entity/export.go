@@ -28,13 +28,13 @@ type ExportedRow struct {
 // exportReads is the number of rows that one call of Export reads. 2,000 take some milliseconds.
 const exportReads = 2000
 
-// Look calls look with a View of somebody's own entity. It is for exports and badges, which keep something
+// WithView calls look with a View of somebody's own entity. It is for exports and badges, which keep something
 // between queries. rows is the durable view. The outcome has no reply.
-func (r *Registry) Look(rows Reader, who Caller, turn Turn, look func(v *View)) (out Outcome) {
+func (r *Registry) WithView(rows Reader, who Caller, turn Env, look func(v *View)) (out Outcome) {
 	defer contain(&out)
 	v := r.query(rows, who.Ref(), who, turn.Policy)
-	v.now, v.inquiry.Turn = turn.Now, turn
-	if len(v.Reach(who).Intervals) == 0 {
+	v.now, v.inquiry.Env = turn.Now, turn
+	if len(v.ReadScope(who).Intervals) == 0 {
 		return Outcome{Err: Errorf(NotFound, "there is no user %s", who.User)}
 	}
 	look(v)

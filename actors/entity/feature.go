@@ -17,25 +17,25 @@ type Message interface {
 
 // A Feature is a named list of parts. Everything that the server can do is in a Feature.
 type Feature struct {
-	Name  string
-	Parts []Part
-	Trial Trial
+	Name     string
+	Parts    []Part
+	SimHints SimHints
 }
 
-// A Trial tells the simulation how to make random requests that succeed. Servers ignore it.
-type Trial struct {
+// A SimHints tells the simulation how to make random requests that succeed. Servers ignore it.
+type SimHints struct {
 	// Values has the usual values of request fields, by field name: texts, numbers, or names
 	// of an enum's values.
 	Values map[string][]string
-	// Mark is the type of the text entity that marks messages of the feature. The seqs in
+	// TextEntity is the type of the text entity that marks messages of the feature. The seqs in
 	// requests are then those of such messages. Empty: of any messages.
-	Mark string
-	// Together has methods that random requests seldom combine. When many users come to one
+	TextEntity string
+	// Sequence has methods that random requests seldom combine. When many users come to one
 	// conversation, all of them call these methods, in this order.
-	Together []string
+	Sequence []string
 }
 
-// A Part is what Command, Query, Before, After, OnChange, FollowedBy, Kind, Define or Verify returns.
+// A Part is what Command, Query, Before, After, OnChange, ConsumedBy, Kind, Define or Verify returns.
 type Part struct {
 	in      proto.Message // the request or the event that it handles
 	out     proto.Message // methods only
@@ -45,7 +45,7 @@ type Part struct {
 	after   func(*Tx, proto.Message) error
 	outside bool // it is handled outside of this server
 
-	follower *Follower // FollowedBy only
+	follower *Consumer // ConsumedBy only
 	change   *change   // OnChange only
 	setBack  func(*Tx) // OnClockBack only
 
@@ -76,9 +76,9 @@ func Query[Req, Resp proto.Message](h func(*View, Req) (Resp, error)) Part {
 	}}
 }
 
-// Outside declares that the rpc whose request is Req is a question that a command may Ask a server
+// External declares that the rpc whose request is Req is a question that a command may Ask a server
 // outside of this one.
-func Outside[Req, Resp proto.Message]() Part {
+func External[Req, Resp proto.Message]() Part {
 	var in Req
 	var out Resp
 	return Part{in: in, out: out, outside: true}
@@ -99,10 +99,12 @@ func After[Event proto.Message](h func(*Tx, Event) error) Part {
 
 // OnChange makes h run on every entity of a kind after the server has started with another value of
 // a policy key. Use it to set timers again that depend on the key. It may also run at other times.
-func OnChange(key Span, kind pb.Kind, h func(*Tx)) Part { return Part{change: &change{key, kind, h}} }
+func OnChange(key Duration, kind pb.Kind, h func(*Tx)) Part {
+	return Part{change: &change{key, kind, h}}
+}
 
 type change struct {
-	key  Span
+	key  Duration
 	kind pb.Kind
 	run  func(*Tx)
 }

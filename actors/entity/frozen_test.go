@@ -69,7 +69,7 @@ func TestAPageBeginsWhereTheLastOneEnded(t *testing.T) {
 	var refused error
 	cursor, limit := "", uint32(0)
 	w := newWorld(t, hook(entity.Before(func(tx *entity.Tx, _ *DoRequest) error {
-		from, items, refused = entity.Paging(tx, cursor, limit)
+		from, items, refused = entity.ParsePage(tx, cursor, limit)
 		return nil
 	})))
 	entity.PageItems.Set(&w.policy, 20)

@@ -19,17 +19,17 @@ type Index struct {
 	// Update returns the writes that bring the rows of an entity up to date. Their keys are those of View.Indexed. It should
 	// end after some milliseconds: with more, it is called again when they are stored, with the changes that it has left in
 	// the news. It may get the same news twice, and its view may have later events. The view has no tenant's policy.
-	Update func(v *View, news *News) (writes []Write, more bool)
+	Update func(v *View, news *IndexDelta) (writes []Write, more bool)
 }
 
-// News says what has happened in a log.
-type News struct {
+// IndexDelta says what has happened in a log.
+type IndexDelta struct {
 	Last    uint64   // seq of the last event that the follower wants
 	Changes []uint64 // seqs of those events that are no messages
 }
 
 // Indexer returns the follower that keeps the index, or nil.
-func (r *Registry) Indexer() *Follower {
+func (r *Registry) Indexer() *Consumer {
 	for _, f := range r.followers {
 		if f.Index != nil {
 			return f
@@ -38,8 +38,8 @@ func (r *Registry) Indexer() *Follower {
 	return nil
 }
 
-// Note adds an event to the news.
-func (r *Registry) Note(news *News, e Entry) {
+// AddToDelta adds an event to the news.
+func (r *Registry) AddToDelta(news *IndexDelta, e JournalEntry) {
 	if news.Last = max(news.Last, e.Seq); r.events.byNumber[e.Type].Class != pb.Class_HISTORY {
 		news.Changes = append(news.Changes, e.Seq)
 	}
@@ -47,13 +47,13 @@ func (r *Registry) Note(news *News, e Entry) {
 
 // UpdateIndex runs the Update of an index. rows is the durable view. After a fault the writes delete all rows about the entity,
 // because they may have something that it has deleted.
-func (r *Registry) UpdateIndex(ix *Index, rows, index Reader, ref Ref, news *News) (writes []Write, more bool, fault error) {
+func (r *Registry) UpdateIndex(ix *Index, rows, index Reader, ref Ref, news *IndexDelta) (writes []Write, more bool, fault error) {
 	defer func() {
 		if page := recovered(recover(), Page{}); page.Err != nil {
 			writes, more, fault = []Write{Unindex(ref)}, false, page.Fault
 		}
 	}()
-	v := &View{ref: ref, caller: Caller{Tenant: ref.Tenant}, reg: r, rows: &durable{Reader: rows}, budget: math.MaxInt, inquiry: &inquiry{Turn: Turn{Index: index}}}
+	v := &View{ref: ref, caller: Caller{Tenant: ref.Tenant}, reg: r, rows: &durable{Reader: rows}, budget: math.MaxInt, inquiry: &inquiry{Env: Env{Index: index}}}
 	writes, more = ix.Update(v, news)
 	for i := range writes {
 		w := &writes[i]
@@ -64,8 +64,8 @@ func (r *Registry) UpdateIndex(ix *Index, rows, index Reader, ref Ref, news *New
 	return writes, more, nil
 }
 
-// Indexed returns a row that the index has about this entity, or nil. It is only for queries.
-func (v *View) Indexed(key []byte) []byte {
+// IndexRow returns a row that the index has about this entity, or nil. It is only for queries.
+func (v *View) IndexRow(key []byte) []byte {
 	if v.inquiry.Index == nil {
 		return nil
 	}
@@ -103,8 +103,8 @@ func (ix *Index) ProgressKey(incarnation uint64) []byte {
 // newsPrefix begins the keys of the rows in which an index keeps the news that it has not taken in yet.
 var newsPrefix = []byte{0xFF, 0xFE}
 
-// NewsRow returns the write that keeps the news of an entity in an index, or with nil deletes them.
-func NewsRow(ref Ref, news *News) Write {
+// IndexDeltaRow returns the write that keeps the news of an entity in an index, or with nil deletes them.
+func IndexDeltaRow(ref Ref, news *IndexDelta) Write {
 	w := Write{Key: refKey(slices.Clone(newsPrefix), ref)}
 	if news != nil {
 		w.Val = binary.AppendUvarint(nil, news.Last)
@@ -115,10 +115,10 @@ func NewsRow(ref Ref, news *News) Write {
 	return w
 }
 
-// ReadNews yields all news that an index keeps.
-func ReadNews(index Reader, yield func(Ref, News)) error {
+// ReadIndexDeltas yields all news that an index keeps.
+func ReadIndexDeltas(index Reader, yield func(Ref, IndexDelta)) error {
 	return index.Scan(newsPrefix, after(newsPrefix), false, func(key, val []byte) bool {
-		var news News
+		var news IndexDelta
 		last, n := binary.Uvarint(val)
 		for news.Last = last; n > 0 && n < len(val); {
 			val = val[n:]
@@ -135,22 +135,22 @@ func Unindex(ref Ref) Write { return Write{Key: refKey(nil, ref), End: after(ref
 
 // NextLog returns the first entity with a log after a key, and the key after that log. It is nil if there is none.
 func NextLog(rows Reader, from Key) (ref Ref, next Key, err error) {
-	err = ReadLogs(rows, from, func(_ Key, e Entry) bool {
+	err = ReadLogs(rows, from, func(_ Key, e JournalEntry) bool {
 		ref, next = e.Ref, logKey(nil, e.Ref, math.MaxUint64)
 		return false
 	})
 	return ref, next, err
 }
 
-// ShareBefore returns about which share of all entities comes before a key of NextLog, from 0 to 1.
-func ShareBefore(key Key) float64 {
+// FractionBefore returns about which share of all entities comes before a key of NextLog, from 0 to 1.
+func FractionBefore(key Key) float64 {
 	if len(key) < refBytes {
 		return 0
 	}
 	return float64(binary.BigEndian.Uint16(key)) / Shards
 }
 
-// PastShard returns a key for NextLog that skips the rest of a shard.
-func PastShard(key Key) Key {
-	return append(binary.BigEndian.AppendUint16(nil, uint16(ShareBefore(key)*Shards)+1), make([]byte, refBytes-2)...)
+// SkipShard returns a key for NextLog that skips the rest of a shard.
+func SkipShard(key Key) Key {
+	return append(binary.BigEndian.AppendUint16(nil, uint16(FractionBefore(key)*Shards)+1), make([]byte, refBytes-2)...)
 }

@@ -8,8 +8,8 @@ import (
 	"kith/actors/pb"
 )
 
-// An Inspection says that an operator has looked at data about people.
-type Inspection struct {
+// An AuditRecord says that an operator has looked at data about people.
+type AuditRecord struct {
 	At       time.Time
 	Operator string // their account on the server's machine
 	Tenant   string // empty: all tenants
@@ -19,8 +19,8 @@ type Inspection struct {
 
 var inspections = TableBy[pb.InspectionKey]()
 
-// ReadInspections yields all inspections, the latest first, with their numbers.
-func ReadInspections(rows Reader, yield func(number uint64, i Inspection) bool) error {
+// ReadAuditLog yields all inspections, the latest first, with their numbers.
+func ReadAuditLog(rows Reader, yield func(number uint64, i AuditRecord) bool) error {
 	prefix := nodeKey(inspections.num)
 	var bad error
 	err := rows.Scan(prefix, after(prefix), true, func(key, val []byte) bool {
@@ -28,13 +28,13 @@ func ReadInspections(rows Reader, yield func(number uint64, i Inspection) bool) 
 		if bad = row.UnmarshalVT(val); bad != nil {
 			return false
 		}
-		return yield(binary.BigEndian.Uint64(key[len(key)-8:]), Inspection{time.UnixMilli(row.At), row.Operator, row.Tenant, row.Reason, row.About})
+		return yield(binary.BigEndian.Uint64(key[len(key)-8:]), AuditRecord{time.UnixMilli(row.At), row.Operator, row.Tenant, row.Reason, row.About})
 	})
 	return errors.Join(err, bad)
 }
 
 // Row returns the write that stores an inspection.
-func (i Inspection) Row(number uint64) Write {
+func (i AuditRecord) Row(number uint64) Write {
 	val, err := (&pb.Inspection{At: i.At.UnixMilli(), Operator: i.Operator, Tenant: i.Tenant, Reason: i.Reason, About: i.About}).MarshalVT()
 	if err != nil {
 		panic(fault{err})

@@ -11,32 +11,32 @@ import (
 	"kith/actors/pb"
 )
 
-// A Follower does something outside of Steps with what has happened: it tells another server, or
+// A Consumer does something outside of Steps with what has happened: it tells another server, or
 // keeps an index. It gets the events of each entity in order and at least once, after they are
 // durable, and never holds up a commit. Package host runs it.
-type Follower struct {
-	Name   string          // "webhooks"; how far it has come is stored under this name
-	Events []proto.Message // it gets events of these types
-	Past   bool            // a new follower also gets all events that are still in the logs
-	Index  *Index          // set if it keeps the index; then the host runs it without a handler
-	// From is a type of event. The follower gets nothing of a tenant before the first one, so it costs nothing
+type Consumer struct {
+	Name     string          // "webhooks"; how far it has come is stored under this name
+	Events   []proto.Message // it gets events of these types
+	Backfill bool            // a new follower also gets all events that are still in the logs
+	Index    *Index          // set if it keeps the index; then the host runs it without a handler
+	// StartEvent is a type of event. The follower gets nothing of a tenant before the first one, so it costs nothing
 	// where it is not used. nil: it follows from the start.
-	From proto.Message
-	// Together gives it each event without waiting for the one before, and lets it take its time. Its events never move to
-	// the outbox, so it must end each within seconds. Up to MaxTogether are in progress.
-	Together bool
+	StartEvent proto.Message
+	// Concurrent gives it each event without waiting for the one before, and lets it take its time. Its events never move to
+	// the outbox, so it must end each within seconds. Up to MaxConcurrentEvents are in progress.
+	Concurrent bool
 
 	from   uint32
 	types  map[uint32]bool
 	number uint64
 }
 
-// MaxTogether bounds the events that a Follower with Together has at one time. 131,072: what the busiest server has in
+// MaxConcurrentEvents bounds the events that a Follower with Together has at one time. 131,072: what the busiest server has in
 // four seconds, and about 20 MB.
-const MaxTogether = 128 << 10
+const MaxConcurrentEvents = 128 << 10
 
-// FollowedBy declares a follower.
-func FollowedBy(f Follower) Part { return Part{follower: &f} }
+// ConsumedBy declares a follower.
+func ConsumedBy(f Consumer) Part { return Part{follower: &f} }
 
 // addFollowers adds the followers of the features.
 func (r *Registry) addFollowers(features []Feature) (errs []error) {
@@ -55,8 +55,8 @@ func (r *Registry) addFollowers(features []Feature) (errs []error) {
 				}
 				follower.types[t.Number] = true
 			}
-			if follower.From != nil {
-				follower.from = r.events.byName[follower.From.ProtoReflect().Descriptor().FullName()].Number
+			if follower.StartEvent != nil {
+				follower.from = r.events.byName[follower.StartEvent.ProtoReflect().Descriptor().FullName()].Number
 			}
 			if r.followers[follower.Name] != nil || follower.Name == "" {
 				errs = append(errs, fmt.Errorf("%s: the follower %q needs a name of its own", f.Name, follower.Name))
@@ -70,21 +70,23 @@ func (r *Registry) addFollowers(features []Feature) (errs []error) {
 	return errs
 }
 
-// Follower returns the follower with a name, or nil.
-func (r *Registry) Follower(name string) *Follower { return r.followers[name] }
+// Consumer returns the follower with a name, or nil.
+func (r *Registry) Consumer(name string) *Consumer { return r.followers[name] }
 
-// Follows reports whether the follower gets events of a type.
-func (f *Follower) Follows(eventType uint32) bool { return f.types[eventType] }
+// Consumes reports whether the follower gets events of a type.
+func (f *Consumer) Consumes(eventType uint32) bool { return f.types[eventType] }
 
-// BeginsWith reports whether a type of event is that of From.
-func (f *Follower) BeginsWith(eventType uint32) bool { return f.From != nil && f.from == eventType }
+// StartsWith reports whether a type of event is that of From.
+func (f *Consumer) StartsWith(eventType uint32) bool {
+	return f.StartEvent != nil && f.from == eventType
+}
 
 // To returns the address of a follower in the outbox.
-func (f *Follower) To(t Tenant) Ref { return Ref{t, pb.Kind_OUTSIDE, f.number} }
+func (f *Consumer) To(t Tenant) Ref { return Ref{t, pb.Kind_OUTSIDE, f.number} }
 
-// Owed returns the tell that stores an event in the outbox until the follower has handled it. Its
+// RetryTell returns the tell that stores an event in the outbox until the follower has handled it. Its
 // number is the event's seq, so the same event is never stored twice.
-func (f *Follower) Owed(e Entry, now time.Time) *Tell {
+func (f *Consumer) RetryTell(e JournalEntry, now time.Time) *Tell {
 	return &Tell{
 		From: e.Ref, Number: e.Seq, At: now, Call: Call{To: f.To(e.Ref.Tenant), Caller: Caller{Tenant: e.Ref.Tenant}},
 		row: &pb.Outbox{Method: f.Name, At: now.UnixMilli()},
@@ -94,8 +96,8 @@ func (f *Follower) Owed(e Entry, now time.Time) *Tell {
 // Store returns the write that stores the tell.
 func (t *Tell) Store() Write { return appendOutbox(nil, []*Tell{t})[0] }
 
-// An Entry is the place of an event in a log.
-type Entry struct {
+// An JournalEntry is the place of an event in a log.
+type JournalEntry struct {
 	Ref  Ref
 	Seq  uint64
 	Type uint32 // the number of its type; 0: unknown
@@ -139,7 +141,7 @@ var errJournalRow = errors.New("a row of the journal is damaged")
 
 // ReadJournal yields the events that commits after a given one have written to the journal,
 // commit by commit.
-func ReadJournal(rows Reader, after uint64, yield func(commit uint64, events []Entry) bool) error {
+func ReadJournal(rows Reader, after uint64, yield func(commit uint64, events []JournalEntry) bool) error {
 	var bad error
 	err := rows.Scan(journalKey(after+1), journalEnd(), false, func(key, val []byte) bool {
 		var row pb.Journal
@@ -151,9 +153,9 @@ func ReadJournal(rows Reader, after uint64, yield func(commit uint64, events []E
 			bad = errJournalRow
 			return false
 		}
-		events := make([]Entry, n)
+		events := make([]JournalEntry, n)
 		for i := range events {
-			events[i] = Entry{Ref{Tenant(row.Tenants[i]), pb.Kind(row.Kinds[i]), row.Entities[i]}, row.Seqs[i], row.Types[i]}
+			events[i] = JournalEntry{Ref{Tenant(row.Tenants[i]), pb.Kind(row.Kinds[i]), row.Entities[i]}, row.Seqs[i], row.Types[i]}
 		}
 		return yield(binary.BigEndian.Uint64(key[len(key)-8:]), events)
 	})
@@ -179,7 +181,7 @@ func journalEnd() []byte { return after(nodeKey(journals.num)) }
 
 // ReadLogs yields the events of all logs after a key, in the order of their keys. Their bodies are
 // not decoded.
-func ReadLogs(rows Reader, from Key, yield func(key Key, e Entry) bool) error {
+func ReadLogs(rows Reader, from Key, yield func(key Key, e JournalEntry) bool) error {
 	next, end := append(Key(nil), from...), Key{0xFF, 0xFF} // The node's own rows.
 	for next = append(next, 0); next != nil; {
 		lower, bad := next, error(nil)
@@ -199,7 +201,7 @@ func ReadLogs(rows Reader, from Key, yield func(key Key, e Entry) bool) error {
 				bad = fmt.Errorf("event %d of %s: %w", seq, ref, err)
 				return false
 			}
-			return yield(key, Entry{ref, seq, h.number})
+			return yield(key, JournalEntry{ref, seq, h.number})
 		})
 		if err = errors.Join(err, bad); err != nil {
 			return err
@@ -209,10 +211,10 @@ func ReadLogs(rows Reader, from Key, yield func(key Key, e Entry) bool) error {
 }
 
 // Before reports whether ReadLogs yields an event after a key.
-func (e Entry) Before(key Key) bool { return string(logKey(nil, e.Ref, e.Seq)) <= string(key) }
+func (e JournalEntry) Before(key Key) bool { return string(logKey(nil, e.Ref, e.Seq)) <= string(key) }
 
 // EventAt returns an event as the server itself may see it, or nil if it is no longer in its log.
-func (r *Registry) EventAt(rows Reader, e Entry, policy *Policy) (event *Event, fault error) {
+func (r *Registry) EventAt(rows Reader, e JournalEntry, policy *Policy) (event *Event, fault error) {
 	defer func() {
 		if page := recovered(recover(), Page{}); page.Err != nil {
 			event, fault = nil, page.Err
@@ -220,7 +222,7 @@ func (r *Registry) EventAt(rows Reader, e Entry, policy *Policy) (event *Event, 
 	}()
 	v := r.query(rows, e.Ref, Caller{Tenant: e.Ref.Tenant}, policy)
 	if event = v.Event(e.Seq); event != nil {
-		v.show(event, Everything)
+		v.show(event, FullScope)
 	}
 	return event, nil
 }

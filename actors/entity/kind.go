@@ -19,11 +19,11 @@ type KindRules struct {
 	// Channel is the prefix of the channels in which clients receive the logs, such as "c:".
 	// The id follows. Empty: clients do not receive these logs.
 	Channel string
-	// Brief reports whether an entity is usually called once and then not for a long time.
-	Brief bool
+	// ShortLived reports whether an entity is usually called once and then not for a long time.
+	ShortLived bool
 
-	// Reach returns the part of the log that the viewer may read.
-	Reach func(v *View, viewer Caller) Reach
+	// ReadScope returns the part of the log that the viewer may read.
+	ReadScope func(v *View, viewer Caller) ReadScope
 	// Author returns the number that events by c store, or 0 if they store none.
 	Author func(v Viewer, c Caller) uint32
 	// Name returns the user id of an author's number, or "".
@@ -34,34 +34,34 @@ type KindRules struct {
 	Member func(v *View, who Caller) (number uint32, knows bool)
 	// Audience returns who receives an event that is emitted now.
 	Audience func(v Viewer) *Audience
-	// Veil returns how much of an event that is emitted now its audience may not learn. nil: they may learn all.
-	Veil func(tx *Tx, body Message) Veil
+	// Redaction returns how much of an event that is emitted now its audience may not learn. nil: they may learn all.
+	Redaction func(tx *Tx, body Message) Redaction
 
 	// Expire deletes the messages in a range of the log, because the tenant no longer keeps them.
 	// It must emit an event that names the range. nil: these logs have no messages.
 	Expire func(tx *Tx, from, through uint64)
-	// Gone returns an error if the entity was erased and does not run this command any more. Without
+	// CheckErased returns an error if the entity was erased and does not run this command any more. Without
 	// a command it only says whether the entity was erased. nil: these entities never are.
-	Gone func(v Viewer, req proto.Message) error
-	// Late runs when an entity has refused a tell. If it was erased, it answers the sender, who may
+	CheckErased func(v Viewer, req proto.Message) error
+	// OnRefusedTell runs when an entity has refused a tell. If it was erased, it answers the sender, who may
 	// know something about it. nil: nothing happens.
-	Late func(tx *Tx, from Ref)
+	OnRefusedTell func(tx *Tx, from Ref)
 
-	// Named reports whether events are sent to all members, and not only to subscribers. nil:
+	// PushToMembers reports whether events are sent to all members, and not only to subscribers. nil:
 	// they are.
-	Named func(v *View) bool
-	// Follows yields the other logs whose events the user of this log receives. nil: none.
-	Follows func(v *View, yield func(Follow) bool)
+	PushToMembers func(v *View) bool
+	// Subscriptions yields the other logs whose events the user of this log receives. nil: none.
+	Subscriptions func(v *View, yield func(Subscription) bool)
 }
 
 // WithoutLog returns the rules of a kind whose entities emit no events. number is as in KindRules.
 func WithoutLog(number func(t Tenant, id string) uint64) KindRules {
 	return KindRules{
-		Number:   number,
-		Reach:    func(*View, Caller) Reach { return Reach{} },
-		Author:   func(Viewer, Caller) uint32 { return 0 },
-		Name:     func(Viewer, uint32) string { return "" },
-		Audience: func(Viewer) *Audience { return &Audience{} },
+		Number:    number,
+		ReadScope: func(*View, Caller) ReadScope { return ReadScope{} },
+		Author:    func(Viewer, Caller) uint32 { return 0 },
+		Name:      func(Viewer, uint32) string { return "" },
+		Audience:  func(Viewer) *Audience { return &Audience{} },
 	}
 }
 
@@ -89,10 +89,10 @@ func (r *Registry) addKinds(features []Feature) (errs []error) {
 	return errs
 }
 
-// Brief reports whether an entity is usually called once and then not for a long time.
-func (r *Registry) Brief(ref Ref) bool {
+// ShortLived reports whether an entity is usually called once and then not for a long time.
+func (r *Registry) ShortLived(ref Ref) bool {
 	rules := r.kinds[ref.Kind]
-	return rules != nil && rules.Brief
+	return rules != nil && rules.ShortLived
 }
 
 // Channel returns the name of the channel in which clients receive the log of an entity, or
@@ -109,9 +109,9 @@ func (r *Registry) Channel(ref Ref, id string) string {
 	return string(strconv.AppendUint(append(room[:0], rules.Channel...), ref.ID, 10))
 }
 
-// Named returns the entity whose log has this channel. If the name is invalid, ok is false, but
+// ParseChannel returns the entity whose log has this channel. If the name is invalid, ok is false, but
 // ref has the kind if the prefix belongs to one.
-func (r *Registry) Named(t Tenant, channel string) (ref Ref, ok bool) {
+func (r *Registry) ParseChannel(t Tenant, channel string) (ref Ref, ok bool) {
 	colon := strings.IndexByte(channel, ':') + 1
 	prefix, id := channel[:colon], channel[colon:]
 	for kind, rules := range r.kinds {

@@ -39,10 +39,10 @@ func limitedTables(tables map[uint32]protoreflect.MessageType) (all []limited) {
 // Hour returns the part HOUR for the key of a row that is written at a time.
 func Hour(t time.Time) uint32 { return bucketOf(t) }
 
-// Lives returns a hash of the times in a policy for which entities keep their data.
-func (r *Registry) Lives(p *Policy) uint64 {
+// RetentionHash returns a hash of the times in a policy for which entities keep their data.
+func (r *Registry) RetentionHash(p *Policy) uint64 {
 	h := fnv.New64a()
-	spans := []time.Duration{MessageLife.Of(p), RecoveryWindow.Of(p), RequestWindow.Of(p)}
+	spans := []time.Duration{MessageTTL.Of(p), RecoveryWindow.Of(p), RequestWindow.Of(p)}
 	for _, l := range r.limited {
 		if l.keep != nil {
 			spans = append(spans, l.keep.Value(p).(time.Duration))

@@ -23,28 +23,28 @@ type Head struct {
 	At      int64  // time of the last event, in Unix milliseconds
 }
 
-// A Reach is the part of a log that a viewer may read. The zero Reach is empty.
-type Reach struct {
+// A ReadScope is the part of a log that a viewer may read. The zero Reach is empty.
+type ReadScope struct {
 	Intervals []*pb.Interval // sorted, inclusive; only the last one may be open (through 0)
 	Hidden    func(seq uint64) bool
 	Since     uint64 // the last seq when the viewer last joined
-	// Silent means that the viewer's channel has only signals: for their sessions the log is empty. They read it with queries.
-	Silent bool
-	// Seating is set if the channel is that of a room.
-	Seating *Seating
+	// SignalsOnly means that the viewer's channel has only signals: for their sessions the log is empty. They read it with queries.
+	SignalsOnly bool
+	// RoomAccess is set if the channel is that of a room.
+	RoomAccess *RoomAccess
 }
 
-// Everything is the reach of a viewer who may read the whole log.
-var Everything = Reach{Intervals: []*pb.Interval{{From: 1}}}
+// FullScope is the reach of a viewer who may read the whole log.
+var FullScope = ReadScope{Intervals: []*pb.Interval{{From: 1}}}
 
 // Allows reports whether the viewer may read the event at seq.
-func (r Reach) Allows(seq uint64) bool {
+func (r ReadScope) Allows(seq uint64) bool {
 	return r.Covers(seq) && (r.Hidden == nil || !r.Hidden(seq))
 }
 
 // Covers reports whether the viewer may know that something happened at seq. In contrast to
 // Allows, this includes messages that they deleted for themselves.
-func (r Reach) Covers(seq uint64) bool {
+func (r ReadScope) Covers(seq uint64) bool {
 	for _, in := range r.Intervals {
 		if seq >= in.From && (in.Through == 0 || seq <= in.Through) {
 			return true
@@ -56,7 +56,7 @@ func (r Reach) Covers(seq uint64) bool {
 // Trim removes the fields of an event that were written by a later one which the viewer may
 // not read. So a message that was edited after they left has no text. It changes the event,
 // which must not be shared.
-func (r Reach) Trim(e *Event) {
+func (r ReadScope) Trim(e *Event) {
 	if e.Body == nil {
 		return
 	}
@@ -73,7 +73,7 @@ func (r Reach) Trim(e *Event) {
 }
 
 // Last returns the last seq up to head that the viewer may see, or 0.
-func (r Reach) Last(head uint64) uint64 {
+func (r ReadScope) Last(head uint64) uint64 {
 	for _, in := range slices.Backward(r.Intervals) {
 		switch {
 		case in.From > head:
@@ -151,8 +151,10 @@ func (v *View) Event(seq uint64) *Event {
 	return v.event(loggedRow{seq: seq, val: s.val})
 }
 
-// Reach returns what the viewer may read of this log.
-func (v *View) Reach(viewer Caller) Reach { return v.reg.kinds[v.ref.Kind].Reach(v, viewer) }
+// ReadScope returns what the viewer may read of this log.
+func (v *View) ReadScope(viewer Caller) ReadScope {
+	return v.reg.kinds[v.ref.Kind].ReadScope(v, viewer)
+}
 
 // Events yields the events of the log in [from, through], backwards if reverse, until yield
 // returns false. It does not check who may see them.
@@ -173,9 +175,9 @@ func (v *View) walk(from, through uint64, yield func(seq uint64, h *header) bool
 // maxAuthoredBytes is after how much of the log Authored stops. 1 MiB takes about a millisecond.
 const maxAuthoredBytes = 1 << 20
 
-// Authored returns the seqs of an author's messages in [from, through], oldest first, and up to where it has looked.
+// MessagesBy returns the seqs of an author's messages in [from, through], oldest first, and up to where it has looked.
 // It stops when it has found most, or has passed many bytes. It decodes no bodies.
-func (v *View) Authored(author uint32, from, through uint64, most int) (seqs []uint64, reached uint64) {
+func (v *View) MessagesBy(author uint32, from, through uint64, most int) (seqs []uint64, reached uint64) {
 	bytes, reached := 0, through
 	v.eventRows(from, through, false, func(row loggedRow) bool {
 		if h := v.header(row); h.by == author && h.class == pb.Class_HISTORY {
@@ -345,7 +347,7 @@ func (r *Registry) decodeEvent(v *View, row *loggedRow) (*Event, error) {
 	if err != nil {
 		return nil, fmt.Errorf("event %d of %s: %w", row.seq, v.ref, err)
 	}
-	e := &Event{Ref: v.ref, Seq: row.seq, Stamp: row.stamp(), At: h.at, header: h}
+	e := &Event{Ref: v.ref, Seq: row.seq, Revision: row.stamp(), At: h.at, header: h}
 	if h.by != 0 {
 		e.By = v.name(h.by)
 	}
@@ -380,7 +382,7 @@ func (v *View) name(number uint32) string {
 
 // show removes from e what the viewer may not see, and sets the fields that are stored in
 // other events, if the viewer may see these.
-func (v *View) show(e *Event, reach Reach) {
+func (v *View) show(e *Event, reach ReadScope) {
 	if e.Body == nil {
 		return
 	}
@@ -415,8 +417,8 @@ const maxHidden = 128
 func (r *Registry) Replay(rows Reader, ref Ref, viewer Caller, policy *Policy, after uint64, limit int) (page Page) {
 	defer func() { page = recovered(recover(), page) }()
 	v := r.query(rows, ref, viewer, policy)
-	head, reach := v.Head(), v.Reach(viewer)
-	if reach.Silent {
+	head, reach := v.Head(), v.ReadScope(viewer)
+	if reach.SignalsOnly {
 		return Page{Through: after}
 	}
 	if err := v.requireDense(reach, after, head.Seq); err != nil {
@@ -454,7 +456,7 @@ func (r *Registry) Replay(rows Reader, ref Ref, viewer Caller, policy *Policy, a
 
 // requireDense returns an error if changes after a seq are already deleted, so that the
 // viewer cannot recover.
-func (v *View) requireDense(reach Reach, after, head uint64) *Error {
+func (v *View) requireDense(reach ReadScope, after, head uint64) *Error {
 	floor := v.Floor()
 	for _, in := range reach.Intervals {
 		if in.Through != 0 && in.Through <= after || in.From > head {
@@ -471,7 +473,7 @@ func (v *View) requireDense(reach Reach, after, head uint64) *Error {
 // A replay is a page that is being read.
 type replay struct {
 	*View
-	reach Reach
+	reach ReadScope
 	last  uint64 // seq of the last event that the viewer may see
 	limit int
 	page  Page
@@ -533,13 +535,13 @@ func (r *Registry) Position(rows Reader, ref Ref, viewer Caller, policy *Policy,
 		return Position{Ref: ref, Err: Errorf(NotFound, "there is no such log, or you may not read it")}
 	}
 	v := r.query(rows, ref, viewer, policy)
-	reach := v.Reach(viewer)
+	reach := v.ReadScope(viewer)
 	if len(reach.Intervals) == 0 {
 		return Position{Ref: ref, Err: Errorf(NotFound, "there is no such log, or you may not read it")}
 	}
-	p.Head, p.Since, p.Stamp, p.Named = reach.Last(v.Head().Seq), reach.Since, v.lastStamp(), v.named()
-	if reach.Silent {
-		p.Head, p.Seating = 0, reach.Seating
+	p.Head, p.Since, p.Revision, p.PushToMembers = reach.Last(v.Head().Seq), reach.Since, v.lastStamp(), v.named()
+	if reach.SignalsOnly {
+		p.Head, p.RoomAccess = 0, reach.RoomAccess
 	}
 	p.Floor = min(v.Floor(), p.Head+1) // Former members learn nothing about later events.
 	p.Ended = reach.Intervals[len(reach.Intervals)-1].Through != 0
@@ -580,7 +582,7 @@ func recovered(p any, page Page) Page {
 
 // Visible returns an event as a viewer may see it, with its joined fields, or nil. Queries
 // must call it for each event that they return.
-func (v *View) Visible(e *Event, reach Reach) *Event {
+func (v *View) Visible(e *Event, reach ReadScope) *Event {
 	if !reach.Allows(e.Seq) {
 		return nil
 	}

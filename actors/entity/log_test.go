@@ -71,7 +71,7 @@ func TestAPageHasAHoleWhereTheViewerMayNotRead(t *testing.T) {
 
 func TestAReachIsItsIntervalsWithoutWhatIsHidden(t *testing.T) {
 	spans := []*pb.Interval{{From: 2, Through: 3}, {From: 7, Through: 7}, {From: 9}}
-	r := entity.Reach{Intervals: spans, Hidden: func(seq uint64) bool { return seq == 3 || seq == 11 }}
+	r := entity.ReadScope{Intervals: spans, Hidden: func(seq uint64) bool { return seq == 3 || seq == 11 }}
 	for seq, want := range map[uint64]bool{0: false, 1: false, 2: true, 3: false, 4: false, 6: false, 7: true, 8: false, 9: true, 10: true, 11: false, 1 << 40: true} {
 		if got := r.Allows(seq); got != want {
 			t.Errorf("allows %d: %v, want %v", seq, got, want)
@@ -82,7 +82,7 @@ func TestAReachIsItsIntervalsWithoutWhatIsHidden(t *testing.T) {
 			t.Errorf("the last of %d = %d, want %d", head, got, want)
 		}
 	}
-	if (entity.Reach{}).Allows(1) || (entity.Reach{}).Last(9) != 0 || !entity.Everything.Allows(1) || entity.Everything.Last(9) != 9 {
+	if (entity.ReadScope{}).Allows(1) || (entity.ReadScope{}).Last(9) != 0 || !entity.FullScope.Allows(1) || entity.FullScope.Last(9) != 9 {
 		t.Error("nothing is something, or everything is not")
 	}
 }
@@ -207,8 +207,8 @@ func TestRewriteKeepsTheHeaderAndLeavesNoOldBody(t *testing.T) {
 	w.restart()
 	w.must(Revise(1, "clean"), Quote(1))
 	after := w.event(1)
-	if text(after) != "clean" || after.By != "ann" || after.At != before.At || after.Stamp != before.Stamp ||
-		entity.HeaderOf(after) != entity.HeaderOf(before) || after.Stamp == 0 {
+	if text(after) != "clean" || after.By != "ann" || after.At != before.At || after.Revision != before.Revision ||
+		entity.HeaderOf(after) != entity.HeaderOf(before) || after.Revision == 0 {
 		t.Errorf("before %+v, after %+v", before, after)
 	}
 	if strings.Contains(w.dump(), fmt.Sprintf("%x", "secret")) {
@@ -229,7 +229,7 @@ func TestRewriteKeepsTheHeaderAndLeavesNoOldBody(t *testing.T) {
 func TestAnEventIsRewrittenWhileItIsPending(t *testing.T) {
 	w := newWorld(t)
 	w.must(Say("a"))
-	stamp := w.event(1).Stamp
+	stamp := w.event(1).Revision
 	w.held = true
 	w.must(Say("b"), Revise(2, "b2"))
 	w.must(Revise(2, "b3"), Revise(1, "a2"))
@@ -241,13 +241,13 @@ func TestAnEventIsRewrittenWhileItIsPending(t *testing.T) {
 	if _, _, events, _ := w.memory(one).Held(); events != 0 || w.memory(one).Pending() {
 		t.Errorf("%d events are pending", events)
 	}
-	if e := w.event(1); text(e) != "a3" || e.Stamp != stamp {
-		t.Errorf("event 1: %q of stamp %d, want a3 of %d", text(e), e.Stamp, stamp)
+	if e := w.event(1); text(e) != "a3" || e.Revision != stamp {
+		t.Errorf("event 1: %q of stamp %d, want a3 of %d", text(e), e.Revision, stamp)
 	}
 	// The log is rewritten in later commits, and stays that of the first: whoever has
 	// seen event 2 as of that commit has not missed it as of the third.
-	if e, c := w.event(2), w.event(3); text(e) != "b4" || e.Stamp != c.Stamp-2 {
-		t.Errorf("event 2: %q of stamp %d, want b4 of %d", text(e), e.Stamp, c.Stamp-2)
+	if e, c := w.event(2), w.event(3); text(e) != "b4" || e.Revision != c.Revision-2 {
+		t.Errorf("event 2: %q of stamp %d, want b4 of %d", text(e), e.Revision, c.Revision-2)
 	}
 }
 

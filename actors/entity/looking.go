@@ -77,9 +77,9 @@ func (v *View) FirstSince(at int64) uint64 {
 	return from
 }
 
-// Skim yields the messages before a seq, newest first, with the number of their author. It looks up no names and decodes
+// ScanRawMessages yields the messages before a seq, newest first, with the number of their author. It looks up no names and decodes
 // nothing, so it is the way to read many messages. A body is only valid until yield returns, and says nothing about who may see it.
-func (v *View) Skim(before uint64, yield func(seq uint64, author uint32, body []byte) bool) {
+func (v *View) ScanRawMessages(before uint64, yield func(seq uint64, author uint32, body []byte) bool) {
 	v.messagesBefore(before, func(row loggedRow, h header) bool {
 		_, body, _ := parseEvent(row.seq, row.val) // It has been parsed once.
 		return yield(row.seq, h.by, body)

@@ -93,9 +93,9 @@ func (m *Memory) Bytes() int {
 	return rowCopies*m.bytes + m.unsaved + m.requests.bytes() + m.requests.replies.bytes()
 }
 
-// Durable notes that all writes up to a version are durable, so that a durable view that is
+// MarkDurable notes that all writes up to a version are durable, so that a durable view that is
 // opened from now on contains them.
-func (m *Memory) Durable(version uint64) {
+func (m *Memory) MarkDurable(version uint64) {
 	if version <= m.durable {
 		return
 	}
@@ -117,14 +117,14 @@ func (m *Memory) Durable(version uint64) {
 // trim empties the memory if it is too large. Rows that are not durable stay.
 func (m *Memory) trim() {
 	if m.bytes > maxMemoryBytes && len(m.rows) > len(m.pending) {
-		m.Forget()
+		m.DropCache()
 	}
 	m.requests.trim()
 }
 
-// Forget drops everything that can be read again. It is also called after a panic, because a
+// DropCache drops everything that can be read again. It is also called after a panic, because a
 // feature may have left decoded rows half modified.
-func (m *Memory) Forget() {
+func (m *Memory) DropCache() {
 	keep := m.rows
 	m.forgetRows()
 	for _, p := range m.pending {
@@ -324,7 +324,7 @@ func (m *Memory) keep(tx *Tx, extra []Write) []Write {
 	for _, l := range tx.logged {
 		l.version = m.version
 		m.keepEvent(l)
-		writes = append(writes, Write{Key: logKey(make([]byte, 0, 24), m.ref, l.seq), Val: l.val, Stamped: l.stamped, First: l.first})
+		writes = append(writes, Write{Key: logKey(make([]byte, 0, 24), m.ref, l.seq), Val: l.val, HasRevision: l.stamped, First: l.first})
 	}
 	for _, key := range tx.order {
 		s := tx.local[key]
@@ -333,7 +333,7 @@ func (m *Memory) keep(tx *Tx, extra []Write) []Write {
 		m.pending = append(m.pending, pendingRow{m.version, key})
 		w := Write{Key: []byte(key), Val: s.val}
 		if s.stamped && !m.Mutant.Is(mutant.RevisionLost) {
-			w.Val, w.Stamped = bytes.Clone(s.val), true // The stamp is written into the copy while Steps read the original.
+			w.Val, w.HasRevision = bytes.Clone(s.val), true // The stamp is written into the copy while Steps read the original.
 		}
 		writes = append(writes, w)
 	}
@@ -355,5 +355,5 @@ func (m *Memory) keep(tx *Tx, extra []Write) []Write {
 func (m *Memory) originRow() Write {
 	val := make([]byte, 9)
 	val[0] = 1<<3 | 1
-	return Write{Key: rowKey(nil, m.ref, origins.num, nil), Val: val, Stamped: true}
+	return Write{Key: rowKey(nil, m.ref, origins.num, nil), Val: val, HasRevision: true}
 }

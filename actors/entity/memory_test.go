@@ -28,7 +28,7 @@ func TestACommandReadsThroughEverythingThatIsNotStored(t *testing.T) {
 			case 1:
 				w.restart()
 			case 2:
-				w.memory(one).Forget()
+				w.memory(one).DropCache()
 			case 3:
 				w.take(w.memory(one), entity.Outcome{Version: w.memory(one).Version()})
 			}
@@ -143,7 +143,7 @@ func TestWhatIsDurableIsNoLongerPending(t *testing.T) {
 	}
 	check := func(version uint64, pending, events int, waits bool) {
 		t.Helper()
-		m.Durable(version)
+		m.MarkDurable(version)
 		if _, p, e, _ := m.Held(); p != pending || e != events || m.Pending() != waits || m.Empty() {
 			t.Errorf("durable to %d: %d rows and %d events pending, %v; want %d, %d, %v", version, p, e, m.Pending(), pending, events, waits)
 		}
@@ -161,7 +161,7 @@ func TestForgetKeepsWhatIsPending(t *testing.T) {
 	w.held = true
 	w.must(Set("new", 2), Say("y"))
 	m := w.memory(one)
-	m.Forget()
+	m.DropCache()
 	if rows, pending, events, _ := m.Held(); rows != 1 || pending != 1 || events != 1 {
 		t.Errorf("it holds %d rows, %d pending, %d events; want 1 each", rows, pending, events)
 	}
@@ -253,13 +253,13 @@ func TestADerivedValueIsChargedOnceInAStep(t *testing.T) {
 	entity.StepReads.Set(&w.policy, 200)
 	for _, memory := range []string{"warm", "cold"} {
 		if out := w.do(says...); out.Err != nil {
-			t.Errorf("%s: %v %s", memory, out.Err, out.Bound)
+			t.Errorf("%s: %v %s", memory, out.Err, out.ExceededLimit)
 		}
 		w.restart()
 	}
 	entity.StepReads.Set(&w.policy, 40)
 	for _, memory := range []string{"cold", "warm"} {
-		if out := w.do(Say("x")); out.Bound == "" {
+		if out := w.do(Say("x")); out.ExceededLimit == "" {
 			t.Errorf("%s: it cost less than it took to make it", memory)
 		}
 	}

@@ -167,8 +167,8 @@ func methodName(rpc protoreflect.MethodDescriptor) string {
 	return string(rpc.Parent().Name()) + "." + string(rpc.Name())
 }
 
-// Guesses reports whether the reply to a call shows if somebody has a username. None has spaces, or letters beyond ASCII.
-func (c *Call) Guesses() bool {
+// ProbesUsername reports whether the reply to a call shows if somebody has a username. None has spaces, or letters beyond ASCII.
+func (c *Call) ProbesUsername() bool {
 	if c.Method.guesses == nil {
 		return false
 	}
@@ -179,13 +179,13 @@ func (c *Call) Guesses() bool {
 	return !strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r > '~' })
 }
 
-// Offered reports whether anybody outside of the server can call the method.
-func (m *Method) Offered() bool { return !m.Internal || m.AsTenant != 0 }
+// IsPublic reports whether anybody outside of the server can call the method.
+func (m *Method) IsPublic() bool { return !m.Internal || m.AsTenant != 0 }
 
-// Admits returns an error if the method is not for this kind of caller.
-func (m *Method) Admits(caller Caller) *Error {
+// CheckCaller returns an error if the method is not for this kind of caller.
+func (m *Method) CheckCaller(caller Caller) *Error {
 	switch {
-	case !m.Offered():
+	case !m.IsPublic():
 		return Errorf(Unsupported, "there is no method %s", m.Name)
 	case caller.IsTenant() && m.AsTenant == 0:
 		return Errorf(Invalid, "%s is called as a user; name them in the header Kith-User", m.Name)
@@ -201,14 +201,14 @@ func (r *Registry) NewCall(m *Method, caller Caller, req proto.Message) (*Call, 
 	if m.Gateway {
 		return nil, Errorf(Unsupported, "%s works over HTTP only", m.Name)
 	}
-	if err := m.Admits(caller); err != nil {
+	if err := m.CheckCaller(caller); err != nil {
 		return nil, err
 	}
 	return r.address(m, caller, req)
 }
 
-// OwnCall is NewCall for a request that the server makes itself. The method may be internal.
-func (r *Registry) OwnCall(caller Caller, req proto.Message) (*Call, *Error) {
+// NewInternalCall is NewCall for a request that the server makes itself. The method may be internal.
+func (r *Registry) NewInternalCall(caller Caller, req proto.Message) (*Call, *Error) {
 	return r.address(r.byReq[req.ProtoReflect().Descriptor().FullName()], caller, req)
 }
 
@@ -256,7 +256,7 @@ func (m *Method) target(c *Call, secret Secret) (Ref, *Error) {
 		}
 		return Ref{t, m.On, secret.PageNumber(t, owner)}, nil
 	case m.to == nil && m.On == pb.Kind_NAME:
-		return Office(t), nil
+		return TenantRef(t), nil
 	case m.to == nil:
 		return c.Caller.Ref(), nil
 	case m.takesText():

@@ -15,8 +15,8 @@ func QueryMutant(v Viewer, id mutant.ID) bool { return mutant.Enabled && v.view(
 // watched reports whether the conversation was large before or after this Step. Then
 // mutant.MemberDropped keeps the values that were derived from its members.
 func (tx *Tx) watched() bool {
-	before := slices.ContainsFunc(tx.events, func(e *Event) bool { return e.Audience.Watchers })
-	return before || tx.reg.kinds[tx.ref.Kind].Audience(tx).Watchers
+	before := slices.ContainsFunc(tx.events, func(e *Event) bool { return e.Audience.Subscribers })
+	return before || tx.reg.kinds[tx.ref.Kind].Audience(tx).Subscribers
 }
 
 // UndurableView returns a view with everything that the entity has written, durable or not.

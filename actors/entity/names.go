@@ -62,8 +62,8 @@ func ParsePhoneNumber(text string) (digits uint64, ok bool) {
 	return digits, plus && err == nil && rest[0] != '0' && len(rest) >= shortest && len(rest) <= longest
 }
 
-// Clip returns the longest beginning of a text that has at most most bytes and only whole characters.
-func Clip(text string, most int) string {
+// Truncate returns the longest beginning of a text that has at most most bytes and only whole characters.
+func Truncate(text string, most int) string {
 	if len(text) <= most {
 		return text
 	}

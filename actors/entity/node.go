@@ -21,24 +21,24 @@ var (
 
 func nodeKey(table uint32) []byte { return systemPrefix(nodeShard, table) }
 
-// A Moment is what a commit stores about the time and the followers. After a restart the server
+// A CommitMeta is what a commit stores about the time and the followers. After a restart the server
 // continues from it.
-type Moment struct {
-	At        time.Time     // zero: there was no commit
-	Boot      uint64        // identifies the boot of the machine; 0: unknown
-	Up        time.Duration // since the boot
-	Vouched   bool          // the machine's clock followed time servers
-	Recall    bool          // timers were being recalled, because a wrong clock may have set them
-	Doubted   int64         // since when the time may be behind, in Unix milliseconds; 0: it is not
-	Lags      []*Lag
-	Followers []*Progress
+type CommitMeta struct {
+	At             time.Time     // zero: there was no commit
+	Boot           uint64        // identifies the boot of the machine; 0: unknown
+	Uptime         time.Duration // since the boot
+	Synced         bool          // the machine's clock followed time servers
+	Refiring       bool          // timers were being recalled, because a wrong clock may have set them
+	UncertainSince int64         // since when the time may be behind, in Unix milliseconds; 0: it is not
+	Lags           []*ClockLag
+	Consumers      []*Progress
 }
 
-// StampRow returns the write that stores the number and the time of a commit.
-func StampRow(stamp uint64, m Moment) Write {
+// RevisionRow returns the write that stores the number and the time of a commit.
+func RevisionRow(stamp uint64, m CommitMeta) Write {
 	row := pb.Stamped{
-		Stamp: stamp, At: m.At.UnixMilli(), Boot: m.Boot, Up: uint64(max(0, m.Up.Milliseconds())), Vouched: m.Vouched, Recall: m.Recall,
-		Followers: m.Followers, Doubted: m.Doubted, Lags: m.Lags,
+		Stamp: stamp, At: m.At.UnixMilli(), Boot: m.Boot, Up: uint64(max(0, m.Uptime.Milliseconds())), Vouched: m.Synced, Recall: m.Refiring,
+		Followers: m.Consumers, Doubted: m.UncertainSince, Lags: m.Lags,
 	}
 	val, err := row.MarshalVT()
 	if err != nil {
@@ -47,9 +47,9 @@ func StampRow(stamp uint64, m Moment) Write {
 	return Write{Key: nodeKey(stamped.num), Val: val}
 }
 
-// ReadStamp returns the number and the time of the last commit; 0 if there was
+// ReadRevision returns the number and the time of the last commit; 0 if there was
 // none.
-func ReadStamp(rows Reader) (stamp uint64, m Moment, err error) {
+func ReadRevision(rows Reader) (stamp uint64, m CommitMeta, err error) {
 	val, ok, err := rows.Get(nodeKey(stamped.num))
 	if err != nil || !ok {
 		return 0, m, err
@@ -59,9 +59,9 @@ func ReadStamp(rows Reader) (stamp uint64, m Moment, err error) {
 		return 0, m, err
 	}
 	up := time.Duration(row.Up) * time.Millisecond
-	return row.Stamp, Moment{
-		At: time.UnixMilli(row.At), Boot: row.Boot, Up: up, Vouched: row.Vouched, Recall: row.Recall,
-		Followers: row.Followers, Doubted: row.Doubted, Lags: row.Lags,
+	return row.Stamp, CommitMeta{
+		At: time.UnixMilli(row.At), Boot: row.Boot, Uptime: up, Synced: row.Vouched, Refiring: row.Recall,
+		Consumers: row.Followers, UncertainSince: row.Doubted, Lags: row.Lags,
 	}, nil
 }
 
@@ -130,7 +130,7 @@ var ErrNodeLost = errors.New("the store has lost the names of its tenants or the
 
 // CheckNode returns ErrNodeLost if there are entities of a tenant without a name, or without a commit.
 func CheckNode(rows Reader) error {
-	stamp, _, stampErr := ReadStamp(rows)
+	stamp, _, stampErr := ReadRevision(rows)
 	known, err := ReadTenants(rows)
 	named := slices.Collect(maps.Values(known))
 	err = errors.Join(stampErr, err)

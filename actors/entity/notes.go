@@ -8,9 +8,9 @@ import (
 	"kith/actors/pb"
 )
 
-// A NoteSearch finds all notes that a tell was received, a few at a time. They are rows of their receivers, so it has to look
-// at each entity. The zero NoteSearch is at the beginning.
-type NoteSearch struct {
+// A InboxScan finds all notes that a tell was received, a few at a time. They are rows of their receivers, so it has to look
+// at each entity. The zero InboxScan is at the beginning.
+type InboxScan struct {
 	First uint16 // the shard with which it begins
 	Done  bool
 
@@ -18,9 +18,9 @@ type NoteSearch struct {
 	place  []byte // in the next one; nil: its beginning
 }
 
-// Next goes on for a number of seeks, and yields what ForgetHeard needs for each note. After an error it goes on with
+// Next goes on for a number of seeks, and yields what DeleteInboxRow needs for each note. After an error it goes on with
 // the next shard.
-func (s *NoteSearch) Next(rows Reader, seeks int, yield func(*Tell)) (err error) {
+func (s *InboxScan) Next(rows Reader, seeks int, yield func(*Tell)) (err error) {
 	for ; seeks > 0 && !s.Done && err == nil; seeks-- {
 		shard := binary.BigEndian.AppendUint16(nil, (s.First+s.shards)%Shards)
 		lower := s.place
@@ -58,7 +58,7 @@ func lookAt(key, val []byte, yield func(*Tell)) (next []byte) {
 	var row pb.Heard
 	if rest := Key(key[len(notes):]); checkKey(tableOf(row.ProtoReflect().Descriptor()), rest) == nil && row.UnmarshalVT(val) == nil {
 		k, _ := pb.HeardKey{}.TakeFrom(rest)
-		yield(&Tell{From: refOf(k.From), Number: row.Number, Again: k.Again != "", Call: Call{To: to, Caller: Caller{Tenant: to.Tenant}}})
+		yield(&Tell{From: refOf(k.From), Number: row.Number, Replayed: k.Again != "", Call: Call{To: to, Caller: Caller{Tenant: to.Tenant}}})
 	}
 	return append(bytes.Clone(key), 0)
 }

@@ -13,9 +13,9 @@ import (
 // the maximum size of a frame.
 const MaxPageBytes = 96 << 10
 
-// Weight returns the size of a message as protobuf, plus what JSON needs to escape these bytes. That
+// EncodedSize returns the size of a message as protobuf, plus what JSON needs to escape these bytes. That
 // also counts most tags and lengths, which makes up for the names of the fields.
-func Weight(m Message) int {
+func EncodedSize(m Message) int {
 	if e, ok := m.(*pb.Event); ok { // It is encoded already.
 		return e.SizeVT() + escapes(e.Body)
 	}
@@ -44,10 +44,10 @@ func escapes(encoded []byte) (more int) {
 	return more
 }
 
-// Paging reads the cursor and the limit of a request for a page of a list. It returns the
+// ParsePage reads the cursor and the limit of a request for a page of a list. It returns the
 // number after which the page begins (0: at the beginning) and the largest number of items.
 // The list must be sorted by numbers, none of which is 0.
-func Paging(v Viewer, cursor string, limit uint32) (after uint64, items int, err error) {
+func ParsePage(v Viewer, cursor string, limit uint32) (after uint64, items int, err error) {
 	items = PageItems.Of(v)
 	if limit != 0 {
 		items = min(int(limit), items)
@@ -57,13 +57,13 @@ func Paging(v Viewer, cursor string, limit uint32) (after uint64, items int, err
 	}
 	last, err := strconv.ParseUint(cursor, 36, 63) // So that 1 can be added.
 	if err != nil || Cursor(last) != cursor {
-		return 0, 0, WrongCursor()
+		return 0, 0, InvalidCursor()
 	}
 	return last, items, nil
 }
 
-// WrongCursor is the error for a cursor that no page has returned.
-func WrongCursor() error { return Errorf(Invalid, "the cursor is not from this list") }
+// InvalidCursor is the error for a cursor that no page has returned.
+func InvalidCursor() error { return Errorf(Invalid, "the cursor is not from this list") }
 
 // Cursor returns the cursor for the page after the item with a number.
 func Cursor(last uint64) string { return strconv.FormatUint(last, 36) }
@@ -94,7 +94,7 @@ func SplitCursor(s string, count int) (numbers []uint64, ok bool) {
 func TakePage[K any, M Message](rows iter.Seq2[K, M], limit int, number func(K) uint64) (page []M, cursor string) {
 	last, weight := uint64(0), 0
 	for key, row := range rows {
-		if weight += Weight(row); len(page) == limit || weight > MaxPageBytes && len(page) > 0 {
+		if weight += EncodedSize(row); len(page) == limit || weight > MaxPageBytes && len(page) > 0 {
 			return page, Cursor(last)
 		}
 		last, page = number(key), append(page, row)

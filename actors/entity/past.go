@@ -14,8 +14,8 @@ import (
 // If the time was behind, events have times that are too early, and would be deleted too soon. The
 // server remembers such times, and Steps count the age of these events from the correction.
 
-// A Lag is a time in which the server's time was behind.
-type Lag = pb.Lag
+// A ClockLag is a time in which the server's time was behind.
+type ClockLag = pb.Lag
 
 var pasts = OneRow[pb.Past]() // only if there was such a clock
 
@@ -33,8 +33,8 @@ func (tx *Tx) notePast() {
 	}
 }
 
-// Happened returns the time of an event, which is never later than now.
-func (v *View) Happened(e *Event) time.Time { return time.UnixMilli(v.happened(e.Seq, e.At)) }
+// EventTime returns the time of an event, which is never later than now.
+func (v *View) EventTime(e *Event) time.Time { return time.UnixMilli(v.happened(e.Seq, e.At)) }
 
 const (
 	// skimmedByTime is how many messages LastUntil reads in a row before it leaps. One leap takes about as long.
@@ -111,7 +111,7 @@ func (v *View) caughtUp(at int64) int64 {
 	return at
 }
 
-// CaughtUp returns the time of a row, in Unix milliseconds, as Happened does that of an event.
-func (v *View) CaughtUp(at int64) time.Time {
+// CorrectedTime returns the time of a row, in Unix milliseconds, as Happened does that of an event.
+func (v *View) CorrectedTime(at int64) time.Time {
 	return time.UnixMilli(min(v.now.UnixMilli(), v.caughtUp(at)))
 }

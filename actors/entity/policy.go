@@ -21,7 +21,7 @@ const Unlimited time.Duration = -1
 const maxPolicyKeys = 256
 
 // A Policy has the settings of a tenant: limits and other values that differ between
-// products. Each is declared next to the code that uses it (NewCount, NewSpan, NewSwitch),
+// products. Each is declared next to the code that uses it (NewInt, NewDuration, NewBool),
 // with its value in each profile, and can be changed in the tenant's configuration. A limit
 // that tenants may want to change must be a key of the policy, and no constant. A Policy is
 // created and validated at the start and never changes, so it can be shared.
@@ -34,7 +34,7 @@ type Policy struct {
 	// RunBy says who runs the server and how to reach them, in one line for users.
 	RunBy string
 	// Push says how the tenant can send notifications.
-	Push PushOffer
+	Push PushProviders
 	// Assistants are the users for whom a model answers.
 	Assistants []*pb.AssistantItem
 	// Recipients says who gets the data, by the names of the purposes for which people are told that before they agree.
@@ -51,35 +51,35 @@ type Policy struct {
 // Policy implements Governed.
 func (p *Policy) Policy() *Policy { return p }
 
-// Governed is implemented by everything that has a Policy: a Tx, a View, and a Policy itself.
-type Governed interface{ Policy() *Policy }
+// Provider is implemented by everything that has a Policy: a Tx, a View, and a Policy itself.
+type Provider interface{ Policy() *Policy }
 
-// A Count is a key whose value is a number.
-type Count uint8
-
-// Of returns the value for a tenant.
-func (k Count) Of(g Governed) int { return int(g.Policy().values[k]) }
-
-// Set changes a Policy that nobody has yet.
-func (k Count) Set(p *Policy, value int) { p.values[k] = int64(value) }
-
-// A Span is a key whose value is a duration.
-type Span uint8
+// A Int is a key whose value is a number.
+type Int uint8
 
 // Of returns the value for a tenant.
-func (k Span) Of(g Governed) time.Duration { return time.Duration(g.Policy().values[k]) }
+func (k Int) Of(g Provider) int { return int(g.Policy().values[k]) }
 
 // Set changes a Policy that nobody has yet.
-func (k Span) Set(p *Policy, value time.Duration) { p.values[k] = int64(value) }
+func (k Int) Set(p *Policy, value int) { p.values[k] = int64(value) }
 
-// A Switch is a key whose value is true or false.
-type Switch uint8
+// A Duration is a key whose value is a duration.
+type Duration uint8
 
 // Of returns the value for a tenant.
-func (k Switch) Of(g Governed) bool { return g.Policy().values[k] != 0 }
+func (k Duration) Of(g Provider) time.Duration { return time.Duration(g.Policy().values[k]) }
 
 // Set changes a Policy that nobody has yet.
-func (k Switch) Set(p *Policy, value bool) { p.values[k] = toNumber(value) }
+func (k Duration) Set(p *Policy, value time.Duration) { p.values[k] = int64(value) }
+
+// A Bool is a key whose value is true or false.
+type Bool uint8
+
+// Of returns the value for a tenant.
+func (k Bool) Of(g Provider) bool { return g.Policy().values[k] != 0 }
+
+// Set changes a Policy that nobody has yet.
+func (k Bool) Set(p *Policy, value bool) { p.values[k] = toNumber(value) }
 
 // A Setting describes a key.
 type Setting[T int | time.Duration | bool] struct {
@@ -90,43 +90,43 @@ type Setting[T int | time.Duration | bool] struct {
 	About string
 	// Unit is what a number counts: "messages", "bytes".
 	Unit string
-	// Least and Most bound a number or a duration in every profile. Least protects a promise
+	// Min and Most bound a number or a duration in every profile. Least protects a promise
 	// of the protocol; Most protects the server's memory and other tenants from mistakes in
 	// the configuration. If Most is Unlimited, the value may be, too.
-	Least, Most T
-	// In has the values of profiles that differ from the usual one.
-	In map[string]T
+	Min, Max T
+	// Profiles has the values of profiles that differ from the usual one.
+	Profiles map[string]T
 	// Promised has the smallest and the largest value that the privacy policies of profiles promise
 	// to their users.
 	Promised map[string][2]T
 	// Check returns an error for values that are only invalid in some profiles, or together
 	// with the values of other keys.
 	Check func(p *Policy, value T) error
-	// Told means that the server sets the value, and not the configuration.
-	Told bool
+	// ServerSet means that the server sets the value, and not the configuration.
+	ServerSet bool
 }
 
-// NewCount declares a number. It must be a package variable, like a table.
-func NewCount(name string, usual int, s Setting[int]) Count { return Count(declare(name, usual, s)) }
+// NewInt declares a number. It must be a package variable, like a table.
+func NewInt(name string, usual int, s Setting[int]) Int { return Int(declare(name, usual, s)) }
 
-// NewSpan declares a duration.
-func NewSpan(name string, usual time.Duration, s Setting[time.Duration]) Span {
-	return Span(declare(name, usual, s))
+// NewDuration declares a duration.
+func NewDuration(name string, usual time.Duration, s Setting[time.Duration]) Duration {
+	return Duration(declare(name, usual, s))
 }
 
-// NewSwitch declares a boolean.
-func NewSwitch(name string, usual bool, s Setting[bool]) Switch {
-	return Switch(declare(name, usual, s))
+// NewBool declares a boolean.
+func NewBool(name string, usual bool, s Setting[bool]) Bool {
+	return Bool(declare(name, usual, s))
 }
 
 // A PolicyKey is a declared key, for code that handles keys by name: the configuration and
 // its documentation.
 type PolicyKey struct {
-	Name  string // in snake case
-	Unit  string // what a number counts
-	About string // what it is for, to be read after the name
-	Owner string // the package that declares it, as "actors/feature/pins"
-	Told  bool   // the server sets it, and not the configuration
+	Name      string // in snake case
+	Unit      string // what a number counts
+	About     string // what it is for, to be read after the name
+	Owner     string // the package that declares it, as "actors/feature/pins"
+	ServerSet bool   // the server sets it, and not the configuration
 
 	number             uint8
 	kind               any // the zero value of its type
@@ -239,7 +239,7 @@ func declare[T int | time.Duration | bool](name string, usual T, s Setting[T]) u
 
 // owner returns the package whose variable is being initialized.
 func owner() string {
-	const ownerOfDeclare = 3 // the frames of owner, declare, and NewCount or a similar function
+	const ownerOfDeclare = 3 // the frames of owner, declare, and NewInt or a similar function
 	pc, _, _, _ := runtime.Caller(ownerOfDeclare)
 	name := runtime.FuncForPC(pc).Name()
 	folder := strings.LastIndexByte(name, '/') + 1
@@ -249,14 +249,14 @@ func owner() string {
 
 func declareIn[T int | time.Duration | bool](keys *policyKeys, owner, name string, usual T, s Setting[T]) uint8 {
 	k := &PolicyKey{
-		Name: name, Unit: s.Unit, About: s.About, Owner: owner, Told: s.Told,
-		number: uint8(len(*keys)), kind: *new(T), least: toNumber(s.Least), most: toNumber(s.Most), usual: toNumber(usual),
+		Name: name, Unit: s.Unit, About: s.About, Owner: owner, ServerSet: s.ServerSet,
+		number: uint8(len(*keys)), kind: *new(T), least: toNumber(s.Min), most: toNumber(s.Max), usual: toNumber(usual),
 		in: map[string]int64{}, promised: map[string][2]int64{},
 	}
 	for profile, r := range s.Promised {
 		k.promised[profile] = [2]int64{toNumber(r[0]), toNumber(r[1])}
 	}
-	for profile, value := range s.In {
+	for profile, value := range s.Profiles {
 		k.in[profile] = toNumber(value)
 	}
 	if s.Check != nil {

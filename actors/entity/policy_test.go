@@ -29,11 +29,11 @@ func TestEachProfileIsValidAndHasItsName(t *testing.T) {
 
 func TestAKeyHasTheValueOfItsProfileUntilItIsSet(t *testing.T) {
 	p, _ := Profile("kaliu")
-	if got := TokenMaxLife.Of(&p); got != 30*day {
+	if got := TokenMaxTTL.Of(&p); got != 30*day {
 		t.Errorf("token_max_life is %v in kaliu, want 30 days", got)
 	}
 	dev, _ := Profile("dev")
-	if got := TokenMaxLife.Of(&dev); got != 3660*day {
+	if got := TokenMaxTTL.Of(&dev); got != 3660*day {
 		t.Errorf("token_max_life is %v in dev, want 3,660 days", got)
 	}
 	k := PolicyKeyOf("token_max_life")
@@ -41,17 +41,17 @@ func TestAKeyHasTheValueOfItsProfileUntilItIsSet(t *testing.T) {
 		t.Errorf("%+v is not what is known of it", k)
 	}
 	k.Set(&p, time.Hour)
-	if got := TokenMaxLife.Of(&p); got != time.Hour || TokenLeeway.Of(&p) != 30*time.Second {
+	if got := TokenMaxTTL.Of(&p); got != time.Hour || TokenLeeway.Of(&p) != 30*time.Second {
 		t.Errorf("token_max_life is %v once it was set to an hour, and token_leeway %v", got, TokenLeeway.Of(&p))
 	}
 }
 
 func TestValuesOutOfBoundsAreRefusedWithTheirKey(t *testing.T) {
 	var keys policyKeys
-	rows := Count(declareIn(&keys, "a", "rows", 5, Setting[int]{Least: 1, Most: 10}))
-	wait := Span(declareIn(&keys, "a", "wait", time.Minute, Setting[time.Duration]{Least: time.Second, Most: time.Hour}))
-	window := Span(declareIn(&keys, "a", "window", day, Setting[time.Duration]{Most: Unlimited}))
-	open := Switch(declareIn(&keys, "a", "open", false, Setting[bool]{Check: func(p *Policy, open bool) error {
+	rows := Int(declareIn(&keys, "a", "rows", 5, Setting[int]{Min: 1, Max: 10}))
+	wait := Duration(declareIn(&keys, "a", "wait", time.Minute, Setting[time.Duration]{Min: time.Second, Max: time.Hour}))
+	window := Duration(declareIn(&keys, "a", "window", day, Setting[time.Duration]{Max: Unlimited}))
+	open := Bool(declareIn(&keys, "a", "open", false, Setting[bool]{Check: func(p *Policy, open bool) error {
 		if open && rows.Of(p) < 5 {
 			return errors.New("open is true; rows must then be at least 5")
 		}
@@ -88,7 +88,7 @@ func TestValuesOutOfBoundsAreRefusedWithTheirKey(t *testing.T) {
 }
 
 func TestAWrongDeclarationIsToldWhenARegistryIsMade(t *testing.T) {
-	good := Setting[int]{Unit: "rows", Least: 1, Most: 10, About: "bounds rows."}
+	good := Setting[int]{Unit: "rows", Min: 1, Max: 10, About: "bounds rows."}
 	with := func(change func(*Setting[int])) Setting[int] {
 		s := good
 		change(&s)
@@ -102,8 +102,8 @@ func TestAWrongDeclarationIsToldWhenARegistryIsMade(t *testing.T) {
 	}{
 		{"rows", 5, good, "the policy key rows is declared by actors/feature/a and by actors/feature/b"},
 		{"other", 11, good, "the profile kaliu is not valid: other is 11; it must be from 1 to 10"},
-		{"other", 5, with(func(s *Setting[int]) { s.In = map[string]int{"easemob": 0} }), "the profile easemob is not valid: other is 0"},
-		{"other", 5, with(func(s *Setting[int]) { s.In = map[string]int{"esemob": 5} }), `other of actors/feature/b has a value in "esemob", which is no profile`},
+		{"other", 5, with(func(s *Setting[int]) { s.Profiles = map[string]int{"easemob": 0} }), "the profile easemob is not valid: other is 0"},
+		{"other", 5, with(func(s *Setting[int]) { s.Profiles = map[string]int{"esemob": 5} }), `other of actors/feature/b has a value in "esemob", which is no profile`},
 		{"other", 5, with(func(s *Setting[int]) { s.About = "" }), "other of actors/feature/b has no About"},
 		{"other", 5, with(func(s *Setting[int]) { s.Unit = "" }), "other of actors/feature/b has no Unit"},
 		{"maxOther", 5, good, `"maxOther" of actors/feature/b must be words in lower case`},

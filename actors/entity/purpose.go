@@ -17,15 +17,15 @@ type Purpose struct {
 	Version uint32
 	About   string // what the data is used for, to be read after "We use your data"
 
-	needs []Need
+	needs []Requirement
 }
 
-// A Need says whether a tenant has something. A Switch is one.
-type Need interface{ Of(Governed) bool }
+// A Requirement says whether a tenant has something. A Switch is one.
+type Requirement interface{ Of(Provider) bool }
 
 // Offered reports whether a tenant has the feature that needs the purpose.
-func (p Purpose) Offered(g Governed) bool {
-	return !slices.ContainsFunc(p.needs, func(n Need) bool { return !n.Of(g) })
+func (p Purpose) Offered(g Provider) bool {
+	return !slices.ContainsFunc(p.needs, func(n Requirement) bool { return !n.Of(g) })
 }
 
 // purposes has declared purposes.
@@ -37,7 +37,7 @@ var allPurposes purposes
 
 // NewPurpose declares a Purpose. It must be a package variable, like a table. People are asked for it only
 // where the tenant has all that it needs.
-func NewPurpose(name string, version uint32, about string, needs ...Need) Purpose {
+func NewPurpose(name string, version uint32, about string, needs ...Requirement) Purpose {
 	p := Purpose{name, version, about, needs}
 	allPurposes = append(allPurposes, p)
 	return p

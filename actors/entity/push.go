@@ -6,8 +6,8 @@ import (
 	"strconv"
 )
 
-// A PushOffer says which providers of notifications a tenant has configured. Web Push needs no configuration.
-type PushOffer struct {
+// A PushProviders says which providers of notifications a tenant has configured. Web Push needs no configuration.
+type PushProviders struct {
 	FCM, APNs, Webhook bool
 	// PlainHTTP allows endpoints of Web Push without TLS.
 	PlainHTTP bool

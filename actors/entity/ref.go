@@ -38,8 +38,8 @@ func Cell(t Tenant, district uint64) Ref { return Ref{t, pb.Kind_CELL, district}
 // Meeting returns the Ref of a meeting point.
 func Meeting(t Tenant, point uint64) Ref { return Ref{t, pb.Kind_MEETING, point} }
 
-// Outside reports whether the Ref is no entity, but a follower or another server.
-func (r Ref) Outside() bool { return r.Kind == pb.Kind_OUTSIDE }
+// IsExternal reports whether the Ref is no entity, but a follower or another server.
+func (r Ref) IsExternal() bool { return r.Kind == pb.Kind_OUTSIDE }
 
 func (r Ref) String() string {
 	return strconv.Itoa(int(r.Tenant)) + "/" + r.Kind.String() + "/" + strconv.FormatUint(r.ID, 10)
@@ -62,9 +62,9 @@ func Name(t Tenant, username string) Ref {
 	return Ref{t, pb.Kind_NAME, number("name", t, strings.ToLower(username))}
 }
 
-// Office returns the entity with what belongs to a tenant itself, such as its server keys. The space
+// TenantRef returns the entity with what belongs to a tenant itself, such as its server keys. The space
 // keeps it apart from usernames.
-func Office(t Tenant) Ref { return Name(t, "server keys") }
+func TenantRef(t Tenant) Ref { return Name(t, "server keys") }
 
 // UserNumber returns the number of a user, which is 52 bits of a hash of their subject. The
 // user's row has the subject, so that another one with the same number is refused.
@@ -115,16 +115,16 @@ func (s Secret) CreatedNumber(t Tenant, user, device, requestID string) uint64 {
 	return s.number("created", t, user, device, requestID)
 }
 
-// Sealed returns the keyed hash that stands for an address or the like in rows, and names its entity.
+// HashedName returns the keyed hash that stands for an address or the like in rows, and names its entity.
 // The plus keeps it apart from all usernames.
-func (s Secret) Sealed(t Tenant, purpose string, parts ...string) string {
+func (s Secret) HashedName(t Tenant, purpose string, parts ...string) string {
 	const bytes = 16 // So many that no two have the same.
 	return "+" + hex.EncodeToString(s.seal(purpose, t, parts...)[:bytes])
 }
 
-// SealedNumber is Sealed for a phone number.
-func (s Secret) SealedNumber(t Tenant, digits uint64) string {
-	return s.Sealed(t, "phone number", strconv.FormatUint(digits, 10))
+// HashPhone is Sealed for a phone number.
+func (s Secret) HashPhone(t Tenant, digits uint64) string {
+	return s.HashedName(t, "phone number", strconv.FormatUint(digits, 10))
 }
 
 func (s Secret) number(purpose string, t Tenant, parts ...string) uint64 {

@@ -31,13 +31,13 @@ type Registry struct {
 	kinds     map[pb.Kind]*KindRules
 	checks    map[pb.Kind][]featureCheck
 	defined   map[any]definition   // by definitionKey
-	followers map[string]*Follower // by name
+	followers map[string]*Consumer // by name
 	secret    Secret
 	Mutant    mutant.Switch // for tests: a mutant of queries, set before the first call
 }
 
-// Keyed is the same Registry for a store that has a secret.
-func (r *Registry) Keyed(s Secret) *Registry {
+// WithSecret is the same Registry for a store that has a secret.
+func (r *Registry) WithSecret(s Secret) *Registry {
 	keyed := *r
 	keyed.secret = s
 	return &keyed
@@ -81,7 +81,7 @@ func newIn(packages []protoreflect.FullName, features []Feature) (*Registry, err
 		checks:    map[pb.Kind][]featureCheck{},
 		setBack:   map[pb.Kind][]func(*Tx){},
 		defined:   map[any]definition{},
-		followers: map[string]*Follower{},
+		followers: map[string]*Consumer{},
 		tables:    tablesOf(protoregistry.GlobalTypes),
 	}
 	r.exported = exportedTables(r.tables)
@@ -219,8 +219,8 @@ func (r *Registry) ByName(name string) *Method { return r.byName[name] }
 // Methods returns every method that entities run or ask for, by name.
 func (r *Registry) Methods() []*Method { return r.methods(func(m *Method) bool { return !m.Gateway }) }
 
-// Offered returns every method that clients or server keys can call, by name.
-func (r *Registry) Offered() []*Method { return r.methods((*Method).Offered) }
+// PublicMethods returns every method that clients or server keys can call, by name.
+func (r *Registry) PublicMethods() []*Method { return r.methods((*Method).IsPublic) }
 
 func (r *Registry) methods(wanted func(*Method) bool) []*Method {
 	all := make([]*Method, 0, len(r.byName))

@@ -109,7 +109,7 @@ func (a *replies) add(tx *Tx, asked requested, reply proto.Message) {
 
 // scratchTx returns a Tx for reading rows that are not charged to the Step, because a Step
 // does not read them if they are in memory.
-func (m *Memory) scratchTx(r *Registry, c *Call, turn Turn) *Tx {
+func (m *Memory) scratchTx(r *Registry, c *Call, turn Env) *Tx {
 	tx := m.begin(r, c, turn)
 	tx.budget = math.MaxInt
 	return tx

@@ -166,7 +166,7 @@ func TestAnAnswerIsItsAuthorsAlone(t *testing.T) {
 		h, body, _ := entity.ParseEvent(1, row)
 		h.By = 2
 		row = entity.AppendEvent(1, h, body)
-		entity.PutStamp(row, 1)
+		entity.PutRevision(row, 1)
 		return row
 	})
 	wantNew(t, "what bob has signed", w.request(ann, "r", Say("x")))
@@ -198,7 +198,7 @@ func TestVerifyMissesARequestThatIsInNoList(t *testing.T) {
 	for i := range entity.StretchEvents {
 		wantNew(t, "a message", w.request(ann, fmt.Sprint(i), Say("x")))
 	}
-	w.commit(entity.StampRow(w.stamp, entity.Moment{At: w.turn.Now}), entity.TenantRow("acme", 1, 0))
+	w.commit(entity.RevisionRow(w.stamp, entity.CommitMeta{At: w.turn.Now}), entity.TenantRow("acme", 1, 0))
 	if found, _ := w.verify(); found != "" {
 		t.Errorf("found\n%s\nin a store that is whole", found)
 	}

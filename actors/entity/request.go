@@ -101,7 +101,7 @@ func originOf(c *Call) uint64 {
 
 // find looks up a call. It returns how the call will be stored, and the stored request if it
 // was made before, or nil. For a call without a request id that is always nil.
-func (q *requests) find(m *Memory, r *Registry, c *Call, turn Turn) (asked requested, known *requested) {
+func (q *requests) find(m *Memory, r *Registry, c *Call, turn Env) (asked requested, known *requested) {
 	asked.key = requestKey{c.Caller.Number, originOf(c)}
 	if asked.key.hash == 0 {
 		return asked, nil
@@ -263,7 +263,7 @@ func bucketEnd(bucket uint32, keep time.Duration) time.Time {
 }
 
 // prepare decides how the result of a successful Step is stored.
-func (q *requests) prepare(m *Memory, r *Registry, c *Call, tx *Tx, asked *requested, reply proto.Message, turn Turn) (k keeping) {
+func (q *requests) prepare(m *Memory, r *Registry, c *Call, tx *Tx, asked *requested, reply proto.Message, turn Env) (k keeping) {
 	oldest := bucketOf(turn.Now.Add(-RequestWindow.Of(turn.Policy)))
 	k.moves = m.head.Seq/stretchEvents != tx.head.Seq/stretchEvents
 	if k.moves && !q.replies.loaded {
@@ -284,7 +284,7 @@ func (q *requests) prepare(m *Memory, r *Registry, c *Call, tx *Tx, asked *reque
 
 // remember stores the result of a Step, and adds the necessary writes. It also deletes expired
 // buckets.
-func (q *requests) remember(m *Memory, tx *Tx, writes []Write, k keeping, asked requested, reply proto.Message, turn Turn) []Write {
+func (q *requests) remember(m *Memory, tx *Tx, writes []Write, k keeping, asked requested, reply proto.Message, turn Env) []Write {
 	oldest := bucketOf(turn.Now.Add(-RequestWindow.Of(turn.Policy)))
 	if asked.key.hash != 0 && q.swept < oldest {
 		writes = q.sweep(m, writes, oldest)

@@ -58,7 +58,7 @@ func TestARetriedRequestGetsItsFirstResult(t *testing.T) {
 		for name, between := range map[string]func(*world){
 			"at once":             func(*world) {},
 			"after a reload":      (*world).restart,
-			"after a forget":      func(w *world) { w.memory(one).Forget() },
+			"after a forget":      func(w *world) { w.memory(one).DropCache() },
 			"after a panic":       func(w *world) { w.do(Panic("a bug")) },
 			"with others between": func(w *world) { w.must(Say("y")) },
 		} {
@@ -109,7 +109,7 @@ func TestARepeatIsKnownWhileTheFirstIsPending(t *testing.T) {
 			id := fmt.Sprint(forget)
 			wantNew(t, "first", w.request(ann, id, Say("x")))
 			if forget {
-				w.memory(one).Forget()
+				w.memory(one).DropCache()
 			}
 			out := w.request(ann, id, Say("x"))
 			if !out.Repeat || out.Err != nil {
@@ -131,7 +131,7 @@ func TestARepeatIsKnownAlthoughTheMemoryWasReadWhileItWasPending(t *testing.T) {
 		wantNew(t, "before", w.request(ann, "before", Say("x")))
 		w.held = true
 		wantNew(t, "the first", w.request(ann, "r", Add("a")))
-		w.memory(one).Forget()
+		w.memory(one).DropCache()
 		wantNew(t, "another", w.request(ann, "other", Say("x")))
 		wantRepeat(t, "while it is pending", w.request(ann, "r", Add("a")), 1)
 		w.settle()
@@ -297,7 +297,7 @@ func TestTheMemoryOfRequestsIsBounded(t *testing.T) {
 	for i := range 2 * entity.MaxRequestBytes / entity.RequestBytes {
 		// They reach no store, which would take most of the time.
 		c := w.call(ann, &DoRequest{CounterId: 1, RequestId: fmt.Sprint(i), Acts: []*Act{Now()}})
-		m.Durable(m.Step(w.reg, c, w.turn).Version)
+		m.MarkDurable(m.Step(w.reg, c, w.turn).Version)
 		_, bytes := m.RowBytes()
 		most = max(most, bytes)
 	}

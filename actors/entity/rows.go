@@ -19,22 +19,22 @@ type Write struct {
 	Val []byte // nil: delete the row
 	End []byte // not nil: delete every row in [Key, End)
 
-	// Stamped means that the stamp of the commit is written to the eight bytes of Val after
+	// HasRevision means that the stamp of the commit is written to the eight bytes of Val after
 	// the first.
-	Stamped bool
+	HasRevision bool
 	// First is set if an event is rewritten before it was durable. It is the value that was
 	// emitted, whose stamp is kept.
 	First []byte
 }
 
-// Stamp sets the stamp to the number of the commit, if the row has one. It must be called in
+// SetRevision sets the stamp to the number of the commit, if the row has one. It must be called in
 // the order of the commits, and within a commit in the order of the Steps.
-func (w *Write) Stamp(stamp uint64) {
-	if !w.Stamped {
+func (w *Write) SetRevision(stamp uint64) {
+	if !w.HasRevision {
 		return
 	}
 	if w.First != nil && getStamp(w.First) != 0 {
 		stamp = getStamp(w.First)
 	}
-	PutStamp(w.Val, stamp)
+	PutRevision(w.Val, stamp)
 }

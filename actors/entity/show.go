@@ -8,8 +8,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// A ShownRow is a decoded row of an entity.
-type ShownRow struct {
+// A DumpedRow is a decoded row of an entity.
+type DumpedRow struct {
 	Table string
 	Key   []KeyPart
 	Row   proto.Message // a pb.Event for rows of the log; nil: it cannot be decoded
@@ -17,10 +17,10 @@ type ShownRow struct {
 	Place []byte        // for the next call of Show, which continues after this row
 }
 
-// Show calls yield with the rows of an entity until it returns false. If table is empty, it
+// Dump calls yield with the rows of an entity until it returns false. If table is empty, it
 // shows all tables. Rows are in the order of their keys; if place is not nil, they begin
 // after it. They contain what people wrote, so only the operator may see them.
-func (r *Registry) Show(rows Reader, ref Ref, table string, place []byte, yield func(ShownRow) bool) error {
+func (r *Registry) Dump(rows Reader, ref Ref, table string, place []byte, yield func(DumpedRow) bool) error {
 	s := show{walk: walk{reg: r, rows: rows}}
 	policy, _ := Profile("dev") // Its limits do not matter here.
 	s.policy = &policy
@@ -60,8 +60,8 @@ func (s *show) number(name string) (uint32, error) {
 }
 
 // row decodes a row. Its key comes without the address of the entity.
-func (s *show) row(place Key, val []byte) ShownRow {
-	shown := ShownRow{Place: slices.Clone(place)}
+func (s *show) row(place Key, val []byte) DumpedRow {
+	shown := DumpedRow{Place: slices.Clone(place)}
 	number, key, _ := splitTable(place, 0)
 	t, known := s.reg.tables[number]
 	if !known {

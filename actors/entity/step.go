@@ -9,19 +9,19 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// A Turn has the inputs of a Step other than the rows and the call.
-type Turn struct {
+// A Env has the inputs of a Step other than the rows and the call.
+type Env struct {
 	Now    time.Time // the server's time
 	Policy *Policy   // the tenant's
 
-	// Machine is the machine's clock, which may be right although the server does not use it.
-	Machine time.Time
+	// SystemTime is the machine's clock, which may be right although the server does not use it.
+	SystemTime time.Time
 
-	// Restored is when the store was created or last restored, in Unix seconds. It is for Steps.
-	Restored int64
+	// RestoredAt is when the store was created or last restored, in Unix seconds. It is for Steps.
+	RestoredAt int64
 
 	// Lags are the times when the server's time was behind, oldest first. They are for Steps.
-	Lags []*Lag
+	Lags []*ClockLag
 
 	// Incarnation is the random number of the store, which changes when it is restored. It is
 	// for queries.
@@ -31,18 +31,18 @@ type Turn struct {
 	// must be a function of its rows. nil: nobody is.
 	Online func(Ref) bool
 
-	// Guests knows who is in a room. It is only for queries, too. nil: nobody is.
-	Guests Guests
+	// Rooms knows who is in a room. It is only for queries, too. nil: nobody is.
+	Rooms RoomPresence
 
 	// Index has the rows of the index. It is only for queries, too. nil: the node has none.
 	Index Reader
 
-	// Written returns a commit after which nothing of an entity was written, so that queries
+	// LastWrite returns a commit after which nothing of an entity was written, so that queries
 	// can skip it. nil: unknown.
-	Written func(Ref) uint64
+	LastWrite func(Ref) uint64
 
-	// Warden is asked now and then whether a query may go on. nil: it may.
-	Warden interface{ Objects() *Error }
+	// Watchdog is asked now and then whether a query may go on. nil: it may.
+	Watchdog interface{ Check() *Error }
 
 	// Backlogged says that too much of what the caller has set off is still waiting. Then a Step that would tell is refused.
 	Backlogged bool
@@ -57,26 +57,26 @@ type Outcome struct {
 	Reply proto.Message
 	Err   *Error
 
-	Writes  []Write
-	Version uint64 // of the entity's Memory, for Memory.Durable
-	Events  []*Event
-	Signals []*Event
-	Quotas  []Quota // on which the signals depend, or the Asks
-	Tells   []*Tell
-	Wake    int64 // the earliest time of a timer that the Step has set, in Unix milliseconds; 0: none
-	Swept   []Swept
+	Writes    []Write
+	Version   uint64 // of the entity's Memory, for Memory.Durable
+	Events    []*Event
+	Signals   []*Event
+	Quotas    []Quota // on which the signals depend, or the Asks
+	Tells     []*Tell
+	NextTimer int64 // the earliest time of a timer that the Step has set, in Unix milliseconds; 0: none
+	Swept     []SweepCount
 
-	Asks   []*Question // the Step needs these answers, and has had no effect
-	Repeat bool        // this is the first result of a retried request
-	Heard  bool        // the tell was received before, or the timer no longer exists: nothing was run
-	Fault  error       // a row could not be read, and nothing was done; for the server's log
-	Panic  string      // a bug in a feature, with its stack; for the server's log
-	Bound  string      // the limit that the Step has exceeded; for the server's log
+	Asks          []*PendingAsk // the Step needs these answers, and has had no effect
+	Repeat        bool          // this is the first result of a retried request
+	Duplicate     bool          // the tell was received before, or the timer no longer exists: nothing was run
+	Fault         error         // a row could not be read, and nothing was done; for the server's log
+	Panic         string        // a bug in a feature, with its stack; for the server's log
+	ExceededLimit string        // the limit that the Step has exceeded; for the server's log
 }
 
 // Step runs a command on an entity. The same rows and the same call give the same outcome. If
 // it is refused, nothing changes.
-func (m *Memory) Step(r *Registry, c *Call, turn Turn) Outcome {
+func (m *Memory) Step(r *Registry, c *Call, turn Env) Outcome {
 	var began *Tx
 	out := m.guard(func() Outcome { return m.step(r, c, turn, func(tx *Tx) { began = tx }) })
 	if out.Asks != nil && began != nil {
@@ -93,14 +93,14 @@ func (m *Memory) guard(step func() Outcome) (out Outcome) {
 		case nil:
 		case fault:
 			out = Outcome{Err: Public(p.error), Fault: p.error}
-			m.Forget()
+			m.DropCache()
 		case asking:
 			out = Outcome{Asks: p}
 		case tooMuch:
-			out = Outcome{Err: Errorf(TooLarge, "this request would do too much"), Bound: p.what}
+			out = Outcome{Err: Errorf(TooLarge, "this request would do too much"), ExceededLimit: p.what}
 		default:
 			out = Outcome{Err: Public(fmt.Errorf("%v", p)), Panic: fmt.Sprintf("%v\n%s", p, debug.Stack())}
-			m.Forget()
+			m.DropCache()
 		}
 		out.Version = m.version
 	}()
@@ -113,7 +113,7 @@ func (m *Memory) guard(step func() Outcome) (out Outcome) {
 
 // step returns the stored result of a retried request, or else runs the hooks and the
 // handler. first, if not nil, writes before them in the same transaction.
-func (m *Memory) step(r *Registry, c *Call, turn Turn, first func(*Tx)) Outcome {
+func (m *Memory) step(r *Registry, c *Call, turn Env, first func(*Tx)) Outcome {
 	req, known := m.requests.find(m, r, c, turn)
 	if known != nil {
 		return known.outcome(c, &req)
@@ -143,7 +143,7 @@ func (m *Memory) step(r *Registry, c *Call, turn Turn, first func(*Tx)) Outcome 
 	m.scheduleSweep(tx, keeping.until)
 	extra := appendOutbox(m.extra[:0], tx.tells)
 	extra = m.requests.remember(m, tx, extra, keeping, req, reply, turn)
-	out := Outcome{Reply: reply, Events: tx.events, Signals: tx.signals, Quotas: tx.quotas, Tells: tx.tells, Wake: tx.wake}
+	out := Outcome{Reply: reply, Events: tx.events, Signals: tx.signals, Quotas: tx.quotas, Tells: tx.tells, NextTimer: tx.wake}
 	out.Writes = m.keep(tx, extra)
 	if clear(extra); cap(extra) <= maxExtra {
 		m.extra = extra
@@ -156,16 +156,16 @@ func (m *Memory) step(r *Registry, c *Call, turn Turn, first func(*Tx)) Outcome 
 // request is stored there any more.
 func (m *Memory) emptied(tx *Tx, reply proto.Message) Outcome {
 	m.requests.replies, m.sweepAt = replies{}, 0
-	return Outcome{Reply: reply, Tells: tx.tells, Wake: tx.wake, Writes: m.keep(tx, appendOutbox(nil, tx.tells))}
+	return Outcome{Reply: reply, Tells: tx.tells, NextTimer: tx.wake, Writes: m.keep(tx, appendOutbox(nil, tx.tells))}
 }
 
 // run returns the reply of the handler, or the error of the handler or a hook. Public is
 // needed because an error can contain a nil *Error.
 func (r *Registry) run(tx *Tx, c *Call) (proto.Message, *Error) {
-	if tx.ref.OfAssistant() {
+	if tx.ref.IsAssistant() {
 		return nil, Errorf(NotFound, "this user id is reserved for an assistant, and an assistant has no account")
 	}
-	if gone := c.Method.kind.Gone; gone != nil {
+	if gone := c.Method.kind.CheckErased; gone != nil {
 		if err := Public(gone(tx, c.Req)); err != nil {
 			return nil, err
 		}
@@ -183,10 +183,10 @@ func (r *Registry) run(tx *Tx, c *Call) (proto.Message, *Error) {
 }
 
 // Query runs a query on the durable view.
-func (r *Registry) Query(rows Reader, c *Call, turn Turn) (out Outcome) {
+func (r *Registry) Query(rows Reader, c *Call, turn Env) (out Outcome) {
 	defer contain(&out)
 	v := r.query(rows, c.To, c.Caller, turn.Policy)
-	v.now, v.inquiry.Turn = turn.Now, turn
+	v.now, v.inquiry.Env = turn.Now, turn
 	reply, err := c.Method.query(v, c.Req)
 	if err := Public(err); err != nil {
 		return Outcome{Err: err}
@@ -203,7 +203,7 @@ func contain(out *Outcome) {
 	case stopped:
 		*out = Outcome{Err: p.Error}
 	case tooMuch:
-		*out = Outcome{Err: Errorf(TooLarge, "this request would read too much"), Bound: p.what}
+		*out = Outcome{Err: Errorf(TooLarge, "this request would read too much"), ExceededLimit: p.what}
 	default:
 		*out = Outcome{Err: Public(fmt.Errorf("%v", p)), Panic: fmt.Sprintf("%v\n%s", p, debug.Stack())}
 	}

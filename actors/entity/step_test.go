@@ -251,7 +251,7 @@ func TestALogDoesNotBindTheTime(t *testing.T) {
 	if at := w.event(2).At; at != right.UnixMilli() {
 		t.Errorf("event 2 is of %d, want %d", at, right.UnixMilli())
 	}
-	w.commit(entity.StampRow(w.stamp, entity.Moment{At: right}), entity.TenantRow("acme", 1, 0))
+	w.commit(entity.RevisionRow(w.stamp, entity.CommitMeta{At: right}), entity.TenantRow("acme", 1, 0))
 	if problems, _ := w.verify(); problems != "" {
 		t.Errorf("it is taken for damage: %s", problems)
 	}
@@ -294,13 +294,13 @@ func TestAStepIsBounded(t *testing.T) {
 		before := w.dump()
 		out := w.do(c.over...)
 		wantCode(t, out.Err, entity.TooLarge)
-		if out.Bound == "" || w.dump() != before {
-			t.Errorf("%s: bound %q, or a trace", name, out.Bound)
+		if out.ExceededLimit == "" || w.dump() != before {
+			t.Errorf("%s: bound %q, or a trace", name, out.ExceededLimit)
 		}
 	}
 	out := w.reg.Query(w.store.Rows(), w.call(ann, &LookRequest{CounterId: 1, Acts: []*Act{Read(51)}}), w.turn)
 	wantCode(t, out.Err, entity.TooLarge)
-	if out.Bound == "" {
+	if out.ExceededLimit == "" {
 		t.Error("the bound of a query is not said")
 	}
 }

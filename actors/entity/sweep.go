@@ -27,8 +27,8 @@ const (
 	SweptChanges  = "changes"
 )
 
-// A Swept says how many things of a class a sweep has deleted.
-type Swept struct {
+// A SweepCount says how many things of a class a sweep has deleted.
+type SweepCount struct {
 	Class string
 	Count int
 }
@@ -45,7 +45,7 @@ func (r *Registry) SweptClasses() []string {
 // count counts one thing that a sweep deletes.
 func (tx *Tx) count(class string) {
 	if n := len(tx.swept); n == 0 || tx.swept[n-1].Class != class {
-		tx.swept = append(tx.swept, Swept{Class: class})
+		tx.swept = append(tx.swept, SweepCount{Class: class})
 	}
 	tx.swept[len(tx.swept)-1].Count++
 }
@@ -62,7 +62,7 @@ func (m *Memory) scheduleSweep(tx *Tx, requests time.Time) {
 		due = time.UnixMilli(max(at, tx.now.Add(-RecoveryWindow.Of(tx.policy)).UnixMilli())).Add(RecoveryWindow.Of(tx.policy))
 	}
 	for _, e := range tx.events {
-		switch life := MessageLife.Of(tx.policy); {
+		switch life := MessageTTL.Of(tx.policy); {
 		case e.header.class == pb.Class_CHANGE:
 			due = earlier(due, tx.now.Add(RecoveryWindow.Of(tx.policy)))
 		case life != Unlimited:
@@ -94,12 +94,12 @@ func (m *Memory) sweepTime(t time.Time) int64 {
 }
 
 // Sweep sweeps the entity now, for the first time after a change of the policy.
-func (m *Memory) Sweep(r *Registry, turn Turn) Outcome {
+func (m *Memory) Sweep(r *Registry, turn Env) Outcome {
 	return m.guard(func() Outcome { return m.sweep(r, turn, r.changes...) })
 }
 
 // sweep deletes what has expired, and sets the timer again if there is more.
-func (m *Memory) sweep(r *Registry, turn Turn, changes ...*change) Outcome {
+func (m *Memory) sweep(r *Registry, turn Env, changes ...*change) Outcome {
 	tx := m.begin(r, &Call{To: m.ref, Caller: Caller{Tenant: m.ref.Tenant}}, turn) // Its tells may ask, within this tenant.
 	tx.notePast()
 	tx.dropTimer(sweepName)
@@ -132,7 +132,7 @@ func (m *Memory) sweep(r *Registry, turn Turn, changes ...*change) Outcome {
 		tx.setTimer(sweepName, &pb.Timer{At: at})
 		m.sweepAt = at
 	}
-	return Outcome{Wake: tx.wake, Events: tx.events, Signals: tx.signals, Tells: tx.tells, Swept: tx.swept, Writes: m.keep(tx, extra)}
+	return Outcome{NextTimer: tx.wake, Events: tx.events, Signals: tx.signals, Tells: tx.tells, Swept: tx.swept, Writes: m.keep(tx, extra)}
 }
 
 // earlier returns the earlier of two times. The zero time is never.
@@ -189,7 +189,7 @@ func (m *Memory) sweepChanges(tx *Tx) (next time.Time) {
 // sweepMessages deletes the messages that the tenant no longer keeps. It returns when the next
 // ones expire, or zero.
 func (tx *Tx) sweepMessages() (next time.Time) {
-	life, rules := MessageLife.Of(tx.policy), tx.reg.kinds[tx.ref.Kind]
+	life, rules := MessageTTL.Of(tx.policy), tx.reg.kinds[tx.ref.Kind]
 	if life == Unlimited || rules.Expire == nil {
 		return next
 	}

@@ -12,11 +12,11 @@ import (
 // each pair of entities. It is stored with the other writes of its Step, so it is never lost.
 // The receiver stores the last number from each sender, so it is never run twice.
 type Tell struct {
-	From   Ref
-	Number uint64 // 1, 2, 3 … for each sender
-	Call   Call   // Method is nil if it is unknown, if the request cannot be decoded, or for a follower
-	At     time.Time
-	Again  bool // it is a replayed dead letter, so it may come after later tells
+	From     Ref
+	Number   uint64 // 1, 2, 3 … for each sender
+	Call     Call   // Method is nil if it is unknown, if the request cannot be decoded, or for a follower
+	At       time.Time
+	Replayed bool // it is a replayed dead letter, so it may come after later tells
 
 	// Unknown means that this server does not know the method or the follower. A newer or an
 	// older version may.
@@ -38,7 +38,7 @@ func (tx *Tx) Tell(to Ref, req Message) {
 	if to == tx.ref {
 		panic("entity: an entity must use Continue to tell itself something")
 	}
-	if !to.OfAssistant() {
+	if !to.IsAssistant() {
 		tx.send(to, req)
 	}
 }
@@ -47,9 +47,9 @@ func (tx *Tx) Tell(to Ref, req Message) {
 // several Steps and other calls can run in between. req says where to continue.
 func (tx *Tx) Continue(req Message) { tx.send(tx.ref, req) }
 
-// Told reports whether the command is a tell. Nobody reads its reply, and while it is refused as
+// IsTell reports whether the command is a tell. Nobody reads its reply, and while it is refused as
 // overloaded, all later tells of its sender wait.
-func (tx *Tx) Told() bool { return tx.told }
+func (tx *Tx) IsTell() bool { return tx.told }
 
 // nextTell is the number of the next tell.
 func (tx *Tx) nextTell() uint64 {
@@ -79,9 +79,9 @@ func (tx *Tx) send(to Ref, req Message) {
 	tx.tells = append(tx.tells, t)
 }
 
-// Hear runs a tell on its receiver, unless that has received it before. A tell that is
+// Receive runs a tell on its receiver, unless that has received it before. A tell that is
 // refused counts as received, and is not retried. One that is overloaded or panics does not.
-func (m *Memory) Hear(r *Registry, t *Tell, turn Turn) Outcome {
+func (m *Memory) Receive(r *Registry, t *Tell, turn Env) Outcome {
 	return m.guard(func() Outcome {
 		remember := func(tx *Tx) {
 			tx.told = true
@@ -89,13 +89,13 @@ func (m *Memory) Hear(r *Registry, t *Tell, turn Turn) Outcome {
 		}
 		tx := m.begin(r, &t.Call, turn)
 		if last, ok := heard.Get(tx, t.heardKey()); ok && last.Number >= t.Number {
-			return Outcome{Heard: true}
+			return Outcome{Duplicate: true}
 		}
 		out := m.step(r, &t.Call, turn, remember)
 		if out.Err != nil && out.Err.Code != Overloaded {
 			tx := m.begin(r, &t.Call, turn)
 			remember(tx)
-			if late := t.Call.Method.kind.Late; late != nil && t.From != m.ref {
+			if late := t.Call.Method.kind.OnRefusedTell; late != nil && t.From != m.ref {
 				late(tx, t.From)
 			}
 			out.Tells = tx.tells
@@ -109,15 +109,15 @@ func (m *Memory) Hear(r *Registry, t *Tell, turn Turn) Outcome {
 // row for each sender, and one for each replayed tell, because these come out of order.
 func (t *Tell) heardKey() pb.HeardKey {
 	k := pb.HeardKey{From: t.From.key()}
-	if t.Again {
+	if t.Replayed {
 		k.Again = string(Key(nil).U64(t.Number))
 	}
 	return k
 }
 
-// ForgetHeard deletes the note that a tell was received, once its sender has durably deleted
+// DeleteInboxRow deletes the note that a tell was received, once its sender has durably deleted
 // the tell, and unless a later one was received since.
-func (m *Memory) ForgetHeard(r *Registry, t *Tell, turn Turn) Outcome {
+func (m *Memory) DeleteInboxRow(r *Registry, t *Tell, turn Env) Outcome {
 	return m.guard(func() Outcome {
 		tx := m.begin(r, &t.Call, turn)
 		if last, ok := heard.Get(tx, t.heardKey()); !ok || last.Number > t.Number {
@@ -155,8 +155,8 @@ func appendOutbox(writes []Write, tells []*Tell) []Write {
 // Done returns the writes that delete a tell which was received.
 func (t *Tell) Done() []Write { return []Write{{Key: t.key(outbox.num)}} }
 
-// Park returns the writes that make a tell a dead letter.
-func (t *Tell) Park(reason string, now time.Time) []Write {
+// DeadLetter returns the writes that make a tell a dead letter.
+func (t *Tell) DeadLetter(reason string, now time.Time) []Write {
 	val, err := (&pb.DeadLetter{Tell: t.row, Reason: reason, ParkedAt: now.UnixMilli()}).MarshalVT()
 	if err != nil {
 		panic(fault{err})
@@ -166,7 +166,7 @@ func (t *Tell) Park(reason string, now time.Time) []Write {
 
 // Replay returns the writes that move a dead letter back to the outbox.
 func (t *Tell) Replay() []Write {
-	t.Again, t.row.Again = true, true
+	t.Replayed, t.row.Again = true, true
 	return append(appendOutbox(nil, []*Tell{t}), Write{Key: t.key(deadLetters.num)})
 }
 
@@ -230,9 +230,9 @@ func (t *Tell) Method() string { return t.row.Method }
 func (r *Registry) tellOf(k Key, row *pb.Outbox) *Tell {
 	key, _ := pb.OutboxKey{}.TakeFrom(k)
 	from := refOf(key.From)
-	t := &Tell{From: from, Number: key.Number, row: row, At: time.UnixMilli(row.At), Again: row.Again}
+	t := &Tell{From: from, Number: key.Number, row: row, At: time.UnixMilli(row.At), Replayed: row.Again}
 	t.Call = Call{To: refOf(key.To), Caller: Caller{Tenant: from.Tenant, User: row.User, Number: row.UserNumber, Device: row.Device}}
-	if t.Call.To.Outside() { // It is an event for a follower: see Owed.
+	if t.Call.To.IsExternal() { // It is an event for a follower: see Owed.
 		t.Unknown = r.followers[row.Method] == nil
 		return t
 	}

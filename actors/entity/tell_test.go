@@ -13,7 +13,7 @@ import (
 func (w *world) hear(t *entity.Tell) entity.Outcome {
 	w.Helper()
 	m := w.memory(t.Call.To)
-	return w.take(m, m.Hear(w.reg, t, w.turn))
+	return w.take(m, m.Receive(w.reg, t, w.turn))
 }
 
 // done takes a tell out of the outbox, and has the receiver forget it.
@@ -23,7 +23,7 @@ func (w *world) done(t *entity.Tell) {
 		w.Fatal(err)
 	}
 	m := w.memory(t.Call.To)
-	w.take(m, m.ForgetHeard(w.reg, t, w.turn))
+	w.take(m, m.DeleteInboxRow(w.reg, t, w.turn))
 }
 
 // outbox reads the tells that lie in the store, in the order of delivery.
@@ -82,7 +82,7 @@ func TestATellIsHeardOnceHoweverOftenItArrives(t *testing.T) {
 	w.must(Say("x"), To(2, Add("a"), Say("heard")), To(2, Add("b")))
 	first, second := w.pending[0], w.pending[1]
 	for i, want := range []bool{false, true, true} {
-		if out := w.hear(first); out.Heard != want || out.Err != nil || want && len(out.Writes) > 0 {
+		if out := w.hear(first); out.Duplicate != want || out.Err != nil || want && len(out.Writes) > 0 {
 			t.Errorf("arrival %d: %s", i, spell(out))
 		}
 		if i == 1 {
@@ -90,7 +90,7 @@ func TestATellIsHeardOnceHoweverOftenItArrives(t *testing.T) {
 		}
 	}
 	w.hear(second)
-	if out := w.hear(first); !out.Heard {
+	if out := w.hear(first); !out.Duplicate {
 		t.Errorf("the first after the second: %s", spell(out))
 	}
 	if a, b := w.count(two, "a"), w.count(two, "b"); a != 1 || b != 1 {
@@ -113,7 +113,7 @@ func TestARefusedTellIsHeard(t *testing.T) {
 	refused, over, fine := w.pending[0], w.pending[1], w.pending[2]
 	out := w.hear(refused)
 	wantCode(t, out.Err, entity.Denied)
-	if out := w.hear(refused); !out.Heard {
+	if out := w.hear(refused); !out.Duplicate {
 		t.Errorf("again: %s", spell(out))
 	}
 	wantCode(t, w.hear(over).Err, entity.TooLarge)
@@ -122,7 +122,7 @@ func TestARefusedTellIsHeard(t *testing.T) {
 	if n := w.rows(two, heardTable); n != 0 {
 		t.Errorf("%d rows are left after refusals", n)
 	}
-	if out := w.hear(fine); out.Err != nil || out.Heard {
+	if out := w.hear(fine); out.Err != nil || out.Duplicate {
 		t.Errorf("the next one: %s", spell(out))
 	}
 	if a := w.count(two, "a"); a != 1 {
@@ -136,7 +136,7 @@ func TestAnOverloadedOrPanickingTellIsNotHeard(t *testing.T) {
 		w.must(Say("x"), To(2, Add("a"), act))
 		for range 3 {
 			out := w.hear(w.pending[0])
-			if out.Heard || out.Err == nil || len(out.Writes) > 0 {
+			if out.Duplicate || out.Err == nil || len(out.Writes) > 0 {
 				t.Errorf("%s: %s", name, spell(out))
 			}
 		}
@@ -155,7 +155,7 @@ func TestForgettingATellKeepsLaterOnes(t *testing.T) {
 	w.hear(first)
 	w.hear(second)
 	w.done(first)
-	if out := w.hear(second); !out.Heard {
+	if out := w.hear(second); !out.Duplicate {
 		t.Errorf("the second is forgotten with the first: %s", spell(out))
 	}
 	w.done(parked)
@@ -177,7 +177,7 @@ func TestATellOfAnUnknownMethodIsReadAndCanBeParked(t *testing.T) {
 	if len(lost) != 1 || lost[0].Call.Method != nil || lost[0].Call.To != two || lost[0].Number != 1 {
 		t.Fatalf("the outbox of a server that does not know the method: %+v", lost)
 	}
-	if err := w.store.Commit(lost[0].Park("nobody knows it", w.turn.Now)); err != nil {
+	if err := w.store.Commit(lost[0].DeadLetter("nobody knows it", w.turn.Now)); err != nil {
 		t.Fatal(err)
 	}
 	if out, dead := w.system(outboxTable), w.system(deadTable); out != 0 || dead != 1 {
@@ -222,7 +222,7 @@ func TestAReplayedTellIsHeardAfterLaterOnes(t *testing.T) {
 	w := newWorld(t)
 	w.must(Say("x"), To(2, Add("a")), To(2, Add("b")))
 	parked, later := w.pending[0], w.pending[1]
-	if err := w.store.Commit(parked.Park("a bug", w.turn.Now)); err != nil {
+	if err := w.store.Commit(parked.DeadLetter("a bug", w.turn.Now)); err != nil {
 		t.Fatal(err)
 	}
 	w.hear(later)
@@ -238,12 +238,12 @@ func TestAReplayedTellIsHeardAfterLaterOnes(t *testing.T) {
 		}
 	}
 	for i, want := range []bool{false, true} {
-		if out := w.hear(back); out.Heard != want || out.Err != nil {
+		if out := w.hear(back); out.Duplicate != want || out.Err != nil {
 			t.Errorf("arrival %d: %s", i, spell(out))
 		}
 		w.restart()
 	}
-	if out := w.hear(later); !out.Heard {
+	if out := w.hear(later); !out.Duplicate {
 		t.Errorf("the later one again: %s", spell(out))
 	}
 	if a, b := w.count(two, "a"), w.count(two, "b"); a != 1 || b != 1 {

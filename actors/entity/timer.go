@@ -12,21 +12,21 @@ var (
 	dues   = TableBy[pb.DueKey]()
 )
 
-// A Due is a timer that may be due.
-type Due struct {
+// A DueTimer is a timer that may be due.
+type DueTimer struct {
 	Ref  Ref
 	At   int64 // unix milliseconds
 	name pb.TimerKey
 }
 
 // Method returns the name of the timer's command; empty: a sweep.
-func (d *Due) Method() string { return d.name.Method }
+func (d *DueTimer) Method() string { return d.name.Method }
 
 // Name returns a string that identifies the timer within its entity.
-func (d *Due) Name() string { return string(d.name.AppendTo(nil)) }
+func (d *DueTimer) Name() string { return string(d.name.AppendTo(nil)) }
 
 // indexKey returns the key of the timer in the index by time.
-func (d *Due) indexKey() []byte {
+func (d *DueTimer) indexKey() []byte {
 	k := pb.DueKey{At: uint64(d.At), Entity: d.Ref.key(), Method: d.name.Method, Name: d.name.Name}
 	return k.AppendTo(systemPrefix(d.Ref.Shard(), dues.num))
 }
@@ -44,9 +44,9 @@ func (tx *Tx) TellAt(key Key, when time.Time, req Message) { tx.tellAt(key, when
 // again and again: each Continue is carried out, but a timer replaces the one with its key, so there is one walk at a time.
 func (tx *Tx) Soon() time.Time { return tx.now.Add(time.Millisecond) } // Later than the timer that may be running now.
 
-// TellAtUnsigned is TellAt for a command that needs no caller. The timer names nobody, so any Step can set it, also
+// TellAtAnonymous is TellAt for a command that needs no caller. The timer names nobody, so any Step can set it, also
 // a late tell of somebody who was erased.
-func (tx *Tx) TellAtUnsigned(key Key, when time.Time, req Message) {
+func (tx *Tx) TellAtAnonymous(key Key, when time.Time, req Message) {
 	tx.tellAt(key, when, req, Caller{})
 }
 
@@ -64,9 +64,9 @@ func (tx *Tx) tellAt(key Key, when time.Time, req Message, by Caller) {
 	})
 }
 
-// CancelTold cancels the timer with a command and a key, if there is one. Only the type of req
+// CancelTimer cancels the timer with a command and a key, if there is one. Only the type of req
 // matters.
-func (tx *Tx) CancelTold(key Key, req Message) {
+func (tx *Tx) CancelTimer(key Key, req Message) {
 	m := tx.method(req)
 	if m == nil {
 		panic(fmt.Sprintf("entity: %s is not the request of a command", req.ProtoReflect().Descriptor().Name()))
@@ -83,7 +83,7 @@ func (tx *Tx) setTimer(name pb.TimerKey, row *pb.Timer) {
 	if tx.dropTimer(name) == row.At {
 		tx.index = tx.index[:len(tx.index)-1] // Its row in the index stays.
 	} else {
-		d := Due{tx.ref, row.At, name}
+		d := DueTimer{tx.ref, row.At, name}
 		tx.chargeWrite()
 		tx.index = append(tx.index, Write{Key: d.indexKey(), Val: []byte{}})
 	}
@@ -99,7 +99,7 @@ func (tx *Tx) dropTimer(name pb.TimerKey) (at int64) {
 	if !ok {
 		return 0
 	}
-	d := Due{tx.ref, old.At, name}
+	d := DueTimer{tx.ref, old.At, name}
 	tx.chargeWrite()
 	timers.Delete(tx, name)
 	tx.index = append(tx.index, Write{Key: d.indexKey()})
@@ -108,12 +108,12 @@ func (tx *Tx) dropTimer(name pb.TimerKey) (at int64) {
 
 // Fire runs the command of a timer, unless it has run before, or the timer was replaced or
 // cancelled. A refused command counts as run. If it is overloaded or panics, the timer stays.
-func (m *Memory) Fire(r *Registry, d *Due, turn Turn) Outcome {
+func (m *Memory) Fire(r *Registry, d *DueTimer, turn Env) Outcome {
 	return m.guard(func() Outcome {
 		tx := m.begin(r, &Call{To: d.Ref}, turn)
 		row, ok := timers.Get(tx, d.name)
 		if !ok || row.At != d.At {
-			return Outcome{Heard: true, Writes: []Write{{Key: d.indexKey()}}}
+			return Outcome{Duplicate: true, Writes: []Write{{Key: d.indexKey()}}}
 		}
 		if d.Method() == "" {
 			return m.sweep(r, turn)
@@ -134,7 +134,7 @@ func (m *Memory) Fire(r *Registry, d *Due, turn Turn) Outcome {
 }
 
 // timerCall returns the command of a timer, or nil if this server cannot decode it.
-func timerCall(r *Registry, d *Due, row *pb.Timer) *Call {
+func timerCall(r *Registry, d *DueTimer, row *pb.Timer) *Call {
 	method := r.byName[d.Method()]
 	if method == nil {
 		return nil
@@ -147,9 +147,9 @@ func timerCall(r *Registry, d *Due, row *pb.Timer) *Call {
 	return &Call{Method: method, To: d.Ref, Caller: caller, Req: req}
 }
 
-// ParkTimer makes a timer whose command cannot be run a dead letter, as a tell from the entity
+// DeadLetterTimer makes a timer whose command cannot be run a dead letter, as a tell from the entity
 // to itself.
-func (m *Memory) ParkTimer(r *Registry, d *Due, reason string, turn Turn) Outcome {
+func (m *Memory) DeadLetterTimer(r *Registry, d *DueTimer, reason string, turn Env) Outcome {
 	return m.guard(func() Outcome {
 		tx := m.begin(r, &Call{To: d.Ref}, turn)
 		row, ok := timers.Get(tx, d.name)
@@ -161,13 +161,13 @@ func (m *Memory) ParkTimer(r *Registry, d *Due, reason string, turn Turn) Outcom
 		t := &Tell{From: d.Ref, Number: tx.nextTell(), Call: Call{To: d.Ref}, row: &pb.Outbox{
 			Method: d.Method(), User: row.User, UserNumber: row.UserNumber, Device: row.Device, Request: row.Request, At: row.At,
 		}}
-		return Outcome{Writes: m.keep(tx, t.Park(reason, tx.now)[1:])} // Without the deletion from the outbox.
+		return Outcome{Writes: m.keep(tx, t.DeadLetter(reason, tx.now)[1:])} // Without the deletion from the outbox.
 	})
 }
 
 // DueTimers calls yield with the timers of a shard that are due, in the order of their times,
 // until it returns false. It returns the time of the next one, in Unix milliseconds, or 0.
-func DueTimers(rows Reader, shard uint16, now time.Time, yield func(Due) bool) (next int64, err error) {
+func DueTimers(rows Reader, shard uint16, now time.Time, yield func(DueTimer) bool) (next int64, err error) {
 	prefix := systemPrefix(shard, dues.num)
 	err = rows.Scan(prefix, after(prefix), false, func(key, _ []byte) bool {
 		d := dueOf(key[len(prefix):])
@@ -182,7 +182,7 @@ func DueTimers(rows Reader, shard uint16, now time.Time, yield func(Due) bool) (
 
 // TimersAfter calls yield with the timers of a shard after another one, due or not, until it
 // returns false. If last is nil, it begins with the first one.
-func TimersAfter(rows Reader, shard uint16, last *Due, yield func(Due) bool) error {
+func TimersAfter(rows Reader, shard uint16, last *DueTimer, yield func(DueTimer) bool) error {
 	prefix := systemPrefix(shard, dues.num)
 	from := prefix
 	if last != nil {
@@ -193,9 +193,9 @@ func TimersAfter(rows Reader, shard uint16, last *Due, yield func(Due) bool) err
 	})
 }
 
-func dueOf(k Key) Due {
+func dueOf(k Key) DueTimer {
 	key, _ := pb.DueKey{}.TakeFrom(k)
-	return Due{refOf(key.Entity), int64(key.At), pb.TimerKey{Method: key.Method, Name: key.Name}}
+	return DueTimer{refOf(key.Entity), int64(key.At), pb.TimerKey{Method: key.Method, Name: key.Name}}
 }
 
 // WaitUntil is TellAt for a wait in which somebody can stop what cannot be undone. The wait begins at Latest.
@@ -204,10 +204,10 @@ func dueOf(k Key) Due {
 // It returns the end, which may have moved. After a restore the wait begins again, because it may have been
 // stopped since the backup. If the clock was wrong at its beginning, it ends after two waits at most.
 func (tx *Tx) WaitUntil(end time.Time, wait time.Duration, req Message) (moved time.Time, over bool) {
-	if again := tx.Restored().Add(wait); end.Before(again) {
+	if again := tx.RestoredAt().Add(wait); end.Before(again) {
 		end = again
 	}
-	if latest := tx.Latest().Add(wait); end.After(latest) {
+	if latest := tx.MaxNow().Add(wait); end.After(latest) {
 		end = latest
 	}
 	if over = !tx.now.Before(end); !over {
@@ -216,9 +216,9 @@ func (tx *Tx) WaitUntil(end time.Time, wait time.Duration, req Message) (moved t
 	return end, over
 }
 
-// Restored returns when the store was created or last restored. What people did before may be missing.
-func (tx *Tx) Restored() time.Time {
-	if at := time.Unix(tx.restored, 0); !at.After(tx.Latest()) {
+// RestoredAt returns when the store was created or last restored. What people did before may be missing.
+func (tx *Tx) RestoredAt() time.Time {
+	if at := time.Unix(tx.restored, 0); !at.After(tx.MaxNow()) {
 		return at
 	}
 	return time.Time{} // The clock was wrong.

@@ -12,10 +12,10 @@ import (
 )
 
 // due is what the store says is due now, in the order of its times.
-func (w *world) due() (all []entity.Due) {
+func (w *world) due() (all []entity.DueTimer) {
 	w.Helper()
 	for shard := range uint16(entity.Shards) {
-		_, err := entity.DueTimers(w.store.Rows(), shard, w.turn.Now, func(d entity.Due) bool {
+		_, err := entity.DueTimers(w.store.Rows(), shard, w.turn.Now, func(d entity.DueTimer) bool {
 			if d.Method() != "" { // The kernel's own is another test's.
 				all = append(all, d)
 			}
@@ -25,12 +25,12 @@ func (w *world) due() (all []entity.Due) {
 			w.Fatal(err)
 		}
 	}
-	slices.SortFunc(all, func(a, b entity.Due) int { return int(a.At - b.At) })
+	slices.SortFunc(all, func(a, b entity.DueTimer) int { return int(a.At - b.At) })
 	return all
 }
 
 // fire fires a timer.
-func (w *world) fire(d entity.Due) entity.Outcome {
+func (w *world) fire(d entity.DueTimer) entity.Outcome {
 	w.Helper()
 	m := w.memory(d.Ref)
 	return w.take(m, m.Fire(w.reg, &d, w.turn))
@@ -51,10 +51,10 @@ func TestATimerFiresOnceAtItsTime(t *testing.T) {
 	if len(due) != 1 || due[0].Ref != one || due[0].Method() != "Counters.Told" {
 		t.Fatalf("due = %v, want one of counter 1", due)
 	}
-	if out := w.fire(due[0]); out.Err != nil || out.Heard {
+	if out := w.fire(due[0]); out.Err != nil || out.Duplicate {
 		t.Fatalf("it did not fire: %s", spell(out))
 	}
-	if out := w.fire(due[0]); !out.Heard { // Late, or twice.
+	if out := w.fire(due[0]); !out.Duplicate { // Late, or twice.
 		t.Errorf("it fired again: %s", spell(out))
 	}
 	wantNumbers(t, "fired", w.must(Get("fired")), 1)
@@ -109,8 +109,8 @@ func TestARefusedTimerIsOverAndOneThatPanicsOrIsOverloadedIsNot(t *testing.T) {
 	wantNumbers(t, "undone", w.must(Get("undone")), 0)
 
 	m := w.memory(one)
-	w.take(m, m.ParkTimer(w.reg, &left[1], "it panicked", w.turn))
-	w.take(m, m.ParkTimer(w.reg, &left[1], "it panicked", w.turn)) // Late, or twice.
+	w.take(m, m.DeadLetterTimer(w.reg, &left[1], "it panicked", w.turn))
+	w.take(m, m.DeadLetterTimer(w.reg, &left[1], "it panicked", w.turn)) // Late, or twice.
 	if got := w.due(); len(got) != 1 {
 		t.Errorf("due = %v after one was parked, want the other", got)
 	}
@@ -127,7 +127,7 @@ func TestWhatIsToldToItselfGoesOnInAnotherStep(t *testing.T) {
 		tell := w.pending[0]
 		w.pending = w.pending[1:]
 		w.hear(tell)
-		if again := w.hear(tell); !again.Heard {
+		if again := w.hear(tell); !again.Duplicate {
 			t.Errorf("it was heard twice: %s", spell(again))
 		}
 		w.done(tell)
@@ -195,7 +195,7 @@ func TestAQueryAsksOthersForItsViewerWithinTheirBound(t *testing.T) {
 
 	entity.QueryAsks.Set(&w.policy, 2)
 	tooMany := w.call(ann, &LookRequest{CounterId: 1, Acts: []*Act{Ask(2), Ask(2), Ask(2)}})
-	if out := w.reg.Query(w.store.Rows(), tooMany, w.turn); out.Bound == "" {
+	if out := w.reg.Query(w.store.Rows(), tooMany, w.turn); out.ExceededLimit == "" {
 		t.Errorf("three were asked where two may be: %s", spell(out))
 	}
 }
@@ -203,10 +203,10 @@ func TestAQueryAsksOthersForItsViewerWithinTheirBound(t *testing.T) {
 func TestTheLastEventAndASignalNameWhomTheyAreFor(t *testing.T) {
 	w := newWorld(t)
 	out := w.do(Last("goodbye"), Say("he is gone"), Whisper("psst"))
-	if out.Events[0].Leaving != ann.Number || out.Events[1].Leaving != 0 {
-		t.Errorf("leaving = %d and %d, want ann and nobody", out.Events[0].Leaving, out.Events[1].Leaving)
+	if out.Events[0].LastFor != ann.Number || out.Events[1].LastFor != 0 {
+		t.Errorf("leaving = %d and %d, want ann and nobody", out.Events[0].LastFor, out.Events[1].LastFor)
 	}
-	if to := out.Signals[0].Audience; to.Watchers || !slices.Equal(to.Users, []uint64{ann.Number}) {
+	if to := out.Signals[0].Audience; to.Subscribers || !slices.Equal(to.Users, []uint64{ann.Number}) {
 		t.Errorf("the signal is for %v, want ann, once", to)
 	}
 }
@@ -371,7 +371,7 @@ func TestNotAllEntitiesSweepAtOnce(t *testing.T) {
 	perMinute, most := map[int64]int{}, 0
 	end := w.turn.Now.Add(entity.RecoveryWindow.Of(&w.policy))
 	for shard := range uint16(entity.Shards) {
-		_, err := entity.DueTimers(w.store.Rows(), shard, end, func(d entity.Due) bool {
+		_, err := entity.DueTimers(w.store.Rows(), shard, end, func(d entity.DueTimer) bool {
 			minute := d.At / time.Minute.Milliseconds()
 			perMinute[minute]++
 			most = max(most, perMinute[minute])
@@ -393,8 +393,8 @@ func (w *world) sweepFor(d time.Duration) (fired int) {
 	for end := w.turn.Now.Add(d); w.turn.Now.Before(end); {
 		w.turn.Now = w.turn.Now.Add(time.Hour)
 		for shard := range uint16(entity.Shards) {
-			var due []entity.Due
-			_, err := entity.DueTimers(w.store.Rows(), shard, w.turn.Now, func(d entity.Due) bool {
+			var due []entity.DueTimer
+			_, err := entity.DueTimers(w.store.Rows(), shard, w.turn.Now, func(d entity.DueTimer) bool {
 				due = append(due, d)
 				return true
 			})
@@ -412,9 +412,9 @@ func (w *world) sweepFor(d time.Duration) (fired int) {
 }
 
 // dueAgain adds a timer that has fired to those that are due, if it is.
-func (w *world) dueAgain(fired entity.Due, rest []entity.Due) []entity.Due {
+func (w *world) dueAgain(fired entity.DueTimer, rest []entity.DueTimer) []entity.DueTimer {
 	w.Helper()
-	_, err := entity.DueTimers(w.store.Rows(), fired.Ref.Shard(), w.turn.Now, func(d entity.Due) bool {
+	_, err := entity.DueTimers(w.store.Rows(), fired.Ref.Shard(), w.turn.Now, func(d entity.DueTimer) bool {
 		if d.Ref == fired.Ref && d.Name() == fired.Name() {
 			rest = append(rest, d)
 		}

@@ -10,14 +10,14 @@ import (
 	"kith/actors/pb"
 )
 
-// Traces returns the next entities that may have rows about the user of this entity, beginning
+// RelatedEntities returns the next entities that may have rows about the user of this entity, beginning
 // after a position. It follows the user's own rows: each part CONVERSATION or ENTITY of a key names
 // such an entity, and each part USER the conversation of the pair. So every feature that stores
 // something about a user elsewhere needs a row here that leads to it, if only a pb.Trace.
 //
 // user is the user's own id. Traces reads at most 'most' rows. next is where the next page begins;
 // nil: this was the last one.
-func (v *View) Traces(user string, last []byte, most int) (places []Ref, next []byte) {
+func (v *View) RelatedEntities(user string, last []byte, most int) (places []Ref, next []byte) {
 	all := v.reg.leading()
 	prefix := refKey(nil, v.ref)
 	for i, t := range all {

@@ -20,7 +20,7 @@ type Tx struct {
 	head     Head
 	ahead    time.Duration    // how far Turn.Machine is after now
 	restored int64            // Turn.Restored
-	lags     []*Lag           // Turn.Lags
+	lags     []*ClockLag      // Turn.Lags
 	local    map[string]*slot // rows that this Step wrote
 	order    []string         // their keys, in order of first writing
 	touched  []uint32         // tables that this Step wrote
@@ -40,7 +40,7 @@ type Tx struct {
 	wake     int64       // the earliest time of a timer that this Step has set, in Unix milliseconds; 0: none
 	gone     []seqs      // events that this Step has rewritten or deleted
 	saved    []requested // the answers to requests that these events had
-	swept    []Swept
+	swept    []SweepCount
 	err      *Error  // of the first After hook that refused
 	told     bool    // the command is a tell
 	emptied  bool    // this Step has deleted all rows of the entity
@@ -78,7 +78,7 @@ func (tx *Tx) end() {
 	spareTxs.Put(tx)
 }
 
-func (m *Memory) begin(r *Registry, c *Call, turn Turn) *Tx {
+func (m *Memory) begin(r *Registry, c *Call, turn Env) *Tx {
 	tx := spareTxs.Get().(*Tx)
 	tx.memory, tx.head = m, m.head
 	tx.View = View{
@@ -87,7 +87,7 @@ func (m *Memory) begin(r *Registry, c *Call, turn Turn) *Tx {
 	}
 	tx.rows = tx
 	tx.logged, tx.derived = tx.firstLogged[:0], tx.firstDerived[:0]
-	tx.answers, tx.ahead, tx.restored, tx.lags = turn.Answers, turn.Machine.Sub(turn.Now), turn.Restored, turn.Lags
+	tx.answers, tx.ahead, tx.restored, tx.lags = turn.Answers, turn.SystemTime.Sub(turn.Now), turn.RestoredAt, turn.Lags
 	return tx
 }
 
@@ -160,7 +160,7 @@ func (tx *Tx) Emit(body Message) uint64 {
 		tx.head.Message = seq
 	}
 	e := tx.newEvent(t, body)
-	e.Seq, e.Leaving = seq, tx.leaving
+	e.Seq, e.LastFor = seq, tx.leaving
 	e.header = header{class: t.Class, number: t.Number, ordinal: tx.head.Ordinal, prev: prev, at: e.At, by: e.header.by}
 	tx.events = append(tx.events, e)
 	tx.logged = append(tx.logged, loggedRow{seq: seq, val: encodeEvent(seq, &e.header, t, body), stamped: true})
@@ -198,21 +198,21 @@ func (tx *Tx) SignalTo(users []uint64, body Message) {
 	tx.signals[len(tx.signals)-1].Audience = &Audience{Users: slices.Compact(to)}
 }
 
-// SignalUnsigned is SignalTo for a signal without an author.
-func (tx *Tx) SignalUnsigned(users []uint64, body Message) {
+// SignalAnonymous is SignalTo for a signal without an author.
+func (tx *Tx) SignalAnonymous(users []uint64, body Message) {
 	tx.SignalTo(users, body)
 	e := tx.signals[len(tx.signals)-1]
 	e.By, e.header.by = "", 0
 }
 
-// SignalWatchers sends a signal without an author to the sessions that have the channel, whatever the audience is.
-func (tx *Tx) SignalWatchers(body Message) {
-	tx.SignalUnsigned(nil, body)
-	tx.signals[len(tx.signals)-1].Audience = WhoeverWatches
+// SignalSubscribers sends a signal without an author to the sessions that have the channel, whatever the audience is.
+func (tx *Tx) SignalSubscribers(body Message) {
+	tx.SignalAnonymous(nil, body)
+	tx.signals[len(tx.signals)-1].Audience = AllSubscribers
 }
 
-// EmitUnsigned is Emit for an event without an author.
-func (tx *Tx) EmitUnsigned(body Message) uint64 {
+// EmitAnonymous is Emit for an event without an author.
+func (tx *Tx) EmitAnonymous(body Message) uint64 {
 	tx.unsigned = true
 	seq := tx.Emit(body)
 	tx.unsigned = false
@@ -231,12 +231,12 @@ func (tx *Tx) EmitLast(body Message, user uint64) uint64 {
 func (tx *Tx) newEvent(t *EventType, body Message) *Event {
 	rules := tx.reg.kinds[tx.ref.Kind]
 	e := &Event{Ref: tx.ref, At: tx.now.UnixMilli(), Type: t, Body: body, Audience: rules.Audience(tx)}
-	veil := Unveiled
-	if rules.Veil != nil {
-		veil = rules.Veil(tx, body)
+	veil := RedactNone
+	if rules.Redaction != nil {
+		veil = rules.Redaction(tx, body)
 	}
-	e.Veiled = veil == Veiled
-	if by := rules.Author(tx, tx.caller); by != 0 && !tx.unsigned && veil != Unsigned {
+	e.Stubbed = veil == RedactToStub
+	if by := rules.Author(tx, tx.caller); by != 0 && !tx.unsigned && veil != RedactAuthor {
 		e.By, e.header.by = tx.caller.User, by
 	}
 	return e
@@ -258,7 +258,7 @@ func (tx *Tx) Rewrite(seq uint64, body Message) {
 		panic(fmt.Sprintf("entity: Rewrite of event %d by a %s", seq, t.Name))
 	}
 	val := encodeEvent(seq, &h, t, body)
-	PutStamp(val, old.stamp())
+	PutRevision(val, old.stamp())
 	if tx.Mutant(mutant.RevokedBodyStays) {
 		return
 	}

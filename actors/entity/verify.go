@@ -36,8 +36,8 @@ func (p Problem) String() string {
 	return p.Ref.String() + ": " + p.Text
 }
 
-// Verified has the numbers of what Registry.Verify has read.
-type Verified struct {
+// VerifyStats has the numbers of what Registry.Verify has read.
+type VerifyStats struct {
 	Rows        uint64 `json:"rows"`
 	Entities    uint64 `json:"entities"`
 	Events      uint64 `json:"events"`
@@ -55,7 +55,7 @@ const progressRows = 100_000
 // the features find. It changes nothing. An error means that it could not read everything.
 //
 // It calls report for each problem, and progress, if not nil, from time to time.
-func (r *Registry) Verify(rows Reader, report func(Problem), progress func(Verified)) (Verified, error) {
+func (r *Registry) Verify(rows Reader, report func(Problem), progress func(VerifyStats)) (VerifyStats, error) {
 	w := walk{reg: r, rows: rows, report: report, erased: map[Ref]bool{}}
 	policy, _ := Profile("dev") // Policies are not in the store, and checks do not need them.
 	w.policy = &policy
@@ -84,7 +84,7 @@ type walk struct {
 	reg    *Registry
 	rows   Reader
 	report func(Problem)
-	seen   Verified
+	seen   VerifyStats
 	err    error // reading failed
 
 	tenants map[Tenant]string
@@ -117,7 +117,7 @@ func (w *walk) problem(format string, args ...any) {
 
 // readNode reads the node's own rows, with which the others are compared.
 func (w *walk) readNode() error {
-	stamp, _, err := ReadStamp(w.rows)
+	stamp, _, err := ReadRevision(w.rows)
 	if err != nil {
 		return fmt.Errorf("read the last commit: %w", err)
 	}
@@ -380,12 +380,12 @@ func (w *walk) due(shard uint16, key Key) {
 }
 
 // command names what a timer runs.
-func command(d Due) string { return cmp.Or(d.Method(), "a sweep") }
+func command(d DueTimer) string { return cmp.Or(d.Method(), "a sweep") }
 
 // timer verifies a timer. One that is missing in the index never runs.
 func (w *walk) timer(key Key, row *pb.Timer) {
 	name, _ := pb.TimerKey{}.TakeFrom(key)
-	d := Due{w.ref, row.At, name}
+	d := DueTimer{w.ref, row.At, name}
 	_, ok, err := w.rows.Get(d.indexKey())
 	switch {
 	case err != nil:
@@ -409,7 +409,7 @@ func (w *walk) tell(shard uint16, key Key, row *pb.Outbox, pending bool) {
 	}
 	t := w.reg.tellOf(key, row)
 	sent := w.sent(t.From)
-	if head, _, err := readHead(w.rows, t.From); t.Call.To.Outside() && err == nil {
+	if head, _, err := readHead(w.rows, t.From); t.Call.To.IsExternal() && err == nil {
 		sent = head.Seq // It is an event for a follower.
 	}
 	switch {
@@ -419,7 +419,7 @@ func (w *walk) tell(shard uint16, key Key, row *pb.Outbox, pending bool) {
 		w.problem("tell %d from %s is for %s, which belongs to another tenant", t.Number, t.From, t.Call.To)
 	case t.Number == 0 || t.Number > sent:
 		w.problem("tell %d from %s to %s was never sent: the last one was %d", t.Number, t.From, t.Call.To, sent)
-	case pending && t.Unknown, pending && t.Call.Method == nil && !t.Call.To.Outside():
+	case pending && t.Unknown, pending && t.Call.Method == nil && !t.Call.To.IsExternal():
 		w.problem("tell %d from %s to %s has a method that this program does not know (%s), or its request cannot be decoded", t.Number, t.From, t.Call.To, row.Method)
 	}
 }
@@ -452,9 +452,9 @@ func (w *walk) heard(key Key, row *pb.Heard) {
 	}
 }
 
-// Outlived returns the rows that live WITH_MESSAGE, although their message was revoked or has expired. It is for tests, when no tell
+// OrphanedRows returns the rows that live WITH_MESSAGE, although their message was revoked or has expired. It is for tests, when no tell
 // and no timer is due: the features delete them in pages.
-func (r *Registry) Outlived(rows Reader, except ...string) (found []Problem, err error) {
+func (r *Registry) OrphanedRows(rows Reader, except ...string) (found []Problem, err error) {
 	policy, _ := Profile("dev")
 	w := walk{reg: r, rows: rows, policy: &policy}
 	err = rows.Scan(nil, nil, false, func(key, _ []byte) bool {

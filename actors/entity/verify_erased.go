@@ -40,7 +40,7 @@ func (w *walk) forgotten(d protoreflect.MessageDescriptor, key Key, row proto.Me
 // about reports a row about a user, if they were erased.
 func (w *walk) about(d protoreflect.MessageDescriptor, user Ref) {
 	erased, known := w.erased[user]
-	if gone := w.reg.kinds[pb.Kind_USER].Gone; !known && gone != nil {
+	if gone := w.reg.kinds[pb.Kind_USER].CheckErased; !known && gone != nil {
 		erased = gone(w.view(user), nil) != nil
 		w.erased[user] = erased
 	}

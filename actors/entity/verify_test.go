@@ -34,13 +34,13 @@ func inspected(t *testing.T) *world {
 	w.must(Say("b"), Note(1))
 	w.must(Say("c"), To(2, Say("heard")), Set("many", 2))
 	heard := w.pending[0]
-	w.take(w.memory(two), w.memory(two).Hear(w.reg, heard, w.turn))
+	w.take(w.memory(two), w.memory(two).Receive(w.reg, heard, w.turn))
 	if err := w.store.Commit(heard.Done()); err != nil {
 		t.Fatal(err)
 	}
 	w.must(To(2, Say("pending")))
 	w.step(w.call(ann, &DoRequest{CounterId: 1, RequestId: "r", Acts: []*Act{Set("k", 2)}}))
-	w.commit(entity.StampRow(w.stamp, entity.Moment{At: w.turn.Now}), entity.TenantRow("acme", 1, 0))
+	w.commit(entity.RevisionRow(w.stamp, entity.CommitMeta{At: w.turn.Now}), entity.TenantRow("acme", 1, 0))
 	return w
 }
 
@@ -53,7 +53,7 @@ func (w *world) commit(rows ...entity.Write) {
 }
 
 // verify returns what is wrong, a line each.
-func (w *world) verify() (string, entity.Verified) {
+func (w *world) verify() (string, entity.VerifyStats) {
 	w.Helper()
 	var found []string
 	seen, err := w.reg.Verify(w.store.Rows(), func(p entity.Problem) { found = append(found, p.String()) }, nil)
@@ -114,7 +114,7 @@ func (w *world) reheader(seq uint64, change func(*entity.Header)) entity.Write {
 func (w *world) restamped(seq, stamp uint64) entity.Write {
 	w.Helper()
 	row := w.row(entity.LogKey(one, seq))
-	entity.PutStamp(row.Val, stamp)
+	entity.PutRevision(row.Val, stamp)
 	return row
 }
 
@@ -131,7 +131,7 @@ func TestNothingIsWrongWithWhatANodeWrote(t *testing.T) {
 	if found != "" {
 		t.Errorf("found\n%s", found)
 	}
-	want := entity.Verified{Rows: uint64(w.store.Rows().Count(nil, nil)), Entities: 2, Events: 5, Timers: 1, Tells: 1}
+	want := entity.VerifyStats{Rows: uint64(w.store.Rows().Count(nil, nil)), Entities: 2, Events: 5, Timers: 1, Tells: 1}
 	if seen != want {
 		t.Errorf("seen %+v, want %+v", seen, want)
 	}
@@ -144,7 +144,7 @@ func TestWhatWasRewrittenBeforeItWasDurableIsRight(t *testing.T) {
 	w.must(Say("two"))
 	w.must(Revise(5, "three"))
 	w.settle()
-	w.commit(entity.StampRow(w.stamp, entity.Moment{At: w.turn.Now}))
+	w.commit(entity.RevisionRow(w.stamp, entity.CommitMeta{At: w.turn.Now}))
 	if found, _ := w.verify(); found != "" {
 		t.Errorf("found\n%s", found)
 	}
@@ -291,7 +291,7 @@ func TestProgressIsTold(t *testing.T) {
 	}
 	w.commit(rows...)
 	told := 0
-	if _, err := w.reg.Verify(w.store.Rows(), func(entity.Problem) {}, func(entity.Verified) { told++ }); err != nil || told != 1 {
+	if _, err := w.reg.Verify(w.store.Rows(), func(entity.Problem) {}, func(entity.VerifyStats) { told++ }); err != nil || told != 1 {
 		t.Errorf("progress was told %d times (%v), want once", told, err)
 	}
 }
@@ -332,10 +332,10 @@ func (f *failing) Scan(lower, upper []byte, reverse bool, yield func(key, val []
 func TestDeadLettersAreListedWithoutWhatTheySay(t *testing.T) {
 	w := inspected(t)
 	tell := w.pending[len(w.pending)-1]
-	w.commit(tell.Park("it panics", w.turn.Now.Add(time.Minute))...)
-	var all []entity.Parked
+	w.commit(tell.DeadLetter("it panics", w.turn.Now.Add(time.Minute))...)
+	var all []entity.DeadLetter
 	for shard := range uint16(entity.Shards) {
-		if err := entity.ReadParked(w.store.Rows(), shard, func(p entity.Parked) bool {
+		if err := entity.ReadDeadLetters(w.store.Rows(), shard, func(p entity.DeadLetter) bool {
 			all = append(all, p)
 			return true
 		}); err != nil {
@@ -343,7 +343,7 @@ func TestDeadLettersAreListedWithoutWhatTheySay(t *testing.T) {
 		}
 	}
 	at := time.UnixMilli(w.turn.Now.UnixMilli())
-	want := []entity.Parked{{From: one, To: two, Number: 2, Method: "Counters.Told", Reason: "it panics", Sent: at, ParkedAt: at.Add(time.Minute)}}
+	want := []entity.DeadLetter{{From: one, To: two, Number: 2, Method: "Counters.Told", Reason: "it panics", Sent: at, ParkedAt: at.Add(time.Minute)}}
 	if !slices.Equal(all, want) {
 		t.Errorf("parked %+v, want %+v", all, want)
 	}

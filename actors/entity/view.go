@@ -37,11 +37,11 @@ type Viewer interface {
 	Caller() Caller
 	Person(userID string) Caller
 	Now() time.Time
-	Latest() time.Time
+	MaxNow() time.Time
 	Policy() *Policy
 	Event(seq uint64) *Event
-	Reach(viewer Caller) Reach
-	Seal(purpose string, parts ...string) []byte
+	ReadScope(viewer Caller) ReadScope
+	KeyedHash(purpose string, parts ...string) []byte
 }
 
 func (v *View) view() *View { return v }
@@ -72,7 +72,7 @@ func (v *View) Now() time.Time { return v.now }
 // An inquiry is shared by a query and the queries that it makes to other entities. That of a
 // command has no Turn.
 type inquiry struct {
-	Turn
+	Env
 	asks int              // queries that may still be made
 	rows int              // that were read since the Warden was asked
 	read map[Ref]*durable // cached rows of other entities
@@ -84,10 +84,10 @@ func (v *View) Online() bool {
 	return v.inquiry != nil && v.inquiry.Online != nil && v.inquiry.Online(v.ref)
 }
 
-// Unwritten reports whether no commit after a stamp has written to another entity, so that a
+// UnchangedSince reports whether no commit after a stamp has written to another entity, so that a
 // query can skip it. It returns false if that is not known.
-func (v *View) Unwritten(ref Ref, since uint64) bool {
-	return v.inquiry != nil && v.inquiry.Written != nil && v.inquiry.Written(ref) <= since
+func (v *View) UnchangedSince(ref Ref, since uint64) bool {
+	return v.inquiry != nil && v.inquiry.LastWrite != nil && v.inquiry.LastWrite(ref) <= since
 }
 
 // DirectNumber returns the number of the direct conversation of two users.
@@ -101,22 +101,22 @@ func (v *View) ThreadNumber(above, post uint64) uint64 {
 	return v.reg.secret.ThreadNumber(v.ref.Tenant, above, post)
 }
 
-// Seal returns 32 bytes that can only be computed from parts with the secret of the store. Use it
+// KeyedHash returns 32 bytes that can only be computed from parts with the secret of the store. Use it
 // to recognise data that must not be stored as it is, such as phone numbers. Whoever has the whole
 // disk also has the secret, and can try all values that are possible.
-func (v *View) Seal(purpose string, parts ...string) []byte {
+func (v *View) KeyedHash(purpose string, parts ...string) []byte {
 	return v.reg.secret.seal(purpose, v.ref.Tenant, parts...)
 }
 
-// SealedNumber returns the keyed hash that stands for a phone number.
-func (v *View) SealedNumber(digits uint64) string {
-	return v.reg.secret.SealedNumber(v.ref.Tenant, digits)
+// HashPhone returns the keyed hash that stands for a phone number.
+func (v *View) HashPhone(digits uint64) string {
+	return v.reg.secret.HashPhone(v.ref.Tenant, digits)
 }
 
-// Stamp returns the number of the last commit in the durable view, of any entity. Rows and
+// Revision returns the number of the last commit in the durable view, of any entity. Rows and
 // events with larger stamps are newer than this view.
-func (v *View) Stamp() uint64 {
-	stamp, _, err := ReadStamp(v.reader())
+func (v *View) Revision() uint64 {
+	stamp, _, err := ReadRevision(v.reader())
 	if err != nil {
 		panic(fault{err})
 	}
@@ -151,7 +151,7 @@ func (v *View) charge(n int) {
 	if v.budget -= n; v.budget < 0 {
 		panic(tooMuch{"rows read"})
 	}
-	if q := v.inquiry; q != nil && q.Warden != nil {
+	if q := v.inquiry; q != nil && q.Watchdog != nil {
 		q.report(n)
 	}
 }
@@ -167,16 +167,16 @@ func (q *inquiry) report(rows int) {
 		return
 	}
 	q.rows = 0
-	if why := q.Warden.Objects(); why != nil {
+	if why := q.Watchdog.Check(); why != nil {
 		panic(stopped{why})
 	}
 }
 
-// Latest returns the latest time that it may really be. That is after Now while the machine's clock is
+// MaxNow returns the latest time that it may really be. That is after Now while the machine's clock is
 // ahead and not confirmed, and Now may then jump there. A wait that protects somebody begins at Latest.
-func (v *View) Latest() time.Time {
+func (v *View) MaxNow() time.Time {
 	if v.tx != nil {
 		return v.now.Add(max(0, v.tx.ahead))
 	}
-	return v.now.Add(max(0, v.inquiry.Machine.Sub(v.now)))
+	return v.now.Add(max(0, v.inquiry.SystemTime.Sub(v.now)))
 }

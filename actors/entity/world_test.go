@@ -41,7 +41,7 @@ type world struct {
 	store  *Store
 	live   map[entity.Ref]*entity.Memory
 	stamp  uint64
-	turn   entity.Turn
+	turn   entity.Env
 	policy entity.Policy
 	views  int // opened and not given back
 
@@ -64,7 +64,7 @@ func newWorld(t *testing.T, others ...entity.Feature) *world {
 	}
 	policy, _ := entity.Profile("dev")
 	w := &world{T: t, reg: reg, store: &Store{}, live: map[entity.Ref]*entity.Memory{}, policy: policy}
-	w.turn = entity.Turn{Now: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC), Policy: &w.policy}
+	w.turn = entity.Env{Now: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC), Policy: &w.policy}
 	t.Cleanup(func() {
 		if w.views != 0 {
 			t.Errorf("%d views were not given back", w.views)
@@ -144,15 +144,15 @@ func (w *world) settle() {
 			w.stamp++
 		}
 		for i := range c.out.Writes {
-			c.out.Writes[i].Stamp(w.stamp)
+			c.out.Writes[i].SetRevision(w.stamp)
 		}
 		for _, e := range c.out.Events {
-			e.Stamp = w.stamp
+			e.Revision = w.stamp
 		}
 		if err := w.store.Commit(c.out.Writes); err != nil {
 			w.Fatal(err)
 		}
-		c.m.Durable(c.out.Version)
+		c.m.MarkDurable(c.out.Version)
 		w.pending = append(w.pending, c.out.Tells...)
 	}
 	w.queue = nil
@@ -229,16 +229,16 @@ func (w *world) dump() string {
 // spell is all of an outcome, bytes included.
 func spell(out entity.Outcome) string {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "err %v repeat %v heard %v panic %v bound %q\n", out.Err, out.Repeat, out.Heard, out.Panic != "", out.Bound)
+	fmt.Fprintf(&b, "err %v repeat %v heard %v panic %v bound %q\n", out.Err, out.Repeat, out.Duplicate, out.Panic != "", out.ExceededLimit)
 	if out.Reply != nil {
 		fmt.Fprintf(&b, "reply %x\n", encode(out.Reply))
 	}
 	for _, row := range out.Writes {
-		if row.Stamped { // What the committer fills in is not the Step's.
+		if row.HasRevision { // What the committer fills in is not the Step's.
 			row.Val = bytes.Clone(row.Val)
-			entity.PutStamp(row.Val, 0)
+			entity.PutRevision(row.Val, 0)
 		}
-		fmt.Fprintf(&b, "write %x %x %x %v\n", row.Key, row.Val, row.End, row.Stamped)
+		fmt.Fprintf(&b, "write %x %x %x %v\n", row.Key, row.Val, row.End, row.HasRevision)
 	}
 	for _, e := range slices.Concat(out.Events, out.Signals) {
 		fmt.Fprintf(&b, "event %v %d %d %s %s %v %x %+v\n", e.Ref, e.Seq, e.At, e.By, e.Type.Name, e.Audience.Users, encode(e.Body), entity.HeaderOf(e))

@@ -91,12 +91,12 @@
 //
 // Each beginning of a key has a prefix: votes.Scan(tx, pb.PollVoteBySeq(seq)) reads the votes of one poll, in order.
 //
-// Create a limit that tenants may change with entity.NewCount, NewSpan or NewSwitch (see
+// Create a limit that tenants may change with entity.NewInt, NewSpan or NewSwitch (see
 // pins.go). This adds it to the configuration; `go test ./internal/config -run TestTheTable -rewrite`
 // adds it to docs/policy.md. Every other limit is a constant with a unit and a reason.
 //
 // Whatever leaves the server, or needs more than the rows of one entity, is done by a follower: it
-// gets the events that you name in entity.FollowedBy after they are durable, at least once and in
+// gets the events that you name in entity.ConsumedBy after they are durable, at least once and in
 // order, and must not delay anybody. package host runs it; internal/service/webhooks is an example. One follower
 // keeps an entity.Index, which queries can read (see search/index.go).
 //
@@ -161,8 +161,8 @@
 //   - A conversation can have 100,000 members: process them in pages, with Continue. The log
 //     of a large conversation does not contain joins. Subscribers of a channel must not see
 //     each other: check conversation.HidesMembers.
-//   - Return lists in pages, with entity.Paging and entity.TakePage (see privacy/blocks.go). If
-//     their items contain messages, measure them with entity.Weight.
+//   - Return lists in pages, with entity.ParsePage and entity.TakePage (see privacy/blocks.go). If
+//     their items contain messages, measure them with entity.EncodedSize.
 //   - When a person is erased, the kernel deletes rows as their tables say. If more must happen, add a
 //     hook: After(AccountErased) runs on the person, Before(ForgetPersonRequest) on each conversation.
 //   - The eraser follows the person's own rows to all places that know them. If you store something

@@ -54,7 +54,7 @@ func senderOf(j *Job) sender {
 
 // holds reports whether a job must wait, because an earlier one of its sender waits for
 // answers, and queues it. A call for which there is no room is refused.
-func (b *Box) holds(j *Job) bool {
+func (b *Activation) holds(j *Job) bool {
 	if len(b.held) == 0 || j.aside != nil || b.core.Mutant.Is(mutant.CallOvertakes) {
 		return false
 	}
@@ -76,7 +76,7 @@ func crowdedOut(j *Job) *Job {
 }
 
 // following returns the next job that was waiting for one that is now finished, or nil.
-func (b *Box) following(over *Job) *Job {
+func (b *Activation) following(over *Job) *Job {
 	if len(b.held) == 0 {
 		return nil
 	}
@@ -95,9 +95,9 @@ func (b *Box) following(over *Job) *Job {
 
 // A round is a number of questions that a job asks at once.
 type round struct {
-	box       *Box
+	box       *Activation
 	job       *Job
-	questions []*entity.Question
+	questions []*entity.PendingAsk
 	open      atomic.Int32 // missing answers: one for all entities together, and one for each other server
 	over      atomic.Bool  // the job has been sent back to its entity
 	stop      func() bool  // stops the timer that ends the round
@@ -107,7 +107,7 @@ type round struct {
 
 // putAside gets the answers for a job while its entity runs others. The job is run again
 // when all answers are there, or when that takes too long.
-func (b *Box) putAside(j *Job, spent int, questions []*entity.Question) {
+func (b *Activation) putAside(j *Job, spent int, questions []*entity.PendingAsk) {
 	c := b.core
 	if j.aside == nil {
 		j.aside = &aside{answers: entity.Answers{}, until: c.Clock.Elapsed() + askFor}
@@ -137,9 +137,9 @@ func (b *Box) putAside(j *Job, spent int, questions []*entity.Question) {
 
 func (r *round) ask() {
 	c := r.box.core
-	var inside []*entity.Question
+	var inside []*entity.PendingAsk
 	for _, q := range r.questions {
-		if !q.To.Outside() {
+		if !q.To.IsExternal() {
 			inside = append(inside, q)
 		}
 	}
@@ -156,14 +156,14 @@ func (r *round) ask() {
 		})
 	}
 	for _, q := range r.questions {
-		if q.To.Outside() {
+		if q.To.IsExternal() {
 			c.askOutside(q, r.answered)
 		}
 	}
 }
 
 // answer runs the queries to entities, on the durable view.
-func (r *round) answer(questions []*entity.Question) {
+func (r *round) answer(questions []*entity.PendingAsk) {
 	c := r.box.core
 	view, began := c.Storage.Snapshot(), c.Clock.Elapsed()
 	if c.Mutant.Is(mutant.UndurableAnswer) {
@@ -174,9 +174,9 @@ func (r *round) answer(questions []*entity.Question) {
 	r.read.Reader = view
 	watch := &warden{of: c.Replica, began: began}
 	defer watch.end()
-	out := c.Registry.Answer(&r.read, questions, entity.Turn{
-		Now: c.Now(), Machine: c.Clock.Now(), Policy: c.policies[r.box.Ref().Tenant], Online: c.Online, Guests: c.Guests, Written: c.written.last, Incarnation: c.Storage.Incarnation(),
-		Warden: watch,
+	out := c.Registry.Answer(&r.read, questions, entity.Env{
+		Now: c.Now(), SystemTime: c.Clock.Now(), Policy: c.policies[r.box.Ref().Tenant], Online: c.Online, Rooms: c.Rooms, LastWrite: c.written.last, Incarnation: c.Storage.Incarnation(),
+		Watchdog: watch,
 	})
 	if r.took = c.Clock.Elapsed() - began; r.took > slowStep {
 		c.efforts.count(r.job, c.policies[r.box.Ref().Tenant], r.took, began+r.took)
@@ -194,13 +194,13 @@ func (r *round) answer(questions []*entity.Question) {
 
 // askOutside sends a question to another server. If there is no answer, the question gets
 // an error, and the Step that has asked decides what to do.
-func (c *Core) askOutside(q *entity.Question, done func()) {
-	if c.Adviser == nil {
+func (c *Core) askOutside(q *entity.PendingAsk, done func()) {
+	if c.Resolver == nil {
 		q.Answer(nil, entity.Errorf(entity.Overloaded, "no other server is configured that could answer"))
 		done()
 		return
 	}
-	c.Adviser.Answer(q, done)
+	c.Resolver.Answer(q, done)
 }
 
 // answered is called for each answer, and ends the round with the last one.

@@ -85,7 +85,7 @@ func TestACopyOfATellStaysBehindTheFirst(t *testing.T) {
 	n.submit("teller", 5, Say("x"), To(1, Ask(2), Add("told")))
 	n.run()
 	n.commit()
-	n.Again(n.turns[0].job)
+	n.Redeliver(n.turns[0].job)
 	n.settle()
 	n.wantNumbers("told", n.numbers(1, Get("told")), 1)
 }

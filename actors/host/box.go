@@ -9,8 +9,8 @@ import (
 	"kith/actors/mutant"
 )
 
-// A Box is an entity that is loaded: its rows in memory and its jobs.
-type Box struct {
+// A Activation is an entity that is loaded: its rows in memory and its jobs.
+type Activation struct {
 	core   *Core
 	memory *entity.Memory // only used by the running job
 
@@ -34,21 +34,21 @@ type Box struct {
 }
 
 // Ref names the entity.
-func (b *Box) Ref() entity.Ref { return b.memory.Ref() }
+func (b *Activation) Ref() entity.Ref { return b.memory.Ref() }
 
 // CheckFrozen returns an error if a row in the entity's memory was modified. Only Observe
 // may call it, because that runs as a part of the job.
-func (b *Box) CheckFrozen() error { return b.memory.CheckFrozen() }
+func (b *Activation) CheckFrozen() error { return b.memory.CheckFrozen() }
 
 // A Job is something that an entity has to do: run a call, receive or forget a tell, fire or
 // park a timer, or sweep.
 type Job struct {
 	call   *entity.Call
 	done   func(entity.Result)
-	ticket Ticket // instead of done, in a cluster
+	ticket CallID // instead of done, in a cluster
 	tell   *entity.Tell
 	forget bool
-	due    *entity.Due
+	due    *entity.DueTimer
 	park   string // why the timer is parked; empty: it is fired
 	sweeps bool
 	copied bool   // this is a second delivery of the same tell or timer
@@ -61,10 +61,10 @@ type Job struct {
 // IsTell reports whether the job delivers a tell.
 func (j *Job) IsTell() bool { return j.tell != nil && !j.forget }
 
-// Repeats reports whether a scheduler may deliver the job late or twice, as it may with
+// Redeliverable reports whether a scheduler may deliver the job late or twice, as it may with
 // tells and timers: they still take effect once. A copy is not copied again, because it
 // could arrive after the receiver has forgotten that it received the tell.
-func (j *Job) Repeats() bool { return !j.copied && (j.IsTell() || j.due != nil) }
+func (j *Job) Redeliverable() bool { return !j.copied && (j.IsTell() || j.due != nil) }
 
 // Call is the call that the job runs, or nil.
 func (j *Job) Call() *entity.Call { return j.call }
@@ -73,13 +73,13 @@ func (j *Job) Call() *entity.Call { return j.call }
 func (j *Job) Tell() *entity.Tell { return j.tell }
 
 // Due is the timer that the job fires or parks, or nil.
-func (j *Job) Due() *entity.Due { return j.due }
+func (j *Job) Due() *entity.DueTimer { return j.due }
 
-// Parks is why the job parks its timer; empty: it fires it.
-func (j *Job) Parks() string { return j.park }
+// DeadLetterReason is why the job parks its timer; empty: it fires it.
+func (j *Job) DeadLetterReason() string { return j.park }
 
-// Sweeps reports whether the job deletes what the entity may no longer keep.
-func (j *Job) Sweeps() bool { return j.sweeps }
+// IsSweep reports whether the job deletes what the entity may no longer keep.
+func (j *Job) IsSweep() bool { return j.sweeps }
 
 // Refused reports whether the job's questions were not answered. Then its Step is not run.
 func (j *Job) Refused() bool { return j.aside != nil && j.aside.refusal != nil }
@@ -99,8 +99,8 @@ func (j *Job) method() string {
 	return "a tell that was forgotten"
 }
 
-// Again delivers a job that Repeats once more, as a network might.
-func (c *Core) Again(j *Job) {
+// Redeliver delivers a job that Repeats once more, as a network might.
+func (c *Core) Redeliver(j *Job) {
 	twin := &Job{tell: j.tell, due: j.due, park: j.park, copied: true}
 	if j.due != nil {
 		c.post(j.due.Ref, twin, 0)
@@ -111,7 +111,7 @@ func (c *Core) Again(j *Job) {
 
 // Run runs a job. The scheduler calls it once for each job, and again each time that the
 // job's questions to other entities have been answered.
-func (b *Box) Run(j *Job) {
+func (b *Activation) Run(j *Job) {
 	if b.holds(j) {
 		return
 	}
@@ -121,12 +121,12 @@ func (b *Box) Run(j *Job) {
 }
 
 // run runs a job and reports whether it is finished. If not, it waits for answers.
-func (b *Box) run(j *Job) bool {
+func (b *Activation) run(j *Job) bool {
 	c := b.core
-	b.memory.Durable(b.durable.Load())
+	b.memory.MarkDurable(b.durable.Load())
 	b.read = meter{}
 	ref, began := b.Ref(), c.Clock.Elapsed()
-	turn := entity.Turn{Now: c.Now(), Machine: c.Clock.Now(), Restored: c.Restored, Lags: c.time.known.Load().lags, Policy: c.policies[ref.Tenant]}
+	turn := entity.Env{Now: c.Now(), SystemTime: c.Clock.Now(), RestoredAt: c.RestoredAt, Lags: c.time.known.Load().lags, Policy: c.policies[ref.Tenant]}
 	if j.aside != nil {
 		turn.Answers = j.aside.answers
 	}
@@ -136,15 +136,15 @@ func (b *Box) run(j *Job) bool {
 		out = *j.aside.refusal
 		out.Version = b.memory.Version()
 	case j.park != "":
-		out = b.memory.ParkTimer(c.Registry, j.due, j.park, turn)
+		out = b.memory.DeadLetterTimer(c.Registry, j.due, j.park, turn)
 	case j.due != nil:
 		out = b.memory.Fire(c.Registry, j.due, turn)
 	case j.sweeps:
 		out = b.memory.Sweep(c.Registry, turn)
 	case j.forget:
-		out = b.memory.ForgetHeard(c.Registry, j.tell, turn)
+		out = b.memory.DeleteInboxRow(c.Registry, j.tell, turn)
 	case j.tell != nil:
-		out = b.memory.Hear(c.Registry, j.tell, turn)
+		out = b.memory.Receive(c.Registry, j.tell, turn)
 	default:
 		out = b.step(j.call, &turn, began)
 	}
@@ -181,7 +181,7 @@ func (b *Box) run(j *Job) bool {
 }
 
 // step runs a call, as far as its caller may still cause work.
-func (b *Box) step(call *entity.Call, turn *entity.Turn, now time.Duration) entity.Outcome {
+func (b *Activation) step(call *entity.Call, turn *entity.Env, now time.Duration) entity.Outcome {
 	c := b.core
 	own, told := c.efforts.spent(call, now)
 	if own {
@@ -192,16 +192,16 @@ func (b *Box) step(call *entity.Call, turn *entity.Turn, now time.Duration) enti
 }
 
 // openView opens the durable view for one Step.
-func (b *Box) openView() (entity.Reader, func()) {
+func (b *Activation) openView() (entity.Reader, func()) {
 	b.read.Reader = b.core.Storage.Snapshot()
 	return &b.read, b.closeView
 }
 
-func (b *Box) closeView() { b.core.giveBack(b.read.Reader.(entity.Snapshot)) }
+func (b *Activation) closeView() { b.core.giveBack(b.read.Reader.(entity.Snapshot)) }
 
 // enqueue puts an outcome into the queue of its shard. It unloads the entity if that has
 // no rows and no other jobs.
-func (c *Core) enqueue(b *Box, it item, now time.Duration) {
+func (c *Core) enqueue(b *Activation, it item, now time.Duration) {
 	it.bytes = bytesOf(it.out.Writes)
 	c.bytes.Add(int64(it.bytes))
 	if c.early(&it) {
@@ -248,7 +248,7 @@ func (c *Core) early(it *item) bool {
 
 // putAway unloads an entity that has no jobs and whose writes are all durable. s.mu is
 // held.
-func (c *Core) putAway(s *shard, b *Box) {
+func (c *Core) putAway(s *shard, b *Activation) {
 	delete(s.boxes, b.Ref())
 	s.byUse.Remove(b.place)
 	c.loaded.Add(-int64(b.bytes))
@@ -273,7 +273,7 @@ func (c *Core) Tick() {
 				continue
 			}
 			// No job is running, so its memory may be used here.
-			if b.memory.Durable(b.durable.Load()); b.memory.Pending() && !c.Mutant.Is(mutant.PassivatePending) {
+			if b.memory.MarkDurable(b.durable.Load()); b.memory.Pending() && !c.Mutant.Is(mutant.PassivatePending) {
 				continue
 			}
 			c.putAway(s, b)
@@ -284,15 +284,15 @@ func (c *Core) Tick() {
 
 // stay is how long an entity stays in memory without a call.
 func (c *Core) stay(ref entity.Ref) time.Duration {
-	if c.Brief != nil && c.Brief(ref) {
-		return c.BriefAfter
+	if c.ShortLived != nil && c.ShortLived(ref) {
+		return c.ShortIdleAfter
 	}
 	return c.IdleAfter
 }
 
 // note logs and counts the faults of a Step.
 func (r *Replica) note(method string, out *entity.Outcome) {
-	if out.Panic == "" && out.Bound == "" && out.Fault == nil {
+	if out.Panic == "" && out.ExceededLimit == "" && out.Fault == nil {
 		return
 	}
 	switch {
@@ -302,8 +302,8 @@ func (r *Replica) note(method string, out *entity.Outcome) {
 	case out.Panic != "":
 		r.metrics.panics.Inc()
 		r.Log.Error("a method panicked", "method", method, "panic", out.Panic)
-	case out.Bound != "":
+	case out.ExceededLimit != "":
 		r.metrics.bounds.Inc()
-		r.Log.Error("a step was too large", "method", method, "of", out.Bound)
+		r.Log.Error("a step was too large", "method", method, "of", out.ExceededLimit)
 	}
 }

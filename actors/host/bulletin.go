@@ -11,43 +11,43 @@ import (
 // In a cluster, answers and events are in the same entry of the log as the rows. So every node publishes exactly what is
 // durable, once and in order, whoever leads; and a node that has all entries knows which of its calls were never run.
 
-// A SharedLog makes the commits of a Core durable on most nodes of a cluster.
-type SharedLog interface {
+// A ReplicatedLog makes the commits of a Core durable on most nodes of a cluster.
+type ReplicatedLog interface {
 	// Append returns nil when the writes are durable and this node's store has them. Each node then passes the bulletin to
 	// Expect and Publish. After an error nobody knows whether that will happen, and the Core must end.
-	Append(writes []entity.Write, b *Bulletin) error
+	Append(writes []entity.Write, b *CommitResults) error
 	// Signal has all nodes pass signals to Signal, after the last bulletin. They are not stored, and may be lost.
 	Signal(signals []*entity.Event)
 }
 
-// A Ticket identifies a call in a cluster.
-type Ticket struct {
+// A CallID identifies a call in a cluster.
+type CallID struct {
 	Router uint64 // drawn by each node at its start; 0: there is no ticket
 	Number uint64
 }
 
-// A Bulletin is what the nodes have to know of a group, beside its rows.
-type Bulletin struct {
-	Stamp     uint64   // of its commit; 0: it wrote nothing
+// A CommitResults is what the nodes have to know of a group, beside its rows.
+type CommitResults struct {
+	Revision  uint64   // of its commit; 0: it wrote nothing
 	Written   []uint64 // the numbers of the entities whose rows it has changed
 	Journaled bool     // it has a row in the journal
-	Notices   []Notice
+	Calls     []CallResult
 }
 
-// A Notice is the result of a call, and the events that come after it. Either may be missing.
-type Notice struct {
-	Ticket  Ticket
-	Result  entity.Result
-	Awaited bool // tells are on their way to the user whose entity has run the call
-	Events  []*entity.Event
+// A CallResult is the result of a call, and the events that come after it. Either may be missing.
+type CallResult struct {
+	ID           CallID
+	Result       entity.Result
+	TellsPending bool // tells are on their way to the user whose entity has run the call
+	Events       []*entity.Event
 
 	// These are set by the node that waits for the result.
 	To   entity.Ref
 	Done func(entity.Result)
 }
 
-// Order is Submit for a command in a cluster. Its result is in a bulletin, also if it is refused.
-func (c *Core) Order(call *entity.Call, t Ticket) {
+// SubmitWithID is Submit for a command in a cluster. Its result is in a bulletin, also if it is refused.
+func (c *Core) SubmitWithID(call *entity.Call, t CallID) {
 	j := &Job{call: call, ticket: t}
 	if r, now := c.command(j); now {
 		c.push(call.To.Shard(), item{job: j, out: entity.Outcome{Reply: r.Reply, Err: r.Err}})
@@ -55,26 +55,26 @@ func (c *Core) Order(call *entity.Call, t Ticket) {
 }
 
 // Refuse answers a command that cannot be ordered.
-func (c *Core) Refuse(t Ticket, why *entity.Error) {
+func (c *Core) Refuse(t CallID, why *entity.Error) {
 	c.push(0, item{job: &Job{ticket: t}, out: entity.Outcome{Err: why}})
 }
 
 // share appends a group to the log. All groups before it are released.
 func (c *Core) share(g *Group, journaled bool) error {
-	b := &Bulletin{Stamp: g.stamp, Journaled: journaled, Notices: make([]Notice, 0, len(g.items))}
+	b := &CommitResults{Revision: g.stamp, Journaled: journaled, Calls: make([]CallResult, 0, len(g.items))}
 	told := map[entity.Ref]bool{}
 	for i := range g.items {
 		it := &g.items[i]
-		n := Notice{Events: it.out.Events}
+		n := CallResult{Events: it.out.Events}
 		if j := it.job; j != nil && (j.done != nil || j.ticket.Router != 0) {
-			n.Ticket, n.Done, n.Result = j.ticket, j.done, it.result()
+			n.ID, n.Done, n.Result = j.ticket, j.done, it.result()
 		}
-		if n.Ticket.Router != 0 && it.box != nil && it.box.Ref().Kind == pb.Kind_USER {
-			n.Awaited, _ = c.outbox.awaits(it.box.Ref())
-			n.Awaited = n.Awaited || told[it.box.Ref()]
+		if n.ID.Router != 0 && it.box != nil && it.box.Ref().Kind == pb.Kind_USER {
+			n.TellsPending, _ = c.outbox.awaits(it.box.Ref())
+			n.TellsPending = n.TellsPending || told[it.box.Ref()]
 		}
-		if n.Done != nil || n.Ticket.Router != 0 || len(n.Events) > 0 {
-			b.Notices = append(b.Notices, n)
+		if n.Done != nil || n.ID.Router != 0 || len(n.Events) > 0 {
+			b.Calls = append(b.Calls, n)
 		}
 		if it.box != nil && len(it.out.Writes) > 0 {
 			b.Written = append(b.Written, it.box.Ref().ID)
@@ -83,28 +83,28 @@ func (c *Core) share(g *Group, journaled bool) error {
 			told[t.Call.To] = true
 		}
 	}
-	if len(g.writes) == 0 && len(b.Notices) == 0 {
+	if len(g.writes) == 0 && len(b.Calls) == 0 {
 		return nil
 	}
 	return c.shared.Append(g.writes, b)
 }
 
-// Expect is called before the rows of a bulletin can be read.
-func (r *Replica) Expect(b *Bulletin) {
+// BeforeApply is called before the rows of a bulletin can be read.
+func (r *Replica) BeforeApply(b *CommitResults) {
 	for _, id := range b.Written {
-		r.written.note(id, b.Stamp)
+		r.written.note(id, b.Revision)
 	}
 	if b.Journaled {
-		r.journaled.Store(b.Stamp)
+		r.journaled.Store(b.Revision)
 	}
 }
 
 // Publish passes on a bulletin whose rows can be read. One goroutine calls it and Signal, in the order of the log.
-func (r *Replica) Publish(b *Bulletin) {
-	for i := range b.Notices {
-		n := &b.Notices[i]
+func (r *Replica) Publish(b *CommitResults) {
+	for i := range b.Calls {
+		n := &b.Calls[i]
 		if n.Done != nil {
-			if n.Awaited {
+			if n.TellsPending {
 				r.awaited.add(n.To, r.Clock.Elapsed())
 			}
 			r.result(n.Done, n.Result)
@@ -112,7 +112,7 @@ func (r *Replica) Publish(b *Bulletin) {
 		r.announce(n.Events)
 	}
 	r.awaited.age(r.Clock.Elapsed())
-	r.announced(b.Stamp)
+	r.announced(b.Revision)
 }
 
 // Signal passes on signals.

@@ -11,7 +11,7 @@ import (
 // A chore is an entity whose rows in the index have to be brought up to date.
 type chore struct {
 	ref     entity.Ref
-	news    entity.News
+	news    entity.IndexDelta
 	since   time.Duration // when it was found, by Clock.Elapsed
 	changed uint64        // no change in the news is from an earlier commit
 	walked  bool          // it was found because the index is being built
@@ -90,10 +90,10 @@ func (cs *chores) rows(writes []entity.Write) []entity.Write {
 	for ch := range cs.touched {
 		switch {
 		case !ch.done:
-			writes, ch.stored = append(writes, entity.NewsRow(ch.ref, &ch.news)), true
+			writes, ch.stored = append(writes, entity.IndexDeltaRow(ch.ref, &ch.news)), true
 			continue
 		case ch.stored:
-			writes = append(writes, entity.NewsRow(ch.ref, nil))
+			writes = append(writes, entity.IndexDeltaRow(ch.ref, nil))
 		}
 		delete(cs.all, ch.ref)
 	}
@@ -136,6 +136,6 @@ func (ch *chore) changedBy(commit uint64) bool {
 
 // drop returns the write that deletes the entity's rows. From then on the chore is to enter its whole log.
 func (ch *chore) drop() entity.Write {
-	ch.news = entity.News{Last: math.MaxUint64}
+	ch.news = entity.IndexDelta{Last: math.MaxUint64}
 	return entity.Unindex(ch.ref)
 }

@@ -48,10 +48,10 @@ const (
 	maxLags = 4
 )
 
-// A Witness is what the machine knows about its clock.
-type Witness struct {
+// A ClockStatus is what the machine knows about its clock.
+type ClockStatus struct {
 	Boot   uint64        // identifies the current boot; 0: unknown
-	Up     time.Duration // since the boot, including sleep
+	Uptime time.Duration // since the boot, including sleep
 	Synced bool          // the clock follows time servers
 }
 
@@ -75,8 +75,8 @@ func (f fast) Now() time.Time { return f.zero.Add(f.Elapsed()) }
 // Elapsed implements Clock.
 func (f fast) Elapsed() time.Duration { return f.slow.Elapsed() * f.speed }
 
-// Witness implements Clock.
-func (fast) Witness() Witness { return Witness{} }
+// Status implements Clock.
+func (fast) Status() ClockStatus { return ClockStatus{} }
 
 // A timekeeper keeps the server's time.
 type timekeeper struct {
@@ -99,39 +99,39 @@ type known struct {
 	vouched bool          // the machine's clock followed time servers and was close
 	guessed bool          // after a reboot: the time continues from the last commit, for lack of a reliable clock
 
-	unused  bool          // the machine's clock is too far off
-	doubted int64         // since when the time may be behind, in Unix milliseconds; 0: it is not
-	lags    []*entity.Lag // never changed, only replaced
+	unused  bool               // the machine's clock is too far off
+	doubted int64              // since when the time may be behind, in Unix milliseconds; 0: it is not
+	lags    []*entity.ClockLag // never changed, only replaced
 }
 
 // jump sets the time, which is right from now on. What has happened while it was in doubt may be as
 // much younger than it seems.
 func (n *known) jump(to time.Time) {
-	var lags []*entity.Lag
+	var lags []*entity.ClockLag
 	for _, l := range n.lags { // If an earlier jump is taken back, so is its lag.
 		if by := min(l.By, to.UnixMilli()-l.Through); by > 0 {
-			lags = append(lags, &entity.Lag{From: l.From, Through: l.Through, By: by})
+			lags = append(lags, &entity.ClockLag{From: l.From, Through: l.Through, By: by})
 		}
 	}
 	if by := to.Sub(n.at); by > maxOff && n.doubted != 0 && n.doubted < n.at.UnixMilli() {
-		lags = append(lags, &entity.Lag{From: n.doubted, Through: n.at.UnixMilli(), By: by.Milliseconds()})
+		lags = append(lags, &entity.ClockLag{From: n.doubted, Through: n.at.UnixMilli(), By: by.Milliseconds()})
 	}
 	n.at, n.doubted, n.lags = to, 0, lags[max(0, len(lags)-maxLags):]
 }
 
 // start sets the time, from the last commit or, if the operator has confirmed it, from the
 // machine's clock. It returns the same as look.
-func (k *timekeeper) start(clock Clock, last entity.Moment, right bool) (believed time.Duration) {
-	w := clock.Witness()
+func (k *timekeeper) start(clock Clock, last entity.CommitMeta, right bool) (believed time.Duration) {
+	w := clock.Status()
 	k.clock, k.boot = clock, w.Boot
 	machine := clock.Now().Round(0)
-	now := &known{at: last.At, elapsed: clock.Elapsed(), doubted: last.Doubted, lags: last.Lags}
-	now.slept = w.Up - now.elapsed
+	now := &known{at: last.At, elapsed: clock.Elapsed(), doubted: last.UncertainSince, lags: last.Lags}
+	now.slept = w.Uptime - now.elapsed
 	switch {
 	case right || last.At.IsZero():
 		now.jump(machine)
-	case w.Boot != 0 && w.Boot == last.Boot && w.Up >= last.Up:
-		now.at, now.vouched = last.At.Add(w.Up-last.Up), last.Vouched
+	case w.Boot != 0 && w.Boot == last.Boot && w.Uptime >= last.Uptime:
+		now.at, now.vouched = last.At.Add(w.Uptime-last.Uptime), last.Synced
 	default:
 		now.doubted = cmp.Or(now.doubted, last.At.UnixMilli())
 		if now.guessed = machine.Before(last.At) || machine.Sub(last.At) > maxOff; !now.guessed {
@@ -164,10 +164,10 @@ func (k *timekeeper) off() time.Duration {
 func (k *timekeeper) look() (believed time.Duration) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	w, old := k.clock.Witness(), k.known.Load()
+	w, old := k.clock.Status(), k.known.Load()
 	now := &known{elapsed: k.clock.Elapsed(), slept: old.slept, vouched: old.vouched, guessed: old.guessed, doubted: old.doubted, lags: old.lags}
 	now.at = old.after(now.elapsed)
-	if slept := w.Up - now.elapsed; w.Boot != 0 && slept-old.slept >= minSleep {
+	if slept := w.Uptime - now.elapsed; w.Boot != 0 && slept-old.slept >= minSleep {
 		now.at, now.slept = now.at.Add(slept-old.slept), slept
 	}
 	off := k.clock.Now().Round(0).Sub(now.at)
@@ -205,20 +205,20 @@ func (k *timekeeper) follow(leader time.Time) {
 	defer k.mu.Unlock()
 	old, elapsed := k.known.Load(), k.clock.Elapsed()
 	if old.guessed || leader.Sub(old.after(elapsed)).Abs() > maxApart {
-		k.known.Store(&known{at: leader, elapsed: elapsed, slept: k.clock.Witness().Up - elapsed})
+		k.known.Store(&known{at: leader, elapsed: elapsed, slept: k.clock.Status().Uptime - elapsed})
 	}
 }
 
 // takeOver goes on from the last commit of another leader: never before it, and with what that knew about the time.
-func (k *timekeeper) takeOver(last entity.Moment) {
+func (k *timekeeper) takeOver(last entity.CommitMeta) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	now, elapsed := *k.known.Load(), k.clock.Elapsed()
 	now.at, now.elapsed, now.off = now.after(elapsed), elapsed, 0
-	if now.slept = k.clock.Witness().Up - elapsed; now.at.Before(last.At) {
+	if now.slept = k.clock.Status().Uptime - elapsed; now.at.Before(last.At) {
 		now.at = last.At
 	}
-	now.vouched, now.doubted, now.lags = last.Vouched && !now.guessed, cmp.Or(last.Doubted, now.doubted), last.Lags
+	now.vouched, now.doubted, now.lags = last.Synced && !now.guessed, cmp.Or(last.UncertainSince, now.doubted), last.Lags
 	k.known.Store(&now)
 }
 
@@ -230,12 +230,12 @@ func (r *Replica) FollowClock(leader time.Time) {
 }
 
 // moment returns what a commit stores about the time.
-func (k *timekeeper) moment() entity.Moment {
+func (k *timekeeper) moment() entity.CommitMeta {
 	n, elapsed := k.known.Load(), k.clock.Elapsed()
 	k.beaten.Store(int64(elapsed))
-	m := entity.Moment{At: n.after(elapsed), Boot: k.boot, Up: elapsed + n.slept, Vouched: n.vouched, Lags: n.lags}
+	m := entity.CommitMeta{At: n.after(elapsed), Boot: k.boot, Uptime: elapsed + n.slept, Synced: n.vouched, Lags: n.lags}
 	if n.unused { // A clock that nothing has contradicted gets the benefit of the doubt.
-		m.Doubted = n.doubted
+		m.UncertainSince = n.doubted
 	}
 	return m
 }
@@ -248,9 +248,9 @@ func (r *Replica) Now() time.Time {
 	return r.time.now()
 }
 
-// Latest returns the later of the server's time and the machine's clock, which may be right
+// MaxNow returns the later of the server's time and the machine's clock, which may be right
 // although it is not used.
-func (r *Replica) Latest() time.Time {
+func (r *Replica) MaxNow() time.Time {
 	now, clock := r.Now(), r.Clock.Now().Round(0)
 	if clock.After(now) {
 		return clock
@@ -258,9 +258,9 @@ func (r *Replica) Latest() time.Time {
 	return now
 }
 
-// ClockOff returns how far the machine's clock is ahead of the server's time, or 0 if it is
+// ClockOffset returns how far the machine's clock is ahead of the server's time, or 0 if it is
 // used.
-func (r *Replica) ClockOff() time.Duration { return r.time.off() }
+func (r *Replica) ClockOffset() time.Duration { return r.time.off() }
 
 // ClockGuessed reports whether the time continues from the last commit after a reboot,
 // because no reliable clock is known yet. If the machine was off for long, new events get
@@ -291,15 +291,15 @@ func (r *Replica) logMove(by time.Duration, why string) {
 }
 
 // moment returns what a commit stores about the time.
-func (c *Core) moment() entity.Moment {
+func (c *Core) moment() entity.CommitMeta {
 	m := c.time.moment()
-	m.At, m.Recall, m.Followers = c.Now(), c.timers.recalling.Load(), c.followers.progress()
+	m.At, m.Refiring, m.Consumers = c.Now(), c.timers.recalling.Load(), c.followers.progress()
 	return m
 }
 
 // beat causes a commit, which stores the time. Sync writes the row again.
 func (c *Core) beat() {
-	c.push(0, item{out: entity.Outcome{Writes: []entity.Write{entity.StampRow(0, c.moment())}}})
+	c.push(0, item{out: entity.Outcome{Writes: []entity.Write{entity.RevisionRow(0, c.moment())}}})
 }
 
 // compareClocks adjusts the server's time, and logs once if the machine's clock is not used.

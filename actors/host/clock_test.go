@@ -22,7 +22,7 @@ func (n *node) wantTime(what string, want time.Time) {
 
 func (n *node) wantOff(what string, want time.Duration) {
 	n.t.Helper()
-	if got := n.ClockOff(); got != want {
+	if got := n.ClockOffset(); got != want {
 		n.t.Errorf("%s the clock is off by %v, want %v", what, got, want)
 	}
 }
@@ -122,9 +122,9 @@ func TestAStartCountsOnOrAsks(t *testing.T) {
 		right := n.wall
 		n.wall = n.wall.Add(c.wrong)
 		if c.reboots {
-			n.witness = Witness{Boot: 2, Synced: c.synced}
+			n.witness = ClockStatus{Boot: 2, Synced: c.synced}
 		}
-		n.config.ClockRight = c.right
+		n.config.TrustClock = c.right
 		n.start()
 		if got := n.ClockGuessed(); got != c.guesses {
 			t.Errorf("%s the time is guessed: %v, want %v", name, got, c.guesses)
@@ -162,7 +162,7 @@ func TestAMachineThatSleptHasTheRightTime(t *testing.T) {
 	n := newNode(t)
 	n.witness.Boot = 1
 	n.start()
-	n.wall, n.witness.Up = n.wall.Add(9*time.Hour), n.witness.Up+9*time.Hour
+	n.wall, n.witness.Uptime = n.wall.Add(9*time.Hour), n.witness.Uptime+9*time.Hour
 	n.Tick()
 	n.wantTime("in the morning", n.wall)
 	n.wantOff("in the morning", 0)
@@ -194,7 +194,7 @@ func TestWhatHappensWhileTheTimeIsBehindIsNotDeletedEarly(t *testing.T) {
 	}{
 		"an operator":  {true, func(n *node) { n.AcceptClock() }},
 		"a restart":    {true, func(n *node) { n.start(); n.AcceptClock() }},
-		"a flag":       {true, func(n *node) { n.config.ClockRight = true; n.start(); n.config.ClockRight = false }},
+		"a flag":       {true, func(n *node) { n.config.TrustClock = true; n.start(); n.config.TrustClock = false }},
 		"time servers": {false, func(n *node) { n.wall, n.witness.Synced = n.wall.Add(off), true; n.Tick() }},
 	} {
 		n := newNode(t)
@@ -204,7 +204,7 @@ func TestWhatHappensWhileTheTimeIsBehindIsNotDeletedEarly(t *testing.T) {
 		if c.knows {
 			n.wall = n.wall.Add(off)
 		}
-		n.witness = Witness{Boot: 2}
+		n.witness = ClockStatus{Boot: 2}
 		n.start()
 		n.pass(2 * time.Hour)
 		n.numbers(1, Note(1), Say("meanwhile"))

@@ -8,7 +8,7 @@ import (
 
 // An item is an outcome in the commit queue.
 type item struct {
-	box   *Box // nil: writes that belong to no Step
+	box   *Activation // nil: writes that belong to no Step
 	job   *Job
 	out   entity.Outcome
 	at    int64 // the time that the Step saw; Unix milliseconds
@@ -107,10 +107,10 @@ func (c *Core) Sync(g *Group) error {
 			c.written.note(g.items[i].box.Ref().ID, stamp)
 		}
 		for j := range out.Writes {
-			out.Writes[j].Stamp(stamp)
+			out.Writes[j].SetRevision(stamp)
 		}
 		for _, e := range out.Events {
-			e.Stamp = stamp
+			e.Revision = stamp
 			c.followers.note(e)
 		}
 		g.writes = append(g.writes, out.Writes...)
@@ -120,7 +120,7 @@ func (c *Core) Sync(g *Group) error {
 		if c.stamp, g.stamp = stamp, stamp; journaled {
 			g.writes = append(g.writes, row)
 		}
-		g.writes = append(g.writes, entity.StampRow(stamp, c.moment()))
+		g.writes = append(g.writes, entity.RevisionRow(stamp, c.moment()))
 		c.metrics.groups.Observe(float64(len(g.items)))
 	}
 	switch g.shared = c.shared != nil; {
@@ -137,7 +137,7 @@ func (c *Core) Sync(g *Group) error {
 // commit makes writes durable that belong to no group.
 func (c *Core) commit(writes []entity.Write) error {
 	if c.shared != nil {
-		return c.shared.Append(writes, &Bulletin{})
+		return c.shared.Append(writes, &CommitResults{})
 	}
 	return c.Storage.Commit(writes)
 }

@@ -132,7 +132,7 @@ func TestAGroupWithoutWritesIsNotCommitted(t *testing.T) {
 	n.settle()
 	commits := n.commits
 	view := n.store.Snapshot()
-	stamp, at, err := entity.ReadStamp(view)
+	stamp, at, err := entity.ReadRevision(view)
 	if err != nil || stamp != 1 || !at.At.Equal(n.wall) {
 		t.Errorf("stamp %d of %v, %v; want 1 of %v", stamp, at.At, err, n.wall)
 	}
@@ -167,7 +167,7 @@ func TestStampsGrowWithCommits(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, it := range g.items {
-				stamps = append(stamps, it.out.Events[0].Stamp)
+				stamps = append(stamps, it.out.Events[0].Revision)
 			}
 			n.Release(g)
 		}
@@ -178,8 +178,8 @@ func TestStampsGrowWithCommits(t *testing.T) {
 	n.Replay(n.caller("acme", "ann"), nil, entity.Conversation(n.tenant("acme"), 1), 0, 9, func(p entity.Page) { page = p })
 	n.answer()
 	for i, e := range page.Events {
-		if e.Stamp != uint64(i+1) {
-			t.Errorf("event %d has stamp %d in its row", e.Seq, e.Stamp)
+		if e.Revision != uint64(i+1) {
+			t.Errorf("event %d has stamp %d in its row", e.Seq, e.Revision)
 		}
 	}
 	if len(page.Events) != 4 {

@@ -32,17 +32,17 @@ type Storage interface {
 type Clock interface {
 	Now() time.Time
 	Elapsed() time.Duration
-	Witness() Witness
+	Status() ClockStatus
 }
 
 // A Scheduler decides when work runs. Each of its methods returns at once.
 type Scheduler interface {
 	// Spawn prepares to run the jobs of a box.
-	Spawn(b *Box)
+	Spawn(b *Activation)
 	// Send runs b.Run(j) later. The jobs of a box run one at a time, in order.
-	Send(b *Box, j *Job)
+	Send(b *Activation, j *Job)
 	// Stop removes a box that has no jobs left.
-	Stop(b *Box)
+	Stop(b *Activation)
 	// Wake makes Take, Sync and Release run soon.
 	Wake()
 	// Query runs f soon, on another goroutine. It returns false if it will not run f,
@@ -62,11 +62,11 @@ type Listener interface {
 	Released()
 }
 
-// An Adviser gets answers to the questions that entities have for other servers.
-type Adviser interface {
+// An ExternalResolver gets answers to the questions that entities have for other servers.
+type ExternalResolver interface {
 	// Answer starts to get an answer and returns at once. Soon afterwards it calls q.Answer,
 	// with an error if there is no answer, and then done, both from another goroutine.
-	Answer(q *entity.Question, done func())
+	Answer(q *entity.PendingAsk, done func())
 }
 
 // Config has the parts and the limits of a Core.
@@ -81,26 +81,26 @@ type Config struct {
 	// ClockSpeed makes the server's time run so much faster, if it is above 1. Timeouts stay as they are.
 	ClockSpeed uint16
 
-	// Followers handle the events that features follow, by the names of entity.Follower.
-	Followers map[string]Follower
+	// Consumers handle the events that features follow, by the names of entity.Consumer.
+	Consumers map[string]Consumer
 	// Index has the rows of the follower that keeps an index; nil: the node has none.
 	Index IndexStore
-	// MaxChores bounds the entities that wait for the index; beyond it the journal is read no further. Default 256 Ki: about 40 MB.
-	MaxChores int
-	// IndexHeld, if set, says when a Host must leave it to the caller to run IndexSome. It is for tests and measurements.
-	IndexHeld func() bool
+	// MaxIndexJobs bounds the entities that wait for the index; beyond it the journal is read no further. Default 256 Ki: about 40 MB.
+	MaxIndexJobs int
+	// IndexPaused, if set, says when a Host must leave it to the caller to run IndexSome. It is for tests and measurements.
+	IndexPaused func() bool
 	// OthersIndexed, in a cluster, returns the last commit that the indexes of the other nodes have all read, so that the
 	// journal is kept for them. If it is nil or reports false, there are no others.
 	OthersIndexed func() (commit uint64, any bool)
 	// Full, if set, says in place of Storage.Low when only deletions may be committed.
 	Full func() bool
-	// Adviser answers their questions to other servers; nil: all are refused.
-	Adviser Adviser
+	// Resolver answers their questions to other servers; nil: all are refused.
+	Resolver ExternalResolver
 
 	// Online reports whether a user is connected to this node; nil: nobody is.
 	Online func(entity.Ref) bool
-	// Guests knows who is in the rooms of this node; nil: nobody is.
-	Guests entity.Guests
+	// Rooms knows who is in the rooms of this node; nil: nobody is.
+	Rooms entity.RoomPresence
 
 	// Tenants are the policies of the configured tenants, by name.
 	Tenants map[string]*entity.Policy
@@ -112,8 +112,8 @@ type Config struct {
 	// MaxMailbox is how many client calls may wait for one entity; default 1024.
 	// Tells wait in their rows and are not counted.
 	MaxMailbox int
-	// MaxTellsOfOne is how many tells of one caller may run at a time; default 256.
-	MaxTellsOfOne int
+	// MaxTellsPerCaller is how many tells of one caller may run at a time; default 256.
+	MaxTellsPerCaller int
 	// MaxUnreleased is how many outcomes may wait to become durable before
 	// client calls are refused; default 65,536.
 	MaxUnreleased int
@@ -127,32 +127,32 @@ type Config struct {
 	// IdleAfter is how long an entity stays in memory without a call; default
 	// five minutes.
 	IdleAfter time.Duration
-	// Brief reports whether an entity is usually called once and then not for a long time.
-	// Such entities stay in memory for BriefAfter only, default half a second. Users are:
+	// ShortLived reports whether an entity is usually called once and then not for a long time.
+	// Such entities stay in memory for ShortIdleAfter only, default half a second. Users are:
 	// their devices connect and then are silent for hours. With 15,000 silent connections
 	// (kith load idle --spawn) it lowered the memory of each from 9.1 to 4.3-5.7 KiB.
 	// nil: no entity is.
-	Brief      func(entity.Ref) bool
-	BriefAfter time.Duration
+	ShortLived     func(entity.Ref) bool
+	ShortIdleAfter time.Duration
 
-	// ClockRight means that the operator has confirmed the machine's clock, even if it is
+	// TrustClock means that the operator has confirmed the machine's clock, even if it is
 	// far from the time of the last commit.
-	ClockRight bool
+	TrustClock bool
 
-	// TimersWait keeps all timers from running until BeginTimers: a restored store may have some of
+	// TimersPaused keeps all timers from running until BeginTimers: a restored store may have some of
 	// people who are still to be erased again.
-	TimersWait bool
+	TimersPaused bool
 
-	// Restored is when the store was created or last restored, in Unix seconds.
-	Restored int64
+	// RestoredAt is when the store was created or last restored, in Unix seconds.
+	RestoredAt int64
 
 	// Observe, if set, receives every outcome before it is durable. The simulation compares
 	// it with that of its model. Writes that belong to no Step have no box and no job.
-	Observe func(b *Box, j *Job, turn entity.Turn, out *entity.Outcome)
+	Observe func(b *Activation, j *Job, turn entity.Env, out *entity.Outcome)
 
 	// Answered, if set, receives the answers that a Step has just got from other entities.
 	// It is for the simulation, too.
-	Answered func([]*entity.Question)
+	Answered func([]*entity.PendingAsk)
 
 	// Mutant activates a deliberate bug, in builds with -tags mutants.
 	Mutant mutant.Switch
@@ -177,7 +177,7 @@ type Core struct {
 	*Replica
 	Scheduler Scheduler
 
-	shared SharedLog // nil: this is the only node, and commits go straight to the store; the committer's
+	shared ReplicatedLog // nil: this is the only node, and commits go straight to the store; the committer's
 	ended  atomic.Bool
 
 	shards     [entity.Shards]shard
@@ -202,7 +202,7 @@ type Core struct {
 // A shard is a slice of the entities and their commit queue.
 type shard struct {
 	mu    sync.Mutex // guards what is below; held for a few instructions
-	boxes map[entity.Ref]*Box
+	boxes map[entity.Ref]*Activation
 	byUse list.List // of the boxes, the least recently used first
 	queue []item
 }
@@ -218,23 +218,23 @@ func NewCore(cfg Config) (*Core, error) {
 }
 
 // NewCore begins to run the entities where the last commit has left them. With a log, the replica must have all its entries.
-func (r *Replica) NewCore(s Scheduler, log SharedLog) (*Core, error) {
+func (r *Replica) NewCore(s Scheduler, log ReplicatedLog) (*Core, error) {
 	c := &Core{Replica: r, Scheduler: s, shared: log}
 	c.outbox.core, c.timers.core, c.sweeps.core = c, c, c
-	c.timers.waiting.Store(r.TimersWait)
+	c.timers.waiting.Store(r.TimersPaused)
 	for i := range c.shards {
-		c.shards[i].boxes = map[entity.Ref]*Box{}
+		c.shards[i].boxes = map[entity.Ref]*Activation{}
 	}
 	view := r.Storage.Snapshot()
 	defer c.giveBack(view)
-	stamp, last, err := entity.ReadStamp(view)
+	stamp, last, err := entity.ReadRevision(view)
 	if err != nil {
 		return nil, fmt.Errorf("read the last commit: %w", err)
 	}
 	if c.stamp = stamp; log != nil {
 		c.time.takeOver(last)
 	}
-	if last.Recall || last.At.Sub(c.Now()) > maxLate {
+	if last.Refiring || last.At.Sub(c.Now()) > maxLate {
 		c.timers.recall()
 	}
 	if err := errors.Join(c.follow(view, last), c.resume(view), c.sweeps.start(view)); err != nil {
@@ -303,7 +303,7 @@ func (c *Core) post(ref entity.Ref, j *Job, bound int) bool {
 	s.mu.Lock()
 	b := s.boxes[ref]
 	if b == nil {
-		b = &Box{core: c}
+		b = &Activation{core: c}
 		b.memory = entity.NewMemory(ref, b.openView)
 		b.memory.Mutant = c.Mutant
 		s.boxes[ref], b.place = b, s.byUse.PushBack(b)

@@ -8,17 +8,17 @@ import (
 
 // DeadLetters returns the first limit dead letters and commands with unknown methods, and
 // how many there are in all.
-func (r *Replica) DeadLetters(limit int) (first []entity.Parked, all int, err error) {
+func (r *Replica) DeadLetters(limit int) (first []entity.DeadLetter, all int, err error) {
 	view := r.Storage.Snapshot()
 	defer r.giveBack(view)
-	add := func(p entity.Parked) bool {
+	add := func(p entity.DeadLetter) bool {
 		if all++; len(first) < limit {
 			first = append(first, p)
 		}
 		return true
 	}
 	for shard := range uint16(entity.Shards) {
-		if err := entity.ReadParked(view, shard, add); err != nil {
+		if err := entity.ReadDeadLetters(view, shard, add); err != nil {
 			return first, all, fmt.Errorf("read the dead letters of shard %d: %w", shard, err)
 		}
 		if err := r.Registry.ReadUnknown(view, shard, add); err != nil {
@@ -33,7 +33,7 @@ func (r *Replica) CountDeadLetters(most int) (n int, err error) {
 	view := r.Storage.Snapshot()
 	defer r.giveBack(view)
 	for shard := uint16(0); shard < entity.Shards && n < most && err == nil; shard++ {
-		err = entity.ReadParked(view, shard, func(entity.Parked) bool {
+		err = entity.ReadDeadLetters(view, shard, func(entity.DeadLetter) bool {
 			n++
 			return n < most
 		})
@@ -41,15 +41,15 @@ func (r *Replica) CountDeadLetters(most int) (n int, err error) {
 	return n, err
 }
 
-// Owed returns the first event of each entity that a follower still has to handle for a tenant. With
+// PendingEvents returns the first event of each entity that a follower still has to handle for a tenant. With
 // hurry they are tried now, instead of after their delays.
-func (c *Core) Owed(follower string, tenant entity.Tenant, hurry bool) (first []entity.Entry) {
-	to, o := c.Registry.Follower(follower).To(tenant), &c.outbox
+func (c *Core) PendingEvents(follower string, tenant entity.Tenant, hurry bool) (first []entity.JournalEntry) {
+	to, o := c.Registry.Consumer(follower).To(tenant), &c.outbox
 	var retries []func()
 	o.mu.Lock()
 	for of, q := range o.pairs {
 		if t, waits := q.tells[0], q.waits; of.to == to {
-			if first = append(first, entity.Entry{Ref: t.From, Seq: t.Number}); hurry {
+			if first = append(first, entity.JournalEntry{Ref: t.From, Seq: t.Number}); hurry {
 				retries = append(retries, func() { o.retry(q, t, waits) })
 			}
 		}

@@ -8,7 +8,7 @@
 // seed.
 //
 // A Core stands on a Replica, which only reads: queries, positions, the index. In a cluster every node has a Replica,
-// and the leader also has a Core, whose commits go through a SharedLog. A Reader is a Replica for production.
+// and the leader also has a Core, whose commits go through a ReplicatedLog. A Reader is a Replica for production.
 //
 // The life of a command:
 //

@@ -12,9 +12,9 @@ import (
 // Features bound their work in rows, and may be wrong about what a row costs. A door charges a request only when it
 // is answered, and knows nothing of its tells. So the time of each slow Step counts against its caller here, at once.
 
-var effortPerMinute = entity.NewSpan("effort_per_minute", 6*time.Second, entity.Setting[time.Duration]{Least: time.Second, Most: entity.Unlimited,
-	In:    map[string]time.Duration{"dev": entity.Unlimited, "bench": entity.Unlimited},
-	About: "is how long one person's slow commands may run, half of it at once, and as much again for the work that follows from them. 6 s: a tenth of a core."})
+var effortPerMinute = entity.NewDuration("effort_per_minute", 6*time.Second, entity.Setting[time.Duration]{Min: time.Second, Max: entity.Unlimited,
+	Profiles: map[string]time.Duration{"dev": entity.Unlimited, "bench": entity.Unlimited},
+	About:    "is how long one person's slow commands may run, half of it at once, and as much again for the work that follows from them. 6 s: a tenth of a core."})
 
 const (
 	// slowStep is from when a Step counts. That of a message takes a thousandth of it.

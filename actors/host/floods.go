@@ -49,7 +49,7 @@ func (o *outbox) startAs(q *pairQueue, by entity.Ref) bool {
 		f = &flood{of: by}
 		o.floods[by] = f
 	}
-	if q.held = f.running >= o.core.MaxTellsOfOne; q.held {
+	if q.held = f.running >= o.core.MaxTellsPerCaller; q.held {
 		f.waiting = append(f.waiting, q)
 		return false
 	}
@@ -97,7 +97,7 @@ func (o *outbox) nextOfFlood(t *entity.Tell) *entity.Tell {
 	}
 	f := q.runsIn
 	q.runsIn = nil
-	for f.running--; len(f.waiting) > 0 && f.running < o.core.MaxTellsOfOne; {
+	for f.running--; len(f.waiting) > 0 && f.running < o.core.MaxTellsPerCaller; {
 		next := f.waiting[0]
 		if f.waiting[0], f.waiting = nil, f.waiting[1:]; next.held && o.startAs(next, f.of) {
 			return next.tells[0]
@@ -112,7 +112,7 @@ func (o *outbox) nextOfFlood(t *entity.Tell) *entity.Tell {
 // countLong notes a change of whether a pair has more tells in the store than in memory. o.mu is held.
 func (o *outbox) countLong(of pair, was, is bool) {
 	switch {
-	case was == is || of.to.Outside():
+	case was == is || of.to.IsExternal():
 	case is:
 		o.long[of.from]++
 	case o.long[of.from] == 1:

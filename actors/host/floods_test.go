@@ -9,7 +9,7 @@ import (
 
 // flooded has somebody tell ten counters, of which two may run at a time.
 func flooded(t *testing.T) *node {
-	n := newNode(t, func(c *Config) { c.MaxTellsOfOne = 2 })
+	n := newNode(t, func(c *Config) { c.MaxTellsPerCaller = 2 })
 	var acts []*Act
 	for to := range uint64(10) {
 		acts = append(acts, To(10+to, Add("a")))

@@ -15,15 +15,15 @@ import (
 	"kith/actors/mutant"
 )
 
-// A Follower handles the events that a feature follows (see entity.Follower).
-type Follower interface {
+// A Consumer handles the events that a feature follows (see entity.Consumer).
+type Consumer interface {
 	// Wants reports whether it handles the events of a tenant. It must return at once, because
 	// commits wait for it.
 	Wants(t entity.Tenant) bool
 	// Handle starts to handle an event and returns at once. It calls done from another goroutine.
 	// After an error the event is handled again later, for as long as the tenant's policy allows.
 	// The events of an entity come one at a time and in order, unless it has Together. One may come twice.
-	Handle(e entity.Entry, done func(error))
+	Handle(e entity.JournalEntry, done func(error))
 }
 
 // followers are all followers of a Core. The committer writes a row with the events that they want
@@ -42,8 +42,8 @@ type followers struct {
 // follower goes on with the next commits, and the journal stays short.
 type following struct {
 	core *Core
-	*entity.Follower
-	does Follower
+	*entity.Consumer
+	does Consumer
 
 	come   atomic.Pointer[entity.Progress] // everything up to here was handled or is in the outbox
 	stored atomic.Pointer[entity.Progress] // the same in the latest commit
@@ -110,20 +110,20 @@ const (
 
 // follow starts the followers where they were at the last commit. A new one begins now, or with the
 // oldest event of all logs. That must be durable before anything happens.
-func (c *Core) follow(view entity.Reader, at entity.Moment) error {
+func (c *Core) follow(view entity.Reader, at entity.CommitMeta) error {
 	fs := &c.followers
 	fs.core, fs.byName = c, map[string]*following{}
 	if c.indexing != nil && c.shared != nil {
 		kept, _ := c.keptAfter(at)
 		fs.dropped.Store(kept) // At most, as an earlier leader has stored.
 	}
-	before, begins := at.Followers, false
-	for _, name := range slices.Sorted(maps.Keys(c.Followers)) {
-		declared := c.Registry.Follower(name)
+	before, begins := at.Consumers, false
+	for _, name := range slices.Sorted(maps.Keys(c.Consumers)) {
+		declared := c.Registry.Consumer(name)
 		if declared == nil {
 			return fmt.Errorf("no feature has the follower %s", name)
 		}
-		f := &following{core: c, Follower: declared, does: c.Followers[name], lines: map[entity.Ref]*eventLine{}, more: -1}
+		f := &following{core: c, Consumer: declared, does: c.Consumers[name], lines: map[entity.Ref]*eventLine{}, more: -1}
 		if i := slices.IndexFunc(before, func(p *entity.Progress) bool { return p.Follower == name }); i >= 0 {
 			f.come.Store(before[i])
 		} else {
@@ -139,13 +139,13 @@ func (c *Core) follow(view entity.Reader, at entity.Moment) error {
 	if !begins {
 		return nil
 	}
-	at.Followers = fs.progress() // The time stays: nothing says yet that it is right.
-	return c.commit([]entity.Write{entity.StampRow(c.stamp, at)})
+	at.Consumers = fs.progress() // The time stays: nothing says yet that it is right.
+	return c.commit([]entity.Write{entity.RevisionRow(c.stamp, at)})
 }
 
 // beginning returns a key before all logs for a follower that wants the past.
 func (f *following) beginning() []byte {
-	if f.Past {
+	if f.Backfill {
 		return []byte{0}
 	}
 	return nil
@@ -183,14 +183,14 @@ func (fs *followers) indexed() (commit uint64, any bool) {
 // note adds an event to the journal if somebody wants it.
 func (fs *followers) note(e *entity.Event) {
 	c := fs.core
-	wanted := c.tails.any.Load() || c.indexing != nil && (c.indexer != nil || c.shared != nil) && c.indexing.Follows(e.Type.Number)
+	wanted := c.tails.any.Load() || c.indexing != nil && (c.indexer != nil || c.shared != nil) && c.indexing.Consumes(e.Type.Number)
 	for _, f := range fs.all {
-		if f.BeginsWith(e.Type.Number) {
+		if f.StartsWith(e.Type.Number) {
 			f.beginIn(e.Ref.Tenant)
 		}
-		if f.hasBegun(e.Ref.Tenant) && f.Follows(e.Type.Number) && f.does.Wants(e.Ref.Tenant) {
+		if f.hasBegun(e.Ref.Tenant) && f.Consumes(e.Type.Number) && f.does.Wants(e.Ref.Tenant) {
 			wanted = true
-			f.wanted.Store(e.Stamp)
+			f.wanted.Store(e.Revision)
 		}
 	}
 	if wanted {
@@ -245,12 +245,12 @@ func (f *following) read() {
 	}
 	view := f.core.Storage.Snapshot()
 	defer f.core.giveBack(view)
-	var events []entity.Entry
+	var events []entity.JournalEntry
 	before, stuckAt := f.commit, f.stuckAt
 	if durable := min(f.core.published.Load(), f.core.journaled.Load()); f.wanted.Load() <= f.commit { // Read in this order.
 		f.commit = max(f.commit, durable) // The events in between are for others.
 	}
-	err := entity.ReadJournal(view, f.commit, func(commit uint64, all []entity.Entry) bool {
+	err := entity.ReadJournal(view, f.commit, func(commit uint64, all []entity.JournalEntry) bool {
 		for _, e := range all {
 			// What is still ahead in the logs will be found there.
 			if f.wants(e) && (f.walked == nil || e.Before(f.walked)) {
@@ -284,7 +284,7 @@ func (f *following) endure(view entity.Reader, err error) {
 		from, last := f.commit, f.core.journaled.Load()
 		for step := uint64(1); err != nil && f.commit < last; step *= 2 {
 			f.commit = min(last, f.commit+step)
-			err = entity.ReadJournal(view, f.commit, func(uint64, []entity.Entry) bool { return false })
+			err = entity.ReadJournal(view, f.commit, func(uint64, []entity.JournalEntry) bool { return false })
 		}
 		f.stuckAt, f.walked = 0, f.beginning()
 		f.core.metrics.skipped.Add(float64(f.commit - from))
@@ -298,8 +298,8 @@ func (f *following) behind() float64 {
 }
 
 // wants reports whether the follower handles an event.
-func (f *following) wants(e entity.Entry) bool {
-	return f.Follows(e.Type) && f.core.policies[e.Ref.Tenant] != nil && f.hasBegun(e.Ref.Tenant) && f.does.Wants(e.Ref.Tenant)
+func (f *following) wants(e entity.JournalEntry) bool {
+	return f.Consumes(e.Type) && f.core.policies[e.Ref.Tenant] != nil && f.hasBegun(e.Ref.Tenant) && f.does.Wants(e.Ref.Tenant)
 }
 
 // room returns how many events may be read, and how many of the past. If there is no room, read
@@ -308,8 +308,8 @@ func (f *following) room() (all, past int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	most := maxFollowed
-	if f.Together {
-		most = entity.MaxTogether
+	if f.Concurrent {
+		most = entity.MaxConcurrentEvents
 	}
 	if f.held >= most {
 		f.more = maxFollowed / 2
@@ -319,9 +319,9 @@ func (f *following) room() (all, past int) {
 
 // readLogs adds events of the past, in the order of their keys. It reads the same view as the
 // journal: whatever comes later is in the journal, after the key at which this ends.
-func (f *following) readLogs(view entity.Reader, events []entity.Entry, room int) ([]entity.Entry, error) {
+func (f *following) readLogs(view entity.Reader, events []entity.JournalEntry, room int) ([]entity.JournalEntry, error) {
 	rows, ended := 0, true
-	err := entity.ReadLogs(view, f.walked, func(key entity.Key, e entity.Entry) bool {
+	err := entity.ReadLogs(view, f.walked, func(key entity.Key, e entity.JournalEntry) bool {
 		f.walked = slices.Clone(key)
 		if f.wants(e) {
 			events = append(events, e)
@@ -349,13 +349,13 @@ func (f *following) failed(err error) {
 
 // add puts the events of a page into their lines, and begins with those that are first. Events from
 // recent on are of the past.
-func (f *following) add(events []entity.Entry, recent, room int) {
+func (f *following) add(events []entity.JournalEntry, recent, room int) {
 	p := &page{until: &entity.Progress{Follower: f.Name, Commit: f.commit, Read: f.walked, StuckAt: f.stuckAt}, left: len(events)}
 	if f.core.Mutant.Is(mutant.ConsumerAhead) {
 		f.come.Store(p.until)
 	}
 	type first struct {
-		entity.Entry
+		entity.JournalEntry
 		line *eventLine
 	}
 	var begun []first
@@ -369,7 +369,7 @@ func (f *following) add(events []entity.Entry, recent, room int) {
 		f.more = maxFollowed / 2
 	}
 	for i, e := range events {
-		if f.Together {
+		if f.Concurrent {
 			break
 		}
 		if l := f.queue(e, lined{e.Seq, p, i >= recent}); l != nil {
@@ -379,15 +379,15 @@ func (f *following) add(events []entity.Entry, recent, room int) {
 	f.proceed()
 	f.mu.Unlock()
 	for _, b := range begun {
-		f.begin(b.Entry, b.line)
+		f.begin(b.JournalEntry, b.line)
 	}
-	for i := 0; f.Together && i < len(events); i++ {
+	for i := 0; f.Concurrent && i < len(events); i++ {
 		f.beginBeside(events[i], p)
 	}
 }
 
 // queue adds an event to its line. If it is to be handled now, it returns the line. f.mu is held.
-func (f *following) queue(e entity.Entry, one lined) *eventLine {
+func (f *following) queue(e entity.JournalEntry, one lined) *eventLine {
 	l := f.lines[e.Ref]
 	last, waits := uint64(0), l != nil
 	if waits {
@@ -403,7 +403,7 @@ func (f *following) queue(e entity.Entry, one lined) *eventLine {
 	f.lines[e.Ref] = l
 	l.events = append(l.events, one)
 	if l.moved {
-		f.store(e.Ref, l, f.Owed(e, f.core.Now()))
+		f.store(e.Ref, l, f.RetryTell(e, f.core.Now()))
 	}
 	if waits {
 		return nil
@@ -412,13 +412,13 @@ func (f *following) queue(e entity.Entry, one lined) *eventLine {
 }
 
 // begin handles the first event of a line.
-func (f *following) begin(e entity.Entry, l *eventLine) {
+func (f *following) begin(e entity.JournalEntry, l *eventLine) {
 	f.handle(e, func(err error, panicked bool) { f.ended(e, l, err, panicked) })
 }
 
 // handle calls the follower. A panic counts as a failure. Its value may contain the text of a
 // message, so only its type is logged.
-func (f *following) handle(e entity.Entry, done func(err error, panicked bool)) {
+func (f *following) handle(e entity.JournalEntry, done func(err error, panicked bool)) {
 	defer func() {
 		if p := recover(); p != nil {
 			f.core.metrics.panics.Inc()
@@ -435,7 +435,7 @@ var errPanicked = errors.New("the follower has panicked at this event; the serve
 
 // ended goes on after the first event of a line was handled. If that has failed, the line moves to
 // the outbox.
-func (f *following) ended(e entity.Entry, l *eventLine, err error, panicked bool) {
+func (f *following) ended(e entity.JournalEntry, l *eventLine, err error, panicked bool) {
 	f.mu.Lock()
 	if err != nil && !l.moved && l.isFirst(e) {
 		f.move(e.Ref, l)
@@ -458,7 +458,7 @@ func (f *following) ended(e entity.Entry, l *eventLine, err error, panicked bool
 	}
 }
 
-func (l *eventLine) isFirst(e entity.Entry) bool {
+func (l *eventLine) isFirst(e entity.JournalEntry) bool {
 	return len(l.events) > 0 && l.events[0].seq == e.Seq
 }
 
@@ -485,7 +485,7 @@ func (f *following) moveLate() {
 func (f *following) move(ref entity.Ref, l *eventLine) {
 	l.moved = true
 	for i, one := range l.events {
-		t := f.Owed(entity.Entry{Ref: ref, Seq: one.seq}, f.core.Now())
+		t := f.RetryTell(entity.JournalEntry{Ref: ref, Seq: one.seq}, f.core.Now())
 		if i == 0 {
 			l.first = t
 			f.core.outbox.adopt(t)

@@ -21,18 +21,18 @@ type office struct {
 }
 
 type handling struct {
-	entity.Entry
+	entity.JournalEntry
 	done func(error)
 }
 
 func (o *office) Wants(entity.Tenant) bool { return true }
 
-func (o *office) Handle(e entity.Entry, done func(error)) {
+func (o *office) Handle(e entity.JournalEntry, done func(error)) {
 	o.asked = append(o.asked, fmt.Sprint(e.Ref.ID, "/", e.Seq))
 	o.open = append(o.open, handling{e, done})
 }
 
-func (o *office) Answer(q *entity.Question, done func()) {
+func (o *office) Answer(q *entity.PendingAsk, done func()) {
 	o.questions = append(o.questions, appeal{q, done})
 }
 
@@ -46,7 +46,7 @@ func (o *office) judge(verdict string, err *entity.Error) {
 
 // An appeal is a question to the outside.
 type appeal struct {
-	*entity.Question
+	*entity.PendingAsk
 	done func()
 }
 
@@ -61,7 +61,7 @@ func (o *office) finish(err error) {
 func newOffice(t *testing.T) (*node, *office) {
 	t.Helper()
 	o := &office{}
-	return newNode(t, func(c *Config) { c.Followers, c.Adviser = map[string]Follower{"clerk": o}, o }), o
+	return newNode(t, func(c *Config) { c.Consumers, c.Resolver = map[string]Consumer{"clerk": o}, o }), o
 }
 
 func (o *office) want(t *testing.T, what string, want ...string) {
@@ -119,13 +119,13 @@ func TestWithoutFollowersTheJournalIsEmpty(t *testing.T) {
 	n.settle()
 	n.wantJournal("without followers", 0)
 	o := &office{}
-	n.config.Followers = map[string]Follower{"clerk": o}
+	n.config.Consumers = map[string]Consumer{"clerk": o}
 	n.start()
 	n.submit("a", 1, Say("y"))
 	n.submit("b", 2, Add("a")) // It is no event.
 	n.settle()
 	o.want(t, "a follower that does not want the past", "1/2")
-	n.config.Followers = nil
+	n.config.Consumers = nil
 	n.start()
 	n.Tick()
 	n.settle()
@@ -179,12 +179,12 @@ func TestAHurriedEventIsTriedAtOnceAndNotAgainAfterItsDelay(t *testing.T) {
 	n.settle()
 	tenant, _ := n.Tenant("acme")
 	name := n.followers.all[0].Name
-	if mine, others := n.Owed(name, tenant, false), n.Owed(name, tenant+1, true); len(mine) != 1 || len(others) != 0 {
+	if mine, others := n.PendingEvents(name, tenant, false), n.PendingEvents(name, tenant+1, true); len(mine) != 1 || len(others) != 0 {
 		t.Errorf("owed: %v, and to another tenant %v", mine, others)
 	}
 	o.want(t, "before", "1/1")
-	n.Owed(name, tenant, true)
-	n.Owed(name, tenant, true)
+	n.PendingEvents(name, tenant, true)
+	n.PendingEvents(name, tenant, true)
 	n.settle()
 	o.want(t, "hurried twice", "1/1")
 	n.pass(time.Second)
@@ -274,13 +274,13 @@ func TestEventsWaitForTheirFollower(t *testing.T) {
 	n.settle()
 	o.finish(errBusy)
 	n.settle()
-	n.config.Followers = nil
+	n.config.Consumers = nil
 	n.start()
 	n.pass(TaskGiveUp.Of(n.config.Tenants["acme"]) + time.Hour)
 	n.settle()
 	n.wantRows("with nobody", 1, 0, 0)
 	o.asked, o.open = nil, nil
-	n.config.Followers = map[string]Follower{"clerk": o}
+	n.config.Consumers = map[string]Consumer{"clerk": o}
 	n.start()
 	o.want(t, "when there is somebody, old as it is", "1/1")
 	o.finish(nil)
@@ -336,7 +336,7 @@ type clumsy struct {
 	at uint64
 }
 
-func (c clumsy) Handle(e entity.Entry, done func(error)) {
+func (c clumsy) Handle(e entity.JournalEntry, done func(error)) {
 	c.office.Handle(e, done)
 	if e.Seq == c.at {
 		panic("it has a bug")
@@ -345,7 +345,7 @@ func (c clumsy) Handle(e entity.Entry, done func(error)) {
 
 func TestAnEventAtWhichAFollowerPanicsBecomesADeadLetter(t *testing.T) {
 	o := &office{}
-	n := newNode(t, func(c *Config) { c.Followers = map[string]Follower{"clerk": clumsy{o, 2}} })
+	n := newNode(t, func(c *Config) { c.Consumers = map[string]Consumer{"clerk": clumsy{o, 2}} })
 	n.submit("a", 1, Say("milk"), Say("bread"), Say("salt"))
 	n.settle()
 	o.finish(nil)
@@ -429,7 +429,7 @@ func TestADamagedRowHoldsTheJournalForThreeDays(t *testing.T) {
 
 func TestAFollowerSleepsThroughEventsForOthers(t *testing.T) {
 	n, o := newOffice(t)
-	if _, err := n.Tail(TailQuestion{Who: "operator"}); err != nil { // From now on all events are in the journal.
+	if _, err := n.Tail(TailRequest{Who: "operator"}); err != nil { // From now on all events are in the journal.
 		t.Fatal(err)
 	}
 	n.submit("a", 1, Note(1))

@@ -27,7 +27,7 @@ type headShard struct {
 // published since get returned it. The reader keeps the pointer, and so notices if the head
 // was removed from the cache meanwhile.
 type head struct {
-	entity.Standing
+	entity.LogState
 	known bool
 }
 
@@ -42,22 +42,22 @@ func (h *heads) moved(e *entity.Event) {
 	defer s.mu.Unlock()
 	switch at := s.of[e.Ref]; {
 	case at == nil:
-	case e.Leaving != 0 || e.Audience != nil && at.known && at.Named == e.Audience.Watchers:
+	case e.LastFor != 0 || e.Audience != nil && at.known && at.PushToMembers == e.Audience.Subscribers:
 		delete(s.of, e.Ref)
 	default:
-		at.Seq, at.Stamp = e.Seq, e.Stamp
+		at.Seq, at.Revision = e.Seq, e.Revision
 	}
 }
 
 // get returns the head of a log, if it is known. If not, room is where put stores it.
-func (h *heads) get(ref entity.Ref) (known entity.Standing, room *head) {
+func (h *heads) get(ref entity.Ref) (known entity.LogState, room *head) {
 	s := h.shard(ref)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	at := s.of[ref]
 	switch {
 	case at != nil && at.known:
-		return at.Standing, nil
+		return at.LogState, nil
 	case at != nil:
 		return known, at
 	case s.of == nil:
@@ -76,7 +76,7 @@ func (h *heads) get(ref entity.Ref) (known entity.Standing, room *head) {
 
 // put stores a head that was read after get returned room for it, unless it was removed
 // meanwhile. It returns the newer of what was read and what was published since.
-func (h *heads) put(ref entity.Ref, room *head, read entity.Standing) entity.Standing {
+func (h *heads) put(ref entity.Ref, room *head, read entity.LogState) entity.LogState {
 	s := h.shard(ref)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -84,8 +84,8 @@ func (h *heads) put(ref entity.Ref, room *head, read entity.Standing) entity.Sta
 		return read
 	}
 	if room.Seq > read.Seq {
-		read.Seq, read.Stamp = room.Seq, room.Stamp
+		read.Seq, read.Revision = room.Seq, room.Revision
 	}
-	room.Standing, room.known = read, true
+	room.LogState, room.known = read, true
 	return read
 }

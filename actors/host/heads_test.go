@@ -12,8 +12,8 @@ func TestAHeadThatWasReadBeforeItWasForgottenIsNotRemembered(t *testing.T) {
 	var h heads
 	ref := entity.Conversation(1, 5)
 	_, room := h.get(ref)
-	old := entity.Standing{Seq: 3, Stamp: 3, Named: true}
-	h.moved(&entity.Event{Ref: ref, Seq: 4, Stamp: 4, Leaving: 7, Audience: &entity.Audience{Users: []uint64{7}}})
+	old := entity.LogState{Seq: 3, Revision: 3, PushToMembers: true}
+	h.moved(&entity.Event{Ref: ref, Seq: 4, Revision: 4, LastFor: 7, Audience: &entity.Audience{Users: []uint64{7}}})
 	h.get(ref)
 	h.put(ref, room, old)
 	if at, room := h.get(ref); room == nil && at.Seq < 4 {

@@ -38,7 +38,7 @@ type Host struct {
 }
 
 type sharing struct {
-	log   SharedLog
+	log   ReplicatedLog
 	begun chan struct{}
 }
 
@@ -67,7 +67,7 @@ func Start(cfg Config) (*Host, error) {
 }
 
 // Lead runs the entities until Stop. log is nil on a single node. If a commit fails, the Host calls lost and commits no more.
-func (r *Reader) Lead(log SharedLog, lost func(error)) (*Host, error) {
+func (r *Reader) Lead(log ReplicatedLog, lost func(error)) (*Host, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	h := &Host{
 		reader: r, lost: lost, stop: cancel,
@@ -92,8 +92,8 @@ func (r *Reader) Lead(log SharedLog, lost func(error)) (*Host, error) {
 	return h, nil
 }
 
-// Share makes a single node commit through the log of a cluster. It returns when everything from before is published.
-func (h *Host) Share(log SharedLog) {
+// Replicate makes a single node commit through the log of a cluster. It returns when everything from before is published.
+func (h *Host) Replicate(log ReplicatedLog) {
 	s := &sharing{log, make(chan struct{})}
 	h.sharing.Store(s)
 	actors{h}.Wake()
@@ -212,18 +212,18 @@ func (h *Host) tick(ctx context.Context) {
 type actors struct{ *Host }
 
 // Spawn starts an actor for the entity.
-func (a actors) Spawn(b *Box) {
+func (a actors) Spawn(b *Activation) {
 	props := actor.PropsFromProducer(func() actor.Actor { return &turns{box: b, workers: a.workers} },
 		actor.WithDispatcher(a.workers), actor.WithMailbox(actor.UnboundedLockfree()))
 	b.Handle = a.system.Root.Spawn(props)
 }
 
 // Send puts a job into the entity's mailbox.
-func (a actors) Send(b *Box, j *Job) { a.system.Root.Send(b.Handle.(*actor.PID), j) }
+func (a actors) Send(b *Activation, j *Job) { a.system.Root.Send(b.Handle.(*actor.PID), j) }
 
 // Stop ends the actor of a box that has no jobs left. Messages that were sent after a stop
 // would be lost.
-func (a actors) Stop(b *Box) { a.system.Root.Stop(b.Handle.(*actor.PID)) }
+func (a actors) Stop(b *Activation) { a.system.Root.Stop(b.Handle.(*actor.PID)) }
 
 // Wake tells the committing goroutine that the queues are not empty.
 func (a actors) Wake() {
@@ -241,7 +241,7 @@ func (actors) After(d time.Duration, f func()) func() bool { return time.AfterFu
 
 // turns is the actor of an entity. All behaviour of features is in the registry.
 type turns struct {
-	box     *Box
+	box     *Activation
 	workers *workers
 	ran     int
 }

@@ -30,7 +30,7 @@ type IndexStore interface {
 // whatever is left of an index after a crash fits its place, and each node of a cluster can have an index of its own.
 type indexer struct {
 	of *Replica
-	*entity.Follower
+	*entity.Consumer
 
 	come    atomic.Pointer[entity.Progress] // as it is stored in the index; Read is set while the index is being built
 	current atomic.Int64                    // up to when it has all events, by Clock.Elapsed
@@ -66,18 +66,18 @@ const (
 )
 
 // openIndex continues the index where it was, or begins a new one. last is the moment of the store's last commit.
-func (r *Replica) openIndex(stamp uint64, last entity.Moment) error {
+func (r *Replica) openIndex(stamp uint64, last entity.CommitMeta) error {
 	if r.Index == nil || r.indexing == nil {
 		return nil
 	}
-	ix := &indexer{of: r, Follower: r.indexing, hurry: make(chan struct{}, 1)}
+	ix := &indexer{of: r, Consumer: r.indexing, hurry: make(chan struct{}, 1)}
 	ix.spent = prometheus.NewCounter(prometheus.CounterOpts{Name: "kith_index_work_seconds_total", Help: "Time in which the search index was being written."})
 	ix.begun = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "kith_index_builds_total", Help: "How often the search index was begun anew."}, []string{"because"})
 	ix.current.Store(int64(r.Clock.Elapsed()))
 	r.indexer = ix
 	view := r.Index.Snapshot()
 	val, found, err := view.Get(ix.progressKey())
-	err = errors.Join(err, entity.ReadNews(view, func(ref entity.Ref, news entity.News) {
+	err = errors.Join(err, entity.ReadIndexDeltas(view, func(ref entity.Ref, news entity.IndexDelta) {
 		ch := ix.chores.of(ref, r.Clock.Elapsed())
 		ch.news, ch.stored = news, true
 	}))
@@ -98,12 +98,12 @@ func (r *Replica) openIndex(stamp uint64, last entity.Moment) error {
 }
 
 // keptAfter returns the commit after which the journal has everything, if the store knows the follower.
-func (r *Replica) keptAfter(last entity.Moment) (commit uint64, known bool) {
-	i := slices.IndexFunc(last.Followers, func(p *entity.Progress) bool { return p.Follower == r.indexing.Name })
+func (r *Replica) keptAfter(last entity.CommitMeta) (commit uint64, known bool) {
+	i := slices.IndexFunc(last.Consumers, func(p *entity.Progress) bool { return p.Follower == r.indexing.Name })
 	if i < 0 {
 		return 0, false
 	}
-	return last.Followers[i].Commit, true
+	return last.Consumers[i].Commit, true
 }
 
 // Indexed returns the last commit that the index has read, and false if the node has none.
@@ -143,7 +143,7 @@ func (r *Replica) IndexStatus() (s IndexStatus, ok bool) {
 	}
 	come := r.indexer.come.Load()
 	if s.Built = 1; come.Read != nil {
-		s.Built = min(entity.ShareBefore(come.Read), 0.99)
+		s.Built = min(entity.FractionBefore(come.Read), 0.99)
 	} else if r.indexer.builds.Load() {
 		s.Built = 0.99
 	}
@@ -178,7 +178,7 @@ func (r *Replica) cleanIndex(commit uint64) bool {
 	ix := r.indexer
 	ix.commit(func() []entity.Write { return ix.chores.dropChanged(commit) })
 	ix.mu.Lock()
-	if ix.come.Load().Commit < commit && len(ix.chores.all) >= r.MaxChores {
+	if ix.come.Load().Commit < commit && len(ix.chores.all) >= r.MaxIndexJobs {
 		if err := ix.restart(indexFlooded, r.published.Load()); err != nil {
 			r.Fatal(err)
 		}
@@ -256,23 +256,23 @@ var errJournalDropped = errors.New("the journal begins after the place of the in
 // readPage finds the next chores, and moves until past them. That is quick, so it does not wait for those that it has.
 func (ix *indexer) readPage(until *entity.Progress) (whole bool, err error) {
 	c := ix.of
-	if len(ix.chores.all) >= c.MaxChores {
+	if len(ix.chores.all) >= c.MaxIndexJobs {
 		return false, nil
 	}
 	view, now, events := c.Storage.Snapshot(), c.Clock.Elapsed(), 0
 	defer c.giveBack(view)
-	_, last, _ := entity.ReadStamp(view) // Whoever needs that row reports its damage.
+	_, last, _ := entity.ReadRevision(view) // Whoever needs that row reports its damage.
 	if kept, _ := c.keptAfter(last); kept > until.Commit {
 		return false, errJournalDropped
 	}
-	err = entity.ReadJournal(view, until.Commit, func(commit uint64, all []entity.Entry) bool {
+	err = entity.ReadJournal(view, until.Commit, func(commit uint64, all []entity.JournalEntry) bool {
 		for _, e := range all {
-			if ix.Follows(e.Type) && e.Ref.Kind == ix.Index.On {
+			if ix.Consumes(e.Type) && e.Ref.Kind == ix.Index.On {
 				ch := ix.chores.of(e.Ref, now)
 				if len(ch.news.Changes) == 0 {
 					ch.changed = commit
 				}
-				c.Registry.Note(&ch.news, e)
+				c.Registry.AddToDelta(&ch.news, e)
 			}
 		}
 		until.Commit, events = commit, events+len(all)
@@ -289,7 +289,7 @@ func (ix *indexer) readLogs(view entity.Reader, until *entity.Progress, now time
 	for logs := 0; until.Read != nil && logs < maxIndexedLogs; logs++ {
 		ref, next, err := entity.NextLog(view, until.Read)
 		if ix.of.noteRead(ref, err); err != nil { // `kith verify` says what is lost.
-			next = entity.PastShard(until.Read)
+			next = entity.SkipShard(until.Read)
 		} else if next != nil && ref.Kind == ix.Index.On {
 			ch := ix.chores.of(ref, now)
 			ch.news.Last, ch.walked = math.MaxUint64, true

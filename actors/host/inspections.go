@@ -10,13 +10,13 @@ import (
 // inspectPatience is how long Inspect waits for its commit. 10 s: the slowest disks need less.
 const inspectPatience = 10 * time.Second
 
-// Inspect records that an operator is going to look at data about people. It returns when that is durable.
-func (c *Core) Inspect(i entity.Inspection) error {
+// RecordAudit records that an operator is going to look at data about people. It returns when that is durable.
+func (c *Core) RecordAudit(i entity.AuditRecord) error {
 	c.inspecting.Lock()
 	defer c.inspecting.Unlock()
 	last := uint64(0)
 	view := c.Storage.Snapshot()
-	err := entity.ReadInspections(view, func(number uint64, _ entity.Inspection) bool {
+	err := entity.ReadAuditLog(view, func(number uint64, _ entity.AuditRecord) bool {
 		last = number
 		return false
 	})
@@ -34,11 +34,11 @@ func (c *Core) Inspect(i entity.Inspection) error {
 	}
 }
 
-// Inspections returns the latest inspections, the last one first.
-func (r *Replica) Inspections(limit int) (latest []entity.Inspection, err error) {
+// AuditLog returns the latest inspections, the last one first.
+func (r *Replica) AuditLog(limit int) (latest []entity.AuditRecord, err error) {
 	view := r.Storage.Snapshot()
 	defer r.giveBack(view)
-	err = entity.ReadInspections(view, func(_ uint64, i entity.Inspection) bool {
+	err = entity.ReadAuditLog(view, func(_ uint64, i entity.AuditRecord) bool {
 		latest = append(latest, i)
 		return len(latest) < limit
 	})

@@ -12,7 +12,7 @@ import (
 // asks submits a query of a user, and has its answer noted.
 func (n *node) asks(tenant, user string, gone func() bool) {
 	call := n.callBy(n.caller(tenant, user), &LookRequest{CounterId: 1, Acts: []*Act{Get("a")}})
-	call.Gone = gone
+	call.Canceled = gone
 	n.Submit(call, func(r entity.Result) {
 		said := "ok"
 		if r.Err != nil {
@@ -228,7 +228,7 @@ func TestSlowQuestionsOfOneUserLeaveWorkersForOthers(t *testing.T) {
 
 func TestTheTimeOfAStepIsInItsResult(t *testing.T) {
 	n := newNode(t)
-	n.Observe = func(*Box, *Job, entity.Turn, *entity.Outcome) { n.elapsed += time.Second }
+	n.Observe = func(*Activation, *Job, entity.Env, *entity.Outcome) { n.elapsed += time.Second }
 	var took time.Duration
 	n.Submit(n.callBy(n.caller("acme", "ann"), &DoRequest{CounterId: 1, Acts: []*Act{Say("x")}}), func(r entity.Result) { took = r.Took })
 	if n.settle(); took != time.Second {
@@ -241,7 +241,7 @@ func TestAQueryOfAClientThatHasWaitedTooLongIsNotRun(t *testing.T) {
 	n := newNode(t)
 	var got entity.Result
 	c := n.call(&LookRequest{CounterId: 1})
-	c.Gone = func() bool { return false }
+	c.Canceled = func() bool { return false }
 	n.Submit(c, func(r entity.Result) { got = r })
 	n.pass(maxQueryTime + 1)
 	if n.settle(); got.Err != errTooSlow {

@@ -12,7 +12,7 @@ const maxBusyLooks = 8
 func (c *Core) LoadedBytes() int64 { return c.loaded.Load() }
 
 // weigh notes that an entity was used, and how much memory it takes. Its job is running, and s.mu is held.
-func (c *Core) weigh(s *shard, b *Box) {
+func (c *Core) weigh(s *shard, b *Activation) {
 	s.byUse.MoveToBack(b.place)
 	if bytes := boxBytes + b.memory.Bytes(); bytes != b.bytes {
 		c.loaded.Add(int64(bytes - b.bytes))
@@ -46,11 +46,11 @@ func (c *Core) shed() {
 }
 
 // idlest returns the entity that was used least recently of those that can be unloaded, or nil. s.mu is held.
-func (s *shard) idlest() *Box {
+func (s *shard) idlest() *Activation {
 	for range min(s.byUse.Len(), maxBusyLooks) {
-		b := s.byUse.Front().Value.(*Box)
+		b := s.byUse.Front().Value.(*Activation)
 		if b.queued == 0 { // No job is running, so its memory may be used here.
-			if b.memory.Durable(b.durable.Load()); !b.memory.Pending() {
+			if b.memory.MarkDurable(b.durable.Load()); !b.memory.Pending() {
 				return b
 			}
 		}

@@ -14,7 +14,7 @@ func TestTheLeastRecentlyUsedEntitiesMakeRoom(t *testing.T) {
 	if first <= boxBytes {
 		t.Fatalf("an entity with an event counts %d bytes", first)
 	}
-	var kept *Box
+	var kept *Activation
 	for i := range n.shards {
 		for _, b := range n.shards[i].boxes {
 			kept = b

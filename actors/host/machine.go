@@ -14,8 +14,8 @@ type machine struct {
 	boot  uint64
 }
 
-// MachineClock returns the Clock of this machine.
-func MachineClock() Clock {
+// SystemClock returns the Clock of this machine.
+func SystemClock() Clock {
 	m := machine{start: time.Now()}
 	if id, err := os.ReadFile("/proc/sys/kernel/random/boot_id"); err == nil {
 		m.boot = max(1, xxhash.Sum64(id))
@@ -33,11 +33,11 @@ func (m machine) Elapsed() time.Duration { return time.Since(m.start) }
 // server. Setting the clock by hand sets the estimate to this value.
 const maxError = 16 * time.Second
 
-// Witness reads from the kernel. What cannot be read is left zero.
-func (m machine) Witness() (w Witness) {
+// Status reads from the kernel. What cannot be read is left zero.
+func (m machine) Status() (w ClockStatus) {
 	var up unix.Timespec
 	if m.boot != 0 && unix.ClockGettime(unix.CLOCK_BOOTTIME, &up) == nil {
-		w.Boot, w.Up = m.boot, time.Duration(up.Nano())
+		w.Boot, w.Uptime = m.boot, time.Duration(up.Nano())
 	}
 	var t unix.Timex
 	_, err := unix.Adjtimex(&t)

@@ -55,7 +55,7 @@ func (r *Replica) Register(to prometheus.Registerer) {
 			return 0
 		}))
 	}
-	for name := range r.Followers {
+	for name := range r.Consumers {
 		gauge("kith_host_follower_behind", "Commits by which a follower is behind its latest event.", prometheus.Labels{"follower": name},
 			func(c *Core) float64 { return c.followers.byName[name].behind() })
 	}
@@ -73,7 +73,7 @@ func (r *Replica) Register(to prometheus.Registerer) {
 	to.MustRegister(m.swept, m.entities, m.tells, m.groups, m.overloaded, m.dropped, m.panics, m.bounds, m.parked, m.unreadable, m.skipped,
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "kith_host_clock_held", Help: "1 while the server does not use the machine's clock, but counts the time itself."},
 			func() float64 {
-				if r.ClockOff() != 0 {
+				if r.ClockOffset() != 0 {
 					return 1
 				}
 				return 0

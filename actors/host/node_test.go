@@ -32,13 +32,13 @@ type node struct {
 
 	wall    time.Time
 	elapsed time.Duration
-	witness Witness
+	witness ClockStatus
 
 	heard []string // what was released, in order
 }
 
 type turn struct {
-	box *Box
+	box *Activation
 	job *Job
 }
 
@@ -94,16 +94,16 @@ func (w watched) Commit(group []entity.Write) error {
 
 // The scheduler.
 
-func (n *node) Spawn(b *Box) { b.Handle = n }
+func (n *node) Spawn(b *Activation) { b.Handle = n }
 
-func (n *node) Send(b *Box, j *Job) {
+func (n *node) Send(b *Activation, j *Job) {
 	if b.Handle == nil {
 		n.t.Errorf("a job for %v, which has been put away", b.Ref())
 	}
 	n.turns = append(n.turns, turn{b, j})
 }
 
-func (n *node) Stop(b *Box) {
+func (n *node) Stop(b *Activation) {
 	b.Handle = nil
 	if slices.ContainsFunc(n.turns, func(t turn) bool { return t.box == b }) {
 		n.t.Errorf("%v is put away with jobs queued", b.Ref())
@@ -134,11 +134,11 @@ func (n *node) After(d time.Duration, f func()) (stop func() bool) {
 
 func (n *node) Now() time.Time         { return n.wall } // Of the machine; the Core's own is n.Core.Now.
 func (n *node) Elapsed() time.Duration { return n.elapsed }
-func (n *node) Witness() Witness       { return n.witness }
+func (n *node) Status() ClockStatus    { return n.witness }
 
 // pass lets time pass by both clocks, and what was due happens.
 func (n *node) pass(d time.Duration) {
-	n.wall, n.elapsed, n.witness.Up = n.wall.Add(d), n.elapsed+d, n.witness.Up+d
+	n.wall, n.elapsed, n.witness.Uptime = n.wall.Add(d), n.elapsed+d, n.witness.Uptime+d
 	due := n.timers
 	n.timers = nil
 	for _, t := range due {
@@ -156,7 +156,7 @@ func (n *node) pass(d time.Duration) {
 
 func (n *node) Published(e *entity.Event) {
 	n.heard = append(n.heard, fmt.Sprintf("%s %d of %d", e.Type.Name, e.Seq, e.Ref.ID))
-	if e.Seq != 0 && e.Stamp == 0 {
+	if e.Seq != 0 && e.Revision == 0 {
 		n.t.Errorf("event %d was published without a stamp", e.Seq)
 	}
 }

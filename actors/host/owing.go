@@ -26,7 +26,7 @@ func (w owing) tooMuch() bool { return w.tells >= maxOwedTells || w.walks >= max
 
 // owe counts a tell that has come (1) or gone (-1). o.mu is held.
 func (o *outbox) owe(t *entity.Tell, n int) {
-	if t.Call.To.Outside() || t.Unknown {
+	if t.Call.To.IsExternal() || t.Unknown {
 		return
 	}
 	if o.sent[t.From] += n; o.sent[t.From] == 0 {
@@ -49,7 +49,7 @@ func (o *outbox) owe(t *entity.Tell, n int) {
 	}
 }
 
-// backlogged is entity.Turn.Backlogged. Urgent methods pass, so that a stolen device cannot prevent its own signing out.
+// backlogged is entity.Env.Backlogged. Urgent methods pass, so that a stolen device cannot prevent its own signing out.
 func (o *outbox) backlogged(c *entity.Call) bool {
 	if o.debtors.Load() == 0 || c.Method.Urgent || c.Method.Internal {
 		return false
@@ -70,7 +70,7 @@ const (
 )
 
 // putsOff reports whether a timer that is due has to stay in the store. passed counts those of this tick that yield.
-func (o *outbox) putsOff(d *entity.Due, passed map[entity.Ref]int) bool {
+func (o *outbox) putsOff(d *entity.DueTimer, passed map[entity.Ref]int) bool {
 	if m := o.core.Registry.ByName(d.Method()); m == nil || !m.Yields {
 		return false
 	}

@@ -16,7 +16,7 @@ type reader struct {
 	most int                   // events that were being handled at once
 }
 
-func (r *reader) Handle(e entity.Entry, done func(error)) {
+func (r *reader) Handle(e entity.JournalEntry, done func(error)) {
 	if e.Seq > r.last[e.Ref]+1 {
 		r.t.Fatalf("event %d of %s came after %d", e.Seq, e.Ref, r.last[e.Ref])
 	}
@@ -46,7 +46,7 @@ func TestANewFollowerReadsAllLogsWhileItFollows(t *testing.T) {
 	say(long, 5*maxPast) // One log does not fit into the memory.
 	n.settle()
 	r := &reader{office: &office{}, t: t, last: map[entity.Ref]uint64{}}
-	n.config.Followers = map[string]Follower{"historian": r}
+	n.config.Consumers = map[string]Consumer{"historian": r}
 	n.start()
 	for i := 0; i < 3000 || len(r.open) > 0; i++ {
 		if i%500 == 499 && i < 2000 {

@@ -13,8 +13,8 @@ func (r *Replica) Query(call *entity.Call, done func(entity.Result)) {
 		return
 	}
 	asked := r.Clock.Elapsed()
-	r.ask(call.Caller, forQueries, call.Gone, func(refusal *entity.Error) {
-		if refusal == nil && call.Gone != nil && r.Clock.Elapsed()-asked > maxQueryTime {
+	r.ask(call.Caller, forQueries, call.Canceled, func(refusal *entity.Error) {
+		if refusal == nil && call.Canceled != nil && r.Clock.Elapsed()-asked > maxQueryTime {
 			r.metrics.overloaded.Inc()
 			refusal = errTooSlow
 		}
@@ -24,10 +24,10 @@ func (r *Replica) Query(call *entity.Call, done func(entity.Result)) {
 		}
 		view, began := r.reader(call.To), r.Clock.Elapsed()
 		defer r.giveBack(view)
-		read := &reading{store: meter{Reader: view}, index: lazyIndex{of: r}, warden: warden{of: r, began: began, gone: call.Gone}}
-		out := r.Registry.Query(&read.store, call, entity.Turn{
-			Now: r.Now(), Machine: r.Clock.Now(), Policy: policy, Online: r.Online, Guests: r.Guests, Written: r.written.last, Incarnation: r.Storage.Incarnation(),
-			Index: read.withIndex(), Warden: &read.warden,
+		read := &reading{store: meter{Reader: view}, index: lazyIndex{of: r}, warden: warden{of: r, began: began, gone: call.Canceled}}
+		out := r.Registry.Query(&read.store, call, entity.Env{
+			Now: r.Now(), SystemTime: r.Clock.Now(), Policy: policy, Online: r.Online, Rooms: r.Rooms, LastWrite: r.written.last, Incarnation: r.Storage.Incarnation(),
+			Index: read.withIndex(), Watchdog: &read.warden,
 		})
 		read.index.close()
 		read.warden.end()
@@ -47,9 +47,9 @@ func (r *Replica) ask(who entity.Caller, why errand, gone func() bool, answer fu
 	}
 }
 
-// Look calls look with a View of somebody's own entity on the durable view, when it is their turn,
+// WithView calls look with a View of somebody's own entity on the durable view, when it is their turn,
 // and waits until it returns.
-func (r *Replica) Look(who entity.Caller, look func(v *entity.View)) *entity.Error {
+func (r *Replica) WithView(who entity.Caller, look func(v *entity.View)) *entity.Error {
 	policy := r.policies[who.Tenant]
 	if policy == nil {
 		return errNoTenant
@@ -62,8 +62,8 @@ func (r *Replica) Look(who entity.Caller, look func(v *entity.View)) *entity.Err
 		}
 		view := r.Storage.Snapshot()
 		defer r.giveBack(view)
-		out := r.Registry.Look(view, who, entity.Turn{
-			Now: r.Now(), Machine: r.Clock.Now(), Policy: policy, Written: r.written.last, Incarnation: r.Storage.Incarnation(),
+		out := r.Registry.WithView(view, who, entity.Env{
+			Now: r.Now(), SystemTime: r.Clock.Now(), Policy: policy, LastWrite: r.written.last, Incarnation: r.Storage.Incarnation(),
 		}, look)
 		r.note("a look at a user", &out)
 		done <- out.Err

@@ -16,7 +16,7 @@ type debts map[uint64]time.Duration
 const maxDebts = 4096
 
 // spend refuses an outcome unless all its quotas have room. A refusal uses up none of them.
-func (b *Box) spend(out *entity.Outcome) {
+func (b *Activation) spend(out *entity.Outcome) {
 	now := b.core.Clock.Elapsed()
 	for _, q := range out.Quotas {
 		if b.debts[q.Key]-now > time.Duration(q.Burst-1)*q.Every {

@@ -11,7 +11,7 @@ import (
 
 func TestQuotasGrantABurstAndThenTheirRate(t *testing.T) {
 	n := newNode(t)
-	b := &Box{core: n.Core}
+	b := &Activation{core: n.Core}
 	granted := func(speaker uint64, burst int) (count int) {
 		for range 100 {
 			out := entity.Outcome{Signals: []*entity.Event{{}}, Quotas: []entity.Quota{

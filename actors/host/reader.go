@@ -22,7 +22,7 @@ type Reader struct {
 func Open(cfg Config) (r *Reader, err error) {
 	r = &Reader{queries: make(chan func(), maxWaiting+1)} // One more for timers.tick.
 	if cfg.Scheduler = (pool{r: r}); cfg.Clock == nil {
-		cfg.Clock = MachineClock()
+		cfg.Clock = SystemClock()
 	}
 	if r.Replica, err = NewReplica(cfg); err != nil {
 		return nil, err
@@ -72,7 +72,7 @@ func (r *Reader) index(ctx context.Context) {
 		case <-r.indexer.hurry:
 		}
 		began := time.Now()
-		more := (r.IndexHeld == nil || !r.IndexHeld()) && r.IndexSome()
+		more := (r.IndexPaused == nil || !r.IndexPaused()) && r.IndexSome()
 		if rest = indexRest * time.Since(began); !more {
 			rest = max(rest, indexEvery)
 		}

@@ -28,7 +28,7 @@ type Replica struct {
 	lines     lines
 	written   written
 	awaited   awaited
-	indexing  *entity.Follower // nil: no feature has an index
+	indexing  *entity.Consumer // nil: no feature has an index
 	indexer   *indexer         // nil: the node has none
 	time      timekeeper
 	metrics   *metrics
@@ -37,27 +37,27 @@ type Replica struct {
 
 // NewReplica opens a store. It numbers new tenants; in a cluster, the leader must have done that.
 func NewReplica(cfg Config) (*Replica, error) {
-	cfg.MaxTellsOfOne = cmp.Or(cfg.MaxTellsOfOne, defaultMaxTellsOfOne)
+	cfg.MaxTellsPerCaller = cmp.Or(cfg.MaxTellsPerCaller, defaultMaxTellsOfOne)
 	cfg.MaxMailbox = cmp.Or(cfg.MaxMailbox, defaultMaxMailbox)
 	cfg.MaxUnreleased = cmp.Or(cfg.MaxUnreleased, defaultMaxUnreleased)
-	cfg.MaxChores = cmp.Or(cfg.MaxChores, defaultMaxChores)
+	cfg.MaxIndexJobs = cmp.Or(cfg.MaxIndexJobs, defaultMaxChores)
 	cfg.MaxUnreleasedBytes = cmp.Or(cfg.MaxUnreleasedBytes, DefaultMaxUnreleasedBytes)
 	cfg.MaxLoadedBytes = cmp.Or(cfg.MaxLoadedBytes, defaultMaxLoadedBytes)
 	cfg.IdleAfter = cmp.Or(cfg.IdleAfter, defaultIdleAfter)
-	cfg.BriefAfter = cmp.Or(cfg.BriefAfter, defaultBriefAfter)
+	cfg.ShortIdleAfter = cmp.Or(cfg.ShortIdleAfter, defaultBriefAfter)
 	if cfg.Listener == nil {
 		cfg.Listener = nobody{}
 	}
 	r := &Replica{Config: cfg, metrics: newMetrics(), indexing: cfg.Registry.Indexer()}
 	view := cfg.Storage.Snapshot()
 	defer r.giveBack(view)
-	stamp, last, err := entity.ReadStamp(view)
+	stamp, last, err := entity.ReadRevision(view)
 	if err != nil {
 		return nil, fmt.Errorf("read the last commit: %w", err)
 	}
 	r.written.before = stamp
 	r.published.Store(stamp)
-	r.logMove(r.time.start(hurried(cfg.Clock, cfg.ClockSpeed), last, cfg.ClockRight), "it follows time servers")
+	r.logMove(r.time.start(hurried(cfg.Clock, cfg.ClockSpeed), last, cfg.TrustClock), "it follows time servers")
 	if err := r.intern(view, stamp); err != nil {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func (nobody) Released()               {}
 // intern gives each configured tenant a number, which never changes.
 func (r *Replica) intern(view entity.Reader, stamp uint64) (err error) {
 	var writes []entity.Write
-	if r.numbers, writes, err = NumberTenants(view, r.Lives()); err != nil {
+	if r.numbers, writes, err = NumberTenants(view, r.RetentionHashes()); err != nil {
 		return err
 	}
 	r.policies = map[entity.Tenant]*entity.Policy{}
@@ -92,11 +92,11 @@ func (r *Replica) intern(view entity.Reader, stamp uint64) (err error) {
 	return r.Storage.Commit(writes)
 }
 
-// Lives returns Registry.Lives of each tenant's policy.
-func (c *Config) Lives() map[string]uint64 {
+// RetentionHashes returns Registry.Lives of each tenant's policy.
+func (c *Config) RetentionHashes() map[string]uint64 {
 	lives := map[string]uint64{}
 	for name, policy := range c.Tenants {
-		lives[name] = c.Registry.Lives(policy)
+		lives[name] = c.Registry.RetentionHash(policy)
 	}
 	return lives
 }

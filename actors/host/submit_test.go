@@ -309,8 +309,8 @@ func TestIdleEntitiesArePutAwayButNoneWithSomethingPending(t *testing.T) {
 
 func TestBriefEntitiesArePutAwaySooner(t *testing.T) {
 	n := newNode(t, func(c *Config) {
-		c.IdleAfter, c.BriefAfter = time.Minute, time.Second
-		c.Brief = func(ref entity.Ref) bool { return ref.ID == 1 }
+		c.IdleAfter, c.ShortIdleAfter = time.Minute, time.Second
+		c.ShortLived = func(ref entity.Ref) bool { return ref.ID == 1 }
 	})
 	n.numbers(1, Say("x"))
 	n.numbers(2, Say("x"))

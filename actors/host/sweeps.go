@@ -24,7 +24,7 @@ type sweeps struct {
 
 	letters time.Duration // when dead letters were last looked at, by Clock.Elapsed
 
-	notes entity.NoteSearch
+	notes entity.InboxScan
 }
 
 const (
@@ -53,7 +53,7 @@ func (s *sweeps) start(view entity.Reader) error {
 	var writes []entity.Write
 	for _, name := range slices.Sorted(maps.Keys(c.numbers)) {
 		t := c.numbers[name]
-		if lives, known := swept[t]; known && lives != c.Registry.Lives(c.policies[t]) {
+		if lives, known := swept[t]; known && lives != c.Registry.RetentionHash(c.policies[t]) {
 			s.tenants, writes = append(s.tenants, t), append(writes, entity.TenantRow(name, t, 0))
 		}
 	}
@@ -127,7 +127,7 @@ func (s *sweeps) next() error {
 	}
 	for name, t := range c.numbers {
 		if t == tenant {
-			c.enqueueWrites(0, item{out: entity.Outcome{Writes: []entity.Write{entity.TenantRow(name, t, c.Registry.Lives(c.policies[t]))}}})
+			c.enqueueWrites(0, item{out: entity.Outcome{Writes: []entity.Write{entity.TenantRow(name, t, c.Registry.RetentionHash(c.policies[t]))}}})
 		}
 	}
 	s.tenants, s.shard = s.tenants[1:], 0
@@ -157,10 +157,10 @@ func (s *sweeps) dropLetters() error {
 	defer c.giveBack(view)
 	for shard := range uint16(entity.Shards) {
 		var writes []entity.Write
-		err := entity.ReadParked(view, shard, func(p entity.Parked) bool {
+		err := entity.ReadDeadLetters(view, shard, func(p entity.DeadLetter) bool {
 			policy := c.policies[p.From.Tenant]
-			if policy != nil && c.Now().Sub(p.ParkedAt) >= entity.DeadLetterLife.Of(policy) {
-				writes = append(writes, p.Gone())
+			if policy != nil && c.Now().Sub(p.ParkedAt) >= entity.DeadLetterTTL.Of(policy) {
+				writes = append(writes, p.Delete())
 			}
 			return len(writes) < maxLetters
 		})
@@ -168,7 +168,7 @@ func (s *sweeps) dropLetters() error {
 			return fmt.Errorf("read the dead letters of shard %d: %w", shard, err)
 		}
 		if len(writes) > 0 {
-			c.enqueueWrites(shard, item{out: entity.Outcome{Writes: writes, Swept: []entity.Swept{{Class: sweptLetters, Count: len(writes)}}}})
+			c.enqueueWrites(shard, item{out: entity.Outcome{Writes: writes, Swept: []entity.SweepCount{{Class: sweptLetters, Count: len(writes)}}}})
 		}
 	}
 	return nil

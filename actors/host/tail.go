@@ -34,12 +34,12 @@ const (
 	maxTail = 1000
 )
 
-// A TailQuestion asks what has happened in conversations.
-type TailQuestion struct {
+// A TailRequest asks what has happened in conversations.
+type TailRequest struct {
 	Who   string                   // tells one who watches from another
 	After uint64                   // Commit of the last answer; 0: begin now
 	Wants func(entity.Tenant) bool // the tenants
-	Reads *entity.Inspection       // recorded before the first answer; nil: they read no messages
+	Reads *entity.AuditRecord      // recorded before the first answer; nil: they read no messages
 }
 
 // A Tail is what has happened since somebody last asked.
@@ -52,21 +52,21 @@ type Tail struct {
 }
 
 // Tail returns what has happened since somebody last asked.
-func (c *Core) Tail(q TailQuestion) (t Tail, err error) {
+func (c *Core) Tail(q TailRequest) (t Tail, err error) {
 	dropped, reads := c.tails.ask(q, c)
 	if q.Reads != nil && !reads {
-		if err := c.Inspect(*q.Reads); err != nil {
+		if err := c.RecordAudit(*q.Reads); err != nil {
 			return t, err
 		}
 		t.Recorded = true
 	}
 	view := c.Storage.Snapshot()
 	defer c.giveBack(view)
-	if t.Commit, _, err = entity.ReadStamp(view); err != nil || q.After == 0 {
+	if t.Commit, _, err = entity.ReadRevision(view); err != nil || q.After == 0 {
 		return t, err
 	}
 	t.Missed = q.After < dropped
-	err = entity.ReadJournal(view, q.After, func(_ uint64, events []entity.Entry) bool {
+	err = entity.ReadJournal(view, q.After, func(_ uint64, events []entity.JournalEntry) bool {
 		for _, e := range events {
 			if !q.Wants(e.Ref.Tenant) || !c.watchable(e.Ref) {
 				continue
@@ -97,7 +97,7 @@ func (c *Core) watchable(ref entity.Ref) bool {
 
 // ask notes a question. It returns the last commit whose events the journal may lack, and whether it is
 // recorded already that they read messages.
-func (ts *tails) ask(q TailQuestion, c *Core) (dropped uint64, reads bool) {
+func (ts *tails) ask(q TailRequest, c *Core) (dropped uint64, reads bool) {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
 	if ts.open == nil {

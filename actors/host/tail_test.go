@@ -12,7 +12,7 @@ import (
 // watch asks what has happened since a commit.
 func (n *node) watch(who string, after uint64) (seqs string, t Tail) {
 	n.t.Helper()
-	t, err := n.Tail(TailQuestion{Who: who, After: after, Wants: func(t entity.Tenant) bool { return t == n.tenant("acme") }})
+	t, err := n.Tail(TailRequest{Who: who, After: after, Wants: func(t entity.Tenant) bool { return t == n.tenant("acme") }})
 	if err != nil {
 		n.t.Fatal(err)
 	}

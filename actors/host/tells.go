@@ -13,7 +13,7 @@ import (
 )
 
 // TaskGiveUp is exported for the code that performs tasks.
-var TaskGiveUp = entity.NewSpan("task_give_up", 72*time.Hour, entity.Setting[time.Duration]{Least: time.Minute, Most: 30 * 24 * time.Hour,
+var TaskGiveUp = entity.NewDuration("task_give_up", 72*time.Hour, entity.Setting[time.Duration]{Min: time.Minute, Max: 30 * 24 * time.Hour,
 	About: "is how long a task outside of the server, such as a webhook, is retried before it becomes a dead letter. 72 h: a weekend without an administrator."})
 
 // An outbox delivers tells once their rows are durable. For each pair of entities it
@@ -82,7 +82,7 @@ func (c *Core) resume(view entity.Reader) error {
 	}
 	for shard := range uint16(entity.Shards) {
 		err := c.Registry.Outbox(view, shard, func(t *entity.Tell) bool {
-			if t.Again && !t.Unknown {
+			if t.Replayed && !t.Unknown {
 				c.outbox.replaying.Add(1) // It was replayed before the restart.
 			}
 			c.outbox.add(t)
@@ -132,7 +132,7 @@ func (o *outbox) pair(t *entity.Tell) *pairQueue {
 // from the store already, which is possible before it is released, or will be read later.
 func (q *pairQueue) queue(t *entity.Tell) bool {
 	switch {
-	case t.Again:
+	case t.Replayed:
 	case q.last != nil && t.Number <= q.last.Number, q.more:
 		return false
 	case q.fresh == maxQueued:
@@ -151,11 +151,11 @@ func (o *outbox) deliver(t *entity.Tell) {
 	switch {
 	case t.Unknown:
 		o.wait(t)
-	case t.Call.Method == nil && !t.Call.To.Outside():
+	case t.Call.Method == nil && !t.Call.To.IsExternal():
 		o.park(t, "this server cannot read the request")
 	case o.core.policies[t.Call.To.Tenant] == nil:
 		o.park(t, "the tenant is not configured")
-	case t.Call.To.Outside():
+	case t.Call.To.IsExternal():
 		o.follow(t)
 	default:
 		o.run(t)
@@ -199,7 +199,7 @@ func (c *Core) waiting() (n int) {
 // follow lets a follower handle an event again.
 func (o *outbox) follow(t *entity.Tell) {
 	if f := o.core.followers.byName[t.Method()]; f != nil { // If not, it stays until a server starts that has the follower.
-		f.handle(entity.Entry{Ref: t.From, Seq: t.Number}, func(err error, panicked bool) { o.followed(t, err, panicked) })
+		f.handle(entity.JournalEntry{Ref: t.From, Seq: t.Number}, func(err error, panicked bool) { o.followed(t, err, panicked) })
 	}
 }
 
@@ -273,8 +273,8 @@ func (o *outbox) released(it *item) {
 	case it.job == nil || !it.job.IsTell():
 	case it.out.Panic != "", it.out.Fault != nil:
 		o.panicked(it.job.tell, it.out.Err.Msg)
-	case it.out.Bound != "":
-		o.park(it.job.tell, "it exceeds the limits of one step: "+it.out.Bound) // The next attempt would, too.
+	case it.out.ExceededLimit != "":
+		o.park(it.job.tell, "it exceeds the limits of one step: "+it.out.ExceededLimit) // The next attempt would, too.
 	case it.out.Err != nil && it.out.Err.Code == entity.Overloaded:
 		o.again(it.job.tell)
 	default:
@@ -311,7 +311,7 @@ func (o *outbox) again(t *entity.Tell) {
 		return
 	}
 	wait := min(retryAfter<<min(q.waits, 30), maxRetryAfter)
-	if t.Call.To.Outside() {
+	if t.Call.To.IsExternal() {
 		wait = min(retryAfter<<min(q.waits, 30), maxTaskRetryAfter)
 		wait += wait * time.Duration(t.From.ID%spread) / spread // So that not all are retried at the same time.
 	}
@@ -337,7 +337,7 @@ func (o *outbox) retry(q *pairQueue, t *entity.Tell, waits int) {
 func (o *outbox) park(t *entity.Tell, reason string) {
 	o.core.metrics.parked.Inc()
 	o.core.Log.Error("something could not be delivered, and is a dead letter now", "for", t.Method(), "reason", reason)
-	o.leave(t, t.Park(reason, o.core.Now()))
+	o.leave(t, t.DeadLetter(reason, o.core.Now()))
 }
 
 // leave removes a tell from the outbox. No Step reads its row, so the write needs no job of
@@ -356,7 +356,7 @@ func (o *outbox) leave(t *entity.Tell, writes []entity.Write) {
 // enqueueWrites queues writes that belong to no Step.
 func (c *Core) enqueueWrites(shardOf uint16, it item) {
 	if c.Observe != nil {
-		c.Observe(nil, nil, entity.Turn{}, &it.out)
+		c.Observe(nil, nil, entity.Env{}, &it.out)
 	}
 	c.push(shardOf, it)
 }
@@ -381,7 +381,7 @@ func (o *outbox) next(gone *entity.Tell) {
 	}
 	q.tells, q.panics, q.waits, q.waiting, q.held = q.tells[1:], 0, 0, false, false
 	o.owe(gone, -1)
-	if !gone.Again {
+	if !gone.Replayed {
 		q.fresh--
 	}
 	if q.more && q.fresh == 0 {
@@ -399,16 +399,16 @@ func (o *outbox) next(gone *entity.Tell) {
 	}
 	o.mu.Unlock()
 	o.core.metrics.tells.Dec()
-	if gone.Again {
+	if gone.Replayed {
 		o.replaying.Add(-1)
 	}
 	if following != nil {
 		o.deliver(following)
-		if !following.Again && !gone.Again {
+		if !following.Replayed && !gone.Replayed {
 			return
 		}
 	}
-	if o.core.policies[gone.Call.To.Tenant] != nil && !gone.Call.To.Outside() {
+	if o.core.policies[gone.Call.To.Tenant] != nil && !gone.Call.To.IsExternal() {
 		o.core.post(gone.Call.To, &Job{tell: gone, forget: true}, 0)
 	}
 }
@@ -420,7 +420,7 @@ func (o *outbox) refill(q *pairQueue) {
 	defer o.core.giveBack(view)
 	q.more = false
 	err := o.core.Registry.OutboxAfter(view, q.last, func(t *entity.Tell) bool {
-		return t.Again || q.queue(t)
+		return t.Replayed || q.queue(t)
 	})
 	if err != nil {
 		o.core.Fatal(fmt.Errorf("read the outbox: %w", err))
@@ -447,7 +447,7 @@ func (c *Core) Settled() bool {
 	c.outbox.mu.Lock()
 	defer c.outbox.mu.Unlock()
 	for to, q := range c.outbox.pairs {
-		if !to.to.Outside() && !q.tells[0].Unknown {
+		if !to.to.IsExternal() && !q.tells[0].Unknown {
 			return false
 		}
 	}

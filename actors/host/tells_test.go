@@ -192,7 +192,7 @@ func TestAnOverloadedTellIsTriedAgainWithBackoff(t *testing.T) {
 func TestATellThatPanicsIsParkedAfterFiveTriesAndCanBeReplayed(t *testing.T) {
 	n := newNode(t)
 	tries := 0
-	n.config.Observe = func(_ *Box, j *Job, _ entity.Turn, out *entity.Outcome) {
+	n.config.Observe = func(_ *Activation, j *Job, _ entity.Env, out *entity.Outcome) {
 		if j != nil && j.IsTell() && out.Panic != "" {
 			tries++
 		}
@@ -446,7 +446,7 @@ func TestNoCrashLeavesTheNoteThatATellWasHeard(t *testing.T) {
 }
 
 func TestNotesOfTellsAreSweptAFewAtATime(t *testing.T) {
-	n := newNode(t, func(c *Config) { c.MaxTellsOfOne = 1000 })
+	n := newNode(t, func(c *Config) { c.MaxTellsPerCaller = 1000 })
 	for i := range uint64(seeksPerTick) {
 		n.submit("teller", 1, To(2+i, Say("told")))
 	}

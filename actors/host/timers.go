@@ -28,10 +28,10 @@ type timers struct {
 	recalling atomic.Bool // all timers are being run early; see recall
 	anew      atomic.Bool // recalling starts again from the first timer
 
-	ticking sync.Mutex  // held by tick; guards the fields up to mu
-	first   uint16      // the shard that tick reads first: one that had to wait last time
-	shard   uint16      // the shard whose timers are being recalled; entity.Shards: all have been
-	last    *entity.Due // the last recalled timer of that shard; nil: none yet
+	ticking sync.Mutex       // held by tick; guards the fields up to mu
+	first   uint16           // the shard that tick reads first: one that had to wait last time
+	shard   uint16           // the shard whose timers are being recalled; entity.Shards: all have been
+	last    *entity.DueTimer // the last recalled timer of that shard; nil: none yet
 
 	mu     sync.Mutex // guards what is below
 	firing map[timerKey]*firing
@@ -77,8 +77,8 @@ func (c *Core) FireOverdue(at time.Time) (left bool) {
 	view := c.Storage.Snapshot()
 	defer c.giveBack(view)
 	for shard := uint16(0); shard < entity.Shards && !left; shard++ {
-		_, _ = entity.DueTimers(view, shard, at, func(d entity.Due) bool { // tick reports errors.
-			left = c.policies[d.Ref.Tenant] != nil && c.Registry.Knows(&d) && !c.timers.failed(&d)
+		_, _ = entity.DueTimers(view, shard, at, func(d entity.DueTimer) bool { // tick reports errors.
+			left = c.policies[d.Ref.Tenant] != nil && c.Registry.HasTimerMethod(&d) && !c.timers.failed(&d)
 			return !left
 		})
 	}
@@ -89,7 +89,7 @@ func (c *Core) FireOverdue(at time.Time) (left bool) {
 }
 
 // failed reports whether a timer needs more than one attempt.
-func (t *timers) failed(d *entity.Due) bool {
+func (t *timers) failed(d *entity.DueTimer) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	f := t.firing[keyOf(d)]
@@ -150,9 +150,9 @@ func (t *timers) recallSome() {
 	defer c.giveBack(view)
 	room := t.room()
 	for ; t.shard < entity.Shards && room > 0; t.shard++ {
-		err := entity.TimersAfter(view, t.shard, t.last, func(d entity.Due) bool {
+		err := entity.TimersAfter(view, t.shard, t.last, func(d entity.DueTimer) bool {
 			t.last = &d
-			if c.policies[d.Ref.Tenant] != nil && c.Registry.Knows(&d) && t.begin(&d) {
+			if c.policies[d.Ref.Tenant] != nil && c.Registry.HasTimerMethod(&d) && t.begin(&d) {
 				c.post(d.Ref, &Job{due: &d}, 0)
 				room--
 			}
@@ -193,11 +193,11 @@ func (t *timers) fire(shard uint16, now time.Time, most int) error {
 	view := c.Storage.Snapshot()
 	defer c.giveBack(view)
 	posted, oldest, unknown, yielding := 0, int64(0), int64(0), map[entity.Ref]int{}
-	next, err := entity.DueTimers(view, shard, now, func(d entity.Due) bool {
+	next, err := entity.DueTimers(view, shard, now, func(d entity.DueTimer) bool {
 		if c.policies[d.Ref.Tenant] == nil {
 			return true
 		}
-		if !c.Registry.Knows(&d) {
+		if !c.Registry.HasTimerMethod(&d) {
 			unknown++
 			c.strange(d.Method())
 			return true
@@ -244,7 +244,7 @@ func (t *timers) lower(shard uint16, at int64) {
 }
 
 // begin reports whether a timer is to be run now. It returns false if it is running.
-func (t *timers) begin(d *entity.Due) bool {
+func (t *timers) begin(d *entity.DueTimer) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.firing == nil {
@@ -258,14 +258,14 @@ func (t *timers) begin(d *entity.Due) bool {
 	return true
 }
 
-func keyOf(d *entity.Due) timerKey { return timerKey{d.Ref, d.Name()} }
+func keyOf(d *entity.DueTimer) timerKey { return timerKey{d.Ref, d.Name()} }
 
 // released handles what a durable outcome says about timers.
 func (t *timers) released(it *item) {
-	if it.out.Wake != 0 && !t.core.Mutant.Is(mutant.TimerDropped) {
-		t.lower(it.box.Ref().Shard(), it.out.Wake)
+	if it.out.NextTimer != 0 && !t.core.Mutant.Is(mutant.TimerDropped) {
+		t.lower(it.box.Ref().Shard(), it.out.NextTimer)
 	}
-	if it.out.Wake != 0 && time.UnixMilli(it.at).Sub(t.core.Now()) > maxLate {
+	if it.out.NextTimer != 0 && time.UnixMilli(it.at).Sub(t.core.Now()) > maxLate {
 		t.anew.Store(true) // The timer was not in the store yet when the time was set back.
 	}
 	if it.job == nil || it.job.due == nil {
@@ -275,8 +275,8 @@ func (t *timers) released(it *item) {
 	switch {
 	case it.out.Panic != "", it.out.Fault != nil:
 		t.again(d, it.out.Err.Msg, true)
-	case it.out.Bound != "":
-		t.park(d, "it exceeds the limits of one step: "+it.out.Bound)
+	case it.out.ExceededLimit != "":
+		t.park(d, "it exceeds the limits of one step: "+it.out.ExceededLimit)
 	case it.out.Err != nil && it.out.Err.Code == entity.Unsupported && len(it.out.Writes) == 0:
 		t.park(d, it.out.Err.Msg)
 	case it.out.Err != nil && it.out.Err.Code == entity.Overloaded:
@@ -288,7 +288,7 @@ func (t *timers) released(it *item) {
 
 // done removes a timer that has run. After the last one it reads the next ones at once, if
 // there are more.
-func (t *timers) done(d *entity.Due) {
+func (t *timers) done(d *entity.DueTimer) {
 	t.mu.Lock()
 	k := keyOf(d)
 	if f := t.firing[k]; f != nil && f.waiting {
@@ -307,7 +307,7 @@ func (t *timers) done(d *entity.Due) {
 
 // again runs a timer once more, after a delay. One that panics too often becomes a dead
 // letter. If several copies of it fail, it is retried once.
-func (t *timers) again(d *entity.Due, reason string, panicked bool) {
+func (t *timers) again(d *entity.DueTimer, reason string, panicked bool) {
 	t.mu.Lock()
 	f := t.firing[keyOf(d)]
 	if f == nil || f.waiting {
@@ -346,7 +346,7 @@ func (t *timers) again(d *entity.Due, reason string, panicked bool) {
 
 // park moves a timer that cannot be run to the dead letters. Its row belongs to the entity,
 // so this is a job of the entity.
-func (t *timers) park(d *entity.Due, reason string) {
+func (t *timers) park(d *entity.DueTimer, reason string) {
 	t.core.metrics.parked.Inc()
 	t.core.Log.Error("a timer became a dead letter", "method", d.Method(), "reason", reason)
 	t.core.post(d.Ref, &Job{due: d, park: reason}, 0)

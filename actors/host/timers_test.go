@@ -47,7 +47,7 @@ func (n *node) wantPointers(what string, want int) {
 	got := 0
 	rows := n.store.Rows()
 	for shard := range uint16(entity.Shards) {
-		_, err := entity.DueTimers(rows, shard, n.wall.Add(1000*time.Hour), func(d entity.Due) bool {
+		_, err := entity.DueTimers(rows, shard, n.wall.Add(1000*time.Hour), func(d entity.DueTimer) bool {
 			if d.Method() != "" { // The kernel's own sweep.
 				got++
 			}
@@ -94,7 +94,7 @@ func TestATimerOfATimePastFiresAtTheNextLook(t *testing.T) {
 }
 
 func TestTimersCanWaitUntilTheErasedAreErasedAgain(t *testing.T) {
-	n := newNode(t, func(c *Config) { c.TimersWait = true })
+	n := newNode(t, func(c *Config) { c.TimersPaused = true })
 	n.timed(1, Later("a", n.in(-time.Hour), Say("late")))
 	n.tick()
 	n.want("while they wait")
@@ -302,7 +302,7 @@ func TestAnOverloadedTimerIsTriedAgainWithBackoff(t *testing.T) {
 	n := newNode(t)
 	n.config.Observe = nil
 	var tries []time.Duration
-	n.Observe = func(_ *Box, j *Job, _ entity.Turn, _ *entity.Outcome) {
+	n.Observe = func(_ *Activation, j *Job, _ entity.Env, _ *entity.Outcome) {
 		if j != nil && j.due != nil {
 			tries = append(tries, n.elapsed)
 		}
@@ -333,7 +333,7 @@ func TestAnOverloadedTimerIsTriedAgainWithBackoff(t *testing.T) {
 func TestATimerThatPanicsIsParkedAfterFiveTriesAndCanBeReplayed(t *testing.T) {
 	n := newNode(t)
 	tries := 0
-	n.config.Observe = func(_ *Box, j *Job, _ entity.Turn, out *entity.Outcome) {
+	n.config.Observe = func(_ *Activation, j *Job, _ entity.Env, out *entity.Outcome) {
 		if j != nil && j.due != nil && j.park == "" && out.Panic != "" {
 			tries++
 		}
@@ -400,13 +400,13 @@ func TestATimerThatComesLateOrTwiceFiresOnce(t *testing.T) {
 	n.pass(time.Second)
 	n.Tick()
 	for range 3 {
-		n.Again(n.turns[0].job)
+		n.Redeliver(n.turns[0].job)
 	}
 	late := n.turns[0].job
 	n.settle()
 	n.wantNumbers("fired, again", n.numbers(1, Get("fired"), Get("again")), 1, 0)
 	n.wantPointers("when it has set itself again", 1)
-	n.Again(late)
+	n.Redeliver(late)
 	n.settle()
 	n.wantPointers("when a late copy came", 1)
 	n.pass(time.Hour)

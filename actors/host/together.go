@@ -8,7 +8,7 @@ import (
 	"kith/actors/entity"
 )
 
-// This file has what followers with From or Together need (see entity.Follower).
+// This file has what followers with From or Together need (see entity.Consumer).
 
 // againAfter is the pause after which a follower with Together gets an event again that has failed. It fails
 // only while the server is overloaded or stops.
@@ -25,7 +25,7 @@ func (f *following) beginIn(t entity.Tenant) {
 
 func (f *following) hasBegun(t entity.Tenant) bool {
 	_, known := slices.BinarySearch(*f.begun.Load(), uint32(t))
-	return known || f.From == nil
+	return known || f.StartEvent == nil
 }
 
 // withBegun adds to how far the follower has come in which tenants it has begun.
@@ -39,7 +39,7 @@ func (f *following) withBegun(come *entity.Progress) *entity.Progress {
 
 // beginBeside handles an event that waits in no line. One that makes the follower panic is dropped, because it would keep
 // the journal for ever.
-func (f *following) beginBeside(e entity.Entry, p *page) {
+func (f *following) beginBeside(e entity.JournalEntry, p *page) {
 	var once sync.Once
 	f.handle(e, func(err error, panicked bool) {
 		once.Do(func() {

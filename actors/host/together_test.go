@@ -10,7 +10,7 @@ import (
 func newCourier(t *testing.T) (*node, *office) {
 	t.Helper()
 	o := &office{}
-	return newNode(t, func(c *Config) { c.Followers = map[string]Follower{"courier": o} }), o
+	return newNode(t, func(c *Config) { c.Consumers = map[string]Consumer{"courier": o} }), o
 }
 
 func TestAFollowerCostsNothingBeforeItsFirstEventAndKnowsItAfterARestart(t *testing.T) {

@@ -24,8 +24,8 @@ type warden struct {
 	slow  bool        // it counts in of.slow
 }
 
-// Objects returns why the query must end, or nil.
-func (w *warden) Objects() *entity.Error {
+// Check returns why the query must end, or nil.
+func (w *warden) Check() *entity.Error {
 	took := w.of.Clock.Elapsed() - w.began
 	switch {
 	case took < slowAfter:

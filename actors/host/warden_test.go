@@ -17,7 +17,7 @@ func TestSlowQueriesShareAPartOfThePool(t *testing.T) {
 	after := func(took time.Duration) *warden { return &warden{of: r, began: -took} }
 	want := func(what string, w *warden, goesOn bool) {
 		t.Helper()
-		if why := w.Objects(); (why == nil) != goesOn {
+		if why := w.Check(); (why == nil) != goesOn {
 			t.Errorf("%s gets %v", what, why)
 		} else if why != nil {
 			w.end()

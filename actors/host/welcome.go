@@ -20,13 +20,13 @@ const (
 // view may show later ones already.
 func (r *Replica) Published() uint64 { return r.published.Load() }
 
-// Welcome reads the positions that a connecting device needs: of its user's own log, of
+// InitialPositions reads the positions that a connecting device needs: of its user's own log, of
 // the user's latest conversations, as many as a device may have channels, and of the logs
 // in heard, which the device has received up to a seq. It calls done from another
 // goroutine. For gone, see Positions.
-func (r *Replica) Welcome(viewer entity.Caller, gone func() bool, heard map[entity.Ref]uint64, done func(entity.Welcome)) {
+func (r *Replica) InitialPositions(viewer entity.Caller, gone func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
 	fail := func(err *entity.Error) {
-		done(entity.Welcome{Positions: []entity.Position{{Ref: viewer.Ref(), Err: err}}})
+		done(entity.InitialPositions{Positions: []entity.Position{{Ref: viewer.Ref(), Err: err}}})
 	}
 	policy := r.policies[viewer.Tenant]
 	if policy == nil {
@@ -62,53 +62,53 @@ func (r *Replica) afterTells(ref entity.Ref, waits int, then func(all bool)) {
 
 // welcome uses the list in the user's rows if sure, which means that it is up to date. If
 // not, it asks each conversation whether the user is a member.
-func (r *Replica) welcome(viewer entity.Caller, heard map[entity.Ref]uint64, policy *entity.Policy, sure bool) (w entity.Welcome) {
+func (r *Replica) welcome(viewer entity.Caller, heard map[entity.Ref]uint64, policy *entity.Policy, sure bool) (w entity.InitialPositions) {
 	view := r.positionReader(viewer.Ref())
 	defer r.giveBack(view)
-	position := func(f entity.Follow) entity.Position {
+	position := func(f entity.Subscription) entity.Position {
 		p := r.Registry.Position(view, f.Ref, viewer, policy, r.Storage.Incarnation())
 		r.noteRead(f.Ref, p.Fault)
-		p.Came = f.Came
+		p.JoinSeq = f.JoinSeq
 		return p
 	}
-	w.Positions = append(w.Positions, position(entity.Follow{Ref: viewer.Ref()}))
+	w.Positions = append(w.Positions, position(entity.Subscription{Ref: viewer.Ref()}))
 	if w.Positions[0].Err != nil {
 		return w
 	}
-	all, more, fault := r.Registry.Follows(view, viewer, policy)
+	all, more, fault := r.Registry.Subscriptions(view, viewer, policy)
 	r.noteRead(viewer.Ref(), fault)
 	latest := r.latest(all, heard, policy)
 	w.More = more || !sure || len(latest) > entity.MaxChannels.Of(policy)
 	w.Positions = slices.Grow(w.Positions, min(len(latest), entity.MaxChannels.Of(policy)))
 	own, returns := heard[viewer.Ref()]
 	for _, l := range latest[:min(len(latest), entity.MaxChannels.Of(policy))] {
-		if at, asked := heard[l.Ref]; !sure || asked && at != l.Seq || !asked && returns && l.Came > own {
-			w.Positions = append(w.Positions, position(l.Follow))
+		if at, asked := heard[l.Ref]; !sure || asked && at != l.Seq || !asked && returns && l.JoinSeq > own {
+			w.Positions = append(w.Positions, position(l.Subscription))
 		} else {
-			w.Positions = append(w.Positions, l.Position(l.Follow))
+			w.Positions = append(w.Positions, l.Position(l.Subscription))
 		}
 	}
 	others := 0 // Conversations that the user has left, or was never in.
 	for ref := range heard {
-		_, follows := slices.BinarySearchFunc(all, ref.ID, func(f entity.Follow, id uint64) int { return cmp.Compare(f.Ref.ID, id) })
+		_, follows := slices.BinarySearchFunc(all, ref.ID, func(f entity.Subscription, id uint64) int { return cmp.Compare(f.Ref.ID, id) })
 		if ref == viewer.Ref() || follows || others == entity.MaxChannels.Of(policy) {
 			continue
 		}
 		others++
-		w.Positions = append(w.Positions, position(entity.Follow{Ref: ref}))
+		w.Positions = append(w.Positions, position(entity.Subscription{Ref: ref}))
 	}
 	return w
 }
 
 // A standing is the log of one of the user's conversations, and its head.
 type standing struct {
-	entity.Follow
-	entity.Standing
+	entity.Subscription
+	entity.LogState
 }
 
 // latest returns the logs whose events are sent to all members, and those in heard. The
 // log with the latest event comes first.
-func (r *Replica) latest(all []entity.Follow, heard map[entity.Ref]uint64, policy *entity.Policy) []standing {
+func (r *Replica) latest(all []entity.Subscription, heard map[entity.Ref]uint64, policy *entity.Policy) []standing {
 	found := make([]standing, 0, len(all))
 	var unknown []int // in found
 	var rooms []*head // for each of these
@@ -122,18 +122,18 @@ func (r *Replica) latest(all []entity.Follow, heard map[entity.Ref]uint64, polic
 	if len(unknown) > 0 {
 		view := r.Storage.Snapshot() // Opened after get: heads.put adds what is published since then.
 		for n, i := range unknown {
-			read, fault := r.Registry.Standing(view, found[i].Ref, policy, r.Storage.Incarnation())
+			read, fault := r.Registry.LogState(view, found[i].Ref, policy, r.Storage.Incarnation())
 			r.noteRead(found[i].Ref, fault)
 			if fault == nil {
-				found[i].Standing = r.heads.put(found[i].Ref, rooms[n], read)
+				found[i].LogState = r.heads.put(found[i].Ref, rooms[n], read)
 			}
 		}
 		r.giveBack(view)
 	}
 	found = slices.DeleteFunc(found, func(s standing) bool {
 		_, asked := heard[s.Ref]
-		return !s.Named && !asked
+		return !s.PushToMembers && !asked
 	})
-	slices.SortFunc(found, func(a, b standing) int { return cmp.Compare(b.Stamp, a.Stamp) })
+	slices.SortFunc(found, func(a, b standing) int { return cmp.Compare(b.Revision, a.Revision) })
 	return found
 }

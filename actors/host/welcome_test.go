@@ -25,8 +25,8 @@ func TestWhoHasNotBeenToldAllMayHaveMissedSomething(t *testing.T) {
 		expected := c.expected
 		n.outbox.to = map[entity.Ref]int{ann.Ref(): expected}
 		n.outbox.deaf = map[entity.Ref]int{ann.Ref(): c.deaf} // What waits for another server is not waited for.
-		var got []entity.Welcome
-		n.Welcome(ann, nil, nil, func(w entity.Welcome) { got = append(got, w) })
+		var got []entity.InitialPositions
+		n.InitialPositions(ann, nil, nil, func(w entity.InitialPositions) { got = append(got, w) })
 		for range c.waits {
 			n.pass(waitForTells)
 		}

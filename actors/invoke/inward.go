@@ -33,7 +33,7 @@ func Call[Resp proto.Message](ctx context.Context, node Submitter, registry *ent
 
 // Start begins a call of a method, which may be internal.
 func Start(node Submitter, registry *entity.Registry, caller entity.Caller, req proto.Message) Future {
-	call, refused := registry.OwnCall(caller, req)
+	call, refused := registry.NewInternalCall(caller, req)
 	if refused == nil {
 		return Submit(node, call)
 	}

@@ -74,7 +74,7 @@ func (t *town) end(table string, key, val []byte) (end time.Time, limited bool) 
 		}
 		life := entity.RecoveryWindow.Of(policy)
 		if entity.ClassOf(val) == pb.Class_HISTORY {
-			life = entity.MessageLife.Of(policy)
+			life = entity.MessageTTL.Of(policy)
 			if keep := time.Duration(t.soak.Keep) * time.Second; keep != 0 {
 				life = keep
 			}

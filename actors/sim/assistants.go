@@ -70,7 +70,7 @@ func (d *driver) consult() {
 }
 
 func (w *world) directWithAssistant(who entity.Caller) uint64 {
-	c, _ := w.reg.OwnCall(who, &pb.OpenDirectRequest{UserId: assistant}) // Its id is valid.
+	c, _ := w.reg.NewInternalCall(who, &pb.OpenDirectRequest{UserId: assistant}) // Its id is valid.
 	return c.To.ID
 }
 

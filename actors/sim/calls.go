@@ -37,8 +37,8 @@ type driver struct {
 	greets  bool           // phones have met, and the story goes on
 
 	features []entity.Feature
-	trial    entity.Trial // of the feature whose method is called next
-	marked   uint64       // the seq of the feature's message that the next call refers to; 0: any seq
+	trial    entity.SimHints // of the feature whose method is called next
+	marked   uint64          // the seq of the feature's message that the next call refers to; 0: any seq
 }
 
 const (
@@ -361,10 +361,10 @@ func valueOf(fd protoreflect.FieldDescriptor, words string) (v protoreflect.Valu
 
 // try selects the declared test values of a feature for the next requests.
 func (d *driver) try(feature string) {
-	d.trial, d.marked = entity.Trial{}, 0
+	d.trial, d.marked = entity.SimHints{}, 0
 	for _, f := range d.features {
 		if f.Name == feature {
-			d.trial = f.Trial
+			d.trial = f.SimHints
 		}
 	}
 }
@@ -373,12 +373,12 @@ func (d *driver) try(feature string) {
 // message at all. A random message would seldom be one of the feature's.
 func (d *driver) canvass(m *entity.Method) {
 	d.try(m.Feature)
-	if d.trial.Mark == "" || !namesMessage(m) || d.one(8) {
+	if d.trial.TextEntity == "" || !namesMessage(m) || d.one(8) {
 		return
 	}
-	if talks := slices.DeleteFunc(d.talks(), func(t *talk) bool { return t.last(d.trial.Mark) == 0 }); len(talks) > 0 {
+	if talks := slices.DeleteFunc(d.talks(), func(t *talk) bool { return t.last(d.trial.TextEntity) == 0 }); len(talks) > 0 {
 		d.talk = talks[d.w.rng.IntN(len(talks))]
-		d.marked = d.talk.last(d.trial.Mark)
+		d.marked = d.talk.last(d.trial.TextEntity)
 	}
 }
 

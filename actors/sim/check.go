@@ -71,7 +71,7 @@ func newChecker(w *world) *checker {
 
 // observe checks each outcome when it is produced, by repeating the Step with rows from the
 // store only.
-func (c *checker) observe(b *host.Box, j *host.Job, turn entity.Turn, out *entity.Outcome) {
+func (c *checker) observe(b *host.Activation, j *host.Job, turn entity.Env, out *entity.Outcome) {
 	if b != nil && !j.Refused() {
 		c.compare(b, j, turn, out)
 	}
@@ -139,23 +139,23 @@ func (c *checker) observe(b *host.Box, j *host.Job, turn entity.Turn, out *entit
 }
 
 // compare repeats the Step on the model, with an empty cache.
-func (c *checker) compare(b *host.Box, j *host.Job, turn entity.Turn, out *entity.Outcome) {
+func (c *checker) compare(b *host.Activation, j *host.Job, turn entity.Env, out *entity.Outcome) {
 	cold := entity.NewMemory(b.Ref(), func() (entity.Reader, func()) { return c.current, func() {} })
 	cold.Mutant = mutant.Activate(mutant.InModel(c.w.mutant))
 	var want entity.Outcome
 	switch {
 	case j.Call() != nil:
 		want = cold.Step(c.w.reg, j.Call(), turn)
-	case j.Due() != nil && j.Parks() != "":
-		want = cold.ParkTimer(c.w.reg, j.Due(), j.Parks(), turn)
+	case j.Due() != nil && j.DeadLetterReason() != "":
+		want = cold.DeadLetterTimer(c.w.reg, j.Due(), j.DeadLetterReason(), turn)
 	case j.Due() != nil:
 		want = cold.Fire(c.w.reg, j.Due(), turn)
-	case j.Sweeps():
+	case j.IsSweep():
 		want = cold.Sweep(c.w.reg, turn)
 	case j.IsTell():
-		want = cold.Hear(c.w.reg, j.Tell(), turn)
+		want = cold.Receive(c.w.reg, j.Tell(), turn)
 	default:
-		want = cold.ForgetHeard(c.w.reg, j.Tell(), turn)
+		want = cold.DeleteInboxRow(c.w.reg, j.Tell(), turn)
 	}
 	c.w.trace("  %s %s: %s", b.Ref(), jobName(j), Format(*out))
 	if err := b.CheckFrozen(); err != nil {
@@ -164,8 +164,8 @@ func (c *checker) compare(b *host.Box, j *host.Job, turn entity.Turn, out *entit
 	switch {
 	case out.Panic != "":
 		c.w.fail("%s panicked: %s", jobName(j), out.Panic)
-	case out.Bound != "":
-		c.w.fail("%s exceeded a limit: %s", jobName(j), out.Bound)
+	case out.ExceededLimit != "":
+		c.w.fail("%s exceeded a limit: %s", jobName(j), out.ExceededLimit)
 	case Format(*out) != Format(want):
 		c.w.fail("%s on %s: the outcomes differ, although the rows are the same. With cached rows:\n%s\nwithout:\n%s", jobName(j), b.Ref(), Format(*out), Format(want))
 	default:
@@ -184,7 +184,7 @@ func diffWrites(got, want []entity.Write) string {
 	}
 	for i := range got {
 		g, w := got[i], want[i]
-		if g.Stamped || w.Stamped {
+		if g.HasRevision || w.HasRevision {
 			g.Val, w.Val = unstamped(g.Val), unstamped(w.Val)
 		}
 		if !bytes.Equal(g.Key, w.Key) || !bytes.Equal(g.Val, w.Val) || !bytes.Equal(g.End, w.End) {
@@ -196,7 +196,7 @@ func diffWrites(got, want []entity.Write) string {
 
 func unstamped(val []byte) []byte {
 	val = bytes.Clone(val)
-	entity.PutStamp(val, 0)
+	entity.PutRevision(val, 0)
 	return val
 }
 
@@ -259,7 +259,7 @@ func (c *checker) inOrder(call *entity.Call) {
 
 // answers checks that the replies that a Step received from other entities contain only
 // durable data.
-func (c *checker) answers(questions []*entity.Question) {
+func (c *checker) answers(questions []*entity.PendingAsk) {
 	for _, q := range questions {
 		want := c.w.reg.Query(c.withStamp(), &entity.Call{Method: q.Method, To: q.To, Caller: q.Caller, Req: q.Req}, c.asker(q.To))
 		out := q.Outcome()
@@ -275,8 +275,8 @@ func (c *checker) answers(questions []*entity.Question) {
 }
 
 // asker returns the turn of a query.
-func (c *checker) asker(to entity.Ref) entity.Turn {
-	return entity.Turn{Now: c.w.core.Now(), Machine: c.w.now, Policy: c.w.core.Policy(to.Tenant), Incarnation: c.w.db.Incarnation(), Guests: roomers}
+func (c *checker) asker(to entity.Ref) entity.Env {
+	return entity.Env{Now: c.w.core.Now(), SystemTime: c.w.now, Policy: c.w.core.Policy(to.Tenant), Incarnation: c.w.db.Incarnation(), Rooms: roomers}
 }
 
 // answered compares the reply to a query with the durable model.
@@ -295,7 +295,7 @@ func (c *checker) answered(call *entity.Call, res entity.Result) {
 // withStamp returns the durable model with the node's row that numbers the commits. No Step
 // writes that row.
 func (c *checker) withStamp() entity.Reader {
-	return stampedRows{c.durable, entity.StampRow(c.lastCommit())}
+	return stampedRows{c.durable, entity.RevisionRow(c.lastCommit())}
 }
 
 // stamp returns the number of the last commit.
@@ -304,14 +304,14 @@ func (c *checker) stamp() uint64 {
 	return stamp
 }
 
-func (c *checker) lastCommit() (stamp uint64, at entity.Moment) {
+func (c *checker) lastCommit() (stamp uint64, at entity.CommitMeta) {
 	view := c.w.db.Snapshot()
 	defer func() {
 		if err := view.Close(); err != nil {
 			c.w.fail("close a view: %w", err)
 		}
 	}()
-	stamp, at, err := entity.ReadStamp(view)
+	stamp, at, err := entity.ReadRevision(view)
 	if err != nil {
 		c.w.fail("read the last commit: %w", err)
 	}
@@ -400,7 +400,7 @@ func jobName(j *host.Job) string {
 		return j.Call().Method.Name
 	case j.Due() != nil:
 		return "timer " + j.Due().Method()
-	case j.Sweeps():
+	case j.IsSweep():
 		return "sweep"
 	case !j.IsTell():
 		return "forget a tell"

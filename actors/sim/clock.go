@@ -40,8 +40,8 @@ func newClocks() clocks {
 // Now, Elapsed and Witness implement the node's clock.
 func (c *clocks) Now() time.Time         { return c.now }
 func (c *clocks) Elapsed() time.Duration { return c.elapsed }
-func (c *clocks) Witness() host.Witness {
-	return host.Witness{Boot: c.boot, Up: c.up, Synced: c.synced}
+func (c *clocks) Status() host.ClockStatus {
+	return host.ClockStatus{Boot: c.boot, Uptime: c.up, Synced: c.synced}
 }
 
 func (c *clocks) pass(d time.Duration) {
@@ -88,7 +88,7 @@ func (c *clocks) reboot(rng *rand.Rand) {
 // the node's time.
 func (w *world) woke() error {
 	view := w.db.Snapshot()
-	_, last, err := entity.ReadStamp(view)
+	_, last, err := entity.ReadRevision(view)
 	switch off := w.now.Sub(w.real); {
 	case last.At.IsZero(): // There is no earlier time, so the node uses the machine's clock.
 		w.ahead, w.behind = max(w.ahead, off), max(w.behind, -off)
@@ -143,7 +143,7 @@ func (w *world) sweep() { w.follow(w.core.Tick) }
 // follow detects that the node's time was set back. Messages with a later time then count as
 // sent at the new time.
 func (w *world) follow(look func()) {
-	if w.core.ClockOff() < 0 {
+	if w.core.ClockOffset() < 0 {
 		w.settle() // Request ids that are being deleted may still exist for a moment.
 	}
 	before := w.core.Now()

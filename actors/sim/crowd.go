@@ -99,7 +99,7 @@ func (d *driver) revisit() {
 			m := d.w.reg.ByName(method)
 			d.try(m.Feature)
 			if method == methods[0] {
-				talks := slices.DeleteFunc(d.talks(), func(t *talk) bool { return t.last(d.trial.Mark) == 0 })
+				talks := slices.DeleteFunc(d.talks(), func(t *talk) bool { return t.last(d.trial.TextEntity) == 0 })
 				if len(talks) == 0 {
 					if d.choose(d.talks()) { // For the next time.
 						d.plan(d.caller(false).User, "Polls.Create", &pb.CreatePollRequest{ConversationId: d.talk.ref.ID, Question: "where?", Options: []string{"here", "there"}})
@@ -108,7 +108,7 @@ func (d *driver) revisit() {
 				}
 				d.talk = talks[d.w.rng.IntN(len(talks))]
 			}
-			d.marked = d.talk.last(d.trial.Mark)
+			d.marked = d.talk.last(d.trial.TextEntity)
 			req := m.New()
 			d.fill(req.ProtoReflect(), 0)
 			d.plan(cmp.Or(d.talk.said[d.marked].by, d.pick(people...)), method, req)
@@ -120,12 +120,12 @@ func (d *driver) revisit() {
 func (d *driver) together(user string) {
 	for _, f := range d.features {
 		d.try(f.Name)
-		for _, method := range f.Trial.Together {
+		for _, method := range f.SimHints.Sequence {
 			if !slices.Contains(d.about(method), d.talk) {
 				continue
 			}
-			if d.trial.Mark != "" {
-				d.marked = d.talk.last(d.trial.Mark)
+			if d.trial.TextEntity != "" {
+				d.marked = d.talk.last(d.trial.TextEntity)
 			}
 			req := d.w.reg.ByName(method).New()
 			d.fill(req.ProtoReflect(), 0)

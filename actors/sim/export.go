@@ -20,12 +20,12 @@ func (d *driver) export(who entity.Caller) {
 	var out bytes.Buffer
 	err := export.Archive{Who: who, Language: "en", At: w.core.Now(), Source: func(look func(v *entity.View)) error {
 		view := w.db.Snapshot()
-		out := w.reg.Look(view, who, w.check.asker(who.Ref()), look)
+		out := w.reg.WithView(view, who, w.check.asker(who.Ref()), look)
 		if err := view.Close(); err != nil {
 			return err
 		}
 		if out.Err != nil {
-			return fmt.Errorf("%w %s%s", out.Err, out.Panic, out.Bound)
+			return fmt.Errorf("%w %s%s", out.Err, out.Panic, out.ExceededLimit)
 		}
 		return nil
 	}}.Write(&out)

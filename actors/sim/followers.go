@@ -16,7 +16,7 @@ import (
 // historian is a follower that wants the past. In some lives of the node it is missing, so that it
 // starts anew on a store with many logs.
 var historian = entity.Feature{Name: "historian", Parts: []entity.Part{
-	entity.FollowedBy(entity.Follower{Name: "historian", Events: []proto.Message{&pb.MessageSent{}, &pb.MessageRevoked{}, &pb.MemberJoined{}}, Past: true}),
+	entity.ConsumedBy(entity.Consumer{Name: "historian", Events: []proto.Message{&pb.MessageSent{}, &pb.MessageRevoked{}, &pb.MemberJoined{}}, Backfill: true}),
 }}
 
 // A follower handles events early, late, several times or with errors, and checks which it gets.
@@ -34,8 +34,8 @@ func newFollower(w *world, name string) *follower {
 }
 
 // hire returns the followers of the node's next life.
-func (w *world) hire() map[string]host.Follower {
-	all := map[string]host.Follower{}
+func (w *world) hire() map[string]host.Consumer {
+	all := map[string]host.Consumer{}
 	for _, f := range w.followers {
 		if f.name != historian.Name || w.ending || w.rng.IntN(4) > 0 {
 			all[f.name] = f
@@ -48,7 +48,7 @@ func (w *world) hire() map[string]host.Follower {
 func (w *world) happened(events []*entity.Event) {
 	for _, f := range w.followers {
 		for _, e := range events {
-			if w.reg.Follower(f.name).Follows(e.Type.Number) {
+			if w.reg.Consumer(f.name).Consumes(e.Type.Number) {
 				// The id of an erased person is used again. Followers cannot tell the two logs apart: see decision 148.
 				if old := f.wanted[e.Ref]; len(old) > 0 && e.Ref.Kind == pb.Kind_USER && e.Seq <= old[len(old)-1] {
 					f.handled[e.Ref] = max(f.handled[e.Ref], old[len(old)-1])
@@ -59,11 +59,11 @@ func (w *world) happened(events []*entity.Event) {
 	}
 }
 
-// Wants implements host.Follower.
+// Wants implements host.Consumer.
 func (f *follower) Wants(entity.Tenant) bool { return true }
 
-// Handle implements host.Follower.
-func (f *follower) Handle(e entity.Entry, done func(error)) {
+// Handle implements host.Consumer.
+func (f *follower) Handle(e entity.JournalEntry, done func(error)) {
 	w := f.w
 	w.trace("%s gets %s/%d", f.name, e.Ref, e.Seq)
 	if !slices.Contains(f.wanted[e.Ref], e.Seq) {
@@ -120,7 +120,7 @@ var logTable = byte(proto.GetExtension((&pb.Log{}).ProtoReflect().Descriptor().O
 // givenUp notes the events that are dead letters, before those are deleted after a month. That happens
 // when the time is set forward.
 func (w *world) givenUp(rows entity.Reader, shard uint16) {
-	err := entity.ReadParked(rows, shard, func(p entity.Parked) bool {
+	err := entity.ReadDeadLetters(rows, shard, func(p entity.DeadLetter) bool {
 		for _, f := range w.followers {
 			if p.Method == f.name && p.Number > f.handled[p.From] {
 				w.trace("%s gives up %s/%d: %s", f.name, p.From, p.Number, p.Reason)

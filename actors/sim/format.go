@@ -46,7 +46,7 @@ func (p *printer) outcome(out entity.Outcome) {
 	switch {
 	case out.Panic != "":
 		p.line("panic %s", out.Panic)
-	case out.Heard:
+	case out.Duplicate:
 		p.line("processed before")
 	case out.Err != nil:
 		p.line("refused %s: %s", out.Err.Code, out.Err.Msg)
@@ -65,10 +65,10 @@ func (p *printer) outcome(out entity.Outcome) {
 }
 
 // asks prints the queries that a Step needs answers to before it can end.
-func (p *printer) asks(questions []*entity.Question) {
+func (p *printer) asks(questions []*entity.PendingAsk) {
 	for _, q := range questions {
 		to := "outside"
-		if !q.To.Outside() {
+		if !q.To.IsExternal() {
 			to = p.ref(q.To)
 		}
 		p.line("ask %s %s%s", to, q.Method.Name, p.fields(q.Req))
@@ -171,18 +171,18 @@ func (p *printer) hearers(e *entity.Event) string {
 		names = append(names, p.user(u))
 	}
 	slices.Sort(names)
-	if e.Audience.Watchers {
+	if e.Audience.Subscribers {
 		names = append(names, "subscribers")
 	}
 	last := ""
-	switch e.Leaving {
+	switch e.LastFor {
 	case 0:
 	case entity.Everybody:
 		last = ", the last for all"
 	default:
-		last = ", the last for " + p.user(e.Leaving)
+		last = ", the last for " + p.user(e.LastFor)
 	}
-	if e.Veiled {
+	if e.Stubbed {
 		last += ", veiled"
 	}
 	return " → " + strings.Join(names, " ") + last

@@ -115,7 +115,7 @@ func (d *driver) compareTrails() {
 		}
 		for _, seq := range slices.Sorted(maps.Values(last)) {
 			by := t.trails[seq].by
-			d.w.reg.Look(d.w.check.durable, by, d.w.check.asker(by.Ref()), func(v *entity.View) {
+			d.w.reg.WithView(d.w.check.durable, by, d.w.check.asker(by.Ref()), func(v *entity.View) {
 				own, _ := entity.TableBy[pb.OwnLiveShareKey]().Get(v, pb.OwnLiveShareKey{Conversation: t.ref.ID})
 				v.Export(t.ref, nil, func(e entity.ExportedRow) {
 					switch row, ok := e.Row.(*pb.LiveShare); {

@@ -130,26 +130,26 @@ func (o *oracle) heard(t *talk, e *entity.Event, large bool) {
 	if !large && !gone {
 		want = t.audience(e.Seq)
 	}
-	if e.Audience.Watchers != (large && !gone) || !slices.Equal(e.Audience.Users, want) {
+	if e.Audience.Subscribers != (large && !gone) || !slices.Equal(e.Audience.Users, want) {
 		o.w.fail("%s: event %d (%s) has the wrong recipients: users %v, subscribers: %v; the conversation is large: %v, its members are %v",
-			t.ref, e.Seq, e.Type.Name, e.Audience.Users, e.Audience.Watchers, large, t.audience(e.Seq))
+			t.ref, e.Seq, e.Type.Name, e.Audience.Users, e.Audience.Subscribers, large, t.audience(e.Seq))
 	}
 	for _, user := range people {
 		if t.forum.post != 0 { // Nobody hears a thread.
 			break
 		}
 		number, may := entity.UserNumber(t.ref.Tenant, user), t.within(user, e.Seq)
-		if may && e.Ends(number) == t.within(user, e.Seq+1) {
-			o.w.fail("%s: event %d (%s) is marked as the last one for %s: %v, which is wrong", t.ref, e.Seq, e.Type.Name, user, e.Ends(number))
+		if may && e.IsLastFor(number) == t.within(user, e.Seq+1) {
+			o.w.fail("%s: event %d (%s) is marked as the last one for %s: %v, which is wrong", t.ref, e.Seq, e.Type.Name, user, e.IsLastFor(number))
 		}
 		if !t.watching[user] {
 			continue
 		}
-		hears := e.Audience.Watchers || slices.Contains(e.Audience.Users, number)
+		hears := e.Audience.Subscribers || slices.Contains(e.Audience.Users, number)
 		if hears != may {
 			o.w.fail("%s: subscriber %s, event %d (%s): received = %v, but may read = %v", t.ref, user, e.Seq, e.Type.Name, hears, may)
 		}
-		if e.Ends(number) {
+		if e.IsLastFor(number) {
 			delete(t.watching, user)
 		}
 	}
@@ -168,7 +168,7 @@ func (o *oracle) disconnect() {
 // leaver returns the user for whom an event is the last one.
 func (o *oracle) leaver(t *talk, e *entity.Event) string {
 	for user := range t.members {
-		if entity.UserNumber(t.ref.Tenant, user) == e.Leaving && t.present(user) {
+		if entity.UserNumber(t.ref.Tenant, user) == e.LastFor && t.present(user) {
 			return user
 		}
 	}
@@ -187,7 +187,7 @@ func (t *talk) dissolve(seq uint64) {
 }
 
 // viewing returns a function that learns from a Step who has viewed posts, and who is not counted.
-func (o *oracle) viewing(ref entity.Ref, j *host.Job, turn entity.Turn, out *entity.Outcome) func() {
+func (o *oracle) viewing(ref entity.Ref, j *host.Job, turn entity.Env, out *entity.Outcome) func() {
 	c := talked(ref, j, out)
 	if c == nil {
 		return func() {}

@@ -76,7 +76,7 @@ func (d *driver) compareDistricts() {
 	var got, want []string
 	for _, user := range people {
 		who := d.signer(user)
-		d.w.reg.Look(d.w.check.durable, who, d.w.check.asker(who.Ref()), func(v *entity.View) {
+		d.w.reg.WithView(d.w.check.durable, who, d.w.check.asker(who.Ref()), func(v *entity.View) {
 			if row, ok := entity.OneRow[pb.Shown]().Get(v); ok {
 				want = append(want, user+" in "+row.Area)
 			}

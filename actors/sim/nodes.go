@@ -32,7 +32,7 @@ func (c *Cluster) Start(db *storage.DB, door Door) (n *Node, err error) {
 	}
 	stamp := n.stamp()
 	for at, e := range c.events {
-		if e.committed && e.Stamp <= stamp {
+		if e.committed && e.Revision <= stamp {
 			n.heads[at.ref] = max(n.heads[at.ref], at.seq)
 		}
 	}
@@ -54,7 +54,7 @@ func (n *Node) String() string { return n.door.String() }
 
 // stamp returns the number of the last commit in its store.
 func (n *Node) stamp() uint64 {
-	stamp, _, err := entity.ReadStamp(n.db)
+	stamp, _, err := entity.ReadRevision(n.db)
 	if err != nil {
 		n.c.w.fail("read the last commit: %w", err)
 	}
@@ -91,17 +91,17 @@ func (l ears) Published(e *entity.Event) {
 		c.w.fail("%s has published event %d of %s after %d", n, e.Seq, e.Ref, n.heads[e.Ref])
 	case e != want.Event && describe(e) != describe(want.Event):
 		c.w.fail("%s has published\n%s\nwant\n%s", n, describe(e), describe(want.Event))
-	case e.Stamp > n.stamp():
+	case e.Revision > n.stamp():
 		c.w.fail("%s has published event %d of %s before it has its rows", n, e.Seq, e.Ref)
 	}
-	n.heads[e.Ref], c.heard = e.Seq, max(c.heard, e.Stamp)
+	n.heads[e.Ref], c.heard = e.Seq, max(c.heard, e.Revision)
 	c.Counts["events published"]++
 }
 
 func (ears) Released() {}
 
 func describe(e *entity.Event) string {
-	return fmt.Sprint(Format(entity.Outcome{Events: []*entity.Event{e}}), e.Stamp, e.At, e.By, e.Leaving, e.Veiled, e.Audience)
+	return fmt.Sprint(Format(entity.Outcome{Events: []*entity.Event{e}}), e.Revision, e.At, e.By, e.LastFor, e.Stubbed, e.Audience)
 }
 
 // A Term is the time in which a node runs the entities.
@@ -138,7 +138,7 @@ func (n *Node) Lead(number uint64, wake func()) *Term {
 }
 
 // Open starts the entities, and reports whether they run. It may wait in the log's Append, and returns its error.
-func (t *Term) Open(log host.SharedLog) (bool, error) {
+func (t *Term) Open(log host.ReplicatedLog) (bool, error) {
 	c := t.node.c
 	if t.over {
 		return false, nil
@@ -206,7 +206,7 @@ type turns struct {
 	t *Term
 }
 
-func (s turns) Send(b *host.Box, j *host.Job) {
+func (s turns) Send(b *host.Activation, j *host.Job) {
 	if !s.t.over {
 		s.world.Send(b, j)
 	}

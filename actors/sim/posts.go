@@ -133,7 +133,7 @@ func (o *oracle) aired(t *talk, e *entity.Event, body proto.Message) {
 	case *pb.MessageSent, *pb.MessageEdited:
 		t.forum.wrote[e.By] = e.Seq
 	}
-	if _, sent := o.w.reg.Live(e).Body.(*pb.Veiled); sent != t.veils(e.Seq) {
+	if _, sent := o.w.reg.ForAudience(e).Body.(*pb.Veiled); sent != t.veils(e.Seq) {
 		o.w.fail("%s: event %d (%s) is veiled: %v, which is wrong", t.ref, e.Seq, e.Type.Name, sent)
 	}
 }

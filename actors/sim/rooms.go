@@ -15,17 +15,17 @@ type Guests map[entity.Ref][]string
 
 func (g Guests) of(room entity.Ref) []string { return slices.Concat(g[entity.Ref{}], g[room]) }
 
-// Inside implements entity.Guests.
-func (g Guests) Inside(room entity.Ref, user uint64) bool {
+// InRoom implements entity.RoomPresence.
+func (g Guests) InRoom(room entity.Ref, user uint64) bool {
 	return slices.ContainsFunc(g.of(room), func(id string) bool { return entity.UserNumber(room.Tenant, id) == user })
 }
 
-// Guests implements entity.Guests.
-func (g Guests) Guests(room entity.Ref, after uint64, limit int) (page []entity.Guest, count int) {
+// Occupants implements entity.RoomPresence.
+func (g Guests) Occupants(room entity.Ref, after uint64, limit int) (page []entity.Occupant, count int) {
 	all := g.of(room)
 	for i, id := range all {
 		if ticket := uint64(i + 1); ticket > after && len(page) < limit {
-			page = append(page, entity.Guest{User: id, Ticket: ticket})
+			page = append(page, entity.Occupant{User: id, JoinOrder: ticket})
 		}
 	}
 	return page, len(all)

@@ -158,9 +158,9 @@ func (s *Server) Now() time.Time { return s.now }
 // Rows returns the stored rows.
 func (s *Server) Rows() *Model { return s.rows }
 
-// Look calls look with a View of somebody's own entity.
-func (s *Server) Look(who entity.Caller, look func(v *entity.View)) entity.Outcome {
-	return s.reg.Look(s.rows, who, s.turn(), look)
+// WithView calls look with a View of somebody's own entity.
+func (s *Server) WithView(who entity.Caller, look func(v *entity.View)) entity.Outcome {
+	return s.reg.WithView(s.rows, who, s.turn(), look)
 }
 
 // do runs one directive of a script.
@@ -217,9 +217,9 @@ func (s *Server) Advance(by time.Duration) error {
 
 // Recall runs every timer once, as a host does after its time was set back.
 func (s *Server) Recall() (err error) {
-	var all []entity.Due
+	var all []entity.DueTimer
 	for shard := range uint16(entity.Shards) {
-		err = errors.Join(err, entity.TimersAfter(s.Rows(), shard, nil, func(d entity.Due) bool {
+		err = errors.Join(err, entity.TimersAfter(s.Rows(), shard, nil, func(d entity.DueTimer) bool {
 			all = append(all, d)
 			return true
 		}))
@@ -238,7 +238,7 @@ func (s *Server) Outside(method string, reply proto.Message) { s.outside[s.reg.B
 // fire runs the timers that are due, in the order of their times. It does not print the
 // kernel's own sweeps.
 func (s *Server) fire() error {
-	for last := (entity.Due{}); ; {
+	for last := (entity.DueTimer{}); ; {
 		d, ok, err := s.due()
 		switch {
 		case err != nil || !ok:
@@ -264,9 +264,9 @@ func (s *Server) fire() error {
 }
 
 // due returns the timer that has been due for the longest time.
-func (s *Server) due() (first entity.Due, ok bool, err error) {
+func (s *Server) due() (first entity.DueTimer, ok bool, err error) {
 	for shard := range uint16(entity.Shards) {
-		_, err = entity.DueTimers(s.rows, shard, s.now, func(d entity.Due) bool {
+		_, err = entity.DueTimers(s.rows, shard, s.now, func(d entity.DueTimer) bool {
 			if !ok || d.At < first.At {
 				first, ok = d, true
 			}
@@ -373,7 +373,7 @@ func (s *Server) call(d *datadriven.TestData) error {
 // call are called on the caller's own entity.
 func (s *Server) address(m *entity.Method, caller entity.Caller, req proto.Message) (*entity.Call, *entity.Error) {
 	if m.Internal && m.On == pb.Kind_NAME || caller.Device == "server" || caller == (entity.Caller{Tenant: s.tenant}) {
-		return s.reg.OwnCall(caller, req)
+		return s.reg.NewInternalCall(caller, req)
 	}
 	if m.Internal && m.On == pb.Kind_USER && !caller.IsTenant() {
 		return &entity.Call{Method: m, To: caller.Ref(), Caller: caller, Req: req}, nil
@@ -474,8 +474,8 @@ func (s *Server) learn(d *datadriven.TestData, reply proto.Message) {
 	}
 }
 
-func (s *Server) turn() entity.Turn {
-	return entity.Turn{Now: s.now, Machine: s.now.Add(s.Ahead), Restored: s.Restored, Policy: s.policy, Incarnation: 1, Answers: s.answers, Online: s.Online, Guests: s.Guests}
+func (s *Server) turn() entity.Env {
+	return entity.Env{Now: s.now, SystemTime: s.now.Add(s.Ahead), RestoredAt: s.Restored, Policy: s.policy, Incarnation: 1, Answers: s.answers, Online: s.Online, Rooms: s.Guests}
 }
 
 // Call runs a call, makes it durable and delivers its tells.
@@ -516,12 +516,12 @@ func (s *Server) step(ref entity.Ref, step func(*entity.Memory) entity.Outcome) 
 
 // answer answers the queries of a step. A server outside answers only if the script has
 // defined its reply.
-func (s *Server) answer(questions []*entity.Question) entity.Outcome {
-	var inside []*entity.Question
+func (s *Server) answer(questions []*entity.PendingAsk) entity.Outcome {
+	var inside []*entity.PendingAsk
 	for _, q := range questions {
 		if reply := s.outside[q.Method]; reply != nil {
 			q.Answer(reply, nil)
-		} else if q.To.Outside() {
+		} else if q.To.IsExternal() {
 			q.Answer(nil, entity.Errorf(entity.Overloaded, "the server outside does not answer"))
 		} else {
 			inside = append(inside, q)
@@ -552,7 +552,7 @@ func (s *Server) once(ref entity.Ref, step func(*entity.Memory) entity.Outcome) 
 		return out, err
 	}
 	s.commit(out.Writes)
-	warm.Durable(out.Version)
+	warm.MarkDurable(out.Version)
 	for _, e := range slices.Concat(out.Events, out.Signals) {
 		if s.Heard != nil {
 			s.Heard(e)
@@ -585,9 +585,9 @@ func sameRows(a, b []entity.Write) bool {
 func (s *Server) commit(writes []entity.Write) {
 	s.stamp++
 	for i := range writes {
-		writes[i].Stamp(s.stamp)
+		writes[i].SetRevision(s.stamp)
 	}
-	s.rows.Commit(append(slices.Clone(writes), entity.StampRow(s.stamp, entity.Moment{At: s.now})))
+	s.rows.Commit(append(slices.Clone(writes), entity.RevisionRow(s.stamp, entity.CommitMeta{At: s.now})))
 }
 
 // deliver delivers tells until there are none left, and prints their outcomes.
@@ -596,7 +596,7 @@ func (s *Server) deliver() error {
 		t := s.tells[0]
 		s.tells = s.tells[1:]
 		s.print.tell(t)
-		out, err := s.step(t.Call.To, func(m *entity.Memory) entity.Outcome { return m.Hear(s.reg, t, s.turn()) })
+		out, err := s.step(t.Call.To, func(m *entity.Memory) entity.Outcome { return m.Receive(s.reg, t, s.turn()) })
 		if err != nil {
 			return err
 		}
@@ -607,7 +607,7 @@ func (s *Server) deliver() error {
 		s.tells = append(s.tells, out.Tells...)
 		s.print.told(out)
 		s.commit(t.Done())
-		if _, err := s.step(t.Call.To, func(m *entity.Memory) entity.Outcome { return m.ForgetHeard(s.reg, t, s.turn()) }); err != nil {
+		if _, err := s.step(t.Call.To, func(m *entity.Memory) entity.Outcome { return m.DeleteInboxRow(s.reg, t, s.turn()) }); err != nil {
 			return err
 		}
 	}

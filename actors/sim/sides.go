@@ -47,7 +47,7 @@ func (p *pair) other(user string) string {
 
 // sided returns a function that learns from a Step how the sides have changed. It runs before
 // those for the events.
-func (o *oracle) sided(ref entity.Ref, j *host.Job, turn entity.Turn, out *entity.Outcome) func() {
+func (o *oracle) sided(ref entity.Ref, j *host.Job, turn entity.Env, out *entity.Outcome) func() {
 	c := talked(ref, j, out)
 	if c == nil {
 		return func() {}
@@ -88,7 +88,7 @@ func (o *oracle) sided(ref entity.Ref, j *host.Job, turn entity.Turn, out *entit
 // talked returns the call or tell that a conversation has just run with success, or nil.
 func talked(ref entity.Ref, j *host.Job, out *entity.Outcome) *entity.Call {
 	c := j.Call()
-	if c == nil && j.IsTell() && !out.Heard {
+	if c == nil && j.IsTell() && !out.Duplicate {
 		c = &j.Tell().Call
 	}
 	if c == nil || out.Err != nil || out.Repeat || ref.Kind != pb.Kind_CONVERSATION {

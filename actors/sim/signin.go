@@ -21,7 +21,7 @@ func (d *driver) signer(user string) entity.Caller {
 }
 
 func (d *driver) own(who entity.Caller, req proto.Message) *entity.Call {
-	c, refused := d.w.reg.OwnCall(who, req)
+	c, refused := d.w.reg.NewInternalCall(who, req)
 	if refused != nil {
 		panic("sim: " + refused.Msg)
 	}

@@ -98,7 +98,7 @@ func newLater() later {
 
 // timed returns a function that learns from a Step about scheduled actions. It runs before
 // those for the events.
-func (o *oracle) timed(b *host.Box, j *host.Job, turn entity.Turn, out *entity.Outcome) func() {
+func (o *oracle) timed(b *host.Activation, j *host.Job, turn entity.Env, out *entity.Outcome) func() {
 	ref := b.Ref()
 	if wrong := o.w.wrong(turn.Now); wrong != "" {
 		o.w.fail("%s on %s: %s", jobName(j), ref, wrong)
@@ -113,13 +113,13 @@ func (o *oracle) timed(b *host.Box, j *host.Job, turn entity.Turn, out *entity.O
 	case ref.Kind != pb.Kind_CONVERSATION:
 	case j.Call() != nil && out.Err == nil && !out.Repeat:
 		learn = func(t *talk) { t.later.asked(j.Call(), out.Reply, turn.Now) }
-	case j.Due() != nil && j.Parks() == "":
+	case j.Due() != nil && j.DeadLetterReason() == "":
 		learn = o.fired(j.Due(), turn, out)
-	case j.IsTell() && j.Tell().From == ref && j.Tell().Call.Method.Name == "Messages.Send" && !out.Heard:
+	case j.IsTell() && j.Tell().From == ref && j.Tell().Call.Method.Name == "Messages.Send" && !out.Duplicate:
 		learn = func(t *talk) { o.sent(t, j.Tell().Call, out.Err) }
-	case j.IsTell() && j.Tell().Call.Method.Name == "Timers.SettleScheduled" && !out.Heard:
+	case j.IsTell() && j.Tell().Call.Method.Name == "Timers.SettleScheduled" && !out.Duplicate:
 		learn = o.settled
-	case j.IsTell() && j.Tell().Call.Method.Name == "Timers.DropScheduled" && !out.Heard:
+	case j.IsTell() && j.Tell().Call.Method.Name == "Timers.DropScheduled" && !out.Duplicate:
 		learn = o.dropped
 	}
 	if learn == nil && !changed {
@@ -174,9 +174,9 @@ func (l *later) asked(c *entity.Call, reply proto.Message, now time.Time) {
 }
 
 // fired checks the time at which a timer fires, and follows scheduled messages that are due.
-func (o *oracle) fired(d *entity.Due, turn entity.Turn, out *entity.Outcome) func(*talk) {
+func (o *oracle) fired(d *entity.DueTimer, turn entity.Env, out *entity.Outcome) func(*talk) {
 	switch {
-	case !out.Heard && out.Err == nil && d.At > turn.Now.UnixMilli() && !o.w.setBack:
+	case !out.Duplicate && out.Err == nil && d.At > turn.Now.UnixMilli() && !o.w.setBack:
 		o.w.fail("a timer of %s on %s has fired too early; its time is %d", d.Method(), d.Ref, d.At)
 	case out.Err != nil && out.Err.Code != entity.Overloaded: // Then it fires again.
 		o.w.fail("a timer of %s on %s was refused: %s", d.Method(), d.Ref, out.Err.Msg)
@@ -288,7 +288,7 @@ func (o *oracle) keeping(t *talk, e *entity.Event, body proto.Message) {
 		if t.pair.clearing != nil || t.dissolved != 0 && (t.forum.tribe || t.forum.post != 0) {
 			return
 		}
-		life := entity.MessageLife.Of(o.w.core.Policy(t.ref.Tenant)).Milliseconds() // The tenant deletes them then, within an hour.
+		life := entity.MessageTTL.Of(o.w.core.Policy(t.ref.Tenant)).Milliseconds() // The tenant deletes them then, within an hour.
 		due := func(end int64) bool { return end != 0 && end <= e.At+o.w.slack() }
 		for seq := range t.said {
 			end := t.later.ends[seq]

@@ -40,7 +40,7 @@ func (s *saying) mentions(user string) bool {
 
 // heeded returns a function that learns who had not blocked the author of a new or edited message, of
 // the people whom it names. Their answers may be some milliseconds old, so these count.
-func (o *oracle) heeded(e *entity.Event, turn entity.Turn) func() {
+func (o *oracle) heeded(e *entity.Event, turn entity.Env) func() {
 	var seq uint64
 	switch body := e.Body.(type) {
 	case *pb.MessageSent:

@@ -16,7 +16,7 @@ func (d *driver) connect() {
 		}
 	}
 	node, heads := w.anywhere()
-	node.Welcome(owner, nil, heard, func(got entity.Welcome) {
+	node.InitialPositions(owner, nil, heard, func(got entity.InitialPositions) {
 		if problem := d.wrongWelcome(owner, got, node.Published(), heads); problem != "" {
 			w.fail("%s/%s received a wrong welcome: %s", owner.User, owner.Device, problem)
 		}
@@ -27,7 +27,7 @@ func (d *driver) connect() {
 // It must contain every conversation whose events the user receives, even if there are no new
 // ones, because the device can only recover events of these conversations. Its node has
 // published the commits up to stamp, and with them the events up to heads.
-func (d *driver) wrongWelcome(owner entity.Caller, got entity.Welcome, stamp uint64, heads map[entity.Ref]uint64) string {
+func (d *driver) wrongWelcome(owner entity.Caller, got entity.InitialPositions, stamp uint64, heads map[entity.Ref]uint64) string {
 	w := d.w
 	if got.Positions[0].Err != nil {
 		return "" // The user does not exist yet.
@@ -42,12 +42,12 @@ func (d *driver) wrongWelcome(owner entity.Caller, got entity.Welcome, stamp uin
 		p, ok := told[t.ref]
 		published := heads[t.ref]
 		switch {
-		case !ok && calm && want.Err == nil && !want.Ended && want.Named:
+		case !ok && calm && want.Err == nil && !want.Ended && want.PushToMembers:
 			return fmt.Sprintf("%s is missing, although the user is a member", t.ref)
 		case !ok || p.Err != nil || want.Err != nil || want.Ended: // The last event for this user reports that.
 		case p.Epoch != want.Epoch || p.Head > want.Head && want.Head >= want.Since || p.Head < min(published, want.Head):
 			return fmt.Sprintf("%s has the position %+v; the last published event is %d and the durable position is %+v", t.ref, p, published, want)
-		case p.Stamp <= stamp && p.Head > published:
+		case p.Revision <= stamp && p.Head > published:
 			return fmt.Sprintf("%s claims that events up to %d are published, but the last one is %d", t.ref, p.Head, published)
 		}
 	}

@@ -50,7 +50,7 @@ type world struct {
 
 // A mailbox holds the jobs of one box.
 type mailbox struct {
-	box  *host.Box
+	box  *host.Activation
 	jobs []*host.Job
 }
 
@@ -134,8 +134,8 @@ func (w *world) config(db *storage.DB) host.Config {
 	config := host.Config{
 		Registry: w.reg, Storage: db, Clock: w, Scheduler: w,
 		Log: slog.New(slog.DiscardHandler), Tenants: w.policies, Fatal: w.fatal,
-		IdleAfter: time.Minute, Mutant: mutant.Activate(w.mutant), Adviser: w, Guests: roomers, Followers: w.hire(),
-		MaxTellsOfOne: 3, // So that it is reached.
+		IdleAfter: time.Minute, Mutant: mutant.Activate(w.mutant), Resolver: w, Rooms: roomers, Consumers: w.hire(),
+		MaxTellsPerCaller: 3, // So that it is reached.
 	}
 	if w.check != nil {
 		config.Listener, config.Observe, config.Answered = w.check, w.check.observe, w.check.answers
@@ -170,7 +170,7 @@ func (w *world) countRow(key []byte) {
 	if err != nil {
 		w.fail("a row of the table %q has a wrong key: %w", table, err)
 	}
-	if entity.RefOfKey(key).OfAssistant() {
+	if entity.RefOfKey(key).IsAssistant() {
 		w.fail("the entity of an assistant has a row of the table %s", table)
 	}
 	if w.tables != nil {
@@ -182,9 +182,9 @@ func (w *world) fatal(err error) { w.fail("the node has reported a fault: %w", e
 
 // Spawn, Send, Stop, Wake, Query and After implement the scheduler. They only add to queues;
 // the seed decides what runs next.
-func (w *world) Spawn(b *host.Box) { b.Handle = &mailbox{box: b} }
+func (w *world) Spawn(b *host.Activation) { b.Handle = &mailbox{box: b} }
 
-func (w *world) Send(b *host.Box, j *host.Job) {
+func (w *world) Send(b *host.Activation, j *host.Job) {
 	m := b.Handle.(*mailbox)
 	if len(m.jobs) == 0 {
 		w.queues = append(w.queues, m)
@@ -192,7 +192,7 @@ func (w *world) Send(b *host.Box, j *host.Job) {
 	m.jobs = append(m.jobs, j)
 }
 
-func (w *world) Stop(b *host.Box) {
+func (w *world) Stop(b *host.Activation) {
 	if len(b.Handle.(*mailbox).jobs) > 0 {
 		w.fail("%s was stopped with jobs queued", b.Ref())
 	}
@@ -217,7 +217,7 @@ func (w *world) After(d time.Duration, f func()) (stop func() bool) {
 
 // Answer simulates what answers from outside: the server of a tenant that checks messages, and the
 // list of erased people. It agrees at once, too late or never. Sometimes it fails.
-func (w *world) Answer(q *entity.Question, done func()) {
+func (w *world) Answer(q *entity.PendingAsk, done func()) {
 	answer := func() {
 		if req, ok := q.Req.(*pb.RecordErasureRequest); ok {
 			w.erasures = append(w.erasures, erasure{q.To.Tenant, req})
@@ -246,8 +246,8 @@ func (w *world) turn() {
 	if len(m.jobs) == 0 {
 		w.queues = append(w.queues[:i], w.queues[i+1:]...)
 	}
-	if j.Repeats() && w.rng.IntN(8) == 0 {
-		w.core.Again(j)
+	if j.Redeliverable() && w.rng.IntN(8) == 0 {
+		w.core.Redeliver(j)
 	}
 	m.box.Run(j)
 }

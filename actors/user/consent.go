@@ -17,7 +17,7 @@ var ImportContacts = entity.NewPurpose("contacts", 1, "to find out which of the 
 // accepted.
 const Terms = "terms"
 
-var acceptTerms = entity.NewSwitch("accept_terms", false, entity.Setting[bool]{
+var acceptTerms = entity.NewBool("accept_terms", false, entity.Setting[bool]{
 	About: "requires people to accept the terms before they can use the server, and again after a material change. " +
 		"Usually false: an app needs a page for it, or asks when people sign up."})
 

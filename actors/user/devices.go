@@ -74,7 +74,7 @@ func RevokeOtherDevices(tx *entity.Tx, dead *pb.SignedOut) (ids []string) {
 		dead.OthersThrough = max(dead.OthersThrough, d.Through)
 	}
 	// A second from a clock that was ahead does not end new tokens, so the devices then keep their own.
-	if dead.OthersThrough <= tx.Latest().Add(entity.TokenLeeway.Of(tx)).Unix() {
+	if dead.OthersThrough <= tx.MaxNow().Add(entity.TokenLeeway.Of(tx)).Unix() {
 		dead.Devices = nil
 	}
 	SetRevokedThrough(dead, me, mine)
@@ -87,7 +87,7 @@ func IssuedThrough(tx *entity.Tx, device *pb.Device) int64 {
 	now := tx.Now()
 	mine, _ := Devices.Get(tx, pb.DeviceKey{Device: tx.Caller().Device})
 	if max(device.GetIssuedAt(), mine.GetIssuedAt()) > now.Add(entity.TokenLeeway.Of(tx)).Unix() {
-		now = tx.Latest()
+		now = tx.MaxNow()
 	}
 	return max(now.Unix(), device.GetIssuedAt())
 }

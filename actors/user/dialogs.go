@@ -34,9 +34,9 @@ func NoticeKey(n *pb.PostNotice) pb.PostNoticeKey {
 var Invitations = entity.TableBy[pb.InvitationKey]()
 
 // follows yields the conversations that the user is in.
-func follows(v *entity.View, yield func(entity.Follow) bool) {
+func follows(v *entity.View, yield func(entity.Subscription) bool) {
 	for key, d := range Dialogs.Scan(v, nil) {
-		if !d.Left && d.Side != pb.Side_CLOSED && !yield(entity.Follow{Ref: entity.Conversation(v.Self().Tenant, key.Conversation), Came: d.Came}) {
+		if !d.Left && d.Side != pb.Side_CLOSED && !yield(entity.Subscription{Ref: entity.Conversation(v.Self().Tenant, key.Conversation), JoinSeq: d.Came}) {
 			return
 		}
 	}

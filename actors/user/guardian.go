@@ -11,8 +11,8 @@ import (
 var Guardians = entity.OneRow[pb.Guardian]()
 
 // GuardianAge says who needs a guardian.
-var GuardianAge = entity.NewCount("guardian_age", 0, entity.Setting[int]{Unit: "years", Least: 0, Most: 18,
-	In: map[string]int{"kaliu": 18},
+var GuardianAge = entity.NewInt("guardian_age", 0, entity.Setting[int]{Unit: "years", Min: 0, Max: 18,
+	Profiles: map[string]int{"kaliu": 18},
 	Check: func(_ *entity.Policy, years int) error {
 		if years != 0 && (years < BandEnds(pb.AgeBand_UNDER_14) || years%2 != 0) {
 			return fmt.Errorf("guardian_age is %d; it must be 0, 14, 16 or 18, because only these age bands are stored", years)

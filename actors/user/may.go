@@ -16,11 +16,11 @@ var (
 	Waves      = entity.TableBy[pb.MutualWaveKey]()
 )
 
-var strangersAsk = entity.NewSwitch("strangers_ask", true, entity.Setting[bool]{
-	In:    map[string]bool{"easemob": false},
-	About: "lets people who have nothing to do with each other send a request first, unless the receiver allows more. false: everybody may write to everybody."})
+var strangersAsk = entity.NewBool("strangers_ask", true, entity.Setting[bool]{
+	Profiles: map[string]bool{"easemob": false},
+	About:    "lets people who have nothing to do with each other send a request first, unless the receiver allows more. false: everybody may write to everybody."})
 
-var foundByNumber = entity.NewSwitch("found_by_number", false, entity.Setting[bool]{
+var foundByNumber = entity.NewBool("found_by_number", false, entity.Setting[bool]{
 	About: "lets everybody who has a person's phone number find them, unless the person chooses otherwise. false: only people whose number the person has, too, so that nobody can find out who is here by trying numbers."})
 
 // An Requester is somebody who wants to see something of a user, or to reach them.
@@ -55,7 +55,7 @@ func May(v entity.Viewer, other Requester, act pb.Act) Decision {
 	if other.Ref() == v.Self() {
 		return Decision{true, pb.Reason_SELF, audience, 0}
 	}
-	if v.Self().OfAssistant() {
+	if v.Self().IsAssistant() {
 		return Decision{act == pb.Act_SEND_MESSAGE || act == pb.Act_INVITE || act == pb.Act_CREDIT, reason, audience, 0}
 	}
 	if b := blocked(v, other.Caller); b != nil {

@@ -8,11 +8,11 @@ import (
 	"kith/actors/entity"
 )
 
-var maxNameChars = entity.NewCount("max_person_name_chars", 64, entity.Setting[int]{Unit: "code points", Least: 1, Most: 255,
+var maxNameChars = entity.NewInt("max_person_name_chars", 64, entity.Setting[int]{Unit: "code points", Min: 1, Max: 255,
 	About: "bounds a person's first name, and their last name. 64, as in Telegram."})
 
 // ValidateNames returns an error if somebody cannot have these names. Either may be empty.
-func ValidateNames(g entity.Governed, first, last string) error {
+func ValidateNames(g entity.Provider, first, last string) error {
 	most := maxNameChars.Of(g)
 	switch {
 	case utf8.RuneCountInString(first) > most || utf8.RuneCountInString(last) > most:
@@ -24,7 +24,7 @@ func ValidateNames(g entity.Governed, first, last string) error {
 }
 
 // ValidateOwnNames is stricter, because other people read these names.
-func ValidateOwnNames(g entity.Governed, first, last string) error {
+func ValidateOwnNames(g entity.Provider, first, last string) error {
 	switch {
 	case strings.ContainsFunc(first+last, IsLayoutControl):
 		return entity.Errorf(entity.Invalid, "names must not contain control characters")

@@ -24,7 +24,7 @@ type dialogUnread struct {
 // the conversations that were written to since t was made: nothing else can change what is unread in them. Like the
 // totals of a list, it has as many dialogs as one query may ask. It also returns how many it has read and asked.
 func (t UnreadCounts) Refresh(v *entity.View) (now UnreadCounts, read, asked int) {
-	now = UnreadCounts{revision: v.Stamp(), dialogs: make([]dialogUnread, 0, len(t.dialogs))}
+	now = UnreadCounts{revision: v.Revision(), dialogs: make([]dialogUnread, 0, len(t.dialogs))}
 	known, most := t.dialogs, min(entity.QueryAsks.Of(v), entity.StepReads.Of(v)-spareUnreadReads)
 	for key, d := range Dialogs.Scan(v, nil) {
 		if read == most {
@@ -38,7 +38,7 @@ func (t UnreadCounts) Refresh(v *entity.View) (now UnreadCounts, read, asked int
 		for len(known) > 0 && known[0].conversation < id {
 			known = known[1:]
 		}
-		if len(known) > 0 && known[0].conversation == id && v.Unwritten(entity.Conversation(v.Self().Tenant, id), t.revision) {
+		if len(known) > 0 && known[0].conversation == id && v.UnchangedSince(entity.Conversation(v.Self().Tenant, id), t.revision) {
 			now.dialogs = append(now.dialogs, known[0])
 			continue
 		}

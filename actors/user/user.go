@@ -13,7 +13,7 @@ import (
 var Accounts = entity.OneRow[pb.Account]()
 
 // CreateUsers lets people come by themselves.
-var CreateUsers = entity.NewSwitch("create_users", true, entity.Setting[bool]{
+var CreateUsers = entity.NewBool("create_users", true, entity.Setting[bool]{
 	About: "creates a user when they sign up, or first connect with a valid token. false: only a server key creates users (Users.Create)."})
 
 // Claim assigns this entity to a subject, if it has none yet. It returns an error if the
@@ -50,7 +50,7 @@ func CancelDeletion(tx *entity.Tx) {
 	if account := Accounts.Edit(tx); account.LeavesAt != 0 {
 		account.LeavesAt = 0
 		Accounts.Put(tx, account)
-		tx.CancelTold(nil, &pb.EraseAccountRequest{})
+		tx.CancelTimer(nil, &pb.EraseAccountRequest{})
 	}
 }
 
@@ -111,22 +111,22 @@ func errIDTaken(subject string) error {
 // Kind has the rules for users. Only they can read it, on all their devices. Its
 // events have no author, because they say what happened to the user.
 var Kind = entity.KindRules{
-	Number:  entity.SubjectNumber,
-	Channel: "u:",
-	Brief:   true, // A device calls its user when it connects, and then not for a long time.
-	Reach: func(v *entity.View, viewer entity.Caller) entity.Reach {
+	Number:     entity.SubjectNumber,
+	Channel:    "u:",
+	ShortLived: true, // A device calls its user when it connects, and then not for a long time.
+	ReadScope: func(v *entity.View, viewer entity.Caller) entity.ReadScope {
 		account, _ := Accounts.Get(v)
 		if viewer.Ref() != v.Self() || account.GetUserId() != viewer.User {
-			return entity.Reach{}
+			return entity.ReadScope{}
 		}
-		return entity.Everything
+		return entity.FullScope
 	},
 	Author: func(entity.Viewer, entity.Caller) uint32 { return 0 },
 	Name:   func(entity.Viewer, uint32) string { return "" },
 	Audience: func(v entity.Viewer) *entity.Audience {
 		return &entity.Audience{Users: []uint64{v.Self().ID}}
 	},
-	Gone:    rejectIfErased,
-	Late:    onLateTell,
-	Follows: follows,
+	CheckErased:   rejectIfErased,
+	OnRefusedTell: onLateTell,
+	Subscriptions: follows,
 }

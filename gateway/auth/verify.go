@@ -367,8 +367,8 @@ func (t *Tenant) checkTimes(claims jwt.MapClaims, now, latest time.Time) (time.T
 		return expires, unauthorized("the token has no expiry time (claim exp)")
 	case !now.Before(expires.Add(entity.TokenLeeway.Of(t.Policy))):
 		return expires, ErrExpired
-	case expires.Sub(latest) > entity.TokenMaxLife.Of(t.Policy)+entity.TokenLeeway.Of(t.Policy):
-		return expires, unauthorized("the token is valid for longer than its tenant allows (%v)", entity.TokenMaxLife.Of(t.Policy))
+	case expires.Sub(latest) > entity.TokenMaxTTL.Of(t.Policy)+entity.TokenLeeway.Of(t.Policy):
+		return expires, unauthorized("the token is valid for longer than its tenant allows (%v)", entity.TokenMaxTTL.Of(t.Policy))
 	}
 	for _, claim := range []string{"nbf", "iat"} {
 		from, ok, err := instant(claims, claim)

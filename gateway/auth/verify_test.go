@@ -361,7 +361,7 @@ func badTokens(t testing.TB, w *world) map[string]string {
 		"expiry is a list":           w.good(t, "exp", []int64{in(time.Hour)}),
 		"expiry is beyond time":      w.good(t, "exp", 1e300),
 		"expiry in milliseconds":     w.good(t, "exp", in(time.Hour)*1000),
-		"expires too late":           w.good(t, "exp", in(entity.TokenMaxLife.Of(&w.policy)+time.Hour)),
+		"expires too late":           w.good(t, "exp", in(entity.TokenMaxTTL.Of(&w.policy)+time.Hour)),
 		"not valid yet":              w.good(t, "nbf", in(time.Minute)),
 		"issued in the future":       w.good(t, "iat", in(time.Minute)),
 		"not before is text":         w.good(t, "nbf", "now"),

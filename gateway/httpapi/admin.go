@@ -25,7 +25,7 @@ type Admin interface {
 	CheckFiles(FilesCheckRequest) (files.Checked, error)
 	// DeadLetters returns at most limit tells that are parked or wait for another server, and
 	// the total number of such tells.
-	DeadLetters(limit int) ([]entity.Parked, int, error)
+	DeadLetters(limit int) ([]entity.DeadLetter, int, error)
 	// ReplayDeadLetters delivers every parked tell again, and returns their number.
 	ReplayDeadLetters() (int, error)
 	// Erase erases a user. It returns when the user's own data is deleted.
@@ -51,7 +51,7 @@ type Admin interface {
 	// Tail returns what has happened in conversations since the last question.
 	Tail(operator string, req TailRequest) (TailResult, error)
 	// Inspections returns the latest times that operators have looked at people's data, at most limit.
-	Inspections(limit int) ([]entity.Inspection, error)
+	Inspections(limit int) ([]entity.AuditRecord, error)
 }
 
 // admin is the beginning of the paths for operators on this machine.
@@ -397,7 +397,7 @@ func decodeStrictly(body []byte, into any) error {
 	return in.Decode(into)
 }
 
-func listLetters(letters []entity.Parked, total int) DeadLetters {
+func listLetters(letters []entity.DeadLetter, total int) DeadLetters {
 	list := DeadLetters{Total: total, Letters: []DeadLetter{}}
 	for _, l := range letters {
 		list.Letters = append(list.Letters, DeadLetter{
@@ -408,7 +408,7 @@ func listLetters(letters []entity.Parked, total int) DeadLetters {
 	return list
 }
 
-func listInspections(latest []entity.Inspection) Inspections {
+func listInspections(latest []entity.AuditRecord) Inspections {
 	list := Inspections{[]Inspection{}}
 	for _, i := range latest {
 		list.Inspections = append(list.Inspections, Inspection{i.At.UTC(), i.Operator, i.Tenant, i.Reason, i.About})

@@ -29,9 +29,9 @@ func (d *desk) Backup(name string) (string, BackupFiles, error) {
 
 func (*desk) CheckFiles(FilesCheckRequest) (files.Checked, error) { return files.Checked{}, nil }
 
-func (d *desk) DeadLetters(limit int) ([]entity.Parked, int, error) {
+func (d *desk) DeadLetters(limit int) ([]entity.DeadLetter, int, error) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
-	return []entity.Parked{{
+	return []entity.DeadLetter{{
 		From: entity.Conversation(1, 7), To: entity.Ref{Tenant: 1, Kind: pb.Kind_USER, ID: 8}, Number: 3,
 		Method: "Dialogs.Joined", Reason: "it panics", Sent: at, ParkedAt: at.Add(time.Minute),
 	}}, limit + 1, nil
@@ -90,8 +90,8 @@ func (d *desk) Tail(by string, req TailRequest) (TailResult, error) {
 	return TailResult{After: req.After + 1, Events: []Happening{{"acme", 7, json.RawMessage(`{"type":"MessageSent"}`)}}}, nil
 }
 
-func (d *desk) Inspections(int) ([]entity.Inspection, error) {
-	return []entity.Inspection{{At: d.Clock().Time, Operator: "root", Reason: "spam"}}, nil
+func (d *desk) Inspections(int) ([]entity.AuditRecord, error) {
+	return []entity.AuditRecord{{At: d.Clock().Time, Operator: "root", Reason: "spam"}}, nil
 }
 
 // operate sends a request as the operator, with header fields as "Name: value".

@@ -74,7 +74,7 @@ func (d *Door) readCalendar(owner entity.Caller, req *pb.ReadCalendarRequest) (p
 	if wait := d.requests.Take(programs, d.policy(owner.Tenant), d.now()); wait > 0 {
 		return nil, later(wait, "the calendars of this person are asked for too often; once an hour is enough")
 	}
-	c, refused := d.registry.OwnCall(owner, req)
+	c, refused := d.registry.NewInternalCall(owner, req)
 	if refused != nil {
 		return nil, refusal(refused)
 	}
@@ -101,7 +101,7 @@ func later(wait time.Duration, sentence string) *problem {
 
 // ask runs a query of the gateway's own.
 func (d *Door) ask(caller entity.Caller, req proto.Message) (proto.Message, *problem) {
-	c, refused := d.registry.OwnCall(caller, req)
+	c, refused := d.registry.NewInternalCall(caller, req)
 	if refused != nil {
 		return nil, refusal(refused)
 	}

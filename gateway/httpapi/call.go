@@ -53,7 +53,7 @@ func (d *Door) run(x *exchange, req proto.Message, size int) (proto.Message, *pr
 	// a timeout. A closed connection does not count as gone: the client may have closed
 	// only its own side, and still wait for the response.
 	var answered atomic.Bool
-	c.Gone = answered.Load
+	c.Canceled = answered.Load
 	x.begun = !c.Method.ReadOnly()
 	defer answered.Store(true)
 	return d.await(c, size)

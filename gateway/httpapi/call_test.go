@@ -380,7 +380,7 @@ func TestAHalfClosedConnectionGetsItsResponse(t *testing.T) {
 		calls <- c
 		go func() {
 			<-closed
-			if c.Gone() {
+			if c.Canceled() {
 				done(entity.Result{Err: entity.Errorf(entity.Expired, "nobody waits for the answer")})
 				return
 			}
@@ -406,7 +406,7 @@ func TestAHalfClosedConnectionGetsItsResponse(t *testing.T) {
 	if _, err := io.ReadAll(c); err != nil { // The connection ends after the response.
 		t.Fatal(err)
 	}
-	if !call.Gone() {
+	if !call.Canceled() {
 		t.Error("a caller who got the response still counts as waiting")
 	}
 }

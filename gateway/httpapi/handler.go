@@ -34,7 +34,7 @@ type Visit struct {
 
 // visit passes a request to the Desk of its service.
 func (d *Door) visit(x *exchange, req proto.Message) (proto.Message, *problem) {
-	if err := x.route.method.Admits(x.caller); err != nil {
+	if err := x.route.method.CheckCaller(x.caller); err != nil {
 		return nil, refusal(err)
 	}
 	if file, ok := req.(*pb.LinkFileRequest); ok && d.depot != nil {

@@ -28,7 +28,7 @@ func (d *Door) keyed(x *exchange, tenant string, hash []byte, next step) *proble
 		}
 	}
 	x.caller = entity.KeyCaller(t, key.Name, user)
-	if err := m.Admits(x.caller); err != nil {
+	if err := m.CheckCaller(x.caller); err != nil {
 		return refusal(err)
 	}
 	if !slices.Contains(key.Scopes, scope) {
@@ -50,7 +50,7 @@ func (d *Door) serverKey(x *exchange, tenant string, hash []byte) (entity.Tenant
 		return 0, nil, unknown
 	}
 	from := d.client(x)
-	reply, p := d.await(&entity.Call{Method: d.registry.ByName("Keys.List"), To: entity.Office(t), Caller: ratelimit.Stranger(t, from), Req: &pb.ListKeysRequest{Hash: hash}}, 0)
+	reply, p := d.await(&entity.Call{Method: d.registry.ByName("Keys.List"), To: entity.TenantRef(t), Caller: ratelimit.Stranger(t, from), Req: &pb.ListKeysRequest{Hash: hash}}, 0)
 	if p != nil {
 		return 0, nil, p
 	}

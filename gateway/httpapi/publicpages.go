@@ -140,7 +140,7 @@ func (d *Door) showPage(x *exchange, visit *publicpages.Visit) *problem {
 	var failed *problem
 	visit.Tribe, visit.Seq, visit.After, visit.Language = x.place.ConversationId, x.place.Seq, string(x.ctx.QueryArgs().Peek("after")), x.language()
 	visit.Ask = func(req proto.Message) (reply proto.Message, refused *entity.Error) {
-		c, refused := d.registry.OwnCall(x.caller, req)
+		c, refused := d.registry.NewInternalCall(x.caller, req)
 		if refused != nil {
 			failed = refusal(refused)
 			return nil, refused

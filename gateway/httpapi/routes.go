@@ -33,7 +33,7 @@ type route struct {
 func (d *Door) addRoutes() {
 	d.routes = map[string]*route{}
 	call := d.authenticated(d.received(d.limited(d.registered(d.called))))
-	for _, m := range d.registry.Offered() {
+	for _, m := range d.registry.PublicMethods() {
 		r := d.addRoute(methodPath+m.Name, m.Name, call, fasthttp.MethodPost)
 		if r.method = m; m.Open {
 			r.serve = d.received(d.called)
@@ -44,7 +44,7 @@ func (d *Door) addRoutes() {
 	}
 	d.addPage("/", "index", "text/plain; charset=utf-8",
 		[]byte("This is Kith. POST "+methodPath+"<Service>.<Method> calls a method; GET "+methodPath+" lists them.\n"))
-	d.addPage(methodPath, "methods", "application/json", listPage(Describe(d.registry.Offered())))
+	d.addPage(methodPath, "methods", "application/json", listPage(Describe(d.registry.PublicMethods())))
 	d.addRoute(wire.SocketPath, "websocket", func(*exchange) *problem {
 		return unsupported(fasthttp.StatusUpgradeRequired, "this path is for WebSockets; POST %s<Service>.<Method> calls a method", methodPath)
 	}, fasthttp.MethodGet)

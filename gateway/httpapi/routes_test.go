@@ -33,7 +33,7 @@ func TestTheMethodListIsWhatCanBeCalled(t *testing.T) {
 		}
 	}
 	for _, m := range w.door.registry.Methods() {
-		if _, ok := named[m.Name]; ok != m.Offered() {
+		if _, ok := named[m.Name]; ok != m.IsPublic() {
 			t.Errorf("%s (internal: %v) is in the list: %v", m.Name, m.Internal, ok)
 		}
 	}

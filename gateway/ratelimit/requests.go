@@ -129,7 +129,7 @@ var errGuesses = entity.Errorf(entity.Exhausted, "you have looked for many names
 
 // Guess counts a call that tries a username, or refuses it. A server key acts for many people, and has only its own limit.
 func (r *Requests) Guess(c *entity.Call, p *entity.Policy, now func() time.Time) *entity.Error {
-	if !c.Guesses() || c.Caller.Key() != "" {
+	if !c.ProbesUsername() || c.Caller.Key() != "" {
 		return nil
 	}
 	rate := Per(guessesPerMinute.Of(p), time.Minute)

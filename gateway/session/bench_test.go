@@ -27,7 +27,7 @@ func BenchmarkPublished(b *testing.B) {
 		b.Run(fmt.Sprint("watchers=", large), func(b *testing.B) {
 			w := newWorld(b)
 			ref, all := w.audience(1000)
-			audience := &entity.Audience{Watchers: large}
+			audience := &entity.Audience{Subscribers: large}
 			if !large {
 				for _, s := range all {
 					audience.Users = append(audience.Users, s.caller.Number)
@@ -60,7 +60,7 @@ func (w *world) audience(sessions int) (ref entity.Ref, all []*Session) {
 	ref = w.conversation(5, 1)
 	for i := range sessions {
 		user := fmt.Sprint("user", i)
-		w.log(ref).reach[user] = entity.Everything.Intervals
+		w.log(ref).reach[user] = entity.FullScope.Intervals
 		s := w.hub.Open(sink{}, wire.Protobuf)
 		l := &line{w: w, protocol: wire.Protobuf, session: s, window: -1}
 		s.conn = sink{}

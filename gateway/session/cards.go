@@ -99,7 +99,7 @@ type waiting struct {
 func (p *people) init(r *entity.Registry) error {
 	p.seed = maphash.MakeSeed()
 	p.followers, p.of, p.changed = map[userKey]*viewer{}, map[userKey][]*follow{}, map[userKey]struct{}{}
-	if ref, _ := r.Named(1, personChannel); ref.Kind != pb.Kind_KIND_UNSPECIFIED {
+	if ref, _ := r.ParseChannel(1, personChannel); ref.Kind != pb.Kind_KIND_UNSPECIFIED {
 		return errors.New("the channels " + personChannel + " are those of people; a kind must have another prefix")
 	}
 	if p.method = r.ByName(peopleMethod); p.method == nil {

@@ -139,11 +139,11 @@ func (s *Session) positioned(all []entity.Position) {
 func (s *Session) settle(c *channel, p entity.Position) {
 	s.hub.epochs.put(p.Ref, p.Epoch)
 	c.locate(p.Head)
-	if p.Seating != nil && c.watched {
-		s.hub.rooms.enter(p.Ref, s, p.Seating) // They have their seat.
+	if p.RoomAccess != nil && c.watched {
+		s.hub.rooms.enter(p.Ref, s, p.RoomAccess) // They have their seat.
 	}
 	if c.doubted {
-		if c.stage == fresh && c.head == 0 && (!p.Named || p.Ended) {
+		if c.stage == fresh && c.head == 0 && (!p.PushToMembers || p.Ended) {
 			s.forget(c) // The conversation is large, so clients subscribe to it themselves, or the user has left again.
 			return
 		}
@@ -163,7 +163,7 @@ func (s *Session) settle(c *channel, p entity.Position) {
 // because commits are readable before their events are published. The caller holds mu.
 func (s *Session) noteEnd(p entity.Position) {
 	if p.Ended {
-		s.ended = max(s.ended, p.Stamp)
+		s.ended = max(s.ended, p.Revision)
 	}
 }
 
@@ -260,8 +260,8 @@ func (s *Session) advance(c *channel, r read, page entity.Page, taken int) {
 		for _, e := range page.Events[:taken] {
 			s.heedOwn(e)
 		}
-	case taken > 0 && page.Events[taken-1].Stamp != 0: // A Hole has no stamp.
-		s.hush(c, page.Events[taken-1].Stamp)
+	case taken > 0 && page.Events[taken-1].Revision != 0: // A Hole has no stamp.
+		s.hush(c, page.Events[taken-1].Revision)
 	}
 }
 

@@ -268,7 +268,7 @@ func (s *Session) deliverEvent(e *entity.Event, f *wire.Frame, named bool) bool 
 		c.pos = e.Seq - 1
 	}
 	next := c.stage != requested && !c.doubted && !c.lags() && e.Seq == c.pos+1 && s.state == connected
-	c.head, c.ending = e.Seq, e.Ends(s.caller.Number)
+	c.head, c.ending = e.Seq, e.IsLastFor(s.caller.Number)
 	sent := next && s.send(c, e, f)
 	s.behind = s.behind || !sent || c.ending
 	return sent

@@ -121,7 +121,7 @@ func TestDeparture(t *testing.T) {
 		other.connect("bob")
 		other.watch("c:5")
 		w.log(c).large = true
-		w.emit(c, "bob", &pb.GroupDissolved{}, func(e *entity.Event) { e.Leaving = entity.Everybody })
+		w.emit(c, "bob", &pb.GroupDissolved{}, func(e *entity.Event) { e.LastFor = entity.Everybody })
 		w.say(c, "for nobody")
 		for _, got := range [][]string{l.got(), other.got()} {
 			expect(t, got, "c:5 #2 GroupDissolved", "-c:5 2000")

@@ -233,7 +233,7 @@ func (s *Session) rpc(id uint32, m *entity.Method, data []byte) {
 		return
 	}
 	if m.ReadOnly() {
-		call.Gone = s.gone
+		call.Canceled = s.gone
 	}
 	s.submit(call, size, func(r entity.Result) {
 		s.hub.Requests.Charge(ratelimit.UserOf(s.caller).Calling(m), s.policy, r, s.hub.Now)

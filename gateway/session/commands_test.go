@@ -173,11 +173,11 @@ func TestQueriesOfAClosedSessionAreNotExecuted(t *testing.T) {
 	w, l := signedIn(t)
 	l.rpc("Messages.History", `{"conversation_id":5}`)
 	asked := w.calls[len(w.calls)-1]
-	if asked.Gone == nil || asked.Gone() {
+	if asked.Canceled == nil || asked.Canceled() {
 		t.Fatal("a session that is connected is reported as gone")
 	}
 	l.session.Closed()
-	if !asked.Gone() {
+	if !asked.Canceled() {
 		t.Error("a closed session is not reported as gone")
 	}
 }

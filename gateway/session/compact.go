@@ -72,7 +72,7 @@ func (s *Session) quietAt(ref entity.Ref) int {
 // It returns false if the event is not the next one or ends the channel, or if there is
 // no room. The caller holds mu.
 func (s *Session) pass(i int, e *entity.Event, f *wire.Frame) bool {
-	if s.state != connected || s.quiet[i] != quietOf(idOf(e.Ref), e.Seq-1) || e.Ends(s.caller.Number) {
+	if s.state != connected || s.quiet[i] != quietOf(idOf(e.Ref), e.Seq-1) || e.IsLastFor(s.caller.Number) {
 		return false
 	}
 	frame := f.For(s.dialect)

@@ -24,10 +24,10 @@ type Backend interface {
 	Positions(viewer entity.Caller, gone func() bool, refs []entity.Ref, done func([]entity.Position))
 	// Replay reads at most limit events after a seq, in the durable view.
 	Replay(viewer entity.Caller, gone func() bool, ref entity.Ref, after uint64, limit int, done func(entity.Page))
-	// Welcome reads the positions of the logs that a device receives: the user's own, the
+	// InitialPositions reads the positions of the logs that a device receives: the user's own, the
 	// latest of their conversations, and the logs in heard, which the device has received
 	// up to the given seq.
-	Welcome(viewer entity.Caller, gone func() bool, heard map[entity.Ref]uint64, done func(entity.Welcome))
+	InitialPositions(viewer entity.Caller, gone func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions))
 	// Published returns the stamp of the last commit whose events have all been published
 	// to the hub.
 	Published() uint64

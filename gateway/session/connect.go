@@ -210,7 +210,7 @@ func (j *joining) known(r entity.Result) {
 	if tooMany != nil {
 		tooMany.Disconnect(TooManySessions)
 	}
-	j.hub.backend.Welcome(j.caller, j.gone, j.heard(), j.stand)
+	j.hub.backend.InitialPositions(j.caller, j.gone, j.heard(), j.stand)
 }
 
 // heard returns the last seq of each log that the client has received, according to the
@@ -239,7 +239,7 @@ func (j *joining) enter() (tooMany *Session, came, ok bool) {
 }
 
 // stand replies to the connect command after the positions were read.
-func (j *joining) stand(w entity.Welcome) {
+func (j *joining) stand(w entity.InitialPositions) {
 	defer j.hub.flush()
 	defer j.caught()
 	for _, p := range w.Positions {
@@ -261,7 +261,7 @@ func (j *joining) stand(w entity.Welcome) {
 var moreConversations = []byte(`{"more":true}`)
 
 // answerConnect adds the channels and queues the reply, unless the session has ended.
-func (j *joining) answerConnect(w entity.Welcome, now time.Time) bool {
+func (j *joining) answerConnect(w entity.InitialPositions, now time.Time) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.state != connecting {
@@ -313,11 +313,11 @@ func (j *joining) placeAll(positions []entity.Position, subs map[string]*protoco
 		request := j.sent[name]
 		// The conversation may have become large after its position was read. Then later
 		// events went only to watchers.
-		p.Named = p.Named && !j.hub.holders.has(p.Ref)
+		p.PushToMembers = p.PushToMembers && !j.hub.holders.has(p.Ref)
 		switch {
-		case request == nil && p.Came > j.own.pos:
+		case request == nil && p.JoinSeq > j.own.pos:
 			result = j.placeNew(p)
-		case p.Stamp <= published && j.isQuiet(p, request):
+		case p.Revision <= published && j.isQuiet(p, request):
 			j.quiet = append(j.quiet, quietOf(idOf(p.Ref), p.Head))
 			j.hub.holders.hold(p.Ref, j.Session)
 			result.Recoverable, result.Positioned, result.Epoch, result.Offset = true, true, p.Epoch, p.Head
@@ -333,7 +333,7 @@ func (j *joining) placeAll(positions []entity.Position, subs map[string]*protoco
 		subs[name] = result
 		// A returning client that does not mention a channel may have missed events in it.
 		// For example, its last session may have had no room for the channel.
-		j.missed = j.missed || returns && request == nil && p.Came <= j.own.pos
+		j.missed = j.missed || returns && request == nil && p.JoinSeq <= j.own.pos
 	}
 	slices.Reverse(j.quiet) // The backend returns the most active first.
 	return ended
@@ -342,7 +342,7 @@ func (j *joining) placeAll(positions []entity.Position, subs map[string]*protoco
 // isQuiet reports whether the client has everything in the log, and the session has
 // received no event of it since. The caller holds mu.
 func (j *joining) isQuiet(p entity.Position, request *protocol.SubscribeRequest) bool {
-	return idOf(p.Ref).fitsQuiet() && p.Err == nil && p.Named && !p.Ended && (request == nil || request.Offset == p.Head) && j.find(p.Ref) == nil
+	return idOf(p.Ref).fitsQuiet() && p.Err == nil && p.PushToMembers && !p.Ended && (request == nil || request.Offset == p.Head) && j.find(p.Ref) == nil
 }
 
 // placeNew sets the position of a conversation that the user joined while the client was
@@ -362,11 +362,11 @@ func (j *joining) placeOne(p entity.Position, request *protocol.SubscribeRequest
 	if j.find(p.Ref) == nil {
 		// Events for watchers have not reached this session yet, so the position must be
 		// read again.
-		j.request(p.Ref).doubted = !p.Named
+		j.request(p.Ref).doubted = !p.PushToMembers
 	}
 	result := j.place(p, request)
 	if result != nil {
-		j.hush(j.find(p.Ref), p.Stamp)
+		j.hush(j.find(p.Ref), p.Revision)
 	}
 	return result
 }
@@ -388,7 +388,7 @@ func (s *Session) place(p entity.Position, request *protocol.SubscribeRequest) *
 		s.hub.ahead()
 	}
 	switch {
-	case p.Err != nil, p.Seating != nil && !c.watched: // Only a subscribe command enters a room.
+	case p.Err != nil, p.RoomAccess != nil && !c.watched: // Only a subscribe command enters a room.
 		s.displace(c)
 		return nil
 	case ended && pos == head: // The user has left, and the client has everything.
@@ -418,7 +418,7 @@ func whyOver(p entity.Position) uint32 {
 // p may be older than the events that the channel has received since it was requested.
 func (c *channel) stands(p entity.Position) (head uint64, ended bool) {
 	switch {
-	case c.ending && p.Came != 0:
+	case c.ending && p.JoinSeq != 0:
 		return c.head, true // The user has left, but their own log did not say so yet when p was read.
 	case c.ending:
 		// The user has left, unless p is newer than that and says that they are back.

@@ -149,7 +149,7 @@ type leaving struct {
 	leave func()
 }
 
-func (b leaving) Welcome(viewer entity.Caller, _ func() bool, heard map[entity.Ref]uint64, done func(entity.Welcome)) {
+func (b leaving) InitialPositions(viewer entity.Caller, _ func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
 	b.work = append(b.work, func() {
 		welcome := b.welcome(viewer, heard)
 		b.leave()

@@ -47,7 +47,7 @@ var (
 	// Pinging is not terminal, because the user can do nothing about it, and the cause
 	// may be their network.
 	Pinging = &Disconnect{"pinging", 4011, "the client sent too many pings", false}
-	// CutOff is for a node of a cluster that has had no leader for some seconds.
+	// DisconnectAll is for a node of a cluster that has had no leader for some seconds.
 	CutOff = &Disconnect{"cut_off", 4012, "this server cannot reach the others of its cluster; connect again", false}
 
 	// Exposed is for a token that would be sent unencrypted over a network. It is

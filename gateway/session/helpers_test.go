@@ -37,7 +37,7 @@ type world struct {
 	full   bool          // the backend refuses reads
 	trust  *auth.Trust   // the Trust of the next tokens
 	stamp  uint64
-	came   map[entity.Ref]map[uint64]entity.Follow // which conversations each user has joined, according to their own log
+	came   map[entity.Ref]map[uint64]entity.Subscription // which conversations each user has joined, according to their own log
 }
 
 // An eventLog is the log of one entity. reach has the events that each user may read.
@@ -48,7 +48,7 @@ type eventLog struct {
 	large  bool // its events go to watchers
 	events []*entity.Event
 	reach  map[string][]*pb.Interval
-	room   map[string]*entity.Seating
+	room   map[string]*entity.RoomAccess
 }
 
 func newWorld(t testing.TB, configure ...func(*Config)) *world {
@@ -141,24 +141,24 @@ func (w *world) position(viewer entity.Caller, ref entity.Ref) entity.Position {
 	if l == nil || len(l.reach[viewer.User]) == 0 {
 		return entity.Position{Ref: ref, Err: entity.Errorf(entity.NotFound, "there is no such log")}
 	}
-	reach := entity.Reach{Intervals: l.reach[viewer.User]}
+	reach := entity.ReadScope{Intervals: l.reach[viewer.User]}
 	return entity.Position{
 		Since: reach.Intervals[len(reach.Intervals)-1].From - 1,
 		Ref:   ref, Head: reach.Last(uint64(len(l.events))), Floor: max(1, l.floor), Epoch: l.epoch,
-		Ended: !present(reach.Intervals), Named: !l.large, Stamp: w.stamp, Seating: l.room[viewer.User],
+		Ended: !present(reach.Intervals), PushToMembers: !l.large, Revision: w.stamp, RoomAccess: l.room[viewer.User],
 	}
 }
 
 // Published returns the last stamp, because everything is published at once.
 func (w *world) Published() uint64 { return w.stamp }
 
-// Welcome uses the rows of the conversations instead of the user's own rows. The user
+// InitialPositions uses the rows of the conversations instead of the user's own rows. The user
 // joined each conversation when their own log has an event about that, or else before the
 // test began.
-func (w *world) Welcome(viewer entity.Caller, _ func() bool, heard map[entity.Ref]uint64, done func(entity.Welcome)) {
+func (w *world) InitialPositions(viewer entity.Caller, _ func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
 	own := []entity.Position{{Ref: viewer.Ref(), Err: entity.Errorf(entity.Overloaded, "too many wait")}}
 	if w.full {
-		done(entity.Welcome{Positions: own})
+		done(entity.InitialPositions{Positions: own})
 		return
 	}
 	w.work = append(w.work, func() {
@@ -167,7 +167,7 @@ func (w *world) Welcome(viewer entity.Caller, _ func() bool, heard map[entity.Re
 	})
 }
 
-func (w *world) welcome(viewer entity.Caller, heard map[entity.Ref]uint64) (all entity.Welcome) {
+func (w *world) welcome(viewer entity.Caller, heard map[entity.Ref]uint64) (all entity.InitialPositions) {
 	all.Positions = []entity.Position{w.position(viewer, viewer.Ref())}
 	var latest []entity.Position
 	for ref, l := range w.logs {
@@ -177,7 +177,7 @@ func (w *world) welcome(viewer entity.Caller, heard map[entity.Ref]uint64) (all 
 			continue
 		}
 		came := w.came[ref][viewer.Number]
-		p.Came = came.Came
+		p.JoinSeq = came.JoinSeq
 		latest = append(latest, p)
 	}
 	for ref := range heard {
@@ -196,7 +196,7 @@ func (w *world) welcome(viewer entity.Caller, heard map[entity.Ref]uint64) (all 
 // last returns the stamp of the last event of a log.
 func (w *world) last(ref entity.Ref) uint64 {
 	if l := w.logs[ref]; l != nil && len(l.events) > 0 {
-		return l.events[len(l.events)-1].Stamp
+		return l.events[len(l.events)-1].Revision
 	}
 	return 0
 }
@@ -230,7 +230,7 @@ func (w *world) replay(viewer entity.Caller, ref entity.Ref, after uint64, limit
 			break
 		}
 		page.Through = e.Seq
-		reach := entity.Reach{Intervals: l.reach[viewer.User]}
+		reach := entity.ReadScope{Intervals: l.reach[viewer.User]}
 		n := len(page.Events)
 		switch {
 		case reach.Allows(e.Seq):
@@ -273,17 +273,17 @@ func (w *world) do() {
 func (w *world) emit(ref entity.Ref, by string, body proto.Message, marks ...func(*entity.Event)) *entity.Event {
 	l := w.log(ref)
 	if ref.Kind == pb.Kind_USER && len(l.reach) == 0 {
-		l.reach[by] = entity.Everything.Intervals
+		l.reach[by] = entity.FullScope.Intervals
 	}
 	e := event(ref, uint64(len(l.events)+1), body)
 	w.stamp++
-	e.By, e.Stamp = by, w.stamp
+	e.By, e.Revision = by, w.stamp
 	if joined, ok := body.(*pb.DialogJoined); ok {
-		w.joined(entity.Conversation(ref.Tenant, joined.ConversationId), ref.ID, entity.Follow{Came: e.Seq})
+		w.joined(entity.Conversation(ref.Tenant, joined.ConversationId), ref.ID, entity.Subscription{JoinSeq: e.Seq})
 	}
-	e.Audience = &entity.Audience{Watchers: l.large}
+	e.Audience = &entity.Audience{Subscribers: l.large}
 	for user, intervals := range l.reach {
-		if !l.large && (entity.Reach{Intervals: intervals}).Allows(e.Seq) {
+		if !l.large && (entity.ReadScope{Intervals: intervals}).Allows(e.Seq) {
 			e.Audience.Users = append(e.Audience.Users, entity.UserNumber(ref.Tenant, user))
 		}
 	}
@@ -297,19 +297,19 @@ func (w *world) emit(ref entity.Ref, by string, body proto.Message, marks ...fun
 	return e
 }
 
-func (w *world) joined(ref entity.Ref, user uint64, f entity.Follow) {
+func (w *world) joined(ref entity.Ref, user uint64, f entity.Subscription) {
 	if w.came == nil {
-		w.came = map[entity.Ref]map[uint64]entity.Follow{}
+		w.came = map[entity.Ref]map[uint64]entity.Subscription{}
 	}
 	if w.came[ref] == nil {
-		w.came[ref] = map[uint64]entity.Follow{}
+		w.came[ref] = map[uint64]entity.Subscription{}
 	}
 	w.came[ref][user] = f
 }
 
 // lastOf marks an event as the last one of the log that a user receives.
 func lastOf(user string) func(*entity.Event) {
-	return func(e *entity.Event) { e.Leaving = entity.UserNumber(e.Ref.Tenant, user) }
+	return func(e *entity.Event) { e.LastFor = entity.UserNumber(e.Ref.Tenant, user) }
 }
 
 // naming marks an event that goes to watchers and also names a user.
@@ -354,7 +354,7 @@ func (w *world) signal(ref entity.Ref) {
 // watchers of the log.
 func (w *world) signalTo(ref entity.Ref, users ...string) {
 	e := event(ref, 0, &pb.MessageRevoked{Seq: 1})
-	e.Audience = &entity.Audience{Watchers: len(users) == 0}
+	e.Audience = &entity.Audience{Subscribers: len(users) == 0}
 	for _, user := range users {
 		naming(user)(e)
 	}
@@ -374,7 +374,7 @@ func (w *world) log(ref entity.Ref) *eventLog {
 func (w *world) conversation(id uint64, messages int, members ...string) entity.Ref {
 	ref := entity.Conversation(1, id)
 	for _, m := range members {
-		w.log(ref).reach[m] = entity.Everything.Intervals
+		w.log(ref).reach[m] = entity.FullScope.Intervals
 	}
 	for range messages {
 		w.say(ref, "hi")

@@ -114,13 +114,13 @@ func (h *Hub) Published(e *entity.Event) {
 	if notes(e) {
 		h.people.note(userKey{e.Ref.Tenant, e.Ref.ID})
 	}
-	p := publication{hub: h, event: h.Registry.Live(e)}
+	p := publication{hub: h, event: h.Registry.ForAudience(e)}
 	for _, number := range e.Audience.Users {
 		for _, s := range h.sessions(userKey{e.Ref.Tenant, number}) {
 			p.tell(s, true)
 		}
 	}
-	if e.Audience.Watchers {
+	if e.Audience.Subscribers {
 		for _, s := range h.hearing(e) {
 			if _, heard := slices.BinarySearch(e.Audience.Users, s.caller.Number); !heard {
 				p.tell(s, false)

@@ -8,7 +8,7 @@ import (
 // parseChannel returns the log that the name of a channel stands for. It returns false for
 // the logs of other users. It does not check whether the viewer may read any other log.
 func (h *Hub) parseChannel(name string, viewer entity.Caller) (entity.Ref, bool) {
-	ref, ok := h.Registry.Named(viewer.Tenant, name)
+	ref, ok := h.Registry.ParseChannel(viewer.Tenant, name)
 	return ref, ok && (ref.Kind != pb.Kind_USER || ref == viewer.Ref())
 }
 

@@ -22,7 +22,7 @@ func TestLogsOfAnyKindAreHeard(t *testing.T) {
 		}
 		w := newWorld(t, func(c *Config) { c.Registry = registry })
 		c, page := w.conversation(5, 1, "ann"), entity.Ref{Tenant: 1, Kind: kind, ID: 5}
-		w.log(page).reach["ann"] = entity.Everything.Intervals
+		w.log(page).reach["ann"] = entity.FullScope.Intervals
 		for range 700 { // This is more than the bits of a quiet channel can count.
 			w.say(page, "hi")
 		}
@@ -36,7 +36,7 @@ func TestLogsOfAnyKindAreHeard(t *testing.T) {
 		w.say(c, "in the conversation")
 		expect(t, l.got(), "c:5 #2 MessageSent", "x:5 #701 MessageSent", "c:5 #3 MessageSent")
 
-		w.emit(page, "ann", &pb.MessageRevoked{Seq: 1}, func(e *entity.Event) { e.Leaving = entity.Everybody })
+		w.emit(page, "ann", &pb.MessageRevoked{Seq: 1}, func(e *entity.Event) { e.LastFor = entity.Everybody })
 		w.settle()
 		w.say(c, "in the conversation")
 		expect(t, l.got(), "x:5 #702 MessageRevoked", "-x:5 2000", "c:5 #4 MessageSent")

@@ -23,13 +23,13 @@ func TestAChannelEndsWithoutAnEventOfItsLog(t *testing.T) {
 		"somebody blocks them": func(w *world, _ entity.Ref) {
 			w.emit(caller(1, "bob", "").Ref(), "bob", &pb.PersonBlocked{UserId: "ann"})
 		},
-		"the thread says so": func(w *world, thread entity.Ref) { signal(w, thread, &pb.AccessChanged{}, entity.WhoeverWatches, 1) },
+		"the thread says so": func(w *world, thread entity.Ref) { signal(w, thread, &pb.AccessChanged{}, entity.AllSubscribers, 1) },
 		"the tribe tells them": func(w *world, _ entity.Ref) {
 			signal(w, entity.Conversation(1, 9), &pb.AccessChanged{}, &entity.Audience{Users: []uint64{ann.Number}}, 1)
 		},
 		"comments go on for long": func(w *world, thread entity.Ref) {
 			for second := range int64(recheckEvery) {
-				signal(w, thread, &pb.Commented{}, entity.WhoeverWatches, second*1000)
+				signal(w, thread, &pb.Commented{}, entity.AllSubscribers, second*1000)
 			}
 		},
 	} {
@@ -62,7 +62,7 @@ func TestAVeiledEventSaysOnlyThatThereIsOne(t *testing.T) {
 	w := newWorld(t)
 	tribe, l := w.conversation(5, 1, "ann", "bob"), w.open(wire.JSON)
 	l.connect("ann")
-	w.emit(tribe, "bob", &pb.MessageSent{}, func(e *entity.Event) { e.Veiled = true })
+	w.emit(tribe, "bob", &pb.MessageSent{}, func(e *entity.Event) { e.Stubbed = true })
 	w.say(tribe, "hi")
 	expect(t, l.got(), "c:5 #2 Veiled", "c:5 #3 MessageSent")
 }

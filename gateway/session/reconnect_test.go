@@ -141,8 +141,8 @@ func TestADamagedConversationIsNotReportedAsLeft(t *testing.T) {
 // damaged is a backend whose disk has damaged all conversations.
 type damaged struct{ *world }
 
-func (b damaged) Welcome(viewer entity.Caller, gone func() bool, heard map[entity.Ref]uint64, done func(entity.Welcome)) {
-	b.world.Welcome(viewer, gone, heard, func(w entity.Welcome) {
+func (b damaged) InitialPositions(viewer entity.Caller, gone func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
+	b.world.InitialPositions(viewer, gone, heard, func(w entity.InitialPositions) {
 		damage(w.Positions[1:])
 		done(w)
 	})

@@ -11,8 +11,8 @@ import (
 
 // elsewhere knows who is online on other nodes. Their guests in rooms are in the rooms themselves.
 type elsewhere struct {
-	watcher atomic.Pointer[func(entity.Move)] // nil: there are no other nodes
-	telling sync.Mutex                        // held from looking whether a user is here until the watcher knows it
+	watcher atomic.Pointer[func(entity.PresenceChange)] // nil: there are no other nodes
+	telling sync.Mutex                                  // held from looking whether a user is here until the watcher knows it
 
 	mu    sync.RWMutex // guards nodes
 	nodes map[userKey]uint8
@@ -27,8 +27,8 @@ func (e *elsewhere) has(k userKey) bool {
 	return e.nodes[k] > 0
 }
 
-// Watch has moved called for everybody who comes to this node or to a room here, or leaves, and sometimes again. It must not block.
-func (h *Hub) Watch(moved func(entity.Move)) {
+// WatchPresence has moved called for everybody who comes to this node or to a room here, or leaves, and sometimes again. It must not block.
+func (h *Hub) WatchPresence(moved func(entity.PresenceChange)) {
 	h.elsewhere.watcher.Store(&moved)
 	h.rooms.mu.Lock()
 	defer h.rooms.mu.Unlock()
@@ -40,17 +40,19 @@ func (h *Hub) tellOthers(c entity.Caller) {
 	if moved := h.elsewhere.watcher.Load(); moved != nil {
 		h.elsewhere.telling.Lock()
 		defer h.elsewhere.telling.Unlock()
-		(*moved)(entity.Move{Tenant: c.Tenant, User: c.User, Left: !h.here(keyOf(c))})
+		(*moved)(entity.PresenceChange{Tenant: c.Tenant, User: c.User, Left: !h.here(keyOf(c))})
 	}
 }
 
-// Present returns a move for everybody who is online on this node, and for each of their rooms.
-func (h *Hub) Present() (all []entity.Move) {
-	h.each(func(s *Session) { all = append(all, entity.Move{Tenant: s.caller.Tenant, User: s.caller.User}) })
+// LocalPresence returns a move for everybody who is online on this node, and for each of their rooms.
+func (h *Hub) LocalPresence() (all []entity.PresenceChange) {
+	h.each(func(s *Session) {
+		all = append(all, entity.PresenceChange{Tenant: s.caller.Tenant, User: s.caller.User})
+	})
 	h.presence.mu.Lock()
 	for _, t := range h.presence.turns {
 		if t.was {
-			all = append(all, entity.Move{Tenant: t.caller.Tenant, User: t.caller.User})
+			all = append(all, entity.PresenceChange{Tenant: t.caller.Tenant, User: t.caller.User})
 		}
 	}
 	h.presence.mu.Unlock()
@@ -59,15 +61,15 @@ func (h *Hub) Present() (all []entity.Move) {
 	for ref, r := range h.rooms.of {
 		for _, g := range r.guests {
 			if len(g.sessions) > 0 {
-				all = append(all, entity.Move{Tenant: ref.Tenant, User: g.User, Room: ref.ID})
+				all = append(all, entity.PresenceChange{Tenant: ref.Tenant, User: g.User, Room: ref.ID})
 			}
 		}
 	}
 	return all
 }
 
-// Elsewhere takes a move on another node. For each node, coming and leaving must alternate.
-func (h *Hub) Elsewhere(m entity.Move) {
+// ApplyRemotePresence takes a move on another node. For each node, coming and leaving must alternate.
+func (h *Hub) ApplyRemotePresence(m entity.PresenceChange) {
 	k := userKey{m.Tenant, entity.UserNumber(m.Tenant, m.User)}
 	if m.Room != 0 {
 		h.rooms.elsewhere(entity.Conversation(m.Tenant, m.Room), k.number, m)
@@ -88,7 +90,7 @@ func (h *Hub) Elsewhere(m entity.Move) {
 }
 
 // elsewhere seats somebody whom another node has let in, whether there is room or not, or lets them go.
-func (all *rooms) elsewhere(ref entity.Ref, number uint64, m entity.Move) {
+func (all *rooms) elsewhere(ref entity.Ref, number uint64, m entity.PresenceChange) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	g := all.seat(ref, number, m.User)
@@ -100,14 +102,14 @@ func (all *rooms) elsewhere(ref entity.Ref, number uint64, m entity.Move) {
 	all.unseat(ref, number)
 }
 
-// Doubt has all sessions check the channels that their clients have subscribed to, because a signal that ends one may be lost.
-func (h *Hub) Doubt() {
+// SignalsLost has all sessions check the channels that their clients have subscribed to, because a signal that ends one may be lost.
+func (h *Hub) SignalsLost() {
 	h.each((*Session).doubtAll)
 	h.flush()
 }
 
-// CutOff ends all sessions, so that their clients connect to another node.
-func (h *Hub) CutOff() {
+// DisconnectAll ends all sessions, so that their clients connect to another node.
+func (h *Hub) DisconnectAll() {
 	h.each(func(s *Session) { s.Disconnect(CutOff) })
 	h.flush()
 }

@@ -16,9 +16,9 @@ import (
 type rooms struct {
 	mu      sync.RWMutex // guards the fields below; a session's mu may be held when it is locked
 	of      map[entity.Ref]*room
-	stirred map[entity.Ref]*room // those in which people have come or gone since the last round
-	next    time.Time            // of the next round
-	moved   func(entity.Move)    // tells the other nodes of a cluster; nil: there are none
+	stirred map[entity.Ref]*room        // those in which people have come or gone since the last round
+	next    time.Time                   // of the next round
+	moved   func(entity.PresenceChange) // tells the other nodes of a cluster; nil: there are none
 }
 
 type room struct {
@@ -30,8 +30,8 @@ type room struct {
 
 // A guest is a person in a room. They take one seat with all their sessions.
 type guest struct {
-	entity.Guest
-	blocked  []uint64 // as in entity.Seating
+	entity.Occupant
+	blocked  []uint64 // as in entity.RoomAccess
 	sessions []*Session
 	nodes    int // the other ones on which they are in the room
 }
@@ -40,16 +40,16 @@ type guest struct {
 // while 10,000 come.
 const crowdEvery = time.Second
 
-// Inside implements entity.Guests.
-func (h *Hub) Inside(ref entity.Ref, user uint64) bool {
+// InRoom implements entity.RoomPresence.
+func (h *Hub) InRoom(ref entity.Ref, user uint64) bool {
 	h.rooms.mu.RLock()
 	defer h.rooms.mu.RUnlock()
 	r := h.rooms.of[ref]
 	return r != nil && r.byNumber[user] != nil
 }
 
-// Guests implements entity.Guests.
-func (h *Hub) Guests(ref entity.Ref, after uint64, limit int) (page []entity.Guest, count int) {
+// Occupants implements entity.RoomPresence.
+func (h *Hub) Occupants(ref entity.Ref, after uint64, limit int) (page []entity.Occupant, count int) {
 	h.rooms.mu.RLock()
 	defer h.rooms.mu.RUnlock()
 	r := h.rooms.of[ref]
@@ -58,22 +58,22 @@ func (h *Hub) Guests(ref entity.Ref, after uint64, limit int) (page []entity.Gue
 	}
 	rest := r.guests[r.index(after+1):]
 	for _, g := range rest[:min(limit, len(rest))] {
-		page = append(page, g.Guest)
+		page = append(page, g.Occupant)
 	}
 	return page, len(r.guests)
 }
 
 // index returns the place of the first guest whose ticket is not less than one.
 func (r *room) index(ticket uint64) int {
-	i, _ := slices.BinarySearchFunc(r.guests, ticket, func(g *guest, t uint64) int { return cmp.Compare(g.Ticket, t) })
+	i, _ := slices.BinarySearchFunc(r.guests, ticket, func(g *guest, t uint64) int { return cmp.Compare(g.JoinOrder, t) })
 	return i
 }
 
 // enter lets a session into a room, unless that is full. If it is there already, only whom it does not hear is updated.
-func (all *rooms) enter(ref entity.Ref, s *Session, seating *entity.Seating) bool {
+func (all *rooms) enter(ref entity.Ref, s *Session, seating *entity.RoomAccess) bool {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if r := all.of[ref]; r != nil && r.byNumber[s.caller.Number] == nil && len(r.guests) >= seating.Seats {
+	if r := all.of[ref]; r != nil && r.byNumber[s.caller.Number] == nil && len(r.guests) >= seating.Capacity {
 		return false
 	}
 	g := all.seat(ref, s.caller.Number, s.caller.User)
@@ -98,7 +98,7 @@ func (all *rooms) seat(ref entity.Ref, number uint64, user string) *guest {
 	if g == nil {
 		r.tickets++
 		r.came++
-		g = &guest{Guest: entity.Guest{User: user, Ticket: r.tickets}}
+		g = &guest{Occupant: entity.Occupant{User: user, JoinOrder: r.tickets}}
 		r.guests, r.byNumber[number], all.stirred[ref] = append(r.guests, g), g, r
 	}
 	return g
@@ -106,7 +106,7 @@ func (all *rooms) seat(ref entity.Ref, number uint64, user string) *guest {
 
 func (all *rooms) tellOthers(ref entity.Ref, g *guest) {
 	if all.moved != nil {
-		all.moved(entity.Move{Tenant: ref.Tenant, User: g.User, Room: ref.ID, Left: len(g.sessions) == 0})
+		all.moved(entity.PresenceChange{Tenant: ref.Tenant, User: g.User, Room: ref.ID, Left: len(g.sessions) == 0})
 	}
 }
 
@@ -131,7 +131,7 @@ func (all *rooms) unseat(ref entity.Ref, number uint64) {
 	if len(g.sessions) > 0 || g.nodes > 0 {
 		return
 	}
-	i := r.index(g.Ticket)
+	i := r.index(g.JoinOrder)
 	r.guests = slices.Delete(r.guests, i, i+1)
 	delete(r.byNumber, number)
 	r.went++

@@ -15,21 +15,21 @@ import (
 func (w *world) room(seats int, users ...string) (ref entity.Ref, lines []*line) {
 	ref = entity.Conversation(1, 7)
 	l := w.log(ref)
-	l.large, l.room = true, map[string]*entity.Seating{}
+	l.large, l.room = true, map[string]*entity.RoomAccess{}
 	for _, user := range users {
 		line := w.open(wire.JSON)
 		line.connect(user)
 		lines = append(lines, line)
 	}
 	for _, user := range users {
-		l.reach[user], l.room[user] = entity.Everything.Intervals, &entity.Seating{Seats: seats}
+		l.reach[user], l.room[user] = entity.FullScope.Intervals, &entity.RoomAccess{Capacity: seats}
 	}
 	return ref, lines
 }
 
 func (w *world) sayInRoom(ref entity.Ref, said *pb.RoomSaid) {
 	e := event(ref, 0, said)
-	e.Audience = entity.WhoeverWatches
+	e.Audience = entity.AllSubscribers
 	w.hub.Published(e)
 }
 
@@ -42,7 +42,7 @@ func (w *world) ban(ref entity.Ref, user string) {
 
 func (w *world) expectGuests(ref entity.Ref, want string) {
 	w.t.Helper()
-	if page, _ := w.hub.Guests(ref, 0, 100); fmt.Sprint(page) != want {
+	if page, _ := w.hub.Occupants(ref, 0, 100); fmt.Sprint(page) != want {
 		w.t.Errorf("the guests are %v, want %s", page, want)
 	}
 }
@@ -100,7 +100,7 @@ func TestNobodyHearsInARoomWhomTheyHaveBlocked(t *testing.T) {
 	ann.watch("c:7")
 	bob.watch("c:7")
 	for _, blocked := range [][]uint64{{entity.UserNumber(1, "eve")}, nil} {
-		w.log(ref).room["ann"] = &entity.Seating{Seats: 1, Blocked: blocked} // She keeps her seat, although there are fewer now.
+		w.log(ref).room["ann"] = &entity.RoomAccess{Capacity: 1, Blocked: blocked} // She keeps her seat, although there are fewer now.
 		heard := []string{"signal RoomSaid c:7", "signal RoomSaid c:7"}
 		if blocked != nil {
 			w.emit(entity.User(1, "ann"), "ann", &pb.PersonBlocked{UserId: "eve"})

@@ -64,8 +64,8 @@ func ousting(e *entity.Event) (ends func(device string) bool, why *Disconnect) {
 	return nil, nil
 }
 
-// Ousts returns which devices of its user an event ends, or nil if none.
-func (*Hub) Ousts(e *entity.Event) func(device string) bool {
+// SignedOutDevices returns which devices of its user an event ends, or nil if none.
+func (*Hub) SignedOutDevices(e *entity.Event) func(device string) bool {
 	ends, _ := ousting(e)
 	return ends
 }

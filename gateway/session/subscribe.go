@@ -111,7 +111,7 @@ func (s *Session) watch(id uint32, req *protocol.SubscribeRequest, p entity.Posi
 		s.failUnsubscribed(id)
 		return
 	}
-	if p.Seating != nil && !s.hub.rooms.enter(p.Ref, s, p.Seating) {
+	if p.RoomAccess != nil && !s.hub.rooms.enter(p.Ref, s, p.RoomAccess) {
 		s.forget(c)
 		s.fail(id, codeLimit, false, "this room is full; try again later")
 		return

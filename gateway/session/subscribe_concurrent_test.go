@@ -27,7 +27,7 @@ func (b *prompt) Submit(_ *entity.Call, done func(entity.Result)) {
 	done(entity.Result{Reply: &pb.ConnectDeviceResponse{}})
 }
 
-func (b *prompt) Welcome(viewer entity.Caller, _ func() bool, heard map[entity.Ref]uint64, done func(entity.Welcome)) {
+func (b *prompt) InitialPositions(viewer entity.Caller, _ func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
 	b.mu.Lock()
 	welcome := b.welcome(viewer, heard)
 	b.mu.Unlock()
@@ -60,14 +60,14 @@ func (b *prompt) publish(ref entity.Ref, large bool, users []uint64) {
 	e := event(ref, uint64(len(l.events)+1), &pb.MessageSent{})
 	l.events, l.large = append(l.events, e), large
 	b.stamp++
-	e.Stamp = b.stamp
+	e.Revision = b.stamp
 	b.mu.Unlock()
 	e.Audience = &entity.Audience{Users: users}
 	if large {
-		e.Audience = &entity.Audience{Watchers: true}
+		e.Audience = &entity.Audience{Subscribers: true}
 	}
 	b.hub.Published(e)
-	b.published.Store(e.Stamp)
+	b.published.Store(e.Revision)
 	b.hub.Released()
 }
 
@@ -85,8 +85,8 @@ func TestWatchingDuringPublication(t *testing.T) {
 	var all []*watcher
 	for i := range clients {
 		user := fmt.Sprint("user", i)
-		w.log(entity.User(1, user)).reach[user] = entity.Everything.Intervals
-		w.log(ref).reach[user] = entity.Everything.Intervals
+		w.log(entity.User(1, user)).reach[user] = entity.FullScope.Intervals
+		w.log(ref).reach[user] = entity.FullScope.Intervals
 		users = append(users, entity.UserNumber(1, user))
 		all = append(all, &watcher{follower: newFollower(t), user: user})
 	}

@@ -218,7 +218,7 @@ func (c *crowd) listen(f *watcher) {
 		var id, seq uint64
 		var what string
 		if n, _ := fmt.Sscanf(line, "c:%d #%d %s", &id, &seq, &what); n == 3 && what != "Hole" {
-			reach := entity.Reach{Intervals: c.log(entity.Conversation(1, id)).reach[f.user]}
+			reach := entity.ReadScope{Intervals: c.log(entity.Conversation(1, id)).reach[f.user]}
 			if !reach.Allows(seq) {
 				f.complain(f.user + " was not a member then: " + line)
 			}

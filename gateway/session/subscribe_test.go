@@ -240,7 +240,7 @@ func TestWatchersAndUsers(t *testing.T) {
 		w.emit(c, "bob", &pb.MessageSent{}, naming("ann"), naming("bob"))
 		w.settle()
 		signal := event(c, 0, &pb.MessageRevoked{})
-		signal.Audience = &entity.Audience{Users: []uint64{entity.UserNumber(1, "ann")}, Watchers: true}
+		signal.Audience = &entity.Audience{Users: []uint64{entity.UserNumber(1, "ann")}, Subscribers: true}
 		w.hub.Published(signal)
 		expect(t, l.got(), "c:5 #2 MessageSent", "signal MessageRevoked c:5")
 		expect(t, other.got(), "+c:5 @1", "c:5 #2 MessageSent", "signal MessageRevoked c:5")

@@ -152,7 +152,7 @@ func (w *world) Positions(_ entity.Caller, _ func() bool, refs []entity.Ref, don
 		all := make([]entity.Position, len(refs))
 		for i, ref := range refs {
 			if l := w.logs[ref]; l != nil {
-				all[i] = entity.Position{Ref: ref, Head: uint64(len(l.events)), Epoch: "e1", Named: true}
+				all[i] = entity.Position{Ref: ref, Head: uint64(len(l.events)), Epoch: "e1", PushToMembers: true}
 			} else {
 				all[i] = entity.Position{Ref: ref, Err: entity.Errorf(entity.NotFound, "there is no such log")}
 			}
@@ -162,8 +162,8 @@ func (w *world) Positions(_ entity.Caller, _ func() bool, refs []entity.Ref, don
 	}
 }
 
-// Welcome returns the user's own log and every log of which they are a member.
-func (w *world) Welcome(viewer entity.Caller, _ func() bool, _ map[entity.Ref]uint64, done func(entity.Welcome)) {
+// InitialPositions returns the user's own log and every log of which they are a member.
+func (w *world) InitialPositions(viewer entity.Caller, _ func() bool, _ map[entity.Ref]uint64, done func(entity.InitialPositions)) {
 	refs := []entity.Ref{viewer.Ref()}
 	w.mu.Lock()
 	for ref, l := range w.logs {
@@ -172,7 +172,7 @@ func (w *world) Welcome(viewer entity.Caller, _ func() bool, _ map[entity.Ref]ui
 		}
 	}
 	w.mu.Unlock()
-	w.Positions(viewer, nil, refs, func(all []entity.Position) { done(entity.Welcome{Positions: all}) })
+	w.Positions(viewer, nil, refs, func(all []entity.Position) { done(entity.InitialPositions{Positions: all}) })
 }
 
 // Published returns the stamp of all events here, so that they count as published.

@@ -364,7 +364,7 @@ func AppendClose(dst []byte, code uint16, reason string) []byte {
 	if code == 0 {
 		return append(dst, finBit|byte(Close), 0)
 	}
-	reason = entity.Clip(reason, maxReasonBytes)
+	reason = entity.Truncate(reason, maxReasonBytes)
 	dst = append(dst, finBit|byte(Close), byte(2+len(reason)))
 	return append(binary.BigEndian.AppendUint16(dst, code), reason...)
 }

@@ -55,7 +55,7 @@ func (c *CallCmd) Execute(in io.Reader, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	offered := registry.Offered()
+	offered := registry.PublicMethods()
 	if c.Method == "" || strings.HasSuffix(c.Method, ".") {
 		return c.list(out, httpapi.Describe(offered))
 	}

@@ -202,7 +202,7 @@ func (c *ClusterCheckCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is Run with explicit inputs and outputs.
 func (c *ClusterCheckCmd) Execute(out io.Writer) (err error) {
-	var found cluster.Compared
+	var found cluster.ComparisonResult
 	if err := c.do(httpapi.ClusterRequest{Do: httpapi.ClusterCheck}, &found); err != nil {
 		return err
 	}

@@ -75,7 +75,7 @@ type restored struct {
 	From     string `json:"from"`
 	DataDir  string `json:"data_dir"`
 	Verified bool   `json:"verified"`
-	storage.Copied
+	storage.CopyProgress
 	Objects httpapi.BackupFiles `json:"objects"`
 }
 
@@ -123,13 +123,13 @@ func (c *RestoreCmd) Execute(out, terminal io.Writer) error {
 	}
 	to := filepath.Join(c.Dest, datadir.Store)
 	far := &progress{out: terminal}
-	done, err := storage.Copy(from, to, func(so storage.Copied) { far.show("%d files, %d MiB", so.Files, so.Bytes>>20) })
+	done, err := storage.Copy(from, to, func(so storage.CopyProgress) { far.show("%d files, %d MiB", so.Files, so.Bytes>>20) })
 	far.clear()
 	if err != nil {
 		return err
 	}
 	if c.JSON {
-		return printJSON(out, restored{From: from, DataDir: c.Dest, Verified: !c.NoVerify, Copied: done, Objects: objects})
+		return printJSON(out, restored{From: from, DataDir: c.Dest, Verified: !c.NoVerify, CopyProgress: done, Objects: objects})
 	}
 	note := undone
 	if c.Rehearsal {
@@ -287,7 +287,7 @@ type saved struct {
 	From    string   `json:"from"`
 	DataDir string   `json:"data_dir"`
 	Lost    []string `json:"lost"` // descriptions of what could not be read
-	storage.Salvaged
+	storage.SalvageProgress
 	Objects httpapi.BackupFiles `json:"objects"`
 }
 
@@ -297,10 +297,10 @@ func (c *RestoreCmd) salvage(from string, objects httpapi.BackupFiles, out, term
 	result := saved{From: from, DataDir: c.Dest, Lost: []string{}, Objects: objects}
 	lost := func(text string) { result.Lost = append(result.Lost, text) }
 	var err error
-	result.Salvaged, err = storage.Salvage(from, filepath.Join(c.Dest, datadir.Store), c.Older,
-		func(l storage.Lost) { lost(lostText(l)) },
+	result.SalvageProgress, err = storage.Salvage(from, filepath.Join(c.Dest, datadir.Store), c.Older,
+		func(l storage.Gap) { lost(lostText(l)) },
 		func(_ string, err error) { lost(err.Error()) },
-		func(so storage.Salvaged) { far.show("%d rows, %d MiB", so.Rows, so.Bytes>>20) })
+		func(so storage.SalvageProgress) { far.show("%d rows, %d MiB", so.Rows, so.Bytes>>20) })
 	far.clear()
 	if err == nil {
 		err = checkSalvaged(filepath.Join(c.Dest, datadir.Store), result.Lost)
@@ -343,7 +343,7 @@ func checkSalvaged(dir string, lost []string) error {
 		return err
 	}
 	view := db.View()
-	stamp, _, err := entity.ReadStamp(view)
+	stamp, _, err := entity.ReadRevision(view)
 	switch {
 	case err != nil:
 	case stamp == 0 && len(lost) > 0:
@@ -363,9 +363,9 @@ func skipCommits(dir string) error {
 	if err != nil {
 		return err
 	}
-	stamp, last, err := entity.ReadStamp(db)
+	stamp, last, err := entity.ReadRevision(db)
 	if err == nil {
-		err = db.Commit([]entity.Write{entity.StampRow(stamp+skippedCommits, last)})
+		err = db.Commit([]entity.Write{entity.RevisionRow(stamp+skippedCommits, last)})
 	}
 	return errors.Join(err, db.Close())
 }

@@ -14,7 +14,7 @@ import (
 )
 
 func TestAStoreThatHasLostItsOwnRowsIsNotServed(t *testing.T) {
-	for what, row := range map[string]entity.Write{"tenant": entity.TenantRow("demo", 1, 0), "last commit": entity.StampRow(1, entity.Moment{})} {
+	for what, row := range map[string]entity.Write{"tenant": entity.TenantRow("demo", 1, 0), "last commit": entity.RevisionRow(1, entity.CommitMeta{})} {
 		s := startServer(t, t.TempDir())
 		s.OpenDirect(t)
 		s.Close(t)
@@ -62,7 +62,7 @@ func TestASalvageCanTakeOlderRows(t *testing.T) {
 		s.Close(t)
 		db, err := s.Config.OpenStore(s.Log) // Which writes the log into a table.
 		must(t, err)
-		lost, _, err := entity.ReadStamp(db)
+		lost, _, err := entity.ReadRevision(db)
 		must(t, errors.Join(err, db.Close()))
 		tables, err := filepath.Glob(filepath.Join(s.Dir, datadir.Store, "*.sst"))
 		must(t, errors.Join(err, spoil(tables[len(tables)-1])))
@@ -78,7 +78,7 @@ func TestASalvageCanTakeOlderRows(t *testing.T) {
 		if got := again.History(t, id); got[2] != "old" || got[3] != "new" {
 			t.Errorf("the table %s; the conversation has %v", name, got)
 		}
-		if stamp, _, err := entity.ReadStamp(again.DB); err != nil || stamp < lost+skippedCommits/2 {
+		if stamp, _, err := entity.ReadRevision(again.DB); err != nil || stamp < lost+skippedCommits/2 {
 			t.Errorf("the last commit is %d (%v), and %d was used before", stamp, err, lost)
 		}
 		again.Close(t)

@@ -81,7 +81,7 @@ func (c *RowsCmd) Execute(out, notes io.Writer) (err error) {
 func (c *RowsCmd) show(registry *entity.Registry, rows entity.Reader, ref entity.Ref, after []byte, out, notes io.Writer) error {
 	var broken error
 	shown, more := 0, false
-	err := registry.Show(rows, ref, c.Table, after, func(row entity.ShownRow) bool {
+	err := registry.Dump(rows, ref, c.Table, after, func(row entity.DumpedRow) bool {
 		if more = shown == c.Most; more {
 			return false
 		}
@@ -102,7 +102,7 @@ func (c *RowsCmd) show(registry *entity.Registry, rows entity.Reader, ref entity
 }
 
 // print prints a row.
-func (c *RowsCmd) print(out io.Writer, row entity.ShownRow) error {
+func (c *RowsCmd) print(out io.Writer, row entity.DumpedRow) error {
 	says := []byte("null")
 	if row.Fault == "" {
 		var err error
@@ -142,7 +142,7 @@ func (c *RowsCmd) ref(registry *entity.Registry, rows entity.Reader) (entity.Ref
 	if err != nil {
 		return entity.Ref{}, err
 	}
-	if ref, ok := registry.Named(tenant, c.Entity); ok {
+	if ref, ok := registry.ParseChannel(tenant, c.Entity); ok {
 		return ref, nil
 	}
 	return entity.Ref{}, usage(fmt.Sprintf("%q is invalid; use u:<user id> or c:<conversation id>", c.Entity))

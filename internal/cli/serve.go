@@ -43,7 +43,7 @@ func (c *ServeCmd) Run() error {
 	log := server.NewLog(cfg.Log)
 	for {
 		switch err := c.serve(cfg, log); {
-		case cluster.IsOut(err):
+		case cluster.IsRemoved(err):
 			return codedError{err, exitRemoved}
 		case !errors.Is(err, cluster.ErrBehind):
 			return err
@@ -103,7 +103,7 @@ func wait(n *server.Node, signals <-chan os.Signal) error {
 	var failure error
 	select {
 	case failure = <-n.Failed:
-		if !cluster.IsVerdict(failure) {
+		if !cluster.IsOrderlyStop(failure) {
 			return failure // What was acknowledged is durable; a supervisor starts the node again.
 		}
 	case <-signals:

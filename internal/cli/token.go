@@ -98,7 +98,7 @@ func (c *TokenCmd) claims(cfg config.Config, now time.Time) (auth.Claims, error)
 	if !ok || ttl < time.Second {
 		return auth.Claims{}, fmt.Errorf("--ttl is %q; it must be a duration of at least a second, for example 30m, 24h or 7d", c.TTL)
 	}
-	if most := entity.TokenMaxLife.Of(&tenant.Policy); ttl > most {
+	if most := entity.TokenMaxTTL.Of(&tenant.Policy); ttl > most {
 		return auth.Claims{}, fmt.Errorf("--ttl is %v; tenant %s accepts at most %v (token_max_life in its policy)", ttl, name, most)
 	}
 	return auth.Claims{

@@ -72,6 +72,6 @@ func trialTenantOf(cfg config.Config, out io.Writer) string {
 
 func trialToken(n *server.Node, tenant, user string) (string, error) {
 	t := n.Config.Tenants[tenant]
-	life := min(trialLife, entity.TokenMaxLife.Of(&t.Policy))
+	life := min(trialLife, entity.TokenMaxTTL.Of(&t.Policy))
 	return (&TokenCmd{Tenant: tenant, User: user, Device: "laptop", TTL: life.String()}).issue(n.Config, n.Host.Now())
 }

@@ -49,11 +49,11 @@ func (c *VerifyCmd) Run() error { return c.Execute(os.Stdout, os.Stderr) }
 
 // A verifyReport is what --json prints.
 type verifyReport struct {
-	OK       bool            `json:"ok"`
-	Store    string          `json:"store"`
-	Counts   entity.Verified `json:"counts"`
-	Damaged  bool            `json:"damaged"`  // a part cannot be read
-	Problems []verifyProblem `json:"problems"` // the first ones
+	OK       bool               `json:"ok"`
+	Store    string             `json:"store"`
+	Counts   entity.VerifyStats `json:"counts"`
+	Damaged  bool               `json:"damaged"`  // a part cannot be read
+	Problems []verifyProblem    `json:"problems"` // the first ones
 
 	FilesChecked bool `json:"files_checked"` // all objects that the rows need were looked for
 }
@@ -169,12 +169,12 @@ func verify(dir, filesDir string, terminal io.Writer, found func(p entity.Proble
 	defer func() { err = errors.Join(err, db.Close()) }()
 	view := db.View()
 	defer func() { err = errors.Join(err, view.Close()) }()
-	report.Counts, err = registry.Verify(storage.Around(view, func(l storage.Lost) { damage(lostText(l)) }), problem, func(so entity.Verified) {
+	report.Counts, err = registry.Verify(storage.SkipDamaged(view, func(l storage.Gap) { damage(lostText(l)) }), problem, func(so entity.VerifyStats) {
 		far.show("%d rows, %d entities, %d problems", so.Rows, so.Entities, n)
 	})
 	if err == nil && !report.Damaged {
 		var unread error
-		if report.FilesChecked, unread = verifyObjects(registry.Keyed(db.Secret()), view, dir, filesDir, problem); unread != nil {
+		if report.FilesChecked, unread = verifyObjects(registry.WithSecret(db.Secret()), view, dir, filesDir, problem); unread != nil {
 			problem(entity.Problem{Text: "the files of people cannot be checked: " + unread.Error()})
 		}
 	}
@@ -184,7 +184,7 @@ func verify(dir, filesDir string, terminal io.Writer, found func(p entity.Proble
 }
 
 // lostText describes a part of a store that cannot be read.
-func lostText(l storage.Lost) string {
+func lostText(l storage.Gap) string {
 	name := func(key []byte, end string) string {
 		if ref := entity.RefOfKey(key); ref != (entity.Ref{}) {
 			return ref.String()

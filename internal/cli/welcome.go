@@ -80,7 +80,7 @@ func (c *ServeCmd) suggestions(cfg config.Config, tenant string) string {
 	}
 	// These commands go by the machine's clock. So a token needs a long life, which those of the examples do not have.
 	policy := cfg.Tenants[tenant].Policy
-	add("--ttl", "", config.DurationText(entity.TokenMaxLife.Of(&policy)))
+	add("--ttl", "", config.DurationText(entity.TokenMaxTTL.Of(&policy)))
 	return "More people: kith token NAME --link" + flags + "\nThat works until the server's clock is ahead by the --ttl.\n"
 }
 

@@ -83,7 +83,7 @@ func (d *decoder) value(dst reflect.Value, value any, key string) (ok bool) {
 func (d *decoder) policy(p *entity.Policy, tree map[string]any, key string) {
 	for _, name := range slices.Sorted(maps.Keys(tree)) {
 		k := entity.PolicyKeyOf(name)
-		if k == nil || k.Told {
+		if k == nil || k.ServerSet {
 			d.unknown(reflect.TypeFor[entity.Policy](), key, name)
 			continue
 		}
@@ -201,7 +201,7 @@ func keysBelow(t reflect.Type) []string {
 
 // policySettings are the keys of policies that a configuration can set.
 func policySettings() []*entity.PolicyKey {
-	return slices.DeleteFunc(entity.PolicyKeys(), func(k *entity.PolicyKey) bool { return k.Told })
+	return slices.DeleteFunc(entity.PolicyKeys(), func(k *entity.PolicyKey) bool { return k.ServerSet })
 }
 
 func isSection(t reflect.Type) bool { return t.Kind() == reflect.Struct }

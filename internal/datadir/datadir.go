@@ -36,7 +36,7 @@ const (
 // besideStore is all that a data folder may have without its store.
 var besideStore = []string{
 	Keys, Fingerprints, Certificates, Backups, Files, Index, ErasedFile, FiguresFile, SocketFile, RestoredFile, PurgedFile,
-	RehearsalFile, Store + storage.DraftSuffix, "lost+found",
+	RehearsalFile, Store + storage.TempSuffix, "lost+found",
 }
 
 // MayRestore returns an error if a folder has other files than a data folder without a store,

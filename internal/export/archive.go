@@ -91,7 +91,7 @@ func (w *writer) elsewhere() error {
 	done := map[entity.Ref]bool{}
 	for last, more := []byte(nil), true; more; {
 		var places []entity.Ref
-		err := w.Source(func(v *entity.View) { places, last = v.Traces(w.Who.User, last, tracesPage) })
+		err := w.Source(func(v *entity.View) { places, last = v.RelatedEntities(w.Who.User, last, tracesPage) })
 		if err != nil {
 			return err
 		}

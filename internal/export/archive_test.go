@@ -105,7 +105,7 @@ func (s *town) write(who, language string, to io.Writer, allowed func() error) e
 		if err := allowed(); err != nil {
 			return err
 		}
-		if out := s.Look(person(who), look); out.Err != nil {
+		if out := s.WithView(person(who), look); out.Err != nil {
 			return fmt.Errorf("%w %s", out.Err, out.Panic)
 		}
 		return nil

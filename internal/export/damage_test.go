@@ -56,7 +56,7 @@ func (s *town) wantDamage(text string) {
 	s.t.Helper()
 	policy, _ := entity.Profile("dev")
 	err := export.Archive{Who: person("ann"), Language: "en", Source: func(look func(*entity.View)) error {
-		if out := s.reg.Look(badBlock{s.Rows(), text}, person("ann"), entity.Turn{Now: s.Now(), Policy: &policy}, look); out.Err != nil {
+		if out := s.reg.WithView(badBlock{s.Rows(), text}, person("ann"), entity.Env{Now: s.Now(), Policy: &policy}, look); out.Err != nil {
 			return out.Err
 		}
 		return nil

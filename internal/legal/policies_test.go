@@ -129,7 +129,7 @@ func TestMessagesThatStayAreNotPromisedToGo(t *testing.T) {
 	policy, _ := entity.Profile("dev")
 	log := proto.GetExtension((&pb.Log{}).ProtoReflect().Descriptor().Options(), pb.E_Table).(*pb.Table)
 	for life, want := range map[time.Duration]string{entity.Unlimited: "As long as the conversation", 72 * time.Hour: "For 3 days at most"} {
-		if entity.MessageLife.Set(&policy, life); LifeOf(log, &policy) != want {
+		if entity.MessageTTL.Set(&policy, life); LifeOf(log, &policy) != want {
 			t.Errorf("messages live %v: %q, want %q", life, LifeOf(log, &policy), want)
 		}
 	}

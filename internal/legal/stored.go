@@ -108,7 +108,7 @@ func LifeOf(t *pb.Table, policy *entity.Policy) string {
 	if t.Keep != "" {
 		kept = entity.PolicyKeyOf(t.Keep).Value(policy).(time.Duration)
 	}
-	switch life := entity.MessageLife.Of(policy); {
+	switch life := entity.MessageTTL.Of(policy); {
 	case t.Life == pb.Table_FOR_A_TIME:
 		return fmt.Sprintf(forDays, (kept+day-1)/day+1) // Such rows are deleted together, a few hours later.
 	case t.Export == messages && life != entity.Unlimited:

@@ -275,7 +275,7 @@ func (a *answer) take(c *chunk) error {
 
 // say writes as much of a text as the limit allows.
 func (a *answer) say(text string) error {
-	fits := entity.Clip(text, a.limits.Bytes-a.size)
+	fits := entity.Truncate(text, a.limits.Bytes-a.size)
 	if fits != "" {
 		a.size += len(fits)
 		a.silence.Stop()

@@ -155,7 +155,7 @@ func (c *Client) Transcribe(ctx context.Context, audio Audio) (string, error) {
 	}
 	text := strings.TrimSpace(*reply.Text)
 	if len(text) > c.limits.Bytes {
-		return entity.Clip(text, c.limits.Bytes), ErrTooLarge
+		return entity.Truncate(text, c.limits.Bytes), ErrTooLarge
 	}
 	return text, nil
 }

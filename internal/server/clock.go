@@ -28,11 +28,11 @@ func (n *Node) AwaitClock() {
 
 // likelyTime returns the time that other machines most likely have.
 func (n *Node) likelyTime() time.Time {
-	if n.Host.ClockOff() == 0 {
+	if n.Host.ClockOffset() == 0 {
 		return time.Now()
 	}
 	if n.Host.ClockGuessed() {
-		return n.Host.Latest()
+		return n.Host.MaxNow()
 	}
 	return n.Host.Now()
 }

@@ -40,8 +40,8 @@ func (n *Node) newHost(registry *entity.Registry, hub *session.Hub) *cluster.Nod
 	n.settingsHash = hashOfSettings(n.Config)
 	h := cluster.New(cluster.Config{
 		Settings: n.Config.Cluster, Folders: n.Config.ClusterFolders(), DB: n.DB, Version: Version, Sessions: hub,
-		Leads: n.lead, Yields: n.yield, Describe: func() cluster.About { return n.about(hub) },
-		Met: func() {
+		OnLead: n.lead, OnStepDown: n.yield, Describe: func() cluster.NodeInfo { return n.about(hub) },
+		OnReconnect: func() {
 			n.stock.doubts.Add(1)
 			select {
 			case n.met <- struct{}{}:
@@ -69,8 +69,8 @@ func (n *Node) yield() {
 	n.assist.Yield()
 }
 
-func (n *Node) about(hub *session.Hub) cluster.About {
-	about := cluster.About{
+func (n *Node) about(hub *session.Hub) cluster.NodeInfo {
+	about := cluster.NodeInfo{
 		Settings: n.settingsHash, FilesAt: n.stock.at.Load(), HasFiles: n.stock.whole(), Connections: hub.Sessions(), FreeBytes: n.DB.FreeBytes(),
 	}
 	for _, m := range n.Console.Monitor.Marks() {
@@ -118,7 +118,7 @@ func (n *Node) shareLinks() error {
 // A stock says whether a node has all files.
 type stock struct {
 	doubts, answered atomic.Uint64 // counts the occasions on which it may have missed one; and those that a look has followed
-	at               atomic.Uint64 // as cluster.About.FilesAt
+	at               atomic.Uint64 // as cluster.NodeInfo.FilesAt
 }
 
 func (s *stock) whole() bool { return s.at.Load() > 0 && s.answered.Load() == s.doubts.Load() }
@@ -229,7 +229,7 @@ func (o Operator) Cluster(req httpapi.ClusterRequest) (answer any, err error) {
 	case httpapi.ClusterRemove:
 		err = o.Host.Remove(req.Name)
 	case httpapi.ClusterLead:
-		err = o.Host.GiveLead(req.Name)
+		err = o.Host.TransferLeadership(req.Name)
 	case "":
 		return o.Host.StatusNow(), nil
 	default:
@@ -245,7 +245,7 @@ func (o Operator) Cluster(req httpapi.ClusterRequest) (answer any, err error) {
 type here struct{ *cluster.Node }
 
 // Submit implements inward.Submitter.
-func (h here) Submit(c *entity.Call, done func(entity.Result)) { h.SubmitHere(c, done) }
+func (h here) Submit(c *entity.Call, done func(entity.Result)) { h.SubmitLocal(c, done) }
 
 // Recover makes the data folder of a stopped node a cluster of one, if agree returns nil.
 func Recover(cfg config.Config, log *slog.Logger, agree func(cluster.Recovery) error) error {

@@ -46,12 +46,12 @@ type erasureList struct {
 
 // An adviser stands for the servers of tenants.
 type adviser interface {
-	host.Adviser
+	host.ExternalResolver
 	Wants(entity.Tenant) bool // to hear of events
 }
 
-// Answer implements host.Adviser. The erasure goes on only when its line is durable.
-func (l *erasureList) Answer(q *entity.Question, done func()) {
+// Answer implements host.ExternalResolver. The erasure goes on only when its line is durable.
+func (l *erasureList) Answer(q *entity.PendingAsk, done func()) {
 	req, ok := q.Req.(*pb.RecordErasureRequest)
 	if !ok {
 		l.webhooks.Answer(q, done)

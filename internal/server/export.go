@@ -54,7 +54,7 @@ func (n *Node) write(to io.Writer, who entity.Caller, language string, allowed f
 	source := func(look func(v *entity.View)) error {
 		var refused error
 		err := n.patiently(func() error {
-			if busy := n.Host.Look(who, func(v *entity.View) {
+			if busy := n.Host.WithView(who, func(v *entity.View) {
 				if refused = allowed(v); refused == nil {
 					look(v)
 				}

@@ -218,7 +218,7 @@ func (o Operator) CheckFiles(req httpapi.FilesCheckRequest) (files.Checked, erro
 		})
 	}
 	if done.Missing.Objects > 0 && o.Host.Clustered() {
-		o.files.Mend()
+		o.files.Repair()
 	}
 	o.Log.Info("checked the files", "objects", done.Objects, "missing", done.Missing.Objects, "truncated", done.Truncated.Objects,
 		"changed", done.Changed.Objects, "unnamed", done.Unnamed.Objects, "deleted", done.Deleted, "complete", err == nil)

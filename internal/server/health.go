@@ -27,7 +27,7 @@ func (n *Node) checks() []httpapi.Check {
 		}},
 		{Name: "store", Warns: true, Ready: n.damage},
 		{Name: "clock", Warns: true, Ready: func() error {
-			if n.Host.ClockOff() == 0 {
+			if n.Host.ClockOffset() == 0 {
 				return nil
 			}
 			return errors.New("the machine's clock has jumped and is not used: see `kith clock`, and correct or accept it")

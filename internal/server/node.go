@@ -151,7 +151,7 @@ func New(cfg config.Config, log *slog.Logger, clockRight bool) (n *Node, err err
 	if err != nil {
 		return nil, err
 	}
-	registry = registry.Keyed(n.DB.Secret())
+	registry = registry.WithSecret(n.DB.Secret())
 	opened := n // n is nil when an error is returned.
 	defer func() {
 		if err != nil {
@@ -193,13 +193,13 @@ func (n *Node) openHost(hub *session.Hub, tenants map[string]*entity.Policy, clo
 	registry := n.Host.Registry
 	n.purger = newPurger(n.Config, n.DB, n.purgeBeside, n.Log)
 	n.Erasures = &erasureList{webhooks: n.tenantsServer(), data: n.Config.DataDir, backups: n.BackupDir, db: n.DB, purger: n.purger, log: n.Log}
-	n.Erasures.toOthers = cluster.ToAll(n.Host, "erased", n.Erasures.take)
+	n.Erasures.toOthers = cluster.Broadcast(n.Host, "erased", n.Erasures.take)
 	err := n.Host.Open(host.Config{
-		Registry: registry, Listener: hub, Adviser: n.Erasures, Online: hub.Online, Guests: hub, Log: n.Log, Tenants: tenants,
-		Followers: n.followers(), Index: n.indexStore(),
-		Clock: n.Config.Clock, ClockRight: clockRight, ClockSpeed: n.Config.ClockSpeed,
+		Registry: registry, Listener: hub, Resolver: n.Erasures, Online: hub.Online, Rooms: hub, Log: n.Log, Tenants: tenants,
+		Consumers: n.followers(), Index: n.indexStore(),
+		Clock: n.Config.Clock, TrustClock: clockRight, ClockSpeed: n.Config.ClockSpeed,
 		MaxUnreleasedBytes: config.UnreleasedBytes(config.MemoryOf(os.DirFS("/"))),
-		MaxLoadedBytes:     config.LoadedBytes(config.MemoryOf(os.DirFS("/"))), Brief: registry.Brief, Restored: n.restoredAt(), TimersWait: true,
+		MaxLoadedBytes:     config.LoadedBytes(config.MemoryOf(os.DirFS("/"))), ShortLived: registry.ShortLived, RestoredAt: n.restoredAt(), TimersPaused: true,
 		Fatal: n.fatal,
 	})
 	if err != nil {
@@ -271,7 +271,7 @@ func (n *Node) wire(registry *entity.Registry, hub *session.Hub) error {
 	}
 	// Clients use the same token many times, over HTTP and WebSocket.
 	tokens := auth.NewCache(n.Verifier, auth.CacheTokens)
-	hub.Serve(backend{n.Host, n.Host.SubmitHere, n.Depot}, lasting{tokens, n.Host.Now})
+	hub.Serve(backend{n.Host, n.Host.SubmitLocal, n.Depot}, lasting{tokens, n.Host.Now})
 	proxies, err := ratelimit.ParseProxies(n.Config.TrustedProxies)
 	if err != nil {
 		return fmt.Errorf("the trusted proxies: %w", err)
@@ -344,14 +344,14 @@ func (n *Node) verifier() (*auth.Verifier, error) {
 	}
 	v, err := auth.NewVerifier(tenants, n.Host.Now)
 	if err == nil {
-		v.Latest, v.Personal = n.Host.Latest, n.personalIDs
+		v.Latest, v.Personal = n.Host.MaxNow, n.personalIDs
 	}
 	return v, err
 }
 
 // followers returns all followers of the journal, by name.
-func (n *Node) followers() map[string]host.Follower {
-	all := map[string]host.Follower{webhooks.Follower: n.Webhooks, push.Follower: n.push, assistants.Follower: n.assist}
+func (n *Node) followers() map[string]host.Consumer {
+	all := map[string]host.Consumer{webhooks.Follower: n.Webhooks, push.Follower: n.push, assistants.Follower: n.assist}
 	for name, f := range n.Depot.Followers() {
 		all[name] = f
 	}
@@ -397,7 +397,7 @@ func (n *Node) awaitSockets() error {
 	case <-n.Socket.Started():
 		return nil
 	case err := <-n.Failed:
-		if cluster.IsVerdict(err) {
+		if cluster.IsOrderlyStop(err) {
 			defer func() { n.Failed <- err }()
 			return n.awaitSockets()
 		}

@@ -15,7 +15,7 @@ import (
 type Operator struct{ *Node }
 
 // DeadLetters implements httpapi.Admin.
-func (o Operator) DeadLetters(limit int) ([]entity.Parked, int, error) {
+func (o Operator) DeadLetters(limit int) ([]entity.DeadLetter, int, error) {
 	return o.Host.DeadLetters(limit)
 }
 
@@ -30,7 +30,7 @@ func (o Operator) ReplayDeadLetters() (int, error) {
 
 // Clock implements httpapi.Admin.
 func (o Operator) Clock() httpapi.Clock {
-	return httpapi.Clock{Time: o.Host.Now().UTC(), Machine: time.Now().UTC(), Followed: o.Host.ClockOff() == 0}
+	return httpapi.Clock{Time: o.Host.Now().UTC(), Machine: time.Now().UTC(), Followed: o.Host.ClockOffset() == 0}
 }
 
 // AcceptClock implements httpapi.Admin.
@@ -83,7 +83,7 @@ func (o Operator) Keys(req httpapi.KeysRequest) (all httpapi.Keys, err error) {
 		return all, entity.Errorf(entity.Invalid, "%s", err)
 	}
 	tenant, _ := o.Host.Tenant(name)
-	keys, server := entity.Office(tenant), entity.Caller{Tenant: tenant}
+	keys, server := entity.TenantRef(tenant), entity.Caller{Tenant: tenant}
 	if req.Create != "" {
 		var key *pb.ServerKey
 		if key, err = o.describeKey(req); err == nil {

@@ -24,7 +24,7 @@ func (n *Node) borrowsFiles() bool {
 }
 
 // keepToItself replaces all followers but those that are known to stay in the data folder.
-func (n *Node) keepToItself(all map[string]host.Follower) {
+func (n *Node) keepToItself(all map[string]host.Consumer) {
 	n.Log.Warn(datadir.RehearsalNote)
 	for name := range all {
 		if name != files.UploadsFollower && (name != files.DeletionsFollower || n.borrowsFiles()) {
@@ -54,16 +54,16 @@ func (n *Node) rehearsalChecks() []httpapi.Check {
 // A deaf follower drops its events, and accepts every message.
 type deaf struct{}
 
-// Wants implements host.Follower.
+// Wants implements host.Consumer.
 func (deaf) Wants(entity.Tenant) bool { return false }
 
-// Handle implements host.Follower, for events that were in the outbox.
-func (deaf) Handle(_ entity.Entry, done func(error)) {
+// Handle implements host.Consumer, for events that were in the outbox.
+func (deaf) Handle(_ entity.JournalEntry, done func(error)) {
 	go done(nil) // It ends when done returns.
 }
 
-// Answer implements host.Adviser.
-func (deaf) Answer(q *entity.Question, done func()) {
+// Answer implements host.ExternalResolver.
+func (deaf) Answer(q *entity.PendingAsk, done func()) {
 	if _, ok := q.Req.(*pb.CheckMessageRequest); ok {
 		q.Answer(&pb.CheckMessageResponse{}, nil)
 	} else {

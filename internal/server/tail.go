@@ -30,10 +30,10 @@ func (n *Node) tailAtLeader(h *host.Host, asked tailQuestion) (result httpapi.Ta
 	if len(names) == 0 {
 		return result, entity.Errorf(entity.NotFound, "there is no tenant %s", req.Tenant)
 	}
-	q := host.TailQuestion{Who: req.Who, After: req.After, Wants: func(t entity.Tenant) bool { return names[t] != "" }}
+	q := host.TailRequest{Who: req.Who, After: req.After, Wants: func(t entity.Tenant) bool { return names[t] != "" }}
 	if req.Reason != "" {
 		by = httpapi.Sudo(by, req.Sudo)
-		q.Reads = &entity.Inspection{Operator: by, Tenant: req.Tenant, Reason: req.Reason}
+		q.Reads = &entity.AuditRecord{Operator: by, Tenant: req.Tenant, Reason: req.Reason}
 	}
 	t, err := h.Tail(q)
 	if err != nil {
@@ -75,12 +75,12 @@ func (o Operator) Record(by, tenant, user, what string) (err error) {
 	if err != nil {
 		return err
 	}
-	return o.Host.Inspect(entity.Inspection{Operator: by, Tenant: tenant, Reason: what, About: who.Ref().String()})
+	return o.Host.RecordAudit(entity.AuditRecord{Operator: by, Tenant: tenant, Reason: what, About: who.Ref().String()})
 }
 
 // Inspections implements httpapi.Admin.
-func (o Operator) Inspections(limit int) ([]entity.Inspection, error) {
-	latest, err := o.Host.Inspections(limit)
+func (o Operator) Inspections(limit int) ([]entity.AuditRecord, error) {
+	latest, err := o.Host.AuditLog(limit)
 	for i := range latest {
 		latest[i].About = o.Console.Name(latest[i])
 	}

@@ -117,9 +117,9 @@ func (s *site) whole() (leader *node) {
 
 // compare does what `kith cluster check` does. It also looks for a loss that nodes mend by themselves, but slowly.
 func (s *site) compare() error {
-	var c cluster.Compared
+	var c cluster.ComparisonResult
 	s.await("a comparison of all stores", func() bool {
-		c = cluster.Compared{}
+		c = cluster.ComparisonResult{}
 		return s.nodes[0].Cluster(s.ctx, httpapi.ClusterRequest{Do: httpapi.ClusterCheck}, &c) == nil && c.Away == nil
 	})
 	if len(c.Groups) != 1 {

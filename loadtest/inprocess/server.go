@@ -56,7 +56,7 @@ func (s *skipping) Now() time.Time { return s.began.Add(s.Elapsed()) }
 func (s *skipping) Elapsed() time.Duration {
 	return time.Since(s.began) + time.Duration(s.skipped.Load())
 }
-func (*skipping) Witness() host.Witness { return host.Witness{} }
+func (*skipping) Status() host.ClockStatus { return host.ClockStatus{} }
 
 // onServer runs a load on a server of its own, which fills in its part of the report.
 func onServer(ctx context.Context, p loadtest.Plan, version string, measure func(*server, *loadtest.Report) error) (report *loadtest.Report, err error) {
@@ -103,7 +103,7 @@ func startServer(p loadtest.Plan, adjust func(*host.Config) error) (*server, err
 	}
 	policy, _ := entity.Profile(loadtest.Tenant)
 	cfg := host.Config{
-		Registry: registry, Storage: s.db, Clock: s.clock, Log: log, Brief: registry.Brief,
+		Registry: registry, Storage: s.db, Clock: s.clock, Log: log, ShortLived: registry.ShortLived,
 		Tenants: map[string]*entity.Policy{loadtest.Tenant: &policy}, Fatal: func(err error) { panic(err) },
 	}
 	if p.Online > 0 {
@@ -113,7 +113,7 @@ func startServer(p loadtest.Plan, adjust func(*host.Config) error) (*server, err
 	}
 	if p.Searches > 0 {
 		s.index, err = storage.OpenScratch(storage.Config{Dir: filepath.Join(s.dir, "index"), FS: store.FS, Logger: log}, s.db)
-		cfg.Index, cfg.IndexHeld = s.index, s.indexHeld.Load
+		cfg.Index, cfg.IndexPaused = s.index, s.indexHeld.Load
 	}
 	if err == nil && adjust != nil {
 		err = adjust(&cfg)
@@ -146,7 +146,7 @@ func (s *server) stop() error {
 
 // callAs makes a call for a user, and waits for its reply. The method may be internal.
 func (s *server) callAs(user string, req proto.Message) (proto.Message, error) {
-	call, refused := s.host.Registry.OwnCall(entity.UserCaller(s.tenant, user, "load"), req)
+	call, refused := s.host.Registry.NewInternalCall(entity.UserCaller(s.tenant, user, "load"), req)
 	if refused != nil {
 		return nil, refused
 	}

@@ -50,7 +50,7 @@ func (g *gallery) seen(who entity.Caller) (n int) {
 }
 
 func (g *gallery) fetches(who entity.Caller, ref string) bool {
-	call, _ := g.reg.OwnCall(who, &pb.LocateFileRequest{File: &pb.FilePlace{Ref: ref, ConversationId: g.tribe, Seq: g.seq}})
+	call, _ := g.reg.NewInternalCall(who, &pb.LocateFileRequest{File: &pb.FilePlace{Ref: ref, ConversationId: g.tribe, Seq: g.seq}})
 	out, err := g.Call(call)
 	return err == nil && out.Err == nil
 }

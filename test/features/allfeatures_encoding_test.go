@@ -22,11 +22,11 @@ func TestEveryCallSurvivesTheWayToAnotherServer(t *testing.T) {
 			Caller: entity.Caller{Tenant: 3, User: "ann", Number: entity.UserNumber(3, "ann"), Device: "phone"},
 		}
 		sim.Fill(call.Req)
-		b, err := call.Carry()
+		b, err := call.Marshal()
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := r.CarriedCall(b)
+		got, err := r.UnmarshalCall(b)
 		if err != nil {
 			t.Fatalf("%s: %v", m.Name, err)
 		}
@@ -40,11 +40,11 @@ func TestEveryCallSurvivesTheWayToAnotherServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	m := r.ByName("Messages.Send")
-	b, err := (&entity.Call{Method: m, Req: m.New()}).Carry()
+	b, err := (&entity.Call{Method: m, Req: m.New()}).Marshal()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := nothing.CarriedCall(b); entity.Public(err).Code != entity.Unsupported {
+	if _, err := nothing.UnmarshalCall(b); entity.Public(err).Code != entity.Unsupported {
 		t.Errorf("a server without this method returns %v", err)
 	}
 }

@@ -129,7 +129,7 @@ func TestNoCallGivesAnAssistantRows(t *testing.T) {
 		for _, m := range s.reg.Methods() {
 			fields := m.New().ProtoReflect().Descriptor().Fields()
 			one, many := fields.ByName("user_id"), fields.ByName("user_ids")
-			if one == nil && many == nil || m.Admits(who) != nil {
+			if one == nil && many == nil || m.CheckCaller(who) != nil {
 				continue
 			}
 			req := s.about(m, s.team).ProtoReflect()
@@ -142,7 +142,7 @@ func TestNoCallGivesAnAssistantRows(t *testing.T) {
 				t.Errorf("%s: %v", m.Name, refused)
 			}
 			for key := range s.keys() {
-				if entity.RefOfKey([]byte(key)).OfAssistant() {
+				if entity.RefOfKey([]byte(key)).IsAssistant() {
 					table, _ := s.reg.TableOf([]byte(key))
 					t.Fatalf("after %s the assistant has a row of the table %s", m.Name, table)
 				}
@@ -159,7 +159,7 @@ func TestOtherMethodsTakeARoomForAConversationThatDoesNotExist(t *testing.T) {
 	s := newServer(t)
 	ann := s.signUp("ann")
 	room := s.openRoom(ann)
-	for _, m := range s.reg.Offered() {
+	for _, m := range s.reg.PublicMethods() {
 		fields := m.New().ProtoReflect().Descriptor().Fields()
 		if m.Gateway || m.Feature == "rooms" || fields.ByName("conversation_id") == nil {
 			continue

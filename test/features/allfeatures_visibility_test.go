@@ -336,7 +336,7 @@ func (s *seeing) recover(user string) string {
 func (s *seeing) copy(user string) string {
 	var out bytes.Buffer
 	err := export.Archive{Who: caller(1, user), Language: "en", Source: func(look func(v *entity.View)) error {
-		if out := s.Look(caller(1, user), look); out.Err != nil {
+		if out := s.WithView(caller(1, user), look); out.Err != nil {
 			return out.Err
 		}
 		return nil

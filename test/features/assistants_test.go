@@ -35,7 +35,7 @@ func mentioning(id string) *pb.Content {
 // verified returns a copy of the store for Verify.
 func (s *server) verified(conversation uint64) recounted {
 	rows := s.Rows().Clone()
-	rows.Commit([]entity.Write{entity.TenantRow("acme", 1, 0), entity.StampRow(1_000_000, entity.Moment{At: time.Now()})})
+	rows.Commit([]entity.Write{entity.TenantRow("acme", 1, 0), entity.RevisionRow(1_000_000, entity.CommitMeta{At: time.Now()})})
 	return recounted{s.t, rows, s.reg, entity.Conversation(1, conversation)}
 }
 
@@ -202,7 +202,7 @@ func TestADirectChatAcquaintsForWhatMayLeaveFromOtherPlaces(t *testing.T) {
 	do[*pb.SetPrivacyResponse](d.server, author, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SHOW_TO_ASSISTANT, Audience: pb.Audience_ACQUAINTED})
 	req := &pb.OriginalRequest{ConversationId: d.tribe, Seq: d.send(author, d.tribe, "canary")}
 	leaves := func() bool {
-		call, _ := d.reg.OwnCall(reader, req)
+		call, _ := d.reg.NewInternalCall(reader, req)
 		out, _ := d.Call(call)
 		return out.Err == nil
 	}

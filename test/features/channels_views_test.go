@@ -133,7 +133,7 @@ func wideKey(ref entity.Ref, table byte, k entity.Key) []byte {
 func (r *readership) damaged(damage func(rows *sim.Model, ref entity.Ref)) string {
 	r.t.Helper()
 	rows := r.Rows().Clone()
-	rows.Commit([]entity.Write{entity.TenantRow("acme", 1, 0), entity.StampRow(1_000_000, entity.Moment{At: time.Now()})})
+	rows.Commit([]entity.Write{entity.TenantRow("acme", 1, 0), entity.RevisionRow(1_000_000, entity.CommitMeta{At: time.Now()})})
 	if damage != nil {
 		damage(rows, entity.Conversation(1, r.id))
 	}

@@ -129,7 +129,7 @@ func TestAKeyEndsInTimeAfterTheTimeWasSetBack(t *testing.T) {
 	const day = 24 * time.Hour
 	s, server := newServer(t), entity.Caller{Tenant: 1}
 	call := func(method string, req entity.Message) entity.Outcome {
-		out, err := s.Call(&entity.Call{Method: s.reg.ByName(method), To: entity.Office(1), Caller: server, Req: req})
+		out, err := s.Call(&entity.Call{Method: s.reg.ByName(method), To: entity.TenantRef(1), Caller: server, Req: req})
 		if err != nil || out.Err != nil {
 			t.Fatal(err, out.Err)
 		}

@@ -46,7 +46,7 @@ func TestAHiddenNumberIsLikeOneThatNobodyHas(t *testing.T) {
 	do[*pb.BlockResponse](s, caller(1, "blocks"), "Privacy.Block", &pb.BlockRequest{UserId: "ann"})
 	do[*pb.GiveConsentResponse](s, ann, "Consents.Give", &pb.GiveConsentRequest{Purpose: "contacts", Version: 1})
 
-	turn := entity.Turn{Now: time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC), Policy: &policy}
+	turn := entity.Env{Now: time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC), Policy: &policy}
 	find := func(number uint64) (reply proto.Message, rows int) {
 		call, _ := s.reg.NewCall(s.reg.ByName("Contacts.Import"), ann, &pb.ImportContactsRequest{
 			Contacts: []*pb.PhoneContact{{PhoneNumber: fmt.Sprint("+", number), FirstName: "x"}},
@@ -142,7 +142,7 @@ func TestAnAddressBookKeepsNoIDOfAContactWhoWasRemoved(t *testing.T) {
 	s, kim, eve := posing(t)
 	grounds["imported contact"](s, kim, eve)
 	do[*pb.RemoveContactResponse](s, kim, "Contacts.Remove", &pb.RemoveContactRequest{UserId: eve.User})
-	s.Look(kim, func(v *entity.View) {
+	s.WithView(kim, func(v *entity.View) {
 		for _, row := range entity.TableBy[pb.ImportedContactKey]().Scan(v, nil) {
 			if row.UserId != "" {
 				t.Errorf("her address book has %v", row)

@@ -208,7 +208,7 @@ func TestASyncDoesNotSkipWhatItCouldNotRead(t *testing.T) {
 	s.send(bob, ab, "hello")
 	policy, _ := entity.Profile("dev")
 	call, _ := s.reg.NewCall(s.reg.ByName("Dialogs.Sync"), alice, &pb.SyncRequest{Token: token})
-	out := s.reg.Query(hiccup{s.Rows(), entity.Conversation(1, ab)}, call, entity.Turn{Now: s.Now(), Policy: &policy, Incarnation: 1})
+	out := s.reg.Query(hiccup{s.Rows(), entity.Conversation(1, ab)}, call, entity.Env{Now: s.Now(), Policy: &policy, Incarnation: 1})
 	first, _ := out.Reply.(*pb.SyncResponse)
 	next := do[*pb.SyncResponse](s, alice, "Dialogs.Sync", &pb.SyncRequest{Token: first.GetToken()})
 	if len(first.GetDialogs())+len(next.Dialogs) == 0 {
@@ -239,7 +239,7 @@ func TestNoClientCanCountCommits(t *testing.T) {
 	if a, b := epoch(), epoch(); alike(a, b) {
 		t.Errorf("two groups, one made after the other, have the epochs %s and %s", a, b)
 	}
-	s.Look(alice, func(v *entity.View) {
+	s.WithView(alice, func(v *entity.View) {
 		v.Export(alice.Ref(), nil, func(row entity.ExportedRow) {
 			if strings.Contains(fmt.Sprint(row.Row), "stamp") {
 				t.Errorf("her copy has %v", row.Row)

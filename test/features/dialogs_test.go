@@ -48,7 +48,7 @@ func TestAListLooksAtADirectOnce(t *testing.T) {
 	}
 	policy, _ := entity.Profile("dev")
 	rows := tally{Reader: s.Rows()}
-	out := s.reg.Query(&rows, call, entity.Turn{Now: time.Now(), Policy: &policy})
+	out := s.reg.Query(&rows, call, entity.Env{Now: time.Now(), Policy: &policy})
 	if list, ok := out.Reply.(*pb.ListDialogsResponse); !ok || len(list.Dialogs) != dialogs || list.Totals.Unread != 3*dialogs {
 		t.Fatalf("the list is %v (%v), want %d dialogs with three unread messages each", out.Reply, out.Err, dialogs)
 	}
@@ -74,7 +74,7 @@ func TestPagesNameEverybodyWithinTheirBounds(t *testing.T) {
 		if refused != nil {
 			t.Fatal(refused)
 		}
-		out := s.reg.Query(s.Rows(), call, entity.Turn{Now: time.Now(), Policy: &policy})
+		out := s.reg.Query(s.Rows(), call, entity.Env{Now: time.Now(), Policy: &policy})
 		if out.Err != nil {
 			t.Fatalf("%s: %v", method, out.Err)
 		}

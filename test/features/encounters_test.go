@@ -51,9 +51,9 @@ func (s *server) hasMet(user string) []*pb.MetPerson {
 func (s *server) knowsOfEncounters(user string) string {
 	me := caller(1, user)
 	all := []string{fmt.Sprint(s.hasMet(user))}
-	s.Look(me, func(v *entity.View) {
+	s.WithView(me, func(v *entity.View) {
 		all = append(all, fmt.Sprint(v.Head().Seq))
-		places, _ := v.Traces(user, nil, 100)
+		places, _ := v.RelatedEntities(user, nil, 100)
 		for _, ref := range append(places, me.Ref()) {
 			v.Export(ref, nil, func(row entity.ExportedRow) { all = append(all, row.Table+plain(row.Row)) })
 		}
@@ -152,7 +152,7 @@ func TestAMutualWaveLetsSomebodyWriteForAsLongAsTheEncounterIsShown(t *testing.T
 		s := newServer(t)
 		var may []bool
 		look := func() {
-			s.Look(me, func(v *entity.View) {
+			s.WithView(me, func(v *entity.View) {
 				may = append(may, user.May(v, user.Requester{Caller: caller(1, "bob")}, pb.Act_SEND_MESSAGE).Allowed)
 			})
 		}
@@ -250,7 +250,7 @@ func nothingIsLeftOf(t *testing.T, ann string) {
 		if before := s.rowsOfEncounters(); len(before) != 6 {
 			t.Fatalf("the tables have %v, want rows in all six", before)
 		}
-		s.Look(caller(1, "bob"), func(v *entity.View) {
+		s.WithView(caller(1, "bob"), func(v *entity.View) {
 			if events := v.Head().Seq; events != 1 { // Their times would be those of hers.
 				t.Errorf("his log has %d events, want only his consent", events)
 			}

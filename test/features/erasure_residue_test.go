@@ -35,7 +35,7 @@ func TestTheWordsOfAnErasedPersonStayOnTheServer(t *testing.T) {
 	serverCalls[*pb.OriginalResponse](s, all[0], req)
 	s.deleteAccount(all[1])
 	s.after(time.Minute)
-	call, _ := s.reg.OwnCall(all[0], req)
+	call, _ := s.reg.NewInternalCall(all[0], req)
 	if out, _ := s.Call(call); out.Err == nil || out.Err.Code != entity.Denied {
 		t.Errorf("it leaves as %v, %v", out.Reply, out.Err)
 	}

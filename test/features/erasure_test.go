@@ -14,7 +14,7 @@ import (
 // agreeable answers all questions that go outside of the server.
 type agreeable struct{}
 
-func (agreeable) Answer(q *entity.Question, done func()) {
+func (agreeable) Answer(q *entity.PendingAsk, done func()) {
 	q.Answer(q.Method.NewReply(), nil)
 	go done() // It ends when done returns.
 }
@@ -154,7 +154,7 @@ func TestTwoErasedPeopleDoNotAnswerEachOtherForEver(t *testing.T) {
 			t.Fatalf("there were %d tells, want an end", n)
 		}
 		m := entity.NewMemory(tells[0].Call.To, func() (entity.Reader, func()) { return s.Rows(), func() {} })
-		tells = m.Hear(s.reg, tells[0], entity.Turn{Now: s.Now(), Policy: &policy}).Tells
+		tells = m.Receive(s.reg, tells[0], entity.Env{Now: s.Now(), Policy: &policy}).Tells
 	}
 }
 

@@ -139,8 +139,8 @@ func (s *street) play(who string, steps []string) {
 
 // copyFor returns the rows in somebody's copy of their data. It finds them as package archive does.
 func (s *street) copyFor(me entity.Caller) (all []string) {
-	out := s.Look(me, func(v *entity.View) {
-		places, _ := v.Traces(me.User, nil, 1000)
+	out := s.WithView(me, func(v *entity.View) {
+		places, _ := v.RelatedEntities(me.User, nil, 1000)
 		for _, ref := range append(places, me.Ref()) {
 			for next, more := (entity.Key)(nil), true; more; more = next != nil {
 				next = v.Export(ref, next, func(row entity.ExportedRow) {

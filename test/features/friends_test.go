@@ -18,7 +18,7 @@ func TestGuessesOfSeveralDevicesAtOnceAreLimited(t *testing.T) {
 		Rule: pb.FriendRules_ANSWER, Questions: []*pb.FriendQuestion{{Question: "Which colour?", Answer: "blue"}},
 	})
 	policy, _ := entity.Profile("dev")
-	turn := entity.Turn{Now: time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC), Policy: &policy}
+	turn := entity.Env{Now: time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC), Policy: &policy}
 	memory := entity.NewMemory(bob.Ref(), func() (entity.Reader, func()) { return s.Rows(), func() {} })
 	var calls []*entity.Call
 	var answers []entity.Answers

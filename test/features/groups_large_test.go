@@ -60,7 +60,7 @@ func newMultitude(t *testing.T) *multitude {
 	}
 	c.host, err = host.Start(host.Config{
 		Registry: c.reg, Storage: c.db, Listener: c, Log: slog.New(slog.DiscardHandler),
-		Tenants: map[string]*entity.Policy{"acme": &policy}, Fatal: fatal, IdleAfter: 10 * time.Second, Adviser: agreeable{},
+		Tenants: map[string]*entity.Policy{"acme": &policy}, Fatal: fatal, IdleAfter: 10 * time.Second, Resolver: agreeable{},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -254,12 +254,12 @@ func (c *multitude) measure(group uint64) (cost cost) {
 	m := entity.NewMemory(entity.Conversation(c.tenant, group), func() (entity.Reader, func()) { return rows, func() {} })
 	call := c.call(c.person(1), "Messages.Send", &pb.SendRequest{ConversationId: group, Content: say("hello")})
 	send := func() {
-		out := m.Step(c.reg, call, entity.Turn{Now: time.Now(), Policy: c.policy})
+		out := m.Step(c.reg, call, entity.Env{Now: time.Now(), Policy: c.policy})
 		if out.Err != nil {
 			c.Fatalf("Messages.Send: %v", out.Err)
 		}
 		cost.writes = len(out.Writes)
-		m.Durable(out.Version)
+		m.MarkDurable(out.Version)
 	}
 	send()
 	cost.reads = rows.n

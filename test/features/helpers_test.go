@@ -141,13 +141,13 @@ func (s *server) limits(keys map[string]any) {
 // serverCalls makes a call of the server itself, which must succeed.
 func serverCalls[Resp proto.Message](s *server, who entity.Caller, req proto.Message) Resp {
 	s.t.Helper()
-	call, refused := s.reg.OwnCall(who, req)
+	call, refused := s.reg.NewInternalCall(who, req)
 	if refused != nil {
 		s.t.Fatal(refused)
 	}
 	out, err := s.Call(call)
 	if err != nil || out.Err != nil {
-		s.t.Fatalf("%s: %v %v %s", call.Method.Name, err, out.Err, out.Bound)
+		s.t.Fatalf("%s: %v %v %s", call.Method.Name, err, out.Err, out.ExceededLimit)
 	}
 	return out.Reply.(Resp)
 }

@@ -48,7 +48,7 @@ func (w *walker) north(metres float64) []*entity.Event {
 
 func (w *walker) moves(to *pb.LivePoint) []*entity.Event {
 	w.t.Helper()
-	call, _ := w.reg.OwnCall(w.who, &pb.MoveLiveRequest{ConversationId: w.talk, Seq: w.seq, Point: to, NearM: w.near})
+	call, _ := w.reg.NewInternalCall(w.who, &pb.MoveLiveRequest{ConversationId: w.talk, Seq: w.seq, Point: to, NearM: w.near})
 	out, err := w.Call(call)
 	if err != nil || out.Err != nil {
 		w.t.Fatalf("Live.Move of %s: %v %v", w.who.User, err, out.Err)

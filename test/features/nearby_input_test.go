@@ -46,7 +46,7 @@ func TestAMoveEachSecondShowsOnlyAtTicks(t *testing.T) {
 	for i, end := 0, s.Now().Add(45*time.Minute); s.Now().Before(end); i++ { // Each call takes a second.
 		do[*pb.MoveNearbyResponse](s, me, "Nearby.Move", &pb.MoveNearbyRequest{Cell: shown.WithNeighbours()[1+i%6].String()})
 		s.passes(0)
-		s.Look(me, func(v *entity.View) {
+		s.WithView(me, func(v *entity.View) {
 			if row, _ := entity.OneRow[pb.Shown]().Get(v); row.Area != shown.String() {
 				shown, _ = geo.Parse(row.Area)
 				changes++

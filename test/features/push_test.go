@@ -76,7 +76,7 @@ func (p *pocket) own(who string, req proto.Message) proto.Message {
 		c = caller(1, user)
 		c.Device = cmp.Or(device, "phone")
 	}
-	call, refusal := p.reg.OwnCall(c, req)
+	call, refusal := p.reg.NewInternalCall(c, req)
 	if refusal != nil {
 		p.t.Fatal(refusal)
 	}
@@ -103,7 +103,7 @@ func (p *pocket) revoke(conversation, seq uint64) {
 }
 
 func (p *pocket) hear(e *entity.Event) {
-	if !p.reg.Follower("push").Follows(e.Type.Number) {
+	if !p.reg.Consumer("push").Consumes(e.Type.Number) {
 		return
 	}
 	if e.Ref.Kind == pb.Kind_USER {

@@ -60,11 +60,11 @@ func TestRemindersAreLimitedAndFitIntoAPage(t *testing.T) {
 	for range 50 {
 		p.run("bob", "Reminders.Set", "conversation_id: %d seq: %d at: 1", p.group, p.say("ann", p.group, strings.Repeat("😀", 1000)))
 	}
-	if got := entity.Weight(p.run("bob", "Reminders.List", "").(*pb.ListRemindersResponse)); got > entity.MaxPageBytes {
+	if got := entity.EncodedSize(p.run("bob", "Reminders.List", "").(*pb.ListRemindersResponse)); got > entity.MaxPageBytes {
 		t.Errorf("the list weighs %d, want at most %d", got, entity.MaxPageBytes)
 	}
 	seq := p.say("ann", p.group, "one more")
-	call, _ := p.reg.OwnCall(caller(1, "bob"), &pb.SetReminderRequest{ConversationId: p.group, Seq: seq, At: 1})
+	call, _ := p.reg.NewInternalCall(caller(1, "bob"), &pb.SetReminderRequest{ConversationId: p.group, Seq: seq, At: 1})
 	if out, _ := p.Call(call); out.Err == nil || entity.Public(out.Err).Code != entity.TooLarge {
 		t.Errorf("one more got %v, want too_large", out.Err)
 	}

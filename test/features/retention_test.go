@@ -32,8 +32,8 @@ func TestAYear(t *testing.T) {
 func TestANewLimitForIdleAccountsCausesASweep(t *testing.T) {
 	reg := newServer(t).reg
 	policy, _ := entity.Profile("dev")
-	before := reg.Lives(&policy)
-	if entity.PolicyKeyOf("account_idle_kept").Set(&policy, 1000*time.Hour); reg.Lives(&policy) == before {
+	before := reg.RetentionHash(&policy)
+	if entity.PolicyKeyOf("account_idle_kept").Set(&policy, 1000*time.Hour); reg.RetentionHash(&policy) == before {
 		t.Error("people who never connect again would keep their accounts")
 	}
 }

@@ -46,9 +46,9 @@ func (s *server) ownRooms(c entity.Caller) []*pb.GetRoomResponse {
 	return do[*pb.OwnRoomsResponse](s, c, "Rooms.Own", &pb.OwnRoomsRequest{}).Rooms
 }
 
-func (s *server) seating(c entity.Caller, room uint64) *entity.Seating {
+func (s *server) seating(c entity.Caller, room uint64) *entity.RoomAccess {
 	policy, _ := entity.Profile("dev")
-	return s.reg.Position(s.Rows(), entity.Conversation(1, room), c, &policy, 1).Seating
+	return s.reg.Position(s.Rows(), entity.Conversation(1, room), c, &policy, 1).RoomAccess
 }
 
 func (s *server) seenInRoom(c entity.Caller, room uint64) string {
@@ -108,7 +108,7 @@ func TestARoomKnowsWhomSomebodyDoesNotHear(t *testing.T) {
 	ann, bob := s.signUp("ann"), s.signUp("bob")
 	room := s.openRoom(ann, "bob")
 	do[*pb.BlockResponse](s, bob, "Privacy.Block", &pb.BlockRequest{UserId: "ann"})
-	if got := s.seating(bob, room); !slices.Equal(got.Blocked, []uint64{ann.Number}) || got.Seats != 10_000 || len(s.seating(ann, room).Blocked) > 0 {
+	if got := s.seating(bob, room); !slices.Equal(got.Blocked, []uint64{ann.Number}) || got.Capacity != 10_000 || len(s.seating(ann, room).Blocked) > 0 {
 		t.Errorf("the seating of bob = %v, want 10,000 seats, and that only he does not hear the other", got)
 	}
 	if s.setStanding(ann, room, "bob", pb.RoomStanding_BANNED) != nil || s.seating(bob, room) != nil {
@@ -158,8 +158,8 @@ func TestWhatARoomStoresIsLimited(t *testing.T) {
 	listed := 0
 	for page := (&pb.RoomAttributesResponse{}); listed == 0 || page.Cursor != ""; listed += len(page.Attributes) {
 		page = do[*pb.RoomAttributesResponse](s, ann, "Rooms.Attributes", &pb.RoomAttributesRequest{ConversationId: room, Cursor: page.Cursor})
-		if entity.Weight(page) > 2*entity.MaxPageBytes {
-			t.Fatalf("a page of attributes weighs %d bytes", entity.Weight(page))
+		if entity.EncodedSize(page) > 2*entity.MaxPageBytes {
+			t.Fatalf("a page of attributes weighs %d bytes", entity.EncodedSize(page))
 		}
 	}
 	if admins != 99 || attributes != 100 || listed != 100 {
@@ -228,7 +228,7 @@ func TestRoomsAreCheckedAgainWhenSomebodyTurnsOutToBeAMinor(t *testing.T) {
 	s.Heard = func(e *entity.Event) {
 		if _, ok := e.Body.(*pb.AccessChanged); ok {
 			own = own || slices.Contains(e.Audience.Users, mia.Number)
-			guests = guests || e.Ref.ID == room && e.Audience.Watchers
+			guests = guests || e.Ref.ID == room && e.Audience.Subscribers
 		}
 	}
 	if s.turnsOutAMinor(mia); !own || !guests {

@@ -93,7 +93,7 @@ func TestEveryTableHasTheRowsThatItDeclares(t *testing.T) {
 	written := map[string]int{"DeadLetter": 1, "Journal": 1, "Inspection": 1, "ClusterNote": 1, "OperatorExport": 1, "ServerKey": 1}
 	var missing []string
 	all := slices.Clone(feature.All) // A random request for a reminder hardly ever names a message that its caller reads.
-	all[slices.IndexFunc(all, func(f entity.Feature) bool { return f.Name == "reminders" })].Trial.Together = []string{"Reminders.Set"}
+	all[slices.IndexFunc(all, func(f entity.Feature) bool { return f.Name == "reminders" })].SimHints.Sequence = []string{"Reminders.Set"}
 	for s := range uint64(tableSeeds) {
 		if err := sim.Crash(sim.Run{Seed: s + 1, Steps: *steps, Tables: written}, all...); err != nil {
 			t.Fatal(err)

@@ -187,7 +187,7 @@ func TestRepeatedBansGoThroughTheThreadsOnce(t *testing.T) {
 
 // told counts all tells that a conversation has ever sent.
 func (s *server) told(conversation uint64) (n uint64) {
-	if err := s.reg.Show(s.Rows(), entity.Conversation(1, conversation), "OutboxHead", nil, func(row entity.ShownRow) bool {
+	if err := s.reg.Dump(s.Rows(), entity.Conversation(1, conversation), "OutboxHead", nil, func(row entity.DumpedRow) bool {
 		n = row.Row.(*pb.OutboxHead).Number
 		return false
 	}); err != nil {

@@ -49,7 +49,7 @@ func newRecounted(t *testing.T) recounted {
 	do[*pb.DeleteResponse](s, bob, "Messages.Delete", &pb.DeleteRequest{ConversationId: team, Seqs: []uint64{seq}})
 	do[*pb.LeaveResponse](s, carol, "Groups.Leave", &pb.LeaveRequest{ConversationId: team})
 	rows := s.Rows().Clone()
-	rows.Commit([]entity.Write{entity.TenantRow("acme", 1, 0), entity.StampRow(1_000_000, entity.Moment{At: time.Now()})})
+	rows.Commit([]entity.Write{entity.TenantRow("acme", 1, 0), entity.RevisionRow(1_000_000, entity.CommitMeta{At: time.Now()})})
 	return recounted{t, rows, s.reg, entity.Conversation(1, team)}
 }
 

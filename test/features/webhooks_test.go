@@ -20,7 +20,7 @@ func TestTheGuideListsWhatWebhooksSend(t *testing.T) {
 		t.Fatal(err)
 	}
 	var sent []string
-	for _, e := range reg.Follower("webhooks").Events {
+	for _, e := range reg.Consumer("webhooks").Events {
 		words := regexp.MustCompile("([a-z])([A-Z])").ReplaceAllString(string(e.ProtoReflect().Descriptor().Name()), "$1.$2")
 		sent = append(sent, strings.ToLower(words))
 	}

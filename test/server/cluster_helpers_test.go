@@ -95,12 +95,12 @@ func (s *testServer) restart(t *testing.T, set ...string) *testServer {
 
 func (s *testServer) makeLeader(t *testing.T) {
 	t.Helper()
-	servertest.Eventually(t, s.Config.Cluster.Name+" leads", func() bool { return s.Host.GiveLead(s.Config.Cluster.Name) == nil && s.Host.Leading() != nil })
+	servertest.Eventually(t, s.Config.Cluster.Name+" leads", func() bool { return s.Host.TransferLeadership(s.Config.Cluster.Name) == nil && s.Host.Leading() != nil })
 }
 
 func (s *testServer) wantEqualStores(t *testing.T, nodes int) {
 	t.Helper()
-	var found cluster.Compared
+	var found cluster.ComparisonResult
 	servertest.Eventually(t, "all nodes are compared", func() bool {
 		var err error
 		found, err = s.Host.Compare()

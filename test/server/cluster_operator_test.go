@@ -169,7 +169,7 @@ func TestNodesAreRemovedAndTheirVotesGoToOthers(t *testing.T) {
 	a, b, c := startCluster(t)
 	a.makeLeader(t)
 	d := startNode(t, t.TempDir(), "d", b.invite(t)...).awaitReady(t)
-	servertest.WantError(t, "to lead without a vote", a.Host.GiveLead("d"), "it has no vote")
+	servertest.WantError(t, "to lead without a vote", a.Host.TransferLeadership("d"), "it has no vote")
 	must(t, b.Host.Remove("a"))
 	if err := a.awaitFailure(t); !errors.Is(err, cluster.ErrRemoved) {
 		t.Errorf("the removed leader ends with %v", err)

@@ -226,14 +226,14 @@ func TestANodeWithAWrongClockServesTheRightTimeAndDoesNotLead(t *testing.T) {
 	for _, by := range []time.Duration{59 * time.Minute, -25 * time.Hour} {
 		c.Close(t)
 		cfg := c.Config
-		cfg.Clock = skewedClock{host.MachineClock(), by}
+		cfg.Clock = skewedClock{host.SystemClock(), by}
 		var err error
 		c, err = startWithConfig(t, cfg)
 		must(t, err)
 		servertest.Eventually(t, "the status names the clock", func() bool { return strings.Contains(a.clusterStatus(), "The clock of c") })
 		c.awaitReady(t).SendText(t, "ann", id, "what time is it?")
 		servertest.Eventually(t, "c says that it cannot lead", func() bool {
-			err := a.Host.GiveLead("c")
+			err := a.Host.TransferLeadership("c")
 			return err != nil && strings.Contains(err.Error(), "its clock")
 		})
 		for _, s := range []*testServer{a, c} {

@@ -236,7 +236,7 @@ func TestTheConsoleActsOnlyOnWhatWasNamed(t *testing.T) {
 func startWithAccounts(t testing.TB, people int) *testServer {
 	s := startServer(t, t.TempDir())
 	tenant, _ := s.Host.Tenant("demo")
-	table := s.Host.Registry.Declarations()["Account"].Number
+	table := s.Host.Registry.TableSchemas()["Account"].Number
 	s.Close(t)
 	rows := make([]entity.Write, people)
 	for i := range rows {
@@ -249,7 +249,7 @@ func startWithAccounts(t testing.TB, people int) *testServer {
 	slices.SortFunc(rows, func(a, b entity.Write) int { return bytes.Compare(a.Key, b.Key) })
 	db, err := storage.Open(storage.Config{Dir: filepath.Join(s.Dir, datadir.Store), Logger: slog.New(slog.DiscardHandler)})
 	must(t, err)
-	rows = append(rows, entity.StampRow(1, entity.Moment{At: s.Host.Now()}))
+	rows = append(rows, entity.RevisionRow(1, entity.CommitMeta{At: s.Host.Now()}))
 	for some := range slices.Chunk(rows, 50_000) {
 		must(t, db.Commit(some))
 	}
@@ -274,7 +274,7 @@ func TestPagesAndPiecesHaveEverybodyOnce(t *testing.T) {
 			t.Fatalf("a page has %d people, want 50", len(page.Items))
 		}
 	}
-	accounts, census := s.Host.Registry.Declarations()["Account"], entity.Census{}
+	accounts, census := s.Host.Registry.TableSchemas()["Account"], entity.TableStats{}
 	for !census.Done {
 		must(t, census.Count(s.DB, 7))
 		if n := census.Size(accounts).Rows; census.Shards > 16 && (n < people*3/4 || n > people*5/4) {

@@ -56,11 +56,11 @@ func TestOnlyARestoreChangesSinceWhenAStoreIsServed(t *testing.T) {
 	p := eraseAfterBackup(t)
 	must(t, os.WriteFile(filepath.Join(p.Dir, "restored.txt"), fmt.Appendln(nil, p.DB.Incarnation(), 17), 0o600))
 	s := startServer(t, p.Dir)
-	if s.Close(t); s.Host.Restored != 17 {
-		t.Errorf("after a restart it is %d, want 17", s.Host.Restored)
+	if s.Close(t); s.Host.RestoredAt != 17 {
+		t.Errorf("after a restart it is %d, want 17", s.Host.RestoredAt)
 	}
 	must(t, os.RemoveAll(filepath.Join(p.Dir, datadir.Store)))
-	if got := restoreAndWantErased(t, p.backup, p.Dir).Host.Restored; got <= 17 {
+	if got := restoreAndWantErased(t, p.backup, p.Dir).Host.RestoredAt; got <= 17 {
 		t.Errorf("after a restore it is %d, want now", got)
 	}
 }

@@ -157,7 +157,7 @@ func TestTheListOfAnotherStoreErasesNobody(t *testing.T) {
 func TestAnErasureThatAsksAgainDoesNotWaitAgain(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	for range 2 {
-		q := &entity.Question{To: entity.Ref{Tenant: 1}, Req: &pb.RecordErasureRequest{User: 17, At: 2, ClaimedAt: 1}}
+		q := &entity.PendingAsk{To: entity.Ref{Tenant: 1}, Req: &pb.RecordErasureRequest{User: 17, At: 2, ClaimedAt: 1}}
 		done := make(chan struct{})
 		s.Erasures.Answer(q, func() { close(done) })
 		if <-done; q.Outcome().Err != nil {

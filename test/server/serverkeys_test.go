@@ -65,7 +65,7 @@ func TestEveryMethodNeedsItsScopeAndSetsNoCookie(t *testing.T) {
 		keys[scope] = s.runKey(t, httpapi.KeysRequest{Create: scope, Scopes: []string{scope}}, "")
 	}
 	barred := regexp.MustCompile(`needs a key with the scope|Kith-User|there is no token`)
-	for _, m := range httpapi.Describe(s.Host.Registry.Offered()).Methods {
+	for _, m := range httpapi.Describe(s.Host.Registry.PublicMethods()).Methods {
 		try := func(who string, allowed bool, fields []string) {
 			a := s.Post(t, m.Name, "{}", fields...)
 			if barred.MatchString(a.Text) == (allowed || m.Open) || a.StatusCode >= 500 || len(a.Cookies()) > 0 {

@@ -16,11 +16,11 @@ import (
 	"kith/storage"
 )
 
-// A Place is an entry of the log.
-type Place struct{ Index, Term uint64 }
+// A EntryID is an entry of the log.
+type EntryID struct{ Index, Term uint64 }
 
 // First is where the log of every group begins: the machine that founds it is its first snapshot.
-var First = Place{Index: 1, Term: 1}
+var First = EntryID{Index: 1, Term: 1}
 
 // A Log has the entries of one member, and its vote. It is a store of its own, so that it notices damage, a stuck disk and
 // a copied folder like the main one does, and can be purged. Its rows are
@@ -36,7 +36,7 @@ type Log struct {
 	state  hardState // the writer's; the commit may be newer than on the disk
 
 	mu     sync.RWMutex // guards what is below
-	begin  Place
+	begin  EntryID
 	slots  []slot // of the entries after begin
 	cached int    // the first slot with an entry
 }
@@ -78,7 +78,7 @@ func OpenLog(db *storage.DB) (*Log, error) {
 	err := db.Scan(nil, nil, false, func(key, val []byte) bool {
 		switch {
 		case bytes.Equal(key, beginKey) && len(val) == 16:
-			l.begin = Place{word(val, 0), word(val, 1)}
+			l.begin = EntryID{word(val, 0), word(val, 1)}
 		case bytes.Equal(key, stateKey) && len(val) == 24:
 			l.state = hardState{word(val, 0), word(val, 1), word(val, 2)}
 		case bytes.Equal(key, entryKey(l.last()+1)) && len(val) > 8:
@@ -97,7 +97,7 @@ func OpenLog(db *storage.DB) (*Log, error) {
 
 // meet makes the log fit a machine that has applied an entry. If it lacks that entry, the machine is a copy of another
 // member's, and nothing in the log counts any more. The vote stays.
-func (l *Log) meet(applied Place) error {
+func (l *Log) meet(applied EntryID) error {
 	if applied.Index < l.begin.Index {
 		return ErrBehind
 	}
@@ -112,7 +112,7 @@ func (l *Log) meet(applied Place) error {
 	return l.db.Commit([]entity.Write{{Key: entryKey(0), End: entryKey(math.MaxUint64)}, l.beginRow(applied), l.stateRow()})
 }
 
-func (l *Log) beginRow(p Place) entity.Write {
+func (l *Log) beginRow(p EntryID) entity.Write {
 	return entity.Write{Key: beginKey, Val: words(p.Index, p.Term)}
 }
 
@@ -179,7 +179,7 @@ func (l *Log) trim(through uint64) error {
 		return nil
 	}
 	n := int(through - l.begin.Index)
-	l.begin = Place{through, l.slots[n-1].term}
+	l.begin = EntryID{through, l.slots[n-1].term}
 	clear(l.slots[:n])
 	l.slots, l.cached = l.slots[n:], max(0, l.cached-n)
 	row := l.beginRow(l.begin)
@@ -187,8 +187,8 @@ func (l *Log) trim(through uint64) error {
 	return l.db.Commit([]entity.Write{{Key: entryKey(from), End: entryKey(through + 1)}, row, l.stateRow()})
 }
 
-// Before returns the last entry after which the log has more than so many bytes, or the last one that it has dropped.
-func (l *Log) Before(bytes int64) uint64 {
+// TrimIndex returns the last entry after which the log has more than so many bytes, or the last one that it has dropped.
+func (l *Log) TrimIndex(bytes int64) uint64 {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	n := 0
@@ -201,24 +201,24 @@ func (l *Log) Before(bytes int64) uint64 {
 func (l *Log) last() uint64 { return l.begin.Index + uint64(len(l.slots)) }
 
 // Last returns the last entry that is durable.
-func (l *Log) Last() Place {
+func (l *Log) Last() EntryID {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	if len(l.slots) == 0 {
 		return l.begin
 	}
-	return Place{l.last(), l.slots[len(l.slots)-1].term}
+	return EntryID{l.last(), l.slots[len(l.slots)-1].term}
 }
 
-// Begin returns the last entry that it has dropped.
-func (l *Log) Begin() Place {
+// LastTrimmed returns the last entry that it has dropped.
+func (l *Log) LastTrimmed() EntryID {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	return l.begin
 }
 
 // FirstIndex implements raft.Storage.
-func (l *Log) FirstIndex() (uint64, error) { return l.Begin().Index + 1, nil }
+func (l *Log) FirstIndex() (uint64, error) { return l.LastTrimmed().Index + 1, nil }
 
 // LastIndex implements raft.Storage.
 func (l *Log) LastIndex() (uint64, error) { return l.Last().Index, nil }
@@ -266,9 +266,9 @@ func (l *Log) Entries(from, to, most uint64) (all []*pb.Entry, err error) {
 	return all, nil
 }
 
-// Rest yields the data of all entries after one, committed or not, with whether they change the members. It is for the last
+// EntriesAfter yields the data of all entries after one, committed or not, with whether they change the members. It is for the last
 // survivor of a group: any of them may have been acknowledged.
-func (l *Log) Rest(applied Place, yield func(Entry) error) error {
+func (l *Log) EntriesAfter(applied EntryID, yield func(Entry) error) error {
 	if err := l.meet(applied); err != nil {
 		return err
 	}
@@ -301,7 +301,7 @@ func (g *groupLog) InitialState() (*pb.HardState, *pb.ConfState, error) {
 
 // Snapshot implements raft.Storage. It only says where the log begins.
 func (g *groupLog) Snapshot() (*pb.Snapshot, error) {
-	begin := g.Begin()
+	begin := g.LastTrimmed()
 	return &pb.Snapshot{Metadata: &pb.SnapshotMetadata{Index: &begin.Index, Term: &begin.Term, ConfState: g.members}}, nil
 }
 

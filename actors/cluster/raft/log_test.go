@@ -60,8 +60,8 @@ func (d *disk) filled() *Log {
 
 // text returns where a log begins, its entries, and its vote.
 func (d *disk) text(l *Log) string {
-	text := fmt.Sprint(l.Begin())
-	for next := l.Begin().Index + 1; next <= l.Last().Index; {
+	text := fmt.Sprint(l.LastTrimmed())
+	for next := l.LastTrimmed().Index + 1; next <= l.Last().Index; {
 		some, err := l.Entries(next, l.Last().Index+1, math.MaxUint64)
 		d.must(err)
 		for _, e := range some {
@@ -86,9 +86,9 @@ func TestALogIsTheSameAfterAPowerCut(t *testing.T) {
 		}, "{1 1} 2/2:a 3/2:b 4/2:c 5/3:x vote 7/3"},
 		{"a trim", func(l *Log) error { return l.trim(3) }, "{3 2} 4/2:c 5/2:d vote 7/2"},
 		{"a trim of all", func(l *Log) error { return l.trim(5) }, "{5 2} vote 7/2"},
-		{"a machine with one of its entries", func(l *Log) error { return l.meet(Place{4, 2}) }, "{1 1} 2/2:a 3/2:b 4/2:c 5/2:d vote 7/2"},
-		{"a copy from beyond its end", func(l *Log) error { return l.meet(Place{9, 2}) }, "{9 2} vote 7/2"},
-		{"a copy with another entry", func(l *Log) error { return l.meet(Place{4, 3}) }, "{4 3} vote 0/3"},
+		{"a machine with one of its entries", func(l *Log) error { return l.meet(EntryID{4, 2}) }, "{1 1} 2/2:a 3/2:b 4/2:c 5/2:d vote 7/2"},
+		{"a copy from beyond its end", func(l *Log) error { return l.meet(EntryID{9, 2}) }, "{9 2} vote 7/2"},
+		{"a copy with another entry", func(l *Log) error { return l.meet(EntryID{4, 3}) }, "{4 3} vote 0/3"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			d := newDisk(t)
@@ -112,7 +112,7 @@ func TestALogSaysWhatItDoesNotHave(t *testing.T) {
 		{second(l.Term(6)), raft.ErrUnavailable},
 		{second(l.Entries(3, 5, 1)), raft.ErrCompacted},
 		{second(l.Entries(4, 7, 1)), raft.ErrUnavailable},
-		{l.meet(Place{2, 2}), ErrBehind},
+		{l.meet(EntryID{2, 2}), ErrBehind},
 	} {
 		if c.got != c.want {
 			t.Errorf("case %d: the error is %v, want %v", i, c.got, c.want)
@@ -132,7 +132,7 @@ func TestALogCountsTheBytesOfItsEntries(t *testing.T) {
 				t.Errorf("%d bytes are %d entries (%v), want %d", most, len(got), err, want)
 			}
 		}
-		if got := l.Before(each + each/2); got != 3 {
+		if got := l.TrimIndex(each + each/2); got != 3 {
 			t.Errorf("an entry and a half are after entry %d, want 3", got)
 		}
 	}

@@ -20,13 +20,13 @@ type Message = pb.Message
 
 // An Entry is one that is committed.
 type Entry struct {
-	Place
+	EntryID
 	Data  []byte // empty in the first one of each term
 	Local any    // what its proposal came with, on the member that has made it, unless that was told ErrLost
 }
 
-// A Machine is what the group keeps equal.
-type Machine interface {
+// A StateMachine is what the group keeps equal.
+type StateMachine interface {
 	// Apply applies an entry, and stores its place with it, all or nothing. It need not be durable yet.
 	Apply(Entry) error
 	// Sync makes all durable that was applied.
@@ -37,10 +37,10 @@ type Machine interface {
 type Config struct {
 	ID      uint64
 	Log     *Log
-	Machine Machine
+	Machine StateMachine
 
 	// The machine's last entry, and the members at that moment.
-	Applied          Place
+	Applied          EntryID
 	Voters, Learners []uint64
 
 	Send    func(*Message)
@@ -103,7 +103,7 @@ type Status struct {
 	Term    uint64
 	Leader  uint64 // 0: none is known
 	Leading bool   // this member leads, and has applied all entries of earlier terms
-	Applied Place
+	Applied EntryID
 }
 
 // Start continues a member where its log and its machine are.

@@ -20,12 +20,12 @@ type Role uint8
 
 // The roles. A learner gets all entries, and has no vote.
 const (
-	Gone Role = iota
+	Removed Role = iota
 	Learner
 	Voter
 )
 
-var changeTypes = map[Role]pb.ConfChangeType{Gone: pb.ConfChangeRemoveNode, Learner: pb.ConfChangeAddLearnerNode, Voter: pb.ConfChangeAddNode}
+var changeTypes = map[Role]pb.ConfChangeType{Removed: pb.ConfChangeRemoveNode, Learner: pb.ConfChangeAddLearnerNode, Voter: pb.ConfChangeAddNode}
 
 type proposal struct {
 	term   uint64
@@ -44,8 +44,8 @@ func (m *Member) Propose(term uint64, data []byte, local any, done func(error)) 
 	m.propose(&proposal{term: term, data: data, local: local, done: done})
 }
 
-// Change is Propose for an entry that also gives one member another role. Only one may be on its way.
-func (m *Member) Change(term, id uint64, role Role, data []byte, done func(error)) {
+// ProposeRoleChange is Propose for an entry that also gives one member another role. Only one may be on its way.
+func (m *Member) ProposeRoleChange(term, id uint64, role Role, data []byte, done func(error)) {
 	m.mu.Lock()
 	defer m.unlock()
 	change := &pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{{Type: new(changeTypes[role]), NodeId: &id}}, Context: data}
@@ -102,9 +102,9 @@ func (m *Member) lose() {
 	m.held = nil
 }
 
-// HandOver asks another voter to lead: the one of some that has most of the log, or without any, of all. It reports
+// TransferLeadership asks another voter to lead: the one of some that has most of the log, or without any, of all. It reports
 // whether it has asked one. If that does not lead within half a second, this member goes on.
-func (m *Member) HandOver(among ...uint64) bool {
+func (m *Member) TransferLeadership(among ...uint64) bool {
 	m.mu.Lock()
 	defer m.unlock()
 	return m.handOver(among...)

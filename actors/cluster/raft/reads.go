@@ -39,9 +39,9 @@ func newReads() reads {
 	return reads{number: binary.BigEndian.Uint64(b[:]) >> 1}
 }
 
-// Confirm calls done with true when this member has applied everything that was committed before the call, on
+// ReadIndex calls done with true when this member has applied everything that was committed before the call, on
 // any member. It calls it with false if that is not certain after five seconds.
-func (m *Member) Confirm(done func(sure bool)) {
+func (m *Member) ReadIndex(done func(sure bool)) {
 	m.mu.Lock()
 	defer m.unlock()
 	m.reads.waiting = append(m.reads.waiting, done)

@@ -40,7 +40,7 @@ type line struct {
 
 // A balance is the row that each entry replaces.
 type balance struct {
-	Place   raft.Place
+	Place   raft.EntryID
 	Members rafttest.Members
 	Count   uint64
 }
@@ -64,14 +64,14 @@ func (l *ledger) Found(db *storage.DB, m rafttest.Members) error {
 	return db.Commit([]entity.Write{{Key: balanceKey, Val: text(balance{Place: raft.First, Members: m})}})
 }
 
-func (l *ledger) Read(db *storage.DB) (raft.Place, rafttest.Members, error) {
+func (l *ledger) Read(db *storage.DB) (raft.EntryID, rafttest.Members, error) {
 	b, err := readBalance(db)
 	return b.Place, b.Members, err
 }
 
 func (l *ledger) Encode(m rafttest.Members) []byte { return text(line{Members: &m}) }
 
-func (l *ledger) Start(n *rafttest.Node) (m raft.Machine, err error) {
+func (l *ledger) Start(n *rafttest.Node) (m raft.StateMachine, err error) {
 	b := &book{ledger: l, n: n}
 	n.Changed = b.changed
 	n.After(0, b.read)
@@ -95,16 +95,16 @@ func (b *book) Apply(e raft.Entry) error {
 		}
 	}
 	var writes []entity.Write
-	switch b.Place = e.Place; {
+	switch b.Place = e.EntryID; {
 	case in.Members != nil:
 		b.Members = *in.Members
 	case in.Number == 0:
 	case in.Number != b.Count+1:
-		return fmt.Errorf("entry %v has the number %d after %d", e.Place, in.Number, b.Count)
+		return fmt.Errorf("entry %v has the number %d after %d", e.EntryID, in.Number, b.Count)
 	case e.Local != nil && e.Local != in:
-		return fmt.Errorf("entry %v comes with another proposal: %v", e.Place, e.Local)
+		return fmt.Errorf("entry %v comes with another proposal: %v", e.EntryID, e.Local)
 	case b.leader != b && b.leader.n.Runs() && b.leader.term == b.n.Member.Status().Term && b.leader.Count < in.Number:
-		return fmt.Errorf("entry %v is applied here before its leader has applied it", e.Place)
+		return fmt.Errorf("entry %v is applied here before its leader has applied it", e.EntryID)
 	default:
 		if b.Count++; b.Count > uint64(len(b.authors)) {
 			b.authors = append(b.authors, in.Author)
@@ -130,7 +130,7 @@ func (b *book) read() {
 		return
 	}
 	want, answer := b.acked, b.once()
-	b.n.Member.Confirm(func(sure bool) {
+	b.n.Member.ReadIndex(func(sure bool) {
 		if answer(); sure && b.n.Runs() {
 			if b.w.Counts["confirmed reads"]++; b.Count < want {
 				b.w.Fail("node %d has confirmed a read at the number %d, but %d was acknowledged before", b.n.ID, b.Count, want)

@@ -44,7 +44,7 @@ func (m *Member) Run(ctx context.Context) {
 func (m *Member) Write() bool {
 	m.mu.Lock()
 	asked, through := m.toWrite, m.trim.synced
-	if m.ended || len(asked) == 0 && through <= m.log.Begin().Index {
+	if m.ended || len(asked) == 0 && through <= m.log.LastTrimmed().Index {
 		m.mu.Unlock()
 		return false
 	}
@@ -132,7 +132,7 @@ func (m *Member) apply(from *pb.Entry) error {
 	}
 	m.mu.Lock()
 	defer m.unlock()
-	if m.status.Applied = e.Place; change != nil && !m.ended {
+	if m.status.Applied = e.EntryID; change != nil && !m.ended {
 		m.log.members = m.node.ApplyConfChange(change)
 	}
 	m.sendEarly()
@@ -145,7 +145,7 @@ func (m *Member) apply(from *pb.Entry) error {
 
 // entryOf also returns the change of the members, if the entry is one.
 func entryOf(from *pb.Entry) (e Entry, change *pb.ConfChangeV2, err error) {
-	e = Entry{Place: Place{from.GetIndex(), from.GetTerm()}, Data: from.Data}
+	e = Entry{EntryID: EntryID{from.GetIndex(), from.GetTerm()}, Data: from.Data}
 	if from.GetType() == pb.EntryConfChangeV2 {
 		change = &pb.ConfChangeV2{}
 		err = proto.Unmarshal(from.Data, change)
@@ -158,7 +158,7 @@ func entryOf(from *pb.Entry) (e Entry, change *pb.ConfChangeV2, err error) {
 func (m *Member) Trim(through uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if through = min(through, m.status.Applied.Index); through > max(m.trim.wanted, m.log.Begin().Index) {
+	if through = min(through, m.status.Applied.Index); through > max(m.trim.wanted, m.log.LastTrimmed().Index) {
 		m.trim.wanted = through
 		wake(m.applies)
 	}

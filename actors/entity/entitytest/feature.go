@@ -51,7 +51,7 @@ func init() {
 // Feature returns the feature, whose logs everybody reads but for whom a Grant
 // says less.
 func Feature() entity.Feature {
-	rules := entity.KindRules{Reach: reach, Author: author, Name: name, Audience: audience.Of}
+	rules := entity.KindRules{ReadScope: reach, Author: author, Name: name, Audience: audience.Of}
 	people := rules
 	people.Number = entity.SubjectNumber
 	rules.Channel = "counter:"
@@ -74,10 +74,10 @@ func Feature() entity.Feature {
 			}
 			return &SumResponse{Sum: uint64(sum.Of(v))}, nil
 		}),
-		entity.Outside[*JudgeRequest, *JudgeResponse](),
-		entity.FollowedBy(entity.Follower{Name: "clerk", Events: []proto.Message{&Said{}}}),
-		entity.FollowedBy(entity.Follower{Name: "historian", Events: []proto.Message{&Said{}, &Noted{}}, Past: true}),
-		entity.FollowedBy(entity.Follower{Name: "courier", Events: []proto.Message{&Said{}}, From: &Noted{}, Together: true}),
+		entity.External[*JudgeRequest, *JudgeResponse](),
+		entity.ConsumedBy(entity.Consumer{Name: "clerk", Events: []proto.Message{&Said{}}}),
+		entity.ConsumedBy(entity.Consumer{Name: "historian", Events: []proto.Message{&Said{}, &Noted{}}, Backfill: true}),
+		entity.ConsumedBy(entity.Consumer{Name: "courier", Events: []proto.Message{&Said{}}, StartEvent: &Noted{}, Concurrent: true}),
 		entity.Kind(pb.Kind_CONVERSATION, rules),
 		entity.Kind(pb.Kind_USER, people),
 	}}
@@ -93,15 +93,15 @@ func grantOf(v entity.Viewer, c entity.Caller) *Grant {
 	return g
 }
 
-func reach(v *entity.View, viewer entity.Caller) entity.Reach {
+func reach(v *entity.View, viewer entity.Caller) entity.ReadScope {
 	g := grantOf(v, viewer)
 	if g == nil {
-		return entity.Everything
+		return entity.FullScope
 	}
 	if g.UserId == "panic" {
 		panic("this rule has a bug")
 	}
-	r := entity.Reach{}
+	r := entity.ReadScope{}
 	for _, s := range g.Readable {
 		r.Intervals = append(r.Intervals, &pb.Interval{From: s.From, Through: s.Through})
 	}
@@ -263,7 +263,7 @@ func later(tx *entity.Tx, a *Act, reply *DoResponse) error {
 	case *Act_Later:
 		tx.TellAt(key(what.Later.Key), time.UnixMilli(what.Later.At), &ToldRequest{Acts: what.Later.Acts})
 	case *Act_Cancel:
-		tx.CancelTold(key(what.Cancel), &ToldRequest{})
+		tx.CancelTimer(key(what.Cancel), &ToldRequest{})
 	case *Act_Cut:
 		counts.DeleteAll(tx, pb.Prefix[CountKey](what.Cut))
 	case *Act_Drop:

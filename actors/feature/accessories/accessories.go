@@ -20,15 +20,15 @@ var Feature = entity.Feature{Name: "accessories", Parts: []entity.Part{
 	entity.Command(rename),
 	entity.Command(unpair),
 	entity.Query(list),
-}, Trial: entity.Trial{
+}, SimHints: entity.SimHints{
 	Values: map[string][]string{"fingerprint": {"0123456789abcdef", "fedcba9876543210"}},
 }}
 
 var (
-	maxPaired = entity.NewCount("accessories", 20, entity.Setting[int]{Unit: "accessories", Least: 1, Most: 100,
+	maxPaired = entity.NewInt("accessories", 20, entity.Setting[int]{Unit: "accessories", Min: 1, Max: 100,
 		About: "bounds the accessories that somebody has paired."})
 	// This key is used by the table AccessoryEntry.
-	_ = entity.NewSpan("accessory_log_life", 180*day, entity.Setting[time.Duration]{Least: day, Most: 365 * day,
+	_ = entity.NewDuration("accessory_log_life", 180*day, entity.Setting[time.Duration]{Min: day, Max: 365 * day,
 		About: "is how long people can see what was done with their accessories."})
 )
 

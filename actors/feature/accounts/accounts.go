@@ -42,7 +42,7 @@ var Feature = entity.Feature{Name: "accounts", Parts: []entity.Part{
 
 	entity.Command(erase),
 	entity.Command(erasePage),
-	entity.Outside[*pb.RecordErasureRequest, *pb.RecordErasureResponse](),
+	entity.External[*pb.RecordErasureRequest, *pb.RecordErasureResponse](),
 	entity.Query(erasure),
 	entity.Command(free),
 
@@ -51,17 +51,17 @@ var Feature = entity.Feature{Name: "accounts", Parts: []entity.Part{
 	entity.Command(forgetOwner),
 	entity.Command(favour),
 	entity.Command(forgetRelative),
-}, Trial: entity.Trial{
+}, SimHints: entity.SimHints{
 	Values: map[string][]string{"days": {"0", "730"}},
 }}
 
 const day = 24 * time.Hour
 
 var (
-	deleteDelay = entity.NewSpan("account_delete_delay", 0, entity.Setting[time.Duration]{Least: 0, Most: 90 * day,
+	deleteDelay = entity.NewDuration("account_delete_delay", 0, entity.Setting[time.Duration]{Min: 0, Max: 90 * day,
 		About: "is how long people can take back that they have deleted their account. Meanwhile they cannot use it. 0: it is erased at once. Some laws and app stores expect a way back; 15 d is usual.",
 		Check: atOnce})
-	idKept = entity.NewSpan("account_id_kept", 30*day, entity.Setting[time.Duration]{Least: day, Most: 3660 * day,
+	idKept = entity.NewDuration("account_id_kept", 30*day, entity.Setting[time.Duration]{Min: day, Max: 3660 * day,
 		About: "is how long nobody can use the user id of an erased person. 30 d: what was still on its way to them is dropped. " +
 			"Whoever gets the id afterwards is a stranger to everybody, and stays blocked by those who had blocked it."})
 )
@@ -97,7 +97,7 @@ func leave(tx *entity.Tx) int64 {
 		begin(tx)
 		return 0
 	}
-	account.LeavesAt = tx.Latest().Add(delay).UnixMilli()
+	account.LeavesAt = tx.MaxNow().Add(delay).UnixMilli()
 	stays(tx, account)
 	tx.Emit(&pb.UserRestricted{})
 	return account.LeavesAt

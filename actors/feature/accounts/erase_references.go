@@ -91,7 +91,7 @@ func withoutName(e *entity.Event) entity.Message {
 
 // revoke revokes the messages of a member in a range, and returns how far it has come.
 func revoke(tx *entity.Tx, req *pb.ForgetMessagesRequest, through uint64) uint64 {
-	theirs, through := tx.Authored(req.Member, req.From, through, conversation.RevokeBatch)
+	theirs, through := tx.MessagesBy(req.Member, req.From, through, conversation.RevokeBatch)
 	for _, seq := range theirs {
 		if !req.OnlyForFewer || conversation.IsRestrictedPost(tx, seq) {
 			conversation.RevokeAsServer(tx, seq)

@@ -34,7 +34,7 @@ func erasePage(tx *entity.Tx, req *pb.EraseAccountPageRequest) (*pb.EraseAccount
 	if account.ErasedAt == 0 || account.Done {
 		return resp, nil
 	}
-	places, next := tx.Traces(req.UserId, req.After, tracesAtOnce)
+	places, next := tx.RelatedEntities(req.UserId, req.After, tracesAtOnce)
 	for _, to := range places {
 		user.PropagateErasure(tx, to)
 	}

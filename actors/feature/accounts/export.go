@@ -10,15 +10,15 @@ import (
 )
 
 var (
-	exportDelay = entity.NewSpan("export_delay", day, entity.Setting[time.Duration]{Least: 0, Most: 7 * day,
-		In:    map[string]time.Duration{"dev": 0, "bench": 0},
-		About: "is how long people wait for a copy of their data. 24 h, as in Telegram: until then they can stop it on any device, if somebody else has asked for it with a stolen one. Only dev and bench allow less than an hour.",
-		Check: protects})
-	exportWindow = entity.NewSpan("export_window", 7*day, entity.Setting[time.Duration]{Least: time.Hour, Most: 30 * day,
+	exportDelay = entity.NewDuration("export_delay", day, entity.Setting[time.Duration]{Min: 0, Max: 7 * day,
+		Profiles: map[string]time.Duration{"dev": 0, "bench": 0},
+		About:    "is how long people wait for a copy of their data. 24 h, as in Telegram: until then they can stop it on any device, if somebody else has asked for it with a stolen one. Only dev and bench allow less than an hour.",
+		Check:    protects})
+	exportWindow = entity.NewDuration("export_window", 7*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 30 * day,
 		About: "is how long the copy can then be downloaded. 7 d: long enough to get to a computer."})
-	exportAgain = entity.NewSpan("export_again", day, entity.Setting[time.Duration]{Least: 0, Most: 30 * day,
-		In:    map[string]time.Duration{"dev": 0, "bench": 0},
-		About: "is how long after a request for a copy people can make the next one, also if they have stopped it. 24 h: all their devices are told each time."})
+	exportAgain = entity.NewDuration("export_again", day, entity.Setting[time.Duration]{Min: 0, Max: 30 * day,
+		Profiles: map[string]time.Duration{"dev": 0, "bench": 0},
+		About:    "is how long after a request for a copy people can make the next one, also if they have stopped it. 24 h: all their devices are told each time."})
 )
 
 // leastDelay is the shortest export_delay with which somebody can still notice a stranger.
@@ -51,12 +51,12 @@ func export(tx *entity.Tx, _ *pb.ExportRequest) (*pb.ExportResponse, error) {
 	if again := againAt(tx, last); again != 0 {
 		return nil, entity.Errorf(entity.TooLarge, "you have asked for a copy lately; you can ask again from %s on", user.FormatTime(again))
 	}
-	from := tx.Latest().Add(exportDelay.Of(tx))
+	from := tx.MaxNow().Add(exportDelay.Of(tx))
 	if exportDelay.Of(tx) == 0 {
 		from = tx.Now()
 	}
 	row := &pb.AskedExport{
-		AskedAt: tx.Latest().UnixMilli(), From: from.UnixMilli(), Until: from.Add(exportWindow.Of(tx)).UnixMilli(), DeviceId: tx.Caller().Device,
+		AskedAt: tx.MaxNow().UnixMilli(), From: from.UnixMilli(), Until: from.Add(exportWindow.Of(tx)).UnixMilli(), DeviceId: tx.Caller().Device,
 	}
 	exports.Put(tx, row)
 	times := open(tx, row)
@@ -82,7 +82,7 @@ func open(v entity.Viewer, last *pb.AskedExport) *pb.ExportTimes {
 	if last == nil || last.Stopped || v.Now().UnixMilli() >= last.Until {
 		return nil
 	}
-	if last.AskedAt > v.Latest().Add(leastDelay).UnixMilli() {
+	if last.AskedAt > v.MaxNow().Add(leastDelay).UnixMilli() {
 		return nil // The clock was ahead. They can ask again at once.
 	}
 	return &pb.ExportTimes{From: last.From, Until: last.Until, DeviceId: last.DeviceId}
@@ -90,7 +90,7 @@ func open(v entity.Viewer, last *pb.AskedExport) *pb.ExportTimes {
 
 // againAt returns when the user can ask for the next copy, or 0 if they can now.
 func againAt(v entity.Viewer, last *pb.AskedExport) int64 {
-	now, again := v.Latest().UnixMilli(), last.GetAskedAt()+exportAgain.Of(v).Milliseconds()
+	now, again := v.MaxNow().UnixMilli(), last.GetAskedAt()+exportAgain.Of(v).Milliseconds()
 	if last == nil || now >= again || last.AskedAt > now { // Then the clock was ahead.
 		return 0
 	}

@@ -8,8 +8,8 @@ import (
 	"kith/actors/user"
 )
 
-var idleKept = entity.NewSpan("account_idle_kept", entity.Unlimited, entity.Setting[time.Duration]{Least: 30 * day, Most: entity.Unlimited,
-	In:       map[string]time.Duration{"chatters": 183 * day},
+var idleKept = entity.NewDuration("account_idle_kept", entity.Unlimited, entity.Setting[time.Duration]{Min: 30 * day, Max: entity.Unlimited,
+	Profiles: map[string]time.Duration{"chatters": 183 * day},
 	Promised: map[string][2]time.Duration{"chatters": {183 * day, 730 * day}},
 	About: "is how long an account is kept that nobody uses, unless its owner chooses another time. Then it is deleted as if they had done it. " +
 		"chatters: 6 months."})
@@ -97,7 +97,7 @@ func use(tx *entity.Tx, account *pb.Account) {
 	if kept := idleLife(tx, account); kept != entity.Unlimited {
 		tx.TellAt(nil, tx.Now().Add(kept-idleNotice), &pb.EndIdleRequest{})
 	} else {
-		tx.CancelTold(nil, &pb.EndIdleRequest{})
+		tx.CancelTimer(nil, &pb.EndIdleRequest{})
 	}
 }
 
@@ -122,7 +122,7 @@ func endIdle(tx *entity.Tx, req *pb.EndIdleRequest) (*pb.EndIdleResponse, error)
 		account.IdleSince = 0
 		user.Accounts.Put(tx, account)
 		tx.TellAt(nil, warnAt, req)
-	case account.IdleSince == 0 || warned.After(now) || warned.Before(tx.Restored()): // They may have come back after the backup.
+	case account.IdleSince == 0 || warned.After(now) || warned.Before(tx.RestoredAt()): // They may have come back after the backup.
 		account.IdleSince = now.UnixMilli()
 		user.Accounts.Put(tx, account)
 		tx.Emit(&pb.AccountIdle{ErasedAt: now.Add(idleNotice).UnixMilli()})

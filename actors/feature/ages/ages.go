@@ -38,7 +38,7 @@ var Feature = entity.Feature{Name: "ages", Parts: []entity.Part{
 	entity.Before(leaves),
 	entity.Command(refuseDevice),
 	entity.Query(deviceRefusal),
-}, Trial: entity.Trial{
+}, SimHints: entity.SimHints{
 	Values: map[string][]string{
 		"birth_date": {"1990-05-31", "2001-02-28", "2009-12-31", "2011-06-15", "2016-01-01"}, "country": {"DE", "US"},
 		"reason": {"They are eleven"},
@@ -178,7 +178,7 @@ func set(tx *entity.Tx, age *pb.Age, born time.Time) {
 	if ends := max(age.EndsAt, age.RefusedUntil); ends != 0 {
 		tx.TellAt(nil, time.UnixMilli(ends), &pb.TurnAgeRequest{})
 	} else {
-		tx.CancelTold(nil, &pb.TurnAgeRequest{})
+		tx.CancelTimer(nil, &pb.TurnAgeRequest{})
 	}
 	if posed || old.GetBand() != age.Band {
 		tx.Emit(&pb.AgeChanged{Band: age.Band, Rejudged: posed || tightens(tx, old, age)})

@@ -7,8 +7,8 @@ import (
 	"kith/actors/user"
 )
 
-var byCountry = entity.NewSwitch("least_age_by_country", false, entity.Setting[bool]{
-	In: map[string]bool{"baba": true},
+var byCountry = entity.NewBool("least_age_by_country", false, entity.Setting[bool]{
+	Profiles: map[string]bool{"baba": true},
 	About: "also asks people where they live, and raises least_age to the age from which that country lets them agree to the use of their data: " +
 		"up to 16 in the European Economic Area, 14 in China and South Korea. The country is not stored. It has no effect on the claim birthdate."})
 

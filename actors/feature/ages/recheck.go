@@ -71,7 +71,7 @@ func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 
 // reviewFavouring tells some of the people who have the user as a contact or an exception. Only traces lead to them.
 func reviewFavouring(tx *entity.Tx, req *pb.ReviewFavouringRequest) (*pb.ReviewFavouringResponse, error) {
-	after, limit, err := entity.Paging(tx, req.Cursor, user.RecheckBatch)
+	after, limit, err := entity.ParsePage(tx, req.Cursor, user.RecheckBatch)
 	if err != nil {
 		return nil, err
 	}

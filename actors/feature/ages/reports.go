@@ -15,9 +15,9 @@ import (
 const day = 24 * time.Hour
 
 var (
-	reportLife = entity.NewSpan("age_report_life", 14*day, entity.Setting[time.Duration]{Least: day, Most: 90 * day,
+	reportLife = entity.NewDuration("age_report_life", 14*day, entity.Setting[time.Duration]{Min: day, Max: 90 * day,
 		About: "is how long a report that somebody is too young waits for your decision, and so how long it can freeze their account. 14 d: enough for a holiday."})
-	toFreeze = entity.NewCount("age_reports_to_freeze", 3, entity.Setting[int]{Unit: "people", Least: 0, Most: maxReporters,
+	toFreeze = entity.NewInt("age_reports_to_freeze", 3, entity.Setting[int]{Unit: "people", Min: 0, Max: maxReporters,
 		About: "is how many of somebody's own friends and contacts have to report them as too young until their account is frozen at once; 0: only you suspend accounts. " +
 			"Reports of strangers never freeze it, and none do a second time or after you have checked the age."})
 )
@@ -78,7 +78,7 @@ func doubt(tx *entity.Tx, req *pb.DoubtAgeRequest) (*pb.DoubtAgeResponse, error)
 		}
 	}
 	user.AgeCases.Put(tx, d)
-	office := entity.Office(tx.Self().Tenant)
+	office := entity.TenantRef(tx.Self().Tenant)
 	user.AddDataLocation(tx, office)
 	tx.Tell(office, &pb.FileAgeDoubtRequest{User: tx.Self().ID, Person: &pb.DoubtedPerson{
 		UserId: req.UserId, Since: d.Reports[0].At, Reports: uint32(len(d.Reports)), Frozen: d.Frozen,
@@ -144,8 +144,8 @@ func announceEnd(tx *entity.Tx) bool {
 	for _, r := range d.Reports {
 		tx.Tell(entity.User(tx.Self().Tenant, r.UserId), &pb.UnsayAgeRequest{About: tx.Self().ID})
 	}
-	tx.Tell(entity.Office(tx.Self().Tenant), &pb.FileAgeDoubtRequest{User: tx.Self().ID})
-	tx.CancelTold(nil, &pb.EndAgeDoubtRequest{})
+	tx.Tell(entity.TenantRef(tx.Self().Tenant), &pb.FileAgeDoubtRequest{User: tx.Self().ID})
+	tx.CancelTimer(nil, &pb.EndAgeDoubtRequest{})
 	return true
 }
 

@@ -9,7 +9,7 @@ import (
 // Only the tenant calls these methods: its operator in the console, or its back end with a server key.
 
 func doubted(v *entity.View, req *pb.ListDoubtedRequest) (*pb.ListDoubtedResponse, error) {
-	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
 	}

@@ -41,9 +41,9 @@ var Feature = entity.Feature{Name: "albums", Parts: []entity.Part{
 	entity.Command(pleaded),
 	entity.Command(keep),
 	entity.Command(lapse),
-}, Trial: entity.Trial{
-	Values: map[string][]string{"item_id": {"1", "1", "2"}, "cover_id": {"0", "1"}, "about": {"0"}},
-	Mark:   mark,
+}, SimHints: entity.SimHints{
+	Values:     map[string][]string{"item_id": {"1", "1", "2"}, "cover_id": {"0", "1"}, "about": {"0"}},
+	TextEntity: mark,
 }}
 
 const (
@@ -175,7 +175,7 @@ func change(tx *entity.Tx, req *pb.ChangeAlbumRequest) (*pb.ChangeAlbumResponse,
 	}
 	if row.Shared != a.Shared || row.CoverId != a.CoverId {
 		albums.Put(tx, pb.AlbumSettingsKey{Seq: req.Seq}, row)
-		tx.EmitUnsigned(&pb.AlbumChanged{Seq: req.Seq})
+		tx.EmitAnonymous(&pb.AlbumChanged{Seq: req.Seq})
 	}
 	return &pb.ChangeAlbumResponse{}, nil
 }

@@ -57,7 +57,7 @@ func add(tx *entity.Tx, req *pb.AddToAlbumRequest) (*pb.AddToAlbumResponse, erro
 	}
 	albums.Put(tx, pb.AlbumSettingsKey{Seq: req.Seq}, row)
 	conversation.ReserveFiles(tx, refs, false)
-	tx.EmitUnsigned(&pb.AlbumChanged{Seq: req.Seq})
+	tx.EmitAnonymous(&pb.AlbumChanged{Seq: req.Seq})
 	return resp, nil
 }
 
@@ -103,7 +103,7 @@ func accept(tx *entity.Tx, album uint64, given []*pb.Album_Item) ([]*pb.AlbumEnt
 	for i, entry := range added {
 		entry.Item = all.GetAlbum().Items[i]
 		file := own.Files[slices.Index(refs, cmp.Or(entry.Item.GetImage().GetMedia(), entry.Item.GetVideo().GetMedia()).Ref)]
-		entry.Fingerprint = binary.BigEndian.Uint64(tx.Seal("album items", fmt.Sprint(tx.Self().ID, album), file.Content))
+		entry.Fingerprint = binary.BigEndian.Uint64(tx.KeyedHash("album items", fmt.Sprint(tx.Self().ID, album), file.Content))
 	}
 	return added, nil
 }
@@ -196,7 +196,7 @@ func caption(tx *entity.Tx, req *pb.CaptionAlbumItemRequest) (*pb.CaptionAlbumIt
 		entry = entry.CloneVT()
 		entry.Caption, entry.EditedAt = req.Caption, tx.Now().UnixMilli()
 		conversation.AlbumEntries.Put(tx, key, entry)
-		tx.EmitUnsigned(&pb.AlbumChanged{Seq: req.Seq})
+		tx.EmitAnonymous(&pb.AlbumChanged{Seq: req.Seq})
 	}
 	return &pb.CaptionAlbumItemResponse{}, nil
 }
@@ -272,7 +272,7 @@ func sweepPage(tx *entity.Tx, req *pb.SweepAlbumsRequest) (*pb.SweepAlbumsRespon
 	for key, entry := range conversation.AlbumEntries.ScanAfter(tx, nil, last) {
 		if looked++; looked > maxItems || removed == clearedAtOnce || removed > 0 && key.Seq != last.Seq {
 			next := &pb.SweepAlbumsRequest{Member: req.Member, Seq: last.Seq, ItemId: last.Id}
-			tx.TellAtUnsigned(entity.Key(nil).U32(req.Member), tx.Soon(), next) // A ban can be repeated.
+			tx.TellAtAnonymous(entity.Key(nil).U32(req.Member), tx.Soon(), next) // A ban can be repeated.
 			break
 		}
 		if last = key; entry.By == req.Member {
@@ -282,7 +282,7 @@ func sweepPage(tx *entity.Tx, req *pb.SweepAlbumsRequest) (*pb.SweepAlbumsRespon
 	}
 	if removed > 0 {
 		conversation.ReserveFiles(tx, refs, true)
-		tx.EmitUnsigned(&pb.AlbumChanged{Seq: last.Seq})
+		tx.EmitAnonymous(&pb.AlbumChanged{Seq: last.Seq})
 	}
 	return &pb.SweepAlbumsResponse{}, nil
 }
@@ -291,7 +291,7 @@ func sweepPage(tx *entity.Tx, req *pb.SweepAlbumsRequest) (*pb.SweepAlbumsRespon
 func deleteEntry(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry) []string {
 	conversation.AlbumEntries.Delete(tx, key)
 	if entry.PleadedAt != 0 {
-		tx.CancelTold(key.AppendTo(nil), &pb.PleasLapseRequest{})
+		tx.CancelTimer(key.AppendTo(nil), &pb.PleasLapseRequest{})
 	}
 	return files(entry)
 }

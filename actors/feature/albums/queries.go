@@ -24,7 +24,7 @@ const (
 )
 
 func list(v *entity.View, req *pb.ListAlbumsRequest) (*pb.ListAlbumsResponse, error) {
-	before, limit, err := entity.Paging(v, req.Cursor, min(cmp.Or(req.Limit, albumsPage), albumsPage))
+	before, limit, err := entity.ParsePage(v, req.Cursor, min(cmp.Or(req.Limit, albumsPage), albumsPage))
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +60,7 @@ func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListAlbumsRespon
 			return
 		}
 		view, looked := a.view(v)
-		resp.Albums, rows, bytes = append(resp.Albums, view), rows+looked, bytes+entity.Weight(view)
+		resp.Albums, rows, bytes = append(resp.Albums, view), rows+looked, bytes+entity.EncodedSize(view)
 	}
 }
 
@@ -122,7 +122,7 @@ func items(v *entity.View, req *pb.AlbumItemsRequest) (*pb.AlbumItemsResponse, e
 	if err != nil {
 		return nil, err
 	}
-	after, limit, err := entity.Paging(v, req.Cursor, min(cmp.Or(req.Limit, itemsPage), itemsPage))
+	after, limit, err := entity.ParsePage(v, req.Cursor, min(cmp.Or(req.Limit, itemsPage), itemsPage))
 	if err != nil {
 		return nil, err
 	}
@@ -137,7 +137,7 @@ func items(v *entity.View, req *pb.AlbumItemsRequest) (*pb.AlbumItemsResponse, e
 			break
 		}
 		one := a.show(v, item{key.Id, entry})
-		resp.Items, bytes = append(resp.Items, one), bytes+entity.Weight(one)
+		resp.Items, bytes = append(resp.Items, one), bytes+entity.EncodedSize(one)
 	}
 	return resp, nil
 }
@@ -148,7 +148,7 @@ func (a album) show(v *entity.View, one item) *pb.AlbumItemView {
 		Id: one.id, Item: one.Item, Caption: one.Caption, By: conversation.Name(v, one.By), At: one.At, MayRemove: a.mayRemove(one.AlbumEntry),
 	}
 	if one.PleadedAt != 0 && a.answers(one.AlbumEntry) {
-		view.PleadedUntil, view.Hidden = v.CaughtUp(one.PleadedAt).Add(pleaWait.Of(v)).UnixMilli(), one.Hidden
+		view.PleadedUntil, view.Hidden = v.CorrectedTime(one.PleadedAt).Add(pleaWait.Of(v)).UnixMilli(), one.Hidden
 	}
 	return view
 }

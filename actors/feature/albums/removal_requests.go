@@ -14,7 +14,7 @@ import (
 // Nobody can check who is in a picture, and anybody can make accounts. So a plea is believed at once, but only a few
 // of them: the others wait for a person to decide.
 
-var pleaWait = entity.NewSpan("plea_wait", 7*24*time.Hour, entity.Setting[time.Duration]{Least: time.Hour, Most: 30 * 24 * time.Hour,
+var pleaWait = entity.NewDuration("plea_wait", 7*24*time.Hour, entity.Setting[time.Duration]{Min: time.Hour, Max: 30 * 24 * time.Hour,
 	About: "is how long somebody who wants a picture of them removed from an album waits for an answer. 7 d: most people look in once a week."})
 
 const (
@@ -54,11 +54,11 @@ func plead(tx *entity.Tx, req *pb.PleadRequest) (*pb.PleadResponse, error) {
 		entry = entry.CloneVT()
 		entry.PleadedAt, entry.Hidden = plea.At, hides
 		conversation.AlbumEntries.Put(tx, key, entry)
-		tx.TellAtUnsigned(key.AppendTo(nil), tx.Now().Add(pleaWait.Of(tx)), &pb.PleasLapseRequest{Seq: key.Seq, ItemId: key.Id})
+		tx.TellAtAnonymous(key.AppendTo(nil), tx.Now().Add(pleaWait.Of(tx)), &pb.PleasLapseRequest{Seq: key.Seq, ItemId: key.Id})
 		for _, id := range a.answerers(tx, entry) {
 			notify(tx, id, key.Seq, pb.PostNotice_PLEADED)
 		}
-		tx.EmitUnsigned(&pb.AlbumChanged{Seq: key.Seq})
+		tx.EmitAnonymous(&pb.AlbumChanged{Seq: key.Seq})
 	}
 	return &pb.PleadResponse{Plea: &pb.OwnPlea{ItemId: key.Id, At: plea.At, Hidden: hides}}, nil
 }
@@ -163,7 +163,7 @@ func keep(tx *entity.Tx, req *pb.KeepAlbumItemRequest) (*pb.KeepAlbumItemRespons
 	case !a.answers(entry):
 		return nil, entity.Errorf(entity.Denied, "only whoever has added an item and moderators can decide to keep it")
 	case entry.PleadedAt != 0:
-		tx.CancelTold(key.AppendTo(nil), &pb.PleasLapseRequest{})
+		tx.CancelTimer(key.AppendTo(nil), &pb.PleasLapseRequest{})
 		showAgain(tx, key)
 		answer(tx, key, pb.RemovalPlea_KEPT)
 	}
@@ -179,7 +179,7 @@ func showAgain(tx *entity.Tx, key pb.AlbumEntryKey) {
 // answer ends the pleas about an item that has changed, and tells everybody.
 func answer(tx *entity.Tx, item pb.AlbumEntryKey, state pb.RemovalPlea_State) {
 	endPleas(tx, item, state)
-	tx.EmitUnsigned(&pb.AlbumChanged{Seq: item.Seq})
+	tx.EmitAnonymous(&pb.AlbumChanged{Seq: item.Seq})
 }
 
 func endPleas(tx *entity.Tx, item pb.AlbumEntryKey, state pb.RemovalPlea_State) {
@@ -200,12 +200,12 @@ func pleasAbout(v entity.Viewer, item pb.AlbumEntryKey) iter.Seq2[pb.RemovalPlea
 func lapse(tx *entity.Tx, req *pb.PleasLapseRequest) (*pb.PleasLapseResponse, error) {
 	key, album := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}, pb.AlbumSettingsKey{Seq: req.Seq}
 	entry, ok := conversation.AlbumEntries.Get(tx, key)
-	switch end := tx.CaughtUp(entry.GetPleadedAt()).Add(pleaWait.Of(tx)); {
+	switch end := tx.CorrectedTime(entry.GetPleadedAt()).Add(pleaWait.Of(tx)); {
 	case !albums.Has(tx, album) || ok && entry.PleadedAt == 0:
 	case !ok: // Whoever has added it was erased.
 		answer(tx, key, pb.RemovalPlea_REMOVED)
 	case end.After(tx.Now()) && entry.PleadedAt <= tx.Now().UnixMilli(): // The timer has run early.
-		tx.TellAtUnsigned(key.AppendTo(nil), end, req)
+		tx.TellAtAnonymous(key.AppendTo(nil), end, req)
 	case entry.Hidden:
 		row := albums.Edit(tx, album)
 		row.Lapsed = append(row.Lapsed, entry.By)

@@ -104,7 +104,7 @@ func write(tx *entity.Tx, req *pb.WriteAnswerRequest) (*pb.WriteAnswerResponse, 
 		receipts.Put(tx, pb.AnswerReceiptKey{Seq: req.Question}, r)
 	}
 	if req.Text != "" && req.Offset == a.Length {
-		piece := entity.Clip(req.Text, maxAnswerBytes-int(a.Bytes))
+		piece := entity.Truncate(req.Text, maxAnswerBytes-int(a.Bytes))
 		if len(piece) < len(req.Text) && keepsText(ending) {
 			ending = pb.Generated_TOO_LARGE
 		}
@@ -136,7 +136,7 @@ func grow(tx *entity.Tx, question uint64, a *pb.OpenAnswer, piece string) {
 // store writes a text as parts from a key on, and returns the offset of the last one.
 func store(tx *entity.Tx, key pb.AnswerPartKey, text string, asker uint32) (last uint32) {
 	for last = key.Offset; text != ""; {
-		part := entity.Clip(text, partBytes)
+		part := entity.Truncate(text, partBytes)
 		parts.Put(tx, key, &pb.AnswerPart{Text: part, Asker: asker})
 		last, text = key.Offset, text[len(part):]
 		key.Offset += uint32(conversation.UTF16Units(part))
@@ -181,7 +181,7 @@ func nudge(tx *entity.Tx, req *pb.NudgeAnswerRequest) (*pb.NudgeAnswerResponse, 
 	case grows:
 		nudgeLater(tx, req.Question)
 	default:
-		tx.EmitUnsigned(&pb.AnswerAwaited{Question: req.Question, Assistant: a.Assistant})
+		tx.EmitAnonymous(&pb.AnswerAwaited{Question: req.Question, Assistant: a.Assistant})
 		nudgeLater(tx, req.Question)
 	}
 	return &pb.NudgeAnswerResponse{}, nil
@@ -252,7 +252,7 @@ func labelOf(tx *entity.Tx, question uint64, assistant string, ending pb.Generat
 			ending = pb.Generated_REFUSED
 		}
 	}
-	a, id := tx.Policy().Assistant(assistant), tx.Seal("generated", strconv.FormatUint(tx.Self().ID, 10), strconv.FormatUint(question, 10))
+	a, id := tx.Policy().Assistant(assistant), tx.KeyedHash("generated", strconv.FormatUint(tx.Self().ID, 10), strconv.FormatUint(question, 10))
 	return &pb.Generated{Provider: a.GetProvider(), Model: a.GetModel(), Id: hex.EncodeToString(id[:8]), Ending: ending}
 }
 
@@ -262,8 +262,8 @@ func closeAnswer(tx *entity.Tx, question, answer uint64) {
 		open.Delete(tx, key)
 	}
 	forget(tx, question)
-	tx.CancelTold(key.AppendTo(nil), &pb.NudgeAnswerRequest{})
-	tx.EmitUnsigned(&pb.AnswerEnded{Question: question, Answer: answer})
+	tx.CancelTimer(key.AppendTo(nil), &pb.NudgeAnswerRequest{})
+	tx.EmitAnonymous(&pb.AnswerEnded{Question: question, Answer: answer})
 }
 
 // sentence is the text of an answer that has none. Clients that know the ending say it in the person's language.

@@ -19,8 +19,8 @@ import (
 
 // Feature is the feature of assistants.
 var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
-	entity.FollowedBy(entity.Follower{
-		Name: "assistants", Events: []proto.Message{&pb.AnswerAwaited{}, &pb.AnswerEnded{}}, Together: true,
+	entity.ConsumedBy(entity.Consumer{
+		Name: "assistants", Events: []proto.Message{&pb.AnswerAwaited{}, &pb.AnswerEnded{}}, Concurrent: true,
 	}),
 	entity.Query(list),
 
@@ -63,27 +63,27 @@ var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
 	entity.Command(audit),
 
 	entity.Verify(pb.Kind_CONVERSATION, check),
-}, Trial: entity.Trial{Values: map[string][]string{"assistant": {entity.AssistantPrefix + "ask"}}}}
+}, SimHints: entity.SimHints{Values: map[string][]string{"assistant": {entity.AssistantPrefix + "ask"}}}}
 
 var (
 	asking    = entity.NewPurpose("assistants", 1, "to send your questions, and what you let an assistant read, to its model", hired{})
 	improving = entity.NewPurpose("improve_assistants", 1, "to keep the texts of your questions and of the answers, so that assistants can be improved", hired{})
 )
 
-// hired is the entity.Need of having an assistant.
+// hired is the entity.Requirement of having an assistant.
 type hired struct{}
 
-func (hired) Of(g entity.Governed) bool { return len(g.Policy().Assistants) > 0 }
+func (hired) Of(g entity.Provider) bool { return len(g.Policy().Assistants) > 0 }
 
 var (
-	questionsPerDay = entity.NewCount("assistant_questions_per_day", 50, entity.Setting[int]{Unit: "questions", Least: 1, Most: 1_000_000,
-		In:    map[string]int{"dev": 1000},
-		About: "bounds how often one person can ask assistants in a day, also through the AI API. 50: each question costs the operator money."})
-	minorQuestionsPerDay = entity.NewCount("assistant_questions_per_day_of_minors", 20, entity.Setting[int]{Unit: "questions", Least: 0, Most: 1_000_000,
+	questionsPerDay = entity.NewInt("assistant_questions_per_day", 50, entity.Setting[int]{Unit: "questions", Min: 1, Max: 1_000_000,
+		Profiles: map[string]int{"dev": 1000},
+		About:    "bounds how often one person can ask assistants in a day, also through the AI API. 50: each question costs the operator money."})
+	minorQuestionsPerDay = entity.NewInt("assistant_questions_per_day_of_minors", 20, entity.Setting[int]{Unit: "questions", Min: 0, Max: 1_000_000,
 		About: "is the same for minors, if it is less; 0: they cannot ask."})
-	recordLife = entity.NewSpan("assistant_record_life", 180*day, entity.Setting[time.Duration]{Least: day, Most: 1094 * day,
-		In:    map[string]time.Duration{"baba": 89 * day},
-		About: "is how long the record of a question to an assistant is kept: when, which model, what kinds of data, how it ended. 180 d; baba promises less than 90 d."})
+	recordLife = entity.NewDuration("assistant_record_life", 180*day, entity.Setting[time.Duration]{Min: day, Max: 1094 * day,
+		Profiles: map[string]time.Duration{"baba": 89 * day},
+		About:    "is how long the record of a question to an assistant is kept: when, which model, what kinds of data, how it ended. 180 d; baba promises less than 90 d."})
 )
 
 const day = 24 * time.Hour

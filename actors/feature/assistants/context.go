@@ -167,7 +167,7 @@ func worded(outlet *conversation.EgressFilter, s said) string {
 	if link := linkOf(s.sent.Content); link != nil {
 		text = strings.TrimSpace(text + "\n" + strings.TrimSpace(link.Title+" "+link.Url))
 	}
-	return entity.Clip(text, maxPassageBytes)
+	return entity.Truncate(text, maxPassageBytes)
 }
 
 func linkOf(c *pb.Content) *pb.Link { return cmp.Or(c.GetLink(), c.GetPost().GetLink()) }
@@ -197,7 +197,7 @@ func discussed(v *entity.View, below uint64) bool {
 // readComments has the threads of the latest posts read, also of those before the range, and keeps the latest comments of all.
 // Each thread decides for itself what the caller may read, and what may leave.
 func readComments(v *entity.View, req *pb.ReadPassagesRequest, below uint64, resp *pb.ReadPassagesResponse) {
-	reach, looked, threads, effort := v.Reach(v.Caller()), 0, 0, uint32(0)
+	reach, looked, threads, effort := v.ReadScope(v.Caller()), 0, 0, uint32(0)
 	for key := range conversation.Commented.ScanBefore(v, pb.CommentedPostKey{Seq: below}) {
 		if looked++; looked > usualLooked || threads == maxThreads || effort >= maxEffort {
 			resp.Partial = resp.Partial || effort >= maxEffort || key.Seq >= v.FirstSince(req.Since)
@@ -240,7 +240,7 @@ func ungranted(v *entity.View, me *pb.Member, s said, held []uint64) bool {
 // latest returns the messages with words below a seq and since a time that the caller may read, the latest first, and at
 // how many it has looked. If that is above most, there are more.
 func latest(v *entity.View, below uint64, since int64, most int) (found []said, looked int) {
-	reach := v.Reach(v.Caller())
+	reach := v.ReadScope(v.Caller())
 	for _, in := range slices.Backward(reach.Intervals) {
 		start := below
 		if in.Through != 0 {
@@ -261,7 +261,7 @@ func latest(v *entity.View, below uint64, since int64, most int) (found []said, 
 
 // chosen returns those of some messages that the caller may read, the latest first.
 func chosen(v *entity.View, seqs []uint64) (found []said) {
-	reach := v.Reach(v.Caller())
+	reach := v.ReadScope(v.Caller())
 	for _, e := range eventsAt(v, seqs) {
 		found = appendVisible(found, v.Visible(e, reach))
 	}

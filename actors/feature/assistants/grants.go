@@ -113,7 +113,7 @@ func validGrants(v entity.Viewer) (all []*pb.Grant) {
 func clockWasAhead(tx *entity.Tx) {
 	if grants.Any(tx, nil) {
 		grants.DeleteAll(tx, nil)
-		tx.EmitUnsigned(&pb.GrantsChanged{})
+		tx.EmitAnonymous(&pb.GrantsChanged{})
 	}
 }
 

@@ -40,7 +40,7 @@ func sent(tx *entity.Tx, message *pb.MessageSent) error {
 	}
 	question, now := tx.Head().Message, tx.Now().UnixMilli()
 	open.Put(tx, pb.OpenAnswerKey{Seq: question}, &pb.OpenAnswer{Assistant: assistant, Asker: me.Number, AskedAt: now, GrownAt: now})
-	tx.EmitUnsigned(&pb.AnswerAwaited{Question: question, Assistant: assistant})
+	tx.EmitAnonymous(&pb.AnswerAwaited{Question: question, Assistant: assistant})
 	nudgeLater(tx, question)
 	return nil
 }
@@ -94,7 +94,7 @@ func requireRoom(tx *entity.Tx, me *pb.Member) error {
 }
 
 func nudgeLater(tx *entity.Tx, question uint64) {
-	tx.TellAtUnsigned(pb.OpenAnswerKey{Seq: question}.AppendTo(nil), tx.Now().Add(nudgeEvery), &pb.NudgeAnswerRequest{Question: question})
+	tx.TellAtAnonymous(pb.OpenAnswerKey{Seq: question}.AppendTo(nil), tx.Now().Add(nudgeEvery), &pb.NudgeAnswerRequest{Question: question})
 }
 
 // nudgeEvery is how long an answer waits after a crash of the server. 10 s: a timer for each stream costs next to nothing then.
@@ -159,7 +159,7 @@ func answering(v *entity.View, _ *pb.AnsweringRequest) (*pb.AnsweringResponse, e
 	if _, err := conversation.RequireMember(v); err != nil {
 		return nil, err
 	}
-	resp, reach := &pb.AnsweringResponse{}, v.Reach(v.Caller())
+	resp, reach := &pb.AnsweringResponse{}, v.ReadScope(v.Caller())
 	for key, a := range open.Scan(v, nil) {
 		item := &pb.AnsweringItem{Question: key.Seq, Assistant: a.Assistant, Attempt: a.Attempt, Length: a.Length}
 		if reach.Allows(key.Seq) {

@@ -178,7 +178,7 @@ func settle(tx *entity.Tx, req *pb.SettleQuestionRequest) (*pb.SettleQuestionRes
 	leads, _ := kept.Get(tx, keptKey(q))
 	if req.Texts != nil && !q.Withdrawn && keepsTexts(tx) && user.LastConsent(tx, improving.Name).At <= use.At && (use.ByApi || leads.GetUse() == req.Use) {
 		useTexts.Put(tx, pb.UseTextsKey(key), &pb.UseTexts{
-			Question: entity.Clip(req.Texts.Question, maxKeptBytes), Answer: entity.Clip(req.Texts.Answer, maxKeptBytes),
+			Question: entity.Truncate(req.Texts.Question, maxKeptBytes), Answer: entity.Truncate(req.Texts.Answer, maxKeptBytes),
 		})
 	}
 	return &pb.SettleQuestionResponse{}, nil
@@ -224,7 +224,7 @@ func audit(tx *entity.Tx, req *pb.AuditUsesRequest) (*pb.ListUsesResponse, error
 }
 
 func pageOfUses(v entity.Viewer, cursor string, limit uint32) (*pb.ListUsesResponse, error) {
-	last, items, err := entity.Paging(v, cursor, limit)
+	last, items, err := entity.ParsePage(v, cursor, limit)
 	if err != nil {
 		return nil, err
 	}

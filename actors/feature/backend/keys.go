@@ -59,7 +59,7 @@ func createKey(tx *entity.Tx, req *pb.CreateKeyRequest) (*pb.CreateKeyResponse, 
 func put(tx *entity.Tx, key *pb.ServerKey) {
 	keys.Put(tx, keyOf(key.Hash), key)
 	if key.Until == 0 {
-		tx.CancelTold(entity.Key(key.Name), &pb.RevokeKeyRequest{}) // An earlier key may have had the name.
+		tx.CancelTimer(entity.Key(key.Name), &pb.RevokeKeyRequest{}) // An earlier key may have had the name.
 		return
 	}
 	until := time.UnixMilli(key.Until)

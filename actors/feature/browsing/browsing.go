@@ -24,7 +24,7 @@ var Feature = entity.Feature{Name: "browsing", Parts: []entity.Part{
 	entity.Command(deleteBrowsed),
 }}
 
-var _ = entity.NewSpan("browsing_life", 90*24*time.Hour, entity.Setting[time.Duration]{Least: time.Hour, Most: 365 * 24 * time.Hour,
+var _ = entity.NewDuration("browsing_life", 90*24*time.Hour, entity.Setting[time.Duration]{Min: time.Hour, Max: 365 * 24 * time.Hour,
 	About: "is how long people find a post or a tribe in the list of what they have looked at. 90 d."})
 
 // Each list is returned whole, so it must fit into a frame.

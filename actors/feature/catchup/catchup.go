@@ -16,7 +16,7 @@ import (
 var Feature = entity.Feature{Name: "catchup", Parts: []entity.Part{
 	entity.Query(missed),
 	entity.Query(overview),
-}, Trial: entity.Trial{Values: map[string][]string{"from": {"0", "1"}, "since": {"0"}}}}
+}, SimHints: entity.SimHints{Values: map[string][]string{"from": {"0", "1"}, "since": {"0"}}}}
 
 const (
 	// The highlights of one conversation. More than 20 would be a second history.
@@ -44,7 +44,7 @@ func missed(v *entity.View, req *pb.MissedRequest) (*pb.MissedResponse, error) {
 	default:
 		from = conversation.ReadPosition(v, me).Seq + 1
 	}
-	s := &stretch{v: v, me: me, reach: v.Reach(v.Caller()), from: from, bySeq: map[uint64]*message{}, blocked: map[string]bool{}}
+	s := &stretch{v: v, me: me, reach: v.ReadScope(v.Caller()), from: from, bySeq: map[uint64]*message{}, blocked: map[string]bool{}}
 	v.Unlimited(s.read) // To run into a limit of the policy would say something about hidden posts.
 	return s.sum(int(min(cmp.Or(req.Limit, defaultHighlights), maxHighlights))), nil
 }

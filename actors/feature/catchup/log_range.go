@@ -23,7 +23,7 @@ const (
 type stretch struct {
 	v     *entity.View
 	me    *pb.Member
-	reach entity.Reach
+	reach entity.ReadScope
 	from  uint64
 
 	messages []*message // of others, the latest first

@@ -38,7 +38,7 @@ func (s *stretch) sum(limit int) *pb.MissedResponse {
 		m.weigh(having[i])
 	}
 	if resp.Topics = words; len(s.messages) > 0 {
-		resp.Since = s.v.Happened(s.messages[len(s.messages)-1].Event).UnixMilli()
+		resp.Since = s.v.EventTime(s.messages[len(s.messages)-1].Event).UnixMilli()
 	}
 	for _, m := range pick(all, limit) {
 		resp.Highlights = append(resp.Highlights, &pb.Highlight{

@@ -18,7 +18,7 @@ var Feature = entity.Feature{Name: "channels", Parts: []entity.Part{
 	entity.Command(view),
 	entity.Query(views),
 	entity.Verify(pb.Kind_CONVERSATION, check),
-}, Trial: entity.Trial{Together: []string{"Channels.View", "Channels.View", "Channels.Views"}}}
+}, SimHints: entity.SimHints{Sequence: []string{"Channels.View", "Channels.View", "Channels.Views"}}}
 
 // create needs no permission: anybody may create a channel.
 func create(tx *entity.Tx, req *pb.CreateChannelRequest) (*pb.CreateChannelResponse, error) {

@@ -43,7 +43,7 @@ var Feature = entity.Feature{Name: "comments", Parts: []entity.Part{
 	entity.Command(recallPage),
 }}
 
-var maxCommentUTF16 = entity.NewCount("max_comment_utf16", 1000, entity.Setting[int]{Unit: "UTF-16 units", Least: 1, Most: 4096,
+var maxCommentUTF16 = entity.NewInt("max_comment_utf16", 1000, entity.Setting[int]{Unit: "UTF-16 units", Min: 1, Max: 4096,
 	About: "bounds the text of a comment. 1,000: whoever has more to say can write a post."})
 
 // goneAtOnce is the number of threads or comments that one Step looks at after they have expired.
@@ -73,7 +73,7 @@ func open(tx *entity.Tx, req *pb.OpenThreadRequest) (*pb.OpenThreadResponse, err
 	switch info := conversation.Of(tx); {
 	case info == nil:
 		conversation.Info.Put(tx, &pb.Conversation{Type: pb.Conversation_THREAD, Under: req.ConversationId, Post: req.Seq})
-		tx.EmitUnsigned(&pb.ThreadOpened{})
+		tx.EmitAnonymous(&pb.ThreadOpened{})
 		tx.Tell(entity.Conversation(tx.Self().Tenant, req.ConversationId), &pb.ThreadBegunRequest{Seq: req.Seq})
 	case info.Under != req.ConversationId || info.Post != req.Seq: // The probability is 1 in 2^52.
 		return nil, entity.Errorf(entity.Conflict, "this post cannot have comments: their number is already in use")
@@ -132,7 +132,7 @@ func review(tx *entity.Tx, req *pb.ReviewThreadRequest) (*pb.ReviewThreadRespons
 	if !conversation.IsThread(tx) {
 		return &pb.ReviewThreadResponse{}, nil
 	}
-	tx.SignalWatchers(&pb.AccessChanged{})
+	tx.SignalSubscribers(&pb.AccessChanged{})
 	if !req.Gone {
 		reviewNoticed(tx)
 	} else if conversation.Of(tx).DissolvedAt == 0 {
@@ -153,13 +153,13 @@ func removed(tx *entity.Tx, req *pb.RemoveRequest) error {
 
 // clearBefore goes on with the one walk through the threads that there is for a person, however often their ban is repeated.
 func clearBefore(tx *entity.Tx, user, post uint64) {
-	tx.TellAtUnsigned(pb.MemberKey{User: user}.AppendTo(nil), tx.Soon(), &pb.ClearThreadsRequest{User: user, Before: post})
+	tx.TellAtAnonymous(pb.MemberKey{User: user}.AppendTo(nil), tx.Soon(), &pb.ClearThreadsRequest{User: user, Before: post})
 }
 
 // forgotten ends the walk for an erased person, whose id somebody else may get.
 func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if conversation.HasPosts(tx) {
-		tx.CancelTold(pb.MemberKey{User: req.User}.AppendTo(nil), &pb.ClearThreadsRequest{})
+		tx.CancelTimer(pb.MemberKey{User: req.User}.AppendTo(nil), &pb.ClearThreadsRequest{})
 	}
 	return nil
 }
@@ -245,7 +245,7 @@ func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	} else if conversation.IsThread(tx) {
 		withdraw(tx, gone.Seq)
 		unlist(tx, gone.Seq)
-		if info, author := conversation.Of(tx), tx.Event(gone.Seq).By; !tx.Told() && author != "" && author != tx.Caller().User {
+		if info, author := conversation.Of(tx), tx.Event(gone.Seq).By; !tx.IsTell() && author != "" && author != tx.Caller().User {
 			tx.Tell(entity.Conversation(tx.Self().Tenant, info.Under), &pb.CommentDeletedRequest{Seq: info.Post, User: tx.Person(author).Number})
 		}
 	}

@@ -131,7 +131,7 @@ func list(v *entity.View, req *pb.ListCommentsRequest) (*pb.ListCommentsResponse
 	if resp.Total = thread.GetTotal(); resp.Total > 0 { // That an empty thread exists would say that somebody has opened the post.
 		resp.ThreadId = v.Self().ID
 	}
-	reach, limit := v.Reach(v.Caller()), int(min(cmp.Or(req.Limit, usualPage), maxPage))
+	reach, limit := v.ReadScope(v.Caller()), int(min(cmp.Or(req.Limit, usualPage), maxPage))
 	looked, bytes, last := 0, 0, pb.ListedCommentKey{}
 	for key := range keys {
 		if looked++; looked > lookedAtOnce || len(resp.Comments) == limit || bytes > entity.MaxPageBytes/2 {
@@ -139,7 +139,7 @@ func list(v *entity.View, req *pb.ListCommentsRequest) (*pb.ListCommentsResponse
 			break
 		}
 		if item := show(v, reach, key.Seq); item.Content != nil || item.Replies > 0 {
-			resp.Comments, bytes = append(resp.Comments, item), bytes+entity.Weight(item)
+			resp.Comments, bytes = append(resp.Comments, item), bytes+entity.EncodedSize(item)
 		}
 		last = key
 	}
@@ -188,7 +188,7 @@ func placeBefore(v *entity.View, seq, parent uint64) uint64 {
 	if !conversation.Comments.Has(v, pb.CommentKey{Seq: seq}) {
 		return 0
 	}
-	switch item := show(v, v.Reach(v.Caller()), seq); {
+	switch item := show(v, v.ReadScope(v.Caller()), seq); {
 	case item.Content == nil:
 	case item.Parent == parent:
 		return seq - 1
@@ -199,7 +199,7 @@ func placeBefore(v *entity.View, seq, parent uint64) uint64 {
 }
 
 // show returns a comment as the caller sees it. One that is gone or hidden has only its place.
-func show(v *entity.View, reach entity.Reach, seq uint64) *pb.CommentItem {
+func show(v *entity.View, reach entity.ReadScope, seq uint64) *pb.CommentItem {
 	row, _ := conversation.Comments.Get(v, pb.CommentKey{Seq: seq})
 	item := &pb.CommentItem{Seq: seq, Parent: row.GetParent(), Replies: row.GetReplies()}
 	event, sent, err := conversation.MessageWithin(v, seq, reach)
@@ -226,7 +226,7 @@ func glance(v *entity.View, _ *pb.GlanceAtThreadRequest) (*pb.GlanceAtThreadResp
 	if resp.Total == 0 {
 		return resp, nil
 	}
-	reach, looked := v.Reach(v.Caller()), 0
+	reach, looked := v.ReadScope(v.Caller()), 0
 	for key := range listed.ScanBefore(v, pb.ListedCommentKey{List: byHeat}) {
 		if item := show(v, reach, key.Seq); item.Content != nil {
 			resp.Latest = slices.Insert(resp.Latest, 0, item)

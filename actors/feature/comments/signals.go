@@ -40,13 +40,13 @@ func signal(tx *entity.Tx, thread *pb.Thread) {
 	if !last.After(tx.Now()) && tx.Now().Sub(last) < pace { // A time in the future is from a wrong clock.
 		if !thread.Due {
 			thread.Due = true
-			tx.TellAtUnsigned(nil, last.Add(pace), &pb.AnnounceCommentsRequest{})
+			tx.TellAtAnonymous(nil, last.Add(pace), &pb.AnnounceCommentsRequest{})
 		}
 		return
 	}
 	changes := uint64(max(thread.Changes, thread.ChangesBefore))
 	thread.AnnouncedAt, thread.Due = tx.Now().UnixMilli(), false
-	tx.SignalWatchers(&pb.Commented{Total: thread.Total, Busy: changes > maxChanges || changes*uint64(thread.Members) > maxAsked})
+	tx.SignalSubscribers(&pb.Commented{Total: thread.Total, Busy: changes > maxChanges || changes*uint64(thread.Members) > maxAsked})
 }
 
 func announce(tx *entity.Tx, _ *pb.AnnounceCommentsRequest) (*pb.AnnounceCommentsResponse, error) {

@@ -15,7 +15,7 @@ var Feature = entity.Feature{Name: "consents", Parts: []entity.Part{
 	entity.Command(withdraw),
 	entity.Query(list),
 	entity.Query(history),
-}, Trial: entity.Trial{
+}, SimHints: entity.SimHints{
 	Values: map[string][]string{"purpose": {"contacts"}, "version": {"1"}},
 }}
 
@@ -84,7 +84,7 @@ func history(v *entity.View, req *pb.ConsentHistoryRequest) (*pb.ConsentHistoryR
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
 	}

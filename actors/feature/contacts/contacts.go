@@ -35,14 +35,14 @@ var Feature = entity.Feature{Name: "contacts", Parts: []entity.Part{
 	entity.After(erased),
 	entity.Query(find),
 	entity.Query(mayFind),
-}, Trial: entity.Trial{
+}, SimHints: entity.SimHints{
 	Values: map[string][]string{
 		"first_name": {"Ann", "Mum"}, "last_name": {"", "Lee"},
 		"phone_number": {"+15550000000", "+15550000001", "+15550000002", "+15550000003"},
 	},
 }}
 
-var maxContacts = entity.NewCount("max_contacts", 5000, entity.Setting[int]{Unit: "people", Least: 1, Most: 100_000,
+var maxContacts = entity.NewInt("max_contacts", 5000, entity.Setting[int]{Unit: "people", Min: 1, Max: 100_000,
 	About: "bounds the contacts of a person. 5,000: more than almost any phone has."})
 
 var books = entity.OneRow[pb.ContactBook]()
@@ -137,7 +137,7 @@ func list(v *entity.View, req *pb.ListContactsRequest) (*pb.ListContactsResponse
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
 	}

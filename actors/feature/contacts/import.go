@@ -12,11 +12,11 @@ import (
 const day = 24 * time.Hour
 
 var (
-	maxLookups = entity.NewCount("max_contact_lookups", 20_000, entity.Setting[int]{Unit: "numbers", Least: 0, Most: 1_000_000,
+	maxLookups = entity.NewInt("max_contact_lookups", 20_000, entity.Setting[int]{Unit: "numbers", Min: 0, Max: 1_000_000,
 		About: "bounds the phone numbers that a person can look for within 10 days, so that nobody can try all of them. 20,000: four full address books."})
-	maxFirstLookups = entity.NewCount("max_first_contact_lookups", 2_000, entity.Setting[int]{Unit: "numbers", Least: 0, Most: 1_000_000,
+	maxFirstLookups = entity.NewInt("max_first_contact_lookups", 2_000, entity.Setting[int]{Unit: "numbers", Min: 0, Max: 1_000_000,
 		About: "is the same limit for the first 7 days of an account, because accounts are created to try numbers. 2,000: more than most address books have."})
-	lookEvery = entity.NewSpan("contact_search_interval", 12*time.Hour, entity.Setting[time.Duration]{Least: time.Minute, Most: 30 * day,
+	lookEvery = entity.NewDuration("contact_search_interval", 12*time.Hour, entity.Setting[time.Duration]{Min: time.Minute, Max: 30 * day,
 		About: "is how long after a search for somebody's contacts the next one begins, when one of their devices connects. 12 h: a search takes less than 0.1 ms of CPU time for each contact who is not here."})
 )
 
@@ -62,7 +62,7 @@ func importAll(tx *entity.Tx, req *pb.ImportContactsRequest) (*pb.ImportContacts
 		if err := validateNames(tx, c.FirstName, c.LastName); err != nil {
 			return nil, err
 		}
-		key := pb.ImportedContactKey{Number: tx.SealedNumber(digits)}
+		key := pb.ImportedContactKey{Number: tx.HashPhone(digits)}
 		row := imported.Edit(tx, key)
 		if !imported.Has(tx, key) {
 			fresh = append(fresh, key.Number)

@@ -12,7 +12,7 @@ import (
 )
 
 // foundAfter hides when exactly somebody has signed up.
-var foundAfter = entity.NewSpan("contact_appears_within", 6*time.Hour, entity.Setting[time.Duration]{Least: 0, Most: 30 * day,
+var foundAfter = entity.NewDuration("contact_appears_within", 6*time.Hour, entity.Setting[time.Duration]{Min: 0, Max: 30 * day,
 	About: "is the longest time until others can find somebody by a phone number that is new here. The time is random, so that nobody learns when they signed up."})
 
 var (
@@ -24,7 +24,7 @@ var (
 // contacts again if the last time was long ago. If the device is refused, nothing of it happens.
 func connected(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 	if req.PhoneNumber != 0 {
-		prove(tx, tx.SealedNumber(req.PhoneNumber), req.IssuedAt)
+		prove(tx, tx.HashPhone(req.PhoneNumber), req.IssuedAt)
 	}
 	book, _ := books.Get(tx)
 	if book.GetImported() == 0 || book.LookAt > tx.Now().UnixMilli() {
@@ -80,7 +80,7 @@ func shows(tx *entity.Tx, req *pb.ChangeProfileRequest) error {
 		return nil
 	}
 	own, _ := owns.Get(tx)
-	if digits, ok := entity.ParsePhoneNumber(req.GetPhoneNumber()); !ok || tx.SealedNumber(digits) != own.GetNumber() {
+	if digits, ok := entity.ParsePhoneNumber(req.GetPhoneNumber()); !ok || tx.HashPhone(digits) != own.GetNumber() {
 		return entity.Errorf(entity.Invalid, "you can show only the number with which you sign in; begin it with + and the country")
 	}
 	return nil
@@ -108,7 +108,7 @@ func hold(tx *entity.Tx, req *pb.HoldNumberRequest) (*pb.HoldNumberResponse, err
 	}
 	from := tx.Now()
 	if most := foundAfter.Of(tx); most > 0 {
-		random := binary.BigEndian.Uint64(tx.Seal("contact appears", req.Number, req.UserId, strconv.FormatInt(from.UnixMilli(), 10)))
+		random := binary.BigEndian.Uint64(tx.KeyedHash("contact appears", req.Number, req.UserId, strconv.FormatInt(from.UnixMilli(), 10)))
 		from = from.Add(time.Duration(random % uint64(most)))
 	}
 	holders.Put(tx, &pb.NumberHolder{UserId: req.UserId, IssuedAt: req.IssuedAt, From: from.UnixMilli()})

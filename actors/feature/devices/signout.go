@@ -63,7 +63,7 @@ func requireAlive(tx *entity.Tx, issued int64) error {
 		return nil
 	}
 	me, now := tx.Caller().Device, tx.Now().Unix()
-	leeway, life := int64(entity.TokenLeeway.Of(tx)/time.Second), int64(entity.TokenMaxLife.Of(tx)/time.Second)
+	leeway, life := int64(entity.TokenLeeway.Of(tx)/time.Second), int64(entity.TokenMaxTTL.Of(tx)/time.Second)
 	switch last := user.RevokedThrough(dead, me); {
 	case last == 0 || issued > last:
 		return nil

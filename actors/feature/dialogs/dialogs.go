@@ -36,7 +36,7 @@ var Feature = entity.Feature{Name: "dialogs", Parts: []entity.Part{
 	entity.Command(mentioned),
 }}
 
-var maxPinnedDialogs = entity.NewCount("max_pinned_dialogs", 5, entity.Setting[int]{Unit: "dialogs", Least: 0, Most: 100,
+var maxPinnedDialogs = entity.NewInt("max_pinned_dialogs", 5, entity.Setting[int]{Unit: "dialogs", Min: 0, Max: 100,
 	About: "bounds the number of dialogs that a user can pin to the top of their list. 5, as in Telegram."})
 
 var (

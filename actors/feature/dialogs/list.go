@@ -26,7 +26,7 @@ func list(v *entity.View, req *pb.ListDialogsRequest) (*pb.ListDialogsResponse, 
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	_, limit, err := entity.Paging(v, "", req.Limit)
+	_, limit, err := entity.ParsePage(v, "", req.Limit)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +62,7 @@ func fill(v *entity.View, resp *pb.ListDialogsResponse, all []listed, from curso
 		if fits {
 			now := stateOf(v, &pb.StateRequest{ConversationId: l.item.ConversationId})
 			l.item.State, l.item.Info = now.State, now.Info
-			bytes -= entity.Weight(l.item)
+			bytes -= entity.EncodedSize(l.item)
 			fits = bytes >= 0 || len(resp.Dialogs) == 0
 		}
 		if !fits {

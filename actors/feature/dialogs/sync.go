@@ -24,7 +24,7 @@ func sync(v *entity.View, req *pb.SyncRequest) (*pb.SyncResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	_, limit, err := entity.Paging(v, "", req.Limit)
+	_, limit, err := entity.ParsePage(v, "", req.Limit)
 	if err != nil {
 		return nil, err
 	}
@@ -33,12 +33,12 @@ func sync(v *entity.View, req *pb.SyncRequest) (*pb.SyncResponse, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case t.incarnation != v.Incarnation() || max(t.since, t.until) > v.Stamp(): // The token belongs to other data.
+	case t.incarnation != v.Incarnation() || max(t.since, t.until) > v.Revision(): // The token belongs to other data.
 		resp.Reset_ = req.Token != ""
 		t = token{incarnation: v.Incarnation()}
 	}
 	if t.until == 0 {
-		t.until = v.Stamp()
+		t.until = v.Revision()
 	}
 	events := min(int(req.Events), conversation.HistoryPage.Of(v))
 	if req.Events == 0 {
@@ -77,7 +77,7 @@ func (s *syncing) page(resp *pb.SyncResponse, limit int) {
 		}
 		looked--
 		if synced := s.dialog(key.Conversation, d); synced != nil {
-			if bytes += entity.Weight(synced); bytes > s.room.bytes && len(resp.Dialogs) > 0 {
+			if bytes += entity.EncodedSize(synced); bytes > s.room.bytes && len(resp.Dialogs) > 0 {
 				resp.More = true
 				return
 			}
@@ -121,7 +121,7 @@ func (s *syncing) dialog(id uint64, d *pb.Dialog) *pb.SyncedDialog {
 func (s *syncing) within(stamp uint64) bool { return stamp > s.since && stamp <= s.until }
 
 func (s *syncing) changed(id uint64) bool {
-	if s.Unwritten(entity.Conversation(s.Self().Tenant, id), s.since) {
+	if s.UnchangedSince(entity.Conversation(s.Self().Tenant, id), s.since) {
 		return false
 	}
 	seen, err := entity.Ask[*pb.GlanceResponse](s.View, &pb.GlanceRequest{ConversationId: id, Since: s.since, Until: s.until})

@@ -36,14 +36,14 @@ func (t token) seal(v *entity.View) string {
 	for _, n := range []uint64{t.incarnation, t.since, t.until, t.after} {
 		numbers = binary.BigEndian.AppendUint64(numbers, n)
 	}
-	salt := v.Seal("sync salt", v.Caller().User, strconv.FormatInt(v.Now().UnixNano(), 10), string(numbers))[:checkBytes/2]
+	salt := v.KeyedHash("sync salt", v.Caller().User, strconv.FormatInt(v.Now().UnixNano(), 10), string(numbers))[:checkBytes/2]
 	check := checkOf(v, salt, numbers)
-	subtle.XORBytes(numbers, numbers, v.Seal("sync pad", string(check)))
+	subtle.XORBytes(numbers, numbers, v.KeyedHash("sync pad", string(check)))
 	return base64.RawURLEncoding.EncodeToString(append(check, numbers...))
 }
 
 func checkOf(v *entity.View, salt, numbers []byte) []byte {
-	return append(salt[:len(salt):len(salt)], v.Seal("sync check", v.Caller().User, string(salt), string(numbers))[:checkBytes/2]...)
+	return append(salt[:len(salt):len(salt)], v.KeyedHash("sync check", v.Caller().User, string(salt), string(numbers))[:checkBytes/2]...)
 }
 
 // openToken returns a token of no data for one that was changed, or made by another store or for another user.
@@ -56,7 +56,7 @@ func openToken(v *entity.View, s string) (token, error) {
 		return token{}, entity.Errorf(entity.Invalid, "the token is invalid; use the token of the last response, or none to begin again")
 	}
 	check, numbers := b[:checkBytes], b[checkBytes:]
-	subtle.XORBytes(numbers, numbers, v.Seal("sync pad", string(check)))
+	subtle.XORBytes(numbers, numbers, v.KeyedHash("sync pad", string(check)))
 	if !hmac.Equal(check, checkOf(v, check[:checkBytes/2], numbers)) {
 		return token{}, nil
 	}

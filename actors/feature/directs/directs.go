@@ -46,7 +46,7 @@ var Feature = entity.Feature{Name: "directs", Parts: []entity.Part{
 	entity.Command(wardOff),
 }}
 
-var silentRefusals = entity.NewSwitch("silent_refusals", true, entity.Setting[bool]{
+var silentRefusals = entity.NewBool("silent_refusals", true, entity.Setting[bool]{
 	About: "hides from people that somebody does not want to hear from them: they can write, but nobody reads it. false: they get an error, which is the same for all reasons."})
 
 // doors has what each of the two people has decided about the other.

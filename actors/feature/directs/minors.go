@@ -19,7 +19,7 @@ func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) (err error) {
 
 // review names the people with whom the user has a conversation.
 func review(tx *entity.Tx, req *pb.ReviewDirectsRequest) (*pb.ReviewDirectsResponse, error) {
-	after, limit, err := entity.Paging(tx, req.Cursor, reviewedAtOnce)
+	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewedAtOnce)
 	if err != nil {
 		return nil, err
 	}

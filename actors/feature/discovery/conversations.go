@@ -52,7 +52,7 @@ func show(v *entity.View, req *pb.ShowDiscoveredRequest) (*pb.Discovered, error)
 	if l == nil || conversation.Bans.Has(v, pb.BanKey{User: v.Caller().Number}) || !l.has(req.Sought) || !isFit(v, l.holder) || l.host != "" && !isFit(v, l.host) {
 		return nil, errNotListed()
 	}
-	if v.Caller().IsNobody() && !conversation.HasPublicPage(v) {
+	if v.Caller().IsAnonymous() && !conversation.HasPublicPage(v) {
 		return nil, errNotListed()
 	}
 	if req.Seq != 0 {
@@ -79,7 +79,7 @@ func review(tx *entity.Tx, req *pb.ReviewShelvedRequest) (*pb.ReviewShelvedRespo
 	switch {
 	case len(seqs) < reviewedAtOnce:
 	case req.Through == 0: // It takes the place of an earlier walk.
-		tx.TellAtUnsigned(nil, tx.Now().Add(reviewPause), &pb.ReviewShelvedRequest{After: seqs[len(seqs)-1]})
+		tx.TellAtAnonymous(nil, tx.Now().Add(reviewPause), &pb.ReviewShelvedRequest{After: seqs[len(seqs)-1]})
 	default:
 		tx.Continue(&pb.ReviewShelvedRequest{After: seqs[len(seqs)-1], Through: req.Through})
 	}

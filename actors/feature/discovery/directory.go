@@ -24,7 +24,7 @@ const (
 	minuteShift = 34
 )
 
-var maxListed = entity.NewCount("listed_per_person", 20, entity.Setting[int]{Unit: "listings", Least: 1, Most: 1000,
+var maxListed = entity.NewInt("listed_per_person", 20, entity.Setting[int]{Unit: "listings", Min: 1, Max: 1000,
 	About: "bounds the tribes, the channels and the gatherings of one person that strangers can find, each kind by itself. " +
 		"Further ones work, and are listed if there is room when they next change. 20: more are usually advertising."})
 

@@ -62,17 +62,17 @@ var Feature = entity.Feature{Name: "discovery", Parts: []entity.Part{
 	entity.Command(recommend),
 	entity.Query(pick),
 	entity.Command(dismiss),
-}, Trial: entity.Trial{Values: map[string][]string{
+}, SimHints: entity.SimHints{Values: map[string][]string{
 	"words": {"", "pad", "hikers"}, "tag": {"", "kayak"}, "tags": {"kayak"}, "district": {"", "851fb467fffffff"}, "cursor": {""},
 }}}
 
-var offered = entity.NewSwitch("discovery", true, entity.Setting[bool]{
-	In: map[string]bool{"easemob": false},
+var offered = entity.NewBool("discovery", true, entity.Setting[bool]{
+	Profiles: map[string]bool{"easemob": false},
 	About: "lets strangers search for listed tribes, open channels, public gatherings and listed pages, and get recommendations. It also lists the public pages for search engines. " +
 		"What was made or changed while this was false is listed when it next changes. easemob: its apps decide themselves who finds what."})
 
-var perMinute = entity.NewCount("discoveries_per_minute", 30, entity.Setting[int]{Unit: "requests", Least: 1, Most: 100_000,
-	In: map[string]int{"bench": 100_000},
+var perMinute = entity.NewInt("discoveries_per_minute", 30, entity.Setting[int]{Unit: "requests", Min: 1, Max: 100_000,
+	Profiles: map[string]int{"bench": 100_000},
 	About: "bounds how often one person looks for tribes, channels, gatherings and pages, or gets recommendations. Half of them may come at once, and the others are spread over the minute. " +
 		"30: enough for a person, and slow for whoever copies the directory."})
 
@@ -115,13 +115,13 @@ func gather(v *entity.View, req *pb.GatherDiscoveredRequest) (*pb.DiscoverRespon
 	}
 	after, ok := entity.SplitCursor(cmp.Or(s.GetCursor(), "0"), 1)
 	if !ok {
-		return nil, entity.WrongCursor()
+		return nil, entity.InvalidCursor()
 	}
 	kinds := []pb.Discovered_Kind{pb.Discovered_TRIBE, pb.Discovered_CHANNEL, pb.Discovered_GATHERING, pb.Discovered_PAGE}
 	switch {
-	case v.Caller().IsNobody() && (!offered.Of(v) || !conversation.PublicPagesEnabled(v)):
+	case v.Caller().IsAnonymous() && (!offered.Of(v) || !conversation.PublicPagesEnabled(v)):
 		return nil, errNotListed()
-	case v.Caller().IsNobody():
+	case v.Caller().IsAnonymous():
 		kinds = kinds[:1]
 	case req.Minor:
 		kinds = kinds[:2]
@@ -142,7 +142,7 @@ func pageOf(v *entity.View, s *sought, kinds []pb.Discovered_Kind, after uint64)
 		if found == nil {
 			continue
 		}
-		if len(resp.Found) == limit || entity.Weight(resp) > entity.MaxPageBytes/2 {
+		if len(resp.Found) == limit || entity.EncodedSize(resp) > entity.MaxPageBytes/2 {
 			through = after
 			break
 		}

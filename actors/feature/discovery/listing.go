@@ -79,7 +79,7 @@ func (l *listing) words() string { return l.name + "\n" + strings.Join(l.tags, "
 
 // keyOf returns a keyed hash, so that no shelf has words.
 func keyOf(v entity.Viewer, kind pb.Discovered_Kind, sort, text string) uint64 {
-	return binary.BigEndian.Uint64(v.Seal("discovery", kind.String(), sort, text))
+	return binary.BigEndian.Uint64(v.KeyedHash("discovery", kind.String(), sort, text))
 }
 
 // districtsAround returns the district of an area and those next to it. So a search looks up one key, and has no border next to the searcher.

@@ -187,7 +187,7 @@ func (p *picking) next(l *lead) bool {
 }
 
 func (p *picking) full() bool {
-	return len(p.resp.Recommended) == maxFound || entity.Weight(&p.resp) > entity.MaxPageBytes/2
+	return len(p.resp.Recommended) == maxFound || entity.EncodedSize(&p.resp) > entity.MaxPageBytes/2
 }
 
 func (p *picking) wants(id, seq uint64) bool {

@@ -46,10 +46,10 @@ var Feature = entity.Feature{Name: "encounters", Parts: []entity.Part{
 const day = 24 * time.Hour
 
 var (
-	offered = entity.NewSwitch("encounters", false, entity.Setting[bool]{
-		In:    map[string]bool{"kaliu": true, "dev": true, "bench": true},
-		About: "lets adults find out whom they have met, by what their phones have exchanged over Bluetooth."})
-	life = entity.NewSpan("encounter_life", 14*day, entity.Setting[time.Duration]{Least: 8 * day, Most: 30 * day,
+	offered = entity.NewBool("encounters", false, entity.Setting[bool]{
+		Profiles: map[string]bool{"kaliu": true, "dev": true, "bench": true},
+		About:    "lets adults find out whom they have met, by what their phones have exchanged over Bluetooth."})
+	life = entity.NewDuration("encounter_life", 14*day, entity.Setting[time.Duration]{Min: 8 * day, Max: 30 * day,
 		About: "is how long it is known that two people have met. It is more than the week in which they are not told again."})
 
 	purpose = entity.NewPurpose("encounters", 1, "to tell you and others, hours later, that your phones were near each other for some minutes", offered)
@@ -110,7 +110,7 @@ func know(tx *entity.Tx, other entity.Caller, part uint32) {
 	changed(tx)
 }
 
-func changed(tx *entity.Tx) { tx.SignalUnsigned([]uint64{tx.Self().ID}, &pb.EncountersChanged{}) }
+func changed(tx *entity.Tx) { tx.SignalAnonymous([]uint64{tx.Self().ID}, &pb.EncountersChanged{}) }
 
 // keep stores an encounter, and lets two people write to each other who have both waved.
 func keep(tx *entity.Tx, other uint64, row *pb.Encounter) {
@@ -141,7 +141,7 @@ func drop(tx *entity.Tx, other uint64) bool {
 }
 
 func list(v *entity.View, req *pb.ListEncountersRequest) (*pb.ListEncountersResponse, error) {
-	after, limit, err := entity.Paging(v, req.Cursor, pageSize)
+	after, limit, err := entity.ParsePage(v, req.Cursor, pageSize)
 	if err := cmp.Or(user.RequireSelf(v), err); err != nil {
 		return nil, err
 	}

@@ -76,7 +76,7 @@ func thatWeek(tx *entity.Tx, of pb.MeetingKey) (days int, told bool) {
 // revealTime uses the store's secret, so that nobody can compute from it when the other phone has reported. With
 // the time in it, a withdrawal and a second word do not show the same delay again.
 func revealTime(tx *entity.Tx, key pb.MeetingKey) time.Time {
-	chance := binary.BigEndian.Uint64(tx.Seal("encounter", fmt.Sprint(tx.Self().ID, key.User, key.Part, tx.Now().UnixMilli())))
+	chance := binary.BigEndian.Uint64(tx.KeyedHash("encounter", fmt.Sprint(tx.Self().ID, key.User, key.Part, tx.Now().UnixMilli())))
 	delay := leastDelay + time.Duration(chance%uint64(mostDelay-leastDelay))
 	return tx.Now().Add(max(0, meeting.Part(key.Part).End().Sub(tx.Now())) + delay)
 }
@@ -140,7 +140,7 @@ func dropAll(tx *entity.Tx, other uint64) bool {
 	drop(tx, other)
 	for key, row := range meetings.Scan(tx, pb.MeetingByUser(other)) {
 		if meetings.Delete(tx, key); row.RevealAt != 0 {
-			tx.CancelTold(key.AppendTo(nil), &pb.RevealRequest{})
+			tx.CancelTimer(key.AppendTo(nil), &pb.RevealRequest{})
 		}
 	}
 	if !leads.Has(tx, leadTo(tx, other)) {

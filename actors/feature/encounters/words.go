@@ -14,9 +14,9 @@ import (
 )
 
 var (
-	maxWords = entity.NewCount("encounter_words", meeting.MaxWords, entity.Setting[int]{Unit: "meetings", Least: 1, Most: 100,
+	maxWords = entity.NewInt("encounter_words", meeting.MaxWords, entity.Setting[int]{Unit: "meetings", Min: 1, Max: 100,
 		About: "bounds the meetings that somebody can report for six hours, and so how many people one account can recognise."})
-	reportTime = entity.NewSpan("encounter_report_time", day, entity.Setting[time.Duration]{Least: time.Hour, Most: day,
+	reportTime = entity.NewDuration("encounter_report_time", day, entity.Setting[time.Duration]{Min: time.Hour, Max: day,
 		About: "is how long a phone has to report the meetings of six hours. What only one phone has reported is deleted at most seven hours later."})
 )
 

@@ -76,7 +76,7 @@ func fill(v *entity.View, resp *pb.ListFeedResponse, next []spot, limit int) (la
 		// After an error it is not for them, or the place is damaged. The others can be read.
 		if got, err := entity.Ask[*pb.GetPostResponse](v, &pb.GetPostRequest{ConversationId: last.place, Seq: last.seq}); err == nil {
 			add(v, resp, got.Post)
-			bytes, missed[last.place] = bytes+entity.Weight(got.Post), 0
+			bytes, missed[last.place] = bytes+entity.EncodedSize(got.Post), 0
 		} else if missed[last.place]++; missed[last.place] >= missedInARow {
 			from.seq, left = leap(v, last), left-leapCounts
 		}
@@ -109,7 +109,7 @@ func parseCursor(cursor string) (spot, error) {
 	}
 	n, ok := entity.SplitCursor(cursor, 3)
 	if !ok || slices.Max(n) >= 1<<entity.NumberBits || n[2] == 0 {
-		return spot{}, entity.WrongCursor()
+		return spot{}, entity.InvalidCursor()
 	}
 	return spot{int64(n[0]), n[1], n[2]}, nil
 }

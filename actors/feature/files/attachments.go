@@ -182,7 +182,7 @@ func shared(v *entity.View, req *pb.SharedFilesRequest) (*pb.SharedFilesResponse
 	if _, err := conversation.RequireFileAccess(v); err != nil {
 		return nil, err
 	}
-	resp, reach := &pb.SharedFilesResponse{}, v.Reach(v.Caller())
+	resp, reach := &pb.SharedFilesResponse{}, v.ReadScope(v.Caller())
 	limit := min(int(cmp.Or(req.Limit, sharedPage)), conversation.HistoryPage.Of(v))
 	before := min(cmp.Or(req.Before, math.MaxUint64), reach.Last(v.Head().Seq)+1)
 	if !conversation.HasPosts(v) && !conversation.IsThread(v) {
@@ -199,7 +199,7 @@ func shared(v *entity.View, req *pb.SharedFilesRequest) (*pb.SharedFilesResponse
 
 // filed yields the messages with files in [from, before), the latest first. What lies between the intervals of the
 // reach must not even show in a cursor.
-func filed(v *entity.View, reach entity.Reach, from, before uint64) iter.Seq2[uint64, *pb.Attached] {
+func filed(v *entity.View, reach entity.ReadScope, from, before uint64) iter.Seq2[uint64, *pb.Attached] {
 	return func(yield func(uint64, *pb.Attached) bool) {
 		for _, in := range slices.Backward(reach.Intervals) {
 			for key, row := range attached.ScanBefore(v, pb.AttachedKey{Seq: min(before, cmp.Or(in.Through, v.Head().Seq)+1)}) {
@@ -215,7 +215,7 @@ func filed(v *entity.View, reach entity.Reach, from, before uint64) iter.Seq2[ui
 }
 
 // fill adds the messages that the caller may see to a page. It looks at so many at most.
-func fill(v *entity.View, reach entity.Reach, resp *pb.SharedFilesResponse, all iter.Seq2[uint64, *pb.Attached], limit, most int) {
+func fill(v *entity.View, reach entity.ReadScope, resp *pb.SharedFilesResponse, all iter.Seq2[uint64, *pb.Attached], limit, most int) {
 	looked, bytes := 0, 0
 	for seq, row := range all {
 		if looked++; looked <= most && !reach.Allows(seq) {
@@ -227,7 +227,7 @@ func fill(v *entity.View, reach entity.Reach, resp *pb.SharedFilesResponse, all 
 		}
 		if _, message, err := conversation.MessageWithin(v, seq, reach); err == nil && message.Content != nil && row.Until == 0 {
 			event := v.Visible(v.Event(seq), reach).Wire()
-			resp.Events, bytes = append(resp.Events, event), bytes+entity.Weight(event)
+			resp.Events, bytes = append(resp.Events, event), bytes+entity.EncodedSize(event)
 		}
 	}
 }

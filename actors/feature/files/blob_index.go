@@ -58,7 +58,7 @@ func unshelve(tx *entity.Tx, req *pb.UnshelveRequest) (*pb.UnshelveResponse, err
 
 // giveUp has an object deleted.
 func giveUp(tx *entity.Tx, object string) {
-	seq := tx.EmitUnsigned(&pb.ObjectDiscarded{Object: object})
+	seq := tx.EmitAnonymous(&pb.ObjectDiscarded{Object: object})
 	discards.Put(tx, pb.DiscardedObjectKey{Seq: seq}, &pb.DiscardedObject{Object: object})
 }
 

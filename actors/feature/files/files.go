@@ -32,7 +32,7 @@ var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Query(unscanned),
 	entity.Command(judge),
 	entity.Command(rescan),
-	entity.FollowedBy(entity.Follower{Name: "scans", Events: []proto.Message{&pb.FileHeld{}}}),
+	entity.ConsumedBy(entity.Consumer{Name: "scans", Events: []proto.Message{&pb.FileHeld{}}}),
 
 	entity.Query(list),
 	entity.Command(deleteOwn),
@@ -69,8 +69,8 @@ var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Query(discarded),
 	entity.Command(deleted),
 	entity.Verify(pb.Kind_NAME, checkShelf),
-	entity.FollowedBy(entity.Follower{Name: "files", Events: []proto.Message{&pb.ObjectDiscarded{}}}),
-	entity.FollowedBy(entity.Follower{Name: "uploads", Events: []proto.Message{&pb.ObjectDiscarded{}}}),
+	entity.ConsumedBy(entity.Consumer{Name: "files", Events: []proto.Message{&pb.ObjectDiscarded{}}}),
+	entity.ConsumedBy(entity.Consumer{Name: "uploads", Events: []proto.Message{&pb.ObjectDiscarded{}}}),
 }}
 
 const (
@@ -80,23 +80,23 @@ const (
 )
 
 var (
-	maxFileBytes = entity.NewCount("max_file_bytes", 200*mib, entity.Setting[int]{Unit: "bytes", Least: 0, Most: 4 * gib,
-		In:    map[string]int{"easemob": 10 * mib, "chatters": 2 * gib, "dev": 2 * gib, "bench": 2 * gib},
-		About: "bounds one file; 0: nobody can upload. 200 MiB, as in Agora; easemob: 10 MiB; chatters: 2 GiB, as in Telegram."})
-	quotaBytes = entity.NewCount("file_quota_bytes", 10*gib, entity.Setting[int]{Unit: "bytes", Least: mib, Most: 1 << 50,
-		In:    map[string]int{"easemob": gib, "chatters": 100 * gib, "bench": 1 << 50},
-		About: "bounds all files of one person. Each counts as at least 16 KiB. 10 GiB: some thousand photos and a few hours of film."})
-	tenantBytes = entity.NewCount("tenant_file_bytes", 0, entity.Setting[int]{Unit: "bytes", Least: 0, Most: 1 << 60,
+	maxFileBytes = entity.NewInt("max_file_bytes", 200*mib, entity.Setting[int]{Unit: "bytes", Min: 0, Max: 4 * gib,
+		Profiles: map[string]int{"easemob": 10 * mib, "chatters": 2 * gib, "dev": 2 * gib, "bench": 2 * gib},
+		About:    "bounds one file; 0: nobody can upload. 200 MiB, as in Agora; easemob: 10 MiB; chatters: 2 GiB, as in Telegram."})
+	quotaBytes = entity.NewInt("file_quota_bytes", 10*gib, entity.Setting[int]{Unit: "bytes", Min: mib, Max: 1 << 50,
+		Profiles: map[string]int{"easemob": gib, "chatters": 100 * gib, "bench": 1 << 50},
+		About:    "bounds all files of one person. Each counts as at least 16 KiB. 10 GiB: some thousand photos and a few hours of film."})
+	tenantBytes = entity.NewInt("tenant_file_bytes", 0, entity.Setting[int]{Unit: "bytes", Min: 0, Max: 1 << 60,
 		About: "refuses new uploads when the files of all people have this size; 0: only the disk or the bucket limits them. Uploads count when they end, so those that end at one moment can pass it."})
-	maxUploads = entity.NewCount("max_uploads", 50, entity.Setting[int]{Unit: "uploads", Least: 1, Most: 1000,
+	maxUploads = entity.NewInt("max_uploads", 50, entity.Setting[int]{Unit: "uploads", Min: 1, Max: 1000,
 		About: "bounds the uploads of one person that are not complete. 50: five albums."})
-	uploadLife = entity.NewSpan("upload_life", day, entity.Setting[time.Duration]{Least: time.Hour, Most: 7 * day,
+	uploadLife = entity.NewDuration("upload_life", day, entity.Setting[time.Duration]{Min: time.Hour, Max: 7 * day,
 		About: "is the time in which an upload has to be completed and sent; then it is deleted. 24 h: a phone may be offline for a day."})
-	onceLife = entity.NewSpan("once_life", 14*day, entity.Setting[time.Duration]{Least: time.Hour, Most: 90 * day,
+	onceLife = entity.NewDuration("once_life", 14*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
 		About: "is how long a picture that opens once waits for its recipients. 14 d, as in WhatsApp."})
 
 	// Scanned holds each file back until the tenant's scanner has accepted it.
-	Scanned = entity.NewSwitch("scanned", false, entity.Setting[bool]{Told: true,
+	Scanned = entity.NewBool("scanned", false, entity.Setting[bool]{ServerSet: true,
 		About: "says that the tenant has a scanner for files."})
 )
 
@@ -124,7 +124,7 @@ func parseRef(v entity.Viewer, ref string) (owner, id uint64) {
 }
 
 func refCipher(v entity.Viewer) cipher.Block {
-	c, err := aes.NewCipher(v.Seal("file refs"))
+	c, err := aes.NewCipher(v.KeyedHash("file refs"))
 	if err != nil {
 		panic(err) // Not possible: a seal has the length of a key.
 	}
@@ -134,7 +134,7 @@ func refCipher(v entity.Viewer) cipher.Block {
 // objectOf returns the name of the object to which a file is uploaded. It does not lead back to the owner,
 // because the files of others may use it longer.
 func objectOf(v entity.Viewer, ref string) string {
-	return hex.EncodeToString(v.Seal("file objects", ref)[:aes.BlockSize])
+	return hex.EncodeToString(v.KeyedHash("file objects", ref)[:aes.BlockSize])
 }
 
 // noFile is the answer for a file that does not exist, and for one that the caller may not know of.

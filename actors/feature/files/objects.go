@@ -80,13 +80,13 @@ func EverStored(registry *entity.Registry, rows entity.Reader, t entity.Tenant, 
 }
 
 // Undeleted returns the events of discarded objects that are still to be deleted: at most browsedAtOnce of each shelf.
-func Undeleted(registry *entity.Registry, rows entity.Reader, t entity.Tenant, policy *entity.Policy) (all []entity.Entry, err error) {
+func Undeleted(registry *entity.Registry, rows entity.Reader, t entity.Tenant, policy *entity.Policy) (all []entity.JournalEntry, err error) {
 	in := &inventory{registry: registry, rows: rows, policy: *policy}
 	for i := range shelfDigits {
 		shelf, full := entity.Name(t, shelfName(shelfDigits[i:])), len(all)+browsedAtOnce
 		err = errors.Join(err, in.browse(shelf, func(v *entity.View) {
 			for key := range discards.Scan(v, nil) {
-				if all = append(all, entity.Entry{Ref: shelf, Seq: key.Seq}); len(all) == full {
+				if all = append(all, entity.JournalEntry{Ref: shelf, Seq: key.Seq}); len(all) == full {
 					return
 				}
 			}

@@ -41,7 +41,7 @@ func put(tx *entity.Tx, id uint64, f *pb.OwnFile) {
 	switch end := endOf(tx, id, f); {
 	case end == f.Due:
 	case end == 0:
-		tx.CancelTold(key.AppendTo(nil), &pb.FileDueRequest{})
+		tx.CancelTimer(key.AppendTo(nil), &pb.FileDueRequest{})
 		f.Due = 0
 	default:
 		tx.TellAt(key.AppendTo(nil), time.UnixMilli(end), &pb.FileDueRequest{Id: id})
@@ -58,11 +58,11 @@ func endOf(tx *entity.Tx, id uint64, f *pb.OwnFile) int64 {
 	case f.Closing:
 		return cmp.Or(f.Due, tx.Now().Add(closeWait).UnixMilli())
 	case f.Uses == 0:
-		return tx.CaughtUp(f.At).Add(uploadLife.Of(tx)).UnixMilli()
+		return tx.CorrectedTime(f.At).Add(uploadLife.Of(tx)).UnixMilli()
 	case life == entity.Unlimited || f.Covers > 0 || avatar(tx) == refOf(tx, tx.Self().ID, id):
 		return 0
 	default:
-		return tx.CaughtUp(f.At).Add(life).UnixMilli()
+		return tx.CorrectedTime(f.At).Add(life).UnixMilli()
 	}
 }
 
@@ -105,7 +105,7 @@ func drop(tx *entity.Tx, id uint64, f *pb.OwnFile) {
 	discard(tx, id, f)
 	count(tx, f, nil)
 	user.Files.Delete(tx, key)
-	tx.CancelTold(key.AppendTo(nil), &pb.FileDueRequest{})
+	tx.CancelTimer(key.AppendTo(nil), &pb.FileDueRequest{})
 }
 
 // discard gives up the bytes of a file. An upload may have an object, too: the server may have stopped
@@ -124,7 +124,7 @@ func list(v *entity.View, req *pb.ListFilesRequest) (*pb.ListFilesResponse, erro
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	before, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	before, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
 	}

@@ -106,7 +106,7 @@ func finish(tx *entity.Tx, req *pb.FinishFileRequest) (*pb.FinishFileResponse, e
 
 // contentOf returns the name under which files with a SHA-256 are on their shelf.
 func contentOf(v entity.Viewer, hash []byte) string {
-	return hex.EncodeToString(v.Seal("file contents", string(hash))[:contentBytes])
+	return hex.EncodeToString(v.KeyedHash("file contents", string(hash))[:contentBytes])
 }
 
 // unfinished returns an upload for changes.

@@ -31,7 +31,7 @@ func closeAt(tx *entity.Tx, seq uint64, row *pb.Attached, when time.Time) {
 
 func endOnce(tx *entity.Tx, seq uint64) {
 	openings.DeleteAll(tx, pb.OpenedOnceBySeq(seq))
-	tx.CancelTold(pb.AttachedKey{Seq: seq}.AppendTo(nil), &pb.CloseOnceRequest{})
+	tx.CancelTimer(pb.AttachedKey{Seq: seq}.AppendTo(nil), &pb.CloseOnceRequest{})
 }
 
 // open emits no event: that would be a read receipt which nobody can turn off.

@@ -40,7 +40,7 @@ var Feature = entity.Feature{Name: "friends", Parts: []entity.Part{
 	entity.Query(listRequests),
 	entity.Verify(pb.Kind_USER, checkUser),
 	entity.Verify(pb.Kind_CONVERSATION, checkPair),
-}, Trial: entity.Trial{
+}, SimHints: entity.SimHints{
 	Values: map[string][]string{
 		"rule":    {"AT_ONCE", "CONFIRM", "CONFIRM", "CONFIRM", "CONFIRM", "ANSWER", "REVIEW", "NEVER"},
 		"answers": {"blue", " Blue"}, "answer": {"blue"}, "question": {"Which colour?"}, "text": {"", "hello"},
@@ -51,13 +51,13 @@ var Feature = entity.Feature{Name: "friends", Parts: []entity.Part{
 const day = 24 * time.Hour
 
 var (
-	maxFriends = entity.NewCount("max_friends", 3000, entity.Setting[int]{Unit: "people", Least: 1, Most: 5000,
+	maxFriends = entity.NewInt("max_friends", 3000, entity.Setting[int]{Unit: "people", Min: 1, Max: 5000,
 		About: "bounds the friends of a person. 3,000: as in Easemob and Tencent."})
-	maxAsked = entity.NewCount("max_friend_requests", 20, entity.Setting[int]{Unit: "requests", Least: 1, Most: 1000,
+	maxAsked = entity.NewInt("max_friend_requests", 20, entity.Setting[int]{Unit: "requests", Min: 1, Max: 1000,
 		About: "bounds the friend requests that a person can send within 24 hours. 20: more than anybody meets in a day."})
-	maxPending = entity.NewCount("max_friend_requests_pending", 100, entity.Setting[int]{Unit: "requests", Least: 1, Most: 1000,
+	maxPending = entity.NewInt("max_friend_requests_pending", 100, entity.Setting[int]{Unit: "requests", Min: 1, Max: 1000,
 		About: "bounds the friend requests of a person that nobody has answered."})
-	requestLife = entity.NewSpan("friend_request_life", 7*day, entity.Setting[time.Duration]{Least: time.Hour, Most: 366 * day,
+	requestLife = entity.NewDuration("friend_request_life", 7*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 366 * day,
 		About: "is how long a friend request can be answered. 7 d: who has not answered then does not want to."})
 )
 
@@ -83,7 +83,7 @@ func list(v *entity.View, req *pb.ListFriendsRequest) (*pb.ListFriendsResponse, 
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
 	}
@@ -96,7 +96,7 @@ func listRequests(v *entity.View, req *pb.ListFriendRequestsRequest) (*pb.ListFr
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
 	}

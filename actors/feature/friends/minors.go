@@ -21,7 +21,7 @@ func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 
 // review names the people of a page of the requests, and after the last one the friends.
 func review(tx *entity.Tx, req *pb.ReviewFriendsRequest) (*pb.ReviewFriendsResponse, error) {
-	after, limit, err := entity.Paging(tx, req.Cursor, reviewedAtOnce)
+	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewedAtOnce)
 	if err != nil {
 		return nil, err
 	}

@@ -135,7 +135,7 @@ func keep(tx *entity.Tx, other uint64, p *pb.PendingFriend) {
 func drop(tx *entity.Tx, other uint64) {
 	key := pb.PendingFriendKey{User: other}
 	pending.Delete(tx, key)
-	tx.CancelTold(key.AppendTo(nil), &pb.EndFriendRequest{})
+	tx.CancelTimer(key.AppendTo(nil), &pb.EndFriendRequest{})
 }
 
 // end deletes a request that has ended, or the attempts of yesterday. There is no event: devices

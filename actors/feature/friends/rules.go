@@ -157,8 +157,8 @@ const answerRounds = 5000
 
 // hashAnswer hashes the answer to one of the user's questions, with the key of the store.
 func hashAnswer(v entity.Viewer, at int64, question int, answer string) []byte {
-	salt := v.Seal("salt of an answer", v.Self().String(), strconv.FormatInt(at, 10), strconv.Itoa(question))
-	sealed := v.Seal("answer", string(salt), normalized(answer))
+	salt := v.KeyedHash("salt of an answer", v.Self().String(), strconv.FormatInt(at, 10), strconv.Itoa(question))
+	sealed := v.KeyedHash("answer", string(salt), normalized(answer))
 	hash, err := pbkdf2.Key(sha256.New, string(sealed), salt, answerRounds, sha256.Size)
 	if err != nil {
 		panic(err) // The arguments are constant.

@@ -44,7 +44,7 @@ func listCalendars(v *entity.View, _ *pb.ListCalendarsRequest) (*pb.ListCalendar
 
 // proof is the secret part of an address. With the time it also differs from one that a restored backup has lost, or an earlier user with this id had.
 func proof(v *entity.View, key pb.CalendarKey, row *pb.Calendar) [conversation.CalendarSecretBytes]byte {
-	return [conversation.CalendarSecretBytes]byte(v.Seal("calendar", entity.JoinCursor(v.Self().ID, key.Tribe, row.Opened, uint64(row.At))))
+	return [conversation.CalendarSecretBytes]byte(v.KeyedHash("calendar", entity.JoinCursor(v.Self().ID, key.Tribe, row.Opened, uint64(row.At))))
 }
 
 func closeCalendar(tx *entity.Tx, req *pb.CloseCalendarRequest) (*pb.CloseCalendarResponse, error) {
@@ -63,7 +63,7 @@ func dialogLeft(tx *entity.Tx, e *pb.DialogLeft) error {
 func endCalendar(tx *entity.Tx, tribe uint64) {
 	if key := (pb.CalendarKey{Tribe: tribe}); calendars.Has(tx, key) {
 		calendars.Delete(tx, key)
-		tx.EmitUnsigned(&pb.CalendarsChanged{})
+		tx.EmitAnonymous(&pb.CalendarsChanged{})
 	}
 }
 
@@ -86,7 +86,7 @@ func recognizing(tx *entity.Tx, req *pb.RecognizeDeviceRequest) error {
 func endCalendars(tx *entity.Tx) {
 	if len(user.LatestFirst(calendars.Scan(tx, nil))) > 0 {
 		calendars.DeleteAll(tx, nil)
-		tx.EmitUnsigned(&pb.CalendarsChanged{})
+		tx.EmitAnonymous(&pb.CalendarsChanged{})
 	}
 }
 

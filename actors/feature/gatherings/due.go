@@ -11,7 +11,7 @@ import (
 
 // A gathering has one timer. What is due follows from its rows and the time, so the timer may run early, late or twice.
 
-var attendanceLife = entity.NewSpan("attendance_life", 30*day, entity.Setting[time.Duration]{Least: time.Hour, Most: 90 * day,
+var attendanceLife = entity.NewDuration("attendance_life", 30*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
 	About: "is how long a tribe remembers who has answered for a gathering and where exactly it was, after its end. 30 d: enough to share pictures and costs."})
 
 // stageTimes returns when a date reaches each stage up to OVER. The first reminder comes a day before by the clocks, which can be 23 or 25 hours.
@@ -35,12 +35,12 @@ func (g gathering) timer() entity.Key { return pb.GatheringKey{Seq: g.seq}.Appen
 
 // soon leaves it to another Step to settle a gathering.
 func (g gathering) soon(tx *entity.Tx) {
-	tx.TellAtUnsigned(g.timer(), tx.Now(), &pb.TickGatheringRequest{Seq: g.seq})
+	tx.TellAtAnonymous(g.timer(), tx.Now(), &pb.TickGatheringRequest{Seq: g.seq})
 }
 
 func tick(tx *entity.Tx, req *pb.TickGatheringRequest) (*pb.TickGatheringResponse, error) {
 	if g, ok := load(tx, req.Seq); ok && conversation.MessageExists(tx, req.Seq) && g.settle(tx) {
-		tx.EmitUnsigned(&pb.GatheringChanged{Seq: g.seq})
+		tx.EmitAnonymous(&pb.GatheringChanged{Seq: g.seq})
 	}
 	return &pb.TickGatheringResponse{}, nil
 }
@@ -74,7 +74,7 @@ func (g gathering) settle(tx *entity.Tx) (turned bool) {
 	if conversation.OpenGatherings.Put(tx, pb.OpenGatheringKey{Seq: g.seq}, row); left == 0 {
 		next = tx.Soon()
 	}
-	tx.TellAtUnsigned(g.timer(), next, &pb.TickGatheringRequest{Seq: g.seq})
+	tx.TellAtAnonymous(g.timer(), next, &pb.TickGatheringRequest{Seq: g.seq})
 	return turned
 }
 
@@ -175,7 +175,7 @@ func tellPage(tx *entity.Tx, req *pb.TellGatheredRequest) (*pb.TellGatheredRespo
 	case req.Why == pb.PostNotice_RESCHEDULED:
 		tx.TellAt(walkOf(next), tx.Soon(), next)
 	case req.Unseat:
-		tx.TellAtUnsigned(walkOf(next), tx.Soon(), next)
+		tx.TellAtAnonymous(walkOf(next), tx.Soon(), next)
 	default: // Each of the others happens once to a date.
 		tx.Continue(next)
 	}

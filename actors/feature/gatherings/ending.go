@@ -153,7 +153,7 @@ func dropPage(tx *entity.Tx, req *pb.DropGatheringsRequest) (*pb.DropGatheringsR
 	if len(keys) < atOnce {
 		conversation.Gatherings.Delete(tx, pb.GatheringKey{Seq: g.seq})
 		tallies.DeleteAll(tx, pb.GatheringTallyBySeq(g.seq))
-		tx.CancelTold(g.timer(), &pb.TickGatheringRequest{})
+		tx.CancelTimer(g.timer(), &pb.TickGatheringRequest{})
 	}
 	tx.Continue(req)
 	return &pb.DropGatheringsResponse{}, nil

@@ -60,12 +60,12 @@ var Feature = entity.Feature{Name: "gatherings", Parts: []entity.Part{
 	entity.After(signedOut),
 	entity.Before(recognizing),
 	entity.After(dialogLeft),
-}, Trial: entity.Trial{
+}, SimHints: entity.SimHints{
 	Values: map[string][]string{
 		"title": {"Picnic"}, "area": {"", "881fb46741fffff"}, "seats": {"1", "2", "3"}, "guests": {"0", "0", "1"}, "date": {"0", "1", "2"},
 		"state": {"GOING", "GOING", "MAYBE"}, "code": {""}, "tribe_id": {"0"},
 	},
-	Mark: mark,
+	TextEntity: mark,
 }}
 
 // Limits in characters. The first two are those of Discord.
@@ -243,7 +243,7 @@ func (g gathering) announce(tx *entity.Tx) {
 		}
 	}
 	g.settle(tx)
-	tx.EmitUnsigned(&pb.GatheringChanged{Seq: g.seq})
+	tx.EmitAnonymous(&pb.GatheringChanged{Seq: g.seq})
 }
 
 func change(tx *entity.Tx, req *pb.ChangeGatheringRequest) (*pb.ChangeGatheringResponse, error) {
@@ -315,7 +315,7 @@ func move(tx *entity.Tx, req *pb.MoveGatheringRequest) (*pb.MoveGatheringRespons
 	case i > 0 && to.StartsAt <= g.Dates[i-1].StartsAt, i+1 < len(g.Dates) && to.StartsAt >= g.Dates[i+1].StartsAt:
 		return nil, entity.Errorf(entity.Invalid, "a date must stay between the dates before and after it")
 	}
-	if err := requireInTime(tx, to, tx.Happened(post), post.Body.(*pb.MessageSent).AutoDeleteSeconds); err != nil {
+	if err := requireInTime(tx, to, tx.EventTime(post), post.Body.(*pb.MessageSent).AutoDeleteSeconds); err != nil {
 		return nil, err
 	}
 	g.Dates[i] = to

@@ -33,7 +33,7 @@ func download(v *entity.View, req *pb.DownloadGatheringRequest) (*pb.DownloadGat
 			return nil, err
 		}
 		item := d.show(v, reader, post, 1)
-		if i > 0 && len(numbers)*entity.Weight(item) > entity.MaxPageBytes {
+		if i > 0 && len(numbers)*entity.EncodedSize(item) > entity.MaxPageBytes {
 			item.Description = "" // The reply has to fit into a frame.
 		}
 		add(file, item, "")

@@ -40,7 +40,7 @@ func people(v *entity.View, req *pb.GatheringPeopleRequest) (*pb.GatheringPeople
 	if !organises && state != pb.Attendance_GOING && state != pb.Attendance_MAYBE {
 		return nil, entity.Errorf(entity.Denied, "only the organiser can see who waits or does not come")
 	}
-	after, limit, err := entity.Paging(v, req.Cursor, min(cmp.Or(req.Limit, entity.MaxPeople), entity.MaxPeople))
+	after, limit, err := entity.ParsePage(v, req.Cursor, min(cmp.Or(req.Limit, entity.MaxPeople), entity.MaxPeople))
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +139,7 @@ func checkIn(tx *entity.Tx, req *pb.CheckInRequest) (*pb.CheckInResponse, error)
 // code returns what the holder of a ticket shows at the door. It is stored nowhere. After a restore somebody else can get the same ticket.
 func (d date) code(v entity.Viewer, ticket uint64, holder uint32) string {
 	number := strconv.FormatUint(ticket, 10)
-	proof := v.Seal("check-in", entity.JoinCursor(v.Self().ID, d.of.seq, uint64(d.number), ticket), conversation.Name(v, holder))
+	proof := v.KeyedHash("check-in", entity.JoinCursor(v.Self().ID, d.of.seq, uint64(d.number), ticket), conversation.Name(v, holder))
 	return number + "-" + base32.NewEncoding(codeAlphabet).EncodeToString(proof)[:codeLetters]
 }
 

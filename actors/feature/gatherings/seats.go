@@ -207,7 +207,7 @@ func (d date) signal(tx *entity.Tx, members ...uint32) {
 		}
 	}
 	if len(users) > 0 {
-		tx.SignalUnsigned(users, &pb.AttendanceChanged{Seq: d.of.seq})
+		tx.SignalAnonymous(users, &pb.AttendanceChanged{Seq: d.of.seq})
 	}
 }
 

@@ -97,7 +97,7 @@ func mayBeLed(v entity.Viewer, organiser string) bool {
 func list(v *entity.View, req *pb.ListGatheringsRequest) (*pb.ListGatheringsResponse, error) {
 	after, ok := entity.SplitCursor(req.Cursor, len(date{Gathering_Date: &pb.Gathering_Date{}}.position()))
 	if req.Cursor != "" && !ok {
-		return nil, entity.WrongCursor()
+		return nil, entity.InvalidCursor()
 	}
 	resp, reader := &pb.ListGatheringsResponse{}, conversation.NewReader(v, v.Caller())
 	if !conversation.HasPosts(v) || reader.Member() == nil && (req.Mine || !reader.CanVisit()) {
@@ -124,7 +124,7 @@ func list(v *entity.View, req *pb.ListGatheringsRequest) (*pb.ListGatheringsResp
 			break
 		}
 		item := d.show(v, reader, post, placesInList)
-		resp.Gatherings, bytes, after = append(resp.Gatherings, item), bytes+entity.Weight(item), d.position()
+		resp.Gatherings, bytes, after = append(resp.Gatherings, item), bytes+entity.EncodedSize(item), d.position()
 	}
 	return resp, nil
 }

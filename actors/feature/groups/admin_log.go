@@ -13,7 +13,7 @@ func adminLog(v *entity.View, req *pb.AdminLogRequest) (*pb.AdminLogResponse, er
 	if _, err := requireRight(v, pb.Right_SEE_LOG); err != nil {
 		return nil, err
 	}
-	before, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	before, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
 	}

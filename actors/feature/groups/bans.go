@@ -61,7 +61,7 @@ func remove(tx *entity.Tx, req *pb.RemoveRequest) (*pb.RemoveResponse, error) {
 		conversation.RemoveMember(tx, farewell(tx, &pb.MemberRemoved{UserId: req.UserId}), req.UserId)
 		reviewInvitations(tx, them)
 	} else if old == nil { // They may be reading what is public.
-		tx.SignalUnsigned([]uint64{banKey(tx, req.UserId).User}, &pb.AccessChanged{})
+		tx.SignalAnonymous([]uint64{banKey(tx, req.UserId).User}, &pb.AccessChanged{})
 	}
 	conversation.MarkExpelled(tx, req.UserId)
 	if req.DeleteMessages && them != nil {
@@ -93,7 +93,7 @@ func listBans(v *entity.View, req *pb.BansRequest) (*pb.BansResponse, error) {
 	if _, err := requireRight(v, pb.Right_BAN); err != nil {
 		return nil, err
 	}
-	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
 	}

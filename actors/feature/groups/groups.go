@@ -90,7 +90,7 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 	entity.After(audited[*pb.ProtectionChanged]),
 	entity.After(audited[*pb.ChannelChanged]),
 	entity.After(audited[*pb.AutoDeleteChanged]),
-}, Trial: entity.Trial{
+}, SimHints: entity.SimHints{
 	Values: map[string][]string{
 		"join_rule": {"OPEN", "OPEN", "OPEN", "INVITED", "BY_REQUEST"}, // Most groups are open, so that others join them.
 		"link":      {""}, "role_id": {"1", "2"}, "give": {"1", "2"}, "take": {"1", "2"}, "link_id": {"1", "2"}, "key": {"a", "b"},
@@ -102,13 +102,13 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 // number of members: a conversation above large_above reads only the row of the caller, and
 // long work is done in pages.
 var (
-	maxGroupMembers = entity.NewCount("max_group_members", 100_000, entity.Setting[int]{Unit: "members", Least: 2, Most: 100_000,
+	maxGroupMembers = entity.NewInt("max_group_members", 100_000, entity.Setting[int]{Unit: "members", Min: 2, Max: 100_000,
 		About: "bounds the number of people in a group. 100,000: we have measured groups up to this size."})
-	maxSubscribers = entity.NewCount("max_subscribers", 1_000_000, entity.Setting[int]{Unit: "members", Least: 2, Most: 10_000_000,
+	maxSubscribers = entity.NewInt("max_subscribers", 1_000_000, entity.Setting[int]{Unit: "members", Min: 2, Max: 10_000_000,
 		About: "bounds the number of people in a channel. 1,000,000: each person needs four small rows, and to dissolve such a channel takes 10,000 steps."})
-	subscribersShown = entity.NewCount("subscribers_shown", 200, entity.Setting[int]{Unit: "members", Least: 0, Most: 1000,
+	subscribersShown = entity.NewInt("subscribers_shown", 200, entity.Setting[int]{Unit: "members", Min: 0, Max: 1000,
 		About: "is the number of subscribers of a channel that its admins can list. 200, as in Telegram."})
-	maxAdmins = entity.NewCount("max_admins", 100, entity.Setting[int]{Unit: "members", Least: 1, Most: 500,
+	maxAdmins = entity.NewInt("max_admins", 100, entity.Setting[int]{Unit: "members", Min: 1, Max: 500,
 		About: "bounds the number of admins of a group or a channel, including the owner. 100: Easemob allows 99 in addition to the owner, and Telegram allows 50."})
 )
 

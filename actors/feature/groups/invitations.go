@@ -15,11 +15,11 @@ import (
 // has seen, declined or never received it.
 
 var (
-	invitationWindow = entity.NewSpan("invitation_window", 7*24*time.Hour, entity.Setting[time.Duration]{Least: time.Hour, Most: 365 * 24 * time.Hour,
+	invitationWindow = entity.NewDuration("invitation_window", 7*24*time.Hour, entity.Setting[time.Duration]{Min: time.Hour, Max: 365 * 24 * time.Hour,
 		About: "is the time in which an invitation to a group or a channel can be accepted. 7 d."})
-	maxInvitations = entity.NewCount("max_invitations", 1000, entity.Setting[int]{Unit: "people", Least: 0, Most: 5000,
+	maxInvitations = entity.NewInt("max_invitations", 1000, entity.Setting[int]{Unit: "people", Min: 0, Max: 5000,
 		About: "bounds the people who have an invitation to one group or channel that they have not answered. 1,000: enough for a club."})
-	maxReceived = entity.NewCount("max_invitations_received", 100, entity.Setting[int]{Unit: "invitations", Least: 0, Most: 1000,
+	maxReceived = entity.NewInt("max_invitations_received", 100, entity.Setting[int]{Unit: "invitations", Min: 0, Max: 1000,
 		About: "bounds the invitations that one person can have. More of them do not arrive. 100: nobody reads longer lists."})
 )
 
@@ -188,7 +188,7 @@ func endInvitation(tx *entity.Tx, user string) bool {
 		return false
 	}
 	invitedPeople.Delete(tx, key)
-	tx.CancelTold(key.AppendTo(nil), &pb.InvitationEndsRequest{})
+	tx.CancelTimer(key.AppendTo(nil), &pb.InvitationEndsRequest{})
 	tx.Tell(entity.User(tx.Self().Tenant, user), &pb.UninvitedRequest{ConversationId: tx.Self().ID})
 	return true
 }

@@ -92,7 +92,7 @@ func vouch(v *entity.View, req *pb.VouchRequest) (*pb.VouchResponse, error) {
 	case int(conversation.Of(v).Members) > most && !conversation.Can(v, me, pb.Right_APPROVE):
 		return nil, entity.Errorf(entity.Denied, "only admins can invite all members of a conversation with more than %d people", most)
 	}
-	after, limit, err := entity.Paging(v, req.Cursor, uint32(conversation.MaxInvites.Of(v)))
+	after, limit, err := entity.ParsePage(v, req.Cursor, uint32(conversation.MaxInvites.Of(v)))
 	if err != nil {
 		return nil, err
 	}

@@ -165,7 +165,7 @@ func listRequests(v *entity.View, req *pb.ListJoinRequestsRequest) (*pb.ListJoin
 	if err != nil {
 		return nil, err
 	}
-	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
 	}
@@ -249,7 +249,7 @@ func noteRequest(tx *entity.Tx, req *pb.NoteJoinRequestRequest) (*pb.NoteJoinReq
 		ownRequests.Put(tx, key, &pb.OwnJoinRequest{Until: req.Until})
 	case ownRequests.Has(tx, key):
 		ownRequests.Delete(tx, key)
-		tx.EmitUnsigned(&pb.JoinRequestEnded{ConversationId: req.ConversationId})
+		tx.EmitAnonymous(&pb.JoinRequestEnded{ConversationId: req.ConversationId})
 	}
 	return &pb.NoteJoinRequestResponse{}, nil
 }

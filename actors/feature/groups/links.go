@@ -89,7 +89,7 @@ func linkItem(v entity.Viewer, key pb.InviteLinkKey, row *pb.InviteLink, withTok
 // tokenOf includes the time, because a restored store gives out the same ids again.
 func tokenOf(v entity.Viewer, key pb.InviteLinkKey, row *pb.InviteLink) string {
 	id := strconv.FormatUint(uint64(key.Id), 10)
-	secret := v.Seal("link", v.Self().String(), id, strconv.FormatInt(row.At, 10))
+	secret := v.KeyedHash("link", v.Self().String(), id, strconv.FormatInt(row.At, 10))
 	return id + "-" + base64.RawURLEncoding.EncodeToString(secret[:secretBytes])
 }
 
@@ -128,7 +128,7 @@ func listLinks(v *entity.View, req *pb.ListInviteLinksRequest) (*pb.ListInviteLi
 	if err != nil {
 		return nil, err
 	}
-	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
 	}

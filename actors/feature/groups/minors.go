@@ -26,7 +26,7 @@ func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 
 // reviewJoined includes what the user has left, because they may come back.
 func reviewJoined(tx *entity.Tx, req *pb.ReviewJoinedRequest) (*pb.ReviewJoinedResponse, error) {
-	after, limit, err := entity.Paging(tx, req.Cursor, reviewedAtOnce)
+	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewedAtOnce)
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +47,7 @@ func reviewJoined(tx *entity.Tx, req *pb.ReviewJoinedRequest) (*pb.ReviewJoinedR
 // reviewAdded names who has added a minor, or some of those whom an adult has added or invited.
 // Whoever has taken part has chosen to stay.
 func reviewAdded(tx *entity.Tx, req *pb.ReviewAddedRequest) (*pb.ReviewAddedResponse, error) {
-	after, limit, err := entity.Paging(tx, req.Cursor, reviewedAtOnce)
+	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewedAtOnce)
 	subject, here := conversation.Member(tx, req.UserId)
 	if err != nil || subject == nil || conversation.Of(tx).GetType() == pb.Conversation_PAGE {
 		return &pb.ReviewAddedResponse{}, err

@@ -11,13 +11,13 @@ import (
 // A block does not end what is written in groups. So one person can add another to only a few each
 // day, and the other's entity knows which these are. An invitation has a text, so these are rationed, too.
 
-var maxAdded = entity.NewCount("max_added_per_day", 10, entity.Setting[int]{Unit: "groups", Least: 1, Most: 1_000_000,
-	In:    map[string]int{"bench": 1_000_000},
-	About: "bounds the groups and channels to which one person can add another in a day; further ones are invitations. All who are neither their friends nor their contacts can together add them to twice as many. 10: enough for a first day at work."})
+var maxAdded = entity.NewInt("max_added_per_day", 10, entity.Setting[int]{Unit: "groups", Min: 1, Max: 1_000_000,
+	Profiles: map[string]int{"bench": 1_000_000},
+	About:    "bounds the groups and channels to which one person can add another in a day; further ones are invitations. All who are neither their friends nor their contacts can together add them to twice as many. 10: enough for a first day at work."})
 
-var maxInvited = entity.NewCount("max_invitations_per_day", 200, entity.Setting[int]{Unit: "invitations", Least: 1, Most: 1_000_000,
-	In:    map[string]int{"bench": 1_000_000},
-	About: "bounds the invitations that somebody can send in a day to people whom they may not add; the call that exceeds it is the last one. 200: a club or a wedding."})
+var maxInvited = entity.NewInt("max_invitations_per_day", 200, entity.Setting[int]{Unit: "invitations", Min: 1, Max: 1_000_000,
+	Profiles: map[string]int{"bench": 1_000_000},
+	About:    "bounds the invitations that somebody can send in a day to people whom they may not add; the call that exceeds it is the last one. 200: a club or a wedding."})
 
 // addersAtOnce is how many people's rations all those have together whom the user has not chosen.
 const addersAtOnce = 2

@@ -70,9 +70,9 @@ func timeSanctions(tx *entity.Tx, key pb.BanKey) {
 		first = other
 	}
 	if first == 0 {
-		tx.CancelTold(key.AppendTo(nil), &pb.SanctionEndsRequest{})
+		tx.CancelTimer(key.AppendTo(nil), &pb.SanctionEndsRequest{})
 	} else {
-		tx.TellAtUnsigned(key.AppendTo(nil), time.UnixMilli(first), &pb.SanctionEndsRequest{User: key.User})
+		tx.TellAtAnonymous(key.AppendTo(nil), time.UnixMilli(first), &pb.SanctionEndsRequest{User: key.User})
 	}
 }
 

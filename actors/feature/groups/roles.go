@@ -148,7 +148,7 @@ func validateLine(text, what string, most int) error {
 func putRoles(tx *entity.Tx, info *pb.Conversation, what pb.AdminAct_What, role *pb.CustomRole) {
 	conversation.Audit(tx, &pb.AdminAct{What: what, Name: role.Name, Allows: role.Allows, Denies: role.Denies})
 	conversation.Info.Put(tx, info)
-	tx.EmitUnsigned(&pb.CustomRolesChanged{})
+	tx.EmitAnonymous(&pb.CustomRolesChanged{})
 	reviewInviters(tx)
 }
 

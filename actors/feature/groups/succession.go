@@ -21,7 +21,7 @@ const heirsAsked = 20
 func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	info := conversation.Of(tx)
 	if conversation.IsManaged(info) {
-		tx.CancelTold(pb.BanKey{User: req.User}.AppendTo(nil), &pb.SanctionEndsRequest{})
+		tx.CancelTimer(pb.BanKey{User: req.User}.AppendTo(nil), &pb.SanctionEndsRequest{})
 	}
 	erased, _ := conversation.Members.Get(tx, pb.MemberKey{User: req.User})
 	if _, here := conversation.Member(tx, erased.GetUserId()); !here || info.GetType() == pb.Conversation_DIRECT {

@@ -35,7 +35,7 @@ func invite(tx *entity.Tx, req *pb.InviteGuardianRequest) (*pb.InviteGuardianRes
 	if renews {
 		expires = max(tx.Now().Add(codeLife).UnixMilli(), expires+1)
 	}
-	code := spell(binary.BigEndian.Uint64(tx.Seal("guardian code", me.User, strconv.FormatInt(expires, 10))))
+	code := spell(binary.BigEndian.Uint64(tx.KeyedHash("guardian code", me.User, strconv.FormatInt(expires, 10))))
 	if renews {
 		ownCode.Put(tx, &pb.OwnGuardianCode{ExpiresAt: expires})
 		user.AddDataLocation(tx, entity.Name(me.Tenant, code))

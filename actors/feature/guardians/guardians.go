@@ -33,7 +33,7 @@ var Feature = entity.Feature{Name: "guardians", Parts: []entity.Part{
 	entity.After(posed),
 	entity.After(erased),
 	entity.Before(relativeErased),
-}, Trial: entity.Trial{
+}, SimHints: entity.SimHints{
 	Values: map[string][]string{"purposes": {"contacts"}},
 }}
 

@@ -39,14 +39,14 @@ var Feature = entity.Feature{Name: "live", Parts: []entity.Part{
 	entity.After(withdrawn),
 	entity.After(signedOut),
 	entity.After(recallsAll[*pb.UserRestricted]),
-}, Trial: entity.Trial{
+}, SimHints: entity.SimHints{
 	Values: map[string][]string{"seconds": {"60", "900"}, "near_m": {"0", "500"}},
 }}
 
 var (
-	offered = entity.NewSwitch("live_locations", true, entity.Setting[bool]{
+	offered = entity.NewBool("live_locations", true, entity.Setting[bool]{
 		About: "lets people show the members of a conversation where they are, for a time that they choose."})
-	longest = entity.NewSpan("live_longest", 24*time.Hour, entity.Setting[time.Duration]{Least: 15 * time.Minute, Most: 24 * time.Hour,
+	longest = entity.NewDuration("live_longest", 24*time.Hour, entity.Setting[time.Duration]{Min: 15 * time.Minute, Max: 24 * time.Hour,
 		About: "bounds how long a live location lasts. 24 h: what somebody has forgotten must end by itself."})
 
 	purpose = entity.NewPurpose("live_location", 1, "to show the members of a conversation where you are, for as long as you choose", offered)
@@ -145,7 +145,7 @@ func (s share) timer() entity.Key { return entity.Key(nil).U64(s.Seq) }
 // end deletes the point. It emits no event: in the hook of a removal, the removed member would get it after their last one.
 func (s share) end(tx *entity.Tx) {
 	shares.Delete(tx, s.LiveShareKey)
-	tx.CancelTold(s.timer(), &pb.EndLiveRequest{})
+	tx.CancelTimer(s.timer(), &pb.EndLiveRequest{})
 	tx.Tell(entity.User(tx.Self().Tenant, conversation.Name(tx, s.Member)), &pb.NoteLiveRequest{ConversationId: tx.Self().ID, Seq: s.Seq})
 	var readers []uint64
 	for key, m := range conversation.CurrentMembers.Scan(tx, nil) {
@@ -153,7 +153,7 @@ func (s share) end(tx *entity.Tx) {
 			readers = append(readers, key.User)
 		}
 	}
-	tx.SignalUnsigned(readers, &pb.LiveEnded{Seq: s.Seq}) // It may be the sender's guardian who has ended it.
+	tx.SignalAnonymous(readers, &pb.LiveEnded{Seq: s.Seq}) // It may be the sender's guardian who has ended it.
 }
 
 func endIf(tx *entity.Tx, ends func(share) bool) {

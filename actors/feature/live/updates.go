@@ -180,7 +180,7 @@ func now(v *entity.View, _ *pb.LiveNowRequest) (*pb.LiveNowResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	resp, reach := &pb.LiveNowResponse{}, v.Reach(v.Caller())
+	resp, reach := &pb.LiveNowResponse{}, v.ReadScope(v.Caller())
 	for _, s := range all(v) {
 		if s.over(v) || !reach.Allows(s.Seq) && s.Member != me.Number { // They may have deleted their message for themselves.
 			continue

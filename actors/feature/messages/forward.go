@@ -11,12 +11,12 @@ import (
 	"kith/actors/user"
 )
 
-var maxForwards = entity.NewCount("max_forwards", 100, entity.Setting[int]{Unit: "messages", Least: 1, Most: 100,
+var maxForwards = entity.NewInt("max_forwards", 100, entity.Setting[int]{Unit: "messages", Min: 1, Max: 100,
 	About: "bounds the number of messages that one request can forward. 100, as in Telegram."})
 
-var maxForwarded = entity.NewCount("max_forwards_per_day", 2000, entity.Setting[int]{Unit: "messages", Least: 1, Most: 1_000_000,
-	In:    map[string]int{"bench": 1_000_000},
-	About: "bounds the copies that somebody makes in a day by forwarding; the call that exceeds it is the last one. They can all have to be revoked at once. 2,000: a hundred messages to twenty chats."})
+var maxForwarded = entity.NewInt("max_forwards_per_day", 2000, entity.Setting[int]{Unit: "messages", Min: 1, Max: 1_000_000,
+	Profiles: map[string]int{"bench": 1_000_000},
+	About:    "bounds the copies that somebody makes in a day by forwarding; the call that exceeds it is the last one. They can all have to be revoked at once. 2,000: a hundred messages to twenty chats."})
 
 // A forwarded message is a copy of what the sender sees, with the author and time of the
 // original. The readers of the copy may not be members of the conversation of the original.
@@ -145,7 +145,7 @@ func lend(v entity.Viewer, req *pb.LendRequest) (*pb.LendResponse, error) {
 	case len(req.Seqs) > most:
 		return nil, entity.Errorf(entity.TooLarge, "at most %d messages can be forwarded at a time", most)
 	}
-	lent, reach, files := &pb.LendResponse{}, v.Reach(v.Caller()), 0
+	lent, reach, files := &pb.LendResponse{}, v.ReadScope(v.Caller()), 0
 	for _, seq := range req.Seqs {
 		message, err := copyOf(v, seq, reach)
 		if err != nil {
@@ -165,7 +165,7 @@ func lend(v entity.Viewer, req *pb.LendRequest) (*pb.LendResponse, error) {
 // copyOf returns a message as the caller forwards it. If the message is itself a copy, only
 // the conversation of the original can count how often the caller has forwarded it.
 // forwardTaken enforces the limit there.
-func copyOf(v entity.Viewer, seq uint64, reach entity.Reach) (*pb.ForwardedMessage, error) {
+func copyOf(v entity.Viewer, seq uint64, reach entity.ReadScope) (*pb.ForwardedMessage, error) {
 	message, sent, err := conversation.MessageWithin(v, seq, reach)
 	if err != nil {
 		return nil, err
@@ -342,7 +342,7 @@ func disownPage(tx *entity.Tx, req *pb.DisownPageRequest) (*pb.DisownPageRespons
 	var found []*pb.ForwardedCopy
 	looked := 0
 	for key, row := range copies.ScanAfter(tx, nil, pb.ForwardedCopiesKey{Seq: req.Seq, User: req.User}) {
-		if theirs, _ := tx.Authored(req.Member, key.Seq, key.Seq, 1); theirs != nil {
+		if theirs, _ := tx.MessagesBy(req.Member, key.Seq, key.Seq, 1); theirs != nil {
 			found = append(found, row.Copies...)
 			if conversation.EraseMessages.Of(tx) {
 				copies.Delete(tx, key) // Otherwise revoking the message would take them back again.

@@ -48,7 +48,7 @@ func history(v *entity.View, req *pb.HistoryRequest) (*pb.HistoryResponse, error
 // the caller may see, or 0 if there is none. The time is in Unix milliseconds. After a page of hidden
 // messages it returns the last of those.
 func firstSince(v *entity.View, at int64) (seq uint64) {
-	reach, from, left := v.Reach(v.Caller()), v.FirstSince(at), conversation.HistoryPage.Of(v)
+	reach, from, left := v.ReadScope(v.Caller()), v.FirstSince(at), conversation.HistoryPage.Of(v)
 	for _, in := range reach.Intervals {
 		if in.Through != 0 && in.Through < from {
 			continue
@@ -72,7 +72,7 @@ func firstSince(v *entity.View, at int64) (seq uint64) {
 // before reads backwards, beginning below seq. It reads only the intervals that the caller may
 // read, so the rest of the log costs nothing.
 func before(v *entity.View, seq uint64, limit, bytes int) ([]*pb.Event, bool) {
-	p := page{view: v, reach: v.Reach(v.Caller()), limit: limit, bytes: bytes}
+	p := page{view: v, reach: v.ReadScope(v.Caller()), limit: limit, bytes: bytes}
 	seq = min(max(seq, 1), v.Head().Seq+1)
 	above := uint64(0) // The start of the interval above, or 0 if there is none.
 	for _, in := range slices.Backward(p.reach.Intervals) {
@@ -101,7 +101,7 @@ func before(v *entity.View, seq uint64, limit, bytes int) ([]*pb.Event, bool) {
 // after reads forwards, beginning above seq, in the same way. It does not show the caller
 // whether the log continues after their last interval.
 func after(v *entity.View, seq uint64, limit, bytes int) ([]*pb.Event, bool) {
-	p := page{view: v, reach: v.Reach(v.Caller()), limit: limit, bytes: bytes}
+	p := page{view: v, reach: v.ReadScope(v.Caller()), limit: limit, bytes: bytes}
 	seq = min(seq, v.Head().Seq)
 	for _, in := range p.reach.Intervals {
 		if in.Through != 0 && in.Through <= seq {
@@ -121,7 +121,7 @@ func after(v *entity.View, seq uint64, limit, bytes int) ([]*pb.Event, bool) {
 // A page collects the events that the caller may see, in the order in which they are read.
 type page struct {
 	view  *entity.View
-	reach entity.Reach
+	reach entity.ReadScope
 	limit int // number of messages that may still be read, including those not shown
 	bytes int // number of bytes that may still be added
 
@@ -142,7 +142,7 @@ func (p *page) add(e *entity.Event) bool {
 		return true
 	}
 	wire := seen.Wire()
-	if p.bytes -= entity.Weight(wire); p.bytes < 0 && len(p.events) > 0 {
+	if p.bytes -= entity.EncodedSize(wire); p.bytes < 0 && len(p.events) > 0 {
 		p.more = true
 		return false
 	}

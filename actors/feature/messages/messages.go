@@ -37,7 +37,7 @@ var Feature = entity.Feature{Name: "messages", Parts: []entity.Part{
 	entity.After(revoked),
 	entity.After(expired),
 	entity.After(narrowed),
-}, Trial: entity.Trial{Values: map[string][]string{"reason": {""}, "auto_delete_seconds": {"0"}}}}
+}, SimHints: entity.SimHints{Values: map[string][]string{"reason": {""}, "auto_delete_seconds": {"0"}}}}
 
 func send(tx *entity.Tx, req *pb.SendRequest) (*pb.SendResponse, error) {
 	if _, err := conversation.RequireTimedSender(tx, req.AutoDeleteSeconds); err != nil {
@@ -165,7 +165,7 @@ func deleteForMe(tx *entity.Tx, req *pb.DeleteRequest) (*pb.DeleteResponse, erro
 	case len(req.Seqs) > most:
 		return nil, entity.Errorf(entity.TooLarge, "at most %d messages can be deleted at a time", most)
 	}
-	readable := entity.Reach{Intervals: reader.Readable}
+	readable := entity.ReadScope{Intervals: reader.Readable}
 	deleted := &pb.DialogHidRequest{ConversationId: req.ConversationId}
 	for _, seq := range req.Seqs {
 		_, sent, err := conversation.MessageWithin(tx, seq, readable)
@@ -179,7 +179,7 @@ func deleteForMe(tx *entity.Tx, req *pb.DeleteRequest) (*pb.DeleteResponse, erro
 		if gone && !sent.Revoked { // Everybody has deleted it. Other features need the event to delete their rows about it.
 			conversation.MarkDeletedByAll(tx, seq)
 			tx.Rewrite(seq, &pb.MessageSent{Revoked: true})
-			tx.EmitUnsigned(&pb.MessageRevoked{Seq: seq})
+			tx.EmitAnonymous(&pb.MessageRevoked{Seq: seq})
 		}
 	}
 	if len(deleted.Seqs) > 0 {
@@ -218,7 +218,7 @@ func within(tx *entity.Tx, message *entity.Event, window time.Duration, done str
 		return nil
 	case window == 0:
 		return entity.Errorf(entity.Expired, "messages cannot be %s here", done)
-	case tx.Now().Sub(tx.Happened(message)) > window:
+	case tx.Now().Sub(tx.EventTime(message)) > window:
 		return entity.Errorf(entity.Expired, "a message can be %s for %s after it was sent", done, conversation.FormatDuration(window))
 	}
 	return nil

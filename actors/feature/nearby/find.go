@@ -11,7 +11,7 @@ import (
 	"kith/geo"
 )
 
-var maxFound = entity.NewCount("nearby_people", 200, entity.Setting[int]{Unit: "people", Least: 1, Most: 500,
+var maxFound = entity.NewInt("nearby_people", 200, entity.Setting[int]{Unit: "people", Min: 1, Max: 500,
 	About: "bounds the list of people nearby. 200: nobody reads more."})
 
 const (
@@ -81,7 +81,7 @@ func find(v *entity.View, req *pb.FindNearbyRequest) (*pb.FindNearbyResponse, er
 	if err := cmp.Or(user.RequireSelf(v), requireAllowed(v)); err != nil {
 		return nil, err
 	}
-	skip, limit, err := entity.Paging(v, req.Cursor, pageSize)
+	skip, limit, err := entity.ParsePage(v, req.Cursor, pageSize)
 	row, most := now(v), maxFound.Of(v)
 	switch {
 	case err != nil:

@@ -23,7 +23,7 @@ const (
 )
 
 var (
-	maxAdded = entity.NewCount("interests_per_day", 2*maxTags, entity.Setting[int]{Unit: "tags", Least: maxTags, Most: 1000,
+	maxAdded = entity.NewInt("interests_per_day", 2*maxTags, entity.Setting[int]{Unit: "tags", Min: maxTags, Max: 1000,
 		About: "bounds the interests that somebody can add in a day, and so how many of those of people nearby one account can guess."})
 
 	matching = entity.NewPurpose("interests", 1, "to show you and people nearby which interests you share", offered)

@@ -41,17 +41,17 @@ var Feature = entity.Feature{Name: "nearby", Parts: []entity.Part{
 	entity.Query(getInterests),
 	entity.After(matchingWithdrawn),
 	entity.After(tooYoungToMatch),
-}, Trial: entity.Trial{
+}, SimHints: entity.SimHints{
 	Values: map[string][]string{"cell": {"881fb4675bfffff", "8808ed351bfffff"}, "minutes": {"0", "5"}},
 }}
 
 var (
-	offered = entity.NewSwitch("nearby", false, entity.Setting[bool]{
-		In:    map[string]bool{"kaliu": true, "chatters": true, "dev": true, "bench": true},
-		About: "lets adults show themselves to people nearby, who then know in which area they are."})
-	longest = entity.NewSpan("nearby_longest", 24*time.Hour, entity.Setting[time.Duration]{Least: 30 * time.Minute, Most: 24 * time.Hour,
+	offered = entity.NewBool("nearby", false, entity.Setting[bool]{
+		Profiles: map[string]bool{"kaliu": true, "chatters": true, "dev": true, "bench": true},
+		About:    "lets adults show themselves to people nearby, who then know in which area they are."})
+	longest = entity.NewDuration("nearby_longest", 24*time.Hour, entity.Setting[time.Duration]{Min: 30 * time.Minute, Max: 24 * time.Hour,
 		About: "bounds how long somebody is shown to people nearby before they have to ask for it again. 24 h: the areas of home and work together say much about who somebody is."})
-	maxShows = entity.NewCount("nearby_shows_per_day", 24, entity.Setting[int]{Unit: "times", Least: 1, Most: 1000,
+	maxShows = entity.NewInt("nearby_shows_per_day", 24, entity.Setting[int]{Unit: "times", Min: 1, Max: 1000,
 		About: "bounds how often somebody can show themselves to people nearby, and so from how many places one account looks around."})
 
 	purpose = entity.NewPurpose("nearby", 1, "to show people nearby in which area you are, for as long as you choose", offered)
@@ -235,7 +235,7 @@ func end(tx *entity.Tx) {
 	if row, ok := shown.Get(tx); ok {
 		tellDistrict(tx, row.Area, "")
 		shown.Delete(tx)
-		tx.CancelTold(nil, &pb.SettleNearbyRequest{})
+		tx.CancelTimer(nil, &pb.SettleNearbyRequest{})
 		tx.Emit(&pb.NearbyChanged{})
 	}
 }

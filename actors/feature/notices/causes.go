@@ -30,7 +30,7 @@ func newCause(tx *entity.Tx, req *pb.NotifyOfPostRequest, by string) *pb.PostNot
 // because it outlasts the erasure of that person. If two have the same, a block of one withdraws the notices of both.
 func markOf(tx *entity.Tx, person string) uint32 {
 	account, _ := user.Accounts.Get(tx)
-	return 1 + uint32(binary.BigEndian.Uint16(tx.Seal("cause of a notice", account.GetUserId(), person)))
+	return 1 + uint32(binary.BigEndian.Uint16(tx.KeyedHash("cause of a notice", account.GetUserId(), person)))
 }
 
 // add gives a notice one more cause. Without room it takes the place of the oldest one of the same person, so that their flood

@@ -22,7 +22,7 @@ var Feature = entity.Feature{Name: "notices", Parts: []entity.Part{
 	entity.After(blocked),
 }}
 
-var _ = entity.NewSpan("activity_life", 30*24*time.Hour, entity.Setting[time.Duration]{Least: time.Hour, Most: 365 * 24 * time.Hour,
+var _ = entity.NewDuration("activity_life", 30*24*time.Hour, entity.Setting[time.Duration]{Min: time.Hour, Max: 365 * 24 * time.Hour,
 	About: "is how long people find a notice that somebody has answered or mentioned them at a post. 30 d."})
 
 const (
@@ -100,7 +100,7 @@ func emit(tx *entity.Tx, changed *pb.PostNotice) {
 			event.Unread++
 		}
 	}
-	tx.EmitUnsigned(event)
+	tx.EmitAnonymous(event)
 }
 
 // shown returns a notice as clients get it.

@@ -8,9 +8,9 @@ import (
 )
 
 var (
-	maxFollowers = entity.NewCount("max_followers", 5_000_000, entity.Setting[int]{Unit: "people", Least: 1, Most: 10_000_000,
+	maxFollowers = entity.NewInt("max_followers", 5_000_000, entity.Setting[int]{Unit: "people", Min: 1, Max: 10_000_000,
 		About: "bounds the followers of one person. 5,000,000: each of them needs a few small rows, and a post is one row for all of them."})
-	maxRequests = entity.NewCount("max_follow_requests", 1000, entity.Setting[int]{Unit: "people", Least: 0, Most: 5000,
+	maxRequests = entity.NewInt("max_follow_requests", 1000, entity.Setting[int]{Unit: "people", Min: 0, Max: 5000,
 		About: "bounds the people who wait for one person to let them follow. More of their requests do not arrive. 1,000: nobody reads longer lists."})
 )
 

@@ -31,7 +31,7 @@ func ownPage(tx *entity.Tx) (page entity.Ref, has bool) {
 
 // reviewFollowers runs on the page. It names some of those who ask, and after the last one the followers.
 func reviewFollowers(tx *entity.Tx, req *pb.ReviewFollowersRequest) (*pb.ReviewFollowersResponse, error) {
-	after, limit, err := entity.Paging(tx, req.Cursor, reviewedAtOnce)
+	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewedAtOnce)
 	owner := conversation.Of(tx).GetPageOf()
 	if err != nil || owner == "" {
 		return &pb.ReviewFollowersResponse{}, err
@@ -53,7 +53,7 @@ func reviewFollowers(tx *entity.Tx, req *pb.ReviewFollowersRequest) (*pb.ReviewF
 
 // reviewFollowed names some of the people whom the user follows.
 func reviewFollowed(tx *entity.Tx, req *pb.ReviewFollowedRequest) (*pb.ReviewFollowedResponse, error) {
-	after, limit, err := entity.Paging(tx, req.Cursor, reviewedAtOnce)
+	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewedAtOnce)
 	if err != nil {
 		return nil, err
 	}

@@ -73,7 +73,7 @@ func create(tx *entity.Tx, owner string) error {
 
 // requests lists the people who want to follow the caller.
 func requests(v *entity.View, req *pb.ListFollowRequestsRequest) (*pb.ListFollowRequestsResponse, error) {
-	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
 	}
@@ -103,7 +103,7 @@ func followers(v *entity.View, req *pb.ListFollowersRequest) (*pb.ListFollowersR
 			return nil, hidden()
 		}
 	}
-	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
 	}
@@ -126,7 +126,7 @@ func followed(v *entity.View, req *pb.ListFollowedRequest) (*pb.ListFollowedResp
 	if !user.May(v, who, pb.Act_SEE_FOLLOWS).Allowed {
 		return nil, hidden()
 	}
-	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
 	}

@@ -21,7 +21,7 @@ var Feature = entity.Feature{Name: "people", Parts: []entity.Part{
 	entity.Query(acquainted),
 	entity.Query(spent),
 	entity.Command(spend),
-}, Trial: entity.Trial{
+}, SimHints: entity.SimHints{
 	Values: map[string][]string{"as": {"AUDIENCE_UNSPECIFIED"}}, // It excludes user_id.
 }}
 

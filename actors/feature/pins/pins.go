@@ -19,7 +19,7 @@ var Feature = entity.Feature{Name: "pins", Parts: []entity.Part{
 	entity.After(expired),
 }}
 
-var maxPins = entity.NewCount("max_pins", 100, entity.Setting[int]{Unit: "messages", Least: 1, Most: 200,
+var maxPins = entity.NewInt("max_pins", 100, entity.Setting[int]{Unit: "messages", Min: 1, Max: 200,
 	About: "bounds the pinned messages of a conversation. 100: they are listed whole."})
 
 func pin(tx *entity.Tx, req *pb.PinRequest) (*pb.PinResponse, error) {
@@ -87,7 +87,7 @@ func list(v *entity.View, req *pb.ListPinsRequest) (*pb.ListPinsResponse, error)
 			seqs, rows[key.Seq] = append(seqs, key.Seq), p
 		}
 	}
-	reach, bytes := v.Reach(v.Caller()), 0
+	reach, bytes := v.ReadScope(v.Caller()), 0
 	resp := &pb.ListPinsResponse{}
 	for _, seq := range slices.Backward(seqs) {
 		if !reach.Allows(seq) || !reach.Covers(rows[seq].Seq) {
@@ -101,7 +101,7 @@ func list(v *entity.View, req *pb.ListPinsRequest) (*pb.ListPinsResponse, error)
 		if conversation.SeesMembers(v, me) && !conversation.HasPerReaderVisibility(v) { // As in the event.
 			item.By = conversation.Name(v, rows[seq].By)
 		}
-		if bytes += entity.Weight(item); bytes > entity.MaxPageBytes && len(resp.Pins) > 0 {
+		if bytes += entity.EncodedSize(item); bytes > entity.MaxPageBytes && len(resp.Pins) > 0 {
 			resp.More = true
 			break
 		}

@@ -73,10 +73,10 @@ func requireReader(v *entity.View) error {
 	return err
 }
 
-// paging is entity.Paging for a cursor with two numbers.
+// paging is entity.ParsePage for a cursor with two numbers.
 func paging(v *entity.View, req *pb.AroundPlacesRequest) (last pb.DistrictPlaceKey, limit int, err error) {
 	first, second, _ := strings.Cut(req.Cursor, ".")
-	rank, limit, err := entity.Paging(v, first, min(cmp.Or(req.Limit, pageSize), pageSize))
-	id, _, err2 := entity.Paging(v, second, 0)
+	rank, limit, err := entity.ParsePage(v, first, min(cmp.Or(req.Limit, pageSize), pageSize))
+	id, _, err2 := entity.ParsePage(v, second, 0)
 	return pb.DistrictPlaceKey{Rank: uint32(rank), Conversation: id}, limit, cmp.Or(err, err2)
 }

@@ -9,7 +9,7 @@ import (
 	"kith/actors/user"
 )
 
-var maxOwn = entity.NewCount("places_per_person", 5, entity.Setting[int]{Unit: "conversations", Least: 1, Most: 200,
+var maxOwn = entity.NewInt("places_per_person", 5, entity.Setting[int]{Unit: "conversations", Min: 1, Max: 200,
 	About: "bounds the groups and channels that one person has on the map at a time. 5: more are usually advertising."})
 
 // Only tells from the conversations change these rows, so in the end they agree.

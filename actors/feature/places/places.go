@@ -46,9 +46,9 @@ var Feature = entity.Feature{Name: "places", Parts: []entity.Part{
 	entity.After(ageChanged),
 }}
 
-var offered = entity.NewSwitch("places", false, entity.Setting[bool]{
-	In:    map[string]bool{"kaliu": true, "chatters": true, "dev": true, "bench": true},
-	About: "lets admins put open groups and channels on the map, where all adults can find them. The web client shows the map only if nearby is true, too."})
+var offered = entity.NewBool("places", false, entity.Setting[bool]{
+	Profiles: map[string]bool{"kaliu": true, "chatters": true, "dev": true, "bench": true},
+	About:    "lets admins put open groups and channels on the map, where all adults can find them. The web client shows the map only if nearby is true, too."})
 
 const (
 	// furthest bounds how far ahead the end of a place can be. A later time is a mistake, such as microseconds.
@@ -84,7 +84,7 @@ func put(tx *entity.Tx, req *pb.PutPlaceRequest) (*pb.PutPlaceResponse, error) {
 	}
 	if old, _ := placed.Get(tx); !proto.Equal(old, row) {
 		keep(tx, row)
-		tx.EmitUnsigned(&pb.PlaceChanged{})
+		tx.EmitAnonymous(&pb.PlaceChanged{})
 	}
 	return &pb.PutPlaceResponse{}, nil
 }
@@ -184,7 +184,7 @@ func review(tx *entity.Tx, unfit uint64) {
 
 func announce(tx *entity.Tx) {
 	if info := conversation.Of(tx); info.GetMembers() > 0 && info.DissolvedAt == 0 {
-		tx.EmitUnsigned(&pb.PlaceChanged{})
+		tx.EmitAnonymous(&pb.PlaceChanged{})
 	}
 }
 
@@ -205,11 +205,11 @@ func keep(tx *entity.Tx, row *pb.Placed) {
 		placed.Put(tx, row)
 	}
 	switch {
-	case tx.Told() && row.GetUntil() == old.GetUntil(): // A timer names its caller, and that of a tell may have been erased.
+	case tx.IsTell() && row.GetUntil() == old.GetUntil(): // A timer names its caller, and that of a tell may have been erased.
 	case row.GetUntil() != 0:
 		tx.TellAt(nil, time.UnixMilli(row.Until), &pb.SettlePlaceRequest{})
 	case old.GetUntil() != 0:
-		tx.CancelTold(nil, &pb.SettlePlaceRequest{})
+		tx.CancelTimer(nil, &pb.SettlePlaceRequest{})
 	}
 }
 
@@ -240,7 +240,7 @@ func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if row, ok := placed.Get(tx); ok && userOf(tx, row).ID == req.User {
 		tellDistrict(tx, row, true)
 		placed.Delete(tx)
-		tx.CancelTold(nil, &pb.SettlePlaceRequest{})
+		tx.CancelTimer(nil, &pb.SettlePlaceRequest{})
 		tx.Continue(&pb.SettlePlaceRequest{Gone: true})
 	}
 	return nil

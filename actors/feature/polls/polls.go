@@ -25,10 +25,10 @@ var Feature = entity.Feature{Name: "polls", Parts: []entity.Part{
 	entity.After(revoked),
 	entity.After(expired),
 	entity.Verify(pb.Kind_CONVERSATION, check),
-}, Trial: entity.Trial{
-	Values:   map[string][]string{"question": {"where?"}, "options": {"1", "2"}, "option": {"1", "2"}, "auto_delete_seconds": {"0"}},
-	Mark:     conversation.PollEntityType,
-	Together: []string{"Polls.Create", "Polls.Vote"},
+}, SimHints: entity.SimHints{
+	Values:     map[string][]string{"question": {"where?"}, "options": {"1", "2"}, "option": {"1", "2"}, "auto_delete_seconds": {"0"}},
+	TextEntity: conversation.PollEntityType,
+	Sequence:   []string{"Polls.Create", "Polls.Vote"},
 }}
 
 // The limits of a poll are those of Telegram. Texts are measured in code points.
@@ -175,7 +175,7 @@ func vote(tx *entity.Tx, req *pb.PollVoteRequest) (*pb.PollVoteResponse, error) 
 		votes.Put(tx, key, &pb.PollVote{Options: chosen})
 		conversation.RecordResponse(tx, req.Seq)
 	}
-	tally.Seq = tx.EmitUnsigned(&pb.PollVoted{Seq: req.Seq})
+	tally.Seq = tx.EmitAnonymous(&pb.PollVoted{Seq: req.Seq})
 	tallies.Put(tx, pb.PollTallyKey{Seq: req.Seq}, tally)
 	return &pb.PollVoteResponse{Seq: tally.Seq}, nil
 }
@@ -230,7 +230,7 @@ func closeNow(tx *entity.Tx, req *pb.ClosePollRequest) (*pb.ClosePollResponse, e
 		return &pb.ClosePollResponse{}, nil // Nothing changes, so there is no event.
 	}
 	if poll.ClosesAt != 0 {
-		tx.CancelTold(timer(req.Seq), &pb.PollTimeOutRequest{})
+		tx.CancelTimer(timer(req.Seq), &pb.PollTimeOutRequest{})
 	}
 	tally.Result.Closed, tally.Seq = true, tx.Emit(&pb.PollClosed{Seq: req.Seq})
 	tallies.Put(tx, pb.PollTallyKey{Seq: req.Seq}, tally)
@@ -248,7 +248,7 @@ func timeOut(tx *entity.Tx, req *pb.PollTimeOutRequest) (*pb.PollTimeOutResponse
 		tx.TellAt(timer(req.Seq), time.UnixMilli(poll.ClosesAt), req) // The timer ran too early.
 		return &pb.PollTimeOutResponse{}, nil
 	}
-	tally.Result.Closed, tally.Seq = true, tx.EmitUnsigned(&pb.PollClosed{Seq: req.Seq})
+	tally.Result.Closed, tally.Seq = true, tx.EmitAnonymous(&pb.PollClosed{Seq: req.Seq})
 	tallies.Put(tx, pb.PollTallyKey{Seq: req.Seq}, tally)
 	return &pb.PollTimeOutResponse{}, nil
 }
@@ -278,7 +278,7 @@ func drop(tx *entity.Tx, from, through uint64) {
 			break
 		}
 		if poll.ClosesAt != 0 {
-			tx.CancelTold(timer(key.Seq), &pb.PollTimeOutRequest{})
+			tx.CancelTimer(timer(key.Seq), &pb.PollTimeOutRequest{})
 		}
 	}
 	polls.DeleteRange(tx, pb.PollKey{Seq: from}, pb.PollKey{Seq: through + 1})

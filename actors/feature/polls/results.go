@@ -20,12 +20,12 @@ func list(v *entity.View, req *pb.ListPollsRequest) (*pb.ListPollsResponse, erro
 	reader := conversation.NewReader(v, v.Caller())
 	visits := reader.Member() == nil && reader.CanVisit()
 	me, err := conversation.RequireReader(v)
-	resp, reach := &pb.ListPollsResponse{}, v.Reach(v.Caller())
+	resp, reach := &pb.ListPollsResponse{}, v.ReadScope(v.Caller())
 	for _, seq := range req.Seqs {
 		switch poll, ok := polls.Get(v, pb.PollKey{Seq: seq}); {
 		case !ok:
 		case visits && isPublic(v, reader, seq):
-			resp.Polls = append(resp.Polls, show(v, cmp.Or(me, &pb.Member{}), entity.Everything, seq, poll))
+			resp.Polls = append(resp.Polls, show(v, cmp.Or(me, &pb.Member{}), entity.FullScope, seq, poll))
 		case err == nil && reach.Allows(seq):
 			resp.Polls = append(resp.Polls, show(v, me, reach, seq, poll))
 		}
@@ -46,7 +46,7 @@ func isPublic(v *entity.View, reader *conversation.Reader, seq uint64) bool {
 // show returns a poll as a reader sees it. Current members see the current result, even if
 // others voted while they were away. People who have left see no result that changed
 // afterwards.
-func show(v *entity.View, me *pb.Member, reach entity.Reach, seq uint64, poll *pb.Poll) *pb.PollItem {
+func show(v *entity.View, me *pb.Member, reach entity.ReadScope, seq uint64, poll *pb.Poll) *pb.PollItem {
 	mine, voted := votes.Get(v, pb.PollVoteKey{Seq: seq, Member: me.Number})
 	item := &pb.PollItem{
 		Seq: seq, Options: poll.Options, Anonymous: poll.Anonymous, Multiple: poll.Multiple, Quiz: poll.Quiz != nil,
@@ -79,7 +79,7 @@ func voters(v *entity.View, req *pb.PollVotersRequest) (*pb.PollVotersResponse, 
 	case !conversation.SeesMembers(v, me):
 		return nil, entity.Errorf(entity.Denied, "only admins can see the members of a channel")
 	}
-	from, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	from, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
 	}

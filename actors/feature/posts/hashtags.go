@@ -35,11 +35,11 @@ var (
 
 // tagOf returns the number of a hashtag. It is a keyed hash, so that no key has words of a post.
 func tagOf(v entity.Viewer, word string) uint64 {
-	word = entity.Clip(strings.TrimPrefix(word, "#"), maxTagBytes)
+	word = entity.Truncate(strings.TrimPrefix(word, "#"), maxTagBytes)
 	var normal [2 * maxTagBytes]byte
 	n, _, _ := norm.NFKC.Transform(normal[:], []byte(word), true) // One character can become eighteen. What does not fit does not count.
 	word = cases.Fold().String(strings.TrimPrefix(string(normal[:n]), "#"))
-	return binary.BigEndian.Uint64(v.Seal("hashtag", fmt.Sprint(v.Self().ID), word))
+	return binary.BigEndian.Uint64(v.KeyedHash("hashtag", fmt.Sprint(v.Self().ID), word))
 }
 
 // tagsIn returns the sorted numbers of the hashtags in a content. They are taken from the text, so that a post is only in lists that it shows.

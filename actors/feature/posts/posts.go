@@ -54,7 +54,7 @@ func ofPerson(v *entity.View, req *pb.PostsOfPersonRequest) (*pb.ListPostsRespon
 }
 
 func list(v *entity.View, req *pb.ListPostsRequest) (*pb.ListPostsResponse, error) {
-	before, limit, err := entity.Paging(v, req.Cursor, min(cmp.Or(req.Limit, usualPage), maxPage))
+	before, limit, err := entity.ParsePage(v, req.Cursor, min(cmp.Or(req.Limit, usualPage), maxPage))
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +90,7 @@ func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsRespons
 			return
 		}
 		item := show(v, reader, post)
-		resp.Posts, bytes = append(resp.Posts, item), bytes+entity.Weight(item)
+		resp.Posts, bytes = append(resp.Posts, item), bytes+entity.EncodedSize(item)
 	}
 }
 
@@ -98,7 +98,7 @@ func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsRespons
 func fillAfterRun(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsResponse, before uint64, limit int) {
 	sieve, from := conversation.NewPostFilter(v), before-min(before, passedSeqs)
 	resp.Cursor = ""
-	v.Skim(before, func(seq uint64, author uint32, body []byte) bool {
+	v.ScanRawMessages(before, func(seq uint64, author uint32, body []byte) bool {
 		switch {
 		case seq < from || sieve.ClassCount() == lookedAtOnce:
 			resp.Cursor = entity.Cursor(seq + 1)

@@ -53,7 +53,7 @@ func view(tx *entity.Tx, req *pb.ViewPostsRequest) (*pb.ViewPostsResponse, error
 	}
 	for _, post := range reader.Filter(posts) {
 		key, row := pb.PostViewersKey{Seq: post.Seq}, viewers.Edit(tx, pb.PostViewersKey{Seq: post.Seq})
-		if addViewer(row, binary.BigEndian.Uint32(tx.Seal("view", fmt.Sprint(tx.Self().ID, post.Seq), string(me.Mark)))) {
+		if addViewer(row, binary.BigEndian.Uint32(tx.KeyedHash("view", fmt.Sprint(tx.Self().ID, post.Seq), string(me.Mark)))) {
 			viewers.Put(tx, key, row)
 		}
 	}
@@ -67,7 +67,7 @@ func viewer(v *entity.View, _ *pb.PostViewerRequest) (*pb.PostViewerResponse, er
 	if !sharing.GetOn() || !known {
 		return &pb.PostViewerResponse{}, err
 	}
-	return &pb.PostViewerResponse{Mark: v.Seal("viewer", account.UserId, fmt.Sprint(account.ClaimedAt))[:8]}, nil
+	return &pb.PostViewerResponse{Mark: v.KeyedHash("viewer", account.UserId, fmt.Sprint(account.ClaimedAt))[:8]}, nil
 }
 
 // addViewer reports whether the row has changed.

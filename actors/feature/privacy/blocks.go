@@ -61,7 +61,7 @@ func listBlocked(v *entity.View, req *pb.ListBlockedRequest) (*pb.ListBlockedRes
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
 	}

@@ -19,16 +19,16 @@ var Feature = entity.Feature{Name: "privacy", Parts: []entity.Part{
 	entity.Command(block),
 	entity.Command(unblock),
 	entity.Query(listBlocked),
-}, Trial: entity.Trial{
+}, SimHints: entity.SimHints{
 	Values: map[string][]string{"as": {"AUDIENCE_UNSPECIFIED"}}, // It excludes user_id.
 }}
 
 var (
-	maxExceptions = entity.NewCount("max_privacy_exceptions", 1000, entity.Setting[int]{Unit: "people", Least: 0, Most: 10000,
+	maxExceptions = entity.NewInt("max_privacy_exceptions", 1000, entity.Setting[int]{Unit: "people", Min: 0, Max: 10000,
 		About: "bounds the people for whom a person can make an exception, for each act. 1,000, as for blocked people."})
-	maxExcepted = entity.NewCount("max_privacy_changes", 100, entity.Setting[int]{Unit: "people", Least: 1, Most: 200,
+	maxExcepted = entity.NewInt("max_privacy_changes", 100, entity.Setting[int]{Unit: "people", Min: 1, Max: 200,
 		About: "bounds the people whom one call can except. 100, the usual size of a page."})
-	maxBlocked = entity.NewCount("max_blocked", 1000, entity.Setting[int]{Unit: "people", Least: 1, Most: 10000,
-		In:    map[string]int{"easemob": 500},
-		About: "bounds the people whom one person can block, and can unblock in a day. 1,000, as at Tencent; 500 for easemob."})
+	maxBlocked = entity.NewInt("max_blocked", 1000, entity.Setting[int]{Unit: "people", Min: 1, Max: 10000,
+		Profiles: map[string]int{"easemob": 500},
+		About:    "bounds the people whom one person can block, and can unblock in a day. 1,000, as at Tencent; 500 for easemob."})
 )

@@ -126,7 +126,7 @@ func listExceptions(v *entity.View, req *pb.PrivacyExceptionsRequest) (*pb.Priva
 	if err := require(v, req.Act); err != nil {
 		return nil, err
 	}
-	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
 	}

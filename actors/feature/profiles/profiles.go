@@ -30,11 +30,11 @@ var Feature = entity.Feature{Name: "profiles", Parts: []entity.Part{
 	entity.Command(named),
 	entity.Command(unnamed),
 	entity.After(erased),
-}, Trial: entity.Trial{
+}, SimHints: entity.SimHints{
 	Values: map[string][]string{"username": {"garden_ann", "Garden_Ann", "bobby", "dan_the_man"}, "phone_number": {""}},
 }}
 
-var maxBioChars = entity.NewCount("max_bio_chars", 70, entity.Setting[int]{Unit: "code points", Least: 0, Most: 4096,
+var maxBioChars = entity.NewInt("max_bio_chars", 70, entity.Setting[int]{Unit: "code points", Min: 0, Max: 4096,
 	About: "bounds a person's bio. 70, as in Telegram."})
 
 const (

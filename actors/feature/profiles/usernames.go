@@ -12,8 +12,8 @@ import (
 // nameNumber returns the number of the entity of a username, which is not case-sensitive.
 func nameNumber(t entity.Tenant, username string) uint64 { return entity.Name(t, username).ID }
 
-var freeUsernames = entity.NewSwitch("free_usernames", false, entity.Setting[bool]{
-	In: map[string]bool{"easemob": true},
+var freeUsernames = entity.NewBool("free_usernames", false, entity.Setting[bool]{
+	Profiles: map[string]bool{"easemob": true},
 	About: "allows usernames as in Easemob: 1 to 64 letters, digits, underscores, dots and hyphens, except phone numbers. " +
 		"false, as in Telegram: 5 to 32 letters, digits and underscores, with a letter first."})
 

@@ -201,7 +201,7 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 		out.Seq, out.Post = n.Post, 0
 	}
 	resp.Notification, resp.Address, resp.Language, resp.Tags = out, address, s.GetLanguage(), uint32(len(d.Notices))
-	resp.CollapseKey = base64.RawURLEncoding.EncodeToString(v.Seal("push tag", v.Caller().User, out.Tag)[:collapseKeyBytes])
+	resp.CollapseKey = base64.RawURLEncoding.EncodeToString(v.KeyedHash("push tag", v.Caller().User, out.Tag)[:collapseKeyBytes])
 	return resp, nil
 }
 

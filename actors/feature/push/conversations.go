@@ -180,7 +180,7 @@ func peek(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error)
 	if err != nil {
 		return nil, err
 	}
-	info, reach := conversation.Of(v), v.Reach(v.Caller())
+	info, reach := conversation.Of(v), v.ReadScope(v.Caller())
 	resp := &pb.PushPeekResponse{
 		Type: info.Type, Name: info.Name, PageOf: info.PageOf, Discreet: conversation.Discreet(v, me), Read: conversation.ReadPosition(v, me).Seq,
 	}
@@ -208,7 +208,7 @@ func peekAtThread(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse
 	if _, err := conversation.RequireReader(v); err != nil {
 		return nil, err
 	}
-	resp, reach := &pb.PushPeekResponse{Type: pb.Conversation_THREAD, Under: conversation.Of(v).Under}, v.Reach(v.Caller())
+	resp, reach := &pb.PushPeekResponse{Type: pb.Conversation_THREAD, Under: conversation.Of(v).Under}, v.ReadScope(v.Caller())
 	for _, seq := range req.Shown {
 		if _, sent, err := conversation.MessageWithin(v, seq, reach); err != nil || sent.Revoked {
 			resp.Gone = append(resp.Gone, seq)
@@ -227,7 +227,7 @@ func wantsEverything(v *entity.View) bool {
 }
 
 // candidates returns the messages in a range of which a member may be notified.
-func candidates(v *entity.View, me *pb.Member, reach entity.Reach, after, through uint64) (all []*pb.PushPeekResponse_Message) {
+func candidates(v *entity.View, me *pb.Member, reach entity.ReadScope, after, through uint64) (all []*pb.PushPeekResponse_Message) {
 	large, posts := conversation.Of(v).Large, conversation.HasPosts(v)
 	add := func(seq uint64, mentions bool) {
 		e, sent, err := conversation.MessageWithin(v, seq, reach)
@@ -289,7 +289,7 @@ func lifeOf(v *entity.View, me *pb.Member, e *entity.Event, live *pb.LiveLocatio
 	if !alone {
 		return 0
 	}
-	left := v.Happened(e).Add(time.Duration(live.Seconds) * time.Second).Sub(v.Now())
+	left := v.EventTime(e).Add(time.Duration(live.Seconds) * time.Second).Sub(v.Now())
 	return uint32(max(left, leastLife) / time.Second)
 }
 

@@ -25,7 +25,7 @@ const withdrawnDays = 15
 
 // withdrawnBy returns the name of that count. Its 16 bits lead to nobody.
 func withdrawnBy(v entity.Viewer, inviter string) string {
-	return "withdrawn " + hex.EncodeToString(v.Seal("withdrawn", strconv.FormatUint(v.Self().ID, 10), inviter)[:2])
+	return "withdrawn " + hex.EncodeToString(v.KeyedHash("withdrawn", strconv.FormatUint(v.Self().ID, 10), inviter)[:2])
 }
 
 func withdrawsTooOften(v entity.Viewer, inviter string) bool {

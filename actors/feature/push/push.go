@@ -64,8 +64,8 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 	entity.Before(connecting),
 	entity.Before(presenceChanging),
 
-	entity.FollowedBy(entity.Follower{
-		Name: "push", From: &pb.PushRegistered{}, Together: true,
+	entity.ConsumedBy(entity.Consumer{
+		Name: "push", StartEvent: &pb.PushRegistered{}, Concurrent: true,
 		Events: []proto.Message{&pb.MessageSent{}, &pb.MessageEdited{}, &pb.MessageRevoked{}, &pb.MessagesExpired{}, &pb.PostChanged{}, &pb.PushDue{}, &pb.PushGivenUp{}},
 	}),
 }}
@@ -75,5 +75,5 @@ const day = 24 * time.Hour
 var purpose = entity.NewPurpose("push", 1, "to send notifications to your devices, through the service of their maker")
 
 // This key is used by the tables of tokens.
-var _ = entity.NewSpan("push_token_life", 270*day, entity.Setting[time.Duration]{Least: 30 * day, Most: 270 * day,
+var _ = entity.NewDuration("push_token_life", 270*day, entity.Setting[time.Duration]{Min: 30 * day, Max: 270 * day,
 	About: "is how long the push token of a device is kept after it was last registered. 270 d, after which FCM ends it, too."})

@@ -11,7 +11,7 @@ import (
 
 var queues = entity.TableBy[pb.PushQueueKey]()
 
-var maxUnanswered = entity.NewCount("max_unanswered_pushes", 1000, entity.Setting[int]{Unit: "pushes", Least: 1, Most: 1_000_000,
+var maxUnanswered = entity.NewInt("max_unanswered_pushes", 1000, entity.Setting[int]{Unit: "pushes", Min: 1, Max: 1_000_000,
 	About: "is the number of pushes after which a device that has not connected gets only one an hour for each conversation. 1,000: a busy week."})
 
 const (
@@ -141,7 +141,7 @@ func (d device) mark(tx *entity.Tx, n *pb.PushNotice, hold bool) {
 	}
 	d.remove(d.find(n))
 	if len(d.Notices) >= maxNotices && d.Notices[0].OwedAt != 0 {
-		tx.EmitUnsigned(&pb.PushGivenUp{})
+		tx.EmitAnonymous(&pb.PushGivenUp{})
 	}
 	d.Notices = append(d.Notices[max(0, len(d.Notices)+1-maxNotices):], n)
 }
@@ -213,14 +213,14 @@ func (d device) put(tx *entity.Tx) {
 		dropQueue(tx, d.id)
 		return
 	case !owes(d.PushQueue) && owes(old):
-		tx.CancelTold(key.AppendTo(nil), req)
+		tx.CancelTimer(key.AppendTo(nil), req)
 	case !owes(d.PushQueue):
 	case d.pause(tx) > 0:
-		tx.TellAtUnsigned(key.AppendTo(nil), tx.Now().Add(d.pause(tx)), req)
+		tx.TellAtAnonymous(key.AppendTo(nil), tx.Now().Add(d.pause(tx)), req)
 	case d.next(tx) != nil:
-		tx.TellAtUnsigned(key.AppendTo(nil), tx.Now().Add(d.doubled(remindAfter)), req)
+		tx.TellAtAnonymous(key.AppendTo(nil), tx.Now().Add(d.doubled(remindAfter)), req)
 	default:
-		tx.TellAtUnsigned(key.AppendTo(nil), d.nextChance(tx), req)
+		tx.TellAtAnonymous(key.AppendTo(nil), d.nextChance(tx), req)
 	}
 	d.EndsAt = tx.Now().Add(queueLasts).Truncate(day).UnixMilli()
 	queues.Put(tx, key, d.CloneVT())
@@ -235,7 +235,7 @@ func dropQueue(tx *entity.Tx, id string) {
 	if old, ok := queues.Get(tx, key); ok {
 		queues.Delete(tx, key)
 		if owes(old) {
-			tx.CancelTold(key.AppendTo(nil), &pb.RemindPushRequest{})
+			tx.CancelTimer(key.AppendTo(nil), &pb.RemindPushRequest{})
 		}
 	}
 }
@@ -250,7 +250,7 @@ func change(tx *entity.Tx, all []device, edit func(d device) (changed bool)) {
 		}
 	}
 	if wake {
-		tx.EmitUnsigned(&pb.PushDue{})
+		tx.EmitAnonymous(&pb.PushDue{})
 	}
 }
 
@@ -349,7 +349,7 @@ func remind(tx *entity.Tx, req *pb.RemindPushRequest) (*pb.RemindPushResponse, e
 			switch {
 			case n.OwedAt == 0:
 			case tx.Now().Sub(time.UnixMilli(n.OwedAt)).Abs() > giveUpAfter:
-				tx.EmitUnsigned(&pb.PushGivenUp{})
+				tx.EmitAnonymous(&pb.PushGivenUp{})
 				d.finish(tx, n)
 			case n.Held:
 				n.Held = attends(tx)

@@ -97,7 +97,7 @@ func acceptSubscription(v entity.Viewer, a *pb.PushAddress) (*pb.PushAddress, er
 }
 
 // providers returns those through which the tenant can send.
-func providers(g entity.Governed) []pb.PushAddress_Provider {
+func providers(g entity.Provider) []pb.PushAddress_Provider {
 	all, offer := []pb.PushAddress_Provider{pb.PushAddress_WEB_PUSH}, g.Policy().Push
 	if offer.FCM {
 		all = append(all, pb.PushAddress_FCM)
@@ -123,7 +123,7 @@ func service(a *pb.PushAddress) string {
 
 // holderOf returns the entity that knows who has a token. The plus keeps its name apart from all usernames.
 func holderOf(v entity.Viewer, a *pb.PushAddress) pb.Entity {
-	ref := entity.Name(v.Self().Tenant, "+"+hex.EncodeToString(v.Seal("push holder", a.Provider.String(), a.Token)))
+	ref := entity.Name(v.Self().Tenant, "+"+hex.EncodeToString(v.KeyedHash("push holder", a.Provider.String(), a.Token)))
 	return pb.Entity{Tenant: uint32(ref.Tenant), Kind: ref.Kind, Number: ref.ID}
 }
 
@@ -135,7 +135,7 @@ func seal(v entity.Viewer, device string, a *pb.PushAddress) []byte {
 		panic(err)
 	}
 	box := boxOf(v, device)
-	nonce := v.Seal("push nonce", v.Self().String(), device, string(plain))[:box.NonceSize()]
+	nonce := v.KeyedHash("push nonce", v.Self().String(), device, string(plain))[:box.NonceSize()]
 	return box.Seal(slices.Clone(nonce), nonce, plain, nil)
 }
 
@@ -153,7 +153,7 @@ func open(v entity.Viewer, device string, sealed []byte) *pb.PushAddress {
 }
 
 func boxOf(v entity.Viewer, device string) cipher.AEAD {
-	block, err := aes.NewCipher(v.Seal("push token", v.Self().String(), device))
+	block, err := aes.NewCipher(v.KeyedHash("push token", v.Self().String(), device))
 	if err != nil {
 		panic(err)
 	}

@@ -20,14 +20,14 @@ var Feature = entity.Feature{Name: "reactions", Parts: []entity.Part{
 	entity.After(revoked),
 	entity.After(expired),
 	entity.Verify(pb.Kind_CONVERSATION, check),
-}, Trial: entity.Trial{
+}, SimHints: entity.SimHints{
 	Values: map[string][]string{"emoji": {"👍", conversation.Like, "🎉"}},
 }}
 
 var (
-	maxByUser = entity.NewCount("max_reactions_by_user", 3, entity.Setting[int]{Unit: "reactions", Least: 1, Most: 20,
+	maxByUser = entity.NewInt("max_reactions_by_user", 3, entity.Setting[int]{Unit: "reactions", Min: 1, Max: 20,
 		About: "bounds one person's reactions to a message. 3, as in Telegram."})
-	maxByMessage = entity.NewCount("max_reactions_by_message", 11, entity.Setting[int]{Unit: "reactions", Least: 1, Most: 100,
+	maxByMessage = entity.NewInt("max_reactions_by_message", 11, entity.Setting[int]{Unit: "reactions", Min: 1, Max: 100,
 		About: "bounds the number of different reactions to a message. 11, as in Telegram."})
 )
 
@@ -122,9 +122,9 @@ func validate(p *entity.Policy, emoji []string) error {
 	return nil
 }
 
-var anyText = entity.NewSwitch("reactions_of_any_text", false, entity.Setting[bool]{
-	In:    map[string]bool{"easemob": true, "dev": true, "bench": true},
-	About: "lets reactions have letters and digits, for apps that name pictures of their own. false: subscribers cannot write under a post in this way."})
+var anyText = entity.NewBool("reactions_of_any_text", false, entity.Setting[bool]{
+	Profiles: map[string]bool{"easemob": true, "dev": true, "bench": true},
+	About:    "lets reactions have letters and digits, for apps that name pictures of their own. false: subscribers cannot write under a post in this way."})
 
 // spells reports whether a reaction is more than one emoji, or has letters or digits other than the few that are emoji.
 func spells(s string) bool {
@@ -250,7 +250,7 @@ func list(v *entity.View, req *pb.ListReactionsRequest) (*pb.ListReactionsRespon
 	if most := conversation.HistoryPage.Of(v); len(req.Seqs) > most {
 		return nil, entity.Errorf(entity.TooLarge, "at most %d messages can be requested at a time", most)
 	}
-	reach, left := v.Reach(v.Caller()), maxRecounted
+	reach, left := v.ReadScope(v.Caller()), maxRecounted
 	resp := &pb.ListReactionsResponse{}
 	for _, seq := range req.Seqs {
 		all, ok := conversation.ReactionCounts.Get(v, pb.ReactionCountsKey{Seq: seq})
@@ -272,7 +272,7 @@ func list(v *entity.View, req *pb.ListReactionsRequest) (*pb.ListReactionsRespon
 
 // recount counts only those reactions that a viewer may see who was away when the counts
 // changed. left is the number of reactions that may still be read.
-func recount(v *entity.View, seq uint64, reach entity.Reach, left *int) *pb.ReactionCounts {
+func recount(v *entity.View, seq uint64, reach entity.ReadScope, left *int) *pb.ReactionCounts {
 	all := &pb.ReactionCounts{}
 	for key, r := range conversation.Reactions.Scan(v, pb.ReactionBySeq(seq)) {
 		if *left == 0 {
@@ -308,11 +308,11 @@ func actors(v *entity.View, req *pb.ReactionActorsRequest) (*pb.ReactionActorsRe
 	case conversation.HasPerReaderVisibility(v) && (message.By != me.UserId || me.Role == pb.Role_ROLE_UNSPECIFIED):
 		return nil, entity.Errorf(entity.Denied, "only the author of a post can see who has reacted to it")
 	}
-	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
 	}
-	resp, reach := &pb.ReactionActorsResponse{}, v.Reach(v.Caller())
+	resp, reach := &pb.ReactionActorsResponse{}, v.ReadScope(v.Caller())
 	reader, last, looked := conversation.NewReader(v, v.Caller()), uint32(0), 0
 	for key, r := range conversation.Reactions.ScanAfter(v, pb.ReactionBySeq(req.Seq), pb.ReactionKey{Seq: req.Seq, Member: uint32(after)}) {
 		if looked++; looked > limit || reader.BudgetExhausted() {

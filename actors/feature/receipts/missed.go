@@ -8,7 +8,7 @@ import (
 	"kith/actors/pb"
 )
 
-// missedBytes is the largest entity.Weight of the missed events of one conversation:
+// missedBytes is the largest entity.EncodedSize of the missed events of one conversation:
 // a page contains several conversations and must fit into a frame.
 const missedBytes = 32 << 10
 
@@ -47,7 +47,7 @@ func droppedSince(v *entity.View, since uint64) (dropped bool) {
 		return false
 	}
 	v.Events(floor, v.Head().Seq, false, func(e *entity.Event) bool {
-		dropped = e.Stamp > since
+		dropped = e.Revision > since
 		return false
 	})
 	return dropped
@@ -56,7 +56,7 @@ func droppedSince(v *entity.View, since uint64) (dropped bool) {
 // A catch collects missed events, the latest first.
 type catch struct {
 	view  *entity.View
-	reach entity.Reach
+	reach entity.ReadScope
 	since uint64 // stamp up to which the device has everything
 	limit int    // number of events that may still be read
 	bytes int    // number of bytes that may still be added
@@ -80,7 +80,7 @@ func (c *catch) back(last uint64) {
 		}
 		gap := above != 0
 		c.view.Events(in.From, through, true, func(e *entity.Event) bool {
-			if c.done = e.Stamp <= c.since; c.done {
+			if c.done = e.Revision <= c.since; c.done {
 				return false
 			}
 			if gap {
@@ -102,14 +102,14 @@ func (c *catch) add(e *entity.Event) bool {
 	c.limit--
 	seen := c.view.Visible(e, c.reach)
 	if seen == nil && conversation.IsStubbed(c.view, e.Seq) {
-		seen = c.view.Veil(e) // As it would have come live.
+		seen = c.view.Stub(e) // As it would have come live.
 	}
 	if seen == nil {
 		c.widen(e.Seq, e.Seq)
 		return true
 	}
 	wire := seen.Wire()
-	if c.bytes -= entity.Weight(wire); c.bytes < 0 && len(c.events) > 0 {
+	if c.bytes -= entity.EncodedSize(wire); c.bytes < 0 && len(c.events) > 0 {
 		c.more, c.done = true, true
 		return false
 	}

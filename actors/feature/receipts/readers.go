@@ -33,7 +33,7 @@ func readers(v *entity.View, req *pb.ReadersRequest) (*pb.ReadersResponse, error
 		return nil, entity.Errorf(entity.Denied, "turn on your read receipts to see who has read a message")
 	case int(conversation.Of(v).GetMembers()) > maxReadersGroup.Of(policy):
 		return nil, entity.Errorf(entity.TooLarge, "readers are shown only in groups with at most %d members", maxReadersGroup.Of(policy))
-	case readersWindow.Of(policy) != entity.Unlimited && v.Now().Sub(v.Happened(message)) > readersWindow.Of(policy):
+	case readersWindow.Of(policy) != entity.Unlimited && v.Now().Sub(v.EventTime(message)) > readersWindow.Of(policy):
 		return nil, entity.Errorf(entity.Expired, "readers are shown only for %g hours after a message was sent", readersWindow.Of(policy).Hours())
 	}
 	resp := &pb.ReadersResponse{}

@@ -25,7 +25,7 @@ func glance(v *entity.View, req *pb.GlanceRequest) (*pb.GlanceResponse, error) {
 // lastAt returns the time of the last message that a member may read, or 0. A post for fewer counts only for its author,
 // because a list of dialogs asks nobody who reads it.
 func lastAt(v *entity.View, m *pb.Member) int64 {
-	head, reach := v.Head(), entity.Reach{Intervals: m.Readable}
+	head, reach := v.Head(), entity.ReadScope{Intervals: m.Readable}
 	if conversation.HasPosts(v) {
 		reach.Hidden = func(seq uint64) bool {
 			if !conversation.IsRestrictedPost(v, seq) {
@@ -43,11 +43,11 @@ func lastAt(v *entity.View, m *pb.Member) int64 {
 		return head.At
 	default:
 		if message := v.Event(head.Message); message != nil {
-			return v.Happened(message).UnixMilli()
+			return v.EventTime(message).UnixMilli()
 		}
 	}
 	if message := lastMessage(v, reach); message != nil {
-		return v.Happened(message).UnixMilli()
+		return v.EventTime(message).UnixMilli()
 	}
 	return 0
 }
@@ -72,7 +72,7 @@ func changed(v *entity.View, m *pb.Member, since, until uint64) bool {
 
 // lastOf returns the last seq that the member may ever see.
 func lastOf(v *entity.View, m *pb.Member) uint64 {
-	return entity.Reach{Intervals: m.Readable}.Last(v.Head().Seq)
+	return entity.ReadScope{Intervals: m.Readable}.Last(v.Head().Seq)
 }
 
 // state returns what a list of dialogs shows of the conversation, and what a device has
@@ -131,7 +131,7 @@ func showPeer(v *entity.View, m *pb.Member, now *pb.DialogState) {
 const lastTries = 100
 
 // lastMessage returns the last message that a reader may see, or nil.
-func lastMessage(v *entity.View, reach entity.Reach) (last *entity.Event) {
+func lastMessage(v *entity.View, reach entity.ReadScope) (last *entity.Event) {
 	tries := lastTries
 	for _, in := range slices.Backward(reach.Intervals) {
 		v.MessagesBefore(cmp.Or(in.Through, v.Head().Seq)+1, func(e *entity.Event) bool {

@@ -32,7 +32,7 @@ const (
 )
 
 // This key is used by the table of reminders.
-var _ = entity.NewSpan("reminder_life", 30*day, entity.Setting[time.Duration]{Least: day, Most: 366 * day,
+var _ = entity.NewDuration("reminder_life", 30*day, entity.Setting[time.Duration]{Min: day, Max: 366 * day,
 	About: "is how long a reminder is listed after its time, unless the person ends it. 30 d: longer than a holiday."})
 
 func set(tx *entity.Tx, req *pb.SetReminderRequest) (*pb.SetReminderResponse, error) {
@@ -64,7 +64,7 @@ func count(v entity.Viewer) int {
 
 // wake sets a timer that names no device, because the one that has made the reminder may be gone by then.
 func wake(tx *entity.Tx, key pb.ReminderKey, at int64) {
-	tx.TellAtUnsigned(key.AppendTo(nil), time.UnixMilli(at), &pb.FireReminderRequest{ConversationId: key.Conversation, Seq: key.Message})
+	tx.TellAtAnonymous(key.AppendTo(nil), time.UnixMilli(at), &pb.FireReminderRequest{ConversationId: key.Conversation, Seq: key.Message})
 }
 
 func cancel(tx *entity.Tx, req *pb.CancelReminderRequest) (*pb.CancelReminderResponse, error) {
@@ -73,7 +73,7 @@ func cancel(tx *entity.Tx, req *pb.CancelReminderRequest) (*pb.CancelReminderRes
 	}
 	if key := (pb.ReminderKey{Conversation: req.ConversationId, Message: req.Seq}); user.Reminders.Has(tx, key) {
 		user.Reminders.Delete(tx, key)
-		tx.CancelTold(key.AppendTo(nil), &pb.FireReminderRequest{})
+		tx.CancelTimer(key.AppendTo(nil), &pb.FireReminderRequest{})
 		tx.Emit(&pb.RemindersChanged{})
 	}
 	return &pb.CancelReminderResponse{}, nil
@@ -104,7 +104,7 @@ func fire(tx *entity.Tx, req *pb.FireReminderRequest) (*pb.FireReminderResponse,
 		wake(tx, key, row.At) // The timer ran too early.
 	default:
 		user.Reminders.Put(tx, key, &pb.Reminder{At: row.At, FiredAt: tx.Now().UnixMilli()})
-		tx.EmitUnsigned(&pb.ReminderDue{ConversationId: req.ConversationId, Seq: req.Seq})
+		tx.EmitAnonymous(&pb.ReminderDue{ConversationId: req.ConversationId, Seq: req.Seq})
 	}
 	return &pb.FireReminderResponse{}, nil
 }
@@ -120,7 +120,7 @@ func clockWasAhead(tx *entity.Tx) {
 		}
 	}
 	if changed {
-		tx.EmitUnsigned(&pb.RemindersChanged{})
+		tx.EmitAnonymous(&pb.RemindersChanged{})
 	}
 }
 

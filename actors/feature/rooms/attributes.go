@@ -53,11 +53,11 @@ func listAttributes(v *entity.View, req *pb.RoomAttributesRequest) (*pb.RoomAttr
 		return nil, err
 	}
 	if req.Cursor != "" && !validKey(req.Cursor) {
-		return nil, entity.WrongCursor()
+		return nil, entity.InvalidCursor()
 	}
 	resp, weight := &pb.RoomAttributesResponse{}, 0
 	for _, row := range attributes.ScanAfter(v, nil, pb.RoomAttributeKey{Key: req.Cursor}) {
-		if weight += entity.Weight(row); weight > entity.MaxPageBytes {
+		if weight += entity.EncodedSize(row); weight > entity.MaxPageBytes {
 			resp.Cursor = resp.Attributes[len(resp.Attributes)-1].Key // One attribute weighs at most 25 KB.
 			break
 		}

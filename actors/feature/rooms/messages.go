@@ -11,9 +11,9 @@ import (
 )
 
 var (
-	roomRate = entity.NewCount("room_messages_per_second", 20, entity.Setting[int]{Unit: "messages", Least: 1, Most: 1000,
+	roomRate = entity.NewInt("room_messages_per_second", 20, entity.Setting[int]{Unit: "messages", Min: 1, Max: 1000,
 		About: "bounds the messages of a room. 20: more than anybody can read, and 200,000 frames a second in a full room."})
-	speakerRate = entity.NewCount("speaker_messages_per_minute", 60, entity.Setting[int]{Unit: "messages", Least: 1, Most: 60_000,
+	speakerRate = entity.NewInt("speaker_messages_per_minute", 60, entity.Setting[int]{Unit: "messages", Min: 1, Max: 60_000,
 		About: "bounds the messages of one person in a room, after five at once. 60: faster than people type."})
 )
 
@@ -100,14 +100,14 @@ func people(v *entity.View, req *pb.RoomPeopleRequest) (*pb.RoomPeopleResponse, 
 	if err := requireInside(v); err != nil {
 		return nil, err
 	}
-	after, limit, err := entity.Paging(v, req.Cursor, min(cmp.Or(req.Limit, entity.MaxPeople), entity.MaxPeople))
+	after, limit, err := entity.ParsePage(v, req.Cursor, min(cmp.Or(req.Limit, entity.MaxPeople), entity.MaxPeople))
 	if err != nil {
 		return nil, err
 	}
-	page, count := v.Guests(after, limit+1)
+	page, count := v.Occupants(after, limit+1)
 	resp, moderates := &pb.RoomPeopleResponse{Count: uint32(count)}, conversation.Can(v, me, pb.Right_RESTRICT)
 	if len(page) > limit {
-		page, resp.Cursor = page[:limit], entity.Cursor(page[limit-1].Ticket)
+		page, resp.Cursor = page[:limit], entity.Cursor(page[limit-1].JoinOrder)
 	}
 	for _, guest := range page {
 		if there, _ := shown(v, guest.User); !there && !v.Caller().IsTenant() { // Without an answer they are left out.
@@ -128,7 +128,7 @@ func people(v *entity.View, req *pb.RoomPeopleRequest) (*pb.RoomPeopleResponse, 
 // shows runs on somebody who may be in a room. To be seen there is to be seen online, by people who share a conversation
 // with them. A block and the protection of minors look like a rule that hides it.
 func shows(v *entity.View, req *pb.ShowsInRoomRequest) (*pb.ShowsInRoomResponse, error) {
-	inside := v.Inside(entity.Conversation(v.Self().Tenant, req.ConversationId))
+	inside := v.InRoom(entity.Conversation(v.Self().Tenant, req.ConversationId))
 	return &pb.ShowsInRoomResponse{Yes: inside && user.May(v, user.Requester{Caller: v.Caller(), Acquainted: true}, pb.Act_SEE_PRESENCE).Allowed}, nil
 }
 

@@ -60,7 +60,7 @@ func introduce(tx *entity.Tx, owner string, admins ...string) {
 // crown makes somebody the owner, and returns the former one, whose offers end. All sessions check again, because who may be here
 // depends on the owner.
 func crown(tx *entity.Tx, user string, all census) (former string) {
-	tx.SignalWatchers(&pb.AccessChanged{})
+	tx.SignalSubscribers(&pb.AccessChanged{})
 	for _, s := range slices.Concat(all.staff, all.asked) {
 		if s.Offered != 0 && s.UserId != user {
 			offer(tx, s.UserId, 0)
@@ -89,7 +89,7 @@ func blocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 // younger runs on a user. If they have turned out to be a minor, their sessions check where they may stay, and so do all in their rooms.
 func younger(tx *entity.Tx, changed *pb.AgeChanged) error {
 	if account, _ := user.Accounts.Get(tx); changed.Rejudged && user.IsMinor(tx) {
-		tx.SignalUnsigned([]uint64{tx.Self().ID}, &pb.AccessChanged{})
+		tx.SignalAnonymous([]uint64{tx.Self().ID}, &pb.AccessChanged{})
 		tellOwnRooms(tx, &pb.PartInRoomRequest{UserId: account.GetUserId()})
 	}
 	return nil
@@ -111,7 +111,7 @@ func tellOwnRooms(tx *entity.Tx, req *pb.PartInRoomRequest) {
 func part(tx *entity.Tx, req *pb.PartInRoomRequest) (*pb.PartInRoomResponse, error) {
 	room, _ := conversation.Rooms.Get(tx)
 	if req.Blocked == "" && req.UserId == room.GetOwnerId() {
-		tx.SignalWatchers(&pb.AccessChanged{})
+		tx.SignalSubscribers(&pb.AccessChanged{})
 	}
 	for _, pair := range [][2]string{{req.UserId, req.Blocked}, {req.Blocked, req.UserId}} {
 		switch s := standingOf(tx, pair[1]); {

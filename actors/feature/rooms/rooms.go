@@ -41,7 +41,7 @@ var Feature = entity.Feature{Name: "rooms", Parts: []entity.Part{
 
 	entity.Command(setAttribute),
 	entity.Query(listAttributes),
-}, Trial: entity.Trial{
+}, SimHints: entity.SimHints{
 	Values: map[string][]string{
 		"name": {"lobby", "stage"}, "key": {"topic", "stream"}, "seats": {"0", "2", "50"}, "priority": {"PRIORITY_UNSPECIFIED", "LOW"},
 	},
@@ -85,7 +85,7 @@ func get(v *entity.View, _ *pb.GetRoomRequest) (*pb.GetRoomResponse, error) {
 	if err := requireVisitor(v); err != nil {
 		return nil, err
 	}
-	_, count := v.Guests(0, 0)
+	_, count := v.Occupants(0, 0)
 	mine := standingOf(v, v.Caller().User)
 	return &pb.GetRoomResponse{Room: infoOf(v), People: uint32(count), Standing: mine.GetKind(), Until: mine.GetUntil(), Offered: mine.GetOffered()}, nil
 }
@@ -155,7 +155,7 @@ func disband(tx *entity.Tx) {
 }
 
 func own(v *entity.View, req *pb.OwnRoomsRequest) (*pb.OwnRoomsResponse, error) {
-	after, limit, err := entity.Paging(v, req.Cursor, min(cmp.Or(req.Limit, ownAtOnce), ownAtOnce))
+	after, limit, err := entity.ParsePage(v, req.Cursor, min(cmp.Or(req.Limit, ownAtOnce), ownAtOnce))
 	if err != nil {
 		return nil, err
 	}
@@ -168,7 +168,7 @@ func own(v *entity.View, req *pb.OwnRoomsRequest) (*pb.OwnRoomsResponse, error) 
 		after = key.Conversation
 		// The room decides, for the tell that they no longer run it may be on its way.
 		if said, _ := entity.Ask[*pb.GetRoomResponse](v, &pb.GetRoomRequest{ConversationId: after}); said.GetStanding() >= pb.RoomStanding_ADMIN {
-			resp.Rooms, weight = append(resp.Rooms, said), weight+entity.Weight(said)
+			resp.Rooms, weight = append(resp.Rooms, said), weight+entity.EncodedSize(said)
 		}
 	}
 	return resp, nil

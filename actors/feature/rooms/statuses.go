@@ -121,7 +121,7 @@ func setStanding(tx *entity.Tx, req *pb.SetRoomStandingRequest) (*pb.SetRoomStan
 		return nil, err
 	}
 	if old.GetKind() == pb.RoomStanding_ADMIN && (req.Kind == pb.RoomStanding_MUTED || req.Kind == pb.RoomStanding_ALLOWED) {
-		tx.SignalUnsigned([]uint64{keyOf(tx, req.UserId).User}, &pb.AccessChanged{}) // Sessions do not check again for these standings.
+		tx.SignalAnonymous([]uint64{keyOf(tx, req.UserId).User}, &pb.AccessChanged{}) // Sessions do not check again for these standings.
 	}
 	switch promotes := req.Kind >= pb.RoomStanding_ADMIN && req.Kind > old.GetKind(); {
 	case promotes && tx.Caller().Key() == "":
@@ -233,7 +233,7 @@ func standings(v *entity.View, req *pb.RoomStandingsRequest) (*pb.RoomStandingsR
 	if _, err := require(v, pb.Right_BAN); err != nil {
 		return nil, err
 	}
-	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
 	}

@@ -84,7 +84,7 @@ func threads(v *entity.View, _ *pb.SearchThreadsRequest) (*pb.SearchThreadsRespo
 }
 
 // addComments adds the comments that can get into the page to a part that has its posts. It may end that part earlier.
-func addComments(v *entity.View, reach entity.Reach, req *pb.SearchPartRequest, resp *pb.SearchPartResponse) {
+func addComments(v *entity.View, reach entity.ReadScope, req *pb.SearchPartRequest, resp *pb.SearchPartResponse) {
 	if _, member := conversation.Member(v, v.Caller().User); !member {
 		return
 	}
@@ -120,7 +120,7 @@ func addComments(v *entity.View, reach entity.Reach, req *pb.SearchPartRequest, 
 			}
 			continue
 		}
-		at, most := v.Happened(post).UnixMilli(), req.Most
+		at, most := v.EventTime(post).UnixMilli(), req.Most
 		if at < req.Since {
 			return
 		}

@@ -11,7 +11,7 @@ import (
 
 // effort returns the result of a search, which says what it has read.
 func (n *node) effort(user string, in uint64, words string) entity.Result {
-	call, _ := n.host.Registry.OwnCall(entity.UserCaller(n.tenant, user, "phone"), &pb.SearchWithinRequest{ConversationId: in, Sought: &pb.Sought{Words: words}})
+	call, _ := n.host.Registry.NewInternalCall(entity.UserCaller(n.tenant, user, "phone"), &pb.SearchWithinRequest{ConversationId: in, Sought: &pb.Sought{Words: words}})
 	done := make(chan entity.Result, 1)
 	n.host.Submit(call, func(r entity.Result) { done <- r })
 	return <-done

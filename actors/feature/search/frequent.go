@@ -85,10 +85,10 @@ func rate(v *entity.View, req *pb.RateDialogRequest) (*pb.RateDialogResponse, er
 		many := min(1+counted/4, len(own)-counted)
 		counted += many
 		e := v.Event(own[counted-1])
-		if e == nil || v.Happened(e).UnixMilli() < req.CountsFrom {
+		if e == nil || v.EventTime(e).UnixMilli() < req.CountsFrom {
 			break
 		}
-		resp.Rating += float64(many) * math.Exp(-v.Now().Sub(v.Happened(e)).Hours()/ratingDecay.Hours())
+		resp.Rating += float64(many) * math.Exp(-v.Now().Sub(v.EventTime(e)).Hours()/ratingDecay.Hours())
 	}
 	return resp, nil
 }

@@ -52,7 +52,7 @@ func (c *clock) Now() time.Time { return c.began.Add(c.Elapsed()) }
 func (c *clock) Elapsed() time.Duration {
 	return time.Since(c.began) + time.Duration(c.skipped.Add(c.stride.Load()))
 }
-func (*clock) Witness() host.Witness { return host.Witness{} }
+func (*clock) Status() host.ClockStatus { return host.ClockStatus{} }
 
 // newNode starts a node with some policy keys, each followed by its value.
 func newNode(t testing.TB, keys ...any) *node {
@@ -89,9 +89,9 @@ func (n *node) start(withIndex bool) {
 	})
 	n.index, err = storage.OpenScratch(storage.Config{FS: hooked, Dir: "index", Fatal: fatal, Logger: log}, n.db)
 	n.must(err)
-	cfg := host.Config{Registry: reg, Storage: n.db, Clock: &n.clock, ClockRight: true, Log: log, Tenants: map[string]*entity.Policy{"acme": &n.policy, "other": &n.policy}, Fatal: fatal, IndexHeld: func() bool { return true }}
+	cfg := host.Config{Registry: reg, Storage: n.db, Clock: &n.clock, TrustClock: true, Log: log, Tenants: map[string]*entity.Policy{"acme": &n.policy, "other": &n.policy}, Fatal: fatal, IndexPaused: func() bool { return true }}
 	if withIndex {
-		cfg.Index, cfg.MaxChores = n.index, n.chores
+		cfg.Index, cfg.MaxIndexJobs = n.index, n.chores
 	}
 	n.reader, err = host.Open(cfg)
 	n.must(err)
@@ -152,7 +152,7 @@ func (n *node) settle() {
 }
 
 func (n *node) try(user string, req proto.Message) (proto.Message, error) {
-	call, refused := n.host.Registry.OwnCall(entity.UserCaller(n.tenant, user, "phone"), req)
+	call, refused := n.host.Registry.NewInternalCall(entity.UserCaller(n.tenant, user, "phone"), req)
 	if refused != nil {
 		return nil, refused
 	}
@@ -242,7 +242,7 @@ func rowsOf(n *node, view entity.Reader) (all []entity.Write) {
 // stands reports whether the log has a message with a word, whoever may read it.
 func (n *node) stands(in, seq uint64, word string) bool {
 	view := n.db.Snapshot()
-	e, err := n.host.Registry.EventAt(view, entity.Entry{Ref: entity.Conversation(n.tenant, in), Seq: seq}, &n.policy)
+	e, err := n.host.Registry.EventAt(view, entity.JournalEntry{Ref: entity.Conversation(n.tenant, in), Seq: seq}, &n.policy)
 	n.must(errors.Join(err, view.Close()))
 	return e != nil && strings.Contains(e.Body.(*pb.MessageSent).GetContent().GetText().GetText(), word)
 }

@@ -50,7 +50,7 @@ const (
 func throughKey() []byte { return []byte{shelves} }
 
 func indexedThrough(v *entity.View) uint64 {
-	through, _ := binary.Uvarint(v.Indexed(throughKey()))
+	through, _ := binary.Uvarint(v.IndexRow(throughKey()))
 	return through
 }
 
@@ -71,7 +71,7 @@ func kindMark(kind pb.Sought_Kind) []byte { return []byte{2, byte(kind)} }
 func editedMark() []byte                  { return []byte{3} }
 
 // update implements entity.Index.
-func update(v *entity.View, news *entity.News) (writes []entity.Write, more bool) {
+func update(v *entity.View, news *entity.IndexDelta) (writes []entity.Write, more bool) {
 	stored := indexedThrough(v)
 	u := &updating{v: v, stored: stored, blocks: map[uint64]*block{}}
 	var later []uint64
@@ -169,7 +169,7 @@ func (u *updating) takeOut(b *block, from, through uint64) {
 	if b.rows == nil {
 		b.rows = new([shelves][]byte)
 		for shelf := range byte(shelves) {
-			b.rows[shelf] = u.v.Indexed(blockKey(shelf, from/blockSeqs))
+			b.rows[shelf] = u.v.IndexRow(blockKey(shelf, from/blockSeqs))
 			u.bytes, u.rowBytes = u.bytes+len(b.rows[shelf]), u.rowBytes+len(b.rows[shelf])
 		}
 	}
@@ -224,7 +224,7 @@ func (u *updating) writes() (all []entity.Write) {
 			case b.rows != nil:
 				old = b.rows[shelf]
 			case fresh != nil && number*blockSeqs <= u.stored:
-				old = u.v.Indexed(key)
+				old = u.v.IndexRow(key)
 			}
 			if row := b.merge(old, fresh, b.unlisted[shelf]); !bytes.Equal(row, old) {
 				all = append(all, entity.Write{Key: key, Val: row})
@@ -284,7 +284,7 @@ func changedBy(e *entity.Event) (from, to uint64, known bool) {
 
 // skim yields the messages in [from, through], newest first.
 func skim(v *entity.View, from, through uint64, yield func(seq uint64, author uint32, body []byte) bool) {
-	v.Skim(through+1, func(seq uint64, author uint32, body []byte) bool { return seq >= from && yield(seq, author, body) })
+	v.ScanRawMessages(through+1, func(seq uint64, author uint32, body []byte) bool { return seq >= from && yield(seq, author, body) })
 }
 
 // messageIn decodes a message; nil: it cannot be read.

@@ -121,7 +121,7 @@ func TestClearedBlocksLeaveTheIndexUnread(t *testing.T) {
 	do[*pb.ClearDirectResponse](n, "ann", &pb.ClearDirectRequest{ConversationId: in})
 	view, index := n.db.Snapshot(), n.index.Snapshot()
 	counted := &gets{Reader: index}
-	news := &entity.News{Changes: []uint64{seq + 1}}
+	news := &entity.IndexDelta{Changes: []uint64{seq + 1}}
 	_, _, err := n.host.Registry.UpdateIndex(n.host.Registry.Indexer().Index, view, counted, entity.Conversation(n.tenant, in), news)
 	n.must(errors.Join(err, view.Close(), index.Close()))
 	if counted.rows < 32 || counted.rows > 2*32+1 {

@@ -51,7 +51,7 @@ func names(v *entity.View, req *pb.SearchNamesRequest) (*pb.SearchNamesResponse,
 	if req.Cursor == "" {
 		place = []uint64{amongDialogs, 0, 0}
 	} else if !ok {
-		return nil, entity.WrongCursor()
+		return nil, entity.InvalidCursor()
 	}
 	all, next := knownAfter(v, place[0], place[1])
 	owner, username := place[2], strings.TrimPrefix(strings.TrimSpace(req.Words), "@")

@@ -203,7 +203,7 @@ func (w *walk) unhidden(first, end uint64) []offsets {
 // lookUp reads a row. If its block may have hidden messages, nothing of it is counted, so no stems are computed either: a word then
 // finds all terms with its root.
 func (w *walk) lookUp(word *text.Word, block uint64, row []byte) offsets {
-	reach, first := entity.Reach{Intervals: []*pb.Interval{w.in}}, block*blockSeqs
+	reach, first := entity.ReadScope{Intervals: []*pb.Interval{w.in}}, block*blockSeqs
 	if w.veiled || w.hasLeft() || !reach.Covers(first) || w.effort.Bytes >= w.most.GetBytes() {
 		found, covered := findIn(row, word, nil), offsets{}
 		for offset := range found.downwards() {

@@ -19,7 +19,7 @@ import (
 
 // Feature is search.
 var Feature = entity.Feature{Name: "search", Parts: []entity.Part{
-	entity.FollowedBy(entity.Follower{
+	entity.ConsumedBy(entity.Consumer{
 		Name:   "search",
 		Events: []proto.Message{&pb.MessageSent{}, &pb.MessageEdited{}, &pb.MessageRevoked{}, &pb.MessagesExpired{}},
 		Index:  &entity.Index{On: pb.Kind_CONVERSATION, Version: indexVersion, Update: update},
@@ -37,7 +37,7 @@ var Feature = entity.Feature{Name: "search", Parts: []entity.Part{
 	entity.Query(rate),
 	entity.Command(setFrequent),
 	entity.Command(forgetFrequent),
-}, Trial: entity.Trial{Values: map[string][]string{"words": {"a", "town", "sqare"}, "from": {""}, "kind": {"KIND_UNSPECIFIED"}}}}
+}, SimHints: entity.SimHints{Values: map[string][]string{"words": {"a", "town", "sqare"}, "from": {""}, "kind": {"KIND_UNSPECIFIED"}}}}
 
 const (
 	// The messages of a page. 50 excerpts fit into a frame, whatever they contain.
@@ -243,7 +243,7 @@ func parseCursor(s string) (cursor, error) {
 	}
 	n, ok := entity.SplitCursor(s, 6)
 	if !ok || n[0] > forgiving || n[2] >= math.MaxInt64 {
-		return cursor{}, entity.WrongCursor()
+		return cursor{}, entity.InvalidCursor()
 	}
 	return cursor{n[0], n[1], int64(n[2]), n[3], n[4], n[5]}, nil
 }

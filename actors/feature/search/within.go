@@ -27,7 +27,7 @@ func within(v *entity.View, req *pb.SearchWithinRequest) (*pb.SearchMessagesResp
 // the log, as History reads it.
 func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, error) {
 	resp, sought := &pb.SearchPartResponse{}, req.Sought
-	r := &reading{v: v, intervals: entity.Everything.Intervals}
+	r := &reading{v: v, intervals: entity.FullScope.Intervals}
 	if !req.FromAbove || !conversation.IsThread(v) {
 		if _, err := conversation.RequireReader(v); err != nil {
 			return nil, err
@@ -54,7 +54,7 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 			}
 			return true
 		}
-		if v.Happened(e).UnixMilli() < since {
+		if v.EventTime(e).UnixMilli() < since {
 			return false
 		}
 		w.read(textOf(sent.Content), sent.SizeVT())
@@ -68,8 +68,8 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 	if v.Head().At >= since {
 		v.Unlimited(func() { w.run(r.intervals, endOf(v, req)) })
 	}
-	if e := w.stopped; e != nil && v.Happened(e).UnixMilli() >= since {
-		resp.Stopped = &pb.FoundMessage{ConversationId: v.Self().ID, Seq: e.Seq + 1, At: v.Happened(e).UnixMilli()}
+	if e := w.stopped; e != nil && v.EventTime(e).UnixMilli() >= since {
+		resp.Stopped = &pb.FoundMessage{ConversationId: v.Self().ID, Seq: e.Seq + 1, At: v.EventTime(e).UnixMilli()}
 	}
 	if resp.Effort, resp.Unindexed = &w.effort, w.unindexed; req.FromAbove {
 		resp.Effort.Comments = uint32(min(uint64(w.effort.Rows+w.effort.Fresh), v.Head().Seq))
@@ -83,12 +83,12 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 type reading struct {
 	v         *entity.View
 	intervals []*pb.Interval // in which to look
-	known     *entity.Reach
+	known     *entity.ReadScope
 }
 
-func (r *reading) reach() entity.Reach {
+func (r *reading) reach() entity.ReadScope {
 	if r.known == nil {
-		r.known = new(r.v.Reach(r.v.Caller()))
+		r.known = new(r.v.ReadScope(r.v.Caller()))
 	}
 	return *r.known
 }
@@ -116,7 +116,7 @@ func show(v *entity.View, e *entity.Event, c *pb.Content, phrases *text.Query, s
 	if !has || sought.From != "" && e.By != sought.From || !hasKind(c, sought.Kind) {
 		return nil
 	}
-	found := &pb.FoundMessage{ConversationId: v.Self().ID, Seq: e.Seq, At: v.Happened(e).UnixMilli(), By: e.By, Kind: sought.Kind}
+	found := &pb.FoundMessage{ConversationId: v.Self().ID, Seq: e.Seq, At: v.EventTime(e).UnixMilli(), By: e.By, Kind: sought.Kind}
 	if sent, ok := e.Body.(*pb.MessageSent); ok {
 		found.Forwarded, found.Generated = sent.Forwarded != nil, sent.Generated != nil
 	}

@@ -16,12 +16,12 @@ import (
 // limit that strangers could use up; and whoever has asked for it, only the owner has got it.
 
 var (
-	codesPerDay = entity.NewCount("codes_per_day", 5, entity.Setting[int]{Unit: "codes", Least: 1, Most: 100,
-		In:    map[string]int{"dev": 100, "bench": 100},
-		About: "bounds the codes for one address or number that unknown devices ask for together, and each known one alone. 5: the chance to guess one is 1 in 40,000 a day."})
-	codePause = entity.NewSpan("code_pause", time.Minute, entity.Setting[time.Duration]{Least: 0, Most: 10 * time.Minute,
-		In:    map[string]time.Duration{"dev": 0, "bench": 0},
-		About: "is how long a device waits for a second code. It waits twice as long for the third, and five times as long for later ones."})
+	codesPerDay = entity.NewInt("codes_per_day", 5, entity.Setting[int]{Unit: "codes", Min: 1, Max: 100,
+		Profiles: map[string]int{"dev": 100, "bench": 100},
+		About:    "bounds the codes for one address or number that unknown devices ask for together, and each known one alone. 5: the chance to guess one is 1 in 40,000 a day."})
+	codePause = entity.NewDuration("code_pause", time.Minute, entity.Setting[time.Duration]{Min: 0, Max: 10 * time.Minute,
+		Profiles: map[string]time.Duration{"dev": 0, "bench": 0},
+		About:    "is how long a device waits for a second code. It waits twice as long for the third, and five times as long for later ones."})
 )
 
 const (
@@ -59,7 +59,7 @@ func after(unanswered int, pause time.Duration) time.Duration {
 
 func begin(tx *entity.Tx, req *pb.BeginAttemptRequest) (*pb.BeginAttemptResponse, error) {
 	most, window, pause := allowance(tx, req.Way)
-	row, me := attempts.Edit(tx), binary.BigEndian.Uint64(tx.Seal("attempt", req.Name, tx.Caller().Device))
+	row, me := attempts.Edit(tx), binary.BigEndian.Uint64(tx.KeyedHash("attempt", req.Name, tx.Caller().Device))
 	row.Attempts = slices.DeleteFunc(row.Attempts, func(a *pb.Attempts_Attempt) bool { return !within(tx, a.At, window) })
 	isKnown := req.Known && len(row.Attempts) < maxAttempts
 	counted, unanswered, last := 0, 0, int64(0)

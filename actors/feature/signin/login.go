@@ -10,7 +10,7 @@ import (
 	"kith/actors/user"
 )
 
-var dormantAfter = entity.NewSpan("number_trusted_for", 30*day, entity.Setting[time.Duration]{Least: 7 * day, Most: 3660 * day,
+var dormantAfter = entity.NewDuration("number_trusted_for", 30*day, entity.Setting[time.Duration]{Min: 7 * day, Max: 3660 * day,
 	About: "is how long after the last use of an account its phone number alone opens it on a new device. 30 d: then carriers may give the number to somebody else."})
 
 // usedFor is how long a proof is known as used: longer than any challenge and its ticket are valid.
@@ -150,7 +150,7 @@ func owns(v entity.Viewer, p *pb.Proved) bool {
 
 // spend uses a proof up. The counter of a passkey must rise; otherwise somebody has a copy of it.
 func spend(tx *entity.Tx, p *pb.Proved) error {
-	lately, device := 0, fmt.Sprintf("%x", tx.Seal("proofs", p.Credential.Name)[:8])
+	lately, device := 0, fmt.Sprintf("%x", tx.KeyedHash("proofs", p.Credential.Name)[:8])
 	if familiar(tx) || tx.Caller().Key() != "" {
 		device = tx.Caller().Device
 	}

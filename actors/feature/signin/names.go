@@ -17,7 +17,7 @@ const reservedFor = 10 * time.Minute
 // thief cannot push out the owner's.
 const maxFormerHolders = 8
 
-var barredFor = entity.NewSpan("suspension_outlasts_account", 30*day, entity.Setting[time.Duration]{Least: time.Hour, Most: 3660 * day,
+var barredFor = entity.NewDuration("suspension_outlasts_account", 30*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 3660 * day,
 	Promised: map[string][2]time.Duration{"baba": {time.Hour, 89 * day}, "chatters": {time.Hour, 364 * day}},
 	About: "is how long the address, the number and the other services of somebody who was erased while suspended cannot be used for another account. " +
 		"Only their hashes are kept for that. 30 d: then carriers may give the number to somebody else."})

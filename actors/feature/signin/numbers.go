@@ -11,7 +11,7 @@ import (
 // A change of the phone number needs a code for both. Whoever has lost the old one waits instead. Removing
 // a number needs neither, because a thief may have it; but then the next one waits.
 
-var numberDelay = entity.NewSpan("new_number_delay", 7*day, entity.Setting[time.Duration]{Least: time.Hour, Most: 30 * day,
+var numberDelay = entity.NewDuration("new_number_delay", 7*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 30 * day,
 	About: "is how long somebody waits for a new phone number who cannot get a code for the old one. Meanwhile any of their devices can stop it. 7 d, like second_password_reset."})
 
 var newNumbers = entity.OneRow[pb.NewNumber]()
@@ -56,7 +56,7 @@ func onlyWayLost(tx *entity.Tx, req *pb.KeepCredentialRequest) bool {
 
 // beginNewNumber begins the wait, also if another number was waiting.
 func beginNewNumber(tx *entity.Tx, req *pb.KeepCredentialRequest) {
-	end, _ := tx.WaitUntil(tx.Latest().Add(numberDelay.Of(tx)), numberDelay.Of(tx), &pb.TakeNewNumberRequest{})
+	end, _ := tx.WaitUntil(tx.MaxNow().Add(numberDelay.Of(tx)), numberDelay.Of(tx), &pb.TakeNewNumberRequest{})
 	c := req.Proved.Credential.CloneVT()
 	c.AddedAt, c.AddedBy = end.UnixMilli(), tx.Caller().Device
 	newNumbers.Put(tx, &pb.NewNumber{Credential: c})
@@ -83,7 +83,7 @@ func stopNewNumber(tx *entity.Tx, _ *pb.StopNewNumberRequest) (*pb.StopNewNumber
 func dropNewNumber(tx *entity.Tx) {
 	if newNumbers.Has(tx) {
 		newNumbers.Delete(tx)
-		tx.CancelTold(nil, &pb.TakeNewNumberRequest{})
+		tx.CancelTimer(nil, &pb.TakeNewNumberRequest{})
 		changed(tx, user.Credentials.Edit(tx), pb.Credential_PHONE, pb.SecurityEntry_RESET_STOPPED)
 	}
 }

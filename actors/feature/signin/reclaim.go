@@ -117,7 +117,7 @@ func dropTakeBack(tx *entity.Tx) {
 func forgetTakeBack(tx *entity.Tx) {
 	if takeBacks.Has(tx) {
 		takeBacks.Delete(tx)
-		tx.CancelTold(nil, &pb.EndTakeBackRequest{})
+		tx.CancelTimer(nil, &pb.EndTakeBackRequest{})
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"kith/actors/user"
 )
 
-var resetDelay = entity.NewSpan("second_password_reset", 7*day, entity.Setting[time.Duration]{Least: day, Most: 30 * day,
+var resetDelay = entity.NewDuration("second_password_reset", 7*day, entity.Setting[time.Duration]{Min: day, Max: 30 * day,
 	About: "is how long somebody waits who has lost their second password and its recovery address. Meanwhile any of their devices can stop it. 7 d, as in Telegram and Signal."})
 
 func askReset(tx *entity.Tx, req *pb.AskResetRequest) (*pb.AskResetResponse, error) {
@@ -48,7 +48,7 @@ func beginReset(tx *entity.Tx, numberOnly bool) *pb.OwnCredentials {
 	if user.Credential(tx, pb.Credential_SECOND_PASSWORD) == nil || own.ResetAt != 0 && (numberOnly || !own.NumberOnly) {
 		return own
 	}
-	end, _ := tx.WaitUntil(tx.Latest().Add(resetDelay.Of(tx)), resetDelay.Of(tx), &pb.EndResetRequest{})
+	end, _ := tx.WaitUntil(tx.MaxNow().Add(resetDelay.Of(tx)), resetDelay.Of(tx), &pb.EndResetRequest{})
 	own.ResetAt, own.NumberOnly = end.UnixMilli(), numberOnly
 	changed(tx, own, pb.Credential_SECOND_PASSWORD, pb.SecurityEntry_RESET_ASKED)
 	return own
@@ -57,7 +57,7 @@ func beginReset(tx *entity.Tx, numberOnly bool) *pb.OwnCredentials {
 func stopReset(tx *entity.Tx) {
 	if own := user.Credentials.Edit(tx); own.ResetAt != 0 {
 		own.ResetAt, own.NumberOnly = 0, false
-		tx.CancelTold(nil, &pb.EndResetRequest{})
+		tx.CancelTimer(nil, &pb.EndResetRequest{})
 		changed(tx, own, pb.Credential_SECOND_PASSWORD, pb.SecurityEntry_RESET_STOPPED)
 	}
 }

@@ -82,7 +82,7 @@ func log(v *entity.View, req *pb.SecurityLogRequest) (*pb.SecurityLogResponse, e
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	last, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	last, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +92,7 @@ func log(v *entity.View, req *pb.SecurityLogRequest) (*pb.SecurityLogResponse, e
 	}
 	resp, bytes := &pb.SecurityLogResponse{}, 0
 	for key, e := range user.SecurityLog.ScanBefore(v, before) {
-		if bytes += entity.Weight(e); (len(resp.Entries) >= limit || bytes > entity.MaxPageBytes) && key.Number != last {
+		if bytes += entity.EncodedSize(e); (len(resp.Entries) >= limit || bytes > entity.MaxPageBytes) && key.Number != last {
 			resp.Cursor = entity.Cursor(last)
 			break
 		}

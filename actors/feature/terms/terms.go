@@ -14,7 +14,7 @@ import (
 var Feature = entity.Feature{Name: "terms", Parts: []entity.Part{
 	entity.Query(get),
 	entity.Command(accept),
-}, Trial: entity.Trial{
+}, SimHints: entity.SimHints{
 	Values: map[string][]string{"version": {"1"}},
 }}
 

@@ -117,7 +117,7 @@ func wait(tx *entity.Tx, s stretch, sentAt int64) {
 	row := keepings.Edit(tx, s.key())
 	row.Timed = true
 	keepings.Put(tx, s.key(), row)
-	tx.TellAtUnsigned(s.key().AppendTo(nil), time.UnixMilli(sentAt).Add(time.Duration(s.Seconds)*time.Second), &pb.ExpireRequest{})
+	tx.TellAtAnonymous(s.key().AppendTo(nil), time.UnixMilli(sentAt).Add(time.Duration(s.Seconds)*time.Second), &pb.ExpireRequest{})
 }
 
 // expire deletes the messages whose time has ended, and sets the timer for the next ones.
@@ -163,10 +163,10 @@ func expireStretch(tx *entity.Tx, s stretch, through uint64, closed bool, left *
 		_, message := e.Body.(*pb.MessageSent)
 		switch {
 		case *left == 0:
-			more, reached = true, min(limit, tx.Happened(e).UnixMilli())
+			more, reached = true, min(limit, tx.EventTime(e).UnixMilli())
 			return false
-		case message && tx.Happened(e).UnixMilli() > limit:
-			next = tx.Happened(e).UnixMilli()
+		case message && tx.EventTime(e).UnixMilli() > limit:
+			next = tx.EventTime(e).UnixMilli()
 			return false
 		case message:
 			gone = e.Seq

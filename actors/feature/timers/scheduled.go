@@ -75,7 +75,7 @@ func requireFiles(tx *entity.Tx, row *pb.ScheduledMessage) error {
 	}
 	own, err := entity.Ask[*pb.DescribeFilesResponse](tx, &pb.DescribeFilesRequest{Refs: refs})
 	for _, f := range own.GetFiles() {
-		if row.At > tx.CaughtUp(f.At).Add(life-timeToFetch).UnixMilli() {
+		if row.At > tx.CorrectedTime(f.At).Add(life-timeToFetch).UnixMilli() {
 			return entity.Errorf(entity.Conflict, "files are deleted %s after their upload; choose an earlier time", conversation.FormatDuration(life))
 		}
 	}
@@ -112,7 +112,7 @@ func turnOf(key pb.ScheduledMessageKey, row *pb.ScheduledMessage) pb.ScheduledTu
 func drop(tx *entity.Tx, key pb.ScheduledMessageKey, row *pb.ScheduledMessage) {
 	waiting.Delete(tx, key)
 	turns.Delete(tx, turnOf(key, row))
-	tx.CancelTold(key.AppendTo(nil), &pb.SendScheduledRequest{})
+	tx.CancelTimer(key.AppendTo(nil), &pb.SendScheduledRequest{})
 	conversation.ReserveFiles(tx, conversation.Files(row.Content), true)
 }
 
@@ -190,7 +190,7 @@ func scheduled(v *entity.View, req *pb.ScheduledRequest) (*pb.ScheduledResponse,
 			continue
 		}
 		item := &pb.ScheduledItem{Id: key.Id, Content: row.Content, Reply: row.Reply, At: row.At, Stopped: stopped(row, author), Refused: row.Refused}
-		if bytes += entity.Weight(item); bytes > entity.MaxPageBytes && len(resp.Messages) > 0 {
+		if bytes += entity.EncodedSize(item); bytes > entity.MaxPageBytes && len(resp.Messages) > 0 {
 			resp.More = true
 			break
 		}
@@ -307,7 +307,7 @@ func leave(tx *entity.Tx, key pb.ScheduledMessageKey) {
 
 // sending notes that a scheduled message was sent. A refusal takes that back, like all else.
 func sending(tx *entity.Tx, _ *pb.SendRequest) error {
-	if tx.Told() {
+	if tx.IsTell() {
 		noteSent(tx, true)
 	}
 	return nil

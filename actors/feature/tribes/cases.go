@@ -143,7 +143,7 @@ func open(tx *entity.Tx, about *pb.ReportCase, content *pb.Content) (id uint64) 
 		copies.Put(tx, key, &pb.CaseCopy{Content: content})
 	}
 	conversation.ReserveFiles(tx, about.Refs, false)
-	tx.TellAtUnsigned(key.AppendTo(nil), tx.Now().Add(reportLife.Of(tx)), &pb.ReportLapsesRequest{CaseId: key.Id})
+	tx.TellAtAnonymous(key.AppendTo(nil), tx.Now().Add(reportLife.Of(tx)), &pb.ReportLapsesRequest{CaseId: key.Id})
 	return key.Id
 }
 
@@ -156,7 +156,7 @@ func tellModerators(tx *entity.Tx, about *pb.ReportCase) {
 		they = append(they, tx.Person(m.UserId).Number)
 	}
 	if len(they) > 0 {
-		tx.SignalUnsigned(they, &pb.ReportsChanged{})
+		tx.SignalAnonymous(they, &pb.ReportsChanged{})
 	}
 }
 
@@ -179,7 +179,7 @@ func listCases(v *entity.View, req *pb.ListReportsRequest) (*pb.ListReportsRespo
 	if err := requireModerator(v); err != nil {
 		return nil, err
 	}
-	after, limit, err := entity.Paging(v, req.Cursor, min(cmp.Or(req.Limit, casesAtOnce), casesAtOnce))
+	after, limit, err := entity.ParsePage(v, req.Cursor, min(cmp.Or(req.Limit, casesAtOnce), casesAtOnce))
 	if err != nil {
 		return nil, err
 	}
@@ -372,7 +372,7 @@ func closeCase(tx *entity.Tx, id uint64, c *pb.ReportCase) {
 	copies.Delete(tx, key)
 	statements.DeleteAll(tx, pb.CaseReportById(id))
 	conversation.ReserveFiles(tx, c.Refs, true)
-	tx.CancelTold(key.AppendTo(nil), &pb.ReportLapsesRequest{})
+	tx.CancelTimer(key.AppendTo(nil), &pb.ReportLapsesRequest{})
 	if c.ForOperator {
 		refer(tx, id, c, true)
 	}
@@ -411,8 +411,8 @@ func lapse(tx *entity.Tx, req *pb.ReportLapsesRequest) (*pb.ReportLapsesResponse
 	}
 	key := pb.ReportCaseKey{Id: req.CaseId}
 	if c, ok := cases.Get(tx, key); ok {
-		if end := tx.CaughtUp(c.At).Add(reportLife.Of(tx)); end.After(tx.Now()) && c.At <= tx.Now().UnixMilli() { // The timer has run early.
-			tx.TellAtUnsigned(key.AppendTo(nil), end, req)
+		if end := tx.CorrectedTime(c.At).Add(reportLife.Of(tx)); end.After(tx.Now()) && c.At <= tx.Now().UnixMilli() { // The timer has run early.
+			tx.TellAtAnonymous(key.AppendTo(nil), end, req)
 		} else {
 			closeCase(tx, key.Id, c)
 		}

@@ -8,7 +8,7 @@ import (
 	"kith/actors/pb"
 )
 
-var grace = entity.NewSpan("tribe_grace", 7*day, entity.Setting[time.Duration]{Least: time.Hour, Most: 90 * day,
+var grace = entity.NewDuration("tribe_grace", 7*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
 	About: "is how long the members of a dissolved tribe can still read it, and its owner can restore it. 7 d: most people look in once a week."})
 
 func errFrozen() error {
@@ -21,7 +21,7 @@ func dissolve(tx *entity.Tx, _ *pb.DissolveTribeRequest) (*pb.DissolveTribeRespo
 		return nil, err
 	}
 	if !info.Frozen {
-		end, _ := tx.WaitUntil(tx.Latest().Add(grace.Of(tx)), grace.Of(tx), &pb.TribeGraceEndsRequest{})
+		end, _ := tx.WaitUntil(tx.MaxNow().Add(grace.Of(tx)), grace.Of(tx), &pb.TribeGraceEndsRequest{})
 		freeze(tx, end.UnixMilli())
 		tx.Emit(&pb.TribeDissolving{EndsAt: end.UnixMilli()})
 		tellOfEndAfter(tx, 0)
@@ -36,7 +36,7 @@ func restore(tx *entity.Tx, _ *pb.RestoreTribeRequest) (*pb.RestoreTribeResponse
 		return nil, err
 	}
 	if info.Frozen {
-		tx.CancelTold(nil, &pb.TribeGraceEndsRequest{})
+		tx.CancelTimer(nil, &pb.TribeGraceEndsRequest{})
 		freeze(tx, 0)
 		tx.Emit(&pb.TribeRestored{})
 		tellOfEndAfter(tx, 0)
@@ -49,7 +49,7 @@ const toldOfEndAtOnce = 50
 
 // tellOfEndAfter uses a timer, because it replaces the last one: however often the owner changes their mind, there is one walk.
 func tellOfEndAfter(tx *entity.Tx, user uint64) {
-	tx.TellAtUnsigned(nil, tx.Now().Add(time.Millisecond), &pb.TellOfTribeEndRequest{After: user})
+	tx.TellAtAnonymous(nil, tx.Now().Add(time.Millisecond), &pb.TellOfTribeEndRequest{After: user})
 }
 
 // tellOfEnd gives members a notice that the tribe is in its last days, or withdraws it. Who does not look in would lose their posts without a word.
@@ -97,7 +97,7 @@ func graceEnds(tx *entity.Tx, req *pb.TribeGraceEndsRequest) (*pb.TribeGraceEnds
 		tx.Continue(&pb.DisbandRequest{})
 	case end.UnixMilli() != t.EndsAt:
 		freeze(tx, end.UnixMilli())
-		tx.EmitUnsigned(&pb.TribeDissolving{EndsAt: end.UnixMilli()})
+		tx.EmitAnonymous(&pb.TribeDissolving{EndsAt: end.UnixMilli()})
 	}
 	return &pb.TribeGraceEndsResponse{}, nil
 }
@@ -139,7 +139,7 @@ func dissolved(tx *entity.Tx, _ *pb.GroupDissolved) error {
 	info := conversation.Info.Edit(tx)
 	info.Announcement = ""
 	conversation.Info.Put(tx, info)
-	tx.CancelTold(nil, &pb.TribeGraceEndsRequest{})
+	tx.CancelTimer(nil, &pb.TribeGraceEndsRequest{})
 	for key := range groups.Scan(tx, nil) {
 		tell(tx, key.Conversation, &pb.DisbandRequest{})
 	}

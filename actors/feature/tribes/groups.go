@@ -173,7 +173,7 @@ func adopt(tx *entity.Tx, req *pb.AdoptTribeGroupRequest) (*pb.AdoptTribeGroupRe
 }
 
 func review(tx *entity.Tx, req *pb.ReviewTribeGroupRequest) (*pb.ReviewTribeGroupResponse, error) {
-	after, limit, err := entity.Paging(tx, req.Cursor, reviewedAtOnce)
+	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewedAtOnce)
 	if err != nil || !inTribe(tx) {
 		return &pb.ReviewTribeGroupResponse{}, err
 	}
@@ -239,7 +239,7 @@ func detach(tx *entity.Tx, _ *pb.DetachTribeGroupRequest) (*pb.DetachTribeGroupR
 		info.Under, info.JoinRule = 0, pb.JoinRule_INVITED
 		conversation.Info.Put(tx, info)
 		shuts.Delete(tx)
-		tx.EmitUnsigned(&pb.GroupDetached{})
+		tx.EmitAnonymous(&pb.GroupDetached{})
 	}
 	return &pb.DetachTribeGroupResponse{}, nil
 }

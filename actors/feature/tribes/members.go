@@ -19,11 +19,11 @@ const day = 24 * time.Hour
 const maxRecords = 20
 
 var (
-	maxOwned = entity.NewCount("max_tribes_owned", 10, entity.Setting[int]{Unit: "tribes", Least: 0, Most: 1000,
+	maxOwned = entity.NewInt("max_tribes_owned", 10, entity.Setting[int]{Unit: "tribes", Min: 0, Max: 1000,
 		About: "bounds the tribes that one person can found or be given; more can be inherited. 10: each holds a name that nobody else can take."})
-	maxJoined = entity.NewCount("max_tribes_joined", 100, entity.Setting[int]{Unit: "tribes", Least: 1, Most: 1000,
+	maxJoined = entity.NewInt("max_tribes_joined", 100, entity.Setting[int]{Unit: "tribes", Min: 1, Max: 1000,
 		About: "bounds the tribes that one person is in. 100, as in Discord."})
-	recordLife = entity.NewSpan("tribe_record_life", 180*day, entity.Setting[time.Duration]{Least: day, Most: 3660 * day,
+	recordLife = entity.NewDuration("tribe_record_life", 180*day, entity.Setting[time.Duration]{Min: day, Max: 3660 * day,
 		About: "is how long a tribe remembers when and how somebody has joined and left, after they have left. 180 d: moderators recognise who comes back."})
 )
 
@@ -48,7 +48,7 @@ func entered(tx *entity.Tx, users []string, by uint32) error {
 				return err
 			}
 		}
-		tx.CancelTold(recordsTimer(m.Number), &pb.TribeRecordsEndRequest{})
+		tx.CancelTimer(recordsTimer(m.Number), &pb.TribeRecordsEndRequest{})
 		record(tx, m.Number, &pb.TribeRecord{What: arrival(m.How), By: by})
 		tx.Tell(entity.User(tx.Self().Tenant, id), &pb.BelongsToTribeRequest{ConversationId: tx.Self().ID, Owner: founds, Fresh: true})
 	}
@@ -102,7 +102,7 @@ func leaving(tx *entity.Tx, id string, row *pb.TribeRecord) {
 	}
 	m, _ := conversation.Member(tx, id)
 	record(tx, m.Number, row)
-	tx.TellAtUnsigned(recordsTimer(m.Number), tx.Now().Add(recordLife.Of(tx)), &pb.TribeRecordsEndRequest{Member: m.Number})
+	tx.TellAtAnonymous(recordsTimer(m.Number), tx.Now().Add(recordLife.Of(tx)), &pb.TribeRecordsEndRequest{Member: m.Number})
 	takeOutOfGroups(tx, id, row.What == pb.TribeRecord_REMOVED)
 }
 
@@ -160,7 +160,7 @@ func recordsEnd(tx *entity.Tx, req *pb.TribeRecordsEndRequest) (*pb.TribeRecords
 		last = row.At
 	}
 	if wait := time.UnixMilli(last).Add(recordLife.Of(tx)).Sub(tx.Now()); wait > 0 && wait <= recordLife.Of(tx) { // The timer has run early.
-		tx.TellAtUnsigned(recordsTimer(req.Member), tx.Now().Add(wait), req)
+		tx.TellAtAnonymous(recordsTimer(req.Member), tx.Now().Add(wait), req)
 	} else {
 		dropRecords(tx, req.Member, 0)
 	}
@@ -180,7 +180,7 @@ func records(v *entity.View, req *pb.TribeRecordsRequest) (*pb.TribeRecordsRespo
 			return nil, err
 		}
 	}
-	before, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	before, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
 	}
@@ -226,11 +226,11 @@ func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 		return nil
 	}
 	dropRecords(tx, m.Number, 0)
-	tx.CancelTold(recordsTimer(m.Number), &pb.TribeRecordsEndRequest{})
+	tx.CancelTimer(recordsTimer(m.Number), &pb.TribeRecordsEndRequest{})
 	if t := conversation.Tribes.Edit(tx); t.CoverBy == m.Number {
 		dropCover(tx, t)
 		conversation.Tribes.Put(tx, t)
-		tx.EmitUnsigned(&pb.TribeChanged{})
+		tx.EmitAnonymous(&pb.TribeChanged{})
 	}
 	return nil
 }
@@ -261,7 +261,7 @@ func list(v *entity.View, req *pb.ListTribesRequest) (*pb.ListTribesResponse, er
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	after, limit, err := entity.Paging(v, req.Cursor, req.Limit)
+	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
 	}

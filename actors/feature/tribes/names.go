@@ -23,7 +23,7 @@ var names = entity.OneRow[pb.TribeName]()
 func takeName(tx *entity.Tx, info *pb.Conversation) error {
 	name := ""
 	if info.Visibility != pb.Conversation_HIDDEN {
-		name = "tribe " + hex.EncodeToString(tx.Seal("tribe names", skeleton(info.Name))[:16]) // The space keeps it apart from usernames.
+		name = "tribe " + hex.EncodeToString(tx.KeyedHash("tribe names", skeleton(info.Name))[:16]) // The space keeps it apart from usernames.
 	}
 	t := conversation.Tribes.Edit(tx)
 	if name == t.Claimed {

@@ -27,14 +27,14 @@ func beyondModerators(v entity.Viewer, c *pb.ReportCase) bool {
 
 // refer brings the operator's list up to date with a case.
 func refer(tx *entity.Tx, id uint64, c *pb.ReportCase, closed bool) {
-	tx.Tell(entity.Office(tx.Self().Tenant), &pb.FileReportRequest{
+	tx.Tell(entity.TenantRef(tx.Self().Tenant), &pb.FileReportRequest{
 		Row: &pb.OperatorCase{ConversationId: tx.Self().ID, CaseId: id, Kind: c.Kind, At: c.At, Grave: c.Grave}, Closed: closed,
 	})
 }
 
 // The rest runs on the tenant.
 
-// Waiting returns how many cases wait for the operator. v is a view of entity.Office.
+// Waiting returns how many cases wait for the operator. v is a view of entity.TenantRef.
 func Waiting(v entity.Viewer) *pb.OperatorCases { return waitingCounts.Edit(v) }
 
 func fileForOperator(tx *entity.Tx, req *pb.FileReportRequest) (*pb.FileReportResponse, error) {
@@ -48,7 +48,7 @@ func fileForOperator(tx *entity.Tx, req *pb.FileReportRequest) (*pb.FileReportRe
 		if row != nil && !req.Closed && row.Grave == (count == &all.Grave) {
 			waitingCases.Put(tx, key, row)
 			*count++
-			tx.EmitUnsigned(&pb.ReportEscalated{Report: row})
+			tx.EmitAnonymous(&pb.ReportEscalated{Report: row})
 		}
 	}
 	waitingCounts.Put(tx, all)
@@ -56,10 +56,10 @@ func fileForOperator(tx *entity.Tx, req *pb.FileReportRequest) (*pb.FileReportRe
 }
 
 func listWaiting(v *entity.View, req *pb.WaitingReportsRequest) (*pb.WaitingReportsResponse, error) {
-	_, limit, _ := entity.Paging(v, "", req.Limit) // Only a cursor can be wrong.
+	_, limit, _ := entity.ParsePage(v, "", req.Limit) // Only a cursor can be wrong.
 	after, ok := entity.SplitCursor(cmp.Or(req.Cursor, entity.JoinCursor(0, 0, 0)), 3)
 	if !ok || after[0] > 1 {
-		return nil, entity.WrongCursor()
+		return nil, entity.InvalidCursor()
 	}
 	resp, last := &pb.WaitingReportsResponse{All: Waiting(v)}, pb.OperatorCaseKey{Rank: uint32(after[0]), Id: after[1], Conversation: after[2]}
 	for key, row := range waitingCases.ScanAfter(v, nil, last) {

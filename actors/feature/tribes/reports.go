@@ -22,9 +22,9 @@ const (
 )
 
 var (
-	maxReports = entity.NewCount("max_reports_per_day", 50, entity.Setting[int]{Unit: "reports", Least: 1, Most: 200,
+	maxReports = entity.NewInt("max_reports_per_day", 50, entity.Setting[int]{Unit: "reports", Min: 1, Max: 200,
 		About: "bounds what one person can report in tribes and on pages in a day. 50: enough for a wave of spam."})
-	reportLife = entity.NewSpan("report_life", 30*day, entity.Setting[time.Duration]{Least: day, Most: 180 * day,
+	reportLife = entity.NewDuration("report_life", 30*day, entity.Setting[time.Duration]{Min: day, Max: 180 * day,
 		About: "is how long a report waits for the moderators of a tribe or for you, how long its sender cannot repeat it, and how long " +
 			"an author can read why something of theirs was removed. 30 d: a copy of what its author has deleted must not stay for long."})
 )
@@ -237,7 +237,7 @@ func copyOf(v entity.Viewer, about *pb.ReportCase) (*pb.QuoteReportedResponse, e
 
 // lentAs returns what a case has in place of the ref of a forwarded file, which would lead to its owner.
 func lentAs(v entity.Viewer, ref string) uint64 {
-	return binary.BigEndian.Uint64(v.Seal("reported files", ref))
+	return binary.BigEndian.Uint64(v.KeyedHash("reported files", ref))
 }
 
 // copyOfItem returns a case about an item of an album. Its copy is a picture or a film with its caption.
@@ -276,7 +276,7 @@ func objectOf(v entity.Viewer, found *pb.QuoteReportedResponse, reason pb.CaseRe
 	if isGrave(reason) {
 		what = "grave " + what
 	}
-	return binary.BigEndian.Uint64(v.Seal("reported objects", what)) >> (64 - entity.NumberBits)
+	return binary.BigEndian.Uint64(v.KeyedHash("reported objects", what)) >> (64 - entity.NumberBits)
 }
 
 // The rest runs on users.

@@ -82,7 +82,7 @@ var Feature = entity.Feature{Name: "tribes", Parts: []entity.Part{
 	entity.Query(listWaiting),
 	entity.Verify(pb.Kind_CONVERSATION, check),
 	entity.Verify(pb.Kind_NAME, checkWaiting),
-}, Trial: entity.Trial{Values: map[string][]string{
+}, SimHints: entity.SimHints{Values: map[string][]string{
 	"name": {"Paddlers", "Hikers"}, "visibility": {"PUBLIC", "LISTED"}, "join_rule": {"OPEN"}, "tags": {"kayak"},
 	"cover": {""}, "home": {"", "861fb4667ffffff"}, "link": {""}, "place_id": {"0"}, "item_id": {"0", "0", "0", "1"},
 }}}
@@ -153,7 +153,7 @@ func shownToStranger(v *entity.View, link string) bool {
 	switch info := conversation.Of(v); {
 	case !isTribe(v) || info.DissolvedAt != 0 || info.Members == 0:
 		return false
-	case v.Caller().IsNobody():
+	case v.Caller().IsAnonymous():
 		return conversation.HasPublicPage(v)
 	case info.Visibility != pb.Conversation_HIDDEN:
 		return true

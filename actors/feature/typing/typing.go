@@ -15,7 +15,7 @@ var Feature = entity.Feature{Name: "typing", Parts: []entity.Part{
 	entity.Query(shunned),
 }}
 
-var maxTypingMembers = entity.NewCount("max_typing_members", 200, entity.Setting[int]{Unit: "members", Least: 0, Most: 500,
+var maxTypingMembers = entity.NewInt("max_typing_members", 200, entity.Setting[int]{Unit: "members", Min: 0, Max: 500,
 	About: "bounds the members of a conversation in which others see who is typing. 200: in larger ones, somebody always is."})
 
 // typed sends no signal in a conversation with many members, because somebody is always typing

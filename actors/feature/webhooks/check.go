@@ -11,9 +11,9 @@ import (
 // Checked turns on the check of messages by the tenant's webhook before they are accepted.
 // With CheckRequired, a message is refused if the webhook does not answer.
 var (
-	Checked = entity.NewSwitch("checked", false, entity.Setting[bool]{Told: true,
+	Checked = entity.NewBool("checked", false, entity.Setting[bool]{ServerSet: true,
 		About: "says that the tenant's webhook checks each message before it is accepted."})
-	CheckRequired = entity.NewSwitch("check_required", false, entity.Setting[bool]{Told: true,
+	CheckRequired = entity.NewBool("check_required", false, entity.Setting[bool]{ServerSet: true,
 		About: "says that a message is refused if the webhook does not answer."})
 )
 
@@ -115,7 +115,7 @@ func check(tx *entity.Tx, req *pb.CheckMessageRequest) error {
 	}
 	resp, err := entity.Ask[*pb.CheckMessageResponse](tx, req)
 	switch {
-	case tx.Told() && (err != nil || resp.Busy):
+	case tx.IsTell() && (err != nil || resp.Busy):
 	case resp.GetBusy():
 		return entity.Errorf(entity.Overloaded, "too many messages are being checked; try again with the same request_id")
 	case err != nil && CheckRequired.Of(tx):

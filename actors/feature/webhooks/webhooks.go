@@ -21,7 +21,7 @@ import (
 
 // Feature is the webhooks of tenants. internal/service/webhooks sends the events.
 var Feature = entity.Feature{Name: "webhooks", Parts: []entity.Part{
-	entity.Outside[*pb.CheckMessageRequest, *pb.CheckMessageResponse](),
+	entity.External[*pb.CheckMessageRequest, *pb.CheckMessageResponse](),
 	entity.After(checkSent),
 	entity.After(checkEdited),
 	entity.After(checkSaid),
@@ -35,7 +35,7 @@ var Feature = entity.Feature{Name: "webhooks", Parts: []entity.Part{
 	entity.Query(show),
 	entity.Query(showAccount),
 	entity.Query(showReport),
-	entity.FollowedBy(entity.Follower{Name: "webhooks", Events: []proto.Message{
+	entity.ConsumedBy(entity.Consumer{Name: "webhooks", Events: []proto.Message{
 		&pb.MessageSent{}, &pb.MessageEdited{}, &pb.MessageRevoked{}, &pb.MessagesExpired{},
 		&pb.DirectOpened{},
 		&pb.GroupCreated{}, &pb.GroupChanged{}, &pb.GroupDissolved{},
@@ -57,7 +57,7 @@ func show(v *entity.View, req *pb.ShowWebhookRequest) (*pb.ShowWebhookResponse, 
 	if change, ok := event.Body.(interface{ GetSeq() uint64 }); ok {
 		post = change.GetSeq()
 	}
-	reach := entity.Everything
+	reach := entity.FullScope
 	reach.Hidden = func(seq uint64) bool { return seq != req.Seq && seq != post && !quotable(v, seq) }
 	resp := logged(v, req.Seq, reach)
 	resp.HiddenFrom, resp.Setting = conversation.ClosedAt(v, req.Seq, post), settingOf(v, post)
@@ -109,7 +109,7 @@ func showAccount(v *entity.View, req *pb.ShowAccountWebhookRequest) (*pb.ShowWeb
 		if e := v.Event(req.Seq); e == nil || e.Type.Name != "AccountIdle" { // The next user of an id has the same seqs.
 			break
 		}
-		resp := logged(v, req.Seq, entity.Everything)
+		resp := logged(v, req.Seq, entity.FullScope)
 		resp.UserId = account.GetUserId()
 		return resp, nil
 	case account.ErasedSeq == req.Seq && account.ErasedId != "":
@@ -124,10 +124,10 @@ func showAccount(v *entity.View, req *pb.ShowAccountWebhookRequest) (*pb.ShowWeb
 
 // showReport is show for an event of the tenant itself.
 func showReport(v *entity.View, req *pb.ShowReportWebhookRequest) (*pb.ShowWebhookResponse, error) {
-	return logged(v, req.Seq, entity.Everything), nil
+	return logged(v, req.Seq, entity.FullScope), nil
 }
 
-func logged(v *entity.View, seq uint64, reach entity.Reach) *pb.ShowWebhookResponse {
+func logged(v *entity.View, seq uint64, reach entity.ReadScope) *pb.ShowWebhookResponse {
 	event := v.Event(seq)
 	if event == nil {
 		return &pb.ShowWebhookResponse{}

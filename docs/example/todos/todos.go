@@ -21,7 +21,7 @@ var Feature = entity.Feature{Name: "todos", Parts: []entity.Part{
 // maxTextBytes is about one line on a screen.
 const maxTextBytes = 200
 
-var maxTodos = entity.NewCount("max_todos", 50, entity.Setting[int]{Unit: "todos", Least: 1, Most: 100,
+var maxTodos = entity.NewInt("max_todos", 50, entity.Setting[int]{Unit: "todos", Min: 1, Max: 100,
 	About: "limits the open todos of a conversation. 50: the whole list fits into one response."})
 
 var todos = entity.TableBy[todospb.TodoKey]()

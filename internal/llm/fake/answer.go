@@ -70,7 +70,7 @@ func answer(messages []llm.Message) iter.Seq[string] {
 	case len(results) > 0 && results[len(results)-1].Role == "tool":
 		for _, m := range results {
 			if m.Role == "tool" {
-				text += " A tool said: " + entity.Clip(m.Content, maxQuotes*maxQuoteBytes)
+				text += " A tool said: " + entity.Truncate(m.Content, maxQuotes*maxQuoteBytes)
 			}
 		}
 	case len(tribes) > 0:
@@ -137,7 +137,7 @@ func quote(found []source, question string) string {
 	for _, s := range found {
 		said := strings.Join(strings.Fields(s.Text), " ")
 		if len(said) > maxQuoteBytes {
-			said = entity.Clip(said, maxQuoteBytes) + "…"
+			said = entity.Truncate(said, maxQuoteBytes) + "…"
 		}
 		text += fmt.Sprintf("\n\n%s: “%s” [%d]", cmp.Or(s.From, "Somebody"), said, s.Number)
 	}

@@ -212,7 +212,7 @@ func (c *chat) prompt() llm.Request {
 
 // within writes as much of a text as the answer has room for.
 func (c *chat) within(text string, write func(string) error) error {
-	fits := entity.Clip(text, c.Assistant.Client.Limits().Bytes-c.written)
+	fits := entity.Truncate(text, c.Assistant.Client.Limits().Bytes-c.written)
 	c.written += len(fits)
 	if err := write(fits); err != nil || fits == text {
 		return err

@@ -288,7 +288,7 @@ func (a *answer) write(ctx context.Context, ending pb.Generated_Ending) error {
 		a.written = 0
 	}
 	for last := false; !last; {
-		req := &pb.WriteAnswerRequest{Offset: uint32(a.offset), Text: entity.Clip(a.text.String()[a.written:], pieceBytes)}
+		req := &pb.WriteAnswerRequest{Offset: uint32(a.offset), Text: entity.Truncate(a.text.String()[a.written:], pieceBytes)}
 		if last = a.written+len(req.Text) == a.text.Len(); last && ending != pb.Generated_ENDING_UNSPECIFIED {
 			req.Ending, ctx = ending, a.w.crew.Working() // AnswerEnded may come before the reply.
 		}
@@ -323,7 +323,7 @@ func (a *answer) settle() {
 	var texts *pb.UseTexts
 	if a.asked != nil && !a.asked.Fleeting {
 		if texts = (&pb.UseTexts{Question: a.asked.Question}); !a.ofOthers && a.Outcome.Ending <= pb.Generated_FAILED {
-			texts.Answer = entity.Clip(a.text.String(), pieceBytes)
+			texts.Answer = entity.Truncate(a.text.String(), pieceBytes)
 		}
 	}
 	a.Settle(texts)

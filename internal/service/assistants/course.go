@@ -133,7 +133,7 @@ func (c *Course) Show(messages []llm.Message) error {
 	for _, m := range messages {
 		parts = append(parts, m.Role, m.Content)
 	}
-	c.Outcome.Digest, _ = hex.DecodeString(c.w.deps.Secret.Sealed(c.asker.Tenant, "prompt", parts...)[1:]) // It is hexadecimal after its first character.
+	c.Outcome.Digest, _ = hex.DecodeString(c.w.deps.Secret.HashedName(c.asker.Tenant, "prompt", parts...)[1:]) // It is hexadecimal after its first character.
 	c.Outcome.Fields, c.Outcome.Sources = slices.Clone(c.Receipt.Fields), uint32(len(c.Receipt.Sources))
 	return nil
 }

@@ -138,7 +138,7 @@ func (a *Assistant) count(asker entity.Ref, requests int) *share {
 	return s
 }
 
-// A Worker writes the answers of all tenants. It implements host.Follower. Events wait until Serve is called.
+// A Worker writes the answers of all tenants. It implements host.Consumer. Events wait until Serve is called.
 type Worker struct {
 	deps       Deps
 	assistants map[string]*Assistant           // by name
@@ -221,11 +221,11 @@ func (w *Worker) Assistant(t entity.Tenant, name string) *Assistant {
 // Reviewer returns the reviewer of a tenant, by its name.
 func (w *Worker) Reviewer(tenant string) *moderation.Reviewer { return w.reviewers[tenant] }
 
-// Wants implements host.Follower.
+// Wants implements host.Consumer.
 func (w *Worker) Wants(entity.Tenant) bool { return true }
 
-// Handle implements host.Follower.
-func (w *Worker) Handle(e entity.Entry, done func(error)) {
+// Handle implements host.Consumer.
+func (w *Worker) Handle(e entity.JournalEntry, done func(error)) {
 	w.crew.Go(func() {
 		if !w.crew.Served() {
 			return // The event comes again after the next start.
@@ -239,7 +239,7 @@ func (w *Worker) Handle(e entity.Entry, done func(error)) {
 }
 
 // match makes the answers in progress those that were open at an event or later.
-func (w *Worker) match(e entity.Entry, questions []uint64) {
+func (w *Worker) match(e entity.JournalEntry, questions []uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for question, cancel := range w.answers[e.Ref] {

@@ -23,11 +23,11 @@ const (
 // looks are the inspections of the last minutes.
 type looks struct {
 	mu sync.Mutex // guards at, and is held while one is recorded
-	at map[entity.Inspection]time.Time
+	at map[entity.AuditRecord]time.Time
 }
 
-func (t tenant) inspection(reason string, about entity.Ref) entity.Inspection {
-	i := entity.Inspection{Operator: t.operator, Tenant: t.name, Reason: reason}
+func (t tenant) inspection(reason string, about entity.Ref) entity.AuditRecord {
+	i := entity.AuditRecord{Operator: t.operator, Tenant: t.name, Reason: reason}
 	if about.ID != 0 {
 		i.About = about.String()
 	}
@@ -40,13 +40,13 @@ func (t tenant) recordLook(reason string, about entity.Ref) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.at == nil {
-		l.at = map[entity.Inspection]time.Time{}
+		l.at = map[entity.AuditRecord]time.Time{}
 	}
-	maps.DeleteFunc(l.at, func(_ entity.Inspection, at time.Time) bool { return time.Since(at) > sameLook })
+	maps.DeleteFunc(l.at, func(_ entity.AuditRecord, at time.Time) bool { return time.Since(at) > sameLook })
 	if _, recorded := l.at[i]; recorded {
 		return nil
 	}
-	err := t.Host.Inspect(i)
+	err := t.Host.RecordAudit(i)
 	if err == nil {
 		l.at[i] = time.Now()
 	}
@@ -55,7 +55,7 @@ func (t tenant) recordLook(reason string, about entity.Ref) error {
 
 // Name returns what an inspection was about as an operator writes it. Whoever has the id of an erased person
 // now is somebody else.
-func (c *Console) Name(i entity.Inspection) string {
+func (c *Console) Name(i entity.AuditRecord) string {
 	ref, ok := entity.ParseRef(i.About)
 	switch {
 	case !ok:

@@ -187,7 +187,7 @@ func (c *Console) decide(operator string, req decideRequest) (none, error) {
 	default:
 		return none{}, entity.Errorf(entity.Invalid, "do must be remove, dismiss, hide or dissolve")
 	}
-	if err = c.Host.Inspect(t.inspection("asked to "+what, entity.Conversation(t.number, req.Conversation))); err == nil {
+	if err = c.Host.RecordAudit(t.inspection("asked to "+what, entity.Conversation(t.number, req.Conversation))); err == nil {
 		_, err = t.call("", call)
 	}
 	return none{}, err

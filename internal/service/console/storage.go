@@ -32,7 +32,7 @@ const (
 
 type census struct {
 	mu sync.Mutex // guards what is below, and is held while rows are counted
-	entity.Census
+	entity.TableStats
 	pieces int
 	at     time.Time // of the last piece
 }
@@ -62,7 +62,7 @@ func (c *Console) storage(operator string, req in) (all tables, err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.Done && time.Since(n.at) > time.Duration(n.pieces)*censusLife {
-		n.Census, n.pieces = entity.Census{}, 0
+		n.TableStats, n.pieces = entity.TableStats{}, 0
 	}
 	if !n.Done {
 		rows := c.Host.Storage.Snapshot()
@@ -72,7 +72,7 @@ func (c *Console) storage(operator string, req in) (all tables, err error) {
 	if all.At, all.Counted = n.at.UTC(), float64(n.Shards)/(entity.Shards+1); n.Done { // The server's own rows come last.
 		all.Counted = 1
 	}
-	for name, d := range c.Host.Registry.Declarations() {
+	for name, d := range c.Host.Registry.TableSchemas() {
 		size, policy := n.Size(d), c.Host.Policy(t.number)
 		all.Tables = append(all.Tables, table{name, size.Rows, size.Bytes, d.Purpose, kept(d, policy), d.Export != "", erased(name, d, policy)})
 	}

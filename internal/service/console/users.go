@@ -134,7 +134,7 @@ func (c *Console) act(operator string, on userRequest, what, as string, req prot
 		_, err = t.withDevices(on.User)
 	}
 	if err == nil {
-		err = c.Host.Inspect(t.inspection("asked to "+what, entity.User(t.number, on.User)))
+		err = c.Host.RecordAudit(t.inspection("asked to "+what, entity.User(t.number, on.User)))
 	}
 	if err == nil {
 		_, err = t.call(as, req)
@@ -143,7 +143,7 @@ func (c *Console) act(operator string, on userRequest, what, as string, req prot
 }
 
 func (t tenant) call(as string, req proto.Message) (proto.Message, error) {
-	call, refused := t.Host.Registry.OwnCall(entity.KeyCaller(t.number, actsAs, as), req)
+	call, refused := t.Host.Registry.NewInternalCall(entity.KeyCaller(t.number, actsAs, as), req)
 	if refused != nil {
 		return nil, refused
 	}

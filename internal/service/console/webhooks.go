@@ -17,8 +17,8 @@ func (c *Console) webhooks(operator string, req in) (w webhook, err error) {
 	t, err := c.tenant(operator, req)
 	if err == nil {
 		w.Status, w.Configured = c.Webhooks.Status(t.number)
-		var owed []entity.Entry
-		owed, err = c.Host.Owed(webhooks.Follower, t.number, false)
+		var owed []entity.JournalEntry
+		owed, err = c.Host.PendingEvents(webhooks.Follower, t.number, false)
 		w.Waiting = len(owed)
 	}
 	return w, err
@@ -43,8 +43,8 @@ func (c *Console) sendAgain(operator string, req againRequest) (none, error) {
 		return none{}, entity.Errorf(entity.NotFound, "this event is not among the latest attempts any more")
 	}
 	c.Webhooks.Resume(t.number)
-	event := entity.Entry{Ref: entity.Conversation(t.number, req.ConversationID), Seq: req.Seq}
-	owed, err := c.Host.Owed(webhooks.Follower, t.number, true)
+	event := entity.JournalEntry{Ref: entity.Conversation(t.number, req.ConversationID), Seq: req.Seq}
+	owed, err := c.Host.PendingEvents(webhooks.Follower, t.number, true)
 	if err == nil && named && !slices.Contains(owed, event) {
 		c.Webhooks.Handle(event, func(error) {}) // The list of attempts says how it went.
 	}

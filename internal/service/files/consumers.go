@@ -18,10 +18,10 @@ const (
 // maxChores bounds the deletions of each kind at one time. 16: one for each shelf.
 const maxChores = 16
 
-// A Follower handles one kind of event. It implements host.Follower.
+// A Follower handles one kind of event. It implements host.Consumer.
 type Follower struct {
 	depot  *Depot
-	handle func(entity.Entry) error
+	handle func(entity.JournalEntry) error
 }
 
 // Followers returns the followers of the feature files, by name.
@@ -33,17 +33,17 @@ func (d *Depot) Followers() map[string]*Follower {
 	}
 }
 
-// Wants implements host.Follower.
+// Wants implements host.Consumer.
 func (*Follower) Wants(entity.Tenant) bool { return true }
 
-// Handle implements host.Follower. The host has one event at a time for each entity.
-func (f *Follower) Handle(e entity.Entry, done func(error)) {
+// Handle implements host.Consumer. The host has one event at a time for each entity.
+func (f *Follower) Handle(e entity.JournalEntry, done func(error)) {
 	if !f.depot.crew.Go(func() { done(f.run(e)) }) {
 		go done(errStopping) // It ends when done returns.
 	}
 }
 
-func (f *Follower) run(e entity.Entry) error {
+func (f *Follower) run(e entity.JournalEntry) error {
 	if !f.depot.crew.Served() {
 		return errStopping
 	}
@@ -51,14 +51,14 @@ func (f *Follower) run(e entity.Entry) error {
 }
 
 // about returns a call of the server itself to the entity of an event.
-func (d *Depot) about(e entity.Entry, method string, req entity.Message) *entity.Call {
+func (d *Depot) about(e entity.JournalEntry, method string, req entity.Message) *entity.Call {
 	return &entity.Call{Method: d.Registry.ByName(method), To: e.Ref, Caller: entity.Caller{Tenant: e.Ref.Tenant}, Req: req}
 }
 
 // fewAtOnce returns a function that runs another one at most maxChores times at once.
-func fewAtOnce(handle func(entity.Entry) error) func(entity.Entry) error {
+func fewAtOnce(handle func(entity.JournalEntry) error) func(entity.JournalEntry) error {
 	places := make(chan struct{}, maxChores)
-	return func(e entity.Entry) error {
+	return func(e entity.JournalEntry) error {
 		places <- struct{}{}
 		defer func() { <-places }()
 		return handle(e)
@@ -66,7 +66,7 @@ func fewAtOnce(handle func(entity.Entry) error) func(entity.Entry) error {
 }
 
 // discarded returns the object of an ObjectDiscarded, or "" if it was deleted long ago.
-func (d *Depot) discarded(e entity.Entry) (name string, err error) {
+func (d *Depot) discarded(e entity.JournalEntry) (name string, err error) {
 	found, err := await[*pb.DiscardedResponse](d, d.about(e, "Files.Discarded", &pb.DiscardedRequest{Seq: e.Seq}))
 	if err != nil || found.Object == "" {
 		return "", err
@@ -75,7 +75,7 @@ func (d *Depot) discarded(e entity.Entry) (name string, err error) {
 }
 
 // DeleteDiscarded deletes the object of an ObjectDiscarded, and then lets its shelf forget it.
-func (d *Depot) DeleteDiscarded(e entity.Entry) error {
+func (d *Depot) DeleteDiscarded(e entity.JournalEntry) error {
 	name, err := d.discarded(e)
 	if name == "" {
 		return err
@@ -114,7 +114,7 @@ func (d *Depot) delete(name string) error {
 }
 
 // deletePartial deletes what is left of the upload of a discarded object.
-func (d *Depot) deletePartial(e entity.Entry) error {
+func (d *Depot) deletePartial(e entity.JournalEntry) error {
 	name, err := d.discarded(e)
 	if name == "" {
 		return err

@@ -94,7 +94,7 @@ func (t *transfers) begin(who entity.Caller) (s *sharer, end func(), err error) 
 		s = &sharer{linked: map[string]int{}, cleaning: make(chan struct{}, 1)}
 	}
 	taken, most, visitor := t.all, t.most, 0
-	if who.IsNobody() {
+	if who.IsAnonymous() {
 		taken, most, visitor = t.visitors, max(1, t.most/visitorsPart), 1
 	}
 	switch {

@@ -40,7 +40,7 @@ func (d *Depot) lose(name string, l loss) error {
 	}
 	if known && !old.changed {
 		if d.losses.objects[name] = l; l.changed && d.clustered() {
-			d.Peers.Mend()
+			d.Peers.Repair()
 		}
 	}
 	return d.metrics.problem(objectLost, ErrLost)

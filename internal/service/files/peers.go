@@ -20,8 +20,8 @@ type Peers interface {
 	Clustered() bool
 	// Upload returns the first bytes of an unfinished upload, from a node that has so many.
 	Upload(ctx context.Context, name string, length int64) (io.ReadCloser, error)
-	// Mend has lost objects replaced by theirs, soon. It does not block.
-	Mend()
+	// Repair has lost objects replaced by theirs, soon. It does not block.
+	Repair()
 	// DeleteCopies has them call DeleteCopy.
 	DeleteCopies(ctx context.Context, name string)
 }

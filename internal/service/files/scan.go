@@ -45,7 +45,7 @@ type scanData struct {
 }
 
 // scan asks the tenant's scanner about a file. Without a verdict, the owner's entity has it asked again later.
-func (d *Depot) scan(e entity.Entry) error {
+func (d *Depot) scan(e entity.JournalEntry) error {
 	waits, err := await[*pb.UnscannedResponse](d, d.about(e, "Files.Unscanned", &pb.UnscannedRequest{Seq: e.Seq}))
 	if err != nil || waits.File == nil {
 		return err

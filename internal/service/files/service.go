@@ -113,7 +113,7 @@ func (d *Depot) Warning() error {
 
 // call runs a method that may be internal.
 func call[Resp proto.Message](d *Depot, who entity.Caller, req proto.Message) (resp Resp, err error) {
-	c, refused := d.Registry.OwnCall(who, req)
+	c, refused := d.Registry.NewInternalCall(who, req)
 	if refused != nil {
 		return resp, refused
 	}

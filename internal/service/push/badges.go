@@ -55,7 +55,7 @@ func (w *Worker) badgeOf(e errand) (unread uint64, counted bool) {
 		return b.tally.Total(), true
 	}
 	var read, asked int
-	if err := w.node.Look(who, func(v *entity.View) { b.tally, read, asked = b.tally.Refresh(v) }); err != nil {
+	if err := w.node.WithView(who, func(v *entity.View) { b.tally, read, asked = b.tally.Refresh(v) }); err != nil {
 		return 0, false
 	}
 	w.metrics.glances.Add(float64(asked))

@@ -99,7 +99,7 @@ func (w *world) start() {
 	must(w.t, err)
 	w.db, err = storage.Open(storage.Config{FS: w.disk, Dir: "db", Logger: slog.New(slog.DiscardHandler), Fatal: func(err error) { panic(err) }})
 	must(w.t, err)
-	w.reg = reg.Keyed(w.db.Secret())
+	w.reg = reg.WithSecret(w.db.Secret())
 	w.worker, err = New(Deps{
 		Registry: w.reg, Secret: w.db.Secret(), Tenants: map[string]Config{"acme": w.config}, Now: time.Now, Log: log, Metrics: prometheus.NewRegistry(),
 	})
@@ -112,7 +112,7 @@ func (w *world) start() {
 	policy, _ := entity.Profile("bench")
 	policy.Push = w.config.Offer()
 	w.host, err = host.Start(host.Config{
-		Registry: w.reg, Storage: w.db, Followers: map[string]host.Follower{Follower: w.worker}, Log: log,
+		Registry: w.reg, Storage: w.db, Consumers: map[string]host.Consumer{Follower: w.worker}, Log: log,
 		Tenants: map[string]*entity.Policy{"acme": &policy}, Fatal: func(err error) { panic(err) },
 	})
 	must(w.t, err)
@@ -136,7 +136,7 @@ func (w *world) call(who string, req proto.Message) proto.Message {
 	if !other {
 		device = "phone"
 	}
-	c, refused := w.reg.OwnCall(entity.UserCaller(w.tenant, user, device), req)
+	c, refused := w.reg.NewInternalCall(entity.UserCaller(w.tenant, user, device), req)
 	if refused != nil {
 		w.t.Fatal(refused)
 	}
@@ -216,7 +216,7 @@ func valueOf(m prometheus.Metric) float64 {
 func (w *world) queue(user string) (q *pb.PushQueue) {
 	w.t.Helper()
 	who := entity.UserCaller(w.tenant, user, "")
-	if err := w.host.Look(who, func(v *entity.View) { q = entity.TableBy[pb.PushQueueKey]().Edit(v, pb.PushQueueKey{Device: "phone"}) }); err != nil {
+	if err := w.host.WithView(who, func(v *entity.View) { q = entity.TableBy[pb.PushQueueKey]().Edit(v, pb.PushQueueKey{Device: "phone"}) }); err != nil {
 		w.t.Fatal(err)
 	}
 	return q

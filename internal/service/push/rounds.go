@@ -15,7 +15,7 @@ const (
 	// maxRounds is the number of conversations whose members are asked at one time. Most of a round is the wait for a commit.
 	maxRounds = 32
 	// hurryAbove is the number of waiting events from which on rounds begin at once, so that the follower does not fall behind.
-	hurryAbove = entity.MaxTogether / 2
+	hurryAbove = entity.MaxConcurrentEvents / 2
 	// youngPart is the part of the wait that a message has at least: one that is younger is left for the next round.
 	youngPart = 3
 	// overloadPause is the time until a round is repeated that the server had no room for.
@@ -42,11 +42,11 @@ type event struct {
 	era  uint64 // Worker.era when it came
 }
 
-// Wants implements host.Follower. The host leaves out the tenants in which nobody has ever had a token.
+// Wants implements host.Consumer. The host leaves out the tenants in which nobody has ever had a token.
 func (*Worker) Wants(entity.Tenant) bool { return true }
 
-// Handle implements host.Follower.
-func (w *Worker) Handle(e entity.Entry, done func(error)) {
+// Handle implements host.Consumer.
+func (w *Worker) Handle(e entity.JournalEntry, done func(error)) {
 	if e.Type == w.givenUpType {
 		w.metrics.givenUp.Inc()
 		go done(nil) // It ends when done returns.

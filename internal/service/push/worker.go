@@ -46,11 +46,11 @@ type Deps struct {
 // A Node runs the calls of a Worker. host.Host is one.
 type Node interface {
 	invoke.Node
-	// Look calls look with a View of somebody's own entity, and waits until it returns.
-	Look(who entity.Caller, look func(v *entity.View)) *entity.Error
+	// WithView calls look with a View of somebody's own entity, and waits until it returns.
+	WithView(who entity.Caller, look func(v *entity.View)) *entity.Error
 }
 
-// A Worker sends the notifications of all tenants. It implements host.Follower. Events wait until Serve is called.
+// A Worker sends the notifications of all tenants. It implements host.Consumer. Events wait until Serve is called.
 type Worker struct {
 	deps        Deps
 	net         *network
@@ -96,7 +96,7 @@ func New(deps Deps) (*Worker, error) {
 		deps: deps, net: newNetwork(deps), byName: map[string]*tenant{}, attemptFor: attemptTimeout,
 		words:    map[string]func(string) string{"ru": legal.Words("ru"), "zh": legal.Words("zh")},
 		sentType: numberOf(&pb.MessageSent{}), givenUpType: numberOf(&pb.PushGivenUp{}),
-		inFlight: make(slots, maxInFlight), ready: make(chan *line, entity.MaxTogether),
+		inFlight: make(slots, maxInFlight), ready: make(chan *line, entity.MaxConcurrentEvents),
 		lines: map[entity.Ref]*line{}, couriers: map[errand]*courier{}, lanes: map[laneKey]*lane{},
 	}
 	for name, c := range deps.Tenants {

@@ -156,7 +156,7 @@ func TestTheHostsOfEdgeAreOneKnownLane(t *testing.T) {
 func TestWhatIsGivenUpIsCounted(t *testing.T) {
 	w := newWorld(t, Config{}, nil)
 	done := make(chan error, 1)
-	w.worker.Handle(entity.Entry{Ref: entity.User(1, "bob"), Seq: 1, Type: numberOf(&pb.PushGivenUp{})}, func(err error) { done <- err })
+	w.worker.Handle(entity.JournalEntry{Ref: entity.User(1, "bob"), Seq: 1, Type: numberOf(&pb.PushGivenUp{})}, func(err error) { done <- err })
 	if must(t, wait(t, done)); valueOf(w.worker.metrics.givenUp) != 1 {
 		t.Errorf("%v were counted, want 1", valueOf(w.worker.metrics.givenUp))
 	}

@@ -12,17 +12,17 @@ import (
 var unlimited = map[string]int{"dev": 0, "bench": 0}
 
 var (
-	requestsPerMinute = entity.NewCount("sign_in_requests_per_minute", 120, entity.Setting[int]{Unit: "requests", Least: 0, Most: 100_000, In: unlimited,
+	requestsPerMinute = entity.NewInt("sign_in_requests_per_minute", 120, entity.Setting[int]{Unit: "requests", Min: 0, Max: 100_000, Profiles: unlimited,
 		About: "bounds the requests to sign in from one IP address; 0: no limit. 120: four devices can show a QR code at once."})
-	codesPerAddress = entity.NewCount("codes_per_address", 20, entity.Setting[int]{Unit: "codes", Least: 0, Most: 100_000, In: unlimited,
+	codesPerAddress = entity.NewInt("codes_per_address", 20, entity.Setting[int]{Unit: "codes", Min: 0, Max: 100_000, Profiles: unlimited,
 		About: "bounds the codes and the new accounts with a password that one IPv4 address or IPv6 /48 asks for in an hour; 0: no limit."})
-	codesPerPrefix = entity.NewCount("codes_per_prefix", 30, entity.Setting[int]{Unit: "codes", Least: 0, Most: 100_000, In: unlimited,
+	codesPerPrefix = entity.NewInt("codes_per_prefix", 30, entity.Setting[int]{Unit: "codes", Min: 0, Max: 100_000, Profiles: unlimited,
 		About: "bounds the SMS and calls of an hour to numbers with the same first six digits, as far as nobody signs in with them; 0: no limit. Fraud sends many to one expensive range."})
-	paidCodes = entity.NewCount("phone_codes_per_day", 1000, entity.Setting[int]{Unit: "codes", Least: 0, Most: 10_000_000, In: unlimited,
+	paidCodes = entity.NewInt("phone_codes_per_day", 1000, entity.Setting[int]{Unit: "codes", Min: 0, Max: 10_000_000, Profiles: unlimited,
 		About: "bounds all SMS and calls of a tenant, which cost money; 0: no limit. Known devices have a tenth more. Unused ones add up for one day, and a restart begins with that many."})
-	mailedCodes = entity.NewCount("mail_codes_per_day", 10_000, entity.Setting[int]{Unit: "codes", Least: 0, Most: 10_000_000, In: unlimited,
+	mailedCodes = entity.NewInt("mail_codes_per_day", 10_000, entity.Setting[int]{Unit: "codes", Min: 0, Max: 10_000_000, Profiles: unlimited,
 		About: "bounds all mails of a tenant, as phone_codes_per_day bounds SMS; 0: no limit."})
-	refreshesPerMinute = entity.NewCount("refreshes_per_minute", 30, entity.Setting[int]{Unit: "requests", Least: 0, Most: 100_000, In: unlimited,
+	refreshesPerMinute = entity.NewInt("refreshes_per_minute", 30, entity.Setting[int]{Unit: "requests", Min: 0, Max: 100_000, Profiles: unlimited,
 		About: "bounds how often one device gets new tokens; 0: no limit."})
 )
 
@@ -71,7 +71,7 @@ func (v *visit) failures(name string) budget {
 	return budget{v.budgets.prefixes, "failed " + name, ratelimit.Rate{Each: failedPause, Burst: maxFailed}, "codes that could not be delivered there"}
 }
 
-func (v *visit) total(key entity.Count, of string) budget {
+func (v *visit) total(key entity.Int, of string) budget {
 	return budget{v.budgets.totals, of, ratelimit.Per(key.Of(v.Policy), 24*time.Hour), of + " on this server today"}
 }
 

@@ -57,7 +57,7 @@ func (v *visit) address(text string) (string, *pb.Credential, error) {
 	if !ok {
 		return "", nil, entity.Errorf(entity.Invalid, "enter a mail address, or a phone number that begins with + and the country")
 	}
-	return to, &pb.Credential{Way: pb.Credential_PHONE, Name: v.Secret.SealedNumber(v.Number, digits), Label: to[:3] + "…" + to[len(to)-2:]}, nil
+	return to, &pb.Credential{Way: pb.Credential_PHONE, Name: v.Secret.HashPhone(v.Number, digits), Label: to[:3] + "…" + to[len(to)-2:]}, nil
 }
 
 // sends reports whether codes can travel in a way.

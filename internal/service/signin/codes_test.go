@@ -114,7 +114,7 @@ func TestANewNumberFreesTheOldOneAndIsFoundByContacts(t *testing.T) {
 	ann.do(&pb.ConfirmIdentityRequest{Proof: ann.code(annNumber)})
 	ann.do(add)
 	for number, want := range map[uint64]string{447700900123: "", 447700900456: ann.tokens.UserId} {
-		found, err := call[*pb.FindNumberResponse](&visit{Desk: w.Desk, ctx: t.Context()}, entity.Caller{Tenant: 1, User: "bob", Number: 1}, &pb.FindNumberRequest{Number: w.Secret.SealedNumber(1, number)})
+		found, err := call[*pb.FindNumberResponse](&visit{Desk: w.Desk, ctx: t.Context()}, entity.Caller{Tenant: 1, User: "bob", Number: 1}, &pb.FindNumberRequest{Number: w.Secret.HashPhone(1, number)})
 		if err != nil || found.UserId != want {
 			t.Errorf("+%d leads to %v (%v), want %q", number, found, err, want)
 		}

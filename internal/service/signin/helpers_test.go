@@ -137,7 +137,7 @@ func (a *app) try(req proto.Message) (proto.Message, error) {
 	if f := r.Descriptor().Fields().ByName("installation"); f != nil {
 		r.Set(f, protoreflect.ValueOfMessage(a.is.ProtoReflect()))
 	}
-	all := a.Registry.Offered()
+	all := a.Registry.PublicMethods()
 	m := all[slices.IndexFunc(all, func(m *entity.Method) bool { return m.New().ProtoReflect().Descriptor() == r.Descriptor() })]
 	v := &visit{Desk: a.Desk, ctx: a.t.Context(), Visit: &httpapi.Visit{From: a.from, Cookie: func(string) string { return "" }}}
 	if !m.Open {

@@ -27,9 +27,9 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-var passwordSignUp = entity.NewSwitch("password_sign_up", false, entity.Setting[bool]{
-	In:    map[string]bool{"baba": true, "easemob": true, "dev": true, "bench": true},
-	About: "lets people sign up with nothing but a username and a password. Nobody can help them if they forget it."})
+var passwordSignUp = entity.NewBool("password_sign_up", false, entity.Setting[bool]{
+	Profiles: map[string]bool{"baba": true, "easemob": true, "dev": true, "bench": true},
+	About:    "lets people sign up with nothing but a username and a password. Nobody can help them if they forget it."})
 
 const (
 	// leastPassword and mostPassword bound a password, in characters.

@@ -244,7 +244,7 @@ func (t *tenant) host() string {
 }
 
 func (v *visit) sealed(purpose string, parts ...string) string {
-	return v.Secret.Sealed(v.Number, purpose, parts...)
+	return v.Secret.HashedName(v.Number, purpose, parts...)
 }
 
 // network returns where the request comes from, without the end of the address.

@@ -13,7 +13,7 @@ import (
 	"kith/gateway/auth"
 )
 
-var accessLife = entity.NewSpan("access_token_life", 15*time.Minute, entity.Setting[time.Duration]{Least: 2 * time.Second, Most: 24 * time.Hour,
+var accessLife = entity.NewDuration("access_token_life", 15*time.Minute, entity.Setting[time.Duration]{Min: 2 * time.Second, Max: 24 * time.Hour,
 	About: "is how long the token of somebody who has signed in here is valid. Then their device gets the next one by itself. 15 min: so long a stolen one works, if nobody signs its device out."})
 
 // cookieLife is the longest that browsers keep a cookie. Each refresh begins it again.
@@ -21,7 +21,7 @@ const cookieLife = 400 * 24 * time.Hour
 
 // tokens returns a refresh token and an access token.
 func (v *visit) tokens(refresh *pb.Ticket, issuedAt int64, cookie bool) (*pb.Tokens, error) {
-	life := min(accessLife.Of(v.Policy), entity.TokenMaxLife.Of(v.Policy))
+	life := min(accessLife.Of(v.Policy), entity.TokenMaxTTL.Of(v.Policy))
 	access, err := v.mint(refresh.UserId, refresh.Device, time.UnixMilli(issuedAt).Unix(), life)
 	tokens := &pb.Tokens{UserId: refresh.UserId, AccessToken: access, ExpiresIn: uint32(life / time.Second), RefreshToken: v.tickets.close(refresh)}
 	if cookie {
@@ -78,7 +78,7 @@ func (v *visit) refresh(req *pb.RefreshRequest) (*pb.RefreshResponse, error) {
 }
 
 func (v *visit) userToken(req *pb.UserTokenRequest) (*pb.UserTokenResponse, error) {
-	most := min(24*time.Hour, entity.TokenMaxLife.Of(v.Policy))
+	most := min(24*time.Hour, entity.TokenMaxTTL.Of(v.Policy))
 	life := cmp.Or(time.Duration(req.ExpiresIn)*time.Second, min(most, accessLife.Of(v.Policy)))
 	switch {
 	case !entity.ValidUserID(req.UserId):

@@ -60,7 +60,7 @@ func newCache() *cache {
 // key returns the key of the result for an original. scope says what else must be the same.
 func (c *cache) key(t entity.Tenant, original []byte, scope string) key {
 	sum := sha256.Sum256(original)
-	return sha256.Sum256([]byte(c.secret.Sealed(t, "translation", string(sum[:]), scope)))
+	return sha256.Sum256([]byte(c.secret.HashedName(t, "translation", string(sum[:]), scope)))
 }
 
 func (k key) name() name { return sha256.Sum256(k[:]) }

@@ -42,7 +42,7 @@ type endpoint struct {
 }
 
 // attempt tries once to deliver an event.
-func (w *Worker) attempt(e *endpoint, event entity.Entry) (how outcome, err error) {
+func (w *Worker) attempt(e *endpoint, event entity.JournalEntry) (how outcome, err error) {
 	if e == nil {
 		return unconfigured, nil
 	}
@@ -74,7 +74,7 @@ func (w *Worker) attempt(e *endpoint, event entity.Entry) (how outcome, err erro
 }
 
 // read returns the event in its current state.
-func (w *Worker) read(ctx context.Context, event entity.Entry) (*pb.ShowWebhookResponse, error) {
+func (w *Worker) read(ctx context.Context, event entity.JournalEntry) (*pb.ShowWebhookResponse, error) {
 	call := &entity.Call{
 		Method: w.show, To: event.Ref, Caller: entity.Caller{Tenant: event.Ref.Tenant},
 		Req: &pb.ShowWebhookRequest{ConversationId: event.Ref.ID, Seq: event.Seq},

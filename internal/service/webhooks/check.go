@@ -51,7 +51,7 @@ var errUnchecked = entity.Errorf(entity.Overloaded, "the webhook of the tenant d
 
 // Answer lets the webhook of a tenant decide whether a message may be sent. It returns at
 // once, and calls done when the check is over.
-func (w *Worker) Answer(q *entity.Question, done func()) {
+func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	from := sender{q.To.Tenant, q.Caller.User}
@@ -90,7 +90,7 @@ func (w *Worker) Answer(q *entity.Question, done func()) {
 }
 
 // checkInTurn waits for the sender's turn. A server key needs none: the endpoint is its own.
-func (w *Worker) checkInTurn(l *line, q *entity.Question, theirs *share) (*pb.CheckMessageResponse, error) {
+func (w *Worker) checkInTurn(l *line, q *entity.PendingAsk, theirs *share) (*pb.CheckMessageResponse, error) {
 	if q.Caller.Key() == "" {
 		select {
 		case theirs.turn <- struct{}{}:
@@ -115,7 +115,7 @@ func (w *Worker) failsAgain(l *line, user string, how outcome) bool {
 }
 
 // check makes one attempt, or none while the endpoint counts as down.
-func (w *Worker) check(l *line, q *entity.Question) (*pb.CheckMessageResponse, error) {
+func (w *Worker) check(l *line, q *entity.PendingAsk) (*pb.CheckMessageResponse, error) {
 	endpoint, err := w.reach(l, &l.checks, entity.Ref{})
 	switch {
 	case err != nil:
@@ -137,7 +137,7 @@ func (w *Worker) check(l *line, q *entity.Question) (*pb.CheckMessageResponse, e
 
 // check posts a message that is not sent yet, and reads the verdict. A refusal by a status is also
 // an error, which the operator sees.
-func (e *endpoint) check(ctx context.Context, q *entity.Question, now time.Time) (*pb.CheckMessageResponse, outcome, error) {
+func (e *endpoint) check(ctx context.Context, q *entity.PendingAsk, now time.Time) (*pb.CheckMessageResponse, outcome, error) {
 	req, ok := q.Req.(*pb.CheckMessageRequest)
 	if !ok {
 		return nil, unread, errors.New("this server does not support this type of check")

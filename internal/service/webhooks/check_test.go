@@ -20,7 +20,7 @@ func (w *world) checked(text string) entity.Outcome {
 }
 
 func (w *world) beginCheck(user, text string) <-chan entity.Outcome {
-	q := &entity.Question{
+	q := &entity.PendingAsk{
 		To: entity.Ref{Tenant: 1, Kind: pb.Kind_OUTSIDE}, Caller: entity.Caller{Tenant: 1, User: user},
 		Req: &pb.CheckMessageRequest{ConversationId: conversation, Content: pb.TextContent(text)},
 	}

@@ -128,7 +128,7 @@ const conversation = 4711
 // begin starts the delivery of an event. The channel receives the outcome.
 func (w *world) begin(tenant entity.Tenant, seq uint64) <-chan error {
 	how := make(chan error, 1)
-	w.Handle(entity.Entry{Ref: entity.Conversation(tenant, conversation), Seq: seq}, func(err error) { how <- err })
+	w.Handle(entity.JournalEntry{Ref: entity.Conversation(tenant, conversation), Seq: seq}, func(err error) { how <- err })
 	return how
 }
 

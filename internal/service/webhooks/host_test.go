@@ -64,7 +64,7 @@ func (r *real) start() {
 	r.worker, err = New(Config{Registry: r.reg, Webhooks: map[string]outbound.Webhook{"acme": local(r.url)}, Log: log, Metrics: prometheus.NewRegistry()})
 	must(r.t, err)
 	r.host, err = host.Start(host.Config{
-		Registry: r.reg, Storage: r.db, Followers: map[string]host.Follower{"webhooks": r.worker}, Log: log,
+		Registry: r.reg, Storage: r.db, Consumers: map[string]host.Consumer{"webhooks": r.worker}, Log: log,
 		Tenants: map[string]*entity.Policy{"acme": &r.policy}, Fatal: func(err error) { panic(err) },
 	})
 	must(r.t, err)
@@ -280,7 +280,7 @@ func BenchmarkRequest(b *testing.B) {
 	defer r.stop()
 	tenant, _ := r.host.Tenant("acme")
 	id, to := r.direct("ann", "bob"), r.worker.endpoints["acme"]
-	event := entity.Entry{Ref: entity.Conversation(tenant, id), Seq: r.say(id, "what people say")}
+	event := entity.JournalEntry{Ref: entity.Conversation(tenant, id), Seq: r.say(id, "what people say")}
 	var shown *pb.ShowWebhookResponse
 	var body []byte
 	var err error

@@ -118,7 +118,7 @@ type health struct {
 
 // A task is an event to deliver, with the function that receives the outcome.
 type task struct {
-	event entity.Entry
+	event entity.JournalEntry
 	done  func(error)
 }
 
@@ -244,7 +244,7 @@ func (w *Worker) Defer() (deliver func()) {
 
 // Handle queues one attempt to deliver an event and returns at once. done is called on another
 // goroutine, with nil if the event is delivered or is not wanted any more.
-func (w *Worker) Handle(e entity.Entry, done func(error)) {
+func (w *Worker) Handle(e entity.JournalEntry, done func(error)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	l := w.line(e.Ref.Tenant)

@@ -210,7 +210,7 @@ func TestEventsThatAnEndpointRefusesHoldBackNoOtherConversation(t *testing.T) {
 	w.says(1, "hello")
 	perform := func(id uint64) error {
 		how := make(chan error, 1)
-		w.Handle(entity.Entry{Ref: entity.Conversation(1, id), Seq: 1}, func(err error) { how <- err })
+		w.Handle(entity.JournalEntry{Ref: entity.Conversation(1, id), Seq: 1}, func(err error) { how <- err })
 		return wait(t, how)
 	}
 	for i := range uint64(2 * breakAfter) {

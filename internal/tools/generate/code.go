@@ -182,7 +182,7 @@ func branch(body piece, request string) (run []piece) {
 func (c *code) variable(v types.Object, value piece) {
 	if call, ok := value.node.(*ast.CallExpr); ok && len(call.Args) > 0 {
 		switch kernelCall(value.pkg.TypesInfo, call) {
-		case "NewCount", "NewSpan", "NewSwitch":
+		case "NewInt", "NewDuration", "NewBool":
 			if name := value.pkg.TypesInfo.Types[call.Args[0]].Value; name != nil {
 				c.keys[v] = constant.StringVal(name)
 			}

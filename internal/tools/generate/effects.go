@@ -237,7 +237,7 @@ func (w *walk) emit(name string, at token.Pos) {
 func (w *walk) call(in piece, call *ast.CallExpr, known values) bool {
 	info := in.pkg.TypesInfo
 	switch name := kernelCall(info, call); {
-	case name == "CancelTold":
+	case name == "CancelTimer":
 		return false
 	case name == "Defined":
 		w.run(definitions)

@@ -24,7 +24,7 @@ var faults = []struct {
 	{"slow disks", 2, func(n *Node) bool { n.slow = n.now + n.duration(); return true }},
 	{"frozen nodes", 2, func(n *Node) bool { n.frozen = n.now + n.duration(); return true }},
 	{"trims", 3, (*Node).trimAll},
-	{"hand-overs", 3, func(n *Node) bool { defer n.Stir(); return n.Member.HandOver() }},
+	{"hand-overs", 3, func(n *Node) bool { defer n.Stir(); return n.Member.TransferLeadership() }},
 	{"joins and removals", 3, (*Node).reshape},
 	{"lost disks", 2, (*Node).ambush},
 }
@@ -188,7 +188,7 @@ func (n *Node) reshape() bool {
 	if size := len(members.all()); size < 3 || size < 5 && n.OneIn(2) {
 		return n.join()
 	}
-	return n.assign(n.ID, raft.Gone)
+	return n.assign(n.ID, raft.Removed)
 }
 
 func (w *World) isRetired(id uint64) bool { return w.seats[id-1].retired }
@@ -218,7 +218,7 @@ func (w *World) govern() {
 	lost := slices.IndexFunc(members.all(), w.isRetired)
 	switch {
 	case lost >= 0:
-		w.assign(members.all()[lost], raft.Gone)
+		w.assign(members.all()[lost], raft.Removed)
 	case !w.stormy:
 	case len(members.Learners) > 0 && w.Node(members.Learners[0]) != nil && w.OneIn(5):
 		w.assign(members.Learners[0], raft.Voter)
@@ -249,7 +249,7 @@ func (w *World) assign(id uint64, role raft.Role) bool {
 	}
 	w.Note("node %d proposes the members %+v", leader.ID, next)
 	w.change = change{term: term}
-	leader.Member.Change(term, id, role, w.app.Encode(next), func(err error) {
+	leader.Member.ProposeRoleChange(term, id, role, w.app.Encode(next), func(err error) {
 		if w.change.term == term && err != raft.ErrLost {
 			w.change.over = true
 		}

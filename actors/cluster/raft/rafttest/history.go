@@ -21,11 +21,11 @@ type history struct {
 }
 
 func newHistory(members Members) history {
-	return history{entries: []raft.Entry{{Place: raft.First}}, leaders: map[uint64]uint64{}, votes: map[[2]uint64]uint64{}, members: members}
+	return history{entries: []raft.Entry{{EntryID: raft.First}}, leaders: map[uint64]uint64{}, votes: map[[2]uint64]uint64{}, members: members}
 }
 
 // Last returns the last entry that any member has applied.
-func (w *World) Last() raft.Place { return w.history.entries[len(w.history.entries)-1].Place }
+func (w *World) Last() raft.EntryID { return w.history.entries[len(w.history.entries)-1].EntryID }
 
 func (n *Node) noteApplied(e raft.Entry) {
 	h := &n.history
@@ -34,12 +34,12 @@ func (n *Node) noteApplied(e raft.Entry) {
 		return
 	}
 	if n.applied++; e.Index > n.Last().Index {
-		n.Note("node %d is the first to apply %v, of %d bytes", n.ID, e.Place, len(e.Data))
+		n.Note("node %d is the first to apply %v, of %d bytes", n.ID, e.EntryID, len(e.Data))
 		n.Counts["entries"]++
-		h.entries = append(h.entries, raft.Entry{Place: e.Place, Data: e.Data})
+		h.entries = append(h.entries, raft.Entry{EntryID: e.EntryID, Data: e.Data})
 	}
 	if first := h.entries[e.Index-raft.First.Index]; first.Term != e.Term || !bytes.Equal(first.Data, e.Data) {
-		n.Fail("node %d applies %v, where another entry was applied before: %v", n.ID, e.Place, first.Place)
+		n.Fail("node %d applies %v, where another entry was applied before: %v", n.ID, e.EntryID, first.EntryID)
 	}
 }
 

@@ -77,7 +77,7 @@ func (w *World) deliver(m *raft.Message, after time.Duration) {
 
 func (n *Node) receive(m *raft.Message) {
 	if begin := m.GetSnapshot().GetMetadata(); m.GetType() == pb.MsgSnap && begin.GetIndex() > n.offered.Index {
-		n.offered = raft.Place{Index: begin.GetIndex(), Term: begin.GetTerm()}
+		n.offered = raft.EntryID{Index: begin.GetIndex(), Term: begin.GetTerm()}
 	}
 	n.Member.Step(m)
 	n.Stir()

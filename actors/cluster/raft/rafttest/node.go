@@ -33,10 +33,10 @@ type Node struct {
 	seat            *seat
 	logStore        *storage.DB
 	log             *raft.Log
-	machine         raft.Machine
+	machine         raft.StateMachine
 	applied         uint64
-	promisedBefore  uint64     // the seat's, at the start
-	offered         raft.Place // where the leader's log begins, if that has said so
+	promisedBefore  uint64       // the seat's, at the start
+	offered         raft.EntryID // where the leader's log begins, if that has said so
 	tasks           []*Task
 	writer, applier *Task
 	ended           bool
@@ -127,7 +127,7 @@ func (n *Node) open() (err error) {
 	if err != nil {
 		return err
 	}
-	n.Note("node %d starts at %v, with a log from %v to %v", n.ID, applied, n.log.Begin(), n.log.Last())
+	n.Note("node %d starts at %v, with a log from %v to %v", n.ID, applied, n.log.LastTrimmed(), n.log.Last())
 	n.applied = applied.Index
 	if n.machine, err = n.app.Start(n); err != nil {
 		return err
@@ -211,7 +211,7 @@ func (n *Node) sync(t *Task) {
 // watched is the machine of a node, as its member sees it.
 type watched struct{ n *Node }
 
-// Apply implements raft.Machine.
+// Apply implements raft.StateMachine.
 func (m watched) Apply(e raft.Entry) error {
 	n := m.n
 	if n.stormy && n.OneIn(8) {
@@ -229,7 +229,7 @@ func (m watched) Apply(e raft.Entry) error {
 	return n.noteMembers(e.Index)
 }
 
-// Sync implements raft.Machine.
+// Sync implements raft.StateMachine.
 func (m watched) Sync() error {
 	rows := m.n.seat.rows
 	rows.atSync = func() { m.n.sync(m.n.applier) }
@@ -250,7 +250,7 @@ func (n *Node) failed(err error) {
 		if term, err := n.log.Term(n.offered.Index); err == nil && term == n.offered.Term {
 			n.Fail("node %d asks for a copy of the store, although its log has the entry %v", n.ID, n.offered)
 		}
-		n.seat.needs = max(n.applied+1, n.log.Begin().Index)
+		n.seat.needs = max(n.applied+1, n.log.LastTrimmed().Index)
 		n.Cut(n.Within(100 * time.Millisecond))
 	case errors.Is(err, raft.ErrRolledBack) && n.EmptyReturns: // It has noticed, this time.
 		n.Cut(time.Second)

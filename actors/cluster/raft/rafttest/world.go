@@ -34,11 +34,11 @@ type App interface {
 	// Found makes a store the first snapshot of a group.
 	Found(*storage.DB, Members) error
 	// Read returns the last entry that a store has, and the members at that moment.
-	Read(*storage.DB) (raft.Place, Members, error)
+	Read(*storage.DB) (raft.EntryID, Members, error)
 	// Encode returns the data of an entry that changes the members.
 	Encode(Members) []byte
 	// Start returns the machine of a node that is starting. Its Member is set when the next event runs.
-	Start(*Node) (raft.Machine, error)
+	Start(*Node) (raft.StateMachine, error)
 }
 
 // Options describe a run.
@@ -207,7 +207,7 @@ func (w *World) Await(what string, is func() bool) bool {
 func (w *World) describe() string {
 	text := fmt.Sprintf("\nmembers: %+v", w.history.members)
 	for _, n := range w.Nodes() {
-		text += fmt.Sprintf("\nnode %d: %+v, log %v to %v", n.ID, n.Member.Status(), n.log.Begin(), n.log.Last())
+		text += fmt.Sprintf("\nnode %d: %+v, log %v to %v", n.ID, n.Member.Status(), n.log.LastTrimmed(), n.log.Last())
 	}
 	return text
 }
