@@ -21,7 +21,7 @@ var rewrite = flag.Bool("rewrite", false, "write template.toml from the comments
 // configSources are the files in which the structs of the configuration are
 // declared.
 var configSources = []string{
-	"settings.go", "../../gateway/certs/config.go", "../service/files/config.go", "../../gateway/httpapi/config.go", "../outbound/webhook.go",
+	"config.go", "../../gateway/certs/config.go", "../service/files/config.go", "../../gateway/httpapi/config.go", "../outbound/webhook.go",
 	"../service/signin/config.go", "../service/translate/config.go", "../service/assistants/config.go", "../llm/moderation/config.go",
 	"../llm/client.go", "../../storage/objects/s3.go", "../../actors/cluster/settings.go",
 }

@@ -102,12 +102,12 @@ type Reaction struct {
 	By    []string
 }
 
-//go:embed talk
-var talk embed.FS
+//go:embed script
+var scriptFiles embed.FS
 
 // BuiltIn returns the script that is part of the program.
 func BuiltIn() (*Script, error) {
-	files, err := fs.Sub(talk, "talk")
+	files, err := fs.Sub(scriptFiles, "script")
 	if err != nil {
 		return nil, err
 	}

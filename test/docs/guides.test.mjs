@@ -319,7 +319,7 @@ test('curl sends a picture, and tus-js-client a film over a network that keeps b
   await reader.runs(code.upload);
   assert.equal((await readFile(`${reader.dir}/small.jpg`)).readUInt16BE(), 0xffd8);
 
-  const film = Buffer.concat([await readFile(here('../../internal/media/testdata/film.webm')), randomBytes(24 << 20)]);
+  const film = Buffer.concat([await readFile(here('../../internal/media/testdata/video.webm')), randomBytes(24 << 20)]);
   await Promise.all([reader.hasPackages(), reader.adds('film.webm', film), reader.adds('tus.mjs', code['tus.mjs'])]);
   let [cuts, sent] = [0, 0];
   network.server.on('connection', (socket) => {

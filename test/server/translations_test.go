@@ -352,7 +352,7 @@ func TestAMessageThatTheOtherServerRefusesIsNoOutage(t *testing.T) {
 
 func TestTheTagsOfAPhoneDoNotLeaveWithItsVoice(t *testing.T) {
 	b := newTranslationFixture(t)
-	for name, status := range map[string]int{"voice.m4a": 200, "voice.webm": 200, "film.mp4": 400, "film.webm": 400, "voice.flac": 400} {
+	for name, status := range map[string]int{"voice.m4a": 200, "voice.webm": 200, "video.mp4": 400, "video.webm": 400, "voice.flac": 400} {
 		file, err := os.ReadFile("../../internal/media/testdata/" + name)
 		must(t, err)
 		b.transcribe(b.bob, b.sendVoice(file)).Want(t, status, "")

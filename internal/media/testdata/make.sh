@@ -23,12 +23,12 @@ ff -i "$work/a.png" -i "$work/c.png" -filter_complex concat -fps_mode passthroug
 video=(-f lavfi -i "$quarters:a=255" -f lavfi -i sine=d=0.4:r=16000 -pix_fmt yuv420p -b:a 8k)
 sound=(-f lavfi -i sine=d=0.2:r=16000 -b:a 8k)
 tags=(-metadata location=+48.8584+002.2945/ -metadata title=CANARY -metadata:s title=CANARY -metadata creation_time=2020-02-02T02:02:02Z)
-ff "${video[@]}" "${tags[@]}" film.mp4
-ff "${video[@]}" "${tags[@]}" -movflags +faststart+use_metadata_tags film.mov
+ff "${video[@]}" "${tags[@]}" video.mp4
+ff "${video[@]}" "${tags[@]}" -movflags +faststart+use_metadata_tags video.mov
 ff "${sound[@]}" "${tags[@]}" voice.m4a
 ff "${sound[@]}" "${tags[@]}" -movflags frag_keyframe+empty_moov+default_base_moof fragments.mp4
-ff "${video[@]}" film.webm
-ff "${video[@]}" -c:v libvpx -c:a libopus film.mkv
+ff "${video[@]}" video.webm
+ff "${video[@]}" -c:v libvpx -c:a libopus video.mkv
 ff "${sound[@]}" -live 1 voice.webm
 for type in opus mp3 flac; do ff "${sound[@]}" "voice.$type"; done
 ff -f lavfi -i sine=d=0.2:r=44100 -id3v2_version 0 -b:a 32k untagged.mp3

@@ -1,7 +1,7 @@
 // Package aiapi lets programs that speak the OpenAI API ask Kith's assistants: /v1/chat/completions, /v1/models,
 // /v1/embeddings and /v1/moderations. Package httpapi is its door, and checks tokens and limits as for every method.
 //
-// A question takes the same assist.Course as one in a conversation. It is admitted and recorded by the person's entity (use.go), and passes
+// A question takes the same assist.Course as one in a conversation. It is admitted and recorded by the person's entity (admission.go), and passes
 // the reviewer both ways (chat.go). No message is stored. The model reads nothing of Kith unless the request asks for Kith's
 // tools, and these read only what the person has granted to the assistant, through Assistants.Read (tools.go).
 //

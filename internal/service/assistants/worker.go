@@ -4,7 +4,7 @@
 // A Worker follows the journal. Whenever an answer is awaited or has ended, it asks the conversation which ones are open, starts
 // those that it lacks and drops the others. With that the event is done: a timer of the conversation asks again for an answer
 // that does not grow, so nothing here has to survive a crash. answer.go makes one answer, prompt.go puts together what the model
-// is shown. course.go and quotes.go have what a question through the AI API goes through, too.
+// is shown. pipeline.go and quotes.go have what a question through the AI API goes through, too.
 //
 // Questions and answers are never logged.
 package assistants

@@ -21,7 +21,7 @@ const everybody = "everybody"
 //	    place: yes                    anybody may join it, and it is on the map; a group hides its history
 //	    rule: Be kind.                of a tribe
 //	    tags: kayak, sea              of a tribe
-//	    cover: dawn                   of a tribe: a scene of painting.go
+//	    cover: dawn                   of a tribe: a scene of images.go
 //	    draft: ann Could we move
 //	    scheduled: ann 20h Happy birthday!
 //

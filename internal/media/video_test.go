@@ -15,7 +15,7 @@ import (
 func sniff(file []byte) (Kind, string) { return Sniff(bytes.NewReader(file), int64(len(file))) }
 
 func TestOnlyWhatBrowsersShowSafelyHasAType(t *testing.T) {
-	film := sample(t, "film.mp4")
+	film := sample(t, "video.mp4")
 	for _, c := range []struct {
 		name string // of a sample, if there is no file
 		file []byte
@@ -26,9 +26,9 @@ func TestOnlyWhatBrowsersShowSafelyHasAType(t *testing.T) {
 		{"animated.png", nil, Picture, "image/png"},
 		{"a GIF", asGIF(t, screen), Picture, "image/gif"},
 		{"animated.webp", nil, Picture, "image/webp"},
-		{"film.mp4", nil, Film, "video/mp4"},
-		{"film.mov", nil, Film, "video/quicktime"},
-		{"film.webm", nil, Film, "video/webm"},
+		{"video.mp4", nil, Film, "video/mp4"},
+		{"video.mov", nil, Film, "video/quicktime"},
+		{"video.webm", nil, Film, "video/webm"},
 		{"voice.webm", nil, Sound, "audio/webm"},
 		{"voice.m4a", nil, Sound, "audio/mp4"},
 		{"fragments.mp4", nil, Sound, "audio/mp4"},
@@ -39,7 +39,7 @@ func TestOnlyWhatBrowsersShowSafelyHasAType(t *testing.T) {
 		{"voice.flac", nil, Sound, "audio/flac"},
 
 		{"still.avif", nil, Document, ""},
-		{"film.mkv", nil, Document, ""},
+		{"video.mkv", nil, Document, ""},
 		{"HEIC with a track", patch(film, 8, "heic"), Document, ""},
 		{"AVIF that calls itself MP4 first", patch(film, 20, "avis"), Document, ""},
 		{"an MP4 without tracks", film[:len(film)/2], Document, ""},
@@ -69,7 +69,7 @@ func TestOnlyWhatBrowsersShowSafelyHasAType(t *testing.T) {
 // cleanFilm also checks what holds for every file.
 func cleanFilm(t testing.TB, file []byte) ([]byte, error) {
 	t.Helper()
-	f, err := os.Create(filepath.Join(t.TempDir(), "film"))
+	f, err := os.Create(filepath.Join(t.TempDir(), "video"))
 	must(t, err)
 	defer f.Close()
 	_, err = f.Write(file)
@@ -97,12 +97,12 @@ func content(file []byte, path ...string) []byte {
 
 func TestARealFilmLosesItsPlaceAndTimeAndKeepsItsSamples(t *testing.T) {
 	const recorded = "\xda\x5b\xde\x1a" // in seconds since 1904
-	for _, name := range []string{"film.mp4", "film.mov", "voice.m4a", "fragments.mp4"} {
+	for _, name := range []string{"video.mp4", "video.mov", "voice.m4a", "fragments.mp4"} {
 		file := sample(t, name)
 		got, err := cleanFilm(t, file)
 		must(t, err)
 		place := "loci"
-		if name == "film.mov" {
+		if name == "video.mov" {
 			place = "+48.8584"
 		}
 		for _, secret := range []string{canary, place, recorded} {
@@ -189,7 +189,7 @@ func TestABrokenFilmIsRefusedAndOtherFormatsAreLeftAlone(t *testing.T) {
 			t.Errorf("%s: error = %v, want ErrNotFilm", name, err)
 		}
 	}
-	for _, name := range []string{"film.webm", "voice.mp3", "still.avif"} {
+	for _, name := range []string{"video.webm", "voice.mp3", "still.avif"} {
 		if got, err := cleanFilm(t, sample(t, name)); err != nil || !bytes.Equal(got, sample(t, name)) {
 			t.Errorf("%s has changed (%v)", name, err)
 		}
@@ -197,7 +197,7 @@ func TestABrokenFilmIsRefusedAndOtherFormatsAreLeftAlone(t *testing.T) {
 }
 
 func FuzzSniffAndFilm(f *testing.F) {
-	for _, name := range []string{"film.mov", "fragments.mp4", "voice.webm", "voice.opus", "voice.mp3"} {
+	for _, name := range []string{"video.mov", "fragments.mp4", "voice.webm", "voice.opus", "voice.mp3"} {
 		f.Add(sample(f, name))
 	}
 	f.Add([]byte(fileType + atom("mdat", canary) + atom("moov", track("soun"),
@@ -214,10 +214,10 @@ func FuzzSniffAndFilm(f *testing.F) {
 // BenchmarkFilm shows that the samples of a film of 200 MB are not read.
 func BenchmarkFilm(b *testing.B) {
 	const size = 200 << 20
-	f, err := os.Create(filepath.Join(b.TempDir(), "film"))
+	f, err := os.Create(filepath.Join(b.TempDir(), "video"))
 	must(b, err)
 	defer f.Close()
-	head := slices.Concat(sample(b, "film.mov"), []byte(numbers(0)+"mdat"))
+	head := slices.Concat(sample(b, "video.mov"), []byte(numbers(0)+"mdat"))
 	must(b, f.Truncate(size))
 	for b.Loop() {
 		_, err := f.WriteAt(head, 0)

@@ -26,7 +26,7 @@ var scenes = map[string]func() ([]byte, error){
 
 func requireScene(l line, name string) error {
 	if scenes[name] == nil {
-		return l.errorf("there is no scene %q in painting.go", name)
+		return l.errorf("there is no scene %q in images.go", name)
 	}
 	return nil
 }

@@ -42,7 +42,7 @@ func TestEachWordIsTranslated(t *testing.T) {
 	for _, name := range pb.Act_name {
 		words[strings.ToLower(strings.ReplaceAll(name, "_", " "))] = true
 	}
-	for _, file := range []string{"archive.go", "attachments.go", "book.go", "chat.go", "markup.go", "people.go", "rows.go"} {
+	for _, file := range []string{"archive.go", "attachments.go", "pager.go", "chat.go", "markup.go", "names.go", "rows.go"} {
 		source, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

@@ -7,7 +7,7 @@ import (
 )
 
 func TestEachWordIsTranslated(t *testing.T) {
-	for _, file := range []string{"page.html", "processors.html", "showcase.go", "list.go", "posts.go", "dates.go", "data.go"} {
+	for _, file := range []string{"page.html", "processors.html", "publicpages.go", "list.go", "posts.go", "meetups.go", "structured_data.go"} {
 		source, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
